@@ -246,6 +246,9 @@ replication::QuorumNodeOptions NodeImpl::quorum_options(std::vector<replication:
   if (!c.broker_rack.empty()) o.rack = c.broker_rack;
   o.heartbeat_interval = milliseconds(c.broker_heartbeat_interval_ms);
   if (options_.quorum_fetch_bytes) o.quorum.fetch_bytes = options_.quorum_fetch_bytes;
+  o.snapshots = {.log_dir = options_.log_dir,
+                 .log_bytes = static_cast<uint64_t>(c.metadata_log_max_record_bytes_between_snapshots),
+                 .interval = milliseconds(c.metadata_log_max_snapshot_interval_ms)};
   o.readmit_voter = options_.readmit_voter;
   o.on_foreign_metadata = options_.on_foreign_metadata;
   o.quorum.fetch_timeout = milliseconds(c.controller_quorum_fetch_timeout_ms);
@@ -269,7 +272,9 @@ Status NodeImpl::open() {
   lo.journal_bytes_max = static_cast<uint64_t>(c.weir_journal_bytes);
   if (options_.journal_bytes) lo.journal_bytes_initial = options_.journal_bytes;
   lo.tail_cache_bytes = static_cast<uint64_t>(c.weir_tail_cache_bytes);
+  lo.direct_segments = c.weir_segments_direct;
   lo.retention_check_interval = milliseconds(c.log_retention_check_interval_ms);
+  lo.scrub = {static_cast<uint64_t>(c.weir_scrub_bytes_per_second), milliseconds(c.weir_scrub_interval_ms)};
   lo.on_offline = options_.on_storage_failed;
   lo.on_storage_changed = [this] { look_at_storage(); };
   lo.free_bytes_floor = static_cast<uint64_t>(c.weir_free_bytes_floor);

@@ -21,6 +21,7 @@ class ProducerIds;
 class FetchHandler;
 class Suspects;
 class ScanService;
+class EventService;
 
 /// Waits until this node's metadata image meets a condition. Lives on shard 0.
 class MetadataWaiter {
@@ -62,7 +63,8 @@ struct Services {
   metrics::RecentLatency produce_latency{};  // from the arrival of a produce request to its response
   /// What this node knows about itself, for the dashboards of the other nodes; set by main.
   std::function<wire::WeirNodeViewResponse()> node_view{};
-  ScanService* scans = nullptr;  // set by main while it runs jobs
+  ScanService* scans = nullptr;    // set by main while it runs jobs
+  EventService* events = nullptr;  // set by main while the node serves clients
 
   const replication::MetadataImage& image() const { return *replicas.image(); }
   BrokerId node_id() const { return config.node_id; }

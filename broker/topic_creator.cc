@@ -20,10 +20,10 @@ wire::CreateTopicsRequest::CreatableTopic describe(const std::string& name, cons
   topic.name = name;
   topic.num_partitions = -1;
   topic.replication_factor = -1;
-  auto alive = std::count_if(node.image().brokers.begin(), node.image().brokers.end(),
-                             [](const auto& b) { return !b.second->fenced; });
+  // A node that is away counts: it gets its replicas when it comes back.
+  const auto registered = static_cast<int64_t>(node.image().brokers.size());
   auto factor = [&](int32_t wanted) {
-    return static_cast<int16_t>(std::max<int64_t>(1, std::min<int64_t>(wanted, alive)));
+    return static_cast<int16_t>(std::max<int64_t>(1, std::min<int64_t>(wanted, registered)));
   };
   if (name == "__consumer_offsets") {
     topic.num_partitions = node.config.offsets_topic_num_partitions;
@@ -54,13 +54,15 @@ wire::CreateTopicsRequest::CreatableTopic describe(const std::string& name, cons
 
 }  // namespace
 
-void TopicCreator::ensure(const std::string& topic, std::function<void(ErrorCode)> done) {
+void TopicCreator::ensure(const std::string& topic, std::function<void(ErrorCode)> done,
+                          const replication::ConfigMap& configs) {
   if (has_leaders(node_->image(), topic)) return done(ErrorCode::none);
   auto& waiting = waiting_[topic];
   waiting.push_back(std::move(done));
   if (waiting.size() > 1) return;
   wire::CreateTopicsRequest request;
   request.topics.push_back(describe(topic, *node_));
+  for (const auto& [name, value] : configs) request.topics.back().configs.push_back({name, value});
   request.timeout_ms = static_cast<int32_t>(kControllerTimeout.count() / 1'000'000);
   node_->quorum.call(request, 7, kControllerTimeout, [this, topic](Result<wire::CreateTopicsResponse> response) {
     ErrorCode code = response ? ErrorCode::unknown_server_error : response.code();

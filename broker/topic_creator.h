@@ -19,8 +19,10 @@ class TopicCreator {
   void attach(Services& node) { node_ = &node; }
 
   /// Calls `done(none)` when the topic exists in this node's image with a leader for every partition, otherwise `done`
-  /// with the error. Internal topics (`__consumer_offsets`, `__weir_…`) get their own partition counts and configs.
-  void ensure(const std::string& topic, std::function<void(ErrorCode)> done);
+  /// with the error. Internal topics (`__consumer_offsets`, `__weir_…`) get their own partition counts and configs;
+  /// others those in `configs`, if they are new.
+  void ensure(const std::string& topic, std::function<void(ErrorCode)> done,
+              const replication::ConfigMap& configs = {});
 
  private:
   void finish(const std::string& topic, ErrorCode code);

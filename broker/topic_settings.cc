@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "base/util/diag.h"
-
 namespace weir::broker {
 
 using replication::ConfigMap;
@@ -33,6 +31,8 @@ replication::TopicSettings topic_settings(const MetadataImage& image, const conf
   s.unclean_leader_election = t.unclean_leader_election_enable;
   s.log.segment_bytes = static_cast<uint64_t>(t.segment_bytes);
   s.log.segment_ms = t.segment_ms;
+  s.log.segment_jitter_ms = t.segment_jitter_ms;
+  s.log.file_delete_delay_ms = t.file_delete_delay_ms;
   s.log.index_interval_bytes = static_cast<uint32_t>(t.index_interval_bytes);
   s.log.segment_index_bytes = static_cast<uint32_t>(t.segment_index_bytes);
   s.log.retention_ms = t.retention_ms;
@@ -47,11 +47,13 @@ replication::TopicSettings topic_settings(const MetadataImage& image, const conf
   };
   s.log.cleanup_delete = has("delete");
   s.log.cleanup_compact = has("compact");
+  s.log.min_cleanable_dirty_ratio = t.min_cleanable_dirty_ratio;
+  s.log.min_compaction_lag_ms = t.min_compaction_lag_ms;
+  s.log.max_compaction_lag_ms = t.max_compaction_lag_ms;
+  s.log.delete_retention_ms = t.delete_retention_ms;
   s.log.system = topic.starts_with("__");
   s.log.producer_id_expiration_ms = broker.producer_id_expiration_ms;
-  s.log.flush = t.weir_flush == "os"         ? log::FlushPolicy::os
-                : t.weir_flush == "interval" ? log::FlushPolicy::interval
-                                             : log::FlushPolicy::ack;
+  s.log.flush = t.weir_flush == "os" ? log::FlushPolicy::os : log::FlushPolicy::ack;
   return s;
 }
 
@@ -63,14 +65,10 @@ Error unknown_key(std::string what, const std::string& name, const std::optional
   return {ErrorCode::invalid_config, "config", what};
 }
 
-Status check_topic_value(const std::string& topic, const std::string& name, const std::string& value) {
+Status check_topic_value(const std::string& name, const std::string& value) {
   const config::KeyInfo* key = config::find_topic_key(name);
   if (!key) return unknown_key("Unknown topic config name: ", name, config::nearest_topic_key(name));
-  TRY(config::validate(*key, value));
-  // Kafka Streams, Connect and schema registries require compacted topics, so the policy is accepted before it works.
-  if (name == "cleanup.policy" && value.find("compact") != std::string::npos && !topic.starts_with("__"))
-    WEIR_WARN("topic {} has cleanup.policy={}, but records are not compacted yet", topic, value);
-  return {};
+  return config::validate(*key, value);
 }
 
 Status check_broker_value(const std::string& name, const std::string& value) {
@@ -83,8 +81,9 @@ Status check_broker_value(const std::string& name, const std::string& value) {
   return config::validate(*key, value);
 }
 
-Status check_override(ConfigType type, const std::string& resource, const std::string& name, const std::string& value) {
-  if (type == ConfigType::topic) return check_topic_value(resource, name, value);
+Status check_override(ConfigType type, const std::string& /*resource*/, const std::string& name,
+                      const std::string& value) {
+  if (type == ConfigType::topic) return check_topic_value(name, value);
   if (type == ConfigType::group) {
     return Error(
         ErrorCode::invalid_config, "config",

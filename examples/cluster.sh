@@ -1,9 +1,17 @@
 # Sourced by the examples: `weir` works on the cluster at $WEIR_BROKERS, or else on one that is started here and ends with the script.
 cd "$(dirname "${BASH_SOURCE[1]}")"
 weir() { "${WEIR_BIN:-../../build/release/weir}" "$@"; }
+
+# at_exit COMMAND…: runs the command when the script ends, before those of earlier calls.
+at_exit() {
+  cleanup="$(printf '%q ' "$@"); ${cleanup:-}"
+  trap "{ $cleanup } > /dev/null" EXIT
+}
+
 if [ -z "${WEIR_BROKERS:-}" ]; then
   dir=$(mktemp -d "${TMPDIR:-/tmp}/weir-example.XXXXXX")
-  trap 'weir cluster down --dir "$dir" >/dev/null; rm -rf "$dir"' EXIT
+  at_exit rm -rf "$dir"
+  at_exit weir cluster down --dir "$dir"
   weir cluster up --dir "$dir"
   export WEIR_BROKERS=127.0.0.1:19092
 fi
@@ -29,6 +37,6 @@ wait_for() {
     [ "$count" = "$1" ] && return
     sleep 0.2
   done
-  echo "$count views were counted, and not $1" >&2
+  echo "${*:2} gives $count, and not $1" >&2
   exit 1
 }

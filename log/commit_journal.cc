@@ -13,7 +13,7 @@ constexpr uint32_t kGroupMagic = 0x32474A57;  // "WJG2"
 constexpr size_t kEntryHeader = 48;
 constexpr uint64_t kGrowChunk = 1ull << 20;
 constexpr uint64_t kReadAhead = 1ull << 20;
-constexpr size_t kKeptBuffer = 2u << 20;
+constexpr uint64_t kGapMax = 64ull << 20;  // how far behind the last group later ones are looked for
 
 uint64_t round_up(uint64_t n, uint64_t to) { return (n + to - 1) / to * to; }
 size_t entry_size(size_t bytes) { return kEntryHeader + round_up(bytes, 8); }
@@ -56,7 +56,11 @@ struct CommitJournal::Growth : io::Completion {
 };
 
 CommitJournal::CommitJournal(io::Runtime& runtime, JournalOwner& owner, JournalOptions options)
-    : runtime_(runtime), owner_(owner), options_(options), alive_(std::make_shared<bool>(true)) {
+    : runtime_(runtime),
+      owner_(owner),
+      options_(options),
+      buffers_(options.groups_in_flight),
+      alive_(std::make_shared<bool>(true)) {
   CHECK(options_.groups_in_flight > 0, "the journal needs a group in flight");
 }
 
@@ -141,30 +145,6 @@ uint64_t CommitJournal::largest_room() const {
   return tail_.position - head_.position >= kBlock ? tail_.position - head_.position - kBlock : 0;
 }
 
-Buffer CommitJournal::take_buffer(size_t bytes) {
-  auto fits = free_buffers_.end();
-  for (auto it = free_buffers_.begin(); it != free_buffers_.end(); ++it) {
-    if (it->size() >= bytes && (fits == free_buffers_.end() || it->size() < fits->size())) fits = it;
-  }
-  if (fits != free_buffers_.end()) {
-    Buffer b = std::move(*fits);
-    free_buffers_.erase(fits);
-    return b;
-  }
-  size_t capacity = 64 * 1024;
-  while (capacity < bytes) capacity *= 2;
-  return Buffer::allocate(capacity, kBlock);
-}
-
-void CommitJournal::keep_buffer(Buffer buffer) {
-  // Prefer large ones: a new buffer costs a page fault for every 4 KiB.
-  if (buffer.size() > kKeptBuffer) return;
-  free_buffers_.push_back(std::move(buffer));
-  if (free_buffers_.size() <= options_.groups_in_flight) return;
-  free_buffers_.erase(std::min_element(free_buffers_.begin(), free_buffers_.end(),
-                                       [](const Buffer& a, const Buffer& b) { return a.size() < b.size(); }));
-}
-
 std::unique_ptr<CommitJournal::Group> CommitJournal::gather(size_t budget) {
   auto group = std::make_unique<Group>();
   size_t content = 0;
@@ -178,7 +158,7 @@ std::unique_ptr<CommitJournal::Group> CommitJournal::gather(size_t budget) {
   if (content > budget) return nullptr;
   size_t bytes = round_up(kHeaderSize + content, kBlock);
   group->journal = this;
-  group->buffer = take_buffer(bytes);
+  group->buffer = buffers_.take(bytes);
   uint8_t* p = group->buffer.data();
   std::memset(p, 0, kHeaderSize);
   store_le<uint32_t>(p, kGroupMagic);
@@ -188,6 +168,7 @@ std::unique_ptr<CommitJournal::Group> CommitJournal::gather(size_t budget) {
   store_le<uint64_t>(p + 24, head_.previous_checksum);
   store_le<uint64_t>(p + 32, content);
   store_le<uint64_t>(p + 40, head_.entry);
+  store_le<uint64_t>(p + 48, durable_.sequence);
   size_t at = kHeaderSize;
   for (size_t i = 0; i < count; ++i) {
     put_entry(p + at, pending_.front());
@@ -270,7 +251,7 @@ void CommitJournal::complete_prefix() {
           durable_.sequence);
     durable_ = group->end;
     finish(group->entries, Status());
-    keep_buffer(std::move(group->buffer));
+    buffers_.give_back(std::move(group->buffer));
     progress = true;
   }
   completing_ = false;
@@ -394,6 +375,41 @@ Result<bool> JournalScan::load_group(FilePos pos) {
   ++groups_;
   bytes_ += bytes;
   return true;
+}
+
+Result<JournalScan::Header> JournalScan::header_at(FilePos pos) {
+  Header none;
+  TRY_ASSIGN(const uint8_t* p, bytes_at(pos, CommitJournal::kBlock));
+  if (p == nullptr || load_le<uint32_t>(p) != kGroupMagic) return none;
+  const uint64_t content = load_le<uint64_t>(p + 32);
+  if (content > size_ || pos + CommitJournal::kHeaderSize + content > size_) return none;
+  return Header{load_le<uint64_t>(p + 8), load_le<uint64_t>(p + 16), load_le<uint64_t>(p + 48), content};
+}
+
+Result<bool> JournalScan::is_whole(FilePos pos, const Header& header) {
+  TRY_ASSIGN(const uint8_t* p,
+             bytes_at(pos, round_up(CommitJournal::kHeaderSize + header.content, CommitJournal::kBlock)));
+  return p != nullptr && group_checksum(p, header.content) == load_le<uint64_t>(p + 56);
+}
+
+Result<bool> JournalScan::begins_with(uint64_t incarnation) {
+  TRY_ASSIGN(const Header first, header_at(CommitJournal::kBlock));
+  if (first.sequence == 0 || first.incarnation != incarnation) return false;
+  return is_whole(CommitJournal::kBlock, first);
+}
+
+Result<bool> JournalScan::lacks_groups(uint64_t incarnation) {
+  const uint64_t block = CommitJournal::kBlock;
+  const uint64_t ring = size_ - block;
+  for (uint64_t passed = 0; passed < std::min(ring, kGapMax); passed += block) {
+    const FilePos pos = block + (mark_.position - block + passed) % ring;
+    TRY_ASSIGN(const Header later, header_at(pos));
+    if (later.incarnation != incarnation || later.sequence <= mark_.sequence || later.durable <= mark_.sequence)
+      continue;
+    TRY_ASSIGN(const bool whole, is_whole(pos, later));
+    if (whole) return true;
+  }
+  return false;
 }
 
 Status JournalScan::entries(const OnEntry& on_entry) {

@@ -9,6 +9,7 @@
 #include "base/metrics/recent_latency.h"
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
+#include "log/buffer_pool.h"
 
 namespace weir::log {
 
@@ -128,8 +129,6 @@ class CommitJournal {
   void complete_prefix();
   void finish(std::vector<JournalEntry>& entries, const Status& status);
   void grow_step(int32_t result);
-  Buffer take_buffer(size_t bytes);
-  void keep_buffer(Buffer buffer);
 
   io::Runtime& runtime_;
   JournalOwner& owner_;
@@ -142,7 +141,7 @@ class CommitJournal {
   JournalMark head_;     // after the last group written
   std::deque<JournalEntry> pending_;
   std::deque<std::unique_ptr<Group>> in_flight_;
-  std::vector<Buffer> free_buffers_;
+  BufferPool buffers_;
   std::unique_ptr<Growth> growth_;
   std::shared_ptr<bool> alive_;
   bool flush_scheduled_ = false;
@@ -172,6 +171,11 @@ class JournalScan {
   /// Calls back for each entry of each group. Errors: those of the callback, io_error; malformed if an entry does not
   /// fit its group, although the group's checksum matches.
   Status run(JournalMark mark, const OnEntry& on_entry);
+  /// After run(): whether groups of this incarnation are missing where it ended, because a later one says that they
+  /// were durable. Without damage, only groups that nobody was told of can be missing.
+  Result<bool> lacks_groups(uint64_t incarnation);
+  /// Whether the ring begins with a group of this incarnation, as it does from its first group on.
+  Result<bool> begins_with(uint64_t incarnation);
   uint64_t groups() const { return groups_; }
   uint64_t bytes() const { return bytes_; }
   const JournalMark& end() const { return mark_; }
@@ -180,6 +184,14 @@ class JournalScan {
   /// The `bytes` bytes of the file from `pos` on, valid until the next call; null if the file ends before.
   Result<const uint8_t*> bytes_at(FilePos pos, uint64_t bytes);
   Result<bool> load_group(FilePos pos);
+  struct Header {
+    uint64_t sequence = 0;  // 0: there is none
+    uint64_t incarnation = 0;
+    uint64_t durable = 0;  // sequence of the first group that was not, when this one was written
+    uint64_t content = 0;
+  };
+  Result<Header> header_at(FilePos pos);
+  Result<bool> is_whole(FilePos pos, const Header& header);
   Status entries(const OnEntry& on_entry);
 
   io::Disk& disk_;

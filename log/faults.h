@@ -12,6 +12,10 @@ struct Mutations {
   bool skip_truncate_journal = false;      // a truncation is not journaled
   bool ignore_group_chain = false;         // recovery accepts any group with a good checksum and the right sequence
   bool recycle_before_sync = false;        // journal space is reused before the segments are synced
+  bool compact_newest = false;             // compaction removes the last record of a key, too
+  bool merge_keeps_old_segments = false;   // a start takes segments that compaction has put into another for the log's
+  bool keep_quiet_about_rot = false;       // the scrubber reports no damage
+  bool compact_with_old_indexes = false;  // the index files of a segment that was written anew stay until the next sync
 };
 
 #ifndef WEIR_NO_MUTATIONS

@@ -2,31 +2,31 @@
 
 namespace weir::log {
 
-FlushScheduler::FlushScheduler(io::Runtime& runtime, Hooks hooks)
-    : runtime_(runtime), hooks_(std::move(hooks)), timer_([this] { write_all(); }) {
+FlushScheduler::FlushScheduler(io::Runtime& runtime, Duration write_after, Hooks hooks)
+    : runtime_(runtime), hooks_(std::move(hooks)), timer_([this] { write_all(); }), write_after_(write_after) {
   CHECK(hooks_.persist != nullptr, "a checkpoint that nobody persists");
 }
 
 void FlushScheduler::dirty(PartitionLogImpl& log) {
   if (stopped_) return;
   dirty_.insert(log.shared_from_this());
-  if (!timer_.armed()) runtime_.arm_in(timer_, kWriteAfter);
+  if (!timer_.armed()) runtime_.arm_in(timer_, write_after_);
 }
 
 void FlushScheduler::write_large() {
   if (stopped_) return;
   for (const LogPtr& log : dirty_) {
-    if (log->dirty_bytes() >= kWriteAt && !log->busy()) log->write_behind();
+    if (log->store().dirty_bytes() >= kWriteAt && !log->store().busy()) log->store().write_behind();
   }
 }
 
 void FlushScheduler::write_all() {
   if (stopped_ || !writing_.empty()) return;
   for (const LogPtr& log : dirty_) {
-    if (log->dirty_bytes() > 0) writing_.push_back(log);
+    if (log->store().dirty_bytes() > 0) writing_.push_back(log);
   }
   if (writing_.empty()) return;
-  if (!timer_.armed()) runtime_.arm_in(timer_, kWriteAfter);
+  if (!timer_.armed()) runtime_.arm_in(timer_, write_after_);
   write_some();
 }
 
@@ -34,7 +34,7 @@ void FlushScheduler::write_some() {
   for (size_t n = 0; n < kWritesPerTurn && !writing_.empty(); ++n) {
     LogPtr log = std::move(writing_.back());
     writing_.pop_back();
-    if (!log->retired()) log->write_behind();
+    if (!log->retired()) log->store().write_behind();
   }
   if (writing_.empty()) return;
   runtime_.post([this, alive = alive_] {
@@ -76,11 +76,11 @@ void FlushScheduler::advance() {
     waiting_.pop_back();
     if (log->retired()) continue;
     ++syncing_;
-    log->checkpoint([this, log] {
+    log->store().checkpoint([this, log] {
       CHECK(syncing_ > 0, "a log synced that was not asked to");
       --syncing_;
       // What arrived during the sync is left to the next checkpoint.
-      if (!log->retired() && (log->dirty_bytes() > 0 || log->has_file_changes())) dirty(*log);
+      if (!log->retired() && (log->store().dirty_bytes() > 0 || log->store().has_file_changes())) dirty(*log);
       advance();
     });
   }

@@ -15,7 +15,8 @@ namespace weir::log {
 class FlushScheduler {
  public:
   static constexpr uint64_t kWriteAt = 256 * 1024;  // a log with this many journaled bytes is written at once
-  static constexpr Duration kWriteAfter = 250ms;    // any other log after about this long
+  // Any other log after about this long. Each direct write is one of the disk, so small ones wait for more.
+  static constexpr Duration kWriteAfter = 250ms, kWriteDirectAfter = 2s;
   static constexpr size_t kSyncsAtOnce = 8;
   static constexpr size_t kWritesPerTurn = 16;  // the first write of a log creates its directory and files
 
@@ -24,7 +25,7 @@ class FlushScheduler {
     std::function<void(const JournalMark&, std::function<void(Status)>)> persist;
     std::function<void(const Error&)> failed;
   };
-  FlushScheduler(io::Runtime& runtime, Hooks hooks);
+  FlushScheduler(io::Runtime& runtime, Duration write_after, Hooks hooks);
   ~FlushScheduler() { *alive_ = false; }
 
   void dirty(PartitionLogImpl& log);
@@ -53,6 +54,7 @@ class FlushScheduler {
   io::Runtime& runtime_;
   Hooks hooks_;
   io::Timer timer_;
+  const Duration write_after_;
   std::set<LogPtr, ByNumber> dirty_;  // with bytes or file changes that no finished checkpoint covers
   std::vector<LogPtr> writing_;       // of the running write_all()
   std::vector<LogPtr> waiting_;       // of the running checkpoint

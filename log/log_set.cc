@@ -8,12 +8,14 @@
 #include "log/faults.h"
 #include "log/le_fields.h"
 #include "log/log_set_impl.h"
+#include "log/recovery.h"
 
 namespace weir::log {
 namespace {
 
 constexpr uint64_t kSpaceCheckEvery = 16ull << 20;
 constexpr uint64_t kGroupBytes = (1ull << 20) - CommitJournal::kBlock;  // a group with its header fits in 1 MiB
+constexpr Duration kFirstRetention = std::chrono::seconds(30);  // as in Kafka: a starting node has more urgent work
 constexpr Duration kGrowWithin = std::chrono::seconds(5);
 constexpr size_t kLogsCheckedATick = 256;
 constexpr Duration kHighWatermarksEvery = std::chrono::seconds(5);
@@ -54,21 +56,40 @@ LogSetImpl::LogSetImpl(io::Runtime& runtime, LogSetOptions options)
       options_(std::move(options)),
       cache_(options_.tail_cache_bytes),
       journal_(runtime, *this, journal_options(options_)),
-      flush_(runtime, {[this] { return journal_.durable_mark(); },
-                       [this](const JournalMark& m, std::function<void(Status)> done) {
-                         store_state(&m, false, std::move(done));
-                       },
-                       [this](const Error& e) { storage_failed(e); }}) {}
+      flush_(
+          runtime, options_.direct_segments ? FlushScheduler::kWriteDirectAfter : FlushScheduler::kWriteAfter,
+          {[this] { return journal_.durable_mark(); },
+           [this](const JournalMark& m, std::function<void(Status)> done) { store_state(&m, false, std::move(done)); },
+           [this](const Error& e) { storage_failed(e); }}),
+      compactor_(runtime, {[this](const TopicPartition& tp) { return read_cell(compaction_cell(tp)); },
+                           [this](const TopicPartition& tp, ConstBytes value) {
+                             write_cell(compaction_cell(tp), value, [](Status) {});
+                           }}),
+      scrubber_(runtime, logs_, options_.scrub,
+                {[this] { return read_cell(kScrubCell); },
+                 [this](ConstBytes value) { write_cell(kScrubCell, value, [](Status) {}); }}) {}
 
 LogSetImpl::~LogSetImpl() {
   *alive_ = false;
   flush_.stop();
-  for (auto& [tp, log] : logs_) log->abandon_io();
-  for (auto& log : retired_) log->abandon_io();
+  compactor_.stop();
+  scrubber_.stop();
+  for (auto& [tp, log] : logs_) log->store().abandon_io();
+  for (auto& log : retired_) log->store().abandon_io();
   io::Disk& disk = runtime_.disk();
   for (io::FileId file : {lock_, journal_file_, state_files_[0], state_files_[1]}) {
     if (file >= 0) disk.close(file);
   }
+}
+
+Status LogSetImpl::start(RecoveryReport& report) {
+  next_retention_ = runtime_.now() + std::min(kFirstRetention, options_.retention_check_interval);
+  if (memory_only()) return {};
+  TRY(Recovery(*this, report).run());
+  started_ = true;
+  check_free_space();
+  check_invariants();
+  return {};
 }
 
 PartitionLog* LogSetImpl::find(const TopicPartition& tp) {
@@ -83,8 +104,7 @@ std::vector<PartitionLog*> LogSetImpl::all() {
 }
 
 LogSetImpl::LogPtr LogSetImpl::make_log(const TopicPartition& tp, const Uuid& topic_id, const LogConfig& config) {
-  PartitionLogImpl::Identity id{tp, topic_id, key_of(tp, topic_id), ++last_number_,
-                                memory_only() ? "" : path(tp.to_string())};
+  LogIdentity id{tp, topic_id, key_of(tp, topic_id), ++last_number_, memory_only() ? "" : path(tp.to_string())};
   auto log = std::make_shared<PartitionLogImpl>(static_cast<LogHost&>(*this), id, config);
   CHECK(!logs_.contains(tp), "a log is made twice", tp.to_string());
   logs_[tp] = log;
@@ -129,7 +149,7 @@ Result<PartitionLog*> LogSetImpl::create(const TopicPartition& tp, const Uuid& t
   e.done = [log](Status journaled) {
     if (journaled) log->on_created();
   };
-  log->begin_life(journal_.add(std::move(e)));
+  log->store().begin_life(journal_.add(std::move(e)));
   state_changed_ = true;
   flush_.dirty(*log);
   return static_cast<PartitionLog*>(log.get());
@@ -155,6 +175,7 @@ Status LogSetImpl::remove(const TopicPartition& tp) {
     };
   }
   journal_.add(std::move(e));
+  compactor_.forget(tp);
   if (lost_end(tp)) write_cell(loss_cell(tp), {}, [](Status) {});  // a new log of this name has lost nothing
   logs_.erase(it);
   by_number_.erase(log->identity().number);
@@ -164,6 +185,17 @@ Status LogSetImpl::remove(const TopicPartition& tp) {
   log->retire();
   state_changed_ = true;
   return {};
+}
+
+Result<bool> LogSetImpl::holds_log(const std::string& dir) {
+  TRY_ASSIGN(auto entries, runtime_.disk().list(dir));
+  if (entries.empty()) return true;  // as a log's directory is just before its first segment
+  for (const io::DirEntry& e : entries) {
+    if (e.is_directory) continue;
+    if (e.name == "partition.metadata" || e.name == "leader-epoch-checkpoint") return true;
+    if (e.name.find_first_not_of("0123456789") == 20 && e.name[20] == '.') return true;
+  }
+  return false;
 }
 
 Status LogSetImpl::delete_log_files(const TopicPartition& tp) {
@@ -241,6 +273,26 @@ void LogSetImpl::write_cell(const std::string& name, ConstBytes value, std::func
 std::vector<uint8_t> LogSetImpl::read_cell(const std::string& name) const {
   auto it = cells_.find(name);
   return it == cells_.end() ? std::vector<uint8_t>() : it->second;
+}
+
+uint64_t LogSetImpl::noted_journal_bytes() const {
+  std::vector<uint8_t> cell = read_cell(kJournalCell);
+  return cell.size() == sizeof(uint64_t) ? load_le<uint64_t>(cell.data()) : 0;
+}
+
+void LogSetImpl::note_journal_bytes(uint64_t bytes) {
+  std::vector<uint8_t> cell;
+  put(cell, bytes);
+  set_cell(kJournalCell, cell);
+}
+
+void LogSetImpl::forget_losses() {
+  auto first = cells_.lower_bound(std::string(kLossCells));
+  if (first == cells_.end() || !first->first.starts_with(kLossCells)) return;
+  for (const auto& [tp, log] : logs_) {
+    auto end = lost_end(tp);
+    if (end && log->durable_offset() >= end->end_offset) write_cell(loss_cell(tp), {}, [](Status) {});
+  }
 }
 
 std::optional<EpochEnd> LogSet::lost_end(const TopicPartition& tp) const {
@@ -341,7 +393,7 @@ void LogSetImpl::on_journal_pressure(bool blocked) {
 void LogSetImpl::write_kafka_checkpoints() {
   OffsetMap recovery, start, high_watermarks;
   for (const auto& [tp, log] : logs_) {
-    recovery[tp] = log->recovery_point().offset;
+    recovery[tp] = log->store().recovery_point().offset;
     high_watermarks[tp] = log->high_watermark_checkpoint();
     if (log->log_start_offset() > log->segments().front().base_offset) start[tp] = log->log_start_offset();
   }
@@ -427,11 +479,11 @@ Status LogSetImpl::sync_dir_now() {
 
 bool LogSetImpl::close_unused_files() {
   size_t closed = 0;
-  for (auto& [tp, log] : logs_) closed += log->close_files(PartitionLogImpl::Closing::synced);
+  for (auto& [tp, log] : logs_) closed += log->store().close_files(SegmentStore::Closing::synced);
   if (closed == 0) {
     // The last resort. A later sync through another descriptor covers everything written; only a write-back error could
     // go unnoticed, if the kernel dropped the file's inode in between.
-    for (auto& [tp, log] : logs_) closed += log->close_files(PartitionLogImpl::Closing::all);
+    for (auto& [tp, log] : logs_) closed += log->store().close_files(SegmentStore::Closing::all);
   }
   if (runtime_.now() >= files_said_next_) {
     files_said_next_ = runtime_.now() + kSayFilesEvery;
@@ -466,7 +518,7 @@ void LogSetImpl::give_up_closing(const Error& error) {
 
 void LogSetImpl::try_again() {
   if (state_waits_ && !state_write_) store_state(nullptr, false, nullptr);
-  for (const auto& [number, log] : std::exchange(waiting_, {})) log->pump_again();
+  for (const auto& [number, log] : std::exchange(waiting_, {})) log->store().pump();
 }
 
 void LogSetImpl::tick() {
@@ -478,7 +530,7 @@ void LogSetImpl::tick() {
   if (!memory_only()) check_files();
   if (offline_) return;
   for (auto& [tp, log] : logs_) log->tick(now, retention);
-  std::erase_if(retired_, [](const LogPtr& log) { return !log->busy() && log.use_count() == 1; });
+  std::erase_if(retired_, [](const LogPtr& log) { return !log->store().busy() && log.use_count() == 1; });
   if (memory_only()) return;
   if (full_ && waiting_.empty() && !state_waits_) {
     full_ = false;
@@ -487,6 +539,8 @@ void LogSetImpl::tick() {
   }
   forget_losses();
   try_again();
+  if (!full_) compactor_.tick(logs_, now);
+  scrubber_.tick();
   check_free_space();
   delete_next_directory();
   if (flush_.anything_dirty()) flush_.write_all();
@@ -499,6 +553,8 @@ void LogSetImpl::tick() {
 void LogSetImpl::close(std::function<void(Status)> done) {
   CHECK(!closing_, "closed twice");
   closing_ = true;
+  compactor_.stop();
+  scrubber_.stop();
   close_done_ = std::move(done);
   runtime_.defer([this, alive = alive_] {
     if (!*alive) return;
@@ -516,15 +572,20 @@ void LogSetImpl::finish_close() {
   if (offline_) return std::exchange(close_done_, nullptr)(*failure_);
   if (memory_only()) return std::exchange(close_done_, nullptr)(Status());
   for (auto& [tp, log] : logs_) {
-    log->write_snapshot();
+    log->store().write_snapshot();
     flush_.dirty(*log);
   }
   try_again();  // on a full disk a checkpoint may be waiting for a log
   flush_.checkpoint([this] {
-    for (auto& [tp, log] : logs_) log->write_snapshot();  // for logs whose directory was only just created
+    for (auto& [tp, log] : logs_) {
+      log->store().write_snapshot();  // for logs whose directory was only just created
+      log->store().trim_files();
+    }
     store_state(nullptr, true, [this](Status written) {
       flush_.stop();
-      if (close_done_) std::exchange(close_done_, nullptr)(written);
+      compactor_.when_idle([this, written] {
+        if (close_done_) std::exchange(close_done_, nullptr)(written);
+      });
     });
   });
 }
@@ -540,6 +601,8 @@ void LogSetImpl::storage_failed(const Error& error) {
       options_.dir, error.message());
   journal_.fail(error);
   flush_.stop();
+  compactor_.stop();
+  scrubber_.stop();
   tell_storage();
   runtime_.defer([this, alive = alive_, error] {
     if (!*alive) return;

@@ -15,13 +15,30 @@ namespace weir::log {
 /// permanently.
 enum class StorageState : uint8_t { writable, full, failed };
 
+/// How sealed segments are read again, to find damage (scrubber.h).
+struct ScrubOptions {
+  uint64_t bytes_per_second = 0;  // weir.scrub.bytes.per.second; 0: never
+  Duration interval{0};           // weir.scrub.interval.ms: from the start of one round to the next, at least
+};
+/// What that has done since the start.
+struct ScrubCounts {
+  uint64_t bytes = 0;
+  uint64_t rounds = 0;   // over all segments
+  uint64_t damaged = 0;  // segments
+  uint64_t indexes = 0;  // of segments, made anew
+};
+
 struct LogSetOptions {
   std::string dir;  // the log directory; empty: memory only (weir dev --ephemeral), without files, durable at once
   uint64_t journal_bytes_initial = 8ull << 20;
   uint64_t journal_bytes_max = 256ull << 20;  // weir.journal.bytes
   uint64_t tail_cache_bytes = 64ull << 20;    // for all partitions together
   uint32_t journal_groups_in_flight = 4;
-  Duration retention_check_interval{0};     // log.retention.check.interval.ms; zero: every tick
+  /// Segments are written and read with O_DIRECT, past the page cache. A start reports whether the file system allows
+  /// it.
+  bool direct_segments = false;
+  Duration retention_check_interval{0};  // log.retention.check.interval.ms; zero: every tick
+  ScrubOptions scrub;
   uint64_t free_bytes_floor = 64ull << 20;  // with less free space, produces get no_space; the rest is for the node's
                                             // own records
   /// Called once when the directory goes offline, after the logs' listeners.
@@ -83,6 +100,7 @@ class LogSet {
   virtual StorageState storage() const { return offline() ? StorageState::failed : StorageState::writable; }
   /// When the oldest journal write still in flight was issued, if there is one.
   virtual std::optional<MonoTime> write_pending_since() const { return std::nullopt; }
+  virtual ScrubCounts scrubbed() const { return {}; }
   virtual uint64_t tail_cache_used() const = 0;
   virtual uint64_t journal_bytes_written() const = 0;
   virtual bool direct_io() const = 0;

@@ -6,21 +6,30 @@
 #include <unordered_map>
 #include <vector>
 
+#include "log/compactor.h"
 #include "log/flush_scheduler.h"
 #include "log/log_set.h"
 #include "log/log_state.h"
+#include "log/scrubber.h"
 
 namespace weir::log {
 
 /// Cells that record what a start found lost (format.md §9).
 inline constexpr const char* kDirectoryCell = "directory-id";
 inline constexpr const char* kJournalCell = "journal-bytes";
+inline constexpr const char* kIdentityCell = "journal-identity";
+inline constexpr const char* kScrubCell = "scrub";
+inline std::string compaction_cell(const TopicPartition& tp) { return "compacted/" + tp.to_string(); }
 inline constexpr std::string_view kLossCells = "lost/";
 inline std::string loss_cell(const TopicPartition& tp) { return std::string(kLossCells).append(tp.to_string()); }
+
+/// Kept for the next writes of segments.
+inline constexpr size_t kSegmentBuffers = 8;
 
 inline constexpr const char* kLockName = ".lock";
 inline constexpr const char* kStateNames[2] = {"weir-state.0", "weir-state.1"};
 inline constexpr const char* kJournalName = "commit.journal";
+inline constexpr const char* kAcceptLossName = "accept-journal-loss";
 
 /// See LogSet. Connects the logs, their journal, the tail cache's budget and the flush scheduler.
 class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
@@ -28,7 +37,6 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   LogSetImpl(io::Runtime& runtime, LogSetOptions options);
   /// Precondition: closed, or the runtime is dead (simulated kill).
   ~LogSetImpl() override;
-  /// Locks the directory, recovers the logs and starts the journal (recovery.cc).
   Status start(RecoveryReport& report);
 
   PartitionLog* find(const TopicPartition& tp) override;
@@ -44,6 +52,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
     return offline_ ? StorageState::failed : low_ || full_ ? StorageState::full : StorageState::writable;
   }
   std::optional<MonoTime> write_pending_since() const override { return journal_.oldest_write(); }
+  ScrubCounts scrubbed() const override { return scrubber_.counts(); }
   uint64_t tail_cache_used() const override { return cache_.used(); }
   uint64_t journal_bytes_written() const override { return journal_.bytes_written(); }
   uint64_t journal_groups_written() const override { return journal_.groups_written(); }
@@ -52,6 +61,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   void check_invariants() const override;
 
  private:
+  friend class Recovery;  // builds the set at startup
   using LogPtr = std::shared_ptr<PartitionLogImpl>;
 
   // LogHost
@@ -59,9 +69,13 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   CommitJournal& journal() override { return journal_; }
   TailCache& cache() override { return cache_; }
   bool memory_only() const override { return options_.dir.empty(); }
+  // A start writes small pieces and reads them again, which the page cache does better.
+  bool direct_segments() const override { return options_.direct_segments && direct_io_ && started_; }
+  BufferPool& buffers() override { return buffers_; }
   ErrorCode refusal(Need need) const override;
   uint64_t append_bytes_max() const override;
   void notify_later(PartitionLogImpl& log) override;
+  void check_soon(const TopicPartition& tp, Offset segment) override { scrubber_.check_soon(tp, segment); }
   void note_dirty(PartitionLogImpl& log) override;
   void note_state_changed() override { state_changed_ = true; }
   Status before_directory_made() override;
@@ -109,37 +123,12 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   LogPtr by_key(const LogKey& key);
   std::string path(const std::string& name) const { return options_.dir + "/" + name; }
 
-  /// What the first pass over the journal found out about a stored log (format.md §9).
-  struct LogPlan {
-    uint64_t next = 0;     // the stored recovery point covers the entries below this number
-    Offset end = 0;        // log end at that point, lowered by cuts
-    uint64_t cut_by = 0;   // number of the last entry that lowered it; 0: none
-    bool restart = false;  // that entry was a restart or came after one
-    bool removed = false;
-    Offset log_start = 0;            // segments below it may be gone
-    Offset log_start_at_cut = 0;     // log start after the entry `cut_by`
-    std::vector<uint8_t> producers;  // of the last restart
-  };
   void set_cell(const std::string& name, ConstBytes value);
-  // recovery.cc
-  Result<bool> load_state();
-  Status open_journal(bool fresh);
   /// Size of the journal file as recorded in the state; 0: not recorded.
   uint64_t noted_journal_bytes() const;
   void note_journal_bytes(uint64_t bytes);
-  Status plan_entry(const JournalScan::Entry& entry);
-  Status load_logs();
-  /// Writes the losses of logs to their cells, so that the state that accepts a loss also contains it. `news`: this
-  /// start found a loss, even if the cells already record a larger one.
-  void note_losses(bool news);
   /// Clears the losses of logs that have caught up again.
   void forget_losses();
-  Status apply_entry(const JournalScan::Entry& entry);
-  Status replay_create(const JournalScan::Entry& entry);
-  Status replay_remove(const LogPtr& log, const JournalScan::Entry& entry);
-  Status start_journal(const JournalMark& end, bool fresh);
-  void set_directory_id(const Uuid& id);
-  Status remove_strays(bool fresh);
   /// Whether `dir` is a log's directory, not just named like one ("backup-2024"): it is empty or has a log's files.
   Result<bool> holds_log(const std::string& dir);
   Status delete_log_files(const TopicPartition& tp);
@@ -148,7 +137,10 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   LogSetOptions options_;
   TailCache cache_;
   CommitJournal journal_;
+  BufferPool buffers_{kSegmentBuffers};
   FlushScheduler flush_;
+  Compactor compactor_;
+  Scrubber scrubber_;
   std::map<TopicPartition, LogPtr> logs_;
   std::map<uint64_t, PartitionLogImpl*> by_number_;
   std::map<LogKey, LogPtr> by_key_;
@@ -170,6 +162,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   bool closing_ = false;
   bool closed_ = false;
   bool direct_io_ = false;
+  bool started_ = false;
   bool state_changed_ = false;
   bool dirs_changed_ = false;
   bool dirs_removed_ = false;
@@ -193,8 +186,6 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   std::vector<std::function<void(Status)>> store_done_;
   std::vector<std::string> doomed_dirs_;  // to be deleted
   std::shared_ptr<Deletion> deletion_;    // of the last of them
-  std::map<LogKey, LogPlan> plan_;
-  RecoveryReport* report_ = nullptr;
 };
 
 }  // namespace weir::log

@@ -7,7 +7,7 @@
 #include "base/util/topic_partition.h"
 #include "base/util/uuid.h"
 #include "log/commit_journal.h"
-#include "log/partition_log_impl.h"
+#include "log/recovery_point.h"
 
 namespace weir::log {
 
@@ -18,7 +18,7 @@ struct LogState {
   struct Log {
     TopicPartition tp;
     Uuid topic_id;
-    PartitionLogImpl::StoredState stored;
+    StoredLog stored;
   };
   uint64_t sequence = 0;
   bool clean = false;

@@ -11,6 +11,15 @@ Result<FilePos> OffsetIndex::lookup(Offset target) const {
   return above == entries_.begin() ? FilePos{0} : FilePos{(above - 1)->pos};
 }
 
+std::optional<OffsetIndex::Place> OffsetIndex::cut(FilePos begin, FilePos end, Offset up_to) const {
+  const auto first = entries_.begin() + static_cast<ptrdiff_t>(entries_below(begin + 1));
+  if (first == entries_.end() || base_ + first->relative >= up_to) return std::nullopt;
+  const auto behind = std::partition_point(first, entries_.end(),
+                                           [&](const Entry& e) { return e.pos <= end && base_ + e.relative < up_to; });
+  const Entry& last = behind == first ? *first : *(behind - 1);
+  return Place{base_ + last.relative, last.pos};
+}
+
 void OffsetIndex::append(Offset offset, FilePos pos) {
   CHECK(offset >= base_, "index entry below the segment", offset, base_);
   CHECK(offset - base_ <= INT32_MAX, "index entry does not fit", offset, base_);

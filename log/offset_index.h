@@ -1,4 +1,5 @@
 #pragma once
+#include <optional>
 #include <vector>
 
 #include "base/util/bytes.h"
@@ -8,7 +9,7 @@
 namespace weir::log {
 
 /// Sparse map from offset to file position for one segment, with about one entry per `index.interval.bytes`. Entries
-/// are Kafka's: (last offset of a batch, position where the batch begins). Pure; PartitionLogImpl writes the file.
+/// are Kafka's: (last offset of a batch, position where the batch begins). Pure; SegmentFiles writes the file.
 /// Layout: format.md §3. Invariant: offsets and positions increase.
 class OffsetIndex {
  public:
@@ -18,6 +19,13 @@ class OffsetIndex {
   /// Where to begin a scan for `target`: the position in the last entry at or below it; 0 if there is none. Errors:
   /// offset_out_of_range below the base.
   Result<FilePos> lookup(Offset target) const;
+  struct Place {
+    Offset offset = 0;  // last one of the batch that begins at `pos`
+    FilePos pos = 0;
+  };
+  /// Where to end a run of whole batches that begins at `begin`: at the last entry up to `end`, or else the first one
+  /// behind. nullopt if there is none with an offset below `up_to`.
+  std::optional<Place> cut(FilePos begin, FilePos end, Offset up_to) const;
   /// Preconditions (CHECKed): both are above those of the last entry, and the offset fits.
   void append(Offset offset, FilePos pos);
   /// Drops entries for batches that begin at or above `pos`.

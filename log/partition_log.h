@@ -12,6 +12,10 @@
 #include "base/util/uuid.h"
 #include "log/log_config.h"
 
+namespace weir::io {
+class FileReader;
+}
+
 namespace weir::log {
 
 class LogSet;
@@ -48,6 +52,17 @@ struct ReadResult {
   BufferChain batches;     // whole batches, verbatim; the first may begin below `from`
   Offset next_offset = 0;  // first offset after the last batch; `from` when empty
 };
+
+/// Whole batches in a segment's file. Any thread may read them, even after they were deleted.
+struct StoredBatches {
+  std::shared_ptr<io::FileReader> file;
+  FilePos pos = 0;
+  size_t size = 0;
+  /// Where to go on. The batch behind these may begin below it, but none of these reaches it.
+  Offset next_offset = 0;
+};
+/// Reads them into the first `size` bytes of `into`. Errors: corrupt_message, io_error; read() then tells more.
+Status read_stored(const StoredBatches& batches, Bytes into);
 
 struct EpochEnd {
   LeaderEpoch epoch = kNoLeaderEpoch;  // largest known epoch at or below the requested one; -1 if none
@@ -101,6 +116,9 @@ class PartitionLog {
   /// Calls `done` once: synchronously if the tail cache holds the range, otherwise when the disk read has ended.
   /// Errors: offset_out_of_range, corrupt_message, kafka_storage_error.
   virtual void read(const ReadRequest& request, std::function<void(Result<ReadResult>)> done) = 0;
+  /// Tells where the batches from `from` on are in a file, about `max_bytes`, for readers on other threads. The first
+  /// of them may end below `from`. None if they are in memory or too few: then use read().
+  virtual std::optional<StoredBatches> locate(const ReadRequest& /*request*/) { return std::nullopt; }
   /// Finds the first record below `up_to` with a timestamp at or above `timestamp`; timestamp -1 and offset -1 if there
   /// is none. May read the disk.
   virtual void offset_for_timestamp(WallMillis timestamp, Offset up_to,

@@ -3,8 +3,15 @@
 #include <algorithm>
 
 #include "base/util/check.h"
+#include "base/util/rng.h"
 
 namespace weir::log {
+
+int64_t roll_after_ms(const LogConfig& config, uint64_t seed) {
+  const int64_t jitter = std::min(config.segment_jitter_ms, config.segment_ms);
+  if (jitter <= 0) return config.segment_ms;
+  return config.segment_ms - static_cast<int64_t>(SplitMix64(seed).below(static_cast<uint64_t>(jitter)));
+}
 
 bool must_roll(const RollState& s, const LogConfig& config) {
   CHECK(s.append_bytes > 0, "an append of nothing");
@@ -15,9 +22,9 @@ bool must_roll(const RollState& s, const LogConfig& config) {
   if (s.index_bytes + 8 > config.segment_index_bytes || s.time_index_bytes + 24 > config.segment_index_bytes)
     return true;
   // By record time if the segment has timestamps, else by its age.
-  if (s.first_timestamp >= 0 && s.append_timestamp >= 0)
-    return s.append_timestamp - s.first_timestamp > config.segment_ms;
-  return s.segment_age_ms > config.segment_ms;
+  const int64_t roll_after = roll_after_ms(config, s.seed);
+  if (s.first_timestamp >= 0 && s.append_timestamp >= 0) return s.append_timestamp - s.first_timestamp > roll_after;
+  return s.segment_age_ms > roll_after;
 }
 
 Offset retention_start(const std::vector<SegmentInfo>& segments, Offset log_start, Offset high_watermark,

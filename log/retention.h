@@ -8,12 +8,15 @@ namespace weir::log {
 
 /// Input for the decision to roll the active segment before an append (Kafka LogSegment.shouldRoll).
 struct RollState {
+  uint64_t seed = 0;  // of the jitter: differs from segment to segment
   uint64_t segment_bytes = 0, append_bytes = 0;
   WallMillis first_timestamp = -1, append_timestamp = -1;
   int64_t segment_age_ms = 0;
   int64_t relative_offset = 0;  // of the append's last record
   uint64_t index_bytes = 0, time_index_bytes = 0;
 };
+/// segment.ms, less the segment's share of segment.jitter.ms.
+int64_t roll_after_ms(const LogConfig& config, uint64_t seed);
 bool must_roll(const RollState& state, const LogConfig& config);
 
 /// The log start offset that retention by time and size calls for: a segment's base, or the log end if nothing is to be

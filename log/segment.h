@@ -11,12 +11,14 @@ namespace weir::log {
 
 /// An open file that is closed with its last user, so that a read in flight survives the removal of the segment.
 struct OpenFile {
-  OpenFile(io::Disk& d, io::FileId i) : disk(d), id(i) {}
+  OpenFile(io::Disk& d, io::FileId i, bool without_cache) : disk(d), id(i), direct(without_cache) {}
   ~OpenFile() { disk.close(id); }
   OpenFile(const OpenFile&) = delete;
   OpenFile& operator=(const OpenFile&) = delete;
   io::Disk& disk;
   const io::FileId id;
+  const bool direct;
+  std::shared_ptr<io::FileReader> reader;  // once locate() has needed it
 };
 
 /// One segment of a log: offsets [base, end) in `size` bytes, of which `written` are in the file (the page cache) and
@@ -30,7 +32,8 @@ struct Segment {
   Offset records_end;  // of its last batch; `end` is higher if the log was truncated to a skipped offset
   uint64_t size = 0, written = 0, synced = 0;
   WallMillis created = 0;           // time of the first append, or when startup found the file
-  WallMillis last_append = 0;       // time of the last append, likewise: the age of records without a timestamp
+  WallMillis last_append = 0;       // time of the last append or, after a start, of the last write to the file: the age
+                                    // of records without a timestamp
   WallMillis first_timestamp = -1;  // max timestamp of the first batch, for rolling by time
   WallMillis max_timestamp = -1;
   Offset max_timestamp_offset = kNoOffset;  // last offset of the first batch that has it
@@ -48,6 +51,10 @@ struct Segment {
   OffsetIndex index;
   TimeIndex times;
   std::shared_ptr<OpenFile> file;  // .log, opened on demand
+  // Direct writes are whole blocks: `padded` if the file is longer than `written`, which only the newest segment may be
+  // after a crash. `last_block`: what the last block has of them; empty if that must be read from the file.
+  bool padded = false;
+  std::vector<uint8_t> last_block;
 
   /// Accounts for a batch appended at the end of the segment.
   void added(Offset last_offset, WallMillis batch_max_timestamp, uint64_t bytes, uint32_t index_interval_bytes);

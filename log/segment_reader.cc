@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <iterator>
 
 #include "base/util/diag.h"
 #include "log/batch.h"
@@ -8,8 +9,7 @@
 namespace weir::log {
 namespace {
 
-constexpr size_t kReadAhead = 64 * 1024;
-constexpr size_t kScanChunk = 256 * 1024;
+constexpr size_t kReadBytesMin = 64 * 1024;
 constexpr size_t kSearchChunk = 512 * 1024;
 constexpr Duration kSayCorruptEvery = std::chrono::minutes(1);
 
@@ -45,32 +45,41 @@ struct PartitionLogImpl::DiskRead : io::Completion {
   std::shared_ptr<OpenFile> file;
   ReadRequest request;
   ReadDone done;
-  Buffer buffer;
   FilePos pos = 0;
   uint64_t generation = 0;
-};
+  Buffer buffer = {};
+  size_t lead = 0;  // bytes of the buffer before `pos`: direct reads begin with a whole block
+  size_t size = 0;
 
-size_t PartitionLogImpl::segment_of(Offset offset) const {
-  auto above = std::upper_bound(segments_.begin(), segments_.end(), offset,
-                                [](Offset o, const SegmentPtr& s) { return o < s->base; });
-  CHECK(above != segments_.begin(), "an offset below the log", offset, segments_.front()->base);
-  return static_cast<size_t>(above - segments_.begin()) - 1;
-}
+  void start(io::Disk& disk, size_t bytes) {
+    size = bytes;
+    if (!file->direct) {
+      buffer = Buffer::allocate(size);
+      return disk.read(file->id, pos, buffer.mutable_bytes(), *this);
+    }
+    constexpr size_t kBlock = BufferPool::kAlignment;
+    lead = pos % kBlock;
+    buffer = Buffer::allocate((lead + size + kBlock - 1) / kBlock * kBlock, kBlock);
+    disk.read(file->id, pos - lead, buffer.mutable_bytes(), *this);
+  }
+  /// Leaves only what was asked for in the buffer.
+  void ended(size_t read) { buffer = buffer.slice(lead, std::min(size, read - std::min(read, lead))); }
+};
 
 void PartitionLogImpl::read(const ReadRequest& request, std::function<void(Result<ReadResult>)> done) {
   CHECK(done != nullptr, "a read nobody waits for");
   if (retired_ || host_.offline()) return done(Error(ErrorCode::kafka_storage_error, "read"));
-  if (request.from < log_start_ || request.from > log_end_offset()) {
+  if (request.from < contents_.start || request.from > contents_.end()) {
     return done(Error(ErrorCode::offset_out_of_range, "read",
-                      std::to_string(request.from) + " outside of [" + std::to_string(log_start_) + ", " +
-                          std::to_string(log_end_offset()) + "]"));
+                      std::to_string(request.from) + " outside of [" + std::to_string(contents_.start) + ", " +
+                          std::to_string(contents_.end()) + "]"));
   }
-  if (request.from >= std::min(request.up_to, log_end_offset())) {
+  if (request.from >= std::min(request.up_to, contents_.end())) {
     ReadResult empty;
     empty.next_offset = request.from;
     return done(std::move(empty));
   }
-  if (request.from >= tail_.start()) return done(read_tail(request));
+  if (request.from >= contents_.tail.start()) return done(read_tail(request));
   read_disk(request, std::move(done), 0);
 }
 
@@ -78,8 +87,8 @@ ReadResult PartitionLogImpl::read_tail(const ReadRequest& request) const {
   ReadResult out;
   out.next_offset = request.from;
   size_t left = request.max_bytes;
-  for (size_t i = tail_.find(request.from); i < tail_.size(); ++i) {
-    const TailEntry& e = tail_[i];
+  for (size_t i = contents_.tail.find(request.from); i < contents_.tail.size(); ++i) {
+    const TailEntry& e = contents_.tail[i];
     if (e.base_offset >= request.up_to) break;
     bool whole = e.base_offset >= request.from && e.end_offset <= request.up_to && e.bytes.size() <= left;
     if (whole) {
@@ -109,89 +118,76 @@ ReadResult PartitionLogImpl::read_tail(const ReadRequest& request) const {
   return out;
 }
 
-Status PartitionLogImpl::open_file(Segment& segment) {
-  if (segment.file) return {};
-  CHECK(!host_.memory_only(), "a file of a memory-only log");
-  io::Disk& disk = host_.runtime().disk();
-  if (!dir_made_) {
-    TRY(host_.before_directory_made());
-    TRY(disk.make_dirs(id_.dir));
-    TRY(write_metadata());
-    dir_made_ = dir_dirty_ = true;
-  }
-  TRY_ASSIGN(io::FileId id, open_named(file_name(segment)));
-  segment.file = std::make_shared<OpenFile>(disk, id);
-  if (segment.written == 0) dir_dirty_ = true;
-  return {};
-}
-
-Result<io::FileId> PartitionLogImpl::open_named(const std::string& name, io::OpenMode mode) {
-  return with_descriptors(host_, [&] { return host_.runtime().disk().open(name, mode); });
-}
-
-Result<std::vector<uint8_t>> PartitionLogImpl::read_named(const std::string& name) {
-  return with_descriptors(host_, [&] { return host_.runtime().disk().read_file(name); });
-}
-
-Status PartitionLogImpl::write_named(const std::string& name, FilePos at, ConstBytes bytes) {
-  io::Disk& disk = host_.runtime().disk();
-  TRY_ASSIGN(io::FileId file, open_named(name));
-  Status done = disk.write_now(file, at, bytes);
-  if (done) done = disk.truncate(file, at + bytes.size());
-  disk.close(file);
-  return done;
-}
-
-Status PartitionLogImpl::write_metadata() {
-  TRY(write_named(path(kMetadataName), 0, as_bytes(metadata_text())));
-  metadata_unsynced_ = true;
-  return {};
-}
-
-Status PartitionLogImpl::load_indexes(Segment& segment) {
-  if (segment.indexes_loaded) return {};
-  auto index = read_named(path(segment_file_name(segment.base, ".index")));
-  auto times = read_named(path(segment_file_name(segment.base, ".timeindex")));
-  if (!index && index.code() != ErrorCode::not_found) return index.error();
-  if (!times && times.code() != ErrorCode::not_found) return times.error();
-  segment.index = OffsetIndex::decode(segment.base, index ? ConstBytes(*index) : ConstBytes(), segment.written);
-  segment.times = TimeIndex::decode(segment.base, times ? ConstBytes(*times) : ConstBytes(), segment.end);
-  segment.index_on_disk = segment.index.entries();
-  segment.times_on_disk = segment.times.entries();
-  segment.indexes_loaded = true;
-  CHECK(segment.index.last_position() <= segment.written, "index reaches over its segment",
-        segment.index.last_position(), segment.written);
-  return {};
-}
-
 void PartitionLogImpl::read_disk(const ReadRequest& request, ReadDone done, size_t bytes_wanted) {
-  size_t i = segment_of(request.from);
-  Segment& s = *segments_[i];
+  size_t i = contents_.segment_of(request.from);
+  Segment& s = *contents_.segments[i];
   auto fail = [&](const Error& error) { done(Error(ErrorCode::kafka_storage_error, "read", error.message())); };
-  if (Status st = load_indexes(s); !st) return fail(st.error());
+  if (Status st = files_.load_indexes(s); !st) return fail(st.error());
   auto pos = s.index.lookup(request.from);
   CHECK(pos.ok(), "index lookup below its segment", request.from, s.base);
   if (*pos >= s.written) {
     // Only skipped offsets lie between here and the next segment or the tail.
     ReadRequest next = request;
-    next.from = i + 1 < segments_.size() ? segments_[i + 1]->base
-                                         : std::max(request.from + 1, std::min(tail_.start(), log_end_offset()));
+    next.from = i + 1 < contents_.segments.size()
+                    ? contents_.segments[i + 1]->base
+                    : std::max(request.from + 1, std::min(contents_.tail.start(), contents_.end()));
     return read(next, std::move(done));
   }
-  if (Status st = open_file(s); !st) return fail(st.error());
+  if (Status st = files_.open(s); !st) return fail(st.error());
   size_t want = std::max(
-      {kReadAhead, std::min<size_t>(request.max_bytes, 4u << 20) + config_.index_interval_bytes, bytes_wanted});
+      {kReadBytesMin, std::min<size_t>(request.max_bytes, 4u << 20) + config_.index_interval_bytes, bytes_wanted});
   auto* read = new DiskRead{{&PartitionLogImpl::on_disk_read},
                             shared_from_this(),
-                            segments_[i],
+                            contents_.segments[i],
                             s.file,
                             request,
                             std::move(done),
-                            {},
                             *pos,
-                            generation_};
-  read->buffer = Buffer::allocate(std::min<uint64_t>(want, s.written - *pos));
-  host_.runtime().disk().read(s.file->id, *pos, read->buffer.mutable_bytes(), *read);
+                            journal_.generation()};
+  read->start(host_.runtime().disk(), std::min<uint64_t>(want, s.written - *pos));
+}
+
+std::optional<StoredBatches> PartitionLogImpl::locate(const ReadRequest& request) {
+  // Damage is for read() to deal with.
+  if (retired_ || damaged_ || host_.offline() || host_.memory_only()) return std::nullopt;
+  if (request.from < contents_.start || request.from >= std::min(contents_.tail.start(), contents_.end()))
+    return std::nullopt;
+  const size_t i = contents_.segment_of(request.from);
+  Segment& s = *contents_.segments[i];
+  if (!files_.load_indexes(s) || !files_.open(s)) return std::nullopt;
+  const auto begin = s.index.lookup(request.from);
+  CHECK(begin.ok(), "index lookup below its segment", request.from, s.base);
+  StoredBatches out{nullptr, *begin, 0, 0};
+  const auto end = s.index.cut(*begin, *begin + request.max_bytes, request.up_to);
+  const bool whole = s.sealed && s.written == s.size && s.end <= request.up_to;
+  if (whole && (!end || s.size - *begin <= request.max_bytes)) {
+    out.size = s.size - *begin;
+    out.next_offset = i + 1 < contents_.segments.size() ? contents_.segments[i + 1]->base : s.end;
+  } else if (end && end->pos <= s.written) {
+    out.size = end->pos - *begin;
+    out.next_offset = end->offset;
+  } else {
+    return std::nullopt;
+  }
+  if (!s.file->reader) {
+    auto reader = host_.runtime().disk().reader(s.file->id);
+    if (!reader) return std::nullopt;
+    s.file->reader = std::move(*reader);
+  }
+  out.file = s.file->reader;
+  return out;
+}
+
+Status read_stored(const StoredBatches& batches, Bytes into) {
+  const Bytes bytes = into.first(batches.size);
+  TRY_ASSIGN(const size_t got, batches.file->read(batches.pos, bytes));
+  if (got < bytes.size()) return Error(ErrorCode::corrupt_message, "read", "the segment is too short");
+  for (size_t at = 0; at < bytes.size();) {
+    TRY_ASSIGN(const BatchHeader batch, frame_batch(bytes, at));
+    TRY(check_stored_batch(batch));
+    at += batch.size();
+  }
+  return {};
 }
 
 void PartitionLogImpl::on_disk_read(io::Completion& completion, int32_t result) noexcept {
@@ -207,13 +203,16 @@ void PartitionLogImpl::disk_read_done(DiskRead& r, int32_t result) {
     return r.done(Error(ErrorCode::kafka_storage_error, "read", error.message()));
   }
   if (retired_) return r.done(Error(ErrorCode::kafka_storage_error, "read", "the log was removed"));
-  // A truncation during the read may have changed what these positions mean.
-  if (r.generation != generation_ || r.request.from < log_start_) return read(r.request, std::move(r.done));
-  ConstBytes bytes = r.buffer.bytes().first(static_cast<size_t>(result));
+  // A truncation or compaction during the read may have changed what these positions mean.
+  if (r.generation != journal_.generation() || r.request.from < contents_.start || !contents_.has(r.segment))
+    return read(r.request, std::move(r.done));
+  const bool cut_off = static_cast<size_t>(result) < r.lead + r.size;  // the file ends before its last batch
+  r.ended(static_cast<size_t>(result));
+  const ConstBytes bytes = r.buffer.bytes();
   ReadResult out;
   out.next_offset = r.request.from;
   size_t at = 0, begin = 0, left = r.request.max_bytes;
-  bool full = false;
+  bool full = false, records = false;
   Result<BatchHeader> framed = ErrorCode::truncated;
   while (at < bytes.size()) {
     framed = frame_batch(bytes, at);
@@ -226,21 +225,24 @@ void PartitionLogImpl::disk_read_done(DiskRead& r, int32_t result) {
     full = b.base_offset() >= r.request.up_to || (b.size() > left && !(at == begin && r.request.at_least_one));
     if (full) break;
     if (Status whole = check_stored_batch(b); !whole) {
+      if (doubt_index(*r.segment, r.request.from, r.pos + at)) return read(r.request, std::move(r.done));
       note_damage(*r.segment, r.pos + at, whole.error());
       if (at == begin) return r.done(whole.error());
       full = true;
       break;
     }
+    records = records || b.record_count() > 0;
     left -= std::min(left, b.size());
     out.next_offset = b.end_offset();
     at += b.size();
   }
   if (at > begin) {
     out.batches.push_back(r.buffer.slice(begin, at - begin));
-    return r.done(std::move(out));
+    return records ? r.done(std::move(out)) : read_on(r.request, std::move(out), std::move(r.done));
   }
   if (full) return r.done(std::move(out));
   if (at < bytes.size() && framed.code() != ErrorCode::truncated) {
+    if (doubt_index(*r.segment, r.request.from, r.pos + at)) return read(r.request, std::move(r.done));
     note_damage(*r.segment, r.pos + at, framed.error());
     return r.done(framed.error());
   }
@@ -250,10 +252,12 @@ void PartitionLogImpl::disk_read_done(DiskRead& r, int32_t result) {
     size_t left_bytes = bytes.size() - at;
     size_t need = left_bytes >= BatchHeader::kLengthEnd
                       ? BatchHeader::kLengthEnd + load_be<uint32_t>(bytes.data() + at + 8)
-                      : kReadAhead;
+                      : kReadBytesMin;
     uint64_t room = r.segment->written - next_pos;
-    if (need > room && left_bytes >= BatchHeader::kLengthEnd) {
-      Error error(ErrorCode::corrupt_message, "read", "a batch reaches over its segment");
+    if (cut_off || (need > room && left_bytes >= BatchHeader::kLengthEnd)) {
+      if (doubt_index(*r.segment, r.request.from, next_pos)) return read(r.request, std::move(r.done));
+      Error error(ErrorCode::corrupt_message, "read",
+                  cut_off ? "the file ends before its last batch" : "a batch reaches over its segment");
       note_damage(*r.segment, next_pos, error);
       return r.done(error);
     }
@@ -263,26 +267,58 @@ void PartitionLogImpl::disk_read_done(DiskRead& r, int32_t result) {
                                r.file,
                                r.request,
                                std::move(r.done),
-                               {},
                                next_pos,
-                               generation_};
-    again->buffer = Buffer::allocate(std::min<uint64_t>(std::max(need, kReadAhead), room));
-    host_.runtime().disk().read(r.file->id, next_pos, again->buffer.mutable_bytes(), *again);
+                               journal_.generation()};
+    again->start(host_.runtime().disk(), std::min<uint64_t>(std::max(need, kReadBytesMin), room));
     return;
   }
   ReadRequest next = r.request;
-  size_t i = segment_of(r.segment->base);
-  next.from = i + 1 < segments_.size() ? segments_[i + 1]->base
-                                       : std::max(r.request.from + 1, std::min(tail_.start(), log_end_offset()));
+  size_t i = contents_.segment_of(r.segment->base);
+  next.from = i + 1 < contents_.segments.size()
+                  ? contents_.segments[i + 1]->base
+                  : std::max(r.request.from + 1, std::min(contents_.tail.start(), contents_.end()));
   read(next, std::move(r.done));
 }
 
+/// Goes on behind batches that compaction has emptied: librdkafka takes an answer without any record for a sign that
+/// the next one is too large.
+void PartitionLogImpl::read_on(ReadRequest request, ReadResult empty, ReadDone done) {
+  request.from = empty.next_offset;
+  if (request.from >= std::min(request.up_to, contents_.end())) return done(std::move(empty));
+  read(request, [empty = std::move(empty), done = std::move(done)](Result<ReadResult> next) mutable {
+    if (next && !next->batches.empty()) {
+      std::move(next->batches.begin(), next->batches.end(), std::back_inserter(empty.batches));
+      empty.next_offset = next->next_offset;
+    }
+    done(std::move(empty));
+  });
+}
+
+/// No sound batch begins at `at`. If only the index leads there, the index may be wrong: then the next read begins at
+/// an earlier entry.
+bool PartitionLogImpl::doubt_index(Segment& segment, Offset target, FilePos at) {
+  if (!segment.sealed || !segment.indexes_loaded || at == 0) return false;
+  const auto from = segment.index.lookup(target);
+  if (!from || *from != at) return false;
+  segment.index.truncate_to_position(at);
+  host_.check_soon(id_.tp, segment.base);
+  return true;
+}
+
+void PartitionLogImpl::set_listener(LogListener* listener) {
+  listener_ = listener;
+  // The scrubber may have found it while the node was still waiting for its metadata.
+  if (listener != nullptr && damaged_) tell_of_damage(Error(ErrorCode::corrupt_message, "scrubber"));
+}
+
+void PartitionLogImpl::tell_of_damage(const Error& why) {
+  host_.runtime().defer([self = shared_from_this(), why] {
+    if (self->listener_ != nullptr && self->damaged_) self->listener_->on_damaged(why);
+  });
+}
+
 void PartitionLogImpl::note_damage(const Segment& segment, FilePos at, const Error& why) {
-  if (!std::exchange(damaged_, true)) {
-    host_.runtime().defer([self = shared_from_this(), why] {
-      if (self->listener_ != nullptr && self->damaged_) self->listener_->on_damaged(why);
-    });
-  }
+  if (!std::exchange(damaged_, true)) tell_of_damage(why);
   const MonoTime now = host_.runtime().now();
   if (now < corrupt_said_next_) return;  // every read of every consumer gets here
   corrupt_said_next_ = now + kSayCorruptEvery;
@@ -290,43 +326,12 @@ void PartitionLogImpl::note_damage(const Segment& segment, FilePos at, const Err
       "{}: {} is damaged on disk at byte {}: {}. The records there cannot be read from this node. If another replica "
       "is "
       "in sync, it takes over and this node copies the partition from it; otherwise consumers cannot get past them",
-      id_.tp.to_string(), file_name(segment), at, why.message());
+      id_.tp.to_string(), files_.name_of(segment), at, why.message());
 }
 
-Status PartitionLogImpl::scan_file(Segment& segment, FilePos from, FilePos to, const OnBatch& fn) {
-  if (from >= to) return {};
-  TRY(open_file(segment));
-  Buffer buffer = Buffer::allocate(kScanChunk);
-  FilePos pos = from;
-  while (pos < to) {
-    size_t want = std::min<uint64_t>(buffer.size(), to - pos);
-    TRY_ASSIGN(size_t got, host_.runtime().disk().read_now(segment.file->id, pos, buffer.mutable_bytes().first(want)));
-    ConstBytes bytes = buffer.bytes().first(got);
-    size_t at = 0;
-    while (at < bytes.size()) {
-      auto framed = frame_batch(bytes, at);
-      if (framed.code() == ErrorCode::truncated) break;
-      if (!framed) return framed.error();
-      if (!fn(*framed, segment, pos + at)) return {};
-      at += framed->size();
-    }
-    if (at > 0) {
-      pos += at;
-      continue;
-    }
-    if (got < BatchHeader::kLengthEnd)
-      return Error(ErrorCode::corrupt_message, "segment scan", "the file ends inside of a batch");
-    size_t need = BatchHeader::kLengthEnd + load_be<uint32_t>(bytes.data() + 8);
-    if (need > to - pos || need <= buffer.size())
-      return Error(ErrorCode::corrupt_message, "segment scan", "the file ends inside of a batch");
-    buffer = Buffer::allocate(need);
-  }
-  return {};
-}
-
-Status PartitionLogImpl::for_each_batch(Offset from, Offset to, const OnBatch& fn) {
-  Offset cursor = std::max(from, segments_.front()->base);
-  to = std::min(to, log_end_offset());
+Status PartitionLogImpl::for_each_batch(Offset from, Offset to, const SegmentFiles::OnBatch& fn) {
+  Offset cursor = std::max(from, contents_.segments.front()->base);
+  to = std::min(to, contents_.end());
   bool stopped = false;
   auto visit = [&](BatchHeader b, Segment& s, FilePos pos) {
     if (b.end_offset() <= cursor) return true;
@@ -334,20 +339,21 @@ Status PartitionLogImpl::for_each_batch(Offset from, Offset to, const OnBatch& f
     cursor = b.end_offset();
     return true;
   };
-  while (!stopped && cursor < to && cursor < tail_.start()) {
-    size_t i = segment_of(cursor);
-    Segment& s = *segments_[i];
-    TRY(load_indexes(s));
+  while (!stopped && cursor < to && cursor < contents_.tail.start()) {
+    size_t i = contents_.segment_of(cursor);
+    Segment& s = *contents_.segments[i];
+    TRY(files_.load_indexes(s));
     TRY_ASSIGN(FilePos pos, s.index.lookup(cursor));
-    TRY(scan_file(s, pos, std::min(s.written, s.size), visit));
+    TRY(files_.scan(s, pos, std::min(s.written, s.size), visit));
     if (stopped) return {};
-    Offset next = i + 1 < segments_.size() ? segments_[i + 1]->base : std::min(tail_.start(), to);
-    cursor = std::max({cursor, std::min(next, tail_.start())});
+    Offset next = i + 1 < contents_.segments.size() ? contents_.segments[i + 1]->base
+                                                    : std::min(contents_.tail.start(), to);
+    cursor = std::max({cursor, std::min(next, contents_.tail.start())});
     if (cursor < next && cursor < to && s.written >= s.size) cursor = next;
   }
-  for (size_t i = tail_.find(cursor); i < tail_.size() && !stopped && cursor < to; ++i) {
-    const TailEntry& e = tail_[i];
-    Segment& s = *segments_[segment_of(e.base_offset)];
+  for (size_t i = contents_.tail.find(cursor); i < contents_.tail.size() && !stopped && cursor < to; ++i) {
+    const TailEntry& e = contents_.tail[i];
+    Segment& s = *contents_.segments[contents_.segment_of(e.base_offset)];
     for (size_t at = 0; at < e.bytes.size() && !stopped; at += BatchHeader(e.bytes.data() + at).size())
       visit(BatchHeader(e.bytes.data() + at), s, e.pos + at);
   }
@@ -367,28 +373,28 @@ void PartitionLogImpl::offset_for_timestamp(WallMillis timestamp, Offset up_to,
                                             std::function<void(Result<TimestampOffset>)> done) {
   auto search = std::make_shared<TimestampSearch>();
   search->target = timestamp;
-  search->up_to = std::min(up_to, log_end_offset());
+  search->up_to = std::min(up_to, contents_.end());
   search->done = std::move(done);
   size_t i = 0;
-  while (i < segments_.size() && segments_[i]->max_timestamp < timestamp) ++i;
-  if (i == segments_.size()) return search->done(TimestampOffset{});
-  if (Status loaded = load_indexes(*segments_[i]); !loaded)
+  while (i < contents_.segments.size() && contents_.segments[i]->max_timestamp < timestamp) ++i;
+  if (i == contents_.segments.size()) return search->done(TimestampOffset{});
+  if (Status loaded = files_.load_indexes(*contents_.segments[i]); !loaded)
     return search->done(Error(ErrorCode::kafka_storage_error, "time index", loaded.error().message()));
-  search->cursor = std::max(log_start_, segments_[i]->times.lookup(timestamp));
+  search->cursor = std::max(contents_.start, contents_.segments[i]->times.lookup(timestamp));
   search_step(search);
 }
 
 void PartitionLogImpl::offset_of_max_timestamp(std::function<void(Result<TimestampOffset>)> done) {
   auto search = std::make_shared<NewestSearch>();
-  for (const auto& s : segments_) {
-    if (s->max_timestamp_offset >= log_start_) search->newest = std::max(search->newest, s->max_timestamp);
+  for (const auto& s : contents_.segments) {
+    if (s->max_timestamp_offset >= contents_.start) search->newest = std::max(search->newest, s->max_timestamp);
   }
   search->log = shared_from_this();
   search->done = std::move(done);
   // If the log start has passed the largest timestamp in its segment, another record there may now have the largest.
-  const Segment& first = *segments_[segment_of(log_start_)];
-  search->cursor = log_start_;
-  search->end = first.max_timestamp_offset < log_start_ ? first.end : log_start_;
+  const Segment& first = *contents_.segments[contents_.segment_of(contents_.start)];
+  search->cursor = contents_.start;
+  search->end = first.max_timestamp_offset < contents_.start ? first.end : contents_.start;
   search->step(search);
 }
 
@@ -402,11 +408,11 @@ void PartitionLogImpl::search_step(const std::shared_ptr<TimestampSearch>& searc
         BatchHeader b(chunk.data() + at);
         at += b.size();
         if (b.max_timestamp() < search->target) continue;
-        auto found = first_record_at(b, search->target, std::max(self->log_start_, search->cursor));
+        auto found = first_record_at(b, search->target, std::max(self->contents_.start, search->cursor));
         if (!found) return search->done(found.error());
         if (found->offset == kNoOffset) continue;
         if (found->offset >= search->up_to) return search->done(TimestampOffset{});
-        found->leader_epoch = self->epochs_.epoch_of(found->offset).value_or(kNoLeaderEpoch);
+        found->leader_epoch = self->contents_.epochs.epoch_of(found->offset).value_or(kNoLeaderEpoch);
         return search->done(*found);
       }
     }

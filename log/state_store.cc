@@ -35,9 +35,10 @@ LogState LogSetImpl::gather_state() {
   s.incarnation = state_.incarnation;
   s.cells = cells_;
   for (const LogPtr& log : listed_logs()) {
-    s.logs.push_back({log->topic_partition(),
-                      log->topic_id(),
-                      {log->recovery_point(), log->log_start_to_store(), log->high_watermark_checkpoint()}});
+    s.logs.push_back(
+        {log->topic_partition(),
+         log->topic_id(),
+         {log->store().recovery_point(), log->store().log_start_to_store(), log->high_watermark_checkpoint()}});
   }
   return s;
 }
@@ -85,7 +86,7 @@ void LogSetImpl::begin_state_write() {
     if (*write.alive) write.set->state_write_step(result);
   };
   state_write_ = std::move(w);
-  for (const LogPtr& log : state_write_->logs) log->point_storing();
+  for (const LogPtr& log : state_write_->logs) log->store().point_storing();
   // A recovery point depends on its segment, so the directory names on the way to it are synced first.
   if (std::exchange(dirs_changed_, false)) {
     state_write_->step = StateWrite::Step::names;
@@ -136,7 +137,7 @@ void LogSetImpl::end_state_write(Status result) {
   else if (waits)
     note_full(result.error());
   auto alive = alive_;
-  for (const LogPtr& log : w->logs) log->point_stored(result.ok());
+  for (const LogPtr& log : w->logs) log->store().point_stored(result.ok());
   for (auto& done : w->waiting) {
     done(result);
     if (!*alive) return;
@@ -152,13 +153,13 @@ Status LogSetImpl::write_state_now() {
   std::vector<LogPtr> logs = listed_logs();
   io::FileId file = state_files_[s.sequence % 2];
   CHECK(file >= 0, "the state files are not open");
-  for (const LogPtr& log : logs) log->point_storing();
+  for (const LogPtr& log : logs) log->store().point_storing();
   std::vector<uint8_t> bytes = s.encode();
   TRY(runtime_.disk().write_now(file, 0, bytes));
   TRY(runtime_.disk().sync_now(file));
   state_ = std::move(s);
   state_changed_ = false;
-  for (const LogPtr& log : logs) log->point_stored(true);
+  for (const LogPtr& log : logs) log->store().point_stored(true);
   return {};
 }
 

@@ -21,6 +21,12 @@ void TailEntries::pop_front() {
   entries_.pop_front();
 }
 
+size_t TailEntries::drop_below(Offset start) {
+  const uint64_t before = bytes_;
+  while (!entries_.empty() && entries_.front().end_offset <= start) pop_front();
+  return before - bytes_;
+}
+
 size_t TailEntries::truncate_to(Offset end) {
   size_t dropped = 0;
   while (!entries_.empty() && entries_.back().end_offset > end) {

@@ -25,6 +25,8 @@ class TailEntries {
   void pop_front();
   /// Drops what lies at or above `end`, cutting through an entry at a batch boundary. Returns the bytes dropped.
   size_t truncate_to(Offset end);
+  /// Drops the entries that end at or below `start`. Returns their bytes.
+  size_t drop_below(Offset start);
   void clear() { entries_.clear(), bytes_ = 0; }
 
   bool empty() const { return entries_.empty(); }

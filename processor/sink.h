@@ -118,6 +118,8 @@ class Sink {
 
   /// Why rows have to wait, for people; "" if they do not.
   virtual std::string waiting_for() const { return {}; }
+  /// How many rows of this output a system outside the cluster has refused for good since this host began.
+  virtual int64_t refused_rows(const std::string& /*topic*/) const { return 0; }
 
   virtual void close() = 0;
 };

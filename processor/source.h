@@ -13,6 +13,16 @@ namespace weir::processor {
 
 class SharedRecords;
 
+/// Record batches in a file, which the job's workers read by themselves.
+class StoredBatches {
+ public:
+  virtual ~StoredBatches() = default;
+  virtual size_t size() const = 0;
+  /// Reads them into `into`, which has size() bytes. On any thread. After an error they can only be fetched.
+  virtual Status read(Bytes into) = 0;
+  WallMillis newest_timestamp = -1;  // of the records, once they were read
+};
+
 struct PartitionBounds {
   Offset log_start_offset = 0;
   Offset high_watermark = 0;
@@ -52,6 +62,8 @@ class Source {
     std::vector<std::shared_ptr<SharedRecords>> shared = {};  // by buffer, or empty; null: no other job gets it
     Buffer rows = {};                                         // scan() may give these instead of `buffers`
     BrokerId scanned_by = kNoBroker;                          // the node that they come from
+    std::vector<std::shared_ptr<StoredBatches>> stored = {};  // or scan() gives these
+    Offset stored_next = 0;  // where to read on behind them: an offset in the next batch
   };
   /// Reads about `bytes_max` bytes of batches, but at least one batch, from `from` up to the high watermark. If there
   /// are none yet, the result waits until the high watermark moves: no polling. At most one call per partition may be
@@ -66,7 +78,7 @@ class Source {
     Offset end_offset = -1;  // -1: no end
   };
   /// Like fetch(), but the partition's leader may read the records for the job, and give it their rows
-  /// (job/scanned_rows.h). They have not been checked yet.
+  /// (job/scanned_rows.h), which have not been checked yet. Or the records are in a file here, and the job reads them.
   virtual void scan(const Scan& /*scan*/, const std::string& topic, const Uuid& id, PartitionId partition, Offset from,
                     size_t bytes_max, FetchDone done) {
     fetch(topic, id, partition, from, bytes_max, std::move(done));

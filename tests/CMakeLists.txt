@@ -16,7 +16,7 @@ add_subdirectory(sql)
 add_subdirectory(promql)
 weir_test(weir_broker_tests DIRS broker broker/net broker/api broker/group DEPS weir_broker weir_sim)
 weir_test(weir_jobs_tests DIRS broker/main broker/main/jobs DEPS weir_jobs)
-weir_test(weir_monitor_tests DIRS broker/main/monitor DEPS weir_main weir_sim)
+weir_test(weir_monitor_tests DIRS broker/main/monitor broker/main/events DEPS weir_main weir_sim)
 weir_test(weir_fetch_tests DIRS broker/fetch SOURCES broker/fetch/replica_cluster.cc DEPS weir_broker weir_sim_io)
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/web/CMakeLists.txt)
   add_subdirectory(web)
@@ -29,7 +29,7 @@ add_subdirectory(e2e)
 add_subdirectory(tools)
 add_subdirectory(tidy)
 
-# Whole clusters by seed: a fixed set that has to hold, and a thousand that no other state of the tree has seen. A seed that fails is told with the command that
+# Whole clusters by seed: a fixed set that has to hold, and hundreds that no other state of the tree has seen. A seed that fails is told with the command that
 # repeats it. Both keep two cores busy, as a cluster of the end-to-end tests does: on a small machine they take turns, on a large one they run side by side.
 add_test(NAME sim.fixed_seeds COMMAND $<TARGET_FILE:weir> sim --seed 500000 --runs 190 --jobs 2 --quiet)
 set_tests_properties(sim.fixed_seeds PROPERTIES LABELS sim TIMEOUT 1200 PROCESSORS 2)

@@ -19,14 +19,7 @@ void handle_alerts(const HttpRequest& request, std::string_view path, std::strin
   if (!reads && !request.body.empty() && !type.starts_with("application/json") && !type.starts_with("application/yaml"))
     return done(error_reply(415, "invalid_request", "the body must be application/json or application/yaml"));
   AlertCall call{reads ? "GET" : request.method, path_decode(path), query_value(query, "file"), request.body};
-  backend.alerts(std::move(call), [loop = std::move(loop), done = std::move(done)](AlertReply reply) {
-    loop->post([done, reply = std::move(reply)] {
-      HttpReply http;
-      http.status = reply.status;
-      http.body = reply.json;
-      done(std::move(http));
-    });
-  });
+  backend.alerts(std::move(call), reply_on(std::move(loop), std::move(done)));
 }
 
 }  // namespace weir::web

@@ -94,9 +94,18 @@ struct AlertCall {
   std::string name;          // of a rule file: `?file=NAME`
   std::string body;
 };
-struct AlertReply {
+struct JsonReply {
   int status = 200;
   std::string json;
+};
+
+/// A request for the events of an entity: a key of a topic (web/event_routes.h).
+struct EventCall {
+  bool write = false;
+  bool snapshot = false;  // stores one, or reads the newest one and the events since
+  std::string topic, key;
+  std::optional<int64_t> after, limit;  // for reading
+  std::string body;
 };
 
 template <class View>
@@ -142,9 +151,14 @@ class Backend {
     done(Error(ErrorCode::unsupported, "web", "this node takes no metrics"));
   }
 
-  virtual void alerts(AlertCall call, std::function<void(AlertReply)> done) {
+  virtual void alerts(AlertCall call, std::function<void(JsonReply)> done) {
     (void)call;
     done({501, R"({"error":{"code":"unsupported","message":"this node has no alerts"}})"});
+  }
+
+  virtual void events(EventCall call, std::function<void(JsonReply)> done) {
+    (void)call;
+    done({501, R"({"error":{"code":"unsupported","message":"this node keeps no events"}})"});
   }
 };
 

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "web/alert_routes.h"
+#include "web/event_routes.h"
 #include "web/json_writer.h"
 #include "web/prom/prom_api.h"
 #include "web/requests.h"
@@ -90,6 +91,17 @@ std::pair<std::string_view, std::string_view> split(std::string_view path) {
 
 }  // namespace
 
+std::function<void(JsonReply)> reply_on(std::shared_ptr<Loop> loop, std::function<void(HttpReply)> done) {
+  return [loop = std::move(loop), done = std::move(done)](JsonReply reply) {
+    loop->post([done, reply = std::move(reply)] {
+      HttpReply http;
+      http.status = reply.status;
+      http.body = reply.json;
+      done(std::move(http));
+    });
+  };
+}
+
 HttpReply error_reply(int status, std::string_view code, std::string_view message) {
   HttpReply reply = json_reply(error_json(code, message));
   reply.status = status;
@@ -142,6 +154,7 @@ void Routes::handle(const HttpRequest& request, Done done) {
     return handle_prom(request, path, query, backend_, loop_, std::move(done));
   }
   if (is_alert_path(path)) return handle_alerts(request, path, query, backend_, rules_, loop_, std::move(done));
+  if (is_event_path(path)) return handle_events(request, path, query, backend_, rules_, loop_, std::move(done));
   if (request.method == "GET" || request.method == "HEAD") return get(request, path, query, std::move(done));
   if (request.method == "POST" || request.method == "DELETE") return write(request, path, std::move(done));
   HttpReply reply = error_reply(405, "invalid_request", "only GET, HEAD, POST and DELETE are served");
@@ -216,7 +229,7 @@ void Routes::get_v1(std::string_view path, std::string_view query, Done done) {
     }));
   }
   if (what == "dashboard" && rest.empty()) {
-    return backend_.alerts({"GET", "/v1/alerts/latest", "", ""}, [this, done](AlertReply alerts) {
+    return backend_.alerts({"GET", "/v1/alerts/latest", "", ""}, [this, done](JsonReply alerts) {
       loop_->post([this, done, alerts = std::move(alerts)] {
         done(json_reply(hub_.series().dashboard(alerts.status == 200 ? alerts.json : "[]")));
       });
@@ -302,7 +315,11 @@ void Routes::push_metrics(const HttpRequest& request, std::string_view path, Don
   const Format format = push.format;
   backend_.push_metrics(std::move(push), [loop = loop_, format, done = std::move(done)](Result<size_t> result) {
     loop->post([format, done, result = std::move(result)] {
-      if (!result) return done(error_reply_of(result.error()));
+      if (!result) {
+        // The general text of a code is about records: senders need to know what is wrong with their metrics.
+        const Error& e = result.error();
+        return done(error_reply(status_of(e), error_name(e.code), e.detail.empty() ? e.message() : e.detail));
+      }
       const std::string samples = std::to_string(*result);
       if (format == Format::json) return done(json_reply("{\"samples\":" + samples + "}"));
       if (format == Format::otlp) return done({200, "application/x-protobuf", "", nullptr, {}});

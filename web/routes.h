@@ -58,6 +58,8 @@ class Routes {
 };
 
 HttpReply error_reply(int status, std::string_view code, std::string_view message);
+/// For the backend: takes its reply on any thread, and gives it to `done` on the web thread.
+std::function<void(JsonReply)> reply_on(std::shared_ptr<Loop> loop, std::function<void(HttpReply)> done);
 /// Decode escapes such as "%20"; malformed ones are left as they are. A "+" is a plain character in a path (RFC 3986
 /// §3.3) and a space only in a query, as forms write it.
 std::string path_decode(std::string_view text);

@@ -47,6 +47,7 @@ struct NodeView {
   std::optional<int32_t> replicas;             // partitions it holds
   std::optional<std::string> storage_problem;  // why it cannot write now ("disk full"); others lead meanwhile
   std::optional<int32_t> damaged_replicas;     // with unreadable records that are not yet replaced by another replica's
+  std::optional<int32_t> sole_damaged;         // of these, without another replica in sync to copy from
 
   template <class V>
   void fields(V& v) const {
@@ -59,7 +60,7 @@ struct NodeView {
     v.field("bytes_out_rate", bytes_out_rate).field("requests_rate", requests_rate);
     v.field("produce_p99_ms", produce_p99_ms).field("sync_p99_ms", sync_p99_ms).field("connections", connections);
     v.field("leaders", leaders).field("replicas", replicas).field("storage_problem", storage_problem);
-    v.field("damaged_replicas", damaged_replicas);
+    v.field("damaged_replicas", damaged_replicas).field("sole_damaged", sole_damaged);
   }
 };
 
@@ -205,6 +206,7 @@ enum class EventKind : uint8_t {
   topic_deleted,
   job_state,
   log_dir_offline,
+  replica_damaged,
   other,
 };
 
@@ -370,6 +372,7 @@ struct JobView {
   std::optional<double> rows_out_rate;
   std::optional<int64_t> late_rows;
   std::optional<int64_t> dropped_rows;  // could not be parsed in the table's format
+  std::optional<int64_t> refused_rows;  // by systems outside the cluster, and not the end of the job
   std::optional<int64_t> state_bytes;
   std::optional<int64_t> state_keys;
   std::optional<int64_t> checkpoints;
@@ -393,7 +396,8 @@ struct JobView {
     v.field("output_topic", output_topic).field("inputs", inputs).field("watermark_ms", watermark_ms);
     v.field("created_ms", created_ms).field("started_ms", started_ms).field("rows_in", rows_in);
     v.field("rows_out", rows_out).field("rows_in_rate", rows_in_rate).field("rows_out_rate", rows_out_rate);
-    v.field("late_rows", late_rows).field("dropped_rows", dropped_rows).field("state_bytes", state_bytes);
+    v.field("late_rows", late_rows).field("dropped_rows", dropped_rows).field("refused_rows", refused_rows);
+    v.field("state_bytes", state_bytes);
     v.field("state_keys", state_keys).field("checkpoints", checkpoints);
     v.field("last_checkpoint_ms", last_checkpoint_ms).field("checkpoint_duration_ms", checkpoint_duration_ms);
     v.field("emit_p50_ms", emit_p50_ms).field("emit_p99_ms", emit_p99_ms).field("guarantee", guarantee);

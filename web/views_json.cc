@@ -101,6 +101,8 @@ std::string_view event_kind_name(EventKind kind) {
       return "job_state";
     case EventKind::log_dir_offline:
       return "log_dir_offline";
+    case EventKind::replica_damaged:
+      return "replica_damaged";
     case EventKind::other:
       break;
   }

@@ -107,7 +107,8 @@ std::optional<Effective> set_broker_value(const std::string& name, const Layers&
   };
   static constexpr Older kOlder[] = {{"log.retention.ms", "log.retention.minutes", 60'000},
                                      {"log.retention.ms", "log.retention.hours", 3'600'000},
-                                     {"log.roll.ms", "log.roll.hours", 3'600'000}};
+                                     {"log.roll.ms", "log.roll.hours", 3'600'000},
+                                     {"log.roll.jitter.ms", "log.roll.jitter.hours", 3'600'000}};
   for (const Older& o : kOlder) {
     if (name != o.name) continue;
     if (auto* v = lookup(layers.file, o.older)) {
@@ -200,7 +201,7 @@ const KeyInfo* find_topic_key(std::string_view name) {
 
 Status validate(const KeyInfo& key, std::string_view value) {
   value = trim(value);
-  int64_t integer = 0;
+  long double number = 0;  // exact for every Long
   switch (key.type) {
     case ValueType::Bool:
       if (value != "true" && value != "false")
@@ -213,12 +214,15 @@ Status validate(const KeyInfo& key, std::string_view value) {
         return bad_value(key, value,
                          key.type == ValueType::Int ? "Not a number of type INT" : "Not a number of type LONG");
       }
-      integer = *v;
+      number = static_cast<long double>(*v);
       break;
     }
-    case ValueType::Double:
-      if (!to_double(value)) return bad_value(key, value, "Not a number of type DOUBLE");
+    case ValueType::Double: {
+      auto v = to_double(value);
+      if (!v) return bad_value(key, value, "Not a number of type DOUBLE");
+      number = *v;
       break;
+    }
     case ValueType::String:
     case ValueType::List:
     case ValueType::Password:
@@ -228,9 +232,9 @@ Status validate(const KeyInfo& key, std::string_view value) {
     case Check::Kind::any:
       break;
     case Check::Kind::range:
-      if (integer < key.check.low)
+      if (!(number >= static_cast<long double>(key.check.low)))
         return bad_value(key, value, fmt::format("Value must be at least {}", key.check.low));
-      if (integer > key.check.high)
+      if (number > static_cast<long double>(key.check.high))
         return bad_value(key, value, fmt::format("Value must be no more than {}", key.check.high));
       break;
     case Check::Kind::one_of:
@@ -339,9 +343,6 @@ Result<BrokerConfig> make_broker_config(const Values& values, std::vector<std::s
   assign(config.identifier, effective_broker_value(*find_broker_key(dotted(#identifier)), layers).value);
 #include "base/config/keys.def"
   if (config.node_id < 0) config.node_id = config.broker_id;
-  const auto& policy = config.log_cleanup_policy;
-  if (std::find(policy.begin(), policy.end(), "compact") != policy.end())
-    warnings.push_back("log.cleanup.policy=compact: records are not compacted yet");
   if (config.log_dirs.size() > 1) {
     return Error(ErrorCode::invalid_config, "config",
                  fmt::format("log.dirs: {} directories are given, but a node keeps everything in one; name one of them "

@@ -46,6 +46,9 @@ constexpr Check one_of(const char* options) { return {Check::Kind::one_of, 0, 0,
 /// A Kafka key of which only one value is supported yet: the others are refused, not ignored.
 constexpr Check only(const char* option, const char* why) { return {Check::Kind::one_of, 0, 0, option, why}; }
 constexpr Check all_of(const char* options) { return {Check::Kind::all_of, 0, 0, options}; }
+/// Why weir.flush cannot be `interval`.
+inline constexpr const char* kNoFlushInterval =
+    "all records are synced together every few milliseconds anyway, so there is no longer interval to choose";
 /// A Kafka key that has no effect here: every value but the default is refused, with the reason.
 constexpr Check without_effect(const char* why) { return {Check::Kind::default_only, 0, 0, "", why}; }
 

@@ -1,4 +1,5 @@
 #pragma once
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,13 +17,22 @@ using FileId = int32_t;
 enum class OpenMode {
   read_only,
   read_write,         // created if missing
-  read_write_direct,  // O_DIRECT: positions, sizes and addresses in multiples of 4096
+  read_write_direct,  // O_DIRECT: positions, sizes and addresses in multiples of 4096, but for blocking reads
 };
 
 struct DirEntry {
   std::string name;
   bool is_directory = false;
   uint64_t size = 0;
+  WallMillis modified = 0;  // when the file was last written
+};
+
+/// Reads one open file, from any thread, even after the file was closed or deleted.
+class FileReader {
+ public:
+  virtual ~FileReader() = default;
+  /// A blocking call. Fewer bytes than requested: end of file. Errors: io_error.
+  virtual Result<size_t> read(FilePos pos, Bytes into) = 0;
 };
 
 /// Files. The hot path (read, write, sync) is asynchronous. What happens at startup, on roll or on delete is a blocking
@@ -34,7 +44,7 @@ class Disk {
   virtual ~Disk() = default;
 
   // --- asynchronous, any number at once; completion.result: bytes transferred, or -errno. The implementation completes
-  // short writes.
+  // short transfers; a read is only short at the end of the file.
   virtual void read(FileId file, FilePos pos, Bytes into, Completion& completion) = 0;
   /// Buffered write: in the page cache when done, not durable.
   virtual void write(FileId file, FilePos pos, ConstBytes bytes, Completion& completion) = 0;
@@ -62,6 +72,8 @@ class Disk {
   virtual Result<bool> is_in_place(FileId file) = 0;
   virtual Status truncate(FileId file, uint64_t size) = 0;
   virtual Result<size_t> read_now(FileId file, FilePos pos, Bytes into) = 0;  // fewer bytes than requested: end of file
+  /// It has a file descriptor of its own.
+  virtual Result<std::shared_ptr<FileReader>> reader(FileId file) = 0;
   virtual Status write_now(FileId file, FilePos pos, ConstBytes bytes) = 0;
   virtual Status sync_now(FileId file) = 0;
   virtual Result<std::vector<DirEntry>> list(const std::string& dir) = 0;

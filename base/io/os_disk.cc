@@ -7,7 +7,9 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
+#include <cstring>
 #include <filesystem>
 
 #include "base/util/check.h"
@@ -17,6 +19,54 @@ namespace weir::io {
 namespace {
 Error last_error(const char* where, const std::string& path) { return error_of_errno(-errno, where, path); }
 Error not_open(const char* where) { return Error(ErrorCode::closed, where, "the file is not open"); }
+
+Result<size_t> read_all(int fd, FilePos pos, Bytes into, const std::string& path) {
+  size_t done = 0;
+  while (done < into.size()) {
+    const ssize_t n = ::pread(fd, into.data() + done, into.size() - done, static_cast<off_t>(pos + done));
+    if (n < 0 && errno == EINTR) continue;
+    if (n < 0) return last_error("read", path);
+    if (n == 0) break;
+    done += static_cast<size_t>(n);
+  }
+  return done;
+}
+
+/// Reads any range of a direct file, by way of a buffer of the thread.
+Result<size_t> read_direct(int fd, FilePos pos, Bytes into, const std::string& path) {
+  constexpr size_t kBlock = 4096, kChunk = 1 << 20;
+  thread_local Buffer chunk = Buffer::allocate(kChunk, kBlock);
+  size_t done = 0;
+  while (done < into.size()) {
+    const FilePos from = (pos + done) / kBlock * kBlock;
+    const size_t lead = pos + done - from;
+    const size_t want = std::min(kChunk, (lead + into.size() - done + kBlock - 1) / kBlock * kBlock);
+    const ssize_t n = ::pread(fd, chunk.data(), want, static_cast<off_t>(from));
+    if (n < 0 && errno == EINTR) continue;
+    if (n < 0) return last_error("read", path);
+    const size_t got = static_cast<size_t>(n);
+    if (got <= lead) break;
+    const size_t part = std::min(got - lead, into.size() - done);
+    std::memcpy(into.data() + done, chunk.data() + lead, part);
+    done += part;
+    if (got < want) break;  // the end of the file
+  }
+  return done;
+}
+
+class OsFileReader final : public FileReader {
+ public:
+  OsFileReader(int fd, std::string path, bool direct) : fd_(fd), path_(std::move(path)), direct_(direct) {}
+  ~OsFileReader() override { ::close(fd_); }
+  Result<size_t> read(FilePos pos, Bytes into) override {
+    return direct_ ? read_direct(fd_, pos, into, path_) : read_all(fd_, pos, into, path_);
+  }
+
+ private:
+  const int fd_;
+  const std::string path_;
+  const bool direct_;
+};
 }  // namespace
 
 OsDisk::~OsDisk() {
@@ -65,7 +115,7 @@ Result<FileId> OsDisk::open(const std::string& path, OpenMode mode) {
     ::close(fd);
     return error_of_errno(-EISDIR, "open", path);
   }
-  return add(fd, path);
+  return add(fd, path, mode == OpenMode::read_write_direct);
 }
 
 FileId OsDisk::open_dir(const std::string& dir) {
@@ -73,10 +123,11 @@ FileId OsDisk::open_dir(const std::string& dir) {
   return fd < 0 ? -errno : add(fd, dir);
 }
 
-FileId OsDisk::add(int fd, const std::string& path) {
+FileId OsDisk::add(int fd, const std::string& path, bool direct) {
   auto file = std::make_unique<File>();
   file->fd = fd;
   file->path = path;
+  file->direct = direct;
   return files_.add(std::move(file));
 }
 
@@ -117,15 +168,15 @@ Status OsDisk::truncate(FileId id, uint64_t size) {
 Result<size_t> OsDisk::read_now(FileId id, FilePos pos, Bytes into) {
   File* file = find_open(id);
   if (!file) return not_open("read");
-  size_t done = 0;
-  while (done < into.size()) {
-    const ssize_t n = ::pread(file->fd, into.data() + done, into.size() - done, static_cast<off_t>(pos + done));
-    if (n < 0 && errno == EINTR) continue;
-    if (n < 0) return last_error("read", file->path);
-    if (n == 0) break;
-    done += static_cast<size_t>(n);
-  }
-  return done;
+  return file->direct ? read_direct(file->fd, pos, into, file->path) : read_all(file->fd, pos, into, file->path);
+}
+
+Result<std::shared_ptr<FileReader>> OsDisk::reader(FileId id) {
+  File* file = find_open(id);
+  if (!file) return not_open("read");
+  const int fd = ::fcntl(file->fd, F_DUPFD_CLOEXEC, 0);
+  if (fd < 0) return last_error("read", file->path);
+  return std::shared_ptr<FileReader>(std::make_shared<OsFileReader>(fd, file->path, file->direct));
 }
 
 Status OsDisk::write_now(FileId id, FilePos pos, ConstBytes bytes) {
@@ -159,8 +210,8 @@ Result<std::vector<DirEntry>> OsDisk::list(const std::string& dir) {
     if (name == "." || name == "..") continue;
     struct stat st;
     if (::fstatat(::dirfd(handle), entry->d_name, &st, 0) != 0) continue;  // removed meanwhile
-    out.push_back(
-        {std::string(name), S_ISDIR(st.st_mode), S_ISDIR(st.st_mode) ? 0 : static_cast<uint64_t>(st.st_size)});
+    out.push_back({std::string(name), S_ISDIR(st.st_mode), S_ISDIR(st.st_mode) ? 0 : static_cast<uint64_t>(st.st_size),
+                   st.st_mtim.tv_sec * 1000 + st.st_mtim.tv_nsec / 1'000'000});
   }
   const int failed = errno;
   ::closedir(handle);

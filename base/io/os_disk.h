@@ -20,6 +20,7 @@ class OsDisk : public Disk {
   Result<bool> is_in_place(FileId file) override;
   Status truncate(FileId file, uint64_t size) override;
   Result<size_t> read_now(FileId file, FilePos pos, Bytes into) override;
+  Result<std::shared_ptr<FileReader>> reader(FileId file) override;
   Status write_now(FileId file, FilePos pos, ConstBytes bytes) override;
   Status sync_now(FileId file) override;
   Result<std::vector<DirEntry>> list(const std::string& dir) override;
@@ -33,10 +34,15 @@ class OsDisk : public Disk {
   Result<uint64_t> free_bytes(const std::string& path) override;
 
  protected:
+  /// Whether a read that was short and has reached `end` is at the end of the file. To continue there would be an error
+  /// for a direct file.
+  static bool at_end_of_file(FilePos end) { return end % 4096 != 0; }
+
   struct File {
     int fd = -1;
     uint32_t in_flight = 0;
     bool closing = false;
+    bool direct = false;
     std::string path;
   };
   /// Begins one more operation, which end_operation() ends. Returns the descriptor; -1 if the file is not open.
@@ -46,7 +52,7 @@ class OsDisk : public Disk {
   void end_operation(FileId file);
 
  private:
-  FileId add(int fd, const std::string& path);
+  FileId add(int fd, const std::string& path, bool direct = false);
   File* find_open(FileId file);
   void release(FileId id, File& file);
   HandleTable<File> files_;

@@ -124,7 +124,8 @@ Status unsnappy_block(ConstBytes in, Output& out) {
   if (!snappy::GetUncompressedLength(p, in.size(), &size)) return Error(ErrorCode::malformed, "snappy length");
   // Three bytes decompress to at most 64: a larger claim is false, and not worth an allocation.
   if (size > in.size() * 24 + 64) return Error(ErrorCode::malformed, "snappy length");
-  if (size == 0) return {};
+  if (size == 0)
+    return snappy::IsValidCompressedBuffer(p, in.size()) ? Status() : Error(ErrorCode::malformed, "snappy");
   if (!out.grow(size)) return over_limit();
   if (!snappy::RawUncompress(p, in.size(), reinterpret_cast<char*>(out.end())))
     return Error(ErrorCode::malformed, "snappy");

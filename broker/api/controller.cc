@@ -60,6 +60,7 @@ WEIR_API(DescribeQuorum, describe_quorum) { forward(request, std::move(body), st
 WEIR_API(Vote, vote) { serve(request, body, std::move(reply)); }
 WEIR_API(BeginQuorumEpoch, begin_quorum_epoch) { serve(request, body, std::move(reply)); }
 WEIR_API(EndQuorumEpoch, end_quorum_epoch) { serve(request, body, std::move(reply)); }
+WEIR_API(FetchSnapshot, fetch_snapshot) { serve(request, body, std::move(reply)); }
 WEIR_API(AlterPartition, alter_partition) { serve(request, body, std::move(reply)); }
 WEIR_API(AssignReplicasToDirs, assign_replicas_to_dirs) { serve(request, body, std::move(reply)); }
 WEIR_API(BrokerRegistration, broker_registration) { serve(request, body, std::move(reply)); }

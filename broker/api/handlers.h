@@ -39,6 +39,7 @@
 #include "base/wire/messages/unregister_broker.h"
 #include "base/wire/messages/update_features.h"
 #include "base/wire/messages/vote.h"
+#include "base/wire/messages/weir_events.h"
 #include "base/wire/messages/weir_node_view.h"
 #include "base/wire/messages/weir_scan.h"
 #include "broker/api/api.h"

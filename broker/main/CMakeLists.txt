@@ -3,7 +3,7 @@ weir_library(weir_jobs DIRS jobs DEPS weir_broker weir_processor weir_sinks weir
 # The composition root: the one target that sees every folder.
 find_library(WEIR_SSL ssl REQUIRED)
 find_path(WEIR_LIBCURL_INCLUDE curl/curl.h REQUIRED)  # the library itself is loaded for the first mail
-weir_library(weir_main DIRS . dashboard monitor DEPS weir_jobs weir_web weir_alert weir_io_backends ${WEIR_SSL} dl)
+weir_library(weir_main DIRS . dashboard events monitor DEPS weir_jobs weir_web weir_alert weir_io_backends ${WEIR_SSL} dl)
 target_include_directories(weir_main SYSTEM PRIVATE ${WEIR_LIBCURL_INCLUDE})
 weir_library(weir_cli DIRS ../../tools/cli DEPS weir_main weir_sim weir_drill ${WEIR_SIMDJSON} edit PCH <CLI/CLI.hpp> <fmt/format.h>)
 # `weir monitor init` writes this script.

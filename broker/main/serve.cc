@@ -21,6 +21,8 @@
 #include "base/util/json_text.h"
 #include "broker/log_dir.h"
 #include "broker/main/dashboard/web_backend.h"
+#include "broker/main/events/event_api.h"
+#include "broker/main/events/event_store.h"
 #include "broker/main/jobs/job_host.h"
 #include "broker/main/loop_watchdog.h"
 #include "broker/main/monitor/alert_host.h"
@@ -306,11 +308,13 @@ int serve(ServeOptions options) {
     };
     return std::make_unique<processor::JobWorker>(make_runtime, pool);
   };
-  JobHost jobs(rt, node, make_job_thread, options.memory_only ? "" : log_dir_of(options.config) + "/job-state");
+  const std::string log_dir = log_dir_of(options.config);
+  JobHost jobs(rt, node, make_job_thread, options.memory_only ? "" : log_dir + "/job-state");
   SelectHost selects(node.services(), jobs, make_job_thread);
   WebBackend backend(rt, node, jobs);
-  auto opened_monitoring = Monitoring::open(node.services(), make_job_thread(),
-                                            [&backend](auto done) { backend.metrics(std::move(done)); });
+  auto opened_monitoring = Monitoring::open(
+      node.services(), make_job_thread(), [&backend](auto done) { backend.metrics(std::move(done)); },
+      options.memory_only ? "" : log_dir + "/series");
   if (!opened_monitoring) return fail(opened_monitoring.error());
   Monitoring& monitoring = **opened_monitoring;
   jobs.set_watcher(monitoring.monitor());
@@ -320,6 +324,9 @@ int serve(ServeOptions options) {
   ChannelSender notifications(node.services());
   AlertHost alerts(node.services(), monitoring.monitor(), monitoring.writer(), notifications);
   backend.set_alerts(alerts);
+  EventStore event_store(node.services());
+  EventApi events(node.services());
+  backend.set_events(events);
   web::WebServer server;
   std::string http_url;
   if (!options.config.weir_http_listeners.empty()) {
@@ -346,6 +353,8 @@ int serve(ServeOptions options) {
     if (std::exchange(stopping, true)) return;
     WEIR_INFO("stopping");
     alerts.stop();
+    events.stop();
+    event_store.stop();
     notifications.stop();
     monitoring.stop();
     selects.stop();

@@ -7,7 +7,7 @@ namespace weir::processor {
 extern const AggregateFunction kCountAggregate, kSumAggregate, kAvgAggregate, kMinAggregate, kMaxAggregate,
     kPercentileAggregate, kApproxPercentileAggregate, kApproxCountDistinctAggregate, kVarPopAggregate,
     kVarSampAggregate, kStddevPopAggregate, kStddevSampAggregate, kFirstValueAggregate, kLastValueAggregate,
-    kListAggAggregate, kJsonArrayAggAggregate, kArrayAggAggregate, kCollectAggregate, kRowNumberAggregate,
-    kRankAggregate, kDenseRankAggregate, kLagAggregate;
+    kListAggAggregate, kJsonArrayAggAggregate, kJsonObjectAggAggregate, kArrayAggAggregate, kCollectAggregate,
+    kRowNumberAggregate, kRankAggregate, kDenseRankAggregate, kLagAggregate;
 
 }  // namespace weir::processor

@@ -1,12 +1,11 @@
-#include <cmath>
-
 #include "processor/aggregates/functions.h"
 #include "processor/aggregates/kernel.h"
 #include "processor/aggregates/text_list.h"
-#include "processor/expr/text.h"
 #include "processor/formats/json/json_values.h"
+#include "processor/functions/json_text.h"
+#include "processor/functions/registry.h"
 
-/// LISTAGG and JSON_ARRAYAGG: a pointer to a list of texts.
+/// LISTAGG, ARRAY_AGG and the aggregates that make JSON: a pointer to a list of texts.
 namespace weir::processor {
 
 namespace {
@@ -29,67 +28,28 @@ void update_texts(const AggregateContext& context, const AggregateInput& in) {
   });
 }
 
-/// A real as Flink's JSON functions write it, as a Java BigDecimal: 1.0E+10 and 0.00010, where others have 1.0E10 and
-/// 1.0E-4.
-void append_decimal(std::string& out, const std::string& real) {
-  size_t e = real.find('E');
-  if (e == std::string::npos) {
-    out += real;
-    return;
-  }
-  int exponent = std::stoi(real.substr(e + 1));
-  size_t first = real[0] == '-' ? 1 : 0;
-  std::string digits = real.substr(first, 1) + real.substr(first + 2, e - first - 2);
-  int scale = static_cast<int>(digits.size()) - 1 - exponent;  // digits behind the point
-  out += real.substr(0, first);
-  if (scale < 0 || exponent < -6) {
-    out += real.substr(first, e - first) + (exponent < 0 ? "E" : "E+") + std::to_string(exponent);
-  } else if (exponent < 0) {
-    out += "0." + std::string(static_cast<size_t>(-exponent - 1), '0') + digits;
-  } else {
-    size_t whole = static_cast<size_t>(exponent) + 1;
-    out += digits.substr(0, whole) + (scale > 0 ? "." + digits.substr(whole) : "");
-  }
-}
-
-void append_json(std::string& out, const Vector& v, size_t i) {
-  if (v.null[i]) {
-    out += "null";
-  } else if (v.type.is_text()) {
-    append_json_string(out, v.strings[i]);
-  } else if (v.type.is_boolean()) {
-    out += v.ints[i] ? "true" : "false";
-  } else if (v.type.is_float()) {
-    std::string real;
-    if (v.type.kind == TypeKind::float_)
-      append_float(real, static_cast<float>(v.reals[i]));
-    else
-      append_double(real, v.reals[i]);
-    if (std::isfinite(v.reals[i]))
-      append_decimal(out, real);
-    else
-      append_json_string(out, real);
-  } else if (v.type.kind == TypeKind::timestamp) {
-    out += '"';
-    append_timestamp(out, truncate_millis(v.ints[i], v.type.precision), 'T');
-    out += '"';
-  } else {
-    append_int(out, v.ints[i]);
-  }
-}
-
 template <bool kDistinct>
 void update_values(const AggregateContext& context, const AggregateInput& in) {
-  std::string json;
+  const Vector& values = *in.argument;
   auto add = [&](uint64_t* s, size_t i) {
-    json.clear();
-    append_json(json, *in.argument, i);
+    const std::string json = values.null[i] ? "null" : json_of(values, i);
     change<kDistinct>(context, s, [&](TextList& list) { list.add(in.lane, in.first_position + i, json); });
   };
   if (context.call->keeps_null)
     in.each_row(add);
   else
     in.each_value(add);
+}
+
+/// Of JSON_OBJECTAGG, whose argument is an object with one member, or with none if its value is left out.
+void update_members(const AggregateContext& context, const AggregateInput& in) {
+  in.each_value([&](uint64_t* s, size_t i) {
+    const std::string_view object = in.argument->strings[i];
+    if (object.size() <= 2) return;
+    change<false>(context, s, [&](TextList& list) {
+      list.add(in.lane, in.first_position + i, object.substr(1, object.size() - 2));
+    });
+  });
 }
 
 /// Of ARRAY_AGG: the elements of an ARRAY (expr/collection.h), nulls included.
@@ -126,6 +86,12 @@ void finish_array(const AggregateContext& context, const uint64_t* s, Vector& ou
   if (!pointer<TextList>(s)) return;
   change<kDistinct>(context, const_cast<uint64_t*>(s),
                     [&](TextList& list) { out.strings[row] = list.joined("[", ",", "]"); });
+}
+
+void finish_object(const AggregateContext& context, const uint64_t* s, Vector& out, size_t row) {
+  out.null[row] = 0, out.strings[row] = "{}";
+  if (!pointer<TextList>(s)) return;
+  change<false>(context, const_cast<uint64_t*>(s), [&](TextList& list) { out.strings[row] = list.object(); });
 }
 
 template <bool kDistinct>
@@ -169,6 +135,7 @@ template <bool kDistinct>
 constexpr AggregateKernel kListAgg = of_list<kDistinct>(update_texts<kDistinct>, finish_text<kDistinct>);
 template <bool kDistinct>
 constexpr AggregateKernel kJsonArrayAgg = of_list<kDistinct>(update_values<kDistinct>, finish_array<kDistinct>);
+constexpr AggregateKernel kJsonObjectAgg = of_list<false>(update_members, finish_object);
 template <bool kDistinct>
 constexpr AggregateKernel kArrayAgg = of_list<kDistinct>(update_elements<kDistinct>, finish_elements<kDistinct>);
 
@@ -198,11 +165,21 @@ Status bind_list(const AggregateArguments& args, AggregateCall& out) {
 
 Status bind_array(const AggregateArguments& args, AggregateCall& out) {
   Type t = args.type();
-  if (!t.is_numeric() && !t.is_text() && !t.is_boolean() && t.kind != TypeKind::timestamp)
+  if (!t.is_numeric() && !t.is_decimal() && !t.is_text() && !t.is_boolean() && t.kind != TypeKind::timestamp)
     return args.mismatch(0, "needs a number, a STRING, a BOOLEAN or a TIMESTAMP");
   out.keeps_null = args.null_on_null;
   out.argument = args.values[0], out.type = kString;
   out.kernel = std::exchange(out.distinct, false) ? &kJsonArrayAgg<true> : &kJsonArrayAgg<false>;
+  return {};
+}
+
+Status bind_object(const AggregateArguments& args, AggregateCall& out) {
+  if (out.distinct) return sql_error(args.positions[0], "JSON_OBJECTAGG takes no DISTINCT");
+  const ExprPtr on_null = make_string(args.null_on_null ? "NULL" : "ABSENT");
+  CallSite member{"JSON_OBJECT", args.positions[0], {on_null, args.values[0], args.values[1]}, {}, {}};
+  member.args_at = {args.positions[0], args.positions[0], args.positions[1]};
+  TRY_ASSIGN(out.argument, bind_call(std::move(member)));
+  out.type = kString, out.kernel = &kJsonObjectAgg;
   return {};
 }
 
@@ -219,6 +196,15 @@ const AggregateFunction kArrayAggAggregate{
     .bind = bind_elements,
     .usage = "ARRAY_AGG([DISTINCT] x)",
     .text = "The values as an `ARRAY`, nulls included, ordered by partition, then offset"};
+const AggregateFunction kJsonObjectAggAggregate{
+    .name = "JSON_OBJECTAGG",
+    .arguments_min = 2,
+    .arguments_max = 2,
+    .bind = bind_object,
+    .usage = "JSON_OBJECTAGG([KEY] text VALUE x [ABSENT ON NULL])",
+    .text =
+        "The keys and values as a JSON object, sorted by key. Of a repeated key the last value counts, where Flink's "
+        "job fails"};
 const AggregateFunction kJsonArrayAggAggregate{
     .name = "JSON_ARRAYAGG",
     .bind = bind_array,

@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <tuple>
 #include <unordered_set>
+#include <utility>
+
+#include "processor/functions/json_text.h"
 
 namespace weir::processor {
 
@@ -47,6 +50,13 @@ std::string_view TextList::joined(std::string_view before, std::string_view sepa
     joined_ += text(i);
   }
   joined_ += after;
+  return joined_;
+}
+
+std::string_view TextList::object() {
+  std::string object;
+  append_json(object, joined("{", ",", "}"));
+  joined_ = std::move(object);
   return joined_;
 }
 

@@ -8,7 +8,7 @@
 
 namespace weir::processor {
 
-/// Texts in the order in which their rows arrived: the state of LISTAGG and JSON_ARRAYAGG.
+/// Texts in the order in which their rows arrived: the state of LISTAGG, JSON_ARRAYAGG and JSON_OBJECTAGG.
 class TextList {
  public:
   /// With `distinct`, only the first of equal texts is kept.
@@ -18,6 +18,8 @@ class TextList {
   void merge(const TextList& other);
   /// All texts with `separator` between them. Valid until the next call.
   std::string_view joined(std::string_view before, std::string_view separator, std::string_view after);
+  /// The texts as members of a JSON object. Valid until the next call.
+  std::string_view object();
 
   /// Approximate memory use.
   int64_t bytes() const { return static_cast<int64_t>(items_.size() * sizeof(Item) + texts_.size()); }

@@ -19,6 +19,7 @@ struct Alert {
   bool quiet = false;               // flapping, and ended for now; its end counts if it does not start again
   std::string acknowledged_by;      // not repeated until it starts again
   std::vector<std::string> groups;  // keys of the notifier's groups that it is in
+  std::vector<std::string> told;    // once it has left them: the receivers that were notified
 
   bool resolved(int64_t now) const { return ends_ms != 0 && ends_ms <= now; }
   template <class V>
@@ -33,6 +34,7 @@ struct Alert {
     v.field("quiet", quiet);
     v.field("acknowledged_by", acknowledged_by);
     v.field("groups", groups);
+    v.field("told", told);
   }
 };
 

@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include "base/util/json_text.h"
+#include "processor/alert/bands.h"
 #include "processor/alert/channels.h"
 #include "processor/alert/json_fields.h"
 #include "processor/expr/time_parser.h"
@@ -17,13 +18,6 @@ namespace weir::processor::alert {
 namespace {
 
 namespace dom = simdjson::dom;
-
-std::string labels_json(const Labels& labels) {
-  std::string out;
-  for (const Label& l : labels)
-    out += fmt::format("{}{}:{}", out.empty() ? "" : ",", json_text(l.name), json_text(l.value));
-  return "{" + out + "}";
-}
 
 std::string texts_json(const std::vector<std::string>& texts) {
   std::string out;
@@ -66,17 +60,20 @@ void each_rule(const AlertDesk& desk, Use use) {
     for (const auto& rule : g.rules) use(g, *rule);
 }
 
+std::string alert_json(const Notifier::Status& s, int64_t now) {
+  const Alert& a = *s.alert;
+  return fmt::format(
+      R"({{"fingerprint":"{}","state":"{}","labels":{},"annotations":{},"starts_ms":{},"ends_ms":{},"receivers":{},"silenced_by":{},"inhibited_by":{},"acknowledged_by":{},"flapping":{},"why":{}}})",
+      s.fingerprint, a.resolved(now) ? "resolved" : "firing", labels_json(a.labels), labels_json(a.annotations),
+      a.starts_ms, a.ends_ms == 0 ? "null" : std::to_string(a.ends_ms), texts_json(s.receivers),
+      texts_json(s.silenced_by), texts_json(s.inhibited_by), json_text(a.acknowledged_by), a.flapping,
+      json_text(s.why));
+}
+
 std::string alerts_json(const AlertDesk& desk, int64_t now) {
-  JsonList alerts, pending;
-  for (const Notifier::Status& s : desk.notifier().status(now)) {
-    const Alert& a = *s.alert;
-    alerts.add(fmt::format(
-        R"({{"fingerprint":"{}","state":"{}","labels":{},"annotations":{},"starts_ms":{},"ends_ms":{},"receivers":{},"silenced_by":{},"inhibited_by":{},"acknowledged_by":{},"flapping":{},"why":{}}})",
-        s.fingerprint, a.resolved(now) ? "resolved" : "firing", labels_json(a.labels), labels_json(a.annotations),
-        a.starts_ms, a.ends_ms == 0 ? "null" : std::to_string(a.ends_ms), texts_json(s.receivers),
-        texts_json(s.silenced_by), texts_json(s.inhibited_by), json_text(a.acknowledged_by), a.flapping,
-        json_text(s.why)));
-  }
+  JsonList alerts, ended, pending;
+  for (const Notifier::Status& s : desk.notifier().status(now)) alerts.add(alert_json(s, now));
+  for (const Notifier::Status& s : desk.notifier().ended()) ended.add(alert_json(s, now));
   each_rule(desk, [&](const AlertDesk::ActiveGroup&, const AlertDesk::ActiveRule& rule) {
     for (const auto& [id, a] : rule.state.alerts())
       if (a.phase == RuleAlert::Phase::pending)
@@ -84,14 +81,15 @@ std::string alerts_json(const AlertDesk& desk, int64_t now) {
                                 fingerprint_text(id), labels_json(a.labels), labels_json(a.annotations), a.active_ms,
                                 rule.state.rule().for_ms));
   });
-  return fmt::format(R"({{"alerts":{},"pending":{},"dropped":{}}})", alerts.text(), pending.text(),
-                     desk.notifier().alerts_dropped());
+  return fmt::format(R"({{"alerts":{},"pending":{},"ended":{},"dropped":{}}})", alerts.text(), pending.text(),
+                     ended.text(), desk.notifier().alerts_dropped());
 }
 
 /// The alerts that started last, newest first, as /v1/dashboard shows them.
 std::string latest_json(const AlertDesk& desk, int64_t now) {
   constexpr size_t kAlertsMax = 10;
-  std::vector<Notifier::Status> alerts = desk.notifier().status(now);
+  std::vector<Notifier::Status> alerts = desk.notifier().status(now), ended = desk.notifier().ended();
+  std::move(ended.begin(), ended.end(), std::back_inserter(alerts));
   std::sort(alerts.begin(), alerts.end(), [](const Notifier::Status& a, const Notifier::Status& b) {
     return std::pair(-a.alert->starts_ms, a.fingerprint) < std::pair(-b.alert->starts_ms, b.fingerprint);
   });
@@ -99,10 +97,11 @@ std::string latest_json(const AlertDesk& desk, int64_t now) {
   JsonList out;
   for (const Notifier::Status& s : alerts) {
     const Alert& a = *s.alert;
-    const std::string_view summary = label(a.annotations, "summary");
+    const std::string_view summary = label_value(a.annotations, "summary");
     out.add(fmt::format(R"({{"id":"{}","metric":{},"severity":{},"message":{},"timestamp":{},"resolved":{}}})",
-                        s.fingerprint, json_text(label(a.labels, kAlertName)), json_text(label(a.labels, "severity")),
-                        json_text(summary.empty() ? label(a.annotations, "description") : summary), a.starts_ms,
+                        s.fingerprint, json_text(label_value(a.labels, kAlertName)),
+                        json_text(label_value(a.labels, "severity")),
+                        json_text(summary.empty() ? label_value(a.annotations, "description") : summary), a.starts_ms,
                         a.resolved(now)));
   }
   return out.text();
@@ -151,6 +150,15 @@ std::string last_evaluation(int64_t time_ms) {
   return time_ms == 0 ? "" : fmt::format(R"("lastEvaluation":"{}",)", rfc3339(time_ms));
 }
 
+/// What charts need to show a rule: ours, beyond the fields of Prometheus.
+std::string chart_fields(const AlertDesk::ActiveRule& active) {
+  const Rule& rule = active.state.rule();
+  if (rule.compared_expr.empty()) return "";
+  const std::string compares = fmt::format(R"(,"id":"{}","compares":{})", active.id, json_text(rule.compared_expr));
+  if (rule.sign.empty()) return compares;
+  return compares + fmt::format(R"(,"sign":"{}","threshold":{})", rule.sign, rule.threshold);
+}
+
 std::string prometheus_rule(const AlertDesk::ActiveRule& active) {
   const Rule& rule = active.state.rule();
   const char* health = !active.evaluated ? "unknown" : active.problem.empty() ? "ok" : "err";
@@ -165,9 +173,10 @@ std::string prometheus_rule(const AlertDesk::ActiveRule& active) {
   JsonList alerts;
   add_prometheus_alerts(active.state, alerts);
   return fmt::format(
-      R"({{"state":"{}",{},"duration":{},"keepFiringFor":{},"annotations":{},"alerts":{},"type":"alerting"}})",
+      R"({{"state":"{}",{},"duration":{},"keepFiringFor":{},"annotations":{},"alerts":{},"type":"alerting"{}}})",
       phase_name(worst), common, static_cast<double>(rule.for_ms) / 1000,
-      static_cast<double>(rule.keep_firing_for_ms) / 1000, labels_json(rule.annotations), alerts.text());
+      static_cast<double>(rule.keep_firing_for_ms) / 1000, labels_json(rule.annotations), alerts.text(),
+      chart_fields(active));
 }
 
 std::string prometheus_reply(const char* name, const JsonList& list) {
@@ -196,6 +205,31 @@ std::string prometheus_alerts(const AlertDesk& desk) {
     add_prometheus_alerts(rule.state, alerts);
   });
   return prometheus_reply("alerts", alerts);
+}
+
+/// `place`: "RULE/SECONDS".
+ApiReply bands_reply(const std::string& place, const AlertDesk& desk, int64_t now, Expressions* expressions) {
+  constexpr int64_t kSecondsMax = 7 * 86'400;
+  const size_t slash = place.find('/');
+  const int64_t seconds = slash == std::string::npos ? 0 : std::atoll(place.c_str() + slash + 1);
+  if (!expressions || seconds <= 0 || seconds > kSecondsMax)
+    return fail(400, "invalid_argument", "ask for /v1/alerts/bands/RULE/SECONDS, of at most seven days");
+  const AlertDesk::ActiveRule* found = nullptr;
+  int64_t interval_ms = 0;
+  each_rule(desk, [&](const AlertDesk::ActiveGroup& g, const AlertDesk::ActiveRule& rule) {
+    if (rule.id == place.substr(0, slash)) found = &rule, interval_ms = g.interval_ms();
+  });
+  if (!found) return fail(404, "not_found", "there is no such rule");
+  auto bands = find_bands(found->state.rule(), now - seconds * 1000, now, interval_ms, *expressions);
+  if (!bands) return fail(bands.error());
+  JsonList out;
+  for (const Band& b : *bands) {
+    JsonList points;
+    for (const Band::Point& p : b.points)
+      points.add(fmt::format("[{},{},{}]", static_cast<double>(p.time_ms) / 1000, p.low, p.high));
+    out.add(fmt::format(R"({{"labels":{},"points":{}}})", labels_json(b.labels), points.text()));
+  }
+  return {200, fmt::format(R"({{"bands":{}}})", out.text())};
 }
 
 std::string text_of(const dom::element& e, const char* name) {
@@ -272,10 +306,12 @@ ApiReply acknowledge(const ApiCall& call, const std::string& fingerprint, const 
 
 }  // namespace
 
-ApiReply answer(const ApiCall& call, const AlertDesk& desk, CheckExpression check, int64_t now) {
+ApiReply answer(const ApiCall& call, const AlertDesk& desk, CheckExpression check, int64_t now,
+                Expressions* expressions) {
   const std::string route = call.method + " " + call.path;
   if (route == "GET /v1/alerts") return {200, alerts_json(desk, now)};
   if (route == "GET /v1/alerts/latest") return {200, latest_json(desk, now)};
+  if (const auto place = rest_of(route, "GET /v1/alerts/bands/")) return bands_reply(*place, desk, now, expressions);
   if (route == "GET /v1/alerts/rules") return {200, files_json(desk)};
   if (route == "POST /v1/alerts/rules") return apply(call, check);
   if (route == "DELETE /v1/alerts/rules") {

@@ -41,7 +41,7 @@ struct AlertRequest {
 class AlertDesk {
  public:
   using Decision = Notifier::Decision;
-  static constexpr int64_t kIntervalMs = 1000;  // of groups without one
+  static constexpr int64_t kIntervalMs = 500;  // of groups without one
   static constexpr size_t kFilesMax = 1000;
 
   explicit AlertDesk(CheckExpression check) : check_(check) {}

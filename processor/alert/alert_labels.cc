@@ -14,39 +14,7 @@ namespace {
 
 constexpr size_t kMatchersMax = 100;
 
-Labels::const_iterator find(const Labels& labels, std::string_view name) {
-  auto at = std::lower_bound(labels.begin(), labels.end(), name,
-                             [](const Label& l, std::string_view wanted) { return l.name < wanted; });
-  return at != labels.end() && at->name == name ? at : labels.end();
-}
-
 Error bad_matcher(std::string why) { return {ErrorCode::invalid_argument, "matcher", std::move(why)}; }
-
-const char* sign(LabelMatcher::Kind kind) {
-  switch (kind) {
-    case LabelMatcher::Kind::equal:
-      return "=";
-    case LabelMatcher::Kind::not_equal:
-      return "!=";
-    case LabelMatcher::Kind::matches:
-      return "=~";
-    case LabelMatcher::Kind::not_matches:
-      return "!~";
-  }
-  return "=";
-}
-
-std::string escaped(std::string_view value) {
-  std::string out;
-  for (char c : value) {
-    if (c == '\\' || c == '"') out += '\\';
-    if (c == '\n')
-      out += "\\n";
-    else
-      out += c;
-  }
-  return out;
-}
 
 std::string_view trimmed(std::string_view s) {
   while (!s.empty() && std::isspace(static_cast<unsigned char>(s.front()))) s.remove_prefix(1);
@@ -102,37 +70,13 @@ Result<LabelMatcher> parse_one(std::string_view part) {
 
 }  // namespace
 
-std::string_view label(const Labels& labels, std::string_view name) {
-  auto at = find(labels, name);
-  return at == labels.end() ? std::string_view() : std::string_view(at->value);
-}
-
-void set_label(Labels& labels, std::string_view name, std::string value) {
-  auto at = std::lower_bound(labels.begin(), labels.end(), name,
-                             [](const Label& l, std::string_view wanted) { return l.name < wanted; });
-  const bool there = at != labels.end() && at->name == name;
-  if (value.empty()) {
-    if (there) labels.erase(at);
-  } else if (there) {
-    at->value = std::move(value);
-  } else {
-    labels.insert(at, {std::string(name), std::move(value)});
-  }
-}
-
-bool is_label_name(std::string_view name) {
-  auto fits = [](char c) { return std::isalnum(static_cast<unsigned char>(c)) || c == '_'; };
-  return !name.empty() && !std::isdigit(static_cast<unsigned char>(name[0])) &&
-         std::all_of(name.begin(), name.end(), fits);
-}
-
 bool is_record_name(std::string_view name) {
   auto fits = [](char c) { return std::isalnum(static_cast<unsigned char>(c)) || c == '-' || c == '_' || c == '.'; };
   return !name.empty() && name.size() <= 100 && std::all_of(name.begin(), name.end(), fits);
 }
 
 Severity severity(const Labels& labels) {
-  const std::string_view value = label(labels, "severity");
+  const std::string_view value = label_value(labels, "severity");
   if (equals_ignore_case(value, "critical")) return Severity::critical;
   if (equals_ignore_case(value, "warning")) return Severity::warning;
   return equals_ignore_case(value, "info") ? Severity::info : Severity::other;
@@ -152,12 +96,6 @@ uint64_t fingerprint(const Labels& labels) {
 }
 
 std::string fingerprint_text(uint64_t fingerprint) { return fmt::format("{:016x}", fingerprint); }
-
-std::string labels_text(const Labels& labels) {
-  std::string out = "{";
-  for (const Label& l : labels) out += fmt::format("{}{}=\"{}\"", out.size() > 1 ? ", " : "", l.name, escaped(l.value));
-  return out + "}";
-}
 
 Result<Matchers> Matchers::compile(std::vector<LabelMatcher> list) {
   if (list.size() > kMatchersMax) return bad_matcher(fmt::format("there are more than {} conditions", kMatchersMax));
@@ -198,7 +136,7 @@ Result<std::vector<LabelMatcher>> Matchers::parse(std::string_view text) {
 bool Matchers::match(const Labels& labels) const {
   for (size_t i = 0; i < list_.size(); ++i) {
     const LabelMatcher& m = list_[i];
-    const std::string_view value = label(labels, m.name);
+    const std::string_view value = label_value(labels, m.name);
     const bool fits = patterns_[i] ? RE2::FullMatch(re2::StringPiece(value.data(), value.size()), *patterns_[i])
                                    : value == m.value;
     const bool negated = m.kind == LabelMatcher::Kind::not_equal || m.kind == LabelMatcher::Kind::not_matches;
@@ -209,8 +147,7 @@ bool Matchers::match(const Labels& labels) const {
 
 std::string Matchers::text() const {
   std::string out = "{";
-  for (const LabelMatcher& m : list_)
-    out += fmt::format("{}{}{}\"{}\"", out.size() > 1 ? "," : "", m.name, sign(m.kind), escaped(m.value));
+  for (const LabelMatcher& m : list_) out += (out.size() > 1 ? "," : "") + matcher_text(m);
   return out + "}";
 }
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/util/result.h"
-#include "processor/series/series.h"
+#include "processor/series/labels.h"
 
 namespace re2 {
 class RE2;
@@ -18,11 +18,6 @@ namespace weir::processor::alert {
 
 inline constexpr const char* kAlertName = "alertname";
 
-/// The value of the label; empty if it is missing.
-std::string_view label(const Labels& labels, std::string_view name);
-/// Sets the label; an empty value removes it.
-void set_label(Labels& labels, std::string_view name, std::string value);
-bool is_label_name(std::string_view name);
 /// Whether a text can be part of a record's key and of a URL: up to 100 letters, digits, `-`, `_` and `.`.
 bool is_record_name(std::string_view name);
 
@@ -34,9 +29,6 @@ Severity severity(const Labels& labels);
 uint64_t fingerprint(const Labels& labels);
 /// 16 hexadecimal digits.
 std::string fingerprint_text(uint64_t fingerprint);
-
-/// `{alertname="X", job="api"}`
-std::string labels_text(const Labels& labels);
 
 /// Conditions on labels that all must hold.
 class Matchers {

@@ -8,13 +8,16 @@
 #include <fmt/format.h>
 
 #include "base/util/json_text.h"
+#include "base/util/url_text.h"
 #include "processor/alert/mail.h"
+#include "processor/alert/message_template.h"
 #include "processor/expr/base64.h"
 #include "processor/expr/date_time.h"
 
 namespace weir::processor::alert {
 namespace {
 
+constexpr const char *kTitleSetting = "title", *kTextSetting = "text";
 constexpr size_t kLinesMax = 20;  // of alerts in a text for people
 // Alertmanager ends an alert by itself if it does not hear of it. Ours come at their start, their end and every
 // repeat_interval, which may not be longer in Alertmanager either.
@@ -37,21 +40,6 @@ std::string go_labels(const Labels& labels) {
   for (const Label& l : labels)
     out += fmt::format("{}{}:{}", out.size() > 1 ? "," : "", go_text(l.name), go_text(l.value));
   return out + "}";
-}
-
-/// What all alerts have in common.
-Labels common(const std::vector<Notification::Item>& alerts, Labels Alert::*part) {
-  if (alerts.empty()) return {};
-  Labels out = alerts[0].alert.*part;
-  std::erase_if(out, [&](const Label& l) {
-    return std::any_of(alerts.begin(), alerts.end(),
-                       [&](const Notification::Item& a) { return label(a.alert.*part, l.name) != l.value; });
-  });
-  return out;
-}
-
-bool fires(const Notification& n) {
-  return std::any_of(n.alerts.begin(), n.alerts.end(), [](const Notification::Item& a) { return !a.resolved; });
 }
 
 /// Alertmanager's payload, version 4.
@@ -81,7 +69,7 @@ std::string webhook_body(const Notification& n, const std::string& external_url)
 /// "CRITICAL: HighErrorRate (2 firing)", in plain words for people.
 std::string title(const Notification& n) {
   const Labels all = common(n.alerts, &Alert::labels);
-  std::string name(label(all, kAlertName));
+  std::string name(label_value(all, kAlertName));
   if (name.empty()) name = fmt::format("{} alerts", n.alerts.size());
   const auto firing = std::count_if(n.alerts.begin(), n.alerts.end(), [](const auto& a) { return !a.resolved; });
   if (firing == 0) return "RESOLVED: " + name;
@@ -98,12 +86,12 @@ std::string lines(const Notification& n, const char* bullet) {
   std::string out;
   for (size_t i = 0; i < n.alerts.size() && i < kLinesMax; ++i) {
     const auto& [alert, resolved] = n.alerts[i];
-    std::string text(label(alert.annotations, "summary"));
-    const std::string_view description = label(alert.annotations, "description");
+    std::string text(label_value(alert.annotations, "summary"));
+    const std::string_view description = label_value(alert.annotations, "description");
     if (!description.empty()) text += (text.empty() ? "" : ": ") + std::string(description);
     if (text.empty()) text = labels_text(alert.labels);
     for (const char* more : {"reason", "flapping"})
-      if (const auto v = label(alert.annotations, more); !v.empty()) text += fmt::format(" ({})", v);
+      if (const auto v = label_value(alert.annotations, more); !v.empty()) text += fmt::format(" ({})", v);
     out += fmt::format("{}{}{}{}", out.empty() ? "" : "\n", bullet, resolved ? "resolved: " : "", text);
   }
   if (n.alerts.size() > kLinesMax) out += fmt::format("\n{}{} more", bullet, n.alerts.size() - kLinesMax);
@@ -118,22 +106,9 @@ std::string hmac_sha256(const std::string& key, const std::string& text) {
   return {reinterpret_cast<char*>(digest), size};
 }
 
-std::string base64(const std::string& bytes) {
-  std::string out;
-  append_base64(out, bytes);
-  return out;
-}
-
 std::string hex(const std::string& bytes) {
   std::string out;
   for (unsigned char c : bytes) out += fmt::format("{:02x}", c);
-  return out;
-}
-
-std::string url_encoded(const std::string& text) {
-  std::string out;
-  for (unsigned char c : text)
-    out += std::isalnum(c) ? std::string(1, static_cast<char>(c)) : fmt::format("%{:02X}", c);
   return out;
 }
 
@@ -144,6 +119,25 @@ struct Context {
   const SettingValue& setting;
   int64_t now_ms;
 };
+
+/// What people read. `title` and `text` may be templates of the channel.
+struct Message {
+  std::string title, text;
+};
+
+Result<std::string> worded(const Context& c, const char* setting, std::string otherwise) {
+  TRY_ASSIGN(const std::string text, c.setting(setting));
+  if (text.empty()) return otherwise;
+  TRY_ASSIGN(const MessageTemplate words, MessageTemplate::parse(text));
+  return words.render(c.notification, c.external_url);
+}
+
+Result<Message> message(const Context& c, const char* bullet) {
+  Message out;
+  TRY_ASSIGN(out.title, worded(c, kTitleSetting, title(c.notification)));
+  TRY_ASSIGN(out.text, worded(c, kTextSetting, lines(c.notification, bullet)));
+  return out;
+}
 
 Result<ChannelRequest> webhook(const Context& c) {
   ChannelRequest r;
@@ -197,13 +191,13 @@ Result<ChannelRequest> slack(const Context& c) {
   TRY_ASSIGN(r.url, c.setting("api_url"));
   TRY_ASSIGN(const std::string channel, c.setting("channel"));
   TRY_ASSIGN(const std::string username, c.setting("username"));
-  const std::string text = lines(c.notification, "• "), heading = title(c.notification);
+  TRY_ASSIGN(const Message m, message(c, "• "));
   r.body = "{";
   if (!channel.empty()) r.body += fmt::format(R"("channel":{},)", json_text(channel));
   if (!username.empty()) r.body += fmt::format(R"("username":{},)", json_text(username));
   r.body += fmt::format(
       R"("attachments":[{{"title":{},"title_link":{},"text":{},"fallback":{},"mrkdwn_in":["fallback","pretext","text"],"color":"{}"}}]}})",
-      json_text(heading), json_text(c.external_url), json_text(text), json_text(heading + "\n" + text),
+      json_text(m.title), json_text(c.external_url), json_text(m.text), json_text(m.title + "\n" + m.text),
       fires(c.notification) ? "danger" : "good");
   return r;
 }
@@ -213,20 +207,21 @@ Result<ChannelRequest> dingtalk(const Context& c) {
   TRY_ASSIGN(r.url, c.setting("url"));
   TRY_ASSIGN(const std::string secret, c.setting("secret"));
   if (!secret.empty()) {
-    const std::string signature = base64(hmac_sha256(secret, fmt::format("{}\n{}", c.now_ms, secret)));
+    const std::string signature = base64_of(hmac_sha256(secret, fmt::format("{}\n{}", c.now_ms, secret)));
     r.url += fmt::format("&timestamp={}&sign={}", c.now_ms, url_encoded(signature));
   }
-  const std::string heading = title(c.notification);
-  r.body = fmt::format(R"({{"msgtype":"markdown","markdown":{{"title":{},"text":{}}}}})", json_text(heading),
-                       json_text(fmt::format("### {}\n{}", heading, lines(c.notification, "- "))));
+  TRY_ASSIGN(const Message m, message(c, "- "));
+  r.body = fmt::format(R"({{"msgtype":"markdown","markdown":{{"title":{},"text":{}}}}})", json_text(m.title),
+                       json_text(fmt::format("### {}\n{}", m.title, m.text)));
   return r;
 }
 
 Result<ChannelRequest> wecom(const Context& c) {
   ChannelRequest r;
   TRY_ASSIGN(r.url, c.setting("url"));
+  TRY_ASSIGN(const Message m, message(c, "> "));
   r.body = fmt::format(R"({{"msgtype":"markdown","markdown":{{"content":{}}}}})",
-                       json_text(fmt::format("### {}\n{}", title(c.notification), lines(c.notification, "> "))));
+                       json_text(fmt::format("### {}\n{}", m.title, m.text)));
   return r;
 }
 
@@ -237,11 +232,11 @@ Result<ChannelRequest> feishu(const Context& c) {
   r.body = "{";
   if (!secret.empty()) {
     const int64_t seconds = c.now_ms / 1000;
-    const std::string signature = base64(hmac_sha256(fmt::format("{}\n{}", seconds, secret), ""));
+    const std::string signature = base64_of(hmac_sha256(fmt::format("{}\n{}", seconds, secret), ""));
     r.body += fmt::format(R"("timestamp":"{}","sign":"{}",)", seconds, signature);
   }
-  r.body += fmt::format(R"("msg_type":"text","content":{{"text":{}}}}})",
-                        json_text(title(c.notification) + "\n" + lines(c.notification, "• ")));
+  TRY_ASSIGN(const Message m, message(c, "• "));
+  r.body += fmt::format(R"("msg_type":"text","content":{{"text":{}}}}})", json_text(m.title + "\n" + m.text));
   return r;
 }
 
@@ -251,8 +246,9 @@ Result<ChannelRequest> telegram(const Context& c) {
   TRY_ASSIGN(const std::string token, c.setting("bot_token"));
   TRY_ASSIGN(const std::string chat, c.setting("chat_id"));
   r.url = fmt::format("{}/bot{}/sendMessage", api.empty() ? "https://api.telegram.org" : api, token);
+  TRY_ASSIGN(const Message m, message(c, "• "));
   r.body = fmt::format(R"({{"chat_id":{},"text":{},"disable_web_page_preview":true}})", json_text(chat),
-                       json_text(title(c.notification) + "\n" + lines(c.notification, "• ")));
+                       json_text(m.title + "\n" + m.text));
   return r;
 }
 
@@ -265,12 +261,13 @@ Result<ChannelRequest> pagerduty(const Context& c) {
   auto worst = Severity::other;
   for (const auto& a : n.alerts) worst = std::max(worst, severity(a.alert.labels));
   const char* words[] = {"error", "info", "warning", "critical"};
+  TRY_ASSIGN(const Message m, message(c, ""));
   // The same key for all notifications of a group, so that they are one incident.
   const std::string incident = fingerprint_text(fingerprint({{n.group_key, n.receiver}}));
   r.body = fmt::format(
       R"({{"routing_key":{},"event_action":"{}","dedup_key":"{}","client":"Weir","client_url":{},"payload":{{"summary":{},"source":"Weir","severity":"{}","custom_details":{{"alerts":{}}}}}}})",
       json_text(key), fires(n) ? "trigger" : "resolve", incident, json_text(c.external_url),
-      json_text(title(n).substr(0, 1024)), words[static_cast<int>(worst)], json_text(lines(n, "")));
+      json_text(m.title.substr(0, 1024)), words[static_cast<int>(worst)], json_text(m.text));
   return r;
 }
 
@@ -279,8 +276,9 @@ constexpr std::string_view kImplicitTlsPort = ":465";
 Result<ChannelRequest> email(const Context& c) {
   ChannelRequest r;
   SmtpOptions smtp;
-  Mail mail{.subject = title(c.notification), .id = c.notification.id, .time_ms = c.now_ms};
-  mail.text = fmt::format("{}\n\n{}\n", lines(c.notification, "- "), c.external_url);
+  TRY_ASSIGN(Message m, message(c, "- "));
+  Mail mail{.subject = std::move(m.title), .id = c.notification.id, .time_ms = c.now_ms};
+  mail.text = fmt::format("{}\n\n{}\n", m.text, c.external_url);
   TRY_ASSIGN(const std::string server, c.setting("smarthost"));
   TRY_ASSIGN(mail.from, c.setting("from"));
   TRY_ASSIGN(mail.to, c.setting("to"));
@@ -327,11 +325,12 @@ struct ChannelRow {
 
 const std::vector<ChannelRow>& rows() {
   constexpr ChannelSetting kSecret{"secret", false, true}, kSecretUrl{"url", true, true};  // such a URL holds a token
+  constexpr ChannelSetting kTitle{kTitleSetting}, kText{kTextSetting};
   static const std::vector<ChannelRow> kRows = {
-      {{"webhook", true, {{"url", true}, kSecret}}, webhook},
+      {{"webhook", true, {{"url", true}, kSecret}, nullptr, true}, webhook},
       {{"alertmanager", true, {{"url", true}}}, alertmanager},
-      {{"topic", true, {{"topic", true}}, topic_problem}, topic},
-      {{"command", true, {}}, command},
+      {{"topic", true, {{"topic", true}}, topic_problem, true}, topic},
+      {{"command", true, {}, nullptr, true}, command},
       {{"email",
         false,
         {{"to", true},
@@ -339,15 +338,17 @@ const std::vector<ChannelRow>& rows() {
          {"smarthost", true},
          {"auth_username"},
          {"auth_password", false, true},
-         {"require_tls"}},
+         {"require_tls"},
+         kTitle,
+         kText},
         email_problem},
        email},
-      {{"slack", false, {{"api_url", true, true}, {"channel"}, {"username"}}}, slack},
-      {{"dingtalk", true, {kSecretUrl, kSecret}}, dingtalk},
-      {{"wecom", true, {kSecretUrl}}, wecom},
-      {{"feishu", true, {kSecretUrl, kSecret}}, feishu},
-      {{"telegram", true, {{"bot_token", true, true}, {"chat_id", true}, {"api_url"}}}, telegram},
-      {{"pagerduty", true, {{"routing_key", true, true}, {"url"}}}, pagerduty},
+      {{"slack", false, {{"api_url", true, true}, {"channel"}, {"username"}, kTitle, kText}}, slack},
+      {{"dingtalk", true, {kSecretUrl, kSecret, kTitle, kText}}, dingtalk},
+      {{"wecom", true, {kSecretUrl, kTitle, kText}}, wecom},
+      {{"feishu", true, {kSecretUrl, kSecret, kTitle, kText}}, feishu},
+      {{"telegram", true, {{"bot_token", true, true}, {"chat_id", true}, {"api_url"}, kTitle, kText}}, telegram},
+      {{"pagerduty", true, {{"routing_key", true, true}, {"url"}, kTitle, kText}}, pagerduty},
   };
   return kRows;
 }
@@ -369,6 +370,8 @@ Channel parse_channel(const ChannelKind& kind, const YAML::Node& node, Mistake& 
   channel.kind = kind.name;
   channel.send_resolved = fields.flag("send_resolved", kind.send_resolved);
   channel.alerts_max = static_cast<int64_t>(fields.number("max_alerts", 0));
+  if (channel.alerts_max != 0 && !kind.limits_alerts)
+    fields.mistake("max_alerts", fmt::format("`max_alerts` has no effect in `{}_configs`: remove it", kind.name));
   for (const ChannelSetting& setting : kind.settings) {
     const std::string name = setting.name;
     bool given = false;
@@ -390,6 +393,9 @@ Channel parse_channel(const ChannelKind& kind, const YAML::Node& node, Mistake& 
     }
     if (!given && setting.required) fields.require(name.c_str());
   }
+  for (const char* name : {kTitleSetting, kTextSetting})
+    if (const auto text = channel.settings.find(name); text != channel.settings.end())
+      if (auto parsed = MessageTemplate::parse(text->second); !parsed) fields.mistake(name, parsed.error().detail);
   fields.done();
   if (kind.problem && !mistake.found())
     if (std::string problem = kind.problem(channel.settings); !problem.empty()) mistake.add(node, std::move(problem));

@@ -23,6 +23,7 @@ struct ChannelKind {
   std::vector<ChannelSetting> settings;
   /// What is wrong with the values of the settings; "" if nothing.
   std::string (*problem)(const std::map<std::string, std::string>& settings) = nullptr;
+  bool limits_alerts = false;  // it has `max_alerts`
 };
 
 const std::vector<ChannelKind>& channel_kinds();

@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "processor/alert/templates.h"
-#include "processor/alert/yaml_fields.h"
+#include "processor/series/duration.h"
 
 namespace weir::processor::alert {
 namespace {

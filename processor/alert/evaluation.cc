@@ -8,8 +8,8 @@
 #include <fmt/format.h>
 
 #include "processor/alert/alert_labels.h"
-#include "processor/alert/detectors.h"
-#include "processor/alert/yaml_fields.h"
+#include "processor/alert/bands.h"
+#include "processor/series/duration.h"
 
 namespace weir::processor::alert {
 namespace {
@@ -20,7 +20,7 @@ constexpr int64_t kMissedSteps = 1000;
 /// Whether a finding or an alert has all labels of a series, but for its name.
 bool has_labels_of(const Labels& finding, const Labels& series, const Labels& but = {}) {
   return std::all_of(series.begin(), series.end(), [&](const Label& l) {
-    return l.name == kMetricName || label(finding, l.name) == l.value || !label(but, l.name).empty();
+    return l.name == kMetricName || label_value(finding, l.name) == l.value || !label_value(but, l.name).empty();
   });
 }
 
@@ -83,23 +83,9 @@ class Evaluation {
   }
 
   Status find_unusual() {
-    TRY_ASSIGN(const std::vector<Series> present, now(rule_.expr));
-    if (present.empty()) return {};
-    std::map<Labels, std::vector<Sample>> histories;
-    for (const HistoryRange& r : history_of(rule_.detector, interval_)) {
-      TRY_ASSIGN(const std::vector<Series> part,
-                 expressions_.evaluate(rule_.expr, {now_ + r.start_ms, now_ + r.end_ms, r.step_ms}));
-      for (const Series& s : part) {
-        std::vector<Sample>& all = histories[s.labels];
-        all.insert(all.end(), s.samples.begin(), s.samples.end());
-      }
-    }
-    for (const Series& s : present) {
-      std::vector<Sample>& samples = histories[s.labels];
-      samples.push_back(s.samples.back());
-      Verdict v = judge(rule_.detector, samples);
-      if (v.fires) findings_.push_back({s.labels, s.samples.back().value, true, std::move(v.reason)});
-    }
+    TRY_ASSIGN(std::vector<Judgement> judged, judge_series(rule_, now_, interval_, expressions_));
+    for (Judgement& j : judged)
+      if (j.verdict.fires) findings_.push_back({std::move(j.labels), j.value, true, std::move(j.verdict.reason)});
     return {};
   }
 

@@ -5,7 +5,7 @@ namespace {
 
 std::string equal_values(const Labels& labels, const std::vector<std::string>& names) {
   std::string out;
-  for (const std::string& n : names) (out += label(labels, n)) += '\xff';
+  for (const std::string& n : names) (out += label_value(labels, n)) += '\xff';
   return out;
 }
 

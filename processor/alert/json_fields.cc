@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "processor/alert/alert_labels.h"
+#include "processor/series/labels.h"
 
 namespace weir::processor::alert {
 
@@ -24,9 +24,7 @@ void JsonOut::field(const char* name, double v) {
 }
 
 void JsonOut::field(const char* name, const Labels& v) {
-  std::string text;
-  for (const Label& l : v) text += (text.empty() ? "" : ",") + json_text(l.name) + ":" + json_text(l.value);
-  if (!v.empty()) add(name, "{" + text + "}");
+  if (!v.empty()) add(name, labels_json(v));
 }
 
 void JsonOut::field(const char* name, const std::vector<std::string>& v) {
@@ -60,7 +58,7 @@ void JsonIn::field(const char* name, Labels& v) {
   if (object_[name].get(members) != simdjson::SUCCESS) return;
   for (auto [key, value] : members) {
     std::string_view text;
-    if (value.get(text) == simdjson::SUCCESS) set_label(v, key, std::string(text));
+    if (value.get(text) == simdjson::SUCCESS) set_label(v, key, text);
   }
 }
 

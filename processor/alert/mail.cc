@@ -14,12 +14,6 @@ namespace {
 
 constexpr size_t kLineBytes = 76;  // RFC 2045 §6.8
 
-std::string base64(std::string_view bytes) {
-  std::string out;
-  append_base64(out, bytes);
-  return out;
-}
-
 /// RFC 2047. Besides foreign letters, this keeps line breaks in a label from adding headers.
 std::string header_text(std::string_view text) {
   const bool plain = std::all_of(text.begin(), text.end(), [](char c) { return c >= ' ' && c <= '~'; });
@@ -28,7 +22,7 @@ std::string header_text(std::string_view text) {
   while (!text.empty()) {
     size_t size = std::min<size_t>(text.size(), 45);
     while (size > 1 && size < text.size() && (text[size] & 0xc0) == 0x80) --size;  // whole characters
-    out += fmt::format("{}=?utf-8?B?{}?=", out.empty() ? "" : "\r\n ", base64(text.substr(0, size)));
+    out += fmt::format("{}=?utf-8?B?{}?=", out.empty() ? "" : "\r\n ", base64_of(text.substr(0, size)));
     text.remove_prefix(size);
   }
   return out;
@@ -59,7 +53,7 @@ std::string Mail::message() const {
       "Auto-Submitted: auto-generated\r\nMIME-Version: 1.0\r\nContent-Type: text/plain; charset=utf-8\r\n"
       "Content-Transfer-Encoding: base64\r\n\r\n",
       from, to, header_text(subject), fmt::gmtime(static_cast<std::time_t>(time_ms / 1000)), id, domain);
-  const std::string body = base64(text);
+  const std::string body = base64_of(text);
   for (size_t at = 0; at < body.size(); at += kLineBytes) out.append(body, at, kLineBytes).append("\r\n");
   return out;
 }

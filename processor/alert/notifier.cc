@@ -8,25 +8,20 @@
 #include <fmt/ranges.h>
 
 #include "processor/alert/json_fields.h"
-#include "processor/alert/yaml_fields.h"
+#include "processor/series/duration.h"
 
 namespace weir::processor::alert {
 namespace {
 
 constexpr size_t kTextBytesMax = 64 << 10;  // of an alert's labels, and of its annotations
 constexpr int64_t kCleanEveryMs = 60'000;
-/// How long the end of an alert waits for receivers that cannot be reached.
+constexpr size_t kEndedTextMax = 8 << 10;  // of an alert that has ended
+/// How long the end of an alert waits for receivers that cannot be reached, and how long people can see it.
 constexpr int64_t kEndedKeptMs = 86'400'000;
 /// An alert that comes back soon does not begin a new group, so it waits for the group's interval like other changes.
 constexpr int64_t kEmptyGroupKeptMs = 30'000;
 /// Time for a few attempts, however short the interval of the group.
 constexpr int64_t kSendMsMin = 10'000;
-
-size_t bytes_of(const Labels& labels) {
-  size_t bytes = 0;
-  for (const Label& l : labels) bytes += l.name.size() + l.value.size();
-  return bytes;
-}
 
 bool includes(const std::vector<std::string>& all, const std::vector<std::string>& part) {
   return std::includes(all.begin(), all.end(), part.begin(), part.end());
@@ -47,12 +42,15 @@ void put_json(Map& map, const std::string& name, const std::optional<std::string
 }
 
 std::string channel_key(const std::string& group, const Channel& channel) { return group + "|" + channel.id; }
+std::string channel_name(const std::string& receiver, const Channel& channel) {
+  return fmt::format("`{}` ({})", receiver, channel.kind);
+}
 std::string group_of(const std::string& channel_key) { return channel_key.substr(0, channel_key.rfind('|')); }
 
 /// Alertmanager's order: by `job` and `instance`, then by all labels, fewer first.
 bool before(const Labels& a, const Labels& b) {
   for (const char* first : {"job", "instance"}) {
-    const std::string_view x = label(a, first), y = label(b, first);
+    const std::string_view x = label_value(a, first), y = label_value(b, first);
     if (x == y) continue;
     return !x.empty() && (y.empty() || x < y);
   }
@@ -73,6 +71,8 @@ void Notifier::replay(const AlertRecord& record) {
     replay_group(*group, record.value);
   } else if (auto channel = name_in(record.key, "channel/")) {
     put_json(told_, *channel, record.value);
+  } else if (auto ended = name_in(record.key, "ended/")) {
+    put_json(ended_, *ended, record.value);
   } else if (auto silence = name_in(record.key, "silence/")) {
     silences_.replay(*silence, record.value);
   } else if (auto starts = name_in(record.key, "starts/")) {
@@ -134,11 +134,11 @@ void Notifier::take(Alert a, int64_t now, Decision& out) {
   const Alert* active = known != alerts_.end() && !known->second.resolved(now) ? &known->second : nullptr;
   const bool ends = a.resolved(now);
   if (ends && (!active || active->quiet)) return;  // nobody was told of it, or its end is known
-  if ((known == alerts_.end() && alerts_.size() >= kAlertsMax) || bytes_of(a.labels) > kTextBytesMax) {
+  if ((known == alerts_.end() && alerts_.size() >= kAlertsMax) || text_bytes(a.labels) > kTextBytesMax) {
     ++alerts_dropped_;
     return;
   }
-  if (bytes_of(a.annotations) > kTextBytesMax) a.annotations = {{"summary", "(its annotations were too long)"}};
+  if (text_bytes(a.annotations) > kTextBytesMax) a.annotations = {{"summary", "(its annotations were too long)"}};
   a.updated_ms = now;
   a.flapping = active && active->flapping;
   a.acknowledged_by = active ? active->acknowledged_by : "";
@@ -158,6 +158,11 @@ void Notifier::take(Alert a, int64_t now, Decision& out) {
   if (active && a.ends_ms == active->ends_ms && a.starts_ms == active->starts_ms &&
       a.annotations == active->annotations)
     return;
+  if (!active && known != alerts_.end()) {  // it starts again before everybody knows of its end
+    Alert before = known->second;
+    for (const std::string& group : before.groups) add_told(id, group, before);
+    keep_ended(id, std::move(before), out);
+  }
   join_groups(a, now, out);
   emit("alert/" + id, to_json(a), out);
 }
@@ -300,11 +305,30 @@ void Notifier::settle(const std::string& key, Decision& out) {
   emit("group/" + key, to_json(empty), out);
 }
 
-/// Alerts that are in no group are forgotten.
 void Notifier::leave_group(const std::string& key, const std::string& id, Decision& out) {
   Alert alert = alerts_.at(id);
+  add_told(id, key, alert);
   std::erase(alert.groups, key);
   emit("alert/" + id, alert.groups.empty() ? std::nullopt : std::optional(to_json(alert)), out);
+  if (alert.groups.empty()) keep_ended(id, std::move(alert), out);
+}
+
+/// Adds the receivers in a group that know of the alert.
+void Notifier::add_told(const std::string& id, const std::string& group, Alert& alert) const {
+  const auto of = groups_.find(group);
+  if (of == groups_.end()) return;
+  for (const Channel& channel : channels_of(of->second))
+    if (told(channel_key(group, channel)).delivered.mentions(id))
+      alert.told.push_back(channel_name(of->second.receiver, channel));
+}
+
+/// Remembers an alert for those who look later.
+void Notifier::keep_ended(const std::string& id, Alert alert, Decision& out) {
+  if (text_bytes(alert.labels) > kEndedTextMax) return;
+  if (text_bytes(alert.annotations) > kEndedTextMax) alert.annotations.clear();
+  alert.groups.clear();
+  while (ended_.size() >= kEndedMax) emit("ended/" + ended_.begin()->first, std::nullopt, out);
+  emit(fmt::format("ended/{:013}-{}", alert.ends_ms, id), to_json(alert), out);
 }
 
 void Notifier::forget_group(const std::string& key, Decision& out) {
@@ -323,6 +347,8 @@ void Notifier::drop_old(int64_t now, Decision& out) {
   for (const std::string& id : silences_.outdated(now)) old.push_back("silence/" + id);
   for (const auto& [id, alert] : alerts_)
     if (alert.resolved(now - kEndedKeptMs)) old.push_back("alert/" + id);
+  for (const auto& [key, alert] : ended_)
+    if (alert.resolved(now - kEndedKeptMs)) old.push_back("ended/" + key);
   for (std::string& key : old) emit(std::move(key), std::nullopt, out);
 }
 
@@ -486,6 +512,22 @@ std::vector<Notifier::Status> Notifier::status(int64_t now) const {
   return out;
 }
 
+size_t Notifier::firing(int64_t now) const {
+  return static_cast<size_t>(
+      std::count_if(alerts_.begin(), alerts_.end(), [=](const auto& a) { return !a.second.resolved(now); }));
+}
+
+std::vector<Notifier::Status> Notifier::ended() const {
+  std::vector<Status> out;
+  for (const auto& [key, alert] : ended_) {
+    Status& s = out.emplace_back();
+    s.fingerprint = key.substr(key.find('-') + 1);
+    s.alert = &alert;
+    s.why = alert.told.empty() ? "nobody was notified" : fmt::format("sent to {}", fmt::join(alert.told, ", "));
+  }
+  return out;
+}
+
 /// Why people were notified, or were not: a phrase for each thing that mutes the alert and for each channel.
 std::string Notifier::why(const Status& status, int64_t now) const {
   std::vector<std::string> all;
@@ -497,7 +539,10 @@ std::string Notifier::why(const Status& status, int64_t now) const {
     if (!route) continue;
     if (muted(*route, now)) all.push_back(fmt::format("the time intervals of its route mute `{}`", route->receiver));
     const std::vector<Channel>& channels = channels_of(group->second);
-    if (channels.empty()) all.push_back(fmt::format("the receiver `{}` has no channels", route->receiver));
+    // Without a configuration, the only receiver has no name.
+    if (channels.empty() && route->receiver.empty()) all.push_back("nobody: no receivers are configured");
+    if (channels.empty() && !route->receiver.empty())
+      all.push_back(fmt::format("nobody: the receiver `{}` has no channels", route->receiver));
     for (const Channel& channel : channels) all.push_back(why(status.fingerprint, group->second, channel, now));
   }
   return fmt::format("{}", fmt::join(all, "; "));
@@ -506,9 +551,9 @@ std::string Notifier::why(const Status& status, int64_t now) const {
 std::string Notifier::why(const std::string& fingerprint, const Group& group, const Channel& channel,
                           int64_t now) const {
   const Told told = this->told(channel_key(group.key(), channel));
-  const std::string name = fmt::format("`{}` ({})", group.receiver, channel.kind);
+  const std::string name = channel_name(group.receiver, channel);
   if (told.sending.mentions(fingerprint))
-    return fmt::format("being sent to {} since {} ago", name, seconds_text(now - told.sending.time_ms));
+    return fmt::format("being sent to {} for {}", name, seconds_text(now - told.sending.time_ms));
   const std::string next = seconds_text(group.next_ms - now);
   if (!told.problem.empty())
     return fmt::format("not delivered to {} {} ago: {}; next attempt in {}", name, seconds_text(now - told.failed_ms),

@@ -28,6 +28,7 @@ class Notifier {
     std::vector<Notification> notifications;
   };
   static constexpr size_t kAlertsMax = 10'000;
+  static constexpr size_t kEndedMax = 1000;  // see ended()
 
   /// Ignores records of other kinds.
   void replay(const AlertRecord& record);
@@ -60,9 +61,12 @@ class Notifier {
     std::string why;  // "sent to `ops` (webhook) 2m ago"
   };
   std::vector<Status> status(int64_t now) const;
+  /// Alerts that ended within the last day, if nobody is left to be told, by their ends.
+  std::vector<Status> ended() const;
   const Silences& silences() const { return silences_; }
   const NotifyConfig& config() const { return *config_; }
   const std::string& config_text() const { return config_text_; }
+  size_t firing(int64_t now) const;
   size_t alerts_dropped() const { return alerts_dropped_; }
 
  private:
@@ -133,12 +137,14 @@ class Notifier {
   void tell(const std::string& group, const Channel& channel, const Notice& notice, int64_t repeat_ms, Decision& out);
   void settle(const std::string& key, Decision& out);
   void leave_group(const std::string& key, const std::string& id, Decision& out);
+  void keep_ended(const std::string& id, Alert alert, Decision& out);
   void forget_group(const std::string& key, Decision& out);
   void drop_old(int64_t now, Decision& out);
 
   const Route* find_route(const Group& group) const;
   const std::vector<Channel>& channels_of(const Group& group) const;
   Told told(const std::string& channel) const;
+  void add_told(const std::string& id, const std::string& group, Alert& alert) const;
   const Inhibition& inhibition(int64_t now) const;
   bool muted(const Route& route, int64_t now) const;
   Notice notice_of(const std::string& key, const Route& route, int64_t now) const;
@@ -151,6 +157,7 @@ class Notifier {
   std::string config_text_;
   Silences silences_;
   std::map<std::string, Alert> alerts_;
+  std::map<std::string, Alert> ended_;  // by "TIME-FINGERPRINT" of their ends. Record `ended/…`
   std::map<std::string, Group> groups_;
   std::set<std::pair<int64_t, std::string>> due_;         // Group::due_ms() of each group, and its key
   std::map<std::string, std::set<std::string>> members_;  // Alert::groups by group

@@ -42,6 +42,8 @@ struct Rule {
   /// What `expr` compares with a number, if that is all it does. It tells whether an alert ended because its value
   /// changed or because there were no more samples.
   std::string compared_expr;
+  std::string sign;      // of that comparison: ">"
+  double threshold = 0;  // the number
   std::optional<MinCount> min_count;
   Detector detector;
   int64_t for_ms = 0;

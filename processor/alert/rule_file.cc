@@ -31,11 +31,11 @@ bool is_combined(const std::string& expr) {
   return RE2::PartialMatch(expr, kCombined);
 }
 
-/// The left side of an expression that only compares one thing with a number; empty for others.
-std::string compared_expr(const std::string& expr) {
+/// The comparison of an expression that only compares one thing with a number; nullopt for others.
+std::optional<LastComparison> only_comparison(const std::string& expr) {
   auto comparison = LastComparison::of(expr);
   const bool only = comparison && !is_combined(expr) && comparison->left.find_first_of("<>") == std::string::npos;
-  return only ? comparison->left : std::string();
+  return only ? comparison : std::nullopt;
 }
 
 /// The expression that holds an alert until `clear` is true: `expr` with another threshold, or the opposite of the
@@ -93,8 +93,10 @@ class RuleReader {
     check_templates("labels", rule_.labels);
     check_templates("annotations", rule_.annotations);
     read_detector();
-    if (rule_.detector.kind != Detector::Kind::absent)
-      rule_.compared_expr = rule_.detector.kind == Detector::Kind::threshold ? compared_expr(rule_.expr) : rule_.expr;
+    if (rule_.detector.kind == Detector::Kind::threshold)
+      read_comparison();
+    else if (rule_.detector.kind != Detector::Kind::absent)
+      rule_.compared_expr = rule_.expr;
     if (fields_.has("clear") && fields_.has("expr")) read_clear();
     if (fields_.has("min_count")) {
       YamlFields count(fields_.node("min_count"), "`min_count`", mistake_);
@@ -103,6 +105,14 @@ class RuleReader {
       rule_.min_count = MinCount{expression("min_count", count.text("expr")), count.number("least", 0)};
       count.done();
     }
+  }
+
+  void read_comparison() {
+    const auto comparison = only_comparison(rule_.expr);
+    if (!comparison) return;
+    rule_.compared_expr = comparison->left;
+    rule_.sign = comparison->sign;
+    rule_.threshold = std::strtod(comparison->number.c_str(), nullptr);
   }
 
   void check_templates(const char* field, const Labels& texts) {

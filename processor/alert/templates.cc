@@ -123,7 +123,7 @@ std::string go_number(double v) {
   return {digits, std::to_chars(digits, digits + sizeof digits, v, std::chars_format::fixed).ptr};
 }
 
-Result<Template> Template::parse(std::string_view text) {
+Result<Template> Template::parse(std::string_view text, Names names) {
   Template out;
   bool trim = false;  // the action before ended with "-}}"
   while (true) {
@@ -143,25 +143,25 @@ Result<Template> Template::parse(std::string_view text) {
     if (trims_left) action.remove_prefix(1);
     trim = action.ends_with(" -");
     if (trim) action.remove_suffix(1);
-    TRY_ASSIGN(out.parts_.back().steps, parse_action(action));
+    TRY_ASSIGN(out.parts_.back().steps, parse_action(action, names));
     text.remove_prefix(close + 2);
   }
 }
 
-Result<std::vector<Template::Step>> Template::parse_action(std::string_view action) {
+Result<std::vector<Template::Step>> Template::parse_action(std::string_view action, Names names) {
   TRY_ASSIGN(std::vector<std::string> words, words_of(action));
   std::vector<Step> steps;
   for (auto from = words.begin();;) {
     auto to = std::find(from, words.end(), "|");
     if (from == to) return bad_template(fmt::format("`{{{{{}}}}}` is incomplete", action));
-    TRY_ASSIGN(Step step, parse_step(std::vector<std::string>(from, to), steps.empty()));
+    TRY_ASSIGN(Step step, parse_step(std::vector<std::string>(from, to), steps.empty(), names));
     steps.push_back(std::move(step));
     if (to == words.end()) return steps;
     from = to + 1;
   }
 }
 
-Result<Template::Step> Template::parse_step(std::vector<std::string> words, bool first) {
+Result<Template::Step> Template::parse_step(std::vector<std::string> words, bool first, Names names) {
   Step step;
   auto next = words.begin();
   if (std::find(kFunctions.begin(), kFunctions.end(), *next) != kFunctions.end()) step.function = *next++;
@@ -173,7 +173,7 @@ Result<Template::Step> Template::parse_step(std::vector<std::string> words, bool
       return bad_template(fmt::format("`printf {}` is not supported: use one %f, %e, %g, %s or %v", *(next - 1)));
   }
   if (next != words.end()) {
-    TRY_ASSIGN(Operand operand, parse_operand(*next++));
+    TRY_ASSIGN(Operand operand, parse_operand(*next++, names));
     step.operand.push_back(std::move(operand));
   }
   if (next != words.end()) return bad_template(fmt::format("`{}` is one argument too many", *next));
@@ -183,8 +183,12 @@ Result<Template::Step> Template::parse_step(std::vector<std::string> words, bool
   return step;
 }
 
-Result<Template::Operand> Template::parse_operand(const std::string& word) {
+Result<Template::Operand> Template::parse_operand(const std::string& word, Names names) {
   if (is_text(word)) return Operand{Operand::Kind::text, unquoted(word)};
+  if (names) {
+    if (auto name = names(word)) return Operand{Operand::Kind::label, std::move(*name)};
+    return bad_template(fmt::format("`{}` is not supported here; docs/alerts.md lists what is", word));
+  }
   if (word == "$value" || word == ".Value") return Operand{Operand::Kind::value, {}};
   for (std::string_view prefix : {"$labels.", ".Labels."}) {
     if (word.starts_with(prefix) && is_label_name(std::string_view(word).substr(prefix.size())))
@@ -235,7 +239,7 @@ std::string Template::render(const Labels& labels, double value) const {
         if (o.kind == Operand::Kind::value)
           result = value;
         else
-          result = o.kind == Operand::Kind::text ? o.text : std::string(label(labels, o.text));
+          result = o.kind == Operand::Kind::text ? o.text : std::string(label_value(labels, o.text));
       }
       result = apply(step, std::move(result));
     }

@@ -1,4 +1,5 @@
 #pragma once
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -14,8 +15,10 @@ namespace weir::processor::alert {
 /// humanizeDuration, humanizePercentage, printf, toUpper and toLower. The result is the same as in Prometheus.
 class Template {
  public:
+  /// Other texts than those of rules have other operands: finds the label that holds the value of such a word.
+  using Names = std::optional<std::string> (*)(std::string_view word);
   /// Errors: invalid_argument, naming the part that is not supported.
-  static Result<Template> parse(std::string_view text);
+  static Result<Template> parse(std::string_view text, Names names = nullptr);
   std::string render(const Labels& labels, double value) const;
 
  private:
@@ -34,9 +37,9 @@ class Template {
   };
   using Value = std::variant<double, std::string>;
 
-  static Result<std::vector<Step>> parse_action(std::string_view action);
-  static Result<Step> parse_step(std::vector<std::string> words, bool first);
-  static Result<Operand> parse_operand(const std::string& word);
+  static Result<std::vector<Step>> parse_action(std::string_view action, Names names);
+  static Result<Step> parse_step(std::vector<std::string> words, bool first, Names names);
+  static Result<Operand> parse_operand(const std::string& word, Names names);
   static Value apply(const Step& step, Value value);
 
   std::vector<Part> parts_;

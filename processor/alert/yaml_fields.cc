@@ -1,13 +1,13 @@
 #include "processor/alert/yaml_fields.h"
 
 #include <algorithm>
-#include <cctype>
 #include <cmath>
 #include <set>
 
 #include <fmt/format.h>
 
-#include "processor/alert/alert_labels.h"
+#include "processor/series/duration.h"
+#include "processor/series/labels.h"
 #include "processor/sql/diagnostic.h"
 
 namespace weir::processor::alert {
@@ -16,60 +16,12 @@ namespace {
 constexpr size_t kFileBytesMax = 1 << 20;
 constexpr size_t kListMax = 10'000;
 
-struct Unit {
-  std::string_view name;
-  int64_t ms;
-};
-constexpr Unit kUnits[] = {{"y", 365 * 86'400'000ll},
-                           {"w", 7 * 86'400'000ll},
-                           {"d", 86'400'000},
-                           {"h", 3'600'000},
-                           {"m", 60'000},
-                           {"s", 1000},
-                           {"ms", 1}};
-
 }  // namespace
 
 void Mistake::add(const YAML::Node& at, std::string text) {
   if (found()) return;
   const YAML::Mark mark = at.IsDefined() ? at.Mark() : YAML::Mark::null_mark();
   text_ = mark.is_null() ? std::move(text) : fmt::format("{}:{}: {}", mark.line + 1, mark.column + 1, text);
-}
-
-std::optional<int64_t> parse_duration_ms(std::string_view text) {
-  if (text == "0") return 0;
-  if (text.empty()) return std::nullopt;
-  int64_t total = 0;
-  const Unit* last = nullptr;
-  while (!text.empty()) {
-    int64_t number = 0;
-    size_t digits = 0;
-    for (; digits < text.size() && std::isdigit(static_cast<unsigned char>(text[digits])) && digits < 12; ++digits)
-      number = number * 10 + (text[digits] - '0');
-    size_t end = digits;
-    while (end < text.size() && std::isalpha(static_cast<unsigned char>(text[end]))) ++end;
-    const std::string_view name = text.substr(digits, end - digits);
-    auto unit = std::find_if(std::begin(kUnits), std::end(kUnits), [name](const Unit& u) { return u.name == name; });
-    // Each unit once, the largest first.
-    if (digits == 0 || unit == std::end(kUnits) || (last && unit <= last)) return std::nullopt;
-    constexpr int64_t kLongest = 100 * 365 * 86'400'000ll;
-    if (number > (kLongest - total) / unit->ms) return std::nullopt;
-    total += number * unit->ms;
-    last = unit;
-    text.remove_prefix(end);
-  }
-  return total;
-}
-
-std::string duration_text(int64_t ms) {
-  if (ms == 0) return "0s";
-  std::string out;
-  for (const Unit& u : kUnits) {
-    if (u.name == "y" || u.name == "w") continue;  // "14d" says more than "2w"
-    if (ms / u.ms > 0) out += fmt::format("{}{}", ms / u.ms, u.name);
-    ms %= u.ms;
-  }
-  return out;
 }
 
 Result<YAML::Node> parse_yaml(const std::string& text, const char* what) {
@@ -126,7 +78,7 @@ bool YamlFields::flag(const char* name, bool otherwise) {
 int64_t YamlFields::duration_ms(const char* name, int64_t otherwise) {
   if (!has(name)) return otherwise;
   const std::string v = text(name);
-  if (auto ms = parse_duration_ms(v)) return *ms;
+  if (auto ms = parse_prometheus_duration(v)) return *ms;
   mistake(name, fmt::format("`{}: {}` is not a duration: write for example 30s, 5m or 1h30m", name, v));
   return otherwise;
 }

@@ -1,6 +1,5 @@
 #pragma once
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,11 +21,6 @@ class Mistake {
  private:
   std::string text_;
 };
-
-/// A duration as Prometheus writes it ("1h30m", "500ms", "0") in milliseconds; nullopt for anything else.
-std::optional<int64_t> parse_duration_ms(std::string_view text);
-/// The shortest such text: "1h30m".
-std::string duration_text(int64_t ms);
 
 /// Parses YAML or JSON of at most a megabyte. Errors: invalid_argument with line and column.
 Result<YAML::Node> parse_yaml(const std::string& text, const char* what);

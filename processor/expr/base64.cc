@@ -21,6 +21,12 @@ void append_base64(std::string& out, std::string_view bytes) {
   }
 }
 
+std::string base64_of(std::string_view bytes) {
+  std::string out;
+  append_base64(out, bytes);
+  return out;
+}
+
 bool decode_base64(std::string_view text, std::string& out) {
   out.clear();
   uint32_t v = 0;

@@ -7,28 +7,30 @@
 namespace weir::processor {
 
 Result<std::vector<JsonField>> parse_flat_json(std::string_view json) {
-  static thread_local simdjson::dom::parser parser;
-  simdjson::dom::object object;
-  if (parser.parse(json.data(), json.size()).get(object))
-    return Error(ErrorCode::malformed, "json", "not a JSON object");
+  using simdjson::ondemand::json_type;
+  static thread_local simdjson::ondemand::parser parser;
+  const simdjson::padded_string padded(json);
   std::vector<JsonField> out;
-  for (auto [name, value] : object) {
-    JsonField f;
+  simdjson::ondemand::document document;
+  simdjson::ondemand::object object;
+  const Error malformed(ErrorCode::malformed, "json", "not a JSON object");
+  if (parser.iterate(padded).get(document) || document.get_object().get(object)) return malformed;
+  for (auto field : object) {
+    std::string_view name, text;
+    json_type type{};
+    if (field.unescaped_key().get(name)) return malformed;
+    JsonField& f = out.emplace_back();
     f.name = name;
-    if (value.is_null()) {
-      f.text = "null";
-    } else if (bool b; !value.get(b)) {
-      f.kind = JsonField::Kind::boolean, f.text = b ? "true" : "false";
-    } else if (std::string_view s; !value.get(s)) {
-      f.kind = JsonField::Kind::string, f.text = s;
-    } else if (int64_t i; !value.get(i)) {
-      f.kind = JsonField::Kind::number, append_int(f.text, i);
-    } else if (double d; !value.get(d)) {
-      f.kind = JsonField::Kind::number, append_double(f.text, d);
-    } else {
-      f.kind = JsonField::Kind::nested, f.text = simdjson::minify(value);
-    }
-    out.push_back(std::move(f));
+    simdjson::ondemand::value value;
+    if (field.value().get(value) || value.type().get(type)) return malformed;
+    if (type == json_type::string ? value.get_string().get(text) : simdjson::to_json_string(value).get(text))
+      return malformed;
+    f.text = type == json_type::string ? text : trim_blanks(text);
+    f.kind = type == json_type::null      ? JsonField::Kind::null
+             : type == json_type::boolean ? JsonField::Kind::boolean
+             : type == json_type::number  ? JsonField::Kind::number
+             : type == json_type::string  ? JsonField::Kind::string
+                                          : JsonField::Kind::nested;
   }
   return out;
 }

@@ -7,7 +7,8 @@
 
 namespace weir::processor {
 
-/// A field of a flat JSON object: strings are unescaped, numbers and literals kept as text.
+/// A field of a JSON object. Strings are unescaped; everything else is JSON as it was written, so that numbers keep all
+/// their digits.
 struct JsonField {
   std::string name;
   std::string text;

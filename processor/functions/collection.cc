@@ -7,6 +7,7 @@
 #include "processor/functions/each_row.h"
 #include "processor/functions/registry.h"
 #include "processor/sql/coercion.h"
+#include "processor/sql/row_array.h"
 
 /// Functions of ARRAY and MAP. Elements are compared and copied as JSON: equal values have equal texts.
 namespace weir::processor {
@@ -60,6 +61,7 @@ Result<ExprPtr> bind_collection(CallSite& site) {
   for (size_t k = 0; k < site.args.size(); ++k) (kMap && k % 2 == 0 ? keys : values).push_back(k);
   for (size_t k : keys)
     if (!site.args[k]->type.is_text()) return sql_error(site.args_at[k], "the keys of a MAP are STRING, as in JSON");
+  if (!kMap && site.args[0]->op == Op::row) return make_row_array(site);
   TRY_ASSIGN(Type type, unify(site.args, values, site.at));
   if (type.kind == TypeKind::row || type.is_collection())
     return sql_error(site.at, site.name + "[…] takes no " + type_name(type) + " yet");

@@ -1,5 +1,6 @@
 #include <numeric>
 
+#include "processor/expr/utf8.h"
 #include "processor/functions/registry.h"
 #include "processor/sql/coercion.h"
 
@@ -20,6 +21,14 @@ Result<ExprPtr> bind_null_if(CallSite& site) {
   ExprPtr a = site.args[0], b = site.args[1];
   if (!make_comparable(a, b)) return type_mismatch(site.at, "compare", a->type, b->type);
   return make_call(Op::null_if, a->type, {a, b});
+}
+
+Result<ExprPtr> bind_type_of(CallSite& site) {
+  const Expr& value = *site.args[0];
+  const bool literal = value.op == Op::literal && !value.null;
+  const std::string name = literal && value.type.is_text() ? "CHAR(" + std::to_string(character_count(value.text)) + ")"
+                                                           : type_name(value.type);
+  return make_string(literal ? name + " NOT NULL" : name);
 }
 
 }  // namespace
@@ -56,6 +65,11 @@ const std::vector<Function>& conditional_functions() {
        .bind = bind_unified<Op::least>,
        .text = "The least argument; NULL if any of them is NULL.",
        .examples = {{"LEAST('b', 'a')", "a"}}},
+      {.name = "TYPEOF",
+       .parameters = "ANY",
+       .bind = bind_type_of,
+       .text = "The type of the argument.",
+       .examples = {{"TYPEOF(CAST(1 AS DECIMAL(5, 2)))", "DECIMAL(5, 2)"}, {"TYPEOF('abc')", "CHAR(3) NOT NULL"}}},
   };
   return rows;
 }

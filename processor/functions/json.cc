@@ -1,5 +1,8 @@
+#include <map>
+
 #include "processor/expr/cast.h"
 #include "processor/expr/text.h"
+#include "processor/formats/json/json_values.h"
 #include "processor/functions/each_row.h"
 #include "processor/functions/json_text.h"
 #include "processor/functions/registry.h"
@@ -121,63 +124,105 @@ bool is_json(Text text, Text kind) {
          (kind == "OBJECT" && is == JsonKind::object) || (kind == "SCALAR" && is_scalar(*value));
 }
 
-/// A value that is not null.
-std::string as_json(const Vector& in, size_t i) {
-  std::string out;
-  if (in.type.is_text())
-    append_json_string(out, in.strings[i]);
-  else if (in.type.is_boolean())
-    out = in.ints[i] ? "true" : "false";
-  else
-    append_value(out, in, i);
-  if (in.type.is_float() && out.find_first_of("Ny") != std::string::npos) out = '"' + out + '"';  // NaN, Infinity
-  return out;
-}
-
 void json_string(FunctionCall& c) {
   const Vector& in = *c.in[0];
   c.rows.each([&](size_t i) {
     c.out.null[i] = in.null[i];
-    if (!in.null[i]) c.out.strings[i] = c.context.arena.copy(as_json(in, i));
+    if (!in.null[i]) c.out.strings[i] = c.context.arena.copy(json_of(in, i));
   });
 }
 
 /// JSON_OBJECT and JSON_ARRAY. Arguments: a letter for each value, 'j' if it is JSON already, then a word for ON NULL
 /// (NULL or ABSENT), and the values, for an object each behind its key.
-template <bool kObject>
-void make_json(FunctionCall& c) {
+void make_json_array(FunctionCall& c) {
   c.rows.each([&](size_t i) {
     const Text is_json = c.in[0]->strings[i];
     const bool keeps_null = c.in[1]->strings[i] == "NULL";
-    std::string out(1, kObject ? '{' : '[');
+    std::string out = "[";
     for (size_t k = 2; k < c.in.size(); ++k) {
-      const Vector* key = kObject ? c.in[k++] : nullptr;
       const Vector& value = *c.in[k];
-      if (key && key->null[i]) return c.context.fail(i, "a key of JSON_OBJECT is NULL");
       if (value.null[i] && !keeps_null) continue;
       if (out.size() > 1) out += ',';
-      if (key) out += as_json(*key, i) + ":";
-      out += value.null[i] ? "null" : is_json[k - 2] == 'j' ? std::string(value.strings[i]) : as_json(value, i);
+      out += value.null[i] ? "null" : is_json[k - 2] == 'j' ? std::string(value.strings[i]) : json_of(value, i);
     }
-    out += kObject ? '}' : ']';
     c.out.null[i] = 0;
-    c.out.strings[i] = c.context.arena.copy(out);
+    c.out.strings[i] = c.context.arena.copy(out + "]");
   });
+}
+
+void make_json_object(FunctionCall& c) {
+  std::map<Text, std::string> members;  // Flink sorts them
+  c.rows.each([&](size_t i) {
+    const Text is_json = c.in[0]->strings[i];
+    const bool keeps_null = c.in[1]->strings[i] == "NULL";
+    members.clear();
+    for (size_t k = 3; k < c.in.size(); k += 2) {
+      const Vector &key = *c.in[k - 1], &value = *c.in[k];
+      if (key.null[i]) return c.context.fail(i, "a key of JSON_OBJECT is NULL");
+      if (value.null[i] && !keeps_null) continue;
+      members[key.strings[i]] = value.null[i]           ? "null"
+                                : is_json[k - 2] == 'j' ? std::string(value.strings[i])
+                                                        : json_of(value, i);
+    }
+    std::string out = "{";
+    for (const auto& [key, value] : members) {
+      if (out.size() > 1) out += ',';
+      append_json_string(out, key);
+      out += ':' + value;
+    }
+    c.out.null[i] = 0;
+    c.out.strings[i] = c.context.arena.copy(out + "}");
+  });
+}
+
+/// Whether a call makes JSON, which another one then takes as it is.
+bool makes_json(const Expr& e) {
+  return e.op == Op::row ||
+         (e.op == Op::call && (e.function->name == Text("JSON_OBJECT") || e.function->name == Text("JSON_ARRAY")));
+}
+
+/// A ROW as the object of its fields; any other value as it is.
+ExprPtr as_object(const ExprPtr& value) {
+  if (value->op != Op::row) return value;
+  std::string is_json;
+  std::vector<ExprPtr> arguments = {nullptr, make_string("NULL")};
+  for (size_t f = 0; f < value->names.size(); ++f) {
+    const ExprPtr& field = value->args[f + 1];
+    is_json += 'v';
+    is_json += makes_json(*field) ? 'j' : 'v';
+    arguments.push_back(make_string(value->names[f]));
+    arguments.push_back(as_object(field));
+  }
+  arguments[0] = make_string(is_json);
+  ExprPtr object = make_call(*find_function("JSON_OBJECT"), kString, std::move(arguments));
+  ExprPtr missing = make_call(Op::is_null, kBoolean, {value->args[0]});
+  return make_call(Op::case_, kString, {std::move(missing), make_null(kString), std::move(object)});
+}
+
+Status check_json_value(const CallSite& site, size_t k) {
+  const TypeKind kind = site.args[k]->type.kind;
+  if (kind != TypeKind::date && kind != TypeKind::time && kind != TypeKind::interval) return {};
+  return sql_error(site.args_at[k], site.name + " takes no " + type_name(site.args[k]->type) +
+                                        ", as in Flink; CAST the value to STRING");
 }
 
 Result<ExprPtr> bind_make_json(CallSite& site) {
   std::string is_json;
   for (size_t k = 1; k < site.args.size(); ++k) {
-    const Expr& value = *site.args[k];
-    const bool made = value.op == Op::call &&
-                      (value.function->name == Text("JSON_OBJECT") || value.function->name == Text("JSON_ARRAY"));
-    is_json += made ? 'j' : 'v';
-    if (value.type.kind > TypeKind::string)
-      return sql_error(site.args_at[k], site.name + " takes texts, numbers and conditions; CAST the value to STRING");
-    if (site.name == "JSON_OBJECT" && k % 2 == 1 && !value.type.is_text())
+    ExprPtr& value = site.args[k];
+    TRY(check_json_value(site, k));
+    if (site.name == "JSON_OBJECT" && k % 2 == 1 && !value->type.is_text())
       return sql_error(site.args_at[k], "the keys of JSON_OBJECT are texts");
+    is_json += makes_json(*value) ? 'j' : 'v';
+    value = as_object(value);
   }
   site.args.insert(site.args.begin(), make_string(is_json));
+  return make_call(*find_function(site.name), kString, std::move(site.args));
+}
+
+Result<ExprPtr> bind_json_string(CallSite& site) {
+  TRY(check_json_value(site, 0));
+  if (site.args[0]->op == Op::row) return as_object(site.args[0]);
   return make_call(*find_function(site.name), kString, std::move(site.args));
 }
 
@@ -228,14 +273,14 @@ const std::vector<Function>& json_functions() {
        .usage = "STRING IS [NOT] JSON [VALUE | SCALAR | ARRAY | OBJECT]"},
       {.name = "JSON_OBJECT",
        .parameters = "STRING, ANY, …",
-       .eval = make_json<true>,
+       .eval = make_json_object,
        .bind = bind_make_json,
-       .text = "An object. Values made by `JSON_OBJECT` or `JSON_ARRAY` become parts of it.",
+       .text = "An object, with sorted keys. What `JSON_OBJECT` and `JSON_ARRAY` make becomes part of it.",
        .examples = {{"JSON_OBJECT('a' VALUE 1, 'b' VALUE JSON_ARRAY('x', 2))", "{\"a\":1,\"b\":[\"x\",2]}"}},
        .usage = "JSON_OBJECT([KEY] STRING VALUE ANY, … [{NULL | ABSENT} ON NULL])"},
       {.name = "JSON_ARRAY",
        .parameters = "STRING, ANY, …",
-       .eval = make_json<false>,
+       .eval = make_json_array,
        .bind = bind_make_json,
        .text = "An array. NULLs are left out unless `NULL ON NULL` says otherwise.",
        .examples = {{"JSON_ARRAY(1, 'a', TRUE)", "[1,\"a\",true]"}},
@@ -244,11 +289,8 @@ const std::vector<Function>& json_functions() {
        .parameters = "ANY",
        .result = kString,
        .eval = json_string,
-       .check = [](const CallSite& site) -> Status {
-         if (site.args[0]->type.kind <= TypeKind::string) return {};
-         return sql_error(site.args_at[0], "JSON_STRING takes texts, numbers and conditions; CAST the value to STRING");
-       },
-       .text = "A text, number or condition as JSON.",
+       .bind = bind_json_string,
+       .text = "A value as JSON; a ROW becomes an object. The keys of objects are sorted, as in Flink.",
        .examples = {{"JSON_STRING('a\"b')", "\"a\\\"b\""}, {"JSON_STRING(TRUE)", "true"}}},
   };
   return rows;

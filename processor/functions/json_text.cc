@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cmath>
 #include <map>
 #include <utility>
 
 #include "processor/expr/text.h"
 #include "processor/expr/utf8.h"
+#include "processor/formats/json/json_values.h"
 
 namespace weir::processor {
 
@@ -289,6 +291,20 @@ void append_json(std::string& out, std::string_view v) {
       append_json_scalar(out, v);
       break;
   }
+}
+
+std::string json_of(const Vector& values, size_t row) {
+  std::string out;
+  if (values.type.is_collection()) {
+    append_json(out, values.strings[row]);
+  } else if (values.type.is_float() && std::isfinite(values.reals[row])) {
+    std::string real;
+    append_double(real, values.reals[row]);  // FLOAT, too: 0.1 has become 0.10000000149011612
+    append_json_scalar(out, real);
+  } else {
+    append_json_value(out, values, row, {.separator = 'T', .plain_decimals = true});
+  }
+  return out;
 }
 
 std::unique_ptr<JsonPath> JsonPath::compile(std::string_view s) {

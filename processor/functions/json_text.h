@@ -6,6 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include "processor/expr/vector.h"
+
 /// JSON values as parts of their text, with the rules of Jackson, which Flink's JSON functions use.
 namespace weir::processor {
 
@@ -19,6 +21,10 @@ JsonKind json_kind(std::string_view value);
 void append_json_scalar(std::string& out, std::string_view value);
 /// The value without white space. Keys are sorted, and the last of a repeated key counts.
 void append_json(std::string& out, std::string_view value);
+
+/// A value that is not null, as Flink's JSON functions write it: a real as a Java BigDecimal, such as 1.0E+10 or
+/// 0.000010, where others have 1.0E10 and 1.0E-5.
+std::string json_of(const Vector& values, size_t row);
 
 /// A path such as "$.a[0]['b c']", "lax $.a" or "$.items[*].id".
 class JsonPath {

@@ -7,6 +7,7 @@
 #include "base/util/check.h"
 #include "base/wire/record_batch.h"
 #include "processor/job/pipeline.h"
+#include "processor/source.h"
 
 namespace weir::processor {
 
@@ -23,19 +24,25 @@ class Intake::Round final : public PipelineSteps {
   Round(Intake& intake, const std::vector<Piece>& pieces, size_t batches_ahead)
       : intake_(intake), pieces_(pieces), batches_ahead_(batches_ahead) {}
   void read(size_t piece, size_t slot) override {
+    if (pieces_[piece].grouped) return intake_.groups(slot, pieces_[piece].input).read(pieces_[piece].scanned);
     if (!pieces_[piece].scanned.empty())
       return intake_.scanned(slot, pieces_[piece].input).read(pieces_[piece].scanned);
+    // The worker that reads the batches decodes them: they are in its cache.
+    if (pieces_[piece].stored) intake_.load(pieces_[piece], intake_.loaded_[slot]);
     PieceReader& reader = intake_.reader(slot, pieces_[piece].input);
-    reader.begin(pieces_[piece]);
+    reader.begin(at(piece, slot));
     reader.read(batches_ahead_);
   }
   bool take(size_t /*lane*/, size_t piece, size_t slot) override {
     const int input = pieces_[piece].input;
+    if (pieces_[piece].grouped)
+      return intake_.lane_.take(pieces_[piece], intake_.groups(slot, input),
+                                intake_.scans_[static_cast<size_t>(input)]->to_windows.back());
     if (!pieces_[piece].scanned.empty())
       return intake_.lane_.take(pieces_[piece], intake_.scanned(slot, input),
                                 intake_.scans_[static_cast<size_t>(input)]->filter);
     PieceReader& reader = intake_.reader(slot, input);
-    while (intake_.lane_.take(pieces_[piece], reader)) {
+    while (intake_.lane_.take(at(piece, slot), reader)) {
       if (!reader.more()) return true;
       reader.read(1);
     }
@@ -43,6 +50,10 @@ class Intake::Round final : public PipelineSteps {
   }
 
  private:
+  const Piece& at(size_t piece, size_t slot) const {
+    return pieces_[piece].stored ? intake_.loaded_[slot].piece : pieces_[piece];
+  }
+
   Intake& intake_;
   const std::vector<Piece>& pieces_;
   const size_t batches_ahead_;
@@ -77,6 +88,28 @@ ScannedBatch& Intake::scanned(size_t slot, int input) {
   return *batch;
 }
 
+ScannedGroups& Intake::groups(size_t slot, int input) {
+  auto& groups = groups_[slot][static_cast<size_t>(input)];
+  if (!groups) groups = std::make_unique<ScannedGroups>(job_, *scans_[static_cast<size_t>(input)]);
+  return *groups;
+}
+
+void Intake::load(const Piece& piece, Loaded& into) const {
+  const size_t size = piece.stored->size();
+  if (into.bytes.size() < size) into.bytes = Buffer::allocate(size);
+  into.piece = piece;
+  if (Status read = piece.stored->read(into.bytes.mutable_bytes().first(size)); !read) {
+    into.piece.damage = "records cannot be read from their file: " + read.error().message();
+    return;
+  }
+  into.piece.buffer_end = into.bytes.data() + into.bytes.size();
+  wire::BatchIterator batches(into.bytes.bytes().first(size));
+  while (auto batch = batches.next()) {
+    piece.stored->newest_timestamp = std::max(piece.stored->newest_timestamp, batch->max_timestamp());
+    if (batch->end_offset() > piece.from) into.piece.batches.push_back(*batch);
+  }
+}
+
 /// Cuts what was fetched into pieces of about kBatchRows records. They do not depend on the number of workers, so the
 /// operators get the same batches of rows from any.
 std::vector<Piece> Intake::cut(const std::vector<FetchedBatches>& fetched) const {
@@ -94,11 +127,16 @@ std::vector<Piece> Intake::cut(const std::vector<FetchedBatches>& fetched) const
       for (ConstBytes section : scanned_sections(f.bytes)) {
         pieces.push_back({f.input, f.partition});
         pieces.back().scanned = section;
+        pieces.back().grouped = scanned_form(f.bytes) == ScannedForm::groups;
       }
       pieces.back().scanned_to = from = scanned_range(f.bytes).end;
       continue;
     }
     pieces.push_back(begin);
+    if (f.stored) {
+      pieces.back().stored = f.stored.get();  // about as much as a piece
+      continue;
+    }
     int64_t records = 0;
     wire::BatchIterator batches(f.bytes.bytes());
     while (auto batch = batches.next()) {
@@ -123,6 +161,8 @@ std::optional<RowLane::Failure> Intake::take(const std::vector<FetchedBatches>& 
   const size_t slots = share ? workers * kSlotsPerWorker : 1;
   while (readers_.size() < slots) readers_.emplace_back(job_.inputs.size());
   while (scanned_.size() < slots) scanned_.emplace_back(job_.inputs.size());
+  while (groups_.size() < slots) groups_.emplace_back(job_.inputs.size());
+  if (loaded_.size() < slots) loaded_.resize(slots);
   lane_.failure.reset();
   Round round(*this, pieces, share ? kBatchesAhead : 1);
   Pipeline pipeline(round, pieces.size(), 1, slots);

@@ -23,9 +23,16 @@ class Intake {
 
  private:
   class Round;
+  /// A piece whose batches were in a file.
+  struct Loaded {
+    Buffer bytes;
+    Piece piece;
+  };
   std::vector<Piece> cut(const std::vector<FetchedBatches>& fetched) const;
   PieceReader& reader(size_t slot, int input);
+  void load(const Piece& piece, Loaded& into) const;
   ScannedBatch& scanned(size_t slot, int input);
+  ScannedGroups& groups(size_t slot, int input);
 
   const CompiledJob& job_;
   const JobCoreOptions& options_;
@@ -36,6 +43,8 @@ class Intake {
   // By slot of the pipeline and by input.
   std::vector<std::vector<std::unique_ptr<PieceReader>>> readers_;
   std::vector<std::vector<std::unique_ptr<ScannedBatch>>> scanned_;
+  std::vector<std::vector<std::unique_ptr<ScannedGroups>>> groups_;
+  std::vector<Loaded> loaded_;  // by slot
 };
 
 }  // namespace weir::processor

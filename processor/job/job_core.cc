@@ -8,6 +8,7 @@
 #include "processor/job/intake.h"
 #include "processor/ops/group_table.h"
 #include "processor/ops/operator_graph.h"
+#include "processor/source.h"
 #include "processor/state/codec.h"
 
 namespace weir::processor {
@@ -22,6 +23,8 @@ constexpr const char* kWorkersSetting = "parallelism.default";  // apply_setting
 uint64_t plan_hash(const std::string& script) { return GroupTable::hash_of(script); }
 
 }  // namespace
+
+size_t FetchedBatches::size() const { return stored ? stored->size() : bytes.size(); }
 
 JobCore::JobCore(std::shared_ptr<const CompiledJob> job, JobCoreOptions options)
     : job_(std::move(job)), options_(options), partitions_(job_->inputs.size()), side_(*job_) {
@@ -101,7 +104,7 @@ Status JobCore::add(const std::vector<FetchedBatches>& fetched) {
     options_.skip.push_back(*std::exchange(broken_, std::nullopt));
   }
   for (const FetchedBatches& f : fetched)
-    if (!f.scanned) side_.write(f.input, f.partition, f.bytes, *graph_);
+    if (!f.scanned && !f.stored) side_.write(f.input, f.partition, f.bytes, *graph_);
   std::vector<bool> moved(partitions_.size());
   for (const FetchedBatches& f : fetched) {
     PartitionProgress& p = partitions_[static_cast<size_t>(f.input)][static_cast<size_t>(f.partition)];
@@ -116,10 +119,11 @@ Status JobCore::add(const std::vector<FetchedBatches>& fetched) {
 
 Status JobCore::take(const std::vector<FetchedBatches>& fetched, bool share) {
   size_t bytes = 0;
-  for (const FetchedBatches& f : fetched) bytes += f.bytes.size();
+  for (const FetchedBatches& f : fetched) bytes += f.size();
   auto failure = intake_->take(fetched, share && options_.workers > 1 && bytes >= options_.shared_bytes_min);
   if (!failure) return {};
   if (failure->of_no_record) return Error(ErrorCode::invalid_record, "job", failure->why);
+  if (failure->unread) return Error(ErrorCode::kafka_storage_error, "job", failure->why);
   const RecordRange& at = failure->records;
   if (!failure->in_log) broken_ = at;
   return Error(ErrorCode::invalid_record, "job",

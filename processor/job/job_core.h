@@ -24,6 +24,7 @@ namespace weir::processor {
 class Intake;
 class OperatorGraph;
 class SharedRecords;
+class StoredBatches;
 
 /// A record that came too late for all its windows.
 struct LateRow {
@@ -53,6 +54,9 @@ struct FetchedBatches {
   Buffer bytes;
   std::shared_ptr<SharedRecords> shared = nullptr;  // of `bytes`, if other jobs have got them, too
   bool scanned = false;                             // rows: see scanned_rows.h
+  std::shared_ptr<StoredBatches> stored = nullptr;  // instead of `bytes`
+
+  size_t size() const;
 };
 
 struct JobCoreOptions {
@@ -105,7 +109,8 @@ class JobCore {
 
   /// Takes what was fetched. Records below next_offset and from end_offset on are ignored; reaching end_offset ends the
   /// partition. The more comes at once, the more the workers can share. Errors: invalid_record with
-  /// "topic/partition/offset: why" when a record breaks the job; corrupt batches. After an error the core must not be
+  /// "topic/partition/offset: why" when a record breaks the job; corrupt batches; kafka_storage_error when stored
+  /// batches cannot be read: the job can go on from its last checkpoint. After an error the core must not be
   /// used any further.
   Status add(const std::vector<FetchedBatches>& fetched);
   Status add_batches(int input, PartitionId partition, const Buffer& batches) {

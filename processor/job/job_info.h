@@ -29,6 +29,7 @@ struct JobOutputInfo {
   std::string table, topic;
   int64_t rows = 0;  // emitted
   int64_t acknowledged = 0;
+  int64_t refused = 0;  // by a system outside the cluster, since the job began on this host
 };
 
 /// The record that made a job fail, or the first of the missing records that the job needs.

@@ -17,8 +17,14 @@ namespace {
 constexpr size_t kRoundBytes = 2 << 20;          // per worker: the core takes about as much at once
 constexpr size_t kFetchBytesMax = 4 << 20;       // per partition
 constexpr int64_t kWindowRowsInFlight = 50'000;  // more rows of a window on disk wait
+constexpr size_t kDelayedBytes = 128 << 10;      // per partition: they stay in memory until they are old enough
 
 bool retriable(const Error& e) { return error_is_retriable(e.code); }
+
+/// When a batch is old enough. A time in the future counts as that of the fetch, so that no clock can hold up a job.
+WallMillis due_ms(const wire::RecordBatchView& batch, WallMillis fetched_ms, int64_t delay_ms) {
+  return std::min(batch.max_timestamp(), fetched_ms) + delay_ms;
+}
 
 }  // namespace
 
@@ -27,7 +33,7 @@ JobRunner::JobRunner(io::Runtime& runtime, std::string id, std::shared_ptr<const
     : runtime_(runtime),
       id_(std::move(id)),
       job_(std::move(job)),
-      source_(source),
+      source_(runtime, source),
       sink_(sink),
       store_(store),
       options_(std::move(options)),
@@ -41,6 +47,11 @@ JobRunner::JobRunner(io::Runtime& runtime, std::string id, std::shared_ptr<const
       look_timer_([this] { look_for_partitions(); }),
       clock_timer_([this] { watch_clock(); }),
       early_timer_([this] { give_early_rows(); }),
+      delay_timer_([this] {
+        for (size_t i = 0; i < inputs_.size(); ++i)
+          for (size_t p = 0; p < inputs_[i].parts.size(); ++p)
+            if (inputs_[i].parts[p].due_ms > 0) bring_on(i, p);
+      }),
       retry_timer_([this] {
         for (auto& task : std::exchange(retries_, {})) task();
       }) {
@@ -85,6 +96,7 @@ void JobRunner::fail(const Error& e, std::optional<BrokenRecord> broken) {
 
 /// Called when the core has failed at a record.
 void JobRunner::fail_at_record(const Error& e) {
+  if (e.code == ErrorCode::kafka_storage_error) return stop_for_restart({e.detail, std::nullopt});
   const auto& r = core_->broken_record();
   if (!r) return fail(e);
   if (options_.core.ignore_errors) return stop_for_restart({e.detail + "; the record is left out", r});
@@ -128,11 +140,11 @@ void JobRunner::fetch(size_t i, size_t p) {
     if (inputs_[i].parts[p].life == life) on_fetched(i, p, std::move(result));
   });
   const auto partition = static_cast<PartitionId>(p);
+  const size_t bytes = job_->inputs[i].table.source.delay_ms > 0 ? kDelayedBytes : fetch_bytes();
   if (core_->scan_plan(static_cast<int>(i)) && !in.scan_refused)
-    source_.scan({i, at.end_offset}, input_topic(i), inputs_[i].id, partition, in.next_fetch, fetch_bytes(),
-                 std::move(done));
+    source_.scan({i, at.end_offset}, input_topic(i), inputs_[i].id, partition, in.next_fetch, bytes, std::move(done));
   else
-    source_.fetch(input_topic(i), inputs_[i].id, partition, in.next_fetch, fetch_bytes(), std::move(done));
+    source_.fetch(input_topic(i), inputs_[i].id, partition, in.next_fetch, bytes, std::move(done));
 }
 
 /// Several workers need more at a time than one, unless it comes from many partitions.
@@ -154,12 +166,10 @@ void JobRunner::on_fetched(size_t i, size_t p, Result<Source::Batches> result) {
     return fail(result.error());
   }
   inputs_[i].missing = false;
+  in.fetched_ms = runtime_.wall_now();
   in.high_watermark = result->high_watermark;
   if (!hold(i, p, std::move(*result))) return fetch(i, p);
-  if (!holds(i, p))
-    take_soon(i, p);
-  else if (progress(i, p).status == PartitionStatus::idle && !in.held.empty())
-    request({Change::Kind::active, i, p, {}});
+  bring_on(i, p);
   fetch(i, p);
 }
 
@@ -183,9 +193,18 @@ bool JobRunner::hold(size_t i, size_t p, Source::Batches batches) {
     in.held.push_back({input, partition, std::move(batches.rows), nullptr, true});
     return true;
   }
+  if (!batches.stored.empty()) {
+    in.next_fetch = batches.stored_next;
+    for (auto& stored : batches.stored) in.held.push_back({input, partition, {}, nullptr, false, std::move(stored)});
+    return true;
+  }
+  const int64_t delay_ms = job_->inputs[i].table.source.delay_ms;
   for (const Buffer& b : batches.buffers) {
     wire::BatchIterator all(b.bytes());
-    while (auto batch = all.next()) in.next_fetch = std::max(in.next_fetch, batch->end_offset());
+    while (auto batch = all.next()) {
+      in.next_fetch = std::max(in.next_fetch, batch->end_offset());
+      if (delay_ms > 0 && in.due_ms == 0) in.due_ms = due_ms(*batch, in.fetched_ms, delay_ms);
+    }
   }
   batches.shared.resize(batches.buffers.size());
   for (size_t b = 0; b < batches.buffers.size(); ++b)
@@ -219,8 +238,8 @@ void JobRunner::take_held() {
   for (size_t bytes = 0; !arrivals_.empty() && bytes < bytes_max; arrivals_.pop_front()) {
     const auto [i, p, at] = arrivals_.front();
     if (holds(i, p)) continue;  // release_held() comes back to it
-    for (FetchedBatches& f : std::exchange(inputs_[i].parts[p].held, {})) {
-      bytes += f.bytes.size();
+    for (FetchedBatches& f : take_aged(i, p)) {
+      bytes += f.size();
       fetched.push_back(std::move(f));
     }
     fetch(i, p);  // reads ahead while these batches are processed
@@ -230,9 +249,57 @@ void JobRunner::take_held() {
   process(fetched, arrived);
 }
 
+/// Lets the core have what was fetched: at once, or when it is as old as 'scan.delay' demands.
+void JobRunner::bring_on(size_t i, size_t p) {
+  InputPartition& in = inputs_[i].parts[p];
+  if (awaits_age(i, p)) {
+    const MonoTime at = runtime_.now() + std::chrono::milliseconds(in.due_ms - runtime_.wall_now());
+    if (!delay_timer_.armed() || at < delay_timer_.due()) runtime_.arm(delay_timer_, at);
+  } else if (!holds(i, p)) {
+    take_soon(i, p);
+  } else if (progress(i, p).status == PartitionStatus::idle && !in.held.empty()) {
+    request({Change::Kind::active, i, p, {}});
+  }
+}
+
+/// Whether all records that are old enough have been read.
+bool JobRunner::awaits_age(size_t i, size_t p) const { return inputs_[i].parts[p].due_ms > runtime_.wall_now(); }
+
+/// What the core may take of a partition. With 'scan.delay', a batch waits until its newest record is old enough, and
+/// later ones wait behind it.
+std::vector<FetchedBatches> JobRunner::take_aged(size_t i, size_t p) {
+  InputPartition& in = inputs_[i].parts[p];
+  const int64_t delay_ms = job_->inputs[i].table.source.delay_ms;
+  std::vector<FetchedBatches> held = std::exchange(in.held, {});
+  if (delay_ms == 0) return held;
+  const WallMillis now = runtime_.wall_now();
+  std::vector<FetchedBatches> aged;
+  in.due_ms = 0;
+  for (FetchedBatches& f : held) {
+    size_t end = 0;
+    wire::BatchIterator batches(f.bytes.bytes());
+    for (auto batch = batches.next(); batch && in.due_ms <= now; batch = batches.next()) {
+      in.due_ms = due_ms(*batch, in.fetched_ms, delay_ms);
+      if (in.due_ms <= now) end += batch->size_in_bytes();
+    }
+    if (in.due_ms <= now) end = f.bytes.size();  // what cannot be read is for the core to report
+    if (end > 0) aged.push_back({f.input, f.partition, f.bytes.slice(0, end)});
+    if (end == f.bytes.size()) continue;
+    Buffer rest = f.bytes.slice(end);
+    // A slice would keep the whole fetch in memory.
+    if (rest.block_size() > 2 * rest.size()) rest = Buffer::copy_of(rest);
+    in.held.push_back({f.input, f.partition, std::move(rest)});
+  }
+  if (in.held.empty())
+    in.due_ms = 0;
+  else
+    bring_on(i, p);
+  return aged;
+}
+
 void JobRunner::process(const std::vector<FetchedBatches>& fetched, MonoTime arrived) {
   size_t bytes = 0;
-  for (const FetchedBatches& f : fetched) bytes += f.bytes.size();
+  for (const FetchedBatches& f : fetched) bytes += f.size();
   std::optional<io::BulkWork> bulk;
   if (options_.core.pool && bytes >= options_.core.shared_bytes_min) bulk.emplace();
   follow_clock();
@@ -244,8 +311,9 @@ void JobRunner::process(const std::vector<FetchedBatches>& fetched, MonoTime arr
   }
   for (const FetchedBatches& f : fetched) {
     InputPartition& in = inputs_[static_cast<size_t>(f.input)].parts[static_cast<size_t>(f.partition)];
-    if (f.scanned) {
-      in.read_timestamp = std::max(in.read_timestamp, scanned_range(f.bytes).newest);
+    if (f.scanned || f.stored) {
+      const WallMillis newest = f.stored ? f.stored->newest_timestamp : scanned_range(f.bytes).newest;
+      in.read_timestamp = std::max(in.read_timestamp, newest);
       continue;
     }
     wire::BatchIterator batches(f.bytes.bytes());
@@ -292,6 +360,7 @@ int64_t JobRunner::input_lag() const {
 }
 
 int64_t JobRunner::partition_lag(size_t i, size_t p) const {
+  if (awaits_age(i, p)) return 0;
   const PartitionProgress& at = progress(i, p);
   Offset end = at.end_offset >= 0 ? at.end_offset : inputs_[i].parts[p].high_watermark;
   return std::max<int64_t>(0, end - at.next_offset);
@@ -308,7 +377,7 @@ void JobRunner::emit(MonoTime arrived) {
     auto o = static_cast<size_t>(r.output);
     OutputTopic& out = outputs_[o];
     // Records with keys lie where Kafka's clients look for them.
-    size_t p = (r.key ? murmur2(as_bytes(*r.key)) & INT32_MAX : r.key_hash) % out.positions.size();
+    size_t p = r.key ? partition_of_key(as_bytes(*r.key), out.positions.size()) : r.key_hash % out.positions.size();
     bool written = is_written(out, p, r);
     out.open.emplace_back(++out.emitted_rows, written);
     if (written) {
@@ -323,11 +392,13 @@ void JobRunner::emit(MonoTime arrived) {
     acknowledge(outputs_[o], {});
     for (size_t p = 0; p < parts[o].size(); ++p) {
       if (parts[o][p].empty()) continue;
-      auto shared = std::make_shared<const std::vector<SinkRow>>(parts[o][p]);
+      std::vector<int64_t> numbers;
+      for (const SinkRow& row : parts[o][p]) numbers.push_back(row.number);
       auto partition = static_cast<PartitionId>(p);
       sink_.append(job_->outputs[o].table.topic, partition, job_header_value(id_, static_cast<int>(o)),
-                   std::move(parts[o][p]), guard<Result<Offset>>([this, o, partition, shared, arrived](auto end) {
-                     on_appended(o, partition, *shared, arrived, std::move(end));
+                   std::move(parts[o][p]),
+                   guard<Result<Offset>>([this, o, partition, numbers = std::move(numbers), arrived](auto end) {
+                     on_appended(o, partition, numbers, arrived, std::move(end));
                    }));
     }
   }
@@ -358,7 +429,7 @@ bool JobRunner::is_written(OutputTopic& out, size_t p, const OutputRow& r) {
   return false;
 }
 
-void JobRunner::on_appended(size_t o, PartitionId partition, const std::vector<SinkRow>& rows, MonoTime arrived,
+void JobRunner::on_appended(size_t o, PartitionId partition, const std::vector<int64_t>& rows, MonoTime arrived,
                             Result<Offset> end) {
   if (!end) {
     std::string why = "cannot write to topic `" + job_->outputs[o].table.topic + "`: " + end.error().message();
@@ -371,19 +442,18 @@ void JobRunner::on_appended(size_t o, PartitionId partition, const std::vector<S
   unacknowledged_rows_ -= static_cast<int64_t>(rows.size());
   emit_latency_.record(runtime_.now() - arrived, runtime_.now());
   acknowledge(out, rows);
-  if (observer_.on_rows) observer_.on_rows(static_cast<int>(o), rows);
   send_more();
   write_checkpoint_if_covered();
   fetch_all();
   maybe_finish();
 }
 
-/// Marks `rows` as acknowledged and drops the acknowledged front of the queue.
-void JobRunner::acknowledge(OutputTopic& out, const std::vector<SinkRow>& rows) {
+/// Marks the rows with these numbers as acknowledged and drops the acknowledged front of the queue.
+void JobRunner::acknowledge(OutputTopic& out, const std::vector<int64_t>& rows) {
   auto it = out.open.begin();
-  for (const SinkRow& r : rows) {
-    it = std::lower_bound(it, out.open.end(), r.number, [](const auto& e, int64_t n) { return e.first < n; });
-    CHECK(it != out.open.end() && it->first == r.number, "acknowledged a row that is not open");
+  for (int64_t number : rows) {
+    it = std::lower_bound(it, out.open.end(), number, [](const auto& e, int64_t n) { return e.first < n; });
+    CHECK(it != out.open.end() && it->first == number, "acknowledged a row that is not open");
     it->second = true;
   }
   while (!out.open.empty() && out.open.front().second) out.open.pop_front();
@@ -529,7 +599,7 @@ JobInfo JobRunner::info() const {
   out.catching_up = state_ == JobState::running && !caught_up_ && input_lag() > 0;
   for (size_t o = 0; o < outputs_.size(); ++o)
     out.outputs.push_back({job_->outputs[o].table.name, job_->outputs[o].table.topic, core_->rows(static_cast<int>(o)),
-                           outputs_[o].acknowledged_rows});
+                           outputs_[o].acknowledged_rows, sink_.refused_rows(job_->outputs[o].table.topic)});
   out.stats = core_->stats();
   out.workers = core_->workers();
   out.started_ms = started_ms_;

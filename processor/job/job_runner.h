@@ -12,6 +12,7 @@
 #include "base/metrics/recent_latency.h"
 #include "processor/job/job_core.h"
 #include "processor/job/job_info.h"
+#include "processor/job/values_source.h"
 #include "processor/sink.h"
 #include "processor/source.h"
 #include "processor/state/checkpoint_parts.h"
@@ -49,10 +50,9 @@ class JobRunner {
     std::string why;
     std::optional<RecordRange> skip;  // for JobCoreOptions::skip of the new runner
   };
-  /// Called on the runtime; must return quickly. `on_rows` gets acknowledged rows.
+  /// Called on the runtime; must return quickly.
   struct Observer {
     std::function<void(const JobInfo&)> on_state;
-    std::function<void(int output, const std::vector<SinkRow>&)> on_rows;
     std::function<void(const Restart&)> on_restart;
   };
 
@@ -86,6 +86,8 @@ class JobRunner {
     BrokerId scanned_by = kNoBroker;
     bool scan_refused = false;         // another node gave rows that make no sense
     std::vector<FetchedBatches> held;  // not in the core yet
+    WallMillis fetched_ms = 0;         // when these came
+    WallMillis due_ms = 0;             // with 'scan.delay': when the first of these is old enough
   };
   struct InputTopic {
     Uuid id;
@@ -191,6 +193,9 @@ class JobRunner {
   void on_fetched(size_t input, size_t partition, Result<Source::Batches> result);
   bool hold(size_t input, size_t partition, Source::Batches batches);
   bool holds(size_t input, size_t partition) const;
+  void bring_on(size_t input, size_t partition);
+  bool awaits_age(size_t input, size_t partition) const;
+  std::vector<FetchedBatches> take_aged(size_t input, size_t partition);
   void release_held();
   void take_soon(size_t input, size_t partition);
   void take_held();
@@ -200,9 +205,9 @@ class JobRunner {
   void on_all_sent();
   void emit(MonoTime arrived);
   bool is_written(OutputTopic& out, size_t partition, const OutputRow& row);
-  void on_appended(size_t output, PartitionId partition, const std::vector<SinkRow>& rows, MonoTime arrived,
+  void on_appended(size_t output, PartitionId partition, const std::vector<int64_t>& rows, MonoTime arrived,
                    Result<Offset> end);
-  void acknowledge(OutputTopic& out, const std::vector<SinkRow>& rows);
+  void acknowledge(OutputTopic& out, const std::vector<int64_t>& rows);
   void take_checkpoint();
   void take_snapshot();
   void write_checkpoint_if_covered();
@@ -230,7 +235,7 @@ class JobRunner {
   io::Runtime& runtime_;
   std::string id_;
   std::shared_ptr<const CompiledJob> job_;
-  Source& source_;
+  ValuesSource source_;
   Sink& sink_;
   CheckpointStore& store_;
   JobRunnerOptions options_;
@@ -270,7 +275,7 @@ class JobRunner {
   int64_t last_checkpoint_bytes_ = 0, checkpoints_ = 0;
   Duration last_checkpoint_duration_{};
   mutable metrics::RecentLatency emit_latency_;
-  io::Timer checkpoint_timer_, idle_timer_, look_timer_, clock_timer_, early_timer_, retry_timer_;
+  io::Timer checkpoint_timer_, idle_timer_, look_timer_, clock_timer_, early_timer_, delay_timer_, retry_timer_;
   std::vector<std::function<void()>> retries_;
   std::shared_ptr<int> alive_ = std::make_shared<int>(0);
 };

@@ -15,6 +15,8 @@
 
 namespace weir::processor {
 
+class StoredBatches;
+
 /// Record batches of one partition that are read together: about as many records as a batch of rows holds.
 struct Piece {
   int input = 0;
@@ -25,7 +27,9 @@ struct Piece {
   const uint8_t* buffer_end = nullptr;  // bytes up to here may be read
   std::string damage;                   // why the bytes after the batches cannot be read; empty: they can
   SharedRecords* shared = nullptr;      // see FetchedBatches
+  StoredBatches* stored = nullptr;      // holds the batches, which have not been read yet
   ConstBytes scanned{};                 // a section of scanned rows instead of batches
+  bool grouped = false;                 // or scanned groups
   Offset scanned_to = 0;                // its partition continues here
 };
 

@@ -41,6 +41,7 @@ bool RowLane::take(const Piece& piece, const PieceReader& reader) {
   if (piece.damage.empty()) return true;
   fail(piece, reader.reached(), reader.reached(), piece.damage);
   failure->in_log = true;
+  failure->unread = piece.stored != nullptr;
   return false;
 }
 
@@ -98,14 +99,34 @@ bool RowLane::take(const Piece& piece, const ScannedBatch& scanned, int filter) 
   for (size_t i = 0; i < rows.size; ++i)
     watermark_before_[i] = std::max(progress.event_time_watermark, scanned.watermark_before()[i]);
   if (rows.size > 0 && !send(piece, rows, scanned.offsets(), filter)) return false;
-  progress.event_time_watermark = std::max(progress.event_time_watermark, scanned.watermark());
-  const Offset behind_rows = rows.size > 0 ? scanned.offsets()[rows.size - 1] + 1 : 0;
-  progress.next_offset = std::max({progress.next_offset, behind_rows, piece.scanned_to});
-  if (scanned.rows_read() > 0 && progress.status == PartitionStatus::idle) progress.status = PartitionStatus::active;
-  rows_in += scanned.rows_read();
-  rows_skipped += scanned.records_skipped();
-  io::give_way();
+  if (rows.size > 0) progress.next_offset = std::max(progress.next_offset, scanned.offsets()[rows.size - 1] + 1);
+  move(piece, scanned.watermark(), scanned.rows_read(), scanned.records_skipped());
   return true;
+}
+
+bool RowLane::take(const Piece& piece, ScannedGroups& groups, int windows) {
+  const PartitionProgress& progress = partitions_[static_cast<size_t>(piece.input)]
+                                                 [static_cast<size_t>(piece.partition)];
+  if (!groups.sound()) {
+    fail(piece, 0, 0, "the node that reads partition " + std::to_string(piece.partition) + " gives bad groups");
+    failure->of_no_record = true;
+    return false;
+  }
+  const bool late_count = faults().late_rows_counted || faults().late_groups_counted;
+  graph_.merge(windows, groups.windows(), late_count ? kNoWatermark : progress.event_time_watermark);
+  move(piece, groups.watermark(), groups.rows_read(), groups.records_skipped());
+  return true;
+}
+
+/// Moves the partition past what its leader has read.
+void RowLane::move(const Piece& piece, int64_t watermark, int64_t rows_read, int64_t skipped) {
+  PartitionProgress& progress = partitions_[static_cast<size_t>(piece.input)][static_cast<size_t>(piece.partition)];
+  progress.event_time_watermark = std::max(progress.event_time_watermark, watermark);
+  progress.next_offset = std::max(progress.next_offset, piece.scanned_to);
+  if (rows_read > 0 && progress.status == PartitionStatus::idle) progress.status = PartitionStatus::active;
+  rows_in += rows_read;
+  rows_skipped += skipped;
+  io::give_way();
 }
 
 bool RowLane::send(const Piece& piece, RowBatch& rows, const std::vector<Offset>& offsets, int filter) {

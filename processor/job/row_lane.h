@@ -5,6 +5,7 @@
 
 #include "processor/job/job_core.h"
 #include "processor/job/piece_reader.h"
+#include "processor/job/scanned_groups.h"
 #include "processor/job/scanned_rows.h"
 #include "processor/ops/operator_graph.h"
 
@@ -18,6 +19,7 @@ class RowLane {
     RecordRange records;
     std::string why;
     bool in_log = false;        // the log cannot be read any further, so the records cannot be skipped
+    bool unread = false;        // see StoredBatches::read()
     bool of_no_record = false;  // such as the crash of a function's program
   };
 
@@ -30,6 +32,9 @@ class RowLane {
   /// The same for rows that the partition's leader has read; `filter` as in ScanPlan.
   bool take(const Piece& piece, const ScannedBatch& scanned, int filter);
 
+  /// The same for the groups that it has made of them, for the windows of the node `windows`.
+  bool take(const Piece& piece, ScannedGroups& groups, int windows);
+
   std::optional<Failure> failure;
   int64_t rows_in = 0, rows_skipped = 0;
   std::vector<LateRow> late;
@@ -40,6 +45,7 @@ class RowLane {
   bool send(const Piece& piece, RowBatch& rows, const std::vector<Offset>& offsets, int filter);
   /// Takes the row at which an expression has failed out of `rows`. False: the job has failed.
   bool leave_out_failed_row(const Piece& piece, const std::vector<Offset>& offsets, Selection& rows);
+  void move(const Piece& piece, int64_t watermark, int64_t rows_read, int64_t skipped);
   bool fail(const Piece& piece, Offset from, Offset end, const std::string& why);
 
   OperatorGraph& graph_;

@@ -10,6 +10,8 @@ namespace weir::processor {
 namespace {
 
 constexpr size_t kSmallBytes = 16 << 10;      // a message of this size is worth sending, whatever the records need
+constexpr int64_t kGroupBytesMax = 4;         // for each row; then groups are worth sending
+constexpr int kRowsInstead = 15;              // messages after one whose groups were not
 constexpr size_t kValueBytesMax = 128 << 20;  // of records for one message, decompressed
 
 }  // namespace
@@ -21,6 +23,7 @@ ScanStage::ScanStage(std::shared_ptr<const CompiledJob> job, size_t input, ScanP
       reader_(static_cast<int>(input), job_->inputs[input], job_->zone.get(), skip_, PieceReader::OnError::fail),
       writer_(plan_) {
   if (plan_.filter >= 0) where_.emplace(job_->nodes[static_cast<size_t>(plan_.filter)].as<CalcNode>()->where);
+  if (!plan_.to_windows.empty()) groups_.emplace(*job_, plan_);
   context_.zone = job_->zone.get();
 }
 
@@ -28,6 +31,9 @@ std::optional<Buffer> ScanStage::scan(const Records& records) {
   ScannedRange range{records.from, records.from, -1};
   size_t bytes = 0;
   bool read = true;
+  const bool grouping = groups_ && rows_instead_ == 0;
+  rows_instead_ = std::max(0, rows_instead_ - 1);
+  rows_read_ = 0;
   for (size_t b = 0; b < records.batches.size() && read; ++b) {
     const Buffer& buffer = records.batches[b];
     Piece piece;
@@ -44,35 +50,45 @@ std::optional<Buffer> ScanStage::scan(const Records& records) {
       range.end = batch->end_offset();
       range.newest = std::max(range.newest, batch->max_timestamp());
     }
-    read = batches.status().ok() && scan(piece);
+    read = batches.status().ok() && scan(piece, grouping);
     bytes += reader_.value_bytes();
     read = read && bytes <= kValueBytesMax;
   }
-  Buffer message = writer_.finish(range.from, range.end, range.newest);  // also after a failure, to begin anew
+  Buffer message = grouping ? groups_->finish(range) : writer_.finish(range);  // also after a failure, to begin anew
+  const bool large = message.size() > kSmallBytes && message.size() > bytes / 4 * 3;
+  if (grouping && (large || static_cast<int64_t>(message.size()) > rows_read_ * kGroupBytesMax))
+    rows_instead_ = kRowsInstead;
   if (!read || range.end == range.from) return std::nullopt;
-  if (message.size() > kSmallBytes && message.size() > bytes / 4 * 3) return std::nullopt;
-  return message;
+  if (!large) return message;
+  return grouping ? scan(records) : std::nullopt;  // now as rows
 }
 
 /// False: a record cannot be read, or they are too large.
-bool ScanStage::scan(const Piece& piece) {
+bool ScanStage::scan(const Piece& piece, bool grouping) {
   reader_.begin(piece);
   do {
     reader_.read(1);
     if (reader_.value_bytes() > kValueBytesMax) return false;
     for (size_t i = 0; i < reader_.size(); ++i) {
       const DecodedRows& rows = reader_.rows(i);
-      Selection passing = rows.readable;
-      if (where_ && passing.count > 0) {
-        const Vector& condition = where_->eval({rows.reader.columns()}, passing, context_);
-        if (context_.failed) return context_.failed = false, false;
-        passing = where_true(condition, passing, passing_);
-      }
-      writer_.add(rows, passing);
-      context_.arena.clear();
+      rows_read_ += static_cast<int64_t>(rows.readable.count);
+      if (!(grouping ? groups_->add(rows) : add(rows))) return false;
     }
   } while (reader_.more());
   return !reader_.failure();
+}
+
+/// False: the WHERE fails on one of the rows.
+bool ScanStage::add(const DecodedRows& rows) {
+  Selection passing = rows.readable;
+  if (where_ && passing.count > 0) {
+    const Vector& condition = where_->eval({rows.reader.columns()}, passing, context_);
+    if (context_.failed) return context_.failed = false, false;
+    passing = where_true(condition, passing, passing_);
+  }
+  writer_.add(rows, passing);
+  context_.arena.clear();
+  return true;
 }
 
 }  // namespace weir::processor

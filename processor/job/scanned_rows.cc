@@ -18,8 +18,7 @@ namespace {
 
 static_assert(std::endian::native == std::endian::little, "numbers are copied as they are");
 
-constexpr uint32_t kVersion = 1;
-constexpr size_t kHeaderBytes = 32, kCrcBytes = 4, kSizeBytes = 4;
+constexpr size_t kCrcBytes = 4;
 constexpr size_t kDecimalBytes = 16;
 constexpr int64_t kMillisPerDay = 86'400'000;
 
@@ -256,7 +255,7 @@ bool is_sound(ConstBytes section, const ScanPlan& plan, ScannedRange range) {
 // --- writing
 
 ScannedRowsWriter::ScannedRowsWriter(const ScanPlan& plan)
-    : plan_(plan), out_(kHeaderBytes), watermark_(kNoWatermark), columns_(plan.types.size()) {
+    : plan_(plan), out_(kScannedHeaderBytes), watermark_(kNoWatermark), columns_(plan.types.size()) {
   for (size_t c = 0; c < columns_.size(); ++c) columns_[c].type = plan.types[c];
 }
 
@@ -364,36 +363,43 @@ void ScannedRowsWriter::end_section() {
   ++sections_;
 }
 
-Buffer ScannedRowsWriter::finish(Offset from, Offset end, WallMillis newest) {
+Buffer ScannedRowsWriter::finish(const ScannedRange& range) {
   if (sections_ == 0 || read_ > 0 || skipped_ > 0) end_section();
-  store_le(out_.data(), kVersion);
-  store_le(out_.data() + 4, std::exchange(sections_, 0));
-  store_le(out_.data() + 8, from);
-  store_le(out_.data() + 16, end);
-  store_le(out_.data() + 24, newest);
-  put(out_, crc32c(out_));
-  Buffer message = Buffer::copy_of(out_);
-  out_.resize(kHeaderBytes);
+  Buffer message = seal_scanned(out_, ScannedForm::rows, std::exchange(sections_, 0), range);
+  out_.resize(kScannedHeaderBytes);
   watermark_ = kNoWatermark;
   return message;
+}
+
+Buffer seal_scanned(std::vector<uint8_t>& message, ScannedForm form, uint32_t sections, const ScannedRange& range) {
+  store_le(message.data(), static_cast<uint32_t>(form));
+  store_le(message.data() + 4, sections);
+  store_le(message.data() + 8, range.from);
+  store_le(message.data() + 16, range.end);
+  store_le(message.data() + 24, range.newest);
+  put(message, crc32c(message));
+  return Buffer::copy_of(message);
 }
 
 // --- reading
 
 Status check_scanned_rows(ConstBytes message, const ScanPlan& plan, Offset from) {
   const Error bad(ErrorCode::malformed, "scanned rows", "they do not fit the job's plan");
-  if (message.size() < kHeaderBytes + kCrcBytes || load_le<uint32_t>(message.data()) != kVersion) return bad;
+  if (message.size() < kScannedHeaderBytes + kCrcBytes) return bad;
+  const ScannedForm form = scanned_form(message);
+  if (form != ScannedForm::rows && (form != ScannedForm::groups || plan.to_windows.empty())) return bad;
   const ConstBytes body = message.first(message.size() - kCrcBytes);
   if (crc32c(body) != load_le<uint32_t>(body.data() + body.size()))
     return Error(ErrorCode::corrupt_message, "scanned rows", "the CRC does not match");
   const ScannedRange range = scanned_range(message);
   if (range.from != from || range.end <= from) return bad;
-  ConstBytes left = body.subspan(kHeaderBytes);
+  ConstBytes left = body.subspan(kScannedHeaderBytes);
   uint32_t sections = load_le<uint32_t>(message.data() + 4);
   if (sections == 0) return bad;
   for (; sections > 0; --sections) {
-    const size_t size = left.size() < kSizeBytes ? 0 : load_le<uint32_t>(left.data());
-    if (size < kSizeBytes || size > left.size() || !is_sound(left.first(size), plan, range)) return bad;
+    const size_t size = left.size() < kSectionSizeBytes ? 0 : load_le<uint32_t>(left.data());
+    if (size < kSectionSizeBytes || size > left.size()) return bad;
+    if (form == ScannedForm::rows && !is_sound(left.first(size), plan, range)) return bad;
     left = left.subspan(size);
   }
   return left.empty() ? Status() : bad;
@@ -404,9 +410,11 @@ ScannedRange scanned_range(ConstBytes message) {
           load_le<WallMillis>(message.data() + 24)};
 }
 
+ScannedForm scanned_form(ConstBytes message) { return static_cast<ScannedForm>(load_le<uint32_t>(message.data())); }
+
 std::vector<ConstBytes> scanned_sections(ConstBytes message) {
   std::vector<ConstBytes> out(load_le<uint32_t>(message.data() + 4));
-  size_t at = kHeaderBytes;
+  size_t at = kScannedHeaderBytes;
   for (ConstBytes& section : out) {
     section = message.subspan(at, load_le<uint32_t>(message.data() + at));
     at += section.size();

@@ -8,18 +8,31 @@
 #include "processor/expr/vector.h"
 #include "processor/plan/scan_plan.h"
 
-/// Rows that the leader of an input partition has read for the host of a job. Layout: format.md.
+/// Messages from the leader of an input partition to the host of a job: the rows that it has read, or what it has made
+/// of them (scanned_groups.h). Layout: format.md.
 namespace weir::processor {
 
 struct DecodedRows;
+
+enum class ScannedForm : uint32_t { rows = 1, groups = 2 };
+
+/// The records [from, end) that a message is about.
+struct ScannedRange {
+  Offset from = 0, end = 0;
+  WallMillis newest = -1;  // timestamp
+};
+
+inline constexpr size_t kScannedHeaderBytes = 32, kSectionSizeBytes = 4;
+/// Fills in the header, for which there is room, and adds the CRC.
+Buffer seal_scanned(std::vector<uint8_t>& message, ScannedForm form, uint32_t sections, const ScannedRange& range);
 
 class ScannedRowsWriter {
  public:
   explicit ScannedRowsWriter(const ScanPlan& plan);
   /// Adds those of `rows` that have passed WHERE; the others only move the watermark.
   void add(const DecodedRows& rows, Selection passing);
-  /// Ends the message about the records [from, end), and begins the next one.
-  Buffer finish(Offset from, Offset end, WallMillis newest);
+  /// Ends the message and begins the next one.
+  Buffer finish(const ScannedRange& range);
 
  private:
   struct Column {
@@ -43,14 +56,12 @@ class ScannedRowsWriter {
   uint32_t read_ = 0, skipped_ = 0;
 };
 
-/// Checks a message from another node, on which the functions below rely. Errors: corrupt_message, malformed.
+/// Checks a message from another node, on which the functions below rely, but not what is in its groups. Errors:
+/// corrupt_message, malformed.
 Status check_scanned_rows(ConstBytes message, const ScanPlan& plan, Offset from);
 
-struct ScannedRange {
-  Offset from = 0, end = 0;
-  WallMillis newest = -1;
-};
 ScannedRange scanned_range(ConstBytes message);
+ScannedForm scanned_form(ConstBytes message);
 std::vector<ConstBytes> scanned_sections(ConstBytes message);
 
 /// One section as columns. Strings point into the message.

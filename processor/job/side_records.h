@@ -8,18 +8,11 @@
 #include "base/util/buffer.h"
 #include "base/util/types.h"
 #include "processor/plan/plan.h"
+#include "processor/record_header.h"
 
 namespace weir::processor {
 
 class OperatorGraph;
-
-/// Headers of a record that a job could not use: the reason, and where the record comes from. Its key, value and other
-/// headers are unchanged, except that headers of rows that a job has written (`weir.…`) are left out.
-inline constexpr const char* kErrorMessageHeader = "weir.errors.message";
-inline constexpr const char* kErrorTopicHeader = "weir.errors.topic";
-inline constexpr const char* kErrorPartitionHeader = "weir.errors.partition";
-inline constexpr const char* kErrorOffsetHeader = "weir.errors.offset";
-inline constexpr const char* kErrorTimestampHeader = "weir.errors.timestamp";
 
 /// Records that a job cannot use and writes to topics of their own. They are collected while batches are processed and
 /// written afterwards in the order of their offsets, so that neither batch boundaries nor restarts change their

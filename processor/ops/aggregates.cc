@@ -93,6 +93,17 @@ void Aggregates::load_dictionary(StateReader& in) {
   }
 }
 
+void Aggregates::take_texts(const Aggregates& other, const std::function<void(const Visit&)>& each) {
+  const StringDictionary& texts = other.dictionary_;
+  if (texts.size() == 0) return;
+  std::vector<uint32_t> new_id(texts.size());
+  for (size_t id = 0; id < new_id.size(); ++id) new_id[id] = dictionary_.id_of(texts.text(static_cast<uint32_t>(id)));
+  each([&](uint64_t* state) {
+    for (const Part& p : parts_)
+      if (p.texts) renumber_texts(state + p.word, new_id);
+  });
+}
+
 void Aggregates::clear_dictionary() {
   dictionary_.clear();
   swept_bytes_ = 0;

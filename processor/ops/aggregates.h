@@ -45,11 +45,14 @@ class Aggregates {
   /// states hold its id, and the number of rows that have arrived in each lane.
   void save_dictionary(StateWriter& out) const;
   void load_dictionary(StateReader& in);
+  /// Takes over the strings of `other`, whose first aggregates are these. `each`, as below, visits its states, which
+  /// can then be merged here.
+  using Visit = std::function<void(uint64_t*)>;
+  void take_texts(const Aggregates& other, const std::function<void(const Visit&)>& each);
   /// Drops all strings. Only when no state uses any.
   void clear_dictionary();
   /// Drops strings that no state uses any more, once the dictionary has grown enough. `each` must call its argument
   /// with every state.
-  using Visit = std::function<void(uint64_t*)>;
   void sweep_dictionary(const std::function<void(const Visit&)>& each);
 
   /// Estimated bytes of the sets and strings of all live states; depends only on their contents.

@@ -89,17 +89,18 @@ void GroupStates::drop(GroupTable& table) {
 }
 
 GroupTable GroupStates::merged(const std::vector<const GroupTable*>& tables) {
-  GroupTable out(aggregates_.words());
+  // A table that grew while it gets groups by their hashes would have long runs of full slots.
+  size_t most = 0;
+  for (const GroupTable* t : tables) most = std::max(most, t->size());
+  GroupTable out(aggregates_.words(), 2 * most);
   for (const GroupTable* t : tables) {
-    for (size_t g = 0; g < t->size(); ++g) {
-      const uint64_t* from = t->state(g);
-      std::string_view key = t->key(from);
+    t->each_by_hash([&](uint64_t hash, const uint64_t* from) {
+      const std::string_view key = t->key(from);
       const auto* k = reinterpret_cast<const uint8_t*>(key.data());
-      uint64_t hash = GroupTable::hash_of(k, key.size());
       uint64_t* into = out.find(k, key.size(), hash);
       if (!into) into = out.insert(k, key.size(), hash);
       aggregates_.merge(into, from);
-    }
+    });
   }
   return out;
 }

@@ -22,8 +22,10 @@ class GroupStates {
 
   /// The state of a group, which is added if it is new; null if the budget is exhausted and there is no disk.
   uint64_t* find_or_add(GroupTable& table, std::string_view key) {
+    return find_or_add(table, key, GroupTable::hash_of(key));
+  }
+  uint64_t* find_or_add(GroupTable& table, std::string_view key, uint64_t hash) {
     const auto* k = reinterpret_cast<const uint8_t*>(key.data());
-    uint64_t hash = GroupTable::hash_of(k, key.size());
     uint64_t* s = table.find(k, key.size(), hash);
     if (disk_) return s ? (table.marks(s) |= GroupTable::kChanged, s) : fetch_or_add(table, key, hash);
     if (s) return s;

@@ -3,6 +3,8 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include <algorithm>
+#include <bit>
 #include <cstring>
 
 #include "processor/ops/short_bytes.h"
@@ -13,7 +15,8 @@ namespace {
 constexpr size_t kSlots = 64, kArenaBytes = 16 * 1024;
 }  // namespace
 
-GroupTable::GroupTable(size_t words) : words_(words), slots_(kSlots), arena_(kArenaBytes) {}
+GroupTable::GroupTable(size_t words, size_t groups)
+    : words_(words), slots_(std::max(kSlots, std::bit_ceil(2 * groups))), arena_(kArenaBytes) {}
 
 void GroupTable::clear() {
   slots_ = std::vector<Slot>(kSlots);

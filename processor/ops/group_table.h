@@ -4,6 +4,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/util/prefetch.h"
 #include "processor/expr/arena.h"
 
 namespace weir::processor {
@@ -13,7 +14,8 @@ namespace weir::processor {
 /// not own what the words point to.
 class GroupTable {
  public:
-  explicit GroupTable(size_t words);
+  /// `groups`: how many it will probably have.
+  explicit GroupTable(size_t words, size_t groups = 0);
 
   static uint64_t hash_of(const uint8_t* key, size_t size);
   static uint64_t hash_of(std::string_view key) {
@@ -22,9 +24,20 @@ class GroupTable {
   /// The state of the group, or null if there is none.
   uint64_t* find(const uint8_t* key, size_t size, uint64_t hash) const;
   uint64_t* insert(const uint8_t* key, size_t size, uint64_t hash);
+  /// Announces a find(), which then waits less for the memory.
+  void expect(uint64_t hash) const { prefetch(&slots_[hash & (slots_.size() - 1)]); }
 
   size_t size() const { return groups_.size(); }
   uint64_t* state(size_t i) const { return groups_[i]; }
+  /// Calls `f` with the hash and state of each group, in an order in which another table finds them quickly.
+  template <class F>
+  void each_by_hash(F&& f) const {
+    constexpr size_t kAhead = 16;
+    for (size_t i = 0; i < slots_.size(); ++i) {
+      if (i + kAhead < slots_.size()) prefetch(slots_[i + kAhead].state);
+      if (slots_[i].state) f(slots_[i].hash, static_cast<const uint64_t*>(slots_[i].state));
+    }
+  }
   std::string_view key(const uint64_t* state) const {
     return {reinterpret_cast<const char*>(state + words_ + 1), static_cast<size_t>(state[words_] & ~kMarks)};
   }

@@ -37,8 +37,10 @@ void IntervalJoin::prepare(int port, const RowBatch& rows, EvalContext& context)
 }
 
 void IntervalJoin::batch(int port, const RowBatch& rows) {
+  constexpr size_t kAhead = 8;
   Side& side = sides_[port];
   rows.rows.each([&](size_t i) {
+    if (i + kAhead < rows.size) side.input.expect(i + kAhead);
     const int64_t time = side.times->ints[i];
     if (time <= progress_.watermark_of(rows, i)) {
       if (rows.late) rows.late->push_back(static_cast<uint16_t>(i));

@@ -214,6 +214,12 @@ void OperatorGraph::batch_passed(int filter, const RowBatch& rows) {
   operators_[static_cast<size_t>(filter)]->batch(Calc::kPassed, rows);
 }
 
+void OperatorGraph::merge(int node, WindowAggregate& part, int64_t watermark_before) {
+  const auto n = static_cast<size_t>(node);
+  if (clocks_[n] && watermark_before != kNoWatermark) watermark_before = clocks_[n]->passed(watermark_before);
+  static_cast<WindowAggregate&>(*operators_[n]).merge(part, watermark_before);
+}
+
 Status OperatorGraph::flush(int input, EvalContext& context) {
   for (size_t n : nodes_of_[static_cast<size_t>(input)]) {
     operators_[n]->flush(context);

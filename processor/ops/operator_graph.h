@@ -12,6 +12,8 @@
 
 namespace weir::processor {
 
+class WindowAggregate;
+
 /// The operators of a job, connected as its plan says.
 ///
 /// Inputs whose rows meet in an operator share one watermark, and it moves from one due() to the next: all operators
@@ -32,6 +34,8 @@ class OperatorGraph {
   /// The same for rows that have passed the WHERE of the node `filter`, see ScanPlan.
   void prepare_passed(int filter, const RowBatch& rows, EvalContext& context);
   void batch_passed(int filter, const RowBatch& rows);
+  /// Groups that were made of the rows elsewhere, for the windows of `node`; see WindowAggregate::merge().
+  void merge(int node, WindowAggregate& part, int64_t watermark_before);
 
   /// The inputs that share a watermark with this one, itself included.
   const std::vector<int>& inputs_with(int input) const { return together_[static_cast<size_t>(input)]; }

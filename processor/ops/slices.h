@@ -17,6 +17,11 @@ struct Slices {
   WindowSpec window;
 
   int64_t slice_of(int64_t time) const { return floor_to(time - window.offset_ms, window.slice_ms) + window.offset_ms; }
+  /// The first end after the watermark `w`.
+  int64_t first_end(int64_t slice, int64_t w) const {
+    const int64_t end = slice + window.slice_ms;
+    return end - 1 > w ? end : end + floor_to(w + 1 - end, window.slice_ms) + window.slice_ms;
+  }
   int64_t last_end(int64_t slice) const {
     if (window.kind != WindowKind::cumulate) return slice + window.size_ms;
     return window_start(slice, 0) + window.size_ms;

@@ -21,8 +21,10 @@ void TimedRows::keep(int64_t time, int64_t lane, State state, std::string_view k
   budget_.bytes += cost(key.size(), values.size());
   ++budget_.rows;
   const int64_t span = time >> kSpanBits;
-  if (!recent_.rows || recent_.span != span)
+  if (!recent_.rows || recent_.span != span) {
     recent_ = {span, &ahead_[span], &bytes_.try_emplace(span, 4 * 1024).first->second};
+    if (recent_.rows->rows.empty()) recent_.rows->rows.reserve(span_rows_);
+  }
   uint8_t* bytes = recent_.bytes->allocate(key.size() + values.size());
   copy_bytes(bytes, key.data(), key.size());
   copy_bytes(bytes + key.size(), values.data(), values.size());
@@ -67,6 +69,7 @@ void TimedRows::pass(int64_t w) {
       next_ahead_ = span.rows[span.order[0]].time;
       return;
     }
+    span_rows_ = span.rows.size();
     ahead_.erase(ahead_.begin());
     recent_ = {};
     if (ahead_.empty()) {

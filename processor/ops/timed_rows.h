@@ -95,6 +95,7 @@ class TimedRows {
     Span* rows = nullptr;  // null: none
     Arena* bytes = nullptr;
   } recent_;                     // where the last row was added: the next one often follows it
+  size_t span_rows_ = 0;         // of the last span that the watermark has passed: the next ones will be like it
   std::vector<uint32_t> order_;  // used by sort()
 
   std::vector<Row> ring_;  // by place; its size is a power of two

@@ -17,8 +17,14 @@ WindowAggregate::WindowAggregate(const WindowAggregateNode& node, int64_t state_
       early_(node.early),
       states_(kBatchRows) {}
 
-WindowAggregate::~WindowAggregate() {
+WindowAggregate::~WindowAggregate() { clear(); }
+
+void WindowAggregate::clear() {
   for (Pane& p : panes_) groups_.drop(*p.groups);
+  panes_.clear();
+  groups_.aggregates().clear_dictionary();
+  progress_ = {};
+  next_end_ = kEndOfInput;
 }
 
 WindowAggregate::Pane* WindowAggregate::pane_for(int64_t slice, int64_t first_end, int64_t lane) {
@@ -62,6 +68,34 @@ void WindowAggregate::batch(int /*port*/, const RowBatch& rows) {
     if (!states_[i]) ++progress_.refused_rows;
   });
   input_.update(groups_.aggregates(), states_.data());
+  keep_to_budget();
+}
+
+void WindowAggregate::merge(WindowAggregate& part, int64_t watermark_before) {
+  Aggregates& aggregates = groups_.aggregates();
+  aggregates.take_texts(part.groups_.aggregates(), [&](const auto& visit) {
+    for (Pane& p : part.panes_)
+      for (size_t g = 0; g < p.groups->size(); ++g) visit(p.groups->state(g));
+  });
+  progress_.late_rows += part.progress_.late_rows;
+  const int64_t w = std::max(watermark_before, progress_.fired);
+  const size_t count_word = part.groups_.aggregates().words() - 1;
+  for (const Pane& from : part.panes_) {
+    const bool late = slices_.last_end(from.slice) - 1 <= w;
+    Pane* pane = late ? nullptr : pane_for(from.slice, std::max(from.first_end, slices_.first_end(from.slice, w)), 0);
+    for (size_t g = 0; g < from.groups->size(); ++g) {
+      const uint64_t* state = from.groups->state(g);
+      uint64_t* into = late ? nullptr : groups_.find_or_add(*pane->groups, from.groups->key(state));
+      if (into)
+        aggregates.merge(into, state);
+      else
+        (late ? progress_.late_rows : progress_.refused_rows) += static_cast<int64_t>(state[count_word]);
+    }
+  }
+  keep_to_budget();
+}
+
+void WindowAggregate::keep_to_budget() {
   if (!groups_.over_budget()) return;
   std::vector<GroupTable*> all;
   for (Pane& p : panes_) all.push_back(p.groups.get());

@@ -37,6 +37,12 @@ class WindowAggregate : public Operator {
   }
   void checkpoint(StateWriter& out) const override;
   bool restore(StateReader& in) override;
+  /// Adds the groups of another operator, which may change. That is of the same node with COUNT(*) as one more
+  /// aggregate, and has some rows of one partition; before them, the partition had the watermark `watermark_before`.
+  /// Only if the order of the rows does not matter.
+  void merge(WindowAggregate& part, int64_t watermark_before);
+  /// Forgets all rows.
+  void clear();
   OperatorStats stats() const override {
     return {progress_.late_rows, progress_.refused_rows, groups_.groups(), groups_.bytes()};
   }
@@ -54,6 +60,7 @@ class WindowAggregate : public Operator {
     auto operator<=>(const Window&) const = default;
   };
 
+  void keep_to_budget();
   Pane* pane_for(int64_t slice, int64_t first_end, int64_t lane);
   void fire(const Window& w, EvalContext& context);
   void end_watermark();

@@ -4,6 +4,8 @@
 
 #include "processor/expr/expr_text.h"
 #include "processor/expr/text.h"
+#include "processor/plan/refused_rows.h"
+#include "processor/plan/values.h"
 
 namespace weir::processor {
 
@@ -22,6 +24,12 @@ std::string topic_text(const Table& t) {
   constexpr const char* kFormats[] = {"json", "csv", "raw", "avro"};
   static_assert(std::size(kFormats) == std::variant_size_v<Format>);
   return "(topic " + t.topic + ", " + kFormats[t.format.index()] + ")";
+}
+
+std::string refusal_text(const RefusedRows& refused) {
+  if (refused.end_job) return {};
+  return refused.topic.empty() ? "; rows that it refuses are left out"
+                               : "; rows that it refuses go to " + refused.topic;
 }
 
 void add_field_names(const std::vector<TableColumn>& fields, const std::string& before, std::vector<std::string>& out) {
@@ -133,9 +141,15 @@ class Explainer {
       if (std::find(in.columns.begin(), in.columns.end(), v) == in.columns.end())
         skipped.push_back(names.columns[static_cast<size_t>(v)]);
     out.title = "FROM " + in.table.name;
+    if (in.table.topic == kValuesTopic) {
+      out.details = "(one row, for those of the script)";
+      return names;
+    }
     out.details = topic_text(in.table);
     if (!read.empty()) out.details += " reads " + join(read);
     if (!skipped.empty()) out.details += ", skips " + join(skipped);
+    if (in.table.source.delay_ms > 0)
+      out.details += "; records are read when they are " + span_text(in.table.source.delay_ms) + " old (not in Flink)";
     if (!in.unreadable_topic.empty()) out.details += "; records that cannot be read go to " + in.unreadable_topic;
     if (!in.late_topic.empty()) out.details += "; late records go to " + in.late_topic;
     return names;
@@ -325,6 +339,7 @@ class Explainer {
     }
     out.title = "INSERT INTO " + output.table.name;
     out.details = topic_text(output.table);
+    if (output.table.outside) out.details += refusal_text(refused_rows(*output.table.outside));
     if (output.updating) out.details += ", a row replaces the one before it with the same key";
     return {};
   }

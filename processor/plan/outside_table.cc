@@ -1,6 +1,9 @@
 #include "processor/plan/outside_table.h"
 
 #include <algorithm>
+#include <string_view>
+
+#include "processor/plan/refused_rows.h"
 
 namespace weir::processor {
 
@@ -10,8 +13,24 @@ const std::string& OutsideTable::option(const std::string& name) const {
   return it == options.end() ? kNone : it->second;
 }
 
-const std::vector<OutsideConnector>& outside_connectors() {
-  static const std::vector<OutsideConnector> kConnectors = {
+namespace {
+
+/// Options of the systems that may refuse single rows. Redis and files take every row or none.
+const std::vector<OutsideOption>& refusal_options() {
+  static const std::vector<OutsideOption> kOptions = {
+      {.name = kErrorTolerance,
+       .text = "what a row does that the system refuses: `none`: it ends the job; `all`: it is left out and counted",
+       .values = {"none", "all"}},
+      {.name = kErrorTopic, .text = "a topic for these rows, with the reason in a header"}};
+  return kOptions;
+}
+
+bool may_refuse_rows(std::string_view connector) {
+  return connector != "redis" && connector != "filesystem" && connector != "blackhole";
+}
+
+std::vector<OutsideConnector> all_connectors() {
+  std::vector<OutsideConnector> out = {
       {"jdbc",
        "a table of PostgreSQL, as in Flink. With a PRIMARY KEY, which the table there must have too, rows replace each "
        "other. Each row is written once: the table `weir_job_outputs` in the same database knows the last one",
@@ -62,7 +81,17 @@ const std::vector<OutsideConnector>& outside_connectors() {
        "a file `TABLE.jsonl` on the node that runs the job, with a row on each line. Each row is written once",
        {{.name = "path", .text = "an existing folder", .required = true},
         {.name = "format", .text = "`json`", .otherwise = "json", .values = {"json"}}}},
+      {"blackhole", "nowhere, as in Flink: for measuring a query without its output", {}},
   };
+  for (OutsideConnector& c : out)
+    if (may_refuse_rows(c.name)) c.options.insert(c.options.end(), refusal_options().begin(), refusal_options().end());
+  return out;
+}
+
+}  // namespace
+
+const std::vector<OutsideConnector>& outside_connectors() {
+  static const std::vector<OutsideConnector> kConnectors = all_connectors();
   return kConnectors;
 }
 
@@ -76,22 +105,27 @@ std::string outside_key_refusal(const OutsideTable& table, bool has_key) {
   const std::string& command = table.option("command");
   const bool needs_key = command == "HSET" || command == "SET";
   if (needs_key && !has_key) return "'command' = '" + command + "' needs PRIMARY KEY (…) NOT ENFORCED";
-  if (!has_key || needs_key || table.connector == "jdbc") return {};
+  if (!has_key || needs_key || table.connector == "jdbc" || table.connector == "blackhole") return {};
   return "PRIMARY KEY has no effect: rows cannot be replaced with " +
          (command.empty() ? "'connector' = '" + table.connector : "'command' = '" + command) + "'";
 }
 
 std::vector<DocRow> outside_option_docs() {
   std::vector<DocRow> out;
+  auto add = [&](const OutsideOption& o) {
+    std::string text = o.text;
+    if (*o.otherwise) text += " (default: `" + std::string(o.otherwise) + "`)";
+    if (o.required) text += "; required";
+    out.push_back({o.name, text, ""});
+  };
   for (const OutsideConnector& c : outside_connectors()) {
     out.push_back({"'connector' = '" + std::string(c.name) + "'", c.text, ""});
-    for (const OutsideOption& o : c.options) {
-      std::string text = o.text;
-      if (*o.otherwise) text += " (default: `" + std::string(o.otherwise) + "`)";
-      if (o.required) text += "; required";
-      out.push_back({o.name, text, ""});
-    }
+    const size_t own = c.options.size() - (may_refuse_rows(c.name) ? refusal_options().size() : 0);
+    for (size_t o = 0; o < own; ++o) add(c.options[o]);
   }
+  out.push_back({"jdbc, http, influxdb, prometheus",
+                 "these also have options for [rows that the system refuses](#rows-that-a-system-refuses)", ""});
+  for (const OutsideOption& o : refusal_options()) add(o);
   return out;
 }
 

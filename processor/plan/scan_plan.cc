@@ -6,6 +6,7 @@
 #include <xxhash.h>
 
 #include "base/util/version.h"
+#include "processor/aggregates/kernel.h"
 #include "processor/functions/function.h"
 #include "processor/plan/explain.h"
 
@@ -19,16 +20,49 @@ bool reads_watermark(const Expr& e) {
   return std::any_of(e.args.begin(), e.args.end(), [](const ExprPtr& a) { return reads_watermark(*a); });
 }
 
-/// The filter that takes all rows of the scan; -1: there is none.
-int only_filter(const CompiledJob& job, int scan) {
+bool reads_watermark(const std::vector<ExprPtr>& exprs) {
+  return std::any_of(exprs.begin(), exprs.end(), [](const ExprPtr& e) { return e && reads_watermark(*e); });
+}
+
+/// The node that takes all rows of `node`; -1: there is none.
+int only_reader(const CompiledJob& job, int node) {
   int reader = -1;
   for (size_t n = 0; n < job.nodes.size(); ++n) {
     for (int from : job.nodes[n].inputs) {
-      if (from != scan) continue;
+      if (from != node) continue;
       if (reader >= 0) return -1;
       reader = static_cast<int>(n);
     }
   }
+  return reader;
+}
+
+/// Whether groups of some of the rows can be merged later, with the same result to the last bit.
+bool can_be_merged(const WindowAggregateNode& node) {
+  const WindowKind kind = node.window.kind;
+  if (kind != WindowKind::tumble && kind != WindowKind::hop && kind != WindowKind::cumulate) return false;
+  if (reads_watermark(node.keys) || reads_watermark({node.time})) return false;
+  return std::all_of(node.aggregates.begin(), node.aggregates.end(), [](const AggregateCall& a) {
+    return (a.distinct || a.kernel->order == RowOrder::none) && !reads_watermark({a.argument, a.filter});
+  });
+}
+
+/// See ScanPlan.
+std::vector<int> to_windows(const CompiledJob& job, int scan) {
+  std::vector<int> out;
+  for (int n = only_reader(job, scan); n >= 0; n = only_reader(job, n)) {
+    out.push_back(n);
+    const PlanNode& node = job.nodes[static_cast<size_t>(n)];
+    if (const auto* windows = node.as<WindowAggregateNode>(); windows && can_be_merged(*windows)) return out;
+    const auto* calc = node.as<CalcNode>();
+    if (!calc || reads_watermark({calc->where}) || reads_watermark(calc->columns)) break;
+  }
+  return {};
+}
+
+/// The filter that takes all rows of the scan; -1: there is none.
+int only_filter(const CompiledJob& job, int scan) {
+  const int reader = only_reader(job, scan);
   const auto* calc = reader < 0 ? nullptr : job.nodes[static_cast<size_t>(reader)].as<CalcNode>();
   return calc && calc->where && !reads_watermark(*calc->where) ? reader : -1;
 }
@@ -49,7 +83,8 @@ std::vector<bool> read_behind(const PlanNode& filter, size_t columns) {
 
 std::optional<ScanPlan> scan_plan(const CompiledJob& job, size_t input) {
   const InputPlan& in = job.inputs[input];
-  if (in.table.upsert || !in.unreadable_topic.empty() || !in.late_topic.empty()) return std::nullopt;
+  if (in.table.upsert || in.table.source.delay_ms > 0 || !in.unreadable_topic.empty() || !in.late_topic.empty())
+    return std::nullopt;
   for (size_t n = 0; n < job.nodes.size(); ++n) {
     const auto* scan = job.nodes[n].as<ScanNode>();
     if (!scan || scan->input != static_cast<int>(input)) continue;
@@ -57,6 +92,7 @@ std::optional<ScanPlan> scan_plan(const CompiledJob& job, size_t input) {
     ScanPlan out;
     out.table_columns = types.size();
     out.filter = only_filter(job, static_cast<int>(n));
+    out.to_windows = to_windows(job, static_cast<int>(n));
     const std::vector<bool> needed = out.filter < 0
                                          ? job.nodes[n].needed
                                          : read_behind(job.nodes[static_cast<size_t>(out.filter)], types.size());

@@ -57,6 +57,7 @@ struct SourceOptions {
   std::map<PartitionId, Offset> bounded_offsets;
   int64_t idle_timeout_ms = 0;            // 0: a silent partition holds back the watermark forever
   int64_t partition_discovery_ms = 5000;  // how often to look for new partitions; 0: never
+  int64_t delay_ms = 0;                   // records are read once they are so old
 };
 
 enum class TimestampFormat { sql, iso_8601 };

@@ -153,7 +153,7 @@ Result<std::string> series(const ApiRequest& request, const SeriesSource& source
   std::string out = "[";
   for (const Labels& labels : found) {
     if (out.size() > 1) out += ',';
-    append_json(out, labels);
+    out += labels_json(labels);
   }
   return out + "]";
 }

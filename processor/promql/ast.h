@@ -135,7 +135,5 @@ const Expr& without_parentheses(const Expr& e);
 
 /// The expression as one line of PromQL.
 std::string to_text(const Expr& e);
-/// "1h30m", as PromQL writes durations.
-std::string duration_text(int64_t ms);
 
 }  // namespace weir::processor::promql

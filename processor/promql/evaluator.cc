@@ -26,8 +26,8 @@ int64_t range_of(const Expr& e) {
 /// Moves over the samples of a series from one range to the next, which begins and ends no earlier.
 class SlidingWindow {
  public:
-  SlidingWindow(const std::vector<Sample>& samples, bool counter) : samples_(samples) {
-    if (!counter) return;
+  SlidingWindow(const std::vector<Sample>& samples, const OfWindow& how) : samples_(samples), prefers_(how.prefers) {
+    if (!how.counter) return;
     for (size_t i = 1; i < samples.size(); ++i) {
       if (samples[i].value >= samples[i - 1].value || std::isnan(samples[i].value) || std::isnan(samples[i - 1].value))
         continue;
@@ -37,7 +37,8 @@ class SlidingWindow {
   }
 
   void move(int64_t start_ms, int64_t end_ms, Window& out) {
-    while (end_ < samples_.size() && samples_[end_].time_ms <= end_ms) ++end_;
+    for (; end_ < samples_.size() && samples_[end_].time_ms <= end_ms; ++end_)
+      if (prefers_) add_candidate(end_);
     while (begin_ < end_ && samples_[begin_].time_ms < start_ms) ++begin_;
     out.samples = std::span(samples_).subspan(begin_, end_ - begin_);
     // A reset lies between two samples, so the first sample of the range is not one.
@@ -46,14 +47,28 @@ class SlidingWindow {
     out.before_resets = std::span(before_resets_).subspan(resets_begin_, resets_end_ - resets_begin_);
     out.start_ms = start_ms;
     out.end_ms = end_ms;
+    if (!prefers_) return;
+    while (best_ < candidates_.size() && candidates_[best_] < begin_) ++best_;
+    out.best = best_ < candidates_.size() ? samples_[candidates_[best_]].value : NAN;
   }
 
  private:
+  /// Drops those that cannot become the best one any more, because this one is as good and stays longer.
+  void add_candidate(size_t sample) {
+    const double value = samples_[sample].value;
+    if (std::isnan(value)) return;
+    while (candidates_.size() > best_ && !prefers_(samples_[candidates_.back()].value, value)) candidates_.pop_back();
+    candidates_.push_back(sample);
+  }
+
   std::span<const Sample> samples_;
   size_t begin_ = 0, end_ = 0;
   std::vector<size_t> resets_;
   std::vector<double> before_resets_;
   size_t resets_begin_ = 0, resets_end_ = 0;
+  bool (*const prefers_)(double, double);
+  std::vector<size_t> candidates_;  // each is preferred to those after it
+  size_t best_ = 0;                 // the first candidate that is still in the range
 };
 
 }  // namespace
@@ -247,7 +262,7 @@ Result<Rows> Evaluator::over_windows(const Call& c, const OfWindow& how, const S
   Rows result;
   for (Series& series : found) {
     Row row{std::move(series.labels), std::vector<double>(steps.count, kAbsent)};
-    SlidingWindow sliding(series.samples, how.counter);
+    SlidingWindow sliding(series.samples, how);
     Window window;
     for (size_t i = 0; i < steps.count; ++i) {
       window.time_ms = steps.at(i);

@@ -17,6 +17,7 @@ struct Window {
   std::span<const double> before_resets;  // for counters: the last value before each reset
   int64_t start_ms = 0, end_ms = 0;       // the range, both ends included
   int64_t time_ms = 0;                    // of the step
+  double best = 0;                        // for OfWindow::prefers; NaN only if there is nothing else
   double parameter = 0;                   // the scalar argument, if the function has one
 };
 
@@ -25,8 +26,9 @@ using OfValue = double (*)(double);
 /// f(range vector), series by series; kAbsent where the result has no sample.
 struct OfWindow {
   double (*function)(const Window&);
-  bool counter = false;  // needs before_resets
-  bool ends = false;     // its time does not depend on the number of samples
+  bool counter = false;                       // needs before_resets
+  bool ends = false;                          // its time does not depend on the number of samples
+  bool (*prefers)(double, double) = nullptr;  // needs the value that this prefers to all others
 };
 /// Any other function.
 struct Arguments {

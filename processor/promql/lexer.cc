@@ -4,9 +4,9 @@
 #include <array>
 #include <charconv>
 #include <cmath>
-#include <limits>
 
 #include "processor/expr/utf8.h"
+#include "processor/series/duration.h"
 
 namespace weir::processor::promql {
 
@@ -15,16 +15,6 @@ namespace {
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
 bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_'; }
 char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; }
-
-struct Unit {
-  std::string_view name;
-  int64_t ms;
-};
-constexpr int64_t kDay = 86'400'000;
-// Longest first; a duration names them in this order, each at most once.
-constexpr std::array<Unit, 7> kUnits = {
-    {{"y", 365 * kDay}, {"w", 7 * kDay}, {"d", kDay}, {"h", 3'600'000}, {"m", 60'000}, {"s", 1000}, {"ms", 1}}};
-constexpr int64_t kDurationMax = std::numeric_limits<int64_t>::max() / 1'000'000;  // Prometheus counts nanoseconds
 
 class Lexer {
  public:
@@ -144,27 +134,16 @@ class Lexer {
   }
 
   Result<Token> duration(Token t) {
-    size_t start = i_;
+    const size_t start = i_;
+    while (is_letter(peek()) || is_digit(peek())) ++i_;
     t.kind = TokenKind::duration;
-    auto unit = kUnits.begin();
-    while (is_digit(peek())) {
-      int64_t count = 0;
-      auto [end, error] = std::from_chars(s_.data() + i_, s_.data() + s_.size(), count);
-      i_ = static_cast<size_t>(end - s_.data());
-      size_t name = i_;
-      while (is_letter(peek())) ++i_;
-      std::string_view found = s_.substr(name, i_ - name);
-      unit = std::find_if(unit, kUnits.end(), [&](const Unit& u) { return u.name == found; });
-      if (unit == kUnits.end())
-        return wrong(start, "`" + std::string(s_.substr(start, i_ - start)) +
-                                "` is neither a number nor a duration; durations are written like 1h30m, with y, w, d, "
-                                "h, m, s and ms in this order");
-      if (error != std::errc() || count > (kDurationMax - t.ms) / unit->ms)
-        return wrong(start, "the duration is longer than 292 years");
-      t.ms += count * unit->ms;
-      ++unit;
-    }
     t.text = s_.substr(start, i_ - start);
+    const auto ms = parse_prometheus_duration(t.text);
+    if (!ms)
+      return wrong(start, "`" + t.text +
+                              "` is neither a number nor a duration; durations are written like 1h30m, with y, w, d, "
+                              "h, m, s and ms in this order, and have at most 292 years");
+    t.ms = *ms;
     return t;
   }
 

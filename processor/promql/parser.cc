@@ -7,6 +7,7 @@
 
 #include "processor/promql/functions.h"
 #include "processor/promql/lexer.h"
+#include "processor/series/duration.h"
 #include "processor/sql/diagnostic.h"
 
 namespace weir::processor::promql {

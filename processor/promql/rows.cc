@@ -1,20 +1,11 @@
 #include "processor/promql/rows.h"
 
-#include <xxhash.h>
-
 #include <algorithm>
 #include <unordered_map>
-
-#include "base/util/json_text.h"
 
 namespace weir::processor::promql {
 
 namespace {
-
-auto place_of(auto& labels, std::string_view name) {
-  return std::lower_bound(labels.begin(), labels.end(), name,
-                          [](const Label& l, std::string_view n) { return l.name < n; });
-}
 
 Error duplicate(const Labels& labels) {
   return Error(ErrorCode::invalid_request, "promql",
@@ -41,23 +32,6 @@ Status for_equal_rows(const Rows& rows, Same same) {
 
 }  // namespace
 
-std::string_view label_value(const Labels& labels, std::string_view name) {
-  auto place = place_of(labels, name);
-  return place != labels.end() && place->name == name ? std::string_view(place->value) : std::string_view();
-}
-
-void set_label(Labels& labels, std::string_view name, std::string_view value) {
-  auto place = place_of(labels, name);
-  bool found = place != labels.end() && place->name == name;
-  if (value.empty()) {
-    if (found) labels.erase(place);
-  } else if (found) {
-    place->value = value;
-  } else {
-    labels.insert(place, Label{std::string(name), std::string(value)});
-  }
-}
-
 void keep_labels(Labels& labels, const std::vector<std::string>& sorted_names) {
   std::erase_if(labels,
                 [&](const Label& l) { return !std::binary_search(sorted_names.begin(), sorted_names.end(), l.name); });
@@ -66,32 +40,6 @@ void keep_labels(Labels& labels, const std::vector<std::string>& sorted_names) {
 void remove_labels(Labels& labels, const std::vector<std::string>& sorted_names) {
   std::erase_if(labels,
                 [&](const Label& l) { return std::binary_search(sorted_names.begin(), sorted_names.end(), l.name); });
-}
-
-bool is_label_name(std::string_view name) {
-  auto letter = [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_'; };
-  return !name.empty() && letter(name[0]) &&
-         std::all_of(name.begin(), name.end(), [&](char c) { return letter(c) || (c >= '0' && c <= '9'); });
-}
-
-std::string labels_text(const Labels& labels) {
-  std::string out(label_value(labels, kMetricName));
-  out += '{';
-  for (const Label& l : labels) {
-    if (l.name == kMetricName) continue;
-    if (out.back() != '{') out += ", ";
-    out += l.name + "=" + json_text(l.value);
-  }
-  return out + "}";
-}
-
-uint64_t hash_labels(const Labels& labels) {
-  uint64_t hash = 0;
-  for (const Label& l : labels) {
-    hash = XXH3_64bits_withSeed(l.name.data(), l.name.size(), hash);
-    hash = XXH3_64bits_withSeed(l.value.data(), l.value.size(), hash);
-  }
-  return hash;
 }
 
 Status merge_equal(Rows& rows) {

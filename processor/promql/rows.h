@@ -2,11 +2,10 @@
 #include <bit>
 #include <cstdint>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "base/util/result.h"
-#include "processor/series/series.h"
+#include "processor/series/labels.h"
 
 /// Instant vectors over time. An expression is evaluated for all steps at once, series by series.
 namespace weir::processor::promql {
@@ -32,19 +31,8 @@ struct Row {
 };
 using Rows = std::vector<Row>;
 
-/// The value of a label, or "" if it has none.
-std::string_view label_value(const Labels& labels, std::string_view name);
-/// An empty value removes the label.
-void set_label(Labels& labels, std::string_view name, std::string_view value);
-inline void remove_name(Labels& labels) { set_label(labels, kMetricName, ""); }
 void keep_labels(Labels& labels, const std::vector<std::string>& sorted_names);
 void remove_labels(Labels& labels, const std::vector<std::string>& sorted_names);
-bool is_label_name(std::string_view name);
-/// `{a="b"}` after the metric's name, as errors show a series.
-std::string labels_text(const Labels& labels);
-
-uint64_t hash_labels(const Labels& labels);
-
 /// Makes one row of rows with equal labels, in the place of the first one. Errors: invalid_request if two of them have
 /// a value at the same step. Rows without any value go.
 Status merge_equal(Rows& rows);

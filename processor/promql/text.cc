@@ -1,9 +1,10 @@
 #include <algorithm>
-#include <array>
 
 #include "processor/promql/ast.h"
 #include "processor/promql/functions.h"
 #include "processor/promql/value_text.h"
+#include "processor/series/duration.h"
+#include "processor/series/labels.h"
 
 namespace weir::processor::promql {
 
@@ -13,18 +14,6 @@ std::string list(const std::vector<std::string>& names) {
   std::string out = "(";
   for (const std::string& name : names) out += (out.size() > 1 ? ", " : "") + name;
   return out + ")";
-}
-
-std::string string_text(std::string_view value) {
-  std::string out = "\"";
-  for (char c : value) {
-    if (c == '"' || c == '\\') out += '\\';
-    if (c == '\n')
-      out += "\\n";
-    else
-      out += c;
-  }
-  return out + "\"";
 }
 
 std::string shift_text(const TimeShift& shift) {
@@ -38,14 +27,13 @@ std::string shift_text(const TimeShift& shift) {
 }
 
 std::string text(const Number& n) { return number_text(n.value); }
-std::string text(const Text& t) { return string_text(t.value); }
+std::string text(const Text& t) { return quoted_text(t.value); }
 
 std::string text(const Selector& s) {
-  constexpr std::array<std::string_view, 4> kSigns = {"=", "!=", "=~", "!~"};  // by LabelMatcher::Kind
   std::vector<std::string> matchers;
   for (const LabelMatcher& m : s.matchers)
     if (m.name != kMetricName || m.kind != LabelMatcher::Kind::equal || m.value != s.name)
-      matchers.push_back(m.name + std::string(kSigns[static_cast<size_t>(m.kind)]) + string_text(m.value));
+      matchers.push_back(matcher_text(m));
   std::sort(matchers.begin(), matchers.end());
   std::string out = s.name;
   for (size_t i = 0; i < matchers.size(); ++i) out += (i == 0 ? "{" : ",") + matchers[i];
@@ -89,29 +77,6 @@ std::string text(const Aggregate& a) {
 
 std::string to_text(const Expr& e) {
   return std::visit([](const auto& node) { return text(node); }, e.node);
-}
-
-std::string duration_text(int64_t ms) {
-  struct Unit {
-    std::string_view name;
-    int64_t ms;
-    bool whole;  // only if nothing remains: 90d is easier to read than 12w6d
-  };
-  constexpr std::array<Unit, 7> kUnits = {{{"y", 31'536'000'000, true},
-                                           {"w", 604'800'000, true},
-                                           {"d", 86'400'000, false},
-                                           {"h", 3'600'000, false},
-                                           {"m", 60'000, false},
-                                           {"s", 1000, false},
-                                           {"ms", 1, false}}};
-  if (ms == 0) return "0s";
-  std::string out;
-  for (const Unit& unit : kUnits) {
-    if (ms < unit.ms || (unit.whole && ms % unit.ms != 0)) continue;
-    out += std::to_string(ms / unit.ms) + std::string(unit.name);
-    ms %= unit.ms;
-  }
-  return out;
 }
 
 }  // namespace weir::processor::promql

@@ -5,6 +5,7 @@
 #include <cstdlib>
 
 #include "base/util/json_text.h"
+#include "processor/series/labels.h"
 
 namespace weir::processor::promql {
 
@@ -81,15 +82,6 @@ std::string number_text(double value) {
   return out;
 }
 
-void append_json(std::string& out, const Labels& labels) {
-  out += '{';
-  for (const Label& l : labels) {
-    if (out.back() != '{') out += ',';
-    out += json_text(l.name) + ':' + json_text(l.value);
-  }
-  out += '}';
-}
-
 std::string to_json(const Value& value, int64_t time_ms) {
   std::string out = "{\"resultType\":\"";
   if (const auto* scalar = std::get_if<double>(&value)) {
@@ -103,7 +95,7 @@ std::string to_json(const Value& value, int64_t time_ms) {
     out += "vector\",\"result\":[";
     for (const VectorSample& v : *vector) {
       out += out.back() == '[' ? "{\"metric\":" : ",{\"metric\":";
-      append_json(out, v.labels);
+      out += labels_json(v.labels);
       out += ",\"value\":";
       append_sample(out, v.sample.time_ms, v.sample.value);
       out += '}';
@@ -111,9 +103,13 @@ std::string to_json(const Value& value, int64_t time_ms) {
     out += ']';
   } else {
     out += "matrix\",\"result\":[";
+    constexpr size_t kSampleBytes = 32;  // mostly
+    size_t samples = 0;
+    for (const Series& s : std::get<std::vector<Series>>(value)) samples += s.samples.size();
+    out.reserve(samples * kSampleBytes);
     for (const Series& s : std::get<std::vector<Series>>(value)) {
       out += out.back() == '[' ? "{\"metric\":" : ",{\"metric\":";
-      append_json(out, s.labels);
+      out += labels_json(s.labels);
       out += ",\"values\":[";
       for (const Sample& sample : s.samples) {
         if (out.back() != '[') out += ',';

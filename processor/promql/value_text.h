@@ -11,7 +11,5 @@ std::string number_text(double value);
 /// `{"resultType":…,"result":…}`, as in the HTTP API of Prometheus. `time_ms` is that of the query, for scalars and
 /// strings.
 std::string to_json(const Value& value, int64_t time_ms);
-/// `{"__name__":"up","job":"node"}`
-void append_json(std::string& out, const Labels& labels);
 
 }  // namespace weir::processor::promql

@@ -113,15 +113,6 @@ double avg(const Window& w) {
   return mean.value();
 }
 
-/// The first sample that `better` prefers to all others; NaN only if there is nothing else.
-template <class Better>
-double best(const Window& w, Better better) {
-  double best = w.samples.front().value;
-  for (const Sample& s : w.samples)
-    if (better(s.value, best) || std::isnan(best)) best = s.value;
-  return best;
-}
-
 double variance(const Window& w) {
   ExactSum mean, squares;
   double count = 0;
@@ -156,8 +147,9 @@ std::vector<Function> window_functions() {
   add("changes", {changes});
   add("avg_over_time", {avg});
   add("sum_over_time", {sum});
-  add("min_over_time", {[](const Window& w) { return best(w, std::less<>()); }});
-  add("max_over_time", {[](const Window& w) { return best(w, std::greater<>()); }});
+  auto best = [](const Window& w) { return w.best; };
+  add("min_over_time", {best, false, kEnds, [](double a, double b) { return a < b; }});
+  add("max_over_time", {best, false, kEnds, [](double a, double b) { return a > b; }});
   add("stdvar_over_time", {variance});
   add("stddev_over_time", {[](const Window& w) { return std::sqrt(variance(w)); }});
   add("count_over_time", {[](const Window& w) { return static_cast<double>(w.samples.size()); }, false, kEnds});

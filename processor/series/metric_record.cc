@@ -140,11 +140,6 @@ void make_allowed(std::string& name, bool metric) {
 
 bool is_metric_type(std::string_view type) { return std::find(kTypes.begin(), kTypes.end(), type) != kTypes.end(); }
 
-std::string_view metric_name(const Labels& labels) {
-  auto name = std::find_if(labels.begin(), labels.end(), [](const Label& l) { return l.name == kMetricName; });
-  return name == labels.end() ? std::string_view() : name->value;
-}
-
 const char* refuse_record(const MetricRecord& record) {
   if (metric_name(record.labels).empty()) return "a metric needs a name";
   const auto time = static_cast<double>(record.sample.time_ms);

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/util/result.h"
-#include "processor/series/series.h"
+#include "processor/series/labels.h"
 
 /// Samples as JSON records in topics (docs/monitoring.md).
 namespace weir::processor {
@@ -34,9 +34,6 @@ std::string to_json(const MetricRecord& record);
 
 /// Whether a record may have this type.
 bool is_metric_type(std::string_view type);
-
-/// The value of `__name__`; empty if there is none.
-std::string_view metric_name(const Labels& labels);
 
 /// Sorts the labels and replaces characters in their names that Prometheus does not allow by `_`. Removes empty labels,
 /// and all but the first of those with the same name.

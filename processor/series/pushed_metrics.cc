@@ -30,4 +30,9 @@ void PushedMetrics::refuse(size_t samples, std::string why) {
   refused_ += samples;
 }
 
+void PushedMetrics::refuse_after(int64_t latest_ms) {
+  const size_t later = std::erase_if(records_, [=](const MetricRecord& r) { return r.sample.time_ms > latest_ms; });
+  refuse(later, "they are more than 10 minutes ahead of this node's clock; check the sender's clock");
+}
+
 }  // namespace weir::processor

@@ -18,6 +18,8 @@ class PushedMetrics {
   Status add(MetricRecord record);
   /// `why`: for the client, which is told the first reason.
   void refuse(size_t samples, std::string why);
+  /// Refuses the samples after this time, which no query would find.
+  void refuse_after(int64_t latest_ms);
   static Error too_large();
 
   const std::vector<MetricRecord>& records() const { return records_; }

@@ -3,6 +3,7 @@
 #include <xxhash.h>
 
 #include <charconv>
+#include <cstring>
 #include <optional>
 
 #include "processor/series/metric_record.h"
@@ -54,6 +55,12 @@ std::optional<SplitRecord> split(std::string_view json) {
   return SplitRecord{in.left(), {*time_ms, value}};
 }
 
+/// Whether the record cannot have a value, told without parsing it: a topic of metrics may hold other records too.
+bool has_no_value(std::string_view json) {
+  constexpr std::string_view kValue = "\"value\"";
+  return !memmem(json.data(), json.size(), kValue.data(), kValue.size()) && !memchr(json.data(), '\\', json.size());
+}
+
 }  // namespace
 
 SampleOutcome add_record(SeriesStore& store, std::string_view json, int64_t written_ms) {
@@ -64,10 +71,11 @@ SampleOutcome add_record(SeriesStore& store, std::string_view json, int64_t writ
     alias = {hash.high64, hash.low64};
     if (auto outcome = store.append(alias, parts->sample)) return *outcome;
   }
+  if (!parts && has_no_value(json)) return store.count_malformed();
   const auto record = parse_metric_record(json, written_ms);
   if (!record) return store.count_malformed();
   const SampleOutcome outcome = store.append(record->labels, record->sample);
-  if (parts) store.remember(alias, record->labels);
+  if (parts) store.remember(alias, record->labels, outcome);
   return outcome;
 }
 

@@ -4,6 +4,7 @@
 #include <array>
 #include <bit>
 #include <cmath>
+#include <span>
 
 #include "base/util/check.h"
 
@@ -52,68 +53,135 @@ uint64_t zigzag(uint64_t difference) {
 }
 uint64_t unzigzag(uint64_t code) { return code >> 1 ^ (0 - (code & 1)); }
 
+/// Reads bits, most significant first. After the end come zeros.
 class BitReader {
  public:
-  explicit BitReader(const uint64_t* word) : word_(word) {}
+  explicit BitReader(std::span<const uint64_t> words) : word_(words.data()), end_(word_ + words.size()) {}
+  /// The next 64 bits.
+  uint64_t peek() const {
+    if (word_ + 1 < end_) return *word_ << used_ | word_[1] >> 1 >> (63 - used_);
+    return word_ < end_ ? *word_ << used_ : 0;
+  }
+  void skip(unsigned bits) {
+    used_ += bits;
+    word_ += used_ / 64;
+    used_ %= 64;
+  }
   /// `bits`: 1 to 64.
   uint64_t get(unsigned bits) {
-    if (left_ == 0) ++word_, left_ = 64;
-    if (bits <= left_) {
-      left_ -= bits;
-      return *word_ >> left_ & mask(bits);
-    }
-    const uint64_t high = *word_ & mask(left_);
-    const unsigned rest = bits - left_;
-    ++word_;
-    left_ = 64 - rest;
-    return high << rest | *word_ >> left_;
+    const uint64_t out = peek() >> (64 - bits);
+    skip(bits);
+    return out;
+  }
+  /// A number up to `most` in unary: that many ones and, except for `most`, a zero.
+  unsigned get_unary(unsigned most) {
+    const unsigned ones = std::min(static_cast<unsigned>(std::countl_one(peek())), most);
+    skip(ones + (ones < most));
+    return ones;
   }
 
  private:
-  static uint64_t mask(unsigned bits) { return ~uint64_t{0} >> (64 - bits); }
   const uint64_t* word_;
-  unsigned left_ = 64;
+  const uint64_t* end_;
+  unsigned used_ = 0;
+};
+
+/// A value that was decoded. While it is a decimal number, its integer is at hand for the next difference.
+class DecodedValue {
+ public:
+  explicit DecodedValue(uint64_t bits) : bits_(bits) {}
+  double get() const { return std::bit_cast<double>(bits_); }
+  void change_bits(uint64_t changed) {
+    bits_ ^= changed;
+    has_integer_ = false;
+  }
+  void change_unit(uint64_t index) {
+    units_ = kUnits[index];
+    has_integer_ = false;
+  }
+  void add(uint64_t difference) {
+    if (!has_integer_) integer_ = to_integer(get(), units_), has_integer_ = true;
+    integer_ += static_cast<int64_t>(difference);
+    // Divisions take most of the time of a sample.
+    bits_ = units_ == 1 ? std::bit_cast<uint64_t>(static_cast<double>(integer_)) : from_integer(integer_, units_);
+  }
+
+ private:
+  uint64_t bits_;
+  double units_ = kUnits[0];
+  int64_t integer_ = 0;
+  bool has_integer_ = false;
 };
 
 }  // namespace
 
 void SampleBlock::read(int64_t start_ms, int64_t end_ms, std::vector<Sample>& out) const {
   if (count_ == 0 || last_ms_ < start_ms || first_ms() > end_ms) return;
-  uint64_t time = words_[0], delta = 0, value = words_[1];
+  uint64_t time = words_[0], delta = 0;
+  DecodedValue value(words_[1]);
   unsigned leading = 0, width = 0;
-  double units = kUnits[0];
-  BitReader in(words_.data() + 2);
+  BitReader in(std::span<const uint64_t>(words_).subspan(2));
   for (uint32_t i = 0;;) {
     const auto time_ms = static_cast<int64_t>(time);
     if (time_ms > end_ms) return;
-    if (time_ms >= start_ms) out.push_back({time_ms, std::bit_cast<double>(value)});
+    if (time_ms >= start_ms) out.push_back({time_ms, value.get()});
     if (++i == count_) return;
-    size_t size = 0;
-    while (size + 1 < kTimeBits.size() && in.get(1)) ++size;
-    if (size > 0) delta += unzigzag(in.get(kTimeBits[size]));
+    // Most samples come after the same interval, and have the same value or one with a small difference.
+    const uint64_t next = in.peek();
+    constexpr unsigned kHeader = 3 + kDifferenceIndexBits;
+    if (next >> 61 == 0b010) {
+      const unsigned bits = kDifferenceBits[next << 3 >> (64 - kDifferenceIndexBits)];
+      static_assert(kHeader + kDifferenceBits.back() <= 64);
+      value.add(unzigzag(next << kHeader >> (64 - bits)));
+      in.skip(kHeader + bits);
+      time += delta;
+      continue;
+    }
+    if (const unsigned size = in.get_unary(kTimeBits.size() - 1)) delta += unzigzag(in.get(kTimeBits[size]));
     time += delta;
-    unsigned kind = kSame;
-    while (kind < kNewUnit && in.get(1)) ++kind;
+    const unsigned kind = in.get_unary(kNewUnit);
     if (kind == kSame) continue;
-    if (kind == kNewUnit) units = kUnits[in.get(kUnitBits)];
+    if (kind == kNewUnit) value.change_unit(in.get(kUnitBits));
     if (kind == kNewUnit || kind == kDecimal) {
       const unsigned bits = kDifferenceBits[in.get(kDifferenceIndexBits)];
-      const auto difference = static_cast<int64_t>(unzigzag(in.get(bits)));
-      value = from_integer(to_integer(std::bit_cast<double>(value), units) + difference, units);
+      value.add(unzigzag(in.get(bits)));
       continue;
     }
     if (kind == kNewPlace) {
       leading = static_cast<unsigned>(in.get(kLeadingBits));
       width = static_cast<unsigned>(in.get(kWidthBits)) + 1;
     }
-    value ^= in.get(width) << (64 - leading - width);
+    value.change_bits(in.get(width) << (64 - leading - width));
   }
+}
+
+void SampleBlock::write(StateWriter& out) const {
+  out.count(count_);
+  if (count_ == 0) return;
+  CHECK(loaded(), "only loaded blocks can be written");
+  out.i64(last_ms_);
+  out.count(words_.size());
+  for (uint64_t word : words_) out.u64(word);
+}
+
+SampleBlock SampleBlock::read(StateReader& in) {
+  SampleBlock block;
+  block.count_ = static_cast<uint32_t>(in.count(0));
+  if (block.count_ == 0) return block;
+  block.last_ms_ = in.i64();
+  block.words_.resize(in.count(sizeof(uint64_t)));
+  for (uint64_t& word : block.words_) word = in.u64();
+  if (block.words_.size() < 2) in.fail();
+  if (!in.ok()) return {};
+  block.first_ms_ = static_cast<int64_t>(block.words_[0]);
+  return block;
 }
 
 void SampleBlockWriter::append(Sample sample) {
   const auto value = std::bit_cast<uint64_t>(sample.value);
   if (block_.count_ == 0) {
     block_.words_ = {static_cast<uint64_t>(sample.time_ms), value};
+    block_.first_ms_ = sample.time_ms;
     delta_ = free_bits_ = leading_ = width_ = unit_ = 0;
   } else {
     CHECK(sample.time_ms > block_.last_ms_, "samples of a block must be in order", sample.time_ms, block_.last_ms_);

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "processor/series/series.h"
+#include "processor/state/codec.h"
 
 namespace weir::processor {
 
@@ -13,16 +14,24 @@ namespace weir::processor {
 class SampleBlock {
  public:
   size_t count() const { return count_; }
-  int64_t first_ms() const { return static_cast<int64_t>(words_[0]); }
+  int64_t first_ms() const { return first_ms_; }
   int64_t last_ms() const { return last_ms_; }
   size_t bytes() const { return words_.capacity() * sizeof(uint64_t); }
   /// Appends the samples with times in [start_ms, end_ms] to `out`.
   void read(int64_t start_ms, int64_t end_ms, std::vector<Sample>& out) const;
 
+  /// Frees the samples. Only their number and times stay.
+  void unload() { std::vector<uint64_t>().swap(words_); }
+  bool loaded() const { return !words_.empty(); }
+
+  /// The bytes of a block on disk (format.md). Precondition of write(): the block is loaded, or has no samples.
+  void write(StateWriter& out) const;
+  static SampleBlock read(StateReader& in);
+
  private:
   friend class SampleBlockWriter;
   std::vector<uint64_t> words_;  // first time, first value, then a bit stream, most significant bit first
-  int64_t last_ms_ = 0;
+  int64_t first_ms_ = 0, last_ms_ = 0;
   uint32_t count_ = 0;
 };
 

@@ -13,20 +13,17 @@ namespace weir::processor {
 namespace {
 
 constexpr size_t kBlockSamples = 512;
+/// Old blocks leave the disk together, so none may hold up the others for long.
+constexpr int64_t kBlockSpanMs = 4 * 3'600'000;
 constexpr size_t kRecentMax = 2 * SeriesStore::kUnorderedMax;
 constexpr size_t kAliasesMin = 1000;
+constexpr size_t kRefusedAliases = 1 << 17;  // 2 MiB; a power of two
 constexpr int64_t kSweepMs = 60'000;
 /// A series without new samples for this long has its open block closed.
 constexpr int64_t kIdleMs = 30 * 60'000;
 /// Memory besides the bytes themselves: of a label in its series and in the index, and of a block in its series and in
 /// the queue.
-constexpr size_t kLabelCost = 160, kAliasCost = 64, kBlockCost = sizeof(SampleBlock) + 32;
-
-size_t text_bytes(const Labels& labels) {
-  size_t bytes = 0;
-  for (const Label& l : labels) bytes += l.name.size() + l.value.size();
-  return bytes;
-}
+constexpr size_t kLabelCost = 160, kAliasCost = 64, kBlockCost = sizeof(SampleBlock) + 40;
 
 /// A matcher with its regular expression compiled.
 class ValueTest {
@@ -63,16 +60,6 @@ class ValueTest {
 
 }  // namespace
 
-size_t SeriesStore::LabelsHash::operator()(const Labels& labels) const {
-  constexpr size_t kMultiplier = 0x9e3779b97f4a7c15;
-  size_t hash = 0;
-  for (const Label& l : labels) {
-    hash = (hash ^ std::hash<std::string>()(l.name)) * kMultiplier;
-    hash = (hash ^ std::hash<std::string>()(l.value)) * kMultiplier;
-  }
-  return hash ^ hash >> 32;
-}
-
 bool SeriesStore::accepts(const Labels& labels) {
   return labels.size() <= kLabelsMax && text_bytes(labels) <= kLabelBytesMax;
 }
@@ -91,17 +78,55 @@ void SeriesStore::advance(int64_t now_ms) {
   drop_empty_series();
 }
 
-SampleOutcome SeriesStore::append(const Labels& labels, Sample sample) { return count(store(labels, sample)); }
+bool SeriesStore::refuse(const Sample& sample) {
+  const auto refused = refuse_time(sample.time_ms);
+  if (refused) count(*refused);
+  return refused.has_value();
+}
+
+void SeriesStore::forget_source(uint64_t source) {
+  for (Entry* entry : by_id_) {
+    if (!entry || entry->second.source != source) continue;
+    Stored& s = entry->second;
+    std::vector<int64_t> archived;
+    for (const Block& b : s.blocks) {
+      bytes_ -= b.samples.bytes() + kBlockCost;
+      disk_bytes_ -= b.disk_bytes;
+      if (b.disk_bytes > 0) archived.push_back(b.samples.first_ms());
+    }
+    if (archive_) (void)archive_->remove_series(SeriesArchive::key_of(entry->first), archived);
+    bytes_ -= s.open.block().bytes();
+    s.blocks.clear();
+    s.open = {};
+    s.recent.clear();
+  }
+  block_ends_ = {};
+  for (const Entry* entry : by_id_)
+    if (entry)
+      for (const Block& b : entry->second.blocks) block_ends_.emplace(b.samples.last_ms(), entry->second.id);
+  drop_empty_series();
+}
+
+SampleOutcome SeriesStore::append(const Labels& labels, Sample sample, size_t metric_series_max) {
+  return count(store(labels, sample, metric_series_max));
+}
 
 std::optional<SampleOutcome> SeriesStore::append(const Alias& alias, Sample sample) {
   auto found = aliases_.find(alias);
-  if (found == aliases_.end()) return std::nullopt;
+  if (found == aliases_.end()) {
+    if (refused_.empty() || refused_[alias.low % kRefusedAliases] != alias) return std::nullopt;
+    return count(refuse_time(sample.time_ms).value_or(SampleOutcome::too_many));
+  }
   const auto refused = refuse_time(sample.time_ms);
   return count(refused ? *refused : store(by_id_[found->second]->second, sample));
 }
 
-void SeriesStore::remember(const Alias& alias, const Labels& labels) {
+void SeriesStore::remember(const Alias& alias, const Labels& labels, SampleOutcome outcome) {
   auto found = series_.find(labels);
+  if (outcome == SampleOutcome::too_many) {
+    refused_.resize(kRefusedAliases);
+    refused_[alias.low % kRefusedAliases] = alias;
+  }
   if (found == series_.end()) return;
   // Records may write the labels of a series in ever new ways.
   if (aliases_.size() > 2 * series_.size() + kAliasesMin) aliases_.clear();
@@ -119,21 +144,19 @@ std::optional<SampleOutcome> SeriesStore::refuse_time(int64_t time_ms) const {
   return std::nullopt;
 }
 
-SampleOutcome SeriesStore::store(const Labels& labels, Sample sample) {
+SampleOutcome SeriesStore::store(const Labels& labels, Sample sample, size_t metric_series_max) {
   if (const auto refused = refuse_time(sample.time_ms)) return *refused;
   if (auto found = series_.find(labels); found != series_.end()) return store(found->second, sample);
   if (!accepts(labels)) return SampleOutcome::too_long;
-  const size_t cost = sizeof(Entry) + 2 * kAliasCost + 2 * text_bytes(labels) + labels.size() * kLabelCost +
-                      kRecentMax * sizeof(Sample);
-  if (series_.size() >= limits_.series_max || label_bytes_ + cost > limits_.bytes_max / 2)
-    return SampleOutcome::too_many;
-  Stored& series = create(labels, cost)->second;
+  Entry* created = create(labels, metric_series_max);
+  if (!created) return SampleOutcome::too_many;
   keep_to_budget();
-  return store(series, sample);
+  return store(created->second, sample);
 }
 
 SampleOutcome SeriesStore::store(Stored& series, Sample sample) {
   if (sample.time_ms <= series.packed_to_ms) return SampleOutcome::too_old;
+  series.changed = true;
   std::vector<Sample>& recent = series.recent;
   if (recent.empty() || sample.time_ms > recent.back().time_ms) {
     recent.push_back(sample);
@@ -153,7 +176,23 @@ SampleOutcome SeriesStore::store(Stored& series, Sample sample) {
   return SampleOutcome::added;
 }
 
-SeriesStore::Entry* SeriesStore::create(const Labels& labels, size_t cost) {
+/// How many series have the metric's name.
+size_t SeriesStore::count_of(std::string_view metric) const {
+  const auto names = index_.find(kMetricName);
+  if (names == index_.end()) return 0;
+  const auto ids = names->second.find(std::string(metric));
+  return ids == names->second.end() ? 0 : ids->second.size();
+}
+
+/// Returns nullptr if there is no room.
+SeriesStore::Entry* SeriesStore::create(const Labels& labels, size_t metric_series_max) {
+  const size_t cost = sizeof(Entry) + 2 * kAliasCost + 2 * text_bytes(labels) + labels.size() * kLabelCost +
+                      kRecentMax * sizeof(Sample);
+  if (series_.size() >= limits_.series_max || label_bytes_ + cost > limits_.bytes_max / 2) return nullptr;
+  // A program that labels its metric with ids must leave room for the metrics of others.
+  const size_t same = count_of(metric_name(labels));
+  if (same >= std::min(metric_series_max, limits_.series_max / 2) || (same + 1) * cost > limits_.bytes_max / 4)
+    return nullptr;
   if (free_ids_.empty()) {
     free_ids_.push_back(static_cast<SeriesId>(by_id_.size()));
     by_id_.push_back(nullptr);
@@ -164,6 +203,7 @@ SeriesStore::Entry* SeriesStore::create(const Labels& labels, size_t cost) {
   by_id_[id] = entry;
   entry->second.id = id;
   entry->second.cost = static_cast<uint32_t>(cost);
+  entry->second.source = source_;
   entry->second.recent.reserve(kRecentMax);
   for (const Label& l : labels) {
     Ids& ids = index_[l.name][l.value];
@@ -181,29 +221,37 @@ void SeriesStore::pack(Stored& series, size_t count) {
   bytes_ += series.open.block().bytes();
   series.packed_to_ms = series.recent[count - 1].time_ms;
   series.recent.erase(series.recent.begin(), series.recent.begin() + static_cast<ptrdiff_t>(count));
-  if (series.open.block().count() >= kBlockSamples) close_block(series);
+  const SampleBlock& open = series.open.block();
+  if (open.count() >= kBlockSamples || open.last_ms() - open.first_ms() >= kBlockSpanMs) close_block(series);
 }
 
 void SeriesStore::close_block(Stored& series) {
   if (series.open.block().count() == 0) return;
   bytes_ -= series.open.block().bytes();
+  add_block(series, {series.open.finish()});
+}
+
+void SeriesStore::add_block(Stored& series, Block block) {
+  bytes_ += block.samples.bytes() + kBlockCost;
+  disk_bytes_ += block.disk_bytes;
+  block_ends_.emplace(block.samples.last_ms(), series.id);
   series.blocks.reserve(series.blocks.size() + 1);  // a series has few blocks, so this costs less than spare memory
-  series.blocks.push_back(series.open.finish());
-  bytes_ += series.blocks.back().bytes() + kBlockCost;
-  block_ends_.emplace(series.blocks.back().last_ms(), series.id);
+  series.blocks.push_back(std::move(block));
 }
 
 void SeriesStore::drop_oldest_block() {
-  std::vector<SampleBlock>& blocks = by_id_[block_ends_.top().second]->second.blocks;
-  CHECK(!blocks.empty() && blocks.front().last_ms() == block_ends_.top().first,
+  std::vector<Block>& blocks = by_id_[block_ends_.top().second]->second.blocks;
+  CHECK(!blocks.empty() && blocks.front().samples.last_ms() == block_ends_.top().first,
         "the queue lists a block that no longer exists");
-  bytes_ -= blocks.front().bytes() + kBlockCost;
+  bytes_ -= blocks.front().samples.bytes() + kBlockCost;
+  disk_bytes_ -= blocks.front().disk_bytes;
   blocks.erase(blocks.begin());
   block_ends_.pop();
 }
 
 void SeriesStore::keep_to_budget() {
-  while (bytes_ > limits_.bytes_max) {
+  if (bytes_ > limits_.bytes_max && archive_) free_samples();
+  while (bytes_ > limits_.bytes_max || disk_bytes_ > limits_.disk_bytes_max) {
     if (block_ends_.empty())
       for (Entry* entry : by_id_)
         if (entry) close_block(entry->second);
@@ -220,6 +268,7 @@ void SeriesStore::drop_empty_series() {
     const Stored& s = by_id_[id]->second;
     if (!s.blocks.empty() || !s.recent.empty() || s.open.block().count() > 0) continue;
     gone[id] = any = true;
+    if (archive_) (void)archive_->remove_series(SeriesArchive::key_of(by_id_[id]->first), {});
     label_bytes_ -= s.cost;
     bytes_ -= s.cost;
     series_.erase(series_.find(by_id_[id]->first));
@@ -227,6 +276,7 @@ void SeriesStore::drop_empty_series() {
     free_ids_.push_back(id);
   }
   if (!any) return;
+  refused_ = {};
   std::erase_if(aliases_, [&](const auto& alias) { return gone[alias.second]; });
   for (auto& [name, values] : index_) {
     for (auto& [value, ids] : values) std::erase_if(ids, [&](SeriesId id) { return gone[id]; });
@@ -286,10 +336,11 @@ Result<std::vector<Series>> SeriesStore::select(const std::vector<LabelMatcher>&
     const auto& [labels, stored] = *by_id_[id];
     Series found;
     size_t most = stored.open.block().count() + stored.recent.size();
-    for (const SampleBlock& b : stored.blocks)
-      most += b.last_ms() >= start_ms && b.first_ms() <= end_ms ? b.count() : 0;
+    for (const Block& b : stored.blocks)
+      most += b.samples.last_ms() >= start_ms && b.samples.first_ms() <= end_ms ? b.samples.count() : 0;
     found.samples.reserve(most);
-    for (const SampleBlock& b : stored.blocks) b.read(start_ms, end_ms, found.samples);
+    for (const Block& b : stored.blocks) read_block(*by_id_[id], b, start_ms, end_ms, found.samples);
+    if (!archive_status_) return archive_status_.error();
     stored.open.block().read(start_ms, end_ms, found.samples);
     for (const Sample& s : stored.recent)
       if (s.time_ms >= start_ms && s.time_ms <= end_ms) found.samples.push_back(s);
@@ -312,7 +363,7 @@ bool SeriesStore::has_samples(const Stored& series, int64_t start_ms, int64_t en
   return (open.count() > 0 && overlaps(open.first_ms(), open.last_ms())) ||
          (!series.recent.empty() && overlaps(series.recent.front().time_ms, series.recent.back().time_ms)) ||
          std::any_of(series.blocks.begin(), series.blocks.end(),
-                     [&](const SampleBlock& b) { return overlaps(b.first_ms(), b.last_ms()); });
+                     [&](const Block& b) { return overlaps(b.samples.first_ms(), b.samples.last_ms()); });
 }
 
 Result<std::vector<Labels>> SeriesStore::find(const std::vector<LabelMatcher>& matchers, int64_t start_ms,

@@ -9,8 +9,11 @@ Status judge_reply(const Result<HttpReply>& reply, const HttpUrl& server) {
   const unsigned status = reply->status;
   if (status / 100 == 2) return {};
   const bool passes = status == 408 || status == 425 || status == 429 || status / 100 == 5;
-  return Error(passes ? ErrorCode::connection_failed : ErrorCode::invalid_record, "HTTP",
-               fmt::format("{} answered {}: {}", server.authority(), status, reply->body.substr(0, 200)));
+  const bool about_rows = status == 400 || status == 409 || status == 413 || status == 422;
+  return Error(passes       ? ErrorCode::connection_failed
+               : about_rows ? ErrorCode::invalid_record
+                            : ErrorCode::invalid_config,
+               "HTTP", fmt::format("{} answered {}: {}", server.authority(), status, reply->body.substr(0, 200)));
 }
 
 HttpClient::Headers post_headers(const char* content_type, const std::string& authorization) {

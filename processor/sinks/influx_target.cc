@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include "base/util/url_text.h"
 #include "processor/sinks/http_status.h"
 #include "processor/sinks/row_point.h"
 #include "processor/sinks/target.h"
@@ -18,15 +19,6 @@ std::string escaped(std::string_view text, std::string_view special) {
     if (special.find(c) != std::string_view::npos) out += '\\';
     out += c;
   }
-  return out;
-}
-
-std::string url_encoded(const std::string& text) {
-  std::string out;
-  for (const char c : text)
-    out += std::isalnum(static_cast<unsigned char>(c)) || std::string_view("-._~").find(c) != std::string_view::npos
-               ? std::string(1, c)
-               : fmt::format("%{:02X}", static_cast<unsigned char>(c));
   return out;
 }
 
@@ -60,8 +52,8 @@ class InfluxTarget final : public Target {
     TRY_ASSIGN(const RowPoint point, points_.of(row));
     std::string tags, fields;
     for (const auto& [name, value] : point.tags) tags += "," + escaped(name, ", =") + "=" + escaped(value, ", =");
-    for (const RowColumn& c : point.values) {
-      const bool plain = c.kind == RowColumn::Kind::number || c.kind == RowColumn::Kind::boolean;
+    for (const JsonField& c : point.values) {
+      const bool plain = c.kind == JsonField::Kind::number || c.kind == JsonField::Kind::boolean;
       fields.append(fields.empty() ? "" : ",").append(escaped(c.name, ", =") + "=");
       fields += plain ? c.text : "\"" + escaped(c.text, "\"\\") + "\"";
     }

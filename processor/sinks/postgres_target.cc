@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "processor/sinks/row_columns.h"
+#include "processor/expr/flat_json.h"
 #include "processor/sinks/target.h"
 
 namespace weir::processor {
@@ -80,9 +80,9 @@ class PostgresTarget final : public Target {
                                kOutputsTable, writer.updating ? "true" : "false"),
                    {writer.output, std::to_string(writer.epoch)}));
     if (found.text.empty()) return fenced();
-    TRY_ASSIGN(const std::vector<RowColumn> lanes, row_columns(found.text[0]));
+    TRY_ASSIGN(const std::vector<JsonField> lanes, parse_flat_json(found.text[0]));
     LastRows out;
-    for (const RowColumn& f : lanes) out[number(f.name)] = number(f.text);
+    for (const JsonField& f : lanes) out[number(f.name)] = number(f.text);
     return out;
   }
 
@@ -173,8 +173,13 @@ class PostgresTarget final : public Target {
     const std::string code = state ? state : "";
     const bool passes = code.empty() || code.starts_with("08") || code.starts_with("40") || code.starts_with("53") ||
                         code.starts_with("55") || code.starts_with("57") || code.starts_with("58");
-    return {passes ? ErrorCode::connection_failed : ErrorCode::invalid_record, "PostgreSQL",
-            trimmed(pq_->PQerrorMessage(connection_))};
+    // Wrong values, violated constraints, RAISE in a trigger. The rest is about the table, not about a row.
+    const bool about_rows = code.starts_with("22") || code.starts_with("23") || code.starts_with("44") ||
+                            code.starts_with("54") || code.starts_with("P0");
+    return {passes       ? ErrorCode::connection_failed
+            : about_rows ? ErrorCode::invalid_record
+                         : ErrorCode::invalid_config,
+            "PostgreSQL", trimmed(pq_->PQerrorMessage(connection_))};
   }
 
   Status write_in_transaction(std::span<const SinkRow> rows) {

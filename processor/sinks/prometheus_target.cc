@@ -1,8 +1,8 @@
 #include <snappy.h>
 
-#include <algorithm>
 #include <cstdlib>
 
+#include "processor/series/metric_record.h"
 #include "processor/series/protobuf_message.h"
 #include "processor/sinks/http_status.h"
 #include "processor/sinks/row_point.h"
@@ -10,13 +10,6 @@
 
 namespace weir::processor {
 namespace {
-
-/// A name that Prometheus takes: [a-zA-Z_:][a-zA-Z0-9_:]*.
-std::string valid_name(std::string name) {
-  for (char& c : name)
-    if (!std::isalnum(static_cast<unsigned char>(c)) && c != ':') c = '_';
-  return name.empty() || std::isdigit(static_cast<unsigned char>(name[0])) ? "_" + name : name;
-}
 
 /// Series in Prometheus' remote-write protocol 1.0: TABLE_COLUMN for each number.
 /// https://prometheus.io/docs/specs/prw/remote_write_spec/
@@ -48,12 +41,11 @@ class PrometheusTarget final : public Target {
 
  private:
   void add(const RowPoint& point, ProtobufMessage& request) const {
-    for (const RowColumn& value : point.values) {
-      if (value.kind != RowColumn::Kind::number) continue;
-      auto labels = point.tags;
-      for (auto& [name, text] : labels) name = valid_name(name);
-      labels.emplace_back("__name__", valid_name(name_ + "_" + value.name));
-      std::sort(labels.begin(), labels.end());  // as the protocol demands
+    for (const JsonField& value : point.values) {
+      if (value.kind != JsonField::Kind::number) continue;
+      Labels labels{{kMetricName, name_ + "_" + value.name}};
+      for (const auto& [name, text] : point.tags) labels.push_back({name, text});
+      normalize(labels);
       ProtobufMessage series, sample;
       for (const auto& [name, text] : labels) series.message(1, ProtobufMessage().bytes(1, name).bytes(2, text));
       sample.real(1, std::strtod(value.text.c_str(), nullptr)).number(2, static_cast<uint64_t>(point.time_ms));

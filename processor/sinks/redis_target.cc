@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
-#include "processor/sinks/row_columns.h"
+#include "processor/expr/flat_json.h"
 #include "processor/sinks/target.h"
 
 namespace weir::processor {
@@ -48,6 +48,7 @@ class RedisTarget final : public Target {
 
   Status write(std::span<const SinkRow> rows) override {
     TRY(read_state());
+    if (command_ == "XADD") TRY(check_stream());
     std::vector<Command> commands;
     Command state{"HSET", state_key_};
     std::map<int64_t, int64_t> last;
@@ -112,7 +113,7 @@ class RedisTarget final : public Target {
     bool passes = false;
     for (const char* word : {"LOADING", "BUSY", "OOM", "TRYAGAIN", "MASTERDOWN", "READONLY", "CLUSTERDOWN", "MISCONF"})
       passes = passes || text.starts_with(word);
-    return {passes ? ErrorCode::connection_failed : ErrorCode::invalid_record, "Redis", text};
+    return {passes ? ErrorCode::connection_failed : ErrorCode::invalid_config, "Redis", text};
   }
 
   Result<Reply> run(const Command& command) {
@@ -160,11 +161,20 @@ class RedisTarget final : public Target {
     return {};
   }
 
+  /// XADD fails for a key of another type, but the rest of its transaction takes effect, and the rows would count as
+  /// written. No other command here depends on what the key holds.
+  Status check_stream() {
+    TRY_ASSIGN(const Reply type, run({"TYPE", key_}));
+    const std::string_view held(type->str, type->len);
+    if (held == "stream" || held == "none") return {};
+    return Error(ErrorCode::invalid_config, "Redis", fmt::format("`{}` holds a {}, not a stream", key_, held));
+  }
+
   /// "KEY:COLUMN:COLUMN"
   Result<std::string> row_key(const SinkRow& row) const {
-    TRY_ASSIGN(const std::vector<RowColumn> fields, row_columns(*row.key));
+    TRY_ASSIGN(const std::vector<JsonField> fields, parse_flat_json(*row.key));
     std::string out = key_;
-    for (const RowColumn& f : fields) out += ":" + f.text;
+    for (const JsonField& f : fields) out += ":" + f.text;
     return out;
   }
 
@@ -178,9 +188,9 @@ class RedisTarget final : public Target {
     if (command_ == "SET") return out.push_back({"SET", key, row.value}), Status();
     Command fields = command_ == "XADD" ? Command{"XADD", key, "*"} : Command{"HSET", key};
     const size_t before = fields.size();
-    TRY_ASSIGN(const std::vector<RowColumn> columns, row_columns(row.value));
-    for (const RowColumn& f : columns) {
-      if (f.kind == RowColumn::Kind::null) continue;
+    TRY_ASSIGN(const std::vector<JsonField> columns, parse_flat_json(row.value));
+    for (const JsonField& f : columns) {
+      if (f.kind == JsonField::Kind::null) continue;
       fields.push_back(f.name);
       fields.push_back(f.text);
     }

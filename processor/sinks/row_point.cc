@@ -28,9 +28,9 @@ int64_t now_ms() {
   return duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count();
 }
 
-Result<int64_t> time_of(const RowColumn& c) {
+Result<int64_t> time_of(const JsonField& c) {
   int64_t ms = 0;
-  if (c.kind == RowColumn::Kind::number &&
+  if (c.kind == JsonField::Kind::number &&
       std::from_chars(c.text.data(), c.text.data() + c.text.size(), ms).ec == std::errc())
     return ms;
   for (const TimeLayout layout : {TimeLayout::sql, TimeLayout::sql_utc})
@@ -50,11 +50,11 @@ RowPoints::RowPoints(const Table& table)
 }
 
 Result<RowPoint> RowPoints::of(const SinkRow& row) const {
-  TRY_ASSIGN(std::vector<RowColumn> columns, row_columns(row.value));
+  TRY_ASSIGN(std::vector<JsonField> columns, parse_flat_json(row.value));
   RowPoint out;
   out.time_ms = row.window_end_ms;
-  for (RowColumn& c : columns) {
-    if (c.kind == RowColumn::Kind::null) continue;
+  for (JsonField& c : columns) {
+    if (c.kind == JsonField::Kind::null) continue;
     if (c.name == time_) {
       TRY_ASSIGN(out.time_ms, time_of(c));
     } else if (has(tags_, c.name)) {

@@ -3,16 +3,16 @@
 #include <utility>
 #include <vector>
 
+#include "processor/expr/flat_json.h"
 #include "processor/plan/table.h"
 #include "processor/sink.h"
-#include "processor/sinks/row_columns.h"
 
 namespace weir::processor {
 
 /// A row as a point of time series: what it is about, its values, and its time.
 struct RowPoint {
   std::vector<std::pair<std::string, std::string>> tags;
-  std::vector<RowColumn> values;
+  std::vector<JsonField> values;
   int64_t time_ms = 0;
 };
 

@@ -28,7 +28,8 @@ using LastRows = std::map<int64_t, int64_t>;
 /// thread of its own (target_thread.h).
 ///
 /// Errors of all calls: connection_failed and other retriable ones if the system may answer later; the writer then
-/// begins again with take_over(). invalid_producer_epoch: a newer host has taken over. Any other: it refuses the rows.
+/// begins again with take_over(). invalid_producer_epoch: a newer host has taken over. invalid_record, only of write():
+/// the system refuses at least one of the rows for good, but may take others. Any other: it can take no rows at all.
 class Target {
  public:
   virtual ~Target() = default;
@@ -36,7 +37,8 @@ class Target {
   /// Connects, and keeps older hosts of this job from writing if the system can. The result is empty if it does not
   /// know which rows it has.
   virtual Result<LastRows> take_over(const TargetWriter& writer) = 0;
-  /// Writes rows in order and, where the system can, their numbers in the same step: all of them or none.
+  /// Writes rows in order and, where the system can, their numbers in the same step: all of them or none. After
+  /// invalid_record, the same rows come again in smaller parts.
   virtual Status write(std::span<const SinkRow> rows) = 0;
 };
 

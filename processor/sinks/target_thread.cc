@@ -4,10 +4,13 @@
 #include <chrono>
 #include <condition_variable>
 #include <deque>
+#include <iterator>
 #include <mutex>
+#include <optional>
 #include <thread>
 
 #include "base/util/diag.h"
+#include "processor/plan/refused_rows.h"
 
 namespace weir::processor {
 namespace {
@@ -19,13 +22,13 @@ constexpr auto kPauseFirst = std::chrono::milliseconds(100), kPauseMax = std::ch
 }  // namespace
 
 /// Shared with the thread, which may still wait for its target when nobody needs it any more.
-struct TargetThread::Core {
+struct TargetThread::Core : std::enable_shared_from_this<Core> {
   struct Request {
     std::vector<SinkRow> rows;
     std::function<void(Status)> done;
   };
 
-  Core(std::string n, Make m) : name(std::move(n)), make(std::move(m)) {}
+  Core(std::string n, Make m, SetAside a) : name(std::move(n)), make(std::move(m)), set_aside(std::move(a)) {}
 
   void run() {
     std::unique_lock lock(mutex);
@@ -50,6 +53,7 @@ struct TargetThread::Core {
       if (made) target = std::move(*made);
       if (found) {
         last = std::move(*found);
+        for (const auto& [lane, sequence] : last_aside) last[lane] = std::max(last[lane], sequence);
         set_problem({});
         return {};
       }
@@ -67,51 +71,78 @@ struct TargetThread::Core {
     done(s ? Result<LastRows>(last) : Result<LastRows>(s.error()));
   }
 
-  /// The rows of as many requests as one write may hold, without those that the target has.
-  std::vector<SinkRow> next_rows(size_t& count) const {
+  /// Takes the rows of as many requests as one write may hold. The requests stay until they are answered.
+  std::vector<SinkRow> take_rows(size_t& count) {
     std::vector<SinkRow> out;
     size_t bytes = 0;
     for (count = 0; count < requests.size() && out.size() < kRowsMax && bytes < kBytesMax; ++count) {
-      for (const SinkRow& r : requests[count].rows) {
-        const auto known = last.find(r.lane);
-        if (known != last.end() && r.sequence <= known->second) continue;
-        bytes += r.value.size();
-        out.push_back(r);
-      }
+      std::vector<SinkRow> rows = std::move(requests[count].rows);
+      for (const SinkRow& r : rows) bytes += r.value.size();
+      if (out.empty())
+        out = std::move(rows);
+      else
+        out.insert(out.end(), std::make_move_iterator(rows.begin()), std::make_move_iterator(rows.end()));
     }
     return out;
   }
 
-  Status write(std::span<const SinkRow> rows) const {
-    for (size_t from = 0; from < rows.size(); from += kRowsMax) {
-      const auto part = rows.subspan(from, std::min(kRowsMax, rows.size() - from));
-      const Status s = target->write(part);
-      if (!s) return s.code() == ErrorCode::invalid_record ? refused(part, s.error()) : s;
-    }
+  bool has(const SinkRow& row) const {
+    const auto known = last.find(row.lane);
+    return known != last.end() && row.sequence <= known->second;
+  }
+
+  Status write(std::span<const SinkRow> rows) {
+    for (size_t from = 0; from < rows.size(); from += kRowsMax)
+      TRY(write_part(rows.subspan(from, std::min(kRowsMax, rows.size() - from))));
     return {};
   }
 
-  /// Finds the row that the target refuses, for the message. The ones before it are written.
-  Status refused(std::span<const SinkRow> rows, const Error& why) const {
-    for (const SinkRow& r : rows) {
-      const Status s = rows.size() > 1 ? target->write({&r, 1}) : Status(why);
-      if (s.code() == ErrorCode::invalid_record)
-        return Error(s.code(), "job",
-                     s.error().detail + "; the row is " + (r.deletes ? *r.key : r.value).substr(0, 500));
-      if (!s) return s;
+  /// If the target refuses rows, finds them by halves. The others are written in order.
+  Status write_part(std::span<const SinkRow> rows) {
+    const Status s = target->write(rows);
+    if (s.code() != ErrorCode::invalid_record) return s;
+    if (rows.size() == 1) return set_row_aside(rows[0], s.error());
+    const size_t half = rows.size() / 2;
+    TRY(write_part(rows.first(half)));
+    return write_part(rows.subspan(half));
+  }
+
+  /// Waits until the row is safe: once the target has a later one, this host and its successors take it for written.
+  Status set_row_aside(const SinkRow& row, const Error& refusal) {
+    const std::string& why = refusal.detail;
+    std::unique_lock lock(mutex);
+    if (!set_aside) {
+      ended = true;
+      return Error(refusal.code, "job",
+                   why + "; the row is " + (row.deletes ? *row.key : row.value).substr(0, 500) + "; with '" +
+                       kErrorTopic + "' on the table, such rows go to a topic");
     }
-    return {};
+    if (refused_rows++ == 0) WEIR_WARN("{}: a row is refused and set aside; more are only counted: {}", name, why);
+    kept.reset();
+    lock.unlock();
+    set_aside(row, why, [core = shared_from_this()](Status s) {
+      const std::lock_guard answered(core->mutex);
+      core->kept = std::move(s);
+      core->changed.notify_all();
+    });
+    lock.lock();
+    changed.wait(lock, [this] { return closed || kept; });
+    if (closed) return ErrorCode::cancelled;
+    ended = !*kept;
+    if (*kept) last_aside[row.lane] = last[row.lane] = row.sequence;
+    return *kept;
   }
 
   void write_next(std::unique_lock<std::mutex>& lock) {
     Status s;
     size_t count = 0;
+    std::vector<SinkRow> rows = take_rows(count);
     while (!closed) {
-      const std::vector<SinkRow> rows = next_rows(count);
+      std::erase_if(rows, [this](const SinkRow& r) { return has(r); });
       lock.unlock();
       s = write(rows);
       lock.lock();
-      if (s || !error_is_retriable(s.code())) break;
+      if (s || ended || !error_is_retriable(s.code())) break;
       set_problem(s.error().message());
       changed.wait_for(lock, kPauseFirst, [this] { return closed; });
       if (s = connect(lock); !s) break;  // which also tells whether the rows have arrived
@@ -132,6 +163,7 @@ struct TargetThread::Core {
 
   const std::string name;
   const Make make;
+  const SetAside set_aside;
   mutable std::mutex mutex;
   std::condition_variable changed;
   bool closed = false;
@@ -139,13 +171,17 @@ struct TargetThread::Core {
   std::function<void(Result<LastRows>)> taken_over;
   std::deque<Request> requests;
   std::string problem;
+  int64_t refused_rows = 0;
+  std::optional<Status> kept;  // what became of the row that is being set aside
   // Of the thread alone while it works.
   std::unique_ptr<Target> target;
   LastRows last;
+  LastRows last_aside;  // the target does not know these
+  bool ended = false;   // by a refused row
 };
 
-TargetThread::TargetThread(std::string name, Make make)
-    : core_(std::make_shared<Core>(std::move(name), std::move(make))) {
+TargetThread::TargetThread(std::string name, Make make, SetAside set_aside)
+    : core_(std::make_shared<Core>(std::move(name), std::move(make), std::move(set_aside))) {
   std::thread([core = core_] { core->run(); }).detach();
 }
 
@@ -171,6 +207,11 @@ void TargetThread::append(std::vector<SinkRow> rows, std::function<void(Status)>
 std::string TargetThread::problem() const {
   const std::lock_guard lock(core_->mutex);
   return core_->problem;
+}
+
+int64_t TargetThread::refused_rows() const {
+  const std::lock_guard lock(core_->mutex);
+  return core_->refused_rows;
 }
 
 }  // namespace weir::processor

@@ -13,9 +13,13 @@ namespace weir::processor {
 class TargetThread {
  public:
   using Make = std::function<Result<std::unique_ptr<Target>>()>;
+  /// Gets a row that the target refuses for good, with the reason. The next row is written once `done` has been called,
+  /// on any thread. Its errors end the output, as those of append() do.
+  using SetAside = std::function<void(SinkRow row, const std::string& why, std::function<void(Status)> done)>;
   /// Callbacks run on this thread: they have to bring the result to their own. None is called after the destructor has
   /// returned, which does not wait for the target.
-  TargetThread(std::string name, Make make);
+  /// Without `set_aside`, a refused row is an error.
+  TargetThread(std::string name, Make make, SetAside set_aside = nullptr);
   ~TargetThread();
 
   /// Must be done before the first append(). Errors: invalid_producer_epoch, and those that another attempt would not
@@ -25,6 +29,8 @@ class TargetThread {
   void append(std::vector<SinkRow> rows, std::function<void(Status)> done);
   /// Why rows have to wait, for people; "" if they do not.
   std::string problem() const;
+  /// How many rows were set aside.
+  int64_t refused_rows() const;
 
  private:
   struct Core;

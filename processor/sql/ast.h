@@ -52,7 +52,7 @@ enum class ExprKind {
   field,      // args[0].text
   item,       // args[0][args[1]]
   unary,      // text: "-" or "NOT"
-  binary,     // text: + - * / % || = <> < <= > >= AND OR
+  binary,     // text: + - * / % || = <> < <= > >= AND OR OVERLAPS
   is,         // text: NULL, TRUE, FALSE, UNKNOWN, DISTINCT (args[1]), JSON (args[1]: its kind); negated
   in,         // args[0] in args[1…]
   between,    // args: value, low, high; text: SYMMETRIC or nothing
@@ -96,7 +96,7 @@ struct Expr {
   bool has_else = false;     // case
   bool star = false;         // COUNT(*)
   bool distinct = false;
-  bool null_on_null = false;             // JSON_ARRAYAGG(x NULL ON NULL)
+  bool null_on_null = false;             // JSON_ARRAYAGG(x NULL ON NULL), JSON_OBJECTAGG(…)
   ExprPtr filter;                        // FILTER (WHERE …)
   std::shared_ptr<const Over> over;      // shared by those that name the same one of WINDOW
   std::shared_ptr<const Select> select;  // of a subquery
@@ -151,6 +151,7 @@ struct Join {
   bool natural = false;       // compares all columns that both sides have
 };
 
+/// Neither a table nor anything else: SELECT 1, one row without columns.
 struct From {
   Position at;
   std::optional<TableName> table;
@@ -171,6 +172,7 @@ struct SelectItem {
   std::string of;  // name.*
   std::optional<Name> alias;
   Position at;
+  bool hidden = false;  // not part of `*` in the query around this one
 };
 
 /// `name AS (query)` behind WITH.

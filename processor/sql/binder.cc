@@ -7,6 +7,7 @@
 
 #include "processor/plan/merge_steps.h"
 #include "processor/plan/prune.h"
+#include "processor/plan/values.h"
 #include "processor/sql/expr_binder.h"
 #include "processor/sql/not_null.h"
 #include "processor/sql/parser.h"
@@ -20,6 +21,11 @@ namespace weir::processor {
 namespace {
 
 constexpr size_t kStepsMax = 10'000;  // subqueries beside GROUP BY are bound twice, and so are those within them
+
+/// Whether an input or output is on this topic.
+auto on_topic(const std::string& topic) {
+  return [&topic](const auto& end) { return end.table.topic == topic; };
+}
 
 /// The tables and views of one script, and the job built from its INSERTs.
 class ScriptBinder : public Catalog {
@@ -65,6 +71,21 @@ class ScriptBinder : public Catalog {
     if (!name.hints.empty()) {
       TRY_ASSIGN(t, table_with(t, name));
     }
+    return relations_[static_cast<size_t>(t)];
+  }
+  Relation single_row() override {
+    for (size_t t = 0; t < tables_.size(); ++t)
+      if (tables_[t].topic == kValuesTopic) return relations_[t];
+    Table one;
+    one.topic = kValuesTopic;
+    one.format = JsonFormat{};
+    one.source.bounded = BoundedMode::latest;
+    TableColumn& column = one.columns.emplace_back();
+    column.name = "n", column.type = kInt, column.number = 0;
+    Relation row;
+    row.columns.push_back({column.name, column_value(column, 0)});
+    const int t = add_table(std::move(one), std::move(row), {});
+    dropped_.emplace(t, "VALUES");
     return relations_[static_cast<size_t>(t)];
   }
   Status add_view(const ast::Name& name, Relation relation) override {
@@ -614,18 +635,26 @@ class ScriptBinder : public Catalog {
       for (const auto& [key, topic] :
            {std::pair(kUnreadableTopic, input.unreadable_topic), std::pair(kLateTopic, input.late_topic)}) {
         if (topic.empty()) continue;
-        auto uses_it = [&topic = topic](const auto& end) { return end.table.topic == topic; };
-        if (std::any_of(job_.inputs.begin(), job_.inputs.end(), uses_it))
-          return sql_error(place_of(key, topic), "the job would read what it writes: it has a table on this topic");
-        auto same = std::find_if(job_.outputs.begin(), job_.outputs.end(), uses_it);
-        if (same != job_.outputs.end() && same->is_insert())
-          return sql_error(place_of(key, topic), "an INSERT writes to topic `" + topic + "`; choose another one here");
-        if (same != job_.outputs.end()) continue;
+        TRY(check_side_topic(key, topic));
+        if (std::any_of(job_.outputs.begin(), job_.outputs.end(), on_topic(topic))) continue;
         OutputPlan& out = job_.outputs.emplace_back();
         out.table.name = out.table.topic = topic;
         out.node = -1;
       }
     }
+    // The rows that a system outside the cluster refuses are written by its output.
+    for (const OutputPlan& o : job_.outputs)
+      if (o.table.outside) TRY(check_side_topic(kErrorTopic, refused_rows(*o.table.outside).topic));
+    return {};
+  }
+
+  /// The job must not read what it cannot use, nor mix it with its rows.
+  Status check_side_topic(const char* key, const std::string& topic) const {
+    if (std::any_of(job_.inputs.begin(), job_.inputs.end(), on_topic(topic)))
+      return sql_error(place_of(key, topic), "the job would read what it writes: it has a table on this topic");
+    for (const OutputPlan& o : job_.outputs)
+      if (o.is_insert() && o.table.topic == topic)
+        return sql_error(place_of(key, topic), "an INSERT writes to topic `" + topic + "`; choose another one here");
     return {};
   }
 
@@ -695,7 +724,7 @@ class ScriptBinder : public Catalog {
   std::vector<Relation> relations_;                  // parallel to tables_
   std::vector<std::vector<ast::Option>> options_;    // likewise
   std::map<std::string, Declaration> declarations_;  // of CREATE TABLE, by name
-  std::map<size_t, std::string> dropped_;            // the names of dropped tables, by index
+  std::map<size_t, std::string> dropped_;            // the names of tables that statements do not find, by index
   std::set<std::string> written_before_drop_;        // topics
   std::vector<std::pair<std::string, Relation>> views_;
   int64_t idle_timeout_ms_ = 0;

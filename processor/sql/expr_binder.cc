@@ -155,21 +155,54 @@ class Binder {
     return make_call(Op::negate, b->type, {b});
   }
 
-  Result<ExprPtr> add_months(const ast::Expr& e) {
-    int64_t months = e.args[1]->number;
-    TRY_ASSIGN(ExprPtr time, bind(*e.args[0]));
+  static Result<ExprPtr> add_months(Position at, ExprPtr time, int64_t months) {
     const TypeKind kind = time->type.kind;
     if (!time->type.is_any_timestamp() && kind != TypeKind::date && kind != TypeKind::time)
-      return sql_error(e.at, "an interval of months can only be added to a time, found " + type_name(time->type));
-    return bind_call({"TIMESTAMPADD",
-                      e.at,
-                      {make_string("MONTH"), make_integer(e.text == "-" ? -months : months, kBigint), time},
-                      {e.at, e.at, e.at},
-                      {}});
+      return sql_error(at, "an interval of months can only be added to a time, found " + type_name(time->type));
+    return bind_call(
+        {"TIMESTAMPADD", at, {make_string("MONTH"), make_integer(months, kBigint), time}, {at, at, at}, {}});
+  }
+
+  /// The ends of (from, to), (from, length) or PERIOD (…), the earlier one first.
+  Result<std::pair<ExprPtr, ExprPtr>> period(const ast::Expr& e) {
+    if (e.kind != ExprKind::call || (e.text != "ROW" && e.text != "PERIOD") || e.args.size() != 2)
+      return sql_error(e.at, "OVERLAPS compares two periods, each a (from, to) or a (from, interval)");
+    TRY_ASSIGN(ExprPtr from, bind(*e.args[0]));
+    ExprPtr to;
+    if (e.args[1]->kind == ExprKind::months) {
+      TRY_ASSIGN(to, add_months(e.at, from, e.args[1]->number));
+    } else {
+      TRY_ASSIGN(to, bind(*e.args[1]));
+    }
+    if (to->type.kind == TypeKind::interval) {
+      ast::Expr plus;
+      plus.at = e.at, plus.text = "+";
+      TRY_ASSIGN(to, arithmetic(plus, from, to));
+    }
+    if (!from->type.is_any_timestamp() && from->type.kind != TypeKind::date && from->type.kind != TypeKind::time)
+      return sql_error(e.at, "a period begins with a time, found " + type_name(from->type));
+    TRY(comparable(e, from, to));
+    const ExprPtr in_order = make_call(Op::le, kBoolean, {from, to});
+    return std::pair(make_call(Op::case_, from->type, {in_order, from, to}),
+                     make_call(Op::case_, from->type, {in_order, to, from}));
+  }
+
+  Result<ExprPtr> overlaps(const ast::Expr& e) {
+    TRY_ASSIGN(auto a, period(*e.args[0]));
+    TRY_ASSIGN(auto b, period(*e.args[1]));
+    TRY(comparable(e, a.second, b.first));
+    TRY(comparable(e, b.second, a.first));
+    return make_call(
+        Op::and_, kBoolean,
+        {make_call(Op::ge, kBoolean, {a.second, b.first}), make_call(Op::ge, kBoolean, {b.second, a.first})});
   }
 
   Result<ExprPtr> binary(const ast::Expr& e) {
-    if ((e.text == "+" || e.text == "-") && e.args[1]->kind == ExprKind::months) return add_months(e);
+    if ((e.text == "+" || e.text == "-") && e.args[1]->kind == ExprKind::months) {
+      TRY_ASSIGN(ExprPtr time, bind(*e.args[0]));
+      return add_months(e.at, std::move(time), e.text == "-" ? -e.args[1]->number : e.args[1]->number);
+    }
+    if (e.text == "OVERLAPS") return overlaps(e);
     if (e.text == "AND" || e.text == "OR") {
       TRY_ASSIGN(ExprPtr a, boolean(*e.args[0]));
       TRY_ASSIGN(ExprPtr b, boolean(*e.args[1]));

@@ -32,7 +32,8 @@ struct Edit {
 };
 
 bool is_flinks(const ast::Option& o) {
-  return o.key != kUnreadableTopic && o.key != kLateTopic && o.key != "password-file";
+  return o.key != kUnreadableTopic && o.key != kLateTopic && o.key != kErrorTolerance && o.key != kScanDelay &&
+         o.key != "password-file";
 }
 
 const ast::Option* connector_of(const ast::CreateTable& table) {

@@ -12,6 +12,8 @@ std::string Token::shown() const {
       return "the end of the script";
     case TokenKind::string:
       return "'" + text + "'";
+    case TokenKind::binary:
+      return "x'" + text + "'";
     default:
       return "`" + text + "`";
   }
@@ -77,6 +79,7 @@ class Lexer {
     for (std::string_view quote : {"‘", "’", "“", "”"})
       if (s_.substr(i_, quote.size()) == quote)
         return sql_error(at_, "`" + std::string(quote) + "` is a typographic quote; strings are in 'single quotes'");
+    if ((c == 'x' || c == 'X') && peek(1) == '\'') return binary(std::move(t));
     if (word_start(c)) {
       t.kind = TokenKind::identifier;
       while (i_ < s_.size() && word_part(peek())) t.text += peek(), advance();
@@ -123,6 +126,15 @@ class Lexer {
     }
     advance();
     if (quote == '`' && t.text.empty()) return sql_error(t.at, "empty name ``");
+    return t;
+  }
+
+  Result<Token> binary(Token t) {
+    advance();
+    TRY_ASSIGN(t, quoted(std::move(t), '\''));
+    if (t.text.size() % 2 != 0 || t.text.find_first_not_of("0123456789abcdefABCDEF") != std::string::npos)
+      return sql_error(t.at, "x'" + t.text + "' is no binary value: two hexadecimal digits make a byte");
+    t.kind = TokenKind::binary;
     return t;
   }
 

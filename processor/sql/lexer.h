@@ -8,11 +8,11 @@
 
 namespace weir::processor {
 
-enum class TokenKind { identifier, quoted_identifier, integer, decimal, string, symbol, end };
+enum class TokenKind { identifier, quoted_identifier, integer, decimal, string, binary, symbol, end };
 
 struct Token {
   TokenKind kind = TokenKind::end;
-  std::string text;   // without quotes, escapes undone
+  std::string text;   // without quotes, escapes undone; of x'41', the digits
   std::string upper;  // of an unquoted identifier, for comparison with keywords
   Position at;
 

@@ -6,6 +6,7 @@
 
 #include "processor/sql/other_dialects.h"
 #include "processor/sql/parser_impl.h"
+#include "processor/sql/qualify.h"
 
 namespace weir::processor {
 
@@ -473,8 +474,14 @@ Result<Statement> Parser::insert() {
   if (!at_query()) {
     TRY_ASSIGN(insert.columns, column_names());
   }
-  if (at("VALUES")) return sql_error(peek().at, "INSERT … VALUES is not supported; use weir produce");
-  TRY_ASSIGN(insert.select, select());
+  if (at("VALUES")) {
+    insert.select = std::make_unique<Select>();
+    insert.select->at = insert.select->from.at = take().at;
+    insert.select->items.emplace_back().at = insert.select->at;  // *
+    TRY(values(insert.select->from));
+  } else {
+    TRY_ASSIGN(insert.select, select());
+  }
   if (at("ON")) TRY(on_conflict(insert));
   return Statement(std::move(insert));
 }
@@ -511,6 +518,12 @@ bool Parser::at_query(size_t ahead) const {
   return peek(ahead).is("SELECT") || peek(ahead).is("WITH");
 }
 
+bool Parser::at_query_end() const {
+  constexpr std::string_view kNext[] = {";", ")", "UNION", "INTERSECT", "EXCEPT", "ORDER", "LIMIT", "OFFSET", "FETCH"};
+  return peek().kind == TokenKind::end ||
+         std::any_of(std::begin(kNext), std::end(kNext), [&](std::string_view next) { return at(next); });
+}
+
 Result<std::vector<Name>> Parser::column_names() {
   std::vector<Name> out;
   if (!accept("(")) return out;
@@ -544,7 +557,6 @@ Result<std::unique_ptr<Select>> Parser::select() {
   out->with = std::move(with);
   TRY(set_operations(*out));
   TRY(order_and_limit(*out));
-  if (at("QUALIFY")) return sql_error(peek().at, "QUALIFY is not supported; use WHERE in a query around this one");
   --depth_;
   return out;
 }
@@ -631,13 +643,15 @@ Result<std::unique_ptr<Select>> Parser::simple_select() {
       TRY_ASSIGN(item.expr, expression());
       if (accept("AS")) {
         TRY_ASSIGN(item.alias, name("a column name after AS"));
-      } else if (peek().kind == TokenKind::quoted_identifier ||
-                 (peek().kind == TokenKind::identifier && !at("FROM") && !at("WHERE") && !at("GROUP"))) {
+      } else if (peek().kind == TokenKind::quoted_identifier || (peek().kind == TokenKind::identifier && !at("FROM") &&
+                                                                 !at("WHERE") && !at("GROUP") && !at_query_end())) {
         TRY_ASSIGN(item.alias, name("a column name"));
       }
     }
     out->items.push_back(std::move(item));
   } while (accept(","));
+  out->from.at = out->at;
+  if (at_query_end() && out->items[0].expr) return out;  // SELECT 1
   if (!at("FROM")) return unexpected("`,` or FROM");
   TRY_ASSIGN(out->from, from());
   if (accept("WHERE")) {
@@ -674,8 +688,9 @@ Result<std::unique_ptr<Select>> Parser::simple_select() {
   if (accept("HAVING")) {
     TRY_ASSIGN(out->having, expression());
   }
-  TRY(windows(first_named));
-  return out;
+  ExprPtr qualify;
+  TRY(windows(first_named, qualify));
+  return qualify ? qualified(std::move(out), std::move(qualify)) : std::move(out);
 }
 
 Result<From> Parser::from() {
@@ -730,7 +745,9 @@ Result<From> Parser::from_item() {
     TRY_ASSIGN(out.window, window_call());
     TRY(expect(")", "after the window function"));
   } else if (at("(") && peek(1).is("VALUES")) {
+    take(), take();
     TRY(values(out));
+    TRY(expect(")", "after the rows of VALUES"));
   } else if (at("(") || (at("LATERAL") && peek(1).is("("))) {
     out.lateral = accept("LATERAL");
     take();
@@ -755,6 +772,10 @@ Result<From> Parser::from_item() {
       TRY_ASSIGN(out.as_of, expression());
     }
   }
+  if (at("MATCH_RECOGNIZE") && peek(1).is("("))
+    return sql_error(peek().at,
+                     "MATCH_RECOGNIZE is not supported; LAG(…) OVER (PARTITION BY … ORDER BY …) and joins of "
+                     "a table with itself find patterns, too");
   bool as = accept("AS");
   if (as || peek().kind == TokenKind::quoted_identifier ||
       (peek().kind == TokenKind::identifier &&
@@ -775,9 +796,8 @@ Result<From> Parser::from_item() {
   return out;
 }
 
-/// (VALUES (a, b), (c, d) …)
+/// (a, b), (c, d) … behind VALUES; also ROW(a, b), … and a, b …
 Status Parser::values(From& item) {
-  take(), take();
   do {
     std::vector<ExprPtr>& row = item.values.emplace_back();
     const bool several = accept("(");
@@ -786,8 +806,10 @@ Status Parser::values(From& item) {
       row.push_back(std::move(value));
     } while (several && accept(","));
     if (several) TRY(expect(")", "after the values of the row"));
+    if (!several && row[0]->kind == ExprKind::call && row[0]->text == "ROW")
+      row = std::vector<ExprPtr>(std::move(row[0]->args));
   } while (accept(","));
-  return expect(")", "after the rows of VALUES");
+  return {};
 }
 
 Result<WindowCall> Parser::window_call() {

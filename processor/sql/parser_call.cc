@@ -43,6 +43,7 @@ Status Parser::arguments(Expr& call) {
     TRY(expect(",", "after the unit"));
   }
   if (f == "JSON_OBJECT" || f == "JSON_ARRAY") return json_constructor_arguments(call);
+  if (f == "JSON_OBJECTAGG") return json_object_aggregate_arguments(call);
   // SUBSTRING(s FROM a FOR b), OVERLAY(s PLACING t FROM a FOR b): the SQL spelling of commas.
   bool words = f == "SUBSTRING" || f == "OVERLAY";
   do {
@@ -58,12 +59,25 @@ Status Parser::arguments(Expr& call) {
            : f == "JSON_QUERY" ? json_query_clauses(call)
                                : json_exists_clause(call);
   }
-  if (f == "JSON_ARRAYAGG" && (at("NULL") || at("ABSENT"))) {
-    call.null_on_null = take().upper == "NULL";
-    TRY(expect("ON", "in JSON_ARRAYAGG(… ON NULL)"));
-    TRY(expect("NULL", "in JSON_ARRAYAGG(… ON NULL)"));
-  }
-  return {};
+  return f == "JSON_ARRAYAGG" ? json_on_null(call) : Status();
+}
+
+/// [{NULL | ABSENT} ON NULL]
+Status Parser::json_on_null(Expr& call) {
+  if (!at("NULL") && !at("ABSENT")) return {};
+  call.null_on_null = take().upper == "NULL";
+  TRY(expect("ON", "in " + call.text + "(… ON NULL)"));
+  return expect("NULL", "in " + call.text + "(… ON NULL)");
+}
+
+/// [KEY] key VALUE value [{NULL | ABSENT} ON NULL]
+Status Parser::json_object_aggregate_arguments(Expr& call) {
+  if (at("KEY") && !peek(1).is("VALUE")) take();
+  TRY(argument(call));
+  TRY(expect("VALUE", "after the key: JSON_OBJECTAGG(key VALUE value)"));
+  TRY(argument(call));
+  call.null_on_null = true;
+  return json_on_null(call);
 }
 
 /// [KEY] key VALUE value, … or values, then [{NULL | ABSENT} ON NULL]. The word for ON NULL becomes the first argument.

@@ -153,8 +153,9 @@ Result<ExprPtr> Parser::predicate() {
   TRY_ASSIGN(ExprPtr left, additive());
   while (true) {
     Position start = peek().at;
-    if (at("=") || at("<>") || at("<") || at("<=") || at(">") || at(">=")) {
-      ExprPtr e = make(ExprKind::binary, start, take().text);
+    const bool overlaps = at("OVERLAPS");
+    if (overlaps || at("=") || at("<>") || at("<") || at("<=") || at(">") || at(">=")) {
+      ExprPtr e = make(ExprKind::binary, start, overlaps ? take().upper : take().text);
       TRY_ASSIGN(ExprPtr right, additive());
       TRY(adopt(*e, std::move(left)));
       TRY(adopt(*e, std::move(right)));
@@ -301,6 +302,12 @@ Result<ExprPtr> Parser::primary() {
     case TokenKind::string:
       take();
       return make(ExprKind::string, t.at, t.text);
+    case TokenKind::binary: {
+      take();
+      ExprPtr bytes = make(ExprKind::call, t.at, "UNHEX");
+      TRY(adopt(*bytes, make(ExprKind::string, t.at, t.text)));
+      return bytes;
+    }
     case TokenKind::end:
       return unexpected("an expression");
     case TokenKind::symbol: {
@@ -442,7 +449,7 @@ Result<ExprPtr> Parser::call(Name function) {
   return e;
 }
 
-Status Parser::windows(size_t first_named) {
+Status Parser::windows(size_t first_named, ExprPtr& qualify) {
   std::map<std::string, std::shared_ptr<const Over>> defined;
   if (accept("WINDOW")) {
     do {
@@ -455,6 +462,9 @@ Status Parser::windows(size_t first_named) {
       if (!at("(")) return unexpected("`(` and PARTITION BY or ORDER BY");
       TRY_ASSIGN(defined[window.text], over());
     } while (accept(","));
+  }
+  if (accept("QUALIFY")) {
+    TRY_ASSIGN(qualify, expression());
   }
   for (size_t i = first_named; i < named_overs_.size(); ++i) {
     const auto& [call, window] = named_overs_[i];

@@ -51,6 +51,8 @@ class Parser {
   Result<ast::Statement> set_option();
   /// At the beginning of a query.
   bool at_query(size_t ahead = 0) const;
+  /// Whether what comes next cannot be part of a query without ORDER BY, LIMIT and UNION.
+  bool at_query_end() const;
   /// (name, …), or nothing.
   Result<std::vector<ast::Name>> column_names();
   Result<std::unique_ptr<ast::Select>> select();
@@ -88,13 +90,16 @@ class Parser {
   Result<ast::ExprPtr> call(ast::Name function);
   Result<std::shared_ptr<const ast::Over>> over();
   /// WINDOW name AS (…), …: defines what the calls with OVER since `first_named` refer to.
-  Status windows(size_t first_named);
+  /// [WINDOW name AS (…), …] [QUALIFY condition]
+  Status windows(size_t first_named, ast::ExprPtr& qualify);
   Result<ast::ExprPtr> interval();
   // parser_call.cc
   Status arguments(ast::Expr& call);
   Status argument(ast::Expr& call);
   Status word_argument(ast::Expr& call, std::string word);
   Status unit_argument(ast::Expr& call);
+  Status json_on_null(ast::Expr& call);
+  Status json_object_aggregate_arguments(ast::Expr& call);
   Status json_constructor_arguments(ast::Expr& call);
   Status json_exists_clause(ast::Expr& call);
   Status json_value_clauses(ast::Expr& call);

@@ -578,6 +578,7 @@ Result<Relation> bind_groups(const Selecting& q, const Relation& in, const Group
         c.role = lives_by_clock(catalog, in.node) ? Role::processing_time : Role::time;
     }
     if (out.updating) c.group_key = after.key_of(*item.expr);
+    c.hidden = item.hidden;
     out.columns.push_back(std::move(c));
   }
   if (q.order)
@@ -719,6 +720,7 @@ Result<Relation> bind_projection(const Selecting& q) {
     }
     c.name = column_name(item, out.columns.size());
     c.at = item.expr->at;
+    c.hidden = item.hidden;
     out.columns.push_back(std::move(c));
   }
   if (q.order)
@@ -873,11 +875,13 @@ bool where_may_come_first(const ast::From& from, const ast::Join& join) {
 Result<Relation> bind_item(const ast::From& from, Catalog& catalog) {
   if (from.unnest)
     return sql_error(from.at, "UNNEST stands behind the table that it reads: FROM t CROSS JOIN UNNEST(t.a) AS x(v)");
-  if (!from.values.empty())
-    return sql_error(from.at, "VALUES stands behind a table: FROM t JOIN (VALUES …) AS v (a, b) ON t.a = v.a");
+  if (!from.values.empty()) return bind_values(from, catalog);
   if (from.window) return assign_windows(from, catalog);
   if (from.subquery) return bind_select(*from.subquery, catalog);
-  return catalog.relation(*from.table);
+  if (from.table) return catalog.relation(*from.table);
+  Relation row = catalog.single_row();
+  row.columns.clear();
+  return row;
 }
 
 }  // namespace

@@ -48,7 +48,7 @@ std::vector<DocRow> statement_docs() {
       {"CREATE [TEMPORARY] FUNCTION f [RETURNS type] AS 'module.function' LANGUAGE {PYTHON | C}",
        "Makes a function of the node's operator callable, see [below](#functions-of-your-own).",
        {}},
-      {"INSERT INTO t [(columns)] SELECT … [ON CONFLICT DO {DEDUPLICATE | NOTHING | ERROR}]",
+      {"INSERT INTO t [(columns)] {SELECT … | VALUES (a, b), …} [ON CONFLICT DO {DEDUPLICATE | NOTHING | ERROR}]",
        "Any query, or several of them for one table. If the rows change, the table needs a PRIMARY KEY, see below. "
        "`ON CONFLICT` tells what happens if several rows have one key: the last one counts, which is the default, or "
        "the "
@@ -112,6 +112,10 @@ std::vector<DocRow> operator_docs() {
        {}},
       {"(SELECT …)", "The only value that a query gives; NULL if there is none.", {}},
       {"a [NOT] BETWEEN [SYMMETRIC] b AND c", "Both bounds belong to the range.", {}},
+      {"(from, to) OVERLAPS (from, to)",
+       "Whether two periods have an instant in common; their ends belong to them. A period may also have a length: "
+       "`(from, INTERVAL '1' HOUR)`.",
+       {}},
       {"CASE [a] WHEN b THEN c … [ELSE d] END", "The first branch that holds; without ELSE, NULL.", {}},
       {"CAST(a AS type)", "Converts a value, and fails the job if it cannot be converted.", {}},
       {"TRY_CAST(a AS type)", "The same, but gives NULL.", {}},

@@ -50,7 +50,9 @@ Result<const Relation::Column*> RelationScope::find(const ast::Expr& e) const {
   if (e.text == "window_start" || e.text == "window_end" || e.text == "window_time")
     return sql_error(e.at,
                      "`" + e.text + "` is not allowed here: it exists only after GROUP BY window_start, window_end");
-  return sql_error(e.at, "unknown column `" + e.text + "`" + name_hint(e.text, relation_.names()));
+  const std::vector<std::string> names = relation_.names();
+  return sql_error(
+      e.at, "unknown column `" + e.text + "`" + (names.empty() ? "; the query has no FROM" : name_hint(e.text, names)));
 }
 
 Result<ExprPtr> RelationScope::resolve(const ast::Expr& e) {

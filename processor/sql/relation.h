@@ -48,6 +48,8 @@ class Catalog {
  public:
   virtual ~Catalog() = default;
   virtual Result<Relation> relation(const ast::TableName& name) = 0;
+  /// The input that has a single row, for the rows of VALUES.
+  virtual Relation single_row() = 0;
   /// Names a query. Errors: the name is taken.
   virtual Status add_view(const ast::Name& name, Relation relation) = 0;
   /// Removes the last `count` views.

@@ -40,6 +40,8 @@ constexpr Known kOptions[] = {
     {"scan.watermark.emit.strategy", nullptr,
      "`on-event`, `on-periodic`: the watermark advances with every record anyway"},
     {"scan.watermark.idle-timeout", nullptr, "after this time, a silent partition no longer holds back the watermark"},
+    {kScanDelay, nullptr,
+     "`'5 min'`: records are read once they are so old, by their timestamp, see [below](#retries). Not in Flink"},
     {kLateTopic, nullptr,
      "a topic for records that come after their windows have closed, with their origin in headers. Not in Flink"},
     {kUnreadableTopic, nullptr,
@@ -300,6 +302,8 @@ Status check_format(const ast::Name& name, const Format& format, const std::vect
   return {};
 }
 
+constexpr int64_t kDelayMsMax = int64_t{365} * 86'400'000;
+
 bool is_topic_name(const std::string& name) {
   constexpr const char* kAllowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
   return !name.empty() && name.size() <= 249 && name.find_first_not_of(kAllowed) == std::string::npos;
@@ -358,6 +362,10 @@ Status apply(const ast::Option& o, Table& t, bool& connector) {
     auto ms = parse_duration_ms(o.value);
     if (!ms) return bad_value(o, {"a duration such as '10 s'", "0"});
     t.source.partition_discovery_ms = *ms;
+  } else if (key == kScanDelay) {
+    auto ms = parse_duration_ms(o.value);
+    if (!ms || *ms > kDelayMsMax) return bad_value(o, {"a duration of up to 365 days, such as '5 min'"});
+    t.source.delay_ms = *ms;
   } else if (key == kUnreadableTopic || key == kLateTopic) {
     if (!is_topic_name(o.value)) return sql_error(o.value_at, "'" + o.value + "' is no topic name");
   } else if (key == "key.fields") {
@@ -411,6 +419,12 @@ Status apply_outside_options(const ast::Name& name, const OutsideConnector& conn
   for (const OutsideOption& o : connector.options)
     if (o.required && outside.options[o.name].empty())
       return sql_error(name.at, "table `" + table.name + "` needs '" + o.name + "' = '…'");
+  const std::string& error_topic = outside.options[kErrorTopic];
+  if (!error_topic.empty() && !is_topic_name(error_topic))
+    return sql_error(name.at, "'" + error_topic + "' is no topic name");
+  if (!error_topic.empty() && outside.options[kErrorTolerance] == "none")
+    return sql_error(name.at, "'" + std::string(kErrorTopic) + "' and '" + kErrorTolerance +
+                                  "' = 'none' exclude each other: a row that ends the job goes nowhere");
   table.topic = outside.connector + ":" + table.name;
   table.format = JsonFormat{};
   table.outside = std::make_shared<const OutsideTable>(std::move(outside));

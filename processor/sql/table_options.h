@@ -5,14 +5,17 @@
 
 #include "base/util/result.h"
 #include "processor/doc_row.h"
+#include "processor/plan/refused_rows.h"
 #include "processor/plan/table.h"
 #include "processor/sql/ast.h"
 
 namespace weir::processor {
 
 /// Topics for records that a job cannot use.
-inline constexpr const char* kUnreadableTopic = "errors.deadletterqueue.topic.name";
+inline constexpr const char* kUnreadableTopic = kErrorTopic;
 inline constexpr const char* kLateTopic = "scan.watermark.late-records.topic";
+/// The age at which records are read.
+inline constexpr const char* kScanDelay = "scan.delay";
 
 /// Applies the options of WITH (…) to the table. Every option takes effect or is rejected: an unknown one with the
 /// nearest known name, one of Flink's that is not supported with the reason.

@@ -7,6 +7,7 @@
 #include "processor/expr/text.h"
 #include "processor/sql/expr_binder.h"
 #include "processor/sql/other_dialects.h"
+#include "processor/sql/row_array.h"
 
 namespace weir::processor {
 
@@ -257,6 +258,8 @@ Result<ExprPtr> item_of(const ExprPtr& value, ExprPtr key, Position at) {
 Result<ExprPtr> convert_to_column(ExprPtr value, const TableColumn& column, bool cast, Position at) {
   if (value->op == Op::literal && value->null) return null_value(column);
   if (column.type.kind != TypeKind::row) {
+    if (is_row_array(*value) && column.element && column.element->type.kind == TypeKind::row)
+      return convert_row_array(*value, *column.element, cast, at);
     if (column.element && value->type == column.type &&
         (!value->element || !same_shape(*value->element, *column.element)))
       return sql_error(at, "the elements of column `" + column.name + "` have other fields in the query");

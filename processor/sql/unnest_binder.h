@@ -9,6 +9,8 @@ namespace weir::processor {
 Result<Relation> bind_unnest(const ast::Join& join, Relation in, Catalog& catalog);
 /// Binds `in` JOIN (VALUES …) ON …, which keeps no state: each row is compared with all of the values.
 Result<Relation> bind_values(const ast::Join& join, Relation in, Catalog& catalog);
+/// Binds (VALUES …) without another table.
+Result<Relation> bind_values(const ast::From& values, Catalog& catalog);
 /// Applies the names of AS alias(columns), if there are any.
 Status rename_columns(const ast::From& from, std::vector<Relation::Column>& columns);
 

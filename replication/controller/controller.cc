@@ -9,6 +9,7 @@
 #include "base/wire/messages/api_versions.h"
 #include "replication/call.h"
 #include "replication/controller/refusals.h"
+#include "replication/partition/replica_manager.h"
 
 namespace weir::replication {
 
@@ -259,13 +260,17 @@ void Controller::handle(const wire::CreatePartitionsRequest& r, RequestContext,
 }
 void Controller::handle(const wire::AlterPartitionRequest& r, RequestContext x,
                         Reply<wire::AlterPartitionResponse> reply) {
-  run<wire::AlterPartitionResponse>(
-      r, std::move(reply), [&](const ControllerContext& c) { return decide(c, r, x.api_version, sessions_.aside()); });
+  std::set<BrokerId> aside = sessions_.aside();
+  for (const auto& [broker, at] : gave_up_at_)
+    if (runtime_.now() - at < IsrChanger::kGivenUpFor) aside.insert(broker);
+  run<wire::AlterPartitionResponse>(r, std::move(reply),
+                                    [&](const ControllerContext& c) { return decide(c, r, x.api_version, aside); });
 }
 void Controller::handle(const wire::AssignReplicasToDirsRequest& r, RequestContext,
                         Reply<wire::AssignReplicasToDirsResponse> reply) {
   run<wire::AssignReplicasToDirsResponse>(r, std::move(reply), [&](const ControllerContext& c) {
     auto d = decide(c, r);
+    if (d) gave_up_at_[r.broker_id] = runtime_.now();
     if (d && !d->records.empty())
       WEIR_INFO("controller: broker {} has damaged replicas, {} leave their ISRs", r.broker_id, d->records.size());
     return d;

@@ -98,6 +98,7 @@ class Controller {
   BrokerSessions sessions_;
   std::set<BrokerId> probing_;
   std::map<BrokerId, MonoTime> unfenced_at_;  // as seen by this node
+  std::map<BrokerId, MonoTime> gave_up_at_;   // IsrChanger::kGivenUpFor
   io::Timer session_timer_;
   io::Timer rebalance_timer_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

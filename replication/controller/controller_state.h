@@ -9,6 +9,7 @@
 #include "replication/controller/partition_change.h"
 #include "replication/decider/decider.h"
 #include "replication/metadata/image_builder.h"
+#include "replication/metadata/metadata_records.h"
 
 namespace weir::replication {
 
@@ -24,7 +25,6 @@ class ControllerState {
   ImageBuilder builder_;
 };
 
-using MetadataRecords = std::vector<wire::MetadataRecord>;
 template <class Response>
 using ControllerDecision = Decision<wire::MetadataRecord, Response>;
 

@@ -8,6 +8,7 @@
 #include "replication/controller/broker_lifecycle.h"
 #include "replication/controller/controller.h"
 #include "replication/controller/controller_channel.h"
+#include "replication/metadata/image_records.h"
 #include "replication/metadata/publisher.h"
 #include "replication/quorum/quorum_driver.h"
 
@@ -19,6 +20,7 @@ constexpr int16_t kAlterPartitionVersion = 3;
 constexpr Duration kAlterPartitionTimeout{2'000'000'000};
 constexpr Duration kGiveUpTimeout{10'000'000'000};
 constexpr Duration kLastOut{20'000'000};
+constexpr size_t kSnapshotBatch = 1000;  // records: a fraction of a millisecond
 
 class Node final : public QuorumNode, private QuorumListener {
  public:
@@ -33,6 +35,7 @@ class Node final : public QuorumNode, private QuorumListener {
                  .directory_id = options_.directory_id,
                  .voters = VoterSet(options_.voters),
                  .timing = options_.quorum,
+                 .snapshots = options_.snapshots,
                  .readmit = options_.readmit_voter,
                  .on_foreign_metadata = options_.on_foreign_metadata}),
         controller_(runtime, transport, options_.node_id, options_.controller,
@@ -102,6 +105,7 @@ class Node final : public QuorumNode, private QuorumListener {
   WEIR_HANDLE(Vote)
   WEIR_HANDLE(BeginQuorumEpoch)
   WEIR_HANDLE(EndQuorumEpoch)
+  WEIR_HANDLE(FetchSnapshot)
   WEIR_HANDLE(DescribeQuorum)
 #undef WEIR_HANDLE
   void handle(const wire::FetchRequest& r, RequestContext x, Reply<wire::FetchResponse> reply) override {
@@ -234,6 +238,12 @@ class Node final : public QuorumNode, private QuorumListener {
     publisher_.replay(records);
     (void)epoch;
     applied_ = end_offset;
+  }
+
+  void on_snapshot() override { publisher_.start_over(); }
+  std::function<MetadataRecords()> snapshot_records() override {
+    auto records = std::make_shared<ImageRecords>(image());
+    return [records] { return records->next(kSnapshotBatch); };
   }
 
   void on_caught_up(Offset offset) override {

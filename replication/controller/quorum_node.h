@@ -19,6 +19,7 @@
 #include "base/wire/messages/elect_leaders.h"
 #include "base/wire/messages/end_quorum_epoch.h"
 #include "base/wire/messages/fetch.h"
+#include "base/wire/messages/fetch_snapshot.h"
 #include "base/wire/messages/incremental_alter_configs.h"
 #include "base/wire/messages/unregister_broker.h"
 #include "base/wire/messages/update_features.h"
@@ -49,6 +50,7 @@ struct QuorumNodeOptions {
   Uuid incarnation_id;                       // zero: drawn at random
   Duration heartbeat_interval{400'000'000};  // broker.heartbeat.interval.ms (ours)
   QuorumOptions quorum;
+  SnapshotOptions snapshots;
   ControllerOptions controller;
   bool readmit_voter = false;                             // QuorumDriverOptions::readmit
   std::function<void(const Error&)> on_foreign_metadata;  // QuorumDriverOptions::on_foreign_metadata
@@ -109,6 +111,7 @@ class QuorumNode : public IsrChanger {
   virtual void handle(const wire::EndQuorumEpochRequest&, RequestContext, Reply<wire::EndQuorumEpochResponse>) = 0;
   /// A Fetch whose only topic is __cluster_metadata (by name or kMetadataTopicId). Long-polls.
   virtual void handle(const wire::FetchRequest&, RequestContext, Reply<wire::FetchResponse>) = 0;
+  virtual void handle(const wire::FetchSnapshotRequest&, RequestContext, Reply<wire::FetchSnapshotResponse>) = 0;
   virtual void handle(const wire::DescribeQuorumRequest&, RequestContext, Reply<wire::DescribeQuorumResponse>) = 0;
 
   // --- controller

@@ -24,7 +24,34 @@ std::string check_partition(const MetadataImage& image, const PartitionImage& p)
   return image.alive(p.leader) ? "" : "a fenced or unknown broker leads";
 }
 
+/// Adds the keys whose value is new in `to`, or another one than in `from`.
+template <class Map, class Key>
+void add_changed(const Map& from, const Map& to, std::vector<Key>& out) {
+  for (const auto& [key, value] : to) {
+    auto before = from.find(key);
+    if (before == from.end() || (before->second != value && *before->second != *value)) out.push_back(key);
+  }
+}
+template <class Map, class Key>
+void add_gone(const Map& from, const Map& to, std::vector<Key>& out) {
+  for (const auto& [key, value] : from)
+    if (!to.contains(key)) out.push_back(key);
+}
+
 }  // namespace
+
+MetadataDelta difference(const MetadataImage& from, const MetadataImage& to) {
+  MetadataDelta out;
+  add_changed(from.topics, to.topics, out.changed_topics);
+  for (const auto& [name, topic] : from.topics)
+    if (!to.topic(topic->id)) out.deleted_topics.emplace_back(name, topic->id);
+  add_changed(from.brokers, to.brokers, out.changed_brokers);
+  add_gone(from.brokers, to.brokers, out.changed_brokers);
+  add_changed(from.configs, to.configs, out.changed_configs);
+  add_gone(from.configs, to.configs, out.changed_configs);
+  out.controller_changed = from.controller != to.controller;
+  return out;
+}
 
 std::string MetadataImage::check_invariants() const {
   if (topics.size() != topics_by_id.size()) return "topics by name and by id differ in number";

@@ -29,11 +29,13 @@ struct TopicImage {
   std::string name;
   Uuid id;
   std::vector<PartitionImage> partitions;  // index = partition
+  bool operator==(const TopicImage&) const = default;
 };
 
 struct ListenerImage {
   std::string name;  // "PLAINTEXT"
   io::Endpoint endpoint;
+  bool operator==(const ListenerImage&) const = default;
 };
 /// Replaces the id of a broker's log directory that takes no records (Kafka: DirectoryId.LOST, KIP-858).
 inline constexpr Uuid kLostDirectory{{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1}};
@@ -48,6 +50,7 @@ struct BrokerImage {
   bool fenced = true;
   bool in_controlled_shutdown = false;
   bool read_only = false;  // its log directory takes no records for now, so it only serves reads
+  bool operator==(const BrokerImage&) const = default;
 };
 
 enum class ConfigType : int8_t { topic = 2, broker = 4, group = 32 };
@@ -88,6 +91,7 @@ struct MetadataDelta {
   std::vector<std::pair<ConfigType, std::string>> changed_configs;
   bool controller_changed = false;
 };
+MetadataDelta difference(const MetadataImage& from, const MetadataImage& to);
 
 /// Receives each new image in order, on shard 0's thread.
 class MetadataListener {

@@ -9,6 +9,25 @@ void ImageBuilder::replay(const wire::MetadataRecord& record) {
   std::visit([this](const auto& r) { apply(r); }, record);
 }
 
+void ImageBuilder::become(const MetadataImage& loaded) {
+  MetadataDelta delta = difference(image_, loaded);
+  changed_topics_.insert(delta.changed_topics.begin(), delta.changed_topics.end());
+  for (const auto& [name, id] : delta.deleted_topics) {
+    if (!loaded.topic(name)) changed_topics_.erase(name);
+    deleted_topics_[id] = name;
+  }
+  changed_brokers_.insert(delta.changed_brokers.begin(), delta.changed_brokers.end());
+  changed_configs_.insert(delta.changed_configs.begin(), delta.changed_configs.end());
+  fresh_topics_.clear();
+  image_.topics = loaded.topics;
+  image_.topics_by_id = loaded.topics_by_id;
+  image_.brokers = loaded.brokers;
+  image_.configs = loaded.configs;
+  image_.features = loaded.features;
+  image_.next_producer_id = loaded.next_producer_id;
+  changed_ = true;
+}
+
 void ImageBuilder::set_controller(BrokerId controller, LeaderEpoch epoch) {
   image_.epoch = std::max(image_.epoch, epoch);
   if (image_.controller == controller) return;

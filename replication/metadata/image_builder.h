@@ -24,6 +24,9 @@ class ImageBuilder {
   /// Everything replayed so far.
   const MetadataImage& state() const { return image_; }
 
+  /// Replaces everything that records brought by what `loaded` has.
+  void become(const MetadataImage& loaded);
+
   void set_controller(BrokerId controller, LeaderEpoch epoch);
   bool changed() const { return changed_; }
   /// An image of the records below `offset`, and what changed since the last one taken.
@@ -42,9 +45,17 @@ class ImageBuilder {
   void apply(const wire::FeatureLevelRecord& r);
   void apply(const wire::ProducerIdsRecord& r);
   void apply(const wire::BrokerRegistrationChangeRecord& r);
-  /// Kept in the log, but not part of the image yet (users, quotas, ACLs, controllers' endpoints).
-  template <class R>
-  void apply(const R&) {}
+  // Without a meaning here: nothing writes them, and a snapshot (image_records.h) does not keep them.
+  void apply(const wire::UserScramCredentialRecord&) {}
+  void apply(const wire::RemoveUserScramCredentialRecord&) {}
+  void apply(const wire::ClientQuotaRecord&) {}
+  void apply(const wire::AccessControlEntryRecord&) {}
+  void apply(const wire::RemoveAccessControlEntryRecord&) {}
+  void apply(const wire::RegisterControllerRecord&) {}
+  void apply(const wire::NoOpRecord&) {}
+  void apply(const wire::BeginTransactionRecord&) {}
+  void apply(const wire::EndTransactionRecord&) {}
+  void apply(const wire::AbortTransactionRecord&) {}
 
   TopicImage* edit_topic(const Uuid& id);
   BrokerImage* edit_broker(BrokerId id, BrokerEpoch epoch);

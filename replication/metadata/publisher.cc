@@ -8,10 +8,13 @@ Publisher::Publisher(std::string cluster_id) : builder_(std::move(cluster_id)) {
 }
 
 void Publisher::replay(const std::vector<wire::MetadataRecord>& records) {
-  for (const auto& r : records) builder_.replay(r);
+  ImageBuilder& into = loaded_ ? *loaded_ : builder_;
+  for (const auto& r : records) into.replay(r);
 }
 
 void Publisher::publish(Offset offset) {
+  if (loaded_) builder_.become(loaded_->state());
+  loaded_.reset();
   if (!builder_.changed()) return;
   MetadataDelta delta;
   image_ = builder_.take(offset, delta);

@@ -1,4 +1,5 @@
 #pragma once
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,8 @@ class Publisher {
  public:
   explicit Publisher(std::string cluster_id);
 
+  /// A snapshot follows: the records replayed until the next publish() replace everything before them.
+  void start_over() { loaded_.emplace(image_->cluster_id); }
   void replay(const std::vector<wire::MetadataRecord>& records);
   void set_controller(BrokerId controller, LeaderEpoch epoch) { builder_.set_controller(controller, epoch); }
   /// Publishes the records replayed so far, all below `offset`. Does nothing if nothing changed.
@@ -23,6 +26,7 @@ class Publisher {
 
  private:
   ImageBuilder builder_;
+  std::optional<ImageBuilder> loaded_;
   ImagePtr image_;
   std::vector<MetadataListener*> listeners_;
 };

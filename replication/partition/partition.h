@@ -41,6 +41,7 @@ struct PartitionView {
   std::vector<BrokerId> isr;
   bool leads = false;
   bool damaged = false;  // a read found damaged records here that have not been copied from another replica yet
+  int32_t damages = 0;   // how often that has happened since the start
   Offset log_start = 0, high_watermark = 0, last_stable = 0, durable = 0, log_end = 0;
   std::vector<ReplicaState> replicas;  // as known to the leader; empty elsewhere
 };

@@ -4,6 +4,7 @@
 
 #include "base/util/check.h"
 #include "base/util/diag.h"
+#include "replication/faults.h"
 
 namespace weir::replication {
 
@@ -290,6 +291,7 @@ void Replica::on_storage_failed(const Error& error) {
 
 void Replica::on_damaged(const Error&) {
   damaged_ = true;  // the log has already reported the details
+  ++damages_;
   if (env_.on_damaged) env_.on_damaged(*this);
 }
 
@@ -370,10 +372,10 @@ std::optional<Duration> Replica::leader_said(const LeaderSaid& said, Buffer reco
 
 Status Replica::start_again() {
   CHECK(role_ == Role::follower, "only a follower has a leader to copy from", tp_.partition);
-  CHECK(std::find(isr_seen_.begin(), isr_seen_.end(), env_.self) == isr_seen_.end(),
-        "a member of the ISR keeps what it acknowledged", tp_.partition);
+  const bool in_sync = std::find(isr_seen_.begin(), isr_seen_.end(), env_.self) != isr_seen_.end();
+  CHECK(!in_sync || faults().emptied_in_isr, "a member of the ISR keeps what it acknowledged", tp_.partition);
   TRY(log_->truncate_fully_and_start_at(log_->log_start_offset()));
-  high_watermark_ = log_->log_start_offset();
+  if (!faults().watermark_of_emptied) high_watermark_ = log_->log_start_offset();
   damaged_ = false;
   notify();
   return {};
@@ -433,6 +435,7 @@ PartitionView Replica::view(MonoTime now) const {
   v.isr = isr_seen_;
   v.leads = leads();
   v.damaged = damaged_;
+  v.damages = damages_;
   v.log_start = log_start_offset();
   v.high_watermark = high_watermark_;
   v.last_stable = last_stable_offset();

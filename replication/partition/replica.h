@@ -143,6 +143,7 @@ class Replica final : public Partition, public std::enable_shared_from_this<Repl
   int32_t min_insync_replicas_ = 1;
   bool storage_failed_ = false;
   bool damaged_ = false;
+  int32_t damages_ = 0;
   std::optional<IsrState> isr_;  // leader
   ProduceWaits waits_;
   std::unordered_map<ProduceWaits::Id, Pending> pending_;

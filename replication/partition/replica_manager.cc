@@ -5,6 +5,7 @@
 
 #include "base/util/check.h"
 #include "base/util/diag.h"
+#include "replication/faults.h"
 #include "replication/partition/fetcher.h"
 #include "replication/partition/follower_watch.h"
 #include "replication/partition/replica.h"
@@ -127,8 +128,9 @@ class ShardReplicas final : public ReplicaManager {
   std::map<BrokerId, std::unique_ptr<Fetcher>> fetchers_;
   std::unordered_map<const Replica*, BrokerId> fetched_from_;
   struct Damaged {
-    bool giving_up = false;  // a request to the controller is pending
-    bool alone = false;      // no other replica is in sync; logged once
+    bool giving_up = false;           // a request to the controller is pending
+    MonoTime told_at{INT64_MIN / 2};  // when the last successful one was sent
+    bool alone = false;               // no other replica is in sync; logged once
   };
   std::map<TopicPartition, Damaged> damaged_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
@@ -348,10 +350,14 @@ void ShardReplicas::mend() {
     }
     ++it;
     Replica& replica = *found->second;
-    if (!took_part_) continue;
-    if (contains(partition->isr, options_.node_id)) {
-      if (state.giving_up) continue;
-      const bool alone = partition->isr.size() == 1;
+    if (!took_part_ || state.giving_up) continue;
+    const bool in_sync = contains(partition->isr, options_.node_id);
+    // The leader remembers how far this replica had come, and would take it back into the ISR at once.
+    const bool told = runtime_.now() - state.told_at < IsrChanger::kGivenUpFor / 2;
+    if (told && in_sync) continue;                 // the metadata follows
+    if (!in_sync && !replica.follows()) continue;  // no leader: what is here may still be needed
+    if (!told && !faults().emptied_in_isr) {
+      const bool alone = in_sync && partition->isr.size() == 1;
       if (alone && !std::exchange(state.alone, true))
         WEIR_ERROR(
             "{}: its records are damaged here, and no other replica is in sync to copy them from: what can be read is "
@@ -361,7 +367,6 @@ void ShardReplicas::mend() {
       if (!alone) give_up(tp, replica.topic_id());
       continue;
     }
-    if (!replica.follows()) continue;  // no leader: what is here may still be needed
     if (Status s = replica.start_again(); !s) {
       WEIR_WARN("{}: the damaged log cannot be emptied: {}", tp.to_string(), s.error().message());
       continue;
@@ -373,13 +378,18 @@ void ShardReplicas::mend() {
 
 void ShardReplicas::give_up(const TopicPartition& tp, const Uuid& topic_id) {
   damaged_[tp].giving_up = true;
-  env_.isr_changer.give_up(tp, topic_id, [this, alive = alive_, tp](ErrorCode error) {
+  env_.isr_changer.give_up(tp, topic_id, [this, alive = alive_, tp, sent = runtime_.now()](ErrorCode error) {
     if (!*alive) return;
     if (error != ErrorCode::none)
       WEIR_WARN("{}: the controller did not take the damaged replica out of the ISR: {}", tp.to_string(),
                 error_name(error));
-    // New metadata shows the outcome; if there is none, the next tick asks again.
-    if (auto it = damaged_.find(tp); it != damaged_.end()) it->second.giving_up = false;
+    auto it = damaged_.find(tp);
+    if (it == damaged_.end()) return;
+    it->second.giving_up = false;  // after an error, the next tick asks again
+    if (error == ErrorCode::none) it->second.told_at = sent;
+    runtime_.defer([this, alive] {
+      if (*alive) mend();
+    });
   });
 }
 

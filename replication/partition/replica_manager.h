@@ -29,7 +29,10 @@ class IsrChanger {
     PartitionImage image;  // the partition as the controller sees it, if there is no error
   };
   virtual void change_isr(Change change, std::function<void(Outcome)> done) = 0;
-  /// Gives up this node's damaged replica: it leaves the ISR, and the leadership, if another member can take over.
+  /// Gives up this node's damaged replica: it leaves the ISR, and the leadership, if another member can take over. For
+  /// kGivenUpFor after that, no replica of this node joins an ISR, so that it can be emptied: its leader still
+  /// remembers how far it had come.
+  static constexpr Duration kGivenUpFor{3'000'000'000};
   virtual void give_up(const TopicPartition& tp, const Uuid& topic_id, std::function<void(ErrorCode)> done) = 0;
 };
 

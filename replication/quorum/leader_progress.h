@@ -23,6 +23,8 @@ class LeaderProgress {
   /// `epoch_start`: the offset of the leader change message.
   void reset(BrokerId self, const VoterSet& voters, Offset epoch_start, MonoTime now);
   void fetched(BrokerId replica, Offset from, Offset leader_end, bool joining, MonoTime now);
+  /// A replica that is alive but acknowledged nothing: it is fetching a snapshot.
+  void contacted(BrokerId replica, MonoTime now) { replicas_[replica].last_fetch = now; }
   void forget_observers(const VoterSet& voters, MonoTime silent_since);
   /// The largest offset up to which a majority of the voters holds the log durably, if that includes a record of the
   /// leader's own epoch: records of older epochs are not committed by counting replicas (Raft §5.4.2). Never less than

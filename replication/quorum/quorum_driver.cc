@@ -21,6 +21,7 @@ namespace {
 constexpr const char* kCellName = "quorum-state";
 constexpr const char* kCommittedCell = "quorum-committed";  // high watermark (i64, little-endian)
 constexpr size_t kDeliverBytes = 1 << 20;
+constexpr uint64_t kSegmentBytesMin = 64 << 10;
 constexpr Duration kFetchBackoff{30'000'000};
 constexpr Duration kProbeTimeout{200'000'000};
 constexpr Duration kStopPatience{300'000'000};
@@ -47,14 +48,29 @@ Result<ElectionCell> decode_cell(const std::vector<uint8_t>& b) {
 /// The metadata log as QuorumState sees it.
 class QuorumDriver::LogView final : public QuorumLog {
  public:
-  explicit LogView(const log::PartitionLog& log) : log_(log) {}
+  LogView(const log::PartitionLog& log, const SnapshotStore& snapshots) : log_(log), snapshots_(snapshots) {}
   Offset end_offset() const override { return log_.log_end_offset(); }
   Offset durable_offset() const override { return log_.durable_offset(); }
-  LeaderEpoch last_epoch() const override { return std::max(0, log_.latest_epoch()); }
-  log::EpochEnd epoch_end(LeaderEpoch epoch) const override { return log_.epoch_end(epoch); }
+  LeaderEpoch last_epoch() const override { return std::max({0, log_.latest_epoch(), start().epoch}); }
+  log::EpochEnd epoch_end(LeaderEpoch epoch) const override {
+    const log::EpochEnd end = log_.epoch_end(epoch);
+    const LogEnd cut = start();
+    const bool in_log = end.epoch != kNoLeaderEpoch || cut.epoch == kNoLeaderEpoch || epoch < cut.epoch;
+    return in_log ? end : log::EpochEnd{cut.epoch, cut.offset};
+  }
+  LogEnd start() const override {
+    const Offset start = log_.log_start_offset();
+    for (const LogEnd& id : snapshots_.ids())
+      if (id.offset == start) return id;
+    return {kNoLeaderEpoch, start};
+  }
+  std::optional<LogEnd> snapshot() const override {
+    return snapshots_.ids().empty() ? std::nullopt : std::optional(snapshots_.ids().back());
+  }
 
  private:
   const log::PartitionLog& log_;
+  const SnapshotStore& snapshots_;
 };
 
 QuorumDriver::QuorumDriver(io::Runtime& runtime, log::LogSet& logs, Transport& transport, QuorumListener& listener,
@@ -64,6 +80,7 @@ QuorumDriver::QuorumDriver(io::Runtime& runtime, log::LogSet& logs, Transport& t
       transport_(transport),
       listener_(listener),
       options_(std::move(options)),
+      snapshots_(runtime, options_.snapshots.log_dir),
       timer_([this] { tick(); }),
       fetch_backoff_([this] { fetch(); }),
       park_timer_([this] { wake_parked(); }),
@@ -81,17 +98,21 @@ Status QuorumDriver::start() {
   TRY_ASSIGN(ElectionCell cell, decode_cell(written));
   TopicPartition tp{kMetadataTopic, 0};
   log_ = logs_.find(tp);
+  const bool created = log_ == nullptr;
   log::LogConfig config;
   config.max_message_bytes = 256u << 20;  // a decision is one batch, whatever its size
   config.retention_ms = config.retention_bytes = -1;
   config.cleanup_delete = false;
   config.system = true;
-  if (log_ == nullptr) {
+  // The log is cut in whole segments.
+  config.segment_bytes = std::clamp<uint64_t>(options_.snapshots.log_bytes, kSegmentBytesMin, config.segment_bytes);
+  if (created) {
     TRY_ASSIGN(log_, logs_.create(tp, kMetadataTopicId, config));
   }
   log_->set_config(config);
   log_->set_listener(this);
-  log_view_ = std::make_unique<LogView>(*log_);
+  log_view_ = std::make_unique<LogView>(*log_, snapshots_);
+  TRY(load_snapshot(created));
   if (LeaderEpoch epoch = std::max(cell.epoch, log_view_->last_epoch()); cell.epoch < 0 || epoch >= kEpochMax) {
     return Error(ErrorCode::malformed, "quorum",
                  "this node's log directory is in epoch " + std::to_string(cell.epoch < 0 ? cell.epoch : epoch) +
@@ -124,7 +145,9 @@ Status QuorumDriver::start() {
   if (written.empty() && log_->log_end_offset() == 0 && had == LogEnd{}) cell.joining = state_->is_voter();
   QuorumEffects out;
   if (auto b = logs_.read_cell(kCommittedCell); b.size() == 8) committed_on_disk_ = load_le<int64_t>(b.data());
-  state_->start(cell, std::max(committed_on_disk_, log_->high_watermark_checkpoint()), had, runtime_.now(), out);
+  const Offset in_snapshot = loaded_ ? loaded_->id.offset : 0;
+  state_->start(cell, std::max({committed_on_disk_, log_->high_watermark_checkpoint(), in_snapshot}), had,
+                runtime_.now(), out);
   if (options_.readmit && state_->cell().joining) {
     WEIR_WARN("quorum: this node votes again although its metadata log ends at {}, as an operator decided",
               log_->log_end_offset());
@@ -135,7 +158,8 @@ Status QuorumDriver::start() {
   return {};
 }
 
-void QuorumDriver::stop(std::function<void()> done) {
+void QuorumDriver::stop(std::function<void()> resigned) {
+  auto done = [this, resigned = std::move(resigned)] { snapshots_.stop(resigned); };
   QuorumEffects out;
   state_->on_stop(runtime_.now(), out);
   end_epochs_ = static_cast<int>(out.end_epoch_to.size());
@@ -235,7 +259,7 @@ void QuorumDriver::begin_leading() {
   complete_at_ = appended->end_offset;
 }
 
-Result<Offset> QuorumDriver::append(const std::vector<wire::MetadataRecord>& records) {
+Result<Offset> QuorumDriver::append(const MetadataRecords& records) {
   if (!state_->leads() || storage_failed_) return Error(ErrorCode::not_controller, "append to the metadata log");
   CHECK(!records.empty(), "a batch has records");
   wire::RecordBatchBuilder batch({.leader_epoch = state_->cell().epoch});
@@ -338,10 +362,13 @@ void QuorumDriver::fetch() {
   // Fetches start at the durable end, so records that are still being written would be fetched again.
   if (log_->durable_offset() != log_->log_end_offset()) return;
   const ElectionCell& cell = state_->cell();
+  if (download_ && download_->whole) return;  // installed() goes on
+  if (download_ && (download_->from != to || download_->epoch != cell.epoch)) download_.reset();
   fetch_in_flight_ = true;
   fetch_to_ = to;
   fetch_epoch_ = cell.epoch;
   uint64_t number = ++fetch_number_;
+  if (download_) return fetch_piece(to, number);
   wire::FetchRequest r;
   r.cluster_id = options_.cluster_id;
   r.replica_id = r.replica_state.replica_id = options_.node_id;
@@ -406,6 +433,7 @@ void QuorumDriver::apply_fetch(const wire::FetchResponse::PartitionData& p, Offs
     if (Status s = log_->truncate_to(to); !s) on_storage_failed(s.error());
     return;
   }
+  if (p.snapshot_id.end_offset >= 0) return begin_download({p.snapshot_id.epoch, p.snapshot_id.end_offset});
   if (p.records && chain_size(*p.records) > 0 && log_->log_end_offset() == offset) {
     auto appended = log_->append_as_follower(flatten(*p.records));
     if (!appended) {
@@ -439,7 +467,9 @@ void QuorumDriver::probe_leader() {
 // --- committed records to the listener
 
 void QuorumDriver::deliver() {
-  if (reading_ || told_ >= state_->high_watermark()) return;
+  if (reading_) return;
+  if (loaded_) deliver_snapshot();
+  if (told_ >= state_->high_watermark()) return;
   reading_ = true;
   log_->read({.from = told_, .up_to = state_->high_watermark(), .max_bytes = kDeliverBytes},
              [this, alive = alive_](Result<log::ReadResult> read) {
@@ -449,6 +479,7 @@ void QuorumDriver::deliver() {
 
 void QuorumDriver::delivered(Result<log::ReadResult> read) {
   reading_ = false;
+  if (loaded_) return deliver();  // the log has begun anew meanwhile
   if (!read) {
     // Deferred, because the log reports damage after this call, and on_damaged() knows a way out.
     return runtime_.defer([this, alive = alive_, error = read.error()] {
@@ -459,19 +490,13 @@ void QuorumDriver::delivered(Result<log::ReadResult> read) {
   wire::BatchIterator batches(flat.bytes());
   while (auto batch = batches.next()) {
     if (batch->end_offset() <= told_) continue;
-    std::vector<wire::MetadataRecord> records;
-    if (!batch->is_control()) {
-      auto it = wire::RecordIterator::open(*batch);
-      if (!it) return on_storage_failed(it.error());
-      while (auto r = it->next()) {
-        auto record = wire::decode_metadata_record(r->value.value_or(ConstBytes{}));
-        if (!record) return on_storage_failed(record.error());
-        records.push_back(std::move(*record));
-      }
-      if (!it->status()) return on_storage_failed(it->status().error());
-    }
+    auto records = metadata_records(*batch);
+    if (!records) return on_storage_failed(records.error());
+    told_epoch_ = batch->leader_epoch();
+    told_timestamp_ = batch->max_timestamp();
+    bytes_since_snapshot_ += batch->size_in_bytes();
     told_ = batch->end_offset();
-    listener_.on_committed(records, batch->leader_epoch(), told_);
+    listener_.on_committed(*records, told_epoch_, told_);
   }
   if (!batches.status()) return on_storage_failed(batches.status().error());
   if (told_ < state_->high_watermark() && !read->batches.empty()) {
@@ -480,6 +505,7 @@ void QuorumDriver::delivered(Result<log::ReadResult> read) {
     });
   }
   listener_.on_caught_up(told_);
+  take_snapshot_if_due();
 }
 
 }  // namespace weir::replication

@@ -2,6 +2,7 @@
 #include <functional>
 #include <list>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -12,11 +13,13 @@
 #include "base/wire/messages/describe_quorum.h"
 #include "base/wire/messages/end_quorum_epoch.h"
 #include "base/wire/messages/fetch.h"
+#include "base/wire/messages/fetch_snapshot.h"
 #include "base/wire/messages/vote.h"
 #include "base/wire/records/metadata_record.h"
 #include "log/log_set.h"
 #include "replication/quorum/quorum_options.h"
 #include "replication/quorum/quorum_state.h"
+#include "replication/quorum/snapshot_store.h"
 #include "replication/transport.h"
 
 namespace weir::replication {
@@ -30,7 +33,11 @@ class QuorumListener {
  public:
   virtual ~QuorumListener() = default;
   /// The records of one committed batch. Batches come in order, each one once since the start.
-  virtual void on_committed(const std::vector<wire::MetadataRecord>& records, LeaderEpoch epoch, Offset end_offset) = 0;
+  virtual void on_committed(const MetadataRecords& records, LeaderEpoch epoch, Offset end_offset) = 0;
+  /// A snapshot follows, delivered like committed batches: it replaces everything that came before.
+  virtual void on_snapshot() = 0;
+  /// For a snapshot: returns the records that rebuild everything delivered so far, some at each call, none at the end.
+  virtual std::function<MetadataRecords()> snapshot_records() = 0;
   /// All committed records below `offset` have been delivered; there are no more for now.
   virtual void on_caught_up(Offset offset) = 0;
   /// The leader or the epoch changed; `leader` is -1 if unknown. If it is this node, `complete_at` is the offset after
@@ -44,6 +51,7 @@ struct QuorumDriverOptions {
   Uuid directory_id;
   VoterSet voters;
   QuorumOptions timing;
+  SnapshotOptions snapshots;
   bool readmit = false;  // vote although this log is empty (QuorumState::readmit)
   /// Called if this node can take no part as it is, after the reason was logged: the leader lacks records that are
   /// committed here, or records here are damaged, which a restart mends. Optional.
@@ -68,10 +76,11 @@ class QuorumDriver : private log::LogListener {
   void handle(const wire::BeginQuorumEpochRequest& request, Reply<wire::BeginQuorumEpochResponse> reply);
   void handle(const wire::EndQuorumEpochRequest& request, Reply<wire::EndQuorumEpochResponse> reply);
   void handle(const wire::FetchRequest& request, int16_t version, Reply<wire::FetchResponse> reply);
+  void handle(const wire::FetchSnapshotRequest& request, Reply<wire::FetchSnapshotResponse> reply);
   void handle(const wire::DescribeQuorumRequest& request, Reply<wire::DescribeQuorumResponse> reply);
 
   /// Leader only: appends the records as one batch. Errors: not_controller; the log's. Returns the log end after them.
-  Result<Offset> append(const std::vector<wire::MetadataRecord>& records);
+  Result<Offset> append(const MetadataRecords& records);
   /// A connection to `node` broke. If it is the leader, its port is probed; if that refuses connections, this node
   /// campaigns without waiting for a timeout.
   void on_disconnect(BrokerId node);
@@ -91,7 +100,22 @@ class QuorumDriver : private log::LogListener {
     Reply<wire::FetchResponse> reply;
   };
 
+  /// A snapshot on its way from the leader.
+  struct Download {
+    LogEnd id;
+    BrokerId from = kNoBroker;
+    LeaderEpoch epoch = 0;
+    uint64_t bytes = 0;
+    BufferChain pieces;
+    bool whole = false;
+  };
+  struct LoadedSnapshot {
+    LogEnd id;
+    Buffer file;
+  };
+
   void on_durable(Offset durable) override;
+  void on_log_start_durable() override;
   void on_storage_failed(const Error& error) override;
   void on_damaged(const Error& error) override;
   void take_no_part();
@@ -119,6 +143,19 @@ class QuorumDriver : private log::LogListener {
   void schedule_wake();
   wire::FetchResponse fetch_response(ErrorCode error) const;
 
+  // quorum_snapshots.cc
+  Status load_snapshot(bool new_log);
+  Status continue_from(const LogEnd& id);
+  void deliver_snapshot();
+  void take_snapshot_if_due();
+  void snapshot_taken(const LogEnd& id, const Status& written);
+  void begin_download(const LogEnd& id);
+  void fetch_piece(BrokerId to, uint64_t number);
+  void piece_fetched(BrokerId from, LeaderEpoch epoch, Result<wire::FetchSnapshotResponse> answer);
+  bool take_piece(const wire::FetchSnapshotResponse::PartitionSnapshot& piece);
+  void install();
+  void installed(const LoadedSnapshot& snapshot, const Status& written);
+
   void deliver();
   void delivered(Result<log::ReadResult> read);
 
@@ -128,6 +165,7 @@ class QuorumDriver : private log::LogListener {
   QuorumListener& listener_;
   const QuorumDriverOptions options_;
   log::PartitionLog* log_ = nullptr;
+  SnapshotStore snapshots_;
   std::unique_ptr<QuorumLog> log_view_;
   std::unique_ptr<QuorumState> state_;
   io::Timer timer_;
@@ -150,7 +188,13 @@ class QuorumDriver : private log::LogListener {
   bool storage_failed_ = false;
   std::set<std::pair<BrokerId, ErrorCode>> refusals_said_;
   Offset told_ = 0;                 // committed records below have been delivered to the listener
-  Offset complete_at_ = kNoOffset;  // leader: the offset after its leader change message
+  LeaderEpoch told_epoch_ = 0;      // of the last of them
+  WallMillis told_timestamp_ = -1;  // of the last of them
+  uint64_t bytes_since_snapshot_ = 0;
+  MonoTime snapshot_at_;  // when the last one was begun, or this node started
+  std::optional<Download> download_;
+  std::optional<LoadedSnapshot> loaded_;  // to be delivered before what is in the log
+  Offset complete_at_ = kNoOffset;        // leader: the offset after its leader change message
   std::list<Parked> parked_;
   std::function<void()> stopped_;
   int end_epochs_ = 0;  // EndQuorumEpoch requests without a response yet

@@ -1,5 +1,6 @@
 #pragma once
 #include <functional>
+#include <string>
 
 #include "base/util/types.h"
 #include "base/util/uuid.h"
@@ -21,6 +22,12 @@ struct QuorumOptions {
   Duration request_timeout{2'000'000'000};  // controller.quorum.request.timeout.ms
   Duration fetch_wait_max{120'000'000};     // how long the leader parks a fetch that finds nothing new
   int32_t fetch_bytes = 8 << 20;            // a follower requests at most this much; one batch is always sent
+};
+
+struct SnapshotOptions {
+  std::string log_dir;            // where the metadata log's directory is; empty: no snapshots, for a log in memory
+  uint64_t log_bytes = 4u << 20;  // metadata.log.max.record.bytes.between.snapshots
+  Duration interval{0};           // metadata.log.max.snapshot.interval.ms; 0: only log_bytes counts
 };
 
 struct QuorumReplicaView {

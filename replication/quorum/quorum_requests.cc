@@ -247,7 +247,7 @@ void QuorumDriver::handle(const wire::FetchRequest& request, int16_t version, Re
   FetchVerdict verdict = state_->on_fetch(parked.ask, runtime_.now(), out);
   carry_out(out);
   bool news = log_->log_end_offset() > parked.ask.offset || state_->high_watermark() > parked.known_high_watermark;
-  if (verdict.error != ErrorCode::none || verdict.diverging || news || request.max_wait_ms <= 0 ||
+  if (verdict.error != ErrorCode::none || verdict.diverging || verdict.snapshot || news || request.max_wait_ms <= 0 ||
       parked_.size() >= kParkedMax)
     return answer_fetch(parked, verdict.error, verdict);
   if (verdict.needs_record) {
@@ -263,7 +263,8 @@ void QuorumDriver::answer_fetch(Parked& p, ErrorCode error, const FetchVerdict& 
   wire::FetchResponse r = fetch_response(error);
   auto& part = r.responses[0].partitions[0];
   if (verdict.diverging) part.diverging_epoch = {verdict.diverging->epoch, verdict.diverging->offset};
-  if (error != ErrorCode::none || verdict.diverging || log_->log_end_offset() <= p.ask.offset) {
+  if (verdict.snapshot) part.snapshot_id = {verdict.snapshot->offset, verdict.snapshot->epoch};
+  if (error != ErrorCode::none || verdict.diverging || verdict.snapshot || log_->log_end_offset() <= p.ask.offset) {
     return leave([reply = std::move(p.reply), r = std::move(r)] { reply(r); });
   }
   // A follower gets the whole log, a reader that is not a replica (-1) only what is committed.

@@ -294,11 +294,35 @@ void QuorumState::on_leader_gone(BrokerId leader, MonoTime now) {
 
 // --- fetches
 
+ErrorCode QuorumState::check_fetch(BrokerId replica, LeaderEpoch epoch) const {
+  if (epoch < cell_.epoch) return ErrorCode::fenced_leader_epoch;
+  if (epoch > cell_.epoch) return ErrorCode::unknown_leader_epoch;
+  if (!leads()) return ErrorCode::not_leader_or_follower;
+  return replica == self_ || replica < kNoBroker ? ErrorCode::invalid_request : ErrorCode::none;
+}
+
+/// KIP-630 §Fetch: also if the replica's last record is not the one that was here before the log was cut.
+std::optional<LogEnd> QuorumState::snapshot_for(const FetchAsk& ask) const {
+  const LogEnd start = log_.start();
+  if (start.offset == 0) return std::nullopt;
+  const bool continues = ask.offset > start.offset ? ask.last_epoch >= start.epoch
+                                                   : ask.offset == start.offset && ask.last_epoch == start.epoch;
+  return continues ? std::nullopt : log_.snapshot();
+}
+
+ErrorCode QuorumState::on_snapshot_fetch(BrokerId replica, LeaderEpoch epoch, MonoTime now) {
+  const ErrorCode error = check_fetch(replica, epoch);
+  if (error == ErrorCode::none && replica != kNoBroker) progress_.contacted(replica, now);
+  return error;
+}
+
 FetchVerdict QuorumState::on_fetch(const FetchAsk& ask, MonoTime now, QuorumEffects& out) {
-  if (ask.epoch < cell_.epoch) return {.error = ErrorCode::fenced_leader_epoch};
-  if (ask.epoch > cell_.epoch) return {.error = ErrorCode::unknown_leader_epoch};
-  if (!leads()) return {.error = ErrorCode::not_leader_or_follower};
-  if (ask.replica == self_ || ask.replica < kNoBroker || ask.offset < 0) return {.error = ErrorCode::invalid_request};
+  if (ErrorCode error = check_fetch(ask.replica, ask.epoch); error != ErrorCode::none) return {.error = error};
+  if (ask.offset < 0) return {.error = ErrorCode::invalid_request};
+  if (auto snapshot = snapshot_for(ask)) {
+    if (ask.replica != kNoBroker) progress_.contacted(ask.replica, now);
+    return {.snapshot = snapshot};
+  }
   if (ask.offset > 0) {
     log::EpochEnd end = log_.epoch_end(ask.last_epoch);
     if (end.epoch != ask.last_epoch || end.end_offset < ask.offset) {
@@ -346,6 +370,14 @@ void QuorumState::on_leader_high_watermark(Offset high_watermark, QuorumEffects&
   high_watermark = std::min(high_watermark, log_.end_offset());
   if (role_ != QuorumRole::follower || high_watermark <= high_watermark_) return;
   high_watermark_ = high_watermark;
+  out.high_watermark_moved = true;
+}
+
+void QuorumState::on_snapshot_installed(Offset end, QuorumEffects& out) {
+  CHECK(!leads(), "a leader's log is the cluster's", end);
+  CHECK(end > high_watermark_ && end == log_.end_offset(), "a snapshot continues the log", end, high_watermark_,
+        log_.end_offset());
+  high_watermark_ = end;
   out.high_watermark_moved = true;
 }
 

@@ -23,6 +23,10 @@ class QuorumLog {
   virtual LeaderEpoch last_epoch() const = 0;  // 0 when the log is empty
   /// See PartitionLog::epoch_end.
   virtual log::EpochEnd epoch_end(LeaderEpoch epoch) const = 0;
+  /// Where the log begins, and the epoch of the last record that was cut from it (-1: none, or unknown).
+  virtual LogEnd start() const { return {kNoLeaderEpoch, 0}; }
+  /// The newest snapshot. A log that does not begin at 0 has one.
+  virtual std::optional<LogEnd> snapshot() const { return std::nullopt; }
 };
 
 struct FetchAsk {
@@ -35,6 +39,8 @@ struct FetchAsk {
 struct FetchVerdict {
   ErrorCode error = ErrorCode::none;  // none, an epoch error (KIP-320), not_leader_or_follower or invalid_request
   std::optional<LogEnd> diverging;
+  /// The replica needs records that were cut from the log: it continues from this snapshot (KIP-630).
+  std::optional<LogEnd> snapshot;
   /// A joining voter has the whole log, and everything in it is committed: it votes once a newer record is committed.
   bool needs_record = false;
 };
@@ -97,6 +103,8 @@ class QuorumState {
   void on_leader_heard(BrokerId leader, LeaderEpoch epoch, MonoTime now, QuorumEffects& out);
 
   FetchVerdict on_fetch(const FetchAsk& ask, MonoTime now, QuorumEffects& out);
+  /// A replica asks for a part of a snapshot. Errors: those of FetchVerdict.
+  ErrorCode on_snapshot_fetch(BrokerId replica, LeaderEpoch epoch, MonoTime now);
   /// A response to a fetch that was sent to `from` in `epoch`. Returns true if it comes from the current leader and has
   /// no error: then append its records, or truncate by `diverging`.
   bool on_fetch_answer(BrokerId from, LeaderEpoch epoch, const FetchAnswer& answer, MonoTime now, QuorumEffects& out);
@@ -106,6 +114,9 @@ class QuorumState {
   void on_end_reached();
   /// The leader's high watermark, after its records were appended here.
   void on_leader_high_watermark(Offset high_watermark, QuorumEffects& out);
+
+  /// This node's log now begins at `end`, behind a snapshot of another one. Only what is committed is in a snapshot.
+  void on_snapshot_installed(Offset end, QuorumEffects& out);
 
   /// The durable offset of this node's log moved.
   void on_durable(QuorumEffects& out);
@@ -149,6 +160,8 @@ class QuorumState {
   void ask_all(bool pre_vote, QuorumEffects& out);
   void tick_leader(MonoTime now, QuorumEffects& out);
   void update_high_watermark(QuorumEffects& out);
+  ErrorCode check_fetch(BrokerId replica, LeaderEpoch epoch) const;
+  std::optional<LogEnd> snapshot_for(const FetchAsk& ask) const;
   bool may_grant(const VoteAsk& ask, MonoTime now) const;
   void admit(QuorumEffects& out);
   void admit_if_caught_up(QuorumEffects& out);

@@ -25,7 +25,6 @@ from harness import WEIR, Cluster, main, run, say, wait_for
 RULES = """
 groups:
 - name: e2e
-  interval: 500ms
   rules:
   - alert: ErrorsHigh
     expr: 'error_rate > 0.05'
@@ -46,7 +45,7 @@ class Hook:
     """A webhook receiver. It drops what comes with a key that it knows, as the documentation advises."""
 
     def __init__(self):
-        self.got, self.keys, self.again = [], set(), 0
+        self.got, self.keys, self.again, self.first = [], set(), 0, {}
         hook = self
 
         class Handler(http.server.BaseHTTPRequestHandler):
@@ -57,6 +56,7 @@ class Hook:
                     hook.again += 1
                 else:
                     hook.keys.add(key)
+                    hook.first.setdefault(body["groupLabels"]["service"], time.time())
                     hook.got.append((body["groupLabels"]["service"], body["status"], body))
                 self.send_response(200)
                 self.end_headers()
@@ -64,7 +64,10 @@ class Hook:
             def log_message(self, *_):
                 pass
 
-        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        class Server(http.server.ThreadingHTTPServer):
+            request_queue_size = 128  # beyond it, connections take a second longer
+
+        self.server = Server(("127.0.0.1", 0), Handler)
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
         self.url = f"http://127.0.0.1:{self.server.server_port}/"
 
@@ -146,6 +149,19 @@ def set_up(cluster, hook):
     call(cluster, 1, "POST", "/v1/alerts/rules?file=e2e", RULES, "application/yaml")
 
 
+def delays(cluster, hook, count=100):
+    """Prints how long it takes from a metric that arrives at any time until the receiver is told."""
+    sent = {}
+    for i in range(count):
+        service = f"d{i}"
+        sent[service] = time.time()
+        call(cluster, 1, "POST", "/v1/metrics", json.dumps({"service": service, "metric": "error_rate", "value": 0.9}))
+        time.sleep(0.037)
+    wait_for("all alerts", 30, lambda: all(hook.told(s) for s in sent))
+    took = sorted(1000 * (hook.first[s] - at) for s, at in sent.items())
+    say(f"from a metric to the webhook: p50 {took[count // 2]:.0f} ms, p99 {took[count * 99 // 100 - 1]:.0f} ms, at most {took[-1]:.0f} ms")
+
+
 def life():
     """One node: fires, shows, resolves; silences; wrong rules are refused with their place."""
     with Cluster(1) as cluster:
@@ -175,7 +191,7 @@ def life():
             raise AssertionError("a wrong rule was taken")
         except urllib.error.HTTPError as e:
             answer = json.loads(e.read())["error"]["message"]
-            assert e.code == 400 and "7:5: a rule has no field `exp`; did you mean `expr`?" in answer, answer
+            assert e.code == 400 and "6:5: a rule has no field `exp`; did you mean `expr`?" in answer, answer
         found = run([WEIR, "alert", "test", os.path.join(cluster.dir, "rules.yml"), "--over", "1h", "-b", cluster.bootstrap], check=False)
         assert found.returncode == 2 and "cannot be read" in found.stdout, found
         with open(os.path.join(cluster.dir, "rules.yml"), "w") as f:
@@ -183,6 +199,7 @@ def life():
         past = run([WEIR, "alert", "test", f.name, "--over", "1h", "-b", cluster.bootstrap]).stdout
         assert past.startswith("3 alerts within"), past
         metrics.stopped = True
+        delays(cluster, hook)
 
 
 def failovers(kills=5):

@@ -1,7 +1,7 @@
-"""A node comes back with files missing, cut off or overwritten: it says so, fetches what it lost from the others, and nothing acknowledged is
-lost as long as another replica holds it. Where nobody is known to hold it, nobody leads until somebody decides so.
+"""A node comes back with files missing, cut off or overwritten, or its files are damaged while it runs: it says so, fetches what it lost from
+the others, and nothing acknowledged is lost as long as another replica holds it. Where nobody is known to hold it, nobody leads until somebody decides so.
 
-    damaged_node_test.py [-k files|last|metadata]"""
+    damaged_node_test.py [-k files|last|metadata|snapshots]"""
 import os
 import shutil
 import subprocess
@@ -75,8 +75,37 @@ class Damage:
         os.truncate(self.path(-1), size)
 
 
+def content(path):
+    with open(path, "rb") as f:
+        return f.read()
+
+
+def damage_while_it_runs(cluster):
+    """Nobody reads these records: the node finds the damage by itself."""
+    topic = "rotten"
+    create(cluster, topic, [2, 1, 3])
+    produce(cluster, topic, 0, BATCHES)
+    segment = Damage(f"{cluster.dir}/data-2/{topic}-0").path(0)
+    index = segment.replace(".log", ".index")
+    wait_for("the index of the first segment", 30, lambda: os.path.exists(index) and os.path.getsize(index) > 0)
+    time.sleep(6)  # until it is synced, and checked
+    was = content(index)
+    os.unlink(index)
+    wait_for("the index again", 30, lambda: os.path.exists(index) and content(index) == was)
+    with open(segment, "r+b") as f:
+        f.seek(5000)
+        byte = f.read(1)[0]
+        f.seek(5000)
+        f.write(bytes([byte ^ 4]))
+    wait_for("the repair", 30, lambda: f"{topic}-0: its records were damaged here and are copied from node" in log_of(cluster, 2))
+    load.full_isr(cluster, topic, 1)
+    lead(cluster, topic, 2)
+    assert_holds(cluster, topic, BATCHES)
+    say("a flipped bit and a deleted index were found and repaired")
+
+
 def test_lost_files_are_fetched_again():
-    with Cluster(3) as cluster:
+    with Cluster(3, settings={"weir.scrub.interval.ms": 1000, "weir.scrub.bytes.per.second": 50 << 20}) as cluster:
         for n, damage in enumerate((Damage.first_gone, Damage.middle_gone, Damage.last_gone, Damage.cut_in_half, Damage.zeros_at_the_end,
                                     Damage.all_gone)):
             topic = damage.__name__.replace("_", "-")
@@ -93,6 +122,7 @@ def test_lost_files_are_fetched_again():
             assert_holds(cluster, topic, BATCHES)
             produce(cluster, topic, BATCHES, 1)
             say(f"{topic}: {lines[0][25:120]} … all fetched again")
+        damage_while_it_runs(cluster)
 
 
 def test_the_last_in_sync_that_lost_records_does_not_lead():
@@ -166,6 +196,38 @@ def test_lost_metadata_is_fetched_again():
         say("three nodes lost metadata in turn; every topic is there")
 
 
+def test_snapshots_of_metadata_bring_nodes_up_to_date():
+    """The changes that a node missed are no longer in the log of any other."""
+    with Cluster(3, settings={"metadata.log.max.record.bytes.between.snapshots": 20000}) as cluster:
+        def change(names):
+            admin = AdminClient({"bootstrap.servers": cluster.bootstrap, "broker.address.family": "v4"})
+            for f in admin.create_topics([NewTopic(n, 3, 1) for n in names], operation_timeout=20).values():
+                f.result(30)
+            for f in admin.delete_topics(names[1:], operation_timeout=20).values():
+                f.result(30)
+
+        create(cluster, "kept", [1, 2, 3])
+        produce(cluster, "kept", 0, 1)
+        for node, emptied in ((1, False), (2, True), (3, True)):
+            cluster.kill(node)
+            if emptied:
+                shutil.rmtree(f"{cluster.dir}/data-{node}")
+            wait_for("clients are not sent to the dead node", 10, lambda: all(node not in alive_at(cluster, n) for n in {1, 2, 3} - {node}))
+            for part in range(4):
+                change([f"during-{node}-{part}-{n}" for n in range(100)])
+            cluster.start(node)
+            load.full_isr(cluster, "kept", 1)
+            assert "fetching its snapshot" in log_of(cluster, node)
+        cluster.kill_all()
+        cluster.start(1, 2, 3)
+        load.full_isr(cluster, "kept", 1)
+        assert_holds(cluster, "kept", 1)
+        with wire.Conn(cluster.address(1)) as c:
+            topics = {name for name in wire.metadata(c, None)["topics"] if name.startswith("during")}
+        assert topics == {f"during-{node}-{part}-0" for node in (1, 2, 3) for part in range(4)}, topics
+        say("three nodes, two of them emptied, continued from snapshots; every topic is there")
+
+
 def test_an_emptied_controller_elects_nobody():
     """A dead node alone holds what was committed last: an emptied and a stale one wait for it."""
     with Cluster(3) as cluster:
@@ -203,4 +265,4 @@ def test_an_emptied_controller_elects_nobody():
 
 if __name__ == "__main__":
     main([test_lost_files_are_fetched_again, test_the_last_in_sync_that_lost_records_does_not_lead, test_lost_metadata_is_fetched_again,
-          test_an_emptied_controller_elects_nobody])
+          test_snapshots_of_metadata_bring_nodes_up_to_date, test_an_emptied_controller_elects_nobody])

@@ -1,5 +1,6 @@
-"""Kafka's own kafka-dump-log reads our files: segments with --deep-iteration, offset and time indexes, the offsets and the metadata log
-with their decoders. (Producer snapshots hold five batches a producer and are in a format of our own: log/format.md.) Once after a clean stop and once after kill -9.
+"""Kafka's own kafka-dump-log reads our files: segments with --deep-iteration, offset and time indexes, the offsets, the metadata log
+and its snapshots with their decoders. (Producer snapshots hold five batches a producer and are in a format of our own: log/format.md.) Once after
+a clean stop, once after kill -9, and a compacted topic.
 
     dump_log_test.py"""
 import base64
@@ -15,6 +16,7 @@ from clients_test import CODECS, TOOLS, java
 from harness import WEIR, Cluster, gone, run, say, wait_for
 
 PARTITIONS, COUNT = 2, 3000  # records for each codec
+KEYS, UPDATES = 100, 20_000  # of the compacted topic
 COMPLAINTS = re.compile(r"(?i)mismatch|invalid bytes|corrupt|exception|not valid|isvalid: false|non-increasing|out of order|Indexed offset|Could not")
 
 
@@ -91,11 +93,38 @@ def check_all(cluster, sent, whole, when):
     if metadata:
         text = dump(metadata, "--cluster-metadata-decoder", "--deep-iteration")
         assert not whole or '"TOPIC_RECORD"' in text and '"dump"' in text, text[-2000:]
-    say(f"{when}: offsets and metadata log: no complaint")
+    snapshots = glob.glob(f"{root}/metadata-snapshots/*.checkpoint")
+    text = dump(snapshots, "--cluster-metadata-decoder", "--deep-iteration")
+    assert '"TOPIC_RECORD"' in text and '"dump"' in text and text.count("SnapshotFooter") == len(snapshots), text[-2000:]
+    say(f"{when}: offsets, metadata log and {len(snapshots)} snapshots: no complaint")
+
+
+def compact(cluster):
+    """Writes many updates of few keys, and waits until compaction has removed most of them. Returns the last value of each key."""
+    config = {"cleanup.policy": "compact", "segment.bytes": str(1 << 20), "min.cleanable.dirty.ratio": "0.1"}
+    admin = AdminClient({"bootstrap.servers": cluster.bootstrap})
+    admin.create_topics([NewTopic("keys", 1, 1, config=config)])["keys"].result(20)
+    last = {str(n % KEYS): f"{n} " + "x" * 500 for n in range(UPDATES)}
+    p = Producer({"bootstrap.servers": cluster.bootstrap, "enable.idempotence": True, "linger.ms": 5})
+    for n in range(UPDATES):
+        p.produce("keys", f"{n} " + "x" * 500, str(n % KEYS))
+        p.poll(0)
+    assert p.flush(60) == 0
+    wait_for("compaction", 60, lambda: sum(map(os.path.getsize, glob.glob(f"{data_dir(cluster)}/keys-0/*.log"))) < 3 << 20, 0.2)
+    return last
+
+
+def check_compacted(root, last):
+    files = sorted(glob.glob(f"{root}/keys-0/*.log"))
+    text = dump(files, "--deep-iteration", "--print-data-log")
+    found = re.findall(r"key: (\d+) payload: (.*)$", text, re.M)
+    assert len(found) < UPDATES / 3 and dict(found) == last, f"{len(found)} records, {len(dict(found))} keys"
+    dump(sorted(glob.glob(f"{root}/keys-0/*.index")), "--index-sanity-check")
+    say(f"compacted topic: {len(found)} records in {len(files)} segments: no complaint")
 
 
 def main():
-    settings = {"offsets.topic.num.partitions": 1, "log.index.interval.bytes": 512}
+    settings = {"offsets.topic.num.partitions": 1, "log.index.interval.bytes": 512, "metadata.log.max.record.bytes.between.snapshots": 500}
     with Cluster(1, settings=settings) as cluster:
         topic = NewTopic("dump", PARTITIONS, 1, config={"segment.bytes": str(1 << 20)})
         admin = AdminClient({"bootstrap.servers": cluster.bootstrap})
@@ -111,10 +140,12 @@ def main():
         cluster.kill(1)
         check_all(cluster, sent, False, "after kill -9")
         cluster.start(1)
+        last = compact(cluster)
         pid = cluster.known[1]
         run([WEIR, "cluster", "down", "--dir", cluster.dir], timeout=40)
         wait_for("the node's end", 20, lambda: gone(pid))
         check_all(cluster, sent, True, "after recovery and a clean stop")
+        check_compacted(data_dir(cluster), last)
     return 0
 
 

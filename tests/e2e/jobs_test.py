@@ -16,6 +16,7 @@ import subprocess
 import sys
 import threading
 import time
+import urllib.request
 
 from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
@@ -399,6 +400,22 @@ def examples():
                 got[row["window_end"], row["page"]] += row["n"]
             assert want and got == want, f"{name}: {sum(want.values())} views, {sum(got.values())} counted; {list(((got - want) + (want - got)).items())[:3]}"
             say(f"{name}: {sum(want.values())} views, each counted once")
+    events()
+
+
+def events():
+    """examples/events delivers every order once, and keeps the one that is refused twice."""
+    with Cluster(3) as cluster:
+        env = {**os.environ, "WEIR_BROKERS": cluster.bootstrap, "WEIR_HTTP": cluster.http(1), "WEIR_BIN": WEIR}
+        run([os.path.join(ROOT, "examples", "events", "run")], timeout=120, env=env)
+        assert sorted(int(json.loads(r)["id"]) for r in read_all(cluster, "shipments")) == list(range(1, 21))
+        assert sorted(json.loads(r)["id"] for r in read_all(cluster, "billing.retry")) == ["13", "7"]
+        assert [json.loads(r) for r in read_all(cluster, "billing.dead")] == [{"id": "13", "amount": 13.5}]
+        for node in (1, 2, 3):
+            with urllib.request.urlopen(f"{cluster.http(node)}/v1/events/orders/13") as reply:
+                found = json.load(reply)
+            assert [e["type"] for e in found["events"]] == ["OrderPlaced", "OrderPaid"], found
+        say("events: 20 orders, each delivered once or kept")
 
 
 def latency(windows):

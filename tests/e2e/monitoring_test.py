@@ -1,10 +1,11 @@
 """The figures of `weir monitor init` over known requests: each counted once, percentiles and rates that are right, history that outlives the node.
 
-  monitoring_test.py [-k once|percentiles|throughput|trends|limits|alerts|history]
+  monitoring_test.py [-k once|percentiles|throughput|past_alerts|trends|limits|alerts|history]
 """
 import collections
 import json
 import math
+import os
 import random
 import time
 import urllib.error
@@ -115,6 +116,21 @@ def throughput():
                 assert abs(got - counts[service] / seconds) < 1e-9, (table, service, got)
 
 
+def past_alerts():
+    """Rules on the results of a job can be tested before they are in force, on a node and from the command line."""
+    with Cluster(1) as cluster:
+        m = Monitored(cluster)
+        rules = "groups: [{name: g, interval: 10s, rules: [{alert: Used, expr: 'metrics_1m_request_count{service=~\"%s\"} > 0'}]}]" % "|".join(SERVICES)
+        with open(os.path.join(cluster.dir, "past.yml"), "w") as f:
+            f.write(rules)
+        listed = run([WEIR, "alert", "test", f.name, "--over", "1h", "-b", cluster.bootstrap]).stdout
+        send = urllib.request.Request(cluster.http(1) + "/v1/alerts/test/3600", rules.encode(), {"Content-Type": "application/yaml"})
+        with urllib.request.urlopen(send, timeout=30) as reply:
+            found = json.loads(reply.read())["alerts"]
+        assert {a["labels"]["service"] for a in found} == set(SERVICES), (m.start, found)
+        assert listed.startswith(f"{len(found)} alerts within") and listed.count("Used") == len(found), (listed, found)
+
+
 def trends():
     """The dashboard's document has trends from the first window on, at most ten values, and after a restart as well."""
     with Cluster(1) as cluster:
@@ -209,4 +225,4 @@ def history():
 
 
 if __name__ == "__main__":
-    main([once, percentiles, throughput, trends, limits, alerts, history])
+    main([once, percentiles, throughput, past_alerts, trends, limits, alerts, history])

@@ -16,17 +16,29 @@ from harness import free_base, port_open, run, wait_for
 
 class Redis:
     def __enter__(self):
-        self.port = free_base()
+        self.port, self.listeners = free_base(), []
         self.process = subprocess.Popen(["redis-server", "--port", str(self.port), "--bind", "127.0.0.1", "--save", "", "--appendonly", "no"],
                                         stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
         wait_for("Redis", 20, lambda: port_open(self.port))
         return self
 
     def __exit__(self, *_):
-        self.process.kill()
-        self.process.wait()
+        for process in (*self.listeners, self.process):
+            process.kill()
+            process.wait()
 
     url = property(lambda self: f"redis://127.0.0.1:{self.port}/0")
+
+    def listen(self, channel):
+        """A function that gives the texts published there from now on."""
+        out = tempfile.NamedTemporaryFile("w", prefix="weir-redis-")
+        self.listeners.append(subprocess.Popen(["redis-cli", "-p", str(self.port), "SUBSCRIBE", channel], stdout=out))
+        wait_for("the subscription", 10, lambda: os.path.getsize(out.name))
+
+        def texts():
+            with open(out.name) as f:
+                return f.read().splitlines()[5::3]  # of a message: its kind, the channel, the text; the subscription comes first
+        return texts
 
     def ask(self, *command):
         """The reply as JSON."""

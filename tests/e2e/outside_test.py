@@ -48,12 +48,14 @@ def killed():
         create_topic(cluster, "in", 1)
         postgres.execute("CREATE TABLE totals (window_end timestamp, service text, n bigint, amount numeric)")
         postgres.execute("CREATE TABLE latest (service text PRIMARY KEY, n bigint, amount numeric)")
+        news = redis.listen("news")
         start(cluster, "outside", f"""
 CREATE TABLE topic_totals ({COLUMNS}) WITH ('connector' = 'kafka', 'topic' = 'out', 'format' = 'json');
 CREATE TABLE pg_totals ({COLUMNS}) WITH ('connector' = 'jdbc', 'url' = '{postgres.url}', 'table-name' = 'totals', 'username' = 'weir');
 CREATE TABLE pg_latest (service STRING, n BIGINT, amount DECIMAL(38, 2), PRIMARY KEY (service) NOT ENFORCED)
   WITH ('connector' = 'jdbc', 'url' = '{postgres.url}', 'table-name' = 'public.latest', 'username' = 'weir');
 CREATE TABLE stream ({COLUMNS}) WITH ('connector' = 'redis', 'url' = '{redis.url}', 'command' = 'XADD', 'key' = 'totals');
+CREATE TABLE news ({COLUMNS}) WITH ('connector' = 'redis', 'url' = '{redis.url}', 'command' = 'PUBLISH');
 CREATE TABLE hashes (service STRING, n BIGINT, amount DECIMAL(38, 2), PRIMARY KEY (service) NOT ENFORCED)
   WITH ('connector' = 'redis', 'url' = '{redis.url}', 'key' = 'latest');
 CREATE TABLE events ({COLUMNS}) WITH ('connector' = 'http', 'url' = '{receiver.url}/events', 'format' = 'cloudevents');
@@ -62,6 +64,7 @@ BEGIN STATEMENT SET;
 INSERT INTO topic_totals SELECT * FROM totals;
 INSERT INTO pg_totals SELECT * FROM totals;
 INSERT INTO stream SELECT * FROM totals;
+INSERT INTO news SELECT * FROM totals;
 INSERT INTO events SELECT * FROM totals;
 INSERT INTO influx SELECT * FROM totals;
 INSERT INTO pg_latest SELECT service, COUNT(*), SUM(amount) FROM source GROUP BY service;
@@ -97,6 +100,7 @@ END;""")
         entries = [dict(zip(fields[::2], fields[1::2])) if fields and isinstance(fields[0], str) else dict(fields)
                    for _, fields in redis.ask("XRANGE", "totals", "-", "+")]
         assert rows_of(entries) == expected
+        assert rows_of(json.loads(text) for text in news()) == expected
 
         count, amount = at + 1, sum(i % 90 + 0.25 for i in [*range(at), at + 1000])
         latest = sorted((s, count, f"{amount:.2f}") for s in SERVICES)
@@ -158,7 +162,7 @@ INSERT INTO target SELECT * FROM totals;""")
 
 
 def refused():
-    """A row that a system refuses ends the job, with the reason and the row."""
+    """A row that a system refuses ends the job, with the reason and the row, or goes to a topic, over kills of the node."""
     with Cluster(1) as cluster, Postgres() as postgres:
         create_topic(cluster, "in", 1, 1)
         postgres.execute("CREATE TABLE totals (window_end timestamp, service text CHECK (service <> 'search'), n bigint, amount numeric)")
@@ -169,6 +173,31 @@ INSERT INTO target SELECT * FROM totals;""")
         wait_for("the job to fail", 20, lambda: show(cluster, "refused")["state"] == "failed")
         error = show(cluster, "refused")["error"]
         assert "violates check constraint" in error and '"service":"search"' in error, error
+
+        postgres.execute("DELETE FROM totals")
+        start(cluster, "sorted", f"""
+CREATE TABLE target ({COLUMNS}) WITH ('connector' = 'jdbc', 'url' = '{postgres.url}', 'table-name' = 'totals', 'username' = 'weir',
+  'errors.deadletterqueue.topic.name' = 'bad');
+INSERT INTO target SELECT * FROM totals;""")
+        for step in range(1, 4):
+            produce(cluster, "in", [records(step * 100, step * 100 + 100)])
+            wait_for("some rows", 30, lambda: len(postgres.ask("SELECT 1 FROM totals")) > 10 * step, every=0.1)
+            cluster.kill(1)
+            cluster.start(1)
+        produce(cluster, "in", [records(5000, 5001)])
+        wait_for("the rows that are kept", 30, lambda: len(postgres.ask("SELECT 1 FROM totals")) >= 80)
+        wait_for("the others", 30, lambda: len(read_all(cluster, "bad")) >= 40)
+        time.sleep(1)  # a row too many would come now
+        kept, bad = rows_of(postgres.ask("SELECT * FROM totals")), rows_of(json.loads(r) for r in read_all(cluster, "bad"))
+        assert len(kept) == len(set(kept)) == 80 and {r[1] for r in kept} == set(SERVICES) - {"search"}, len(kept)
+        assert len(bad) == len(set(bad)) == 40 and {r[1] for r in bad} == {"search"}, len(bad)
+        produce(cluster, "in", [records(5010, 5011)])
+        count = lambda: show(cluster, "sorted")["outputs"][0]["refused"]  # noqa: E731
+        before = wait_for("the refused row to be counted", 20, count)
+        cluster.kill(1)
+        cluster.start(1)
+        produce(cluster, "in", [records(5020, 5021)])
+        wait_for("a higher count after a restart", 30, lambda: count() > before)
 
 
 def file():

@@ -1,14 +1,19 @@
 // What a log promises, on each implementation of base/io: in the simulator, on posix and on io_uring.
+#include <tuple>
+
 #include "tests/log/log_life.h"
 
 namespace weir::log {
 namespace {
 
-class LogOnEveryBackend : public ::testing::TestWithParam<std::string> {
+/// With segments in the page cache, and past it.
+class LogOnEveryBackend : public ::testing::TestWithParam<std::tuple<std::string, bool>> {
  protected:
   void SetUp() override {
-    host_ = make_log_host(GetParam());
-    if (!host_) GTEST_SKIP() << GetParam() << " is refused by this kernel";
+    const auto& [backend, direct] = GetParam();
+    host_ = make_log_host(backend);
+    if (!host_) GTEST_SKIP() << backend << " is refused by this kernel";
+    options_.direct_segments = direct;
     config_.segment_bytes = 4000;
     config_.index_interval_bytes = 300;
     config_.retention_ms = -1;
@@ -58,6 +63,51 @@ TEST_P(LogOnEveryBackend, ReadsWhatWasAppendedFromMemoryAndFromSegments) {
     EXPECT_EQ(life.read(log, {8, INT64_MAX, 1, true})->next_offset, 10);
     EXPECT_EQ(life.read(log, {122, INT64_MAX, 1, true})->next_offset, 122);
     EXPECT_EQ(life.read(log, {123, INT64_MAX, 1, true}).code(), ErrorCode::offset_out_of_range);
+  });
+}
+
+/// Reads what locate() finds from `from` on, and returns where it ends.
+Offset read_located(PartitionLog& log, Offset from, Offset up_to, size_t max_bytes, std::string& content) {
+  while (auto found = log.locate({from, up_to, max_bytes, true})) {
+    std::string bytes(found->size, '?');
+    const Status read = read_stored(*found, {reinterpret_cast<uint8_t*>(bytes.data()), bytes.size()});
+    EXPECT_TRUE(read.ok()) << read.error().message();
+    EXPECT_GT(found->next_offset, from);
+    content += bytes;
+    from = found->next_offset;
+  }
+  return from;
+}
+
+TEST_P(LogOnEveryBackend, TellsOtherThreadsWhereBatchesAre) {
+  closed([&](Life& life) {
+    PartitionLog& log = life.log(config_);
+    life.append(log, kPlain, 60);
+    EXPECT_FALSE(log.locate({0, INT64_MAX, 1000, true})) << "in memory";
+    life.written(log);
+    BatchSpec next = kPlain;
+    next.timestamp += 120;
+    life.append(log, next);
+    for (size_t max_bytes : {size_t{1}, 3 * make_batch(kPlain).size(), size_t{1} << 20}) {
+      std::string content;
+      const Offset end = read_located(log, 0, 120, max_bytes, content);
+      EXPECT_GT(end, 100);
+      EXPECT_TRUE(expected_content(60).starts_with(content));
+      // The batch behind them may begin below `end`.
+      EXPECT_EQ(content.size(), static_cast<size_t>(end) / 2 * make_batch(kPlain).size());
+      content.clear();
+      EXPECT_LE(read_located(log, 0, 51, max_bytes, content), 50);
+      EXPECT_LE(content.size(), 25 * make_batch(kPlain).size()) << "records that may not be committed yet";
+    }
+    const auto first = log.locate({0, 120, 1 << 20, true});
+    ASSERT_TRUE(first);
+    const std::string file = options_.dir + "/t-0/00000000000000000000.log";
+    EXPECT_TRUE(log.advance_log_start(100).ok());
+    EXPECT_FALSE(log.locate({0, 120, 1 << 20, true}));
+    ASSERT_TRUE(life.until([&] { return life.set->tick(), !*life.runtime.disk().exists(file); }));
+    std::vector<uint8_t> bytes(first->size);
+    EXPECT_TRUE(read_stored(*first, bytes).ok()) << "deleted meanwhile";
+    EXPECT_TRUE(expected_content(60).starts_with(as_string(bytes)));
   });
 }
 
@@ -362,7 +412,11 @@ TEST_P(LogOnEveryBackend, ASegmentThatWasTakenAwayIsNotedWhenItIsSynced) {
   });
 }
 
-ON_EVERY_BACKEND(LogOnEveryBackend);
+INSTANTIATE_TEST_SUITE_P(All, LogOnEveryBackend,
+                         ::testing::Combine(::testing::Values("sim", "posix", "io_uring"), ::testing::Bool()),
+                         [](const auto& info) {
+                           return std::get<0>(info.param) + (std::get<1>(info.param) ? "_direct" : "");
+                         });
 
 }  // namespace
 }  // namespace weir::log

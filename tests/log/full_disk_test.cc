@@ -152,11 +152,11 @@ TEST_F(FullDisk, AStateThatFindsNoRoomIsTriedAgainOnceATick) {
   const uint64_t before = s_.world->events();
   s_.run(std::chrono::seconds(1));
   EXPECT_LT(s_.world->events() - before, 100u);
-  auto& log = static_cast<PartitionLogImpl&>(s_.log());
-  EXPECT_TRUE(log.has_file_changes());
+  const SegmentStore& store = static_cast<PartitionLogImpl&>(s_.log()).store();
+  EXPECT_TRUE(store.has_file_changes());
   room(1 << 20);
   seconds(3);
-  EXPECT_FALSE(log.has_file_changes());
+  EXPECT_FALSE(store.has_file_changes());
   EXPECT_TRUE(append().ok());
   ASSERT_TRUE(s_.crash(true).ok());
   EXPECT_EQ(s_.log().log_end_offset(), 8);

@@ -55,6 +55,7 @@ class CrashRun {
     s_.options.journal_bytes_initial = 64 * 4096 * (1 + random_.below(4));
     s_.options.journal_bytes_max = s_.options.journal_bytes_initial * (1 + random_.below(3));
     s_.options.tail_cache_bytes = random_.chance(1, 2) ? 20'000 : 1 << 20;
+    s_.options.direct_segments = seed % 2 == 1;
     s_.config.segment_bytes = 6'000 + random_.below(40'000);
     s_.config.index_interval_bytes = 500;
     s_.config.retention_ms = -1;
@@ -371,18 +372,10 @@ TEST_P(LogCrash, NothingDurableIsLostAndNothingInvented) {
   }
 }
 
-/// Whether some seed complains, in a process of its own: a broken log may well end in a CHECK.
 bool caught(bool Mutations::*bug) {
-  pid_t child = fork();
-  if (child == 0) {
-    mutations().*bug = true;
-    if (!std::freopen("/dev/null", "w", stdout) || !std::freopen("/dev/null", "w", stderr)) _exit(0);
+  return fails_with(bug, [] {
     for (uint64_t seed = 1; seed <= 100 && !::testing::Test::HasFailure(); ++seed) CrashRun(seed).run(250);
-    _exit(::testing::Test::HasFailure() ? 1 : 0);
-  }
-  int status = 0;
-  waitpid(child, &status, 0);
-  return status != 0;
+  });
 }
 
 TEST(LogCrashMutations, EachDeliberateBugIsCaught) {

@@ -137,7 +137,7 @@ class DamagedLog : public ::testing::Test {
   uint64_t size_of(const std::string& name) {
     auto bytes = disk().read_file(name);
     EXPECT_TRUE(bytes.ok());
-    return bytes ? bytes->size() : 0;
+    return bytes ? records_end(*bytes) : 0;
   }
   void overwrite(const std::string& name, uint64_t pos, const std::vector<uint8_t>& bytes) {
     auto file = disk().open(name, io::OpenMode::read_write);
@@ -146,9 +146,11 @@ class DamagedLog : public ::testing::Test {
     disk().close(*file);
   }
   void cut(const std::string& name, uint64_t bytes) {
+    auto content = disk().read_file(name);
+    ASSERT_TRUE(content.ok());
+    const uint64_t size = records_end(*content);
     auto file = disk().open(name, io::OpenMode::read_write);
     ASSERT_TRUE(file.ok());
-    uint64_t size = *disk().size(*file);
     ASSERT_TRUE(disk().truncate(*file, size > bytes ? size - bytes : 0).ok());
     disk().close(*file);
   }

@@ -32,7 +32,7 @@ void Life::durable(PartitionLog& log) {
 
 void Life::written(PartitionLog& log) {
   durable(log);
-  EXPECT_TRUE(until([&] { return static_cast<PartitionLogImpl&>(log).dirty_bytes() == 0; })) << "never written";
+  EXPECT_TRUE(until([&] { return static_cast<PartitionLogImpl&>(log).store().dirty_bytes() == 0; })) << "never written";
 }
 
 template <class T>

@@ -1,12 +1,17 @@
 #pragma once
 #include <gtest/gtest.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
+#include <cstdio>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "base/util/flatten.h"
 #include "base/wire/record_batch.h"
+#include "log/faults.h"
 #include "log/log_set.h"
 #include "log/log_set_impl.h"
 #include "tests/sim/sim_node.h"
@@ -56,8 +61,29 @@ inline Buffer make_marker(ProducerId id, ProducerEpoch epoch, bool commit, int32
   return builder.build();
 }
 
+/// Where the batches in a segment's file end: the rest of the last block is zeros.
+inline size_t records_end(ConstBytes file) {
+  size_t at = 0;
+  while (auto batch = frame_batch(file, at)) at += batch->size();
+  return at;
+}
+
 /// One piece of bytes of its own, whatever the parts are.
 inline Buffer concat(const BufferChain& parts) { return Buffer::copy_of(flatten(parts)); }
+
+/// Whether `body` complains with the deliberate bug, in a process of its own: a broken log may well end in a CHECK.
+inline bool fails_with(bool Mutations::*bug, const std::function<void()>& body) {
+  const pid_t child = fork();
+  if (child == 0) {
+    mutations().*bug = true;
+    if (!std::freopen("/dev/null", "w", stdout) || !std::freopen("/dev/null", "w", stderr)) _exit(0);
+    body();
+    _exit(::testing::Test::HasFailure() ? 1 : 0);
+  }
+  int status = 0;
+  waitpid(child, &status, 0);
+  return status != 0;
+}
 
 struct RecordingListener : LogListener {
   void on_durable(Offset durable) override { calls.push_back(durable); }

@@ -23,6 +23,21 @@ TEST(OffsetIndex, LookupBeginsAtTheLastEntryAtOrBelow) {
   EXPECT_EQ(*index.lookup(5000), 12000u);
 }
 
+TEST(OffsetIndex, ARunOfBatchesEndsWhereOneBegins) {
+  const OffsetIndex index = make();
+  auto cut = [&](FilePos begin, FilePos end, Offset up_to) {
+    const auto at = index.cut(begin, end, up_to);
+    return at ? std::pair(at->offset, at->pos) : std::pair<Offset, FilePos>(kNoOffset, 0);
+  };
+  EXPECT_EQ(cut(0, 8000, 1000), std::pair(Offset{119}, FilePos{8000}));
+  EXPECT_EQ(cut(0, 11999, 1000), std::pair(Offset{119}, FilePos{8000}));
+  EXPECT_EQ(cut(0, 11999, 119), std::pair(Offset{109}, FilePos{4000}));
+  EXPECT_EQ(cut(0, 1, 1000), std::pair(Offset{109}, FilePos{4000})) << "at least one batch";
+  EXPECT_EQ(cut(0, 1, 109).first, kNoOffset);
+  EXPECT_EQ(cut(8000, 8001, 1000), std::pair(Offset{129}, FilePos{12000}));
+  EXPECT_EQ(cut(12000, 99999, 1000).first, kNoOffset) << "nothing tells where the last batch ends";
+}
+
 TEST(OffsetIndex, TruncationDropsBatchesThatBeginAtOrAbove) {
   OffsetIndex index = make();
   EXPECT_EQ(index.entries_below(8000), 1u);

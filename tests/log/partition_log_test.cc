@@ -274,6 +274,47 @@ TEST(PartitionLog, RecordsWithoutATimestampAreAsOldAsTheirAppend) {
   EXPECT_EQ(log.log_start_offset(), 2);
 }
 
+TEST(PartitionLog, AStartMakesRecordsWithoutATimestampNoYounger) {
+  SimLogs s("/data/log", 5);
+  s.config.retention_ms = 60'000;
+  s.config.segment_bytes = make_batch({.timestamp = -1}).size();
+  ASSERT_TRUE(s.open().ok());
+  s.make();
+  for (int i = 0; i < 2; ++i) ASSERT_TRUE(s.log().append_as_leader(make_batch({.timestamp = -1}), 0).ok());
+  s.run();
+  s.log().set_high_watermark(2);
+  ASSERT_TRUE(s.close_and_reopen().ok());
+  s.run(std::chrono::seconds(50));
+  ASSERT_TRUE(s.close_and_reopen().ok());
+  s.log().set_config(s.config);
+  s.set->tick();
+  EXPECT_EQ(s.log().log_start_offset(), 0);
+  s.run(std::chrono::seconds(10));
+  s.set->tick();
+  EXPECT_GE(s.log().log_start_offset(), 1);
+}
+
+TEST(PartitionLog, DeletedSegmentsStayOnTheDiskForTheirDelay) {
+  SimLogs s("/data/log", 5);
+  s.config.file_delete_delay_ms = 60'000;
+  s.config.segment_bytes = make_batch({}).size();
+  ASSERT_TRUE(s.open().ok());
+  s.make();
+  for (int i = 0; i < 4; ++i) ASSERT_TRUE(s.log().append_as_leader(make_batch({}), 0).ok());
+  auto pass = [&](int seconds) {
+    for (int i = 0; i < seconds; ++i) s.set->tick(), s.run(std::chrono::seconds(1));
+    auto there = s.runtime->disk().exists("/data/log/t-0/00000000000000000001.log");
+    return there && *there;
+  };
+  ASSERT_TRUE(pass(10));
+  ASSERT_TRUE(s.log().advance_log_start(3).ok());
+  EXPECT_TRUE(pass(55));
+  EXPECT_EQ(s.log().segments().front().base_offset, 3);
+  EXPECT_FALSE(pass(10));
+  ASSERT_TRUE(s.crash(true).ok());
+  EXPECT_EQ(s.log().log_start_offset(), 3);
+}
+
 TEST(PartitionLog, RetentionIsLookedAtInItsOwnInterval) {
   SimLogs s;
   s.config.retention_ms = 1000;

@@ -27,9 +27,11 @@ class PartitionRecovery : public ::testing::Test {
   void lose_last_record(Offset segment) {
     s_.close();
     io::Disk& disk = s_.runtime->disk();
+    auto content = disk.read_file(file(segment));
+    ASSERT_TRUE(content.ok());
     auto id = disk.open(file(segment), io::OpenMode::read_write);
     ASSERT_TRUE(id.ok());
-    ASSERT_TRUE(disk.truncate(*id, *disk.size(*id) - 1).ok());
+    ASSERT_TRUE(disk.truncate(*id, records_end(*content) - 1).ok());
     disk.close(*id);
     diag::set_level(diag::Level::off);
     ASSERT_TRUE(s_.open().ok());
@@ -86,7 +88,7 @@ class TruncationToASkippedOffset : public ::testing::TestWithParam<std::tuple<in
     for (Offset at : {0, 10}) append_at(at);
     s_.run(written ? std::chrono::milliseconds(1000) : std::chrono::milliseconds(20));
     ASSERT_EQ(s_.log().durable_offset(), 11);
-    ASSERT_EQ(static_cast<PartitionLogImpl&>(s_.log()).dirty_bytes() == 0, written);
+    ASSERT_EQ(static_cast<PartitionLogImpl&>(s_.log()).store().dirty_bytes() == 0, written);
     ASSERT_TRUE(s_.log().truncate_to(5).ok());
     expect_end(5);
   }

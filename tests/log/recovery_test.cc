@@ -231,7 +231,7 @@ class LogStartStepByStep : public LogStart {
     LogStart::SetUp();
     checkpoint();
   }
-  static PartitionLogImpl& impl(PartitionLog& log) { return static_cast<PartitionLogImpl&>(log); }
+  static SegmentStore& store(PartitionLog& log) { return static_cast<PartitionLogImpl&>(log).store(); }
   void step() { s_.run(std::chrono::microseconds(1)); }
   /// Until the journal has begun to write what it was given; later entries go to the next group.
   void begin_group() {
@@ -268,9 +268,9 @@ TEST_F(LogStartStepByStep, ACheckpointMayHoldTwoRestartsThatAreNotDurable) {
   begin_group();
   ASSERT_TRUE(log.truncate_fully_and_start_at(200).ok());
   bool synced = false;
-  impl(log).checkpoint([&] { synced = true; });
+  store(log).checkpoint([&] { synced = true; });
   ASSERT_TRUE(synced) << "nothing is left to sync";
-  ASSERT_EQ(impl(log).recovery_point().offset, 200);
+  ASSERT_EQ(store(log).recovery_point().offset, 200);
   s_.run();
   ASSERT_TRUE(log.append_as_follower(make_batch({.records = 2}, 200, 3)).ok());
   s_.run();
@@ -285,10 +285,10 @@ TEST_F(LogStartStepByStep, SegmentsStayForARecoveryPointThatNoStateHasYet) {
   };
   append(2);
   bool synced = false;
-  impl(log).checkpoint([&] { synced = true; });
+  store(log).checkpoint([&] { synced = true; });
   s_.run();
   ASSERT_TRUE(synced);
-  ASSERT_EQ(impl(log).recovery_point().offset, 4);
+  ASSERT_EQ(store(log).recovery_point().offset, 4);
   append(20);
   ASSERT_TRUE(log.advance_log_start(25).ok());
   s_.run();
@@ -305,19 +305,19 @@ TEST_F(LogStartStepByStep, EachRecoveryPointCoversTheEntriesUpToItsEnd) {
   append();
   s_.run();
   bool synced = false;
-  impl(log).checkpoint([&] { synced = true; });
+  store(log).checkpoint([&] { synced = true; });
   ASSERT_FALSE(synced);
   append();  // journaled while the first is synced
   s_.run();
   ASSERT_TRUE(synced);
-  const auto first = impl(log).recovery_point();
+  const auto first = store(log).recovery_point();
   ASSERT_EQ(first.offset, 2);
   synced = false;
-  impl(log).checkpoint([&] { synced = true; });
+  store(log).checkpoint([&] { synced = true; });
   s_.run();
   ASSERT_TRUE(synced);
-  EXPECT_EQ(impl(log).recovery_point().offset, 4);
-  EXPECT_EQ(impl(log).recovery_point().entry, first.entry + 1);
+  EXPECT_EQ(store(log).recovery_point().offset, 4);
+  EXPECT_EQ(store(log).recovery_point().entry, first.entry + 1);
 }
 
 TEST_F(LogStartStepByStep, ItsMoveIsRepeatedBeforeATruncationBelowTheRecoveryPoint) {

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <set>
+
 namespace weir::log {
 namespace {
 
@@ -132,6 +134,24 @@ TEST_F(RollTest, BeforePositionsOrOffsetsDoNotFit) {
   --state.segment_bytes;
   ++state.relative_offset;
   EXPECT_TRUE(must_roll(state, config));
+}
+
+TEST(SegmentRoll, JitterLetsSegmentsEndEarlierAndApart) {
+  LogConfig config;
+  config.segment_ms = 1000;
+  EXPECT_EQ(roll_after_ms(config, 7), 1000);
+  config.segment_jitter_ms = 400;
+  std::set<int64_t> ages;
+  for (uint64_t seed = 0; seed < 100; ++seed) {
+    const int64_t age = roll_after_ms(config, seed);
+    EXPECT_GT(age, 600);
+    EXPECT_LE(age, 1000);
+    EXPECT_EQ(age, roll_after_ms(config, seed));
+    ages.insert(age);
+  }
+  EXPECT_GT(ages.size(), 50u);
+  config.segment_jitter_ms = INT64_MAX;
+  for (uint64_t seed = 0; seed < 100; ++seed) EXPECT_GT(roll_after_ms(config, seed), 0);
 }
 
 }  // namespace

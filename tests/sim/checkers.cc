@@ -81,12 +81,15 @@ void Checkers::check_node(int i) {
                               tp.to_string(), i + 1, start, lso, hw, p->log().durable_offset(), end));
     }
     Seen& seen = watermarks_[{i, p->topic_id(), tp.partition}];
-    const bool starts_again = start == end;  // a follower that has nothing in common with its leader
-    if (seen.life == cluster_.life(i) && hw < seen.high_watermark && !starts_again) {
+    // A follower that has nothing in common with its leader; it may have fetched records already.
+    const bool starts_again = start == end || start < seen.log_start;
+    const bool fell = seen.life == cluster_.life(i) && hw < seen.high_watermark && !starts_again;
+    const int32_t damages = fell ? p->view(world_.now()).damages : seen.damages;  // after damage a replica starts again
+    if (fell && damages == seen.damages) {
       world_.fail(fmt::format("{} on node {}: high watermark fell from {} (epoch {}) to {} (epoch {})", tp.to_string(),
                               i + 1, seen.high_watermark, seen.epoch, hw, epoch));
     }
-    seen = {cluster_.life(i), hw, epoch};
+    seen = {cluster_.life(i), hw, epoch, seen.life == cluster_.life(i) ? damages : 0, start};
   }
   const replication::QuorumView q = s.quorum.view();
   if (std::string_view(q.role) == "leader") {
@@ -183,6 +186,35 @@ std::vector<std::vector<uint8_t>> Checkers::read_all(replication::Partition& par
   return batches;
 }
 
+namespace {
+
+/// What every replica of a compacted log still has, however far it was compacted: the last record of each key, but for
+/// tombstones. Each as bytes, sorted.
+std::vector<std::vector<uint8_t>> last_records(const std::vector<std::vector<uint8_t>>& batches) {
+  std::map<std::string, std::vector<uint8_t>> last;
+  for (const auto& bytes : batches) {
+    const auto batch = wire::RecordBatchView::parse(bytes);
+    CHECK(batch.ok(), "a log has a batch that is none");
+    auto records = wire::RecordIterator::open(*batch);
+    while (auto record = records->next()) {
+      const std::string key(as_string(record->key.value_or(ConstBytes())));
+      if (!record->value) {
+        last.erase(key);
+        continue;
+      }
+      const std::string text = key + "@" + std::to_string(record->offset) + "=";
+      std::vector<uint8_t>& out = last[key];
+      out.assign(text.begin(), text.end());
+      out.insert(out.end(), record->value->begin(), record->value->end());
+    }
+  }
+  std::vector<std::vector<uint8_t>> out;
+  for (auto& [key, record] : last) out.push_back(std::move(record));
+  return out;
+}
+
+}  // namespace
+
 void Checkers::compare_logs() {
   // Offsets topics keep growing meanwhile, so this compares only what every replica has committed by now.
   // One replica may learn of deleted records earlier than another, so the highest log start counts.
@@ -201,6 +233,7 @@ void Checkers::compare_logs() {
       bool ok = true;
       auto batches = read_all(*p, starts[p->tp()], ends[p->tp()], ok);
       if (!ok) return;
+      if (p->log().config().cleanup_compact) batches = last_records(batches);
       if (const auto* known = ledger_.content(p->tp());
           known && static_cast<Offset>(known->size()) > p->log_end_offset()) {
         return world_.fail(fmt::format("{} on node {} ends at {}, clients know of {} records", p->tp().to_string(),
@@ -211,7 +244,7 @@ void Checkers::compare_logs() {
       const auto& other = it->second.second;
       for (size_t b = 0; b < std::max(other.size(), batches.size()); ++b) {
         if (b >= other.size() || b >= batches.size() || other[b] != batches[b]) {
-          return world_.fail(fmt::format("{}: the logs of nodes {} and {} differ from batch {} on ({} and {} batches)",
+          return world_.fail(fmt::format("{}: the logs of nodes {} and {} differ from batch or key {} on ({} and {})",
                                          p->tp().to_string(), it->second.first + 1, i + 1, b, other.size(),
                                          batches.size()));
         }

@@ -39,6 +39,8 @@ class Checkers {
     uint64_t life = 0;
     Offset high_watermark = 0;
     LeaderEpoch epoch = -1;
+    int32_t damages = 0;  // when the high watermark last fell
+    Offset log_start = 0;
   };
   std::map<std::tuple<int, Uuid, PartitionId>, Seen> watermarks_;
   std::map<int, std::pair<uint64_t, Offset>> quorum_watermarks_;

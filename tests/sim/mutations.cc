@@ -9,6 +9,7 @@
 namespace weir::sim {
 namespace {
 
+constexpr const char* kCompactionTest = "tests/log/compactor_test.cc";
 constexpr const char* kAlertTest = "tests/broker/main/monitor/alert_host_test.cc";
 
 }  // namespace
@@ -29,6 +30,12 @@ const std::vector<Mutation>& mutations() {
        +[]() -> bool& { return faults().stale_leader_not_fenced; }},
       {"count-old-epoch", "the quorum's records of older epochs are committed by counting replicas",
        +[]() -> bool& { return faults().count_old_epoch; }, "tests/replication/quorum/quorum_state_test.cc"},
+      {"log-cut-before-snapshot", "the metadata log is cut while the snapshot that replaces it is still being written",
+       +[]() -> bool& { return faults().log_cut_before_snapshot; }},
+      {"uncommitted-snapshot", "a metadata snapshot claims to have records that are not committed yet",
+       +[]() -> bool& { return faults().uncommitted_snapshot; }},
+      {"old-image-kept", "a node that fetched a snapshot goes on with its old metadata",
+       +[]() -> bool& { return faults().old_image_kept; }},
       {"loss-forgotten", "a voter that lost records votes by what it has left",
        +[]() -> bool& { return faults().loss_forgotten; }},
       {"ack-before-sync", "durable is told before the journal's write ended",
@@ -43,6 +50,18 @@ const std::vector<Mutation>& mutations() {
        +[]() -> bool& { return log::mutations().ignore_group_chain; }, "tests/log/commit_journal_test.cc"},
       {"recycle-before-sync", "journal space is reused before the segments are synced",
        +[]() -> bool& { return log::mutations().recycle_before_sync; }},
+      {"compact-newest", "compaction removes the last record of a key, too",
+       +[]() -> bool& { return log::mutations().compact_newest; }},
+      {"keep-quiet-about-rot", "the scrubber finds damaged records and says nothing",
+       +[]() -> bool& { return log::mutations().keep_quiet_about_rot; }},
+      {"emptied-in-isr", "a damaged replica is emptied while it still counts as in sync",
+       +[]() -> bool& { return faults().emptied_in_isr; }},
+      {"watermark-of-emptied", "a damaged replica that was emptied keeps its high watermark",
+       +[]() -> bool& { return faults().watermark_of_emptied; }},
+      {"compact-with-old-indexes", "a segment that was written anew keeps its old index files until the next sync",
+       +[]() -> bool& { return log::mutations().compact_with_old_indexes; }, kCompactionTest},
+      {"merge-keeps-old-segments", "a start keeps segments that compaction has put into another",
+       +[]() -> bool& { return log::mutations().merge_keeps_old_segments; }, kCompactionTest},
       {"deposed-host-writes", "a job's new host does not shut the one before it out",
        +[]() -> bool& { return main::faults().deposed_host_writes; }},
       {"rows-lost-at-new-leader", "a job's rows are not sent again when their partition's leader changes",
@@ -51,6 +70,8 @@ const std::vector<Mutation>& mutations() {
        +[]() -> bool& { return processor::faults().watermark_of_fastest; }},
       {"late-rows-counted", "a job's late rows count until the window is written",
        +[]() -> bool& { return processor::faults().late_rows_counted; }},
+      {"late-groups-counted", "groups that a leader has made for a job count though their windows had closed",
+       +[]() -> bool& { return processor::faults().late_groups_counted; }},
       {"checkpoint-ahead", "a job's checkpoint names offsets that its state has not seen",
        +[]() -> bool& { return processor::faults().checkpoint_ahead; }},
       {"rows-written-again", "a restarted job writes the rows since its checkpoint a second time",

@@ -1,5 +1,7 @@
 #include "tests/sim/nemesis.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "base/util/check.h"
@@ -24,6 +26,7 @@ const std::vector<FaultKind>& fault_kinds() {
       {"full", "a disk without space"},
       {"sync", "a sync that fails: the log directory goes offline; the machine is started anew later"},
       {"clock", "clocks that run fast or slow, and wall clocks that are off"},
+      {"rot", "a flipped bit in a sealed segment or its indexes, one at a time, while the other replicas are in sync"},
       {"leaders", "who is elected leader of the quorum is cut off soon after, several times in a row", true},
       {"lost", "a node is killed and comes back without a file of its metadata log, one node at a time", true},
       {"again", "a power cut, and more of them at the first writes of the starts that follow", true},
@@ -53,12 +56,12 @@ Result<uint32_t> parse_faults(const std::string& text) {
 Nemesis::Nemesis(SimWorld& world, SimCluster& cluster, uint32_t kinds)
     : world_(world), cluster_(cluster), kinds_(kinds) {}
 
-bool Nemesis::on(const char* kind) const {
+uint32_t fault_bit(std::string_view name) {
   const auto& kinds = fault_kinds();
   for (size_t k = 0; k < kinds.size(); ++k) {
-    if (std::string_view(kinds[k].name) == kind) return kinds_ >> k & 1;
+    if (name == kinds[k].name) return 1u << k;
   }
-  return false;
+  return 0;
 }
 
 void Nemesis::later(Duration in, std::function<void()> task) {
@@ -137,6 +140,55 @@ void Nemesis::lose_metadata(int i) {
   const std::string& victim = (*entries)[world_.random().below(entries->size())].name;
   WEIR_INFO("sim: {} of node {} is gone", victim, i + 1);
   CHECK(fs.remove(dir + "/" + victim).ok() && fs.sync_dir(dir).ok(), "a file that is there goes", victim);
+}
+
+bool Nemesis::repaired(std::string& why) {
+  if (!rotten_) return true;
+  // Written again: the file is another one now, or the byte has its old value.
+  const auto bytes = cluster_.machine(rotten_->node).fs().open(rotten_->path, false);
+  if (!bytes || rotten_->at >= (*bytes)->data().size() || (*bytes)->data()[rotten_->at] != rotten_->value)
+    rotten_.reset();
+  else if (!holds(rotten_->node, rotten_->tp, rotten_->segment))
+    rotten_.reset();  // deleted, or about to be
+  if (rotten_) why = fmt::format("{} of node {} is still damaged", rotten_->path, rotten_->node + 1);
+  return !rotten_;
+}
+
+bool Nemesis::holds(int i, const TopicPartition& tp, Offset segment) {
+  if (!cluster_.up(i)) return true;
+  replication::Partition* partition = cluster_.node(i)->services().replicas.find(tp);
+  if (!partition) return true;
+  const auto segments = partition->log().segments();
+  return std::any_of(segments.begin(), segments.end(), [&](const auto& s) { return s.base_offset == segment; });
+}
+
+void Nemesis::rot(int i) {
+  std::string why;
+  if (!repaired(why)) return;
+  for (int n = 0; n < cluster_.size(); ++n)
+    if (!cluster_.up(n) || !cluster_.machine(n).running()) return;
+  std::vector<std::pair<TopicPartition, Offset>> sealed;
+  broker::Services& node = cluster_.node(i)->services();
+  for (replication::Partition* p : node.replicas.all()) {
+    const replication::PartitionImage* image = node.image().partition(p->tp());
+    if (!image || image->replicas.size() < 2 || image->isr.size() != image->replicas.size()) continue;
+    const auto segments = p->log().segments();
+    for (size_t s = 0; s + 1 < segments.size(); ++s) sealed.emplace_back(p->tp(), segments[s].base_offset);
+  }
+  if (sealed.empty()) return;
+  const auto& [tp, segment] = sealed[world_.random().below(sealed.size())];
+  const char* suffixes[] = {".log", ".log", ".log", ".index", ".timeindex"};
+  const std::string path = fmt::format("{}/{}/{:020}{}", SimCluster::kLogDir, tp.to_string(), segment,
+                                       suffixes[world_.random().below(5)]);
+  SimFs& fs = cluster_.machine(i).fs();
+  const auto file = fs.open(path, false);
+  if (!file || (*file)->data().empty()) return;
+  // A start reads the end of a segment. If it cut the log there, and this node were the only one in sync by then, the
+  // partition would rightly stay without a leader.
+  const FilePos at = world_.random().below((*file)->data().size() / 2 + 1);
+  if (!fs.rot(path, at, static_cast<uint8_t>(1 << world_.random().below(8)))) return;
+  WEIR_INFO("sim: {} of node {} has rotted at byte {}", path, i + 1, at);
+  rotten_ = Rotten{i, tp, segment, path, at, (*file)->data()[at]};
 }
 
 void Nemesis::hunt(MonoTime until) {
@@ -241,6 +293,8 @@ void Nemesis::strike() {
       if (cluster_.up(i)) cluster_.power_off(i);
       start_node(i);
     });
+  } else if (kind == "rot") {
+    rot(i);
   } else if (kind == "leaders") {
     hunt(world_.now() + some(5s, 30s));
   } else if (kind == "lost") {

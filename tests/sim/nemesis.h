@@ -2,6 +2,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,6 +21,9 @@ const std::vector<FaultKind>& fault_kinds();
 /// invalid_argument for an unknown name.
 Result<uint32_t> parse_faults(const std::string& text);
 
+/// The bit of one of them.
+uint32_t fault_bit(std::string_view name);
+
 /// Breaks machines, disks and links as the world's seed decides, until told to stop. Each fault lasts for a while, and
 /// any number may overlap.
 class Nemesis {
@@ -28,12 +32,14 @@ class Nemesis {
   void start();
   /// Adds no new faults, repairs everything that is broken at once, and starts the nodes that are down.
   void heal();
+  /// Whether no file is damaged any more. `why`: which one is.
+  bool repaired(std::string& why);
   const std::map<std::string, int>& counts() const { return counts_; }
 
  private:
   void next();
   void strike();
-  bool on(const char* kind) const;
+  bool on(const char* kind) const { return kinds_ & fault_bit(kind); }
   void later(Duration in, std::function<void()> task);
   Duration some(Duration from, Duration to);
   int any_node();
@@ -42,6 +48,9 @@ class Nemesis {
   /// Cuts the power at the `change`-th change of the disk from now on, or after `limit`.
   void doom(int i, uint64_t change, Duration limit);
   void cut_links();
+  bool holds(int i, const TopicPartition& tp, Offset segment);
+  /// Damages a file of a replica, unless the last one is not repaired yet.
+  void rot(int i);
   /// Until `until`, cuts off each new leader of the quorum soon after its election.
   void hunt(MonoTime until);
   void power_again(int i, int times);
@@ -52,6 +61,15 @@ class Nemesis {
   SimCluster& cluster_;
   const uint32_t kinds_;
   bool healed_ = false;
+  struct Rotten {
+    int node;
+    TopicPartition tp;
+    Offset segment;
+    std::string path;
+    FilePos at;
+    uint8_t value;
+  };
+  std::optional<Rotten> rotten_;
   LeaderEpoch hunted_ = kNoLeaderEpoch;
   std::map<std::string, int> counts_;
 };

@@ -90,6 +90,7 @@ int32_t SimDisk::write_slices(Operation& operation) {
       operation.file->write(pos, slice);
     pos += slice.size();
   }
+  operation.file->modified = runtime_.node().wall();
   if (fails) operation.file->fail_sync(operation.file->sync_mark());
   runtime_.node().disk_changes();
   return fails ? -EIO : static_cast<int32_t>(bytes);
@@ -105,6 +106,32 @@ int32_t SimDisk::remove_now(const Operation& operation) {
   return 0;
 }
 
+namespace {
+
+int32_t copy_out(SimFs& fs, const SimFile& file, FilePos pos, Bytes into) {
+  if (fs.fail_reads > 0) return --fs.fail_reads, -EIO;
+  const auto& data = file.data();
+  if (pos >= data.size()) return 0;
+  const size_t n = std::min<size_t>(into.size(), data.size() - pos);
+  std::copy_n(data.begin() + static_cast<ptrdiff_t>(pos), n, into.begin());
+  return static_cast<int32_t>(n);
+}
+
+class SimFileReader final : public io::FileReader {
+ public:
+  SimFileReader(SimFs& fs, std::shared_ptr<SimFile> file) : fs_(fs), file_(std::move(file)) {}
+  Result<size_t> read(FilePos pos, Bytes into) override {
+    const int32_t n = copy_out(fs_, *file_, pos, into);
+    return n < 0 ? Result<size_t>(io::error_of_errno(n, "read")) : Result<size_t>(static_cast<size_t>(n));
+  }
+
+ private:
+  SimFs& fs_;
+  const std::shared_ptr<SimFile> file_;
+};
+
+}  // namespace
+
 int32_t SimDisk::carry_out(Operation& operation) {
   if (operation.kind == Kind::remove) return remove_now(operation);
   if (operation.kind == Kind::sync_dir) {
@@ -116,14 +143,8 @@ int32_t SimDisk::carry_out(Operation& operation) {
   }
   SimFile& file = *operation.file;
   switch (operation.kind) {
-    case Kind::read: {
-      if (fs().fail_reads > 0) return --fs().fail_reads, -EIO;
-      const auto& data = file.data();
-      if (operation.pos >= data.size()) return 0;
-      const size_t n = std::min<size_t>(operation.into.size(), data.size() - operation.pos);
-      std::copy_n(data.begin() + static_cast<ptrdiff_t>(operation.pos), n, operation.into.begin());
-      return static_cast<int32_t>(n);
-    }
+    case Kind::read:
+      return copy_out(fs(), file, operation.pos, operation.into);
     case Kind::write:
     case Kind::write_durable:
       return write_slices(operation);
@@ -234,17 +255,24 @@ Status SimDisk::truncate(io::FileId file, uint64_t size) {
   if (int32_t error = refuse(handle, Kind::write, 0, {})) return io::error_of_errno(error, "truncate");
   if (!fs().may_grow(*handle->file, size)) return io::error_of_errno(-ENOSPC, "truncate", handle->path);
   handle->file->truncate(size);
+  handle->file->modified = runtime_.node().wall();
   runtime_.node().disk_changes();
   return {};
 }
 
 Result<size_t> SimDisk::read_now(io::FileId file, FilePos pos, Bytes into) {
   Handle* handle = find(file);
-  if (int32_t error = refuse(handle, Kind::read, pos, {into})) return io::error_of_errno(error, "read");
+  if (!handle || handle->is_lock) return Error(ErrorCode::closed, "read");
   Operation operation{Kind::read, handle->file, pos, into, {}, 0, nullptr};
   const int32_t n = carry_out(operation);
   if (n < 0) return io::error_of_errno(n, "read", handle->path);
   return static_cast<size_t>(n);
+}
+
+Result<std::shared_ptr<io::FileReader>> SimDisk::reader(io::FileId file) {
+  Handle* handle = find(file);
+  if (!handle || handle->is_lock) return Error(ErrorCode::closed, "read");
+  return std::shared_ptr<io::FileReader>(std::make_shared<SimFileReader>(fs(), handle->file));
 }
 
 Status SimDisk::write_now(io::FileId file, FilePos pos, ConstBytes bytes) {

@@ -32,6 +32,7 @@ class SimDisk final : public io::Disk {
   Result<bool> is_in_place(io::FileId file) override;
   Status truncate(io::FileId file, uint64_t size) override;
   Result<size_t> read_now(io::FileId file, FilePos pos, Bytes into) override;
+  Result<std::shared_ptr<io::FileReader>> reader(io::FileId file) override;
   Status write_now(io::FileId file, FilePos pos, ConstBytes bytes) override;
   Status sync_now(io::FileId file) override;
   Result<std::vector<io::DirEntry>> list(const std::string& dir) override;

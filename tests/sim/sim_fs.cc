@@ -222,7 +222,8 @@ Result<std::vector<io::DirEntry>> SimFs::list(const std::string& raw) const {
        ++it) {
     const std::string name = it->first.substr(prefix.size());
     if (name.empty() || name.find('/') != std::string::npos) continue;
-    out.push_back({name, !it->second, it->second ? it->second->data().size() : 0});
+    out.push_back(
+        {name, !it->second, it->second ? it->second->data().size() : 0, it->second ? it->second->modified : 0});
   }
   return out;
 }

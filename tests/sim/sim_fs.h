@@ -31,6 +31,7 @@ class SimFile {
   /// Flips bits of one byte, on the platter too.
   void rot(FilePos pos, uint8_t mask);
   bool all_durable() const { return unsynced_.empty(); }
+  WallMillis modified = 0;  // by the node's clock
 
  private:
   struct Change {

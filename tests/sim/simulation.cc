@@ -39,6 +39,7 @@ class Simulation {
  public:
   Simulation(const SimulationOptions& options, uint32_t faults)
       : options_(options),
+        rots_(faults & fault_bit("rot")),
         world_(options.seed, profile_of(options.seed)),
         cluster_(world_, cluster_options()),
         ledger_(world_),
@@ -46,6 +47,7 @@ class Simulation {
         nemesis_(world_, cluster_, faults) {
     g_world = &world_;
     diag::set_sink(log_line);
+    ledger_.disks_rot = rots_;
   }
 
   ~Simulation() {
@@ -80,6 +82,13 @@ class Simulation {
     const uint64_t rings[] = {256 << 10, 512 << 10, 1 << 20, 4 << 20};
     o.journal_bytes = rings[world_.random().below(4)];
     if (world_.random().chance(1, 3)) o.quorum_fetch_bytes = 1;  // batch by batch
+    if (options_.seed % 2) o.config["weir.segments.direct"] = "true";
+    // Snapshots of the metadata after every few changes, or none.
+    if (options_.seed % 8 > 0)
+      o.config["metadata.log.max.record.bytes.between.snapshots"] = std::to_string(options_.seed % 8 * 500);
+    o.config["weir.scrub.bytes.per.second"] = rots_ ? "1000000" : "0";
+    o.config["weir.scrub.interval.ms"] = "3000";
+    o.config["log.segment.delete.delay.ms"] = options_.seed % 4 == 0 ? "3000" : "0";
     o.jobs = options_.job;
     return o;
   }
@@ -89,6 +98,7 @@ class Simulation {
   bool until(Duration limit, const std::function<bool()>& pred);
 
   const SimulationOptions options_;
+  const bool rots_;  // files, which the nodes must notice
   SimWorld world_;
   SimCluster cluster_;
   Ledger ledger_;
@@ -178,7 +188,8 @@ SimulationReport Simulation::run() {
     if (!until(kConvergeMax,
                [&] {
                  return ledger_.complete(why) && ledger_.group_caught_up("group", "t0", why) && admin_->settled(why) &&
-                        trimmer_->settled(why) && (!job_ || job_->fed()) && checkers_.converged(why);
+                        trimmer_->settled(why) && (!job_ || job_->fed()) && checkers_.converged(why) &&
+                        nemesis_.repaired(why);
                }) &&
         !world_.failed()) {
       world_.fail(

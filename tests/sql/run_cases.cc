@@ -13,7 +13,9 @@
 #include "processor/expr/text.h"
 #include "processor/job/job_core.h"
 #include "processor/job/scan_stage.h"
+#include "processor/plan/values.h"
 #include "processor/sink.h"
+#include "processor/source.h"
 #include "processor/sql/binder.h"
 
 namespace weir::processor {
@@ -110,15 +112,33 @@ constexpr Schedule kSchedules[] = {{"plain", 1000, false, 0},
                                    {"restarted before every batch", 9, true, 5},
                                    {"partitions interleaved at random", 3, false, 11, true}};
 
-/// What the leader of a partition gives the job's host for these batches.
-FetchedBatches scanned(const std::shared_ptr<const CompiledJob>& job, const JobCore& core, FetchedBatches batches) {
-  const ScanPlan* plan = core.scan_plan(batches.input);
-  if (!plan) return batches;
+/// Batches that the job's workers read by themselves.
+class Stored final : public StoredBatches {
+ public:
+  explicit Stored(Buffer bytes) : bytes_(std::move(bytes)) {}
+  size_t size() const override { return bytes_.size(); }
+  Status read(Bytes into) override {
+    std::copy_n(bytes_.data(), bytes_.size(), into.data());
+    return {};
+  }
+
+ private:
+  const Buffer bytes_;
+};
+
+/// What the leader of a partition gives the job's host for these batches (rows or groups), or their place in a file.
+FetchedBatches scanned(const std::shared_ptr<const CompiledJob>& job, const JobCore& core, FetchedBatches batches,
+                       SplitMix64& random) {
+  if (!core.scan_plan(batches.input)) return batches;
+  ScanPlan plan = *core.scan_plan(batches.input);
+  if (random.chance(1, 3)) plan.to_windows.clear();
+  if (random.chance(1, 3))
+    return {batches.input, batches.partition, {}, nullptr, false, std::make_shared<Stored>(batches.bytes)};
   const PartitionProgress& at = core.partitions(batches.input)[static_cast<size_t>(batches.partition)];
-  auto rows = ScanStage(job, static_cast<size_t>(batches.input), *plan)
+  auto rows = ScanStage(job, static_cast<size_t>(batches.input), plan)
                   .scan({batches.partition, at.next_offset, at.end_offset, {batches.bytes}});
   if (!rows) return batches;
-  CHECK(check_scanned_rows(*rows, *plan, at.next_offset).ok(), "rows that a leader has written");
+  CHECK(check_scanned_rows(*rows, plan, at.next_offset).ok(), "rows that a leader has written");
   return {batches.input, batches.partition, std::move(*rows), nullptr, true};
 }
 
@@ -127,10 +147,11 @@ Result<std::vector<OutputRow>> run(const CaseFile& file, const std::shared_ptr<c
                                    const Schedule& schedule) {
   auto core = std::make_unique<JobCore>(job);
   std::vector<const std::vector<Lines>*> logs;
-  static const std::vector<Lines> kEmpty(1);
+  static const std::vector<Lines> kEmpty(1), kOneRecord{{"{}"}};
   for (const InputPlan& input : job->inputs) {
     auto at = file.input.find(input.table.topic);
-    logs.push_back(at == file.input.end() ? &kEmpty : &at->second);
+    const bool values = input.table.topic == kValuesTopic;
+    logs.push_back(values ? &kOneRecord : at == file.input.end() ? &kEmpty : &at->second);
     std::vector<PartitionProgress> progress(logs.back()->size());
     for (size_t p = 0; p < progress.size(); ++p) progress[p].end_offset = static_cast<Offset>((*logs.back())[p].size());
     core->set_partitions(static_cast<int>(logs.size()) - 1, progress);
@@ -162,7 +183,7 @@ Result<std::vector<OutputRow>> run(const CaseFile& file, const std::shared_ptr<c
         for (size_t r = from; r < std::min(log.size(), from + rows); ++r)
           builder.append(0, std::nullopt, as_bytes(log[r]));
         FetchedBatches batches{static_cast<int>(i), static_cast<PartitionId>(p), builder.build()};
-        if (schedule.scanned && random.chance(1, 2)) batches = scanned(job, *core, std::move(batches));
+        if (schedule.scanned && random.chance(1, 2)) batches = scanned(job, *core, std::move(batches), random);
         TRY(core->add({std::move(batches)}));
         take();
       }

@@ -2,6 +2,7 @@
 """`weir` as its users type it, against a node of its own and against three that get killed."""
 import json
 import os
+import pathlib
 import pty
 import select
 import subprocess
@@ -299,7 +300,12 @@ def test_monitor():
         row = json.loads(weir.run("consume", "metrics_1m", "-n", 1))
         check({k: row[k] for k in ("metric", "request_count", "success_count", "error_count", "avg_response_time", "error_rate")},
               {"metric": "requests", "request_count": 2, "success_count": 1, "error_count": 1, "avg_response_time": 20.0, "error_rate": 0.5})
-        with open(os.path.join(folder, "requests.sql"), "a") as f:
+        file = pathlib.Path(folder, "requests.sql")
+        file.write_text(file.read_text().replace("INTERVAL '5' MINUTE", "INTERVAL '10' MINUTE"))
+        has(weir.run("monitor", "init", "--to", folder), "Job monitoring is running")
+        has(weir.run("monitor", "init", "--to", folder), "runs already")
+        has(weir.run("monitor", "init", "--to", os.path.join(top, "other"), code=1), "job monitoring runs another script")
+        with open(file, "a") as f:
             f.write("SELEC")
         has(weir.run("monitor", "init", "--to", folder, code=2), "requests.sql:", "SELEC")
 
@@ -307,7 +313,7 @@ def test_monitor():
 def test_jobs():
     """sql and job: a bounded job ends with its rows, an endless one is paused, fails, is resumed, dropped."""
     with Node() as weir:
-        weir.run("topic", "create", "events", "counts")
+        weir.run("topic", "create", "events", "counts", "rates")
         weir.run("produce", "events", stdin="".join(json.dumps({"ts": 1000 * s, "name": n}) + "\n" for s in range(10) for n in ("a", "b", "a")))
         out = weir.run("sql", "-e", COUNT, "--var", BOUNDED, "--name", "once", "--timeout", 60, timeout=90)
         has(out, "Job once has finished", "20 rows in counts")
@@ -315,6 +321,10 @@ def test_jobs():
         check(sorted((r["name"], r["n"]) for r in rows), [("a", 2)] * 10 + [("b", 1)] * 10)
         # A name whose job has finished is free again.
         has(weir.run("sql", "-e", COUNT, "--var", BOUNDED, "--name", "once", "--timeout", 60, timeout=90), "finished")
+
+        rates = "CREATE TABLE rates (c STRING, r DOUBLE) WITH ('connector' = 'kafka', 'topic' = 'rates', 'format' = 'json');"
+        has(weir.run("sql", "-e", rates + "INSERT INTO rates VALUES ('EUR', 1.1), ('USD', 1);", "--name", "once", "--timeout", 60, timeout=90), "2 rows in rates")
+        check([json.loads(line) for line in weir.run("consume", "rates", "-e").splitlines()], [{"c": "EUR", "r": 1.1}, {"c": "USD", "r": 1.0}])
 
         has(weir.run("sql", "-e", COUNT, "--var", "BOUND=", "--timeout", 60, timeout=90), "Job counts is running on node 1")
         has(weir.run("sql", "-e", COUNT, "--var", "BOUND=", code=1), "a job named counts is running", "weir job drop counts")

@@ -9,9 +9,10 @@ import { createInterface } from 'node:readline';
 /** DEMO_BINARY UI_DIR [SCREENSHOT_DIR]. Exit 77: no chromium here. */
 export const [demoBinary, uiDir, shots] = process.argv.slice(2);
 const require = createRequire(resolve(uiDir, 'package.json'));
-const chromiumPath = process.env.CHROMIUM ?? '/usr/bin/chromium';
+// The whole browser now and then stops drawing a page for good when its window is resized; the shell has no windows.
+const chromiumPath = process.env.CHROMIUM ?? '/usr/bin/chromium-headless-shell';
 if (!existsSync(chromiumPath)) {
-  console.log(`no ${chromiumPath}: apt-get install chromium`);
+  console.log(`no ${chromiumPath}: apt-get install chromium-headless-shell`);
   process.exit(77);
 }
 const { chromium } = require('playwright-core');
@@ -89,7 +90,10 @@ export async function violations(page) {
  */
 export const inspect = (page) =>
   page.evaluate(async () => {
-    await new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)));
+    await new Promise((done, reject) => {
+      requestAnimationFrame(() => requestAnimationFrame(done));
+      setTimeout(reject, 60_000, new Error('the browser has stopped drawing this page'));
+    });
     const { scrollWidth, clientWidth, scrollHeight } = document.documentElement;
     const texts = [];
     const kinds = new Set();

@@ -136,7 +136,7 @@ class DemoBackend final : public Backend {
     if (parameter("query") == "up(") return done(Error(ErrorCode::invalid_argument, "promql", "1:4: expected `)`"));
     done(demo_matrix());
   }
-  void alerts(AlertCall call, std::function<void(AlertReply)> done) override {
+  void alerts(AlertCall call, std::function<void(JsonReply)> done) override {
     std::lock_guard lock(mutex_);
     done(alerts_.answer(call, wall_ms()));
   }

@@ -35,10 +35,15 @@ class FakeBackend final : public Backend {
     if (command.name == "missing") return done(Error(ErrorCode::not_found, "test", "missing"));
     done(std::string("done"));
   }
-  void alerts(AlertCall call, std::function<void(AlertReply)> done) override {
+  void alerts(AlertCall call, std::function<void(JsonReply)> done) override {
     std::lock_guard lock(mutex);
     alert_calls.push_back(call.method + " " + call.path + " " + call.name + " " + call.body);
     done({200, "[]"});
+  }
+  void events(EventCall call, std::function<void(JsonReply)> done) override {
+    std::lock_guard lock(mutex);
+    event_calls.push_back(std::move(call));
+    done({201, "{}"});
   }
   void prometheus(PromRequest request, std::function<void(Result<std::string>)> done) override {
     std::lock_guard lock(mutex);
@@ -67,6 +72,7 @@ class FakeBackend final : public Backend {
   std::shared_ptr<SeriesSink> sink;
   std::vector<Command> commands;
   std::vector<std::string> alert_calls;  // "METHOD PATH FILE BODY"
+  std::vector<EventCall> event_calls;
   std::vector<PromRequest> prom_requests;
   Result<std::string> prom_result = std::string("[]");
   std::vector<MetricPush> pushes;

@@ -108,7 +108,9 @@ await test('the replication lens shows a node leave and come back', async () => 
 await test('a topic tells how many of its partitions have no leader', async () => {
   demo.say('hang 3');
   const page = await open(demo, '/topics?q=orders');
-  await page.waitForSelector('tbody >> text=/^2 no leader$/', { timeout: 15000 });
+  await page.waitForSelector('tbody >> text=/^2 no leader$/', {
+    timeout: 15000,
+  });
   demo.say('start 3');
   await page.close();
 });
@@ -233,6 +235,12 @@ await test('an alert is told on each page, and can be silenced', async () => {
   await page.getByText('Nothing is silenced.').waitFor();
   demo.say('alert over');
   await page.getByText('Nothing is firing').waitFor();
+  await page.getByText('DiskFull').first().waitFor();
+  await page.getByRole('button', { name: 'Test some' }).click();
+  await page.getByRole('button', { name: 'Test', exact: true }).click();
+  await page.getByText('One alert would have fired within').waitFor();
+  await page.click('nav a[href="/"]');
+  await page.waitForSelector('[data-chart="Error rate"] [aria-label*="ErrorsHigh > 5"]');
   await page.close();
 });
 await demo.stop();

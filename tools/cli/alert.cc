@@ -1,4 +1,5 @@
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
@@ -6,14 +7,17 @@
 #include <fmt/format.h>
 
 #include "broker/main/monitor/promql_expressions.h"
+#include "broker/main/monitor/result_series.h"
 #include "broker/main/monitor/telemetry.h"
 #include "processor/alert/backtest.h"
 #include "processor/alert/channels.h"
 #include "processor/alert/json_fields.h"
 #include "processor/series/metric_record.h"
 #include "processor/series/series_store.h"
+#include "processor/sql/binder.h"
 #include "tools/cli/alert_topic.h"
 #include "tools/cli/commands.h"
+#include "tools/cli/job_topic.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
@@ -74,26 +78,56 @@ Status change(const Args& args, const ApiCall& call, const std::string& said) {
   return {};
 }
 
+void show_problems(const AlertDesk& desk) {
+  for (const auto& group : desk.groups())
+    for (const auto& rule : group.rules)
+      if (!rule->problem.empty())
+        fmt::print("The rule `{}` cannot be evaluated, so its alerts stay as they are: {}\n", rule->state.rule().name,
+                   rule->problem);
+}
+
+/// `since_ms`: when it got into this state.
+void add_alert_row(Table& table, const processor::Labels& labels, const char* state, int64_t since_ms,
+                   const std::string& fingerprint, const std::string& why) {
+  table.add({std::string(label_value(labels, kAlertName)), std::string(label_value(labels, "severity")), state,
+             age(wall_now_ms() - since_ms), fingerprint, other_labels(labels), why});
+}
+
+void add_pending(Table& table, const AlertDesk& desk) {
+  for (const auto& group : desk.groups())
+    for (const auto& rule : group.rules)
+      for (const auto& [id, a] : rule->state.alerts())
+        if (a.phase == RuleAlert::Phase::pending)
+          add_alert_row(table, a.labels, "pending", a.active_ms, fingerprint_text(id), "");
+}
+
 Status show_alerts(const AlertDesk& desk) {
+  constexpr size_t kEndedMax = 10;
   const int64_t now = wall_now_ms();
-  Table table({"ALERT", "SEVERITY", "STATE", ">SINCE", "LABELS", "NOTIFICATIONS"});
+  Table table({"ALERT", "SEVERITY", "STATE", ">SINCE", "FINGERPRINT", "LABELS", "NOTIFICATIONS"});
+  std::vector<Notifier::Status> ended = desk.notifier().ended();
   for (const Notifier::Status& s : desk.notifier().status(now)) {
     const Alert& a = *s.alert;
-    const char* state = a.resolved(now) ? "resolved" : a.flapping ? "flapping" : "firing";
-    table.add({std::string(label(a.labels, kAlertName)), std::string(label(a.labels, "severity")), state,
-               age(now - a.starts_ms), other_labels(a.labels), s.why});
+    if (a.resolved(now))
+      ended.push_back(s);
+    else
+      add_alert_row(table, a.labels, a.flapping ? "flapping" : "firing", a.starts_ms, s.fingerprint, s.why);
   }
+  add_pending(table, desk);
+  std::sort(ended.begin(), ended.end(),
+            [](const auto& a, const auto& b) { return a.alert->ends_ms > b.alert->ends_ms; });
+  for (size_t i = 0; i < std::min(ended.size(), kEndedMax); ++i)
+    add_alert_row(table, ended[i].alert->labels, "resolved", ended[i].alert->ends_ms, ended[i].fingerprint,
+                  ended[i].why);
   if (!table.empty())
     table.print();
   else if (desk.files().empty())
     fmt::print("{}\n", runnable("There are no rules; `weir alert apply FILE` adds some."));
   else
     fmt::print("No alert is firing.\n");
-  for (const auto& group : desk.groups())
-    for (const auto& rule : group.rules)
-      if (!rule->problem.empty())
-        fmt::print("The rule `{}` cannot be evaluated, so its alerts stay as they are: {}\n", rule->state.rule().name,
-                   rule->problem);
+  if (ended.size() > kEndedMax)
+    fmt::print("{} more were resolved within a day; --json lists them.\n", ended.size() - kEndedMax);
+  show_problems(desk);
   return {};
 }
 
@@ -146,30 +180,50 @@ Status raise(const Args& args) {
                 runnable("The alert is raised. `weir alert ls` says who is notified."));
 }
 
-/// Reads the samples of a time from the topics of metrics. Returns the time of the first one.
+/// Calls `take(json, timestamp)` for the records that the topic has had since then. None if there is no such topic.
+template <class Take>
+Status read_since(client::Client& client, const std::string& name, int64_t from_ms, Take take) {
+  auto topic = client.topic(name, false);
+  if (!topic) return {};
+  for (size_t i = 0; i < (*topic)->partitions.size(); ++i) {
+    const TopicPartition tp{name, static_cast<PartitionId>(i)};
+    TRY_ASSIGN(auto start, client.list_offsets({tp}, from_ms));
+    TRY_ASSIGN(auto end, client.list_offsets({tp}, -1));
+    if (start[tp] < 0) continue;
+    client::Consumer consumer(client, {.partition_bytes_max = 8 << 20, .read_committed = false});
+    consumer.assign(tp, start[tp]);
+    while (consumer.positions().at(tp).next < end[tp]) {
+      auto count = consumer.poll([&](const TopicPartition&, const wire::RecordView& r) {
+        if (r.value) take(as_string(*r.value), r.timestamp);
+        return true;
+      });
+      if (!count) return count.error();
+    }
+  }
+  return {};
+}
+
+/// Reads the samples of a time from the topics of metrics and from the results of jobs. Returns the time of the first
+/// one.
 Result<int64_t> load_samples(const Args& args, int64_t from_ms, processor::SeriesStore& store) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   int64_t first = INT64_MAX;
-  for (const std::string& name : args.topics) {
-    auto topic = client.topic(name, false);
-    if (!topic) continue;
-    for (size_t i = 0; i < (*topic)->partitions.size(); ++i) {
-      const TopicPartition tp{name, static_cast<PartitionId>(i)};
-      TRY_ASSIGN(auto start, client.list_offsets({tp}, from_ms));
-      TRY_ASSIGN(auto end, client.list_offsets({tp}, -1));
-      if (start[tp] < 0) continue;
-      client::Consumer consumer(client, {.partition_bytes_max = 8 << 20, .read_committed = false});
-      consumer.assign(tp, start[tp]);
-      while (consumer.positions().at(tp).next < end[tp]) {
-        auto count = consumer.poll([&](const TopicPartition&, const wire::RecordView& r) {
-          if (!r.value) return true;
-          const auto record = processor::parse_metric_record(as_string(*r.value), r.timestamp);
-          if (record) store.append(record->labels, record->sample);
-          if (record) first = std::min(first, record->sample.time_ms);
-          return true;
-        });
-        if (!count) return count.error();
-      }
+  for (const std::string& name : args.topics)
+    TRY(read_since(client, name, from_ms, [&](std::string_view json, int64_t timestamp) {
+      const auto record = processor::parse_metric_record(json, timestamp);
+      if (record) store.append(record->labels, record->sample);
+      if (record) first = std::min(first, record->sample.time_ms);
+    }));
+  JobTopic jobs(client);
+  TRY(jobs.open(false));
+  for (const auto& [name, job] : jobs.definitions()) {
+    const auto compiled = processor::compile(job.sql);
+    if (!compiled) continue;  // a newer version wrote it
+    for (const main::ResultTable& table : main::ResultTable::of(*compiled)) {
+      if (std::find(args.topics.begin(), args.topics.end(), table.topic) != args.topics.end()) continue;
+      TRY(read_since(client, table.topic, from_ms, [&](std::string_view json, int64_t timestamp) {
+        first = std::min(first, table.add(store, json, timestamp).value_or(INT64_MAX));
+      }));
     }
   }
   if (first == INT64_MAX) return failed("There are no metrics of that time.", ErrorCode::not_found);
@@ -187,19 +241,20 @@ Status test(const Args& args) {
   const int64_t from = std::max(now - over, first);
   PromqlExpressions expressions;
   expressions.read_from(store);
-  const auto found = backtest(text, PromqlExpressions::check, from, now, expressions,
-                              [&store](const processor::Series& s) {
-                                for (const processor::Sample& sample : s.samples) store.append(s.labels, sample);
-                              });
+  auto found = Backtest::start(text, PromqlExpressions::check, from, now);
   if (!found) return failed(fmt::format("{}:{}", args.file, found.error().detail), found.code());
-  for (const std::string& problem : found->problems)
+  for (std::vector<processor::Series> recorded; found->step(expressions, recorded); recorded.clear())
+    for (const processor::Series& s : recorded)
+      for (const processor::Sample& sample : s.samples) store.append(s.labels, sample);
+  for (const std::string& problem : found->problems())
     fmt::print(stderr, "weir: a rule cannot be evaluated: {}\n", problem);
   Table table({"FIRED (UTC)", ">LASTED", "ALERT", "LABELS", "SUMMARY"});
-  for (const PastAlert& a : found->alerts)
+  for (const PastAlert& a : found->alerts())
     table.add({format_time(a.fired_ms), a.resolved_ms == 0 ? "until now" : age(a.resolved_ms - a.fired_ms),
-               std::string(label(a.labels, kAlertName)), other_labels(a.labels),
-               std::string(label(a.annotations, "summary"))});
-  fmt::print("{} alerts within {}.\n", found->alerts.size(), age(now - from));
+               std::string(label_value(a.labels, kAlertName)), other_labels(a.labels),
+               std::string(label_value(a.annotations, "summary"))});
+  const size_t count = found->alerts().size();
+  fmt::print("{} {} within {}.\n", count, count == 1 ? "alert" : "alerts", age(now - from));
   if (!table.empty()) table.print();
   return {};
 }
@@ -234,7 +289,7 @@ void add_alert(CLI::App& app, int& exit_code) {
     return change(*args, {"POST", "/v1/alerts/acknowledge/" + args->id, "", to_json(AlertRequest{.by = args->by})},
                   "The alert is acknowledged.");
   });
-  acknowledged->add_option("FINGERPRINT", args->id, "From `weir alert ls --json`")->required();
+  acknowledged->add_option("FINGERPRINT", args->id, "From `weir alert ls`")->required();
   acknowledged->add_option("--by", args->by, "Who");
   auto* tested = add(cmd, "test", "Say when the rules of a file would have fired", [args] { return test(*args); });
   tested->add_option("FILE", args->file, "A rule file")->required();

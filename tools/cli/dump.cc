@@ -180,7 +180,8 @@ Status dump_segment(ConstBytes file, const DumpOptions& options, void (*print)(s
 }
 
 void add_dump(CLI::App& app, int& exit_code) {
-  auto* cmd = app.add_subcommand("dump", "Print the batches and records of a segment file (*.log)");
+  auto* cmd = app.add_subcommand(
+      "dump", "Print the batches and records of a segment file (*.log) or a metadata snapshot (*.checkpoint)");
   struct Args {
     std::vector<std::string> files;
     DumpOptions options;
@@ -190,7 +191,7 @@ void add_dump(CLI::App& app, int& exit_code) {
   cmd->add_option("FILE", args->files, "One or more LOGDIR/TOPIC-PARTITION/*.log")->required();
   cmd->add_flag("--batches", args->batches_only, "Only the batches' headers");
   cmd->add_flag("--metadata", args->metadata,
-                "Values are records of __cluster_metadata (known by the folder's name too)");
+                "Values are records of __cluster_metadata (known by the file's name too)");
   cmd->add_flag("--json", args->options.json, "One JSON object for each batch and record");
   set_action(*cmd, exit_code, [args]() -> Status {
     for (const std::string& path : args->files) {
@@ -198,7 +199,8 @@ void add_dump(CLI::App& app, int& exit_code) {
       TRY(file.open(path));
       DumpOptions options = args->options;
       options.records = !args->batches_only;
-      options.metadata = args->metadata || path.find("__cluster_metadata-") != std::string::npos;
+      options.metadata = args->metadata || path.find("__cluster_metadata-") != std::string::npos ||
+                         path.ends_with(".checkpoint");
       if (args->files.size() > 1 && !options.json) fmt::print("{}\n", path);
       Status s = dump_segment(file.bytes(), options,
                               [](std::string_view text) { std::fwrite(text.data(), 1, text.size(), stdout); });

@@ -152,8 +152,8 @@ Status show(const Args& args) {
       inputs.print();
     }
     if (!s->outputs.empty()) {
-      Table outputs({"OUTPUT", ">ROWS", ">ACKNOWLEDGED"});
-      for (const auto& o : s->outputs) outputs.add({o.topic, shown(o.rows), shown(o.acknowledged)});
+      Table outputs({"OUTPUT", ">ROWS", ">ACKNOWLEDGED", ">REFUSED"});
+      for (const auto& o : s->outputs) outputs.add({o.topic, shown(o.rows), shown(o.acknowledged), shown(o.refused)});
       fmt::print("\n");
       outputs.print();
     }

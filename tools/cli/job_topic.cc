@@ -71,7 +71,8 @@ std::optional<JobStatus> JobStatus::parse(std::string_view json) {
     for (dom::element e : list) {
       dom::object i;
       if (e.get(i) == simdjson::SUCCESS)
-        s.outputs.push_back({text_of(i, "topic"), number_of(i, "rows"), number_of(i, "acknowledged")});
+        s.outputs.push_back(
+            {text_of(i, "topic"), number_of(i, "rows"), number_of(i, "acknowledged"), number_of(i, "refused")});
     }
   }
   if (s.id.empty() || s.state.empty()) return std::nullopt;

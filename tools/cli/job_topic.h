@@ -23,7 +23,7 @@ struct JobStatus {
   };
   struct Output {
     std::string topic;
-    std::optional<int64_t> rows, acknowledged;
+    std::optional<int64_t> rows, acknowledged, refused;
   };
   std::string id, state, error, waiting_for;
   int64_t attempt = 0;

@@ -3,6 +3,8 @@
 #include <chrono>
 
 #include "processor/job/first_progress.h"
+#include "processor/job/values_source.h"
+#include "processor/plan/values.h"
 
 namespace weir::cli {
 
@@ -26,11 +28,22 @@ LiveQuery::LiveQuery(client::Client& client, std::shared_ptr<const processor::Co
 
 Status LiveQuery::start() {
   for (size_t i = 0; i < inputs_.size(); ++i) TRY(begin(i));
+  for (size_t i = 0; i < inputs_.size(); ++i)
+    if (is_values(i)) TRY(core_.add_batches(static_cast<int>(i), 0, processor::values_record()));
   return core_.advance();
 }
 
+bool LiveQuery::is_values(size_t input) const { return job_->inputs[input].table.topic == processor::kValuesTopic; }
+
 Status LiveQuery::begin(size_t input) {
   const processor::Table& table = job_->inputs[input].table;
+  if (is_values(input)) {
+    processor::TopicBounds bounds;
+    bounds.partitions.push_back({0, 1, -1});
+    TRY_ASSIGN(std::vector<PartitionProgress> progress, processor::first_progress(table.source, bounds));
+    core_.set_partitions(static_cast<int>(input), progress);
+    return {};
+  }
   TRY_ASSIGN(auto partitions, client_.partitions_of(table.topic));
   TRY_ASSIGN(auto starts, client_.list_offsets(partitions, -2));
   TRY_ASSIGN(auto ends, client_.list_offsets(partitions, -1));

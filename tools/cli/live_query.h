@@ -30,6 +30,7 @@ class LiveQuery {
     client::Consumer consumer;
     std::vector<std::chrono::steady_clock::time_point> last_records;  // by partition
   };
+  bool is_values(size_t input) const;
   Status begin(size_t input);
   Status set_idle(size_t input);
 

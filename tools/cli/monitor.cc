@@ -32,39 +32,57 @@ std::string bootstrap_text(const client::Client& client) {
   return out;
 }
 
-/// The script as it stands in the directory; written there if it is not.
+/// The script as it stands in the file; the usual one if there is no file.
 Result<std::string> script_of(const Args& args, const client::Client& client, const std::filesystem::path& file) {
-  if (std::ifstream in(file); in) {
-    if (args.topic_given)
-      return usage(fmt::format("{} exists already, and names the topic that it reads; change it there", file.string()));
-    return std::string(std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>());
-  }
-  TRY_ASSIGN(std::string script, processor::substitute_variables(
-                                     kRequestsSql, {{"TOPIC", args.topic}, {"BOOTSTRAP", bootstrap_text(client)}}));
+  std::ifstream in(file);
+  if (!in)
+    return processor::substitute_variables(kRequestsSql,
+                                           {{"TOPIC", args.topic}, {"BOOTSTRAP", bootstrap_text(client)}});
+  if (args.topic_given)
+    return usage(fmt::format("{} exists already, and names the topic that it reads; change it there", file.string()));
+  return std::string(std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>());
+}
+
+Status write_script(const std::string& script, const std::filesystem::path& file) {
   std::error_code ignored;  // the stream tells whether it worked
   std::filesystem::create_directories(file.parent_path(), ignored);
   std::ofstream out(file);
   out << script;
   if (!out.flush()) return usage(fmt::format("{} cannot be written; --to names another directory", file.string()));
   fmt::print("{} is written. Edit it as you like.\n", file.string());
-  return script;
+  return {};
 }
 
-Result<bool> runs_already(client::Client& client, const std::string& name, const std::string& script) {
+/// Ends the job if it runs an older version of the script. `edited`: whether the script comes from a file, where
+/// somebody has changed it. Otherwise it may be the job that has been edited, elsewhere. Returns whether the job runs
+/// this script already.
+Result<bool> make_way(client::Client& client, const std::string& name, const std::string& script, bool edited) {
   JobTopic jobs(client);
   TRY(jobs.open(false));
   const JobDefinition* job = jobs.definition(name);
   const JobStatus* status = job ? jobs.status(*job) : nullptr;
-  return job && job->sql == script && !(status && status->state == "failed");
+  if (!job || (status && status->state == "failed")) return false;
+  if (job->sql == script) return true;
+  if (!edited)
+    return failed(fmt::format("job {0} runs another script; name its directory with --to, or end it with "
+                              "`weir job drop {0}`",
+                              name),
+                  ErrorCode::already_exists);
+  TRY(jobs.drop(name));
+  fmt::print(stderr, "Job {} is replaced. The new one reads all records that its topic still has.\n", name);
+  return false;
 }
 
 Status init(const Args& args) {
   TRY_ASSIGN(client::Client client, connect(args.submit.cluster));
   const std::filesystem::path file = std::filesystem::path(args.dir) / "requests.sql";
+  std::error_code ignored;
+  const bool edited = std::filesystem::exists(file, ignored);
   TRY_ASSIGN(const std::string script, script_of(args, client, file));
   auto plan = processor::compile(script);
   if (!plan) return usage(sql_report(plan.error(), script, file.string()));
-  TRY_ASSIGN(const bool runs, runs_already(client, plan->name, script));
+  TRY_ASSIGN(const bool runs, make_way(client, plan->name, script, edited));
+  if (!edited) TRY(write_script(script, file));
   if (runs) {
     fmt::print("Job {} runs already.\n", plan->name);
     return {};

@@ -10,8 +10,9 @@ constexpr std::string_view kStart = "`weir ", kPlaceholder = " --dir DIR";
 
 /// The commands that take -b and --dir.
 bool talks_to_cluster(std::string_view command) {
-  constexpr std::array<std::string_view, 12> kNames = {"topic", "group", "config",  "quorum",  "elect", "info",
-                                                       "sql",   "job",   "produce", "consume", "bench", "monitor"};
+  constexpr std::array<std::string_view, 13> kNames = {"topic", "group",   "config", "quorum",  "elect",
+                                                       "info",  "sql",     "job",    "produce", "consume",
+                                                       "bench", "monitor", "alert"};
   return std::find(kNames.begin(), kNames.end(), command.substr(0, command.find(' '))) != kNames.end();
 }
 

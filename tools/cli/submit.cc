@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/util/uuid.h"
+#include "processor/plan/values.h"
 #include "tools/cli/job_topic.h"
 #include "tools/cli/next_command.h"
 #include "tools/cluster/shell_word.h"
@@ -137,6 +138,7 @@ Status submit_job(const SubmitOptions& options, const std::string& script, const
     }
   }
   for (const auto& input : plan.inputs) {
+    if (input.table.topic == processor::kValuesTopic) continue;
     auto topic = client.topic(input.table.topic);
     if (topic || topic.code() != ErrorCode::unknown_topic_or_partition) continue;
     fmt::print(stderr, "weir: there is no topic {} yet; the job waits for it ({}){}\n", input.table.topic,

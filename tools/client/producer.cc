@@ -8,10 +8,9 @@ namespace weir::client {
 
 Result<PartitionId> Producer::partition_for(const std::string& topic, const std::optional<std::string>& key) {
   TRY_ASSIGN(const TopicMetadata* t, client_.topic(topic));
-  auto count = static_cast<uint32_t>(t->partitions.size());
+  const size_t count = t->partitions.size();
   if (count == 0) return Error(ErrorCode::leader_not_available, "client", topic);
-  uint32_t h = key ? murmur2(as_bytes(*key)) & 0x7fffffff : turn_++;
-  return static_cast<PartitionId>(h % count);
+  return static_cast<PartitionId>(key ? partition_of_key(as_bytes(*key), count) : turn_++ % count);
 }
 
 Status Producer::init() {

@@ -118,6 +118,9 @@ int32_t PosixDisk::carry_out(Operation& op) {
     if (n < 0) return -errno;
     if (n == 0) break;  // end of file
     total += static_cast<int32_t>(n);
+    if (op.kind == Kind::read && static_cast<size_t>(n) < first.iov_len &&
+        at_end_of_file(op.pos + static_cast<FilePos>(total)))
+      break;
     while (n > 0) {
       iovec& slice = op.slices[at];
       const size_t part = std::min(static_cast<size_t>(n), slice.iov_len);

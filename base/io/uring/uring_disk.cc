@@ -81,7 +81,9 @@ void UringDisk::ended(UringOp* op, int32_t result) {
     op->dsync_by_hand = true;
     return ring_.push(op);
   }
-  if (result > 0 && !op->advance(static_cast<size_t>(result))) return ring_.push(op);
+  if (result > 0 && !op->advance(static_cast<size_t>(result)) &&
+      !(op->kind == Kind::read && at_end_of_file(op->pos + static_cast<FilePos>(op->total))))
+    return ring_.push(op);
   if (result >= 0 && op->dsync_by_hand && op->kind == Kind::write) {
     op->kind = Kind::sync;
     return ring_.push(op);

@@ -1,8 +1,11 @@
 // The codecs of our own APIs.
 #include "base/wire/codec_impl.h"
+#include "base/wire/messages/weir_events.h"
 #include "base/wire/messages/weir_node_view.h"
 #include "base/wire/messages/weir_scan.h"
 
+WEIR_WIRE_INSTANTIATE(weir::wire::WeirEventsRequest)
+WEIR_WIRE_INSTANTIATE(weir::wire::WeirEventsResponse)
 WEIR_WIRE_INSTANTIATE(weir::wire::WeirNodeViewRequest)
 WEIR_WIRE_INSTANTIATE(weir::wire::WeirNodeViewResponse)
 WEIR_WIRE_INSTANTIATE(weir::wire::WeirScanRequest)

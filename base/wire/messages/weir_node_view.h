@@ -55,6 +55,7 @@ struct WeirNodeViewResponse {
     double bytes_out_rate = -1;
     std::vector<ReplicaState> replicas;
     bool damaged = false;  // of this node's replica
+    int32_t damages = 0;   // how often it was found to be damaged since the node started
     bool operator==(const PartitionState&) const = default;
     template <class V>
     void fields(V& v) {
@@ -72,6 +73,7 @@ struct WeirNodeViewResponse {
       v.field("BytesOutRate", bytes_out_rate);
       v.field("Replicas", replicas);
       v.field("Damaged", damaged, always().tagged(0));
+      v.field("Damages", damages, always().tagged(1));
     }
   };
 

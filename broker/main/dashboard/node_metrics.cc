@@ -36,6 +36,11 @@ void add_storage(Exposition& out, broker::Node& node) {
   out.add(Metric::tail_cache, static_cast<int64_t>(s.logs.tail_cache_used()));
   if (const std::string dir = log_dir_of(s.config); !dir.empty())
     if (auto free = s.runtime.disk().free_bytes(dir)) out.add(Metric::disk_free, static_cast<int64_t>(*free));
+  const log::ScrubCounts scrubbed = s.logs.scrubbed();
+  out.add(Metric::scrubbed, static_cast<int64_t>(scrubbed.bytes));
+  out.add(Metric::scrub_rounds, static_cast<int64_t>(scrubbed.rounds));
+  out.add(Metric::scrub_damaged_segments, static_cast<int64_t>(scrubbed.damaged));
+  out.add(Metric::scrub_renewed_indexes, static_cast<int64_t>(scrubbed.indexes));
   out.add(Metric::storage_writable, int64_t{node.storage_problem() == broker::StorageProblem::none});
 }
 
@@ -103,6 +108,7 @@ void add_jobs(Exposition& out, const web::JobsView& jobs, BrokerId self) {
     add(Metric::job_rows_out, job.rows_out);
     add(Metric::job_late_rows, job.late_rows);
     add(Metric::job_skipped, job.dropped_rows);
+    add(Metric::job_refused_rows, job.refused_rows);
     add(Metric::job_lag, job.lag);
     if (job.lag_ms) out.add(Metric::job_lag_time, static_cast<double>(*job.lag_ms) / 1000, {job.name});
     add(Metric::job_state_size, job.state_bytes);
@@ -118,10 +124,21 @@ void add_series(Exposition& out, const processor::SeriesUsage& series) {
     out.add(Metric::samples, static_cast<int64_t>(series.samples[i]), {processor::kSampleOutcomes[i]});
 }
 
+void add_alerts(Exposition& out, const AlertFigures& alerts) {
+  if (!alerts.evaluates) return;
+  out.add(Metric::alerts, alerts.pending, {"pending"});
+  out.add(Metric::alerts, alerts.firing, {"firing"});
+  out.add(Metric::broken_rules, alerts.broken_rules);
+  for (const auto& [receiver, count] : alerts.notifications) {
+    out.add(Metric::notifications, count.delivered, {receiver, "delivered"});
+    out.add(Metric::notifications, count.failed, {receiver, "failed"});
+  }
+}
+
 }  // namespace
 
 std::string node_metrics(broker::Node& node, const web::GroupsView& groups, const web::JobsView& jobs,
-                         const processor::SeriesUsage& series, MonoTime started) {
+                         const processor::SeriesUsage& series, const AlertFigures& alerts, MonoTime started) {
   Exposition out;
   add_process(out, node, started);
   add_clients(out, node);
@@ -131,6 +148,7 @@ std::string node_metrics(broker::Node& node, const web::GroupsView& groups, cons
   add_groups(out, groups, node.services().node_id());
   add_jobs(out, jobs, node.services().node_id());
   add_series(out, series);
+  add_alerts(out, alerts);
   return out.text();
 }
 

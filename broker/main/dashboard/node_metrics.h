@@ -1,6 +1,7 @@
 #pragma once
 #include <string>
 
+#include "broker/main/monitor/alert_figures.h"
 #include "broker/node.h"
 #include "processor/series/series_store.h"
 #include "web/backend.h"
@@ -10,6 +11,6 @@ namespace weir::main {
 /// What /metrics of this node says (base/metrics/metrics.def). The views are those of the whole cluster; only what this
 /// node answers for is taken from them. `started`: when the node was started.
 std::string node_metrics(broker::Node& node, const web::GroupsView& groups, const web::JobsView& jobs,
-                         const processor::SeriesUsage& series, MonoTime started);
+                         const processor::SeriesUsage& series, const AlertFigures& alerts, MonoTime started);
 
 }  // namespace weir::main

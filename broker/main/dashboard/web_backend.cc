@@ -11,6 +11,7 @@
 #include "broker/group/group_coordinator.h"
 #include "broker/main/dashboard/node_metrics.h"
 #include "broker/main/dashboard/process_usage.h"
+#include "broker/main/events/event_api.h"
 #include "broker/main/jobs/job_host.h"
 #include "broker/main/monitor/alert_host.h"
 #include "broker/main/monitor/monitoring.h"
@@ -80,7 +81,11 @@ void WebBackend::prometheus(web::PromRequest request, std::function<void(Result<
   queries_->handle(std::move(request), std::move(done));
 }
 
-void WebBackend::alerts(web::AlertCall call, std::function<void(web::AlertReply)> done) {
+void WebBackend::events(web::EventCall call, std::function<void(web::JsonReply)> done) {
+  event_api_->call(std::move(call), std::move(done));
+}
+
+void WebBackend::alerts(web::AlertCall call, std::function<void(web::JsonReply)> done) {
   alerts_->call({std::move(call.method), std::move(call.path), std::move(call.name), std::move(call.body)},
                 [done = std::move(done)](processor::alert::ApiReply reply) {
                   done({reply.status, std::move(reply.json)});
@@ -126,7 +131,7 @@ void WebBackend::poll_jobs(web::ViewCallback<web::JobsView> done) {
 void WebBackend::metrics(std::function<void(std::string)> done) {
   runtime_.post([this, done = std::move(done)] {
     auto page = [this, done](const web::GroupsView& groups) {
-      done(node_metrics(node_, groups, jobs_.view(), monitoring_->monitor().usage(), started_));
+      done(node_metrics(node_, groups, jobs_.view(), monitoring_->monitor().usage(), alerts_->figures(), started_));
     };
     // Only the lag of groups depends on what other nodes know.
     node_.services().groups.view().empty() ? page({}) : look_at_groups(page);
@@ -204,6 +209,17 @@ void WebBackend::note_partition(const TopicPartition& tp, const replication::Par
   }
 }
 
+void WebBackend::note_damages(BrokerId node, const NodeState& state) {
+  for (const auto& p : state.partitions) {
+    const TopicPartition tp{p.topic, p.partition};
+    if (p.damages == 0 && !damages_.contains({node, tp})) continue;
+    const int32_t told = std::exchange(damages_[{node, tp}], p.damages);
+    if (p.damages <= told) continue;  // fewer: the node was started again
+    events_.add_partition(runtime_.wall_now(), web::EventKind::replica_damaged,
+                          fmt::format("records were damaged on the disk of node {}", node), tp);
+  }
+}
+
 void WebBackend::note_jobs() {
   runtime_.arm_in(jobs_timer_, kJobsTick);
   web::JobsView view = jobs_.view();
@@ -266,6 +282,7 @@ WebBackend::NodeState WebBackend::local_state() {
     out.partition = partition->tp().partition;
     out.leads = pv.leads;
     out.damaged = pv.damaged;
+    out.damages = pv.damages;
     out.leader_epoch = pv.leader_epoch;
     out.log_start = pv.log_start;
     out.high_watermark = partition->high_watermark_known() ? pv.high_watermark : kNoOffset;
@@ -319,6 +336,7 @@ void WebBackend::gather(std::function<void()> then) {
   bool first = gathered_at_.ns == 0 || now - gathered_at_ > kStateKept;
   gathered_at_ = now;
   states_[s.node_id()] = {local_state(), now};
+  note_damages(s.node_id(), states_[s.node_id()].state);
   std::erase_if(contacts_, [&](const auto& e) { return !s.image().alive(e.first); });
   answers_due_ = 1;
   for (const auto& [id, broker] : s.image().brokers) {
@@ -338,6 +356,7 @@ void WebBackend::ask(BrokerId id, bool wait, Duration timeout) {
                                  contact.asked = false;
                                  if (state && state->error_code == 0) {
                                    contact.silent_since.reset();
+                                   note_damages(id, *state);
                                    states_[id] = {std::move(*state), runtime_.now()};
                                  } else if (!contact.silent_since) {
                                    // Without earlier states, the longer timeout of the first request is added.
@@ -473,9 +492,11 @@ web::ClusterView WebBackend::cluster_view() {
       if (state.produce_p99_us >= 0) n.produce_p99_ms = static_cast<double>(state.produce_p99_us) / 1000;
       if (state.sync_p99_us >= 0) n.sync_p99_ms = static_cast<double>(state.sync_p99_us) / 1000;
       if (!state.storage_problem.empty()) n.storage_problem = state.storage_problem;
-      n.damaged_replicas = 0;
+      n.damaged_replicas = n.sole_damaged = 0;
       for (const auto& p : state.partitions) {
         *n.damaged_replicas += p.damaged;
+        if (const auto* known = p.damaged ? image.partition({p.topic, p.partition}) : nullptr)
+          *n.sole_damaged += known->isr == std::vector<BrokerId>{id};
         if (p.bytes_out_rate >= 0) n.bytes_out_rate = n.bytes_out_rate.value_or(0) + p.bytes_out_rate;
         if (p.leads && p.bytes_in_rate >= 0) n.bytes_in_rate = n.bytes_in_rate.value_or(0) + p.bytes_in_rate;
       }

@@ -16,6 +16,7 @@
 namespace weir::main {
 
 class AlertHost;
+class EventApi;
 class JobHost;
 class Monitoring;
 class QueryApi;
@@ -32,6 +33,7 @@ class WebBackend final : public web::Backend, public replication::MetadataListen
   void set_monitoring(Monitoring& monitoring) { monitoring_ = &monitoring; }
   void set_queries(QueryApi& queries) { queries_ = &queries; }
   void set_alerts(AlertHost& alerts) { alerts_ = &alerts; }
+  void set_events(EventApi& events) { event_api_ = &events; }
 
   bool ready() override { return ready_; }
   void metrics(std::function<void(std::string)> done) override;
@@ -43,7 +45,8 @@ class WebBackend final : public web::Backend, public replication::MetadataListen
   void command(web::Command command, std::function<void(Result<std::string>)> done) override;
   void push_metrics(web::MetricPush push, std::function<void(Result<size_t>)> done) override;
   void prometheus(web::PromRequest request, std::function<void(Result<std::string>)> done) override;
-  void alerts(web::AlertCall call, std::function<void(web::AlertReply)> done) override;
+  void alerts(web::AlertCall call, std::function<void(web::JsonReply)> done) override;
+  void events(web::EventCall call, std::function<void(web::JsonReply)> done) override;
 
   void on_metadata(const replication::ImagePtr& image, const replication::MetadataDelta& delta) override;
 
@@ -70,6 +73,8 @@ class WebBackend final : public web::Backend, public replication::MetadataListen
   void note_changes(const replication::MetadataImage& before, const replication::MetadataImage& after);
   void note_partition(const TopicPartition& tp, const replication::PartitionImage& was,
                       const replication::PartitionImage& is);
+  /// Damaged records are repaired within moments, so nodes count how often they found any.
+  void note_damages(BrokerId node, const NodeState& state);
   /// Jobs change without a change of metadata, so they are checked every second.
   void note_jobs();
   void event(web::EventKind kind, std::string text, std::optional<std::string> topic = {},
@@ -81,6 +86,7 @@ class WebBackend final : public web::Backend, public replication::MetadataListen
   Monitoring* monitoring_ = nullptr;
   QueryApi* queries_ = nullptr;
   AlertHost* alerts_ = nullptr;
+  EventApi* event_api_ = nullptr;
   std::atomic<bool> ready_{false};
   std::string http_url_;
   MonoTime started_;
@@ -97,6 +103,7 @@ class WebBackend final : public web::Backend, public replication::MetadataListen
     MonoTime at;
   };
   std::map<BrokerId, Heard> states_;
+  std::map<std::pair<BrokerId, TopicPartition>, int32_t> damages_;  // that events were made of
   struct Contact {
     bool asked = false;  // a request is in flight
     std::optional<MonoTime> silent_since;

@@ -1,14 +1,17 @@
 #include "broker/main/jobs/job_bridge.h"
 
 #include <algorithm>
+#include <atomic>
 #include <charconv>
 #include <deque>
+#include <iterator>
 
 #include "base/util/check.h"
 #include "base/wire/record_batch.h"
 #include "broker/main/jobs/faults.h"
 #include "broker/topic_creator.h"
 #include "log/producer_fence.h"
+#include "processor/job/scanned_rows.h"
 
 namespace weir::main {
 namespace {
@@ -113,6 +116,38 @@ void read_batches(const BridgeEnds& ends, const PartitionClient::Target& target,
   });
 }
 
+bool is_compressed(ConstBytes batches) {
+  const auto first = wire::BatchIterator(batches).next();
+  return first && first->compression() != wire::Compression::none;
+}
+
+/// Batches in a segment of this node.
+class StoredPart final : public processor::StoredBatches {
+ public:
+  /// `compressed` will tell whether they are.
+  StoredPart(const BridgeEnds& ends, const PartitionClient::Target& target, Offset from, log::StoredBatches batches,
+             std::shared_ptr<std::atomic<bool>> compressed)
+      : ends_(ends), target_(target), from_(from), batches_(std::move(batches)), compressed_(std::move(compressed)) {}
+  size_t size() const override { return batches_.size; }
+  Status read(Bytes into) override {
+    const Status read = log::read_stored(batches_, into);
+    if (read)
+      *compressed_ = is_compressed(into);
+    else  // The log reads them once more, to find out whether they are damaged. If so, another replica may take over.
+      on_shard(ends_, [ends = ends_, target = target_, from = from_, size = batches_.size] {
+        ends.partitions.read(target, from, size, [](const Result<PartitionClient::Batches>&) {});
+      });
+    return read;
+  }
+
+ private:
+  const BridgeEnds ends_;
+  const PartitionClient::Target target_;
+  const Offset from_;
+  const log::StoredBatches batches_;
+  const std::shared_ptr<std::atomic<bool>> compressed_;
+};
+
 }  // namespace
 
 /// Has leaders read the records where there are many at a time, and reads them here when a leader refuses. The more
@@ -125,7 +160,7 @@ class BridgeSource::Scans : public std::enable_shared_from_this<Scans> {
     Partition& partition = partitions_[{scan.input, target.tp.partition}];
     if (partition.reads_left > 0 || partition.has_little) {
       partition.reads_left = std::max(0, partition.reads_left - 1);
-      return read_here(partition, target, from, bytes_max, std::move(back));
+      return read_here(partition, scan, target, from, bytes_max, std::move(back));
     }
     wire::WeirScanRequest::Scan asked;
     asked.job_id = job_.id;
@@ -137,35 +172,64 @@ class BridgeSource::Scans : public std::enable_shared_from_this<Scans> {
     asked.from = from;
     asked.end_offset = scan.end_offset;
     asked.max_bytes = static_cast<int32_t>(bytes_max);
-    job_.leaders->scan(std::move(asked), [self = shared_from_this(), &partition, target, from, bytes_max,
+    job_.leaders->scan(std::move(asked), [self = shared_from_this(), &partition, scan, target, from, bytes_max,
                                           back = std::move(back)](std::optional<JobScanClient::Rows> rows) {
       if (rows && !rows->bytes.empty()) {
         partition = {};
-        partition.has_little = rows->bytes.size() < self->job_.bytes_min / kSmaller;
+        partition.has_little = self->is_little(rows->bytes);
         return back(Batches{{}, rows->high_watermark, rows->log_start_offset, {}, std::move(rows->bytes), rows->node});
       }
       partition.refusals = std::min(partition.refusals + 1, kRefusalsMax);
       partition.reads_left = (1 << partition.refusals) - 1;
-      self->read_here(partition, target, from, bytes_max, back);
+      self->read_here(partition, scan, target, from, bytes_max, back);
     });
   }
 
  private:
   static constexpr int kRefusalsMax = 6;
-  static constexpr size_t kSmaller = 8;  // rows need about so many times fewer bytes than their records
+  static constexpr size_t kRecordBytes = 100;  // about
   struct Partition {
     int refusals = 0;         // in a row
     int reads_left = 0;       // to be done here before the leader is asked again
     bool has_little = false;  // the last read brought few records
+    // Compressed records are decompressed once for all jobs, so they are read through PartitionClient.
+    std::shared_ptr<std::atomic<bool>> compressed = std::make_shared<std::atomic<bool>>(false);
   };
 
-  void read_here(Partition& partition, const PartitionClient::Target& target, Offset from, size_t bytes_max,
-                 FetchBack back) {
+  /// Whether the leader had few records to read. The size of its message does not tell: WHERE may have dropped most
+  /// rows, and groups need the same for any number of records.
+  bool is_little(ConstBytes scanned) const {
+    if (scanned.size() < processor::kScannedHeaderBytes) return false;  // the job will refuse it
+    const processor::ScannedRange range = processor::scanned_range(scanned);
+    return static_cast<uint64_t>(range.end) - static_cast<uint64_t>(range.from) < job_.bytes_min / kRecordBytes;
+  }
+
+  void read_here(Partition& partition, const Scan& scan, const PartitionClient::Target& target, Offset from,
+                 size_t bytes_max, FetchBack back) {
+    if (!*partition.compressed && give_stored(partition, scan, target, from, bytes_max, back)) return;
     read_batches(ends_, target, from, bytes_max,
                  [self = shared_from_this(), &partition, back = std::move(back)](Result<Batches> read) {
-                   if (read) partition.has_little = chain_size(read->buffers) < self->job_.bytes_min;
+                   if (read) {
+                     partition.has_little = chain_size(read->buffers) < self->job_.bytes_min;
+                     *partition.compressed = !read->buffers.empty() && is_compressed(read->buffers.front());
+                   }
                    back(std::move(read));
                  });
+  }
+
+  /// Lets the job read the records from their file. False if they are not there.
+  bool give_stored(const Partition& partition, const Scan& scan, const PartitionClient::Target& target, Offset from,
+                   size_t bytes_max, const FetchBack& back) {
+    auto stored = ends_.partitions.locate(target, from, scan.end_offset < 0 ? INT64_MAX : scan.end_offset, bytes_max);
+    if (stored.parts.empty()) return false;
+    Batches out{{}, stored.high_watermark, stored.log_start_offset};
+    for (log::StoredBatches& part : stored.parts) {
+      out.stored_next = part.next_offset;
+      out.stored.push_back(std::make_shared<StoredPart>(ends_, target, from, std::move(part), partition.compressed));
+      from = out.stored_next;
+    }
+    back(std::move(out));
+    return true;
   }
 
   const BridgeEnds ends_;
@@ -194,14 +258,25 @@ void BridgeSource::scan(const Scan& scan, const std::string& topic, const Uuid& 
 
 namespace {
 
-std::string window_text(const processor::SinkRow& row) {
-  return std::to_string(row.window_end_ms) + "/" + std::to_string(row.key_hash);
+template <class Number>
+void append_number(std::string& out, Number number) {
+  char digits[24];
+  out.append(digits, std::to_chars(digits, std::end(digits), number).ptr);
 }
 
-std::string sequence_text(const processor::SinkRow& row) {
-  std::string out = std::to_string(row.sequence);
-  if (row.lane != -1) out += "/" + std::to_string(row.lane);
-  return out;
+void set_window_text(std::string& out, const processor::SinkRow& row) {
+  out.clear();
+  append_number(out, row.window_end_ms);
+  out += '/';
+  append_number(out, row.key_hash);
+}
+
+void set_sequence_text(std::string& out, const processor::SinkRow& row) {
+  out.clear();
+  append_number(out, row.sequence);
+  if (row.lane == -1) return;
+  out += '/';
+  append_number(out, row.lane);
 }
 
 void parse_sequence(std::string_view text, int64_t& sequence, int64_t& lane) {
@@ -285,6 +360,7 @@ class BridgeSink::Writer : public std::enable_shared_from_this<Writer> {
     std::string header;
     std::vector<processor::SinkRow> rows;
     std::function<void(Result<Offset>)> done;
+    size_t sent = 0;  // of the rows
   };
 
   struct Taken {
@@ -364,12 +440,13 @@ class BridgeSink::Writer : public std::enable_shared_from_this<Writer> {
     };
     std::vector<Part> parts;
     std::vector<wire::RecordHeaderView> headers;
+    std::string sequence, window;
     while (!lane.waiting.empty() && builder.size_in_bytes() < kBatchBytesMax) {
       Request& r = lane.waiting.front();
-      size_t taken = 0;
-      for (const auto& row : r.rows) {
-        if (builder.size_in_bytes() >= kBatchBytesMax) break;
-        std::string sequence = sequence_text(row), window = window_text(row);
+      for (; r.sent < r.rows.size() && builder.size_in_bytes() < kBatchBytesMax; ++r.sent) {
+        const processor::SinkRow& row = r.rows[r.sent];
+        set_sequence_text(sequence, row);
+        set_window_text(window, row);
         headers = {{processor::kJobHeader, as_bytes(r.header)},
                    {processor::kSequenceHeader, as_bytes(sequence)},
                    {processor::kWindowHeader, as_bytes(window)}};
@@ -377,12 +454,8 @@ class BridgeSink::Writer : public std::enable_shared_from_this<Writer> {
           headers.push_back({h.key, h.value ? std::optional(as_bytes(*h.value)) : std::nullopt});
         builder.append(now, row.key ? std::optional(as_bytes(*row.key)) : std::nullopt,
                        row.deletes ? std::nullopt : std::optional(as_bytes(row.value)), headers);
-        ++taken;
       }
-      if (taken < r.rows.size()) {
-        r.rows.erase(r.rows.begin(), r.rows.begin() + static_cast<ptrdiff_t>(taken));
-        break;
-      }
+      if (r.sent < r.rows.size()) break;
       parts.push_back({std::move(r.done), builder.count()});
       lane.waiting.pop_front();
     }

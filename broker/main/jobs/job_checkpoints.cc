@@ -41,17 +41,24 @@ void JobCheckpoints::forget_parts(const std::string& job_id) {
   if (auto it = checkpoints_.find(job_id); it != checkpoints_.end()) need(it->second);
   for (const auto& [name, savepoint] : savepoints_)
     if (savepoint.job_id == job_id) need(as_bytes(savepoint.checkpoint));
-  for (auto it = parts_.lower_bound({job_id, 0}); it != parts_.end() && it->first.job_id == job_id;)
-    it = needed.contains(it->first.part) ? std::next(it) : parts_.erase(it);
+  const bool dropped = !checkpoints_.contains(job_id);
+  for (auto it = parts_.lower_bound({job_id, 0}); it != parts_.end() && it->first.job_id == job_id;) {
+    if (needed.contains(it->first.part)) {
+      ++it;
+      continue;
+    }
+    if (dropped) dropped_bytes_ += it->second.bytes;
+    it = parts_.erase(it);
+  }
 }
 
-void JobCheckpoints::apply_part(std::string_view name, Offset at) {
+void JobCheckpoints::apply_part(std::string_view name, Offset at, size_t bytes) {
   size_t slash = name.rfind('/');
   if (slash == std::string_view::npos) return;
   PartName part{std::string(name.substr(0, slash)), 0};
   const char* end = name.data() + name.size();
   auto number = std::from_chars(name.data() + slash + 1, end, part.part);
-  if (number.ec == std::errc() && number.ptr == end) parts_[std::move(part)] = at;
+  if (number.ec == std::errc() && number.ptr == end) parts_[std::move(part)] = {at, bytes};
 }
 
 std::optional<Buffer> JobCheckpoints::last(const std::string& job_id) const {
@@ -61,12 +68,18 @@ std::optional<Buffer> JobCheckpoints::last(const std::string& job_id) const {
 
 std::optional<Offset> JobCheckpoints::offset_of(const PartName& name) const {
   auto it = parts_.find(name);
-  return it == parts_.end() ? std::nullopt : std::optional(it->second);
+  return it == parts_.end() ? std::nullopt : std::optional(it->second.at);
+}
+
+size_t JobCheckpoints::part_bytes() const {
+  size_t bytes = 0;
+  for (const auto& [name, part] : parts_) bytes += part.bytes;
+  return bytes;
 }
 
 std::vector<JobCheckpoints::PartName> JobCheckpoints::parts() const {
   std::vector<PartName> out;
-  for (const auto& [name, at] : parts_) out.push_back(name);
+  for (const auto& [name, part] : parts_) out.push_back(name);
   return out;
 }
 

@@ -26,22 +26,33 @@ class JobCheckpoints {
   void apply(const std::string& job_id, std::optional<ConstBytes> value);
   /// A record "savepoint/NAME", which keeps the parts that it names; none: it is dropped.
   void apply_savepoint(const std::string& name, std::optional<JobSavepoint> savepoint);
-  /// A record "part/ID/NUMBER"; `name` is what follows the first slash.
-  void apply_part(std::string_view name, Offset at);
-  void clear() { checkpoints_.clear(), parts_.clear(), savepoints_.clear(); }
+  /// A record "part/ID/NUMBER" of so many bytes; `name` is what follows the first slash.
+  void apply_part(std::string_view name, Offset at, size_t bytes);
+  void clear() { *this = {}; }
+  /// The log has been shrunk.
+  void dropped_are_gone() { dropped_bytes_ = 0; }
 
   const std::map<std::string, Buffer>& all() const { return checkpoints_; }
   std::optional<Buffer> last(const std::string& job_id) const;
   std::optional<Offset> offset_of(const PartName& name) const;
   std::vector<PartName> parts() const;
   const std::map<std::string, JobSavepoint>& savepoints() const { return savepoints_; }
+  /// How large the parts are.
+  size_t part_bytes() const;
+  /// How large the parts of dropped jobs are that are still in the log.
+  size_t dropped_bytes() const { return dropped_bytes_; }
 
  private:
   void forget_parts(const std::string& job_id);
 
   std::map<std::string, Buffer> checkpoints_;  // by job id
-  std::map<PartName, Offset> parts_;
+  struct Part {
+    Offset at;
+    size_t bytes;
+  };
+  std::map<PartName, Part> parts_;
   std::map<std::string, JobSavepoint> savepoints_;  // by name
+  size_t dropped_bytes_ = 0;
 };
 
 }  // namespace weir::main

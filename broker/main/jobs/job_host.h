@@ -69,6 +69,7 @@ class JobHost final : public CheckpointLog, public replication::PartitionWatcher
   void on_metadata(const replication::ImagePtr& image, const replication::MetadataDelta& delta) override;
 
  private:
+  static constexpr uint64_t kShrinkBytes = 64 << 20;
   struct Running;
   struct Job {
     JobDefinition definition;
@@ -77,8 +78,9 @@ class JobHost final : public CheckpointLog, public replication::PartitionWatcher
     RowRates rates;
     std::vector<web::JobStepView> plan;
     std::unique_ptr<Running> running;
-    std::vector<processor::RecordRange> left_out;  // records that failed it here and are skipped (ignore_errors)
-    MonoTime not_before;                           // earliest start, after a restart
+    std::vector<processor::RecordRange> left_out;   // records that failed it here and are skipped (ignore_errors)
+    MonoTime not_before;                            // earliest start, after a restart
+    std::map<std::string, int64_t> refused_before;  // refused_rows(), before its present run
   };
 
   void finish_stop();
@@ -97,6 +99,7 @@ class JobHost final : public CheckpointLog, public replication::PartitionWatcher
   void forget_jobs();
   void reconcile();
   void run(Job& job);
+  std::string status_of(const Job& job, processor::JobInfo info, WallMillis now) const;
   void pause_or_resume(Job& job);
   void end(Job& job);
   void forget(const std::string& id);
@@ -139,7 +142,8 @@ class JobHost final : public CheckpointLog, public replication::PartitionWatcher
   std::map<std::string, WriterId> writers_;      // likewise; the newest one handed out
   bool savepoints_changed_ = false;
   bool shrinking_ = false;
-  uint64_t shrink_at_ = 0;  // log size at which shrink_log() acts
+  uint64_t shrink_at_ = 0;          // log size at which shrink_log() acts
+  MonoTime shrunk_{INT64_MIN / 2};  // when it last began to
   io::Timer tick_timer_, restart_timer_, stop_timer_;
   std::function<void()> stopped_;  // set while it stops
   bool closing_ = false;           // the threads must be done with their jobs

@@ -17,6 +17,14 @@ int64_t time_of(std::string_view text) {
 
 }  // namespace
 
+std::vector<size_t> series_outputs(const processor::CompiledJob& job) {
+  std::vector<size_t> out;
+  for (size_t o = 0; o < job.outputs.size(); ++o)
+    if (job.outputs[o].is_insert() && !job.outputs[o].table.outside && processor::shape_of(job, o).windowed)
+      out.push_back(o);
+  return out;
+}
+
 OutputColumns output_columns(const processor::CompiledJob& job, size_t output) {
   using processor::ColumnRole;
   OutputColumns c;
@@ -46,11 +54,17 @@ OutputColumns output_columns(const processor::CompiledJob& job, size_t output) {
 
 OutputColumns::Window OutputColumns::window_of(const std::vector<processor::JsonField>& row,
                                                WallMillis written_ms) const {
-  Window w;
+  std::string_view start, end;
   for (const processor::JsonField& f : row) {
-    if (f.name == window_start) w.start_ms = time_of(f.text);
-    if (f.name == window_end) w.end_ms = time_of(f.text);
+    if (f.name == window_start) start = f.text;
+    if (f.name == window_end) end = f.text;
   }
+  return window_of(start, end, written_ms);
+}
+
+OutputColumns::Window OutputColumns::window_of(std::string_view start, std::string_view end,
+                                               WallMillis written_ms) const {
+  Window w{time_of(start), time_of(end)};
   if (window_end.empty()) w.end_ms = window_start.empty() ? written_ms : w.start_ms + window_ms;
   if (window_start.empty()) w.start_ms = w.end_ms - window_ms;
   return w;

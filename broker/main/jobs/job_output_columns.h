@@ -1,6 +1,7 @@
 #pragma once
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/util/types.h"
@@ -20,8 +21,13 @@ struct OutputColumns {
   };
   /// The window of a row. `written_ms` is its end if the row does not tell.
   Window window_of(const std::vector<processor::JsonField>& row, WallMillis written_ms) const;
+  /// The same from the texts of both columns; empty if the row has none.
+  Window window_of(std::string_view start, std::string_view end, WallMillis written_ms) const;
 };
 
+/// The outputs of a job whose rows are series: those that write windows to topics. Other rows would each be a series of
+/// their own.
+std::vector<size_t> series_outputs(const processor::CompiledJob& job);
 OutputColumns output_columns(const processor::CompiledJob& job, size_t output);
 
 }  // namespace weir::main

@@ -8,6 +8,7 @@
 #include "base/util/json_text.h"
 #include "processor/plan/explain.h"
 #include "processor/plan/scan_plan.h"
+#include "processor/plan/values.h"
 #include "processor/sql/binder.h"
 
 namespace weir::main {
@@ -34,6 +35,7 @@ std::string status_json(const JobDefinition& job, const processor::JobInfo& info
                          r->partition, r->offset, r->end_offset, r->gone);
   int64_t watermark = INT64_MAX;
   for (const auto& in : info.inputs) {
+    if (in.topic == processor::kValuesTopic) continue;
     watermark = std::min(watermark, in.event_time_watermark_ms);
     for (size_t p = 0; p < in.partitions.size(); ++p) {
       const auto& part = in.partitions[p];
@@ -48,8 +50,9 @@ std::string status_json(const JobDefinition& job, const processor::JobInfo& info
     }
   }
   for (const auto& o : info.outputs) {
-    outputs += fmt::format("{}{{\"table\":{},\"topic\":{},\"rows\":{},\"acknowledged\":{}}}",
-                           outputs.empty() ? "" : ",", json_text(o.table), json_text(o.topic), o.rows, o.acknowledged);
+    outputs += fmt::format("{}{{\"table\":{},\"topic\":{},\"rows\":{},\"acknowledged\":{},\"refused\":{}}}",
+                           outputs.empty() ? "" : ",", json_text(o.table), json_text(o.topic), o.rows, o.acknowledged,
+                           o.refused);
   }
   bool known = watermark != INT64_MIN && watermark != INT64_MAX;
   bool emitted = info.emit_p50_us >= 0;
@@ -77,6 +80,17 @@ std::string failed_status_json(const JobDefinition& job, const std::string& why,
       "ms\":{},"
       "\"inputs\":[],\"outputs\":[]}}",
       json_text(job.name), json_text(job.id), job.attempt, now, json_text(why), node, now);
+}
+
+std::map<std::string, int64_t> refused_rows(std::string_view status) {
+  std::map<std::string, int64_t> out;
+  simdjson::dom::parser parser;
+  simdjson::dom::element e;
+  simdjson::dom::array outputs;
+  if (status.empty() || parser.parse(status.data(), status.size()).get(e) || e["outputs"].get(outputs)) return out;
+  for (auto o : outputs)
+    if (const auto refused = number(o, "refused"); refused.value_or(0) > 0) out[text(o, "table")] = *refused;
+  return out;
 }
 
 web::JobView job_view(const JobDefinition& job, std::string_view status, WallMillis now) {
@@ -135,7 +149,11 @@ web::JobView job_view(const JobDefinition& job, std::string_view status, WallMil
     }
   }
   if (e["outputs"].get(outputs) == simdjson::SUCCESS) {
-    for (auto o : outputs) v.output_topic += (v.output_topic.empty() ? "" : ", ") + text(o, "topic");
+    for (auto o : outputs) {
+      v.output_topic += (v.output_topic.empty() ? "" : ", ") + text(o, "topic");
+      if (auto refused = number(o, "refused"); refused.value_or(0) > 0)
+        v.refused_rows = v.refused_rows.value_or(0) + *refused;
+    }
   }
   return v;
 }
@@ -150,6 +168,7 @@ std::vector<web::JobStepView> plan_view(const std::string& sql) {
     const auto* scan = job->nodes[n].as<processor::ScanNode>();
     if (!scan) continue;
     const auto input = static_cast<size_t>(scan->input);
+    if (job->inputs[input].table.topic == processor::kValuesTopic) continue;
     out[n].topic = job->inputs[input].table.topic;
     const auto plan = processor::scan_plan(*job, input);
     if (plan && plan->filter >= 0 &&

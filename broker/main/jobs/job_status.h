@@ -1,6 +1,8 @@
 #pragma once
 #include <deque>
+#include <map>
 #include <string>
+#include <string_view>
 
 #include "broker/main/jobs/job_definition.h"
 #include "processor/job/job_info.h"
@@ -12,6 +14,8 @@ namespace weir::main {
 std::string status_json(const JobDefinition& job, const processor::JobInfo& info, BrokerId node, WallMillis now);
 /// The status of a job that could not be started.
 std::string failed_status_json(const JobDefinition& job, const std::string& why, BrokerId node, WallMillis now);
+/// How many rows outside systems have refused, by table, according to a status.
+std::map<std::string, int64_t> refused_rows(std::string_view status);
 /// The dashboard's view of a job. An empty `status` means that nothing is known yet.
 web::JobView job_view(const JobDefinition& job, std::string_view status, WallMillis now);
 

@@ -19,6 +19,7 @@ using std::chrono::milliseconds;
 constexpr int16_t kFetchVersion = 16, kListOffsetsVersion = 7, kProduceVersion = 13;
 constexpr Duration kRetry = milliseconds(50);
 constexpr Duration kCallTimeout = milliseconds(10'000);
+constexpr size_t kStoredBytes = 256 << 10;  // of a part: it fits into the cache of a processor
 
 /// Errors after which a request may be retried, with whichever node leads by then.
 bool may_retry(ErrorCode code) {
@@ -284,6 +285,25 @@ void PartitionClient::read_local(const std::shared_ptr<Read>& r, replication::Pa
                    out.buffers = std::move(result->batches);
                    r->finish(std::move(out));
                  });
+}
+
+PartitionClient::Stored PartitionClient::locate(const Target& target, Offset from, Offset up_to,
+                                                size_t bytes_max) const {
+  Stored out;
+  auto topic = find(target);
+  replication::Partition* partition = topic ? node_.replicas.find(target.tp) : nullptr;
+  if (!partition || !partition->leads() || partition->topic_id() != (*topic)->id) return out;
+  out.high_watermark = partition->high_watermark();
+  out.log_start_offset = partition->log_start_offset();
+  up_to = std::min(up_to, out.high_watermark);
+  for (size_t bytes = 0; bytes < bytes_max && from < up_to;) {
+    auto part = partition->log().locate({from, up_to, kStoredBytes, false});
+    if (!part) break;
+    bytes += part->size;
+    from = part->next_offset;
+    out.parts.push_back(std::move(*part));
+  }
+  return out;
 }
 
 void PartitionClient::retry_read(const std::shared_ptr<Read>& r) {

@@ -41,6 +41,15 @@ class PartitionClient {
     shared_.read(target, from, bytes_max, std::move(done));
   }
 
+  /// Where about `bytes_max` bytes of batches are in this node's files, from `from` up to `up_to` and the high
+  /// watermark. Empty: they can only be read().
+  struct Stored {
+    std::vector<log::StoredBatches> parts;
+    Offset high_watermark = 0;
+    Offset log_start_offset = 0;
+  };
+  Stored locate(const Target& target, Offset from, Offset up_to, size_t bytes_max) const;
+
   /// Appends one batch with acks=all and returns its base offset. Errors: inconsistent_topic_id if the topic with the
   /// target's id was deleted. Other retriable errors are retried until `timeout`, with the same bytes. If the batch has
   /// a producer's sequence, a retry does not write it twice.

@@ -8,6 +8,7 @@
 #include "processor/aggregates/function.h"
 #include "processor/functions/registry.h"
 #include "processor/job/first_progress.h"
+#include "processor/plan/values.h"
 #include "processor/sql/binder.h"
 #include "processor/sql/parser.h"
 #include "processor/sql/session.h"
@@ -23,6 +24,7 @@ constexpr size_t kFetchBytes = 1 << 20;
 
 /// What the log holds now, instead of what is to come.
 void read_history(processor::Table& table, WallMillis since_ms) {
+  if (table.topic == processor::kValuesTopic) return;
   processor::SourceOptions& source = table.source;
   if (source.bounded == BoundedMode::unbounded) source.bounded = BoundedMode::latest;
   if (source.startup == StartupMode::latest) source.startup = StartupMode::earliest;
@@ -93,7 +95,8 @@ SelectRun::SelectRun(BridgeEnds ends, std::shared_ptr<const processor::CompiledJ
       query_(std::move(query)),
       limits_(limits),
       done_(std::move(done)),
-      source_(ends),
+      topics_source_(ends),
+      source_(ends.worker, topics_source_),
       core_(query_, std::move(options)),
       topics_(query_->inputs.size()),
       timeout_([this] {

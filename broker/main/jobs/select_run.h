@@ -8,6 +8,7 @@
 
 #include "broker/main/jobs/job_bridge.h"
 #include "processor/job/job_core.h"
+#include "processor/job/values_source.h"
 
 namespace weir::main {
 
@@ -63,7 +64,8 @@ class SelectRun {
   const std::shared_ptr<const processor::CompiledJob> query_;
   const SelectLimits limits_;
   Done done_;
-  BridgeSource source_;
+  BridgeSource topics_source_;
+  processor::ValuesSource source_;
   processor::JobCore core_;
   std::vector<processor::TopicBounds> topics_;  // by input
   size_t described_ = 0;

@@ -7,7 +7,6 @@
 #include "base/wire/record_batch.h"
 #include "broker/main/jobs/job_output_columns.h"
 #include "broker/main/jobs/row_allowance.h"
-#include "processor/plan/output_shape.h"
 
 namespace weir::main {
 namespace {
@@ -149,10 +148,7 @@ void SeriesTails::set_sink(std::shared_ptr<web::SeriesSink> sink) {
 void SeriesTails::follow(const std::string& job, const processor::CompiledJob& compiled) {
   forget(job);
   if (!sink_) return;
-  for (size_t o = 0; o < compiled.outputs.size(); ++o) {
-    // Records that pass one by one are no series: each would be one of its own.
-    if (!compiled.outputs[o].is_insert() || compiled.outputs[o].table.outside) continue;
-    if (!processor::shape_of(compiled, o).windowed) continue;
+  for (size_t o : series_outputs(compiled)) {
     const processor::Table& table = compiled.outputs[o].table;
     auto tail = std::make_shared<Tail>();
     tail->job = job;

@@ -5,6 +5,7 @@
 #include "base/util/diag.h"
 #include "broker/main/monitor/faults.h"
 #include "broker/main/monitor/promql_expressions.h"
+#include "broker/main/monitor/rule_tests.h"
 #include "processor/alert/json_fields.h"
 
 namespace weir::main {
@@ -17,6 +18,7 @@ namespace {
 constexpr int64_t kArrivalMs = 200;
 /// Evaluations that were missed, while no node led or this one was too slow, are made up for if they are not older.
 constexpr int64_t kCatchUpMs = 10'000;
+constexpr int64_t kFiguresMs = 1000;
 /// How long a request may take.
 constexpr Duration kPatience = std::chrono::seconds(30);
 /// How long a new leader waits until the series have been read. Without them, all alerts would seem to have ended.
@@ -74,8 +76,10 @@ class AlertHost::Desk : public std::enable_shared_from_this<Desk> {
     schedule();
   }
 
-  void call(const ApiCall& call, std::function<void(ApiReply)> done) {
-    ApiReply reply = answer(call, desk_, PromqlExpressions::check, runtime_.wall_now());
+  void call(const ApiCall& call, const processor::SeriesSource& source, std::function<void(ApiReply)> done) {
+    if (tests_->take(call, done)) return;
+    expressions_.read_from(source);
+    ApiReply reply = answer(call, desk_, PromqlExpressions::check, runtime_.wall_now(), &expressions_);
     if (!reply.request) return done(std::move(reply));
     const std::string key = "request/" + fingerprint_text(runtime_.random().next());
     const AlertRecord record{key, to_json(*reply.request)};
@@ -143,14 +147,18 @@ class AlertHost::Desk : public std::enable_shared_from_this<Desk> {
   }
 
   void send(Notification n, uint64_t term) {
-    host_.sender_.send(std::move(n), [weak = weak_from_this(), &runtime = runtime_, term](Outcome outcome) {
-      runtime.post([weak, term, outcome = std::move(outcome)] {
-        if (auto self = weak.lock(); self && self->term_ == term) self->finished(outcome);
+    std::string receiver = n.receiver;
+    host_.sender_.send(std::move(n), [weak = weak_from_this(), &runtime = runtime_, term,
+                                      receiver = std::move(receiver)](Outcome outcome) {
+      runtime.post([weak, term, receiver, outcome = std::move(outcome)] {
+        if (auto self = weak.lock(); self && self->term_ == term) self->finished(receiver, outcome);
       });
     });
   }
 
-  void finished(const Outcome& outcome) {
+  void finished(const std::string& receiver, const Outcome& outcome) {
+    auto& count = figures_.notifications[receiver];
+    ++(outcome.problem.empty() ? count.delivered : count.failed);
     if (!outcome.problem.empty())
       WEIR_WARN("alerts: a notification was not delivered: {} ({})", outcome.problem, outcome.channel);
     apply(desk_.notifier().finished(outcome, runtime_.wall_now()));
@@ -163,7 +171,10 @@ class AlertHost::Desk : public std::enable_shared_from_this<Desk> {
     int64_t next = desk_.notifier().next_ms();
     const int64_t due = desk_.next_evaluation_ms(std::max(evaluated_ms_, now - kCatchUpMs));
     if (due != INT64_MAX) next = std::min(next, due + kArrivalMs);
-    if (next == INT64_MAX) return runtime_.disarm(timer_);
+    if (next == INT64_MAX) {
+      tell_figures(now);  // nothing will change for now
+      return runtime_.disarm(timer_);
+    }
     runtime_.arm_in(timer_, std::chrono::milliseconds(std::max<int64_t>(next - now, 1)));
   }
 
@@ -171,7 +182,24 @@ class AlertHost::Desk : public std::enable_shared_from_this<Desk> {
     const int64_t now = runtime_.wall_now();
     evaluate(source, now);
     apply(desk_.notifier().tick(now));
+    if (now >= told_ms_ + kFiguresMs || now < told_ms_) tell_figures(now);
     schedule();
+  }
+
+  void tell_figures(int64_t now) {
+    told_ms_ = now;
+    figures_.evaluates = true;
+    figures_.firing = static_cast<int64_t>(desk_.notifier().firing(now));
+    figures_.pending = figures_.broken_rules = 0;
+    for (const auto& group : desk_.groups()) {
+      for (const auto& rule : group.rules) {
+        figures_.broken_rules += rule->problem.empty() ? 0 : 1;
+        for (const auto& [id, a] : rule->state.alerts()) figures_.pending += a.phase == RuleAlert::Phase::pending;
+      }
+    }
+    on_shard([self = shared_from_this(), figures = figures_, term = term_] {
+      if (self->host_.term_ == term) self->host_.figures_ = figures;
+    });
   }
 
   /// One evaluation a turn, so that queries get theirs even if the rules need all the time there is.
@@ -179,6 +207,7 @@ class AlertHost::Desk : public std::enable_shared_from_this<Desk> {
     const int64_t due = desk_.next_evaluation_ms(std::max(evaluated_ms_, now - kCatchUpMs));
     if (due > now - kArrivalMs) return;
     evaluated_ms_ = due;
+    if (host_.monitor_.incomplete()) return;  // alerts would seem to have ended
     expressions_.read_from(source);
     std::vector<processor::Series> recorded;
     AlertDesk::Decision decision = desk_.evaluate(due, expressions_, recorded);
@@ -208,10 +237,12 @@ class AlertHost::Desk : public std::enable_shared_from_this<Desk> {
   const std::shared_ptr<const bool> alive_;  // whether host_ is; belongs to the shard's thread
   AlertDesk desk_{PromqlExpressions::check};
   PromqlExpressions expressions_;
+  const std::shared_ptr<RuleTests> tests_ = std::make_shared<RuleTests>(host_.monitor_);
   std::map<std::string, std::string> requests_;  // not carried out yet
   std::map<std::string, Waiting> waiting_;       // calls of the API, by the key of their request
   uint64_t term_ = 0;                            // 0: this node does not decide
-  int64_t evaluated_ms_ = 0;
+  int64_t evaluated_ms_ = 0, told_ms_ = 0;
+  AlertFigures figures_;
   io::Timer timer_;
   io::Timer patience_{[this] { lose_patience(); }};
 };
@@ -244,6 +275,7 @@ void AlertHost::run(std::function<void(Desk&)> task) {
 
 void AlertHost::on_reset() {
   term_ = 0;
+  figures_ = {};
   node_.runtime.disarm(series_wait_);
   sender_.withdraw_all();
   run([](Desk& d) { d.reset(); });
@@ -267,7 +299,9 @@ void AlertHost::wait_for_series() {
 }
 
 void AlertHost::call(ApiCall call, std::function<void(ApiReply)> done) {
-  run([call = std::move(call), done = std::move(done)](Desk& d) { d.call(call, done); });
+  monitor_.run([desk = desk_, call = std::move(call), done = std::move(done)](const processor::SeriesSource& source) {
+    desk->call(call, source, done);
+  });
 }
 
 }  // namespace weir::main

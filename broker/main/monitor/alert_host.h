@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/main/monitor/alert_figures.h"
 #include "broker/main/monitor/alert_log.h"
 #include "broker/main/monitor/metric_writer.h"
 #include "broker/main/monitor/monitor.h"
@@ -29,6 +30,9 @@ class AlertHost final : public AlertLog::Follower {
   /// out.
   void call(processor::alert::ApiCall call, std::function<void(processor::alert::ApiReply)> done);
 
+  /// Recent ones. On the shard's thread.
+  const AlertFigures& figures() const { return figures_; }
+
   void on_reset() override;
   void on_records(std::vector<processor::alert::AlertRecord> records) override;
   void on_lead(uint64_t term) override;
@@ -45,6 +49,7 @@ class AlertHost final : public AlertLog::Follower {
   AlertLog log_;
   NotificationSender& sender_;
   uint64_t term_ = 0;  // as in on_lead(); 0: this node does not lead
+  AlertFigures figures_;
   io::Timer series_wait_;
   MonoTime series_due_{};
   std::shared_ptr<Desk> desk_;  // belongs to the monitor thread

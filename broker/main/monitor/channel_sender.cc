@@ -1,6 +1,5 @@
 #include "broker/main/monitor/channel_sender.h"
 
-#include <re2/re2.h>
 #include <boost/asio/ssl.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/thread_pool.hpp>
@@ -17,6 +16,7 @@
 
 #include <fmt/format.h>
 
+#include "base/http/http_client.h"
 #include "base/util/types.h"
 #include "base/util/version.h"
 #include "broker/main/monitor/mail_sender.h"
@@ -47,22 +47,6 @@ WallMillis wall_now() {
   using namespace std::chrono;
   return duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count();
 }
-
-struct Url {
-  bool tls = false;
-  std::string host, port, target;
-
-  static std::optional<Url> parse(const std::string& text) {
-    static const RE2 kForm(R"((https?)://(\[[0-9a-fA-F:.]+\]|[^:/?#@]+)(?::([0-9]+))?([/?][^#\s]*)?)");
-    Url u;
-    std::string scheme;
-    if (!RE2::FullMatch(text, kForm, &scheme, &u.host, &u.port, &u.target)) return std::nullopt;
-    u.tls = scheme == "https";
-    if (u.port.empty()) u.port = u.tls ? "443" : "80";
-    if (!u.target.starts_with('/')) u.target = "/" + u.target;
-    return u;
-  }
-};
 
 /// A setting of a channel. Secrets are read for every attempt, so a new one needs no restart.
 Result<std::string> value_of(const processor::alert::Channel& channel, const std::string& name) {
@@ -172,21 +156,20 @@ class ChannelSender::Delivery : public std::enable_shared_from_this<Delivery> {
   }
 
   void attempt_http(ChannelRequest request) {
-    const auto url = Url::parse(request.url);
+    const auto url = HttpUrl::parse(request.url);
     if (!url) return finish("its URL does not have the form http://HOST/… or https://HOST/…");
     url_ = *url;
     message_ = {http::verb::post, url_.target, 11};
-    message_.set(http::field::host, url_.host + ":" + url_.port);
+    message_.set(http::field::host, url_.authority());
     message_.set(http::field::user_agent, fmt::format("Weir/{}", kVersion));
     for (const auto& [name, value] : request.headers) message_.set(name, value);
     message_.body() = std::move(request.body);
     message_.prepare_payload();
-    std::string host = url_.host;
-    if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
-    resolver_.async_resolve(host, url_.port, [self = shared_from_this()](error_code e, tcp::resolver::results_type r) {
-      if (e) return self->retry(e.message());
-      self->connect(r);
-    });
+    resolver_.async_resolve(url_.host, url_.port,
+                            [self = shared_from_this()](error_code e, const tcp::resolver::results_type& r) {
+                              if (e) return self->retry(e.message());
+                              self->connect(r);
+                            });
   }
 
   void connect(const tcp::resolver::results_type& addresses) {
@@ -252,7 +235,7 @@ class ChannelSender::Delivery : public std::enable_shared_from_this<Delivery> {
   asio::steady_timer timer_;
   tcp::resolver resolver_;
   std::chrono::milliseconds pause_ = kPauseFirst;
-  Url url_;
+  HttpUrl url_;
   http::request<http::string_body> message_;
   std::optional<beast::ssl_stream<beast::tcp_stream>> stream_;  // plain HTTP uses only its lower layer
   beast::flat_buffer buffer_;

@@ -9,7 +9,6 @@
 namespace weir::main {
 namespace {
 
-constexpr std::string_view kScheme = "http://";
 constexpr size_t kReadBytes = 64 << 10;
 
 Result<std::string> body_of(std::string response) {
@@ -26,8 +25,14 @@ Result<std::string> body_of(std::string response) {
 /// One operation is in flight at a time, and keeps this alive.
 class Request final : public io::Completion {
  public:
-  Request(io::Runtime& runtime, HttpUrl url, size_t bytes_max, std::function<void(Result<std::string>)> done)
-      : runtime_(runtime), url_(std::move(url)), bytes_max_(bytes_max), done_(std::move(done)), timeout_([this] {
+  Request(io::Runtime& runtime, io::Endpoint server, std::string path, size_t bytes_max,
+          std::function<void(Result<std::string>)> done)
+      : runtime_(runtime),
+        server_(std::move(server)),
+        path_(std::move(path)),
+        bytes_max_(bytes_max),
+        done_(std::move(done)),
+        timeout_([this] {
           timed_out_ = true;
           if (socket_ >= 0) runtime_.net().close(std::exchange(socket_, -1));  // which ends the operation
         }) {
@@ -38,7 +43,7 @@ class Request final : public io::Completion {
   static void start(std::unique_ptr<Request> request, Duration timeout) {
     Request& r = *request.release();  // until finish()
     r.runtime_.arm_in(r.timeout_, timeout);
-    r.runtime_.net().connect(r.url_.server, r);
+    r.runtime_.net().connect(r.server_, r);
   }
 
  private:
@@ -47,7 +52,7 @@ class Request final : public io::Completion {
     if (socket_ < 0) {
       socket_ = result;
       if (timed_out_) return fail("");
-      head_ = "GET " + url_.path + " HTTP/1.0\r\nHost: " + url_.server.to_string() + "\r\nUser-Agent: Weir/" +
+      head_ = "GET " + path_ + " HTTP/1.0\r\nHost: " + server_.to_string() + "\r\nUser-Agent: Weir/" +
               std::string(kVersion) + "\r\nAccept: text/plain;version=0.0.4\r\n\r\n";
       return runtime_.net().send(socket_, {as_bytes(head_)}, *this);
     }
@@ -70,7 +75,8 @@ class Request final : public io::Completion {
   }
 
   io::Runtime& runtime_;
-  const HttpUrl url_;
+  const io::Endpoint server_;
+  const std::string path_;
   const size_t bytes_max_;
   const std::function<void(Result<std::string>)> done_;
   io::Timer timeout_;
@@ -82,20 +88,10 @@ class Request final : public io::Completion {
 
 }  // namespace
 
-Result<HttpUrl> HttpUrl::parse(std::string_view text) {
-  if (!text.starts_with(kScheme))
-    return Error(ErrorCode::invalid_argument, "url", std::string(text) + " does not begin with http://");
-  text.remove_prefix(kScheme.size());
-  const size_t slash = std::min(text.find('/'), text.size());
-  std::string server(text.substr(0, slash));
-  if (server.find(':', server.starts_with('[') ? server.find(']') : 0) == std::string::npos) server += ":80";
-  TRY_ASSIGN(io::Endpoint at, io::Endpoint::parse(server));
-  return HttpUrl{std::move(at), slash == text.size() ? "/" : std::string(text.substr(slash))};
-}
-
-void http_get(io::Runtime& runtime, HttpUrl url, size_t bytes_max, Duration timeout,
+void http_get(io::Runtime& runtime, io::Endpoint server, std::string path, size_t bytes_max, Duration timeout,
               std::function<void(Result<std::string>)> done) {
-  Request::start(std::make_unique<Request>(runtime, std::move(url), bytes_max, std::move(done)), timeout);
+  Request::start(std::make_unique<Request>(runtime, std::move(server), std::move(path), bytes_max, std::move(done)),
+                 timeout);
 }
 
 }  // namespace weir::main

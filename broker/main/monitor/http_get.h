@@ -1,23 +1,15 @@
 #pragma once
 #include <functional>
 #include <string>
-#include <string_view>
 
 #include "base/io/runtime.h"
 
 namespace weir::main {
 
-struct HttpUrl {
-  io::Endpoint server;
-  std::string path;
-  /// "http://HOST[:PORT][/PATH]". Errors: invalid_argument.
-  static Result<HttpUrl> parse(std::string_view text);
-};
-
 /// Fetches a page; `done` gets its body on the runtime's thread. Sends a request of HTTP/1.0, so the response ends with
 /// the connection and has no chunks. Errors: connection_failed, request_timed_out, invalid_request if the status is not
 /// 200, message_too_large.
-void http_get(io::Runtime& runtime, HttpUrl url, size_t bytes_max, Duration timeout,
+void http_get(io::Runtime& runtime, io::Endpoint server, std::string path, size_t bytes_max, Duration timeout,
               std::function<void(Result<std::string>)> done);
 
 }  // namespace weir::main

@@ -5,6 +5,7 @@
 #include "base/wire/compress.h"
 #include "processor/series/otlp.h"
 #include "processor/series/remote_write.h"
+#include "processor/series/series_store.h"
 
 namespace weir::main {
 namespace {
@@ -25,9 +26,7 @@ Result<processor::PushedMetrics> json_metrics(std::string_view body, WallMillis 
   return out;
 }
 
-}  // namespace
-
-Result<processor::PushedMetrics> decode_push(const web::MetricPush& push, WallMillis now) {
+Result<processor::PushedMetrics> parse_push(const web::MetricPush& push, WallMillis now) {
   using Format = web::MetricPush::Format;
   std::string_view body = push.body;
   Buffer storage;
@@ -55,6 +54,14 @@ Result<processor::PushedMetrics> decode_push(const web::MetricPush& push, WallMi
       return processor::parse_remote_write_2(body);
   }
   return ErrorCode::unsupported;
+}
+
+}  // namespace
+
+Result<processor::PushedMetrics> decode_push(const web::MetricPush& push, WallMillis now) {
+  TRY_ASSIGN(processor::PushedMetrics out, parse_push(push, now));
+  out.refuse_after(now + processor::SeriesStore::kFutureMs);
+  return out;
 }
 
 void MetricIntake::push(web::MetricPush push, Done done) {

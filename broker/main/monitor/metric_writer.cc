@@ -60,7 +60,7 @@ MetricWriter::Batches MetricWriter::encode(const Metrics& metrics, size_t partit
   };
   for (const processor::MetricRecord& r : metrics) {
     const std::string key = key_of(r.labels);
-    const size_t partition = (murmur2(as_bytes(key)) & 0x7fffffff) % partitions;
+    const size_t partition = partition_of_key(as_bytes(key), partitions);
     open[partition].append(now, as_bytes(key), as_bytes(to_json(r)));
     if (open[partition].size_in_bytes() >= kBatchBytes) close(partition);
   }

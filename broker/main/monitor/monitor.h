@@ -6,21 +6,22 @@
 #include <vector>
 
 #include "broker/main/jobs/job_host.h"
+#include "broker/main/monitor/kept_series.h"
 #include "broker/main/monitor/record_feed.h"
 #include "broker/main/monitor/result_series.h"
 #include "processor/job/job_worker.h"
-#include "processor/series/series_store.h"
 
 namespace weir::main {
 
-/// The metrics of the last hours, in memory, on a thread of their own: the monitor thread. Queries and alert rules run
-/// there too, so they share the series without locks and delay no client. The samples come from topics
-/// (docs/monitoring.md) and from the results of jobs, which are read again after a restart.
+/// The metrics of the last hours, on a thread of their own: the monitor thread. Queries and alert rules run there too,
+/// so they share the series without locks and delay no client. The samples come from topics (docs/monitoring.md) and
+/// from the results of jobs. After a restart, those that are not on disk yet are read again.
 class Monitor final : public JobWatcher {
  public:
   struct Options {
     std::vector<std::string> topics;
     processor::SeriesLimits limits;
+    std::string directory;  // for the series; empty: memory only
   };
   Monitor(broker::Services& node, std::unique_ptr<processor::JobThread> thread, Options options);
   /// Must be destroyed on the shard's thread, or after its runtime has stopped.
@@ -33,7 +34,14 @@ class Monitor final : public JobWatcher {
   void on_job_gone(const std::string& name) override;
   const processor::SeriesUsage& usage() const { return usage_; }
   /// Whether what run() sees from now on includes everything that the topics had at the start.
-  bool caught_up() const { return started_ && feed_.caught_up(); }
+  bool caught_up() const { return loaded_ && feed_.caught_up(); }
+
+  /// On the monitor thread: whether samples are missing, because the files with them were damaged and their topics are
+  /// being read again.
+  bool incomplete() const { return series_->incomplete(); }
+
+  /// How long samples are kept.
+  int64_t retention_ms() const { return options_.limits.retention_ms; }
 
   /// Runs `work` on the monitor thread. From any thread. The caller brings the result back: see io::Runtime::post.
   void run(std::function<void(const processor::SeriesSource&)> work);
@@ -47,17 +55,25 @@ class Monitor final : public JobWatcher {
   bool has_metrics(const std::string& topic) const;
   /// The tables that jobs write to this topic.
   Tables tables_of(const std::string& topic) const;
-  void take(const std::string& topic, BufferChain batches, Offset from, std::shared_ptr<const void> done);
+  /// Stands for what the records of a topic mean.
+  uint64_t meaning_of(const std::string& topic) const;
+  void on_loaded(std::vector<KeptSeries::Progress> progress);
+  void follow(const std::string& topic);
+  void take(RecordFeed::Records records, std::shared_ptr<const void> done);
   void on_usage(const processor::SeriesUsage& usage);
+  void read_again();
+  void wait_for_series();
 
   broker::Services& node_;
   const Options options_;
   std::unique_ptr<processor::JobThread> thread_;
-  std::shared_ptr<processor::SeriesStore> store_;  // belongs to the monitor thread
-  processor::SeriesUsage usage_;                   // a recent copy
+  std::shared_ptr<KeptSeries> series_;  // belongs to the monitor thread
+  processor::SeriesUsage usage_;        // a recent copy
   MonoTime next_warning_{};
-  bool started_ = false;
-  std::map<std::string, Tables> results_;  // by job
+  bool started_ = false, loaded_ = false, reading_again_ = false;
+  io::Timer series_wait_{[this] { wait_for_series(); }};
+  std::vector<KeptSeries::Progress> progress_;  // before the start
+  std::map<std::string, Tables> results_;       // by job
   RecordFeed feed_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

@@ -13,10 +13,10 @@ namespace weir::main {
 /// the series of all topics in memory. Lives on the shard's thread.
 class Monitoring {
  public:
-  /// `thread` becomes the monitor thread; `page`: see Telemetry. Errors: those of the settings weir.scrape.targets and
-  /// weir.statsd.listener.
+  /// `thread` becomes the monitor thread; `page`: see Telemetry; `directory`: see Monitor. Errors: those of the
+  /// settings weir.scrape.targets and weir.statsd.listener.
   static Result<std::unique_ptr<Monitoring>> open(broker::Services& node, std::unique_ptr<processor::JobThread> thread,
-                                                  Telemetry::Page page);
+                                                  Telemetry::Page page, std::string directory);
 
   /// Called when the node serves clients. `with_series`: whether anybody can query the series here.
   void start(bool with_series);
@@ -29,7 +29,7 @@ class Monitoring {
 
  private:
   Monitoring(broker::Services& node, std::unique_ptr<processor::JobThread> thread, Telemetry::Page page,
-             std::vector<ScrapeTarget> targets);
+             std::string directory, std::vector<ScrapeTarget> targets);
 
   Monitor monitor_;
   MetricWriter writer_;

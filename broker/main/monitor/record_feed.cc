@@ -45,8 +45,10 @@ bool RecordFeed::caught_up() const {
   });
 }
 
-void RecordFeed::follow(const std::string& topic) {
-  if (*alive_ && topics_.insert(topic).second) look_for_partitions(node_.image(), topic);
+void RecordFeed::follow(const std::string& topic, std::map<ReadTarget, Offset> starts) {
+  if (!*alive_ || !topics_.insert(topic).second) return;
+  starts_.merge(starts);
+  look_for_partitions(node_.image(), topic);
 }
 
 void RecordFeed::forget(const std::string& topic) {
@@ -70,6 +72,7 @@ void RecordFeed::look_for_partitions(const replication::MetadataImage& image, co
     auto [entry, added] = readers_.try_emplace(target);
     if (!added) continue;
     entry->second = std::make_shared<Reader>(*this, target);
+    if (const auto start = starts_.extract(target)) entry->second->next = start.mapped();
     // Not from within the change of metadata: other parts of the node may not know it yet.
     node_.runtime.defer([this, alive = alive_, reader = entry->second] {
       if (*alive) begin(reader);
@@ -85,7 +88,10 @@ void RecordFeed::begin(const std::shared_ptr<Reader>& reader) {
     if (!bounds) return node_.runtime.arm_in(reader->pause, kPause);
     const Offset first = bounds->timestamp_offset == kNoOffset ? bounds->high_watermark : bounds->timestamp_offset;
     // After an error it goes on where it was, unless those records are gone.
-    if (reader->first_end == kNoOffset) reader->first_end = bounds->high_watermark;
+    if (reader->first_end == kNoOffset) {
+      reader->first_end = bounds->high_watermark;
+      if (reader->next > bounds->high_watermark) reader->next = kNoOffset;  // the partition has lost records
+    }
     reader->next = std::clamp(std::max(reader->next, first), bounds->log_start_offset, bounds->high_watermark);
     read(reader);
   });
@@ -114,7 +120,7 @@ void RecordFeed::hand_over(const std::shared_ptr<Reader>& reader, BufferChain ba
       if (*alive) read(reader);
     });
   });
-  take_(reader->target.tp.topic, std::move(batches), from, done);
+  take_({reader->target, std::move(batches), from, reader->next}, done);
 }
 
 }  // namespace weir::main

@@ -14,15 +14,19 @@ namespace weir::main {
 /// the shard's thread.
 class RecordFeed final : public replication::MetadataListener {
  public:
-  /// Gets the records of one partition in order, beginning with `from`. Its next ones come once `done` is released, on
-  /// any thread.
-  using Take = std::function<void(const std::string& topic, BufferChain batches, Offset from,
-                                  std::shared_ptr<const void> done)>;
+  /// Records of one partition, in order. The next ones come once `done` is released, on any thread.
+  struct Records {
+    ReadTarget target;
+    BufferChain batches;
+    Offset from = 0, next = 0;  // the first record that is new, and the one after the last
+  };
+  using Take = std::function<void(Records records, std::shared_ptr<const void> done)>;
   /// `history`: how old the first records may be.
   RecordFeed(broker::Services& node, Duration history, Take take);
   ~RecordFeed() override { stop(); }
 
-  void follow(const std::string& topic);
+  /// `starts`: where to begin in partitions that have been read before.
+  void follow(const std::string& topic, std::map<ReadTarget, Offset> starts = {});
   void forget(const std::string& topic);
   void stop();
   /// Whether all records have been handed over that the topics had when they were first read.
@@ -42,6 +46,7 @@ class RecordFeed final : public replication::MetadataListener {
   const int64_t history_ms_;
   const Take take_;
   std::set<std::string> topics_;
+  std::map<ReadTarget, Offset> starts_;  // of partitions without a reader yet
   std::map<ReadTarget, std::shared_ptr<Reader>> readers_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

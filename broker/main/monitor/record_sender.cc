@@ -41,7 +41,7 @@ void RecordSender::append(const processor::alert::ChannelRequest& request, const
   for (const auto& [name, value] : request.headers) headers.push_back({name, as_bytes(value)});
   wire::RecordBatchBuilder batch;
   batch.append(node_.runtime.wall_now(), as_bytes(key), as_bytes(request.body), headers);
-  const auto partition = static_cast<PartitionId>((murmur2(as_bytes(key)) & 0x7fffffff) % topic->partitions.size());
+  const auto partition = static_cast<PartitionId>(partition_of_key(as_bytes(key), topic->partitions.size()));
   partitions_.append(
       TopicPartition{request.url, partition}, batch.build(), kTimeout,
       [done = std::move(done)](Result<Offset> written) { done(written ? Attempt{} : failed(written.error())); });

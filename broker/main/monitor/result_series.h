@@ -1,10 +1,11 @@
 #pragma once
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "broker/main/jobs/job_output_columns.h"
-#include "processor/series/metric_record.h"
+#include "processor/series/series_store.h"
 
 namespace weir::main {
 
@@ -13,10 +14,9 @@ struct ResultTable {
   std::string name, topic;
   OutputColumns columns;
 
-  /// Those outputs of a job that have windows. Other rows would each be a series of their own.
   static std::vector<ResultTable> of(const processor::CompiledJob& job);
-  /// One sample for each metric of a row. None if it is not JSON.
-  std::vector<processor::MetricRecord> samples(std::string_view row, WallMillis written_ms) const;
+  /// Adds one sample for each metric of a row, and returns their time. None if it is not JSON.
+  std::optional<WallMillis> add(processor::SeriesStore& store, std::string_view row, WallMillis written_ms) const;
 };
 
 }  // namespace weir::main

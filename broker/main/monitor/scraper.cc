@@ -1,5 +1,6 @@
 #include "broker/main/monitor/scraper.h"
 
+#include "base/http/http_client.h"
 #include "base/util/diag.h"
 #include "base/util/murmur2.h"
 #include "broker/topic_creator.h"
@@ -20,8 +21,12 @@ Result<ScrapeTarget> ScrapeTarget::parse(std::string_view text) {
   const size_t equals = text.find('=');
   const bool named = equals < text.find("://");
   out.job = named ? text.substr(0, equals) : "scrape";
-  TRY_ASSIGN(out.url, HttpUrl::parse(named ? text.substr(equals + 1) : text));
-  if (out.url.path == "/") out.url.path = "/metrics";
+  TRY_ASSIGN(const HttpUrl url, HttpUrl::parse(std::string(named ? text.substr(equals + 1) : text)));
+  if (url.tls) return Error(ErrorCode::invalid_argument, "URL", "targets are scraped over http:// only");
+  const std::string port = ":" + url.port;
+  TRY_ASSIGN(out.server,
+             io::Endpoint::parse((url.host.find(':') == std::string::npos ? url.host : "[" + url.host + "]") + port));
+  out.path = url.target == "/" ? "/metrics" : url.target;
   return out;
 }
 
@@ -31,7 +36,7 @@ class Scraper::Job : public std::enable_shared_from_this<Job> {
   Job(Scraper& scraper, ScrapeTarget target)
       : scraper_(&scraper),
         target_(std::move(target)),
-        url_(target_.url.server.to_string() + target_.url.path),
+        url_(target_.server.to_string() + target_.path),
         timer_([this] { tick(); }) {}
 
   /// Targets take turns within the interval.
@@ -52,12 +57,12 @@ class Scraper::Job : public std::enable_shared_from_this<Job> {
     if (!scraper_->is_ours(url_)) return series_.reset();
     if (!series_) {
       series_ = std::make_shared<processor::TargetSeries>(
-          processor::Labels{{"instance", target_.url.server.to_string()}, {"job", target_.job}});
+          processor::Labels{{"instance", target_.server.to_string()}, {"job", target_.job}});
     }
     busy_ = true;
     io::Runtime& runtime = scraper_->node_.runtime;
     const Duration timeout = std::min<Duration>(kTimeoutMax, std::chrono::milliseconds(scraper_->interval_ms_));
-    http_get(runtime, target_.url, kPageBytesMax, timeout,
+    http_get(runtime, target_.server, target_.path, kPageBytesMax, timeout,
              [self = shared_from_this(), began = runtime.now(), time = runtime.wall_now()](Result<std::string> page) {
                if (self->scraper_) self->parse(std::move(page), time, self->scraper_->node_.runtime.now() - began);
              });
@@ -126,7 +131,7 @@ bool Scraper::is_ours(const std::string& url) const {
     node_.topics.ensure(topic_, [](ErrorCode) {});
     return false;
   }
-  const size_t partition = (murmur2(as_bytes(url)) & 0x7fffffff) % topic->partitions.size();
+  const size_t partition = partition_of_key(as_bytes(url), topic->partitions.size());
   return topic->partitions[partition].leader == node_.node_id();
 }
 

@@ -11,7 +11,8 @@ namespace weir::main {
 /// A page of metrics in Prometheus' text format.
 struct ScrapeTarget {
   std::string job;
-  HttpUrl url;
+  io::Endpoint server;
+  std::string path;
   /// "JOB=URL", or a URL alone for the job "scrape". Errors: invalid_argument.
   static Result<ScrapeTarget> parse(std::string_view text);
 };

@@ -89,8 +89,9 @@ TEST(TopicConfig, AKeyWithoutEffectTakesItsDefaultOnly) {
   EXPECT_NE(flush.find("flush.ms"), std::string::npos) << flush;
   EXPECT_NE(flush.find("weir.flush"), std::string::npos) << flush;
   EXPECT_EQ(refusal("flush.ms", "9223372036854775807"), "");
-  EXPECT_EQ(refusal("min.cleanable.dirty.ratio", "0.50"), "");
-  EXPECT_NE(refusal("min.cleanable.dirty.ratio", "0.01"), "");
+  EXPECT_EQ(refusal("min.cleanable.dirty.ratio", "0.01"), "");
+  EXPECT_NE(refusal("min.cleanable.dirty.ratio", "1.5"), "");
+  EXPECT_NE(refusal("min.cleanable.dirty.ratio", "nan"), "");
   EXPECT_EQ(refusal("leader.replication.throttled.replicas", ""), "");
   EXPECT_NE(refusal("leader.replication.throttled.replicas", "0:1"), "");
   EXPECT_NE(refusal("preallocate", "true"), "");
@@ -113,15 +114,6 @@ TEST(TopicConfig, KeysWithoutEffectAreDocumented) {
       EXPECT_NE(page.find("`" + key.name + "`"), std::string::npos) << key.name;
     }
   }
-}
-
-TEST(BrokerConfig, CompactionByDefaultIsAWarning) {
-  std::vector<std::string> warnings;
-  ASSERT_TRUE(make_broker_config({{"log.cleanup.policy", "delete"}}, warnings).ok());
-  EXPECT_TRUE(warnings.empty());
-  ASSERT_TRUE(make_broker_config({{"log.cleanup.policy", "compact"}}, warnings).ok());
-  ASSERT_EQ(warnings.size(), 1u);
-  EXPECT_NE(warnings[0].find("log.cleanup.policy"), std::string::npos);
 }
 
 TEST(BrokerConfig, ASecretIsMarked) {

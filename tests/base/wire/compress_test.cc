@@ -87,6 +87,12 @@ TEST(Compress, SnappyLengthThatCannotBeIsNotAllocated) {
   EXPECT_EQ(r.code(), ErrorCode::malformed);
 }
 
+TEST(Compress, NothingMayFollowAnEmptySnappyBlock) {
+  const uint8_t empty[] = {0}, more[] = {0, 1, 2};
+  EXPECT_TRUE(decompress(Compression::snappy, empty, 100).ok());
+  EXPECT_EQ(decompress(Compression::snappy, more, 100).code(), ErrorCode::malformed);
+}
+
 TEST(Compress, SeveralGzipMembersAreOne) {
   auto a = compress(Compression::gzip, as_bytes("one "));
   auto b = compress(Compression::gzip, as_bytes("two"));

@@ -32,8 +32,6 @@ TEST(AlterConfigs, ASettingWithoutEffectIsRefusedByName) {
   for (auto [key, value] : {std::pair("flush.ms", "1000"),
                             {"compression.type", "gzip"},
                             {"compression.gzip.level", "9"},
-                            {"min.cleanable.dirty.ratio", "0.1"},
-                            {"delete.retention.ms", "100"},
                             {"preallocate", "true"},
                             {"remote.storage.enable", "true"},
                             {"retention.ms", "abc"},

@@ -126,10 +126,16 @@ class ReplicaCluster::Changer final : public replication::IsrChanger {
   void give_up(const TopicPartition& tp, const Uuid&, std::function<void(ErrorCode)> done) override {
     cluster_.world_->schedule_in(cluster_.latency(), sim::Trace::other, 0,
                                  [c = &cluster_, from = from_, partition = tp.partition, done = std::move(done)] {
-                                   c->give_up(from, partition);
                                    MonoTime any{0};
                                    c->deliver(
-                                       from, [done] { done(ErrorCode::none); }, any);
+                                       from,
+                                       [c, from, partition, done] {
+                                         done(ErrorCode::none);
+                                         // The controller answers first: nodes learn what is committed with a later
+                                         // fetch of the metadata.
+                                         c->give_up(from, partition);
+                                       },
+                                       any);
                                  });
   }
 

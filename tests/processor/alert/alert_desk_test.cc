@@ -100,7 +100,7 @@ TEST_F(AlertDeskTest, AnEndWithoutSamplesSaysSo) {
   until(25);
   const Alert& a = *desk_.notifier().status(now_).at(0).alert;
   EXPECT_TRUE(a.resolved(now_));
-  EXPECT_EQ(label(a.annotations, "reason"), "its series has no more samples");
+  EXPECT_EQ(label_value(a.annotations, "reason"), "its series has no more samples");
 }
 
 TEST_F(AlertDeskTest, AnEditedRuleKeepsItsAlerts) {
@@ -163,9 +163,11 @@ TEST(Backtest, SaysWhenARuleWouldHaveFired) {
       return std::vector<Series>{{{{"host", "x"}}, {{r.end_ms, 1}}}};
     }
   } wave;
-  const auto found = backtest(kRules, accept, 0, 100'000, wave, [](const Series&) {});
-  ASSERT_TRUE(found);
-  const std::vector<PastAlert>& alerts = found->alerts;
+  auto test = Backtest::start(kRules, accept, 0, 100'000);
+  ASSERT_TRUE(test);
+  for (std::vector<Series> recorded; test->step(wave, recorded);) {
+  }
+  const std::vector<PastAlert>& alerts = test->alerts();
   ASSERT_EQ(alerts.size(), 2u);
   EXPECT_EQ(alerts[0].fired_ms, 40'000);
   EXPECT_EQ(alerts[0].resolved_ms, 60'000);

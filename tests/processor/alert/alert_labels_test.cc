@@ -7,15 +7,6 @@ namespace {
 
 Matchers compile(const char* text) { return *Matchers::compile(*Matchers::parse(text)); }
 
-TEST(AlertLabels, StaySortedAndWithoutEmptyValues) {
-  Labels labels;
-  for (auto [name, value] : {std::pair("b", "2"), {"a", "1"}, {"c", ""}, {"b", "3"}, {"d", "4"}, {"d", ""}})
-    set_label(labels, name, value);
-  EXPECT_EQ(labels_text(labels), R"({a="1", b="3"})");
-  EXPECT_EQ(label(labels, "b"), "3");
-  EXPECT_EQ(label(labels, "c"), "");
-}
-
 TEST(AlertLabels, SeverityIsReadInAnyCase) {
   EXPECT_EQ(severity({{"severity", "CRITICAL"}}), Severity::critical);
   EXPECT_EQ(severity({{"severity", "Warning"}}), Severity::warning);

@@ -68,6 +68,19 @@ TEST(Channels, SlackGetsAColourAndALineForEachAlert) {
       R"("mrkdwn_in":["fallback","pretext","text"],"color":"danger"}]})");
 }
 
+TEST(Channels, TitleAndTextMayBeTemplates) {
+  const ChannelRequest r = request(
+      example("telegram"),
+      {{"bot_token", "t"},
+       {"chat_id", "1"},
+       {"title", "[{{ .Status | toUpper }}] {{ .CommonLabels.alertname }}{{ .CommonLabels.host }}"},
+       {"text",
+        "{{ range .Alerts.Firing }}{{ .Labels.host }}: {{ .Annotations.summary }}\n{{ end }}"
+        "{{ range .Alerts }}{{ .Labels.host }}={{ .Status }} {{- end }} {{ .GroupLabels.alertname }}"}});
+  EXPECT_NE(r.body.find(R"("text":"[FIRING] Slow\na: p95 > 1 s & rising\na=firingb=resolved Slow")"), std::string::npos)
+      << r.body;
+}
+
 TEST(Channels, DingTalkAndFeishuAreSigned) {
   const ChannelRequest ding = request(example("dingtalk"),
                                       {{"url", "http://ding/send?access_token=t"}, {"secret", "SEC123"}});
@@ -167,6 +180,19 @@ TEST(Channels, NotificationsCannotGoToInternalTopics) {
 TEST(Channels, OnlyTheOperatorNamesTheCommand) {
   EXPECT_EQ(mistake("command_configs: [{}]"), "");
   EXPECT_NE(mistake("command_configs: [{command: /bin/sh}]").find("no field `command`"), std::string::npos);
+}
+
+TEST(Channels, ALimitOfAlertsIsRefusedWhereItHasNoEffect) {
+  EXPECT_EQ(mistake("webhook_configs: [{url: 'http://hook/x', max_alerts: 2}]"), "");
+  EXPECT_EQ(mistake("slack_configs: [{api_url_env: WEIR_SECRET_SLACK, max_alerts: 2}]"),
+            "4:64: `max_alerts` has no effect in `slack_configs`: remove it");
+}
+
+TEST(Channels, AWrongTemplateIsRefused) {
+  EXPECT_NE(mistake("wecom_configs: [{url_env: WEIR_SECRET_W, text: '{{ .Alerts.Firing | len }}'}]")
+                .find("`.Alerts.Firing` is not supported here"),
+            std::string::npos);
+  EXPECT_EQ(mistake("wecom_configs: [{url_env: WEIR_SECRET_W, text: '{{ .CommonLabels.host }}'}]"), "");
 }
 
 TEST(Channels, SecretsDoNotStandInTheFile) {

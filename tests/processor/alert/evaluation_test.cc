@@ -5,6 +5,7 @@
 #include <map>
 
 #include "processor/alert/alert_labels.h"
+#include "processor/alert/bands.h"
 
 namespace weir::processor::alert {
 namespace {
@@ -43,6 +44,28 @@ TEST(Evaluation, HysteresisHoldsWhatTheExpressionNoLongerGives) {
   ASSERT_EQ(found->size(), 2u);
   EXPECT_TRUE(found->at(0).starts);
   EXPECT_FALSE(found->at(1).starts);
+}
+
+TEST(Evaluation, ChartsGetTheBandsThatRulesJudgeBy) {
+  Values values;
+  values.functions["x"] = {{kA, [](int64_t t) { return std::optional(10 + std::sin(static_cast<double>(t))); }}};
+  Rule rule;
+  rule.expr = "x";
+  rule.detector = {Detector::Kind::robust_z, 3'600'000, 3.5, Detector::Side::both};
+  const auto bands = find_bands(rule, kNow - 1'800'000, kNow, 1000, values);
+  ASSERT_TRUE(bands);
+  ASSERT_EQ(bands->size(), 1u);
+  EXPECT_EQ(bands->at(0).labels, kA);
+  EXPECT_EQ(bands->at(0).points.size(), 40u);
+  for (const Band::Point& p : bands->at(0).points) {
+    const Verdict verdict = judge_series(rule, p.time_ms, 1000, values)->at(0).verdict;
+    EXPECT_EQ(p.low, verdict.low);
+    EXPECT_EQ(p.high, verdict.high);
+    EXPECT_LT(p.low, 9);
+    EXPECT_GT(p.high, 11);
+  }
+  rule.detector = {};
+  EXPECT_TRUE(find_bands(rule, kNow - 1000, kNow, 1000, values)->empty()) << "a threshold is a line";
 }
 
 TEST(Evaluation, FewEventsAreNoIncident) {

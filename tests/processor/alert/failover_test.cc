@@ -147,7 +147,7 @@ class Simulation {
       const bool refused = rng_.chance(1, 10);
       if (!refused && ids_.insert(n.id).second)
         for (const auto& [alert, resolved] : n.alerts)
-          received_[std::string(label(alert.labels, "host"))].push_back(resolved ? "end" : "start");
+          received_[std::string(label_value(alert.labels, "host"))].push_back(resolved ? "end" : "start");
       if (bug_ != Bug::forgets_outcomes)
         write(desk_->notifier().finished({n.channel, n.id, refused ? "it answered 503" : ""}, now_));
     }
@@ -166,7 +166,7 @@ class Simulation {
     for (const Delivery& d : std::exchange(deliveries_, {}))
       if (rng_.chance(1, 2) && ids_.insert(d.notification.id).second)
         for (const auto& [alert, resolved] : d.notification.alerts)
-          received_[std::string(label(alert.labels, "host"))].push_back(resolved ? "end" : "start");
+          received_[std::string(label_value(alert.labels, "host"))].push_back(resolved ? "end" : "start");
     desk_ = std::make_unique<AlertDesk>(accept);
     for (const auto& [key, value] : log_) {
       if (bug_ == Bug::forgets_silences && key.starts_with("silence/")) continue;

@@ -60,7 +60,8 @@ class NotifierTest : public testing::Test {
     for (const Notification& n : std::exchange(on_the_way_, {})) {
       out += std::to_string(now / 1000) + ":";
       for (const auto& [a, resolved] : n.alerts)
-        out += (resolved ? " ended " : " ") + std::string(label(a.labels, "host")) + (a.flapping ? " (flapping)" : "");
+        out += (resolved ? " ended " : " ") + std::string(label_value(a.labels, "host")) +
+               (a.flapping ? " (flapping)" : "");
       out += "; ";
       apply(notifier_.finished({n.channel, n.id, ""}, now));
     }
@@ -120,6 +121,49 @@ TEST_F(NotifierTest, AShortAlertThatNobodyHeardOfEndsInSilence) {
   fire("a", 0);
   resolve("a", 5);
   EXPECT_EQ(until(1000), "");
+}
+
+TEST_F(NotifierTest, KeepsAlertsForADayAfterTheirEnd) {
+  fire("b", 0);
+  resolve("b", 5);
+  until(60);
+  fire("a", 100);
+  until(120);
+  resolve("a", 130);
+  until(1000);
+  EXPECT_TRUE(notifier_.status(1'000'000).empty());
+  fail_over(1'000'000);
+  const auto ended = notifier_.ended();
+  ASSERT_EQ(ended.size(), 2u);
+  EXPECT_EQ(label_value(ended[0].alert->labels, "host"), "b");
+  EXPECT_EQ(ended[0].why, "nobody was notified");
+  EXPECT_EQ(ended[1].alert->starts_ms, 100'000);
+  EXPECT_EQ(ended[1].alert->ends_ms, 130'000);
+  EXPECT_EQ(ended[1].why, "sent to `ops` (webhook)");
+  EXPECT_EQ(ended[1].fingerprint, fingerprint_text(fingerprint(ended[1].alert->labels)));
+  apply(notifier_.tick(86'400'000 + 6'000));
+  EXPECT_EQ(notifier_.ended().size(), 1u);
+}
+
+TEST_F(NotifierTest, KeepsTheEndOfAnAlertThatStartsAgainSoon) {
+  fire("a", 0);
+  until(20);
+  resolve("a", 30);
+  fire("a", 40);
+  ASSERT_EQ(notifier_.ended().size(), 1u);
+  EXPECT_EQ(notifier_.ended()[0].alert->ends_ms, 30'000);
+  EXPECT_EQ(notifier_.status(40'000).size(), 1u);
+}
+
+TEST_F(NotifierTest, ForgetsTheOldestEndsIfThereAreTooMany) {
+  for (int i = 0; i < static_cast<int>(Notifier::kEndedMax) + 5; ++i) {
+    const std::string host = "h" + std::to_string(i);
+    fire(host.c_str(), i);
+    resolve(host.c_str(), i);
+  }
+  until(5000);
+  EXPECT_EQ(notifier_.ended().size(), Notifier::kEndedMax);
+  EXPECT_EQ(label_value(notifier_.ended()[0].alert->labels, "host"), "h5");
 }
 
 TEST_F(NotifierTest, ASilenceMutesUntilItsEnd) {

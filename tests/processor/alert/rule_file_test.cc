@@ -48,7 +48,7 @@ groups:
   EXPECT_TRUE(g.rules[0].records);
   EXPECT_EQ(g.rules[1].for_ms, 600'000);
   EXPECT_EQ(g.rules[1].keep_firing_for_ms, 300'000);
-  EXPECT_EQ(label(g.rules[1].labels, "severity"), "page");
+  EXPECT_EQ(label_value(g.rules[1].labels, "severity"), "page");
 }
 
 TEST(RuleFile, ReadsJson) {

@@ -25,7 +25,7 @@ class RuleStateTest : public testing::Test {
     std::string out;
     for (const auto& [id, a] : state.alerts()) {
       const char* words[] = {"pending", "firing", "resolved"};
-      out += std::string(label(a.labels, "host")) + " " + words[static_cast<int>(a.phase)] + " ";
+      out += std::string(label_value(a.labels, "host")) + " " + words[static_cast<int>(a.phase)] + " ";
     }
     return out;
   }
@@ -39,7 +39,7 @@ TEST_F(RuleStateTest, FiresOnceTheConditionHasHeldForItsTime) {
   EXPECT_EQ(at(state, 10, {{"a", 7}}), "a firing ");
   const RuleAlert& a = state.alerts().begin()->second;
   EXPECT_EQ(labels_text(a.labels), R"({alertname="High", host="a", severity="warning"})");
-  EXPECT_EQ(label(a.annotations, "summary"), "a has 7");
+  EXPECT_EQ(label_value(a.annotations, "summary"), "a has 7");
   EXPECT_EQ(at(state, 15, {}), "a resolved ");
   EXPECT_EQ(at(state, 20, {{"a", 9}}), "a pending ") << "it starts from the beginning";
 }

@@ -20,6 +20,13 @@ TEST(FlatJson, GivesTheFieldsInOrder) {
   EXPECT_EQ((*r)[5].kind, JsonField::Kind::nested);
 }
 
+TEST(FlatJson, KeepsEveryDigit) {
+  auto r = parse_flat_json(R"({"a":12345678901234567890.10,"b":[1, 2] })");
+  ASSERT_TRUE(r.ok());
+  EXPECT_EQ((*r)[0].text, "12345678901234567890.10");
+  EXPECT_EQ((*r)[1].text, "[1, 2]");
+}
+
 TEST(FlatJson, RefusesWhatIsNoObject) {
   EXPECT_EQ(parse_flat_json("[1]").code(), ErrorCode::malformed);
   EXPECT_EQ(parse_flat_json("{").code(), ErrorCode::malformed);

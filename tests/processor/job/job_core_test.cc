@@ -70,7 +70,7 @@ Outcome run(const std::string& script, const std::vector<Batch>& batches, int wo
   return out;
 }
 
-std::string record(SplitMix64& random, int64_t i, uint64_t keys) {
+std::string random_record(SplitMix64& random, int64_t i, uint64_t keys) {
   int64_t ts = i * 20 - static_cast<int64_t>(random.below(8000));
   return "{\"ts\":" + std::to_string(std::max<int64_t>(ts, 0)) + ",\"k\":\"key-" + std::to_string(random.below(keys)) +
          "\",\"v\":" + std::to_string(1 + random.below(999)) + ",\"d\":0." + std::to_string(1 + random.below(9999)) +
@@ -85,7 +85,7 @@ std::vector<Batch> batches(size_t count, size_t records, uint64_t keys) {
     Batch& batch = out.emplace_back();
     batch.partition = static_cast<PartitionId>(random.below(3));
     for (size_t i = 0; i < records; ++i)
-      batch.records.push_back(record(random, at[static_cast<size_t>(batch.partition)]++, keys));
+      batch.records.push_back(random_record(random, at[static_cast<size_t>(batch.partition)]++, keys));
   }
   return out;
 }
@@ -145,7 +145,7 @@ TEST(Workers, RefuseTheKeysThatOneRefuses) {
 TEST(Workers, ReportTheFirstRecordThatBreaksTheJob) {
   std::vector<Batch> input{{0, {}}};
   SplitMix64 random(1);
-  for (int64_t i = 0; i < 9000; ++i) input[0].records.push_back(record(random, i, 50));
+  for (int64_t i = 0; i < 9000; ++i) input[0].records.push_back(random_record(random, i, 50));
   for (size_t broken : {8111u, 4321u, 4322u, 4350u})
     input[0].records[broken] = "{\"ts\":1,\"k\":\"" + std::to_string(broken) + "\",\"v\":0}";
   for (int workers : {1, 2, 4}) {

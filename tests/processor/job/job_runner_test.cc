@@ -37,9 +37,21 @@ TEST(JobRunner, BoundedJobFinishesWithEveryRowWritten) {
   EXPECT_GT(info.outputs[0].rows, 10);
   EXPECT_EQ(info.outputs[0].acknowledged, info.outputs[0].rows);
   EXPECT_EQ(info.inputs[0].partitions[0].lag, 0);
-  EXPECT_EQ(w.host->observed.size(), static_cast<size_t>(info.outputs[0].rows));
+  EXPECT_EQ(w.rows().size(), static_cast<size_t>(info.outputs[0].rows));
   expect_ascending(w);
   EXPECT_EQ(w.outputs["out"][0][0].header, "job-1/0");
+}
+
+TEST(JobRunner, WritesTheRowsOfValuesOnce) {
+  World w;
+  w.compiled = compile_job(
+      "CREATE TABLE o (id INT) WITH ('connector'='kafka','topic'='out','format'='json');INSERT INTO o VALUES 1, 2;");
+  for (int host = 0; host < 3; ++host) {
+    w.start();
+    EXPECT_EQ(w.info().state, JobState::finished);
+    EXPECT_EQ(w.rows(), (std::vector<std::string>{R"({"id":1})", R"({"id":2})"}));
+    w.crash();
+  }
 }
 
 TEST(JobRunner, ReadsRecordsItselfWhenLeadersGiveSenselessRows) {
@@ -50,6 +62,25 @@ TEST(JobRunner, ReadsRecordsItselfWhenLeadersGiveSenselessRows) {
   EXPECT_EQ(w.host->source.scans, 2) << "one for each partition";
   EXPECT_EQ(w.info().state, JobState::finished);
   EXPECT_EQ(w.info().stats.rows_in, 600);
+}
+
+TEST(JobRunner, RestartsWhenRecordsCannotBeReadFromTheirFile) {
+  World w({}, kBounded);
+  fill(w, 300, 7);
+  w.start();
+  const std::vector<std::string> rows = w.rows();
+  w.crash();
+  w.outputs.clear(), w.checkpoints.clear(), w.parts.clear();
+  w.in_files = true;
+  w.failing_reads = 1;
+  w.start();
+  ASSERT_EQ(w.host->restarts.size(), 1u);
+  EXPECT_FALSE(w.host->restarts[0].skip);
+  w.start();
+  EXPECT_EQ(w.info().state, JobState::finished);
+  EXPECT_EQ(w.info().stats.rows_in, 600);
+  EXPECT_GE(w.info().inputs[0].partitions[0].read_timestamp, 0);
+  EXPECT_EQ(w.rows(), rows);
 }
 
 /// Runs a bounded job to its end on hosts that die at random moments.

@@ -119,6 +119,7 @@ struct World {
   std::map<std::string, std::vector<std::vector<Written>>> outputs;
   std::map<std::string, uint64_t> ids;  // of topics; one more when a topic is recreated
   Offset log_start = 0;                 // of all inputs
+  WallMillis first_timestamp = 0;       // of the records, which are 10 ms apart
   std::map<std::string, Buffer> checkpoints;
   std::map<uint64_t, Buffer> parts;  // of the checkpoints
   size_t parts_until_crash = SIZE_MAX;
@@ -131,6 +132,8 @@ struct World {
   ErrorCode next_checkpoint_error = ErrorCode::none;
   Offset timestamp_offset = -1;  // of any time in any partition
   bool senseless_scans = false;  // leaders give rows that do not fit the job
+  bool in_files = false;         // the job reads records by itself
+  int failing_reads = 0;         // so many of these reads fail
   int stale_describes = 0;       // answers of describe() that will be about an earlier topic
   std::unique_ptr<Process> host;
 
@@ -142,6 +145,22 @@ struct World {
     else
       runtime.post(f);
   }
+};
+
+/// Batches in a file.
+class FakeFile final : public StoredBatches {
+ public:
+  FakeFile(World& w, Buffer bytes) : w_(w), bytes_(std::move(bytes)) {}
+  size_t size() const override { return bytes_.size(); }
+  Status read(Bytes into) override {
+    if (w_.failing_reads > 0) return --w_.failing_reads, Error(ErrorCode::corrupt_message, "read");
+    std::copy_n(bytes_.data(), bytes_.size(), into.data());
+    return {};
+  }
+
+ private:
+  World& w_;
+  const Buffer bytes_;
 };
 
 class FakeSource : public Source {
@@ -171,6 +190,17 @@ class FakeSource : public Source {
   }
   void scan(const Scan& scan, const std::string& topic, const Uuid& id, PartitionId partition, Offset from,
             size_t bytes_max, FetchDone done) override {
+    if (w_.in_files) {
+      return fetch(topic, id, partition, from, bytes_max, [this, done = std::move(done)](Result<Batches> read) {
+        if (!read) return done(read.error());
+        Batches out{{}, read->high_watermark, read->log_start_offset};
+        for (const Buffer& b : read->buffers) {
+          out.stored.push_back(std::make_shared<FakeFile>(w_, b));
+          out.stored_next = wire::BatchIterator(b).next()->end_offset();
+        }
+        done(std::move(out));
+      });
+    }
     if (!w_.senseless_scans) return Source::scan(scan, topic, id, partition, from, bytes_max, std::move(done));
     ++scans;
     w_.later([done] { done(Batches{{}, 100, 0, {}, Buffer::copy_of(as_bytes("no rows")), 7}); });
@@ -203,7 +233,7 @@ class FakeSource : public Source {
     }
     wire::RecordBatchBuilder b({.base_offset = from});
     for (size_t n = 0; n < 1 + w_.random.below(w_.batch_rows) && at < rows.size(); ++n, ++at)
-      b.append(static_cast<WallMillis>(at) * 10, std::nullopt, as_bytes(rows[at]));
+      b.append(w_.first_timestamp + static_cast<WallMillis>(at) * 10, std::nullopt, as_bytes(rows[at]));
     Batches read{{b.build()}, static_cast<Offset>(rows.size()), 0};
     if (holding_)
       held_back_.push_back([done, read] { done(read); });
@@ -338,15 +368,11 @@ struct Process {
   FakeStore store;
   std::unique_ptr<JobRunner> runner;
   std::vector<JobState> states;
-  std::vector<SinkRow> observed;
   std::vector<JobRunner::Restart> restarts;
 
   explicit Process(World& w, JobRunnerOptions options = {}) : source(w), sink(w), store(w) {
     JobRunner::Observer observer;
     observer.on_state = [this](const JobInfo& i) { states.push_back(i.state); };
-    observer.on_rows = [this](int, const std::vector<SinkRow>& rows) {
-      observed.insert(observed.end(), rows.begin(), rows.end());
-    };
     observer.on_restart = [this](const JobRunner::Restart& r) { restarts.push_back(r); };
     runner = std::make_unique<JobRunner>(w.runtime, "job-1", w.compiled, source, sink, store, std::move(options),
                                          observer);

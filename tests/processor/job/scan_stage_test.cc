@@ -115,6 +115,64 @@ TEST(ScanStage, RefusesColumnsAsLargeAsTheRecords) {
   EXPECT_TRUE(stage.scan({0, 0, -1, {batch_of(std::vector<std::string>(10, std::string(100, 'x')))}}));
 }
 
+const std::string kGrouped = kTable + sink_table("k STRING, n BIGINT, m INT") +
+                             "INSERT INTO o SELECT k, COUNT(*), MAX(v) FROM TABLE(TUMBLE(TABLE ev, DESCRIPTOR(et), "
+                             "INTERVAL '1' SECOND)) WHERE v > 10 GROUP BY window_start, window_end, k;";
+
+TEST(ScanPlan, LeadersBeginGroupsWhoseRowsMayComeInAnyOrder) {
+  auto job = job_of(kGrouped);
+  EXPECT_FALSE(scan_plan(*job, 0)->to_windows.empty());
+  for (auto [from, to] :
+       {std::pair("MAX(v)", "CAST(SUM(d) AS INT)"), {"MAX(v)", "LAST_VALUE(v)"}, {"TUMBLE", "SESSION"}}) {
+    std::string script = kGrouped;
+    script.replace(script.find(from), std::string_view(from).size(), to);
+    EXPECT_TRUE(scan_plan(*job_of(script), 0)->to_windows.empty()) << to;
+  }
+}
+
+TEST(ScanStage, SendsGroupsWhileTheyAreMuchSmallerThanTheRows) {
+  auto job = job_of(kGrouped);
+  const ScanPlan plan = *scan_plan(*job, 0);
+  auto form = [&](ScanStage& stage, int keys) {
+    std::vector<std::string> records;
+    for (int i = 0; i < 1000; ++i) records.push_back(R"({"ts":1,"v":20,"k":")" + std::to_string(i % keys) + "\"}");
+    auto message = stage.scan({0, 0, -1, {batch_of(records)}});
+    EXPECT_TRUE(message && check_scanned_rows(*message, plan, 0).ok());
+    return scanned_form(*message);
+  };
+  ScanStage stage(job, 0, plan);
+  EXPECT_EQ(form(stage, 5), ScannedForm::groups);
+  EXPECT_EQ(form(stage, 1000), ScannedForm::rows);
+  int rows = 1;
+  while (form(stage, 5) == ScannedForm::rows) ++rows;
+  EXPECT_GT(rows, 5) << "tried again later";
+}
+
+TEST(ScannedGroups, DamageIsFoundOrDoesNoHarm) {
+  auto job = job_of(kGrouped);
+  const ScanPlan plan = *scan_plan(*job, 0);
+  std::vector<std::string> records;
+  for (int i = 0; i < 400; ++i)
+    records.push_back("{\"ts\":" + std::to_string(i * 9) + ",\"v\":20,\"k\":\"" + std::to_string(i % 3) + "\"}");
+  const Buffer message = *ScanStage(job, 0, plan).scan({0, 0, -1, {batch_of(records)}});
+  const ConstBytes section = scanned_sections(message)[0];
+  ScannedGroups groups(*job, plan);
+  groups.read(section);
+  ASSERT_TRUE(groups.sound());
+  EXPECT_EQ(groups.rows_read(), 400);
+  EXPECT_EQ(groups.windows().stats().groups, 12);
+  for (size_t size = kSectionSizeBytes; size < section.size(); ++size) {
+    groups.read(section.first(size));
+    EXPECT_FALSE(groups.sound()) << size;
+  }
+  SplitMix64 random(5);
+  for (int n = 0; n < 5000; ++n) {
+    Buffer bad = Buffer::copy_of(section);
+    bad.data()[kSectionSizeBytes + random.below(bad.size() - kSectionSizeBytes)] = static_cast<uint8_t>(random.next());
+    groups.read(bad);  // the sanitizers watch
+  }
+}
+
 /// The host reads them piece by piece, but a message has the rows of all of them.
 TEST(ScanStage, RefusesRecordsThatAreVeryLargeWithoutCompression) {
   auto job = job_of(kFiltered);

@@ -60,7 +60,7 @@ TEST(PromqlParser, ErrorsSayWhereAndWhatWouldBeRight) {
   EXPECT_EQ(text("a offset 1.5h"), "1:10: durations have no fractions: 1.5h is written 1h30m");
   EXPECT_EQ(text("a offset 5min"),
             "1:10: `5min` is neither a number nor a duration; durations are written like 1h30m, "
-            "with y, w, d, h, m, s and ms in this order");
+            "with y, w, d, h, m, s and ms in this order, and have at most 292 years");
   EXPECT_EQ(text("{a=\"\"}"), "1:1: this would select every series; name a metric or give a label a value");
   EXPECT_EQ(text("{a=~\"(\"}"), "1:1: `(` is not a regular expression: missing ): (");
   EXPECT_EQ(text("1 > 2"), "1:1: a comparison of two scalars needs `bool`: > bool");

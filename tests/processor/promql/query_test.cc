@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "processor/promql/value_text.h"
+#include "processor/series/labels.h"
 #include "tests/promql/series_list.h"
 
 /// Small examples to read. tests/promql/compare_test.py compares thousands of queries with Prometheus.
@@ -25,7 +26,7 @@ std::string shown(const Result<Value>& value) {
   std::string out;
   auto add = [&](const Labels& labels, const std::vector<Sample>& samples) {
     if (!out.empty()) out += '\n';
-    append_json(out, labels);
+    out += labels_json(labels);
     for (const Sample& s : samples) out += ' ' + number_text(s.value);
   };
   if (const auto* vector = std::get_if<std::vector<VectorSample>>(&*value)) {
@@ -61,6 +62,17 @@ TEST(PromqlQuery, StaleMarkerEndsSeriesAtOnce) {
   source.add(with_name("x"), {7, kStale, 8}, 60'000);
   EXPECT_EQ(over(source, 0, 120, 30, "x"), R"({"__name__":"x"} 7 7 8)");
   EXPECT_EQ(at(source, 120, "count_over_time(x[2m])"), "{} 2");
+}
+
+TEST(PromqlQuery, ExtremesOfSlidingRangesAreTheOuterQuantiles) {
+  SeriesList source;
+  std::vector<double> values;
+  for (int i = 0; i < 500; ++i) values.push_back(i * 7919 % 101);
+  source.add(with_name("x"), values, 1000);
+  source.add(with_name("y"), {NAN, 3, NAN, NAN}, 1000);
+  EXPECT_EQ(over(source, 0, 499, 3, "max_over_time(x[20s])"), over(source, 0, 499, 3, "quantile_over_time(1, x[20s])"));
+  EXPECT_EQ(over(source, 0, 499, 3, "min_over_time(x[20s])"), over(source, 0, 499, 3, "quantile_over_time(0, x[20s])"));
+  EXPECT_EQ(over(source, 0, 3, 1, "max_over_time(y[1s])"), "{} NaN 3 3 NaN");
 }
 
 TEST(PromqlQuery, RangeIncludesBothEnds) {

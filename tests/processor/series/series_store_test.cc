@@ -163,16 +163,23 @@ TEST(SeriesStore, RefusesNewSeriesAtItsLimits) {
   EXPECT_EQ(few.append(labels_of("a", {{"x", std::string(SeriesStore::kLabelBytesMax, 'x')}}), {kNow, 1}),
             Outcome::too_long);
   EXPECT_EQ(few.usage().count(Outcome::too_many), 1u);
+  // What was refused is known by its alias, until there is room again.
+  const SeriesStore::Alias alias{1, 2};
+  few.remember(alias, labels_of("c"), Outcome::too_many);
+  EXPECT_EQ(few.append(alias, {kNow, 1}), Outcome::too_many);
+  few.advance(kNow + SeriesLimits{}.retention_ms + 3'600'000);
+  EXPECT_EQ(few.append(alias, {kNow, 1}), std::nullopt);
 
   SeriesStore small({.bytes_max = 1 << 20});
   small.advance(kNow);
   for (int i = 0; i < 10'000; ++i) small.append(labels_of("m", {{"n", std::to_string(i)}}), {kNow, 1});
   EXPECT_LE(small.usage().bytes, size_t{1} << 20);
   EXPECT_GT(small.usage().count(Outcome::too_many), 0u);
+  EXPECT_EQ(small.append(labels_of("other"), {kNow, 1}), Outcome::added) << "one metric leaves room for others";
 }
 
 TEST(SeriesStore, UsesTheSpaceOfSeriesThatEnded) {
-  SeriesStore store({.retention_ms = kHour, .series_max = 100});
+  SeriesStore store({.retention_ms = kHour, .series_max = 200});  // one metric gets half
   for (int round = 0; round < 10; ++round) {
     const int64_t t = kNow + round * 2 * kHour;
     store.advance(t);

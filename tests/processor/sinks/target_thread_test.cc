@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <future>
+#include <set>
 #include <thread>
 
 namespace weir::processor {
@@ -20,7 +21,7 @@ struct World {
   std::vector<int64_t> rows;
   std::vector<Status> failures;  // of the next writes; the rows arrive nevertheless if `applied`
   bool applied = false, knows_rows = true;
-  int64_t refused = -1;
+  std::set<int64_t> refused;
   int connections = 0;
 };
 
@@ -40,7 +41,7 @@ class FakeTarget final : public Target {
       if (!w_.applied) return s;
     }
     for (const SinkRow& r : rows)
-      if (r.sequence == w_.refused) return Error(ErrorCode::invalid_record, "fake", "no");
+      if (w_.refused.contains(r.sequence)) return Error(ErrorCode::invalid_record, "fake", "no");
     for (const SinkRow& r : rows) w_.rows.push_back(r.sequence);
     return s;
   }
@@ -50,8 +51,10 @@ class FakeTarget final : public Target {
 };
 
 struct Driver {
-  explicit Driver(World& w)
-      : thread("test", [&w] { return Result<std::unique_ptr<Target>>(std::make_unique<FakeTarget>(w)); }) {}
+  explicit Driver(World& w, TargetThread::SetAside set_aside = nullptr)
+      : thread(
+            "test", [&w] { return Result<std::unique_ptr<Target>>(std::make_unique<FakeTarget>(w)); },
+            std::move(set_aside)) {}
   Result<LastRows> take_over() {
     std::promise<Result<LastRows>> answer;
     thread.take_over({"job/0", 1}, [&](Result<LastRows> r) { answer.set_value(std::move(r)); });
@@ -99,13 +102,58 @@ TEST(TargetThread, DoesNotRepeatRowsWhoseAnswerWasLost) {
 
 TEST(TargetThread, NamesTheRefusedRow) {
   World w;
-  w.refused = 3;
+  w.refused = {3};
   Driver d(w);
   ASSERT_TRUE(d.take_over().ok());
   const Status s = d.append({row(1), row(2), row(3), row(4)});
   ASSERT_FALSE(s.ok());
-  EXPECT_EQ(s.error().detail, "no; the row is 3");
+  EXPECT_EQ(s.error().detail.find("no; the row is 3; "), 0u) << s.error().detail;
   EXPECT_EQ(w.rows, (std::vector<int64_t>{1, 2}));
+}
+
+TEST(TargetThread, SetsRefusedRowsAsideAndWritesTheOthersInOrder) {
+  World w;
+  w.refused = {1, 4, 5};
+  std::vector<int64_t> aside;
+  Driver d(w, [&](const SinkRow& r, const std::string& why, const std::function<void(Status)>& done) {
+    EXPECT_EQ(why, "no");
+    // Later rows are written only afterwards: a restarted job takes all before them for written.
+    EXPECT_TRUE(w.rows.empty() || w.rows.back() < r.sequence);
+    aside.push_back(r.sequence);
+    done({});
+  });
+  ASSERT_TRUE(d.take_over().ok());
+  EXPECT_TRUE(d.append({row(1), row(2), row(3), row(4), row(5), row(6)}).ok());
+  EXPECT_EQ(w.rows, (std::vector<int64_t>{2, 3, 6}));
+  EXPECT_EQ(aside, (std::vector<int64_t>{1, 4, 5}));
+  EXPECT_EQ(d.thread.refused_rows(), 3);
+}
+
+TEST(TargetThread, SetsARowAsideOnceAlthoughTheConnectionIsLostBehindIt) {
+  World w;
+  w.refused = {2};
+  w.knows_rows = false;
+  int aside = 0;
+  Driver d(w, [&](const SinkRow&, const std::string&, const std::function<void(Status)>& done) {
+    ++aside;
+    w.failures = {kLost};
+    done({});
+  });
+  ASSERT_TRUE(d.take_over().ok());
+  EXPECT_TRUE(d.append({row(1), row(2), row(3)}).ok());
+  EXPECT_EQ(w.rows, (std::vector<int64_t>{1, 3}));
+  EXPECT_EQ(aside, 1);
+}
+
+TEST(TargetThread, EndsIfARefusedRowCannotBeSetAside) {
+  World w;
+  w.refused = {2};
+  Driver d(w, [&](const SinkRow&, const std::string&, const std::function<void(Status)>& done) {
+    done(ErrorCode::invalid_producer_epoch);
+  });
+  ASSERT_TRUE(d.take_over().ok());
+  EXPECT_EQ(d.append({row(1), row(2), row(3)}).code(), ErrorCode::invalid_producer_epoch);
+  EXPECT_EQ(w.rows, std::vector<int64_t>{1});
 }
 
 TEST(TargetThread, EndsWhileItsTargetIsAway) {

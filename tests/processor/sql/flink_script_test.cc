@@ -37,6 +37,7 @@ TEST(FlinkScript, LeavesOutWhatFlinkDoesNotKnow) {
   EXPECT_EQ(script("'connector'='kafka', 'topic'='x'," + own), have);
   EXPECT_EQ(script(own + "," + late + ",'connector'='kafka', 'topic'='x'"), have);
   EXPECT_EQ(script("'connector'='kafka', 'topic'='x'," + own + "," + late), have);
+  EXPECT_EQ(script("'connector'='kafka','scan.delay'='1 h', 'topic'='x'"), have);
   EXPECT_EQ(script("'connector'='kafka'," + late + ",'topic'='x'"), have);
 }
 

@@ -117,8 +117,21 @@ TEST(Values, Errors) {
   EXPECT_EQ(error("t JOIN (VALUES ('a', 1), ('b')) AS x (a, b) ON k = a"),
             "the rows of VALUES have different numbers of columns");
   EXPECT_EQ(error("t LEFT JOIN (VALUES 'a') AS x (a) ON k = a"), "VALUES is joined with CROSS JOIN, or with JOIN … ON");
-  EXPECT_EQ(error("(VALUES 'a') AS x (a)"),
-            "VALUES stands behind a table: FROM t JOIN (VALUES …) AS v (a, b) ON t.a = v.a");
+  EXPECT_EQ(error("(VALUES 'a') AS x (k)"), "");
+  std::string rows = "(VALUES 1";
+  for (int i = 0; i < 1000; ++i) rows += ", 1";
+  EXPECT_EQ(error(rows + ") AS x (k)"), "VALUES takes up to 1000 rows; `weir produce` writes more");
+}
+
+TEST(QueryBinder, AQueryNeedsNoTable) {
+  const auto error = [](const std::string& query) {
+    const auto plan = compile_any(query);
+    return plan ? std::string() : plan.error().detail;
+  };
+  EXPECT_EQ(error("SELECT 1 + 1 AS two, UPPER('x')"), "");
+  EXPECT_EQ(error("SELECT 1 UNION ALL SELECT 2"), "");
+  EXPECT_EQ(error("SELECT a, b"), "1:8: unknown column `a`; the query has no FROM");
+  EXPECT_EQ(error("SELECT *"), "1:9: expected `,` or FROM, found the end of the script");
 }
 
 }  // namespace

@@ -28,6 +28,7 @@ TEST(TableOptions, TakeEffect) {
                        {"scan.bounded.mode", "latest-offset"},
                        {"scan.topic-partition-discovery.interval", "10 s"},
                        {"scan.watermark.idle-timeout", "1 min"},
+                       {"scan.delay", "5 min"},
                        {"json.timestamp-format.standard", "ISO-8601"},
                        {"json.encode.ignore-null-fields", "true"},
                        {"value.json.ignore-parse-errors", "TRUE"}});
@@ -37,6 +38,7 @@ TEST(TableOptions, TakeEffect) {
   EXPECT_EQ(t->source.bounded, BoundedMode::latest);
   EXPECT_EQ(t->source.partition_discovery_ms, 10'000);
   EXPECT_EQ(t->source.idle_timeout_ms, 60'000);
+  EXPECT_EQ(t->source.delay_ms, 300'000);
   EXPECT_EQ(std::get<JsonFormat>(t->format).timestamps, TimestampFormat::iso_8601);
   EXPECT_TRUE(std::get<JsonFormat>(t->format).ignore_null_fields);
   EXPECT_TRUE(std::get<JsonFormat>(t->format).ignore_parse_errors);
@@ -193,6 +195,14 @@ TEST(TableOptions, OfTablesOutsideTheCluster) {
   EXPECT_EQ(outside_error(keyed, redis + ", 'password' = 'p'"),
             "2:117: everybody who may see the jobs could read the password; write it to a file on every node, and name "
             "that with 'password-file'");
+  const std::string http = "'connector' = 'http', 'url' = 'http://h/'",
+                    bad = ", 'errors.deadletterqueue.topic.name' = ";
+  EXPECT_EQ(outside_error(columns, http + bad + "'e'"), "no error");
+  EXPECT_EQ(outside_error(columns, http + ", 'errors.tolerance' = 'all'"), "no error");
+  EXPECT_NE(outside_error(columns, http + bad + "'e', 'errors.tolerance' = 'none'").find("exclude each other"),
+            std::string::npos);
+  EXPECT_NE(outside_error(columns, http + bad + "'s'").find("the job would read what it writes"), std::string::npos);
+  EXPECT_NE(outside_error(keyed, redis + ", 'errors.tolerance' = 'all'").find("unknown option"), std::string::npos);
   EXPECT_EQ(outside_error(columns, "'connector' = 'http'"), "2:14: table `o` needs 'url' = '…'");
 }
 

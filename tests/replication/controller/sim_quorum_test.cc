@@ -33,6 +33,7 @@ void SimCluster::serve(Member& m, const Buffer& frame, std::function<void(Buffer
   if (serve_as<wire::Api##Request, wire::Api##Response>(m, *p, reply)) return;
   SERVE(Vote)
   SERVE(BeginQuorumEpoch)
+  SERVE(FetchSnapshot)
   SERVE(EndQuorumEpoch)
   SERVE(Fetch)
   SERVE(DescribeQuorum)

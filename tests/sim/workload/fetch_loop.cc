@@ -115,6 +115,11 @@ void FetchLoop::take(BrokerId broker, const std::vector<TopicPartition>& asked, 
         return ledger().fail(fmt::format("{}: node {} has no offset {} ({} read so far): a committed record was lost",
                                          tp.to_string(), broker, position.next, name()));
       }
+      // No other replica is in sync to take over. One will be, and then this one is repaired.
+      if (code == ErrorCode::corrupt_message && ledger().disks_rot) {
+        again = false;
+        continue;
+      }
       if (code == ErrorCode::corrupt_message || code == ErrorCode::unknown_server_error) {
         return ledger().fail(fmt::format("{}: node {} answers a fetch at {} with {}", tp.to_string(), broker,
                                          position.next, Error(code).message()));

@@ -451,13 +451,13 @@ class LargeStateTest : public JobHostTest {
 
   LargeStateTest() {
     std::string script = kScript;
-    for (auto [from, to] : {std::pair("ts BIGINT,", "ts BIGINT, k INT,"), {"window_end;", "window_end, k;"}})
+    for (auto [from, to] : {std::pair("ts BIGINT,", "ts BIGINT, k BIGINT,"), {"window_end;", "window_end, k;"}})
       script.replace(script.find(from), std::string_view(from).size(), to);
     define({.id = "id-2", .name = "j", .sql = script});
     EXPECT_TRUE(reaches("running"));
     wire::RecordBatchBuilder batch;
     for (int k = 0; k < kKeys; ++k)
-      batch.append(0, std::nullopt, as_bytes("{\"ts\":100,\"k\":" + std::to_string(k) + "}"));
+      batch.append(0, std::nullopt, as_bytes("{\"ts\":100,\"k\":" + std::to_string(k * 1'000'000'000'039) + "}"));
     led("in").produce(batch.build(), -1, 5s, log::PartitionLog::Origin::client, [](const auto&) {});
     EXPECT_TRUE(world_.run_until([&] { return parts() > 1; }, 30s));
   }
@@ -487,6 +487,17 @@ TEST_F(LargeStateTest, MovesWithTheStartOfTheLog) {
   ASSERT_TRUE(world_.run_until([&] { return led(kJobsTopic).log_start_offset() > 68; }, 10s));
   restart();
   expect_all_rows();
+}
+
+TEST_F(LargeStateTest, GoesSoonAfterItsJobWasDropped) {
+  define({.id = "id-3", .name = "other", .sql = kScript});
+  ASSERT_TRUE(world_.run_until([&] { return newest("checkpoint/id-3").has_value(); }, 10s));
+  world_.run_for(5s);
+  EXPECT_EQ(led(kJobsTopic).log_start_offset(), 0) << "no job was dropped";
+  drop("id-2");
+  ASSERT_TRUE(world_.run_until([&] { return led(kJobsTopic).log_start_offset() > 0; }, 5s));
+  EXPECT_TRUE(newest("job/other") && newest("checkpoint/id-3"));
+  EXPECT_FALSE(newest("checkpoint/id-2"));
 }
 
 /// The parts are lost; everything else is there.

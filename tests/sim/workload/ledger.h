@@ -23,6 +23,7 @@ struct RecordId {
 class Ledger {
  public:
   explicit Ledger(SimWorld& world) : world_(world) {}
+  bool disks_rot = false;  // so a partition's only leader may have damaged records for a while
 
   void sent(const TopicPartition& tp, uint32_t client, int64_t end_n);
   /// `base` -1: acknowledged as a duplicate whose offset the broker no longer knows.

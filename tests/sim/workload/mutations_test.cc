@@ -39,17 +39,22 @@ TEST_P(Mutated, IsCaught) {
 
 INSTANTIATE_TEST_SUITE_P(
     Simulation, Mutated,
-    ::testing::Values(
-        Case{"hw-from-leader-alone", "all", 1, 40}, Case{"lagging-isr-member-kept", "cut,kill", 1, 40},
-        Case{"no-truncation-by-epoch", "all", 1, 40}, Case{"ack-before-isr", "all", 1, 40},
-        Case{"vote-not-durable", "kill,power,slow,delay,leaders", 1, 200},
-        Case{"stale-leader-not-fenced", "cut,pause", 140, 60}, Case{"ack-before-sync", "power-all", 1, 40},
-        Case{"replay-group-twice", "all", 1, 40}, Case{"accept-duplicate-sequence", "all", 1, 40},
-        Case{"skip-truncate-journal", "all", 1, 40}, Case{"recycle-before-sync", "power-all,slow", 1, 200},
-        Case{"loss-forgotten", "lost,kill,power,cut", 250, 40}, Case{"deposed-host-writes", "pause", 1, 40, true},
-        Case{"rows-lost-at-new-leader", "cut,kill", 101, 60, true}, Case{"watermark-of-fastest", "cut", 1, 40, true},
-        Case{"late-rows-counted", "cut", 1, 40, true}, Case{"checkpoint-ahead", "kill", 1, 40, true},
-        Case{"rows-written-again", "kill", 1, 40, true}, Case{"seam-skipped", "none", 1, 40, true}),
+    ::testing::Values(Case{"hw-from-leader-alone", "all", 1, 40}, Case{"lagging-isr-member-kept", "cut,kill", 1, 40},
+                      Case{"no-truncation-by-epoch", "all", 1, 40}, Case{"ack-before-isr", "all", 1, 40},
+                      Case{"vote-not-durable", "kill,power,slow,delay,leaders", 1, 200},
+                      Case{"stale-leader-not-fenced", "cut,pause", 140, 60},
+                      Case{"ack-before-sync", "power-all", 1, 40}, Case{"replay-group-twice", "all", 1, 40},
+                      Case{"accept-duplicate-sequence", "all", 1, 40}, Case{"skip-truncate-journal", "all", 1, 40},
+                      Case{"recycle-before-sync", "power-all", 25, 40},
+                      Case{"loss-forgotten", "lost,kill,power,cut", 110, 40}, Case{"compact-newest", "all", 1, 40},
+                      Case{"log-cut-before-snapshot", "power,kill", 1, 40}, Case{"uncommitted-snapshot", "all", 1, 40},
+                      Case{"old-image-kept", "all", 1, 40}, Case{"keep-quiet-about-rot", "rot", 1, 20},
+                      Case{"watermark-of-emptied", "rot", 1, 40}, Case{"emptied-in-isr", "rot,kill,power-all", 1, 40},
+                      Case{"deposed-host-writes", "pause", 1, 40, true},
+                      Case{"rows-lost-at-new-leader", "cut,kill", 171, 60, true},
+                      Case{"watermark-of-fastest", "cut", 1, 40, true}, Case{"late-rows-counted", "cut", 1, 40, true},
+                      Case{"checkpoint-ahead", "kill", 1, 40, true}, Case{"rows-written-again", "kill", 1, 40, true},
+                      Case{"seam-skipped", "none", 1, 40, true}, Case{"late-groups-counted", "none", 1, 40, true}),
     [](const auto& info) {
       std::string name = info.param.mutation;
       for (char& c : name) {

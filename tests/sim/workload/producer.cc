@@ -71,7 +71,10 @@ void Producer::init_producer_id() {
                                        epoch_ = r->producer_epoch;
                                        ++session_;
                                        draining_ = false;
-                                       for (auto& [tp, part] : parts_) part.next_sequence = 0;
+                                       for (auto& [tp, part] : parts_) {
+                                         part.next_sequence = 0;
+                                         part.known = false;
+                                       }
                                      });
 }
 
@@ -133,10 +136,10 @@ void Producer::pump(const TopicPartition& tp) {
   const Partition* to = partition(tp);
   if (!to || to->leader == kNoBroker) return refresh();
   // A leader that does not know a producer accepts any sequence (KIP-360), so earlier batches must not be in flight to
-  // another leader.
+  // another leader. Nor may any be until the first one is committed: the same node may lose it when it leads again.
   if (part.in_flight > 0 && part.sent_to != to->leader) return;
   part.sent_to = to->leader;
-  for (size_t i = 0; i < std::min(part.batches.size(), kWindow); ++i) {
+  for (size_t i = 0; i < std::min(part.batches.size(), part.known ? kWindow : 1); ++i) {
     Batch& b = part.batches[i];
     if (!b.in_flight && !b.done) send(tp, b, *to);
   }
@@ -184,7 +187,7 @@ void Producer::answered(const TopicPartition& tp, int64_t first_n, uint64_t sess
   const bool first = it == part.batches.begin();
   if (code == ErrorCode::none || code == ErrorCode::duplicate_sequence_number) {
     ledger().acknowledged(tp, options_.client, first_n, it->count, code == ErrorCode::none ? base : -1);
-    it->done = true;
+    it->done = part.known = true;
     while (!part.batches.empty() && part.batches.front().done) part.batches.pop_front();
   } else if (retriable(code) || (code == ErrorCode::out_of_order_sequence_number && (!first || may_be_deposed(*it)))) {
     ++retries_;

@@ -39,6 +39,7 @@ class Producer final : public Client {
     std::deque<Batch> batches;  // in order, from the first unacknowledged one on
     int64_t next_n = 0;
     int32_t next_sequence = 0;
+    bool known = false;  // a batch of this producer id was acknowledged
     int in_flight = 0;
     BrokerId sent_to = kNoBroker;  // leader that those in flight were sent to
     bool hold = false;     // a batch failed: nothing is sent until all in flight are answered, and a pause is over

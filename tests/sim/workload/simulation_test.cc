@@ -28,7 +28,8 @@ TEST_F(Simulation, AClusterWithoutFaultsServes) {
   EXPECT_GT(r.acknowledged, 500u);
   EXPECT_GT(r.seen, r.acknowledged);  // by the consumer and by the group
   EXPECT_GT(r.commits, 10u);
-  EXPECT_EQ(r.retries, 0u);
+  // A client may hear of a new topic before the topic's leader does.
+  EXPECT_LT(r.retries, 20u);
 }
 
 TEST_F(Simulation, OneNodeAloneServes) {

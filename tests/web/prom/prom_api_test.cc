@@ -2,16 +2,11 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/web/direct_loop.h"
 #include "tests/web/fake_backend.h"
 
 namespace weir::web {
 namespace {
-
-struct DirectLoop final : Loop {
-  void post(std::function<void()> task) override { task(); }
-  void after(std::chrono::milliseconds, std::function<void()> task) override { task(); }
-  int64_t now_ms() override { return 0; }
-};
 
 HttpRequest get(std::string target) {
   HttpRequest request;

@@ -4,7 +4,7 @@ import {
   firing,
   levelOf,
   matchersOf,
-  remember,
+  past,
   rulesOf,
   runbookOf,
   sentenceOf,
@@ -31,7 +31,7 @@ const alert = (alertname: string, severity: string, more: Partial<Alert> = {}): 
   why: '',
   ...more,
 });
-const list = (...alerts: Alert[]): AlertList => ({ alerts, pending: [], dropped: 0 });
+const list = (...alerts: Alert[]): AlertList => ({ alerts, pending: [], ended: [], dropped: 0 });
 const names = (alerts: Alert[]) => alerts.map((a) => a.labels.alertname);
 
 test('severities have a level, whatever their case; one that is not known may matter', () => {
@@ -105,18 +105,13 @@ test('the timeline is as long as it has to be, the newest alert first', () => {
   );
 });
 
-test('alerts that the node has forgotten are remembered with their end', () => {
-  const slow = alert('Slow', 'warning');
+test('the last alert that ended comes first', () => {
   const over = alert('Over', 'warning', { state: 'resolved', ends_ms: 1500 });
-  const ended = remember([], list(slow, over), list(alert('Slow', 'warning', { starts_ms: 4000 })), 3000);
+  const ended = [800, 900].map((ends_ms) => alert(`At${ends_ms}`, 'warning', { state: 'resolved', ends_ms }));
   assert.deepEqual(
-    ended.map((a) => [a.labels.alertname, a.state, a.starts_ms, a.ends_ms]),
-    [
-      ['Slow', 'resolved', 1000, 3000],
-      ['Over', 'resolved', 1000, 1500],
-    ],
+    past({ ...list(alert('Slow', 'warning'), over), ended }).map((a) => a.labels.alertname),
+    ['Over', 'At900', 'At800'],
   );
-  assert.equal(remember(ended, undefined, list(), 5000), ended);
 });
 
 test('annotations give a sentence and a safe link', () => {

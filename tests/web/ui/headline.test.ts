@@ -130,6 +130,13 @@ const table: [string, Partial<Facts>, string, string, string?][] = [
     '/cluster',
   ],
   ['a replica is damaged', { nodes: [node(1, { damaged_replicas: 2 })] }, 'warn', 'damaged', '/cluster'],
+  [
+    'a replica is damaged, alone',
+    { nodes: [node(1, { damaged_replicas: 1, sole_damaged: 1 })] },
+    'crit',
+    'damagedAlone',
+    '/cluster',
+  ],
   ['no replica is damaged', { nodes: [node(1, { damaged_replicas: 0 })] }, 'ok', 'healthy'],
   ['a job failed', { jobs: [job('a b', 'failed', { error: 'no JSON' })] }, 'crit', 'jobFailedWhy', '/jobs/a%20b'],
   ['a job failed, nobody knows why', { jobs: [job('a', 'failed')] }, 'crit', 'jobFailed', '/jobs/a'],

@@ -1,6 +1,6 @@
 -- What services and their users feel, over the last 1 and 5 minutes, for each service and metric: how many requests there
--- were, how many failed, and how long they took. `weir monitor init` wrote this file and runs it. It is yours to edit:
---   weir job drop monitoring && weir sql -f requests.sql
+-- were, how many failed, and how long they took. `weir monitor init` wrote this file and runs it. It is yours to edit; then
+-- `weir monitor init` replaces the job.
 SET 'pipeline.name' = 'monitoring';
 
 -- A record is a request, in one of two shapes. Fields that it lacks are NULL:

@@ -28,6 +28,8 @@ export interface PendingAlert {
 export interface AlertList {
   alerts: Alert[];
   pending: PendingAlert[];
+  /** Those that ended within the last day and of which everybody knows, the last one last. */
+  ended: Alert[];
   /** Alerts that came when there were too many. */
   dropped: number;
 }
@@ -49,6 +51,13 @@ export interface Rule {
   lastError?: string;
   state?: 'firing' | 'pending' | 'inactive';
   duration?: number;
+  labels?: Labels;
+  /** Of rules that judge one expression: their id, and the expression. */
+  id?: string;
+  compares?: string;
+  /** What it is compared with; those without have a detector. */
+  sign?: string;
+  threshold?: number;
   alerts?: { labels: Labels; value: string }[];
 }
 export interface RuleGroups {
@@ -70,8 +79,8 @@ const rank: Record<Level, number> = { crit: 0, warn: 1, idle: 2, ok: 3 };
 export const isQuiet = (a: Alert) => a.silenced_by.length > 0 || a.inhibited_by.length > 0 || a.acknowledged_by !== '';
 
 /** Those that need attention first, then by severity, the newest first. */
-export const firing = (list: AlertList) =>
-  list.alerts
+export const firing = ({ alerts }: Pick<AlertList, 'alerts'>) =>
+  alerts
     .filter((a) => a.state === 'firing')
     .sort(
       (a, b) =>
@@ -79,6 +88,9 @@ export const firing = (list: AlertList) =>
         rank[levelOf(a.labels)] - rank[levelOf(b.labels)] ||
         b.starts_ms - a.starts_ms,
     );
+/** Those that have ended, the last one first. */
+export const past = (list: AlertList) =>
+  [...list.ended, ...list.alerts.filter((a) => a.state === 'resolved')].sort((a, b) => b.ends_ms! - a.ends_ms!);
 /** What needs attention now. */
 export const urgent = (list: AlertList) => firing(list).filter((a) => !isQuiet(a) && levelOf(a.labels) !== 'idle');
 
@@ -114,18 +126,6 @@ const keyOf = (labels: Labels) => JSON.stringify(Object.entries(labels).sort());
 export function valuesOf(rules: GroupedRule[]): (labels: Labels) => number | null {
   const values = new Map(rules.flatMap((r) => r.alerts ?? []).map((a) => [keyOf(a.labels), Number(a.value)]));
   return (labels) => values.get(keyOf(labels)) ?? null;
-}
-
-const endedMax = 200;
-/** Adds those that were there before and are not now to the alerts that have ended. */
-export function remember(ended: Alert[], before: AlertList | undefined, list: AlertList, now: number): Alert[] {
-  const key = (a: Alert) => `${a.fingerprint} ${a.starts_ms}`;
-  const there = new Set(list.alerts.map(key));
-  const gone = (before?.alerts ?? [])
-    .filter((a) => !there.has(key(a)))
-    // `why` counts from the time when it was asked for.
-    .map((a): Alert => ({ ...a, state: 'resolved', ends_ms: a.state === 'firing' ? now : a.ends_ms, why: '' }));
-  return gone.length ? [...gone, ...ended].slice(0, endedMax) : ended;
 }
 
 const hour = 3_600_000;

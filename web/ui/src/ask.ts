@@ -1,4 +1,5 @@
 // Questions to the node: queries, and the names that they may use.
+import type { Labels } from './alerts';
 import type { Option, Place } from './completion';
 import { parseExact } from './live';
 import type { PromResult, SqlResult } from './results';
@@ -27,6 +28,31 @@ export const change = (method: 'POST' | 'DELETE', path: string, body?: object) =
     headers: { 'Content-Type': 'application/json' },
     body: body && JSON.stringify(body),
   });
+
+export interface PastAlert {
+  labels: Labels;
+  annotations?: Labels;
+  fired_ms: number;
+  /** Missing if it was still firing at the end. */
+  resolved_ms?: number;
+}
+export interface RuleTestResult {
+  from_ms: number;
+  to_ms: number;
+  /** `alerts` has the first thousand. */
+  count: number;
+  alerts: PastAlert[];
+  /** Why rules could not be evaluated. */
+  problems: string[];
+}
+export const testRules = (rules: string, seconds: number) =>
+  request<RuleTestResult>(`/v1/alerts/test/${seconds}`, {
+    method: 'POST',
+    headers: { 'Content-Type': 'application/yaml' },
+    body: rules,
+  });
+export const ruleFiles = async () =>
+  (await read<{ files: { name: string; text: string }[] }>('/v1/alerts/rules')).files;
 
 export const runPromql = (query: string, range: string) => ask<PromResult>('/v1/query', { query, range });
 export const runSql = (sql: string, range: string) => ask<SqlResult>('/v1/query', range ? { sql, range } : { sql });

@@ -116,6 +116,12 @@ export interface Frame {
   totals: Totals;
 }
 
+/** The metric that a figure shows as it is; empty if the figure is computed. */
+export function metricOf({ table }: Pick<Frame, 'table'>, figure: string): string {
+  const column = table.metrics.find((name) => (roleOf(name) ?? name) === figure);
+  return column && msFactor(column) === 1 && !/pct|percent/i.test(column) ? `${table.table}_${column}` : '';
+}
+
 export const shownKeysMax = 8;
 
 /** The table's rows of the last `rangeMs`: the largest keys as aligned columns, and the totals of all. */

@@ -96,6 +96,7 @@ export function problemsOf(f: Facts): Problem[] {
   for (const n of f.nodes) {
     if (n.storage_problem) say('crit', 'cannotWrite', { n: n.id, why: n.storage_problem }, '/cluster');
     else if ((diskUsed(n) ?? 0) >= diskCrit) say('crit', 'diskFull', { n: n.id, u: percent(diskUsed(n)!) }, '/cluster');
+    if (n.sole_damaged) say('crit', 'damagedAlone', { n: n.id, r: n.sole_damaged }, '/cluster');
   }
   const jobs = f.jobs ?? [];
   const failed = jobs.filter((j) => j.state === 'failed');
@@ -133,8 +134,10 @@ export function problemsOf(f: Facts): Problem[] {
     if (!n.storage_problem && used >= diskWarn && used < diskCrit)
       say('warn', 'diskFull', { n: n.id, u: percent(used) }, '/cluster');
   }
-  for (const n of f.nodes)
-    if (n.damaged_replicas) say('warn', 'damaged', { n: n.id, r: n.damaged_replicas }, '/cluster');
+  for (const n of f.nodes) {
+    const copied = (n.damaged_replicas ?? 0) - (n.sole_damaged ?? 0);
+    if (copied > 0) say('warn', 'damaged', { n: n.id, r: copied }, '/cluster');
+  }
   const stopped = jobs.filter((j) => jobState(j, f.nodes) === 'silent');
   if (stopped.length)
     say(

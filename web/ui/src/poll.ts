@@ -1,7 +1,7 @@
 // What the page asks for again and again, because no channel of the WebSocket has it.
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
-import { remember, type Alert, type AlertList, type RuleGroups, type Silence } from './alerts';
+import type { AlertList, RuleGroups, Silence } from './alerts';
 import { read } from './ask';
 import { paused } from './store';
 
@@ -51,16 +51,6 @@ export class Poll<T> {
 export const alertPoll = new Poll<AlertList>('/v1/alerts');
 export const rulePoll = new Poll<RuleGroups>('/api/v1/rules');
 export const silencePoll = new Poll<{ silences: Silence[] }>('/v1/alerts/silences');
-
-/** Alerts that ended while the page was open: a node forgets them as soon as everybody is told. */
-export const endedAlerts = signal<Alert[]>([]);
-export const openedAt = Date.now();
-let before: AlertList | undefined;
-alertPoll.answer.subscribe((list) => {
-  if (!list) return;
-  endedAlerts.value = remember(endedAlerts.peek(), before, list, Date.now());
-  before = list;
-});
 
 document.addEventListener('visibilitychange', () => {
   if (!document.hidden) void alertPoll.ask();

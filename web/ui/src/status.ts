@@ -3,7 +3,7 @@ import { signal } from '@preact/signals';
 import { urgent } from './alerts';
 import { isSilent, problemsOf, type Result } from './headline';
 import { connection, lastMessageAt, shownAt } from './live';
-import { alertPoll, openedAt } from './poll';
+import { alertPoll } from './poll';
 import { seriesVersion, tables } from './series';
 import { channel } from './store';
 import { now } from './time';
@@ -28,6 +28,7 @@ export function results(): Result[] {
 
 /** A leader that moves takes its time; after that, alerts that nobody can see are a problem. */
 const unreadMax = 15_000;
+const openedAt = Date.now();
 const alertProblem = () =>
   now.value - Math.max(alertPoll.answeredAt, openedAt, shownAt.value) > unreadMax ? alertPoll.problem.value : '';
 

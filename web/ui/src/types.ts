@@ -50,6 +50,7 @@ export interface NodeView {
   replicas: Maybe<number>;
   storage_problem: Maybe<string>;
   damaged_replicas: Maybe<number>;
+  sole_damaged: Maybe<number>;
 }
 export interface QuorumVoterView {
   id: number;
@@ -177,6 +178,7 @@ export interface JobView {
   rows_out_rate: Maybe<number>;
   late_rows: Maybe<number>;
   dropped_rows: Maybe<number>;
+  refused_rows: Maybe<number>;
   state_bytes: Maybe<number>;
   state_keys: Maybe<number>;
   checkpoints: Maybe<number>;

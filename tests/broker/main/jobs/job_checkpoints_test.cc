@@ -28,16 +28,19 @@ std::vector<uint64_t> parts_of(const JobCheckpoints& all, const std::string& job
 TEST(JobCheckpoints, ForgetPartsThatTheLastOneDoesNotName) {
   JobCheckpoints all;
   Offset at = 0;
-  for (const char* part : {"a/1", "a/2", "b/1"}) all.apply_part(part, at++);
+  for (const char* part : {"a/1", "a/2", "b/1"}) all.apply_part(part, at++, 100);
   all.apply("a", checkpoint({1, 2}));
-  all.apply_part("a/3", at++);
+  all.apply_part("a/3", at++, 10);
   EXPECT_EQ(parts_of(all, "a"), (std::vector<uint64_t>{1, 2, 3})) << "the next checkpoint will name 3";
   all.apply("a", checkpoint({2, 3}));
   EXPECT_EQ(parts_of(all, "a"), (std::vector<uint64_t>{2, 3}));
+  EXPECT_EQ(all.part_bytes(), 210u);
+  EXPECT_EQ(all.dropped_bytes(), 0u) << "the job still exists";
   EXPECT_EQ(all.offset_of({"a", 3}), 3);
   EXPECT_EQ(all.offset_of({"a", 1}), std::nullopt);
   all.apply("a", std::nullopt);
   EXPECT_TRUE(parts_of(all, "a").empty());
+  EXPECT_EQ(all.dropped_bytes(), 110u);
   EXPECT_FALSE(all.last("a"));
   EXPECT_EQ(parts_of(all, "b"), std::vector<uint64_t>{1}) << "another job's";
 }
@@ -46,9 +49,9 @@ TEST(JobCheckpoints, ForgetPartsThatTheLastOneDoesNotName) {
 TEST(JobCheckpoints, ACopyOfTheLastOneForgetsNothing) {
   JobCheckpoints all;
   all.apply("a", checkpoint({}));
-  all.apply_part("a/1", 5);
+  all.apply_part("a/1", 5, 1);
   all.apply("a", checkpoint({}));
-  all.apply_part("a/1", 8);
+  all.apply_part("a/1", 8, 1);
   EXPECT_EQ(all.offset_of({"a", 1}), 8);
   all.apply("a", checkpoint({}, "the next one"));
   EXPECT_TRUE(all.parts().empty());
@@ -57,9 +60,9 @@ TEST(JobCheckpoints, ACopyOfTheLastOneForgetsNothing) {
 TEST(JobCheckpoints, KeysAreReadBack) {
   JobCheckpoints all;
   std::string key = JobCheckpoints::key_of({"a/b", UINT64_MAX});
-  all.apply_part(key.substr(key.find('/') + 1), 1);
+  all.apply_part(key.substr(key.find('/') + 1), 1, 1);
   EXPECT_EQ(all.offset_of({"a/b", UINT64_MAX}), 1);
-  for (const char* name : {"", "a", "a/", "a/x", "a/1x"}) all.apply_part(name, 1);
+  for (const char* name : {"", "a", "a/", "a/x", "a/1x"}) all.apply_part(name, 1, 1);
   EXPECT_EQ(all.parts().size(), 1u);
 }
 

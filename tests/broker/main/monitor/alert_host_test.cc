@@ -50,7 +50,7 @@ struct Receiver {
   void take(const Notification& n) {
     if (!ids.insert(n.id).second) return (void)++repeated;
     for (const auto& [alert, resolved] : n.alerts)
-      told[std::string(label(alert.labels, "service"))].push_back(resolved ? "resolved" : "firing");
+      told[std::string(label_value(alert.labels, "service"))].push_back(resolved ? "resolved" : "firing");
   }
 };
 
@@ -184,6 +184,29 @@ TEST(AlertHost, TellsTheReceiverOfAStartAndAnEnd) {
   c.rates["cart"] = 0;
   EXPECT_TRUE(c.wait_for("cart", {"firing", "resolved"}));
   EXPECT_TRUE(c.receiver.told["pay"].empty());
+}
+
+TEST(AlertHost, TestsRulesOnThePast) {
+  AlertCluster c(4, 1);
+  for (double rate : {0.01, 0.5, 0.01, 0.5}) {
+    c.rates = {{"cart", rate}};
+    for (int i = 0; i < 20; ++i) c.second();
+  }
+  const std::string rules = R"(
+groups:
+- name: g
+  interval: 1s
+  rules:
+  - {record: rate, expr: error_rate * 2}
+  - {alert: High, expr: rate > 0.9, for: 5s}
+)";
+  const ApiReply all = c.call("POST", "/v1/alerts/test/3600", "", rules);
+  EXPECT_EQ(all.status, 200) << all.json;
+  EXPECT_NE(all.json.find(R"("count":2,"alerts":[{"labels":{"alertname":"High","service":"cart"})"), std::string::npos)
+      << all.json;
+  EXPECT_NE(c.call("POST", "/v1/alerts/test/10", "", rules).json.find(R"("count":1,)"), std::string::npos);
+  EXPECT_EQ(c.call("POST", "/v1/alerts/test/3600", "", "groups: [{name: g, rules: [{}]}]").status, 400);
+  EXPECT_EQ(c.call("POST", "/v1/alerts/test/now", "", rules).status, 400);
 }
 
 TEST(AlertHost, ARestartContinuesFromTheTopic) {

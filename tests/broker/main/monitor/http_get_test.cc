@@ -12,7 +12,7 @@ struct HttpGetTest : ::testing::Test {
   Result<std::string> get(const std::string& response, size_t bytes_max = 1000) {
     server.response = response;
     std::optional<Result<std::string>> result;
-    http_get(runtime, {at, "/metrics"}, bytes_max, 5s, [&](Result<std::string> r) { result = std::move(r); });
+    http_get(runtime, at, "/metrics", bytes_max, 5s, [&](Result<std::string> r) { result = std::move(r); });
     EXPECT_TRUE(nodes.world.run_until([&] { return result.has_value(); }));
     return *result;
   }
@@ -32,18 +32,6 @@ TEST_F(HttpGetTest, TellsWhatWentWrong) {
   EXPECT_EQ(get("hello").code(), ErrorCode::connection_failed);
   EXPECT_EQ(get("HTTP/1.1 200 OK\r\n\r\n" + std::string(2000, 'x')).code(), ErrorCode::message_too_large);
   EXPECT_EQ(get("").code(), ErrorCode::request_timed_out);
-}
-
-TEST(HttpUrl, IsParsed) {
-  auto parts = [](std::string_view text) {
-    auto url = HttpUrl::parse(text);
-    return url ? url->server.to_string() + " " + url->path : "refused";
-  };
-  EXPECT_EQ(parts("http://a:9100/metrics?x=1"), "a:9100 /metrics?x=1");
-  EXPECT_EQ(parts("http://a"), "a:80 /");
-  EXPECT_EQ(parts("http://[::1]/m"), "[::1]:80 /m");
-  EXPECT_EQ(parts("https://a/"), "refused");
-  EXPECT_EQ(parts("http://a:b/"), "refused");
 }
 
 }  // namespace

@@ -71,6 +71,9 @@ TEST_F(MetricIntakeTest, WhatIsRefusedKeepsNothingElseOut) {
   EXPECT_NE(result.error().detail.find("1 of 2 samples"), std::string::npos) << result.error().detail;
   EXPECT_TRUE(w.wait_for("a", {1}));
   EXPECT_EQ(push({Format::json, "", "{\"name\":\"a\"}"}).code(), ErrorCode::malformed);
+  const auto ahead = push({Format::json, "", R"({"name":"a","value":2,"timestamp":"2999-01-01T00:00:00Z"})"});
+  ASSERT_FALSE(ahead);
+  EXPECT_NE(ahead.error().detail.find("ahead of this node's clock"), std::string::npos) << ahead.error().detail;
 }
 
 TEST_F(MetricIntakeTest, LargePushesBecomeBatchesOfModestSize) {

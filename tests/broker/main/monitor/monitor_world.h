@@ -22,12 +22,17 @@ class ShardThread final : public processor::JobThread {
 /// A simulated node with a monitor that follows the topic `metrics`.
 class MonitorWorld {
  public:
-  explicit MonitorWorld(std::vector<std::string> topics = {"metrics"}) : topics_(std::move(topics)) { start(); }
+  /// `directory`: for the copy of the series; empty: there is none.
+  explicit MonitorWorld(std::vector<std::string> topics = {"metrics"}, std::string directory = {},
+                        processor::SeriesLimits limits = {})
+      : topics_(std::move(topics)), directory_(std::move(directory)), limits_(limits) {
+    start();
+  }
 
   void start() {
     broker::Services& node = nodes.node().services();
     monitor = std::make_unique<Monitor>(node, std::make_unique<ShardThread>(node.runtime),
-                                        Monitor::Options{topics_, {}});
+                                        Monitor::Options{topics_, limits_, directory_});
     monitor->start();
   }
   void restart() {
@@ -47,14 +52,14 @@ class MonitorWorld {
     auto response = nodes.call<wire::ProduceResponse>(request, 9);
     EXPECT_EQ(response.responses.at(0).partition_responses.at(0).error_code, 0);
   }
-  /// The values of the series with this name, series after series.
+  /// The values of the series with this name, series after series. None if they cannot be read.
   std::vector<double> values(const std::string& name) {
     std::vector<double> out;
     bool done = false;
     monitor->run([&](const processor::SeriesSource& series) {
       const processor::LabelMatcher is{processor::kMetricName, processor::LabelMatcher::Kind::equal, name};
-      const auto found = *series.select({is}, 0, INT64_MAX, 1000);
-      for (const processor::Series& s : found)
+      const auto found = series.select({is}, 0, INT64_MAX, 100'000);
+      for (const processor::Series& s : found ? *found : std::vector<processor::Series>())
         for (const processor::Sample& sample : s.samples) out.push_back(sample.value);
       done = true;
     });
@@ -74,6 +79,8 @@ class MonitorWorld {
 
  private:
   const std::vector<std::string> topics_;
+  const std::string directory_;
+  const processor::SeriesLimits limits_;
 };
 
 }  // namespace weir::main

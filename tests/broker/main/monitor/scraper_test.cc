@@ -9,11 +9,14 @@ namespace {
 TEST(ScrapeTarget, HasAJobAndAUrl) {
   auto parts = [](std::string_view text) {
     auto target = ScrapeTarget::parse(text);
-    return target ? target->job + " " + target->url.server.to_string() + target->url.path : "refused";
+    return target ? target->job + " " + target->server.to_string() + target->path : "refused";
   };
   EXPECT_EQ(parts("node=http://a:9100/metrics"), "node a:9100/metrics");
   EXPECT_EQ(parts("http://a:9100"), "scrape a:9100/metrics");
   EXPECT_EQ(parts("http://a:9100/m?name=x"), "scrape a:9100/m?name=x");
+  EXPECT_EQ(parts("http://[::1]/m"), "scrape [::1]:80/m");
+  EXPECT_EQ(parts("https://a/"), "refused");
+  EXPECT_EQ(parts("http://a:b/"), "refused");
   EXPECT_EQ(parts("a:9100"), "refused");
 }
 
@@ -24,7 +27,7 @@ TEST(Scraper, RecordsTheSeriesOfATargetAndWhetherItIsUp) {
   auto server = std::make_unique<PageServer>(node.runtime, at);
   server->response = "HTTP/1.0 200 OK\r\n\r\n# TYPE requests counter\nrequests{code=\"200\"} 7\n";
   MetricWriter writer(node, node.runtime, "metrics");
-  Scraper scraper(node, node.runtime, writer, "metrics", {{"mail", {at, "/metrics"}}}, 2s);
+  Scraper scraper(node, node.runtime, writer, "metrics", {{"mail", at, "/metrics"}}, 2s);
   scraper.start();
   ASSERT_TRUE(w.wait_for("requests", {7}));
   EXPECT_EQ(w.values("up"), std::vector<double>{1});

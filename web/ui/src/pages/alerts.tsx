@@ -7,6 +7,7 @@ import {
   matchersOf,
   nameOf,
   otherLabels,
+  past,
   rulesOf,
   runbookOf,
   sentenceOf,
@@ -20,9 +21,11 @@ import {
 import { exampleCommands } from '../examples';
 import { clock, duration, moment, num } from '../fmt';
 import { AlertName, LabelList, Severity, SilenceForm, useChange } from '../parts/alerts';
+import { AlertChart } from '../parts/alertchart';
 import { Empty, Panel, Prose, Tag, Waiting, type Level } from '../parts/bits';
+import { RuleTest } from '../parts/ruletest';
 import { DataTable, type Column } from '../parts/table';
-import { alertPoll, endedAlerts, openedAt, rulePoll, silencePoll, usePoll } from '../poll';
+import { alertPoll, rulePoll, silencePoll, usePoll } from '../poll';
 import { nodeTime } from '../status';
 import { useChannel } from '../store';
 import { t, type Key } from '../strings';
@@ -40,9 +43,8 @@ export function Alerts() {
   const rules = rulesOf(groups);
   const valueOf = valuesOf(rules);
   const active = firing(list);
-  const all = [...list.alerts, ...endedAlerts.value];
-  const past = all.filter((a) => a.state === 'resolved');
-  const nothing = !rules.length && !list.alerts.length;
+  const ended = past(list);
+  const nothing = !rules.length && !list.alerts.length && !ended.length;
   return (
     <>
       <div class={problem ? 'title outdated' : 'title'}>
@@ -59,26 +61,32 @@ export function Alerts() {
         {active.length + list.pending.length > 0 && (
           <ol class="firing" aria-label={t('firingAlerts')}>
             {active.map((a) => (
-              <Firing key={a.fingerprint} alert={a} value={valueOf(a.labels)} now={now} />
+              <Firing
+                key={a.fingerprint}
+                alert={a}
+                rule={rules.find((r) => r.name === nameOf(a.labels) && r.compares)}
+                value={valueOf(a.labels)}
+                now={now}
+              />
             ))}
             {list.pending.map((a) => (
               <Pending key={a.fingerprint} alert={a} value={valueOf(a.labels)} now={now} />
             ))}
           </ol>
         )}
-        {past.length > 0 && <Timeline alerts={all} now={now} />}
-        {past.length > 0 && (
+        {ended.length > 0 && <Timeline alerts={[...active, ...ended]} now={now} />}
+        {ended.length > 0 && (
           <Panel
             title={
               <>
-                {t('pastAlerts')} <small>{t('seenSince', { t: minuteOf(openedAt) })}</small>
+                {t('pastAlerts')} <small>{t('withinADay')}</small>
               </>
             }
           >
             <DataTable
               id="p"
               label={t('pastAlerts')}
-              rows={past}
+              rows={ended}
               columns={pastColumns(now)}
               rowKey={(a) => `${a.fingerprint} ${a.starts_ms}`}
               start="-ended"
@@ -100,6 +108,7 @@ export function Alerts() {
             />
           </Panel>
         )}
+        <RuleTest />
       </div>
     </>
   );
@@ -204,8 +213,10 @@ const Text = ({ alert }: { alert: Pick<Alert, 'annotations' | 'labels'> }) => {
   );
 };
 
-function Firing({ alert, value, now }: { alert: Alert; value: number | null; now: number }) {
+type FiringProps = { alert: Alert; rule?: GroupedRule; value: number | null; now: number };
+function Firing({ alert, rule, value, now }: FiringProps) {
   const [silencing, setSilencing] = useState(false);
+  const [charted, setCharted] = useState(false);
   const { busy, problem, run } = useChange();
   const marks: string[] = [];
   if (alert.silenced_by.length) marks.push(t('silenced'));
@@ -236,6 +247,11 @@ function Firing({ alert, value, now }: { alert: Alert; value: number | null; now
       </div>
       <Value value={value} since={t('forTime', { t: duration(Math.max(0, now - alert.starts_ms)) })} />
       <div class="buttons">
+        {rule && (
+          <button class="control" aria-expanded={charted} onClick={() => setCharted(!charted)}>
+            {t('chart')}
+          </button>
+        )}
         {!alert.acknowledged_by && (
           <button
             class="control"
@@ -253,6 +269,7 @@ function Firing({ alert, value, now }: { alert: Alert; value: number | null; now
         )}
       </div>
       {silencing && <SilenceForm matchers={matchersOf(alert.labels)} close={() => setSilencing(false)} />}
+      {charted && rule && <AlertChart expr={rule.compares!} labels={alert.labels} />}
     </li>
   );
 }

@@ -32,6 +32,7 @@ function NodeCard({ node, local }: { node: NodeView; local: boolean }) {
     [t('version'), node.version ?? unknown],
   ];
   const full = diskUsed(node);
+  const copied = (node.damaged_replicas ?? 0) - (node.sole_damaged ?? 0);
   const used =
     node.disk_total_bytes !== null && node.disk_free_bytes !== null
       ? node.disk_total_bytes - node.disk_free_bytes
@@ -57,7 +58,8 @@ function NodeCard({ node, local }: { node: NodeView; local: boolean }) {
         )}
       </p>
       {node.storage_problem && <p class="error">{t('cannotWrite', { n: node.id, why: node.storage_problem })}</p>}
-      {!!node.damaged_replicas && <p class="notice">{t('damaged', { n: node.id, r: node.damaged_replicas })}</p>}
+      {!!node.sole_damaged && <p class="error">{t('damagedAlone', { n: node.id, r: node.sole_damaged })}</p>}
+      {copied > 0 && <p class="notice">{t('damaged', { n: node.id, r: copied })}</p>}
       <dl class="facts">
         {facts.map(([name, value]) => (
           <div key={name}>

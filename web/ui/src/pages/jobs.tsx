@@ -142,6 +142,7 @@ function Job({ job, now }: { job: JobView; now: number }) {
     [t('rowsOut'), rate(atWork(job, job.rows_out_rate)), compact(job.rows_out)],
     [t('late'), int(job.late_rows)],
     [t('dropped'), int(job.dropped_rows)],
+    ...(job.refused_rows ? [[t('refused'), int(job.refused_rows)] as [string, string]] : []),
     [
       t('stateSize'),
       bytes(job.state_bytes),

@@ -3,12 +3,14 @@ import { promqlOptions, runPromql, runSql, sqlOptions, sqlTables, type SqlTable 
 import { promqlPlace, sqlPlace } from '../completion';
 import { byteRate, bytes, compact, duration, int, ms, num } from '../fmt';
 import { frameOf, shownKeysMax } from '../frame';
+import { hasLabels } from '../limits';
 import { Prose } from '../parts/bits';
-import { Chart, Swatch } from '../parts/chart';
+import { Swatch } from '../parts/chart';
 import { JobCharts } from '../parts/charts';
 import type { Language } from '../parts/code';
 import { Editor } from '../parts/editor';
 import { Legend } from '../parts/keytable';
+import { LimitedChart } from '../parts/limits';
 import { DataTable, type Column } from '../parts/table';
 import {
   align,
@@ -253,7 +255,9 @@ function Series({ answer }: { answer: Answer & { promql: PromResult } }) {
     <>
       {xs.length > 1 && (
         <div class="result">
-          <Chart
+          <LimitedChart
+            expr={text}
+            lineOf={(labels) => drawn.findIndex((l) => hasLabels(l.metric, labels) && hasLabels(labels, l.metric))}
             title={t('overTime')}
             unit={lines.length > drawn.length ? t('largestOf', { n: drawn.length, all: lines.length }) : ''}
             xs={xs}

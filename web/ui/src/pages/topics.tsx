@@ -19,7 +19,8 @@ const retention = (topic: TopicView) => {
     ? `${time}, ${bytes(topic.retention_bytes)}`
     : time;
 };
-const flush: Record<string, Key> = { ack: 'flushAck', interval: 'flushInterval', os: 'flushOs' };
+const flush: Record<string, Key> = { ack: 'flushAck', os: 'flushOs' };
+const flushPromise: Record<string, Key> = { ack: 'flushAckPromise', os: 'flushOsPromise' };
 const worst = (states: string): PartitionState => (['l', 'm', 'u'] as const).find((s) => states.includes(s)) ?? 'o';
 
 function columns(): Column<TopicView>[] {
@@ -133,7 +134,7 @@ function Topic({ topic }: { topic: TopicView }) {
     [t('inRate'), byteRate(topic.bytes_in_rate)],
     [t('retention'), retention(topic)],
     [t('cleanup'), topic.cleanup_policy ?? unknown],
-    [t('flush'), topic.flush_policy && flush[topic.flush_policy] ? t(flush[topic.flush_policy]) : unknown],
+    [t('flush'), topic.flush_policy && flush[topic.flush_policy] ? t(flushPromise[topic.flush_policy]) : unknown],
   ];
   return (
     <>

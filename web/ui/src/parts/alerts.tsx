@@ -27,7 +27,7 @@ export const LabelList = ({ labels }: { labels: Labels }) => (
 const shownMax = 5;
 /** The alerts in short, if there are any that need attention. */
 export function FiringPanel() {
-  const alerts = firing(alertPoll.answer.value ?? { alerts: [], pending: [], dropped: 0 }).filter((a) => !isQuiet(a));
+  const alerts = firing(alertPoll.answer.value ?? { alerts: [] }).filter((a) => !isQuiet(a));
   if (!alerts.length) return null;
   const now = nodeTime();
   const more = alerts.length - shownMax;

@@ -141,6 +141,7 @@ const eventLevel: Record<string, Level> = {
   isr_shrink: 'warn',
   node_down: 'crit',
   log_dir_offline: 'crit',
+  replica_damaged: 'warn',
   isr_expand: 'ok',
   node_up: 'ok',
 };

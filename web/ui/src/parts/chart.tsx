@@ -6,6 +6,7 @@ import 'uplot/dist/uPlot.min.css';
 import { t } from '../strings';
 import { isDark } from '../theme';
 import { clock, moment } from '../fmt';
+import { drawAreas, drawThresholds, withLimits, type Limits } from './drawlimits';
 
 // Okabe and Ito's palette, in an order whose neighbours differ most; the second round of every pair differs by its dashes too.
 export const palettes = {
@@ -64,6 +65,8 @@ export interface ChartProps {
   bytes?: boolean;
   /** "label index/row index" → digits that a number cannot hold. */
   exact?: Map<string, string>;
+  /** Of alert rules. */
+  limits?: Limits;
 }
 
 export function Chart(props: ChartProps) {
@@ -108,8 +111,11 @@ export function Chart(props: ChartProps) {
           y: {
             range: (_u, min, max) => {
               if (!Number.isFinite(max) || max === null) return [0, 1];
-              const low = latest.current.zero === false ? min : Math.min(0, min);
-              return [low, max <= low ? low + 1 : max + (max - low) * 0.08];
+              const { zero, limits } = latest.current;
+              // A band tells more if it is not flattened.
+              const least = zero === false || limits?.areas.length ? min : Math.min(0, min);
+              const [low, high] = limits ? withLimits(least, max, limits) : [least, max];
+              return [low, high <= low ? low + 1 : high + (high - low) * 0.08];
             },
           },
         },
@@ -153,7 +159,16 @@ export function Chart(props: ChartProps) {
             show: !hidden.peek().has(label),
           })),
         ],
-        hooks: { setCursor: [(self) => setCursor(self.cursor.idx ?? null)] },
+        hooks: {
+          setCursor: [(self) => setCursor(self.cursor.idx ?? null)],
+          drawAxes: [(self) => drawAreas(self, latest.current.limits?.areas ?? [], seriesColor)],
+          draw: [
+            (self) => {
+              const { limits, axis, format } = latest.current;
+              drawThresholds(self, limits?.thresholds ?? [], axis ?? format, font);
+            },
+          ],
+        },
       },
       [latest.current.xs, ...latest.current.columns] as uPlot.AlignedData,
       host,
@@ -172,7 +187,7 @@ export function Chart(props: ChartProps) {
 
   useEffect(() => {
     plot.current?.setData([xs, ...columns] as uPlot.AlignedData);
-  }, [xs, columns, shape]);
+  }, [xs, columns, shape, JSON.stringify(props.limits)]);
   useEffect(() => {
     labels.forEach((l, k) => {
       const u = plot.current;
@@ -190,6 +205,7 @@ export function Chart(props: ChartProps) {
     min: format(min),
     max: format(max),
   });
+  const thresholds = (props.limits?.thresholds ?? []).map((l) => ` ${l.name} ${format(l.value)}.`).join('');
   const at = cursor !== null && cursor < xs.length ? cursor : null;
   return (
     <figure class="chart panel" data-chart={title} data-points={xs.length}>
@@ -233,7 +249,7 @@ export function Chart(props: ChartProps) {
           </table>
         </div>
       ) : (
-        <div class="plot" ref={box} role="img" aria-label={summary} />
+        <div class="plot" ref={box} role="img" aria-label={summary + thresholds} />
       )}
       {at !== null && !table && (
         <div class={`tip ${at > xs.length / 2 ? 'left' : 'right'}`} aria-hidden="true">
@@ -249,7 +265,7 @@ export function Chart(props: ChartProps) {
           )}
         </div>
       )}
-      <figcaption class="sr">{summary}</figcaption>
+      <figcaption class="sr">{summary + thresholds}</figcaption>
     </figure>
   );
 }

@@ -1,10 +1,12 @@
 // The wall's trends: the figures of the job's table by key, then those of the cluster by node.
 import { useMemo } from 'preact/hooks';
 import { byteRate, bytes, compact, duration, ms, num, pct, rate } from '../fmt';
-import { thin, unitOf, withGaps, type Frame } from '../frame';
+import type { Labels } from '../alerts';
+import { metricOf, thin, unitOf, withGaps, type Frame } from '../frame';
 import type { Figure, History } from '../history';
 import { t } from '../strings';
 import { Chart, type ChartProps } from './chart';
+import { LimitedChart } from './limits';
 
 const pointsMax = 160;
 /** Fewer charts than this leave the wall empty: the cluster's fill it up. */
@@ -62,12 +64,15 @@ export function JobCharts({ frame: all, range, until }: { frame: Frame; range: n
   const last = frame.xs[frame.xs.length - 1] ?? 0;
   const span = spanOf(frame.xs, range);
   const end = until !== null && until - last < range / 2 ? until : last;
+  const keyOf = (labels: Labels) => frame.table.keys.map((key) => labels[key]).join(' · ') || frame.table.table;
   return (
     <>
       {looks(frame).map(([id, look]) => (
-        <Chart
+        <LimitedChart
           key={id}
           {...look}
+          expr={metricOf(frame, id)}
+          lineOf={(labels) => frame.labels.indexOf(keyOf(labels))}
           xs={frame.xs}
           labels={frame.labels}
           columns={frame.columns.get(id)!}

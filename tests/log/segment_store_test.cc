@@ -62,7 +62,7 @@ class SegmentWriter : public ::testing::Test {
     s_.make();
   }
   PartitionLog& log() { return s_.log(); }
-  PartitionLogImpl& impl() { return static_cast<PartitionLogImpl&>(s_.log()); }
+  SegmentStore& store() { return static_cast<PartitionLogImpl&>(s_.log()).store(); }
   void append(int batches, LeaderEpoch epoch = 0) {
     for (int i = 0; i < batches; ++i) ASSERT_TRUE(log().append_as_leader(make_batch({}), epoch).ok());
     s_.run();
@@ -105,8 +105,8 @@ TEST_F(SegmentWriter, TheRecoveryPointStaysInASegmentThatIsYetToBeCut) {
   ASSERT_TRUE(log().truncate_to(7).ok());
   append_large();
   ASSERT_EQ(log().segments().back().base_offset, 7);
-  std::optional<PartitionLogImpl::RecoveryPoint> point;
-  impl().checkpoint([&] { point = impl().recovery_point(); });
+  std::optional<RecoveryPoint> point;
+  store().checkpoint([&] { point = store().recovery_point(); });
   s_.run();
   ASSERT_TRUE(point.has_value());
   EXPECT_EQ(point->offset, 7);
@@ -143,7 +143,7 @@ TEST_F(SegmentWriter, TransactionsThatAreAbortedAfterATruncationAreStored) {
   s_.config.segment_bytes = 1 << 20;
   s_.options.until_configured = s_.config;
   log().set_config(s_.config);
-  impl().track_transactions();
+  static_cast<PartitionLogImpl&>(s_.log()).track_transactions();
   int32_t sequence = 0;
   auto abort = [&] {
     constexpr auto kCoordinator = PartitionLog::Origin::coordinator;
@@ -192,7 +192,7 @@ TEST_F(SegmentWriter, TheTwoNewestProducerSnapshotsOfASegmentAreKept) {
   append(1);
   checkpoint();
   for (Offset end = 1; end <= 4; ++end) {
-    impl().write_snapshot();
+    store().write_snapshot();
     for (Offset at = 1; at <= end; ++at)
       EXPECT_EQ(*s_.runtime->disk().exists(file(at, ".snapshot")), at + 2 > end) << at << " of " << end;
     append(1);
@@ -213,12 +213,12 @@ TEST_F(SegmentWriter, ASnapshotThatIsWrittenAgainIsNotRemovedWithTheOldOne) {
   ASSERT_TRUE(log().truncate_fully_and_start_at(8, producers).ok());
   for (int i = 0; i < 100'000 && log().durable_log_start_offset() < 8; ++i) s_.run(std::chrono::microseconds(1));
   ASSERT_EQ(log().durable_log_start_offset(), 8);
-  ASSERT_TRUE(impl().has_file_changes()) << "the old files are still there";
+  ASSERT_TRUE(store().has_file_changes()) << "the old files are still there";
   bool synced = false;
-  impl().checkpoint([&] { synced = true; });
+  store().checkpoint([&] { synced = true; });
   s_.run();
   ASSERT_TRUE(synced);
-  ASSERT_FALSE(impl().has_file_changes());
+  ASSERT_FALSE(store().has_file_changes());
   EXPECT_TRUE(*s_.runtime->disk().exists(file(8, ".snapshot")));
   checkpoint();
   ASSERT_TRUE(s_.crash(true).ok());
@@ -232,8 +232,8 @@ TEST_F(SegmentWriter, ARecoveryPointTellsHowMuchOfTheIndexFilesItCovers) {
   s_.run();
   for (int round = 0; round < 2; ++round) {
     checkpoint();
-    EXPECT_EQ(impl().recovery_point().index_entries, 2u) << "none for the first batch";
-    EXPECT_EQ(impl().recovery_point().time_entries, 2u);
+    EXPECT_EQ(store().recovery_point().index_entries, 2u) << "none for the first batch";
+    EXPECT_EQ(store().recovery_point().time_entries, 2u);
     EXPECT_EQ(on_disk(0, ".index")->data().size(), 2 * OffsetIndex::kEntrySize);
     ASSERT_TRUE(s_.crash(false).ok());
   }
@@ -244,10 +244,10 @@ TEST_F(SegmentWriter, NoProducerSnapshotIsWrittenWhileACutWaitsForTheJournal) {
   append(6);
   checkpoint();
   ASSERT_TRUE(log().truncate_to(5).ok());
-  impl().write_snapshot();
+  store().write_snapshot();
   EXPECT_FALSE(*s_.runtime->disk().exists(file(5, ".snapshot")));
   s_.run();
-  impl().write_snapshot();
+  store().write_snapshot();
   EXPECT_TRUE(*s_.runtime->disk().exists(file(5, ".snapshot")));
 }
 
@@ -255,15 +255,15 @@ TEST_F(SegmentWriter, NoProducerSnapshotIsWrittenWhileACutWaitsForTheJournal) {
 TEST_F(SegmentWriter, ASnapshotIsNotReplacedWhileItsRecordsWaitToBeCut) {
   append(6);
   checkpoint();
-  impl().write_snapshot();
+  store().write_snapshot();
   auto snapshot = s_.runtime->disk().read_file(file(6, ".snapshot"));
   ASSERT_TRUE(snapshot.ok());
   ASSERT_TRUE(log().truncate_to(5).ok());
-  for (int i = 0; i < 100'000 && impl().recovery_point().offset > 5; ++i) s_.run(std::chrono::microseconds(1));
+  for (int i = 0; i < 100'000 && store().recovery_point().offset > 5; ++i) s_.run(std::chrono::microseconds(1));
   ASSERT_TRUE(log().append_as_leader(make_batch({.producer_id = 7, .sequence = 0}), 0).ok());
   ASSERT_EQ(log().log_end_offset(), 6);
-  ASSERT_TRUE(impl().has_file_changes());
-  impl().write_snapshot();
+  ASSERT_TRUE(store().has_file_changes());
+  store().write_snapshot();
   auto after = s_.runtime->disk().read_file(file(6, ".snapshot"));
   ASSERT_TRUE(after.ok());
   EXPECT_EQ(*after, *snapshot);
@@ -275,7 +275,7 @@ TEST_F(SegmentWriter, ALoweredRecoveryPointHasNoEpochOfRemovedRecords) {
   checkpoint();
   ASSERT_TRUE(log().truncate_to(2).ok());
   s_.run();
-  ASSERT_EQ(impl().recovery_point().offset, 2);
+  ASSERT_EQ(store().recovery_point().offset, 2);
   ASSERT_TRUE(s_.crash(false).ok());
   EXPECT_EQ(log().latest_epoch(), 3);
   ASSERT_TRUE(log().truncate_fully_and_start_at(100).ok());

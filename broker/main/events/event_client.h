@@ -1,0 +1,34 @@
+#pragma once
+#include <functional>
+#include <memory>
+#include <set>
+
+#include "base/wire/messages/weir_events.h"
+#include "broker/services.h"
+
+namespace weir::main {
+
+/// Sends requests for events to the leader of their partition, which may be this node, and follows it when it changes.
+/// Lives on the shard's thread.
+class EventClient {
+ public:
+  explicit EventClient(broker::Services& node) : node_(node) {}
+
+  /// `topic` and `key` of the request are set; the rest of the address is filled in. An append may be sent again after
+  /// a lost connection: the ids of its events tell the leader. Errors: unknown_topic_or_partition; those of the
+  /// response (event_store.h), but retriable ones only after ten seconds, and invalid_update_version is no error here.
+  using Done = std::function<void(Result<wire::WeirEventsResponse>)>;
+  void call(wire::WeirEventsRequest request, Done done);
+  /// What is open then has no response.
+  void stop();
+
+ private:
+  struct Call;
+  void attempt(const std::shared_ptr<Call>& call);
+  void answered(const std::shared_ptr<Call>& call, Result<wire::WeirEventsResponse> response);
+
+  broker::Services& node_;
+  std::set<std::shared_ptr<Call>> calls_;
+};
+
+}  // namespace weir::main

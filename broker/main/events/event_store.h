@@ -1,0 +1,49 @@
+#pragma once
+#include <map>
+#include <memory>
+
+#include "base/util/topic_partition.h"
+#include "broker/event_service.h"
+#include "broker/services.h"
+
+namespace weir::main {
+
+struct EventStoreOptions {
+  size_t index_bytes_max = 256 << 20;  // of all partitions together
+  size_t requests_max = 10'000;        // at a time
+};
+
+/// Appends to and reads the entities of partitions that this node leads. Lives on the shard's thread.
+///
+/// The leader decides whether an append may follow a version, in the same turn in which it appends: no other record can
+/// come between, whoever writes it. For this it keeps an index of the partition in memory (event_index.h), which it
+/// reads from the log at the first request, up to the log's end. The decision counts only if the batch is committed: a
+/// deposed leader that decides on an old state cannot commit it.
+class EventStore final : public broker::EventService {
+ public:
+  explicit EventStore(broker::Services& node, EventStoreOptions options = {});
+  ~EventStore() override;
+
+  /// Errors of the response: invalid_update_version, if the entity has another version than expected; not_leader_or_
+  /// follower, coordinator_load_in_progress and other retriable ones; limit_reached, if the index does not fit into
+  /// memory; those of an append, such as message_too_large.
+  void handle(wire::WeirEventsRequest request, Reply reply) override;
+  void stop();
+
+ private:
+  class Part;
+  /// The index of a partition, if this node leads it; otherwise null.
+  std::shared_ptr<Part> part(const wire::WeirEventsRequest& request);
+  /// Forgets the indexes that were not used for longest, but none that is in use, until there is room. False if there
+  /// is none.
+  bool make_room();
+
+  broker::Services& node_;
+  const EventStoreOptions options_;
+  const uint64_t seed_;  // of the hashes
+  std::map<TopicPartition, std::shared_ptr<Part>> parts_;
+  std::shared_ptr<size_t> requests_ = std::make_shared<size_t>(0);  // in progress
+  bool stopped_ = false;
+};
+
+}  // namespace weir::main

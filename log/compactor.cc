@@ -1,0 +1,340 @@
+#include "log/compactor.h"
+
+#include <algorithm>
+
+#include "base/util/diag.h"
+#include "log/batch.h"
+#include "log/le_fields.h"
+
+namespace weir::log {
+namespace {
+
+constexpr size_t kPassesKept = 16;
+constexpr size_t kWriteAtOnce = 1u << 20;
+constexpr Duration kRestAfterFailure = std::chrono::minutes(10);
+
+/// Whether a segment can become one with those before it: `first`, of `bytes` in all. Otherwise the segments of a log
+/// that is compacted again and again would be ever smaller and more.
+bool may_join(const Segment& first, uint64_t bytes, const Segment& next, const LogConfig& config) {
+  return bytes + next.size <= config.segment_bytes && next.end - first.base <= INT32_MAX && next.txns_on_disk == 0 &&
+         !next.producers;
+}
+
+}  // namespace
+
+// --- history
+
+void CompactionHistory::limit_to(Offset log_end) {
+  while (!passes.empty() && passes.back().end > log_end) passes.pop_back();
+}
+
+void CompactionHistory::add(Pass pass, int64_t delete_retention_ms) {
+  while (!passes.empty() && passes.back().end >= pass.end) passes.pop_back();
+  passes.push_back(pass);
+  // Of the passes that are old enough, the newest says it all.
+  while (passes.size() > 1 && pass.at - passes[1].at >= delete_retention_ms) passes.erase(passes.begin());
+  if (passes.size() > kPassesKept) passes.erase(passes.begin() + 1);
+}
+
+Offset CompactionHistory::tombstones_below(WallMillis now, int64_t delete_retention_ms) const {
+  Offset below = 0;
+  for (const Pass& pass : passes) {
+    if (now - pass.at >= delete_retention_ms) below = pass.end;
+  }
+  return below;
+}
+
+std::vector<uint8_t> CompactionHistory::encode() const {
+  std::vector<uint8_t> out;
+  for (const Pass& pass : passes) {
+    put(out, pass.end);
+    put(out, pass.at);
+  }
+  return out;
+}
+
+CompactionHistory CompactionHistory::decode(ConstBytes bytes) {
+  CompactionHistory out;
+  FieldReader fields{bytes};
+  while (fields.left.size() >= 2 * sizeof(int64_t)) {
+    const auto end = fields.take<int64_t>();
+    out.passes.push_back({end, fields.take<int64_t>()});
+  }
+  return out;
+}
+
+// --- what can be compacted
+
+Cleanable find_cleanable(const LogContents& log, Offset needed, const LogConfig& config, Offset cleaned,
+                         WallMillis now) {
+  Cleanable out;
+  out.from = out.end = std::max(cleaned, log.start);
+  const Offset limit = std::min(
+      {log.high_watermark, needed, log.producers.first_unstable_offset().value_or(INT64_MAX)});
+  for (const SegmentPtr& s : log.segments) {
+    const WallMillis newest = s->max_timestamp >= 0 ? s->max_timestamp : s->last_append;
+    if (!s->sealed || !s->indexes_final || s->synced < s->size || s->end > limit) break;
+    if (config.min_compaction_lag_ms > 0 && now - newest < config.min_compaction_lag_ms) break;
+    if (s->end <= out.from) {
+      out.clean_bytes += s->size;
+      continue;
+    }
+    out.dirty_bytes += s->size;
+    out.end = s->end;
+    out.overdue = out.overdue || now - s->created >= config.max_compaction_lag_ms;
+  }
+  return out;
+}
+
+// --- a pass
+
+struct Compactor::Pass : io::Completion {
+  std::shared_ptr<PartitionLogImpl> log;
+  Compactor* compactor = nullptr;
+  uint64_t generation = 0;
+  Offset cursor = 0, end = 0;
+  KeyOffsets last{kKeyBytes};
+  Offset known_to = kNoOffset;  // not known yet: still reading keys
+  Offset tombstones_below = 0;
+  uint64_t bytes_before = 0, bytes_after = 0;
+
+  // the segments that are being rewritten as one
+  std::vector<SegmentPtr> old;
+  SegmentPtr fresh;
+  std::string path;
+  io::FileId file = -1;
+  uint64_t written = 0;
+  std::vector<uint8_t> out;  // not written yet
+  bool changed = false, complete = false, syncing = false;
+};
+
+Compactor::Compactor(io::Runtime& runtime, Hooks hooks)
+    : runtime_(runtime), hooks_(std::move(hooks)), timer_([this] { step(); }) {}
+
+Compactor::~Compactor() { stop(); }
+
+void Compactor::stop() {
+  stopped_ = true;
+  runtime_.disarm(timer_);
+  if (pass_) abandon();
+}
+
+void Compactor::when_idle(std::function<void()> done) {
+  if (!in_flight_) return done();
+  idle_ = std::move(done);
+}
+
+io::Completion& Compactor::completion() {
+  in_flight_ = pass_;
+  pass_->done = [](io::Completion& c, int32_t result) noexcept {
+    Compactor& compactor = *static_cast<Pass&>(c).compactor;
+    const auto ended = std::move(compactor.in_flight_);
+    if (ended == compactor.pass_) return compactor.written(result);
+    if (compactor.idle_) std::exchange(compactor.idle_, nullptr)();
+  };
+  return *pass_;
+}
+
+void Compactor::forget(const TopicPartition& tp) {
+  histories_.erase(tp);
+  failed_until_.erase(tp);
+  if (!hooks_.read_history(tp).empty()) hooks_.write_history(tp, {});
+}
+
+CompactionHistory& Compactor::history_of(const PartitionLogImpl& log) {
+  const auto [found, is_new] = histories_.try_emplace(log.topic_partition());
+  if (is_new) found->second = CompactionHistory::decode(hooks_.read_history(log.topic_partition()));
+  found->second.limit_to(log.log_end_offset());
+  return found->second;
+}
+
+void Compactor::tick(const std::map<TopicPartition, std::shared_ptr<PartitionLogImpl>>& logs, WallMillis now) {
+  // A removed log does not say what became of the segment that it was to replace.
+  if (pass_ && !in_flight_ && pass_->log->retired()) abandon();
+  if (stopped_ || pass_ || in_flight_) return;
+  std::shared_ptr<PartitionLogImpl> next;
+  Cleanable part;
+  for (const auto& [tp, log] : logs) {
+    const LogConfig& config = log->config();
+    if (!config.cleanup_compact || log->contents().segments.size() < 2) continue;
+    if (auto failed = failed_until_.find(tp); failed != failed_until_.end() && runtime_.now() < failed->second)
+      continue;
+    const Cleanable here = find_cleanable(log->contents(), log->store().first_needed_segment(), config,
+                                          history_of(*log).end(), now);
+    if (here.dirty_bytes == 0 || (here.ratio() < config.min_cleanable_dirty_ratio && !here.overdue)) continue;
+    if (next && here.ratio() <= part.ratio()) continue;
+    next = log, part = here;
+  }
+  if (next) begin(std::move(next), part);
+}
+
+void Compactor::begin(std::shared_ptr<PartitionLogImpl> log, const Cleanable& part) {
+  pass_ = std::make_shared<Pass>();
+  pass_->compactor = this;
+  pass_->generation = log->generation();
+  pass_->tombstones_below = history_of(*log).tombstones_below(runtime_.wall_now(), log->config().delete_retention_ms);
+  pass_->cursor = part.from;
+  pass_->end = part.end;
+  pass_->log = std::move(log);
+  step_later();
+}
+
+void Compactor::step_later() {
+  if (!stopped_) runtime_.arm_in(timer_, kPause);
+}
+
+void Compactor::step() {
+  if (!pass_) return;
+  Pass& p = *pass_;
+  // Whatever was read before a truncation may be wrong now. The next tick begins again.
+  if (p.log->retired() || p.log->generation() != p.generation) return abandon();
+  p.cursor = std::max(p.cursor, p.log->log_start_offset());
+  const bool keys = p.known_to == kNoOffset;
+  if (keys && p.cursor >= p.end) {
+    p.known_to = p.end;
+    return next_segment();
+  }
+  const Offset up_to = keys ? p.end : p.old.back()->end;
+  p.log->read({p.cursor, up_to, kChunk, true},
+              [this, pass = std::weak_ptr<Pass>(pass_), keys](Result<ReadResult> read) {
+                const auto now = pass.lock();
+                if (!now || now != pass_) return;
+                if (!read) return give_up(read.error());
+                keys ? map_keys(*read) : rewrite(*read);
+              });
+}
+
+void Compactor::map_keys(const ReadResult& read) {
+  Pass& p = *pass_;
+  for (const Buffer& chunk : read.batches) {
+    for (size_t at = 0; at < chunk.size();) {
+      const BatchHeader b(chunk.data() + at);
+      at += b.size();
+      auto room = note_keys(b, p.last);
+      if (!room) return give_up(room.error());
+      if (*room) continue;
+      p.known_to = b.base_offset();
+      return next_segment();
+    }
+  }
+  p.cursor = read.batches.empty() ? p.end : read.next_offset;
+  step_later();
+}
+
+void Compactor::next_segment() {
+  Pass& p = *pass_;
+  const Offset after = p.old.empty() ? 0 : p.old.back()->end;
+  p.old.clear();
+  uint64_t bytes = 0;
+  for (const SegmentPtr& s : p.log->contents().segments) {
+    if (s->base < after || (p.old.empty() && s->size == 0)) continue;
+    if (!s->sealed || s->end > p.end || s->base >= p.known_to) break;
+    if (!p.old.empty() && !may_join(*p.old.front(), bytes, *s, p.log->config())) break;
+    p.old.push_back(s);
+    bytes += s->size;
+  }
+  if (p.old.empty()) return finish();
+  SegmentFiles& files = p.log->store().files();
+  p.path = files.path(segment_file_name(p.old.front()->base, kCompactedSuffix));
+  auto file = files.open_named(p.path);
+  if (!file) return give_up(file.error());
+  p.file = *file;
+  if (Status emptied = runtime_.disk().truncate(p.file, 0); !emptied) return give_up(emptied.error());
+  p.fresh = std::make_shared<Segment>(p.old.front()->base);
+  p.cursor = p.old.front()->base;
+  p.written = 0;
+  p.changed = p.old.size() > 1;
+  p.complete = p.syncing = false;
+  step_later();
+}
+
+void Compactor::rewrite(const ReadResult& read) {
+  Pass& p = *pass_;
+  const CompactionRules rules{p.last, p.known_to, p.tombstones_below, p.log->producers()};
+  for (const Buffer& chunk : read.batches) {
+    for (size_t at = 0; at < chunk.size();) {
+      const BatchHeader b(chunk.data() + at);
+      at += b.size();
+      auto left = compact_batch(b, rules, b.end_offset() >= p.old.back()->records_end);
+      if (!left) return give_up(left.error());
+      p.changed = p.changed || left->has_value();
+      const ConstBytes bytes = *left ? (*left)->bytes() : b.bytes();
+      if (bytes.empty()) continue;
+      const BatchHeader now(bytes.data());
+      p.out.insert(p.out.end(), bytes.begin(), bytes.end());
+      p.fresh->added(now.last_offset(), now.max_timestamp(), now.size(), p.log->config().index_interval_bytes);
+    }
+  }
+  p.cursor = read.next_offset;
+  p.complete = read.batches.empty() || p.cursor >= p.old.back()->records_end;
+  if (!p.complete && p.out.size() < kWriteAtOnce) return step_later();
+  runtime_.disk().write(p.file, p.written, p.out, completion());
+}
+
+void Compactor::written(int32_t result) {
+  Pass& p = *pass_;
+  if (result < 0) return give_up(io::error_of_errno(result, "compaction"));
+  if (!p.syncing) {
+    p.written += p.out.size();
+    p.out.clear();
+    if (!p.complete) return step_later();
+    // If the log start has passed the end of the segment meanwhile, its last batch was not read.
+    if (!p.changed || p.fresh->records_end != p.old.back()->records_end) return finish_segment(false);
+    p.syncing = true;
+    return runtime_.disk().sync(p.file, completion());
+  }
+  Segment& fresh = *p.fresh;
+  fresh.seal();
+  fresh.written = fresh.synced = fresh.size;
+  fresh.end = p.old.back()->end;
+  fresh.records_end = p.old.back()->records_end;
+  fresh.created = p.old.front()->created;
+  fresh.last_append = p.old.back()->last_append;
+  p.log->store().replace(p.old, p.fresh, p.path, [this, pass = std::weak_ptr<Pass>(pass_)](bool replaced) {
+    const auto now = pass.lock();
+    if (now && now == pass_) finish_segment(replaced);
+  });
+}
+
+void Compactor::finish_segment(bool replaced) {
+  Pass& p = *pass_;
+  uint64_t before = 0;
+  for (const SegmentPtr& s : p.old) before += s->size;
+  p.bytes_before += before;
+  p.bytes_after += replaced ? p.fresh->size : before;
+  close_file(replaced);
+  next_segment();
+}
+
+void Compactor::close_file(bool renamed) {
+  Pass& p = *pass_;
+  if (p.file < 0) return;
+  runtime_.disk().close(std::exchange(p.file, -1));
+  if (!renamed) (void)p.log->store().files().remove_named(p.path).ok();  // else a start does it
+}
+
+void Compactor::finish() {
+  Pass& p = *pass_;
+  const TopicPartition& tp = p.log->topic_partition();
+  CompactionHistory& history = histories_[tp];
+  history.add({p.known_to, runtime_.wall_now()}, p.log->config().delete_retention_ms);
+  hooks_.write_history(tp, history.encode());
+  if (p.bytes_after < p.bytes_before)
+    WEIR_INFO("{}: compacted up to offset {}: {} KiB are now {} KiB", tp.to_string(), p.known_to, p.bytes_before >> 10,
+              p.bytes_after >> 10);
+  pass_.reset();
+}
+
+void Compactor::abandon() {
+  close_file(false);
+  pass_.reset();
+}
+
+void Compactor::give_up(const Error& error) {
+  const TopicPartition& tp = pass_->log->topic_partition();
+  WEIR_WARN("{}: not compacted: {}; it is tried again in ten minutes", tp.to_string(), error.message());
+  failed_until_[tp] = runtime_.now() + kRestAfterFailure;
+  abandon();
+}
+
+}  // namespace weir::log

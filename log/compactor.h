@@ -1,0 +1,103 @@
+#pragma once
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "log/compaction.h"
+#include "log/partition_log_impl.h"
+
+namespace weir::log {
+
+/// How far a log was compacted, and when. Tombstones below a pass's end may go `delete.retention.ms` after it. Stored
+/// in the cell `compacted/TOPIC-N` (format.md §8).
+struct CompactionHistory {
+  struct Pass {
+    Offset end = 0;
+    WallMillis at = 0;
+  };
+  std::vector<Pass> passes;  // both increase
+
+  Offset end() const { return passes.empty() ? 0 : passes.back().end; }
+  /// The log ends at `log_end` now: it may have been truncated or emptied since the last pass.
+  void limit_to(Offset log_end);
+  /// Notes a pass, and forgets those that say nothing any more.
+  void add(Pass pass, int64_t delete_retention_ms);
+  /// End of the newest pass that is at least `delete_retention_ms` old; 0 if there is none.
+  Offset tombstones_below(WallMillis now, int64_t delete_retention_ms) const;
+  std::vector<uint8_t> encode() const;
+  static CompactionHistory decode(ConstBytes bytes);
+};
+
+/// The part of a log that a pass would read for its keys, and what it would rewrite.
+struct Cleanable {
+  Offset from = 0, end = 0;  // [from, end) is new since the last pass; the segments below `end` are rewritten
+  uint64_t clean_bytes = 0, dirty_bytes = 0;
+  bool overdue = false;  // by max.compaction.lag.ms
+  double ratio() const {
+    const uint64_t all = clean_bytes + dirty_bytes;
+    return all ? static_cast<double>(dirty_bytes) / static_cast<double>(all) : 0;
+  }
+};
+/// `needed`: the first segment that a start may need as it is.
+Cleanable find_cleanable(const LogContents& log, Offset needed, const LogConfig& config, Offset cleaned,
+                         WallMillis now);
+
+/// Compacts the logs of a set (KIP-58, KIP-280's default strategy), one after the other, in small steps on the set's
+/// thread. A pass reads the new records for their keys, then rewrites each sealed segment that loses something.
+class Compactor {
+ public:
+  static constexpr size_t kKeyBytes = 24u << 20;  // for about 700,000 keys in one pass; more take several
+  static constexpr size_t kChunk = 256u << 10;    // read in one step
+  static constexpr Duration kPause = 2ms;         // between steps: at most about half of the thread's time
+
+  struct Hooks {
+    std::function<std::vector<uint8_t>(const TopicPartition&)> read_history;
+    std::function<void(const TopicPartition&, ConstBytes)> write_history;
+  };
+  Compactor(io::Runtime& runtime, Hooks hooks);
+  ~Compactor();
+
+  /// Begins a pass over the log that needs it most, unless one is under way.
+  void tick(const std::map<TopicPartition, std::shared_ptr<PartitionLogImpl>>& logs, WallMillis now);
+  bool busy() const { return pass_ != nullptr; }
+  /// The log is removed.
+  void forget(const TopicPartition& tp);
+  /// No further step. An operation may still be in flight.
+  void stop();
+  /// Call after stop().
+  void when_idle(std::function<void()> done);
+
+ private:
+  struct Pass;
+  void begin(std::shared_ptr<PartitionLogImpl> log, const Cleanable& part);
+  void step_later();
+  void step();
+  /// For the next operation on the pass's file.
+  io::Completion& completion();
+  void map_keys(const ReadResult& read);
+  void rewrite(const ReadResult& read);
+  void next_segment();
+  void written(int32_t result);
+  void finish_segment(bool replaced);
+  void close_file(bool renamed);
+  void finish();
+  /// Ends the pass without a result; what it has replaced stays.
+  void abandon();
+  void give_up(const Error& error);
+  CompactionHistory& history_of(const PartitionLogImpl& log);
+
+  io::Runtime& runtime_;
+  Hooks hooks_;
+  io::Timer timer_;
+  std::shared_ptr<Pass> pass_;
+  std::shared_ptr<Pass> in_flight_;  // has an operation of the disk
+  std::function<void()> idle_;
+  std::map<TopicPartition, CompactionHistory> histories_;
+  std::map<TopicPartition, MonoTime> failed_until_;  // logs that could not be read or written
+  bool stopped_ = false;
+};
+
+}  // namespace weir::log

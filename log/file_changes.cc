@@ -1,0 +1,239 @@
+#include <algorithm>
+
+#include "log/faults.h"
+#include "log/segment_store.h"
+#include "log/txn_index.h"
+
+namespace weir::log {
+
+void SegmentStore::add(FileChange change) {
+  if (host_.memory_only()) return;
+  file_changes_.push_back(std::move(change));
+  host_.note_dirty(log_);
+}
+
+void SegmentStore::cut(Offset end, bool restart, FileChange& change) {
+  if (restart || syncing_point_.offset > end) syncing_point_.offset = -1;  // its bytes may not all be synced any more
+  written_ = std::min(written_, end);
+  write_goal_ = std::min(write_goal_, end);
+  sync_goal_ = std::min(sync_goal_, end);
+  io_end_offset_ = std::min(io_end_offset_, end);
+  std::vector<Offset>& snapshots = files_.snapshots;
+  while (!snapshots.empty() && (restart || snapshots.back() > end)) {
+    change.snapshots.push_back(snapshots.back());
+    snapshots.pop_back();
+  }
+  recount_dirty();
+}
+
+void SegmentStore::cut_segment(const SegmentPtr& segment, uint64_t size) {
+  if (io_segment_ == segment) io_end_ = std::min(io_end_, size);
+}
+
+void SegmentStore::hand_over_removals(FileChange& change) {
+  for (FileChange& waiting : file_changes_) {
+    if (waiting.kind != FileChange::Kind::below) continue;
+    change.dropped.insert(change.dropped.end(), waiting.dropped.begin(), waiting.dropped.end());
+    change.snapshots.insert(change.snapshots.end(), waiting.snapshots.begin(), waiting.snapshots.end());
+  }
+  std::erase_if(file_changes_, [](const FileChange& c) { return c.kind == FileChange::Kind::below; });
+}
+
+void SegmentStore::dropped_below(Offset base) {
+  written_ = std::max(written_, base);
+  if (syncing_point_.segment_base < base) syncing_point_.offset = -1;  // its segment will not be synced any more
+  recount_dirty();
+}
+
+bool SegmentStore::allowed_by(const RecoveryPoint& point, const FileChange& change) const {
+  using Kind = FileChange::Kind;
+  switch (change.kind) {
+    case Kind::free:
+      return true;
+    case Kind::cut:
+      return point.entry > change.number || point.offset <= change.end;
+    case Kind::restart:
+      return point.entry > change.number;
+    // The new log start is journaled before files are deleted: it tells a start which segments are deleted, not lost.
+    // A point at offset 0 needs no file: the journal holds the whole log. Any other needs the producer state before the
+    // first segment that stays, as the records behind it are gone.
+    case Kind::below:
+      return ((point.segment_base >= change.end && !contents_.segments.front()->producers) || point.offset == 0) &&
+             journal_.number() >= change.number;
+  }
+  return false;
+}
+
+void SegmentStore::doom_files(FileChange& change) {
+  for (const SegmentPtr& s : change.dropped) {
+    for (const char* suffix : kSegmentFiles) doomed_files_.push_back(segment_file_name(s->base, suffix));
+  }
+  for (Offset at : change.snapshots) {
+    if (!files_.has_snapshot(at)) doomed_files_.push_back(segment_file_name(at, ".snapshot"));
+  }
+  change.dropped.clear();
+  change.snapshots.clear();
+  if (!files_.made()) doomed_files_.clear();
+}
+
+Status SegmentStore::apply_file_change(FileChange& change) {
+  CHECK(!busy_, "files change under an operation");
+  io::Disk& disk = host_.runtime().disk();
+  auto run = [&]() -> Status {
+    for (const SegmentPtr& s : change.dropped) TRY(files_.remove(s->base));
+    for (Offset at : change.snapshots) {
+      if (files_.has_snapshot(at)) continue;
+      TRY(files_.remove_named(files_.path(segment_file_name(at, ".snapshot"))));
+      files_.names_changed();
+    }
+    if (!change.cut) return {};
+    auto cut = [&](const char* suffix, uint64_t size) -> Status {
+      std::string name = files_.path(segment_file_name(change.cut->base, suffix));
+      TRY_ASSIGN(bool there, disk.exists(name));
+      if (!there) return {};
+      TRY_ASSIGN(io::FileId file, files_.open_named(name));
+      auto have = disk.size(file);
+      Status done = !have ? Status(have.error()) : *have > size ? disk.truncate(file, size) : Status();
+      disk.close(file);
+      return done;
+    };
+    TRY(cut(".log", change.cut_size));
+    change.cut->cut_unsynced = true;
+    change.cut->padded = false;
+    size_t txns = static_cast<size_t>(std::count_if(
+        contents_.aborted.begin(), contents_.aborted.end(),
+        [&](const AbortedTxnEntry& e) { return e.last_offset >= change.cut->base && e.last_offset < change.end; }));
+    if (change.cut->txns_on_disk > txns) {
+      TRY(cut(".txnindex", txns * kTxnEntrySize));
+      TRY(files_.sync_now(*change.cut, ".txnindex"));
+      change.cut->txns_on_disk = txns;
+    }
+    TRY(cut(".index", change.cut->index_on_disk * OffsetIndex::kEntrySize));
+    return cut(".timeindex", change.cut->times_on_disk * TimeIndex::kEntrySize);
+  };
+  Status done = run();
+  if (done.code() == ErrorCode::limit_reached) return done;
+  if (!done) host_.storage_failed(done.error());
+  return {};
+}
+
+Status SegmentStore::apply_cuts_now() {
+  // Segments below the log start wait until the stored recovery point no longer needs them, as in normal operation.
+  std::deque<FileChange> later;
+  while (!file_changes_.empty()) {
+    FileChange change = std::move(file_changes_.front());
+    file_changes_.pop_front();
+    if (change.kind == FileChange::Kind::below) {
+      later.push_back(std::move(change));
+      continue;
+    }
+    TRY(apply_file_change(change));
+    if (host_.offline()) return Error(ErrorCode::io_error, "recovery", id_.tp.to_string());
+  }
+  file_changes_ = std::move(later);
+  return {};
+}
+
+Offset SegmentStore::first_waiting_cut() const {
+  Offset first = INT64_MAX;
+  for (const FileChange& c : file_changes_) {
+    if (c.kind == FileChange::Kind::cut || c.kind == FileChange::Kind::restart) first = std::min(first, c.end);
+  }
+  return first;
+}
+
+void SegmentStore::replace(std::vector<SegmentPtr> old, SegmentPtr fresh, std::string path,
+                           std::function<void(bool)> done) {
+  CHECK(!replacement_, "segments are replaced twice at once", old.front()->base);
+  replacement_ = Replacement{std::move(old), std::move(fresh), std::move(path), std::move(done)};
+  pump();
+}
+
+std::vector<SegmentPtr>::iterator SegmentStore::find_replaced() {
+  auto& segments = contents_.segments;
+  const std::vector<SegmentPtr>& old = replacement_->old;
+  const bool sealed = std::all_of(old.begin(), old.end(), [](const SegmentPtr& s) { return s->sealed; });
+  return sealed ? std::search(segments.begin(), segments.end(), old.begin(), old.end()) : segments.end();
+}
+
+/// After a crash, a start finds the old segments; or the new one without indexes, and perhaps some of the old ones that
+/// it replaces (PartitionRecovery::remove_merged).
+bool SegmentStore::pump_replacement() {
+  if (!replacement_) return false;
+  if (replacement_->stage == Replacement::Stage::begun && !prepare_replacement()) return end_replacement(false), true;
+  begin_io(IoKind::replace, replacement_->old.front());
+  host_.runtime().disk().sync_dir(id_.dir, io_);
+  return true;
+}
+
+/// The index files are deleted first, and that is synced: with those of the old segment, a start would look for batches
+/// in the wrong places of the new one. Without any, it makes them anew.
+bool SegmentStore::prepare_replacement() {
+  Segment& first = *replacement_->old.front();
+  if (find_replaced() == contents_.segments.end() || replacement_->old.back()->end > first_needed_segment() ||
+      !files_.load_indexes(first))
+    return false;
+  first.indexes_final = false;  // a checkpoint saves them again if the segment stays
+  first.index_files_synced = 0;
+  first.index_on_disk = first.times_on_disk = 0;
+  for (const char* suffix : {".index", ".timeindex"}) {
+    if (mutations().compact_with_old_indexes) break;
+    if (!files_.remove_named(files_.path(segment_file_name(first.base, suffix)))) return false;
+  }
+  return true;
+}
+
+void SegmentStore::replacement_synced() {
+  using Stage = Replacement::Stage;
+  Replacement& r = *replacement_;
+  if (r.stage == Stage::begun) {
+    const bool replaced = put_in_place();
+    if (!replaced || r.old.size() == 1) return end_replacement(replaced);
+    r.stage = Stage::renamed;
+  } else if (r.stage == Stage::renamed) {
+    for (size_t i = 1; i < r.old.size(); ++i)
+      for (const char* suffix : kSegmentFiles) doomed_files_.push_back(segment_file_name(r.old[i]->base, suffix));
+    r.stage = Stage::removed;
+  } else {
+    end_replacement(true);
+  }
+}
+
+bool SegmentStore::put_in_place() {
+  const auto at = find_replaced();
+  const Replacement& r = *replacement_;
+  const bool replaced = at != contents_.segments.end() &&
+                        host_.runtime().disk().rename(r.path, files_.name_of(*r.old.front())).ok();
+  if (replaced) {
+    *at = r.fresh;
+    contents_.segments.erase(at + 1, at + static_cast<ptrdiff_t>(r.old.size()));
+    // Otherwise readers would get the old records from memory.
+    host_.cache().removed(contents_.tail.drop_below(r.fresh->end));
+  }
+  files_.names_changed();
+  host_.note_dirty(log_);
+  return replaced;
+}
+
+void SegmentStore::renew_indexes(Segment& segment, Segment fresh) {
+  CHECK(segment.sealed && segment.indexes_final, "indexes that are not in their files yet", segment.base);
+  // If the process ends before the checkpoint, a start finds no index files and makes them anew, too.
+  for (const char* suffix : {".index", ".timeindex"})
+    (void)files_.remove_named(files_.path(segment_file_name(segment.base, suffix))).ok();
+  files_.names_changed();
+  segment.index = std::move(fresh.index);
+  segment.times = std::move(fresh.times);
+  segment.indexes_loaded = true;
+  segment.indexes_final = false;
+  segment.index_files_synced = 0;
+  segment.index_on_disk = segment.times_on_disk = 0;
+  host_.note_dirty(log_);
+  host_.note_state_changed();
+}
+
+void SegmentStore::end_replacement(bool replaced) {
+  const Replacement ended = std::move(*std::exchange(replacement_, std::nullopt));
+  ended.done(replaced);
+}
+
+}  // namespace weir::log

@@ -1,0 +1,40 @@
+#pragma once
+#include <memory>
+#include <vector>
+
+#include "log/epoch_cache.h"
+#include "log/partition_log.h"
+#include "log/producer_state.h"
+#include "log/segment.h"
+#include "log/tail_cache.h"
+
+namespace weir::log {
+
+using SegmentPtr = std::shared_ptr<Segment>;
+
+/// What one log holds, as its readers and writers see it: whatever is on disk, in the journal or only in memory.
+struct LogContents {
+  std::vector<SegmentPtr> segments;  // never empty; only the last one grows
+  TailEntries tail;
+  EpochCache epochs;
+  ProducerState producers;
+  std::vector<AbortedTxnEntry> aborted;  // sorted by last offset
+  Offset start = 0;                      // the log start offset
+  Offset high_watermark = 0;
+
+  Segment& active() { return *segments.back(); }
+  const Segment& active() const { return *segments.back(); }
+  Offset end() const { return segments.back()->end; }
+  /// Index of the segment that has the offset, or that would if it were not skipped. Precondition: not below the first.
+  size_t segment_of(Offset offset) const;
+  /// Whether it is still one of the segments.
+  bool has(const SegmentPtr& segment) const {
+    return segment->base >= segments.front()->base && segments[segment_of(segment->base)] == segment;
+  }
+  bool is_segment_base(Offset at) const { return at >= segments.front()->base && segments[segment_of(at)]->base == at; }
+  std::vector<AbortedTxn> aborted_txns(Offset from, Offset up_to) const;
+  uint64_t size_bytes() const;
+  void check_invariants() const;
+};
+
+}  // namespace weir::log

@@ -1,0 +1,81 @@
+#pragma once
+#include <cstdint>
+#include <string>
+
+#include "base/io/runtime.h"
+#include "base/util/topic_partition.h"
+#include "base/util/uuid.h"
+#include "log/buffer_pool.h"
+#include "log/commit_journal.h"
+#include "log/tail_cache.h"
+
+namespace weir::log {
+
+class PartitionLogImpl;
+
+/// Error for one of our files that was moved or deleted.
+Error removed_error(const std::string& path);
+
+struct LogIdentity {
+  TopicPartition tp;
+  Uuid topic_id;
+  LogKey key;
+  uint64_t number = 0;  // unique in this process, never reused
+  std::string dir;      // empty: memory only
+};
+
+/// Returns the result of `use`. If that is limit_reached, because the process is out of file descriptors, closes files
+/// that can be reopened and calls `use` once more.
+template <class Host, class Use>
+auto with_descriptors(Host& host, Use use) {
+  auto result = use();
+  if (result.code() == ErrorCode::limit_reached && host.close_unused_files()) result = use();
+  return result;
+}
+
+/// What a partition's log needs from its set.
+class LogHost {
+ public:
+  virtual ~LogHost() = default;
+  virtual io::Runtime& runtime() = 0;
+  virtual CommitJournal& journal() = 0;
+  virtual TailCache& cache() = 0;
+  virtual bool memory_only() const = 0;
+  virtual bool offline() const = 0;
+  /// Whether segments are read and written without the page cache.
+  virtual bool direct_segments() const = 0;
+  /// For writes to direct files.
+  virtual BufferPool& buffers() = 0;
+  /// Why appends are refused: none, kafka_storage_error (offline or closing) or no_space: for data if the disk is
+  /// nearly full, for system records if a write found it full. Raft's few records are never refused for lack of space:
+  /// they delete topics and so make room.
+  enum class Need { data, system, raft };
+  virtual ErrorCode refusal(Need need) const = 0;
+  /// The largest append that the journal accepts.
+  virtual uint64_t append_bytes_max() const = 0;
+  /// Notifies the log's listener later, not from inside the current call.
+  virtual void notify_later(PartitionLogImpl& log) = 0;
+  /// An index of this sealed segment is missing or wrong: it is compared with the segment soon, and made anew.
+  virtual void check_soon(const TopicPartition& tp, Offset segment) = 0;
+  /// The log has bytes or changes that are not synced.
+  virtual void note_dirty(PartitionLogImpl& log) = 0;
+  /// Something about the log's files or bounds has changed that the next checkpoint must store.
+  virtual void note_state_changed() = 0;
+  /// Call before creating a directory in the log directory, so that the next checkpoint syncs the latter.
+  virtual Status before_directory_made() = 0;
+  /// Writes the state soon, once for all callers: file changes of the log are waiting until the stored recovery points
+  /// allow them.
+  virtual void store_points_soon() = 0;
+  /// A write found the disk full. The set calls pump() again until there is room; meanwhile the data stays in memory
+  /// and in the journal.
+  virtual void disk_full(PartitionLogImpl& log, const Error& error) = 0;
+  /// The process is out of file descriptors: closes the files that can be reopened when needed. Returns false if there
+  /// were none.
+  virtual bool close_unused_files() = 0;
+  /// The log could not open a file for lack of descriptors: the set calls pump() again by the next tick.
+  virtual void out_of_files(PartitionLogImpl& log, const Error& error) = 0;
+  /// A write or sync failed: the directory goes offline.
+  virtual void storage_failed(const Error& error) = 0;
+};
+
+}  // namespace weir::log

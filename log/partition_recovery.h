@@ -1,0 +1,93 @@
+#pragma once
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "log/commit_journal.h"
+#include "log/partition_log_impl.h"
+
+namespace weir::log {
+
+/// Whether `log` is at least as long as `other`, compared as in Raft: by epoch, then by end offset.
+inline bool reaches(const EpochEnd& log, const EpochEnd& other) {
+  return std::pair(log.epoch, log.end_offset) >= std::pair(other.epoch, other.end_offset);
+}
+
+/// Builds one log at startup: from its files as of the recovery point, and from what the journal has since then. The
+/// protocol is in format.md §9. Everything blocks, and nothing is journaled, until finish().
+class PartitionRecovery {
+ public:
+  /// `next_entry`: number of the first journal entry that may concern the log.
+  PartitionRecovery(PartitionLogImpl& log, uint64_t next_entry);
+
+  /// Loads the segments up to the stored recovery point, with indexes, epochs and producer state as of that point, and
+  /// removes everything above. Segments below `needed_from` may be gone already, because the journal moves the log
+  /// start there.
+  Status load(const StoredLog& stored, Offset needed_from);
+  /// Brings the log to its state after entry `number`, a truncation or restart below the stored recovery point. Only in
+  /// memory. `log_start`: after that entry; `producers`: what a restart was given.
+  Status lower_to_cut(uint64_t number, Offset to, bool restart, Offset log_start, ConstBytes producers);
+  /// Applies the cuts to the files, once the state with the lowered recovery points is stored.
+  Status apply_cuts() { return store_.apply_cuts_now(); }
+  /// Replay journal entries, in order; those that the recovery point covers are skipped. Errors: malformed if one does
+  /// not continue the log.
+  Status replay_records(const JournalScan::Entry& entry, uint64_t& restored);
+  Status replay_cut(const JournalScan::Entry& entry, bool restart);
+  Status replay_log_start(const JournalScan::Entry& entry);
+  /// How far the log reached according to the state and the journal, if the disk has less of it.
+  const std::optional<EpochEnd>& lost() const { return lost_; }
+  /// Notes that the log had reached `end` as well.
+  void also_lost(const EpochEnd& end) {
+    if (!lost_ || !reaches(*lost_, end)) lost_ = end;
+  }
+  /// Writes and syncs everything. From now on the log works by itself.
+  Status finish(uint64_t next_entry);
+
+ private:
+  Status load_files(const StoredLog& stored, Offset needed_from);
+  Status load_segments(const StoredLog& stored, Offset needed_from);
+  /// The bases of the segments up to the recovery point. Removes later files.
+  Result<std::vector<Offset>> find_segments(const StoredLog& stored);
+  /// Compaction may have been interrupted when one segment, which has no index files then, had taken the place of
+  /// several, but not all of those were deleted: deletes them.
+  Status remove_merged(std::vector<Offset>& bases, size_t at, const StoredLog& stored);
+  /// Loads all segments but the active one. False: the log has a hole and now ends there (like an unclean restart in
+  /// KIP-966, but for one log).
+  Result<bool> load_sealed_ones(const std::vector<Offset>& bases, const StoredLog& stored, Offset needed_from);
+  struct SealedEnd {
+    Offset offset;
+    FilePos size;
+  };
+  /// Where the intact batches of a sealed segment end.
+  Result<SealedEnd> sealed_end(Segment& segment, Offset expected);
+  Status cut_sealed(Segment& segment, SealedEnd end);
+  Status load_sealed(Segment& segment);
+  /// Reads the first `size` bytes of a sealed segment for its indexes.
+  Status index_anew(Segment& segment, uint64_t size);
+  /// Removes what was not loaded and begins an empty segment at the hole, or at the log start if that is higher.
+  Status end_at_hole(const std::vector<Offset>& bases, Offset hole, const StoredLog& stored);
+  Status load_active(Segment& segment, const StoredLog& stored);
+  /// Adds the batches at [from, limit) up to offset `end`. The segment ends before the first damaged one.
+  Status scan_active(Segment& s, FilePos from, FilePos limit, Offset end);
+  /// Reads the timestamp of the first batch, which decides when the segment rolls by time; loading skips that batch.
+  Status restore_first_timestamp(Segment& segment);
+  Status load_txn_indexes();
+  Status cut_now(Offset to);
+  /// Repeats a move of the log start by the journal entry `number` or an earlier one.
+  void move_log_start(Offset to, uint64_t number);
+  Status note_lost(const JournalScan::Entry& entry);
+  Error malformed(std::string what) const;
+
+  PartitionLogImpl& log_;
+  LogHost& host_;
+  LogContents& contents_;
+  JournalCursor& journal_;
+  SegmentStore& store_;
+  SegmentFiles& files_;
+  std::map<Offset, WallMillis> modified_;  // when the segments' files were last written
+  bool read_all_ = false;                  // while loading without trusting the indexes
+  std::optional<EpochEnd> lost_;           // the journal may not continue what is left
+};
+
+}  // namespace weir::log

@@ -1,0 +1,56 @@
+#pragma once
+#include <map>
+#include <vector>
+
+#include "log/log_set_impl.h"
+#include "log/partition_recovery.h"
+
+namespace weir::log {
+
+/// Builds a log set at startup from its state, its journal and the files of its logs (format.md §9). Everything blocks.
+class Recovery {
+ public:
+  Recovery(LogSetImpl& set, RecoveryReport& report) : set_(set), report_(report) {}
+  /// Locks the directory, recovers the logs and starts the journal. It may be interrupted anywhere and begun again.
+  Status run();
+
+ private:
+  using LogPtr = LogSetImpl::LogPtr;
+  /// What the first pass over the journal found out about a stored log (format.md §9).
+  struct LogPlan {
+    uint64_t next = 0;     // the stored recovery point covers the entries below this number
+    Offset end = 0;        // log end at that point, lowered by cuts
+    uint64_t cut_by = 0;   // number of the last entry that lowered it; 0: none
+    bool restart = false;  // that entry was a restart or came after one
+    bool removed = false;
+    Offset log_start = 0;            // segments below it may be gone
+    Offset log_start_at_cut = 0;     // log start after the entry `cut_by`
+    std::vector<uint8_t> producers;  // of the last restart
+  };
+
+  Result<bool> load_state();
+  Status remove_strays(bool fresh);
+  Status open_journal(bool fresh);
+  Result<JournalMark> replay();
+  Status check_end(JournalScan& scan);
+  /// The journal lacks acknowledged records, for the reason `what`. Errors: malformed, unless an operator accepts that.
+  Status journal_lost(const std::string& what);
+  Status plan_entry(const JournalScan::Entry& entry);
+  Status load_logs();
+  /// Writes the losses of logs to their cells, so that the state that accepts a loss also contains it. `news`: this
+  /// start found a loss, even if the cells already record a larger one.
+  void note_losses(bool news);
+  Status apply_entry(const JournalScan::Entry& entry);
+  Status replay_create(const JournalScan::Entry& entry);
+  Status replay_remove(const LogPtr& log, const JournalScan::Entry& entry);
+  Status start_journal(const JournalMark& end, bool fresh);
+  void set_directory_id(const Uuid& id) { set_.set_cell(kDirectoryCell, id.bytes); }
+
+  LogSetImpl& set_;
+  RecoveryReport& report_;
+  bool accepted_loss_ = false;
+  std::map<LogKey, LogPlan> plan_;
+  std::map<TopicPartition, PartitionRecovery> logs_;
+};
+
+}  // namespace weir::log

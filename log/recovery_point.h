@@ -1,0 +1,31 @@
+#pragma once
+#include <memory>
+#include <vector>
+
+#include "log/epoch_cache.h"
+
+namespace weir::log {
+
+/// An exact image of a log: it contains all of the log's journal entries numbered below `entry` and no others, and its
+/// bytes are synced, in segment files whose names are durable.
+struct RecoveryPoint {
+  Offset offset = 0;  // the log end
+  Offset segment_base = 0;
+  uint64_t position = 0;
+  uint64_t entry = 0;
+  std::shared_ptr<const std::vector<EpochCache::Entry>> epochs;  // null: no epoch yet
+  // How many entries of the segment's index files can be trusted after a crash, if they have this hash. The rest is
+  // rebuilt.
+  uint32_t index_entries = 0, time_entries = 0;
+  uint64_t index_hash = 0;
+  std::shared_ptr<const std::vector<uint8_t>> producers;  // of the segment, unless its .snapshot is synced
+};
+
+/// What the state (format.md §8) says about a log.
+struct StoredLog {
+  RecoveryPoint recovery;
+  Offset log_start = 0;
+  Offset high_watermark = 0;
+};
+
+}  // namespace weir::log

@@ -1,0 +1,48 @@
+#pragma once
+#include <optional>
+#include <vector>
+
+#include "log/batch.h"
+#include "log/segment.h"
+
+namespace weir::log {
+
+/// Offsets may leap farther than a segment reaches (see PartitionLogImpl::roll()). A loss never takes as many.
+inline constexpr Offset kLeap = Offset{1} << 30;
+
+/// Checks a sealed segment batch by batch, and its index files against the batches. Pure.
+class SegmentCheck {
+ public:
+  struct IndexFiles {
+    std::vector<uint8_t> offsets, times;
+    bool missing = false;
+  };
+  /// `segment` must outlive the check.
+  SegmentCheck(const Segment& segment, IndexFiles files, uint32_t index_interval_bytes);
+
+  /// The next batch of the file. `epoch`: the leader epoch at its offset, if the log knows it. Errors: corrupt_message
+  /// if its CRC or epoch is wrong, or if its offsets do not continue the segment.
+  Status add(BatchHeader batch, std::optional<LeaderEpoch> epoch);
+  /// After the last batch. Errors: corrupt_message if the segment should end elsewhere.
+  Status end() const;
+  FilePos position() const { return seen_.size; }
+
+  /// Whether both index files are complete and have the right entries. Call after end().
+  bool indexes_fit() const;
+  /// The segment's indexes, made from its batches.
+  Segment take_indexes();
+
+ private:
+  void compare_entries(BatchHeader batch);
+
+  const Segment& segment_;
+  IndexFiles files_;
+  uint32_t interval_;
+  Segment seen_;
+  size_t offsets_at_ = 0, times_at_ = 0;  // the entries before these belong to batches that were seen
+  FilePos last_entry_ = 0;
+  size_t largest_batch_ = 0;
+  bool entries_right_;
+};
+
+}  // namespace weir::log

@@ -1,0 +1,204 @@
+#include "log/segment_files.h"
+
+#include <algorithm>
+
+#include "base/util/check.h"
+
+namespace weir::log {
+namespace {
+
+constexpr size_t kScanChunk = 256 * 1024;
+
+}  // namespace
+
+Status SegmentFiles::look() {
+  io::Disk& disk = host_.runtime().disk();
+  TRY_ASSIGN(made_, disk.exists(id_.dir));
+  names_unsure_ = made_;
+  if (!made_) return {};
+  // A power failure before the first checkpoint may have left it empty. Nothing here depends on it, so ignore errors.
+  auto metadata = read_named(metadata_path());
+  if (!metadata || as_string(*metadata) != metadata_text()) (void)write_metadata().ok();
+  return {};
+}
+
+Status SegmentFiles::sync_names_now() {
+  if (metadata_unsynced_) {
+    TRY(sync_named(metadata_path()));
+    metadata_unsynced_ = false;
+  }
+  if (made_ && names_changed_) {
+    TRY(with_descriptors(host_, [&] { return host_.runtime().disk().sync_dir_now(id_.dir); }));
+    names_unsure_ = false;
+  }
+  names_changed_ = false;
+  return {};
+}
+
+Status SegmentFiles::open(Segment& segment) {
+  if (segment.file) return {};
+  CHECK(!host_.memory_only(), "a file of a memory-only log");
+  io::Disk& disk = host_.runtime().disk();
+  if (!made_) {
+    TRY(host_.before_directory_made());
+    TRY(disk.make_dirs(id_.dir));
+    TRY(write_metadata());
+    made_ = true;
+    names_changed();
+  }
+  const bool direct = host_.direct_segments();
+  TRY_ASSIGN(io::FileId id,
+             open_named(name_of(segment), direct ? io::OpenMode::read_write_direct : io::OpenMode::read_write));
+  segment.file = std::make_shared<OpenFile>(disk, id, direct);
+  if (segment.written == 0) names_changed();
+  return {};
+}
+
+Result<std::shared_ptr<OpenFile>> SegmentFiles::open_past_cache(const Segment& segment) {
+  io::Disk& disk = host_.runtime().disk();
+  const std::string name = name_of(segment);
+  TRY_ASSIGN(const bool there, disk.exists(name));
+  if (!there) return Error(ErrorCode::not_found, "segment", "the file was deleted");
+  auto direct = open_named(name, io::OpenMode::read_write_direct);
+  if (direct) return std::make_shared<OpenFile>(disk, *direct, true);
+  TRY_ASSIGN(const io::FileId cached, open_named(name, io::OpenMode::read_only));
+  return std::make_shared<OpenFile>(disk, cached, false);
+}
+
+bool SegmentFiles::taken_away(const Segment& segment) const {
+  if (!segment.file) return false;
+  auto there = host_.runtime().disk().is_in_place(segment.file->id);
+  return there && !*there;
+}
+
+Status SegmentFiles::load_indexes(Segment& segment) {
+  if (segment.indexes_loaded) return {};
+  auto index = read_named(path(segment_file_name(segment.base, ".index")));
+  auto times = read_named(path(segment_file_name(segment.base, ".timeindex")));
+  if (!index && index.code() != ErrorCode::not_found) return index.error();
+  if (!times && times.code() != ErrorCode::not_found) return times.error();
+  if ((!index || !times) && segment.sealed) host_.check_soon(id_.tp, segment.base);
+  segment.index = OffsetIndex::decode(segment.base, index ? ConstBytes(*index) : ConstBytes(), segment.written);
+  segment.times = TimeIndex::decode(segment.base, times ? ConstBytes(*times) : ConstBytes(), segment.end);
+  segment.index_on_disk = segment.index.entries();
+  segment.times_on_disk = segment.times.entries();
+  segment.indexes_loaded = true;
+  CHECK(segment.index.last_position() <= segment.written, "index reaches over its segment",
+        segment.index.last_position(), segment.written);
+  return {};
+}
+
+Status SegmentFiles::save_indexes(Segment& s, bool whole) {
+  CHECK(s.indexes_loaded, "saving indexes that are not in memory", s.base);
+  std::vector<uint8_t> bytes;
+  if (s.index.entries() > s.index_on_disk || whole) {
+    s.index.encode(s.index_on_disk, bytes);
+    TRY(write_named(path(segment_file_name(s.base, ".index")), s.index_on_disk * OffsetIndex::kEntrySize, bytes));
+    s.index_on_disk = s.index.entries();
+    names_changed();
+  }
+  if (s.times.entries() > s.times_on_disk || whole) {
+    bytes.clear();
+    s.times.encode(s.times_on_disk, bytes);
+    TRY(write_named(path(segment_file_name(s.base, ".timeindex")), s.times_on_disk * TimeIndex::kEntrySize, bytes));
+    s.times_on_disk = s.times.entries();
+    names_changed();
+  }
+  return {};
+}
+
+Status SegmentFiles::save_producers(const Segment& s) {
+  TRY(write_named(path(segment_file_name(s.base, ".snapshot")), 0, *s.producers));
+  if (!has_snapshot(s.base)) snapshots.insert(std::upper_bound(snapshots.begin(), snapshots.end(), s.base), s.base);
+  names_changed();
+  return {};
+}
+
+Status SegmentFiles::remove(Offset base) {
+  for (const char* suffix : kSegmentFiles) TRY(remove_named(path(segment_file_name(base, suffix))));
+  names_changed();
+  return {};
+}
+
+Status SegmentFiles::scan(Segment& segment, FilePos from, FilePos to, const OnBatch& fn) {
+  if (from >= to) return {};
+  TRY(open(segment));
+  Buffer buffer = Buffer::allocate(kScanChunk);
+  FilePos pos = from;
+  while (pos < to) {
+    size_t want = std::min<uint64_t>(buffer.size(), to - pos);
+    TRY_ASSIGN(size_t got, host_.runtime().disk().read_now(segment.file->id, pos, buffer.mutable_bytes().first(want)));
+    ConstBytes bytes = buffer.bytes().first(got);
+    size_t at = 0;
+    while (at < bytes.size()) {
+      auto framed = frame_batch(bytes, at);
+      if (framed.code() == ErrorCode::truncated) break;
+      if (!framed) return framed.error();
+      if (!fn(*framed, segment, pos + at)) return {};
+      at += framed->size();
+    }
+    if (at > 0) {
+      pos += at;
+      continue;
+    }
+    if (got < BatchHeader::kLengthEnd)
+      return Error(ErrorCode::corrupt_message, "segment scan", "the file ends inside of a batch");
+    size_t need = BatchHeader::kLengthEnd + load_be<uint32_t>(bytes.data() + 8);
+    if (need > to - pos || need <= buffer.size())
+      return Error(ErrorCode::corrupt_message, "segment scan", "the file ends inside of a batch");
+    buffer = Buffer::allocate(need);
+  }
+  return {};
+}
+
+Result<io::FileId> SegmentFiles::open_named(const std::string& name, io::OpenMode mode) {
+  return with_descriptors(host_, [&] { return host_.runtime().disk().open(name, mode); });
+}
+
+Result<std::vector<uint8_t>> SegmentFiles::read_named(const std::string& name) {
+  return with_descriptors(host_, [&] { return host_.runtime().disk().read_file(name); });
+}
+
+Status SegmentFiles::write_named(const std::string& name, FilePos at, ConstBytes bytes) {
+  io::Disk& disk = host_.runtime().disk();
+  TRY_ASSIGN(io::FileId file, open_named(name));
+  Status done = disk.write_now(file, at, bytes);
+  if (done) done = disk.truncate(file, at + bytes.size());
+  disk.close(file);
+  return done;
+}
+
+Result<bool> SegmentFiles::last_entry(const std::string& name, Bytes entry) {
+  io::Disk& disk = host_.runtime().disk();
+  TRY_ASSIGN(bool there, disk.exists(name));
+  if (!there) return false;
+  TRY_ASSIGN(io::FileId file, open_named(name, io::OpenMode::read_only));
+  auto size = disk.size(file);
+  uint64_t entries = size ? *size / entry.size() : 0;
+  auto got = entries > 0 ? disk.read_now(file, (entries - 1) * entry.size(), entry) : Result<size_t>(size_t{0});
+  disk.close(file);
+  return got && *got == entry.size();
+}
+
+Status SegmentFiles::sync_named(const std::string& name) {
+  io::Disk& disk = host_.runtime().disk();
+  TRY_ASSIGN(io::FileId file, open_named(name));
+  Status synced = disk.sync_now(file);
+  disk.close(file);
+  return synced;
+}
+
+Status SegmentFiles::remove_named(const std::string& name) {
+  Status removed = host_.runtime().disk().remove(name);
+  return removed || removed.code() == ErrorCode::not_found ? Status() : removed;
+}
+
+bool SegmentFiles::has_snapshot(Offset at) const { return std::binary_search(snapshots.begin(), snapshots.end(), at); }
+
+Status SegmentFiles::write_metadata() {
+  TRY(write_named(path(kMetadataName), 0, as_bytes(metadata_text())));
+  metadata_unsynced_ = true;
+  return {};
+}
+
+}  // namespace weir::log

@@ -1,0 +1,92 @@
+#pragma once
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "log/batch.h"
+#include "log/log_host.h"
+#include "log/segment.h"
+
+namespace weir::log {
+
+/// The directory of one log: its segments with their indexes, the producer snapshots and `partition.metadata`. What is
+/// done here blocks; the hot path reads and writes open segments through Disk (segment_reader.cc, segment_store.cc).
+class SegmentFiles {
+ public:
+  SegmentFiles(LogHost& host, const LogIdentity& id) : host_(host), id_(id) {}
+
+  std::string path(const std::string& name) const { return id_.dir + "/" + name; }
+  std::string name_of(const Segment& segment) const { return path(segment_file_name(segment.base, ".log")); }
+
+  // --- the directory
+  /// Finds out whether it exists, and checks `partition.metadata`. A start begins with this.
+  Status look();
+  bool made() const { return made_; }
+  /// Call after creating or removing a file: names must be synced before a recovery point relies on them.
+  void names_changed() { names_changed_ = true; }
+  /// Whether names may only be in the page cache, where an earlier process may have left them, too.
+  bool names_unsynced() const { return made_ && (names_changed_ || names_unsure_); }
+  void names_synced() { names_changed_ = names_unsure_ = false; }
+  /// Syncs what an earlier process may have left there with the next sync_names_now().
+  void distrust_names() { names_changed_ = names_changed_ || names_unsure_; }
+  /// Syncs names and metadata if they have changed.
+  Status sync_names_now();
+  bool metadata_unsynced() const { return metadata_unsynced_; }
+  std::string metadata_path() const { return path(kMetadataName); }
+  void metadata_synced() { metadata_unsynced_ = false; }
+
+  // --- segments
+  /// Opens the segment's file if it is not open, and creates the directory if need be.
+  Status open(Segment& segment);
+  /// Opens the segment's file once more, to read what is on the disk instead of what is in the page cache, if the file
+  /// system allows it. Errors: not_found if it was deleted.
+  Result<std::shared_ptr<OpenFile>> open_past_cache(const Segment& segment);
+  /// Whether the file is open but was moved or deleted.
+  bool taken_away(const Segment& segment) const;
+  Status load_indexes(Segment& segment);
+  /// `whole`: writes the files even without new entries, so that they exist and end with the last entry.
+  Status save_indexes(Segment& segment, bool whole);
+  /// Writes the producer state before the segment to its .snapshot.
+  Status save_producers(const Segment& segment);
+  Status sync_now(const Segment& segment, const char* suffix) {
+    return sync_named(path(segment_file_name(segment.base, suffix)));
+  }
+  Status remove(Offset base);
+  using OnBatch = std::function<bool(BatchHeader, Segment&, FilePos)>;  // false: stop
+  /// Scans the batches at [from, to) in the segment's file. Errors: io_error; corrupt_message if they are not batches.
+  Status scan(Segment& segment, FilePos from, FilePos to, const OnBatch& fn);
+
+  // --- any file of the directory, by its path
+  Result<io::FileId> open_named(const std::string& name, io::OpenMode mode = io::OpenMode::read_write);
+  Result<std::vector<uint8_t>> read_named(const std::string& name);
+  /// Writes `bytes` at `at` and truncates the file after them.
+  Status write_named(const std::string& name, FilePos at, ConstBytes bytes);
+  /// Reads the last whole entry of an index file into `entry`. False: there is none, or it cannot be read.
+  Result<bool> last_entry(const std::string& name, Bytes entry);
+  Status sync_named(const std::string& name);
+  /// Removes the file if it exists.
+  Status remove_named(const std::string& name);
+
+  // --- producer snapshots
+  bool has_snapshot(Offset at) const;
+  std::vector<Offset> snapshots;  // their offsets, ascending
+
+ private:
+  /// Tells people and tools which topic the directory belongs to.
+  static constexpr const char* kMetadataName = "partition.metadata";
+  std::string metadata_text() const { return "version: 0\ntopic_id: " + id_.topic_id.to_string() + "\n"; }
+  Status write_metadata();
+
+  LogHost& host_;
+  const LogIdentity& id_;
+  bool made_ = false;
+  bool names_changed_ = false;
+  bool names_unsure_ = false;  // an earlier process may have left name changes in the page cache only
+  bool metadata_unsynced_ = false;
+};
+
+/// A segment that compaction is writing anew.
+inline constexpr const char* kCompactedSuffix = ".compacted";
+inline constexpr const char* kSegmentFiles[] = {".log", ".index", ".timeindex", ".txnindex"};
+
+}  // namespace weir::log

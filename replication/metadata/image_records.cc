@@ -1,0 +1,89 @@
+#include "replication/metadata/image_records.h"
+
+#include <utility>
+
+namespace weir::replication {
+
+namespace {
+
+void add(const BrokerImage& broker, MetadataRecords& out) {
+  wire::RegisterBrokerRecord r;
+  r.broker_id = broker.id;
+  r.broker_epoch = broker.epoch;
+  r.incarnation_id = broker.incarnation_id;
+  for (const ListenerImage& l : broker.listeners) r.end_points.push_back({l.name, l.endpoint.host, l.endpoint.port, 0});
+  r.rack = broker.rack;
+  r.log_dirs = broker.log_dirs;
+  r.fenced = broker.fenced;
+  r.in_controlled_shutdown = broker.in_controlled_shutdown;
+  out.emplace_back(std::move(r));
+  if (!broker.read_only) return;
+  wire::BrokerRegistrationChangeRecord lost;
+  lost.broker_id = broker.id;
+  lost.broker_epoch = broker.epoch;
+  lost.log_dirs = {kLostDirectory};
+  out.emplace_back(std::move(lost));
+}
+
+void add(const TopicImage& topic, MetadataRecords& out) {
+  wire::TopicRecord t;
+  t.name = topic.name;
+  t.topic_id = topic.id;
+  out.emplace_back(std::move(t));
+  for (size_t i = 0; i < topic.partitions.size(); ++i) {
+    const PartitionImage& p = topic.partitions[i];
+    wire::PartitionRecord r;
+    r.partition_id = static_cast<PartitionId>(i);
+    r.topic_id = topic.id;
+    r.replicas = p.replicas;
+    r.isr = p.isr;
+    if (!p.elr.empty()) r.eligible_leader_replicas = p.elr;
+    if (!p.last_known_elr.empty()) r.last_known_elr = p.last_known_elr;
+    r.adding_replicas = p.adding_replicas;
+    r.removing_replicas = p.removing_replicas;
+    r.leader = p.leader;
+    r.leader_epoch = p.leader_epoch;
+    r.partition_epoch = p.partition_epoch;
+    r.directories.assign(p.replicas.size(), Uuid{});
+    out.emplace_back(std::move(r));
+  }
+}
+
+}  // namespace
+
+ImageRecords::ImageRecords(ImagePtr image)
+    : image_(std::move(image)), topic_(image_->topics.begin()), config_(image_->configs.begin()) {}
+
+MetadataRecords ImageRecords::brokers_and_features() const {
+  MetadataRecords out;
+  for (const auto& [name, level] : image_->features) {
+    wire::FeatureLevelRecord r;
+    r.name = name;
+    r.feature_level = level;
+    out.emplace_back(std::move(r));
+  }
+  for (const auto& [id, broker] : image_->brokers) add(*broker, out);
+  wire::ProducerIdsRecord ids;
+  ids.next_producer_id = image_->next_producer_id;
+  out.emplace_back(ids);
+  return out;
+}
+
+MetadataRecords ImageRecords::next(size_t least) {
+  MetadataRecords out;
+  if (!std::exchange(begun_, true)) out = brokers_and_features();
+  for (; out.size() < least && topic_ != image_->topics.end(); ++topic_) add(*topic_->second, out);
+  for (; out.size() < least && config_ != image_->configs.end(); ++config_) {
+    for (const auto& [name, value] : *config_->second) {
+      wire::ConfigRecord r;
+      r.resource_type = static_cast<int8_t>(config_->first.first);
+      r.resource_name = config_->first.second;
+      r.name = name;
+      r.value = value;
+      out.emplace_back(std::move(r));
+    }
+  }
+  return out;
+}
+
+}  // namespace weir::replication

@@ -1,0 +1,24 @@
+#pragma once
+#include "replication/metadata/image.h"
+#include "replication/metadata/metadata_records.h"
+
+namespace weir::replication {
+
+/// The content of a metadata snapshot (KIP-630): records that rebuild an image when they are replayed in this order.
+/// They are made a part at a time, so that a large image does not hold up the event loop.
+class ImageRecords {
+ public:
+  explicit ImageRecords(ImagePtr image);
+  /// The next records: at least `least`, or all that are left. Empty at the end.
+  MetadataRecords next(size_t least);
+
+ private:
+  MetadataRecords brokers_and_features() const;
+
+  const ImagePtr image_;
+  decltype(MetadataImage::topics)::const_iterator topic_;
+  decltype(MetadataImage::configs)::const_iterator config_;
+  bool begun_ = false;
+};
+
+}  // namespace weir::replication

@@ -1,0 +1,82 @@
+"""A compacted topic under load while its leader is killed: each node's log shrinks to little more than the last record of each key, and
+a consumer from the beginning sees exactly those.
+
+    compaction_test.py"""
+import glob
+import os
+import time
+
+from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Producer, TopicPartition
+
+from harness import Cluster, main, say, wait_for
+from load import create_topic, full_isr, partitions_of
+
+TOPIC, KEYS, UPDATES, DELETED = "keys", 10_000, 300_000, 500
+SEGMENT = 1 << 20
+
+
+def size_on(cluster, node):
+    return sum(os.path.getsize(f) for f in glob.glob(os.path.join(cluster.dir, f"data-{node}", f"{TOPIC}-0", "*.log")))
+
+
+def write(cluster, updates, deleted):
+    failed = []
+    producer = Producer({"bootstrap.servers": cluster.bootstrap, "enable.idempotence": True, "linger.ms": 5,
+                         "queue.buffering.max.messages": 50_000})
+    for n in updates:
+        key = n * 7919 % KEYS  # every key comes up, in no order
+        value = None if key in deleted else f"{n} ".encode() * 12
+        while True:
+            try:
+                producer.produce(TOPIC, value, str(key), on_delivery=lambda e, m: failed.append(e) if e else None)
+                break
+            except BufferError:
+                producer.poll(0.1)
+        producer.poll(0)
+    assert producer.flush(60) == 0 and not failed, failed[:3]
+
+
+def read_all(cluster):
+    """{key: last value} of a consumer that begins at offset 0, and how many records it saw."""
+    consumer = Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": "all", "enable.auto.commit": False, "enable.partition.eof": True})
+    consumer.assign([TopicPartition(TOPIC, 0, OFFSET_BEGINNING)])
+    last, seen, offset = {}, 0, -1
+    while True:
+        message = consumer.poll(30)
+        assert message is not None, "the consumer is stuck"
+        if message.error():
+            assert message.error().code() == KafkaError._PARTITION_EOF, message.error()
+            break
+        assert message.offset() > offset, f"{message.offset()} after {offset}"
+        offset, seen = message.offset(), seen + 1
+        last[int(message.key())] = message.value()
+    consumer.close()
+    return last, seen
+
+
+def compaction_test():
+    """Updates of 10,000 keys, the leader killed in the middle of them."""
+    with Cluster(3) as cluster:
+        create_topic(cluster, TOPIC, 1, cleanup_policy="compact", segment_bytes=SEGMENT, min_cleanable_dirty_ratio=0.1)
+        deleted = set(range(DELETED))
+        write(cluster, range(UPDATES // 2), set())
+        leader = partitions_of(cluster, TOPIC)[0]["leader"]
+        cluster.kill(leader)
+        write(cluster, range(UPDATES // 2, UPDATES), deleted)
+        cluster.start(leader)
+        full_isr(cluster, TOPIC, 1)
+        live = sum(len(f"{UPDATES - KEYS + i} ".encode() * 12) + 20 for i in range(KEYS))
+        before = time.monotonic()
+        wait_for("compact logs on all nodes", 60, lambda: all(size_on(cluster, n) < 1.5 * live + SEGMENT for n in (1, 2, 3)), 0.2)
+        say(f"{live >> 10} KiB of last records are {[size_on(cluster, n) >> 10 for n in (1, 2, 3)]} KiB on the nodes, "
+            f"{time.monotonic() - before:.1f} s after the last write")
+        last, seen = read_all(cluster)
+        assert seen < UPDATES / 3, f"{seen} records are left of {UPDATES}"
+        assert len(last) == KEYS, f"{len(last)} keys"
+        for n in range(UPDATES - KEYS, UPDATES):
+            key = n * 7919 % KEYS
+            assert last[key] == (None if key in deleted else f"{n} ".encode() * 12), (key, last[key])
+
+
+if __name__ == "__main__":
+    main([compaction_test])
