@@ -37,6 +37,14 @@ struct NewestSearch {
   }
 };
 
+/// Advances `request` past the file of segment `i`: to the next segment or the tail cache, whichever starts first. The
+/// tail cache holds what is not written yet.
+ReadRequest past_file(const LogContents& log, size_t i, ReadRequest request) {
+  const Offset next_segment = i + 1 < log.segments.size() ? log.segments[i + 1]->base : log.end();
+  request.from = std::max(request.from + 1, std::min(next_segment, log.tail.start()));
+  return request;
+}
+
 }  // namespace
 
 struct PartitionLogImpl::DiskRead : io::Completion {
@@ -127,11 +135,7 @@ void PartitionLogImpl::read_disk(const ReadRequest& request, ReadDone done, size
   CHECK(pos.ok(), "index lookup below its segment", request.from, s.base);
   if (*pos >= s.written) {
     // Only skipped offsets lie between here and the next segment or the tail.
-    ReadRequest next = request;
-    next.from = i + 1 < contents_.segments.size()
-                    ? contents_.segments[i + 1]->base
-                    : std::max(request.from + 1, std::min(contents_.tail.start(), contents_.end()));
-    return read(next, std::move(done));
+    return read(past_file(contents_, i, request), std::move(done));
   }
   if (Status st = files_.open(s); !st) return fail(st.error());
   size_t want = std::max(
@@ -272,12 +276,7 @@ void PartitionLogImpl::disk_read_done(DiskRead& r, int32_t result) {
     again->start(host_.runtime().disk(), std::min<uint64_t>(std::max(need, kReadBytesMin), room));
     return;
   }
-  ReadRequest next = r.request;
-  size_t i = contents_.segment_of(r.segment->base);
-  next.from = i + 1 < contents_.segments.size()
-                  ? contents_.segments[i + 1]->base
-                  : std::max(r.request.from + 1, std::min(contents_.tail.start(), contents_.end()));
-  read(next, std::move(r.done));
+  read(past_file(contents_, contents_.segment_of(r.segment->base), r.request), std::move(r.done));
 }
 
 /// Goes on behind batches that compaction has emptied: librdkafka takes an answer without any record for a sign that
