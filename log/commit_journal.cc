@@ -5,6 +5,7 @@
 
 #include "log/checksum.h"
 #include "log/faults.h"
+#include "log/staging_copy.h"
 
 namespace weir::log {
 namespace {
@@ -18,12 +19,13 @@ constexpr uint64_t kGapMax = 64ull << 20;  // how far behind the last group late
 uint64_t round_up(uint64_t n, uint64_t to) { return (n + to - 1) / to * to; }
 size_t entry_size(size_t bytes) { return kEntryHeader + round_up(bytes, 8); }
 
-/// Covers the header up to the checksum field, and the content.
+/// A group's checksum covers its header up to the checksum field, as the seed, and its content.
+uint64_t checksum_seed(const uint8_t* group) { return xxh3({group, CommitJournal::kHeaderSize - 8}); }
 uint64_t group_checksum(const uint8_t* group, size_t content) {
-  return xxh3({group + CommitJournal::kHeaderSize, content}, xxh3({group, CommitJournal::kHeaderSize - 8}));
+  return xxh3({group + CommitJournal::kHeaderSize, content}, checksum_seed(group));
 }
 
-void put_entry(uint8_t* p, const JournalEntry& e) {
+void put_entry(uint8_t* p, const JournalEntry& e, Xxh3Stream& checksum) {
   store_le<uint32_t>(p, static_cast<uint32_t>(e.bytes.size()));
   p[4] = static_cast<uint8_t>(e.kind);
   p[5] = p[6] = p[7] = 0;
@@ -32,9 +34,13 @@ void put_entry(uint8_t* p, const JournalEntry& e) {
   store_le<uint32_t>(p + 28, 0);
   store_le<int64_t>(p + 32, e.offset);
   store_le<int64_t>(p + 40, e.before);
-  if (!e.bytes.empty()) std::memcpy(p + kEntryHeader, e.bytes.data(), e.bytes.size());
-  size_t padding = entry_size(e.bytes.size()) - kEntryHeader - e.bytes.size();
-  std::memset(p + kEntryHeader + e.bytes.size(), 0, padding);
+  checksum.add({p, kEntryHeader});
+  // The copy is not in the cache afterwards, so the checksum reads the original.
+  checksum.add(e.bytes);
+  p = staging_copy(e.bytes, p + kEntryHeader);
+  const size_t padding = entry_size(e.bytes.size()) - kEntryHeader - e.bytes.size();
+  std::memset(p, 0, padding);
+  checksum.add({p, padding});
 }
 
 }  // namespace
@@ -56,11 +62,7 @@ struct CommitJournal::Growth : io::Completion {
 };
 
 CommitJournal::CommitJournal(io::Runtime& runtime, JournalOwner& owner, JournalOptions options)
-    : runtime_(runtime),
-      owner_(owner),
-      options_(options),
-      buffers_(options.groups_in_flight),
-      alive_(std::make_shared<bool>(true)) {
+    : runtime_(runtime), owner_(owner), options_(options), alive_(std::make_shared<bool>(true)) {
   CHECK(options_.groups_in_flight > 0, "the journal needs a group in flight");
 }
 
@@ -158,7 +160,7 @@ std::unique_ptr<CommitJournal::Group> CommitJournal::gather(size_t budget) {
   if (content > budget) return nullptr;
   size_t bytes = round_up(kHeaderSize + content, kBlock);
   group->journal = this;
-  group->buffer = buffers_.take(bytes);
+  group->buffer = Buffer::allocate(bytes, kBlock);
   uint8_t* p = group->buffer.data();
   std::memset(p, 0, kHeaderSize);
   store_le<uint32_t>(p, kGroupMagic);
@@ -170,8 +172,9 @@ std::unique_ptr<CommitJournal::Group> CommitJournal::gather(size_t budget) {
   store_le<uint64_t>(p + 40, head_.entry);
   store_le<uint64_t>(p + 48, durable_.sequence);
   size_t at = kHeaderSize;
+  Xxh3Stream hashed(checksum_seed(p));
   for (size_t i = 0; i < count; ++i) {
-    put_entry(p + at, pending_.front());
+    put_entry(p + at, pending_.front(), hashed);
     at += entry_size(pending_.front().bytes.size());
     pending_.front().bytes = Buffer();
     group->entries.push_back(std::move(pending_.front()));
@@ -179,7 +182,7 @@ std::unique_ptr<CommitJournal::Group> CommitJournal::gather(size_t budget) {
   }
   CHECK(at == kHeaderSize + content, "the group is not what was counted", at, content);
   std::memset(p + at, 0, bytes - at);
-  uint64_t checksum = group_checksum(p, content);
+  const uint64_t checksum = hashed.digest();
   store_le<uint64_t>(p + 56, checksum);
   group->end = {head_.sequence + 1, head_.entry + count, bytes, checksum};
   return group;
@@ -216,7 +219,7 @@ bool CommitJournal::write_group() {
       owner_.on_journal_progress();
     });
   }
-  runtime_.disk().write_durable(file_, pos, g.buffer.bytes().first(bytes), g);
+  runtime_.disk().write_durable(file_, pos, g.buffer, g);
   if (live_bytes() * 2 > size_) owner_.on_journal_pressure(false);
   return true;
 }
@@ -251,7 +254,6 @@ void CommitJournal::complete_prefix() {
           durable_.sequence);
     durable_ = group->end;
     finish(group->entries, Status());
-    buffers_.give_back(std::move(group->buffer));
     progress = true;
   }
   completing_ = false;

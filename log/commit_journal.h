@@ -9,7 +9,6 @@
 #include "base/metrics/recent_latency.h"
 #include "base/util/buffer.h"
 #include "base/util/uuid.h"
-#include "log/buffer_pool.h"
 
 namespace weir::log {
 
@@ -141,7 +140,6 @@ class CommitJournal {
   JournalMark head_;     // after the last group written
   std::deque<JournalEntry> pending_;
   std::deque<std::unique_ptr<Group>> in_flight_;
-  BufferPool buffers_;
   std::unique_ptr<Growth> growth_;
   std::shared_ptr<bool> alive_;
   bool flush_scheduled_ = false;

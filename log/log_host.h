@@ -5,7 +5,6 @@
 #include "base/io/runtime.h"
 #include "base/util/topic_partition.h"
 #include "base/util/uuid.h"
-#include "log/buffer_pool.h"
 #include "log/commit_journal.h"
 #include "log/tail_cache.h"
 
@@ -44,8 +43,6 @@ class LogHost {
   virtual bool offline() const = 0;
   /// Whether segments are read and written without the page cache.
   virtual bool direct_segments() const = 0;
-  /// For writes to direct files.
-  virtual BufferPool& buffers() = 0;
   /// Why appends are refused: none, kafka_storage_error (offline or closing) or no_space: for data if the disk is
   /// nearly full, for system records if a write found it full. Raft's few records are never refused for lack of space:
   /// they delete topics and so make room.

@@ -4,6 +4,7 @@
 #include <xxhash.h>
 
 #include "base/util/diag.h"
+#include "base/util/process_memory.h"
 #include "log/checkpoint_text.h"
 #include "log/faults.h"
 #include "log/le_fields.h"
@@ -358,11 +359,15 @@ void LogSetImpl::note_dirty(PartitionLogImpl& log) {
   flush_.dirty(log);
 }
 
-void LogSetImpl::trim_cache() {
-  bool pinned = cache_.trim([this](uint64_t number, uint64_t id) {
+TailCache::Evict LogSetImpl::evictor() {
+  return [this](uint64_t number, uint64_t id) {
     auto it = by_number_.find(number);
     return it == by_number_.end() || it->second->evict(id);
-  });
+  };
+}
+
+void LogSetImpl::trim_cache() {
+  bool pinned = cache_.trim(evictor());
   if (pinned && !memory_only()) flush_.write_all();
 }
 
@@ -537,6 +542,7 @@ void LogSetImpl::tick() {
     if (!low_) WEIR_WARN("{}: there is room again: produces are accepted", options_.dir);
     tell_storage();
   }
+  if (cache_.expire(runtime_.now(), evictor())) give_back_memory();
   forget_losses();
   try_again();
   if (!full_) compactor_.tick(logs_, now);

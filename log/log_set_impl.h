@@ -23,9 +23,6 @@ inline std::string compaction_cell(const TopicPartition& tp) { return "compacted
 inline constexpr std::string_view kLossCells = "lost/";
 inline std::string loss_cell(const TopicPartition& tp) { return std::string(kLossCells).append(tp.to_string()); }
 
-/// Kept for the next writes of segments.
-inline constexpr size_t kSegmentBuffers = 8;
-
 inline constexpr const char* kLockName = ".lock";
 inline constexpr const char* kStateNames[2] = {"weir-state.0", "weir-state.1"};
 inline constexpr const char* kJournalName = "commit.journal";
@@ -71,7 +68,6 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   bool memory_only() const override { return options_.dir.empty(); }
   // A start writes small pieces and reads them again, which the page cache does better.
   bool direct_segments() const override { return options_.direct_segments && direct_io_ && started_; }
-  BufferPool& buffers() override { return buffers_; }
   ErrorCode refusal(Need need) const override;
   uint64_t append_bytes_max() const override;
   void notify_later(PartitionLogImpl& log) override;
@@ -92,6 +88,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   void notify_all();
   void schedule_notify();
   void trim_cache();
+  TailCache::Evict evictor();
   // state_store.cc
   struct StateWrite;
   /// Writes the state in the background, with the recovery points as of the beginning of the write. With a `mark`, the
@@ -137,7 +134,6 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   LogSetOptions options_;
   TailCache cache_;
   CommitJournal journal_;
-  BufferPool buffers_{kSegmentBuffers};
   FlushScheduler flush_;
   Compactor compactor_;
   Scrubber scrubber_;

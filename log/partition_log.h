@@ -117,7 +117,7 @@ class PartitionLog {
   /// Errors: offset_out_of_range, corrupt_message, kafka_storage_error.
   virtual void read(const ReadRequest& request, std::function<void(Result<ReadResult>)> done) = 0;
   /// Tells where the batches from `from` on are in a file, about `max_bytes`, for readers on other threads. The first
-  /// of them may end below `from`. None if they are in memory or too few: then use read().
+  /// of them may end below `from`. None if they are in memory, too few, or in a direct file: then use read().
   virtual std::optional<StoredBatches> locate(const ReadRequest& /*request*/) { return std::nullopt; }
   /// Finds the first record below `up_to` with a timestamp at or above `timestamp`; timestamp -1 and offset -1 if there
   /// is none. May read the disk.

@@ -60,11 +60,6 @@ Status Recovery::run() {
   set_.state_.clean = false;
   report_.partitions = set_.logs_.size();
   report_.direct_io = set_.direct_io_;
-  if (set_.options_.direct_segments && !set_.direct_io_)
-    WEIR_WARN(
-        "{}: this file system refuses direct I/O, so segments go through the page cache in spite of "
-        "weir.segments.direct",
-        set_.options_.dir);
   return {};
 }
 

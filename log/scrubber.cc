@@ -9,7 +9,7 @@
 namespace weir::log {
 namespace {
 
-constexpr size_t kBlock = BufferPool::kAlignment;
+constexpr size_t kBlock = OpenFile::kBlock;
 constexpr Duration kPause = std::chrono::milliseconds(2);  // at least, between two steps
 constexpr Duration kNotePlaceEvery = std::chrono::minutes(1);
 constexpr uint64_t kUrgentBytesPerSecond = 64ull << 20;

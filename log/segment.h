@@ -11,6 +11,8 @@ namespace weir::log {
 
 /// An open file that is closed with its last user, so that a read in flight survives the removal of the segment.
 struct OpenFile {
+  static constexpr size_t kBlock = 4096;  // of direct I/O: positions, sizes and addresses are multiples of it
+
   OpenFile(io::Disk& d, io::FileId i, bool without_cache) : disk(d), id(i), direct(without_cache) {}
   ~OpenFile() { disk.close(id); }
   OpenFile(const OpenFile&) = delete;
@@ -19,9 +21,17 @@ struct OpenFile {
   const io::FileId id;
   const bool direct;
   std::shared_ptr<io::FileReader> reader;  // once locate() has needed it
+  /// Where recent reads ended, so that a sequential reader can resume there. The index may point to an earlier batch,
+  /// which can be as large as the whole read.
+  struct ReadEnd {
+    Offset offset;
+    FilePos pos;
+    uint64_t generation;  // of the JournalCursor; a truncation invalidates the entry
+  };
+  std::vector<ReadEnd> read_ends;
 };
 
-/// One segment of a log: offsets [base, end) in `size` bytes, of which `written` are in the file (the page cache) and
+/// One segment of a log: offsets [base, end) in `size` bytes, of which `written` are in the file and
 /// `synced` on disk; the rest is pinned in the tail cache. Only the last segment of a log grows. Invariant: synced <=
 /// written <= size (in memory-only logs both stay 0).
 struct Segment {

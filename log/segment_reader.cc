@@ -9,7 +9,8 @@
 namespace weir::log {
 namespace {
 
-constexpr size_t kReadBytesMin = 64 * 1024;
+constexpr size_t kReadBytesMin = 64 * 1024, kReadBytesMax = 4 << 20;
+constexpr size_t kReadEndsMax = 16;
 constexpr size_t kSearchChunk = 512 * 1024;
 constexpr Duration kSayCorruptEvery = std::chrono::minutes(1);
 
@@ -65,7 +66,7 @@ struct PartitionLogImpl::DiskRead : io::Completion {
       buffer = Buffer::allocate(size);
       return disk.read(file->id, pos, buffer.mutable_bytes(), *this);
     }
-    constexpr size_t kBlock = BufferPool::kAlignment;
+    constexpr size_t kBlock = OpenFile::kBlock;
     lead = pos % kBlock;
     buffer = Buffer::allocate((lead + size + kBlock - 1) / kBlock * kBlock, kBlock);
     disk.read(file->id, pos - lead, buffer.mutable_bytes(), *this);
@@ -138,8 +139,13 @@ void PartitionLogImpl::read_disk(const ReadRequest& request, ReadDone done, size
     return read(past_file(contents_, i, request), std::move(done));
   }
   if (Status st = files_.open(s); !st) return fail(st.error());
+  for (const OpenFile::ReadEnd& end : s.file->read_ends)
+    if (end.offset == request.from && end.generation == journal_.generation() && end.pos < s.written) *pos = end.pos;
   size_t want = std::max(
-      {kReadBytesMin, std::min<size_t>(request.max_bytes, 4u << 20) + config_.index_interval_bytes, bytes_wanted});
+      {kReadBytesMin, std::min<size_t>(request.max_bytes, kReadBytesMax) + config_.index_interval_bytes, bytes_wanted});
+  // End the read at an index entry if possible: a batch that is cut off would be read twice.
+  if (const auto end = s.index.cut(*pos, *pos + want, INT64_MAX))
+    want = std::min<size_t>(std::max<size_t>(end->pos - *pos, bytes_wanted), std::max(want, kReadBytesMax));
   auto* read = new DiskRead{{&PartitionLogImpl::on_disk_read},
                             shared_from_this(),
                             contents_.segments[i],
@@ -158,7 +164,8 @@ std::optional<StoredBatches> PartitionLogImpl::locate(const ReadRequest& request
     return std::nullopt;
   const size_t i = contents_.segment_of(request.from);
   Segment& s = *contents_.segments[i];
-  if (!files_.load_indexes(s) || !files_.open(s)) return std::nullopt;
+  // A blocking read of a direct file would wait for the disk, with nothing read ahead.
+  if (!files_.open(s) || s.file->direct || !files_.load_indexes(s)) return std::nullopt;
   const auto begin = s.index.lookup(request.from);
   CHECK(begin.ok(), "index lookup below its segment", request.from, s.base);
   StoredBatches out{nullptr, *begin, 0, 0};
@@ -241,7 +248,12 @@ void PartitionLogImpl::disk_read_done(DiskRead& r, int32_t result) {
     at += b.size();
   }
   if (at > begin) {
-    out.batches.push_back(r.buffer.slice(begin, at - begin));
+    std::vector<OpenFile::ReadEnd>& ends = r.file->read_ends;
+    if (ends.size() == kReadEndsMax) ends.erase(ends.begin());
+    ends.push_back({out.next_offset, r.pos + at, r.generation});
+    // A slice keeps the whole buffer in memory until its reader takes it, and readers are charged for what they get.
+    const Buffer found = r.buffer.slice(begin, at - begin);
+    out.batches.push_back(2 * found.size() < found.block_size() ? Buffer::copy_of(found) : found);
     return records ? r.done(std::move(out)) : read_on(r.request, std::move(out), std::move(r.done));
   }
   if (full) return r.done(std::move(out));

@@ -5,6 +5,7 @@
 
 #include "base/util/diag.h"
 #include "log/partition_log_impl.h"
+#include "log/staging_copy.h"
 
 namespace weir::log {
 namespace {
@@ -127,10 +128,10 @@ bool SegmentStore::pump_write() {
 
 Status SegmentStore::write_blocks(const SegmentPtr& segment, const std::vector<ConstBytes>& slices, size_t bytes) {
   Segment& s = *segment;
-  constexpr size_t kBlock = BufferPool::kAlignment;
+  constexpr size_t kBlock = OpenFile::kBlock;
   const FilePos begin = s.written / kBlock * kBlock;
   const size_t lead = s.written - begin, size = (lead + bytes + kBlock - 1) / kBlock * kBlock;
-  Buffer blocks = host_.buffers().take(size);
+  Buffer blocks = Buffer::allocate(size, kBlock);
   if (s.last_block.size() == lead) {
     std::copy(s.last_block.begin(), s.last_block.end(), blocks.data());
   } else {
@@ -139,20 +140,20 @@ Status SegmentStore::write_blocks(const SegmentPtr& segment, const std::vector<C
     if (got < lead) return Error(ErrorCode::io_error, "segment write", files_.name_of(s) + " is too short");
   }
   uint8_t* end = blocks.data() + lead;
-  for (ConstBytes slice : slices) end = std::copy(slice.begin(), slice.end(), end);
+  for (ConstBytes slice : slices) end = staging_copy(slice, end);
   std::fill(end, blocks.data() + size, uint8_t{0});
   io_blocks_ = std::move(blocks);
   io_blocks_at_ = begin;
   io_buffers_.clear();  // copied
   begin_io(IoKind::write, segment);
   s.padded = true;
-  host_.runtime().disk().write(s.file->id, begin, io_blocks_.bytes().first(size), io_);
+  host_.runtime().disk().write(s.file->id, begin, io_blocks_, io_);
   return {};
 }
 
 void SegmentStore::keep_last_block(Segment& s, const Buffer& blocks) {
   s.last_block.clear();
-  const FilePos begin = s.written / BufferPool::kAlignment * BufferPool::kAlignment;
+  const FilePos begin = s.written / OpenFile::kBlock * OpenFile::kBlock;
   if (begin < io_blocks_at_) return;  // the segment was cut meanwhile
   const uint8_t* block = blocks.data() + (begin - io_blocks_at_);
   s.last_block.assign(block, block + (s.written - begin));
@@ -243,10 +244,8 @@ void SegmentStore::io_done(int32_t result) {
   }
   if (kind == IoKind::write) {
     segment->written = std::max(segment->written, std::min(io_end_, segment->size));
-    if (!blocks.empty()) {
-      keep_last_block(*segment, blocks);
-      host_.buffers().give_back(std::move(blocks));
-    }
+    if (!blocks.empty()) keep_last_block(*segment, blocks);
+    blocks = {};  // the next write can have this memory
     written_ = std::max(written_, io_end_offset_);
     recount_dirty();
   } else if (kind == IoKind::sync) {

@@ -71,6 +71,7 @@ void TailEntries::check_invariants() const {
 void TailCache::added(uint64_t log, uint64_t id, size_t bytes) {
   CHECK(id <= last_id_, "an id that was not handed out", id, last_id_);
   used_ += bytes;
+  peak_ = std::max(peak_, used_);
   order_.push_back({log, id});
 }
 
@@ -87,6 +88,19 @@ bool TailCache::trim(const Evict& evict) {
     order_.pop_front();
   }
   return false;
+}
+
+bool TailCache::expire(MonoTime now, const Evict& evict) {
+  if (marks_.empty() || marks_.back().id < last_id_) marks_.push_back({now, last_id_});
+  while (marks_.size() > 1 && now - marks_[1].at >= kKeptFor) marks_.pop_front();
+  if (now - marks_.front().at >= kKeptFor) {
+    while (!order_.empty() && order_.front().id <= marks_.front().id && evict(order_.front().log, order_.front().id))
+      order_.pop_front();
+  }
+  constexpr uint64_t kLarge = 16 << 20;
+  if (peak_ < kLarge || used_ > peak_ / 4) return false;
+  peak_ = used_;
+  return true;
 }
 
 }  // namespace weir::log

@@ -58,14 +58,25 @@ class TailCache {
   void removed(size_t bytes);
   /// Evicts while over budget. Returns true if a pinned entry is in the way, so that write-behind should hurry.
   bool trim(const Evict& evict);
+  /// Evicts what is older than kKeptFor, so that a node with little traffic stays small. Call it regularly: the age of
+  /// an entry counts from the next call. Returns true if the cache has just released most of a large size.
+  bool expire(MonoTime now, const Evict& evict);
   uint64_t used() const { return used_; }
+
+  static constexpr Duration kKeptFor = std::chrono::minutes(1);
 
  private:
   struct Order {
     uint64_t log, id;
   };
+  /// The entries up to `id` were there at that time.
+  struct Mark {
+    MonoTime at;
+    uint64_t id;
+  };
+  std::deque<Mark> marks_;
   uint64_t budget_;
-  uint64_t used_ = 0;
+  uint64_t used_ = 0, peak_ = 0;
   uint64_t last_id_ = 0;
   std::deque<Order> order_;
 };

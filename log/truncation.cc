@@ -180,16 +180,21 @@ void PartitionLogImpl::drop_below(Offset start, uint64_t number) {
 }
 
 Status PartitionLogImpl::refresh_max_timestamp(Segment& segment) {
-  segment.max_timestamp = -1;
-  segment.max_timestamp_offset = kNoOffset;
-  segment.first_timestamp = -1;
-  return for_each_batch(segment.base, segment.end, [&](BatchHeader b, Segment&, FilePos) {
-    if (segment.first_timestamp < 0) segment.first_timestamp = b.max_timestamp();
+  // These reads block, so they start at the last entry of the time index, which has the largest timestamp before it.
+  segment.max_timestamp = segment.times.last_timestamp();
+  segment.max_timestamp_offset = segment.max_timestamp < 0 ? kNoOffset : segment.times.last_offset();
+  TRY(for_each_batch(segment.times.last_offset(), segment.end, [&](BatchHeader b, Segment&, FilePos) {
     if (b.max_timestamp() > segment.max_timestamp) {
       segment.max_timestamp = b.max_timestamp();
       segment.max_timestamp_offset = b.last_offset();
     }
     return true;
+  }));
+  segment.first_timestamp = -1;
+  if (segment.max_timestamp < 0) return {};
+  return for_each_batch(segment.base, segment.end, [&](BatchHeader b, Segment&, FilePos) {
+    segment.first_timestamp = b.max_timestamp();
+    return segment.first_timestamp < 0;
   });
 }
 

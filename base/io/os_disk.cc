@@ -32,10 +32,10 @@ Result<size_t> read_all(int fd, FilePos pos, Bytes into, const std::string& path
   return done;
 }
 
-/// Reads any range of a direct file, by way of a buffer of the thread.
+/// Reads any range of a direct file, by way of an aligned buffer.
 Result<size_t> read_direct(int fd, FilePos pos, Bytes into, const std::string& path) {
   constexpr size_t kBlock = 4096, kChunk = 1 << 20;
-  thread_local Buffer chunk = Buffer::allocate(kChunk, kBlock);
+  Buffer chunk = Buffer::allocate(std::min(kChunk, (into.size() / kBlock + 2) * kBlock), kBlock);
   size_t done = 0;
   while (done < into.size()) {
     const FilePos from = (pos + done) / kBlock * kBlock;

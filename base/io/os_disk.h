@@ -50,6 +50,8 @@ class OsDisk : public Disk {
   /// Opens a directory as a file that can only be synced, or its files deleted; or -errno.
   FileId open_dir(const std::string& dir);
   void end_operation(FileId file);
+  /// Precondition: the file is open.
+  bool is_direct(FileId file) { return find_open(file)->direct; }
 
  private:
   FileId add(int fd, const std::string& path, bool direct = false);

@@ -4,24 +4,34 @@
 #include <new>
 
 #include "base/util/check.h"
+#include "base/util/huge_pages.h"
 
 namespace weir {
 
 struct Buffer::Block {
   std::atomic<uint32_t> references{1};
+  bool on_huge_pages = false;  // if so, this Block is allocated separately from the bytes
   size_t size = 0;
   void* allocation = nullptr;
 };
 
 Buffer Buffer::allocate(size_t size, size_t alignment) {
   CHECK((alignment & (alignment - 1)) == 0, "alignment is no power of two", alignment);
-  // One allocation: the bytes first (aligned), the reference count after them.
-  size_t body = (size + alignof(Block) - 1) & ~(alignof(Block) - 1);
-  size_t align = alignment < alignof(Block) ? alignof(Block) : alignment;
-  size_t total = (body + sizeof(Block) + align - 1) & ~(align - 1);
-  void* p = std::aligned_alloc(align, total);
-  if (p == nullptr) throw std::bad_alloc();
-  auto* block = new (static_cast<uint8_t*>(p) + body) Block;
+  void* p = nullptr;
+  Block* block = nullptr;
+  // Only direct I/O uses huge pages: other buffers may stay partly unused, and that part must not become resident.
+  if (alignment == huge_pages::kAlignment && size >= huge_pages::kBlockBytesMin) {
+    p = huge_pages::allocate(size);
+    block = new Block{.on_huge_pages = true};
+  } else {
+    // One allocation: the bytes first (aligned), the reference count after them.
+    size_t body = (size + alignof(Block) - 1) & ~(alignof(Block) - 1);
+    size_t align = alignment < alignof(Block) ? alignof(Block) : alignment;
+    size_t total = (body + sizeof(Block) + align - 1) & ~(align - 1);
+    p = std::aligned_alloc(align, total);
+    if (p == nullptr) throw std::bad_alloc();
+    block = new (static_cast<uint8_t*>(p) + body) Block;
+  }
   block->size = size;
   block->allocation = p;
   Buffer b;
@@ -56,8 +66,13 @@ void Buffer::release() {
   if (!block_) return;
   if (block_->references.fetch_sub(1, std::memory_order_acq_rel) == 1) {
     void* p = block_->allocation;
-    block_->~Block();
-    std::free(p);
+    if (block_->on_huge_pages) {
+      huge_pages::release(p, block_->size);
+      delete block_;
+    } else {
+      block_->~Block();
+      std::free(p);
+    }
   }
   block_ = nullptr;
 }

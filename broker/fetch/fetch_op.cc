@@ -211,6 +211,9 @@ bool FetchOp::look_at(SessionPartition& p) {
                     // The read may have taken long: the partition may be gone or have another leader by now.
                     self->read_ended(*at, self->find(at->key), std::move(result));
                     self->read_done_ = true;
+                    // Waiting for min_bytes would read the same records from the disk again with every append. Kafka
+                    // does not wait either for a consumer that lags by a segment.
+                    if (!self->inside_read_ && self->bytes_ > 0) self->hurried_ = true;
                     if (!self->inside_read_) self->look();
                   });
   inside_read_ = false;

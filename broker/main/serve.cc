@@ -1,6 +1,5 @@
 #include "broker/main/serve.h"
 
-#include <malloc.h>
 #include <netdb.h>
 #include <pthread.h>
 #include <signal.h>
@@ -19,6 +18,7 @@
 #include "base/io/backends/make_runtime.h"
 #include "base/util/diag.h"
 #include "base/util/json_text.h"
+#include "base/util/process_memory.h"
 #include "broker/log_dir.h"
 #include "broker/main/dashboard/web_backend.h"
 #include "broker/main/events/event_api.h"
@@ -43,15 +43,6 @@ int64_t now_ms() {
   return t.tv_sec * 1000 + t.tv_nsec / 1'000'000;
 }
 
-/// Requests and the tail cache allocate and free memory as fast as data passes through. If it went back to the system
-/// each time, every 4 KiB of it would cost a page fault and be cleared again when it is next used.
-void keep_freed_memory() {
-#ifdef __GLIBC__
-  ::mallopt(M_MMAP_THRESHOLD, 32 << 20);
-  ::mallopt(M_TRIM_THRESHOLD, 64 << 20);
-#endif
-}
-
 /// Every connection and every partition needs a descriptor. The usual soft limit of 1,024 exists for programs that use
 /// select(); a process may raise it up to the hard limit.
 void raise_descriptor_limit() {
@@ -66,12 +57,6 @@ void raise_descriptor_limit() {
         "unit) for more clients or partitions",
         limit.rlim_cur);
   }
-}
-
-void give_back_memory() {
-#ifdef __GLIBC__
-  ::malloc_trim(0);
-#endif
 }
 
 int fail(const Error& error) {
@@ -296,8 +281,10 @@ int serve(ServeOptions options) {
   const auto& r = node.recovery();
   if (!options.memory_only) {
     const bool fresh = r.partitions == 0 && r.journal_groups_replayed == 0;
-    WEIR_INFO("logs: {}, {} journal", fresh ? "a new directory" : found_logs(r),
-              r.direct_io ? "direct" : "buffered (O_DIRECT refused)");
+    WEIR_INFO("logs: {}, {}", fresh ? "a new directory" : found_logs(r),
+              !r.direct_io                          ? "buffered journal and segments (the file system refuses O_DIRECT)"
+              : options.config.weir_segments_direct ? "direct journal and segments"
+                                                    : "direct journal, buffered segments");
   }
 
   auto make_job_thread = [pool = processor::make_job_pool()] {

@@ -7,6 +7,8 @@ import base64
 import glob
 import os
 import re
+import shutil
+import struct
 import sys
 
 from confluent_kafka import Consumer, Producer, TopicPartition
@@ -55,6 +57,19 @@ def data_dir(cluster):
     return os.path.dirname(found[0])
 
 
+def without_padding(root, copy):
+    """A copy of the directory of a killed node. There, a segment that was being written ends with zeros up to a whole block (log/format.md §5)."""
+    shutil.copytree(root, copy, ignore=shutil.ignore_patterns("commit.journal"))
+    for path in glob.glob(f"{copy}/*/*.log"):
+        with open(path, "r+b") as f:
+            data, end = f.read(), 0
+            while any(data[end:end + 12]):
+                end += 12 + struct.unpack_from(">i", data, end + 8)[0]
+            assert 0 <= len(data) - end < 4096 and not any(data[end:]), f"{path}: batches end at {end} of {len(data)} bytes"
+            f.truncate(end)
+    return copy
+
+
 def check_partition(folder, expect, whole):
     """`expect`: record numbers that have to be in the segments, in order. Indexes are saved at checkpoints: after a kill the newest lack."""
     logs = sorted(glob.glob(f"{folder}/*.log"))
@@ -79,7 +94,7 @@ def check_partition(folder, expect, whole):
 
 
 def check_all(cluster, sent, whole, when):
-    root = data_dir(cluster)
+    root = data_dir(cluster) if whole else without_padding(data_dir(cluster), f"{cluster.dir}/killed")
     for p in range(PARTITIONS):
         expect = [i for i in range(sent) if i % PARTITIONS == p]
         records, segments = check_partition(f"{root}/dump-{p}", expect, whole)

@@ -346,7 +346,8 @@ TEST(InterruptedCompaction, EachDeliberateBugIsCaught) {
   EXPECT_TRUE(caught(&Mutations::compact_newest));
   EXPECT_TRUE(caught(&Mutations::compact_with_old_indexes));
   EXPECT_TRUE(fails_with(&Mutations::merge_keeps_old_segments, [] {
-    for (int at = 0; !HasFailure() && InterruptedMerge().run(kPhase * at, true);) ++at;
+    for (bool power : {false, true})
+      for (int at = 0; !HasFailure() && InterruptedMerge().run(kPhase * at, power);) ++at;
   }));
 }
 

@@ -88,6 +88,10 @@ TEST_P(LogOnEveryBackend, TellsOtherThreadsWhereBatchesAre) {
     BatchSpec next = kPlain;
     next.timestamp += 120;
     life.append(log, next);
+    if (options_.direct_segments) {
+      EXPECT_FALSE(log.locate({0, 120, 1 << 20, true})) << "a thread would wait for the disk";
+      return;
+    }
     for (size_t max_bytes : {size_t{1}, 3 * make_batch(kPlain).size(), size_t{1} << 20}) {
       std::string content;
       const Offset end = read_located(log, 0, 120, max_bytes, content);

@@ -65,7 +65,7 @@ class ScrubbedLog : public ::testing::Test, private LogListener {
     int count = 0;
     while (batches.next()) ++count;
     EXPECT_EQ(count, kBatches);
-    for (Offset at = 0; at < kBatches; ++at) {
+    for (Offset at = kBatches; at-- > 0;) {  // backwards: a read that continues another does not use the index
       auto read = s_.read(s_.log(), {at, INT64_MAX, 1, true});
       ASSERT_TRUE(read.ok()) << at;
       EXPECT_EQ(BatchHeader(read->batches[0].data()).base_offset(), at);

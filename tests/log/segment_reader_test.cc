@@ -33,5 +33,87 @@ TEST(SegmentReader, AReadFromAGapFindsTheRecordsThatAreNotWrittenYet) {
   }
 }
 
+TEST(SegmentReader, ASequentialReaderOfLargeBatchesReadsEachOnce) {
+  SimLogs s("/data");
+  s.options.direct_segments = true;
+  ASSERT_TRUE(s.open().ok());
+  const Buffer batch = make_batch({.records = 200, .value_size = 1000});
+  s.make();
+  for (int i = 0; i < 6; ++i) ASSERT_TRUE(s.log().append_as_leader(Buffer::copy_of(batch), 1).ok());
+  ASSERT_TRUE(s.close_and_reopen().ok());
+  const uint64_t before = s.world->node(0).fs().bytes_read;
+  for (Offset at = 0; at < 1200; at += 200) {
+    auto read = s.read(s.log(), {at, INT64_MAX, batch.size() * 3 / 2, true});
+    ASSERT_TRUE(read.ok());
+    EXPECT_EQ(read->next_offset, at + 200);
+  }
+  EXPECT_LT(s.world->node(0).fs().bytes_read - before, batch.size() * 13 / 2);
+}
+
+TEST(SegmentReader, TruncationInvalidatesCachedReadPositions) {
+  SimLogs s("/data");
+  s.options.tail_cache_bytes = 0;
+  ASSERT_TRUE(s.open().ok());
+  PartitionLog& log = s.make();
+  auto append_three = [&](size_t value_size) {
+    for (int i = 0; i < 3; ++i) ASSERT_TRUE(log.append_as_leader(make_batch({.value_size = value_size}), 1).ok());
+    s.run(std::chrono::seconds(5));
+  };
+  append_three(100);
+  EXPECT_EQ(bases_from(s, log, 0), (std::vector<Offset>{0, 1, 2}));
+  ASSERT_TRUE(log.truncate_to(1).ok());
+  append_three(333);
+  EXPECT_EQ(bases_from(s, log, 2), (std::vector<Offset>{2, 3}));
+}
+
+TEST(SegmentReader, RecordsLeaveTheTailCacheAfterAMinute) {
+  SimLogs s("/data");
+  ASSERT_TRUE(s.open().ok());
+  PartitionLog& log = s.make();
+  auto pass = [&](int seconds) {
+    for (; seconds > 0; --seconds) s.set->tick(), s.run(std::chrono::seconds(1));
+  };
+  const size_t batch_bytes = make_batch({}).size();
+  for (int i = 0; i < 2; ++i) {
+    ASSERT_TRUE(log.append_as_leader(make_batch({}), 1).ok());
+    pass(25);
+  }
+  EXPECT_EQ(s.set->tail_cache_used(), 2 * batch_bytes);
+  pass(25);
+  EXPECT_EQ(s.set->tail_cache_used(), batch_bytes);
+  pass(25);
+  EXPECT_EQ(s.set->tail_cache_used(), 0u);
+  EXPECT_EQ(bases_from(s, log, 0), (std::vector<Offset>{0, 1}));
+}
+
+TEST(SegmentReader, ASmallResultKeepsLittleMemory) {
+  SimLogs s("/data");
+  ASSERT_TRUE(s.open().ok());
+  ASSERT_TRUE(s.make().append_as_leader(make_batch({}), 1).ok());
+  for (int i = 0; i < 2; ++i) ASSERT_TRUE(s.log().append_as_leader(make_batch({.value_size = 900'000}), 1).ok());
+  ASSERT_TRUE(s.close_and_reopen().ok());
+  auto read = s.read(s.log(), {0, INT64_MAX, 100, true});
+  ASSERT_TRUE(read.ok());
+  EXPECT_LE(read->batches.at(0).block_size(), 2 * read->batches[0].size());
+}
+
+TEST(SegmentReader, ATruncationFindsTheLargestTimestampWithoutReadingTheSegment) {
+  SimLogs s("/data");
+  s.options.tail_cache_bytes = 0;
+  ASSERT_TRUE(s.open().ok());
+  PartitionLog& log = s.make();
+  for (int i = 0; i < 100; ++i)
+    ASSERT_TRUE(log.append_as_leader(make_batch({.timestamp = i == 98 ? 5 : 1000 + i, .value_size = 50'000}), 1).ok());
+  s.run(std::chrono::seconds(5));
+  const uint64_t before = s.world->node(0).fs().bytes_read;
+  ASSERT_TRUE(log.truncate_to(99).ok());
+  EXPECT_LT(s.world->node(0).fs().bytes_read - before, 1'500'000u);
+  std::optional<TimestampOffset> newest;
+  log.offset_of_max_timestamp([&](Result<TimestampOffset> found) { newest = *found; });
+  s.run();
+  ASSERT_TRUE(newest);
+  EXPECT_EQ(newest->offset, 97);
+}
+
 }  // namespace
 }  // namespace weir::log

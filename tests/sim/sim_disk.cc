@@ -54,6 +54,7 @@ void SimDisk::start(io::FileId id, Kind kind, FilePos pos, Bytes into, std::vect
   SimWorld& world = runtime_.world();
   const SimProfile& profile = world.profile();
   const size_t bytes = kind == Kind::read ? into.size() : total(slices);
+  if (kind == Kind::read) fs().bytes_read += bytes;
   Duration latency = world.latency(kind == Kind::read    ? profile.disk_read
                                    : kind == Kind::write ? profile.disk_write
                                                          : profile.disk_sync);
@@ -263,6 +264,7 @@ Status SimDisk::truncate(io::FileId file, uint64_t size) {
 Result<size_t> SimDisk::read_now(io::FileId file, FilePos pos, Bytes into) {
   Handle* handle = find(file);
   if (!handle || handle->is_lock) return Error(ErrorCode::closed, "read");
+  fs().bytes_read += into.size();
   Operation operation{Kind::read, handle->file, pos, into, {}, 0, nullptr};
   const int32_t n = carry_out(operation);
   if (n < 0) return io::error_of_errno(n, "read", handle->path);

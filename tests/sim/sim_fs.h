@@ -73,6 +73,8 @@ class SimFs {
   /// A new, empty disk.
   void wipe();
 
+  uint64_t bytes_read = 0;  // requested by all reads
+
   // --- for SimDisk; paths are normalized here
   Result<std::shared_ptr<SimFile>> open(const std::string& path, bool create);
   Result<std::vector<io::DirEntry>> list(const std::string& dir) const;

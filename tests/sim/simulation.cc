@@ -82,7 +82,7 @@ class Simulation {
     const uint64_t rings[] = {256 << 10, 512 << 10, 1 << 20, 4 << 20};
     o.journal_bytes = rings[world_.random().below(4)];
     if (world_.random().chance(1, 3)) o.quorum_fetch_bytes = 1;  // batch by batch
-    if (options_.seed % 2) o.config["weir.segments.direct"] = "true";
+    o.config["weir.segments.direct"] = options_.seed % 2 ? "true" : "false";
     // Snapshots of the metadata after every few changes, or none.
     if (options_.seed % 8 > 0)
       o.config["metadata.log.max.record.bytes.between.snapshots"] = std::to_string(options_.seed % 8 * 500);

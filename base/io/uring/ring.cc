@@ -138,7 +138,7 @@ void Ring::prepare(io_uring_sqe* sqe, UringOp& op) {
       io_uring_prep_read(sqe, op.fd, op.slices[op.at].iov_base, static_cast<unsigned>(op.slices[op.at].iov_len),
                          op.pos + static_cast<FilePos>(op.total));
       // What is in the page cache would be copied while this thread waits for it.
-      if (op.slices[op.at].iov_len >= kReadElsewhere) sqe->flags |= IOSQE_ASYNC;
+      if (!op.direct && op.slices[op.at].iov_len >= kReadElsewhere) sqe->flags |= IOSQE_ASYNC;
       break;
     case Kind::write:
     case Kind::write_durable: {

@@ -33,6 +33,7 @@ struct UringOp {
   bool queued = false;         // pushed, not yet seen by the kernel
   bool dropped = false;        // cancelled while queued
   bool dsync_by_hand = false;  // write_durable without support for RWF_DSYNC
+  bool direct = false;         // read: past the page cache
   bool poll_first = false;     // recv: probably no data has arrived yet
   int fd = -1;
   int32_t id = -1;  // FileId or SocketId

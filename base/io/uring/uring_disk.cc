@@ -20,6 +20,7 @@ void UringDisk::start(Kind kind, FileId file, FilePos pos, const ConstBytes* sli
   op->fd = fd;
   op->id = file;
   op->pos = pos;
+  op->direct = is_direct(file);
   op->completion = &completion;
   for (size_t i = 0; i < count; ++i) {
     if (!slices[i].empty()) op->slices.push_back({const_cast<uint8_t*>(slices[i].data()), slices[i].size()});

@@ -1,0 +1,52 @@
+#include "base/util/huge_pages.h"
+
+#include <gtest/gtest.h>
+
+#include <cstring>
+
+#include "base/util/buffer.h"
+#include "base/util/rng.h"
+
+namespace weir::huge_pages {
+
+TEST(HugePages, BlocksAreAlignedAndNeverOverlap) {
+  struct Block {
+    uint8_t* bytes;
+    size_t size;
+    uint8_t mark;
+  };
+  SplitMix64 random(3);
+  std::vector<Block> blocks;
+  auto release_one = [&] {
+    std::swap(blocks[random.below(blocks.size())], blocks.back());
+    const Block b = blocks.back();
+    blocks.pop_back();
+    for (size_t at = 0; at < b.size; at += kAlignment) ASSERT_EQ(b.bytes[at], b.mark);
+    release(b.bytes, b.size);
+  };
+  for (int i = 0; i < 300; ++i) {
+    if (blocks.size() == 12) release_one();
+    const size_t size = kBlockBytesMin + random.below(i % 20 == 0 ? 6 << 20 : 1 << 20);
+    const Block b{static_cast<uint8_t*>(allocate(size)), size, static_cast<uint8_t>(i)};
+    EXPECT_EQ(reinterpret_cast<uintptr_t>(b.bytes) % kAlignment, 0u);
+    std::memset(b.bytes, b.mark, size);
+    blocks.push_back(b);
+  }
+  while (!blocks.empty()) release_one();
+}
+
+TEST(HugePages, MostOfWhatIsReleasedGoesBackToTheSystem) {
+  const size_t before = mapped_bytes();
+  std::vector<Buffer> buffers;
+  for (int i = 0; i < 100; ++i) buffers.push_back(Buffer::allocate(1 << 20, kAlignment));
+  buffers.clear();
+  EXPECT_LE(mapped_bytes(), before + (16 << 20));
+}
+
+TEST(HugePages, AVectorKeepsItsValuesWhileItOutgrowsSmallBlocks) {
+  Vector<uint64_t> values;
+  for (uint64_t i = 0; i < 1'000'000; ++i) values.push_back(i);
+  for (uint64_t i = 0; i < values.size(); i += 997) ASSERT_EQ(values[i], i);
+}
+
+}  // namespace weir::huge_pages
