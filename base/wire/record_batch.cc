@@ -83,53 +83,49 @@ std::optional<RecordBatchView> BatchIterator::next() {
 
 namespace {
 
-inline bool get_varint(const uint8_t*& p, const uint8_t* end, int32_t& out) {
-  // Nearly all take one or two bytes.
-  if (end - p >= 2 && (p[0] & p[1]) < 0x80) [[likely]] {
-    uint32_t first = p[0], second = first < 0x80 ? 0 : p[1];
-    out = unzigzag32((first & 0x7f) | second << 7);
-    p += first < 0x80 ? 1 : 2;
-    return true;
-  }
+[[gnu::noinline]] const uint8_t* get_long_varint(const uint8_t* p, const uint8_t* end, bool wide, int64_t& out) {
   uint64_t v = 0;
-  size_t n = get_uvarint<32>(p, end, v);
-  p += n;
-  out = unzigzag32(static_cast<uint32_t>(v));
-  return n > 0;
-}
-
-bool get_varlong(const uint8_t*& p, const uint8_t* end, int64_t& out) {
-  uint64_t v = 0;
-  size_t n = get_uvarint<64>(p, end, v);
-  p += n;
+  const size_t n = wide ? get_uvarint<64>(p, end, v) : get_uvarint<32>(p, end, v);
   out = unzigzag64(v);
-  return n > 0;
+  return n > 0 ? p + n : nullptr;
 }
 
-// A length and its bytes; -1 is null.
-bool get_field(const uint8_t*& p, const uint8_t* end, std::optional<ConstBytes>& out) {
-  int32_t n = 0;
-  if (!get_varint(p, end, n) || n < -1 || n > end - p) return false;
-  if (n < 0) {
-    out.reset();
-  } else {
-    out = ConstBytes(p, static_cast<size_t>(n));
-    p += n;
-  }
+/// Number: int32_t or int64_t.
+template <class Number>
+[[gnu::always_inline]] inline bool get_varint(const uint8_t*& p, const uint8_t* end, Number& out) {
+  // Nearly all take one or two bytes.
+  if (p < end && p[0] < 0x80) return out = unzigzag32(*p++), true;
+  if (end - p >= 2 && p[1] < 0x80) return out = unzigzag32((p[0] & 0x7fu) | uint32_t{p[1]} << 7), p += 2, true;
+  int64_t v = 0;
+  const uint8_t* next = get_long_varint(p, end, sizeof(Number) == 8, v);
+  if (!next) return false;
+  out = static_cast<Number>(v);
+  p = next;
   return true;
 }
 
-bool get_header(const uint8_t*& p, const uint8_t* end, RecordHeaderView& out) {
-  std::optional<ConstBytes> key;
-  if (!get_field(p, end, key) || !key) return false;
-  out.key = as_string(*key);
-  return get_field(p, end, out.value);
+/// A length and its bytes. Not std::optional, which GCC copies through memory.
+struct Field {
+  const uint8_t* data = nullptr;
+  int32_t size = -1;  // -1: null
+  std::optional<ConstBytes> bytes() const {
+    if (size < 0) return std::nullopt;
+    return ConstBytes(data, static_cast<size_t>(size));
+  }
+};
+
+[[gnu::always_inline]] inline bool get_field(const uint8_t*& p, const uint8_t* end, Field& out) {
+  if (!get_varint(p, end, out.size) || out.size < -1 || out.size > end - p) return false;
+  out.data = p;
+  if (out.size > 0) p += out.size;
+  return true;
 }
 
-void put_varint(std::vector<uint8_t>& out, int64_t v) {
-  uint8_t bytes[kVarint64Max];
-  out.insert(out.end(), bytes, bytes + put_uvarint(bytes, zigzag64(v)));
+[[gnu::always_inline]] inline bool get_header(const uint8_t*& p, const uint8_t* end, Field& key, Field& value) {
+  return get_field(p, end, key) && key.size >= 0 && get_field(p, end, value);
 }
+
+uint8_t* put_varint(uint8_t* p, int64_t v) { return p + put_uvarint(p, zigzag64(v)); }
 
 size_t varint_size(int64_t v) { return uvarint_size(zigzag64(v)); }
 
@@ -137,9 +133,9 @@ size_t field_size(const std::optional<ConstBytes>& v) {
   return v ? varint_size(static_cast<int64_t>(v->size())) + v->size() : varint_size(-1);
 }
 
-void put_field(std::vector<uint8_t>& out, const std::optional<ConstBytes>& v) {
-  put_varint(out, v ? static_cast<int64_t>(v->size()) : -1);
-  if (v) out.insert(out.end(), v->begin(), v->end());
+uint8_t* put_field(uint8_t* p, const std::optional<ConstBytes>& v) {
+  if (!v) return put_varint(p, -1);
+  return std::copy(v->begin(), v->end(), put_varint(p, static_cast<int64_t>(v->size())));
 }
 
 }  // namespace
@@ -147,8 +143,11 @@ void put_field(std::vector<uint8_t>& out, const std::optional<ConstBytes>& v) {
 std::vector<RecordHeaderView> RecordView::headers() const {
   std::vector<RecordHeaderView> all(static_cast<size_t>(header_count));
   const uint8_t* p = header_bytes.data();
-  for (RecordHeaderView& h : all)
-    CHECK(get_header(p, header_bytes.data() + header_bytes.size(), h), "headers were checked");
+  for (RecordHeaderView& h : all) {
+    Field name, text;
+    CHECK(get_header(p, header_bytes.data() + header_bytes.size(), name, text), "headers were checked");
+    h = {as_string(*name.bytes()), text.bytes()};
+  }
   return all;
 }
 
@@ -177,58 +176,48 @@ std::optional<RecordView> RecordIterator::fail(const char* where) {
   return std::nullopt;
 }
 
-namespace {
-
-struct RecordFields {  // valid after read_record()
-  int64_t timestamp_delta;
-  int32_t offset_delta, header_count;
-  std::optional<ConstBytes> key, value;
-  ConstBytes header_bytes;
-};
-
-/// Reads the bytes of one record. Returns what is wrong with them, or null.
-const char* read_record(const uint8_t* p, const uint8_t* end, RecordFields& out) {
-  if (p == end) return "record attributes";
-  ++p;  // attributes: none are defined
-  if (!get_varlong(p, end, out.timestamp_delta)) return "record timestamp";
-  if (!get_varint(p, end, out.offset_delta)) return "record offset";
-  if (!get_field(p, end, out.key)) return "record key";
-  if (!get_field(p, end, out.value)) return "record value";
-  if (!get_varint(p, end, out.header_count) || out.header_count < 0) return "record header count";
-  // A header takes at least two bytes.
-  if (out.header_count > (end - p) / 2) return "record header count";
-  const uint8_t* headers = p;
-  for (int32_t i = 0; i < out.header_count; ++i) {
-    RecordHeaderView header;
-    if (!get_header(p, end, header)) return "record header";
-  }
-  if (p != end) return "bytes behind a record";
-  out.header_bytes = ConstBytes(headers, p);
-  return nullptr;
-}
-
-}  // namespace
-
 std::optional<RecordView> RecordIterator::next() {
   if (!status_.ok()) return std::nullopt;
   if (left_ <= 0) return p_ == end_ ? std::nullopt : fail("bytes behind the last record");
+  const uint8_t* p = p_;
   int32_t length = 0;
-  if (!get_varint(p_, end_, length) || length < 0 || length > end_ - p_) return fail("record length");
-  RecordFields r;
-  if (const char* wrong = read_record(p_, p_ + length, r)) return fail(wrong);
-  p_ += length;
+  if (!get_varint(p, end_, length) || length < 0 || length > end_ - p) return fail("record length");
+  const uint8_t* const end = p + length;
+  if (p++ == end) return fail("record attributes");  // none are defined
+  int64_t timestamp_delta = 0;
+  int32_t offset_delta = 0, header_count = 0;
+  Field key, value;
+  if (!get_varint(p, end, timestamp_delta)) return fail("record timestamp");
+  if (!get_varint(p, end, offset_delta)) return fail("record offset");
+  if (!get_field(p, end, key)) return fail("record key");
+  if (!get_field(p, end, value)) return fail("record value");
+  // A header takes at least two bytes.
+  if (!get_varint(p, end, header_count) || header_count < 0 || header_count > (end - p) / 2)
+    return fail("record header count");
+  const uint8_t* const headers = p;
+  for (int32_t i = 0; i < header_count; ++i)
+    if (Field name, text; !get_header(p, end, name, text)) return fail("record header");
+  if (p != end) return fail("bytes behind a record");
+  p_ = end;
   --left_;
   auto add = [](int64_t base, int64_t delta) {
     return static_cast<int64_t>(static_cast<uint64_t>(base) + static_cast<uint64_t>(delta));
   };
-  // Built in place from the fields: to clear and copy a record takes longer than to read it.
-  return RecordView{.offset = add(base_offset_, r.offset_delta),
-                    .offset_delta = r.offset_delta,
-                    .timestamp = log_append_time_ ? append_time_ : add(base_timestamp_, r.timestamp_delta),
-                    .key = r.key,
-                    .value = r.value,
-                    .header_count = r.header_count,
-                    .header_bytes = r.header_bytes};
+  // Constructed in place, because zeroing and copying a RecordView costs more than parsing it.
+  struct Parsed {
+    Offset offset;
+    WallMillis timestamp;
+    int32_t offset_delta, header_count;
+    Field key, value;
+    ConstBytes headers;
+    operator RecordView() const {  // NOLINT: std::optional constructs its value from this
+      return {offset, offset_delta, timestamp, key.bytes(), value.bytes(), header_count, headers};
+    }
+  };
+  const WallMillis timestamp = log_append_time_ ? append_time_ : add(base_timestamp_, timestamp_delta);
+  return std::optional<RecordView>(
+      std::in_place,
+      Parsed{add(base_offset_, offset_delta), timestamp, offset_delta, header_count, key, value, {headers, end}});
 }
 
 Result<ControlType> parse_control_key(const RecordView& record) {
@@ -259,17 +248,14 @@ void RecordBatchBuilder::append_at(Offset offset, WallMillis timestamp, std::opt
                 varint_size(static_cast<int64_t>(headers.size()));
   for (const RecordHeaderView& h : headers) size += field_size(as_bytes(h.key)) + field_size(h.value);
 
-  put_varint(records_, static_cast<int64_t>(size));
-  records_.push_back(0);
-  put_varint(records_, timestamp_delta);
-  put_varint(records_, delta);
-  put_field(records_, key);
-  put_field(records_, value);
-  put_varint(records_, static_cast<int64_t>(headers.size()));
-  for (const RecordHeaderView& h : headers) {
-    put_field(records_, as_bytes(h.key));
-    put_field(records_, h.value);
-  }
+  const size_t at = records_.size();
+  records_.resize(at + varint_size(static_cast<int64_t>(size)) + size);
+  uint8_t* p = put_varint(records_.data() + at, static_cast<int64_t>(size));
+  *p++ = 0;  // attributes
+  p = put_varint(put_varint(p, timestamp_delta), delta);
+  p = put_field(put_field(p, key), value);
+  p = put_varint(p, static_cast<int64_t>(headers.size()));
+  for (const RecordHeaderView& h : headers) p = put_field(put_field(p, as_bytes(h.key)), h.value);
   last_offset_delta_ = static_cast<int32_t>(delta);
   ++count_;
 }

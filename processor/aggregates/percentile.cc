@@ -44,10 +44,21 @@ template <bool kApprox>
 void update(const AggregateContext& context, const AggregateInput& in) {
   const Vector& v = *in.argument;
   bool real = v.type.is_float();
+  // The bags lie scattered over the memory, so a block of them is loaded in parallel.
+  constexpr size_t kBlock = 32;
+  std::pair<ValueBag*, double> block[kBlock];
+  size_t n = 0;
+  auto flush = [&] {
+    for (size_t k = 0; k < n; ++k) block[k].first->add(block[k].second);
+    n = 0;
+  };
   in.each_value([&](uint64_t* s, size_t i) {
-    double value = real ? v.reals[i] : static_cast<double>(v.ints[i]);
-    bag_of(context, s).add(kApprox ? rounded(value) : value);
+    const double value = real ? v.reals[i] : static_cast<double>(v.ints[i]);
+    block[n] = {&bag_of(context, s), kApprox ? rounded(value) : value};
+    block[n].first->prefetch(block[n].second);
+    if (++n == kBlock) flush();
   });
+  flush();
 }
 
 void merge(const AggregateContext& context, uint64_t* into, const uint64_t* from) {

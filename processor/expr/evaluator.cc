@@ -48,6 +48,17 @@ void binary(Vector& out, const Vector& a, const Vector& b, Selection rows, F&& f
   });
 }
 
+/// Branch-free binary() for integers: `f` also runs on null rows, so it must be safe for any value. The pointers are
+/// loaded up front because byte stores may alias them.
+template <class F>
+void binary_integers(Vector& out, const Vector& a, const Vector& b, Selection rows, F f) {
+  rows.each([f, null = out.null.data(), ints = out.ints.data(), a_null = a.null.data(), a_ints = a.ints.data(),
+             b_null = b.null.data(), b_ints = b.ints.data()](size_t i) {
+    null[i] = a_null[i] | b_null[i];
+    ints[i] = f(a_ints[i], b_ints[i]);
+  });
+}
+
 void arithmetic(Node& n, const Vector& a, const Vector& b, Selection rows, EvalContext& context) {
   Vector& out = n.out;
   TypeKind kind = out.type.kind;
@@ -77,7 +88,7 @@ void arithmetic(Node& n, const Vector& a, const Vector& b, Selection rows, EvalC
   }
   const bool whole = wrap_to(kind, INT64_MAX) == INT64_MAX;  // the type has 64 bits
   auto run = [&](auto f) {
-    if (whole) return binary(out, a, b, rows, [&](size_t i) { out.ints[i] = f(a.ints[i], b.ints[i]); });
+    if (whole && !a.ints.empty() && !b.ints.empty()) return binary_integers(out, a, b, rows, f);
     binary(out, a, b, rows, [&](size_t i) { out.ints[i] = wrap_to(kind, f(a.ints[i], b.ints[i])); });
   };
   // Overflow wraps, as Java's does: computed unsigned.
@@ -131,13 +142,7 @@ bool compare_at(Op op, const Vector& a, const Vector& b, size_t i) {
 }
 
 void compare(Op op, Vector& out, const Vector& a, const Vector& b, Selection rows) {
-  // A column of numbers has some also where it is null, so that the loops need no branch.
-  auto run = [&](auto f) {
-    rows.each([&](size_t i) {
-      out.null[i] = a.null[i] | b.null[i];
-      out.ints[i] = f(a.ints[i], b.ints[i]);
-    });
-  };
+  auto run = [&](auto f) { binary_integers(out, a, b, rows, f); };
   if (a.ints.empty() || b.ints.empty())
     return binary(out, a, b, rows, [&](size_t i) { out.ints[i] = compare_at(op, a, b, i); });
   switch (op) {
@@ -169,7 +174,7 @@ void copy_value(Vector& out, const Vector& in, size_t i) {
 
 void copy_values(Vector& out, const Vector& in, Selection rows) {
   if (out.ints.empty() || in.ints.empty()) return rows.each([&](size_t i) { copy_value(out, in, i); });
-  rows.each([&](size_t i) { out.null[i] = in.null[i], out.ints[i] = in.ints[i]; });
+  binary_integers(out, in, in, rows, [](int64_t v, int64_t) { return v; });
 }
 
 /// The rows of `rows` for which `keep` holds, in `into`, where `rows` may be themselves.
@@ -204,9 +209,10 @@ void case_when(Node& n, const Columns& columns, Selection rows, EvalContext& con
   Selection open = rows;
   for (size_t k = 0; k + 1 < n.args.size() && open.count > 0; k += 2) {
     const Vector& when = n.args[k]->eval(columns, open, context);
-    const Selection hit = narrow(open, n.narrowed, [&](size_t i) { return !when.null[i] && when.ints[i]; });
+    auto holds = [null = when.null.data(), ints = when.ints.data()](size_t i) { return !null[i] & (ints[i] != 0); };
+    const Selection hit = narrow(open, n.narrowed, holds);
     if (hit.count == 0) continue;
-    open = narrow(open, n.rest, [&](size_t i) { return when.null[i] || !when.ints[i]; });
+    open = narrow(open, n.rest, [&](size_t i) { return !holds(i); });
     copy_values(n.out, n.args[k + 1]->eval(columns, hit, context), hit);
   }
   if (open.count > 0) copy_values(n.out, n.args.back()->eval(columns, open, context), open);

@@ -1,5 +1,6 @@
 #include "processor/expr/text.h"
 
+#include <array>
 #include <charconv>
 #include <cmath>
 #include <cstring>
@@ -54,15 +55,6 @@ void append_java(std::string& out, F v) {
   }
 }
 
-void append_padded(std::string& out, int64_t v, int width) {
-  char b[24];
-  int i = 24;
-  do b[--i] = static_cast<char>('0' + v % 10), v /= 10;
-  while (v);
-  while (24 - i < width) b[--i] = '0';
-  out.append(b + i, static_cast<size_t>(24 - i));
-}
-
 }  // namespace
 
 void append_double(std::string& out, double v) { append_java(out, v); }
@@ -75,20 +67,34 @@ void append_int(std::string& out, int64_t v) {
 }
 
 void append_timestamp(std::string& out, int64_t millis, char separator, int fixed_digits) {
-  int64_t day = floor_div(millis, kMillisPerDay), rest = millis - day * kMillisPerDay;
-  auto [y, m, d] = date_of(day);
-  if (y > 9999) out += '+';  // as ISO_LOCAL_DATE writes it
-  if (y < 0) out += '-', y = -y;
-  append_padded(out, y, 4);
+  const int64_t day = floor_div(millis, kMillisPerDay);
+  const auto rest = static_cast<uint32_t>(millis - day * kMillisPerDay);
+  // Most times that are written one after the other lie in the same day.
+  thread_local struct {
+    int64_t day = 0;
+    Date date;
+  } last;
+  if (day != last.day) last = {day, date_of(day)};
+  const auto [year, month, day_of_month] = last.date;
+  if (year > 9999) out += '+';  // as ISO_LOCAL_DATE writes it
+  if (year < 0) out += '-';
+  const int64_t y = std::abs(year);
+  if (y > 9999) append_int(out, y / 10'000);
   // The rest has a fixed length, and is written at once.
-  char text[] = {'-', 0, 0, '-', 0, 0, separator, 0, 0, ':', 0, 0, ':', 0, 0, '.', 0, 0, 0};
-  constexpr size_t kPoint = 15;
-  auto two = [&](size_t at, int64_t v) {
-    text[at] = static_cast<char>('0' + v / 10), text[at + 1] = static_cast<char>('0' + v % 10);
+  char text[] = {0, 0, 0, 0, '-', 0, 0, '-', 0, 0, separator, 0, 0, ':', 0, 0, ':', 0, 0, '.', 0, 0, 0};
+  constexpr size_t kPoint = 19;
+  auto two = [&](size_t at, auto v) {
+    static constexpr auto kPairs = [] {
+      std::array<char, 200> pairs{};
+      for (size_t i = 0; i < 100; ++i)
+        pairs[2 * i] = static_cast<char>('0' + i / 10), pairs[2 * i + 1] = static_cast<char>('0' + i % 10);
+      return pairs;
+    }();
+    std::memcpy(text + at, &kPairs[2 * static_cast<size_t>(v)], 2);
   };
-  const int64_t seconds = rest / 1000, fraction = rest % 1000;
-  two(1, m), two(4, d), two(7, seconds / 3600), two(10, seconds / 60 % 60), two(13, seconds % 60);
-  two(kPoint + 1, fraction / 10);
+  const uint32_t seconds = rest / 1000, fraction = rest % 1000, short_year = static_cast<uint32_t>(y % 10'000);
+  two(0, short_year / 100), two(2, short_year % 100), two(5, month), two(8, day_of_month);
+  two(11, seconds / 3600), two(14, seconds / 60 % 60), two(17, seconds % 60), two(kPoint + 1, fraction / 10);
   text[kPoint + 3] = static_cast<char>('0' + fraction % 10);
   size_t digits = fixed_digits < 0 ? 3 : static_cast<size_t>(fixed_digits);
   while (fixed_digits < 0 && digits > 0 && text[kPoint + digits] == '0') --digits;

@@ -1,4 +1,5 @@
 #pragma once
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,6 +21,12 @@ class RecordDecoder {
   /// decoder can load whole words. failed: see failure(). Strings point into the value, or into memory that is valid
   /// until clear().
   virtual Outcome decode(std::string_view value, size_t readable, size_t row) = 0;
+  /// Decodes consecutive records into the rows from `row` on, and returns how many. Stops at the first record that does
+  /// not yield exactly one row; pass that one to decode(). Bytes up to `readable_end` may be read.
+  virtual size_t decode_run(std::span<const std::string_view> /*values*/, const char* /*readable_end*/,
+                            size_t /*row*/) {
+    return 0;
+  }
   /// A record may give several rows: true while there are more. The value must stay valid; clear() may be called in
   /// between.
   virtual bool has_more() const { return false; }

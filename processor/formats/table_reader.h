@@ -38,6 +38,9 @@ class TableReader {
     }
     return value_->decode(value, readable, row);
   }
+  size_t decode_run(std::span<const std::string_view> values, const char* readable_end, size_t row) {
+    return needs_parts() ? 0 : value_->decode_run(values, readable_end, row);
+  }
   /// A record without a value: only the columns of its key and its metadata are not null.
   Outcome decode_key(size_t row);
   bool has_more() const { return value_->has_more(); }

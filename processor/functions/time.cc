@@ -341,6 +341,20 @@ std::optional<int64_t> real_epoch_to_time(Row& row, double v, std::optional<int6
   return valid_millis(saturating_int(precision.value_or(3) == 0 ? v * 1000 : v));
 }
 
+/// Nearly every job computes its event time with this.
+void epochs_to_times(FunctionCall& call) {
+  if (call.in[0]->type.is_float()) return each_row<real_epoch_to_time>(call);
+  if (call.in.size() > 1 && call.in[1]->ints[0] == 0) return each_row<epoch_to_time>(call);  // a literal
+  const int64_t* epochs = call.in[0]->ints.data();
+  const uint8_t* nulls = call.in[0]->null.data();
+  int64_t* times = call.out.ints.data();
+  uint8_t* invalid = call.out.null.data();
+  call.rows.each([=](size_t i) {
+    times[i] = epochs[i];
+    invalid[i] = nulls[i] | !is_valid_time(epochs[i]);
+  });
+}
+
 Status check_precision(const CallSite& site) {
   if (site.args.size() < 2) return {};
   const Expr& p = *site.args[1];
@@ -442,7 +456,7 @@ const std::vector<Function>& time_functions() {
       {.name = "TO_TIMESTAMP_LTZ",
        .parameters = "NUMBER [, INTEGER]",
        .result = kTimestampLtz3,
-       .eval = each_number<real_epoch_to_time, epoch_to_time>,
+       .eval = epochs_to_times,
        .check = check_precision,
        .bind = [](CallSite& site) -> Result<ExprPtr> {
          if (site.args[0]->type.is_decimal()) site.args[0] = coerce(site.args[0], kDouble);

@@ -211,7 +211,12 @@ bool JobCore::ended() const {
   return true;
 }
 
-std::vector<OutputRow> JobCore::take_output() { return std::exchange(ready_, {}); }
+std::vector<OutputRow> JobCore::take_output() {
+  std::vector<OutputRow> rows = std::exchange(ready_, {});
+  ready_.reserve(rows.size() + rows.size() / 2);  // growing would move the rows several times
+  return rows;
+}
+
 std::vector<LateRow> JobCore::take_late() { return std::exchange(intake_->rows().late, {}); }
 
 Buffer JobCore::checkpoint() const { return checkpoint(nullptr); }

@@ -14,7 +14,7 @@ namespace weir::processor {
 
 namespace {
 
-constexpr size_t kRoundBytes = 2 << 20;          // per worker: the core takes about as much at once
+constexpr size_t kRoundBytes = 2 << 20;          // the core takes about as much at once, if it has one worker
 constexpr size_t kFetchBytesMax = 4 << 20;       // per partition
 constexpr int64_t kWindowRowsInFlight = 50'000;  // more rows of a window on disk wait
 constexpr size_t kDelayedBytes = 128 << 10;      // per partition: they stay in memory until they are old enough
@@ -152,7 +152,7 @@ size_t JobRunner::fetch_bytes() const {
   size_t partitions = 0, workers = static_cast<size_t>(core_->workers());
   for (const InputTopic& in : inputs_) partitions += in.partitions;
   if (workers == 1) return options_.fetch_bytes;
-  return std::max(options_.fetch_bytes, std::min(kFetchBytesMax, workers * kFetchBytesMax / partitions));
+  return std::max(options_.fetch_bytes, std::min(kFetchBytesMax, 2 * workers * kFetchBytesMax / partitions));
 }
 
 void JobRunner::on_fetched(size_t i, size_t p, Result<Source::Batches> result) {
@@ -232,7 +232,9 @@ void JobRunner::take_soon(size_t i, size_t p) {
 }
 
 void JobRunner::take_held() {
-  const size_t bytes_max = kRoundBytes * static_cast<size_t>(core_->workers());
+  // Workers wait for each other at the end of a round, so rounds are longer when there are several.
+  const size_t bytes_max = core_->workers() == 1 ? kRoundBytes
+                                                 : 2 * kRoundBytes * static_cast<size_t>(core_->workers());
   std::vector<FetchedBatches> fetched;
   const MonoTime arrived = arrivals_.front().at;
   for (size_t bytes = 0; !arrivals_.empty() && bytes < bytes_max; arrivals_.pop_front()) {
@@ -378,28 +380,24 @@ void JobRunner::emit(MonoTime arrived) {
     OutputTopic& out = outputs_[o];
     // Records with keys lie where Kafka's clients look for them.
     size_t p = r.key ? partition_of_key(as_bytes(*r.key), out.positions.size()) : r.key_hash % out.positions.size();
-    bool written = is_written(out, p, r);
-    out.open.emplace_back(++out.emitted_rows, written);
-    if (written) {
+    ++out.emitted_rows;
+    if (is_written(out, p, r)) {
       ++out.acknowledged_rows;
       continue;
     }
+    if (parts[o][p].empty()) parts[o][p].reserve(rows.size() / parts[o].size() / parts.size());
     parts[o][p].push_back({std::move(r.value), r.lane, r.sequence, out.emitted_rows, r.window_end_ms, r.key_hash,
                            std::move(r.key), std::move(r.headers), r.deletes});
     ++unacknowledged_rows_;
   }
   for (size_t o = 0; o < outputs_.size(); ++o) {
-    acknowledge(outputs_[o], {});
     for (size_t p = 0; p < parts[o].size(); ++p) {
       if (parts[o][p].empty()) continue;
-      std::vector<int64_t> numbers;
-      for (const SinkRow& row : parts[o][p]) numbers.push_back(row.number);
-      auto partition = static_cast<PartitionId>(p);
-      sink_.append(job_->outputs[o].table.topic, partition, job_header_value(id_, static_cast<int>(o)),
+      const Append append{o, static_cast<PartitionId>(p), parts[o][p][0].number, std::ssize(parts[o][p]), arrived};
+      outputs_[o].open.insert(append.first_number);
+      sink_.append(job_->outputs[o].table.topic, append.partition, job_header_value(id_, static_cast<int>(o)),
                    std::move(parts[o][p]),
-                   guard<Result<Offset>>([this, o, partition, numbers = std::move(numbers), arrived](auto end) {
-                     on_appended(o, partition, numbers, arrived, std::move(end));
-                   }));
+                   guard<Result<Offset>>([this, append](auto end) { on_appended(append, std::move(end)); }));
     }
   }
 }
@@ -429,34 +427,24 @@ bool JobRunner::is_written(OutputTopic& out, size_t p, const OutputRow& r) {
   return false;
 }
 
-void JobRunner::on_appended(size_t o, PartitionId partition, const std::vector<int64_t>& rows, MonoTime arrived,
-                            Result<Offset> end) {
+void JobRunner::on_appended(const Append& append, Result<Offset> end) {
+  const size_t o = append.output;
   if (!end) {
     std::string why = "cannot write to topic `" + job_->outputs[o].table.topic + "`: " + end.error().message();
     return lost_output(end.code()) ? stop_for_restart({why, {}}) : fail(Error(end.code(), "job", why));
   }
   OutputTopic& out = outputs_[o];
   // Until then, the partition may have rows of earlier hosts that this one has still to produce, in other lanes.
-  if (replayed()) out.positions[static_cast<size_t>(partition)] = *end;
-  out.acknowledged_rows += static_cast<int64_t>(rows.size());
-  unacknowledged_rows_ -= static_cast<int64_t>(rows.size());
-  emit_latency_.record(runtime_.now() - arrived, runtime_.now());
-  acknowledge(out, rows);
+  if (replayed()) out.positions[static_cast<size_t>(append.partition)] = *end;
+  out.acknowledged_rows += append.rows;
+  unacknowledged_rows_ -= append.rows;
+  emit_latency_.record(runtime_.now() - append.arrived, runtime_.now());
+  const size_t was_open = out.open.erase(append.first_number);
+  CHECK(was_open == 1, "acknowledged rows that are not open", append.first_number);
   send_more();
   write_checkpoint_if_covered();
   fetch_all();
   maybe_finish();
-}
-
-/// Marks the rows with these numbers as acknowledged and drops the acknowledged front of the queue.
-void JobRunner::acknowledge(OutputTopic& out, const std::vector<int64_t>& rows) {
-  auto it = out.open.begin();
-  for (int64_t number : rows) {
-    it = std::lower_bound(it, out.open.end(), number, [](const auto& e, int64_t n) { return e.first < n; });
-    CHECK(it != out.open.end() && it->first == number, "acknowledged a row that is not open");
-    it->second = true;
-  }
-  while (!out.open.empty() && out.open.front().second) out.open.pop_front();
 }
 
 // --- checkpoints
@@ -473,7 +461,7 @@ void JobRunner::write_checkpoint_if_covered() {
   if (!snapshot_ || writing_checkpoint_) return;
   for (size_t o = 0; o < outputs_.size(); ++o) {
     const auto& open = outputs_[o].open;
-    if (!open.empty() && open.front().first <= snapshot_->numbers[o]) return;
+    if (!open.empty() && *open.begin() <= snapshot_->numbers[o]) return;
   }
   writing_checkpoint_ = true;
   write_next_part();

@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <unordered_set>
 #include <vector>
@@ -24,7 +25,7 @@ struct JobRunnerOptions {
   Duration checkpoint_interval = std::chrono::seconds(10);  // unless the script sets
                                                             // 'execution.checkpointing.interval'
   size_t fetch_bytes = 1 << 20;                             // per partition and fetch
-  int64_t unacknowledged_rows_max = 200'000;                // reading stops above this
+  int64_t unacknowledged_rows_max = 50'000;                 // reading stops above this
   Duration retry_delay = std::chrono::milliseconds(200);
   bool skip_lost = false;  // continue after missing records instead of failing
   std::string state_dir;   // for state on disk; empty: there is no disk
@@ -115,7 +116,14 @@ class JobRunner {
     // again. Part of the checkpoint until the partition gets a row of a later window.
     std::vector<WrittenRows> closed;
     int64_t acknowledged_rows = 0;
-    std::deque<std::pair<int64_t, bool>> open;  // number, acknowledged; ascending
+    std::set<int64_t> open;  // the first row number of each unacknowledged append
+  };
+  /// Rows on their way to a partition.
+  struct Append {
+    size_t output;
+    PartitionId partition;
+    int64_t first_number, rows;
+    MonoTime arrived;  // when their input records arrived
   };
   struct Snapshot {
     Buffer bytes;
@@ -205,9 +213,7 @@ class JobRunner {
   void on_all_sent();
   void emit(MonoTime arrived);
   bool is_written(OutputTopic& out, size_t partition, const OutputRow& row);
-  void on_appended(size_t output, PartitionId partition, const std::vector<int64_t>& rows, MonoTime arrived,
-                   Result<Offset> end);
-  void acknowledge(OutputTopic& out, const std::vector<int64_t>& rows);
+  void on_appended(const Append& append, Result<Offset> end);
   void take_checkpoint();
   void take_snapshot();
   void write_checkpoint_if_covered();

@@ -35,7 +35,8 @@ void PieceReader::begin(const Piece& piece) {
   piece_ = &piece;
   next_batch_ = at_ = used_ = value_bytes_ = 0;
   open_.clear();
-  records_.clear();
+  values_.clear();
+  offsets_.clear();
   views_.clear();
   within_record_ = false;
   reached_ = piece.from;
@@ -72,12 +73,12 @@ void PieceReader::read(size_t batches_max) {
   if (open_.size() > 1) open_.erase(open_.begin(), open_.end() - 1);
   next_rows();
   while (more()) {
-    if (at_ == records_.size()) {
+    if (at_ == values_.size()) {
       open_batch();
       continue;
     }
     decode_records(batches_max);
-    if (at_ < records_.size()) break;
+    if (at_ < values_.size()) break;
   }
   // What is reported must not depend on `batches_max`: rows that fill a batch are taken before the failure counts.
   if (failure_) --used_;
@@ -119,7 +120,8 @@ bool PieceReader::eval_watermark(DecodedRows& rows) {
 /// Lists the records of the next batch.
 void PieceReader::open_batch() {
   const wire::RecordBatchView& batch = piece_->batches[next_batch_++];
-  records_.clear();
+  values_.clear();
+  offsets_.clear();
   views_.clear();
   at_ = 0;
   reached_ = batch.end_offset();
@@ -137,30 +139,32 @@ void PieceReader::open_batch() {
   }
   open_.push_back(std::move(*opened));
   const bool needs_parts = rows_[0]->reader.needs_parts();
-  constexpr size_t kAhead = 1024;
-  while (auto r = open_.back().next()) {
+  constexpr size_t kAhead = 2048;
+  wire::RecordIterator& records = open_.back();
+  const uint8_t* end = nullptr;
+  while (const auto r = records.next()) {
     if (r->offset < piece_->from || (piece_->end >= 0 && r->offset >= piece_->end)) continue;
-    bool none = !r->value.has_value();
-    records_.push_back({r->offset, none ? std::string_view{} : as_string(*r->value), 0, none});
+    offsets_.push_back(r->offset);
     if (needs_parts) views_.push_back(*r);
-    if (none) continue;
-    value_bytes_ += r->value->size();
+    if (!r->value) {
+      values_.emplace_back();
+      continue;
+    }
+    const size_t size = r->value->size();
+    values_.emplace_back(reinterpret_cast<const char*>(r->value->data()), size);
+    value_bytes_ += size;
     // The processor does not see by itself that all of this will be read: records are first only looked at.
-    const uint8_t* end = r->value->data() + r->value->size();
-    for (size_t i = 0; i < r->value->size(); i += 64) prefetch(end + kAhead + i);
+    end = r->value->data() + size;
+    for (size_t i = 0; i < size; i += 128) prefetch(end + kAhead + i), prefetch(end + kAhead + i + 64);
   }
-  if (!open_.back().status().ok()) {
-    failure_ = {batch.base_offset(), batch.end_offset(), open_.back().status().error().message()};
+  if (!records.status().ok()) {
+    failure_ = {batch.base_offset(), batch.end_offset(), records.status().error().message()};
     return;
   }
   // Records are contiguous, so each may be read up to the end of the last one, or up to the end of the buffer if the
   // batch is not compressed.
-  const char* end = nullptr;
-  for (const Value& v : records_)
-    if (!v.tombstone) end = v.bytes.data() + v.bytes.size();
-  if (batch.compression() == wire::Compression::none) end = reinterpret_cast<const char*>(piece_->buffer_end);
-  for (Value& v : records_)
-    if (!v.tombstone) v.readable = static_cast<size_t>(end - v.bytes.data());
+  if (batch.compression() == wire::Compression::none) end = piece_->buffer_end;
+  readable_end_ = reinterpret_cast<const char*>(end);
   parts_ = {piece_->partition};
   parts_.leader_epoch = batch.leader_epoch();
   parts_.timestamp_type = batch.timestamp_type();
@@ -170,40 +174,50 @@ void PieceReader::open_batch() {
 void PieceReader::decode_records(size_t batches_max) {
   const bool some_skipped = !skip_.empty();
   DecodedRows* rows = rows_[used_ - 1].get();
-  for (; at_ < records_.size(); ++at_) {
+  while (at_ < values_.size()) {
     if (rows->count == kBatchRows) {
       if (used_ == batches_max) return;
       rows = &next_rows();
     }
-    const Value& value = records_[at_];
-    if ((value.tombstone && !plan_.table.upsert) || (some_skipped && skips(value.offset, value.offset + 1))) {
-      ++rows->skipped;
-      continue;
+    if (!some_skipped && !within_record_) {
+      const size_t room = std::min(values_.size() - at_, kBatchRows - rows->count);
+      const size_t run = rows->reader.decode_run({&values_[at_], room}, readable_end_, rows->count);
+      std::copy_n(&offsets_[at_], run, &rows->offsets[rows->count]);
+      at_ += run, rows->count += run;
+      if (run == room) continue;
     }
-    if (!decode(value, *rows)) return;
+    const Offset offset = offsets_[at_];
+    if ((!values_[at_].data() && !plan_.table.upsert) || (some_skipped && skips(offset, offset + 1)))
+      ++rows->skipped;
+    else if (!decode(*rows))
+      return;
+    ++at_;
   }
 }
 
-/// Decodes one record into no row, one row, or a row for each object of an array. One without a value deletes the row
-/// with its key. False: it failed, or there is no room for the rest.
-bool PieceReader::decode(const Value& value, DecodedRows& rows) {
+/// Decodes the next record into no row, one row, or a row for each object of an array. One without a value deletes the
+/// row with its key. False: it failed, or there is no room for the rest.
+bool PieceReader::decode(DecodedRows& rows) {
+  const std::string_view value = values_[at_];
+  const Offset offset = offsets_[at_];
+  const bool tombstone = !value.data();
   if (!views_.empty() && !within_record_) {
     parts_.record = views_[at_];
     rows.reader.begin_record(parts_);
   }
-  auto outcome = within_record_    ? rows.reader.decode_next(rows.count)
-                 : value.tombstone ? rows.reader.decode_key(rows.count)
-                                   : rows.reader.decode(value.bytes, value.readable, rows.count);
-  if (value.tombstone && outcome == TableReader::Outcome::decoded) rows.deletes[rows.count] = 1;
+  auto outcome = within_record_ ? rows.reader.decode_next(rows.count)
+                 : tombstone    ? rows.reader.decode_key(rows.count)
+                             : rows.reader.decode(value, static_cast<size_t>(readable_end_ - value.data()), rows.count);
+  if (tombstone && outcome == TableReader::Outcome::decoded) rows.deletes[rows.count] = 1;
   while (true) {
     if (outcome == TableReader::Outcome::failed && on_error_ == OnError::fail) {
-      failure_ = {value.offset, value.offset + 1, rows.reader.failure()};
+      failure_ = {offset, offset + 1, rows.reader.failure()};
       return false;
     }
     if (outcome == TableReader::Outcome::failed && on_error_ == OnError::set_aside)
-      rows.unreadable.emplace_back(value.offset, rows.reader.failure());
+      rows.unreadable.emplace_back(offset, rows.reader.failure());
     if (outcome == TableReader::Outcome::decoded)
-      rows.offsets[rows.count++] = value.offset;
+      rows.offsets[rows.count++] = offset;
     else
       ++rows.skipped;
     within_record_ = rows.reader.has_more();

@@ -75,7 +75,7 @@ class PieceReader {
   /// Decodes up to `batches_max` batches of rows, which replace those of the last call.
   void read(size_t batches_max);
   /// Whether there is more to read() in the piece.
-  bool more() const { return !failure_ && (at_ < records_.size() || next_batch_ < piece_->batches.size()); }
+  bool more() const { return !failure_ && (at_ < values_.size() || next_batch_ < piece_->batches.size()); }
   /// Why read() has stopped. The rows are those that come before it, in full batches.
   const std::optional<Failure>& failure() const { return failure_; }
 
@@ -87,16 +87,9 @@ class PieceReader {
   size_t value_bytes() const { return value_bytes_; }
 
  private:
-  /// One record's value; `readable` bytes may be read from its start.
-  struct Value {
-    Offset offset;
-    std::string_view bytes;
-    size_t readable;
-    bool tombstone;
-  };
   void open_batch();
   void decode_records(size_t batches_max);
-  bool decode(const Value& value, DecodedRows& rows);
+  bool decode(DecodedRows& rows);
   bool eval_watermark(DecodedRows& rows);
   DecodedRows& next_rows();
   bool skips(Offset from, Offset end) const;
@@ -110,9 +103,12 @@ class PieceReader {
   const Piece* piece_ = nullptr;
   size_t next_batch_ = 0;
   std::vector<wire::RecordIterator> open_;  // keep decompressed data
-  std::vector<Value> records_;              // of the current batch
-  size_t at_ = 0;                           // in records_
-  std::vector<wire::RecordView> views_;     // parallel to records_, if the table needs them
+  // The records of the current batch.
+  std::vector<std::string_view> values_;  // without data: a tombstone
+  std::vector<Offset> offsets_;
+  std::vector<wire::RecordView> views_;  // if the table needs them
+  const char* readable_end_ = nullptr;
+  size_t at_ = 0;  // the next one
   TableReader::RecordParts parts_;
   bool within_record_ = false;  // the last rows' reader holds the rest of the record's rows
   Offset reached_ = 0;

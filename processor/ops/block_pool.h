@@ -1,10 +1,12 @@
 #pragma once
+#include <algorithm>
 #include <cstdint>
 #include <new>
+#include <utility>
 #include <vector>
 
+#include "base/util/huge_pages.h"
 #include "base/util/prefetch.h"
-#include "processor/expr/arena.h"
 
 namespace weir::processor {
 
@@ -12,7 +14,7 @@ namespace weir::processor {
 /// size; all of it is freed once no block is left.
 class BlockPool {
  public:
-  BlockPool() : free_(kLargest / kUnit + 1), arena_(64 * 1024) {}
+  BlockPool() : free_(kLargest / kUnit + 1) {}
 
   /// Aligned to 8 bytes.
   void* take(size_t size) {
@@ -20,7 +22,7 @@ class BlockPool {
     ++taken_;
     const size_t units = (size + kUnit - 1) / kUnit;
     std::vector<void*>& free = free_[units];
-    if (free.empty()) return arena_.allocate(units * kUnit);
+    if (free.empty()) return cut(units * kUnit);
     void* block = free.back();
     free.pop_back();
     // Whoever takes a block writes to it, and a processor waits for the memory behind every few of such writes.
@@ -32,7 +34,8 @@ class BlockPool {
     if (size > kLargest) return ::operator delete(block);
     if (--taken_ == 0) {
       for (std::vector<void*>& free : free_) free.clear();
-      arena_.clear();
+      chunks_.resize(1);
+      chunk_used_ = 0;
       return;
     }
     free_[(size + kUnit - 1) / kUnit].push_back(block);
@@ -41,8 +44,19 @@ class BlockPool {
  private:
   static constexpr size_t kUnit = 16, kLargest = 1024, kAhead = 8;
 
+  void* cut(size_t size) {
+    // A few sessions need little memory; many get huge pages.
+    constexpr size_t kFirstChunk = 16 << 10, kLargestChunk = 1 << 20;
+    if (chunks_.empty() || chunk_used_ + size > chunks_.back().size()) {
+      chunks_.emplace_back(chunks_.empty() ? kFirstChunk : std::min(2 * chunks_.back().size(), kLargestChunk));
+      chunk_used_ = 0;
+    }
+    return chunks_.back().data() + std::exchange(chunk_used_, chunk_used_ + size);
+  }
+
   std::vector<std::vector<void*>> free_;  // by units
-  Arena arena_;
+  std::vector<huge_pages::Vector<uint8_t>> chunks_;
+  size_t chunk_used_ = 0;  // of the last one
   size_t taken_ = 0;
 };
 

@@ -36,7 +36,7 @@ void GivenWindowAggregate::batch(int /*port*/, const RowBatch& rows) {
     }
     Part part{end.ints[i], start.ints[i], lanes_ ? rows.lane : 0};
     if (!table || part != last) table = &table_of(part), last = part;
-    states_[i] = groups_.find_or_add(*table, input_.key(i));
+    states_[i] = groups_.find_or_add(*table, input_.key(i), input_.hash(i));
     if (!states_[i]) ++progress_.refused_rows;
   });
   input_.update(groups_.aggregates(), states_.data());

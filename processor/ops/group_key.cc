@@ -20,7 +20,7 @@ struct Part {
   std::string_view text;
 };
 
-bool read_part(std::string_view& key, Type type, Part& out) {
+[[gnu::always_inline]] inline bool read_part(std::string_view& key, Type type, Part& out) {
   if (key.empty()) return false;
   out.null = key[0] == 0;
   key.remove_prefix(1);
@@ -46,6 +46,36 @@ double as_real(int64_t bits) {
   return d;
 }
 
+// Each writes a value that is not null, and returns its end.
+inline uint8_t* put_part(uint8_t* p, std::string_view text) {
+  *p = 1;
+  store_le(p + 1, static_cast<uint32_t>(text.size()));
+  copy_bytes(p + 5, text.data(), text.size());
+  return p + 5 + text.size();
+}
+inline uint8_t* put_part(uint8_t* p, int64_t v) {
+  *p = 1;
+  store_le(p + 1, v);
+  return p + 9;
+}
+inline uint8_t* put_part(uint8_t* p, double d) {
+  return put_part(p, std::bit_cast<int64_t>(d == 0 ? 0.0 : std::isnan(d) ? std::nan("") : d));
+}
+
+/// Appends a column to each key. The space for it must be reserved.
+template <class T>
+void put_column(const uint8_t* null, const T* values, Selection rows, std::string_view* keys) {
+  rows.each([=](size_t i) {
+    auto* const begin = reinterpret_cast<uint8_t*>(const_cast<char*>(keys[i].data()));
+    uint8_t* p = begin + keys[i].size();
+    if (null[i])
+      *p++ = 0;
+    else
+      p = put_part(p, values[i]);
+    keys[i] = {reinterpret_cast<const char*>(begin), static_cast<size_t>(p - begin)};
+  });
+}
+
 }  // namespace
 
 std::string_view GroupKeyCodec::encode(const std::vector<const Vector*>& columns, size_t row,
@@ -57,26 +87,12 @@ std::string_view GroupKeyCodec::encode(const std::vector<const Vector*>& columns
   uint8_t* p = into.data();
   for (size_t c = 0; c < types_.size(); ++c) {
     const Vector& v = *columns[c];
-    if (v.null[row]) {
+    if (v.null[row])
       *p++ = 0;
-      continue;
-    }
-    *p++ = 1;
-    if (types_[c].is_string()) {
-      std::string_view s = v.strings[row];
-      store_le(p, static_cast<uint32_t>(s.size()));
-      copy_bytes(p + 4, s.data(), s.size());
-      p += 4 + s.size();
-    } else if (types_[c].is_float()) {
-      double d = v.reals[row];
-      if (d == 0) d = 0;
-      if (std::isnan(d)) d = std::nan("");
-      std::memcpy(p, &d, 8);
-      p += 8;
-    } else {
-      store_le(p, v.ints[row]);
-      p += 8;
-    }
+    else if (types_[c].is_string())
+      p = put_part(p, v.strings[row]);
+    else
+      p = types_[c].is_float() ? put_part(p, v.reals[row]) : put_part(p, v.ints[row]);
   }
   return {reinterpret_cast<const char*>(into.data()), static_cast<size_t>(p - into.data())};
 }
@@ -178,6 +194,39 @@ bool GroupKeyCodec::valid(std::string_view key) const {
     if (!read_part(key, t, part)) return false;
   }
   return key.empty();
+}
+
+void EncodedKeys::encode(const GroupKeyCodec& codec, const std::vector<const Vector*>& columns, Selection rows) {
+  codec_ = &codec, columns_ = &columns;
+  const std::vector<Type>& types = codec.types();
+  const size_t fixed = 9 * types.size();
+  size_t texts[kBatchRows], need = fixed * rows.count;
+  rows.each([&](size_t i) { texts[i] = 0; });
+  for (size_t c = 0; c < types.size(); ++c) {
+    if (!types[c].is_string()) continue;
+    rows.each([&, null = columns[c]->null.data(), strings = columns[c]->strings.data()](size_t i) {
+      const size_t size = null[i] ? 0 : strings[i].size();
+      texts[i] += size, need += size;
+    });
+  }
+  all_ = need <= kBytesMax;
+  if (!all_) return;
+  if (bytes_.size() <= need) bytes_.resize(need + need / 2 + 1);
+  const char* p = reinterpret_cast<const char*>(bytes_.data());
+  std::string_view* keys = keys_.data();
+  rows.each([&](size_t i) {
+    keys[i] = {p, 0};
+    p += fixed + texts[i];
+  });
+  for (size_t c = 0; c < types.size(); ++c) {
+    const Vector& v = *columns[c];
+    if (types[c].is_string())
+      put_column(v.null.data(), v.strings.data(), rows, keys);
+    else if (types[c].is_float())
+      put_column(v.null.data(), v.reals.data(), rows, keys);
+    else
+      put_column(v.null.data(), v.ints.data(), rows, keys);
+  }
 }
 
 }  // namespace weir::processor

@@ -34,4 +34,25 @@ class GroupKeyCodec {
   std::vector<Type> types_;
 };
 
+/// The encoded keys of the rows of a batch. They are encoded column by column, which is faster than row by row, unless
+/// they are too large for that: many rows may share one long string.
+class EncodedKeys {
+ public:
+  static constexpr size_t kBytesMax = 4 << 20;  // of all keys at once
+
+  /// The codec and the columns must stay valid while keys are read.
+  void encode(const GroupKeyCodec& codec, const std::vector<const Vector*>& columns, Selection rows);
+  /// Valid until the next call of either function.
+  std::string_view of(size_t row) { return all_ ? keys_[row] : codec_->encode(*columns_, row, bytes_); }
+  /// All keys by row, or null if they are too large to be there at once.
+  const std::string_view* all() const { return all_ ? keys_.data() : nullptr; }
+
+ private:
+  const GroupKeyCodec* codec_ = nullptr;
+  const std::vector<const Vector*>* columns_ = nullptr;
+  bool all_ = true;
+  std::vector<std::string_view> keys_ = std::vector<std::string_view>(kBatchRows);
+  std::vector<uint8_t> bytes_;
+};
+
 }  // namespace weir::processor

@@ -24,7 +24,7 @@ class GroupStates {
   uint64_t* find_or_add(GroupTable& table, std::string_view key) {
     return find_or_add(table, key, GroupTable::hash_of(key));
   }
-  uint64_t* find_or_add(GroupTable& table, std::string_view key, uint64_t hash) {
+  [[gnu::always_inline]] uint64_t* find_or_add(GroupTable& table, std::string_view key, uint64_t hash) {
     const auto* k = reinterpret_cast<const uint8_t*>(key.data());
     uint64_t* s = table.find(k, key.size(), hash);
     if (disk_) return s ? (table.marks(s) |= GroupTable::kChanged, s) : fetch_or_add(table, key, hash);

@@ -19,22 +19,15 @@ GroupTable::GroupTable(size_t words, size_t groups)
     : words_(words), slots_(std::max(kSlots, std::bit_ceil(2 * groups))), arena_(kArenaBytes) {}
 
 void GroupTable::clear() {
-  slots_ = std::vector<Slot>(kSlots);
+  slots_ = huge_pages::Vector<Slot>(kSlots);
   groups_ = {};
   arena_ = Arena(kArenaBytes);
 }
 
 uint64_t GroupTable::hash_of(const uint8_t* key, size_t size) { return XXH3_64bits(key, size); }
 
-uint64_t* GroupTable::find(const uint8_t* k, size_t size, uint64_t hash) const {
-  size_t mask = slots_.size() - 1;
-  for (size_t i = hash & mask;; i = (i + 1) & mask) {
-    const Slot& s = slots_[i];
-    if (!s.state) return nullptr;
-    if (s.hash != hash) continue;
-    std::string_view have = key(s.state);
-    if (have.size() == size && equal_bytes(have.data(), k, size)) return s.state;
-  }
+[[gnu::flatten]] void GroupTable::hash_all(const std::string_view* keys, Selection rows, uint64_t* hashes) {
+  rows.each([=](size_t i) { hashes[i] = XXH3_64bits(keys[i].data(), keys[i].size()); });
 }
 
 uint64_t* GroupTable::insert(const uint8_t* k, size_t size, uint64_t hash) {
@@ -42,7 +35,7 @@ uint64_t* GroupTable::insert(const uint8_t* k, size_t size, uint64_t hash) {
   auto* state = reinterpret_cast<uint64_t*>(arena_.allocate((words_ + 1) * 8 + size));
   std::memset(state, 0, words_ * 8);
   state[words_] = size;
-  if (size) std::memcpy(state + words_ + 1, k, size);
+  copy_bytes(state + words_ + 1, k, size);
   groups_.push_back(state);
   size_t mask = slots_.size() - 1, i = hash & mask;
   while (slots_[i].state) i = (i + 1) & mask;
@@ -51,7 +44,7 @@ uint64_t* GroupTable::insert(const uint8_t* k, size_t size, uint64_t hash) {
 }
 
 void GroupTable::grow() {
-  std::vector<Slot> old(slots_.size() * 2);
+  huge_pages::Vector<Slot> old(slots_.size() * 2);
   old.swap(slots_);
   size_t mask = slots_.size() - 1;
   for (const Slot& s : old) {

@@ -4,8 +4,11 @@
 #include <string_view>
 #include <vector>
 
+#include "base/util/huge_pages.h"
 #include "base/util/prefetch.h"
 #include "processor/expr/arena.h"
+#include "processor/expr/vector.h"
+#include "processor/ops/short_bytes.h"
 
 namespace weir::processor {
 
@@ -21,11 +24,22 @@ class GroupTable {
   static uint64_t hash_of(std::string_view key) {
     return hash_of(reinterpret_cast<const uint8_t*>(key.data()), key.size());
   }
+  /// `keys` and `hashes` are by row.
+  static void hash_all(const std::string_view* keys, Selection rows, uint64_t* hashes);
   /// The state of the group, or null if there is none.
-  uint64_t* find(const uint8_t* key, size_t size, uint64_t hash) const;
+  uint64_t* find(const uint8_t* k, size_t size, uint64_t hash) const {
+    const size_t mask = slots_.size() - 1;
+    for (size_t i = hash & mask; slots_[i].state; i = (i + 1) & mask) {
+      if (slots_[i].hash != hash) continue;
+      const std::string_view have = key(slots_[i].state);
+      if (have.size() == size && equal_bytes(have.data(), k, size)) return slots_[i].state;
+    }
+    return nullptr;
+  }
   uint64_t* insert(const uint8_t* key, size_t size, uint64_t hash);
-  /// Announces a find(), which then waits less for the memory.
+  /// Prefetch for a later find(): call expect() first, and expect_state() a few rows later.
   void expect(uint64_t hash) const { prefetch(&slots_[hash & (slots_.size() - 1)]); }
+  void expect_state(uint64_t hash) const { prefetch(slots_[hash & (slots_.size() - 1)].state); }
 
   size_t size() const { return groups_.size(); }
   uint64_t* state(size_t i) const { return groups_[i]; }
@@ -66,7 +80,7 @@ class GroupTable {
   void grow();
 
   size_t words_;
-  std::vector<Slot> slots_;
+  huge_pages::Vector<Slot> slots_;
   std::vector<uint64_t*> groups_;  // in order of insertion
   Arena arena_;
 };

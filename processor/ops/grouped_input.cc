@@ -2,6 +2,8 @@
 
 #include "base/util/check.h"
 #include "processor/ops/calc.h"
+#include "processor/ops/group_table.h"
+#include "processor/plan/same.h"
 
 namespace weir::processor {
 
@@ -15,17 +17,26 @@ std::vector<Type> types_of(const std::vector<ExprPtr>& exprs) {
 
 }  // namespace
 
-GroupedInput::KeyColumns::KeyColumns(const std::vector<ExprPtr>& from) : codec(types_of(from)) {
+GroupedInput::KeyColumns::KeyColumns(const std::vector<ExprPtr>& from)
+    : codec(types_of(from)), hashes(kBatchRows, GroupTable::hash_of({})) {
   for (const ExprPtr& e : from) exprs.emplace_back(e);
 }
 
-void GroupedInput::KeyColumns::eval(const RowBatch& rows, Selection selected, EvalContext& context) {
+void GroupedInput::KeyColumns::eval(const RowBatch& rows, EvalContext& context) {
+  if (exprs.empty()) return;  // all keys are empty
   columns.clear();
-  for (Evaluator& e : exprs) columns.push_back(&e.eval(rows.columns, selected, context));
+  for (Evaluator& e : exprs) columns.push_back(&e.eval(rows.columns, rows.rows, context));
+  if (context.failed) return;
+  encoded.encode(codec, columns, rows.rows);
+  if (encoded.all()) return GroupTable::hash_all(encoded.all(), rows.rows, hashes.data());
+  rows.rows.each([&](size_t i) { hashes[i] = GroupTable::hash_of(encoded.of(i)); });
 }
 
 GroupedInput::GroupedInput(const WindowAggregateNode& node)
-    : time_name_(node.time_name), keys_(node.keys), parts_(node.partition_by) {
+    : time_name_(node.time_name),
+      keys_(node.keys),
+      parts_(node.partition_by),
+      parts_are_keys_(same(node.partition_by, node.keys)) {
   if (node.time) time_expr_.emplace(node.time);
   for (const AggregateCall& a : node.aggregates) {
     Argument arg;
@@ -45,8 +56,8 @@ void GroupedInput::take(const RowBatch& rows, EvalContext& context) {
         context.fail(i, "the event time `" + time_name_ + "` is null");
     });
   }
-  keys_.eval(rows, rows.rows, context);
-  parts_.eval(rows, rows.rows, context);
+  keys_.eval(rows, context);
+  if (!parts_are_keys_) parts_.eval(rows, context);
   for (Argument& a : arguments_) {
     a.passes = a.filter ? &a.filter->eval(rows.columns, rows.rows, context) : nullptr;
     if (!a.expr) continue;

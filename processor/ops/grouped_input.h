@@ -20,9 +20,12 @@ class GroupedInput {
   /// Evaluates a batch, to which the functions below refer.
   void take(const RowBatch& rows, EvalContext& context);
   int64_t time(size_t row) const { return time_->ints[row]; }
-  /// The keys of GROUP BY and of the window's PARTITION BY, as bytes; each is valid until its function is called again.
-  std::string_view key(size_t row) { return keys_.codec.encode(keys_.columns, row, keys_.bytes); }
-  std::string_view partition_key(size_t row) { return parts_.codec.encode(parts_.columns, row, parts_.bytes); }
+  /// The keys of GROUP BY and of the window's PARTITION BY, as bytes, and their GroupTable::hash_of(). A key is
+  /// valid until one of another row is read.
+  std::string_view key(size_t row) { return keys_.encoded.of(row); }
+  uint64_t hash(size_t row) const { return keys_.hashes[row]; }
+  std::string_view partition_key(size_t row) { return parts().encoded.of(row); }
+  uint64_t partition_hash(size_t row) { return parts().hashes[row]; }
   /// Adds each row to its state; rows with a null state are skipped.
   void update(Aggregates& aggregates, uint64_t* const* states) const;
 
@@ -32,11 +35,12 @@ class GroupedInput {
  private:
   struct KeyColumns {
     explicit KeyColumns(const std::vector<ExprPtr>& exprs);
-    void eval(const RowBatch& rows, Selection selected, EvalContext& context);
+    void eval(const RowBatch& rows, EvalContext& context);
     GroupKeyCodec codec;
     std::vector<Evaluator> exprs;
     std::vector<const Vector*> columns;
-    std::vector<uint8_t> bytes;
+    EncodedKeys encoded;
+    std::vector<uint64_t> hashes;
   };
   struct Argument {
     std::optional<Evaluator> expr, filter;
@@ -44,9 +48,12 @@ class GroupedInput {
     const Vector* passes = nullptr;
   };
 
+  KeyColumns& parts() { return parts_are_keys_ ? keys_ : parts_; }
+
   std::string time_name_;
   std::optional<Evaluator> time_expr_;  // none for WindowKind::given
   KeyColumns keys_, parts_;
+  bool parts_are_keys_;
   std::vector<Argument> arguments_;
 
   // The current batch.

@@ -37,10 +37,9 @@ void IntervalJoin::prepare(int port, const RowBatch& rows, EvalContext& context)
 }
 
 void IntervalJoin::batch(int port, const RowBatch& rows) {
-  constexpr size_t kAhead = 8;
   Side& side = sides_[port];
+  side.values.encode(side.input.codec(), side.input.kept(), rows.rows);
   rows.rows.each([&](size_t i) {
-    if (i + kAhead < rows.size) side.input.expect(i + kAhead);
     const int64_t time = side.times->ints[i];
     if (time <= progress_.watermark_of(rows, i)) {
       if (rows.late) rows.late->push_back(static_cast<uint16_t>(i));
@@ -49,8 +48,7 @@ void IntervalJoin::batch(int port, const RowBatch& rows) {
     }
     const bool null = side.input.has_null(i);
     if (null && !side.input.outer()) return;
-    const std::string_view values = side.input.codec().encode(side.input.kept(), i, side.values);
-    if (!side.rows.add(time, rows.lane, null ? State::no_match : State::open, side.input.key(i), values))
+    if (!side.rows.add(time, rows.lane, null ? State::no_match : State::open, side.input.key(i), side.values.of(i)))
       ++progress_.refused_rows;
   });
 }

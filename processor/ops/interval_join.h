@@ -31,7 +31,7 @@ class IntervalJoin : public Operator {
     int64_t wait_ms;  // a row can still match rows that are this much later
     Evaluator time;
     const Vector* times = nullptr;  // of the current batch
-    std::vector<uint8_t> values{};  // of the row that is encoded
+    EncodedKeys values{};           // the kept columns of the batch
     TimedRows rows;
     uint64_t taken = 0;  // the place of the first row that the other side does not see yet
 

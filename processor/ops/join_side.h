@@ -2,7 +2,6 @@
 #include <string_view>
 #include <vector>
 
-#include "base/util/prefetch.h"
 #include "processor/ops/batch_builder.h"
 #include "processor/ops/group_key.h"
 #include "processor/ops/kept_columns.h"
@@ -21,13 +20,6 @@ class JoinSide {
   void prepare(const RowBatch& rows, EvalContext& context) {
     keys_.eval(rows, context);
     kept_columns_ = kept_.of(rows);
-    texts_.clear();
-    for (const Vector* v : kept_columns_)
-      if (v->type.is_string()) texts_.push_back(v);
-  }
-  /// Announces that row `i` will be kept: its strings may be in the cache of the processor that has decoded them.
-  void expect(size_t i) const {
-    for (const Vector* v : texts_) prefetch(v->strings[i].data());
   }
   /// Of row `i` of the batch. A null in the key equals nothing, so the row is only needed if this side is outer.
   bool has_null(size_t i) const { return keys_.has_null(i); }
@@ -42,7 +34,7 @@ class JoinSide {
   KeptColumns kept_;
   bool outer_;
   GroupKeyCodec codec_;
-  std::vector<const Vector*> kept_columns_, texts_;  // of the current batch
+  std::vector<const Vector*> kept_columns_;  // of the current batch
 };
 
 /// The side `port` of a WindowJoinNode or IntervalJoinNode.

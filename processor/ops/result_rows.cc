@@ -38,8 +38,12 @@ void ResultRows::sort(WindowGroup* groups, size_t n) {
 }
 
 void ResultRows::emit(const std::vector<WindowGroup>& groups, const Emit& emit) {
-  for (const WindowGroup& g : groups)
-    if (put(g.window_start, g.window_end, g.group)) emit(take());
+  constexpr size_t kAhead = 8;
+  for (size_t i = 0; i < groups.size(); ++i) {
+    if (i + kAhead < groups.size())
+      prefetch(groups[i + kAhead].group.key.data()), prefetch(groups[i + kAhead].group.state);
+    if (put(groups[i].window_start, groups[i].window_end, groups[i].group)) emit(take());
+  }
   if (size_ > 0) emit(take());
 }
 

@@ -45,7 +45,7 @@ void RunningAggregate::batch(int /*port*/, const RowBatch& rows) {
 
 uint64_t* RunningAggregate::group_of(size_t row) {
   const size_t known = table_.size();
-  uint64_t* state = groups_.find_or_add(table_, input_.key(row));
+  uint64_t* state = groups_.find_or_add(table_, input_.key(row), input_.hash(row));
   if (!state) {
     ++refused_rows_;
     return nullptr;
@@ -68,7 +68,7 @@ void RunningAggregate::take_back(const RowBatch& rows) {
     if (!rows.taken_back[i]) return;
     const std::string_view key = input_.key(i);
     const auto* k = reinterpret_cast<const uint8_t*>(key.data());
-    const uint64_t hash = GroupTable::hash_of(key);
+    const uint64_t hash = input_.hash(i);
     uint64_t* group = table_.find(k, key.size(), hash);
     if (!group) return;  // it was refused
     remember(group, false);

@@ -1,6 +1,7 @@
 #include "processor/ops/session_aggregate.h"
 
 #include <algorithm>
+#include <numeric>
 #include <tuple>
 #include <utility>
 
@@ -29,10 +30,7 @@ SessionAggregate::SessionAggregate(const WindowAggregateNode& node, int64_t stat
       session_words_(one_group_ ? aggregates_.words() : sizeof(SessionGroups) / 8),
       input_(node),
       results_(aggregates_, input_.keys(), node.time),
-      states_(kBatchRows),
-      rows_(kBatchRows),
-      hashes_(kBatchRows),
-      name_ends_(kBatchRows + 1) {}
+      states_(kBatchRows) {}
 
 SessionAggregate::~SessionAggregate() {
   keys_.each([&](SessionKey& key) {
@@ -147,40 +145,22 @@ void SessionAggregate::absorb(Session& into, Session& from) {
 void SessionAggregate::batch(int /*port*/, const RowBatch& rows) {
   aggregates_.arrive(rows.lane, rows.size);
   std::fill(states_.begin(), states_.begin() + static_cast<ptrdiff_t>(rows.size), nullptr);
-  expect_rows(rows);
-  // The keys lie scattered over the memory, and fetching them one after the other would take most of the time. So the
-  // cache gets them some rows ahead: first the key of each, then its sessions.
-  constexpr size_t kStep = 4, kSessions = 3;
-  const size_t n = rows.rows.count;
-  auto hash = [&](size_t i, size_t steps) { return hashes_[std::min(i + steps * kStep, n - 1)]; };
-  for (size_t i = 0; i < n; ++i) {
-    keys_.expect_key(hash(i, kSessions + 1));
-    for (size_t number = 0; number < kSessions; ++number) keys_.expect_session(hash(i, kSessions - number), number);
-    take_row(rows, i);
+  uint64_t hashes[SessionKeys::kPrefetchedMax];
+  for (size_t from = 0; from < rows.rows.count; from += std::size(hashes)) {
+    const size_t n = std::min(std::size(hashes), rows.rows.count - from);
+    auto row = [&](size_t k) { return rows.rows.rows ? rows.rows.rows[from + k] : from + k; };
+    for (size_t k = 0; k < n; ++k) hashes[k] = input_.partition_hash(row(k));
+    keys_.prefetch_keys(hashes, n);
+    for (size_t k = 0; k < n; ++k) take_row(rows, row(k));
   }
   apply_rows(rows.size);
 }
 
-/// Lists the rows, and hashes their keys.
-void SessionAggregate::expect_rows(const RowBatch& rows) {
-  size_t n = 0;
-  names_.clear();
-  rows.rows.each([&](size_t i) {
-    const std::string_view name = input_.partition_key(i);
-    hashes_[n] = GroupTable::hash_of(name);
-    keys_.expect_slot(hashes_[n]);
-    rows_[n++] = static_cast<uint16_t>(i);
-    names_.append(name);
-    name_ends_[n] = static_cast<uint32_t>(names_.size());
-  });
-}
-
 /// Finds or opens the session that the row belongs to.
-void SessionAggregate::take_row(const RowBatch& rows, size_t at) {
-  const size_t row = rows_[at];
-  const uint64_t hash = hashes_[at];
+void SessionAggregate::take_row(const RowBatch& rows, size_t row) {
+  const uint64_t hash = input_.partition_hash(row);
   const int64_t time = input_.time(row), w = progress_.watermark_of(rows, row);
-  const std::string_view name(names_.data() + name_ends_[at], name_ends_[at + 1] - name_ends_[at]);
+  const std::string_view name = input_.partition_key(row);
   Slot* slot = keys_.find(name, hash);
   Session* session = slot ? join(*slot->key, rows, time, w) : nullptr;
   if (!session) {
@@ -385,16 +365,12 @@ void SessionAggregate::watermark(int64_t w, EvalContext& context) {
   progress_.fired = w;
   awake_.clear();
   schedule_.take_until(w == kEndOfInput ? w : w + 1, awake_);
-  for (size_t i = 0; i < awake_.size(); ++i) {
-    expect_due(i);
-    keys_.wake(awake_[i].what, awake_[i].time, [&](Slot& slot) {
-      const int64_t due = slot.due - 1 > w ? slot.due : collect_due(*slot.key, w);
-      if (!slot.key->first) return false;
-      CHECK(due - 1 > w, "a session that is over stays", due, w);
-      slot.expected = kEndOfInput;
-      expect(slot, due);
-      return true;
-    });
+  uint64_t hashes[SessionKeys::kPrefetchedMax];
+  for (size_t from = 0; from < awake_.size(); from += std::size(hashes)) {
+    const size_t n = std::min(std::size(hashes), awake_.size() - from);
+    for (size_t k = 0; k < n; ++k) hashes[k] = awake_[from + k].what;
+    keys_.prefetch_keys(hashes, n, w == kEndOfInput ? w : w + 1);
+    for (size_t k = 0; k < n; ++k) wake(awake_[from + k], w);
   }
   if (due_.empty()) return;
   emit_due(context);
@@ -406,24 +382,46 @@ void SessionAggregate::watermark(int64_t w, EvalContext& context) {
   });
 }
 
-/// Brings the keys behind the entry `i` of `awake_` into the cache: first the slot of each, then the key, then its
-/// sessions.
-void SessionAggregate::expect_due(size_t i) const {
-  constexpr size_t kStep = 4, kSessions = 5;
-  auto hash = [&](size_t steps) { return awake_[std::min(i + steps * kStep, awake_.size() - 1)].what; };
-  keys_.expect_slot(hash(kSessions + 2));
-  keys_.expect_key(hash(kSessions + 1));
-  for (size_t number = 0; number < kSessions; ++number) keys_.expect_session(hash(kSessions - number), number);
+/// Looks at the key of an entry of the schedule.
+void SessionAggregate::wake(const WakeQueue<uint64_t>::Entry& entry, int64_t w) {
+  keys_.wake(entry.what, entry.time, [&](Slot& slot) {
+    const int64_t due = slot.due - 1 > w ? slot.due : collect_due(*slot.key, w);
+    if (!slot.key->first) return false;
+    CHECK(due - 1 > w, "a session that is over stays", due, w);
+    slot.expected = kEndOfInput;
+    expect(slot, due);
+    return true;
+  });
 }
 
-/// Sends the groups of sessions that are over, by the end and the start of the session, then by their keys.
-void SessionAggregate::emit_due(EvalContext& context) {
-  std::sort(due_.begin(), due_.end(), [](const Due& a, const Due& b) {
+/// Sorts `due_` by the end of the session, then its start, then its key.
+void SessionAggregate::sort_due() {
+  auto before = [](const Due& a, const Due& b) {
     return a.end != b.end ? a.end < b.end : a.start != b.start ? a.start < b.start : a.key->name() < b.key->name();
-  });
+  };
+  const auto [first, last] = std::ranges::minmax(due_, {}, &Due::end);
+  const auto span = static_cast<size_t>(last.end - first.end) + 1;
+  if (span > 8 * due_.size()) return std::sort(due_.begin(), due_.end(), before);
+  // Many sessions end within a few milliseconds, so a counting sort is much faster.
+  std::vector<uint32_t> places(span + 1);
+  for (const Due& d : due_) ++places[static_cast<size_t>(d.end - first.end) + 1];
+  std::partial_sum(places.begin(), places.end(), places.begin());
+  sorted_.resize(due_.size());
+  for (const Due& d : due_) sorted_[places[static_cast<size_t>(d.end - first.end)]++] = d;
+  due_.swap(sorted_);
+  for (size_t end = 0, from = 0; end < span; from = places[end++])
+    if (places[end] > from + 1)
+      std::sort(due_.begin() + static_cast<ptrdiff_t>(from), due_.begin() + places[end], before);
+}
+
+/// Sends the groups of sessions that are over, in the order of sort_due().
+void SessionAggregate::emit_due(EvalContext& context) {
+  constexpr size_t kAhead = 8;
+  sort_due();
   std::vector<ResultRows::WindowGroup> rows;
   rows.reserve(due_.size());
   for (size_t i = 0; i < due_.size();) {
+    if (i + kAhead < due_.size()) prefetch(due_[i + kAhead].key);
     // Sessions of different keys with the same start and end are one window to GROUP BY.
     const Due& first = due_[i];
     const size_t from = rows.size();
@@ -437,7 +435,9 @@ void SessionAggregate::emit_due(EvalContext& context) {
     results_.sort(rows.data() + from, rows.size() - from);
   }
   results_.emit(rows, [&](const RowBatch& batch) { emit(batch, context); });
-  for (const Due& d : due_) {
+  for (size_t i = 0; i < due_.size(); ++i) {
+    if (i + kAhead < due_.size()) prefetch(due_[i + kAhead].key), prefetch(due_[i + kAhead].session);
+    const Due& d = due_[i];
     remove_session(*d.key, d.session);
     if (--d.key->over == 0 && !d.key->first) remove_key(d.key);
   }

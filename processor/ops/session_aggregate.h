@@ -48,20 +48,20 @@ class SessionAggregate : public Operator {
     Session* parts;
   };
 
-  void expect_rows(const RowBatch& rows);
-  void take_row(const RowBatch& rows, size_t at);
+  void take_row(const RowBatch& rows, size_t row);
   Session* join(SessionKey& key, const RowBatch& rows, int64_t time, int64_t w);
   void unite(SessionKey& key, Session& into, const RowBatch& rows, int64_t time, int64_t w);
   uint64_t* group_in(Session& session, size_t row);
   void apply_rows(size_t count);
   void absorb(Session& into, Session& from);
-  void expect_due(size_t i) const;
+  void wake(const WakeQueue<uint64_t>::Entry& entry, int64_t w);
   void expect(Slot& slot, int64_t due);
   static int64_t earliest_end(const SessionKey& key, const Session& changed);
   int64_t collect_due(SessionKey& key, int64_t w);
   void finish(SessionKey& key, Session& s, int64_t start, int64_t end);
   void merge_run();
   Session* merge_parts(SessionKey& key, Session* parts);
+  void sort_due();
   void emit_due(EvalContext& context);
 
   // What the operator is made of, in blocks of `pool_`.
@@ -101,12 +101,8 @@ class SessionAggregate : public Operator {
   int64_t groups_ = 0, table_bytes_ = 0;
 
   std::vector<uint64_t*> states_;  // of the batch's rows that are not aggregated yet
-  std::vector<uint16_t> rows_;     // of the batch
-  std::vector<uint64_t> hashes_;   // of their PARTITION BY keys
-  std::string names_;              // those keys, one after the other
-  std::vector<uint32_t> name_ends_;
   std::vector<WakeQueue<uint64_t>::Entry> awake_;
-  std::vector<Due> due_;
+  std::vector<Due> due_, sorted_;
   std::vector<Session*> seen_, parts_;  // of the key in collect_due()
   std::vector<Cluster> run_;
 };

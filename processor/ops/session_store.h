@@ -3,9 +3,8 @@
 #include <memory>
 #include <string_view>
 #include <unordered_map>
-#include <vector>
 
-#include "base/util/prefetch.h"
+#include "base/util/huge_pages.h"
 #include "processor/ops/operator.h"
 #include "processor/ops/short_bytes.h"
 
@@ -107,20 +106,10 @@ class SessionKeys {
   };
   SessionKeys() : slots_(64) {}
 
-  /// Bring what find() and its caller will read into the cache: the slot; some keys later the key; then its first
-  /// session, the second …
-  void expect_slot(uint64_t hash) const { prefetch(&slots_[hash & mask()]); }
-  void expect_key(uint64_t hash) const {
-    if (const SessionKey* key = key_of(hash))
-      for (size_t at : {0, 64, 127}) prefetch(reinterpret_cast<const uint8_t*>(key) + at);
-  }
-  void expect_session(uint64_t hash, size_t number) const {
-    const SessionKey* key = key_of(hash);
-    const Session* s = key ? key->first : nullptr;
-    for (; s && number > 0; --number) s = s->next;
-    if (s)
-      for (size_t at : {0, 64}) prefetch(reinterpret_cast<const uint8_t*>(s) + at);
-  }
+  static constexpr size_t kPrefetchedMax = 64;
+  /// Prefetches the slots, keys and sessions of up to kPrefetchedMax hashes, one level at a time, so that the cache
+  /// misses overlap. For keys due after `due_max`, only the slot is prefetched.
+  void prefetch_keys(const uint64_t* hashes, size_t count, int64_t due_max = kEndOfInput) const;
   /// The slot of the key; null if there is none.
   Slot* find(std::string_view name, uint64_t hash) {
     for (size_t i = hash & mask(); slots_[i].key; i = (i + 1) & mask()) {
@@ -133,7 +122,7 @@ class SessionKeys {
   /// A slot for a key that has none yet.
   Slot& insert(SessionKey* key, uint64_t hash) {
     if (++size_ * 2 > slots_.size()) {
-      std::vector<Slot> old(slots_.size() * 2);
+      huge_pages::Vector<Slot> old(slots_.size() * 2);
       old.swap(slots_);
       for (const Slot& s : old)
         if (s.key) put(s);
@@ -159,12 +148,6 @@ class SessionKeys {
 
  private:
   size_t mask() const { return slots_.size() - 1; }
-  /// The first key with this hash.
-  const SessionKey* key_of(uint64_t hash) const {
-    size_t i = hash & mask();
-    while (slots_[i].key && slots_[i].hash != hash) i = (i + 1) & mask();
-    return slots_[i].key;
-  }
   Slot& put(const Slot& slot) {
     size_t i = slot.hash & mask();
     while (slots_[i].key) i = (i + 1) & mask();
@@ -182,7 +165,7 @@ class SessionKeys {
     --size_;
   }
 
-  std::vector<Slot> slots_;
+  huge_pages::Vector<Slot> slots_;
   size_t size_ = 0;
 };
 

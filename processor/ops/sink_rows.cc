@@ -52,10 +52,8 @@ void SinkRows::batch(int /*port*/, const RowBatch& rows) {
 
 void SinkRows::give(std::vector<OutputRow>& rows, int64_t lane) {
   int64_t& sequence = sequences_[lane];
-  for (OutputRow& row : rows) {
-    row.sequence = ++sequence;
-    ready_.push_back(std::move(row));
-  }
+  for (OutputRow& row : rows) row.sequence = ++sequence;
+  ready_.insert(ready_.end(), std::make_move_iterator(rows.begin()), std::make_move_iterator(rows.end()));
 }
 
 void SinkRows::flush(EvalContext& context) {

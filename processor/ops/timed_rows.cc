@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <numeric>
 #include <tuple>
 
 #include "base/util/check.h"
@@ -21,14 +22,17 @@ void TimedRows::keep(int64_t time, int64_t lane, State state, std::string_view k
   budget_.bytes += cost(key.size(), values.size());
   ++budget_.rows;
   const int64_t span = time >> kSpanBits;
-  if (!recent_.rows || recent_.span != span) {
-    recent_ = {span, &ahead_[span], &bytes_.try_emplace(span, 4 * 1024).first->second};
-    if (recent_.rows->rows.empty()) recent_.rows->rows.reserve(span_rows_);
+  Recent& to = recent(span);
+  if (!to.rows || to.span != span) {
+    to = {span, &ahead_[span], &bytes_.try_emplace(span, 4 * 1024).first->second};
+    if (to.rows->rows.empty()) to.rows->rows.reserve(span_rows_ + span_rows_ / 8);
   }
-  uint8_t* bytes = recent_.bytes->allocate(key.size() + values.size());
+  uint8_t* bytes = to.bytes->allocate(key.size() + values.size());
+  std::vector<Row>& rows = to.rows->rows;
+  // Rows are spread over more spans than the hardware prefetcher can track.
+  prefetch(bytes + 128), prefetch(bytes + 192), prefetch(rows.data() + rows.size() + 3);
   copy_bytes(bytes, key.data(), key.size());
   copy_bytes(bytes + key.size(), values.data(), values.size());
-  std::vector<Row>& rows = recent_.rows->rows;
   rows.push_back({time, lane, GroupTable::hash_of(key), reinterpret_cast<const char*>(bytes),
                   static_cast<uint32_t>(key.size()), static_cast<uint32_t>(values.size()),
                   static_cast<uint32_t>(rows.size()), state, kNone});
@@ -42,19 +46,28 @@ bool TimedRows::before(const Row& a, const Row& b) {
 /// Brings the rows that have come since the last time into the order of the others.
 void TimedRows::sort(Span& span) {
   if (span.sorted == span.rows.size()) return;
-  for (; span.sorted < span.rows.size(); ++span.sorted) span.order.push_back(static_cast<uint32_t>(span.sorted));
-  // First by the millisecond, of which a span has few.
-  std::array<uint32_t, (1 << kSpanBits) + 1> starts{};
-  auto millisecond = [&](uint32_t row) { return span.rows[row].time & ((1 << kSpanBits) - 1); };
-  for (uint32_t row : span.order) ++starts[static_cast<size_t>(millisecond(row)) + 1];
-  for (size_t m = 1; m < starts.size(); ++m) starts[m] += starts[m - 1];
-  order_.resize(span.order.size());
-  std::array<uint32_t, (1 << kSpanBits) + 1> next = starts;
-  for (uint32_t row : span.order) order_[next[static_cast<size_t>(millisecond(row))]++] = row;
-  for (size_t m = 0; m + 1 < starts.size(); ++m)
-    std::sort(order_.begin() + starts[m], order_.begin() + starts[m + 1],
-              [&](uint32_t a, uint32_t b) { return before(span.rows[a], span.rows[b]); });
-  span.order.swap(order_);
+  // Rows arrive in runs of one lane. Once the runs are sorted, a stable counting sort by millisecond gives the order.
+  struct Run {
+    int64_t lane;
+    uint32_t from, end;
+    auto operator<=>(const Run&) const = default;
+  };
+  std::vector<Run> runs;
+  std::array<uint32_t, (1 << kSpanBits) + 1> places{};
+  auto millisecond = [](const Row& row) { return static_cast<size_t>(row.time & ((1 << kSpanBits) - 1)); };
+  for (const Row& row : span.rows) {
+    if (row.time <= span.passed) continue;
+    ++places[millisecond(row) + 1];
+    if (runs.empty() || runs.back().lane != row.lane || runs.back().end != row.arrival)
+      runs.push_back({row.lane, row.arrival, row.arrival});
+    ++runs.back().end;
+  }
+  std::sort(runs.begin(), runs.end());
+  std::partial_sum(places.begin(), places.end(), places.begin());
+  span.order.resize(places.back());
+  for (const Run& run : runs)
+    for (uint32_t row = run.from; row < run.end; ++row) span.order[places[millisecond(span.rows[row])]++] = row;
+  span.sorted = span.rows.size();
 }
 
 void TimedRows::pass(int64_t w) {
@@ -66,12 +79,13 @@ void TimedRows::pass(int64_t w) {
       place(span.rows[span.order[passed++]]);
     if (passed < span.order.size()) {
       span.order.erase(span.order.begin(), span.order.begin() + static_cast<ptrdiff_t>(passed));
+      span.passed = w;
       next_ahead_ = span.rows[span.order[0]].time;
       return;
     }
     span_rows_ = span.rows.size();
+    recent(ahead_.begin()->first) = {};
     ahead_.erase(ahead_.begin());
-    recent_ = {};
     if (ahead_.empty()) {
       next_ahead_ = kEndOfInput;
       return;
@@ -84,7 +98,7 @@ void TimedRows::pass(int64_t w) {
 
 void TimedRows::place(const Row& row) {
   if (end_ - first_ == ring_.size()) {
-    std::vector<Row> wider(ring_.size() * 2);
+    huge_pages::Vector<Row> wider(ring_.size() * 2);
     for (uint64_t p = first_; p < end_; ++p) wider[p & (wider.size() - 1)] = at(p);
     ring_ = std::move(wider);
   }
@@ -125,8 +139,7 @@ void TimedRows::drop_first() {
 
 void TimedRows::free_bytes() {
   const int64_t time = first_ < end_ ? at(first_).time : next_ahead_;
-  bytes_.erase(bytes_.begin(), bytes_.lower_bound(time >> kSpanBits));
-  recent_ = {};
+  bytes_.erase(bytes_.begin(), bytes_.lower_bound(time >> kSpanBits));  // none of a span that is ahead
 }
 
 void TimedRows::checkpoint(StateWriter& out) const {

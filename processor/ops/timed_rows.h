@@ -1,9 +1,11 @@
 #pragma once
+#include <array>
 #include <cstdint>
 #include <map>
 #include <string_view>
 #include <vector>
 
+#include "base/util/huge_pages.h"
 #include "processor/expr/arena.h"
 #include "processor/ops/window_rows.h"
 #include "processor/state/codec.h"
@@ -70,6 +72,7 @@ class TimedRows {
     std::vector<Row> rows;
     std::vector<uint32_t> order;  // of the first `sorted` rows without those that have places
     size_t sorted = 0;
+    int64_t passed = INT64_MIN;  // the rows up to this time have places
   };
   struct Slot {
     uint64_t first = kNone, last = kNone;
@@ -91,14 +94,15 @@ class TimedRows {
   std::map<int64_t, Arena> bytes_;  // the same for all rows
   int64_t next_ahead_ = INT64_MAX;
   struct Recent {
-    int64_t span;
+    int64_t span = 0;
     Span* rows = nullptr;  // null: none
     Arena* bytes = nullptr;
-  } recent_;                     // where the last row was added: the next one often follows it
-  size_t span_rows_ = 0;         // of the last span that the watermark has passed: the next ones will be like it
-  std::vector<uint32_t> order_;  // used by sort()
+  };
+  Recent& recent(int64_t span) { return recent_[static_cast<uint64_t>(span) % recent_.size()]; }
+  std::array<Recent, 128> recent_;  // spans ahead that have got rows: saves most searches
+  size_t span_rows_ = 0;            // of the last span that the watermark has passed: the next ones will be like it
 
-  std::vector<Row> ring_;  // by place; its size is a power of two
+  huge_pages::Vector<Row> ring_;  // by place; its size is a power of two
   uint64_t first_ = 0, end_ = 0;
   std::vector<Slot> slots_;  // for the rows before `indexed_`; the size is a power of two
   uint64_t indexed_ = 0;

@@ -207,18 +207,29 @@ double ValueBag::percentile(double fraction) const {
 
 uint64_t StringDictionary::hash_of(std::string_view s) { return GroupTable::hash_of(s); }
 
+inline StringDictionary::Slot StringDictionary::Slot::of(std::string_view s, uint64_t hash, uint32_t next_id) {
+  Slot slot{static_cast<uint32_t>(hash >> 40 << 8 | std::min<size_t>(s.size(), 0xFF)), next_id, 0};
+  if (slot.holds_text())
+    copy_bytes(&slot.text, s.data(), std::min(s.size(), sizeof slot.text));
+  else
+    slot.text = reinterpret_cast<uintptr_t>(s.data());
+  return slot;
+}
+
 uint32_t StringDictionary::id_of(std::string_view s, uint64_t hash) {
   if ((texts_.size() + 1) * 2 > slots_.size()) grow();
-  size_t mask = slots_.size() - 1;
-  auto tag = static_cast<uint32_t>(hash >> 32);
+  const size_t mask = slots_.size() - 1;
+  const Slot wanted = Slot::of(s, hash, 0);
   size_t i = hash & mask;
   for (; slots_[i].next_id; i = (i + 1) & mask) {
-    uint32_t id = slots_[i].next_id - 1;
-    if (slots_[i].tag == tag && texts_[id].size() == s.size() && equal_bytes(slots_[i].text, s.data(), s.size()))
+    if (slots_[i].tag != wanted.tag) continue;
+    const uint32_t id = slots_[i].next_id - 1;
+    if (wanted.holds_text() ? slots_[i].text == wanted.text
+                            : texts_[id].size() == s.size() && equal_bytes(texts_[id].data(), s.data(), s.size()))
       return id;
   }
   texts_.push_back(arena_.copy(s));
-  slots_[i] = {tag, static_cast<uint32_t>(texts_.size()), texts_.back().data()};
+  slots_[i] = Slot::of(texts_.back(), hash, static_cast<uint32_t>(texts_.size()));
   return slots_[i].next_id - 1;
 }
 
@@ -233,8 +244,8 @@ void StringDictionary::ids_of(const std::string_view* strings, size_t n, uint32_
   }
   for (size_t i = 0; i < n; ++i) {
     const Slot& slot = slots_[hashes[i] & mask];
-    if (slot.next_id == 0) continue;
-    prefetch(slot.text);
+    if (strings[i].size() <= sizeof slot.text || slot.holds_text()) continue;
+    prefetch(reinterpret_cast<const void*>(slot.text));
     prefetch(&texts_[slot.next_id - 1]);
   }
   for (size_t i = 0; i < n; ++i) ids[i] = id_of(strings[i], hashes[i]);
@@ -247,7 +258,7 @@ void StringDictionary::grow() {
     uint64_t hash = hash_of(texts_[id]);
     size_t i = hash & mask;
     while (slots_[i].next_id) i = (i + 1) & mask;
-    slots_[i] = {static_cast<uint32_t>(hash >> 32), static_cast<uint32_t>(id + 1), texts_[id].data()};
+    slots_[i] = Slot::of(texts_[id], hash, static_cast<uint32_t>(id + 1));
   }
 }
 

@@ -1,9 +1,11 @@
 #pragma once
+#include <bit>
 #include <cstdint>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "base/util/huge_pages.h"
 #include "base/util/prefetch.h"
 #include "processor/expr/arena.h"
 
@@ -57,6 +59,10 @@ class ValueBag {
   ValueBag& operator=(const ValueBag&) = delete;
 
   void add(double v);
+  /// Starts to load the memory that add(v) will need.
+  void prefetch(double v) const {
+    if (!counts_.empty()) weir::prefetch(&counts_[spread_bits(std::bit_cast<uint64_t>(v)) & (counts_.size() - 1)]);
+  }
   void merge(const ValueBag& other);
   /// Restores the next run of a checkpoint. False if it is out of order or has a count of 0.
   bool append_run(double v, uint64_t times);
@@ -103,15 +109,18 @@ class StringDictionary {
 
  private:
   struct Slot {
-    uint32_t tag;      // bits of the hash
+    uint32_t tag;      // bits of the hash, and in the lowest byte the size of the text, up to 255
     uint32_t next_id;  // id + 1; 0: free
-    const char* text;
+    uint64_t text;     // the text itself if it fits, which saves a wait for the memory; otherwise its address
+
+    static Slot of(std::string_view s, uint64_t hash, uint32_t next_id);
+    bool holds_text() const { return (tag & 0xFF) <= sizeof text; }
   };
   static uint64_t hash_of(std::string_view s);
   uint32_t id_of(std::string_view s, uint64_t hash);
   void grow();
-  std::vector<Slot> slots_;
-  std::vector<std::string_view> texts_;
+  huge_pages::Vector<Slot> slots_;
+  huge_pages::Vector<std::string_view> texts_;
   Arena arena_;
 };
 

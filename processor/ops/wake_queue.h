@@ -1,5 +1,6 @@
 #pragma once
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <map>
 #include <vector>
@@ -25,7 +26,7 @@ class WakeQueue {
   void add(int64_t time, T what) {
     const int64_t span = time >> kSpanBits;
     if (near_.empty()) near_span_ = span;
-    if (span > near_span_) return far_[span].push_back({time, what});
+    if (span > near_span_) return far_entries(span).push_back({time, what});
     near_.push_back({time, what});
     std::push_heap(near_.begin(), near_.end(), Later{});
   }
@@ -43,12 +44,18 @@ class WakeQueue {
       const auto later = std::partition(near_.begin(), near_.end(), [&](const Entry& e) { return e.time <= time; });
       into.insert(into.end(), near_.begin(), later);
       near_.erase(near_.begin(), later);
+      // Spans that are due as a whole need no order.
+      while (near_.empty() && !far_.empty() && far_.begin()->first < time >> kSpanBits) {
+        const std::vector<Entry> whole = take_first_span();
+        into.insert(into.end(), whole.begin(), whole.end());
+      }
       near_.empty() ? approach() : std::make_heap(near_.begin(), near_.end(), Later{});
     }
   }
 
  private:
   static constexpr int kSpanBits = 10;  // of milliseconds
+  using Spans = std::map<int64_t, std::vector<Entry>>;
   struct Later {
     bool operator()(const Entry& a, const Entry& b) const { return a.time > b.time; }
   };
@@ -57,14 +64,24 @@ class WakeQueue {
   void approach() {
     if (far_.empty()) return;
     near_span_ = far_.begin()->first;
-    near_ = std::move(far_.begin()->second);
-    far_.erase(far_.begin());
+    near_ = take_first_span();
     std::make_heap(near_.begin(), near_.end(), Later{});
   }
+  std::vector<Entry> take_first_span() {
+    recent(far_.begin()->first) = nullptr;
+    return std::move(far_.extract(far_.begin()).mapped());
+  }
+  std::vector<Entry>& far_entries(int64_t span) {
+    auto*& known = recent(span);
+    if (!known || known->first != span) known = &*far_.try_emplace(span).first;
+    return known->second;
+  }
+  typename Spans::value_type*& recent(int64_t span) { return recent_[static_cast<uint64_t>(span) % recent_.size()]; }
 
-  std::vector<Entry> near_;                    // a heap; only empty if everything is
-  int64_t near_span_ = 0;                      // it has the entries up to the end of this span
-  std::map<int64_t, std::vector<Entry>> far_;  // by span
+  std::vector<Entry> near_;  // a heap; only empty if everything is
+  int64_t near_span_ = 0;    // it has the entries up to the end of this span
+  Spans far_;
+  std::array<typename Spans::value_type*, 64> recent_{};  // saves most searches in `far_`
 };
 
 }  // namespace weir::processor

@@ -1,6 +1,7 @@
 #include "processor/ops/window_aggregate.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/util/check.h"
 
@@ -15,7 +16,8 @@ WindowAggregate::WindowAggregate(const WindowAggregateNode& node, int64_t state_
       results_(groups_.aggregates(), input_.keys(), time_),
       lanes_(groups_.aggregates().order_matters()),
       early_(node.early),
-      states_(kBatchRows) {}
+      states_(kBatchRows),
+      placed_(kBatchRows) {}
 
 WindowAggregate::~WindowAggregate() { clear(); }
 
@@ -46,29 +48,58 @@ WindowAggregate::Pane* WindowAggregate::pane_for(int64_t slice, int64_t first_en
 void WindowAggregate::batch(int /*port*/, const RowBatch& rows) {
   std::fill(states_.begin(), states_.begin() + static_cast<ptrdiff_t>(rows.size), nullptr);
   groups_.aggregates().arrive(rows.lane, rows.size);
-  int64_t lane = lanes_ ? rows.lane : 0;
-  Pane* pane = nullptr;
-  int64_t slice_ms = slices_.window.slice_ms;
-  rows.rows.each([&](size_t i) {
-    int64_t t = input_.time(i);
-    // The windows that end at or before w + 1 have fired for this row.
-    int64_t w = progress_.watermark_of(rows, i);
-    int64_t slice = pane && t >= pane->slice && t - pane->slice < slice_ms ? pane->slice : slices_.slice_of(t);
-    int64_t first_end = slice + slice_ms;
-    if (first_end - 1 <= w) [[unlikely]] {
-      if (slices_.last_end(slice) - 1 <= w) {
-        if (rows.late) rows.late->push_back(static_cast<uint16_t>(i));
-        ++progress_.late_rows;
-        return;
-      }
-      first_end += floor_to(w + 1 - first_end, slice_ms) + slice_ms;
+  const size_t n = place_rows(rows);
+  // Large tables do not fit in the cache, so slots and states are prefetched a few rows ahead.
+  constexpr size_t kAhead = 8;
+  constexpr int64_t kGroupsInCache = 1024;
+  const bool large = groups_.groups() > kGroupsInCache;
+  for (size_t k = 0; k < n; ++k) {
+    if (large && k + 2 * kAhead < n) {
+      const Placed &far = placed_[k + 2 * kAhead], &near = placed_[k + kAhead];
+      far.table->expect(input_.hash(far.row));
+      near.table->expect_state(input_.hash(near.row));
     }
-    if (!pane || pane->slice != slice || pane->first_end != first_end) pane = pane_for(slice, first_end, lane);
-    states_[i] = groups_.find_or_add(*pane->groups, input_.key(i));
+    const size_t i = placed_[k].row;
+    states_[i] = groups_.find_or_add(*placed_[k].table, input_.key(i), input_.hash(i));
     if (!states_[i]) ++progress_.refused_rows;
-  });
+  }
   input_.update(groups_.aggregates(), states_.data());
   keep_to_budget();
+}
+
+size_t WindowAggregate::place_rows(const RowBatch& rows) {
+  const int64_t lane = lanes_ ? rows.lane : 0, slice_ms = slices_.window.slice_ms;
+  // Rows that are a little out of order alternate between two slices.
+  struct Recent {
+    int64_t slice = 0;
+    GroupTable* table = nullptr;
+  } recent[2];
+  auto within = [slice_ms](const Recent& r, int64_t t) {
+    return static_cast<uint64_t>(t) - static_cast<uint64_t>(r.slice) < static_cast<uint64_t>(slice_ms);
+  };
+  size_t n = 0;
+  for (size_t k = 0; k < rows.rows.count; ++k) {
+    const size_t i = rows.rows.rows ? rows.rows.rows[k] : k;
+    const int64_t t = input_.time(i);
+    // The windows that end at or before w + 1 have fired for this row.
+    const int64_t w = progress_.watermark_of(rows, i);
+    const Recent& last = recent[!within(recent[0], t)];
+    if (last.table && within(last, t) && last.slice + slice_ms - 1 > w) [[likely]] {
+      placed_[n++] = {last.table, i};
+      continue;
+    }
+    const int64_t slice = slices_.slice_of(t);
+    if (slices_.last_end(slice) - 1 <= w) {
+      if (rows.late) rows.late->push_back(static_cast<uint16_t>(i));
+      ++progress_.late_rows;
+      continue;
+    }
+    const int64_t first_end = slices_.first_end(slice, w);
+    placed_[n] = {pane_for(slice, first_end, lane)->groups.get(), i};
+    if (first_end == slice + slice_ms) recent[1] = std::exchange(recent[0], {slice, placed_[n].table});
+    ++n;
+  }
+  return n;
 }
 
 void WindowAggregate::merge(WindowAggregate& part, int64_t watermark_before) {

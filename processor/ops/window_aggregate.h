@@ -60,6 +60,14 @@ class WindowAggregate : public Operator {
     auto operator<=>(const Window&) const = default;
   };
 
+  /// A row of a batch, and the groups of its pane.
+  struct Placed {
+    GroupTable* table;
+    size_t row;
+  };
+
+  /// Fills `placed_` with the rows that are not late, and returns their number.
+  size_t place_rows(const RowBatch& rows);
   void keep_to_budget();
   Pane* pane_for(int64_t slice, int64_t first_end, int64_t lane);
   void fire(const Window& w, EvalContext& context);
@@ -84,6 +92,7 @@ class WindowAggregate : public Operator {
   std::unique_ptr<StoredGroups> stored_;  // the one that is being sent from disk
 
   std::vector<uint64_t*> states_;  // one for each row of a batch
+  std::vector<Placed> placed_;
 };
 
 }  // namespace weir::processor

@@ -17,10 +17,12 @@ namespace weir::main {
 namespace {
 
 constexpr size_t kBatchBytesMax = 512 << 10;
+constexpr size_t kJoinedBytesMax = 128 << 10;  // larger batches are worth a request of their own
 constexpr Duration kAppendTimeout = std::chrono::minutes(10);
 constexpr Duration kFenceTimeout = std::chrono::seconds(10);  // then the runner retries
 constexpr ProducerEpoch kLastEpoch = INT16_MAX;
 constexpr size_t kScanBytes = 1 << 20;
+constexpr int32_t kFirstSequence = 1;  // 0 belongs to the fence
 
 /// Passes a result from the shard to the worker, unless the caller is gone by then.
 template <class R>
@@ -158,7 +160,7 @@ class BridgeSource::Scans : public std::enable_shared_from_this<Scans> {
 
   void read(const Scan& scan, const PartitionClient::Target& target, Offset from, size_t bytes_max, FetchBack back) {
     Partition& partition = partitions_[{scan.input, target.tp.partition}];
-    if (partition.reads_left > 0 || partition.has_little) {
+    if (partition.reads_left > 0 || partition.has_little || partition.within_batch) {
       partition.reads_left = std::max(0, partition.reads_left - 1);
       return read_here(partition, scan, target, from, bytes_max, std::move(back));
     }
@@ -192,6 +194,9 @@ class BridgeSource::Scans : public std::enable_shared_from_this<Scans> {
     int refusals = 0;         // in a row
     int reads_left = 0;       // to be done here before the leader is asked again
     bool has_little = false;  // the last read brought few records
+    // After stored batches, the job continues at an offset inside a batch of which it has no record yet. Only reads of
+    // whole batches may follow: a leader's scan would leave out the records before that offset.
+    bool within_batch = false;
     // Compressed records are decompressed once for all jobs, so they are read through PartitionClient.
     std::shared_ptr<std::atomic<bool>> compressed = std::make_shared<std::atomic<bool>>(false);
   };
@@ -210,6 +215,7 @@ class BridgeSource::Scans : public std::enable_shared_from_this<Scans> {
     read_batches(ends_, target, from, bytes_max,
                  [self = shared_from_this(), &partition, back = std::move(back)](Result<Batches> read) {
                    if (read) {
+                     partition.within_batch = false;
                      partition.has_little = chain_size(read->buffers) < self->job_.bytes_min;
                      *partition.compressed = !read->buffers.empty() && is_compressed(read->buffers.front());
                    }
@@ -218,7 +224,7 @@ class BridgeSource::Scans : public std::enable_shared_from_this<Scans> {
   }
 
   /// Lets the job read the records from their file. False if they are not there.
-  bool give_stored(const Partition& partition, const Scan& scan, const PartitionClient::Target& target, Offset from,
+  bool give_stored(Partition& partition, const Scan& scan, const PartitionClient::Target& target, Offset from,
                    size_t bytes_max, const FetchBack& back) {
     auto stored = ends_.partitions.locate(target, from, scan.end_offset < 0 ? INT64_MAX : scan.end_offset, bytes_max);
     if (stored.parts.empty()) return false;
@@ -228,6 +234,7 @@ class BridgeSource::Scans : public std::enable_shared_from_this<Scans> {
       out.stored.push_back(std::make_shared<StoredPart>(ends_, target, from, std::move(part), partition.compressed));
       from = out.stored_next;
     }
+    partition.within_batch = true;
     back(std::move(out));
     return true;
   }
@@ -258,25 +265,48 @@ void BridgeSource::scan(const Scan& scan, const std::string& topic, const Uuid& 
 
 namespace {
 
-template <class Number>
-void append_number(std::string& out, Number number) {
-  char digits[24];
-  out.append(digits, std::to_chars(digits, std::end(digits), number).ptr);
+/// The value of a header: "FIRST" or "FIRST/SECOND".
+class NumbersText {
+ public:
+  ConstBytes set(int64_t first) { return up_to(std::to_chars(text_, text_ + kDigits, first).ptr); }
+  template <class Number>
+  ConstBytes set(int64_t first, Number second) {
+    char* slash = text_ + set(first).size();
+    *slash = '/';
+    return up_to(std::to_chars(slash + 1, std::end(text_), second).ptr);
+  }
+
+ private:
+  static constexpr size_t kDigits = 20;  // with the sign
+  ConstBytes up_to(const char* end) const { return as_bytes(std::string_view(text_, end)); }
+  char text_[2 * kDigits + 1];
+};
+
+int32_t sequence_after(int32_t sequence, int32_t records) {
+  return static_cast<int32_t>((int64_t{sequence} + records) & INT32_MAX);
 }
 
-void set_window_text(std::string& out, const processor::SinkRow& row) {
-  out.clear();
-  append_number(out, row.window_end_ms);
-  out += '/';
-  append_number(out, row.key_hash);
+wire::RecordBatchBuilder::Options batch_options(WriterId writer, int32_t sequence) {
+  return {.producer_id = writer.producer_id, .producer_epoch = writer.epoch, .base_sequence = sequence};
 }
 
-void set_sequence_text(std::string& out, const processor::SinkRow& row) {
-  out.clear();
-  append_number(out, row.sequence);
-  if (row.lane == -1) return;
-  out += '/';
-  append_number(out, row.lane);
+/// Takes rows from the front of `rows` until the batch is full.
+void add_rows(wire::RecordBatchBuilder& batch, std::span<const processor::SinkRow>& rows, const std::string& job_header,
+              WallMillis now) {
+  std::vector<wire::RecordHeaderView> headers = {
+      {processor::kJobHeader, as_bytes(job_header)}, {processor::kSequenceHeader}, {processor::kWindowHeader}};
+  const size_t own_headers = headers.size();
+  NumbersText sequence, window;
+  for (; !rows.empty() && batch.size_in_bytes() < kBatchBytesMax; rows = rows.subspan(1)) {
+    const processor::SinkRow& row = rows.front();
+    headers.resize(own_headers);
+    headers[1].value = row.lane == -1 ? sequence.set(row.sequence) : sequence.set(row.sequence, row.lane);
+    headers[2].value = window.set(row.window_end_ms, row.key_hash);
+    for (const processor::RecordHeader& h : row.headers)
+      headers.push_back({h.key, h.value ? std::optional(as_bytes(*h.value)) : std::nullopt});
+    batch.append(now, row.key ? std::optional(as_bytes(*row.key)) : std::nullopt,
+                 row.deletes ? std::nullopt : std::optional(as_bytes(row.value)), headers);
+  }
 }
 
 void parse_sequence(std::string_view text, int64_t& sequence, int64_t& lane) {
@@ -357,10 +387,8 @@ class BridgeSink::Writer : public std::enable_shared_from_this<Writer> {
   explicit Writer(BridgeEnds ends) : ends_(ends) {}
 
   struct Request {
-    std::string header;
-    std::vector<processor::SinkRow> rows;
-    std::function<void(Result<Offset>)> done;
-    size_t sent = 0;  // of the rows
+    Buffer batch;
+    std::function<void(Result<Offset>)> done;  // null except for the last batch of an append
   };
 
   struct Taken {
@@ -404,7 +432,8 @@ class BridgeSink::Writer : public std::enable_shared_from_this<Writer> {
     Uuid topic_id;
     std::deque<Request> waiting;
     bool in_flight = false;
-    int32_t sequence = 1;  // 0 belongs to the fence
+    int32_t sequence = kFirstSequence;  // differs from that of the next batch only with a deliberate bug
+    std::optional<Error> failure;
   };
 
   void take_over_output(const std::shared_ptr<const std::vector<processor::Sink::Output>>& outputs, size_t i,
@@ -424,53 +453,57 @@ class BridgeSink::Writer : public std::enable_shared_from_this<Writer> {
     gather<processor::WrittenRows>((*outputs)[i].from.size(), ask, std::move(found));
   }
 
-  /// Sends one batch at a time, with rows of one or more requests.
+  /// Re-encodes the records of `requests` as one batch that starts at `sequence`.
+  Buffer join(const std::vector<Request>& requests, int32_t sequence) const {
+    wire::RecordBatchBuilder joined(batch_options(writer_, sequence));
+    for (const Request& r : requests) {
+      auto records = wire::RecordIterator::open(*wire::RecordBatchView::parse(r.batch));
+      while (auto record = records->next())
+        joined.append(record->timestamp, record->key, record->value, record->headers());
+    }
+    return joined.build();
+  }
+
+  /// Sends one batch at a time, with the rows of as many requests as fit.
   void pump(const TopicPartition& tp) {
     LanePart& lane = lanes_[tp];
     if (lane.in_flight || lane.waiting.empty() || closed_) return;
-    wire::RecordBatchBuilder::Options options;
-    options.producer_id = writer_.producer_id;
-    options.producer_epoch = writer_.epoch;
-    options.base_sequence = lane.sequence;
-    wire::RecordBatchBuilder builder(options);
-    WallMillis now = ends_.node.runtime.wall_now();
+    std::vector<Request> requests;
+    for (size_t bytes = 0; !lane.waiting.empty(); lane.waiting.pop_front()) {
+      bytes += lane.waiting.front().batch.size();
+      if (!requests.empty() && bytes > kJoinedBytesMax) break;
+      requests.push_back(std::move(lane.waiting.front()));
+    }
+    const bool as_it_is = requests.size() == 1 &&
+                          wire::RecordBatchView::parse(requests[0].batch)->base_sequence() == lane.sequence;
+    Buffer batch = as_it_is ? requests[0].batch : join(requests, lane.sequence);
     struct Part {
       std::function<void(Result<Offset>)> done;
       int32_t end;
     };
     std::vector<Part> parts;
-    std::vector<wire::RecordHeaderView> headers;
-    std::string sequence, window;
-    while (!lane.waiting.empty() && builder.size_in_bytes() < kBatchBytesMax) {
-      Request& r = lane.waiting.front();
-      for (; r.sent < r.rows.size() && builder.size_in_bytes() < kBatchBytesMax; ++r.sent) {
-        const processor::SinkRow& row = r.rows[r.sent];
-        set_sequence_text(sequence, row);
-        set_window_text(window, row);
-        headers = {{processor::kJobHeader, as_bytes(r.header)},
-                   {processor::kSequenceHeader, as_bytes(sequence)},
-                   {processor::kWindowHeader, as_bytes(window)}};
-        for (const processor::RecordHeader& h : row.headers)
-          headers.push_back({h.key, h.value ? std::optional(as_bytes(*h.value)) : std::nullopt});
-        builder.append(now, row.key ? std::optional(as_bytes(*row.key)) : std::nullopt,
-                       row.deletes ? std::nullopt : std::optional(as_bytes(row.value)), headers);
-      }
-      if (r.sent < r.rows.size()) break;
-      parts.push_back({std::move(r.done), builder.count()});
-      lane.waiting.pop_front();
+    int32_t count = 0;
+    for (Request& r : requests) {
+      count += wire::RecordBatchView::parse(r.batch)->records_count();
+      if (r.done) parts.push_back({std::move(r.done), count});
     }
     lane.in_flight = true;
     const int32_t first_sequence = lane.sequence;
-    lane.sequence = static_cast<int32_t>((int64_t{lane.sequence} + builder.count()) & 0x7fffffff);
+    lane.sequence = sequence_after(lane.sequence, count);
     ends_.partitions.append(
-        {tp, lane.topic_id}, builder.build(), faults().rows_lost_at_new_leader ? Duration{} : kAppendTimeout,
+        {tp, lane.topic_id}, std::move(batch), faults().rows_lost_at_new_leader ? Duration{} : kAppendTimeout,
         [self = shared_from_this(), tp, parts = std::move(parts), first_sequence](Result<Offset> base) {
           if (self->closed_) return;
           if (!base && faults().rows_lost_at_new_leader) {
             self->lanes_[tp].sequence = first_sequence;
             base = Offset{0};
           }
-          self->lanes_[tp].in_flight = false;
+          LanePart& lane = self->lanes_[tp];
+          lane.in_flight = false;
+          // Only the last batch of an append has a callback. Later batches would fail with a sequence gap, so the first
+          // error is kept.
+          if (!base && !lane.failure) lane.failure = base.error();
+          if (lane.failure) base = *lane.failure;
           for (const Part& p : parts) p.done(base ? Result<Offset>(*base + p.end) : Result<Offset>(base.error()));
           self->pump(tp);
         });
@@ -483,6 +516,8 @@ class BridgeSink::Writer : public std::enable_shared_from_this<Writer> {
 };
 
 BridgeSink::BridgeSink(BridgeEnds ends) : ends_(ends), writer_(std::make_shared<Writer>(ends)) {}
+
+int64_t BridgeSink::epoch() const { return writer_id_.producer_id * (kLastEpoch + 1) + writer_id_.epoch; }
 
 void BridgeSink::close() {
   *alive_ = false;
@@ -509,7 +544,7 @@ void BridgeSink::open(const std::string& topic, Opened done) {
 void BridgeSink::take_over(const std::string& job_id, std::vector<Output> outputs, TakenOver done) {
   auto keep = [this, done = std::move(done)](Result<Writer::Taken> taken) {
     if (!taken) return done(taken.error());
-    epoch_ = taken->writer.producer_id * (kLastEpoch + 1) + taken->writer.epoch;
+    writer_id_ = taken->writer;
     done(std::move(taken->written));
   };
   auto back = on_worker<Result<Writer::Taken>>(ends_.worker, alive_, std::move(keep));
@@ -521,9 +556,20 @@ void BridgeSink::take_over(const std::string& job_id, std::vector<Output> output
 void BridgeSink::append(const std::string& topic, PartitionId partition, const std::string& job_header,
                         std::vector<processor::SinkRow> rows, Appended done) {
   auto back = on_worker<Result<Offset>>(ends_.worker, alive_, std::move(done));
-  auto shared = std::make_shared<std::vector<processor::SinkRow>>(std::move(rows));
-  on_shard(ends_, [writer = writer_, tp = TopicPartition{topic, partition}, job_header, shared, back] {
-    writer->append(tp, {job_header, std::move(*shared), back});
+  // The batches are built here: the rows are in this thread's cache, and no client waits for this thread.
+  const TopicPartition tp{topic, partition};
+  int32_t& sequence = sequences_.try_emplace(tp, kFirstSequence).first->second;
+  std::vector<Writer::Request> requests;
+  for (std::span<const processor::SinkRow> left = rows; !left.empty();) {
+    wire::RecordBatchBuilder batch(batch_options(writer_id_, sequence));
+    add_rows(batch, left, job_header, ends_.worker.wall_now());
+    sequence = sequence_after(sequence, batch.count());
+    requests.push_back({batch.build()});
+  }
+  CHECK(!requests.empty(), "an append without rows");
+  requests.back().done = std::move(back);
+  on_shard(ends_, [writer = writer_, tp, requests = std::move(requests)]() mutable {
+    for (Writer::Request& r : requests) writer->append(tp, std::move(r));
   });
 }
 

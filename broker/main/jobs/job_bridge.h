@@ -84,13 +84,14 @@ class BridgeSink final : public processor::Sink {
               std::vector<processor::SinkRow> rows, Appended done) override;
   void close() override;
   /// Grows with each host that takes over the job's outputs. Known once take_over() has succeeded.
-  int64_t epoch() const { return epoch_; }
+  int64_t epoch() const;
 
  private:
   class Writer;
   BridgeEnds ends_;
-  int64_t epoch_ = 0;
   std::shared_ptr<Writer> writer_;
+  WriterId writer_id_;
+  std::map<TopicPartition, int32_t> sequences_;  // of the next batch
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/util/diag.h"
+#include "base/util/process_memory.h"
 #include "base/wire/record_batch.h"
 #include "broker/main/jobs/job_sink.h"
 #include "processor/functions/child_process.h"
@@ -35,6 +36,13 @@ struct JobHost::Running {
   struct Place {
     std::unique_ptr<Parts> parts;
     bool ended = false;  // no parts may be created any more
+
+    /// The state of a job may be most of the node's memory.
+    void release() {
+      if (!parts) return;
+      parts.reset();
+      give_back_memory();
+    }
   };
   std::string id;
   processor::JobThread* thread = nullptr;
@@ -410,7 +418,7 @@ std::string JobHost::status_of(const Job& job, processor::JobInfo info, WallMill
 /// Frees the resources of a job that has ended; its status stays.
 void JobHost::end_soon(Running& running) {
   if (!std::exchange(running.over, true)) threads_.release(*running.thread);
-  running.thread->runtime().post([place = running.place] { place->parts.reset(); });
+  running.thread->runtime().post([place = running.place] { place->release(); });
 }
 
 /// The runner cannot continue, but the job can. Usually this node was deposed and is about to find out.
@@ -433,7 +441,7 @@ void JobHost::end(Job& job) {
   *running->ended = true;
   auto leave = [place = running->place] {
     place->ended = true;
-    place->parts.reset();
+    place->release();
   };
   auto release = [this, alive = alive_, thread = running->thread, over = running->over] {
     if (*alive && !over) threads_.release(*thread);

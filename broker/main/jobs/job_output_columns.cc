@@ -9,6 +9,7 @@ namespace {
 /// The time of a window's column, however the output's options write it; 0 if it is none.
 int64_t time_of(std::string_view text) {
   using processor::TimeLayout;
+  if (text.empty()) return 0;
   for (TimeLayout layout : {TimeLayout::sql, TimeLayout::sql_utc, TimeLayout::iso, TimeLayout::iso_utc}) {
     if (auto time = processor::parse_timestamp(text, layout)) return *time;
   }

@@ -7,7 +7,7 @@
 namespace weir::main {
 namespace {
 
-constexpr size_t kStepBytes = 256 << 10;  // read at once: copying and checking them takes a fraction of a millisecond
+constexpr size_t kStepBytes = 1 << 20;  // read at once: checking them takes a fraction of a millisecond
 constexpr size_t kKeptBytesMax = 32 << 20;
 constexpr Duration kKeepFor = std::chrono::seconds(2);
 
@@ -16,6 +16,11 @@ Offset end_of(const BufferChain& buffers, Offset from) {
   wire::BatchIterator batches(buffers.empty() ? ConstBytes() : buffers.back().bytes());
   while (auto batch = batches.next()) end = std::max(end, batch->end_offset());
   return end;
+}
+
+size_t first_batch_bytes(ConstBytes bytes) {
+  const auto batch = wire::BatchIterator(bytes).next();
+  return batch ? batch->size_in_bytes() : 0;
 }
 
 /// How many bytes of batches end at or before `offset`.
@@ -119,7 +124,9 @@ void SharedReads::take(const ReaderPtr& reader, const Log& log, const Part& part
   // Reads may end in another order than they began, and the last one knows an older high watermark.
   reader->got.high_watermark = std::max(log.high_watermark, part.end);
   reader->got.log_start_offset = log.log_start_offset;
-  if (reader->bytes_left > 0 && reader->next < log.high_watermark) {
+  // Another read returns at least one batch, so it is only worth it if half of a batch of this size still fits.
+  const size_t batch_bytes = part.buffers.empty() ? 0 : first_batch_bytes(part.buffers.back());
+  if (reader->bytes_left > batch_bytes / 2 && reader->next < log.high_watermark) {
     return runtime_.post([this, alive = alive_, reader] {
       if (*alive) step(reader);
     });

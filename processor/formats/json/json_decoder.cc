@@ -2,6 +2,7 @@
 
 #include <cstring>
 #include <optional>
+#include <utility>
 
 #include "processor/expr/text.h"
 #include "processor/formats/json/json_reader.h"
@@ -17,80 +18,146 @@ namespace {
 
 /// Readable behind a value: a separator and the first words of what follows.
 constexpr size_t kPadding = 64;
+static_assert(kPadding >= 2 * kReadAhead);
 /// Unread values nested deeper than this are checked by JsonReader.
 constexpr int kDepthMax = 64;
-constexpr int kUnknownField = -1, kEndOfObject = -2;
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
 bool is_word(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || is_digit(c); }
+
+struct Object;
+
+/// The minute of the last timestamp in a column. Most timestamps of a stream differ from the one before only in their
+/// seconds.
+class LastMinute {
+ public:
+  /// `text` has been read as `millis`.
+  void remember(std::string_view text, int64_t millis) {
+    int64_t within = 0;
+    // 24:00 is only valid with zero seconds.
+    if (text.size() < kLength || text.size() > kLength + 1 || text[4] != '-' || text.substr(11, 2) == "24") return;
+    if (!read_seconds(text.data(), within) || (text.size() > kLength && text.back() != 'Z')) return;
+    words_[0] = load(text.data()), words_[1] = load(text.data() + 8);
+    millis_ = millis - within;
+    known_ = true;
+    zone_ = text.size() > kLength;
+  }
+
+  /// Reads a JSON string at `p` if it has the same form and minute. Returns its end, or null.
+  const char* read(const char* p, int64_t& millis) const {
+    if (!known_ || *p++ != '"' || load(p) != words_[0] || load(p + 8) != words_[1] || !read_seconds(p, millis))
+      return nullptr;
+    p += kLength;
+    if ((zone_ && *p++ != 'Z') || *p != '"') return nullptr;
+    millis += millis_;
+    return p + 1;
+  }
+
+ private:
+  static constexpr size_t kLength = 23;  // yyyy-MM-dd HH:mm:ss.SSS
+
+  /// Reads ":ss.SSS" behind the minute, as milliseconds.
+  static bool read_seconds(const char* text, int64_t& millis) {
+    constexpr uint64_t kForm = 0x3030302E30303A;    // ":00.000", the first character lowest
+    constexpr uint64_t kLimits = 0x7676767F767A7F;  // adding these sets the high bit of each byte above its limit
+    const uint64_t x = load(text + 15) >> 8 ^ kForm;
+    auto digit = [x](int at) { return static_cast<int64_t>(x >> 8 * at & 0xFF); };
+    millis = digit(1) * 10'000 + digit(2) * 1000 + digit(4) * 100 + digit(5) * 10 + digit(6);
+    return ((((x & ~kHighs) + kLimits) | x) & kHighs) == 0;
+  }
+
+  uint64_t words_[2] = {};
+  int64_t millis_ = 0;
+  bool known_ = false, zone_ = false;
+};
+
+struct Field {
+  /// How its usual values are read.
+  enum class Way : uint8_t { skip, text, integer, real, time, row, any };
+  Way way = Way::skip;
+  Type type;
+  Vector* out = nullptr;  // null: no query reads it
+  Object* row = nullptr;  // of a ROW that has fields which are read
+  LastMinute minute{};
+  std::string name;
+  std::string path;  // as errors call it
+
+  Way find_way() const {
+    if (row) return Way::row;
+    if (!out) return Way::skip;
+    if (type.kind == TypeKind::string) return Way::text;
+    if (type.is_integer()) return Way::integer;
+    if (type.is_float()) return Way::real;
+    const bool millis = type.kind == TypeKind::timestamp || type.kind == TypeKind::timestamp_ltz;
+    return millis && type.precision == 3 ? Way::time : Way::any;
+  }
+};
 
 /// What stood between two values of an earlier record, such as `,"service":`, and the field that it names. Only speed
 /// depends on what is remembered here.
 struct Separator {
   static constexpr size_t kWords = 4;
-  uint64_t words[kWords] = {~uint64_t{0}};  // matches no JSON
-  uint64_t masks[kWords] = {~uint64_t{0}};
-  uint8_t word_count = 1;
-  uint8_t length = 0;
-  uint8_t next = 0;  // the separator that followed last time
-  int16_t field = kUnknownField;
+  uint64_t words[kWords] = {~uint64_t{0}};  // matches no text
+  uint64_t masks[kWords] = {};
+  size_t length = 0;
+  Separator* next = nullptr;   // the one that followed last time
+  Separator* other = nullptr;  // and the one before, if that was another
+  Field* field = nullptr;      // null: not a field of the table
 
   bool matches(const char* p) const {
-    uint64_t difference = (load(p) ^ words[0]) & masks[0];
-    for (size_t i = 1; i < word_count; ++i) difference |= (load(p + 8 * i) ^ words[i]) & masks[i];
-    return difference == 0;
+    auto difference = [&](size_t i) { return (load(p + 8 * i) & masks[i]) ^ words[i]; };
+    return (difference(0) | difference(1)) == 0 && (length <= 16 || (difference(2) | difference(3)) == 0);
   }
 };
 
 /// An object whose fields are columns: the record, or a ROW in it.
 struct Object {
-  struct Field {
-    std::string name;
-    std::string path;  // as errors call it
-    Type type;
-    Vector* out = nullptr;  // null: no query reads it
-    Object* row = nullptr;  // of a ROW that has fields which are read
-  };
   /// Separators by a hash of their text, behind three special ones: where the object begins, the text that is too long
   /// to remember, and the one before the first field.
-  static constexpr uint8_t kStart = 0, kForgotten = 1, kFirst = 2, kOthers = 3, kCount = 128;
+  static constexpr size_t kStart = 0, kForgotten = 1, kFirst = 2, kOthers = 3, kCount = 128;
+
+  Object() {
+    for (Separator& s : separators) s.next = s.other = &separators[kStart];
+  }
+  Object(const Object&) = delete;
 
   std::vector<Field> fields;
-  std::vector<Vector*> read;  // all columns inside that are read
+  std::vector<uint8_t*> nulls;  // of all columns inside that are read
   std::vector<Separator> separators = std::vector<Separator>(kCount);
   std::vector<std::unique_ptr<Object>> rows;
 
-  int field_named(std::string_view name) const {
-    for (size_t f = 0; f < fields.size(); ++f)
-      if (fields[f].name == name) return static_cast<int>(f);
-    return kUnknownField;
+  Field* field_named(std::string_view name) {
+    for (Field& f : fields)
+      if (f.name == name) return &f;
+    return nullptr;
   }
 
-  /// Remembers that `text` followed the separator `at`, and moves `at` to it.
-  void remember(std::string_view text, int field, uint8_t& at) {
+  /// Remembers that `text` followed the separator `last`, and returns the separator for it.
+  Separator& remember(std::string_view text, Field* field, Separator& last) {
     Separator s;
-    if (text.size() > sizeof s.words) return void(at = kForgotten);
+    if (text.size() > sizeof s.words) {
+      separators[kForgotten].field = field;
+      return separators[kForgotten];
+    }
     std::memset(s.words, 0, sizeof s.words);
     std::memcpy(s.words, text.data(), text.size());
-    s.length = static_cast<uint8_t>(text.size());
-    s.word_count = static_cast<uint8_t>((text.size() + 7) / 8);
-    for (size_t i = 0; i < s.word_count; ++i) s.masks[i] = ~uint64_t{0};
-    if (size_t rest = text.size() % 8) s.masks[s.word_count - 1] = (uint64_t{1} << 8 * rest) - 1;
-    s.field = static_cast<int16_t>(field);
-    uint8_t slot = kFirst;  // it has no comma, so it must not follow another field
-    if (at != kStart) {
+    std::memset(s.masks, 0xFF, text.size());
+    s.length = text.size();
+    s.field = field;
+    size_t slot = kFirst;  // it has no comma, so it must not follow another field
+    if (&last != &separators[kStart]) {
       uint64_t hash = 0;
       for (uint64_t w : s.words) hash = (hash ^ w) * 0x9E3779B97F4A7C15;
-      slot = static_cast<uint8_t>(kOthers + (hash >> 32) % (kCount - kOthers));
+      slot = kOthers + (hash >> 32) % (kCount - kOthers);
       for (int tries = 0; tries < 4 && separators[slot].length > 0; ++tries) {
         if (std::memcmp(separators[slot].words, s.words, sizeof s.words) == 0) break;
-        slot = slot + 1 < kCount ? static_cast<uint8_t>(slot + 1) : kOthers;
+        slot = slot + 1 < kCount ? slot + 1 : kOthers;
       }
     }
-    s.next = separators[slot].next;
+    s.next = separators[slot].next, s.other = separators[slot].other;
     separators[slot] = s;
-    separators[at].next = slot;
-    at = slot;
+    last.other = std::exchange(last.next, &separators[slot]);
+    return separators[slot];
   }
 };
 
@@ -118,26 +185,27 @@ struct JsonDecoder::Impl {
   }
 
   void add(Object& to, const std::string& name, const TableColumn& column, int number, const std::string& prefix) {
-    Object::Field field{name, prefix + name, column.type, nullptr, nullptr};
+    Field field{.type = column.type, .name = name, .path = prefix + name};
     auto n = static_cast<size_t>(number);
     if (columns[n]) {
       storage[n].reset(column.type);
       field.out = &storage[n];
       if (column.element) values.set_element(storage[n], *column.element);
-      to.read.push_back(field.out);
+      to.nulls.push_back(field.out->null.data());
     }
     auto row = std::make_unique<Object>();
     for (const TableColumn& f : column.fields) add(*row, f.name, f, f.number, field.path + ".");
-    if (!row->read.empty() || (field.out && !column.fields.empty())) {
-      to.read.insert(to.read.end(), row->read.begin(), row->read.end());
+    if (!row->nulls.empty() || (field.out && !column.fields.empty())) {
+      to.nulls.insert(to.nulls.end(), row->nulls.begin(), row->nulls.end());
       field.row = row.get();
       to.rows.push_back(std::move(row));
     }
+    field.way = field.find_way();
     to.fields.push_back(std::move(field));
   }
 
   static void clear_row(const Object& o, size_t row) {
-    for (Vector* v : o.read) v->null[row] = 1;
+    for (uint8_t* null : o.nulls) null[row] = 1;
   }
 
   // Ordinary records. A null pointer: the record must be read again, exactly.
@@ -150,8 +218,7 @@ struct JsonDecoder::Impl {
   /// Moves behind a string of which `p` is the first character. `escaped`: whether it has escapes.
   const char* skip_string(const char* p, bool& escaped) const {
     for (;;) {
-      p = find_special(p, end);
-      if (p == end) return nullptr;
+      if (p >= end || (p = find_special(p, end)) >= end) return nullptr;
       if (*p == '"') return p + 1;
       if (*p == '\\') {
         escaped = true;
@@ -227,57 +294,110 @@ struct JsonDecoder::Impl {
     }
   }
 
+  struct Separated {
+    const char* p = nullptr;
+    Separator* by = nullptr;  // null: `p` is the end of the object
+  };
   /// Moves to the next value of an object and finds its field, whatever the separator looks like.
-  const char* read_separator(Object& o, const char* from, uint8_t& at, int& field) {
+  [[gnu::noinline]] Separated read_separator(Object& o, const char* from, Separator& last) {
+    if (last.other->matches(from)) {
+      std::swap(last.next, last.other);
+      return {from + last.next->length, last.next};
+    }
     const char* p = skip_blanks(from);
-    if (p < end && *p == '}') return field = kEndOfObject, p;
-    if (at != Object::kStart) {
-      if (p >= end || *p != ',') return nullptr;
+    if (p < end && *p == '}') return {p};
+    if (&last != &o.separators[Object::kStart]) {
+      if (p >= end || *p != ',') return {};
       p = skip_blanks(p + 1);
     }
-    if (p >= end || *p != '"') return nullptr;
+    if (p >= end || *p != '"') return {};
     const char* name = p + 1;
     bool escaped = false;
-    if (!(p = skip_string(name, escaped)) || escaped) return nullptr;
-    field = o.field_named({name, static_cast<size_t>(p - 1 - name)});
+    if (!(p = skip_string(name, escaped)) || escaped) return {};
+    Field* field = o.field_named({name, static_cast<size_t>(p - 1 - name)});
     p = skip_blanks(p);
-    if (p >= end || *p != ':') return nullptr;
+    if (p >= end || *p != ':') return {};
     p = skip_blanks(p + 1);
-    o.remember({from, static_cast<size_t>(p - from)}, field, at);
-    return p;
+    return {p, &o.remember({from, static_cast<size_t>(p - from)}, field, last)};
   }
 
-  /// Reads an object after its opening brace.
+  /// Reads an object after its opening brace. Most of a job's time is spent here.
   const char* read_object(Object& o, const char* p, size_t row) {
-    const Separator* separators = o.separators.data();
-    uint8_t at = Object::kStart;
-    size_t found = 0;
+    const char* const stop = end;  // stays in a register
+    Separator* at = &o.separators[Object::kStart];
+    size_t missing = o.fields.size();
     for (;;) {
-      if (p >= end) return nullptr;
+      if (p >= stop) return nullptr;
       if (*p == '}') break;
-      const uint8_t next = separators[at].next;
-      int f = separators[next].field;
-      if (separators[next].matches(p)) {
-        p += separators[next].length;
-        at = next;
+      if (at->next->matches(p)) [[likely]] {
+        at = at->next;
+        p += at->length;
       } else {
-        if (!(p = read_separator(o, p, at, f))) return nullptr;
-        if (f == kEndOfObject) break;
+        const Separated next = read_separator(o, p, *at);
+        if (!next.p) return nullptr;
+        p = next.p, at = next.by;
+        if (!at) break;
       }
-      if (p >= end) return nullptr;
-      if (f == kUnknownField || found == o.fields.size()) {
-        p = skip_value(p, 0);
-      } else {
-        ++found;
-        const Object::Field& field = o.fields[static_cast<size_t>(f)];
-        p = field.row ? read_row(field, p, row) : field.out ? read_value(p, *field.out, row) : skip_value(p, 0);
-      }
+      if (p >= stop) return nullptr;
+      Field* field = missing > 0 ? at->field : nullptr;
+      if (field) --missing;
+      const Field::Way way = field ? field->way : Field::Way::skip;
+      // These branches are predicted better than the indirect jump of a switch.
+      if (way == Field::Way::skip)
+        p = skip_usual(p, stop);
+      else if (way == Field::Way::integer)
+        p = read_integer(p, *field->out, row);
+      else if (way == Field::Way::text)
+        p = read_text(p, stop, *field->out, row);
+      else
+        p = read_other(*field, p, row);
       if (!p) return nullptr;
     }
-    return found == o.fields.size() || !format.fail_on_missing_field ? p + 1 : nullptr;
+    return missing == 0 || !format.fail_on_missing_field ? p + 1 : nullptr;
   }
 
-  const char* read_row(const Object::Field& field, const char* p, size_t row) {
+  [[gnu::always_inline]] const char* skip_usual(const char* p, const char* stop) const {
+    if (*p == '"') {
+      const char* special = find_special(p + 1, stop);
+      if (special < stop && *special == '"') return special + 1;
+    } else if (const int n = leading_digits(load(p)); n > 0 && n < 8 && p[n] == ',' && *p != '0') {
+      return p + n;
+    }
+    return skip_value(p, 0);
+  }
+
+  [[gnu::always_inline]] const char* read_text(const char* p, const char* stop, Vector& out, size_t row) {
+    const char* special = find_special(p + 1, stop);
+    if (*p != '"' || special >= stop || *special != '"') [[unlikely]]
+      return read_any(p, out, row);
+    out.strings[row] = {p + 1, static_cast<size_t>(special - p - 1)};
+    out.null[row] = 0;
+    return special + 1;
+  }
+
+  [[gnu::always_inline]] const char* read_integer(const char* start, Vector& out, size_t row) {
+    const char* p = start;
+    const bool negative = *p == '-';
+    if (negative) [[unlikely]]
+      ++p;
+    uint64_t digits = 0;
+    const int n = read_digits(p, 18, digits);
+    if (n == 0 || n > 18 || (*p == '0' && n > 1) || p[n] == '.' || (p[n] | 32) == 'e') [[unlikely]]
+      return read_any(start, out, row);
+    const int64_t v = negative ? -static_cast<int64_t>(digits) : static_cast<int64_t>(digits);
+    if (out.type.kind != TypeKind::bigint && wrap_to(out.type.kind, v) != v) return nullptr;
+    out.ints[row] = v;
+    out.null[row] = 0;
+    return p + n;
+  }
+
+  [[gnu::noinline]] const char* read_other(Field& field, const char* p, size_t row) {
+    if (field.way == Field::Way::time) return read_time(field, p, row);
+    if (field.way == Field::Way::row) return read_row(field, p, row);
+    return field.way == Field::Way::real ? read_real(p, *field.out, row) : read_any(p, *field.out, row);
+  }
+
+  const char* read_row(const Field& field, const char* p, size_t row) {
     clear_row(*field.row, row);  // the field may be repeated
     bool null = *p == 'n';
     if (field.out) field.out->null[row] = null;
@@ -285,62 +405,39 @@ struct JsonDecoder::Impl {
     return *p == '{' ? read_object(*field.row, p + 1, row) : nullptr;
   }
 
-  const char* read_value(const char* p, Vector& out, size_t row) {
-    const char* start = p;
-    const bool negative = *p == '-';
+  const char* read_time(Field& field, const char* p, size_t row) {
+    Vector& out = *field.out;
+    if (const char* next = field.minute.read(p, out.ints[row])) return out.null[row] = 0, next;
+    const char* next = read_any(p, out, row);
+    if (next && *p == '"') field.minute.remember({p + 1, static_cast<size_t>(next - p - 2)}, out.ints[row]);
+    return next;
+  }
+
+  const char* read_real(const char* start, Vector& out, size_t row) {
+    const bool negative = *start == '-';
+    const char* p = start + negative;
     uint64_t digits = 0;
-    switch (out.type.kind) {
-      case TypeKind::string:
-        if (*p != '"') break;
-        p = find_special(p + 1, end);
-        if (p == end || *p != '"') break;
-        out.strings[row] = {start + 1, static_cast<size_t>(p - start - 1)};
-        out.null[row] = 0;
-        return p + 1;
-      case TypeKind::tinyint:
-      case TypeKind::smallint:
-      case TypeKind::integer:
-      case TypeKind::bigint: {
-        p += negative;
-        int n = read_digits(p, 18, digits);
-        if (n == 0 || n > 18 || (n > 1 && *p == '0')) break;
-        p += n;
-        if (*p == '.' || (*p | 32) == 'e') break;
-        int64_t v = negative ? -static_cast<int64_t>(digits) : static_cast<int64_t>(digits);
-        if (wrap_to(out.type.kind, v) != v) return nullptr;
-        out.ints[row] = v;
-        out.null[row] = 0;
-        return p;
-      }
-      case TypeKind::float_:
-      case TypeKind::double_: {
-        p += negative;
-        int n = read_digits(p, 16, digits), fraction = 0;
-        if (n == 0 || n > 16 || (n > 1 && *p == '0')) break;
-        p += n;
-        if (*p == '.') {
-          fraction = read_digits(p + 1, 16, digits);
-          p += 1 + fraction;
-          if (fraction == 0) break;
-        }
-        // Up to 2^53 and 10^22, both numbers are exact, and so is the rounding of their quotient.
-        if ((*p | 32) == 'e' || n + fraction > 17 || digits > uint64_t{1} << 53) break;
-        static constexpr double kTens[] = {1,   1e1,  1e2,  1e3,  1e4,  1e5,  1e6,  1e7, 1e8,
-                                           1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16};
-        double v = static_cast<double>(digits) / kTens[fraction];
-        if (negative) v = -v;
-        out.reals[row] = out.type.kind == TypeKind::float_ ? static_cast<double>(static_cast<float>(v)) : v;
-        out.null[row] = 0;
-        return p;
-      }
-      default:
-        break;
+    int n = read_digits(p, 16, digits), fraction = 0;
+    if (n == 0 || n > 16 || (n > 1 && *p == '0')) return read_any(start, out, row);
+    p += n;
+    if (*p == '.') {
+      fraction = read_digits(p + 1, 16, digits);
+      p += 1 + fraction;
+      if (fraction == 0) return read_any(start, out, row);
     }
-    return read_any(start, out, row);
+    // Up to 2^53 and 10^22, both numbers are exact, and so is the rounding of their quotient.
+    if ((*p | 32) == 'e' || n + fraction > 17 || digits > uint64_t{1} << 53) return read_any(start, out, row);
+    static constexpr double kTens[] = {1,   1e1,  1e2,  1e3,  1e4,  1e5,  1e6,  1e7, 1e8,
+                                       1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16};
+    double v = static_cast<double>(digits) / kTens[fraction];
+    if (negative) v = -v;
+    out.reals[row] = out.type.kind == TypeKind::float_ ? static_cast<double>(static_cast<float>(v)) : v;
+    out.null[row] = 0;
+    return p;
   }
 
   /// Reads a value of any form for a column of any type.
-  const char* read_any(const char* p, Vector& out, size_t row) {
+  [[gnu::noinline]] const char* read_any(const char* p, Vector& out, size_t row) {
     const char* start = p;
     if (*p == '"') {
       bool escaped = false;
@@ -361,7 +458,7 @@ struct JsonDecoder::Impl {
     return in.value(value) && values.store(value, out, row) ? start + in.position() : nullptr;
   }
 
-  bool decode_quickly(std::string_view value, size_t readable, size_t row) {
+  [[gnu::always_inline]] bool decode_quickly(std::string_view value, size_t readable, size_t row) {
     if (readable < value.size() + kPadding) {
       auto* copy = reinterpret_cast<char*>(values.arena().allocate(value.size() + kPadding));
       std::memcpy(copy, value.data(), value.size());
@@ -385,7 +482,7 @@ struct JsonDecoder::Impl {
     return Outcome::failed;
   }
 
-  Outcome wrong_type(const Object::Field& field, const JsonReader::Value& value) {
+  Outcome wrong_type(const Field& field, const JsonReader::Value& value) {
     const char* quote = value.kind == JsonReader::Kind::string ? "\"" : "";
     failure = "field `" + field.path + "` is no " + type_name(field.type) + ": " + quote + value.text.substr(0, 60) +
               quote;
@@ -393,7 +490,7 @@ struct JsonDecoder::Impl {
   }
 
   /// Reads an object after its opening brace.
-  Outcome read_exactly(const Object& o, size_t row) {
+  Outcome read_exactly(Object& o, size_t row) {
     clear_row(o, row);
     std::vector<uint8_t> seen(o.fields.size());
     size_t found = 0;
@@ -402,9 +499,8 @@ struct JsonDecoder::Impl {
     if (!text->accept('}')) {
       do {
         if (!text->name(name)) return broken(text->problem());
-        int f = found < o.fields.size() ? o.field_named(name) : kUnknownField;
-        if (f != kUnknownField) ++found, seen[static_cast<size_t>(f)] = 1;
-        const Object::Field* field = f == kUnknownField ? nullptr : &o.fields[static_cast<size_t>(f)];
+        const Field* field = found < o.fields.size() ? o.field_named(name) : nullptr;
+        if (field) ++found, seen[static_cast<size_t>(field - o.fields.data())] = 1;
         if (!field || (!field->out && !field->row)) {
           if (!text->skip_value()) return broken(text->problem());
           continue;
@@ -477,6 +573,13 @@ Outcome JsonDecoder::decode(std::string_view value, size_t readable, size_t row)
   if (value.empty()) return Outcome::skipped;
   if (impl_->decode_quickly(value, readable, row)) return Outcome::decoded;
   return impl_->decode_exactly(value, row);
+}
+size_t JsonDecoder::decode_run(std::span<const std::string_view> values, const char* readable_end, size_t row) {
+  impl_->more = false;
+  size_t n = 0;
+  for (; n < values.size() && !values[n].empty(); ++n)
+    if (!impl_->decode_quickly(values[n], static_cast<size_t>(readable_end - values[n].data()), row + n)) break;
+  return n;
 }
 bool JsonDecoder::has_more() const { return impl_->more; }
 Outcome JsonDecoder::decode_next(size_t row) { return impl_->decode_next(row); }

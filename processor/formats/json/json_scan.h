@@ -1,30 +1,48 @@
 #pragma once
+#ifdef __SSE2__
+#include <emmintrin.h>
+#endif
+
 #include <cstdint>
 #include <cstring>
 
 #include "base/util/bytes.h"
 
-/// The inner loops of JsonDecoder: eight characters at a time. All of them may read up to kReadAhead bytes beyond the
+/// The inner loops of JsonDecoder: 8 to 32 characters at a time. All of them may read up to kReadAhead bytes beyond the
 /// character at which they stop.
 namespace weir::processor::json_scan {
 
-inline constexpr size_t kReadAhead = 24;
+inline constexpr size_t kReadAhead = 32;
 inline constexpr uint64_t kOnes = 0x0101010101010101, kHighs = kOnes << 7;
 
 inline uint64_t load(const char* p) { return load_le<uint64_t>(reinterpret_cast<const uint8_t*>(p)); }
 
-/// The first quote, backslash or non-ASCII byte at or behind `p`; `end` if there is none before it.
-inline const char* find_special(const char* p, const char* end) {
-  for (; p < end; p += 8) {
-    uint64_t w = load(p), quote = w ^ kOnes * '"', backslash = w ^ kOnes * '\\';
+/// The position of the first quote, backslash or non-ASCII byte among the next 32; 32 if there is none. Most strings
+/// fit in one such step, which avoids a mispredicted branch.
+inline size_t first_special(const char* p) {
+#ifdef __SSE2__
+  auto hits = [](const char* at) -> uint64_t {
+    const __m128i v = _mm_loadu_si128(reinterpret_cast<const __m128i*>(at));
+    const __m128i marks = _mm_or_si128(_mm_cmpeq_epi8(v, _mm_set1_epi8('"')), _mm_cmpeq_epi8(v, _mm_set1_epi8('\\')));
+    return static_cast<uint32_t>(_mm_movemask_epi8(_mm_or_si128(marks, v)));
+  };
+  return static_cast<uint32_t>(__builtin_ctzll(hits(p) | hits(p + 16) << 16 | uint64_t{1} << kReadAhead));
+#else
+  for (size_t at = 0; at < kReadAhead; at += 8) {
+    const uint64_t w = load(p + at), quote = w ^ kOnes * '"', backslash = w ^ kOnes * '\\';
     // The lowest bit set is right: only bytes above a match can be marked wrongly.
-    uint64_t hit = ((quote - kOnes) & ~quote) | ((backslash - kOnes) & ~backslash) | w;
-    if (hit &= kHighs) {
-      p += __builtin_ctzll(hit) >> 3;
-      return p < end ? p : end;
-    }
+    const uint64_t hit = (((quote - kOnes) & ~quote) | ((backslash - kOnes) & ~backslash) | w) & kHighs;
+    if (hit) return at + static_cast<size_t>(__builtin_ctzll(hit) >> 3);
   }
-  return end;
+  return kReadAhead;
+#endif
+}
+
+/// The first such character at or after `p`. If there is none before `end`, the result is in [end, end + kReadAhead].
+inline const char* find_special(const char* p, const char* end) {
+  for (;; p += kReadAhead)
+    if (const size_t at = first_special(p); at < kReadAhead || p + at >= end) [[likely]]
+      return p + at;
 }
 
 /// How many of the eight characters, from the first on, are digits.
@@ -48,6 +66,7 @@ inline constexpr uint64_t kPowers[] = {1, 10, 100, 1000, 10'000, 100'000, 1'000'
 /// `most` if there are more.
 inline int read_digits(const char* p, int most, uint64_t& value) {
   int total = 0;
+#pragma GCC unroll 3
   for (int n = 8; n == 8 && total <= most; total += n) {
     uint64_t w = load(p + total);
     n = leading_digits(w);

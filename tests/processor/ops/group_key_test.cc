@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cmath>
 
 namespace weir::processor {
@@ -36,6 +37,31 @@ TEST(GroupKey, IsReadBack) {
   EXPECT_EQ(out[1].null[0], 0);
   EXPECT_EQ(out[2].null[0], 1);
   EXPECT_EQ(out[3].null[0], 1);
+}
+
+TEST(GroupKey, ABatchGetsTheKeysOfItsRows) {
+  Keys keys;
+  Vector text(kString), integer(kBigint), real(kDouble);
+  const std::string letters(100, 'x');
+  std::vector<uint16_t> rows;
+  for (uint16_t i = 0; i < 100; ++i) {
+    text.null[i] = i % 7 == 0, text.strings[i] = std::string_view(letters).substr(i);
+    integer.null[i] = i % 5 == 0, integer.ints[i] = -i;
+    real.null[i] = i % 3 == 0, real.reals[i] = i % 2 ? -0.0 : -std::nan("");
+    if (i % 4 != 1) rows.push_back(i);
+  }
+  const std::vector<const Vector*> columns{&text, &integer, &real};
+  EncodedKeys all;
+  all.encode(keys.codec, columns, {rows.data(), rows.size()});
+  std::vector<uint8_t> one;
+  for (uint16_t i : rows) EXPECT_EQ(all.of(i), keys.codec.encode(columns, i, one)) << i;
+  EXPECT_NE(all.all(), nullptr);
+
+  const std::string shared(200'000, 'y');  // as after UNNEST
+  std::ranges::fill(text.strings, shared);
+  all.encode(keys.codec, columns, {rows.data(), rows.size()});
+  EXPECT_EQ(all.all(), nullptr) << "they would take too much memory";
+  for (uint16_t i : rows) EXPECT_TRUE(all.of(i) == keys.codec.encode(columns, i, one)) << i;
 }
 
 TEST(GroupKey, OrderIsNullThenValueColumnByColumn) {

@@ -399,6 +399,14 @@ TEST(StringDictionary, GivesTheSameIdsInBlocksAsOneByOne) {
   }
 }
 
+TEST(StringDictionary, TellsTextsApartThatDifferOnlyInTheirLength) {
+  StringDictionary texts;
+  const std::string zeros(300, '\0');
+  for (int round = 0; round < 2; ++round)
+    for (uint32_t size = 0; size < zeros.size(); ++size)
+      ASSERT_EQ(texts.id_of(std::string_view(zeros).substr(0, size)), size);
+}
+
 TEST(StringDictionary, SweepKeepsWhatIsInUse) {
   // More than a megabyte of strings through a window: the dictionary is swept when windows go.
   Core c(

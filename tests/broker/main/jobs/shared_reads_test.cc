@@ -13,7 +13,7 @@ using processor::ManualRuntime;
 
 /// A partition with batches of one record, and the reads that reach it.
 struct SharedReadsTest : ::testing::Test {
-  static constexpr size_t kRecordBytes = 100'000;
+  static constexpr size_t kRecordBytes = 400'000;
 
   void add(size_t records) {
     for (; records > 0; --records) {
@@ -97,7 +97,7 @@ TEST_F(SharedReadsTest, LargeReadTakesSeveralTurnsAndEndsAtTheHighWatermark) {
   EXPECT_EQ(asked.size(), 1u) << "the rest comes in later turns";
   runtime.settle();
   EXPECT_EQ(buffers, 20u);
-  for (auto [from, bytes] : asked) EXPECT_LE(bytes, 256u << 10) << from;
+  for (auto [from, bytes] : asked) EXPECT_LE(bytes, 1u << 20) << from;
   EXPECT_EQ(fetch(0, 10 * kRecordBytes), 10) << "no more than it wants";
 }
 

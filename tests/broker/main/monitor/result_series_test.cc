@@ -80,6 +80,19 @@ TEST(ResultSeries, ARowPerUserLeavesRoomForOtherMetrics) {
   EXPECT_EQ(store.usage().count(processor::SampleOutcome::too_many), 2 * (kUsers - kKept));
 }
 
+TEST(ResultSeries, OnlyTheRowsOwnWindowMakesItTooOld) {
+  const auto found = tables(R"(INSERT INTO latency SELECT service, window_start, window_end, COUNT(*), AVG(ms)
+    FROM TABLE(TUMBLE(TABLE requests, DESCRIPTOR(ts), INTERVAL '1' MINUTE)) GROUP BY service, window_start, window_end;)");
+  ASSERT_EQ(found.size(), 1u);
+  SeriesStore store({});
+  store.advance(kEnd + 60'000);
+  found[0].add(store, R"({"service":"api","window_end":"2020-01-01 00:00:00","n":1,"avg_ms":2.0})", 5);
+  EXPECT_EQ(store.usage().count(processor::SampleOutcome::too_old), 2u);
+  for (const char* service : {R"("\"window_end\":\"2020-01-01 00:00:00\"")", R"({"window_end":"2020-01-01 00:00:00"})"})
+    found[0].add(store, R"({"service":)" + std::string(service) + R"(,"window_end":"2023-11-14 22:14:00","n":1})", 5);
+  EXPECT_EQ(store.usage().count(processor::SampleOutcome::added), 2u);
+}
+
 TEST(ResultSeries, RowsWithoutWindowsAreNotSeries) {
   EXPECT_TRUE(tables("INSERT INTO slow SELECT service, ms FROM requests WHERE ms > 100;").empty());
 }

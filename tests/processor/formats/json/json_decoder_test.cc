@@ -115,6 +115,44 @@ Table ignoring(Table t) {
   return t;
 }
 
+TEST(JsonDecoder, ATimeIsReadTheSameWhateverCameBeforeIt) {
+  for (Type type : {kTimestamp3, kTimestampLtz3, Type{TypeKind::timestamp, 1}}) {
+    const Table table = table_of({{"t", type, nullptr}});
+    std::vector<std::string> records;
+    for (const char* minute : {"2024-02-29 23:59", "2024-02-29 24:00", "2024-02-30 23:59", "1969-12-31 23:59"})
+      for (const char* rest : {":00.000", ":59.999", ":60.000", ":07.25", ":07.2500", ":0a.000", ":07,250", ".07:250"})
+        for (const char* zone : {"", "Z", "Y"})
+          records.push_back(std::string("{\"t\":\"") + minute + rest + zone + "\"}");
+    TableReader decoder(table, {0});
+    for (const std::string& first : records) {
+      for (const std::string& second : records) {
+        if (first.compare(0, 22, second, 0, 22) != 0) continue;  // of another minute
+        (void)decoder.decode(first, first.size(), 0);
+        std::string row;
+        if (decoder.decode(second, second.size(), 0) == Outcome::decoded)
+          TableWriter(table).append(row, decoder.columns(), 0);
+        else
+          row = "error: " + decoder.failure();
+        ASSERT_EQ(row, rows_of(table, second)) << "after " << first;
+      }
+    }
+  }
+}
+
+TEST(JsonDecoder, ARunEndsBeforeTheFirstRecordThatIsNotSimplyOneRow) {
+  const Table table = table_of({{"n", kBigint, nullptr}});
+  for (const char* unusual : {"", "[{\"n\":3}]", "{\"n\":\"x\"}", "{\"n\":3"}) {
+    const std::string bytes = std::string("{\"n\":1}{}") + unusual + "{\"n\":4}";
+    const std::string_view all = bytes;
+    const std::vector values = {all.substr(0, 7), all.substr(7, 2), all.substr(9, std::strlen(unusual)),
+                                all.substr(all.size() - 7)};
+    TableReader decoder(table, {0});
+    ASSERT_EQ(decoder.decode_run(values, all.data() + all.size(), 10), 2u) << unusual;
+    EXPECT_EQ(decoder.columns()[0]->ints[10], 1);
+    EXPECT_TRUE(decoder.columns()[0]->null[11]);
+  }
+}
+
 TEST(JsonDecoder, TakesWhatJacksonTakes) {
   EXPECT_EQ(rows_of(kTwo, "{\"k\":\"x\ty\",\"n\":1}"), R"({"k":"x\ty","n":1})");
   EXPECT_EQ(rows_of(kTwo, "{\"other\":\"x\ny\",\"k\":\"z\"}"), R"({"k":"z","n":null})");
