@@ -1,7 +1,7 @@
 // The dashboard in a real browser, over the real server with an invented cluster (weir_web_demo).
 //   node ui_test.mjs DEMO_BINARY UI_DIR [SCREENSHOT_DIR]
 import assert from 'node:assert/strict';
-import { exitCode, launch, startDemo, test } from './browser.mjs';
+import { exitCode, launch, shots, startDemo, test } from './browser.mjs';
 
 const { context, close } = await launch();
 const problems = [],
@@ -219,6 +219,17 @@ await test('a browser whose clock is a day ahead shows no old figures', async ()
   await page.click('nav a[href="/jobs"]');
   await page.waitForSelector('tbody tr');
   assert.doesNotMatch(await page.textContent('main'), /\d (d|h) /);
+  await page.close();
+});
+await test('the wall marks the service that an alert is about', async () => {
+  const page = await open(demo, '/');
+  const marked = page.locator('.keys .legend:has(.icon.crit)');
+  demo.say('alert');
+  await marked.waitFor();
+  assert.equal(await marked.getAttribute('title'), 'payments: ErrorsHigh');
+  if (shots) await page.screenshot({ path: `${shots}/wall-alert.png` });
+  demo.say('alert over');
+  await marked.waitFor({ state: 'detached' });
   await page.close();
 });
 await test('an alert is told on each page, and can be silenced', async () => {

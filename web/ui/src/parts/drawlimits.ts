@@ -56,6 +56,7 @@ export const drawThresholds = (u: uPlot, thresholds: Threshold[], format: (v: nu
     const dot = devicePixelRatio;
     const paper = getComputedStyle(u.root.closest('.chart')!).backgroundColor;
     ctx.font = font.replace(/^\d+/, (size) => String(Number(size) * dot));
+    ctx.textAlign = 'left'; // uPlot leaves it as its axes need it
     for (const { name, level, value } of thresholds) {
       const at = Math.round(y(value)) + 0.5;
       ctx.strokeStyle = ctx.fillStyle = inkOf(level);

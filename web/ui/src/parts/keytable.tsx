@@ -1,7 +1,9 @@
+import { levelOf, nameOf, urgent, type Alert } from '../alerts';
 import { clock, compact, moment, num, pct } from '../fmt';
 import type { Frame } from '../frame';
+import { alertPoll } from '../poll';
 import { t } from '../strings';
-import { Panel } from './bits';
+import { Icon, Panel } from './bits';
 import { Swatch, hidden } from './chart';
 
 type Format = (v: number | null) => string;
@@ -14,16 +16,18 @@ function toggle(label: string) {
 }
 
 /** The name of a line, which a click takes out of the charts and brings back. */
-export function Legend({ label, k }: { label: string; k: number }) {
+export function Legend({ label, k, alert }: { label: string; k: number; alert?: Alert }) {
+  const title = alert ? `${label}: ${nameOf(alert.labels)}` : label;
   return (
-    <button class="legend" aria-pressed={!hidden.value.has(label)} onClick={() => toggle(label)} title={label}>
+    <button class="legend" aria-pressed={!hidden.value.has(label)} onClick={() => toggle(label)} title={title}>
       <Swatch k={k} />
       <span>{label}</span>
+      {alert && <Icon level={levelOf(alert.labels)} />}
     </button>
   );
 }
 
-/** The newest window by key, with the totals over all keys; a click on a key takes its line out of the charts. */
+/** The newest window by key, with the totals over all keys and a mark on those with an alert; a click on a key takes its line out of the charts. */
 export function KeyTable({ frame }: { frame: Frame }) {
   const end = frame.xs.length - 1;
   const { totals } = frame;
@@ -34,6 +38,8 @@ export function KeyTable({ frame }: { frame: Frame }) {
     { id: 'avg', title: 'avg', format: num, total: totals.avg },
     { id: 'p95', title: 'p95', format: num, total: totals.p95 },
   ].filter(({ id }) => frame.columns.has(id));
+  const alerts = alertPoll.answer.value ? urgent(alertPoll.answer.value) : [];
+  const alertOf = (label: string) => alerts.find((a) => frame.table.keys.map((k) => a.labels[k]).join(' · ') === label);
   return (
     <Panel
       title={frame.table.keys.join(' · ') || t('services')}
@@ -62,7 +68,7 @@ export function KeyTable({ frame }: { frame: Frame }) {
             {frame.labels.map((label, k) => (
               <tr key={label} class={hidden.value.has(label) ? 'off' : ''}>
                 <td>
-                  <Legend label={label} k={k} />
+                  <Legend label={label} k={k} alert={alertOf(label)} />
                 </td>
                 {columns.map(({ id, format }) => (
                   <td key={id} class="n">
