@@ -1,6 +1,6 @@
 """Alerts on real nodes: metrics go in, a rule fires, the receiver hears of it once and of its end, whatever happens to the nodes.
 
-  alerts_test.py [-k life|failovers|mails|others]
+  alerts_test.py [-k life|failovers|unreachable|mails|others] [--kills N]
 """
 import email
 import email.policy
@@ -11,6 +11,7 @@ import os
 import socket
 import ssl
 import subprocess
+import sys
 import tempfile
 import threading
 import time
@@ -44,15 +45,18 @@ flapping: {starts: 0}
 class Hook:
     """A webhook receiver. It drops what comes with a key that it knows, as the documentation advises."""
 
-    def __init__(self):
+    def __init__(self, port=0, refuse=None):
         self.got, self.keys, self.again, self.first = [], set(), 0, {}
+        self.refuse = refuse  # the status of all answers while it is set
         hook = self
 
         class Handler(http.server.BaseHTTPRequestHandler):
             def do_POST(self):
                 body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
                 key = self.headers["Idempotency-Key"]
-                if key in hook.keys:
+                if hook.refuse:
+                    return self.send_error(hook.refuse)
+                if key and key in hook.keys:
                     hook.again += 1
                 else:
                     hook.keys.add(key)
@@ -67,7 +71,7 @@ class Hook:
         class Server(http.server.ThreadingHTTPServer):
             request_queue_size = 128  # beyond it, connections take a second longer
 
-        self.server = Server(("127.0.0.1", 0), Handler)
+        self.server = Server(("127.0.0.1", port), Handler)
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
         self.url = f"http://127.0.0.1:{self.server.server_port}/"
 
@@ -144,8 +148,8 @@ def partition(cluster, topic):
     return {"isr": []}
 
 
-def set_up(cluster, hook):
-    call(cluster, 1, "POST", "/v1/alerts/rules?file=notifications", NOTIFICATIONS.replace("URL", hook.url), "application/yaml")
+def set_up(cluster, url):
+    call(cluster, 1, "POST", "/v1/alerts/rules?file=notifications", NOTIFICATIONS.replace("URL", url), "application/yaml")
     call(cluster, 1, "POST", "/v1/alerts/rules?file=e2e", RULES, "application/yaml")
 
 
@@ -166,7 +170,7 @@ def life():
     """One node: fires, shows, resolves; silences; wrong rules are refused with their place."""
     with Cluster(1) as cluster:
         hook, metrics = Hook(), Metrics(cluster)
-        set_up(cluster, hook)
+        set_up(cluster, hook.url)
         metrics.values = {"cart": 0.01, "pay": 0.2}
         wait_for("the alert", 60, lambda: hook.told("pay"))
         alert = hook.got[0][2]["alerts"][0]
@@ -202,11 +206,12 @@ def life():
         delays(cluster, hook)
 
 
-def failovers(kills=5):
+def failovers():
     """The node that decides dies while alerts fire: each start and each end is told once."""
+    kills = int(sys.argv[sys.argv.index("--kills") + 1]) if "--kills" in sys.argv else 5
     with Cluster(3) as cluster:
         hook, metrics = Hook(), Metrics(cluster)
-        set_up(cluster, hook)
+        set_up(cluster, hook.url)
         expected = {}
         # A topic that is created while a node is down has two replicas, and takes nothing while one of these is down.
         metrics.values["quiet"] = 0.0
@@ -230,6 +235,24 @@ def failovers(kills=5):
         time.sleep(5)
         assert all(hook.told(s) == e for s, e in expected.items()), {s: hook.told(s) for s in expected}
         say(f"{kills} failovers, {len(hook.got)} notifications, none lost or repeated; {hook.again} came again with their key")
+        metrics.stopped = True
+
+
+def unreachable():
+    """A receiver that is away or fails gets the alert once it is back, and meanwhile the alert says why it has not been sent."""
+    with Cluster(1) as cluster:
+        port, metrics = free_port(), Metrics(cluster)
+        set_up(cluster, f"http://127.0.0.1:{port}/")
+        metrics.values = {"pay": 0.2}
+
+        def why(words):
+            return any(words in a["why"] for a in call(cluster, 1, "GET", "/v1/alerts")["alerts"])
+        wait_for("the refused connection", 60, lambda: why("refused"))
+        hook = Hook(port, refuse=503)
+        wait_for("the status", 60, lambda: why("503"))
+        hook.refuse = None
+        wait_for("the alert", 60, lambda: why("sent to `hook`") and hook.told("pay"))
+        assert hook.told("pay") == ["firing"] and hook.again == 0, hook.got
         metrics.stopped = True
 
 
@@ -315,4 +338,4 @@ def others():
 
 
 if __name__ == "__main__":
-    main([life, failovers, mails, others])
+    main([life, failovers, unreachable, mails, others])

@@ -25,6 +25,7 @@ ROOT = os.path.dirname(os.path.dirname(HERE))
 PEER = os.environ.get("WEIR_E2E_PEER", "weir")
 WEIR = os.environ.get("WEIR_BIN", os.path.join(ROOT, "build/release/weir"))
 PEERS = os.environ.get("WEIR_PEERS", os.path.join(ROOT, "../shared/peers"))
+FLINK_TOOLS = os.path.join(os.environ.get("XDG_CACHE_HOME", os.path.expanduser("~/.cache")), "peers/flink/bin")  # generator and loader
 CACHE = os.environ.get("WEIR_CACHE", os.path.join(os.environ.get("XDG_CACHE_HOME", os.path.expanduser("~/.cache")), "weir"))
 
 
@@ -105,6 +106,15 @@ def gone(pid):
 def cpu_seconds(pid):
     f = stat_of(pid)
     return (int(f[11]) + int(f[12])) / os.sysconf("SC_CLK_TCK")
+
+
+def reset_peak_memory(pid):
+    """VmHWM starts again at the present size, where the kernel allows it."""
+    try:
+        with open(f"/proc/{pid}/clear_refs", "w") as f:
+            f.write("5")
+    except OSError:
+        pass
 
 
 def memory_mib(pid, key="VmRSS"):

@@ -1,20 +1,26 @@
 """Metrics on their way to the topics: those of the nodes, and those that programs send or offer. Prometheus itself is among them.
 
-  metrics_test.py [-k own|records|collected|prometheus]
+  metrics_test.py [-k own|records|hostile|collected|prometheus]
 """
 import http.server
 import json
 import os
 import socket
 import subprocess
+import sys
 import tempfile
 import threading
+import time
 import urllib.error
 import urllib.request
 
+import snappy
 from confluent_kafka import Consumer
 
-from harness import Cluster, free_base, main, wait_for
+from harness import ROOT, Cluster, free_base, main, memory_mib, say, wait_for
+
+sys.path.append(os.path.join(ROOT, "tests/promql"))
+from compare_test import varint, write_request  # noqa: E402
 
 SETTINGS = {"weir.metrics.interval.ms": "1000"}
 
@@ -37,8 +43,8 @@ class Records:
         return [r for (n, _), r in self.newest.items() if n == name and labels.items() <= r.get("labels", {}).items()]
 
 
-def post(cluster, path, body, content_type="application/json"):
-    request = urllib.request.Request(cluster.http(1) + path, body, {"Content-Type": content_type})
+def post(cluster, path, body, content_type="application/json", **headers):
+    request = urllib.request.Request(cluster.http(1) + path, body, {"Content-Type": content_type, **headers})
     try:
         with urllib.request.urlopen(request, timeout=20) as reply:
             return reply.status, reply.read().decode()
@@ -46,8 +52,13 @@ def post(cluster, path, body, content_type="application/json"):
         return e.code, e.read().decode()
 
 
+def get(cluster, path, node=1):
+    with urllib.request.urlopen(cluster.http(node) + path, timeout=60) as reply:
+        return reply.read()
+
+
 def own():
-    """Every node writes its metrics, with its id."""
+    """Every node writes its metrics, with its id, and promtool finds no fault with them."""
     with Cluster(3, settings=SETTINGS) as cluster:
         records = Records(cluster, "__weir_metrics")
         wait_for("the metrics of all nodes", 30, lambda: len(records.find("weir_build_info")) == 3)
@@ -56,6 +67,9 @@ def own():
         wait_for("later ones", 30, lambda: records.find("process_cpu_seconds_total", node="2")[0]["timestamp"] > first)
         wait_for("the controller among them", 30, lambda: sum(r["value"] for r in records.find("weir_controller_active")) == 1)
         records.consumer.close()
+        for node in 1, 2, 3:
+            checked = subprocess.run(["promtool", "check", "metrics"], input=get(cluster, "/metrics", node), capture_output=True, timeout=60)
+            assert checked.returncode == 0, checked
 
 
 def records():
@@ -70,6 +84,39 @@ def records():
         status, why = post(cluster, "/api/v1/write", os.urandom(1000), "application/x-protobuf")
         assert status == 400, (status, why)
         found.consumer.close()
+
+
+def hostile():
+    """A huge label, a clock far ahead, a decompression bomb and a million series are refused, and other metrics go on."""
+    def write(body):
+        return post(cluster, "/api/v1/write", body, "application/x-protobuf", **{"Content-Encoding": "snappy"})
+
+    def values(query):
+        return [float(r["value"][1]) for r in json.loads(get(cluster, f"/api/v1/query?query={query}"))["data"]["result"]]
+
+    with Cluster(1, settings=SETTINGS) as cluster:
+        now = int(time.time() * 1000)
+        for what, body in (("a label of 10 MB", snappy.compress(write_request([({"__name__": "huge", "a": "x" * 10**7}, [(now, 1)])]))),
+                           ("a claim of 4 GiB", varint(2**32 - 1) + b"\0x"), ("80 MB of zeros", snappy.compress(bytes(80 * 10**6)))):
+            status, why = write(body)
+            assert status in (400, 413) and why, (what, status, why)
+        write(snappy.compress(write_request([({"__name__": "ahead"}, [(now + 86_400_000, 1)])])))
+        series = write_request([({"__name__": "flood", "user": "#######"}, [(now, 1)])])
+        for first in range(0, 10**6, 10_000):
+            status, why = write(snappy.compress(b"".join(series.replace(b"#######", b"%07d" % i) for i in range(first, first + 10_000))))
+            assert status // 100 == 2, (status, why)
+        assert post(cluster, "/v1/metrics", b'{"name":"modest","value":7}')[0] == 200
+        wait_for("another metric", 120, lambda: values("modest") == [7], 0.5)
+
+        def refused(outcome):
+            lines = get(cluster, "/metrics").decode().splitlines()
+            return sum(float(line.split()[-1]) for line in lines if f'outcome="{outcome}"' in line)
+        wait_for("the count of what was left out", 120, lambda: refused("too_many") >= 900_000, 0.5)
+        assert values("count(flood)")[0] + refused("too_many") == 10**6
+        assert values("huge") == values("count_over_time(ahead[2d]%20offset%20-2d)") == []
+        peak = memory_mib(cluster.pids()[1], "VmHWM")
+        say(f"at most {peak:.0f} MiB")
+        assert peak < 600, peak
 
 
 class Page(http.server.BaseHTTPRequestHandler):
@@ -128,4 +175,4 @@ def prometheus():
 
 
 if __name__ == "__main__":
-    main([own, records, collected, prometheus])
+    main([own, records, hostile, collected, prometheus])

@@ -1,4 +1,4 @@
-"""The systems outside the cluster that jobs write to: real Redis and PostgreSQL, and a receiver of HTTP requests. Each is a context manager."""
+"""The systems outside the cluster that jobs write to: real Redis, PostgreSQL, Prometheus and VictoriaMetrics, and a receiver of HTTP requests. Each is a context manager."""
 import http.server
 import json
 import os
@@ -116,6 +116,33 @@ class Prometheus:
             return {tuple(sorted(r["metric"].items())): float(r["value"][1]) for r in json.load(reply)["data"]["result"]}
 
 
+class VictoriaMetrics:
+    """Takes InfluxDB's line protocol."""
+
+    def __enter__(self):
+        self.port = free_base()
+        self.dir = tempfile.mkdtemp(prefix="weir-victoria-")
+        self.process = subprocess.Popen(["victoria-metrics", f"-storageDataPath={self.dir}", f"-httpListenAddr=127.0.0.1:{self.port}", "-loggerLevel=ERROR"],
+                                        stdin=subprocess.DEVNULL)
+        wait_for("VictoriaMetrics", 30, lambda: port_open(self.port))
+        return self
+
+    def __exit__(self, *_):
+        self.process.kill()
+        self.process.wait()
+        shutil.rmtree(self.dir, ignore_errors=True)
+
+    url = property(lambda self: f"http://127.0.0.1:{self.port}")
+
+    def samples(self, name, label):
+        """{value of the label: [(milliseconds, value)]}"""
+        found = {}
+        with urllib.request.urlopen(f"{self.url}/api/v1/export?match[]={name}", timeout=10) as reply:
+            for series in map(json.loads, reply):
+                found.setdefault(series["metric"][label], []).extend(zip(series["timestamps"], series["values"]))
+        return {key: sorted(samples) for key, samples in found.items()}
+
+
 class Receiver:
     """Keeps what it is sent: (path, headers, body). `refuse` is the status of the answers while it is set."""
 
@@ -165,4 +192,4 @@ def points(text):
     return out
 
 
-__all__ = ["Postgres", "Prometheus", "Receiver", "Redis", "points"]
+__all__ = ["Postgres", "Prometheus", "Receiver", "Redis", "VictoriaMetrics", "points"]

@@ -1,7 +1,7 @@
 """Jobs that write to systems outside the cluster: each row arrives once where the system can tell, over kills of the node that runs the job and of the
 system itself.
 
-  outside_test.py [-k killed|prometheus|waits|refused|file]
+  outside_test.py [-k killed|prometheus|influx|waits|refused|file]
 """
 import json
 import time
@@ -9,7 +9,7 @@ import time
 from harness import WEIR, Cluster, main, run, say, wait_for
 from jobs_test import leader_of, produce, read_all
 from load import create_topic
-from outside_systems import Postgres, Prometheus, Receiver, Redis, points
+from outside_systems import Postgres, Prometheus, Receiver, Redis, VictoriaMetrics, points
 
 SOURCE = """
 CREATE TABLE source (ts BIGINT, service STRING, amount DECIMAL(20, 2), et AS TO_TIMESTAMP_LTZ(ts, 3), WATERMARK FOR et AS et)
@@ -145,6 +145,19 @@ INSERT INTO shop SELECT * FROM totals;""")
         assert counted == {(("service", s),): 30 for s in SERVICES}, counted
 
 
+def influx():
+    """Rows as points of the line protocol in a real VictoriaMetrics."""
+    with Cluster(1) as cluster, VictoriaMetrics() as server:
+        create_topic(cluster, "in", 1, 1)
+        start(cluster, "points", f"""
+CREATE TABLE shop ({COLUMNS}) WITH ('connector' = 'influxdb', 'url' = '{server.url}', 'bucket' = 'b', 'org' = 'o');
+INSERT INTO shop SELECT * FROM totals;""")
+        now = int(time.time()) - 120
+        produce(cluster, "in", [[json.dumps({"ts": (now + i) * 1000, "service": s, "amount": f"{i}.25"}) for i in range(31) for s in SERVICES]])
+        want = {s: [((now + i + 1) * 1000, i + 0.25) for i in range(30)] for s in SERVICES}
+        wait_for("the points", 60, lambda: server.samples("shop_amount", "service") == want, 0.5)
+
+
 def waits():
     """A system that is away holds up the job, which says so."""
     with Cluster(1) as cluster, Receiver() as receiver:
@@ -228,4 +241,4 @@ INSERT INTO lines SELECT * FROM totals;""")
 
 
 if __name__ == "__main__":
-    main([killed, prometheus, waits, refused, file])
+    main([killed, prometheus, influx, waits, refused, file])
