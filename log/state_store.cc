@@ -35,10 +35,11 @@ LogState LogSetImpl::gather_state() {
   s.incarnation = state_.incarnation;
   s.cells = cells_;
   for (const LogPtr& log : listed_logs()) {
-    s.logs.push_back(
-        {log->topic_partition(),
-         log->topic_id(),
-         {log->store().recovery_point(), log->store().log_start_to_store(), log->high_watermark_checkpoint()}});
+    // Above the durable offset, the disk may still hold truncated records, which a restart would take for committed.
+    const Offset high_watermark = std::min(log->high_watermark_checkpoint(), log->durable_offset());
+    s.logs.push_back({log->topic_partition(),
+                      log->topic_id(),
+                      {log->store().recovery_point(), log->store().log_start_to_store(), high_watermark}});
   }
   return s;
 }

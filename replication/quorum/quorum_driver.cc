@@ -213,10 +213,12 @@ void QuorumDriver::persist_cell() {
 /// Nothing waits for this write. The log's own checkpoint may be seconds old after a crash, and a node that does not
 /// know what is committed would let a leader without those records truncate them.
 void QuorumDriver::persist_committed() {
-  if (committed_in_flight_ || storage_failed_ || committed_on_disk_ >= state_->high_watermark()) return;
+  // Above the durable offset, the disk may still hold truncated records, which a restart would take for committed.
+  const Offset committed = std::min(state_->high_watermark(), log_->durable_offset());
+  if (committed_in_flight_ || storage_failed_ || committed_on_disk_ >= committed) return;
   committed_in_flight_ = true;
   std::vector<uint8_t> b(8);
-  store_le(b.data(), committed_on_disk_ = state_->high_watermark());
+  store_le(b.data(), committed_on_disk_ = committed);
   logs_.write_cell(kCommittedCell, b, [this, alive = alive_](Status s) {
     if (!*alive) return;
     committed_in_flight_ = false;
@@ -285,6 +287,7 @@ void QuorumDriver::on_durable(Offset) {
   QuorumEffects out;
   state_->on_durable(out);
   carry_out(out);
+  persist_committed();
 }
 
 void QuorumDriver::on_storage_failed(const Error& error) {
