@@ -188,8 +188,8 @@ SimulationReport Simulation::run() {
     if (!until(kConvergeMax,
                [&] {
                  return ledger_.complete(why) && ledger_.group_caught_up("group", "t0", why) && admin_->settled(why) &&
-                        trimmer_->settled(why) && (!job_ || job_->fed()) && checkers_.converged(why) &&
-                        nemesis_.repaired(why);
+                        trimmer_->settled(why) && (!job_ || job_->fed()) && nemesis_.repaired(why) &&
+                        checkers_.converged(why);
                }) &&
         !world_.failed()) {
       world_.fail(
