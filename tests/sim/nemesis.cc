@@ -189,6 +189,7 @@ void Nemesis::rot(int i) {
   if (!fs.rot(path, at, static_cast<uint8_t>(1 << world_.random().below(8)))) return;
   WEIR_INFO("sim: {} of node {} has rotted at byte {}", path, i + 1, at);
   rotten_ = Rotten{i, tp, segment, path, at, (*file)->data()[at]};
+  rotted_.insert(rotten_->tp);
 }
 
 void Nemesis::hunt(MonoTime until) {

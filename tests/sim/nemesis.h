@@ -3,6 +3,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -34,6 +35,8 @@ class Nemesis {
   void heal();
   /// Whether no file is damaged any more. `why`: which one is.
   bool repaired(std::string& why);
+  /// Whether a file of this partition has rotted at any time.
+  bool has_rotted(const TopicPartition& tp) const { return rotted_.contains(tp); }
   const std::map<std::string, int>& counts() const { return counts_; }
 
  private:
@@ -70,6 +73,7 @@ class Nemesis {
     uint8_t value;
   };
   std::optional<Rotten> rotten_;
+  std::set<TopicPartition> rotted_;
   LeaderEpoch hunted_ = kNoLeaderEpoch;
   std::map<std::string, int> counts_;
 };

@@ -96,6 +96,8 @@ class Simulation {
   void keep_checking();
   /// Runs until `pred` is true, checking it every 50 ms.
   bool until(Duration limit, const std::function<bool()>& pred);
+  /// Whether rot has hit the last in-sync replica of a partition, which then rightly waits for an unclean election.
+  bool waits_for_operator();
 
   const SimulationOptions options_;
   const bool rots_;  // files, which the nodes must notice
@@ -168,6 +170,16 @@ bool Simulation::until(Duration limit, const std::function<bool()>& pred) {
   return false;
 }
 
+bool Simulation::waits_for_operator() {
+  if (!rots_ || !cluster_.up(0)) return false;
+  for (const auto& [name, topic] : cluster_.node(0)->services().quorum.image()->topics)
+    for (size_t p = 0; p < topic->partitions.size(); ++p)
+      if (topic->partitions[p].leader == kNoBroker && topic->partitions[p].isr.empty() &&
+          nemesis_.has_rotted({name, static_cast<PartitionId>(p)}))
+        return true;
+  return false;
+}
+
 SimulationReport Simulation::run() {
   cluster_.start_all();
   keep_checking();
@@ -185,6 +197,7 @@ SimulationReport Simulation::run() {
     for (Producer* p : producers_) p->finish();
     if (job_) job_->finish();
     std::string why = "?";
+    bool blocked = false;
     if (!until(kConvergeMax,
                [&] {
                  return ledger_.complete(why) && ledger_.group_caught_up("group", "t0", why) && admin_->settled(why) &&
@@ -192,11 +205,13 @@ SimulationReport Simulation::run() {
                         checkers_.converged(why);
                }) &&
         !world_.failed()) {
-      world_.fail(
-          fmt::format("not converged {} s after all faults ended: {}", kConvergeMax.count() / 1'000'000'000, why));
+      blocked = waits_for_operator();
+      if (!blocked)
+        world_.fail(
+            fmt::format("not converged {} s after all faults ended: {}", kConvergeMax.count() / 1'000'000'000, why));
     }
-    if (!world_.failed() && job_) job_->check();
-    if (!world_.failed()) checkers_.compare_logs();
+    if (!world_.failed() && !blocked && job_) job_->check();
+    if (!world_.failed() && !blocked) checkers_.compare_logs();
     if (!world_.failed() && ledger_.records_acknowledged() == 0)
       world_.fail("nothing was acknowledged in the whole run");
   }
