@@ -15,7 +15,7 @@ constexpr Duration kNotePlaceEvery = std::chrono::minutes(1);
 constexpr uint64_t kUrgentBytesPerSecond = 64ull << 20;
 constexpr size_t kUrgentMax = 1000;
 
-bool readable(const Segment& s) { return s.sealed && s.size > 0 && s.synced == s.size; }
+bool complete(const Segment& s) { return s.sealed && s.synced == s.size; }
 
 }  // namespace
 
@@ -46,6 +46,8 @@ struct Scrubber::Work {
   std::shared_ptr<OpenFile> file;
   SegmentCheck check;
   uint64_t generation;
+  FilePos end;         // of the bytes that were synced when the check began
+  bool whole;          // they were the whole of a sealed segment
   bool indexes_final;  // when the check began
   bool urgent;
   Buffer buffer = {};
@@ -97,7 +99,7 @@ bool Scrubber::begin_next() {
     const auto log = logs_.find(tp);
     if (log == logs_.end()) continue;
     for (const SegmentPtr& s : log->second->contents().segments) {
-      if (s->base == base && readable(*s) && begin(log->second, s, true)) return true;
+      if (s->base == base && s->size > 0 && complete(*s) && begin(log->second, s, true)) return true;
     }
   }
   if (!place_ || place_->ended()) return false;
@@ -107,7 +109,7 @@ bool Scrubber::begin_next() {
     // A node whose metadata log is damaged ends, to be started again. Each start reads all of it anyway.
     if (log->second->topic_id() == kMetadataTopicId) continue;
     for (const SegmentPtr& s : log->second->contents().segments) {
-      if (s->base >= place_->from && readable(*s) && begin(log->second, s, false)) return true;
+      if (s->base >= place_->from && s->synced > 0 && begin(log->second, s, false)) return true;
     }
   }
   *place_ = {place_->began, {}, 0};
@@ -126,14 +128,16 @@ bool Scrubber::begin(const std::shared_ptr<PartitionLogImpl>& log, const Segment
     return false;
   }
   if (!file) return false;  // out of file descriptors, for example: the next round reads it
-  SegmentCheck::IndexFiles indexes;
-  auto offsets = files.read_named(files.path(segment_file_name(segment->base, ".index")));
-  auto times = files.read_named(files.path(segment_file_name(segment->base, ".timeindex")));
-  indexes.missing = !offsets || !times;
-  if (!indexes.missing) indexes.offsets = std::move(*offsets), indexes.times = std::move(*times);
+  SegmentCheck::IndexFiles indexes{.missing = true};
+  if (complete(*segment)) {
+    auto offsets = files.read_named(files.path(segment_file_name(segment->base, ".index")));
+    auto times = files.read_named(files.path(segment_file_name(segment->base, ".timeindex")));
+    if (offsets && times) indexes = {std::move(*offsets), std::move(*times)};
+  }
   work_ = std::make_shared<Work>(Work{this, log, segment, std::move(*file),
                                       SegmentCheck(*segment, std::move(indexes), log->config().index_interval_bytes),
-                                      log->generation(), segment->indexes_final, urgent, std::move(buffer_)});
+                                      log->generation(), segment->synced, complete(*segment), segment->indexes_final,
+                                      urgent, std::move(buffer_)});
   return true;
 }
 
@@ -141,7 +145,7 @@ void Scrubber::step() {
   if (stopped_ || (!work_ && !begin_next())) return;
   Work& w = *work_;
   const FilePos at = w.check.position();
-  w.wanted = std::min<uint64_t>(std::max(kChunk, w.batch), w.segment->size - at);
+  w.wanted = std::min<uint64_t>(std::max(kChunk, w.batch), w.end - at);
   w.lead = w.file->direct ? at % kBlock : 0;
   const size_t bytes = w.file->direct ? (w.lead + w.wanted + kBlock - 1) / kBlock * kBlock : w.wanted;
   if (w.buffer.size() < bytes) w.buffer = Buffer::allocate(bytes, kBlock);
@@ -180,12 +184,16 @@ void Scrubber::read_done(int32_t result) {
     if (!sound) return found_damage(w.check.position(), sound.error());
     at += batch->size();
   }
-  const uint64_t left = w.segment->size - w.check.position();
-  if (left == 0) return end_segment();
+  const uint64_t left = w.end - w.check.position();
+  if (left == 0) return w.whole ? end_segment() : leave(w.segment->base + 1);
   w.batch = bytes.size() - at >= BatchHeader::kLengthEnd
                 ? BatchHeader::kLengthEnd + load_be<uint32_t>(bytes.data() + at + 8)
                 : 0;
-  if (bytes.size() < w.wanted || w.batch > left || (at == 0 && w.batch == 0))
+  const bool past_end = w.batch > left || (at == 0 && w.batch == 0);
+  // A sync may end in the middle of a batch. The next round reads the rest.
+  if (!w.whole && past_end && bytes.size() == w.wanted && w.batch <= w.segment->size - w.check.position())
+    return leave(w.segment->base + 1);
+  if (bytes.size() < w.wanted || past_end)
     return found_damage(w.check.position(),
                         Error(ErrorCode::corrupt_message, "segment check", "the file ends before its last batch"));
   step_after(bytes.size());

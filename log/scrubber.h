@@ -22,10 +22,10 @@ struct ScrubPlace {
   static ScrubPlace decode(ConstBytes bytes);
 };
 
-/// Reads the sealed segments of a set from the disk, round after round, to find damage before somebody needs the
-/// records. Damaged records are handled like those that a read finds. Index files that are lost or wrong are made anew.
-/// Works in small steps on the set's thread. It reads by position instead of PartitionLog::read(), which relies on the
-/// index and on memory.
+/// Reads the segments of a set from the disk, active ones as far as they are synced, round after round, to find damage
+/// before somebody needs the records. Damaged records are handled like those that a read finds. Index files that are
+/// lost or wrong are made anew. Works in small steps on the set's thread. It reads by position instead of
+/// PartitionLog::read(), which relies on the index and on memory.
 class Scrubber {
  public:
   using Logs = std::map<TopicPartition, std::shared_ptr<PartitionLogImpl>>;

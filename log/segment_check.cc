@@ -17,9 +17,7 @@ SegmentCheck::SegmentCheck(const Segment& segment, IndexFiles files, uint32_t in
       files_(std::move(files)),
       interval_(index_interval_bytes),
       seen_(segment.base),
-      entries_right_(!files_.missing) {
-  CHECK(segment.sealed, "a check of a segment that still grows", segment.base);
-}
+      entries_right_(!files_.missing) {}
 
 Status SegmentCheck::add(BatchHeader batch, std::optional<LeaderEpoch> epoch) {
   TRY(check_stored_batch(batch));
@@ -60,6 +58,7 @@ void SegmentCheck::compare_entries(BatchHeader batch) {
 }
 
 Status SegmentCheck::end() const {
+  CHECK(segment_.sealed, "a segment that still grows has no end to check", segment_.base);
   CHECK(seen_.size == segment_.size, "the check has not read the whole segment", seen_.size, segment_.size);
   const Offset missing = segment_.records_end - seen_.records_end;
   if (missing == 0 || missing > kLeap) return {};

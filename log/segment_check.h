@@ -10,7 +10,7 @@ namespace weir::log {
 /// Offsets may leap farther than a segment reaches (see PartitionLogImpl::roll()). A loss never takes as many.
 inline constexpr Offset kLeap = Offset{1} << 30;
 
-/// Checks a sealed segment batch by batch, and its index files against the batches. Pure.
+/// Checks a segment batch by batch, and the index files of a sealed one against the batches. Pure.
 class SegmentCheck {
  public:
   struct IndexFiles {

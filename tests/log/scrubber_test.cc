@@ -97,7 +97,15 @@ TEST_F(ScrubbedLog, ARotByteIsFoundAlsoWhileMemoryHoldsTheRecords) {
   EXPECT_EQ(s_.set->scrubbed().damaged, 1u);
 }
 
-TEST_F(ScrubbedLog, WhoTakesTheLogLaterHearsOfItsDamage) {
+// On a quiet topic, a segment stays active for days. A truncation also makes a sealed one active again.
+TEST_F(ScrubbedLog, RotInTheActiveSegmentIsFound) {
+  pass(minutes(5));  // until it is synced
+  ASSERT_TRUE(fs().rot(path(".log", s_.log().segments().size() - 1), 100, 4).ok());
+  pass(hours(1));
+  EXPECT_EQ(damages_, 1);
+}
+
+TEST_F(ScrubbedLog, ALaterListenerIsToldOfTheDamage) {
   s_.log().set_listener(nullptr);
   ASSERT_TRUE(fs().rot(path(".log", 2), 700, 4).ok());
   pass(hours(1));
