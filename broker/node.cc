@@ -13,9 +13,13 @@
 #include "broker/log_dir.h"
 #include "broker/net/listener.h"
 #include "broker/net/peer_client.h"
+#include "broker/share/share_sessions.h"
+#include "broker/share/share_state_client.h"
 #include "broker/suspects.h"
 #include "broker/topic_creator.h"
 #include "broker/topic_settings.h"
+#include "broker/txn/txn_coordinator.h"
+#include "broker/txn/txn_participant.h"
 
 namespace weir::broker {
 namespace {
@@ -35,7 +39,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
         waiter_(runtime),
         topics_(runtime),
         memory_(static_cast<size_t>(options_.config.weir_request_memory_bytes), answer_bytes(options_)),
-        groups_(runtime, options_.config),
+        groups_(options_.config),
         storage_(milliseconds(options_.config.broker_session_timeout_ms)),
         storage_timer_([this] { look_at_storage(); }),
         tick_([this] { tick(); }) {
@@ -159,6 +163,9 @@ class NodeImpl final : public Node, public replication::MetadataListener {
     logs_->tick();
     look_at_storage();
     groups_.tick();
+    transactions_.tick();
+    share_states_.tick();
+    share_sessions_.tick();
     for (auto& l : listeners_) l->close_idle(runtime_.now() - milliseconds(options_.config.connections_max_idle_ms));
     memory_.answers.close_stalled(runtime_.now());
     memory_.peer_answers.close_stalled(runtime_.now());
@@ -184,6 +191,11 @@ class NodeImpl final : public Node, public replication::MetadataListener {
   std::unique_ptr<replication::ReplicaManager> replicas_;
   std::unique_ptr<FetchHandler> fetch_;
   GroupCoordinator groups_;
+  TxnCoordinator transactions_;
+  TxnParticipant txn_participant_;
+  ShareCoordinator share_states_;
+  ShareStateClient share_state_client_{runtime_};
+  ShareSessions share_sessions_;
   std::unique_ptr<Services> services_;
   std::unique_ptr<Dispatcher> dispatcher_;
   std::vector<std::unique_ptr<Listener>> listeners_;
@@ -309,16 +321,24 @@ Status NodeImpl::open() {
   fo.sessions.slots = static_cast<size_t>(c.max_incremental_fetch_session_cache_slots);
   fetch_ = std::make_unique<FetchHandler>(runtime_, *replicas_, fo);
   services_ = std::make_unique<Services>(Services{runtime_, options_.config, *logs_, *quorum_, *replicas_, peers_,
-                                                  waiter_, topics_, producer_ids_, groups_, *fetch_, suspects_,
-                                                  dialled_});
+                                                  waiter_, topics_, producer_ids_, groups_, transactions_,
+                                                  txn_participant_, share_states_, share_state_client_, share_sessions_,
+                                                  *fetch_, suspects_, dialled_});
   // Nodes without separate controller listeners can reach each other only through those for clients.
   if (plan_.controllers_apart(options_.voters, c.node_id)) services_->controller_listeners = plan_.controller_names;
   topics_.attach(*services_);
   producer_ids_.attach(*services_);
   groups_.attach(*services_);
+  transactions_.attach(*services_);
+  txn_participant_.attach(*services_);
+  share_states_.attach(*services_);
+  share_state_client_.attach(*services_);
+  share_sessions_.attach(*services_);
   dispatcher_->attach(*services_);
   replicas_->on_leadership([this](replication::Partition& partition, bool leads) {
-    if (partition.tp().topic == kOffsetsTopic) groups_.on_leadership(partition, leads);
+    groups_.on_leadership(partition, leads);
+    transactions_.on_leadership(partition, leads);
+    share_states_.on_leadership(partition, leads);
   });
   return {};
 }

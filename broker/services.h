@@ -16,12 +16,21 @@
 namespace weir::broker {
 
 class GroupCoordinator;
+class TxnCoordinator;
+class TxnParticipant;
+class ShareCoordinator;
+class ShareStateClient;
+class ShareSessions;
 class TopicCreator;
 class ProducerIds;
 class FetchHandler;
 class Suspects;
 class ScanService;
 class EventService;
+
+/// Takes the response to a request.
+template <class Response>
+using Reply = std::function<void(Response)>;
 
 /// Waits until this node's metadata image meets a condition. Lives on shard 0.
 class MetadataWaiter {
@@ -54,6 +63,11 @@ struct Services {
   TopicCreator& topics;
   ProducerIds& producer_ids;
   GroupCoordinator& groups;
+  TxnCoordinator& transactions;
+  TxnParticipant& txn_participant;
+  ShareCoordinator& share_states;
+  ShareStateClient& share_state_client;
+  ShareSessions& share_sessions;
   FetchHandler& fetch;
   Suspects& suspects;
   /// Listeners for which no host is configured: their clients are told the address that they connected to.

@@ -25,12 +25,27 @@ wire::CreateTopicsRequest::CreatableTopic describe(const std::string& name, cons
   auto factor = [&](int32_t wanted) {
     return static_cast<int16_t>(std::max<int64_t>(1, std::min<int64_t>(wanted, registered)));
   };
-  if (name == "__consumer_offsets") {
-    topic.num_partitions = node.config.offsets_topic_num_partitions;
-    topic.replication_factor = factor(node.config.offsets_topic_replication_factor);
+  auto coordinated = [&](int32_t partitions, int32_t replicas, int32_t segment_bytes, std::optional<int32_t> min_isr) {
+    topic.num_partitions = partitions;
+    topic.replication_factor = factor(replicas);
     topic.configs = {{"cleanup.policy", "compact"},
                      {"compression.type", "producer"},
-                     {"segment.bytes", std::to_string(node.config.offsets_topic_segment_bytes)}};
+                     {"segment.bytes", std::to_string(segment_bytes)}};
+    if (!min_isr) return;
+    // A cluster that is smaller than the defaults assume must still be able to write.
+    topic.configs.push_back(
+        {"min.insync.replicas", std::to_string(std::min<int32_t>(*min_isr, topic.replication_factor))});
+    topic.configs.push_back({"unclean.leader.election.enable", "false"});
+  };
+  const config::BrokerConfig& c = node.config;
+  if (name == kOffsetsTopic) {
+    coordinated(c.offsets_topic_num_partitions, c.offsets_topic_replication_factor, c.offsets_topic_segment_bytes, {});
+  } else if (name == kTransactionsTopic) {
+    coordinated(c.transaction_state_log_num_partitions, c.transaction_state_log_replication_factor,
+                c.transaction_state_log_segment_bytes, c.transaction_state_log_min_isr);
+  } else if (name == kShareStateTopic) {
+    coordinated(c.share_coordinator_state_topic_num_partitions, c.share_coordinator_state_topic_replication_factor,
+                c.share_coordinator_state_topic_segment_bytes, c.share_coordinator_state_topic_min_isr);
   } else if (name == "__weir_metrics") {
     topic.num_partitions = 1;
     topic.replication_factor = factor(3);

@@ -2,6 +2,10 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
+#include "broker/share/offset_reset.h"
+
 namespace weir::broker {
 
 using replication::ConfigMap;
@@ -21,6 +25,11 @@ config::Layers layers_of_topic(const MetadataImage& image, const config::BrokerC
   config::Layers layers = layers_of_broker(image, broker, broker.node_id);
   layers.topic = &image.config(ConfigType::topic, topic);
   return layers;
+}
+
+config::Layers layers_of_group(const MetadataImage& image, const config::BrokerConfig& broker,
+                               const std::string& group) {
+  return {.topic = &image.config(ConfigType::group, group), .file = &broker.set};
 }
 
 replication::TopicSettings topic_settings(const MetadataImage& image, const config::BrokerConfig& broker,
@@ -81,14 +90,29 @@ Status check_broker_value(const std::string& name, const std::string& value) {
   return config::validate(*key, value);
 }
 
-Status check_override(ConfigType type, const std::string& /*resource*/, const std::string& name,
+/// The broker's keys group.KIND.min.NAME and group.KIND.max.NAME bound a group's KIND.NAME.
+Status check_group_value(const config::BrokerConfig& broker, const std::string& name, const std::string& value) {
+  const config::KeyInfo* key = config::find_group_key(name);
+  if (!key) return unknown_key("Unknown group config name: ", name, std::nullopt);
+  TRY(config::validate(*key, value));
+  if (name == "share.auto.offset.reset") TRY(OffsetReset::parse(value));
+  for (const bool is_min : {true, false}) {
+    const std::string bound_name = "group." + std::string(name).insert(name.find('.'), is_min ? ".min" : ".max");
+    const config::KeyInfo* bound_key = config::find_broker_key(bound_name);
+    if (!bound_key) continue;
+    const int64_t bound = std::stoll(config::effective_broker_value(*bound_key, {.file = &broker.set}).value);
+    if (is_min ? std::stoll(value) >= bound : std::stoll(value) <= bound) continue;
+    return Error(ErrorCode::invalid_config, "config",
+                 fmt::format("{} must be {} than or equal to {}, which is {}", name, is_min ? "greater" : "less",
+                             bound_name, bound));
+  }
+  return {};
+}
+
+Status check_override(const config::BrokerConfig& broker, ConfigType type, const std::string& name,
                       const std::string& value) {
   if (type == ConfigType::topic) return check_topic_value(name, value);
-  if (type == ConfigType::group) {
-    return Error(
-        ErrorCode::invalid_config, "config",
-        "Groups have no configs of their own yet: they are for groups of the consumer protocol (KIP-848): " + name);
-  }
+  if (type == ConfigType::group) return check_group_value(broker, name, value);
   // Kafka's error for an invalid broker config is INVALID_REQUEST (KAFKA-13609).
   if (Status s = check_broker_value(name, value); !s)
     return Error(ErrorCode::invalid_request, "config", s.error().detail);
@@ -99,8 +123,8 @@ Status check_override(ConfigType type, const std::string& /*resource*/, const st
 
 replication::ConfigRules config_rules(const config::BrokerConfig& broker) {
   replication::ConfigRules rules;
-  rules.validate = [](ConfigType type, const std::string& resource, const ConfigMap& overrides) -> Status {
-    for (const auto& [name, value] : overrides) TRY(check_override(type, resource, name, value));
+  rules.validate = [&broker](ConfigType type, const std::string& /*resource*/, const ConfigMap& overrides) -> Status {
+    for (const auto& [name, value] : overrides) TRY(check_override(broker, type, name, value));
     return {};
   };
   rules.effective_topic = [&broker](const MetadataImage& image, const ConfigMap& overrides) {

@@ -9,6 +9,8 @@ namespace weir::broker {
 /// must outlive them.
 config::Layers layers_of_topic(const replication::MetadataImage& image, const config::BrokerConfig& broker,
                                const std::string& topic);
+config::Layers layers_of_group(const replication::MetadataImage& image, const config::BrokerConfig& broker,
+                               const std::string& group);
 config::Layers layers_of_broker(const replication::MetadataImage& image, const config::BrokerConfig& broker,
                                 BrokerId id);
 

@@ -1,5 +1,7 @@
 #include "log/compaction.h"
 
+#include <algorithm>
+
 #include "base/wire/record_batch.h"
 #include "log/batch.h"
 #include "log/faults.h"
@@ -7,7 +9,12 @@
 namespace weir::log {
 namespace {
 
-bool stays_whole(BatchHeader b) { return b.is_control() || b.is_transactional(); }
+bool marker_stays(BatchHeader b, const CompactionRules& rules) {
+  const std::optional<TxnMarker> marker = read_txn_marker(b);
+  if (!marker) return true;
+  const bool has_batches = rules.in_transaction.erase(b.producer_id()) > 0;
+  return has_batches || !marker->commit || b.base_offset() >= std::min(rules.tombstones_below, rules.known_to);
+}
 
 bool is_last_of_producer(BatchHeader b, const ProducerState& producers) {
   if (!b.has_producer()) return false;
@@ -25,8 +32,18 @@ bool stays(const wire::RecordView& record, const CompactionRules& rules) {
 
 }  // namespace
 
-Result<bool> note_keys(BatchHeader b, KeyOffsets& last) {
-  if (stays_whole(b)) return true;
+AbortedBatches::AbortedBatches(std::span<const AbortedTxnEntry> aborted) {
+  for (const AbortedTxnEntry& e : aborted) first_offsets_[{e.producer_id, e.last_offset}] = e.first_offset;
+}
+
+bool AbortedBatches::contains(BatchHeader b) const {
+  if (!b.is_transactional()) return false;
+  const auto next = first_offsets_.lower_bound({b.producer_id(), b.base_offset()});
+  return next != first_offsets_.end() && next->first.first == b.producer_id() && next->second <= b.base_offset();
+}
+
+Result<bool> note_keys(BatchHeader b, const AbortedBatches& aborted, KeyOffsets& last) {
+  if (b.is_control() || aborted.contains(b)) return true;
   TRY_ASSIGN(const auto view, wire::RecordBatchView::parse(b.bytes()));
   TRY_ASSIGN(auto records, wire::RecordIterator::open(view));
   while (auto record = records.next()) {
@@ -37,7 +54,9 @@ Result<bool> note_keys(BatchHeader b, KeyOffsets& last) {
 }
 
 Result<std::optional<Buffer>> compact_batch(BatchHeader b, const CompactionRules& rules, bool ends_segment) {
-  if (stays_whole(b)) return std::optional<Buffer>();
+  if (b.is_control()) return marker_stays(b, rules) || ends_segment ? std::nullopt : std::optional(Buffer());
+  if (b.is_transactional()) rules.in_transaction.insert(b.producer_id());
+  const bool aborted = rules.aborted.contains(b);
   TRY_ASSIGN(const auto view, wire::RecordBatchView::parse(b.bytes()));
   TRY_ASSIGN(auto records, wire::RecordIterator::open(view));
   wire::RecordBatchBuilder::Options options;
@@ -47,10 +66,11 @@ Result<std::optional<Buffer>> compact_batch(BatchHeader b, const CompactionRules
   options.producer_id = b.producer_id();
   options.producer_epoch = b.producer_epoch();
   options.base_sequence = b.base_sequence();
+  options.transactional = b.is_transactional();
   if (b.log_append_time()) options.log_append_time = b.max_timestamp();
   wire::RecordBatchBuilder left(options);
   while (auto record = records.next()) {
-    if (stays(*record, rules))
+    if (!aborted && stays(*record, rules))
       left.append_at(record->offset, record->timestamp, record->key, record->value, record->headers());
   }
   TRY(records.status());

@@ -96,6 +96,8 @@ struct Compactor::Pass : io::Completion {
   KeyOffsets last{kKeyBytes};
   Offset known_to = kNoOffset;  // not known yet: still reading keys
   Offset tombstones_below = 0;
+  AbortedBatches aborted;
+  std::set<ProducerId> in_transaction;
   uint64_t bytes_before = 0, bytes_after = 0;
 
   // the segments that are being rewritten as one
@@ -173,6 +175,7 @@ void Compactor::begin(std::shared_ptr<PartitionLogImpl> log, const Cleanable& pa
   pass_->compactor = this;
   pass_->generation = log->generation();
   pass_->tombstones_below = history_of(*log).tombstones_below(runtime_.wall_now(), log->config().delete_retention_ms);
+  pass_->aborted = AbortedBatches(log->contents().aborted);
   pass_->cursor = part.from;
   pass_->end = part.end;
   pass_->log = std::move(log);
@@ -210,7 +213,7 @@ void Compactor::map_keys(const ReadResult& read) {
     for (size_t at = 0; at < chunk.size();) {
       const BatchHeader b(chunk.data() + at);
       at += b.size();
-      auto room = note_keys(b, p.last);
+      auto room = note_keys(b, p.aborted, p.last);
       if (!room) return give_up(room.error());
       if (*room) continue;
       p.known_to = b.base_offset();
@@ -250,7 +253,7 @@ void Compactor::next_segment() {
 
 void Compactor::rewrite(const ReadResult& read) {
   Pass& p = *pass_;
-  const CompactionRules rules{p.last, p.known_to, p.tombstones_below, p.log->producers()};
+  const CompactionRules rules{p.last, p.known_to, p.tombstones_below, p.log->producers(), p.aborted, p.in_transaction};
   for (const Buffer& chunk : read.batches) {
     for (size_t at = 0; at < chunk.size();) {
       const BatchHeader b(chunk.data() + at);
@@ -288,6 +291,7 @@ void Compactor::written(int32_t result) {
   fresh.written = fresh.synced = fresh.size;
   fresh.end = p.old.back()->end;
   fresh.records_end = p.old.back()->records_end;
+  fresh.txns_on_disk = p.old.front()->txns_on_disk;  // it keeps that file
   fresh.created = p.old.front()->created;
   fresh.last_append = p.old.back()->last_append;
   p.log->store().replace(p.old, p.fresh, p.path, [this, pass = std::weak_ptr<Pass>(pass_)](bool replaced) {

@@ -19,6 +19,7 @@ std::vector<AbortedTxn> LogContents::aborted_txns(Offset from, Offset up_to) con
                                     [&](const AbortedTxnEntry& e) { return e.last_offset < from; });
   for (; first != aborted.end(); ++first) {
     if (first->first_offset < up_to) out.push_back({first->producer_id, first->first_offset});
+    if (first->last_stable_offset >= up_to) break;  // all later transactions began above that offset
   }
   std::sort(out.begin(), out.end(),
             [](const AbortedTxn& a, const AbortedTxn& b) { return a.first_offset < b.first_offset; });

@@ -77,6 +77,15 @@ struct AbortedTxn {
   ProducerId producer_id = kNoProducerId;
   Offset first_offset = 0;
 };
+/// What a log knows about a producer (KIP-664).
+struct ProducerInfo {
+  ProducerId id = kNoProducerId;
+  ProducerEpoch epoch = -1;
+  int32_t last_sequence = -1;
+  WallMillis last_timestamp = -1;
+  int32_t coordinator_epoch = -1;
+  std::optional<Offset> txn_first_offset;  // of its open transaction
+};
 struct SegmentInfo {
   Offset base_offset = 0;
   uint64_t bytes = 0;
@@ -94,9 +103,10 @@ class PartitionLog {
   // --- writing
   /// Appends one or more produced batches. Validates them (magic, CRC, size, offset sequence, timestamps, codec),
   /// checks the producer's sequence, and sets offsets and `epoch` in place. Keeps the bytes without copying, so nobody
-  /// else may write to them. `origin` client: checks idempotence and refuses control batches; coordinator, raft:
-  /// trusted. Errors: corrupt_message, invalid_record, message_too_large, record_list_too_large, invalid_timestamp,
-  /// invalid_txn_state, unsupported_for_message_format, unsupported_compression_type, out_of_order_sequence_number,
+  /// else may write to them. `origin` client: checks idempotence and refuses control batches (the caller verifies that
+  /// a transactional batch belongs to a transaction); coordinator, raft: trusted. Errors: corrupt_message,
+  /// invalid_record, message_too_large, record_list_too_large, invalid_timestamp, invalid_txn_state,
+  /// unsupported_for_message_format, unsupported_compression_type, out_of_order_sequence_number,
   /// invalid_producer_epoch, transaction_coordinator_fenced, kafka_storage_error, no_space.
   enum class Origin { client, coordinator, raft };
   virtual Result<AppendInfo> append_as_leader(Buffer batches, LeaderEpoch epoch, Origin origin = Origin::client) = 0;
@@ -146,6 +156,9 @@ class PartitionLog {
   virtual std::optional<Offset> first_unstable_offset() const = 0;
   /// Aborted transactions that overlap [from, up_to), sorted by first offset.
   virtual std::vector<AbortedTxn> aborted_txns(Offset from, Offset up_to) const = 0;
+  virtual std::optional<ProducerInfo> producer(ProducerId id) const = 0;
+  /// All producers that have not expired, sorted by id.
+  virtual std::vector<ProducerInfo> active_producers() const = 0;
   /// The high watermark. After a start it is the one of the last checkpoint (format.md §8) until set_high_watermark()
   /// raises it.
   virtual Offset high_watermark_checkpoint() const = 0;

@@ -46,6 +46,8 @@ class PartitionLogImpl final : public PartitionLog,
   Offset log_end_offset() const override { return contents_.end(); }
   Offset durable_offset() const override { return durable_; }
   std::optional<Offset> first_unstable_offset() const override { return contents_.producers.first_unstable_offset(); }
+  std::optional<ProducerInfo> producer(ProducerId id) const override { return contents_.producers.describe(id); }
+  std::vector<ProducerInfo> active_producers() const override { return contents_.producers.describe_all(); }
   std::vector<AbortedTxn> aborted_txns(Offset from, Offset up_to) const override {
     return contents_.aborted_txns(from, up_to);
   }
@@ -84,8 +86,6 @@ class PartitionLogImpl final : public PartitionLog,
   bool damaged() const { return damaged_; }
   uint64_t tail_bytes() const { return contents_.tail.bytes(); }
   const ProducerState& producers() const { return contents_.producers; }
-  /// Call before the first append, once there is a transaction coordinator to end the transactions that batches begin.
-  void track_transactions() { contents_.producers.track_transactions(); }
   const EpochCache& epochs() const { return contents_.epochs; }
   void check_invariants() const;
   /// Whether the create entry is durable, so that a state may list the log.

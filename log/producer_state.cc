@@ -10,42 +10,24 @@ namespace {
 
 bool follows(int32_t last, int32_t next) { return next == int64_t{last} + 1 || (last == INT32_MAX && next == 0); }
 
-/// A zigzag varint at *p; false when it does not end before `end`.
-bool take_varint(const uint8_t*& p, const uint8_t* end, int64_t& out) {
-  uint64_t v = 0;
-  for (int shift = 0; shift < 64 && p < end; shift += 7) {
-    uint8_t b = *p++;
-    v |= uint64_t{b & 0x7fu} << shift;
-    if (b < 0x80) {
-      out = static_cast<int64_t>(v >> 1) ^ -static_cast<int64_t>(v & 1);
-      return true;
-    }
-  }
-  return false;
-}
-
 }  // namespace
-
-std::optional<TxnMarker> read_txn_marker(BatchHeader batch) {
-  // Control batches are never compressed. Record: length, attributes, timestamp delta, offset delta, key (version i16,
-  // type i16), value (version i16, coordinator epoch i32).
-  const uint8_t* p = batch.data() + BatchHeader::kSize;
-  const uint8_t* end = batch.data() + batch.size();
-  int64_t skip = 0, key_size = 0, value_size = 0;
-  if (!take_varint(p, end, skip) || p >= end) return std::nullopt;
-  ++p;
-  if (!take_varint(p, end, skip) || !take_varint(p, end, skip) || !take_varint(p, end, key_size)) return std::nullopt;
-  if (key_size < 4 || end - p < key_size) return std::nullopt;
-  int16_t type = load_be<int16_t>(p + 2);
-  p += key_size;
-  if (!take_varint(p, end, value_size) || value_size < 6 || end - p < value_size) return std::nullopt;
-  if (type != 0 && type != 1) return std::nullopt;
-  return TxnMarker{type == 1, load_be<int32_t>(p + 2)};
-}
 
 const ProducerState::Entry* ProducerState::find(ProducerId id) const {
   auto it = producers_.find(id);
   return it == producers_.end() ? nullptr : &it->second;
+}
+
+std::optional<ProducerInfo> ProducerState::describe(ProducerId id) const {
+  const Entry* e = find(id);
+  if (e == nullptr) return std::nullopt;
+  return ProducerInfo{id, e->epoch, e->last_sequence(), e->last_timestamp, e->coordinator_epoch, e->txn_first_offset};
+}
+
+std::vector<ProducerInfo> ProducerState::describe_all() const {
+  std::vector<ProducerInfo> out;
+  for (const auto& [id, entry] : producers_) out.push_back(*describe(id));
+  std::ranges::sort(out, {}, &ProducerInfo::id);
+  return out;
 }
 
 Status ProducerState::check_sequence(const Entry* entry, BatchHeader batch) const {
@@ -126,7 +108,7 @@ std::optional<AbortedTxnEntry> ProducerState::update(BatchHeader batch, WallMill
   entry.batches.push_back(
       {batch.base_sequence(), batch.last_sequence(), batch.base_offset(), batch.last_offset(), batch.max_timestamp()});
   entry.last_timestamp = now;
-  if (transactions_ && batch.is_transactional() && !entry.txn_first_offset) {
+  if (batch.is_transactional() && !entry.txn_first_offset) {
     entry.txn_first_offset = batch.base_offset();
     open_txns_[batch.base_offset()] = batch.producer_id();
   }
@@ -140,6 +122,9 @@ Status ProducerState::fence(BatchHeader fence, Offset log_end, WallMillis now) {
                  "epoch " + std::to_string(fence.producer_epoch()) + " below " + std::to_string(known->epoch));
   }
   if (known != nullptr && known->epoch == fence.producer_epoch()) return {};  // a retry
+  // The transaction's marker would have too low an epoch, and could never end it.
+  if (known != nullptr && known->txn_first_offset)
+    return Error(ErrorCode::invalid_txn_state, "producer state", "a fence inside a transaction");
   Entry& entry = producers_[fence.producer_id()];
   entry.epoch = fence.producer_epoch();
   entry.last_timestamp = now;
@@ -168,7 +153,6 @@ void ProducerState::expire(WallMillis now, int64_t expiration_ms) {
 void ProducerState::clear() {
   ProducerState empty;
   empty.high_watermark_ = high_watermark_;
-  empty.transactions_ = transactions_;
   *this = std::move(empty);
 }
 
@@ -224,7 +208,7 @@ std::vector<uint8_t> ProducerState::encode(Offset offset, size_t bytes_max) cons
   return out;
 }
 
-Result<ProducerState> ProducerState::decode(ConstBytes bytes, Offset expected_offset, bool transactions) {
+Result<ProducerState> ProducerState::decode(ConstBytes bytes, Offset expected_offset) {
   const Error bad(ErrorCode::malformed, "producer snapshot");
   if (bytes.size() < 36 || load_le<uint64_t>(bytes.data() + bytes.size() - 8) != xxh3(bytes.first(bytes.size() - 8)))
     return bad;
@@ -233,19 +217,18 @@ Result<ProducerState> ProducerState::decode(ConstBytes bytes, Offset expected_of
   uint32_t count = r.take<uint32_t>();
   if (r.take<Offset>() != expected_offset) return bad;
   ProducerState state;
-  state.transactions_ = transactions;
   state.last_offset_seen_ = r.take<Offset>();
   for (uint32_t n = r.take<uint32_t>(); n > 0 && !r.bad; --n) {
     Offset first = r.take<Offset>();
     Offset marker = r.take<Offset>();
-    if (transactions) state.ended_txns_[first] = marker;
+    state.ended_txns_[first] = marker;
   }
   for (; count > 0 && !r.bad; --count) {
     ProducerId id = r.take<ProducerId>();
     Entry& e = state.producers_[id];
     e.epoch = r.take<ProducerEpoch>(), e.coordinator_epoch = r.take<int32_t>(), e.last_timestamp = r.take<WallMillis>();
     Offset txn = r.take<Offset>();
-    if (txn >= 0 && transactions) e.txn_first_offset = txn, state.open_txns_[txn] = id;
+    if (txn >= 0) e.txn_first_offset = txn, state.open_txns_[txn] = id;
     uint8_t batches = r.take<uint8_t>();
     if (batches > kBatchesKept) return bad;
     for (; batches > 0 && !r.bad; --batches) {
@@ -265,8 +248,6 @@ void ProducerState::check_invariants() const {
     CHECK(e != nullptr, "an open transaction of an unknown producer", id);
     CHECK(e->txn_first_offset == first, "open transactions disagree", id, first);
   }
-  CHECK(transactions_ || (open_txns_.empty() && ended_txns_.empty()), "transactions where none are tracked",
-        open_txns_.size());
   for (const auto& [id, e] : producers_) {
     CHECK(e.batches.size() <= kBatchesKept, "too many batches kept", id, e.batches.size());
     for (size_t i = 1; i < e.batches.size(); ++i)

@@ -6,6 +6,7 @@
 
 #include "log/batch.h"
 #include "log/partition_log.h"
+#include "log/txn_marker.h"
 
 namespace weir::log {
 
@@ -17,17 +18,9 @@ struct AbortedTxnEntry {
   Offset last_stable_offset = 0;  // when the marker was written
 };
 
-/// The end of a transaction: the key of a control record (KIP-98).
-struct TxnMarker {
-  bool commit = false;
-  int32_t coordinator_epoch = 0;
-};
-/// The transaction marker in a control batch, if it has one.
-std::optional<TxnMarker> read_txn_marker(BatchHeader batch);
-
-/// State of the idempotent producers of one partition: the last 5 batches of each (KIP-98, KIP-360) and, after
-/// track_transactions(), open transactions. Follows the rules of Kafka 4's ProducerAppendInfo. Pure. Grows with the
-/// number of producers and shrinks by expiry.
+/// State of the idempotent producers of one partition: the last 5 batches of each (KIP-98, KIP-360) and their open
+/// transactions. Follows the rules of Kafka 4's ProducerAppendInfo. Pure. Grows with the number of producers and
+/// shrinks by expiry.
 class ProducerState {
  public:
   static constexpr size_t kBatchesKept = 5;
@@ -44,11 +37,6 @@ class ProducerState {
     std::vector<Batch> batches;  // oldest first
     int32_t last_sequence() const { return batches.empty() ? -1 : batches.back().last_sequence; }
   };
-
-  /// From now on transactional batches open transactions and markers end them. Until then they count as plain batches:
-  /// without a coordinator to end it, an open transaction would hold back the last stable offset forever.
-  void track_transactions() { transactions_ = true; }
-  bool tracks_transactions() const { return transactions_; }
 
   /// Checks whether the batch may be appended next. Returns the base offset of the original if it is a retry. Errors:
   /// invalid_producer_epoch, out_of_order_sequence_number, invalid_txn_state, transaction_coordinator_fenced. Sequences
@@ -72,12 +60,13 @@ class ProducerState {
   Offset last_offset_seen() const { return last_offset_seen_; }
   size_t size() const { return producers_.size(); }
   const Entry* find(ProducerId id) const;
+  std::optional<ProducerInfo> describe(ProducerId id) const;
+  std::vector<ProducerInfo> describe_all() const;
 
   /// Snapshot of the state before `offset` (format.md §7), without later batches. If there are more producers than fit
   /// in `bytes_max`, it has those that wrote last.
   std::vector<uint8_t> encode(Offset offset, size_t bytes_max = SIZE_MAX) const;
-  /// `transactions`: whether the new state tracks transactions; if so, it restores those in the snapshot.
-  static Result<ProducerState> decode(ConstBytes bytes, Offset expected_offset, bool transactions);
+  static Result<ProducerState> decode(ConstBytes bytes, Offset expected_offset);
   void check_invariants() const;
 
  private:
@@ -89,7 +78,6 @@ class ProducerState {
   std::map<Offset, Offset> ended_txns_;     // first offset -> marker's, until the high watermark passes the marker
   Offset high_watermark_ = 0;
   Offset last_offset_seen_ = -1;
-  bool transactions_ = false;
 };
 
 }  // namespace weir::log

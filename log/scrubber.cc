@@ -180,7 +180,8 @@ void Scrubber::read_done(int32_t result) {
   while (at < bytes.size()) {
     const auto batch = frame_batch(bytes, at);
     if (batch.code() == ErrorCode::truncated) break;
-    const Status sound = batch ? w.check.add(*batch, w.log->epoch_of(batch->base_offset())) : Status(batch.error());
+    Status sound = batch ? w.check.add(*batch, w.log->epoch_of(batch->base_offset())) : Status(batch.error());
+    if (sound) sound = w.check.check_transaction(*batch, w.log->contents().aborted, w.log->log_start_offset());
     if (!sound) return found_damage(w.check.position(), sound.error());
     at += batch->size();
   }

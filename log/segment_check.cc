@@ -4,6 +4,7 @@
 
 #include "base/util/check.h"
 #include "log/log_config.h"
+#include "log/txn_marker.h"
 
 namespace weir::log {
 namespace {
@@ -55,6 +56,28 @@ void SegmentCheck::compare_entries(BatchHeader batch) {
       times_at_ += TimeIndex::kEntrySize;
     }
   }
+}
+
+Status SegmentCheck::check_transaction(BatchHeader b, std::span<const AbortedTxnEntry> aborted, Offset log_start) {
+  if (!b.is_transactional()) return {};
+  const Offset offset = b.base_offset();
+  Transactions& seen = producers_[b.producer_id()];
+  if (!b.is_control()) {
+    if (seen.first_batch == kNoOffset) seen.first_batch = offset;
+    return {};
+  }
+  const auto [last_marker, first_batch] = std::exchange(seen, {offset});
+  const std::optional<TxnMarker> marker = read_txn_marker(b);
+  if (!marker || offset < log_start) return {};
+  const auto entry = std::ranges::lower_bound(aborted, offset, {}, &AbortedTxnEntry::last_offset);
+  const bool right = entry == aborted.end() || entry->last_offset != offset
+                         ? marker->commit || first_batch < log_start
+                         : !marker->commit && entry->producer_id == b.producer_id() &&
+                               entry->first_offset > last_marker &&
+                               (first_batch < log_start || entry->first_offset <= first_batch);
+  if (right) return {};
+  return Error(ErrorCode::corrupt_message, "segment check",
+               "`.txnindex` is missing or wrong for the transaction that ends at offset " + std::to_string(offset));
 }
 
 Status SegmentCheck::end() const {

@@ -1,8 +1,11 @@
 #pragma once
+#include <map>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "log/batch.h"
+#include "log/producer_state.h"
 #include "log/segment.h"
 
 namespace weir::log {
@@ -23,6 +26,9 @@ class SegmentCheck {
   /// The next batch of the file. `epoch`: the leader epoch at its offset, if the log knows it. Errors: corrupt_message
   /// if its CRC or epoch is wrong, or if its offsets do not continue the segment.
   Status add(BatchHeader batch, std::optional<LeaderEpoch> epoch);
+  /// Call it after add(). `aborted`: the log's list, which comes from `.txnindex` files without a checksum, and has
+  /// nothing below `log_start`. Errors: corrupt_message if the list contradicts the batches.
+  Status check_transaction(BatchHeader batch, std::span<const AbortedTxnEntry> aborted, Offset log_start);
   /// After the last batch. Errors: corrupt_message if the segment should end elsewhere.
   Status end() const;
   FilePos position() const { return seen_.size; }
@@ -43,6 +49,10 @@ class SegmentCheck {
   FilePos last_entry_ = 0;
   size_t largest_batch_ = 0;
   bool entries_right_;
+  struct Transactions {
+    Offset last_marker = kNoOffset, first_batch = kNoOffset;  // the first after that marker
+  };
+  std::map<ProducerId, Transactions> producers_;
 };
 
 }  // namespace weir::log

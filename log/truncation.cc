@@ -101,7 +101,7 @@ Result<Offset> PartitionLogImpl::cut_memory(Offset to) {
 
 void PartitionLogImpl::restart_memory(Offset to, ConstBytes producers) {
   // Records below our own log start were committed, so what they say about producers still holds.
-  auto given = ProducerState::decode(producers, to, contents_.producers.tracks_transactions());
+  auto given = ProducerState::decode(producers, to);
   const ProducerState nothing;
   const ProducerState& known = given ? *given : to <= contents_.start ? contents_.producers : nothing;
   const size_t room = std::min<uint64_t>(kProducersGivenMax, host_.append_bytes_max());
@@ -211,8 +211,7 @@ std::optional<Offset> PartitionLogImpl::load_snapshot(Offset end) {
     CHECK(at <= end, "a snapshot above the log end", at, end);
     auto bytes = in_memory ? Result<std::vector<uint8_t>>(*(*unsaved)->producers)
                            : files_.read_named(files_.path(segment_file_name(at, ".snapshot")));
-    auto state = bytes ? ProducerState::decode(*bytes, at, contents_.producers.tracks_transactions())
-                       : Result<ProducerState>(bytes.error());
+    auto state = bytes ? ProducerState::decode(*bytes, at) : Result<ProducerState>(bytes.error());
     if (state) {
       contents_.producers = std::move(*state);
       contents_.producers.on_high_watermark(contents_.high_watermark);

@@ -22,11 +22,7 @@ Status check_header(BatchHeader b, const LogConfig& config, Origin origin) {
     return Error(ErrorCode::message_too_large, "validator",
                  std::to_string(b.size()) + " bytes, max.message.bytes is " + std::to_string(config.max_message_bytes));
   }
-  // Kafka UnifiedLog.analyzeAndValidateProducerState. There is no transaction coordinator yet, so no transaction is
-  // ever ongoing, and nothing could end one that a batch had begun.
-  if (b.is_transactional()) {
-    return Error(ErrorCode::invalid_txn_state, "validator", "the batch is not part of an ongoing transaction");
-  }
+  if (b.is_transactional() && !b.has_producer()) return invalid("a transactional batch without a producer id");
   if (b.is_control()) return invalid("clients may not write control records");
   if (b.has_producer() && b.base_sequence() < 0) return invalid("an idempotent batch without a sequence");
   if (b.has_producer() && b.producer_epoch() < 0) return invalid("an idempotent batch without a producer epoch");

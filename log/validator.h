@@ -8,7 +8,7 @@ namespace weir::log {
 
 /// Checks produced batches as Kafka's LogValidator does, before offsets are assigned: framing, magic, CRC, size, record
 /// count, the structure of every record, timestamps (KIP-937), keys for compacted topics. Clients may not send
-/// transactional or control batches. Updates headers in place: the append time with LogAppendTime, else a wrong max
+/// control batches. Updates headers in place: the append time with LogAppendTime, else a wrong max
 /// timestamp. Otherwise pure. The records in batches from Raft and the coordinators are not checked. Errors: see
 /// PartitionLog::append_as_leader.
 Status validate_produced(Bytes batches, const LogConfig& config, PartitionLog::Origin origin, WallMillis now);

@@ -13,8 +13,20 @@ namespace weir::replication {
 /// back-off on use. Requests on a lane are answered in order, so long polls and quick calls use different lanes.
 /// `quorum` carries votes; `quorum_fetch` the long poll of the metadata log, which must not hold a vote back. Transport
 /// is used on shard 0's thread and implemented by broker/net/peer_client.
-enum class Lane : uint8_t { quorum, controller, fetch, probe, quorum_fetch, read, append, view, scan };
-inline constexpr int kLaneCount = 9;
+enum class Lane : uint8_t {
+  quorum,
+  controller,
+  fetch,
+  probe,
+  quorum_fetch,
+  read,
+  append,
+  view,
+  scan,
+  txn_verify,
+  txn_markers,
+  share_state
+};
 
 class Transport {
  public:

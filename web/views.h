@@ -310,12 +310,15 @@ struct GroupView {
   std::optional<int64_t> lag_ms;  // max over partitions
   std::vector<GroupMemberView> members;
   std::vector<GroupOffsetView> offsets;
+  std::string rebalance_reason;  // of the last one; empty if it was before the coordinator took over
+  std::optional<WallMillis> rebalance_ms;
 
   template <class V>
   void fields(V& v) const {
     v.field("group_id", group_id).field("type", type).field("state", state).field("protocol", protocol);
     v.field("coordinator", coordinator).field("generation", generation).field("lag", lag).field("lag_ms", lag_ms);
     v.field("members", members).field("offsets", offsets);
+    v.field("rebalance_reason", rebalance_reason).field("rebalance_ms", rebalance_ms);
   }
 };
 

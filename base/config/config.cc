@@ -185,6 +185,22 @@ std::span<const KeyInfo> topic_keys() {
   return keys;
 }
 
+std::span<const KeyInfo> group_keys() {
+  static const std::vector<KeyInfo> keys = {
+#define GROUP(identifier, type, default_text, synonym, check, doc) \
+  {dotted(#identifier), ValueType::type, default_text, UpdateMode::cluster_wide, synonym, check, doc},
+#include "base/config/keys.def"
+  };
+  return keys;
+}
+
+const KeyInfo* find_group_key(std::string_view name) {
+  for (const KeyInfo& key : group_keys()) {
+    if (key.name == name) return &key;
+  }
+  return nullptr;
+}
+
 const KeyInfo* find_broker_key(std::string_view name) {
   for (const KeyInfo& key : broker_keys()) {
     if (key.name == name) return &key;
@@ -370,6 +386,14 @@ TopicConfig make_topic_config(const Layers& layers) {
   TopicConfig config;
 #define TOPIC(identifier, ...) \
   assign(config.identifier, effective_topic_value(*find_topic_key(dotted(#identifier)), layers).value);
+#include "base/config/keys.def"
+  return config;
+}
+
+GroupConfig make_group_config(const Layers& layers) {
+  GroupConfig config;
+  const KeyInfo* key = group_keys().data();
+#define GROUP(identifier, ...) assign(config.identifier, effective_topic_value(*key++, layers).value);
 #include "base/config/keys.def"
   return config;
 }

@@ -30,7 +30,8 @@ enum class Source : int8_t {
   dynamic_broker = 2,
   dynamic_default_broker = 3,
   static_broker = 4,
-  default_config = 5
+  default_config = 5,
+  group = 8
 };
 
 struct Check {
@@ -66,6 +67,8 @@ struct KeyInfo {
 };
 std::span<const KeyInfo> broker_keys();
 std::span<const KeyInfo> topic_keys();
+std::span<const KeyInfo> group_keys();
+const KeyInfo* find_group_key(std::string_view name);
 const KeyInfo* find_broker_key(std::string_view name);
 const KeyInfo* find_topic_key(std::string_view name);
 
@@ -86,6 +89,10 @@ struct TopicConfig {
 #define TOPIC(identifier, type, ...) type identifier{};
 #include "base/config/keys.def"
 };
+struct GroupConfig {
+#define GROUP(identifier, type, ...) type identifier{};
+#include "base/config/keys.def"
+};
 
 /// Parses a Java properties file: comments, '=', ':' or whitespace as separator, escapes, continued lines. The last
 /// value of a key wins.
@@ -101,7 +108,7 @@ struct Effective {
   Source source = Source::default_config;
 };
 struct Layers {
-  const Values* topic = nullptr;            // explicit topic configs
+  const Values* topic = nullptr;            // explicit configs of the topic or group
   const Values* dynamic_broker = nullptr;   // of this node
   const Values* dynamic_default = nullptr;  // of all brokers
   const Values* file = nullptr;             // server.properties
@@ -109,6 +116,7 @@ struct Layers {
 Effective effective_topic_value(const KeyInfo& key, const Layers& layers);
 Effective effective_broker_value(const KeyInfo& key, const Layers& layers);
 TopicConfig make_topic_config(const Layers& layers);
+GroupConfig make_group_config(const Layers& layers);
 
 /// A synonym in DescribeConfigs. The functions below list a key's synonyms, most specific first.
 struct Synonym {

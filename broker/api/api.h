@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/wire/frame.h"
+#include "broker/internal_topics.h"
 #include "broker/net/connection.h"
 #include "broker/services.h"
 
@@ -20,9 +21,6 @@ struct ApiRequest {
   const replication::MetadataImage& image() const { return node.image(); }
 };
 
-template <class Response>
-using Reply = std::function<void(Response)>;
-
 /// Declares a handler. It calls `reply` exactly once, immediately or later; dispatch.cc drops the response to a Produce
 /// request with acks=0.
 #define WEIR_API(Name, snake) \
@@ -32,14 +30,13 @@ using Reply = std::function<void(Response)>;
 ErrorCode wire_error(ErrorCode code);
 inline int16_t wire_code(ErrorCode code) { return static_cast<int16_t>(wire_error(code)); }
 
-/// The error for requests that need transactions, which are not supported yet. It is not an authorization error, which
-/// would send people looking for an ACL.
-inline constexpr ErrorCode kTransactionsRefused = ErrorCode::unsupported_version;
-
 /// How long a client's request waits for the controller.
 inline constexpr Duration kControllerTimeout{30'000'000'000};
 
-bool is_internal_topic(const std::string& name);
+/// Runs `serve` once this node's metadata has the coordinators' topic, or after a short wait. The node that created the
+/// topic may name this one as coordinator a moment earlier, and a client that gets NOT_COORDINATOR waits for seconds
+/// before it retries (librdkafka: 3 s).
+void with_topic(const ApiRequest& request, const char* topic, std::function<void()> serve);
 
 /// The host and port under which a client should reach a broker, given the listener that the client connected to;
 /// nullopt if the broker is unknown, fenced or without listeners.

@@ -53,6 +53,12 @@ WEIR_API(CreatePartitions, create_partitions) { forward(request, std::move(body)
 WEIR_API(IncrementalAlterConfigs, incremental_alter_configs) { forward(request, std::move(body), std::move(reply)); }
 WEIR_API(AlterConfigs, alter_configs) { forward(request, std::move(body), std::move(reply)); }
 WEIR_API(ElectLeaders, elect_leaders) { forward(request, std::move(body), std::move(reply)); }
+WEIR_API(AlterPartitionReassignments, alter_partition_reassignments) {
+  forward(request, std::move(body), std::move(reply));
+}
+WEIR_API(ListPartitionReassignments, list_partition_reassignments) {
+  forward(request, std::move(body), std::move(reply));
+}
 WEIR_API(UpdateFeatures, update_features) { forward(request, std::move(body), std::move(reply)); }
 WEIR_API(UnregisterBroker, unregister_broker) { forward(request, std::move(body), std::move(reply)); }
 WEIR_API(DescribeQuorum, describe_quorum) { forward(request, std::move(body), std::move(reply)); }

@@ -39,7 +39,48 @@ bool asked_for(const Resource& resource, const std::string& name) {
          resource.configuration_keys->end();
 }
 
+std::vector<Response::DescribeConfigsResourceResult> describe_group(const config::Layers& layers,
+                                                                    const Resource& resource,
+                                                                    const wire::DescribeConfigsRequest& body) {
+  auto as_group = [](config::Source& source) {
+    source = source == config::Source::topic ? config::Source::group : source;
+  };
+  std::vector<Response::DescribeConfigsResourceResult> configs;
+  for (const config::KeyInfo& key : config::group_keys()) {
+    if (!asked_for(resource, key.name)) continue;
+    config::Effective value = config::effective_topic_value(key, layers);
+    std::vector<config::Synonym> synonyms = config::synonyms_of_topic_key(key, layers);
+    as_group(value.source);
+    for (config::Synonym& synonym : synonyms) as_group(synonym.source);
+    configs.push_back(describe(key, value, std::move(synonyms), false, body));
+  }
+  return configs;
+}
+
 }  // namespace
+
+/// KIP-1142. Version 0 lists only the subscriptions to client metrics, of which there are none.
+WEIR_API(ListConfigResources, list_config_resources) {
+  using replication::ConfigType;
+  constexpr int8_t kBrokerLogger = 8, kClientMetrics = 16;
+  wire::ListConfigResourcesResponse response;
+  std::set<int8_t> types(body.resource_types.begin(), body.resource_types.end());
+  const bool all = types.empty() && request.version() >= 1;
+  auto wanted = [&](ConfigType type) { return types.erase(static_cast<int8_t>(type)) > 0 || all; };
+  auto add = [&](ConfigType type, std::string name) {
+    response.config_resources.push_back({std::move(name), static_cast<int8_t>(type)});
+  };
+  if (wanted(ConfigType::group))
+    for (const auto& [resource, configs] : request.image().configs)
+      if (resource.first == ConfigType::group) add(ConfigType::group, resource.second);
+  if (wanted(ConfigType::broker))
+    for (const auto& [id, broker] : request.image().brokers) add(ConfigType::broker, std::to_string(id));
+  if (wanted(ConfigType::topic))
+    for (const auto& [name, topic] : request.image().topics) add(ConfigType::topic, name);
+  if (types.size() > types.count(kBrokerLogger) + types.count(kClientMetrics))
+    return reply({.error_code = wire_code(ErrorCode::unsupported_version)});
+  reply(std::move(response));
+}
 
 WEIR_API(DescribeConfigs, describe_configs) {
   Response response;
@@ -98,8 +139,11 @@ WEIR_API(DescribeConfigs, describe_configs) {
         break;
       }
       case replication::ConfigType::group:
-        if (resource.resource_name.empty()) fail(ErrorCode::invalid_request, "Group name must not be empty");
-        break;  // groups have no configs yet: an empty list
+        if (resource.resource_name.empty())
+          fail(ErrorCode::invalid_request, "Group name must not be empty");
+        else
+          out.configs = describe_group(layers_of_group(image, broker, resource.resource_name), resource, body);
+        break;
       default:
         fail(ErrorCode::invalid_request,
              "resource type " + std::to_string(resource.resource_type) + " has no configs here");

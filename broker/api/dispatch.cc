@@ -137,7 +137,7 @@ void Dispatcher::on_frame(Buffer frame, ReplyTicket ticket) {
   request.from_peer = request.header.client_id == replication::kPeerClientId;
   if (request.from_peer)
     request.connection->count_as_peer();
-  else if (key == wire::FetchRequest::kApiKey)
+  else if (key == wire::FetchRequest::kApiKey || key == wire::ShareFetchRequest::kApiKey)
     ticket.hold_others();
   it->second.run(request, parsed->body, std::make_shared<ReplyTicket>(std::move(ticket)));
 }
@@ -167,8 +167,12 @@ ErrorCode wire_error(ErrorCode code) {
   }
 }
 
-bool is_internal_topic(const std::string& name) {
-  return name == "__consumer_offsets" || name == "__transaction_state" || name == "__share_group_state";
+void with_topic(const ApiRequest& request, const char* topic, std::function<void()> serve) {
+  constexpr Duration kImageLag = std::chrono::milliseconds(500);
+  request.node.metadata_waiter.wait(
+      request.node.replicas.image(),
+      [topic](const replication::MetadataImage& image) { return image.topic(topic) != nullptr; }, kImageLag,
+      [serve = std::move(serve)](bool) { serve(); });
 }
 
 std::optional<io::Endpoint> endpoint_for(const ApiRequest& request, BrokerId id) {

@@ -151,7 +151,7 @@ void describe_all(const ApiRequest& request, const wire::MetadataRequest& body, 
 WEIR_API(Metadata, metadata) {
   // A client that requests metadata again has often just lost a leader. This node notices that at about the same time,
   // so the request waits for a moment.
-  const bool again = std::exchange(request.connection->told_metadata, true) && !request.from_peer;
+  const bool again = std::exchange(request.connection->session.told_metadata, true) && !request.from_peer;
   request.node.suspects.when_clear(
       again ? kAskedAgainDelay : Duration{0},
       [request, body = std::move(body), reply = std::move(reply)] { describe_all(request, body, reply); });

@@ -4,6 +4,7 @@
 #include "base/wire/record_batch.h"
 #include "broker/api/handlers.h"
 #include "broker/topic_creator.h"
+#include "broker/txn/txn_participant.h"
 
 namespace weir::broker {
 namespace {
@@ -16,6 +17,15 @@ struct Pending {
   size_t open = 1;
   Reply<Response> reply;
   MonoTime began;
+  int16_t acks;
+  Duration timeout;
+};
+
+/// One partition of a request.
+struct Target {
+  size_t topic, partition;  // its place in the response
+  TopicPartition named;     // by the topic's name or id, whichever the request has
+  std::optional<RefusedBatches::Batch> batch;
 };
 
 /// KIP-951: a NOT_LEADER_OR_FOLLOWER error names the new leader.
@@ -57,6 +67,73 @@ std::optional<RefusedBatches::Batch> idempotent_batch(const Result<wire::RecordB
   return RefusedBatches::Batch{batch->producer_id(), batch->producer_epoch(), batch->base_sequence()};
 }
 
+Response::PartitionProduceResponse& result_of(Pending& p, const Target& target) {
+  return p.response.responses[target.topic].partition_responses[target.partition];
+}
+
+void note_refusal(Pending& p, const Target& target, ErrorCode code) {
+  if (target.batch && error_is_retriable(code))
+    p.request.node.producer_ids.refused_batches.refused(target.named, *target.batch);
+}
+
+/// Fails a partition to which nothing was appended.
+void refuse(Pending& p, const Target& target, ErrorCode code, std::string message = {}) {
+  auto& out = result_of(p, target);
+  out.error_code = wire_code(code);
+  out.base_offset = -1;
+  if (!message.empty()) out.error_message = std::move(message);
+  note_refusal(p, target, code);
+}
+
+void append(const std::shared_ptr<Pending>& p, const Target& target, replication::Partition& partition,
+            Buffer records) {
+  ++p->open;
+  partition.produce(
+      std::move(records), p->acks, p->timeout, log::PartitionLog::Origin::client,
+      [p, t = target.topic, i = target.partition, tp = partition.tp()](Result<replication::ProduceOutcome> outcome) {
+        auto& out = p->response.responses[t].partition_responses[i];
+        if (outcome) {
+          out.base_offset = outcome->base_offset;
+          out.log_append_time_ms = outcome->log_append_time;
+          out.log_start_offset = outcome->log_start_offset;
+        } else {
+          out.error_code = wire_code(outcome.code());
+          out.base_offset = -1;
+          if (outcome.error().where[0] || !outcome.error().detail.empty())
+            out.error_message = outcome.error().message();
+          if (outcome.code() == ErrorCode::not_leader_or_follower)
+            name_leader(*p, out, p->request.image().partition(tp));
+        }
+        finish(p);
+      });
+  // An error that is set by now means that nothing was appended.
+  note_refusal(*p, target, static_cast<ErrorCode>(result_of(*p, target).error_code));
+}
+
+/// Appends once the coordinator has confirmed that the partition is in the producer's transaction.
+void append_in_transaction(const std::shared_ptr<Pending>& p, const Target& target, const TopicPartition& tp,
+                           const std::string& transactional_id, Buffer records) {
+  const int16_t version = p->request.version();
+  const TxnParticipant::Writer writer{transactional_id, {target.batch->producer, target.batch->epoch}, version >= 12};
+  ++p->open;
+  p->request.node.txn_participant.admit(tp, writer, [=, records = std::move(records)](ErrorCode code) mutable {
+    replication::Partition* partition = p->request.node.replicas.find(tp);
+    if (code == ErrorCode::coordinator_not_available)  // the error that all clients retry
+      refuse(*p, target, ErrorCode::not_enough_replicas,
+             "the coordinator of the transaction cannot confirm it right now");
+    else if (code == ErrorCode::transaction_abortable)
+      refuse(*p, target, version >= 11 ? code : ErrorCode::invalid_txn_state,
+             "the partition was not added to the transaction");
+    else if (code != ErrorCode::none)
+      refuse(*p, target, code);
+    else if (writer.adds_partition && target.batch->sequence != 0 && !partition->log().producer(writer.producer.id))
+      refuse(*p, target, ErrorCode::out_of_order_sequence_number, "a transaction begins with sequence 0");
+    else
+      append(p, target, *partition, std::move(records));
+    finish(p);
+  });
+}
+
 void produce_one(const std::shared_ptr<Pending>& p, const wire::ProduceRequest& body,
                  const wire::ProduceRequest::TopicProduceData& topic,
                  const wire::ProduceRequest::PartitionProduceData& data, size_t t, size_t i) {
@@ -64,67 +141,47 @@ void produce_one(const std::shared_ptr<Pending>& p, const wire::ProduceRequest& 
   bool by_id = p->request.version() >= 13;
   Buffer records = data.records ? flatten(*data.records) : Buffer();
   const auto first = wire::RecordBatchView::parse(records);
-  const auto batch = idempotent_batch(first);
-  const TopicPartition named{by_id ? topic.topic_id.to_string() : topic.name, data.index};
-  auto note_refusal = [&](ErrorCode code) {
-    if (batch && error_is_retriable(code)) node.producer_ids.refused_batches.refused(named, *batch);
-  };
-  auto fail = [&](ErrorCode code, std::string message = {}) {
-    auto& out = p->response.responses[t].partition_responses[i];
-    out.error_code = wire_code(code);
-    out.base_offset = -1;
-    if (!message.empty()) out.error_message = std::move(message);
-    note_refusal(code);
-  };
-  // As in KafkaApis.handleProduceRequest. If there is a transactional id, the log rejects the records.
-  if (first && first->is_transactional() && !body.transactional_id)
+  const Target target{t, i, {by_id ? topic.topic_id.to_string() : topic.name, data.index}, idempotent_batch(first)};
+  auto fail = [&](ErrorCode code, std::string message = {}) { refuse(*p, target, code, std::move(message)); };
+  const bool transactional = first && first->is_transactional();
+  // As in KafkaApis.handleProduceRequest.
+  if (transactional && !body.transactional_id)
     return fail(ErrorCode::transactional_id_authorization_failed, "transactional records without a transactional id");
   const auto* known = by_id ? p->request.image().topic(topic.topic_id) : p->request.image().topic(topic.name);
   if (!known) return fail(by_id ? ErrorCode::unknown_topic_id : ErrorCode::unknown_topic_or_partition);
   if (body.acks < -1 || body.acks > 1) return fail(ErrorCode::invalid_required_acks);
-  if (is_internal_topic(known->name) && !p->request.from_peer)
+  if (is_internal_topic(known->name))
     return fail(ErrorCode::invalid_topic_exception, "clients may not write to internal topics");
   const auto* image = p->request.image().partition({known->name, data.index});
   if (!image) return fail(ErrorCode::unknown_topic_or_partition);
   replication::Partition* partition = node.replicas.find({known->name, data.index});
   if (!partition || !partition->leads()) {
     fail(ErrorCode::not_leader_or_follower);
-    return name_leader(*p, p->response.responses[t].partition_responses[i], image);
+    return name_leader(*p, result_of(*p, target), image);
   }
   if (records.empty()) return fail(ErrorCode::invalid_record, "the request holds no records");
   if (several_batches(records))
     return fail(ErrorCode::invalid_record, "the request holds more than one record batch for the partition");
   if (zstd_too_early(records, p->request.version()))
     return fail(ErrorCode::unsupported_compression_type, "zstd needs Produce 7 or later");
-  if (batch && !node.producer_ids.refused_batches.admits(named, *batch))
+  if (target.batch && !node.producer_ids.refused_batches.admits(target.named, *target.batch))
     return fail(ErrorCode::not_enough_replicas, "an earlier batch of the producer was refused; send both again");
-  ++p->open;
-  TopicPartition tp{known->name, data.index};
-  partition->produce(std::move(records), body.acks, std::chrono::milliseconds(std::max(0, body.timeout_ms)),
-                     log::PartitionLog::Origin::client, [p, t, i, tp](Result<replication::ProduceOutcome> outcome) {
-                       auto& out = p->response.responses[t].partition_responses[i];
-                       if (outcome) {
-                         out.base_offset = outcome->base_offset;
-                         out.log_append_time_ms = outcome->log_append_time;
-                         out.log_start_offset = outcome->log_start_offset;
-                       } else {
-                         out.error_code = wire_code(outcome.code());
-                         out.base_offset = -1;
-                         if (outcome.error().where[0] || !outcome.error().detail.empty())
-                           out.error_message = outcome.error().message();
-                         if (outcome.code() == ErrorCode::not_leader_or_follower)
-                           name_leader(*p, out, p->request.image().partition(tp));
-                       }
-                       finish(p);
-                     });
-  // An error that is set by now means that nothing was appended.
-  note_refusal(static_cast<ErrorCode>(p->response.responses[t].partition_responses[i].error_code));
+  if (transactional && target.batch)  // the log rejects one without a producer id
+    append_in_transaction(p, target, partition->tp(), *body.transactional_id, std::move(records));
+  else
+    append(p, target, *partition, std::move(records));
 }
 
 }  // namespace
 
 WEIR_API(Produce, produce) {
-  auto p = std::make_shared<Pending>(Pending{request, {}, 1, std::move(reply), request.node.runtime.now()});
+  auto p = std::make_shared<Pending>(Pending{request,
+                                             {},
+                                             1,
+                                             std::move(reply),
+                                             request.node.runtime.now(),
+                                             body.acks,
+                                             std::chrono::milliseconds(std::max(0, body.timeout_ms))});
   // Allocate all slots first: the callbacks below refer to them by index.
   for (const auto& topic : body.topic_data) {
     auto& out = p->response.responses.emplace_back();

@@ -559,6 +559,14 @@ ErrorCode ClassicGroup::check_commit(const std::string& member_id, const std::op
   return state_ == State::completing_rebalance ? ErrorCode::rebalance_in_progress : ErrorCode::none;
 }
 
+ErrorCode ClassicGroup::check_transactional_commit(const std::string& member_id,
+                                                   const std::optional<std::string>& instance_id,
+                                                   int32_t generation) const {
+  if (generation < 0 && (state_ == State::empty || (member_id.empty() && !instance_id))) return ErrorCode::none;
+  const ErrorCode code = check_member(member_id, instance_id);
+  return code != ErrorCode::none || generation == generation_ ? code : ErrorCode::illegal_generation;
+}
+
 void ClassicGroup::tick(MonoTime now) {
   std::erase_if(pending_members_, [&](const auto& e) { return e.second <= now; });
   std::vector<std::string> expired;

@@ -63,6 +63,11 @@ class ClassicGroup {
   /// generation -1: a consumer without group management.
   ErrorCode check_commit(const std::string& member_id, const std::optional<std::string>& instance_id,
                          int32_t generation, MonoTime now);
+  /// The same for a commit in a transaction, which need not name a member (KIP-447) and is no heartbeat.
+  ErrorCode check_transactional_commit(const std::string& member_id, const std::optional<std::string>& instance_id,
+                                       int32_t generation) const;
+  /// Makes all members join again. Precondition: the group is stable.
+  void rebalance(MonoTime now) { prepare_rebalance(now); }
 
   /// Expires members and rebalances. Call it at next_deadline().
   void tick(MonoTime now);
@@ -74,6 +79,8 @@ class ClassicGroup {
   State state() const { return state_; }
   const char* state_name() const;
   int32_t generation() const { return generation_; }
+  /// The generation that the group has or, while members are joining, is about to have.
+  int32_t epoch() const { return generation_ + (state_ == State::preparing_rebalance); }
   const std::string& protocol_type() const { return protocol_type_; }
   const std::optional<std::string>& protocol() const { return protocol_; }
   size_t member_count() const { return members_.size(); }

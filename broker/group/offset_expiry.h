@@ -13,5 +13,9 @@ namespace weir::broker {
 /// ClassicGroup.offsetExpirationCondition.
 std::vector<TopicPartition> expired_offsets(const ClassicGroup& group, const OffsetStore::Offsets& offsets,
                                             WallMillis now, int64_t retention_ms);
+/// The same for a consumer group that subscribes to these topics: the time always counts from the commit, or from
+/// `not_before` if that is later.
+std::vector<TopicPartition> expired_offsets(const std::set<std::string>& subscriptions, WallMillis not_before,
+                                            const OffsetStore::Offsets& offsets, WallMillis now, int64_t retention_ms);
 
 }  // namespace weir::broker

@@ -1,42 +1,51 @@
 #pragma once
+#include <functional>
 #include <map>
-#include <optional>
+#include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/util/topic_partition.h"
 #include "base/wire/records/offset_commit_value.h"
 
 namespace weir::broker {
 
-/// Committed offsets of the groups of one `__consumer_offsets` partition. It holds only what committed records say, so
-/// a change of coordinator never takes back an offset that a client has seen.
+/// The committed offsets of the groups of one `__consumer_offsets` partition, and those in open transactions. Of two
+/// offsets for a partition, the one that was written later wins, whichever is committed first: compaction decides the
+/// same way.
 class OffsetStore {
  public:
   using Offsets = std::map<TopicPartition, wire::OffsetCommitValue>;
-  void put(const std::string& group, const TopicPartition& tp, wire::OffsetCommitValue value) {
-    groups_[group][tp] = std::move(value);
-  }
-  void erase(const std::string& group, const TopicPartition& tp) {
-    auto it = groups_.find(group);
-    if (it == groups_.end()) return;
-    it->second.erase(tp);
-    if (it->second.empty()) groups_.erase(it);
-  }
-  const Offsets* of(const std::string& group) const {
-    auto it = groups_.find(group);
-    return it == groups_.end() ? nullptr : &it->second;
-  }
-  const wire::OffsetCommitValue* find(const std::string& group, const TopicPartition& tp) const {
-    const Offsets* offsets = of(group);
-    if (!offsets) return nullptr;
-    auto it = offsets->find(tp);
-    return it == offsets->end() ? nullptr : &it->second;
-  }
-  const std::map<std::string, Offsets>& all() const { return groups_; }
+  using Key = std::pair<std::string, TopicPartition>;  // the group comes first
+
+  void put(const Key& key, wire::OffsetCommitValue value);
+  void put_pending(ProducerId producer, const Key& key, wire::OffsetCommitValue value);
+  void end_transaction(ProducerId producer, bool commit);
+  /// Also removes those in transactions.
+  void erase(const Key& key);
+  /// Removes the offsets of deleted topics before their tombstones can be written. They are listed in obsolete() until
+  /// the next record with their key.
+  void drop(const std::function<bool(const std::string& topic, const wire::OffsetCommitValue&)>& deleted);
+
+  /// Null if there are none.
+  const Offsets* of(const std::string& group) const;
+  const wire::OffsetCommitValue* find(const Key& key) const;
+  bool is_pending(const Key& key) const { return pending_.contains(key); }
+  /// The group's partitions with an offset in an open transaction.
+  std::vector<TopicPartition> pending(const std::string& group) const;
+  const std::set<Key>& obsolete() const { return obsolete_; }
 
  private:
+  struct Pending {
+    ProducerId producer;
+    wire::OffsetCommitValue value;
+  };
+
   std::map<std::string, Offsets> groups_;
+  std::map<Key, std::vector<Pending>> pending_;  // in the order of the log
+  std::map<ProducerId, std::set<Key>> transactions_;
+  std::set<Key> obsolete_;
 };
 
 }  // namespace weir::broker

@@ -6,6 +6,7 @@
 
 #include "base/io/runtime.h"
 #include "base/util/buffer.h"
+#include "broker/net/client_session.h"
 #include "broker/net/frame_reader.h"
 #include "broker/net/net_memory.h"
 
@@ -87,10 +88,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   MonoTime last_taken() const { return last_taken_; }
   AnswerMemory& answer_memory() { return *answers_; }
 
-  // Whether the client has requested metadata on this connection.
-  bool told_metadata = false;
-  // From the client's ApiVersions request (KIP-511).
-  std::string client_software_name, client_software_version;
+  ClientSession session;
 
  private:
   friend class ReplyTicket;

@@ -119,6 +119,13 @@ Status check_known(const ast::Option& o) {
   if (std::string_view(o.key).substr(0, kProperties.size()) == kProperties) {
     std::string_view property = std::string_view(o.key).substr(kProperties.size());
     if (is_connection_property(property)) return {};
+    if (property == "isolation.level") {
+      if (o.value == "read_committed") return {};
+      return sql_error(
+          o.key_at,
+          "option '" + o.key +
+              "' can only be 'read_committed': a job never reads the records of open or aborted transactions");
+    }
     std::string hint = property == "auto.offset.reset" ? "; 'scan.startup.mode' says where to begin" : "";
     return sql_error(o.key_at, "option '" + o.key +
                                    "' has no effect: a job reads and writes the log itself, without a " +

@@ -291,6 +291,16 @@ void Controller::handle(const wire::AlterConfigsRequest& r, RequestContext, Repl
 void Controller::handle(const wire::ElectLeadersRequest& r, RequestContext, Reply<wire::ElectLeadersResponse> reply) {
   run<wire::ElectLeadersResponse>(r, std::move(reply), [&](const ControllerContext& c) { return decide(c, r); });
 }
+void Controller::handle(const wire::AlterPartitionReassignmentsRequest& r, RequestContext,
+                        Reply<wire::AlterPartitionReassignmentsResponse> reply) {
+  run<wire::AlterPartitionReassignmentsResponse>(r, std::move(reply),
+                                                 [&](const ControllerContext& c) { return decide(c, r); });
+}
+void Controller::handle(const wire::ListPartitionReassignmentsRequest& r, RequestContext,
+                        Reply<wire::ListPartitionReassignmentsResponse> reply) {
+  run<wire::ListPartitionReassignmentsResponse>(r, std::move(reply),
+                                                [&](const ControllerContext& c) { return decide(c, r); });
+}
 void Controller::handle(const wire::UpdateFeaturesRequest& r, RequestContext x,
                         Reply<wire::UpdateFeaturesResponse> reply) {
   run<wire::UpdateFeaturesResponse>(r, std::move(reply),

@@ -12,6 +12,7 @@
 #include "replication/controller/elections.h"
 #include "replication/controller/isr_changes.h"
 #include "replication/controller/partition_change.h"
+#include "replication/controller/reassignment.h"
 #include "replication/controller/topic_configs.h"
 #include "replication/controller/topics.h"
 #include "replication/decider/decider_runtime.h"
@@ -63,6 +64,10 @@ class Controller {
               Reply<wire::IncrementalAlterConfigsResponse> reply);
   void handle(const wire::AlterConfigsRequest& r, RequestContext, Reply<wire::AlterConfigsResponse> reply);
   void handle(const wire::ElectLeadersRequest& r, RequestContext, Reply<wire::ElectLeadersResponse> reply);
+  void handle(const wire::AlterPartitionReassignmentsRequest& r, RequestContext,
+              Reply<wire::AlterPartitionReassignmentsResponse> reply);
+  void handle(const wire::ListPartitionReassignmentsRequest& r, RequestContext,
+              Reply<wire::ListPartitionReassignmentsResponse> reply);
   void handle(const wire::UpdateFeaturesRequest& r, RequestContext, Reply<wire::UpdateFeaturesResponse> reply);
 
  private:

@@ -88,11 +88,11 @@ Result<ControllerDecision<wire::AlterPartitionResponse>> decide(const Controller
                                   {.isr = ids, .may_lead = may_lead, .may_serve = serving(c.image)});
         a.leader_id = now->leader;
         a.leader_epoch = now->leader_epoch;
-        a.isr = ids;
+        a.isr = record && record->isr ? *record->isr : ids;  // smaller if this completes a reassignment
         a.partition_epoch = now->partition_epoch;
         if (record) {
           a.partition_epoch++;
-          // The leader cannot write, and the new ISR has a member that can.
+          // The leader was reassigned, or it cannot write and the new ISR has a member that can.
           if (record->leader != -2) a.error_code = number(ErrorCode::new_leader_elected);
           d.records.push_back(*record);
         }
@@ -169,7 +169,11 @@ Result<ControllerDecision<wire::AllocateProducerIdsResponse>> decide(const Contr
 }
 
 std::vector<FeatureRange> supported_features() {
-  return {{"metadata.version", kMetadataVersionMin, kMetadataVersion}, {"eligible.leader.replicas.version", 0, 1}};
+  return {{"metadata.version", kMetadataVersionMin, kMetadataVersion},
+          {"eligible.leader.replicas.version", 0, 1},
+          {"group.version", 0, 1},
+          {"share.version", 0, 1},
+          {"transaction.version", 0, 2}};
 }
 
 MetadataRecords bootstrap_records(const ControllerOptions& options) {
@@ -182,6 +186,9 @@ MetadataRecords bootstrap_records(const ControllerOptions& options) {
   };
   add("metadata.version", kMetadataVersion);
   if (options.elr) add("eligible.leader.replicas.version", 1);
+  add("group.version", 1);
+  add("share.version", 1);
+  add("transaction.version", 2);
   return out;
 }
 

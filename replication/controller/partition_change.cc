@@ -10,7 +10,22 @@ namespace {
 
 bool holds(const std::vector<BrokerId>& v, BrokerId id) { return std::find(v.begin(), v.end(), id) != v.end(); }
 
+/// Whether the reassignment can end with this ISR. The rule is that of Kafka's PartitionReassignmentReplicas: all new
+/// replicas are in sync and, if the partition shrinks, so are all that remain.
+bool completes_reassignment(const PartitionImage& p, const std::vector<BrokerId>& isr, const PartitionPlan& plan) {
+  if (!p.reassigning()) return false;
+  const std::vector<BrokerId> target = without(p.replicas, p.removing_replicas);
+  const bool shrinks = p.adding_replicas.size() < p.removing_replicas.size();
+  const std::vector<BrokerId> needed = shrinks ? target : without(p.adding_replicas, p.removing_replicas);
+  return without(needed, isr).empty() && std::ranges::any_of(without(isr, p.removing_replicas), plan.may_lead);
+}
+
 }  // namespace
+
+std::vector<BrokerId> without(std::vector<BrokerId> ids, const std::vector<BrokerId>& others) {
+  std::erase_if(ids, [&](BrokerId id) { return holds(others, id); });
+  return ids;
+}
 
 bool is_serving(const MetadataImage& image, BrokerId id) {
   const BrokerImage* b = image.broker(id);
@@ -28,6 +43,8 @@ bool is_active(const MetadataImage& image, BrokerId id) {
 std::optional<wire::PartitionChangeRecord> plan_change(const PartitionImage& now, const Uuid& topic,
                                                        PartitionId partition, const PartitionPlan& plan) {
   std::vector<BrokerId> isr = plan.lost ? std::vector<BrokerId>{} : plan.isr.empty() ? now.isr : plan.isr;
+  const bool completes = completes_reassignment(now, isr, plan);
+  if (completes) isr = without(isr, now.removing_replicas);
   const std::vector<BrokerId>& lost = plan.lost ? now.isr : now.last_known_elr;
   BrokerId leader = kNoBroker;
   bool stays = now.leader != kNoBroker && holds(isr, now.leader) && plan.may_lead(now.leader);
@@ -61,7 +78,13 @@ std::optional<wire::PartitionChangeRecord> plan_change(const PartitionImage& now
   if (leader != now.leader) r.leader = leader;
   std::vector<BrokerId> last_known = isr.empty() ? lost : std::vector<BrokerId>{};
   if (last_known != now.last_known_elr) r.last_known_elr = last_known;
-  if (!r.isr && r.leader == -2) return std::nullopt;
+  if (completes) {
+    r.replicas = without(now.replicas, now.removing_replicas);
+    r.adding_replicas = r.removing_replicas = std::vector<BrokerId>{};
+    // A new leader epoch voids the fetches of removed replicas, which would be wrong if they are added again.
+    if (!now.removing_replicas.empty()) r.leader = leader;
+  }
+  if (!r.isr && r.leader == -2 && !completes) return std::nullopt;
   CHECK(!isr.empty() || plan.lost || now.isr.empty(), "an ISR keeps its last member unless that is lost", partition);
   CHECK(leader == kNoBroker || holds(isr, leader), "a leader is in its ISR", leader);
   return r;

@@ -30,9 +30,13 @@ struct PartitionPlan {
 /// ISR and may lead; else the first replica in assignment order that is in the ISR and may lead (brokers of last choice
 /// after the others); else a member that can at least serve reads, the current leader first; else, if unclean, any
 /// replica that may lead, those known to have lost records last; else none (-1).
-/// Returns nullopt if nothing changes. A lost ISR becomes empty; LastKnownElr keeps its last member (KIP-966).
+/// Returns nullopt if nothing changes. A lost ISR becomes empty; LastKnownElr keeps its last member (KIP-966). A
+/// reassignment ends in the change that brings its new replicas into the ISR.
 std::optional<wire::PartitionChangeRecord> plan_change(const PartitionImage& now, const Uuid& topic,
                                                        PartitionId partition, const PartitionPlan& plan);
+
+/// `ids` in their order, without those in `others`.
+std::vector<BrokerId> without(std::vector<BrokerId> ids, const std::vector<BrokerId>& others);
 
 /// Calls `visit(topic, partition index, partition)` for all partitions with `broker` among the replicas.
 void for_each_partition_of(const MetadataImage& image, BrokerId broker,

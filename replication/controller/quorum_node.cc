@@ -130,6 +130,8 @@ class Node final : public QuorumNode, private QuorumListener {
   WEIR_HANDLE(IncrementalAlterConfigs)
   WEIR_HANDLE(AlterConfigs)
   WEIR_HANDLE(ElectLeaders)
+  WEIR_HANDLE(AlterPartitionReassignments)
+  WEIR_HANDLE(ListPartitionReassignments)
   WEIR_HANDLE(UpdateFeatures)
 #undef WEIR_HANDLE
 
@@ -145,6 +147,8 @@ class Node final : public QuorumNode, private QuorumListener {
   WEIR_CALL(IncrementalAlterConfigs)
   WEIR_CALL(AlterConfigs)
   WEIR_CALL(ElectLeaders)
+  WEIR_CALL(AlterPartitionReassignments)
+  WEIR_CALL(ListPartitionReassignments)
   WEIR_CALL(UpdateFeatures)
   WEIR_CALL(UnregisterBroker)
   WEIR_CALL(DescribeQuorum)

@@ -8,6 +8,7 @@
 #include "base/wire/messages/allocate_producer_ids.h"
 #include "base/wire/messages/alter_configs.h"
 #include "base/wire/messages/alter_partition.h"
+#include "base/wire/messages/alter_partition_reassignments.h"
 #include "base/wire/messages/assign_replicas_to_dirs.h"
 #include "base/wire/messages/begin_quorum_epoch.h"
 #include "base/wire/messages/broker_heartbeat.h"
@@ -21,6 +22,7 @@
 #include "base/wire/messages/fetch.h"
 #include "base/wire/messages/fetch_snapshot.h"
 #include "base/wire/messages/incremental_alter_configs.h"
+#include "base/wire/messages/list_partition_reassignments.h"
 #include "base/wire/messages/unregister_broker.h"
 #include "base/wire/messages/update_features.h"
 #include "base/wire/messages/vote.h"
@@ -131,6 +133,10 @@ class QuorumNode : public IsrChanger {
                       Reply<wire::IncrementalAlterConfigsResponse>) = 0;
   virtual void handle(const wire::AlterConfigsRequest&, RequestContext, Reply<wire::AlterConfigsResponse>) = 0;
   virtual void handle(const wire::ElectLeadersRequest&, RequestContext, Reply<wire::ElectLeadersResponse>) = 0;
+  virtual void handle(const wire::AlterPartitionReassignmentsRequest&, RequestContext,
+                      Reply<wire::AlterPartitionReassignmentsResponse>) = 0;
+  virtual void handle(const wire::ListPartitionReassignmentsRequest&, RequestContext,
+                      Reply<wire::ListPartitionReassignmentsResponse>) = 0;
   virtual void handle(const wire::UpdateFeaturesRequest&, RequestContext, Reply<wire::UpdateFeaturesResponse>) = 0;
 
   // --- to the active controller, wherever it is; retried across leader changes until `timeout`. Errors:
@@ -149,6 +155,10 @@ class QuorumNode : public IsrChanger {
                     CallDone<wire::AlterConfigsResponse>) = 0;
   virtual void call(const wire::ElectLeadersRequest&, int16_t version, Duration timeout,
                     CallDone<wire::ElectLeadersResponse>) = 0;
+  virtual void call(const wire::AlterPartitionReassignmentsRequest&, int16_t version, Duration timeout,
+                    CallDone<wire::AlterPartitionReassignmentsResponse>) = 0;
+  virtual void call(const wire::ListPartitionReassignmentsRequest&, int16_t version, Duration timeout,
+                    CallDone<wire::ListPartitionReassignmentsResponse>) = 0;
   virtual void call(const wire::UpdateFeaturesRequest&, int16_t version, Duration timeout,
                     CallDone<wire::UpdateFeaturesResponse>) = 0;
   virtual void call(const wire::UnregisterBrokerRequest&, int16_t version, Duration timeout,

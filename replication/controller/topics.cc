@@ -42,31 +42,6 @@ wire::PartitionRecord new_partition(const ControllerContext& c, const Uuid& topi
   return r;
 }
 
-/// Checks a manual assignment (messages: Kafka's ReplicationControlManager.validateManualPartitionAssignment).
-PartError check_assignment(const ControllerContext& c, const std::vector<BrokerId>& replicas, size_t expected) {
-  auto bad = [](std::string why) { return PartError{ErrorCode::invalid_replica_assignment, std::move(why)}; };
-  if (replicas.empty()) return bad("The manual partition assignment includes an empty replica list.");
-  std::set<BrokerId> seen;
-  bool live = false;
-  for (BrokerId b : replicas) {
-    if (!seen.insert(b).second)
-      return bad("The manual partition assignment includes the broker " + std::to_string(b) + " more than once.");
-    if (!c.image.broker(b))
-      return bad("The manual partition assignment includes broker " + std::to_string(b) +
-                 ", but no such broker is registered.");
-    live |= is_serving(c.image, b);
-  }
-  if (expected != 0 && replicas.size() != expected)
-    return bad("The manual partition assignment includes a partition with " + std::to_string(replicas.size()) +
-               " replica(s), but this is not consistent with previous partitions, which have " +
-               std::to_string(expected) + " replica(s).");
-  if (!live)
-    return bad(
-        "All brokers specified in the manual partition assignment for the partition are fenced or in controlled "
-        "shutdown.");
-  return {};
-}
-
 struct NewTopic {
   Uuid id;
   std::vector<std::vector<BrokerId>> replicas;
@@ -171,6 +146,30 @@ void describe_new(const ControllerContext& c, const NewTopic& topic,
 }
 
 }  // namespace
+
+PartError check_assignment(const ControllerContext& c, const std::vector<BrokerId>& replicas, size_t expected) {
+  auto bad = [](std::string why) { return PartError{ErrorCode::invalid_replica_assignment, std::move(why)}; };
+  if (replicas.empty()) return bad("The manual partition assignment includes an empty replica list.");
+  std::set<BrokerId> seen;
+  bool live = false;
+  for (BrokerId b : replicas) {
+    if (!seen.insert(b).second)
+      return bad("The manual partition assignment includes the broker " + std::to_string(b) + " more than once.");
+    if (!c.image.broker(b))
+      return bad("The manual partition assignment includes broker " + std::to_string(b) +
+                 ", but no such broker is registered.");
+    live |= is_serving(c.image, b);
+  }
+  if (expected != 0 && replicas.size() != expected)
+    return bad("The manual partition assignment includes a partition with " + std::to_string(replicas.size()) +
+               " replica(s), but this is not consistent with previous partitions, which have " +
+               std::to_string(expected) + " replica(s).");
+  if (!live)
+    return bad(
+        "All brokers specified in the manual partition assignment for the partition are fenced or in controlled "
+        "shutdown.");
+  return {};
+}
 
 PartError check_topic_name(std::string_view name) {
   auto bad = [](std::string why) {
@@ -320,10 +319,11 @@ PartError grow_topic(const ControllerContext& c, const wire::CreatePartitionsReq
                      int32_t room, MetadataRecords& out) {
   const TopicImage* topic = c.image.topic(t.name);
   if (!topic) return {ErrorCode::unknown_topic_or_partition, "The topic '" + t.name + "' does not exist."};
-  if (t.name == "__consumer_offsets")
-    return {ErrorCode::invalid_partitions,
-            "The number of partitions of __consumer_offsets is fixed: it decides where the offsets of a group are, and "
-            "with another number they would not be found."};
+  if (t.name == "__consumer_offsets" || t.name == "__transaction_state" || t.name == "__share_group_state")
+    return {
+        ErrorCode::invalid_partitions,
+        "The number of partitions of " + t.name +
+            " is fixed: it decides where a coordinator keeps its state, which would not be found with another number."};
   auto now = static_cast<int32_t>(topic->partitions.size());
   if (t.count == now)
     return {ErrorCode::invalid_partitions, "Topic already has " + std::to_string(now) + " partition(s)."};
@@ -334,8 +334,9 @@ PartError grow_topic(const ControllerContext& c, const wire::CreatePartitionsReq
   if (t.count > kPartitionsMax || t.count - now > room)
     return {ErrorCode::policy_violation, "Excessively large number of partitions per request."};
   auto added = static_cast<size_t>(t.count - now);
-  size_t factor = topic->partitions.empty() ? static_cast<size_t>(c.options.default_replication_factor)
-                                            : topic->partitions[0].replicas.size();
+  size_t factor = topic->partitions.empty()
+                      ? static_cast<size_t>(c.options.default_replication_factor)
+                      : topic->partitions[0].replicas.size() - topic->partitions[0].removing_replicas.size();
   std::vector<std::vector<BrokerId>> replicas;
   if (t.assignments) {
     if (t.assignments->size() != added)

@@ -25,4 +25,8 @@ PartError check_topic_name(std::string_view name);
 Result<std::vector<std::vector<BrokerId>>> place_replicas(const ControllerContext& c, size_t count,
                                                           size_t replication_factor);
 
+/// Checks replicas that a client has chosen; `expected` is their number, or 0 for any. The messages are those of
+/// Kafka's ReplicationControlManager.validateManualPartitionAssignment.
+PartError check_assignment(const ControllerContext& c, const std::vector<BrokerId>& replicas, size_t expected);
+
 }  // namespace weir::replication

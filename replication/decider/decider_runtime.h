@@ -55,11 +55,19 @@ class DeciderRuntime {
     return {};
   }
 
-  /// Calls back when everything appended so far is committed (`none`) or lost.
-  void at_commit(std::function<void(ErrorCode)> then) {
+  /// Calls back when everything appended so far is committed (`none`) or lost, or when expire() passes `deadline`.
+  void at_commit(std::function<void(ErrorCode)> then, MonoTime deadline = MonoTime::max()) {
     if (failed_ != ErrorCode::none) return then(failed_);
     if (appended_ <= committed_) return then(ErrorCode::none);
-    waiting_.push_back({appended_, std::move(then)});
+    waiting_.push_back({appended_, deadline, std::move(then)});
+  }
+
+  /// Fails what waits with a deadline before `now`. Its records may still be committed.
+  void expire(MonoTime now, ErrorCode code) {
+    std::deque<Waiting> expired, left;
+    for (Waiting& w : waiting_) (w.deadline < now ? expired : left).push_back(std::move(w));
+    waiting_ = std::move(left);
+    for (Waiting& w : expired) w.then(code);
   }
 
   /// Everything below `offset` is committed. Called by the log's owner, in order.
@@ -89,6 +97,7 @@ class DeciderRuntime {
  private:
   struct Waiting {
     Offset offset;
+    MonoTime deadline;
     std::function<void(ErrorCode)> then;
   };
   State& state_;

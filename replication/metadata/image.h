@@ -22,6 +22,7 @@ struct PartitionImage {
   BrokerId leader = kNoBroker;
   LeaderEpoch leader_epoch = 0;
   PartitionEpoch partition_epoch = 0;
+  bool reassigning() const { return !adding_replicas.empty() || !removing_replicas.empty(); }
   bool operator==(const PartitionImage&) const = default;
 };
 

@@ -48,6 +48,7 @@ void Replica::lead(const PartitionImage& partition, const MetadataImage& image) 
     IsrEffects effects;
     isr_->step(IsrState::ImageSeen{partition}, env_.runtime.now(), effects);
     carry_out(effects);
+    if (partition.reassigning()) brokers_seen(image);  // for the new followers
     return;
   }
   set_role(Role::leader, partition);
@@ -389,7 +390,9 @@ void Replica::leader_committed(Offset high_watermark) {
 
 Offset Replica::last_stable_offset() const {
   if (!log_) return high_watermark_;
-  return std::min(high_watermark_, log_->first_unstable_offset().value_or(high_watermark_));
+  // Retention may have deleted the beginning of an open transaction.
+  const Offset unstable = std::max(log_->first_unstable_offset().value_or(high_watermark_), log_->log_start_offset());
+  return std::min(high_watermark_, unstable);
 }
 
 ErrorCode Replica::check_leader_epoch(LeaderEpoch epoch, bool must_lead) const {

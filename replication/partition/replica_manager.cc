@@ -225,7 +225,7 @@ void ShardReplicas::apply_partition(const TopicImage& topic, PartitionId partiti
   const TopicPartition tp{topic.name, partition};
   const PartitionImage& wanted = topic.partitions[static_cast<size_t>(partition)];
   if (!contains(wanted.replicas, options_.node_id)) {
-    if (replicas_.count(tp) > 0) remove(tp, false);
+    remove(tp, false);  // also a log that was reassigned while this node was down
     return;
   }
   Replica* replica = ensure(tp, topic.id, settings);

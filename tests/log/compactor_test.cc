@@ -44,7 +44,9 @@ TEST(Compaction, AnEmptiedBatchStaysOnlyAsLongAsItIsNeeded) {
   KeyOffsets last(1 << 20);
   ASSERT_TRUE(last.put(as_bytes("k0"), 9));
   ProducerState producers;
-  const CompactionRules rules{last, 10, 0, producers};
+  const AbortedBatches aborted;
+  std::set<ProducerId> in_transaction;
+  const CompactionRules rules{last, 10, 0, producers, aborted, in_transaction};
   const Buffer batch = make_batch({.producer_id = 7, .sequence = 3});
   auto emptied = compact_batch(BatchHeader(batch.data()), rules, true);
   ASSERT_TRUE(emptied.ok() && emptied->has_value());

@@ -188,20 +188,12 @@ TEST(PartitionLog, LogAppendTimeStampsTheBatch) {
   EXPECT_TRUE(check_stored_batch(b).ok());
 }
 
-/// Nobody can end a transaction yet, so one that came from an older version or from its leader must not hold readers
-/// back, neither at once nor after a start from a snapshot or from the journal.
-TEST(PartitionLog, TransactionalBatchesArePlainOnesWithoutACoordinator) {
+TEST(PartitionLog, AnOpenTransactionOutlivesTheProcess) {
   SimLogs s("/data/log", 5);
   ASSERT_TRUE(s.open().ok());
-  const BatchSpec open_txn{.producer_id = 9, .sequence = 0, .transactional = true};
-  EXPECT_EQ(s.make().append_as_leader(make_batch(open_txn), 0).code(), ErrorCode::invalid_txn_state);
-  EXPECT_EQ(s.log().log_end_offset(), 0);
-  ASSERT_TRUE(s.log().append_as_follower(make_batch(open_txn, 0, 1)).ok());
+  ASSERT_TRUE(s.make().append_as_leader(make_batch({.producer_id = 9, .sequence = 0, .transactional = true}), 0).ok());
   for (int start = 0; start < 3; ++start) {
-    PartitionLog& log = s.log();
-    EXPECT_FALSE(log.first_unstable_offset().has_value()) << "start " << start;
-    const BatchSpec plain{.producer_id = 9, .sequence = start + 1};
-    EXPECT_TRUE(log.append_as_leader(make_batch(plain), 1).ok()) << "start " << start;
+    EXPECT_EQ(s.log().first_unstable_offset(), 0) << "start " << start;
     s.run();
     ASSERT_TRUE((start == 0 ? s.crash(false) : s.close_and_reopen()).ok());
   }
@@ -211,7 +203,6 @@ TEST(PartitionLog, TrackedTransactionsHoldTheLastStableOffsetBack) {
   SimLogs s;
   ASSERT_TRUE(s.open().ok());
   PartitionLog& log = s.make();
-  static_cast<PartitionLogImpl&>(log).track_transactions();
   constexpr auto kCoordinator = PartitionLog::Origin::coordinator;
   ASSERT_TRUE(log.append_as_leader(make_batch({.records = 2}), 0).ok());
   const BatchSpec transactional{.producer_id = 9, .sequence = 0, .transactional = true};

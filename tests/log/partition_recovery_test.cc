@@ -14,7 +14,7 @@ class PartitionRecovery : public ::testing::Test {
     s_.config.retention_ms = -1;
     s_.options.until_configured = s_.config;
     ASSERT_TRUE(s_.open().ok());
-    static_cast<PartitionLogImpl&>(s_.make()).track_transactions();
+    s_.make();
   }
   void append(int batches, LeaderEpoch epoch = 0) {
     for (int i = 0; i < batches; ++i) ASSERT_TRUE(s_.log().append_as_leader(make_batch({}), epoch).ok());

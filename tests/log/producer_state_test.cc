@@ -89,7 +89,7 @@ TEST_F(ProducerStateTest, ExpiresAfterExactlyTheConfiguredSilence) {
 
 TEST_F(ProducerStateTest, ASnapshotHoldsAllThatDecides) {
   for (int i = 0; i < 7; ++i) take(batch(3 * i, 3 * i, 2, 3), 1000 + i);
-  auto restored = ProducerState::decode(state.encode(21), 21, false);
+  auto restored = ProducerState::decode(state.encode(21), 21);
   ASSERT_TRUE(restored.ok()) << restored.error().message();
   const ProducerState::Entry& e = *restored->find(kId);
   EXPECT_EQ(e.epoch, 2);
@@ -109,18 +109,17 @@ TEST_F(ProducerStateTest, ASnapshotHoldsAllThatDecides) {
 TEST_F(ProducerStateTest, ADamagedSnapshotOrOneOfAnotherOffsetIsRefused) {
   take(batch(0, 0));
   const std::vector<uint8_t> whole = state.encode(1);
-  EXPECT_FALSE(ProducerState::decode(whole, 2, false).ok());
-  EXPECT_FALSE(ProducerState::decode(ConstBytes(whole).first(whole.size() - 1), 1, false).ok());
-  EXPECT_FALSE(ProducerState::decode({}, 1, false).ok());
+  EXPECT_FALSE(ProducerState::decode(whole, 2).ok());
+  EXPECT_FALSE(ProducerState::decode(ConstBytes(whole).first(whole.size() - 1), 1).ok());
+  EXPECT_FALSE(ProducerState::decode({}, 1).ok());
   for (size_t at = 0; at < whole.size(); ++at) {
     std::vector<uint8_t> flipped = whole;
     flipped[at] ^= 1;
-    EXPECT_FALSE(ProducerState::decode(flipped, 1, false).ok()) << "byte " << at;
+    EXPECT_FALSE(ProducerState::decode(flipped, 1).ok()) << "byte " << at;
   }
 }
 
 TEST_F(ProducerStateTest, TransactionsAreUnstableUntilTheirMarkerIsCommitted) {
-  state.track_transactions();
   take(batch(0, 10, 0, 2, true));
   take(batch(2, 12, 0, 1, true));
   EXPECT_EQ(state.first_unstable_offset(), 10);
@@ -141,31 +140,28 @@ TEST_F(ProducerStateTest, TransactionsAreUnstableUntilTheirMarkerIsCommitted) {
 }
 
 TEST_F(ProducerStateTest, AMarkerOfAnOlderCoordinatorIsRefused) {
-  state.track_transactions();
   take(batch(0, 0, 0, 1, true));
   take(marker(1, true, 5));
   EXPECT_EQ(judge(marker(2, true, 4), kCoordinator).code(), ErrorCode::transaction_coordinator_fenced);
   EXPECT_EQ(*judge(marker(2, true, 5), kCoordinator), kNoOffset);
 }
 
-TEST_F(ProducerStateTest, ASnapshotKeepsTransactionsOnlyWhereTheyAreTracked) {
-  state.track_transactions();
+TEST_F(ProducerStateTest, ASnapshotKeepsOpenTransactions) {
   take(batch(0, 10, 0, 1, true));
-  const std::vector<uint8_t> snapshot = state.encode(11);
-  EXPECT_EQ(ProducerState::decode(snapshot, 11, true)->first_unstable_offset(), 10);
-  auto plain = ProducerState::decode(snapshot, 11, false);
-  ASSERT_TRUE(plain.ok());
-  plain->check_invariants();
-  EXPECT_FALSE(plain->first_unstable_offset().has_value());
-  plain->expire(1 << 30, 1);
-  EXPECT_EQ(plain->size(), 0u);
+  EXPECT_EQ(ProducerState::decode(state.encode(11), 11)->first_unstable_offset(), 10);
+}
+
+TEST_F(ProducerStateTest, AFenceCannotKeepATransactionFromEnding) {
+  take(batch(0, 10, 0, 1, true));
+  EXPECT_EQ(state.fence(header(batch(0, 11, 5)), 11, 1000).code(), ErrorCode::invalid_txn_state);
+  EXPECT_EQ(*judge(marker(11, true), kCoordinator), kNoOffset);
 }
 
 TEST_F(ProducerStateTest, ASnapshotHasNoBatchThatEndsAboveItsOffset) {
   for (int i = 0; i < 3; ++i) take(batch(i, 10 + i));
   take(batch(3, 13, 0, 2));
   take(make_batch({.producer_id = 9, .sequence = 4}, 15));
-  auto read = [&](Offset offset) { return *ProducerState::decode(state.encode(offset), offset, false); };
+  auto read = [&](Offset offset) { return *ProducerState::decode(state.encode(offset), offset); };
   EXPECT_EQ(read(12).find(kId)->last_sequence(), 1);
   EXPECT_EQ(read(12).last_offset_seen(), 11);
   EXPECT_EQ(read(14).find(kId)->last_sequence(), 2);
@@ -180,27 +176,24 @@ TEST_F(ProducerStateTest, ASnapshotWithALimitHasTheProducersThatWroteLast) {
   for (auto [id, now] : {std::pair<ProducerId, WallMillis>{1, 1000}, {2, 3000}, {3, 2000}})
     take(make_batch({.producer_id = id, .sequence = 0}, id), now);
   const size_t whole = 36 + 2 * (31 + 5 * 32);
-  auto two = ProducerState::decode(state.encode(10, whole), 10, false);
+  auto two = ProducerState::decode(state.encode(10, whole), 10);
   EXPECT_EQ(two->size(), 2u);
   EXPECT_EQ(two->find(1), nullptr);
-  auto one = ProducerState::decode(state.encode(10, whole - 1), 10, false);
+  auto one = ProducerState::decode(state.encode(10, whole - 1), 10);
   EXPECT_EQ(one->size(), 1u);
   EXPECT_NE(one->find(2), nullptr);
-  EXPECT_EQ(ProducerState::decode(state.encode(10, 0), 10, false)->size(), 0u);
+  EXPECT_EQ(ProducerState::decode(state.encode(10, 0), 10)->size(), 0u);
 }
 
 TEST_F(ProducerStateTest, ClearingKeepsTheHighWatermark) {
-  state.track_transactions();
   state.on_high_watermark(20);
   state.clear();
-  EXPECT_TRUE(state.tracks_transactions());
   take(batch(0, 10, 0, 1, true));
   take(marker(11, true));
   EXPECT_FALSE(state.first_unstable_offset().has_value()) << "the marker is committed already";
 }
 
 TEST_F(ProducerStateTest, AMarkerAtTheHighWatermarkIsNotCommitted) {
-  state.track_transactions();
   state.on_high_watermark(11);
   take(batch(0, 10, 0, 1, true));
   take(marker(11, true));
@@ -210,39 +203,35 @@ TEST_F(ProducerStateTest, AMarkerAtTheHighWatermarkIsNotCommitted) {
 }
 
 TEST_F(ProducerStateTest, AnAbortedTransactionHasTheLastStableOffsetOfItsEnd) {
-  state.track_transactions();
   take(make_batch({.producer_id = 9, .sequence = 0, .transactional = true}, 8));
   take(batch(0, 10, 0, 1, true));
   EXPECT_EQ(take(marker(11, false))->last_stable_offset, 8) << "another transaction is still open";
 }
 
 TEST_F(ProducerStateTest, AnOlderMarkerDoesNotLowerTheCoordinatorEpoch) {
-  state.track_transactions();
   take(marker(0, true, 5));
   take(marker(1, true, 4));
   EXPECT_EQ(judge(marker(2, true, 4), kCoordinator).code(), ErrorCode::transaction_coordinator_fenced);
 }
 
 TEST_F(ProducerStateTest, AMarkerOfANewEpochFencesTheOldOne) {
-  state.track_transactions();
   take(batch(0, 0, 0, 1, true));
   take(marker(1, false, 0, 1));
   for (int round = 0; round < 2; ++round) {
     EXPECT_EQ(judge(batch(1, 2, 0)).code(), ErrorCode::invalid_producer_epoch);
     EXPECT_EQ(*judge(batch(0, 2, 1)), kNoOffset) << "not a repetition of the old epoch's batch";
-    auto restored = ProducerState::decode(state.encode(2), 2, true);
+    auto restored = ProducerState::decode(state.encode(2), 2);
     ASSERT_TRUE(restored.ok());
     state = std::move(*restored);
   }
 }
 
 TEST_F(ProducerStateTest, ASnapshotHasTheTransactionsBelowItsOffset) {
-  state.track_transactions();
   take(batch(0, 10, 0, 1, true));
   take(marker(11, true));
   take(batch(1, 12));
   take(batch(2, 13, 0, 1, true));
-  auto read = [&](Offset offset) { return *ProducerState::decode(state.encode(offset), offset, true); };
+  auto read = [&](Offset offset) { return *ProducerState::decode(state.encode(offset), offset); };
   ProducerState ended = read(13);
   ended.on_high_watermark(11);
   EXPECT_EQ(ended.first_unstable_offset(), 10) << "its marker is at 11";

@@ -143,7 +143,6 @@ TEST_F(SegmentWriter, TransactionsThatAreAbortedAfterATruncationAreStored) {
   s_.config.segment_bytes = 1 << 20;
   s_.options.until_configured = s_.config;
   log().set_config(s_.config);
-  static_cast<PartitionLogImpl&>(s_.log()).track_transactions();
   int32_t sequence = 0;
   auto abort = [&] {
     constexpr auto kCoordinator = PartitionLog::Origin::coordinator;

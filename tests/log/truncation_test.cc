@@ -339,7 +339,7 @@ TEST(Truncation, AbortedTransactionsAreThoseOfTheLogAfterAnyEnd) {
   s.config.retention_ms = -1;
   s.options.until_configured = s.config;
   ASSERT_TRUE(s.open().ok());
-  static_cast<PartitionLogImpl&>(s.make()).track_transactions();
+  s.make();
   constexpr auto kCoordinator = PartitionLog::Origin::coordinator;
   for (int i = 0; i < 20; ++i) {
     const BatchSpec transactional{.producer_id = 9, .sequence = i, .transactional = true};
@@ -377,7 +377,6 @@ TEST(Truncation, AnAbortedTransactionGoesWithItsMarker) {
   SimLogs s;
   ASSERT_TRUE(s.open().ok());
   PartitionLog& log = s.make();
-  static_cast<PartitionLogImpl&>(log).track_transactions();
   const BatchSpec transactional{.producer_id = 9, .sequence = 0, .transactional = true};
   constexpr auto kCoordinator = PartitionLog::Origin::coordinator;
   ASSERT_TRUE(log.append_as_leader(make_batch(transactional), 0, kCoordinator).ok());

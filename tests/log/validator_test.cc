@@ -132,11 +132,11 @@ TEST_F(Validator, AttributesThatClientsMayNotSet) {
   EXPECT_EQ(judge(forge().put<int16_t>(21, BatchHeader::kLogAppendTime).seal()), ErrorCode::invalid_timestamp);
 }
 
-TEST_F(Validator, NoTransactionIsEverOngoing) {
+TEST_F(Validator, ClientsWriteTransactionsButNoMarkers) {
   const BatchSpec transactional{.producer_id = 5, .sequence = 0, .transactional = true};
-  EXPECT_EQ(judge(make_batch(transactional)), ErrorCode::invalid_txn_state);
-  EXPECT_EQ(judge(make_marker(5, 0, true)), ErrorCode::invalid_txn_state);
-  EXPECT_EQ(judge(forge().put<int16_t>(21, BatchHeader::kTransactional).seal()), ErrorCode::invalid_txn_state)
+  EXPECT_EQ(judge(make_batch(transactional)), ErrorCode::none);
+  EXPECT_EQ(judge(make_marker(5, 0, true)), ErrorCode::invalid_record);
+  EXPECT_EQ(judge(forge().put<int16_t>(21, BatchHeader::kTransactional).seal()), ErrorCode::invalid_record)
       << "without a producer id";
   EXPECT_EQ(judge(make_batch(transactional), Origin::coordinator), ErrorCode::none);
   EXPECT_EQ(judge(make_marker(5, 0, true), Origin::coordinator), ErrorCode::none);

@@ -5,12 +5,14 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/wire/messages/consumer_group_describe.h"
 #include "base/wire/messages/consumer_protocol_assignment.h"
 #include "base/wire/messages/delete_groups.h"
 #include "base/wire/messages/describe_groups.h"
 #include "base/wire/messages/list_groups.h"
 #include "base/wire/messages/offset_commit.h"
 #include "base/wire/messages/offset_fetch.h"
+#include "base/wire/messages/share_group_describe.h"
 #include "tools/cli/admin.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/session.h"
@@ -32,6 +34,29 @@ struct Args {
   bool to_earliest = false, to_latest = false, dry_run = false, yes = false, shift_given = false;
 };
 
+/// A consumer group (KIP-848) or a share group, in the form of a classic one.
+template <class Request, class Response>
+Result<Group> describe_as(client::Client& client, const std::string& name, const char* protocol_type) {
+  TRY_ASSIGN(auto response, (client.call_coordinator<Request, Response>(name, Request{{name}})));
+  if (response.groups.size() != 1) return failed("the answer names no group", ErrorCode::malformed);
+  const auto& found = response.groups[0];
+  TRY(client::answered(found.error_code, "group " + name, found.error_message));
+  Group group{.group_state = found.group_state, .protocol_type = protocol_type, .protocol_data = found.assignor_name};
+  for (const auto& m : found.members) {
+    auto& member = group.members.emplace_back();
+    member.member_id = m.member_id;
+    member.client_id = m.client_id;
+    member.client_host = m.client_host;
+    if constexpr (requires { m.instance_id; }) member.group_instance_id = m.instance_id;
+    wire::ConsumerProtocolAssignment assignment;
+    for (const auto& t : m.assignment.topic_partitions)
+      assignment.assigned_partitions.push_back({t.topic_name, t.partitions});
+    const Buffer bytes = wire::encode_versioned(assignment, 0);
+    member.member_assignment.assign(bytes.data(), bytes.data() + bytes.size());
+  }
+  return group;
+}
+
 Result<Group> describe_group(client::Client& client, const std::string& name) {
   return admin(client, [&]() -> Result<Group> {
     wire::DescribeGroupsRequest request;
@@ -39,6 +64,13 @@ Result<Group> describe_group(client::Client& client, const std::string& name) {
     TRY_ASSIGN(auto response,
                (client.call_coordinator<wire::DescribeGroupsRequest, wire::DescribeGroupsResponse>(name, request)));
     if (response.groups.size() != 1) return failed("the answer names no group", ErrorCode::malformed);
+    if (response.groups[0].error_code == static_cast<int16_t>(ErrorCode::group_id_not_found)) {
+      auto other = describe_as<wire::ConsumerGroupDescribeRequest, wire::ConsumerGroupDescribeResponse>(client, name,
+                                                                                                        "consumer");
+      if (other.code() == ErrorCode::group_id_not_found)
+        other = describe_as<wire::ShareGroupDescribeRequest, wire::ShareGroupDescribeResponse>(client, name, "share");
+      if (other || error_is_retriable(other.code())) return other;
+    }
     TRY(client::answered(response.groups[0].error_code, "group " + name, response.groups[0].error_message));
     return response.groups[0];
   });
@@ -67,7 +99,7 @@ Result<Offsets> committed(client::Client& client, const std::string& name) {
 /// The client that reads each partition, from the assignments of the group's leader.
 std::map<TopicPartition, std::string> assignments(const Group& group) {
   std::map<TopicPartition, std::string> out;
-  if (group.protocol_type != "consumer") return out;
+  if (group.protocol_type != "consumer" && group.protocol_type != "share") return out;
   for (const auto& m : group.members) {
     auto assignment = wire::decode_versioned<wire::ConsumerProtocolAssignment>(m.member_assignment);
     if (!assignment) continue;
@@ -128,7 +160,8 @@ Status list(const Args& args) {
 Status describe(const Args& args) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   TRY_ASSIGN(Group group, describe_group(client, args.name));
-  TRY_ASSIGN(Offsets offsets, committed(client, args.name));
+  // A share group commits no offsets.
+  TRY_ASSIGN(Offsets offsets, group.protocol_type == "share" ? Offsets{} : committed(client, args.name));
   if (group.group_state == "Dead" && offsets.empty()) return Error(ErrorCode::group_id_not_found, "client", args.name);
   auto owners = assignments(group);
   std::set<TopicPartition> all;

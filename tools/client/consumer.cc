@@ -1,11 +1,21 @@
 #include "tools/client/consumer.h"
 
 #include <algorithm>
-#include <set>
 
 #include "base/util/flatten.h"
+#include "base/wire/aborted_filter.h"
 
 namespace weir::client {
+namespace {
+
+/// Precondition: there are records.
+Buffer committed_batches(const wire::FetchResponse::PartitionData& data) {
+  const Buffer bytes = flatten(*data.records);
+  return data.aborted_transactions ? wire::AbortedFilter(*data.aborted_transactions).without_aborted(bytes) : bytes;
+}
+
+}  // namespace
+
 bool Consumer::at_end() const {
   return std::all_of(positions_.begin(), positions_.end(),
                      [](const auto& p) { return p.second.end >= 0 && p.second.next >= p.second.end; });
@@ -22,7 +32,7 @@ Result<size_t> Consumer::poll_batches(const EachBatches& each) {
   if (positions_.empty()) return size_t{0};
   auto take = [&](const TopicPartition& tp, const Fetched& data, size_t& count) -> Result<bool> {
     if (!data.records) return true;
-    const Buffer bytes = flatten(*data.records);
+    const Buffer bytes = committed_batches(data);
     Offset next = positions_[tp].next;
     wire::BatchIterator batches(bytes);
     while (auto batch = batches.next()) next = std::max(next, batch->end_offset());
@@ -101,25 +111,12 @@ Status Consumer::meet(const TopicPartition& tp, const Fetched& data) {
 Result<bool> Consumer::take(const TopicPartition& tp, const Fetched& data, const Each& each, size_t& count) {
   if (!data.records) return true;
   Position& position = positions_[tp];
-  Buffer bytes = flatten(*data.records);
-  auto aborted = data.aborted_transactions.value_or(std::vector<wire::FetchResponse::AbortedTransaction>{});
-  std::sort(aborted.begin(), aborted.end(),
-            [](const auto& a, const auto& b) { return a.first_offset < b.first_offset; });
-  size_t next_aborted = 0;
-  std::set<ProducerId> skipped;
+  const Buffer bytes = committed_batches(data);
   wire::BatchIterator batches(bytes);
   while (auto batch = batches.next()) {
     Offset end = batch->end_offset();
     if (end <= position.next) continue;
-    while (next_aborted < aborted.size() && aborted[next_aborted].first_offset <= batch->last_offset())
-      skipped.insert(aborted[next_aborted++].producer_id);
     if (batch->is_control()) {
-      // KIP-98: the marker ends the producer's transaction.
-      skipped.erase(batch->producer_id());
-      position.next = end;
-      continue;
-    }
-    if (batch->is_transactional() && skipped.contains(batch->producer_id())) {
       position.next = end;
       continue;
     }

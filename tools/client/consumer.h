@@ -38,8 +38,8 @@ class Consumer {
   /// Sends one fetch to each leader and returns the number of records; each partition's records come in order. Errors:
   /// offset_out_of_range, corrupt_message, and temporary errors that outlast the client's retry time.
   Result<size_t> poll(const Each& each);
-  /// The same with whole record batches, as the log holds them; the first may begin below the position. An error of
-  /// `each` ends the poll. Returns the number of bytes.
+  /// The same with whole record batches, as the log holds them, but aborted ones emptied; the first may begin below the
+  /// position. An error of `each` ends the poll. Returns the number of bytes.
   using EachBatches = std::function<Status(const TopicPartition&, const Buffer& batches)>;
   Result<size_t> poll_batches(const EachBatches& each);
   const std::map<TopicPartition, Position>& positions() const { return positions_; }

@@ -121,9 +121,11 @@ struct WeirNodeViewResponse {
 
     std::string group_id;
     std::string state;
-    std::string protocol_type;
+    std::string type;
     std::string protocol;
     int32_t generation = 0;
+    std::string rebalance_reason;  // of the last one; empty if unknown
+    int64_t rebalance_ms = 0;
     std::vector<Member> members;
     std::vector<CommittedOffset> offsets;
     bool operator==(const GroupState&) const = default;
@@ -131,9 +133,11 @@ struct WeirNodeViewResponse {
     void fields(V& v) {
       v.field("GroupId", group_id);
       v.field("State", state);
-      v.field("ProtocolType", protocol_type);
+      v.field("Type", type);
       v.field("Protocol", protocol);
       v.field("Generation", generation);
+      v.field("RebalanceReason", rebalance_reason);
+      v.field("RebalanceMs", rebalance_ms);
       v.field("Members", members);
       v.field("Offsets", offsets);
     }

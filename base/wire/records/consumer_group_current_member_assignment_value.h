@@ -18,11 +18,13 @@ struct ConsumerGroupCurrentMemberAssignmentValue {
   struct TopicPartitions {
     weir::Uuid topic_id;
     std::vector<int32_t> partitions;
+    std::optional<std::vector<int32_t>> assignment_epochs;  // by partition: since when the member has it (KIP-1251)
     bool operator==(const TopicPartitions&) const = default;
     template <class V>
     void fields(V& v) {
       v.field("TopicId", topic_id);
       v.field("Partitions", partitions);
+      v.field("AssignmentEpochs", assignment_epochs, always().nullable().tagged(0));
     }
   };
 

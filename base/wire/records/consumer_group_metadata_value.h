@@ -16,10 +16,12 @@ struct ConsumerGroupMetadataValue {
   static constexpr int16_t kFlexibleSince = 0;
 
   int32_t epoch = 0;
+  int64_t metadata_hash = 0;  // of the subscribed topics (KIP-1101)
   bool operator==(const ConsumerGroupMetadataValue&) const = default;
   template <class V>
   void fields(V& v) {
     v.field("Epoch", epoch);
+    v.field("MetadataHash", metadata_hash, always().tagged(0));
   }
 };
 

@@ -36,6 +36,7 @@ struct TransactionLogValue {
   int64_t transaction_last_update_timestamp_ms = 0;
   int64_t transaction_start_timestamp_ms = 0;
   int16_t client_transaction_version = 0;
+  int16_t last_producer_epoch = -1;  // Weir's own field: Kafka keeps this only in memory
   bool operator==(const TransactionLogValue&) const = default;
   template <class V>
   void fields(V& v) {
@@ -49,6 +50,7 @@ struct TransactionLogValue {
     v.field("PreviousProducerId", previous_producer_id, since(1).tagged(0));
     v.field("NextProducerId", next_producer_id, since(1).tagged(1));
     v.field("ClientTransactionVersion", client_transaction_version, since(1).tagged(2));
+    v.field("LastProducerEpoch", last_producer_epoch, since(1).tagged(10000));
   }
 };
 

@@ -312,7 +312,9 @@ WebBackend::NodeState WebBackend::local_state() {
     auto& out = v.groups.emplace_back();
     out.group_id = g.id;
     out.state = g.state;
-    out.protocol_type = g.protocol_type;
+    out.type = g.type;
+    out.rebalance_reason = g.last_rebalance.reason;
+    out.rebalance_ms = g.last_rebalance.at;
     out.protocol = g.protocol;
     out.generation = g.generation;
     for (const auto& m : g.members) {
@@ -544,7 +546,9 @@ web::GroupsView WebBackend::groups_view() {
     for (const auto& g : heard.state.groups) {
       web::GroupView out;
       out.group_id = g.group_id;
-      out.type = "classic";
+      out.type = g.type;
+      out.rebalance_reason = g.rebalance_reason;
+      if (!g.rebalance_reason.empty()) out.rebalance_ms = g.rebalance_ms;
       out.state = g.state;
       out.protocol = g.protocol;
       out.coordinator = id;

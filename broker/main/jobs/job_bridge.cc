@@ -250,7 +250,7 @@ BridgeSource::BridgeSource(BridgeEnds ends, ScannedJob job)
 void BridgeSource::fetch(const std::string& topic, const Uuid& id, PartitionId partition, Offset from, size_t bytes_max,
                          FetchDone done) {
   auto back = on_worker<Result<Batches>>(ends_.worker, alive_, std::move(done));
-  on_shard(ends_, [ends = ends_, target = PartitionClient::Target{{topic, partition}, id}, from, bytes_max, back] {
+  on_shard(ends_, [ends = ends_, target = ReadTarget::committed_only({topic, partition}, id), from, bytes_max, back] {
     read_batches(ends, target, from, bytes_max, back);
   });
 }
@@ -259,7 +259,7 @@ void BridgeSource::scan(const Scan& scan, const std::string& topic, const Uuid& 
                         size_t bytes_max, FetchDone done) {
   if (!scans_) return fetch(topic, id, partition, from, bytes_max, std::move(done));
   auto back = on_worker<Result<Batches>>(ends_.worker, alive_, std::move(done));
-  on_shard(ends_, [scans = scans_, scan, target = PartitionClient::Target{{topic, partition}, id}, from, bytes_max,
+  on_shard(ends_, [scans = scans_, scan, target = ReadTarget::committed_only({topic, partition}, id), from, bytes_max,
                    back] { scans->read(scan, target, from, bytes_max, back); });
 }
 

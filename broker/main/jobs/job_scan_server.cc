@@ -171,7 +171,7 @@ void JobScanServer::look(const PollPtr& poll) {
       ready = true;
       continue;
     }
-    part->out.high_watermark = partition->high_watermark();
+    part->out.high_watermark = partition->last_stable_offset();
     part->out.log_start_offset = partition->log_start_offset();
     part->has_records = part->asked.from < part->out.high_watermark;
     ready = ready || part->has_records;
@@ -200,7 +200,7 @@ void JobScanServer::read(const PollPtr& poll) {
     part->records.partition = part->asked.partition;
     part->records.from = part->asked.from;
     part->records.end = part->asked.end_offset;
-    const PartitionClient::Target target({part->asked.topic, part->asked.partition}, part->asked.topic_id);
+    const auto target = ReadTarget::committed_only({part->asked.topic, part->asked.partition}, part->asked.topic_id);
     partitions_.read(target, part->asked.from, std::min(static_cast<size_t>(part->asked.max_bytes), bytes_max),
                      [poll, part, done](Result<PartitionClient::Batches> read) {
                        if (poll->state == Poll::State::reading) {

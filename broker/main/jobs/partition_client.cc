@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/util/check.h"
+#include "base/wire/aborted_filter.h"
 #include "base/wire/messages/fetch.h"
 #include "base/wire/messages/list_offsets.h"
 #include "base/wire/messages/produce.h"
@@ -25,6 +26,16 @@ constexpr size_t kStoredBytes = 256 << 10;  // of a part: it fits into the cache
 bool may_retry(ErrorCode code) {
   return error_is_retriable(code) || code == ErrorCode::request_timed_out || code == ErrorCode::connection_failed ||
          code == ErrorCode::unknown_topic_id;
+}
+
+Offset readable_end(const replication::Partition& partition, const ReadTarget& target) {
+  return target.read_committed ? partition.last_stable_offset() : partition.high_watermark();
+}
+
+template <class Transactions>
+void empty_aborted(BufferChain& buffers, const Transactions& aborted) {
+  wire::AbortedFilter filter(aborted);
+  for (Buffer& buffer : buffers) buffer = filter.without_aborted(buffer);
 }
 
 }  // namespace
@@ -83,11 +94,13 @@ class PartitionClient::Poller : public std::enable_shared_from_this<Poller> {
     request.max_bytes = 16 << 20;
     request.session_id = 0;
     request.session_epoch = -1;
+    request.isolation_level = reads_.front()->target.read_committed;
     std::vector<std::shared_ptr<Read>> asked;
-    // A request may name a partition only once, so a second read of the same one waits for the next request.
+    // A request may name a partition only once, so a second read of the same one waits for the next request, as does
+    // one with another isolation level.
     std::set<TopicPartition> taken;
     for (auto it = reads_.begin(); it != reads_.end();) {
-      if (taken.contains((*it)->tp)) {
+      if (taken.contains((*it)->tp) || (*it)->target.read_committed != (request.isolation_level == 1)) {
         ++it;
         continue;
       }
@@ -112,7 +125,7 @@ class PartitionClient::Poller : public std::enable_shared_from_this<Poller> {
     }
     if (asked.empty()) {
       in_flight_ = false;
-      return;
+      return send();
     }
     replication::call<wire::FetchResponse>(node_.peers, leader_, Lane::read, request, kFetchVersion, kCallTimeout,
                                            [self = shared_from_this(), asked](Result<wire::FetchResponse> response) {
@@ -138,7 +151,10 @@ class PartitionClient::Poller : public std::enable_shared_from_this<Poller> {
       } else if (!data->records || chain_size(*data->records) == 0) {
         reads_.push_back(read);
       } else {
-        read->finish(Batches{*data->records, data->high_watermark, data->log_start_offset});
+        Batches out{*data->records, read->target.read_committed ? data->last_stable_offset : data->high_watermark,
+                    data->log_start_offset};
+        if (data->aborted_transactions) empty_aborted(out.buffers, *data->aborted_transactions);
+        read->finish(std::move(out));
       }
     }
     if (!in_flight_) send();
@@ -266,16 +282,19 @@ void PartitionClient::start_read(const std::shared_ptr<Read>& r) {
 }
 
 void PartitionClient::read_local(const std::shared_ptr<Read>& r, replication::Partition& partition) {
-  if (r->from >= partition.high_watermark()) {
+  const Offset end = readable_end(partition, r->target);
+  if (r->from >= end) {
     r->waiting = true;
     r->partition = &partition;
     waiting_.insert(r);
     partition.watch(*r);
     return;
   }
-  Batches out{{}, partition.high_watermark(), partition.log_start_offset()};
-  partition.read(r->from, r->bytes_max, true, replication::Isolation::read_uncommitted,
-                 [this, r, out, alive = alive_](Result<log::ReadResult> result) mutable {
+  Batches out{{}, end, partition.log_start_offset()};
+  const bool committed = r->target.read_committed;
+  partition.read(r->from, r->bytes_max, true,
+                 committed ? replication::Isolation::read_committed : replication::Isolation::read_uncommitted,
+                 [this, r, out, committed, alive = alive_](Result<log::ReadResult> result) mutable {
                    if (!*alive) return;
                    if (!result) {
                      if (may_retry(result.code())) return retry_read(r);
@@ -283,6 +302,14 @@ void PartitionClient::read_local(const std::shared_ptr<Read>& r, replication::Pa
                    }
                    if (result->batches.empty()) return retry_read(r);
                    out.buffers = std::move(result->batches);
+                   if (committed) {
+                     // The log may have changed during the read, and forgotten transactions that the read covers.
+                     replication::Partition* now = node_.replicas.find(r->tp);
+                     if (!now || !find(r->target) || now->log_start_offset() > r->from ||
+                         now->log_end_offset() < result->next_offset)
+                       return retry_read(r);
+                     empty_aborted(out.buffers, now->log().aborted_txns(r->from, result->next_offset));
+                   }
                    r->finish(std::move(out));
                  });
 }
@@ -293,12 +320,13 @@ PartitionClient::Stored PartitionClient::locate(const Target& target, Offset fro
   auto topic = find(target);
   replication::Partition* partition = topic ? node_.replicas.find(target.tp) : nullptr;
   if (!partition || !partition->leads() || partition->topic_id() != (*topic)->id) return out;
-  out.high_watermark = partition->high_watermark();
+  out.high_watermark = readable_end(*partition, target);
   out.log_start_offset = partition->log_start_offset();
   up_to = std::min(up_to, out.high_watermark);
   for (size_t bytes = 0; bytes < bytes_max && from < up_to;) {
     auto part = partition->log().locate({from, up_to, kStoredBytes, false});
-    if (!part) break;
+    // Aborted batches cannot be emptied in a file.
+    if (!part || (target.read_committed && !partition->log().aborted_txns(from, part->next_offset).empty())) break;
     bytes += part->size;
     from = part->next_offset;
     out.parts.push_back(std::move(*part));

@@ -18,8 +18,16 @@ namespace weir::main {
 /// A partition of the topic with this id; with a zero id, of whichever topic has the name.
 struct ReadTarget {
   ReadTarget(TopicPartition p, Uuid id = {}) : tp(std::move(p)), topic_id(id) {}
+  /// Read as by a read_committed consumer: the last stable offset takes the place of the high watermark, and the
+  /// batches of aborted transactions are empty.
+  static ReadTarget committed_only(TopicPartition p, Uuid id) {
+    ReadTarget target(std::move(p), id);
+    target.read_committed = true;
+    return target;
+  }
   TopicPartition tp;
   Uuid topic_id;
+  bool read_committed = false;
   auto operator<=>(const ReadTarget&) const = default;
 };
 

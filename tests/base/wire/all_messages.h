@@ -131,6 +131,16 @@
 #include "base/wire/records/remove_access_control_entry_record.h"
 #include "base/wire/records/remove_topic_record.h"
 #include "base/wire/records/remove_user_scram_credential_record.h"
+#include "base/wire/records/share_group_current_member_assignment_key.h"
+#include "base/wire/records/share_group_current_member_assignment_value.h"
+#include "base/wire/records/share_group_member_metadata_key.h"
+#include "base/wire/records/share_group_member_metadata_value.h"
+#include "base/wire/records/share_group_metadata_key.h"
+#include "base/wire/records/share_group_metadata_value.h"
+#include "base/wire/records/share_group_state_partition_metadata_key.h"
+#include "base/wire/records/share_group_state_partition_metadata_value.h"
+#include "base/wire/records/share_snapshot_key.h"
+#include "base/wire/records/share_snapshot_value.h"
 #include "base/wire/records/snapshot_footer_record.h"
 #include "base/wire/records/snapshot_header_record.h"
 #include "base/wire/records/topic_record.h"
@@ -190,5 +200,15 @@
   X(GroupMetadataValue)                         \
   X(OffsetCommitKey)                            \
   X(OffsetCommitValue)                          \
+  X(ShareGroupCurrentMemberAssignmentKey)       \
+  X(ShareGroupCurrentMemberAssignmentValue)     \
+  X(ShareGroupMemberMetadataKey)                \
+  X(ShareGroupMemberMetadataValue)              \
+  X(ShareGroupMetadataKey)                      \
+  X(ShareGroupMetadataValue)                    \
+  X(ShareGroupStatePartitionMetadataKey)        \
+  X(ShareGroupStatePartitionMetadataValue)      \
+  X(ShareSnapshotKey)                           \
+  X(ShareSnapshotValue)                         \
   X(TransactionLogKey)                          \
   X(TransactionLogValue)

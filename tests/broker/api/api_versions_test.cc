@@ -40,7 +40,7 @@ TEST(ApiVersions, WhatIsAdvertised) {
   for (const auto& k : answer.api_keys) ranges[k.api_key] = {k.min_version, k.max_version};
   EXPECT_EQ(ranges.at(0).first, 0) << "Produce: librdkafka turns compression off otherwise (KAFKA-18659)";
   EXPECT_FALSE(ranges.contains(52)) << "Vote is for controllers";
-  EXPECT_FALSE(ranges.contains(24)) << "there are no transactions yet";
+  EXPECT_TRUE(ranges.contains(24)) << "AddPartitionsToTxn";
   // A minimum of 0 cannot be read by clients of version 3 (KAFKA-17011).
   for (const auto& f : w.call<wire::ApiVersionsResponse>(from("x", "1"), 3).supported_features)
     EXPECT_GT(f.min_version, 0) << f.name;

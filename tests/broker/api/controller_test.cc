@@ -56,7 +56,8 @@ TEST(AlterConfigs, BrokersAndGroups) {
     EXPECT_EQ(a.code, number(ErrorCode::invalid_request)) << key;
     EXPECT_NE(a.message.find(key), std::string::npos) << a.message;
   }
-  EXPECT_EQ(set(w, kGroup, "g", "consumer.session.timeout.ms", "45000").code, number(ErrorCode::invalid_config));
+  EXPECT_EQ(set(w, kGroup, "g", "consumer.session.timeout.ms", "45000").code, 0);
+  EXPECT_EQ(set(w, kGroup, "g", "consumer.session.timeout.ms", "1").code, number(ErrorCode::invalid_config));
 }
 
 TEST(CreateTopics, ValidateOnlyMakesNothing) {

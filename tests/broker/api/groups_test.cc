@@ -28,14 +28,7 @@ TEST(FindCoordinator, ByTypeAndVersion) {
       EXPECT_EQ(ask(0, version).error_message, "") << "some clients cannot read null";
     }
   }
-  // A transactional producer fails at once. librdkafka (version 2) gives up for an authorization error only, and shows
-  // the message.
-  EXPECT_EQ(ask(1, 2).error_code, number(ErrorCode::transactional_id_authorization_failed));
-  for (int16_t version : {3, 4, 6}) EXPECT_EQ(ask(1, version).error_code, number(ErrorCode::unsupported_version));
-  for (int16_t version : {2, 4}) {
-    EXPECT_NE(ask(1, version).error_message.value_or("").find("not supported yet"), std::string::npos) << version;
-    EXPECT_EQ(ask(1, version).node_id, -1);
-  }
+  for (int16_t version : {2, 3, 4, 6}) EXPECT_EQ(ask(1, version).node_id, 1) << "of transactions, " << version;
   EXPECT_EQ(ask(9, 4).error_code, number(ErrorCode::invalid_request));
 }
 

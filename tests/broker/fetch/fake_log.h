@@ -127,6 +127,8 @@ class FakeLog final : public log::PartitionLog {
   Offset log_end_offset() const override { return s_.end(); }
   Offset durable_offset() const override { return std::max(s_.start, s_.durable); }
   std::optional<Offset> first_unstable_offset() const override { return unstable; }
+  std::optional<log::ProducerInfo> producer(ProducerId) const override { return std::nullopt; }
+  std::vector<log::ProducerInfo> active_producers() const override { return {}; }
   std::vector<log::AbortedTxn> aborted_txns(Offset, Offset) const override { return aborted; }
   Offset high_watermark_checkpoint() const override { return s_.high_watermark; }
   void set_high_watermark(Offset hw) override { s_.high_watermark = hw; }

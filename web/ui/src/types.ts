@@ -144,6 +144,8 @@ export interface GroupView {
   lag_ms: Maybe<number>;
   members: GroupMemberView[];
   offsets: GroupOffsetView[];
+  rebalance_reason: string;
+  rebalance_ms: Maybe<number>;
 }
 export interface JobInputView {
   topic: string;

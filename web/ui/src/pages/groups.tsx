@@ -1,6 +1,6 @@
 import { Empty, Incomplete, Missing, Panel, Tag, Waiting, type Level } from '../parts/bits';
 import { DataTable, type Column } from '../parts/table';
-import { compact, duration, int, unknown } from '../fmt';
+import { compact, duration, int, moment, unknown } from '../fmt';
 import { route } from '../router';
 import { isIncomplete } from '../status';
 import { useChannel } from '../store';
@@ -93,6 +93,8 @@ function Group({ group }: { group: GroupView }) {
     [t('generation'), int(group.generation)],
     [t('coordinator'), group.coordinator === null ? unknown : `${t('node')} ${group.coordinator}`],
   ];
+  if (group.rebalance_reason)
+    facts.push([t('lastRebalance'), `${moment(group.rebalance_ms)}: ${group.rebalance_reason}`]);
   const offsets: Column<OffsetRow>[] = [
     { id: 'topic', title: t('partition'), value: (r) => `${r.topic}-${r.partition}`, wide: true },
     {

@@ -1,7 +1,7 @@
 // What a coordinator keeps: across restarts, as time passes, and when topics go.
 #include "base/wire/messages/delete_groups.h"
 #include "base/wire/messages/offset_delete.h"
-#include "broker/group/group_coordinator.h"
+#include "broker/group/member_requests.h"
 #include "tests/broker/group_client.h"
 
 namespace weir::broker {
@@ -219,11 +219,11 @@ TEST_F(GroupPartition, WhoeverAsksWhileThePartitionMovesIsSentAwayOrTriesAgain) 
     heartbeat.group_id = "g";
     heartbeat.member_id = member.id;
     heartbeat.generation_id = member.generation;
-    heartbeats.push_back(groups.heartbeat(heartbeat));
+    heartbeats.push_back(broker::heartbeat(groups, heartbeat));
     lists.push_back(groups.list({}).error_code);
     wire::SyncGroupRequest sync;
     sync.group_id = "g";
-    groups.sync(sync, [&](const wire::SyncGroupResponse& r) { syncs.push_back(r.error_code); });
+    sync_group(groups, sync, [&](const wire::SyncGroupResponse& r) { syncs.push_back(r.error_code); });
   };
   w.cluster.machine(0).shard(0).post([&] {
     groups.on_leadership(partition, true);  // a new epoch of the same leader
@@ -313,9 +313,9 @@ TEST(GroupCoordinator, FollowsWhatIsCommittedAfterTheClientGotAnError) {
   w.cluster.machine(2).resume();
   w.world.run_for(5s);
   ASSERT_EQ(partition.leader_epoch(), epoch) << "nothing was loaded again";
-  EXPECT_EQ(c.groups(), (Names{"reset", "commit", "use"}));
+  EXPECT_EQ(c.groups(), (Names{"reset", "commit"}));
   EXPECT_EQ(c.committed("use", kT0), -1);
-  EXPECT_EQ(c.committed("use", kU0), 7) << "the deletion did not know of it";
+  EXPECT_EQ(c.committed("use", kU0), -1) << "the deletion came after the commit";
   EXPECT_EQ(c.committed("delete", kT0), -1);
   EXPECT_EQ(c.committed("reset", kT0), -1);
   EXPECT_EQ(c.committed("commit", kT0), 6);

@@ -40,7 +40,7 @@ TEST(InitProducerId, WhatIsRefused) {
   EXPECT_EQ(init(w, -1, 7).error_code, number(ErrorCode::invalid_request));
   EXPECT_EQ(init(w, -1, -1, "").error_code, number(ErrorCode::invalid_request));
   const auto refused = init(w, -1, -1, "tx");
-  EXPECT_EQ(refused.error_code, number(ErrorCode::unsupported_version));
+  EXPECT_EQ(refused.error_code, number(ErrorCode::not_coordinator));
   EXPECT_EQ(refused.producer_id, -1);
   EXPECT_EQ(refused.producer_epoch, -1);
 }

@@ -1,0 +1,176 @@
+#include "broker/coordinator/coordinator_runtime.h"
+
+#include <algorithm>
+
+#include "base/util/check.h"
+#include "base/wire/record_batch.h"
+#include "broker/faults.h"
+
+namespace weir::broker {
+namespace {
+
+constexpr size_t kLoadBytes = 1 << 20;  // replayed in one turn
+
+/// The error that a client gets when its records could not be written.
+ErrorCode coordinator_error(ErrorCode code) {
+  switch (code) {
+    case ErrorCode::none:
+    case ErrorCode::invalid_producer_epoch:
+    case ErrorCode::transaction_coordinator_fenced:
+      return code;
+    case ErrorCode::not_enough_replicas:
+    case ErrorCode::no_space:
+      return ErrorCode::coordinator_not_available;
+    case ErrorCode::record_list_too_large:
+      return ErrorCode::invalid_commit_offset_size;
+    default:
+      return ErrorCode::not_coordinator;
+  }
+}
+
+Buffer make_batch(const CoordinatorRecords& records, WallMillis now) {
+  const ProducerIdAndEpoch producer = records.front().producer;
+  if (const auto& marker = records.front().marker) {
+    CHECK(records.size() == 1, "a marker has a batch of its own", records.size());
+    return log::make_txn_marker(producer.id, producer.epoch, *marker, now);
+  }
+  wire::RecordBatchBuilder batch(
+      {.producer_id = producer.id, .producer_epoch = producer.epoch, .transactional = producer.id != kNoProducerId});
+  for (const CoordinatorRecord& r : records) {
+    CHECK(r.producer == producer, "a batch belongs to one transaction", r.producer.id, producer.id);
+    batch.append(now, r.key.bytes(), r.value ? std::optional(r.value->bytes()) : std::nullopt);
+  }
+  return batch.build();
+}
+
+}  // namespace
+
+CoordinatorRuntime::CoordinatorRuntime(Services& node, replication::Partition& partition)
+    : node_(node),
+      partition_(&partition),
+      load_end_(faults().load_to_high_watermark ? partition.high_watermark() : partition.log_end_offset()) {}
+
+void CoordinatorRuntime::start() {
+  partition_->watch(*this);
+  on_partition_moved();
+}
+
+void CoordinatorRuntime::unload() {
+  phase_ = Phase::unloaded;
+  std::exchange(partition_, nullptr)->unwatch(*this);
+  decider_.fail(ErrorCode::not_coordinator);
+  for (const Done& done : std::exchange(to_confirm_, {})) done(ErrorCode::not_coordinator);
+  on_unloaded();
+}
+
+void CoordinatorRuntime::tick() {
+  if (phase_ == Phase::waiting) return on_partition_moved();
+  if (!loaded()) return;
+  if (decider_.waiting() > 0) decider_.expire(node_.runtime.now(), ErrorCode::coordinator_not_available);
+  on_timer();
+}
+
+void CoordinatorRuntime::on_partition_moved() {
+  if (loaded()) return decider_.committed(partition_->high_watermark());
+  if (phase_ != Phase::waiting || partition_->high_watermark() < load_end_) return;
+  phase_ = Phase::loading;
+  load();
+}
+
+void CoordinatorRuntime::load() {
+  next_offset_ = std::max(next_offset_, partition_->log_start_offset());
+  if (next_offset_ >= load_end_) {
+    phase_ = Phase::loaded;
+    return on_loaded();
+  }
+  partition_->log().read({next_offset_, load_end_, kLoadBytes, true}, guard([this](Result<log::ReadResult> read) {
+                           if (!read || read->next_offset <= next_offset_) {
+                             if (!std::exchange(load_failed_, true))
+                               WEIR_ERROR("{} cannot be loaded: {}; its clients have to wait",
+                                          partition_->tp().to_string(),
+                                          read ? "the log ends early" : read.error().message());
+                             phase_ = Phase::waiting;  // the next tick continues here
+                             return;
+                           }
+                           for (const Buffer& batches : read->batches) replay_batches(batches);
+                           next_offset_ = read->next_offset;
+                           node_.runtime.post(guard([this] { load(); }));
+                         }));
+}
+
+void CoordinatorRuntime::replay_batches(const Buffer& bytes) {
+  wire::BatchIterator batches(bytes);
+  while (const auto batch = batches.next()) {
+    ProducerIdAndEpoch producer;
+    if (batch->is_transactional()) producer = {batch->producer_id(), batch->producer_epoch()};
+    if (batch->is_control()) {
+      const auto marker = log::read_txn_marker(log::BatchHeader(batch->bytes().data()));
+      if (marker) replay({{}, std::nullopt, producer, marker});
+      continue;
+    }
+    auto records = wire::RecordIterator::open(*batch);
+    while (const auto r = records ? records->next() : std::nullopt) {
+      if (r->key)
+        replay(
+            {Buffer::copy_of(*r->key), r->value ? std::optional(Buffer::copy_of(*r->value)) : std::nullopt, producer});
+    }
+  }
+}
+
+Result<Offset> CoordinatorRuntime::append(const CoordinatorRecords& records) {
+  const Offset before = partition_->log_end_offset();
+  auto refusal = std::make_shared<ErrorCode>(ErrorCode::none);
+  // Commits arrive through on_partition_moved(). The callback only tells of a refusal, or of a disk that has failed.
+  partition_->produce(
+      make_batch(records, node_.runtime.wall_now()), -1,
+      std::chrono::milliseconds(node_.config.offsets_commit_timeout_ms), log::PartitionLog::Origin::coordinator,
+      guard([this, refusal](const Result<replication::ProduceOutcome>& outcome) {
+        *refusal = outcome.code();
+        if (outcome.code() != ErrorCode::kafka_storage_error) return;
+        node_.runtime.defer(guard([this] { decider_.expire(MonoTime::max(), ErrorCode::not_coordinator); }));
+      }));
+  if (partition_->log_end_offset() > before) return partition_->log_end_offset();
+  CHECK(*refusal != ErrorCode::none, "records were neither appended nor refused", before);
+  return coordinator_error(*refusal);
+}
+
+ErrorCode CoordinatorRuntime::write(const CoordinatorRecords& records) {
+  CHECK(phase_ >= Phase::loaded, "a write before the log is loaded");
+  return decider_.apply(records).code();
+}
+
+void CoordinatorRuntime::at_commit(Done done) {
+  if (faults().respond_before_commit) return done(ErrorCode::none);
+  decider_.at_commit(std::move(done),
+                     node_.runtime.now() + std::chrono::milliseconds(node_.config.offsets_commit_timeout_ms));
+}
+
+void CoordinatorRuntime::commit(const CoordinatorRecords& records, Done done) {
+  const ErrorCode code = write(records);
+  code == ErrorCode::none ? at_commit(std::move(done)) : done(code);
+}
+
+void CoordinatorRuntime::when_committed(std::function<void()> task) {
+  decider_.at_commit([task = std::move(task)](ErrorCode code) {
+    if (code == ErrorCode::none) task();
+  });
+}
+
+void CoordinatorRuntime::confirm(const CoordinatorRecord& no_op, Done done) {
+  // The calls of one turn share a record.
+  if (to_confirm_.empty()) node_.runtime.defer(guard([this, no_op] { send_confirmation(no_op); }));
+  to_confirm_.push_back(std::move(done));
+}
+
+void CoordinatorRuntime::send_confirmation(const CoordinatorRecord& no_op) {
+  auto done = [waiting = std::exchange(to_confirm_, {})](ErrorCode code) {
+    for (const Done& one : waiting) one(code);
+  };
+  const ErrorCode code = write({no_op});
+  // If this node is alone in the ISR, nobody else can have been elected, and often nothing can be written.
+  if (code == ErrorCode::none || (partition_->leads() && partition_->view(node_.runtime.now()).isr.size() == 1))
+    return at_commit(std::move(done));
+  done(code);
+}
+
+}  // namespace weir::broker

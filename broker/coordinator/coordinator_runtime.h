@@ -1,0 +1,88 @@
+#pragma once
+#include <functional>
+#include <memory>
+
+#include "broker/coordinator/coordinator_record.h"
+#include "broker/services.h"
+#include "replication/decider/decider_runtime.h"
+
+namespace weir::broker {
+
+/// One partition of an internal topic while this node leads it. A subclass holds the state that the records describe.
+///
+/// The runtime first replays the log, up to the end that it had at the election, once all of that is committed. From
+/// then on it is the only writer: append() writes records and replays them at once, so the next decision sees them, and
+/// at_commit() holds back a response until everything that it may depend on is committed. When leadership ends, the
+/// whole state is dropped, so nothing is ever rolled back. Lives on the shard's thread, in a shared_ptr.
+/// Kafka: CoordinatorRuntime in coordinator-common.
+class CoordinatorRuntime : public std::enable_shared_from_this<CoordinatorRuntime>,
+                           private replication::PartitionWatcher,
+                           private replication::DeciderLog<CoordinatorRecord> {
+ public:
+  using Done = std::function<void(ErrorCode)>;
+
+  CoordinatorRuntime(Services& node, replication::Partition& partition);
+
+  /// Begins to load.
+  void start();
+  /// Leadership has ended: whatever waits gets not_coordinator.
+  void unload();
+  /// Call it every second.
+  void tick();
+
+  /// Appends the records as one batch and replays them. They all belong to the same transaction, or to none. After an
+  /// error nothing has changed. Errors: not_coordinator, coordinator_not_available, invalid_commit_offset_size, and for
+  /// a transaction those of the producer state.
+  ErrorCode write(const CoordinatorRecords& records);
+  /// Calls `done` once everything written so far is committed. Errors: not_coordinator; coordinator_not_available after
+  /// offsets.commit.timeout.ms, in which case the records may still be committed.
+  void at_commit(Done done);
+  /// write(), then at_commit().
+  void commit(const CoordinatorRecords& records, Done done);
+  /// Runs `task` once everything written so far is committed, however long that takes; never if leadership ends first.
+  void when_committed(std::function<void()> task);
+  /// Like at_commit(), but also proves that nobody else led the partition at the time of the call: a node that was
+  /// paused or cut off may have been replaced without noticing. `no_op` is a record that changes nothing.
+  void confirm(const CoordinatorRecord& no_op, Done done);
+
+  bool loaded() const { return phase_ == Phase::loaded; }
+  Services& node() const { return node_; }
+  /// The partition's leader epoch. Precondition: loaded().
+  LeaderEpoch coordinator_epoch() const { return partition_->leader_epoch(); }
+
+  /// The only function that changes the state, whether the record comes from the log or from write().
+  virtual void replay(const CoordinatorRecord& record) = 0;
+
+ protected:
+  virtual void on_loaded() {}
+  virtual void on_timer() {}
+  virtual void on_unloaded() {}
+
+  /// Wraps a callback so that it does nothing once the partition is unloaded.
+  template <class F>
+  auto guard(F f) {
+    return [weak = weak_from_this(), f = std::move(f)](auto&&... args) mutable {
+      const auto self = weak.lock();
+      if (self && self->phase_ != Phase::unloaded) f(std::forward<decltype(args)>(args)...);
+    };
+  }
+
+ private:
+  enum class Phase : uint8_t { waiting, loading, loaded, unloaded };
+
+  void on_partition_moved() override;
+  Result<Offset> append(const CoordinatorRecords& records) override;
+  void load();
+  void replay_batches(const Buffer& batches);
+  void send_confirmation(const CoordinatorRecord& no_op);
+
+  Services& node_;
+  replication::Partition* partition_;  // null once unloaded
+  replication::DeciderRuntime<CoordinatorRuntime, CoordinatorRecord> decider_{*this, *this};
+  Phase phase_ = Phase::waiting;
+  Offset next_offset_ = 0, load_end_;
+  bool load_failed_ = false;  // logged already
+  std::vector<Done> to_confirm_;
+};
+
+}  // namespace weir::broker

@@ -1,0 +1,61 @@
+#pragma once
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/util/types.h"
+#include "base/util/uuid.h"
+#include "replication/metadata/image.h"
+
+namespace weir::broker {
+
+struct TopicIdPartition {
+  Uuid topic_id;
+  PartitionId partition = 0;
+  auto operator<=>(const TopicIdPartition&) const = default;
+};
+using Assignment = std::set<TopicIdPartition>;
+
+/// The partitions as messages and records list them: `Topic` has a `topic_id` and `partitions`.
+template <class Topic>
+std::vector<Topic> by_topic(const Assignment& assignment) {
+  std::vector<Topic> topics;
+  for (const TopicIdPartition& tp : assignment) {
+    if (topics.empty() || topics.back().topic_id != tp.topic_id) topics.emplace_back().topic_id = tp.topic_id;
+    topics.back().partitions.push_back(tp.partition);
+  }
+  return topics;
+}
+
+/// The same with a `topic_name`, and without topics that were deleted.
+template <class Topic>
+std::vector<Topic> by_named_topic(const Assignment& assignment, const replication::MetadataImage& image) {
+  std::vector<Topic> topics = by_topic<Topic>(assignment);
+  std::erase_if(topics, [&](const Topic& t) { return !image.topic(t.topic_id); });
+  for (Topic& t : topics) t.topic_name = image.topic(t.topic_id)->name;
+  return topics;
+}
+
+template <class Topic>
+Assignment assignment_of(const std::vector<Topic>& topics) {
+  Assignment assignment;
+  for (const Topic& topic : topics)
+    for (PartitionId partition : topic.partitions) assignment.insert({topic.topic_id, partition});
+  return assignment;
+}
+
+/// An existing topic and the members that subscribe to it, as indexes into a list of the group's members.
+struct SubscribedTopic {
+  Uuid id;
+  size_t partitions = 0;
+  std::vector<size_t> members;  // ascending
+};
+using SubscribedTopics = std::map<std::string, SubscribedTopic>;
+
+/// Notes a subscription, if the topic exists. Members must be added in ascending order.
+void subscribe(SubscribedTopics& topics, const replication::TopicImage* topic, size_t member);
+/// Changes when one of the topics is created, deleted or enlarged, which needs a new assignment (KIP-1101).
+int64_t metadata_hash(const SubscribedTopics& topics);
+
+}  // namespace weir::broker

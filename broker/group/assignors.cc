@@ -1,0 +1,103 @@
+#include "broker/group/assignors.h"
+
+#include <algorithm>
+
+namespace weir::broker {
+namespace {
+
+class UniformAssignor {
+ public:
+  /// Starts with those of the current partitions that exist and that their members still subscribe to.
+  UniformAssignor(const SubscribedTopics& topics, const std::vector<Assignment>& current) : load_(current.size()) {
+    for (const auto& [name, subscribed] : topics) {
+      Topic& topic = topics_.emplace_back(Topic{&subscribed, std::vector<size_t>(subscribed.partitions, kNobody)});
+      for (size_t member : subscribed.members) {
+        const Assignment& has = current[member];
+        for (auto it = has.lower_bound({subscribed.id, 0}); it != has.end() && it->topic_id == subscribed.id; ++it) {
+          const auto partition = static_cast<size_t>(it->partition);
+          if (partition < topic.owners.size() && topic.owners[partition] == kNobody)
+            topic.owners[partition] = member, ++load_[member];
+        }
+      }
+      total_ += subscribed.partitions;
+    }
+  }
+
+  std::vector<Assignment> assign() {
+    if (load_.empty()) return {};
+    for (Topic& topic : topics_) move(topic, SIZE_MAX, SIZE_MAX);
+    // With equal subscriptions, everybody ends at `least` or one more. Going there directly moves nothing twice.
+    const size_t least = total_ / load_.size();
+    for (const auto& [above, below] : {std::pair(least + 1, least), {least + 1, least + 1}, {least, least}})
+      for (Topic& topic : topics_) move(topic, above, below);
+    for (bool moved = true; std::exchange(moved, false);)
+      for (Topic& topic : topics_) moved |= move(topic, 0, SIZE_MAX);
+    std::vector<Assignment> result(load_.size());
+    for (const Topic& topic : topics_)
+      for (size_t p = 0; p < topic.owners.size(); ++p)
+        result[topic.owners[p]].insert({topic.subscribed->id, static_cast<PartitionId>(p)});
+    return result;
+  }
+
+ private:
+  static constexpr size_t kNobody = SIZE_MAX;
+  struct Topic {
+    const SubscribedTopic* subscribed;
+    std::vector<size_t> owners;  // by partition
+  };
+
+  /// Gives the subscriber with the least load each partition without an owner, and, while that load is less than
+  /// `below`, those of owners with more than `above`, if it improves the balance. Returns whether anything moved.
+  bool move(Topic& topic, size_t above, size_t below) {
+    std::set<std::pair<size_t, size_t>> by_load;
+    for (size_t member : topic.subscribed->members) by_load.emplace(load_[member], member);
+    auto change = [&](size_t member, size_t load) {
+      by_load.erase({load_[member], member});
+      by_load.emplace(load_[member] = load, member);
+    };
+    bool moved = false;
+    for (size_t& owner : topic.owners) {
+      const auto [least, taker] = *by_load.begin();
+      if (owner != kNobody && (load_[owner] <= std::max(above, least + 1) || least >= below)) continue;
+      if (owner != kNobody) change(owner, load_[owner] - 1);
+      change(owner = taker, least + 1);
+      moved = true;
+    }
+    return moved;
+  }
+
+  std::vector<Topic> topics_;
+  std::vector<size_t> load_;  // by member
+  size_t total_ = 0;
+};
+
+}  // namespace
+
+std::vector<Assignment> assign_uniform(const SubscribedTopics& topics, const std::vector<Assignment>& current) {
+  return UniformAssignor(topics, current).assign();
+}
+
+std::vector<Assignment> assign_range(const SubscribedTopics& topics, size_t members) {
+  std::vector<Assignment> result(members);
+  for (const auto& [name, topic] : topics) {
+    const size_t count = topic.members.size();
+    PartitionId next = 0;
+    for (size_t i = 0; i < count; ++i)
+      for (size_t n = topic.partitions / count + (i < topic.partitions % count); n > 0; --n)
+        result[topic.members[i]].insert({topic.id, next++});
+  }
+  return result;
+}
+
+std::vector<Assignment> assign_shared(const SubscribedTopics& topics, size_t members) {
+  std::vector<Assignment> result(members);
+  size_t turn = 0;  // carries over, so that the same members do not get the remainder of every topic
+  for (const auto& [name, topic] : topics) {
+    for (size_t i = 0; topic.partitions > 0 && i < std::max(topic.partitions, topic.members.size()); ++i)
+      result[topic.members[turn++ % topic.members.size()]].insert(
+          {topic.id, static_cast<PartitionId>(i % topic.partitions)});
+  }
+  return result;
+}
+
+}  // namespace weir::broker

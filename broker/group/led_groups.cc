@@ -1,0 +1,296 @@
+#include "broker/group/led_groups.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/wire/records/group_metadata_key.h"
+#include "base/wire/records/offset_commit_key.h"
+#include "broker/faults.h"
+#include "broker/group/group_migration.h"
+#include "broker/group/offset_expiry.h"
+#include "broker/topic_settings.h"
+
+namespace weir::broker {
+namespace {
+
+using std::chrono::milliseconds;
+
+constexpr int16_t kGroupValueVersion = 3;  // what Kafka 4.3 writes
+// Limit for the keys in one batch of tombstones, which keeps it well below max.message.bytes.
+constexpr size_t kTombstoneBytes = 256 << 10;
+constexpr size_t kReasonBytesMax = 512;
+
+}  // namespace
+
+// --- a group
+
+const char* Group::type_name() const {
+  constexpr const char* kNames[] = {"classic", "consumer", "share"};
+  return kNames[kind.index()];
+}
+
+std::string Group::protocol_type() const {
+  const auto* classic = std::get_if<ClassicGroup>(&kind);
+  return classic ? classic->protocol_type() : type_name();
+}
+
+const char* Group::state_name() const {
+  return std::visit([](const auto& group) { return group.state_name(); }, kind);
+}
+
+bool Group::empty() const {
+  return std::visit([](const auto& group) { return group.members().empty(); }, kind);
+}
+
+int32_t Group::epoch() const {
+  return std::visit([](const auto& group) { return group.epoch(); }, kind);
+}
+
+void Group::count_bytes() {
+  limits_.kept_bytes -= counted_;
+  counted_ = std::visit([](const auto& group) { return group.kept_bytes(); }, kind);
+  limits_.kept_bytes += counted_;
+}
+
+// --- the groups
+
+LedGroups::LedGroups(Services& node, replication::Partition& partition, GroupLimits& limits)
+    : CoordinatorRuntime(node, partition), limits_(limits), led_since_(node.replicas.image()) {}
+
+Group* LedGroups::find(const std::string& id) const {
+  const auto it = groups_.find(id);
+  return it == groups_.end() ? nullptr : it->second.get();
+}
+
+Group& LedGroups::find_or_add(const std::string& id) {
+  Group* group = find(id);
+  return group ? *group : add_classic(id);
+}
+
+config::GroupConfig LedGroups::config_of(const std::string& id) const {
+  return config::make_group_config(layers_of_group(node().image(), node().config, id));
+}
+
+Group& LedGroups::replace(const std::string& id, Group::Kind kind) {
+  erase(id);
+  return *(groups_[id] = std::make_shared<Group>(std::move(kind), limits_));
+}
+
+void LedGroups::erase(const std::string& id) {
+  // Members that are waiting for a classic rebalance join again, and find whatever has taken its place.
+  if (auto* classic = find_as<ClassicGroup>(id)) classic->shut(ErrorCode::rebalance_in_progress);
+  groups_.erase(id);
+}
+
+void LedGroups::stepped(const std::string& id, std::string_view reason) {
+  Group* group = find(id);
+  if (!group || !loaded()) return;
+  io::Runtime& runtime = node().runtime;
+  group->count_bytes();
+  if (group->epoch() != group->last_rebalance.epoch)
+    group->last_rebalance = {group->epoch(), std::string(reason.substr(0, kReasonBytesMax)), runtime.wall_now()};
+  const auto* classic = group->as<ClassicGroup>();
+  if (!classic) return;
+  classic->check_invariants();
+  const MonoTime due = classic->next_deadline();
+  due == MonoTime::max() ? runtime.disarm(*group->timer) : runtime.arm(*group->timer, std::max(due, runtime.now()));
+}
+
+std::optional<std::set<std::string>> LedGroups::subscriptions(Group& group) const {
+  if (const auto* classic = group.as<ClassicGroup>()) return classic->subscriptions();
+  std::set<std::string> names;
+  if (const auto* consumer = group.as<ConsumerGroup>())
+    for (const auto& [name, topic] : consumer->subscribed_topics(node().image())) names.insert(name);
+  return names;
+}
+
+// --- classic groups
+
+Group& LedGroups::add_classic(const std::string& id) {
+  io::Runtime& runtime = node().runtime;
+  auto persist = [this, id](const wire::GroupMetadataValue& value, Done done) {
+    persist_classic(id, value, std::move(done));
+  };
+  Group& group = replace(
+      id, ClassicGroup(id, limits_.options, runtime.random(), persist, [&runtime] { return runtime.wall_now(); }));
+  group.timer = std::make_unique<io::Timer>([this, id] { tick_classic(std::string(id)); });
+  return group;
+}
+
+void LedGroups::persist_classic(const std::string& id, const wire::GroupMetadataValue& value, Done done) {
+  persisting_ = true;
+  const ErrorCode refusal = write({make_record(wire::GroupMetadataKey{id}, value, kGroupValueVersion)});
+  persisting_ = false;
+  if (refusal != ErrorCode::none) return done(refusal);
+  at_commit(guard([this, id, group = std::weak_ptr(groups_.at(id)), done = std::move(done)](ErrorCode code) {
+    if (group.expired()) return;
+    done(code);
+    stepped(id, "the last assignment could not be written");
+  }));
+}
+
+void LedGroups::tick_classic(const std::string& id) {
+  ClassicGroup& group = *find_as<ClassicGroup>(id);
+  group.tick(node().runtime.now());
+  group.unused() && !has_offsets(id) ? erase(id) : stepped(id, "a member timed out");
+}
+
+// --- records
+
+void LedGroups::replay(const CoordinatorRecord& record) {
+  if (record.marker)
+    return offsets_.end_transaction(record.producer.id, record.marker->commit || faults().aborted_offsets_applied);
+  auto offset = [&](const wire::OffsetCommitKey& from, std::optional<wire::OffsetCommitValue> value) {
+    const OffsetStore::Key key{from.group, {from.topic, from.partition}};
+    if (!value) return offsets_.erase(key);
+    find_or_add(from.group);  // a group that only has offsets is an empty classic group
+    if (record.producer.id == kNoProducerId)
+      offsets_.put(key, std::move(*value));
+    else
+      offsets_.put_pending(record.producer.id, key, std::move(*value));
+  };
+  auto classic = [this](const wire::GroupMetadataKey& key, const auto& value) { replay_classic(key.group, value); };
+  if (visit_record<wire::OffsetCommitKey, wire::OffsetCommitValue>(record, offset)) return;
+  if (persisting_ || visit_record<wire::GroupMetadataKey, wire::GroupMetadataValue>(record, classic)) return;
+  if (!replay_as<ConsumerGroup>(record)) replay_as<ShareGroup>(record);
+}
+
+void LedGroups::replay_classic(const std::string& id, const std::optional<wire::GroupMetadataValue>& value) {
+  if (value) return add_classic(id).as<ClassicGroup>()->restore(*value, node().runtime.now());
+  if (!find_as<ClassicGroup>(id)) return;
+  has_offsets(id) ? void(add_classic(id)) : erase(id);
+}
+
+template <class K>
+bool LedGroups::replay_as(const CoordinatorRecord& record) {
+  const std::optional<std::string> id = K::group_of(record);
+  if (!id) return false;
+  K* group = find_as<K>(*id);
+  if (!group && record.value) group = replace(*id, K(*id)).template as<K>();
+  if (group && !group->replay(record)) has_offsets(*id) ? void(add_classic(*id)) : erase(*id);
+  return true;
+}
+
+void LedGroups::on_loaded() {
+  const replication::MetadataImage& image = node().image();
+  offsets_.drop([&](const std::string& name, const wire::OffsetCommitValue& value) {
+    if (value.topic_id.is_zero()) return deleted_topics_.contains(name) || !led_since_->topic(name);
+    return !image.topic(value.topic_id);
+  });
+  deleted_topics_.clear();
+  led_since_.reset();
+  for (const auto& [id, group] : groups_) {
+    group->last_rebalance.epoch = group->epoch();
+    if (auto* classic = group->as<ClassicGroup>(); classic && !group->empty())
+      classic->restore(classic->metadata(), node().runtime.now());  // sessions begin now, however long the load took
+    stepped(id, "");
+  }
+}
+
+void LedGroups::on_unloaded() {
+  for (const auto& [id, group] : std::exchange(groups_, {}))
+    if (auto* classic = group->as<ClassicGroup>()) classic->shut(ErrorCode::not_coordinator);
+}
+
+// --- removals
+
+ErrorCode LedGroups::remove_members(const std::string& id, const std::vector<std::string>& member_ids,
+                                    std::string_view reason) {
+  const ConsumerGroup& group = *find_as<ConsumerGroup>(id);
+  const std::set<std::string> leaving(member_ids.begin(), member_ids.end());
+  const std::string& policy = node().config.group_consumer_migration_policy;
+  const bool downgrades = (policy == "bidirectional" || policy == "downgrade") &&
+                          leaving.size() < group.members().size() &&
+                          std::ranges::all_of(group.members(), [&](const auto& m) {
+                            return m.second.classic() || leaving.contains(m.first);
+                          });
+  CoordinatorRecords records = downgrades ? group.tombstones() : group.remove(member_ids);
+  if (downgrades)
+    records.push_back(make_record(wire::GroupMetadataKey{id},
+                                  downgrade(group, leaving, node().image(), node().runtime.wall_now()),
+                                  kGroupValueVersion));
+  if (const ErrorCode code = write(records); code != ErrorCode::none) return code;
+  if (downgrades) find_as<ClassicGroup>(id)->rebalance(node().runtime.now());
+  find(id)->empty_since = node().runtime.wall_now();
+  stepped(id, reason);
+  return ErrorCode::none;
+}
+
+ErrorCode LedGroups::remove_offsets(const std::vector<OffsetStore::Key>& keys) {
+  for (size_t at = 0; at < keys.size();) {
+    CoordinatorRecords records;
+    for (size_t bytes = 0; at < keys.size() && bytes < kTombstoneBytes; ++at) {
+      const auto& [group, tp] = keys[at];
+      bytes += records.emplace_back(make_tombstone(wire::OffsetCommitKey{group, tp.topic, tp.partition})).key.size();
+    }
+    if (const ErrorCode code = write(records); code != ErrorCode::none) return code;
+  }
+  return ErrorCode::none;
+}
+
+ErrorCode LedGroups::remove_group(const std::string& id) {
+  std::vector<OffsetStore::Key> keys;
+  for (const TopicPartition& tp : offsets_.pending(id)) keys.emplace_back(id, tp);
+  if (const OffsetStore::Offsets* offsets = offsets_.of(id))
+    for (const auto& [tp, value] : *offsets) keys.emplace_back(id, tp);
+  if (const ErrorCode code = remove_offsets(keys); code != ErrorCode::none) return code;
+  if (const auto* consumer = find_as<ConsumerGroup>(id)) return write(consumer->tombstones());
+  if (const auto* share = find_as<ShareGroup>(id)) return write(share->tombstones());
+  return write({make_tombstone(wire::GroupMetadataKey{id})});
+}
+
+void LedGroups::on_topic_deleted(const std::string& topic) {
+  if (!loaded()) return void(deleted_topics_.insert(topic));
+  offsets_.drop([&](const std::string& name, const auto&) { return name == topic; });
+  remove_offsets({offsets_.obsolete().begin(), offsets_.obsolete().end()});  // if it fails, on_timer() tries again
+}
+
+// --- time
+
+void LedGroups::on_timer() {
+  remove_offsets({offsets_.obsolete().begin(), offsets_.obsolete().end()});
+  const MonoTime now = node().runtime.now();
+  const bool expiry = now >= next_expiry_;
+  if (expiry) next_expiry_ = now + milliseconds(node().config.offsets_retention_check_interval_ms);
+  std::vector<std::string> ids;
+  for (const auto& [id, group] : groups_)
+    if (expiry || (!group->as<ClassicGroup>() && !group->empty())) ids.push_back(id);
+  for (const std::string& id : ids) {
+    if (!faults().member_never_expires) expire_members(id);
+    if (expiry) expire_offsets(id);
+  }
+}
+
+void LedGroups::expire_members(const std::string& id) {
+  const MonoTime now = node().runtime.now();
+  auto reason = [](const std::vector<std::string>& late) { return fmt::format("member {} timed out", late.front()); };
+  if (auto* consumer = find_as<ConsumerGroup>(id)) {
+    const auto late = consumer->expired(now, milliseconds(config_of(id).consumer_session_timeout_ms));
+    if (!late.empty()) remove_members(id, late, reason(late));
+  } else if (auto* share = find_as<ShareGroup>(id)) {
+    const auto late = share->expired(now, milliseconds(config_of(id).share_session_timeout_ms));
+    if (!late.empty() && write(share->remove(late)) == ErrorCode::none) stepped(id, reason(late));
+  }
+}
+
+/// KIP-211: offsets expire after offsets.retention.minutes. An empty group is removed with the last of them, or at once
+/// if it has none. Share groups stay until they are deleted.
+void LedGroups::expire_offsets(const std::string& id) {
+  Group& group = *find(id);
+  if (group.as<ShareGroup>()) return;
+  const auto* classic = group.as<ClassicGroup>();
+  const bool idle = classic ? classic->idle() : group.empty();
+  std::vector<OffsetStore::Key> keys;
+  if (const OffsetStore::Offsets* offsets = offsets_.of(id)) {
+    const int64_t retention_ms = int64_t{node().config.offsets_retention_minutes} * 60'000;
+    const WallMillis now = node().runtime.wall_now();
+    for (const TopicPartition& tp :
+         classic ? expired_offsets(*classic, *offsets, now, retention_ms)
+                 : expired_offsets(*subscriptions(group), idle ? group.empty_since : 0, *offsets, now, retention_ms))
+      if (!offsets_.is_pending({id, tp})) keys.emplace_back(id, tp);
+  }
+  if (remove_offsets(keys) == ErrorCode::none && idle && !has_offsets(id)) remove_group(id);
+}
+
+}  // namespace weir::broker

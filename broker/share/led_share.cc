@@ -1,0 +1,218 @@
+#include "broker/share/led_share.h"
+
+#include <algorithm>
+
+#include "base/wire/aborted_filter.h"
+#include "broker/faults.h"
+#include "broker/share/offset_reset.h"
+#include "broker/share/share_state_client.h"
+#include "broker/topic_settings.h"
+
+namespace weir::broker {
+
+LedShare::LedShare(Services& node, ShareKey key, replication::Partition& partition)
+    : node_(node), key_(std::move(key)), leader_epoch_(partition.leader_epoch()) {
+  partition.watch(*this);
+}
+
+replication::Partition* LedShare::partition() const {
+  replication::Partition* partition = node_.replicas.find(key_.tp.topic_id, key_.tp.partition);
+  const bool serves = failure_ == ErrorCode::none && partition &&
+                      partition->check_leader_epoch(leader_epoch_, true) == ErrorCode::none;
+  return serves ? partition : nullptr;
+}
+
+void LedShare::read_config() {
+  config_ = config::make_group_config(layers_of_group(node_.image(), node_.config, key_.group));
+  if (state_)
+    state_->limits = {config_.share_partition_max_record_locks, config_.share_delivery_count_limit,
+                      std::chrono::milliseconds(config_.share_record_lock_duration_ms),
+                      config_.share_renew_acknowledge_enable};
+}
+
+// --- loading
+
+void LedShare::start() {
+  using Response = wire::ReadShareGroupStateResponse;
+  node_.share_state_client.call<Response, wire::ReadShareGroupStateRequest>(
+      key_, {.leader_epoch = leader_epoch_}, [weak = weak_from_this()](Result<Response::PartitionResult> stored) {
+        const auto self = weak.lock();
+        if (!self) return;
+        if (!stored) return self->fail(stored.code());
+        self->state_epoch_ = stored->state_epoch;
+        self->needs_start_ = stored->start_offset < 0;
+        if (self->needs_start_) return self->find_start();
+        RecordRanges records(stored->start_offset);
+        records.merge(stored->state_batches);
+        self->begin(std::move(records), false);
+      });
+}
+
+void LedShare::find_start() {
+  replication::Partition* led = partition();
+  if (!led || !led->high_watermark_known()) return;  // on_partition_moved() comes back
+  needs_start_ = false;
+  read_config();
+  const Result<OffsetReset> parsed = OffsetReset::parse(config_.share_auto_offset_reset);
+  const OffsetReset reset = parsed ? *parsed : OffsetReset{};
+  const Offset end = led->high_watermark();
+  if (reset.kind != OffsetReset::Kind::by_duration)
+    return begin(RecordRanges(reset.kind == OffsetReset::Kind::earliest ? led->log_start_offset() : end), true);
+  const WallMillis since = std::max<WallMillis>(0, node_.runtime.wall_now() - reset.age_ms);
+  led->log().offset_for_timestamp(since, end, [weak = weak_from_this(), end](Result<log::TimestampOffset> at) {
+    if (const auto self = weak.lock())
+      at ? self->begin(RecordRanges(at->offset < 0 ? end : at->offset), true) : self->fail(at.code());
+  });
+}
+
+void LedShare::begin(RecordRanges records, bool is_new) {
+  const Offset start = records.start();
+  auto ready = [weak = weak_from_this(), records = std::move(records)] {
+    const auto self = weak.lock();
+    if (!self) return;
+    self->state_.emplace(records);
+    self->read_config();
+    self->on_partition_moved();
+  };
+  if (!is_new) return ready();
+  // Stored before anything is delivered: the next leader would choose a later start, and skip the records in between.
+  using Response = wire::WriteShareGroupStateResponse;
+  node_.share_state_client.call<Response, wire::WriteShareGroupStateRequest>(
+      key_, {.state_epoch = state_epoch_, .leader_epoch = leader_epoch_, .start_offset = start},
+      [weak = weak_from_this(), ready](Result<Response::PartitionResult> written) {
+        if (const auto self = weak.lock()) written ? ready() : self->fail(written.code());
+      });
+}
+
+// --- delivery
+
+bool LedShare::has_records() const {
+  const replication::Partition* led = state_ ? partition() : nullptr;
+  const std::optional<Offset> next = led ? state_->next_offset() : std::nullopt;
+  if (!next) return false;
+  const Offset end = config_.share_isolation_level == "read_committed" ? led->last_stable_offset()
+                                                                       : led->high_watermark();
+  return std::max(*next, led->log_start_offset()) < end;
+}
+
+void LedShare::acquire(SharePartition::Claim claim, size_t bytes_max, std::function<void(Result<Acquired>)> done) {
+  replication::Partition& led = *partition();
+  if (state_->skip_to(led.log_start_offset())) store();
+  const std::optional<Offset> from = state_->next_offset();
+  if (!from) return done(Acquired{});
+  const auto isolation = config_.share_isolation_level == "read_committed" ? replication::Isolation::read_committed
+                                                                           : replication::Isolation::read_uncommitted;
+  led.read(*from, bytes_max, true, isolation,
+           [weak = weak_from_this(), claim = std::move(claim), from = *from,
+            done = std::move(done)](Result<log::ReadResult> read) {
+             const auto self = weak.lock();
+             if (!self || !self->partition()) return done(ErrorCode::not_leader_or_follower);
+             if (read.code() == ErrorCode::offset_out_of_range) return done(Acquired{});  // deleted in the meantime
+             read ? done(self->take(claim, from, *read)) : done(self->partition()->read_error(read.code()));
+           });
+}
+
+LedShare::Acquired LedShare::take(const SharePartition::Claim& claim, Offset from, const log::ReadResult& read) {
+  wire::AbortedFilter aborted(config_.share_isolation_level == "read_committed"
+                                  ? partition()->log().aborted_txns(from, read.next_offset)
+                                  : std::vector<log::AbortedTxn>{});
+  std::vector<SharePartition::Batch> batches;
+  std::vector<Buffer> slices;
+  for (const Buffer& buffer : read.batches) {
+    wire::BatchIterator iterator(buffer);
+    while (const auto b = iterator.next()) {
+      batches.push_back(
+          {b->base_offset(), b->end_offset(), aborted.is_aborted(*b) || b->is_control() || b->records_count() == 0});
+      slices.push_back(buffer.slice(buffer.size() - iterator.leftover() - b->size_in_bytes(), b->size_in_bytes()));
+    }
+  }
+  const Offset start = state_->records().start();
+  Acquired out{{}, state_->acquire(claim, from, batches, node_.runtime.now())};
+  auto range = out.ranges.begin();
+  for (size_t i = 0; i < batches.size(); ++i) {
+    while (range != out.ranges.end() && range->last < batches[i].base) ++range;
+    if (range != out.ranges.end() && range->first < batches[i].end) out.batches.push_back(std::move(slices[i]));
+  }
+  if (state_->records().start() > start) store();
+  return out;
+}
+
+void LedShare::acknowledge(const std::string& member, std::span<const AcknowledgementBatch> batches, Done done) {
+  if (failure_ != ErrorCode::none) return done(failure_);
+  // Nothing has been acquired from a state that is still loading.
+  const ErrorCode code = state_ ? state_->acknowledge(member, batches, node_.runtime.now())
+                                : ErrorCode::invalid_record_state;
+  if (code != ErrorCode::none || faults().acknowledgement_not_stored) return wake(), done(code);
+  store(std::move(done));
+}
+
+void LedShare::release_all(const std::string& member) {
+  if (state_ && state_->release_all(member)) store();
+}
+
+void LedShare::tick() {
+  read_config();
+  if (state_ && state_->expire_locks(node_.runtime.now())) store();
+  std::erase_if(waiting_, [](const auto& entry) { return entry.first.expired(); });
+  on_partition_moved();
+}
+
+void LedShare::on_partition_moved() {
+  if (!partition())
+    return fail(node_.image().topic(key_.tp.topic_id) ? ErrorCode::not_leader_or_follower
+                                                      : ErrorCode::unknown_topic_id);
+  if (needs_start_) return find_start();
+  if (has_records()) wake();
+}
+
+void LedShare::wait(std::weak_ptr<void> owner, std::function<void()> wake) {
+  waiting_.emplace_back(std::move(owner), std::move(wake));
+}
+
+void LedShare::wake() {
+  if (waiting_.empty()) return;
+  node_.runtime.defer([waiting = std::exchange(waiting_, {})] {
+    for (const auto& [owner, wake] : waiting)
+      if (const auto alive = owner.lock()) wake();
+  });
+}
+
+// --- storing
+
+void LedShare::store(Done done) {
+  if (failure_ != ErrorCode::none) return done ? done(failure_) : void();
+  if (done) to_store_.push_back(std::move(done));
+  dirty_ = true;
+  if (has_records()) wake();
+  if (!writing_) write();
+}
+
+/// One write is in flight at a time, with everything that has changed since the last one.
+void LedShare::write() {
+  using Request = wire::WriteShareGroupStateRequest;
+  using Response = wire::WriteShareGroupStateResponse;
+  writing_ = true;
+  dirty_ = false;
+  const RecordRanges& records = state_->records();
+  node_.share_state_client.call<Response, Request>(
+      key_,
+      {0, state_epoch_, leader_epoch_, records.start(), records.complete_count(),
+       records.stored<Request::StateBatch>()},
+      [self = shared_from_this(), waiting = std::exchange(to_store_, {})](Result<Response::PartitionResult> written) {
+        self->writing_ = false;
+        if (!written) self->fail(written.code());
+        for (const Done& done : waiting) done(written ? ErrorCode::none : self->failure_);
+        if (self->dirty_ && !self->writing_ && self->failure_ == ErrorCode::none) self->write();
+      });
+}
+
+void LedShare::fail(ErrorCode code) {
+  if (failure_ != ErrorCode::none) return;
+  // Clients know what to do about this one: they refresh their metadata and fetch again.
+  failure_ = code == ErrorCode::unknown_topic_id ? code : ErrorCode::not_leader_or_follower;
+  const auto self = shared_from_this();
+  for (const Done& done : std::exchange(to_store_, {})) done(failure_);
+  wake();
+}
+
+}  // namespace weir::broker

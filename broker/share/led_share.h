@@ -1,0 +1,67 @@
+#pragma once
+#include <functional>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "broker/share/share_coordinator.h"
+#include "broker/share/share_partition.h"
+
+namespace weir::broker {
+
+/// A share-partition on the leader of its partition. Drives a SharePartition: loads its state from the share
+/// coordinator, reads the log for it, and stores what members acknowledge. It serves one leader epoch. After any
+/// failure it is replaced by a new one, which has lost the locks and nothing else. Lives on the shard's thread, for as
+/// long as a session or a write holds it.
+class LedShare : public std::enable_shared_from_this<LedShare>, private replication::PartitionWatcher {
+ public:
+  using Done = std::function<void(ErrorCode)>;
+  struct Acquired {
+    BufferChain batches;
+    std::vector<AcquiredRange> ranges;
+  };
+
+  LedShare(Services& node, ShareKey key, replication::Partition& partition);
+  void start();
+
+  /// Why it serves no more: unknown_topic_id, or not_leader_or_follower for every other reason.
+  ErrorCode failure() const { return failure_; }
+  /// Whether acquire() is worth a try.
+  bool has_records() const;
+  /// Calls `wake` once, in a later call stack, when has_records() or failure() may have changed, unless `owner` is
+  /// gone.
+  void wait(std::weak_ptr<void> owner, std::function<void()> wake);
+
+  /// Precondition: has_records(). The result is empty if others were faster, or the log had only markers there.
+  void acquire(SharePartition::Claim claim, size_t bytes_max, std::function<void(Result<Acquired>)> done);
+  /// Calls `done` when the acknowledgements are stored. Errors: see SharePartition::acknowledge() and failure().
+  void acknowledge(const std::string& member, std::span<const AcknowledgementBatch> batches, Done done);
+  void release_all(const std::string& member);
+  /// Call it every second.
+  void tick();
+
+ private:
+  void on_partition_moved() override;
+  replication::Partition* partition() const;
+  void read_config();
+  void find_start();
+  void begin(RecordRanges records, bool is_new);
+  Acquired take(const SharePartition::Claim& claim, Offset from, const log::ReadResult& read);
+  void store(Done done = nullptr);
+  void write();
+  void fail(ErrorCode code);
+  void wake();
+
+  Services& node_;
+  const ShareKey key_;
+  const LeaderEpoch leader_epoch_;
+  int32_t state_epoch_ = 0;
+  std::optional<SharePartition> state_;  // none while it is loading
+  config::GroupConfig config_;
+  ErrorCode failure_ = ErrorCode::none;
+  bool needs_start_ = false, writing_ = false, dirty_ = false;
+  std::vector<Done> to_store_;
+  std::vector<std::pair<std::weak_ptr<void>, std::function<void()>>> waiting_;
+};
+
+}  // namespace weir::broker

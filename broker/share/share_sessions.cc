@@ -1,0 +1,64 @@
+#include "broker/share/share_sessions.h"
+
+namespace weir::broker {
+
+Result<ShareSessions::SessionPtr> ShareSessions::step(const std::string& group, const std::string& member,
+                                                      int32_t epoch, const ConnectionPtr& connection) {
+  const auto it = sessions_.find({group, member});
+  if (epoch == kOpenShareSession) {
+    if (it == sessions_.end() && std::cmp_greater_equal(sessions_.size(), node_->config.group_share_max_share_sessions))
+      return Error(ErrorCode::share_session_not_found, "share session",
+                   "This node has group.share.max.share.sessions sessions already.");
+    auto session = std::make_shared<ShareSession>(
+        ShareSession{.group = group, .member = member, .connection = connection});
+    if (it != sessions_.end()) {
+      // The member may have missed a response, so what it held is delivered again.
+      session->shares = it->second->shares;
+      close(SessionPtr(it->second));
+    }
+    return sessions_[{group, member}] = session;
+  }
+  if (it == sessions_.end()) return ErrorCode::share_session_not_found;
+  ShareSession& session = *it->second;
+  if (epoch != kCloseShareSession && epoch != session.epoch) return ErrorCode::invalid_share_session_epoch;
+  session.epoch = session.epoch == INT32_MAX ? 1 : session.epoch + 1;
+  session.connection = connection;
+  return it->second;
+}
+
+void ShareSessions::close(const SessionPtr& session) {
+  if (std::exchange(session->closed, true)) return;
+  sessions_.erase({session->group, session->member});
+  for (const auto& [tp, share] : std::exchange(session->shares, {})) share->release_all(session->member);
+}
+
+Result<std::shared_ptr<LedShare>> ShareSessions::share_of(ShareSession& session, const TopicIdPartition& tp) {
+  const replication::TopicImage* topic = node_->image().topic(tp.topic_id);
+  if (!topic) return ErrorCode::unknown_topic_id;
+  if (static_cast<size_t>(tp.partition) >= topic->partitions.size()) return ErrorCode::unknown_topic_or_partition;
+  replication::Partition* partition = node_->replicas.find(tp.topic_id, tp.partition);
+  if (!partition || partition->check_leader_epoch(kNoLeaderEpoch, true) != ErrorCode::none)
+    return ErrorCode::not_leader_or_follower;
+  const ShareKey key{session.group, tp};
+  std::shared_ptr<LedShare> share = shares_[key].lock();
+  if (!share || share->failure() != ErrorCode::none) {
+    shares_[key] = share = std::make_shared<LedShare>(*node_, key, *partition);
+    share->start();
+  }
+  return session.shares[tp] = share;
+}
+
+void ShareSessions::tick() {
+  std::vector<SessionPtr> ended;
+  for (const auto& [key, session] : sessions_) {
+    const ConnectionPtr connection = session->connection.lock();
+    if (!connection || connection->closed()) ended.push_back(session);
+    std::erase_if(session->shares, [](const auto& entry) { return entry.second->failure() != ErrorCode::none; });
+  }
+  for (const SessionPtr& session : ended) close(session);
+  std::erase_if(shares_, [](const auto& entry) { return entry.second.expired(); });
+  for (const auto& [key, weak] : shares_)
+    if (const auto share = weak.lock()) share->tick();
+}
+
+}  // namespace weir::broker

@@ -1,0 +1,69 @@
+#pragma once
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "base/wire/messages/write_txn_markers.h"
+#include "broker/coordinator/coordinator_runtime.h"
+#include "broker/delayed_tasks.h"
+#include "broker/txn/transaction.h"
+
+namespace weir::broker {
+
+/// The transactional ids of one partition of `__transaction_state`. Carries out the decisions of transaction.h, writes
+/// the markers of prepared transactions until every partition has one, and aborts transactions that time out.
+class LedTransactions final : public CoordinatorRuntime {
+ public:
+  using Decide = std::function<TxnDecision(const Transaction*, const TxnContext&)>;
+  /// Gets the transaction as it was right after the decision; an empty one for an unknown id.
+  using Decided = std::function<void(ErrorCode, const Transaction&)>;
+
+  LedTransactions(Services& node, replication::Partition& partition)
+      : CoordinatorRuntime(node, partition), tasks_(node.runtime) {}
+
+  /// Decides, writes the result, and calls `done` when that is committed. A request that finds markers being written
+  /// waits for them briefly, which saves its client a back-off.
+  void run(const std::string& id, Decide decide, Decided done);
+  const std::map<std::string, Transaction>& transactions() const { return transactions_; }
+
+  void replay(const CoordinatorRecord& record) override;
+
+ private:
+  struct Request {
+    std::string id;
+    Decide decide;
+    Decided done;
+    bool waited = false;
+  };
+  using RequestPtr = std::shared_ptr<Request>;
+  /// The markers of one prepared transaction.
+  struct Markers {
+    std::string id;
+    std::set<TopicPartition> missing;
+    size_t requests = 0;  // in flight
+    Duration back_off{};
+  };
+  using MarkersPtr = std::shared_ptr<Markers>;
+
+  void on_loaded() override;
+  void on_timer() override;
+  void on_unloaded() override;
+
+  void step(const RequestPtr& request, ProducerId unused_id = kNoProducerId);
+  void wait(const RequestPtr& request);
+  void resume(const std::string& id);
+  void begin_markers(const std::string& id);
+  void send_markers(const MarkersPtr& markers);
+  void on_markers_written(const MarkersPtr& markers, const Result<wire::WriteTxnMarkersResponse>& response);
+  void finish_round(const MarkersPtr& markers);
+  void expire_ids(WallMillis now);
+
+  std::map<std::string, Transaction> transactions_;
+  std::set<std::string> ongoing_;
+  std::multimap<std::string, RequestPtr> waiting_;  // for the markers of their transaction
+  MonoTime next_expiry_;
+  DelayedTasks tasks_;
+};
+
+}  // namespace weir::broker

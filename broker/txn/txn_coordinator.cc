@@ -1,0 +1,152 @@
+#include "broker/txn/txn_coordinator.h"
+
+#include <algorithm>
+
+#include "broker/gather.h"
+#include "broker/name_pattern.h"
+
+namespace weir::broker {
+namespace {
+
+template <class ErrorOf>
+TxnCoordinator::Added result_of(const TxnCoordinator::Addition& addition, const ErrorOf& error_of) {
+  TxnCoordinator::Added result{addition.transactional_id, {}};
+  for (const auto& topic : addition.topics) {
+    auto& out = result.topic_results.emplace_back();
+    out.name = topic.name;
+    for (PartitionId p : topic.partitions)
+      out.results_by_partition.push_back({p, error_number(error_of(TopicPartition{topic.name, p}))});
+  }
+  return result;
+}
+
+bool is_state_name(const std::string& name) {
+  for (int state = 0; state <= static_cast<int>(TxnState::complete_abort); ++state)
+    if (name == txn_state_name(static_cast<TxnState>(state))) return true;
+  return name == "PrepareEpochFence" || name == "Dead";  // Kafka has these, too
+}
+
+}  // namespace
+
+void TxnCoordinator::run(const std::string& id, LedTransactions::Decide decide, LedTransactions::Decided done) {
+  if (id.empty() || id.size() > kKeyBytesMax) return done(ErrorCode::invalid_request, {});
+  const auto led = led_.find(node_->image(), id);
+  led ? (*led)->run(id, std::move(decide), std::move(done)) : done(led.code(), {});
+}
+
+void TxnCoordinator::init(const wire::InitProducerIdRequest& request, Reply<wire::InitProducerIdResponse> reply) {
+  auto done = [reply = std::move(reply)](ErrorCode error, const Transaction& txn) {
+    const ProducerIdAndEpoch producer = error == ErrorCode::none ? txn.producer : ProducerIdAndEpoch{};
+    reply({.error_code = error_number(error), .producer_id = producer.id, .producer_epoch = producer.epoch});
+  };
+  const int32_t timeout_ms = request.transaction_timeout_ms;
+  if (!request.transactional_id->empty() && (timeout_ms <= 0 || timeout_ms > node_->config.transaction_max_timeout_ms))
+    return done(ErrorCode::invalid_transaction_timeout, {});
+  std::optional<ProducerIdAndEpoch> expected;
+  if (request.producer_id != kNoProducerId) expected = {request.producer_id, request.producer_epoch};
+  run(
+      *request.transactional_id,
+      [=](const Transaction* txn, const TxnContext& c) { return init_producer(txn, expected, timeout_ms, c); }, done);
+}
+
+void TxnCoordinator::add(const Addition& addition, int16_t version, Reply<Added> reply) {
+  std::set<TopicPartition> partitions;
+  for (const auto& topic : addition.topics)
+    for (PartitionId p : topic.partitions) partitions.insert({topic.name, p});
+  auto refusal = [this](const TopicPartition& tp) {
+    if (!takes_transactions(tp.topic)) return ErrorCode::topic_authorization_failed;  // as in Kafka
+    return node_->image().partition(tp) ? ErrorCode::none : ErrorCode::unknown_topic_or_partition;
+  };
+  if (!std::ranges::all_of(partitions, [&](const auto& tp) { return refusal(tp) == ErrorCode::none; })) {
+    return reply(result_of(addition, [&](const TopicPartition& tp) {
+      return refusal(tp) == ErrorCode::none ? ErrorCode::operation_not_attempted : refusal(tp);
+    }));
+  }
+  const ProducerIdAndEpoch producer{addition.producer_id, addition.producer_epoch};
+  run(
+      addition.transactional_id,
+      [=, verify = addition.verify_only](const Transaction* txn, const TxnContext& c) {
+        return verify ? TxnDecision{check_producer(txn, producer)}
+                      : add_partitions(txn, producer, partitions, version, c);
+      },
+      [addition, reply = std::move(reply)](ErrorCode error, const Transaction& txn) {
+        reply(result_of(addition, [&](const TopicPartition& tp) {
+          return error != ErrorCode::none || txn.partitions.contains(tp) ? error : ErrorCode::transaction_abortable;
+        }));
+      });
+}
+
+void TxnCoordinator::add_offsets(const wire::AddOffsetsToTxnRequest& request,
+                                 Reply<wire::AddOffsetsToTxnResponse> reply) {
+  const TopicPartition tp{kOffsetsTopic, coordinator_partition(node_->image(), kOffsetsTopic, request.group_id)};
+  if (tp.partition < 0) return reply({.error_code = error_number(ErrorCode::coordinator_not_available)});
+  const ProducerIdAndEpoch producer{request.producer_id, request.producer_epoch};
+  run(
+      request.transactional_id,
+      [=](const Transaction* txn, const TxnContext& c) { return add_partitions(txn, producer, {tp}, 0, c); },
+      [reply = std::move(reply)](ErrorCode error, const Transaction&) { reply({.error_code = error_number(error)}); });
+}
+
+void TxnCoordinator::end(const wire::EndTxnRequest& request, int16_t version, Reply<wire::EndTxnResponse> reply) {
+  run(
+      request.transactional_id,
+      [=](const Transaction* txn, const TxnContext& c) {
+        return end_transaction(txn, {request.producer_id, request.producer_epoch}, request.committed, version, c);
+      },
+      [reply = std::move(reply)](ErrorCode error, const Transaction& txn) {
+        const ProducerIdAndEpoch producer = error == ErrorCode::none ? txn.next_producer() : ProducerIdAndEpoch{};
+        reply({.error_code = error_number(error), .producer_id = producer.id, .producer_epoch = producer.epoch});
+      });
+}
+
+void TxnCoordinator::describe(const wire::DescribeTransactionsRequest& request,
+                              Reply<wire::DescribeTransactionsResponse> reply) {
+  const Gather response(std::move(reply));
+  for (const std::string& id : distinct(request.transactional_ids)) {
+    const size_t at = response->transaction_states.size();
+    response->transaction_states.emplace_back().transactional_id = id;
+    run(
+        id,
+        [](const Transaction* txn, const TxnContext&) {
+          return TxnDecision{txn ? ErrorCode::none : ErrorCode::transactional_id_not_found};
+        },
+        [at, part = response.part()](ErrorCode error, const Transaction& txn) {
+          auto& out = part->transaction_states[at];
+          out.error_code = error_number(error);
+          if (error != ErrorCode::none) return part.done();
+          out.transaction_state = txn_state_name(txn.state);
+          out.transaction_timeout_ms = txn.timeout_ms;
+          out.transaction_start_time_ms = txn.started_ms;
+          out.producer_id = txn.producer.id;
+          out.producer_epoch = txn.producer.epoch;
+          const wire::TransactionLogValue record = txn.to_record();
+          for (const auto& topic : *record.transaction_partitions)
+            out.topics.push_back({topic.topic, topic.partition_ids});
+          part.done();
+        });
+  }
+  response.seal();
+}
+
+wire::ListTransactionsResponse TxnCoordinator::list(const wire::ListTransactionsRequest& request) const {
+  const std::string pattern_text = request.transactional_id_pattern.value_or("");
+  const auto pattern = NamePattern::parse(pattern_text.empty() ? ".*" : pattern_text);
+  if (!pattern) return {.error_code = error_number(pattern.code())};
+  wire::ListTransactionsResponse response;
+  const std::set<std::string> states(request.state_filters.begin(), request.state_filters.end());
+  const std::set<ProducerId> producers(request.producer_id_filters.begin(), request.producer_id_filters.end());
+  std::ranges::remove_copy_if(states, std::back_inserter(response.unknown_state_filters), is_state_name);
+  const WallMillis now = node_->runtime.wall_now();
+  for (const auto& [partition, led] : led_.all()) {
+    if (!led->loaded()) return {.error_code = error_number(ErrorCode::coordinator_load_in_progress)};
+    for (const auto& [id, txn] : led->transactions()) {
+      if (!states.empty() && !states.contains(txn_state_name(txn.state))) continue;
+      if (!producers.empty() && !producers.contains(txn.producer.id)) continue;
+      if (request.duration_filter >= 0 && now - txn.started_ms <= request.duration_filter) continue;
+      if (pattern->matches(id)) response.transaction_states.push_back({id, txn.producer.id, txn_state_name(txn.state)});
+    }
+  }
+  return response;
+}
+
+}  // namespace weir::broker
