@@ -82,7 +82,10 @@ void Checkers::check_node(int i) {
     }
     Seen& seen = watermarks_[{i, p->topic_id(), tp.partition}];
     // A follower that has nothing in common with its leader; it may have fetched records already.
-    const bool starts_again = start == end || start < seen.log_start;
+    // Or one that was reassigned away and back.
+    const replication::PartitionImage* placed = s.image().partition(tp);
+    const bool added = placed && std::ranges::count(placed->adding_replicas, i + 1) > 0;
+    const bool starts_again = start == end || start < seen.log_start || added;
     const bool fell = seen.life == cluster_.life(i) && hw < seen.high_watermark && !starts_again;
     const int32_t damages = fell ? p->view(world_.now()).damages : seen.damages;  // after damage a replica starts again
     if (fell && damages == seen.damages) {
@@ -191,25 +194,32 @@ namespace {
 /// What every replica of a compacted log still has, however far it was compacted: the last record of each key, but for
 /// tombstones. Each as bytes, sorted.
 std::vector<std::vector<uint8_t>> last_records(const std::vector<std::vector<uint8_t>>& batches) {
-  std::map<std::string, std::vector<uint8_t>> last;
+  using Records = std::map<std::string, std::pair<Offset, std::optional<std::string>>>;
+  Records last;
+  std::map<ProducerId, Records> open;  // transactions
   for (const auto& bytes : batches) {
     const auto batch = wire::RecordBatchView::parse(bytes);
     CHECK(batch.ok(), "a log has a batch that is none");
     auto records = wire::RecordIterator::open(*batch);
+    Records& to = batch->is_transactional() ? open[batch->producer_id()] : last;
     while (auto record = records->next()) {
-      const std::string key(as_string(record->key.value_or(ConstBytes())));
-      if (!record->value) {
-        last.erase(key);
+      if (!batch->is_control()) {
+        auto& [offset, value] = to[std::string(as_string(record->key.value_or(ConstBytes())))];
+        offset = record->offset;
+        value = record->value ? std::optional<std::string>(as_string(*record->value)) : std::nullopt;
         continue;
       }
-      const std::string text = key + "@" + std::to_string(record->offset) + "=";
-      std::vector<uint8_t>& out = last[key];
-      out.assign(text.begin(), text.end());
-      out.insert(out.end(), record->value->begin(), record->value->end());
+      if (*wire::parse_control_key(*record) == wire::ControlType::commit)
+        for (const auto& [key, entry] : to) last[key] = std::max(last[key], entry);
+      to.clear();
     }
   }
   std::vector<std::vector<uint8_t>> out;
-  for (auto& [key, record] : last) out.push_back(std::move(record));
+  for (const auto& [key, entry] : last) {
+    if (!entry.second) continue;
+    const std::string text = fmt::format("{}@{}={}", key, entry.first, *entry.second);
+    out.emplace_back(text.begin(), text.end());
+  }
   return out;
 }
 

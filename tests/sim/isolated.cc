@@ -16,7 +16,7 @@ namespace {
 
 struct Numbers {
   uint8_t ok;
-  uint64_t trace_hash, events, acknowledged, seen, commits, retries, checks, job_rows;
+  uint64_t trace_hash, events, acknowledged, seen, commits, retries, checks, job_rows, transactions;
   double virtual_seconds;
   uint32_t failure_bytes, faults_bytes;
 };
@@ -48,6 +48,7 @@ void put(int fd, const void* data, size_t n) {
                   out.retries,
                   out.checks,
                   out.job_rows,
+                  out.transactions,
                   out.virtual_seconds,
                   static_cast<uint32_t>(out.failure.size()),
                   static_cast<uint32_t>(faults.size())};
@@ -64,6 +65,7 @@ SimulationReport decode(const std::string& bytes) {
   out.ok = n.ok, out.trace_hash = n.trace_hash, out.events = n.events, out.acknowledged = n.acknowledged,
   out.seen = n.seen, out.commits = n.commits;
   out.retries = n.retries, out.checks = n.checks, out.job_rows = n.job_rows, out.virtual_seconds = n.virtual_seconds;
+  out.transactions = n.transactions;
   out.failure = bytes.substr(sizeof n, n.failure_bytes);
   std::string faults = bytes.substr(sizeof n + n.failure_bytes, n.faults_bytes);
   for (size_t at = 0; at < faults.size();) {

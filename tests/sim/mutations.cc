@@ -1,5 +1,6 @@
 #include "tests/sim/mutations.h"
 
+#include "broker/faults.h"
 #include "broker/main/jobs/faults.h"
 #include "broker/main/monitor/faults.h"
 #include "log/faults.h"
@@ -84,6 +85,32 @@ const std::vector<Mutation>& mutations() {
        +[]() -> bool& { return main::alert_faults().silences_forgotten; }, kAlertTest},
       {"alerts-forgotten", "the node that decides about alerts does not know which ones are firing",
        +[]() -> bool& { return main::alert_faults().alerts_forgotten; }, kAlertTest},
+      {"respond-before-commit", "a coordinator responds before its records are committed",
+       +[]() -> bool& { return broker::faults().respond_before_commit; }},
+      {"load-to-high-watermark", "a new coordinator loads only what it knows to be committed",
+       +[]() -> bool& { return broker::faults().load_to_high_watermark; }},
+      {"complete-before-markers", "a transaction is complete although one of its partitions has no marker",
+       +[]() -> bool& { return broker::faults().complete_before_markers; }},
+      {"prepared-not-resumed", "a new coordinator does not write the markers of prepared transactions",
+       +[]() -> bool& { return broker::faults().prepared_not_resumed; }},
+      {"transaction-not-verified", "a partition takes transactional records without asking the coordinator",
+       +[]() -> bool& { return broker::faults().transaction_not_verified; }},
+      {"transaction-never-expires", "transaction.timeout.ms has no effect",
+       +[]() -> bool& { return broker::faults().transaction_never_expires; }},
+      {"fence-commits", "the transaction of a fenced producer is committed",
+       +[]() -> bool& { return broker::faults().fence_commits; }},
+      {"aborted-offsets-applied", "the offsets of an aborted transaction count",
+       +[]() -> bool& { return broker::faults().aborted_offsets_applied; }},
+      {"unstable-offsets-served", "require_stable does not wait for a transaction's offsets",
+       +[]() -> bool& { return broker::faults().unstable_offsets_served; }},
+      {"assign-before-revoked", "a member gets a partition that another still holds",
+       +[]() -> bool& { return broker::faults().assign_before_revoked; }},
+      {"member-never-expires", "a silent member stays in its consumer group",
+       +[]() -> bool& { return broker::faults().member_never_expires; }},
+      {"acknowledgement-not-stored", "a share group's acknowledgements are only kept in memory",
+       +[]() -> bool& { return broker::faults().acknowledgement_not_stored; }},
+      {"release-acknowledges", "a released record is never delivered again",
+       +[]() -> bool& { return broker::faults().release_acknowledges; }},
   };
   return all;
 }

@@ -66,6 +66,8 @@ config::BrokerConfig SimCluster::config_of(int i) const {
                         {"min.insync.replicas", options_.nodes > 1 ? "2" : "1"},
                         {"offsets.topic.replication.factor", rf},
                         {"offsets.topic.num.partitions", "3"},
+                        {"transaction.state.log.num.partitions", "2"},
+                        {"share.coordinator.state.topic.num.partitions", "1"},
                         {"group.initial.rebalance.delay.ms", "0"},
                         {"weir.free.bytes.floor", "0"},
                         {"weir.journal.bytes", "8388608"}};

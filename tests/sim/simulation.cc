@@ -9,16 +9,21 @@
 #include <fmt/format.h>
 
 #include "base/util/diag.h"
+#include "broker/internal_topics.h"
 #include "tests/sim/checkers.h"
 #include "tests/sim/mutations.h"
 #include "tests/sim/nemesis.h"
 #include "tests/sim/sim_cluster.h"
 #include "tests/sim/sim_runtime.h"
 #include "tests/sim/workload/admin.h"
+#include "tests/sim/workload/consumer_members.h"
 #include "tests/sim/workload/fetch_loop.h"
 #include "tests/sim/workload/group_member.h"
 #include "tests/sim/workload/job_load.h"
+#include "tests/sim/workload/mover.h"
 #include "tests/sim/workload/producer.h"
+#include "tests/sim/workload/share_members.h"
+#include "tests/sim/workload/transactor.h"
 #include "tests/sim/workload/trimmer.h"
 
 namespace weir::sim {
@@ -90,9 +95,18 @@ class Simulation {
     o.config["weir.scrub.interval.ms"] = "3000";
     o.config["log.segment.delete.delay.ms"] = options_.seed % 4 == 0 ? "3000" : "0";
     o.jobs = options_.job;
+    for (const std::string kind : {"consumer", "share"}) {
+      for (const std::string& prefix : {"group." + kind, "group." + kind + ".min"}) {
+        o.config[prefix + ".heartbeat.interval.ms"] = "500";
+        o.config[prefix + ".session.timeout.ms"] = "6000";
+      }
+    }
+    o.config["group.share.record.lock.duration.ms"] = o.config["group.share.min.record.lock.duration.ms"] = "4000";
+    o.config["group.share.delivery.count.limit"] = "10";
     return o;
   }
   void make_clients();
+  void make_coordinator_clients();
   void keep_checking();
   /// Runs until `pred` is true, checking it every 50 ms.
   bool until(Duration limit, const std::function<bool()>& pred);
@@ -111,6 +125,8 @@ class Simulation {
   Admin* admin_ = nullptr;
   Trimmer* trimmer_ = nullptr;
   JobLoad* job_ = nullptr;
+  std::vector<ScriptedClient*> scripted_;
+  std::vector<Transactor*> transactors_;
 };
 
 void Simulation::make_clients() {
@@ -121,6 +137,7 @@ void Simulation::make_clients() {
     topics.push_back({JobLoad::kOutput, JobLoad::kOutputPartitions});
     topics.push_back({JobLoad::kJobs, 1});
   }
+  if (options_.coordinators) topics.push_back({Transactor::kTopic, Transactor::kPartitions});
   auto admin = std::make_unique<Admin>(world_, ledger_, "admin", options_.nodes, std::move(topics));
   admin_ = admin.get();
   clients_.push_back(std::move(admin));
@@ -148,11 +165,30 @@ void Simulation::make_clients() {
   trimmer_->start();
   admin_->start();
   for (Producer* p : producers_) p->start();
+  if (options_.coordinators) make_coordinator_clients();
   if (!options_.job) return;
   auto job = std::make_unique<JobLoad>(world_, cluster_, ledger_, "job");
   job_ = job.get();
   clients_.push_back(std::move(job));
   job_->start();
+}
+
+void Simulation::make_coordinator_clients() {
+  auto add = [this](auto client) {
+    auto* added = client.get();
+    scripted_.push_back(added);
+    clients_.push_back(std::move(client));
+    return added;
+  };
+  for (uint8_t i = 1; i <= 2; ++i)
+    transactors_.push_back(
+        add(std::make_unique<Transactor>(world_, ledger_, fmt::format("txn{}", i), options_.nodes, i, i == 2)));
+  add(std::make_unique<ConsumerMembers>(world_, ledger_, "consumers", options_.nodes, "t0"));
+  add(std::make_unique<ShareMembers>(world_, cluster_, ledger_, "sharers", TopicPartition{"t1", 0}));
+  if (options_.nodes <= 3) return;
+  const std::vector<std::string> moved{
+      "t0", "t1", "t2", Transactor::kTopic, broker::kOffsetsTopic, broker::kTransactionsTopic};
+  add(std::make_unique<Mover>(world_, ledger_, "mover", options_.nodes, moved));
 }
 
 void Simulation::keep_checking() {
@@ -196,12 +232,14 @@ SimulationReport Simulation::run() {
     trimmer_->finish();
     for (Producer* p : producers_) p->finish();
     if (job_) job_->finish();
+    for (ScriptedClient* c : scripted_) c->finish();
     std::string why = "?";
     bool blocked = false;
     if (!until(kConvergeMax,
                [&] {
                  return ledger_.complete(why) && ledger_.group_caught_up("group", "t0", why) && admin_->settled(why) &&
                         trimmer_->settled(why) && (!job_ || job_->fed()) && nemesis_.repaired(why) &&
+                        std::ranges::all_of(scripted_, [&](ScriptedClient* c) { return c->settled(why); }) &&
                         checkers_.converged(why);
                }) &&
         !world_.failed()) {
@@ -227,6 +265,7 @@ SimulationReport Simulation::run() {
   for (Producer* p : producers_) report.retries += p->retries();
   report.checks = checkers_.checks();
   if (job_) report.job_rows = job_->rows();
+  for (Transactor* t : transactors_) report.transactions += static_cast<uint64_t>(t->committed());
   report.faults = nemesis_.counts();
   return report;
 }
@@ -236,11 +275,12 @@ SimulationReport Simulation::run() {
 std::string SimulationReport::summary() const {
   std::string f;
   for (const auto& [kind, n] : faults) f += fmt::format("{}{} {}", f.empty() ? "" : ", ", n, kind);
-  const std::string job = job_rows > 0 ? fmt::format(", {} rows of a job", job_rows) : "";
+  std::string more = transactions > 0 ? fmt::format(", {} transactions", transactions) : "";
+  if (job_rows > 0) more += fmt::format(", {} rows of a job", job_rows);
   return fmt::format(
       "trace {:016x}, {:.1f} virtual s, {} events, {} checks, {} records acknowledged, {} seen, {} retries, {} "
       "commits{}; faults: {}",
-      trace_hash, virtual_seconds, events, checks, acknowledged, seen, retries, commits, job, f.empty() ? "none" : f);
+      trace_hash, virtual_seconds, events, checks, acknowledged, seen, retries, commits, more, f.empty() ? "none" : f);
 }
 
 Result<SimulationReport> simulate(const SimulationOptions& options) {
@@ -260,6 +300,7 @@ std::string replay_command(const SimulationOptions& o) {
   if (o.minutes != 1) text += fmt::format(" --minutes {}", o.minutes);
   if (o.faults != "all") text += " --faults " + o.faults;
   if (o.job) text += " --job";
+  if (o.coordinators) text += " --coordinators";
   if (!o.mutation.empty()) text += " --mutate " + o.mutation;
   return text;
 }

@@ -15,8 +15,9 @@ struct SimulationOptions {
   int nodes = 3;
   double minutes = 1;  // virtual minutes with faults; up to two more follow to converge
   std::string faults = "all";
-  std::string mutation;  // a deliberate bug (mutations.h); empty: none
-  bool job = false;      // the nodes run a SQL job as well
+  std::string mutation;       // a deliberate bug (mutations.h); empty: none
+  bool job = false;           // the nodes run a SQL job as well
+  bool coordinators = false;  // clients also use transactions, a consumer group (KIP-848) and a share group
 };
 
 struct SimulationReport {
@@ -25,7 +26,7 @@ struct SimulationReport {
   uint64_t trace_hash = 0;
   uint64_t events = 0;
   double virtual_seconds = 0;
-  uint64_t acknowledged = 0, seen = 0, commits = 0, retries = 0, checks = 0, job_rows = 0;
+  uint64_t acknowledged = 0, seen = 0, commits = 0, retries = 0, checks = 0, job_rows = 0, transactions = 0;
   std::map<std::string, int> faults;
   std::string summary() const;  // one line
 };

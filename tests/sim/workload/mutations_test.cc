@@ -14,7 +14,10 @@ struct Case {
   uint64_t first_seed;
   int runs;
   bool job = false;
+  bool coordinators = false;
 };
+
+Case of_coordinators(const char* mutation) { return {mutation, "all", 1, 20, false, true}; }
 
 class Mutated : public ::testing::TestWithParam<Case> {};
 
@@ -22,8 +25,11 @@ TEST_P(Mutated, IsCaught) {
   diag::set_level(diag::Level::off);
   const Case& c = GetParam();
   for (int i = 0; i < c.runs; ++i) {
-    SimulationOptions options{
-        .seed = c.first_seed + static_cast<uint64_t>(i), .faults = c.faults, .mutation = c.mutation, .job = c.job};
+    SimulationOptions options{.seed = c.first_seed + static_cast<uint64_t>(i),
+                              .faults = c.faults,
+                              .mutation = c.mutation,
+                              .job = c.job,
+                              .coordinators = c.coordinators};
     auto broken = simulate_isolated(options);
     ASSERT_TRUE(broken.ok()) << broken.error().message();
     if (broken->ok) continue;
@@ -46,7 +52,7 @@ INSTANTIATE_TEST_SUITE_P(
                       Case{"ack-before-sync", "power-all", 1, 40}, Case{"replay-group-twice", "all", 1, 40},
                       Case{"accept-duplicate-sequence", "all", 1, 40}, Case{"skip-truncate-journal", "all", 1, 40},
                       Case{"recycle-before-sync", "power-all", 25, 40},
-                      Case{"loss-forgotten", "lost,kill,power,cut", 110, 40}, Case{"compact-newest", "all", 1, 40},
+                      Case{"loss-forgotten", "lost,kill,power,cut", 30, 120}, Case{"compact-newest", "all", 1, 40},
                       Case{"log-cut-before-snapshot", "power,kill", 1, 40}, Case{"uncommitted-snapshot", "all", 1, 40},
                       Case{"old-image-kept", "all", 1, 40}, Case{"keep-quiet-about-rot", "rot", 1, 20},
                       Case{"watermark-of-emptied", "rot", 1, 40}, Case{"emptied-in-isr", "rot,kill,power-all", 1, 40},
@@ -54,7 +60,14 @@ INSTANTIATE_TEST_SUITE_P(
                       Case{"rows-lost-at-new-leader", "cut,kill", 171, 60, true},
                       Case{"watermark-of-fastest", "cut", 1, 40, true}, Case{"late-rows-counted", "cut", 1, 40, true},
                       Case{"checkpoint-ahead", "kill", 1, 40, true}, Case{"rows-written-again", "kill", 1, 40, true},
-                      Case{"seam-skipped", "none", 1, 40, true}, Case{"late-groups-counted", "none", 1, 40, true}),
+                      Case{"seam-skipped", "none", 1, 40, true}, Case{"late-groups-counted", "none", 1, 40, true},
+                      of_coordinators("respond-before-commit"), of_coordinators("load-to-high-watermark"),
+                      of_coordinators("complete-before-markers"), of_coordinators("prepared-not-resumed"),
+                      of_coordinators("transaction-not-verified"), of_coordinators("transaction-never-expires"),
+                      of_coordinators("fence-commits"), of_coordinators("aborted-offsets-applied"),
+                      of_coordinators("unstable-offsets-served"), of_coordinators("assign-before-revoked"),
+                      of_coordinators("member-never-expires"), of_coordinators("acknowledgement-not-stored"),
+                      of_coordinators("release-acknowledges")),
     [](const auto& info) {
       std::string name = info.param.mutation;
       for (char& c : name) {

@@ -69,6 +69,11 @@ TEST_F(Simulation, AJobsRowsFollowFromItsInputWhateverHappensToItsHost) {
   }
 }
 
+TEST_F(Simulation, TransactionsAndGroupsKeepTheirPromisesWithAllFaults) {
+  for (uint64_t seed = 1; seed <= 8; ++seed)
+    EXPECT_GT(run({.seed = seed, .faults = "all", .coordinators = true}).transactions, 10u);
+}
+
 /// With batches in flight to a node that did not lead the new partition yet, the first ones were refused and a later
 /// one was accepted as the first.
 TEST_F(Simulation, ANewPartitionTakesAProducersFirstBatchFirst) { run({.seed = 1, .faults = "pause,cut"}); }

@@ -1,0 +1,35 @@
+#pragma once
+#include "tests/sim/workload/scripted_client.h"
+
+namespace weir::sim {
+
+/// The members of a consumer group (KIP-848), which are slow to give up partitions, and leave or vanish now and then.
+/// While a member holds a partition, no other may get it. In the end every partition has one owner.
+class ConsumerMembers final : public ScriptedClient {
+ public:
+  /// `name` is also the group.
+  ConsumerMembers(SimWorld& world, Ledger& ledger, const std::string& name, int brokers, std::string topic);
+  bool settled(std::string& why) override;
+
+ private:
+  struct Member {
+    Lane lane;
+    std::string id{};
+    int32_t epoch = 0;
+    BrokerId coordinator = kNoBroker;
+    std::set<PartitionId> assigned{};
+    std::map<PartitionId, int32_t> held{};  // with the epoch in which it got each
+  };
+
+  Script run(Member& member);
+  Script heartbeat(Member& member);
+  /// A member that was removed still holds its partitions until it finds out; only a commit proves that it was not.
+  Script check_exclusive(Member& member);
+  void start_over(Member& member);
+
+  const std::string topic_;
+  Member members_[3] = {{Lane::quorum}, {Lane::fetch}, {Lane::append}};
+  int ids_ = 0;
+};
+
+}  // namespace weir::sim

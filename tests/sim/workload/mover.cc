@@ -1,0 +1,42 @@
+#include "tests/sim/workload/mover.h"
+
+#include <algorithm>
+
+#include "base/wire/messages/alter_partition_reassignments.h"
+#include "base/wire/messages/list_partition_reassignments.h"
+
+namespace weir::sim {
+
+Mover::Mover(SimWorld& world, Ledger& ledger, const std::string& name, int brokers, std::vector<std::string> topics)
+    : ScriptedClient(world, ledger, name, brokers), topics_(std::move(topics)) {
+  spawn(run());
+}
+
+bool Mover::settled(std::string& why) {
+  if (!ended_) why = "a reassignment does not end";
+  return ended_;
+}
+
+Script Mover::run() {
+  while (!finishing_) {
+    wire::AlterPartitionReassignmentsRequest request;
+    request.topics.emplace_back().name = topics_[random().below(topics_.size())];
+    auto& replicas = request.topics[0].partitions.emplace_back().replicas;
+    if (random().chance(4, 5)) replicas.emplace();
+    while (replicas && replicas->size() < 3)
+      if (const BrokerId id = any_broker(); !std::ranges::count(*replicas, id)) replicas->push_back(id);
+    wire::AlterPartitionReassignmentsResponse response;
+    co_await ask(any_broker(), Lane::controller, request, 1, response);
+    co_await pause(1s);
+  }
+  const wire::ListPartitionReassignmentsRequest request;
+  while (!ended_) {
+    co_await pause(1s);
+    wire::ListPartitionReassignmentsResponse response;
+    const Code code = co_await ask(any_broker(), Lane::controller, request, 0, response);
+    ended_ = code == Code::none && response.error_code == 0 && response.topics.empty();
+  }
+  co_return Code::none;
+}
+
+}  // namespace weir::sim

@@ -1,0 +1,21 @@
+#pragma once
+#include "tests/sim/workload/scripted_client.h"
+
+namespace weir::sim {
+
+/// Reassigns the first partition of some topics to three random brokers, or cancels that, every few seconds. In the end
+/// no reassignment may be left. The other clients notice whether records are lost.
+class Mover final : public ScriptedClient {
+ public:
+  /// Precondition: there are at least three brokers.
+  Mover(SimWorld& world, Ledger& ledger, const std::string& name, int brokers, std::vector<std::string> topics);
+  bool settled(std::string& why) override;
+
+ private:
+  Script run();
+
+  const std::vector<std::string> topics_;
+  bool ended_ = false;
+};
+
+}  // namespace weir::sim
