@@ -79,6 +79,8 @@ class Connecting(Case):
 
         supported, finalized = rows(tags[0]), rows(tags[2])
         self.assertIn("metadata.version", finalized)
+        for name, level in {"transaction.version": 2, "group.version": 1, "share.version": 1}.items():
+            self.assertEqual((level, level), finalized.get(name), name)
         for name, (high, low) in finalized.items():
             self.assertLessEqual(supported[name][0], low, name)
             self.assertGreaterEqual(supported[name][1], high, name)
@@ -114,7 +116,10 @@ class Connecting(Case):
         keys = wire.api_versions(self.conn())[1]
         need = {0: (3, 9), 1: (4, 12), 2: (1, 7), 3: (0, 12), 8: (2, 8), 9: (1, 8), 10: (0, 4), 11: (0, 7), 12: (0, 4), 13: (0, 4),
                 14: (0, 5), 15: (0, 5), 16: (0, 4), 18: (0, 3), 19: (2, 7), 20: (1, 6), 22: (0, 4), 23: (2, 4), 32: (1, 4), 37: (0, 3),
-                42: (0, 2), 44: (0, 1), 60: (0, 0)}
+                42: (0, 2), 44: (0, 1), 60: (0, 0),
+                24: (0, 3), 25: (0, 3), 26: (0, 5), 28: (0, 5), 61: (0, 0), 65: (0, 0), 66: (0, 1),  # transactions
+                68: (0, 1), 69: (0, 1), 76: (1, 1), 77: (1, 1), 78: (1, 2), 79: (1, 2),  # consumer and share groups
+                45: (0, 1), 46: (0, 0)}  # reassignment
         for key, (lo, hi) in need.items():
             with self.subTest(api=key):
                 self.assertIn(key, keys)
@@ -363,9 +368,14 @@ class Idempotence(Case):
         begun = batch([b"a"], self.pid, self.epoch, 0, codec=0x10)
         self.assertEqual(53, wire.produce(self.c, self.name, 0, begun)[0])  # no transactional id
         body = wire.W().str("id").raw(wire.produce_body(self.name, 0, begun)[2:]).done()
-        self.c.send(wire.PRODUCE, 8, body)
-        r = R(self.c.recv()[1])
-        self.assertEqual([[48]], r.array(lambda: (r.str(), r.array(lambda: (r.i32(), r.i16(), r.raw(24), r.array(lambda: 0), r.str())[1]))[1]))
+
+        def refusal():
+            self.c.send(wire.PRODUCE, 8, body)
+            r = R(self.c.recv()[1])
+            r.i32(), r.str(), r.i32(), r.i32()  # one topic, its name, one partition, its index
+            error = r.i16()
+            return error != 19 and [error]  # NOT_ENOUGH_REPLICAS: there is no transaction coordinator yet
+        self.assertEqual([49], wait_for("a transaction coordinator", 60, refusal))  # INVALID_PRODUCER_ID_MAPPING
         self.assertEqual((0, 0), self.put(0))
         self.assertEqual(1, wire.list_offsets(self.c, self.name, 0, -1, isolation=1)[2])
 

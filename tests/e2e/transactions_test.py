@@ -1,0 +1,45 @@
+"""Transactions with the Python and Go clients.
+
+A client's program takes BOOTSTRAP TOPIC and runs three transactions, each of which writes one record to each of three
+partitions: "committed", "aborted" and "last". The first two also send offset 1 and 2 of partition 0 for the group named
+like the topic. The program then reads with read_committed until "last" and prints "PARTITION VALUE" lines.
+
+    transactions_test.py [CLIENT…]"""
+import subprocess
+import sys
+
+from confluent_kafka import Consumer, TopicPartition
+
+from harness import CACHE, HERE, Cluster, main, say
+from load import create_topic
+
+PARTITIONS = 3
+CLIENTS = {
+    "confluent": ["/usr/bin/python3", f"{HERE}/clients/confluent_transactions.py"],
+    "kafka-python": [f"{CACHE}/venv-kafka-python/bin/python", f"{HERE}/clients/kafka_python_transactions.py"],
+    "sarama": [f"{CACHE}/go-bin/sarama-transactions"],
+}
+
+
+def check(cluster, topic, program):
+    create_topic(cluster, topic, PARTITIONS)
+    r = subprocess.run([*program, cluster.bootstrap, topic], capture_output=True, text=True, timeout=120)
+    assert r.returncode == 0, f"exit {r.returncode}: {r.stderr[-3000:]}"
+    rows = [line.split() for line in r.stdout.splitlines()]
+    for p in range(PARTITIONS):
+        assert [value for partition, value in rows if int(partition) == p] == ["committed", "last"], rows
+    consumer = Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": topic})
+    committed = consumer.committed([TopicPartition(topic, 0)], 60)[0]
+    consumer.close()
+    assert committed.offset == 1, committed
+
+
+def transactions_test():
+    with Cluster(3) as cluster:
+        for name in sys.argv[1:] or CLIENTS:
+            check(cluster, name, CLIENTS[name])
+            say(f"{name}: ok")
+
+
+if __name__ == "__main__":
+    main([transactions_test])
