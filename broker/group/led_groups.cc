@@ -186,6 +186,9 @@ void LedGroups::on_loaded() {
       classic->restore(classic->metadata(), node().runtime.now());  // sessions begin now, however long the load took
     stepped(id, "");
   }
+  // What was loaded may have expired long ago, so the first tick looks at it.
+  if (groups_.empty())
+    next_expiry_ = node().runtime.now() + milliseconds(node().config.offsets_retention_check_interval_ms);
 }
 
 void LedGroups::on_unloaded() {
