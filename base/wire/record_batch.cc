@@ -4,6 +4,7 @@
 
 #include "base/util/check.h"
 #include "base/util/crc32c.h"
+#include "base/util/short_bytes.h"
 #include "base/util/varint.h"
 
 namespace weir::wire {
@@ -135,7 +136,9 @@ size_t field_size(const std::optional<ConstBytes>& v) {
 
 uint8_t* put_field(uint8_t* p, const std::optional<ConstBytes>& v) {
   if (!v) return put_varint(p, -1);
-  return std::copy(v->begin(), v->end(), put_varint(p, static_cast<int64_t>(v->size())));
+  p = put_varint(p, static_cast<int64_t>(v->size()));
+  copy_bytes(p, v->data(), v->size());
+  return p + v->size();
 }
 
 }  // namespace

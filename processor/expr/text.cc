@@ -67,6 +67,11 @@ void append_int(std::string& out, int64_t v) {
 }
 
 void append_timestamp(std::string& out, int64_t millis, char separator, int fixed_digits) {
+  char text[kTimestampBytesMax];
+  out.append(text, put_timestamp(text, millis, separator, fixed_digits));
+}
+
+char* put_timestamp(char* out, int64_t millis, char separator, int fixed_digits) {
   const int64_t day = floor_div(millis, kMillisPerDay);
   const auto rest = static_cast<uint32_t>(millis - day * kMillisPerDay);
   // Most times that are written one after the other lie in the same day.
@@ -76,12 +81,14 @@ void append_timestamp(std::string& out, int64_t millis, char separator, int fixe
   } last;
   if (day != last.day) last = {day, date_of(day)};
   const auto [year, month, day_of_month] = last.date;
-  if (year > 9999) out += '+';  // as ISO_LOCAL_DATE writes it
-  if (year < 0) out += '-';
+  if (year > 9999) *out++ = '+';  // as ISO_LOCAL_DATE writes it
+  if (year < 0) *out++ = '-';
   const int64_t y = std::abs(year);
-  if (y > 9999) append_int(out, y / 10'000);
-  // The rest has a fixed length, and is written at once.
-  char text[] = {0, 0, 0, 0, '-', 0, 0, '-', 0, 0, separator, 0, 0, ':', 0, 0, ':', 0, 0, '.', 0, 0, 0};
+  if (y > 9999) out = std::to_chars(out, out + 8, y / 10'000).ptr;
+  // The rest has a fixed length.
+  char* const text = out;
+  std::memcpy(text, "0000-00-00 00:00:00.000", 23);
+  text[10] = separator;
   constexpr size_t kPoint = 19;
   auto two = [&](size_t at, auto v) {
     static constexpr auto kPairs = [] {
@@ -98,7 +105,7 @@ void append_timestamp(std::string& out, int64_t millis, char separator, int fixe
   text[kPoint + 3] = static_cast<char>('0' + fraction % 10);
   size_t digits = fixed_digits < 0 ? 3 : static_cast<size_t>(fixed_digits);
   while (fixed_digits < 0 && digits > 0 && text[kPoint + digits] == '0') --digits;
-  out.append(text, digits == 0 ? kPoint : kPoint + 1 + digits);
+  return text + (digits == 0 ? kPoint : kPoint + 1 + digits);
 }
 
 int64_t truncate_millis(int64_t millis, int precision) {

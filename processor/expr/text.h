@@ -18,6 +18,9 @@ void append_int(std::string& out, int64_t v);
 /// "yyyy-MM-dd HH:mm:ss" and the fraction of a second without trailing zeros, or exactly `fixed_digits` of it (-1: as
 /// needed).
 void append_timestamp(std::string& out, int64_t millis, char separator = ' ', int fixed_digits = -1);
+/// The same into memory with room for kTimestampBytesMax. Returns the end of the text.
+char* put_timestamp(char* out, int64_t millis, char separator, int fixed_digits = -1);
+inline constexpr size_t kTimestampBytesMax = 32;
 /// Milliseconds cut (towards the past) to `precision` digits of a second.
 int64_t truncate_millis(int64_t millis, int precision);
 

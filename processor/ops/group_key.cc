@@ -6,8 +6,8 @@
 #include <cstring>
 
 #include "base/util/bytes.h"
+#include "base/util/short_bytes.h"
 #include "processor/ops/ordered_bytes.h"
-#include "processor/ops/short_bytes.h"
 
 namespace weir::processor {
 

@@ -7,7 +7,7 @@
 #include <bit>
 #include <cstring>
 
-#include "processor/ops/short_bytes.h"
+#include "base/util/short_bytes.h"
 
 namespace weir::processor {
 

@@ -6,9 +6,9 @@
 
 #include "base/util/huge_pages.h"
 #include "base/util/prefetch.h"
+#include "base/util/short_bytes.h"
 #include "processor/expr/arena.h"
 #include "processor/expr/vector.h"
-#include "processor/ops/short_bytes.h"
 
 namespace weir::processor {
 

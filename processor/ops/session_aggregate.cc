@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "base/util/check.h"
+#include "base/util/short_bytes.h"
 #include "processor/ops/group_table.h"
-#include "processor/ops/short_bytes.h"
 #include "processor/plan/same.h"
 
 namespace weir::processor {
@@ -16,6 +16,23 @@ namespace {
 
 bool contains(const std::vector<ExprPtr>& exprs, const ExprPtr& e) {
   return std::any_of(exprs.begin(), exprs.end(), [&](const ExprPtr& x) { return same(x, e); });
+}
+
+constexpr size_t kFirstCapacity = 2;
+constexpr int64_t kRemoved = INT64_MIN;  // the end of a session whose place in its key is about to be reused
+
+bool is_removed(const Session& s) { return s.end == kRemoved; }
+
+/// Whether a row at `time` joins the session.
+bool takes(const Session& s, int64_t lane, int64_t time, int64_t gap_ms, int64_t w) {
+  return (s.lane == lane) & (s.end - 1 > w) & (s.start() <= time + gap_ms) & (s.end >= time);
+}
+
+/// Whether two sessions will be one (merge_run), whatever else arrives: sessions and their reach only grow.
+bool are_one(const Session& a, const Session& b) {
+  const Session& first = a.end <= b.end ? a : b;
+  const Session& second = a.end <= b.end ? b : a;
+  return second.start() <= first.end && second.reach.watermark < first.end - 1;
 }
 
 }  // namespace
@@ -29,15 +46,11 @@ SessionAggregate::SessionAggregate(const WindowAggregateNode& node, int64_t stat
       aggregates_(node.aggregates),
       session_words_(one_group_ ? aggregates_.words() : sizeof(SessionGroups) / 8),
       input_(node),
-      results_(aggregates_, input_.keys(), node.time),
-      states_(kBatchRows) {}
+      results_(aggregates_, input_.keys(), node.time) {}
 
 SessionAggregate::~SessionAggregate() {
   keys_.each([&](SessionKey& key) {
-    while (Session* s = key.first) {
-      key.first = s->next;
-      remove_session(key, s);
-    }
+    key.each([&](Session& s) { remove_session(key, s); });
     remove_key(&key);
   });
 }
@@ -46,49 +59,64 @@ int64_t SessionAggregate::group_cost(std::string_view key) const {
   return static_cast<int64_t>(GroupTable::cost(aggregates_.words(), key.size()));
 }
 
-SessionKey* SessionAggregate::add_key(std::string_view name) {
-  auto* key = new (pool_.take(SessionKey::bytes(session_words_, name.size()))) SessionKey;
-  key->name_size = static_cast<uint32_t>(name.size());
+SessionAggregate::Slot& SessionAggregate::add_key(std::string_view name, uint32_t hash) {
+  const SessionKey header{static_cast<uint32_t>(name.size()), static_cast<uint32_t>(Session::bytes(session_words_)), 0,
+                          kFirstCapacity};
+  auto* key = new (pool_.take(header.bytes(kFirstCapacity))) SessionKey(header);
   copy_bytes(key + 1, name.data(), name.size());
-  return key;
+  return keys_.insert(key, hash);
 }
 
-/// Its sessions must have been removed.
-void SessionAggregate::remove_key(SessionKey* key) {
-  pool_.give_back(key, SessionKey::bytes(session_words_, key->name_size));
+/// Moves the key to a block with room for `capacity` sessions.
+void SessionAggregate::move_key(Slot& slot, size_t capacity) {
+  SessionKey* old = slot.key;
+  const size_t used = old->bytes(old->count);
+  slot.key = static_cast<SessionKey*>(std::memcpy(pool_.take(old->bytes(capacity)), old, used));
+  slot.key->capacity = static_cast<uint32_t>(capacity);
+  if (old->batch == batch_) {
+    for (uint64_t*& state : states_)
+      if (const uintptr_t at = reinterpret_cast<uintptr_t>(state) - reinterpret_cast<uintptr_t>(old); at <= used)
+        state = reinterpret_cast<uint64_t*>(slot.key) + at / 8;
+  }
+  remove_key(old);
 }
 
-/// A session with an empty state, or without groups. It is not in the key's chain yet.
-Session* SessionAggregate::add_session(SessionKey& key) {
-  auto* session = new (key.room_taken ? pool_.take(Session::bytes(session_words_)) : key.room()) Session;
-  key.room_taken = 1;
+/// Its sessions must have been removed or moved.
+void SessionAggregate::remove_key(SessionKey* key) { pool_.give_back(key, key->bytes(key->capacity)); }
+
+/// A session with an empty state, or without groups. The key may move.
+Session& SessionAggregate::add_session(Slot& slot) {
+  if (slot.key->count == slot.key->capacity) move_key(slot, size_t{2} * slot.key->capacity);
+  SessionKey& key = *slot.key;
+  Session& session = *new (&key.at(key.count++)) Session;
+  slot.bytes = static_cast<uint32_t>(key.bytes(key.count));
   table_bytes_ += session_cost(key.name());
   if (one_group_) {
-    std::fill_n(session->words(), session_words_, 0);
+    std::fill_n(session.words(), session_words_, 0);
     table_bytes_ += group_cost(key.name());
     ++groups_;
   } else {
-    new (session->words()) SessionGroups;
+    new (session.words()) SessionGroups;
   }
   return session;
 }
 
-/// The session must not be in the key's chain any more.
-void SessionAggregate::remove_session(SessionKey& key, Session* session) {
-  clear_reach(*session);
-  table_bytes_ -= session_cost(key.name());
+/// Releases what the session holds. It keeps its place until SessionKey::erase_if(is_removed).
+void SessionAggregate::remove_session(const SessionKey& key, Session& session) {
+  clear_reach(session);
+  release(key.name(), session.words());
+  session.end = kRemoved;
+}
+
+void SessionAggregate::release(std::string_view name, uint64_t* words) {
+  table_bytes_ -= session_cost(name);
   if (one_group_) {
-    aggregates_.release(session->words());
-    table_bytes_ -= group_cost(key.name());
+    aggregates_.release(words);
+    table_bytes_ -= group_cost(name);
     --groups_;
   } else {
-    while (SessionGroup* g = groups(*session).take()) remove_group(g);
-    groups(*session).~SessionGroups();
+    while (SessionGroup* g = groups(words).take()) remove_group(g);
   }
-  if (session == key.room())
-    key.room_taken = 0;
-  else
-    pool_.give_back(session, Session::bytes(session_words_));
 }
 
 SessionGroup* SessionAggregate::add_group(Session& session, std::string_view key) {
@@ -97,7 +125,7 @@ SessionGroup* SessionAggregate::add_group(Session& session, std::string_view key
       SessionGroup{nullptr, static_cast<uint32_t>(key.size()), static_cast<uint32_t>(words)};
   std::fill_n(group->state(), words, 0);
   copy_bytes(group->state() + words, key.data(), key.size());
-  groups(session).add(group);
+  groups(session.words()).add(group);
   table_bytes_ += group_cost(key);
   ++groups_;
   return group;
@@ -124,14 +152,14 @@ void SessionAggregate::clear_reach(Session& session) {
 }
 
 /// Aggregates the pending rows into their states.
-void SessionAggregate::apply_rows(size_t count) {
+void SessionAggregate::apply_rows() {
   input_.update(aggregates_, states_.data());
-  std::fill(states_.begin(), states_.begin() + static_cast<ptrdiff_t>(count), nullptr);
+  std::ranges::fill(states_, nullptr);
 }
 
 /// Moves the contents of one session into another of the same key, or of another one if sessions have several groups.
-void SessionAggregate::absorb(Session& into, Session& from) {
-  if (one_group_) return aggregates_.merge(into.words(), from.words());
+void SessionAggregate::absorb(uint64_t* into, uint64_t* from) {
+  if (one_group_) return aggregates_.merge(into, from);
   while (SessionGroup* group = groups(from).take()) {
     if (SessionGroup* have = groups(into).find(group->key())) {
       aggregates_.merge(have->state(), group->state());
@@ -144,26 +172,25 @@ void SessionAggregate::absorb(Session& into, Session& from) {
 
 void SessionAggregate::batch(int /*port*/, const RowBatch& rows) {
   aggregates_.arrive(rows.lane, rows.size);
-  std::fill(states_.begin(), states_.begin() + static_cast<ptrdiff_t>(rows.size), nullptr);
-  uint64_t hashes[SessionKeys::kPrefetchedMax];
-  for (size_t from = 0; from < rows.rows.count; from += std::size(hashes)) {
-    const size_t n = std::min(std::size(hashes), rows.rows.count - from);
-    auto row = [&](size_t k) { return rows.rows.rows ? rows.rows.rows[from + k] : from + k; };
-    for (size_t k = 0; k < n; ++k) hashes[k] = input_.partition_hash(row(k));
-    keys_.prefetch_keys(hashes, n);
-    for (size_t k = 0; k < n; ++k) take_row(rows, row(k));
-  }
-  apply_rows(rows.size);
+  ++batch_;
+  states_.assign(rows.size, nullptr);
+  auto row = [&](size_t k) { return rows.rows.rows ? rows.rows.rows[k] : k; };
+  keys_.with_prefetch(
+      rows.rows.count, kEndOfInput, [&](size_t k) { return static_cast<uint32_t>(input_.partition_hash(row(k))); },
+      [&](size_t k) { take_row(rows, row(k)); });
+  input_.update(aggregates_, states_.data());
+  states_.clear();
 }
 
 /// Finds or opens the session that the row belongs to.
 void SessionAggregate::take_row(const RowBatch& rows, size_t row) {
-  const uint64_t hash = input_.partition_hash(row);
+  const auto hash = static_cast<uint32_t>(input_.partition_hash(row));
   const int64_t time = input_.time(row), w = progress_.watermark_of(rows, row);
   const std::string_view name = input_.partition_key(row);
   Slot* slot = keys_.find(name, hash);
   Session* session = slot ? join(*slot->key, rows, time, w) : nullptr;
-  if (!session) {
+  const bool is_new = !session;
+  if (is_new) {
     if (time + gap_ms_ - 1 <= w) {
       if (rows.late) rows.late->push_back(static_cast<uint16_t>(row));
       ++progress_.late_rows;
@@ -173,12 +200,12 @@ void SessionAggregate::take_row(const RowBatch& rows, size_t row) {
       ++progress_.refused_rows;
       return;
     }
-    if (!slot) slot = &keys_.insert(add_key(name), hash);
-    session = add_session(*slot->key);
+    if (!slot) slot = &add_key(name, hash);
+    session = &add_session(*slot);
     session->end = time + gap_ms_, session->lane = rows.lane, session->reach = {time, w, nullptr};
-    session->next = std::exchange(slot->key->first, session);
   }
-  expect(*slot, earliest_end(*slot->key, *session));
+  slot->key->batch = batch_;
+  expect(*slot, earliest_end(*slot, *session, is_new));
   states_[row] = one_group_ ? session->words() : group_in(*session, row);
   if (!states_[row]) ++progress_.refused_rows;
 }
@@ -187,31 +214,29 @@ void SessionAggregate::take_row(const RowBatch& rows, size_t row) {
 Session* SessionAggregate::join(SessionKey& key, const RowBatch& rows, int64_t time, int64_t w) {
   Session* into = nullptr;
   bool several = false;
-  for (Session* s = key.first; s; s = s->next) {
-    if (s->lane != rows.lane || s->end - 1 <= w || s->start() > time + gap_ms_ || s->end < time) continue;
+  key.each([&](Session& s) {
+    if (!takes(s, rows.lane, time, gap_ms_, w)) return;
     several = several || into;
-    if (!into || s->start() < into->start()) into = s;
-  }
+    if (!into || s.start() < into->start()) into = &s;
+  });
   if (!into) return nullptr;
-  if (several) unite(key, *into, rows, time, w);
+  if (several) into = &unite(key, *into, rows, time, w);
   if (time < into->start()) add_reach(*into, time, w);
   into->end = std::max(into->end, time + gap_ms_);
   return into;
 }
 
-/// Merges the other sessions that the row touches into the first of them.
-void SessionAggregate::unite(SessionKey& key, Session& into, const RowBatch& rows, int64_t time, int64_t w) {
-  apply_rows(rows.size);  // merging releases states
+/// Merges the other sessions that the row touches into the first of them, and returns that one's new place.
+Session& SessionAggregate::unite(SessionKey& key, Session& into, const RowBatch& rows, int64_t time, int64_t w) {
+  apply_rows();  // merging releases and moves states
   std::vector<Session*> others;
-  for (Session** at = &key.first; *at;) {
-    Session* s = *at;
-    if (s == &into || s->lane != rows.lane || s->end - 1 <= w || s->start() > time + gap_ms_ || s->end < time) {
-      at = &s->next;
-      continue;
-    }
-    *at = s->next;
-    others.push_back(s);
-  }
+  size_t place = 0;
+  key.each([&](Session& s) {
+    if (&s != &into && takes(s, rows.lane, time, gap_ms_, w))
+      others.push_back(&s);
+    else
+      place += &s < &into;
+  });
   std::sort(others.begin(), others.end(), [](const Session* a, const Session* b) { return a->start() < b->start(); });
   std::vector<std::pair<int64_t, int64_t>> reach;  // watermark, start
   auto add = [&](const Session& s) {
@@ -221,8 +246,8 @@ void SessionAggregate::unite(SessionKey& key, Session& into, const RowBatch& row
   for (Session* s : others) {
     add(*s);
     into.end = std::max(into.end, s->end);
-    absorb(into, *s);
-    remove_session(key, s);
+    absorb(into.words(), s->words());
+    remove_session(key, *s);
   }
   // Keep only starts below every start with an earlier watermark.
   std::sort(reach.begin(), reach.end());
@@ -230,14 +255,16 @@ void SessionAggregate::unite(SessionKey& key, Session& into, const RowBatch& row
   into.reach = {reach[0].second, reach[0].first, nullptr};
   for (auto [watermark, start] : reach)
     if (start < into.start()) add_reach(into, start, watermark);
+  key.erase_if(is_removed);
+  return key.at(place);
 }
 
 /// The state of the row's group; null if it would be a new one and the memory budget is exhausted.
 uint64_t* SessionAggregate::group_in(Session& session, size_t row) {
   const std::string_view key = input_.key(row);
-  if (SessionGroup* have = groups(session).find(key)) return have->state();
+  if (SessionGroup* have = groups(session.words()).find(key)) return have->state();
   // take_row() has already checked the budget for a session's first group.
-  if (groups(session).first() && state_bytes() + group_cost(key) > state_bytes_max_) return nullptr;
+  if (groups(session.words()).first() && state_bytes() + group_cost(key) > state_bytes_max_) return nullptr;
   return add_group(session, key)->state();
 }
 
@@ -252,71 +279,76 @@ void SessionAggregate::expect(Slot& slot, int64_t due) {
   schedule_.add(slot.due, slot.hash);
 }
 
-/// No session of the key is over before this. `changed` is the only one that has changed since the last time. Whichever
-/// it has reached will be one with it (merge_run), whatever else arrives: sessions and their reach only grow.
-int64_t SessionAggregate::earliest_end(const SessionKey& key, const Session& changed) {
-  int64_t united = changed.end, apart = kEndOfInput;
-  for (const Session* s = key.first; s; s = s->next) {
-    if (s == &changed) continue;
-    const Session& first = s->end <= changed.end ? *s : changed;
-    const Session& second = s->end <= changed.end ? changed : *s;
-    if (second.start() <= first.end && second.reach.watermark < first.end - 1)
-      united = std::max(united, s->end);
-    else
-      apart = std::min(apart, s->end);
+/// No session of the key is over before this. `changed` is the only one that has changed since the last time; a new one
+/// is the key's last. Keeps SessionKey::united up to date.
+int64_t SessionAggregate::earliest_end(const Slot& slot, const Session& changed, bool is_new) {
+  SessionKey& key = *slot.key;
+  if (key.count == 1) return key.united = true, changed.end;
+  if (key.united) {
+    bool reached = !is_new;
+    for (size_t i = key.count - 1; !reached && i-- > 0;) reached = are_one(key.at(i), changed);
+    key.united = reached;
+    return reached ? std::max(slot.due, changed.end) : std::min(slot.due, changed.end);
   }
-  return std::min(united, apart);
+  int64_t united = changed.end, apart = kEndOfInput;
+  key.each([&](const Session& s) {
+    if (are_one(s, changed))
+      united = std::max(united, s.end);
+    else
+      apart = std::min(apart, s.end);
+  });
+  // Only a new session can make the earliest end earlier.
+  return std::max(std::min(united, apart), is_new ? std::min(slot.due, changed.end) : slot.due);
 }
 
 /// Takes the sessions that are over from the key. Returns when the next one may be.
 int64_t SessionAggregate::collect_due(SessionKey& key, int64_t w) {
+  if (!key.united) return collect_clusters(key, w);
+  int64_t start = INT64_MAX, end = INT64_MIN;
+  parts_.clear();
+  key.each([&](Session& s) { start = std::min(start, s.start()), end = std::max(end, s.end), parts_.push_back(&s); });
+  if (end - 1 > w) return end;
+  finish(key, start, end);
+  key.count = 0;
+  return kEndOfInput;
+}
+
+int64_t SessionAggregate::collect_clusters(SessionKey& key, int64_t w) {
   int64_t due = kEndOfInput;
-  auto keep = [&](Session* s, int64_t end) {
-    s->next = std::exchange(key.first, s);
-    due = std::min(due, end);
-  };
-  Session* all = std::exchange(key.first, nullptr);
-  if (!all->next) {
-    all->end - 1 > w ? keep(all, all->end) : finish(key, *all, all->start(), all->end);
-    return due;
-  }
+  size_t clusters_left = 0;
   // Only sessions that have started by now can be part of one that has ended by now.
   seen_.clear();
-  while (Session* s = all) {
-    all = s->next;
-    s->start() - 1 > w ? keep(s, s->end) : seen_.push_back(s);
-  }
-  std::sort(seen_.begin(), seen_.end(), [](const Session* a, const Session* b) {
-    return std::tie(a->reach.start, a->lane, a->end) < std::tie(b->reach.start, b->lane, b->end);
+  key.each([&](Session& s) {
+    if (s.start() - 1 <= w) return seen_.push_back({&s, nullptr});
+    due = std::min(due, s.end), ++clusters_left;
+  });
+  std::sort(seen_.begin(), seen_.end(), [](const Part& x, const Part& y) {
+    const Session &a = *x.session, &b = *y.session;
+    return std::tie(a.reach.start, a.lane, a.end) < std::tie(b.reach.start, b.lane, b.end);
   });
   for (size_t i = 0; i < seen_.size();) {
     // A run of sessions that overlap or touch.
     run_.clear();
-    int64_t run_end = seen_[i]->end;
-    for (; i < seen_.size() && seen_[i]->start() <= run_end; ++i) {
-      seen_[i]->next = nullptr;
-      run_.push_back({seen_[i]->start(), seen_[i]->end, seen_[i]});
-      run_end = std::max(run_end, seen_[i]->end);
+    int64_t run_end = seen_[i].session->end;
+    for (; i < seen_.size() && seen_[i].session->start() <= run_end; ++i) {
+      run_.push_back({seen_[i].session->start(), seen_[i].session->end, &seen_[i]});
+      run_end = std::max(run_end, seen_[i].session->end);
     }
     merge_run();
     for (const Cluster& c : run_) {
-      if (c.end - 1 <= w) {
-        finish(key, *merge_parts(key, c.parts), c.start, c.end);
+      // A part may be over by itself, but the whole is not before its end.
+      if (c.end - 1 > w) {
+        due = std::min(due, c.end), ++clusters_left;
         continue;
       }
-      // A part may be over by itself, but the whole is not before its end.
-      for (Session *s = c.parts, *next; s; s = next) {
-        next = s->next;
-        keep(s, c.end);
-      }
+      parts_.clear();
+      for (const Part* p = c.parts; p; p = p->next) parts_.push_back(p->session);
+      finish(key, c.start, c.end);
     }
   }
+  key.erase_if(is_removed);
+  key.united = clusters_left == 1;
   return due;
-}
-
-void SessionAggregate::finish(SessionKey& key, Session& s, int64_t start, int64_t end) {
-  due_.push_back({end, start, &s, &key});
-  ++key.over;
 }
 
 /// Puts those of `run_` together that are one session.
@@ -324,8 +356,8 @@ void SessionAggregate::merge_run() {
   auto is_one = [](const Cluster& a, const Cluster& b) {
     const Cluster& first = a.end <= b.end ? a : b;
     const Cluster& second = a.end <= b.end ? b : a;
-    for (const Session* s = second.parts; s; s = s->next)
-      for (const SessionReach* r = &s->reach; r; r = r->earlier)
+    for (const Part* p = second.parts; p; p = p->next)
+      for (const SessionReach* r = &p->session->reach; r; r = r->earlier)
         if (r->start <= first.end && r->watermark < first.end - 1) return true;
     return false;
   };
@@ -337,7 +369,7 @@ void SessionAggregate::merge_run() {
       continue;
     }
     run_[a].start = std::min(run_[a].start, run_[b].start), run_[a].end = std::max(run_[a].end, run_[b].end);
-    Session** last = &run_[a].parts;
+    Part** last = &run_[a].parts;
     while (*last) last = &(*last)->next;
     *last = run_[b].parts;
     run_.erase(run_.begin() + static_cast<ptrdiff_t>(b));
@@ -345,48 +377,57 @@ void SessionAggregate::merge_run() {
   }
 }
 
-/// Puts the groups of all parts into one of them, and removes the others.
-Session* SessionAggregate::merge_parts(SessionKey& key, Session* parts) {
-  if (!parts->next) return parts;
-  parts_.clear();
-  for (Session* s = parts; s; s = s->next) parts_.push_back(s);
-  std::sort(parts_.begin(), parts_.end(), [](const Session* a, const Session* b) {
-    return std::tie(a->lane, a->reach.start, a->end) < std::tie(b->lane, b->reach.start, b->end);
-  });
-  for (size_t k = 1; k < parts_.size(); ++k) {
-    absorb(*parts_[0], *parts_[k]);
-    remove_session(key, parts_[k]);
+/// Merges the sessions in `parts_`, and moves the result from the key to `due_`.
+void SessionAggregate::finish(const SessionKey& key, int64_t start, int64_t end) {
+  if (parts_.size() > 1) {
+    std::sort(parts_.begin(), parts_.end(), [](const Session* a, const Session* b) {
+      return std::tie(a->lane, a->reach.start, a->end) < std::tie(b->lane, b->reach.start, b->end);
+    });
   }
-  return parts_[0];
+  Session& whole = *parts_[0];
+  for (size_t k = 1; k < parts_.size(); ++k) {
+    absorb(whole.words(), parts_[k]->words());
+    remove_session(key, *parts_[k]);
+  }
+  const size_t at = over_used_;
+  over_used_ += session_words_ + key.name_size / 8 + 1;
+  if (over_used_ > over_.size()) over_.resize(2 * over_used_);
+  copy_bytes(&over_[at], whole.words(), session_words_ * 8);
+  copy_bytes(&over_[at] + session_words_, key.name().data(), key.name_size);
+  due_.push_back({end, start, at, key.name_size});
+  clear_reach(whole);
+  whole.end = kRemoved;
 }
 
 void SessionAggregate::watermark(int64_t w, EvalContext& context) {
   if (w <= progress_.fired) return;
   progress_.fired = w;
   awake_.clear();
-  schedule_.take_until(w == kEndOfInput ? w : w + 1, awake_);
-  uint64_t hashes[SessionKeys::kPrefetchedMax];
-  for (size_t from = 0; from < awake_.size(); from += std::size(hashes)) {
-    const size_t n = std::min(std::size(hashes), awake_.size() - from);
-    for (size_t k = 0; k < n; ++k) hashes[k] = awake_[from + k].what;
-    keys_.prefetch_keys(hashes, n, w == kEndOfInput ? w : w + 1);
-    for (size_t k = 0; k < n; ++k) wake(awake_[from + k], w);
-  }
+  const int64_t due_max = w == kEndOfInput ? w : w + 1;
+  schedule_.take_until(due_max, awake_);
+  keys_.with_prefetch(
+      awake_.size(), due_max, [&](size_t k) { return awake_[k].what; }, [&](size_t k) { wake(awake_[k], w); });
   if (due_.empty()) return;
   emit_due(context);
   aggregates_.sweep_dictionary([&](const auto& visit) {
-    keys_.each([&](const SessionKey& key) {
-      for (Session* s = key.first; s; s = s->next)
-        each_group(key, *s, [&](std::string_view, uint64_t* state) { visit(state); });
+    keys_.each([&](SessionKey& key) {
+      key.each([&](Session& s) {
+        each_group(key.name(), s.words(), [&](std::string_view, uint64_t* state) { visit(state); });
+      });
     });
   });
 }
 
 /// Looks at the key of an entry of the schedule.
-void SessionAggregate::wake(const WakeQueue<uint64_t>::Entry& entry, int64_t w) {
+void SessionAggregate::wake(const WakeQueue<uint32_t>::Entry& entry, int64_t w) {
   keys_.wake(entry.what, entry.time, [&](Slot& slot) {
-    const int64_t due = slot.due - 1 > w ? slot.due : collect_due(*slot.key, w);
-    if (!slot.key->first) return false;
+    int64_t due = slot.due;
+    if (due - 1 <= w) {
+      due = collect_due(*slot.key, w);
+      if (slot.key->count == 0) return remove_key(slot.key), false;
+      if (slot.key->count < slot.key->capacity / 8) move_key(slot, size_t{2} * slot.key->count);
+      slot.bytes = static_cast<uint32_t>(slot.key->bytes(slot.key->count));
+    }
     CHECK(due - 1 > w, "a session that is over stays", due, w);
     slot.expected = kEndOfInput;
     expect(slot, due);
@@ -396,8 +437,8 @@ void SessionAggregate::wake(const WakeQueue<uint64_t>::Entry& entry, int64_t w) 
 
 /// Sorts `due_` by the end of the session, then its start, then its key.
 void SessionAggregate::sort_due() {
-  auto before = [](const Due& a, const Due& b) {
-    return a.end != b.end ? a.end < b.end : a.start != b.start ? a.start < b.start : a.key->name() < b.key->name();
+  auto before = [&](const Due& a, const Due& b) {
+    return a.end != b.end ? a.end < b.end : a.start != b.start ? a.start < b.start : name_of(a) < name_of(b);
   };
   const auto [first, last] = std::ranges::minmax(due_, {}, &Due::end);
   const auto span = static_cast<size_t>(last.end - first.end) + 1;
@@ -416,46 +457,39 @@ void SessionAggregate::sort_due() {
 
 /// Sends the groups of sessions that are over, in the order of sort_due().
 void SessionAggregate::emit_due(EvalContext& context) {
-  constexpr size_t kAhead = 8;
   sort_due();
-  std::vector<ResultRows::WindowGroup> rows;
-  rows.reserve(due_.size());
+  rows_.clear();
   for (size_t i = 0; i < due_.size();) {
-    if (i + kAhead < due_.size()) prefetch(due_[i + kAhead].key);
     // Sessions of different keys with the same start and end are one window to GROUP BY.
     const Due& first = due_[i];
-    const size_t from = rows.size();
+    const size_t from = rows_.size();
     size_t end = i + 1;
     for (; end < due_.size() && due_[end].end == first.end && due_[end].start == first.start; ++end)
-      if (!keys_apart_) absorb(*first.session, *due_[end].session);
+      if (!keys_apart_) absorb(words_of(first), words_of(due_[end]));
     for (; i < end; ++i)
-      each_group(*due_[i].key, *due_[i].session, [&](std::string_view key, const uint64_t* state) {
-        rows.push_back({first.start, first.end, {key, state}});
+      each_group(name_of(due_[i]), words_of(due_[i]), [&](std::string_view key, const uint64_t* state) {
+        rows_.push_back({first.start, first.end, {key, state}});
       });
-    results_.sort(rows.data() + from, rows.size() - from);
+    results_.sort(rows_.data() + from, rows_.size() - from);
   }
-  results_.emit(rows, [&](const RowBatch& batch) { emit(batch, context); });
-  for (size_t i = 0; i < due_.size(); ++i) {
-    if (i + kAhead < due_.size()) prefetch(due_[i + kAhead].key), prefetch(due_[i + kAhead].session);
-    const Due& d = due_[i];
-    remove_session(*d.key, d.session);
-    if (--d.key->over == 0 && !d.key->first) remove_key(d.key);
-  }
+  results_.emit(rows_, [&](const RowBatch& batch) { emit(batch, context); });
+  for (const Due& d : due_) release(name_of(d), words_of(d));
   due_.clear();
+  over_used_ = 0;
 }
 
 void SessionAggregate::checkpoint(StateWriter& out) const {
   progress_.save(out);
   aggregates_.save_dictionary(out);
-  std::vector<const SessionKey*> keys;
-  keys_.each([&](const SessionKey& key) { keys.push_back(&key); });
+  std::vector<SessionKey*> keys;
+  keys_.each([&](SessionKey& key) { keys.push_back(&key); });
   std::sort(keys.begin(), keys.end(), [](const auto* a, const auto* b) { return a->name() < b->name(); });
   out.count(keys.size());
-  for (const SessionKey* key : keys) {
+  for (SessionKey* key : keys) {
     out.may_end_part();
     out.string(key->name());
     std::vector<Session*> sessions;
-    for (Session* s = key->first; s; s = s->next) sessions.push_back(s);
+    key->each([&](Session& s) { sessions.push_back(&s); });
     std::sort(sessions.begin(), sessions.end(), [](const Session* a, const Session* b) {
       return std::tie(a->reach.start, a->lane, a->end) < std::tie(b->reach.start, b->lane, b->end);
     });
@@ -469,7 +503,8 @@ void SessionAggregate::checkpoint(StateWriter& out) const {
       out.count(reach.size());
       for (size_t r = reach.size(); r-- > 0;) out.i64(reach[r]->start), out.i64(reach[r]->watermark);
       std::vector<std::pair<std::string_view, const uint64_t*>> groups;
-      each_group(*key, *s, [&](std::string_view group, const uint64_t* state) { groups.emplace_back(group, state); });
+      each_group(key->name(), s->words(),
+                 [&](std::string_view group, const uint64_t* state) { groups.emplace_back(group, state); });
       std::sort(groups.begin(), groups.end());
       out.count(groups.size());
       for (const auto& [group, state] : groups) {
@@ -488,15 +523,15 @@ bool SessionAggregate::restore(StateReader& in) {
   uint64_t keys = in.count(2);
   for (uint64_t k = 0; k < keys && in.ok(); ++k) {
     std::string_view name = in.string();
-    const uint64_t hash = GroupTable::hash_of(name);
+    const auto hash = static_cast<uint32_t>(GroupTable::hash_of(name));
     uint64_t sessions = in.count(26);
     if (!in.ok() || sessions == 0 || !input_.partition_keys().valid(name) || keys_.find(name, hash))
       return in.fail(), false;
-    Slot& slot = keys_.insert(add_key(name), hash);
+    Slot& slot = add_key(name, hash);
+    slot.key->united = sessions == 1;
     int64_t due = kEndOfInput;
     for (uint64_t n = 0; n < sessions && in.ok(); ++n) {
-      Session& s = *add_session(*slot.key);
-      s.next = std::exchange(slot.key->first, &s);
+      Session& s = add_session(slot);
       const int64_t start = in.i64();
       s.end = in.i64(), s.lane = in.i64();
       const uint64_t starts = in.count(16);
@@ -511,7 +546,7 @@ bool SessionAggregate::restore(StateReader& in) {
       for (uint64_t g = 0; g < count && in.ok(); ++g) {
         std::string_view group = in.string();
         if (!in.ok() || !input_.keys().valid(group)) return in.fail(), false;
-        if (one_group_ ? group != name : groups(s).find(group) != nullptr) return in.fail(), false;
+        if (one_group_ ? group != name : groups(s.words()).find(group) != nullptr) return in.fail(), false;
         aggregates_.load(one_group_ ? s.words() : add_group(s, group)->state(), in);
       }
     }

@@ -36,50 +36,60 @@ class SessionAggregate : public Operator {
 
  private:
   using Slot = SessionKeys::Slot;
-  /// A session that is over, and its span after merging.
+  /// A session that is over, with its span after merging. Its words and the name of its key are in `over_`.
   struct Due {
     int64_t end, start;
-    Session* session;
-    SessionKey* key;
+    size_t at;
+    size_t name_size;
   };
-  /// Sessions that are one, linked by `next`.
+  struct Part {
+    Session* session;
+    Part* next;
+  };
+  /// Sessions that are one.
   struct Cluster {
     int64_t start, end;
-    Session* parts;
+    Part* parts;
   };
 
   void take_row(const RowBatch& rows, size_t row);
   Session* join(SessionKey& key, const RowBatch& rows, int64_t time, int64_t w);
-  void unite(SessionKey& key, Session& into, const RowBatch& rows, int64_t time, int64_t w);
+  Session& unite(SessionKey& key, Session& into, const RowBatch& rows, int64_t time, int64_t w);
   uint64_t* group_in(Session& session, size_t row);
-  void apply_rows(size_t count);
-  void absorb(Session& into, Session& from);
-  void wake(const WakeQueue<uint64_t>::Entry& entry, int64_t w);
+  void apply_rows();
+  void absorb(uint64_t* into, uint64_t* from);
+  void wake(const WakeQueue<uint32_t>::Entry& entry, int64_t w);
   void expect(Slot& slot, int64_t due);
-  static int64_t earliest_end(const SessionKey& key, const Session& changed);
+  static int64_t earliest_end(const Slot& slot, const Session& changed, bool is_new);
   int64_t collect_due(SessionKey& key, int64_t w);
-  void finish(SessionKey& key, Session& s, int64_t start, int64_t end);
+  int64_t collect_clusters(SessionKey& key, int64_t w);
   void merge_run();
-  Session* merge_parts(SessionKey& key, Session* parts);
+  void finish(const SessionKey& key, int64_t start, int64_t end);
   void sort_due();
   void emit_due(EvalContext& context);
+  uint64_t* words_of(const Due& due) { return &over_[due.at]; }
+  std::string_view name_of(const Due& due) const {
+    return {reinterpret_cast<const char*>(&over_[due.at] + session_words_), due.name_size};
+  }
 
   // What the operator is made of, in blocks of `pool_`.
-  SessionKey* add_key(std::string_view name);
+  Slot& add_key(std::string_view name, uint32_t hash);
+  void move_key(Slot& slot, size_t capacity);
   void remove_key(SessionKey* key);
-  Session* add_session(SessionKey& key);
-  void remove_session(SessionKey& key, Session* session);
+  Session& add_session(Slot& slot);
+  void remove_session(const SessionKey& key, Session& session);
+  void release(std::string_view name, uint64_t* words);
   SessionGroup* add_group(Session& session, std::string_view key);
   void remove_group(SessionGroup* group);
   void add_reach(Session& session, int64_t start, int64_t watermark);
   void clear_reach(Session& session);
 
-  static SessionGroups& groups(Session& s) { return *std::launder(reinterpret_cast<SessionGroups*>(s.words())); }
-  /// Calls `f` with the key and the state of each group.
+  static SessionGroups& groups(uint64_t* words) { return *std::launder(reinterpret_cast<SessionGroups*>(words)); }
+  /// Calls `f` with the key and the state of each group of a session.
   template <class F>
-  void each_group(const SessionKey& key, Session& s, F&& f) const {
-    if (one_group_) return f(key.name(), s.words());
-    for (SessionGroup* g = groups(s).first(); g; g = g->next) f(g->key(), g->state());
+  void each_group(std::string_view name, uint64_t* words, F&& f) const {
+    if (one_group_) return f(name, words);
+    for (SessionGroup* g = groups(words).first(); g; g = g->next) f(g->key(), g->state());
   }
   int64_t session_cost(std::string_view key) const { return 160 + static_cast<int64_t>(key.size()); }
   int64_t group_cost(std::string_view key) const;
@@ -96,14 +106,19 @@ class SessionAggregate : public Operator {
 
   BlockPool pool_;
   SessionKeys keys_;
-  WakeQueue<uint64_t> schedule_;  // hashes of keys; an entry counts if a slot is expected at its time
+  WakeQueue<uint32_t> schedule_;  // hashes of keys; an entry counts if a slot is expected at its time
   EventTimeProgress progress_;
   int64_t groups_ = 0, table_bytes_ = 0;
 
-  std::vector<uint64_t*> states_;  // of the batch's rows that are not aggregated yet
-  std::vector<WakeQueue<uint64_t>::Entry> awake_;
+  uint32_t batch_ = 0;             // counts them; may wrap around
+  std::vector<uint64_t*> states_;  // of the batch's rows that are not aggregated yet; empty between batches
+  std::vector<WakeQueue<uint32_t>::Entry> awake_;
   std::vector<Due> due_, sorted_;
-  std::vector<Session*> seen_, parts_;  // of the key in collect_due()
+  std::vector<uint64_t> over_;
+  size_t over_used_ = 0;
+  std::vector<ResultRows::WindowGroup> rows_;
+  std::vector<Part> seen_;  // of the key in collect_due()
+  std::vector<Session*> parts_;
   std::vector<Cluster> run_;
 };
 

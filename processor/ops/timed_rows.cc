@@ -6,9 +6,9 @@
 #include <tuple>
 
 #include "base/util/check.h"
+#include "base/util/short_bytes.h"
 #include "processor/ops/group_table.h"
 #include "processor/ops/operator.h"
-#include "processor/ops/short_bytes.h"
 
 namespace weir::processor {
 

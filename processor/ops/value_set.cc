@@ -6,8 +6,8 @@
 #include <limits>
 
 #include "base/util/check.h"
+#include "base/util/short_bytes.h"
 #include "processor/ops/group_table.h"
-#include "processor/ops/short_bytes.h"
 
 namespace weir::processor {
 

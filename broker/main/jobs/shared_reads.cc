@@ -48,8 +48,8 @@ void SharedReads::close() {
 void SharedReads::read(const ReadTarget& target, Offset from, size_t bytes_max, Done done) {
   if (!*alive_) return;
   Log& log = logs_[target];
-  // A name alone may soon belong to another topic, with other records at the same offsets.
-  if (from < log.reached && !target.topic_id.is_zero()) log.keep_until = runtime_.now() + kKeepFor;
+  if (auto was = log.resting.find(from); was != log.resting.end()) log.resting.erase(was);
+  std::erase_if(log.resting, [&](const auto& reader) { return reader.second + kKeepFor <= runtime_.now(); });
   step(std::make_shared<Reader>(Reader{target, from, bytes_max, std::move(done), {}}));
 }
 
@@ -100,19 +100,25 @@ void SharedReads::on_read(const ReadTarget& target, Offset from, Result<ReadBatc
   log.high_watermark = result->high_watermark;
   log.log_start_offset = result->log_start_offset;
   Part part{end_of(result->buffers, from), std::move(result->buffers), {}};
-  log.reached = std::max(log.reached, part.end);
-  const bool others_follow = runtime_.now() < log.keep_until;
-  if (others_follow || readers.size() > 1)
+  // A name alone may soon belong to another topic, with other records at the same offsets.
+  const bool needed_later = !target.topic_id.is_zero() && others_follow(log, part.end);
+  if (needed_later || readers.size() > 1)
     for (const Buffer& b : part.buffers) part.shared.push_back(processor::SharedRecords::of(b));
   part.shared.resize(part.buffers.size());
-  if (others_follow) keep(target, log, from, part);
+  if (needed_later) keep(target, log, from, part);
   for (const ReaderPtr& r : readers) {
     take(r, log, part);
     if (!*alive) return;
   }
 }
 
-void SharedReads::take(const ReaderPtr& reader, const Log& log, const Part& part) {
+/// Whether a reader that is not among those of the last read has yet to get to `end`.
+bool SharedReads::others_follow(const Log& log, Offset end) {
+  return (!log.resting.empty() && log.resting.begin()->first < end) ||
+         (!log.reads.empty() && log.reads.begin()->first < end);
+}
+
+void SharedReads::take(const ReaderPtr& reader, Log& log, const Part& part) {
   for (size_t i = 0; i < part.buffers.size(); ++i) {
     const size_t before = bytes_before(reader->next, part.buffers[i]);
     if (before == part.buffers[i].size()) continue;
@@ -131,6 +137,7 @@ void SharedReads::take(const ReaderPtr& reader, const Log& log, const Part& part
       if (*alive) step(reader);
     });
   }
+  log.resting.emplace(reader->next, runtime_.now());
   reader->done(std::move(reader->got));
 }
 

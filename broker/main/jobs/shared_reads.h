@@ -69,9 +69,8 @@ class SharedReads {
     std::vector<std::shared_ptr<processor::SharedRecords>> shared;  // by buffer
   };
   struct Log {
-    Offset reached = 0;  // by the reader that is farthest
     MonoTime used;
-    MonoTime keep_until;                             // a reader was behind the others: it will need what they read now
+    std::multimap<Offset, MonoTime> resting;         // where readers will continue, and since when they have not
     std::map<Offset, Part> parts;                    // by the offset that was asked for
     std::map<Offset, std::vector<ReaderPtr>> reads;  // in flight
     Offset high_watermark = 0, log_start_offset = 0;
@@ -85,7 +84,8 @@ class SharedReads {
   void step(const ReaderPtr& reader);
   void begin_next();
   void on_read(const ReadTarget& target, Offset from, Result<ReadBatches> result);
-  void take(const ReaderPtr& reader, const Log& log, const Part& part);
+  void take(const ReaderPtr& reader, Log& log, const Part& part);
+  static bool others_follow(const Log& log, Offset end);
   void keep(const ReadTarget& target, Log& log, Offset from, Part part);
   void forget_oldest();
   void clean_up();

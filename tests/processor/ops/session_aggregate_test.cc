@@ -102,6 +102,20 @@ TEST(Session, ARecordBetweenTwoJoinsThem) {
   EXPECT_EQ(s.end(), (Rows{"0-22 a 5"}));
 }
 
+TEST(Session, RowsOfOneBatchReachTheirSessionsAlthoughTheKeyMoves) {
+  Sessions s({.delay = "99"});
+  std::vector<std::string> values;
+  Rows expected;
+  for (int second = 0; second < 2000; second += 20) {
+    values.insert(values.end(), 2, R"({"k":"a","ts":)" + std::to_string(second) + "}");
+    expected.push_back(std::to_string(second) + "-" + std::to_string(second + 10) + " a 2");
+  }
+  std::vector<JobCore::Record> records;
+  for (const std::string& value : values) records.push_back({std::ssize(records), value});
+  ASSERT_TRUE(s.core().add_records(0, 0, records).ok());
+  EXPECT_EQ(s.end(), expected);
+}
+
 TEST(Session, ALateRecordIsTakenByAnOpenSessionOnly) {
   Sessions s;
   s.add(20).add(25, "b").add(12).add(14, "c");  // 12 is over by 25 but reaches 20; c's own session ended at 24

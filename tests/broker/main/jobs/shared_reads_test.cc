@@ -82,7 +82,7 @@ TEST_F(SharedReadsTest, CompressedBatchesAreSharedWithThoseWhoGetThem) {
   read(0);
   read(0);
   add(2);
-  runtime.settle();
+  runtime.advance(std::chrono::seconds(5));  // the other reader has stopped
   read(1);
   ASSERT_EQ(got.size(), 3u);
   EXPECT_TRUE(got[0].shared[0]);
@@ -123,6 +123,15 @@ TEST_F(SharedReadsTest, ReaderBehindGetsWhatTheOthersRead) {
   EXPECT_EQ(high_watermark, 10);
   runtime.advance(std::chrono::seconds(5));
   EXPECT_EQ(fetch(5), 6) << "it is not kept for long";
+  EXPECT_EQ(asked.size(), before + 1);
+}
+
+TEST_F(SharedReadsTest, NothingIsKeptForAReaderThatHasPassed) {
+  add(4);
+  EXPECT_EQ(fetch(0, 4 * kRecordBytes), 4);
+  EXPECT_EQ(fetch(0), 1);  // another job begins
+  const size_t before = asked.size();
+  EXPECT_EQ(fetch(0), 1);
   EXPECT_EQ(asked.size(), before + 1);
 }
 

@@ -1,10 +1,10 @@
-#include "processor/ops/short_bytes.h"
+#include "base/util/short_bytes.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
-namespace weir::processor {
+namespace weir {
 namespace {
 
 TEST(ShortBytes, CopyAndCompareEveryByteAndNoOther) {
@@ -23,4 +23,4 @@ TEST(ShortBytes, CopyAndCompareEveryByteAndNoOther) {
 }
 
 }  // namespace
-}  // namespace weir::processor
+}  // namespace weir

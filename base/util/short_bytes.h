@@ -5,7 +5,7 @@
 
 /// Comparing and copying keys and names of a few dozen bytes, for which a call of memcmp() or memcpy() costs more than
 /// the work itself.
-namespace weir::processor {
+namespace weir {
 
 inline bool equal_bytes(const void* a, const void* b, size_t size) {
   const auto* x = static_cast<const uint8_t*>(a);
@@ -43,4 +43,4 @@ inline void copy_bytes(void* to, const void* from, size_t size) {
   }
 }
 
-}  // namespace weir::processor
+}  // namespace weir
