@@ -25,6 +25,7 @@ def assert_clean(report, drill_name):
     assert report["drill"] == drill_name and report["passed"], report
     assert report["acknowledged"] > 100 and report["read"] > 0 and report["group"]["commits"] > 0, report
     assert [report[k] for k in ("lost", "doubled", "reordered", "torn", "vanished")] == [0] * 5, report
+    assert report["transactions"]["committed"] > 0 and report["transactions"]["aborted"] > 0, report
     assert len(report["rounds"]) == 1 and report["rounds"][0]["healed_ms"] > report["rounds"][0]["begin_ms"], report
     # The victim led something, and its partitions went to another node.
     assert report["unavailable_ms"]["led_by_victim"] is not None, report

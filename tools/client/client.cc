@@ -121,21 +121,24 @@ Result<Connection*> Client::node(BrokerId id) {
   return connection;
 }
 
-Result<Connection*> Client::coordinator(const std::string& group) {
+Result<Connection*> Client::coordinator(const std::string& key, KeyType type) {
   return retry([&]() -> Result<Connection*> {
-    if (auto it = coordinators_.find(group); it != coordinators_.end()) {
+    if (auto it = coordinators_.find({type, key}); it != coordinators_.end()) {
       auto known = node(it->second);
       if (known) return known;
-      coordinators_.erase(group);
+      coordinators_.erase({type, key});
     }
     wire::FindCoordinatorRequest request;
-    request.key = group;
+    request.key = key;
+    request.key_type = static_cast<int8_t>(type);
     // Version 3: one key, one response.
     TRY_ASSIGN(auto response, (call_any<wire::FindCoordinatorRequest, wire::FindCoordinatorResponse>(request, 3)));
-    TRY(answered(response.error_code, "coordinator of group " + group, response.error_message));
+    TRY(answered(response.error_code,
+                 (type == KeyType::group ? "coordinator of group " : "coordinator of transaction ") + key,
+                 response.error_message));
     brokers_[response.node_id] = {response.host, static_cast<uint16_t>(response.port)};
     TRY_ASSIGN(Connection * connection, node(response.node_id));
-    coordinators_[group] = response.node_id;
+    coordinators_[{type, key}] = response.node_id;
     return connection;
   });
 }

@@ -56,8 +56,9 @@ class Client {
   Result<Connection*> any();
   /// Errors: leader_not_available when the cluster does not list the node, connection_failed.
   Result<Connection*> node(BrokerId id);
-  /// The coordinator of a consumer group; waits until the cluster has one.
-  Result<Connection*> coordinator(const std::string& group);
+  enum class KeyType : int8_t { group, transaction };
+  /// The coordinator of a consumer group or a transactional id; waits until the cluster has one.
+  Result<Connection*> coordinator(const std::string& key, KeyType type = KeyType::group);
 
   /// Sends one request. It is not repeated if the response is lost; NOT_CONTROLLER and the like are left to the caller.
   template <class Request, class Response>
@@ -120,7 +121,7 @@ class Client {
   std::map<std::string, std::unique_ptr<Connection>> connections_;
   std::map<BrokerId, io::Endpoint> brokers_;
   std::map<std::string, TopicMetadata> topics_;
-  std::map<std::string, BrokerId> coordinators_;
+  std::map<std::pair<KeyType, std::string>, BrokerId> coordinators_;
   std::map<std::string, int64_t> failed_ms_;  // by address: time of the last failure to connect
   std::string metadata_from_, distrusted_;    // addresses
   bool reached_ = false;

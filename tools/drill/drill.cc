@@ -14,6 +14,7 @@
 #include "tools/drill/observer.h"
 #include "tools/drill/own_cluster.h"
 #include "tools/drill/record.h"
+#include "tools/drill/transaction_load.h"
 #include "tools/drill/workload.h"
 
 namespace weir::drill {
@@ -24,6 +25,7 @@ using namespace std::chrono_literals;
 constexpr int64_t kSettleMs = 1000;       // load without a fault before each fault
 constexpr int64_t kRecoveryMs = 120'000;  // limit for all partitions to recover after a fault
 constexpr int64_t kJobMs = 60'000;        // limit for the job to write its last window
+constexpr int kTransactionPartitions = 3;
 
 Error failed(std::string text, ErrorCode code = ErrorCode::unknown_server_error) {
   return Error(code, "drill", std::move(text));
@@ -41,7 +43,12 @@ class Drill {
       : options_(options), kind_(kind), stage_(std::move(stage)), client_(client_options()) {}
 
   ~Drill() {
-    if (job_started_) drop_job();
+    if (options_.dir.empty()) return;  // the whole cluster is the drill's own
+    // What is left in a shared cluster does not count against the drill.
+    if (!target_.run.empty()) delete_topic(transactions_topic());
+    if (!job_started_) return;
+    [[maybe_unused]] Status dropped = options_.jobs->drop(client_, job_name());
+    delete_topic(job_topic());
   }
 
   Result<Report> run() {
@@ -49,8 +56,10 @@ class Drill {
     Observer observer(target_, watch_);
     Workload workload(target_, watch_);
     workload.start();
+    TRY(create_topic(transactions_topic(), kTransactionPartitions));
+    TransactionLoad transactions({target_.bootstrap, transactions_topic(), target_.run, kTransactionPartitions, {}});
     TRY(await(kRecoveryMs, "the first acknowledgements", workload,
-              [&] { return observer.whole_since(0) && workload.all_acknowledge_since(0); }));
+              [&] { return observer.whole_since(0) && workload.all_acknowledge_since(0) && transactions.commits(); }));
     if (options_.jobs) TRY(start_job());
     if (Status s = faults(observer, workload); !s) {
       if (s.code() == ErrorCode::cancelled) return s.error();
@@ -67,6 +76,10 @@ class Drill {
       add_problem(fmt::format("the records cannot be read back: {}", read.error().message()));
       report_.read_back = false;
     }
+    if (const auto verdict = transactions.finish(client_))
+      report_.transactions = *verdict;
+    else
+      add_problem(fmt::format("the transactions cannot be read back: {}", verdict.error().message()));
     report_.commits = workload.commits().commits();
     report_.commits_went_back = workload.commits().went_back();
     if (options_.jobs) {
@@ -249,6 +262,7 @@ class Drill {
     return {};
   }
 
+  std::string transactions_topic() const { return fmt::format("{}-transactions-{}", target_.topic, target_.run); }
   std::string job_name() const { return "drill-" + target_.run; }
   std::string job_topic() const { return fmt::format("{}-counts-{}", target_.topic, target_.run); }
 
@@ -296,12 +310,9 @@ class Drill {
     return {};
   }
 
-  /// Removes the job and its topic from a shared cluster. A failure here does not count against the drill.
-  void drop_job() {
-    if (options_.dir.empty()) return;  // the whole cluster is the drill's own
-    [[maybe_unused]] Status dropped = options_.jobs->drop(client_, job_name());
+  void delete_topic(const std::string& name) {
     wire::DeleteTopicsRequest request;
-    request.topic_names = {job_topic()};
+    request.topic_names = {name};
     request.timeout_ms = 5000;
     // Version 5: by name.
     [[maybe_unused]] auto deleted = client_.call_any<wire::DeleteTopicsRequest, wire::DeleteTopicsResponse>(request, 5);

@@ -76,6 +76,10 @@ std::string Report::text() const {
     out += fmt::format("\n  Acknowledged  {} records; whether they are still there is unknown\n", records.acknowledged);
   }
   out += fmt::format("  Group         {} commits: {} times an older offset was seen\n", commits, commits_went_back);
+  if (const auto& t = transactions)
+    out += fmt::format(
+        "  Transactions  {} committed, {} aborted: {} lost, {} partial, {} aborted ones seen, {} out of order\n",
+        t->committed, t->aborted, t->lost, t->partial, t->aborted_seen, t->out_of_order);
   if (job)
     out += fmt::format("  Job           {} windows: {} missing, {} wrong, {} doubled\n", job->windows, job->missing,
                        job->wrong, job->doubled);
@@ -117,6 +121,18 @@ std::string Report::json() const {
   w.field("read", records.read).field("vanished", known(records.vanished));
   w.field("examples", read_back ? records.examples : std::vector<std::string>());
   w.key("group").begin_object().field("commits", commits).field("went_back", commits_went_back).end_object();
+  w.key("transactions");
+  if (const auto& t = transactions)
+    w.begin_object()
+        .field("committed", t->committed)
+        .field("aborted", t->aborted)
+        .field("lost", t->lost)
+        .field("partial", t->partial)
+        .field("aborted_seen", t->aborted_seen)
+        .field("out_of_order", t->out_of_order)
+        .end_object();
+  else
+    w.null();
   w.key("job");
   if (job)
     w.begin_object()

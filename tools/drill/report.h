@@ -31,6 +31,16 @@ struct JobVerdict {
   bool ok() const { return missing + wrong + doubled == 0; }
 };
 
+/// What a read_committed consumer found of the transactions.
+struct TransactionVerdict {
+  int64_t committed = 0, aborted = 0;
+  int64_t lost = 0;  // committed, but in no partition
+  int64_t aborted_seen = 0;
+  int64_t partial = 0;       // in some partitions only
+  int64_t out_of_order = 0;  // records, also doubled ones
+  bool ok() const { return lost + aborted_seen + partial + out_of_order == 0; }
+};
+
 struct Report {
   std::string drill, topic;
   int nodes = 0, partitions = 0;
@@ -38,6 +48,7 @@ struct Report {
   Verdict records;
   bool read_back = true;  // false: the topic could not be read at the end, so only `acknowledged` and `read` are known
   int64_t commits = 0, commits_went_back = 0;
+  std::optional<TransactionVerdict> transactions;  // none: they could not be read back
   std::optional<JobVerdict> job;
   std::vector<Round> rounds;
   std::vector<LeaderChange> changes;  // in order of time
@@ -46,8 +57,8 @@ struct Report {
   std::string kept_dir;  // where the nodes' data and logs were kept; empty if they were deleted
 
   bool passed() const {
-    return read_back && records.ok() && commits_went_back == 0 && (!job || job->ok()) && problems.empty() &&
-           !rounds.empty();
+    return read_back && records.ok() && commits_went_back == 0 && (!transactions || transactions->ok()) &&
+           (!job || job->ok()) && problems.empty() && !rounds.empty();
   }
   std::string text() const;
   std::string json() const;
