@@ -2,17 +2,15 @@
 #include <string>
 
 #include "replication/metadata/image.h"
+#include "replication/metadata/internal_topics.h"
 
 namespace weir::broker {
 
-/// The topics in which coordinators keep their state.
-inline constexpr const char* kOffsetsTopic = "__consumer_offsets";
-inline constexpr const char* kTransactionsTopic = "__transaction_state";
-inline constexpr const char* kShareStateTopic = "__share_group_state";
+using replication::is_internal_topic;
+using replication::kOffsetsTopic;
+using replication::kShareStateTopic;
+using replication::kTransactionsTopic;
 
-inline bool is_internal_topic(const std::string& name) {
-  return name == kOffsetsTopic || name == kTransactionsTopic || name == kShareStateTopic;
-}
 /// Of the internal topics, only that of the offsets has records in transactions.
 inline bool takes_transactions(const std::string& topic) { return topic == kOffsetsTopic || !is_internal_topic(topic); }
 

@@ -305,6 +305,9 @@ Status NodeImpl::open() {
   ro.settings = [this](const replication::MetadataImage& image, const std::string& topic) {
     return topic_settings(image, options_.config, topic);
   };
+  ro.throttle_rates = [this](const replication::MetadataImage& image) {
+    return throttle_rates(image, options_.config);
+  };
 
   dispatcher_ = std::make_unique<Dispatcher>();
   dispatcher_->closed = [this](Connection& connection) {
@@ -318,6 +321,7 @@ Status NodeImpl::open() {
   replicas_ = replication::ReplicaManager::make(runtime_, *logs_, peers_, *quorum_, ro);
   FetchOptions fo;
   fo.max_bytes = c.fetch_max_bytes;
+  fo.rack_aware = !c.replica_selector_class.empty();
   fo.sessions.slots = static_cast<size_t>(c.max_incremental_fetch_session_cache_slots);
   fetch_ = std::make_unique<FetchHandler>(runtime_, *replicas_, fo);
   services_ = std::make_unique<Services>(Services{runtime_, options_.config, *logs_, *quorum_, *replicas_, peers_,

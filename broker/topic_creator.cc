@@ -72,17 +72,26 @@ wire::CreateTopicsRequest::CreatableTopic describe(const std::string& name, cons
 void TopicCreator::ensure(const std::string& topic, std::function<void(ErrorCode)> done,
                           const replication::ConfigMap& configs) {
   if (has_leaders(node_->image(), topic)) return done(ErrorCode::none);
+  wire::CreateTopicsRequest::CreatableTopic described = describe(topic, *node_);
+  for (const auto& [name, value] : configs) described.configs.push_back({name, value});
+  ensure(std::move(described), [done = std::move(done)](const Status& status) { done(status.code()); });
+}
+
+void TopicCreator::ensure(wire::CreateTopicsRequest::CreatableTopic described,
+                          std::function<void(const Status&)> done) {
+  const std::string topic = described.name;
   auto& waiting = waiting_[topic];
   waiting.push_back(std::move(done));
   if (waiting.size() > 1) return;
   wire::CreateTopicsRequest request;
-  request.topics.push_back(describe(topic, *node_));
-  for (const auto& [name, value] : configs) request.topics.back().configs.push_back({name, value});
+  request.topics.push_back(std::move(described));
   request.timeout_ms = static_cast<int32_t>(kControllerTimeout.count() / 1'000'000);
   node_->quorum.call(request, 7, kControllerTimeout, [this, topic](Result<wire::CreateTopicsResponse> response) {
-    ErrorCode code = response ? ErrorCode::unknown_server_error : response.code();
-    if (response && !response->topics.empty()) code = static_cast<ErrorCode>(response->topics[0].error_code);
-    if (code != ErrorCode::none && code != ErrorCode::topic_already_exists) return finish(topic, code);
+    if (!response || response->topics.empty())
+      return finish(topic, response ? ErrorCode::unknown_server_error : response.code());
+    const auto code = static_cast<ErrorCode>(response->topics[0].error_code);
+    if (code != ErrorCode::none && code != ErrorCode::topic_already_exists)
+      return finish(topic, Error(code, "controller", response->topics[0].error_message.value_or("")));
     node_->metadata_waiter.wait(
         node_->replicas.image(), [topic](const replication::MetadataImage& image) { return has_leaders(image, topic); },
         kImageTimeout,
@@ -90,10 +99,10 @@ void TopicCreator::ensure(const std::string& topic, std::function<void(ErrorCode
   });
 }
 
-void TopicCreator::finish(const std::string& topic, ErrorCode code) {
+void TopicCreator::finish(const std::string& topic, const Status& status) {
   auto waiting = std::move(waiting_[topic]);
   waiting_.erase(topic);
-  for (auto& done : waiting) done(code);
+  for (auto& done : waiting) done(status);
 }
 
 void ProducerIds::next(std::function<void(Result<ProducerId>)> done) {

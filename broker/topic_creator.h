@@ -23,12 +23,14 @@ class TopicCreator {
   /// others those in `configs`, if they are new.
   void ensure(const std::string& topic, std::function<void(ErrorCode)> done,
               const replication::ConfigMap& configs = {});
+  /// The same for a topic that the caller describes. An error has the controller's reason.
+  void ensure(wire::CreateTopicsRequest::CreatableTopic topic, std::function<void(const Status&)> done);
 
  private:
-  void finish(const std::string& topic, ErrorCode code);
+  void finish(const std::string& topic, const Status& status);
   io::Runtime& runtime_;
   Services* node_ = nullptr;
-  std::map<std::string, std::vector<std::function<void(ErrorCode)>>> waiting_;
+  std::map<std::string, std::vector<std::function<void(const Status&)>>> waiting_;
 };
 
 /// Hands out producer ids from blocks of 1000 that the controller allocates (KIP-730).

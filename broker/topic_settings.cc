@@ -38,6 +38,15 @@ replication::TopicSettings topic_settings(const MetadataImage& image, const conf
   replication::TopicSettings s;
   s.min_insync_replicas = t.min_insync_replicas;
   s.unclean_leader_election = t.unclean_leader_election_enable;
+  auto throttled = [&](const config::List& entries) {
+    const auto parsed = replication::ThrottledReplicas::parse(entries, broker.node_id);
+    return parsed ? *parsed : replication::ThrottledReplicas{};
+  };
+  s.leader_throttled = throttled(t.leader_replication_throttled_replicas);
+  s.follower_throttled = throttled(t.follower_replication_throttled_replicas);
+  if (const auto codec = wire::parse_compression(t.compression_type == "uncompressed" ? "none" : t.compression_type))
+    s.log.compression = *codec;
+  s.log.compression_level = t.compression_type == "gzip" ? t.compression_gzip_level : t.compression_zstd_level;
   s.log.segment_bytes = static_cast<uint64_t>(t.segment_bytes);
   s.log.segment_ms = t.segment_ms;
   s.log.segment_jitter_ms = t.segment_jitter_ms;
@@ -66,6 +75,14 @@ replication::TopicSettings topic_settings(const MetadataImage& image, const conf
   return s;
 }
 
+replication::ThrottleRates throttle_rates(const MetadataImage& image, const config::BrokerConfig& broker) {
+  const config::Layers layers = layers_of_broker(image, broker, broker.node_id);
+  auto rate = [&](const char* name) {
+    return std::stoll(config::effective_broker_value(*config::find_broker_key(name), layers).value);
+  };
+  return {rate("leader.replication.throttled.rate"), rate("follower.replication.throttled.rate")};
+}
+
 namespace {
 
 Error unknown_key(std::string what, const std::string& name, const std::optional<std::string>& near) {
@@ -77,7 +94,9 @@ Error unknown_key(std::string what, const std::string& name, const std::optional
 Status check_topic_value(const std::string& name, const std::string& value) {
   const config::KeyInfo* key = config::find_topic_key(name);
   if (!key) return unknown_key("Unknown topic config name: ", name, config::nearest_topic_key(name));
-  return config::validate(*key, value);
+  TRY(config::validate(*key, value));
+  if (name.ends_with(".throttled.replicas")) TRY(replication::ThrottledReplicas::parse(config::split_list(value), 0));
+  return {};
 }
 
 Status check_broker_value(const std::string& name, const std::string& value) {
@@ -97,7 +116,8 @@ Status check_group_value(const config::BrokerConfig& broker, const std::string& 
   TRY(config::validate(*key, value));
   if (name == "share.auto.offset.reset") TRY(OffsetReset::parse(value));
   for (const bool is_min : {true, false}) {
-    const std::string bound_name = "group." + std::string(name).insert(name.find('.'), is_min ? ".min" : ".max");
+    std::string bound_name = "group." + std::string(name).insert(name.find('.'), is_min ? ".min" : ".max");
+    if (bound_name == "group.streams.max.num.standby.replicas") bound_name = "group.streams.max.standby.replicas";
     const config::KeyInfo* bound_key = config::find_broker_key(bound_name);
     if (!bound_key) continue;
     const int64_t bound = std::stoll(config::effective_broker_value(*bound_key, {.file = &broker.set}).value);
@@ -125,7 +145,10 @@ replication::ConfigRules config_rules(const config::BrokerConfig& broker) {
   replication::ConfigRules rules;
   rules.validate = [&broker](ConfigType type, const std::string& /*resource*/, const ConfigMap& overrides) -> Status {
     for (const auto& [name, value] : overrides) TRY(check_override(broker, type, name, value));
-    return {};
+    if (type != ConfigType::topic) return {};
+    const config::TopicConfig topic = config::make_topic_config({.topic = &overrides});
+    if (topic.min_compaction_lag_ms <= topic.max_compaction_lag_ms) return {};
+    return Error(ErrorCode::invalid_config, "config", "min.compaction.lag.ms must not exceed max.compaction.lag.ms");
   };
   rules.effective_topic = [&broker](const MetadataImage& image, const ConfigMap& overrides) {
     config::Layers layers = layers_of_broker(image, broker, broker.node_id);

@@ -17,6 +17,7 @@ config::Layers layers_of_broker(const replication::MetadataImage& image, const c
 /// The settings that the log and replication use for a topic.
 replication::TopicSettings topic_settings(const replication::MetadataImage& image, const config::BrokerConfig& broker,
                                           const std::string& topic);
+replication::ThrottleRates throttle_rates(const replication::MetadataImage& image, const config::BrokerConfig& broker);
 
 /// The controller's view of base/config.
 replication::ConfigRules config_rules(const config::BrokerConfig& broker);

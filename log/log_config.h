@@ -1,7 +1,9 @@
 #pragma once
 #include <cstdint>
+#include <optional>
 
 #include "base/util/types.h"
+#include "base/wire/compress.h"
 
 namespace weir::log {
 
@@ -20,6 +22,8 @@ struct LogConfig {
   int64_t retention_ms = 7ll * 24 * 3600 * 1000;  // -1: forever
   int64_t retention_bytes = -1;
   uint32_t max_message_bytes = 1048588;
+  std::optional<wire::Compression> compression;  // none: the producer's
+  int compression_level = 0;
   TimestampType message_timestamp_type = TimestampType::create_time;
   int64_t message_timestamp_before_max_ms = INT64_MAX;
   int64_t message_timestamp_after_max_ms = 3600 * 1000;

@@ -73,6 +73,9 @@ Result<AppendInfo> PartitionLogImpl::append_as_leader(Buffer batches, LeaderEpoc
   TRY(validate_produced(batches.mutable_bytes(), config_, origin, now));
   TRY_ASSIGN(auto duplicate, check_producers(batches, origin));
   if (duplicate) return *duplicate;
+  if (origin == Origin::client) {
+    TRY_ASSIGN(batches, in_topic_codec(std::move(batches), config_));
+  }
   Offset next = contents_.end();
   uint8_t* p = batches.data();
   for (size_t at = 0; at < batches.size();) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/util/flatten.h"
 #include "base/wire/record_batch.h"
 
 namespace weir::log {
@@ -11,6 +12,12 @@ using Origin = PartitionLog::Origin;
 
 Error invalid(const char* why) { return Error(ErrorCode::invalid_record, "validator", why); }
 
+Status check_size(size_t bytes, const LogConfig& config) {
+  if (bytes <= config.max_message_bytes) return {};
+  return Error(ErrorCode::message_too_large, "validator",
+               std::to_string(bytes) + " bytes, max.message.bytes is " + std::to_string(config.max_message_bytes));
+}
+
 Status check_header(BatchHeader b, const LogConfig& config, Origin origin) {
   // Kafka LogValidator.validateBatch: the record count must equal the number of offsets (a new batch has no gaps).
   if (b.last_offset_delta() < 0) return invalid("negative last offset delta");
@@ -18,10 +25,7 @@ Status check_header(BatchHeader b, const LogConfig& config, Origin origin) {
     return invalid("the count of records differs from that of the offsets");
   if (b.codec() > 4) return Error(ErrorCode::unsupported_compression_type, "validator");
   if (origin != Origin::client) return {};
-  if (b.size() > config.max_message_bytes) {
-    return Error(ErrorCode::message_too_large, "validator",
-                 std::to_string(b.size()) + " bytes, max.message.bytes is " + std::to_string(config.max_message_bytes));
-  }
+  TRY(check_size(b.size(), config));
   if (b.is_transactional() && !b.has_producer()) return invalid("a transactional batch without a producer id");
   if (b.is_control()) return invalid("clients may not write control records");
   if (b.has_producer() && b.base_sequence() < 0) return invalid("an idempotent batch without a sequence");
@@ -45,6 +49,12 @@ Status check_timestamp(WallMillis timestamp, const LogConfig& config, WallMillis
                  "timestamp " + std::to_string(timestamp) + " is too far ahead");
   }
   return {};
+}
+
+Status check_record(const wire::RecordView& record, const LogConfig& config, WallMillis now) {
+  if (config.cleanup_compact && !record.key) return invalid("a record without a key in a compacted topic");
+  if (config.message_timestamp_type == TimestampType::log_append_time || record.timestamp == -1) return {};
+  return check_timestamp(record.timestamp, config, now);
 }
 
 /// Most memory that one batch may take when decompressed: a limit against decompression bombs. Clients limit a batch by
@@ -73,8 +83,7 @@ Status check_records(Bytes batch, const LogConfig& config, WallMillis now) {
   int32_t expected = 0;
   while (auto record = records.next()) {
     if (record->offset_delta != expected++) return invalid("the records' offsets are not consecutive");
-    if (config.cleanup_compact && !record->key) return invalid("a record without a key in a compacted topic");
-    if (!append_time && record->timestamp != -1) TRY(check_timestamp(record->timestamp, config, now));
+    TRY(check_record(*record, config, now));
     max_timestamp = std::max(max_timestamp, record->timestamp);
   }
   TRY(records.status());
@@ -104,6 +113,34 @@ Status validate_produced(Bytes batches, const LogConfig& config, Origin origin, 
     CHECK(at <= batches.size(), "a framed batch reaches over its bytes", at, batches.size());
   }
   return {};
+}
+
+Result<Buffer> in_topic_codec(Buffer batches, const LogConfig& config) {
+  if (!config.compression) return batches;
+  BufferChain converted;
+  wire::BatchIterator all(batches);
+  while (const auto batch = all.next()) {
+    const size_t end = batches.size() - all.leftover();
+    Buffer& bytes = converted.emplace_back(batches.slice(end - batch->size_in_bytes(), batch->size_in_bytes()));
+    if (batch->compression() == *config.compression) continue;
+    TRY_ASSIGN(bytes, wire::recompress(*batch, *config.compression, config.compression_level, kDecompressedMax));
+    TRY(check_size(bytes.size(), config));
+  }
+  if (chain_size(converted) > config.segment_bytes) return Error(ErrorCode::record_list_too_large, "validator");
+  return flatten(converted);
+}
+
+std::vector<RecordError> invalid_records(ConstBytes batch, const LogConfig& config, WallMillis now) {
+  constexpr size_t kErrorsMax = 1000;
+  std::vector<RecordError> errors;
+  const auto view = wire::RecordBatchView::parse(batch);
+  auto records = view ? open_records(*view) : Result<wire::RecordIterator>(view.error());
+  for (int32_t index = 0; records && errors.size() < kErrorsMax; ++index) {
+    const auto record = records->next();
+    if (!record) break;
+    if (const Status valid = check_record(*record, config, now); !valid) errors.push_back({index, valid.error()});
+  }
+  return errors;
 }
 
 Status validate_fetched(ConstBytes batches, Offset expected) {

@@ -27,18 +27,6 @@ std::string_view trim(std::string_view s) {
   return s;
 }
 
-std::vector<std::string> split_list(std::string_view text) {
-  std::vector<std::string> out;
-  while (!text.empty()) {
-    size_t comma = text.find(',');
-    std::string_view item = trim(text.substr(0, comma));
-    if (!item.empty()) out.emplace_back(item);
-    if (comma == std::string_view::npos) break;
-    text.remove_prefix(comma + 1);
-  }
-  return out;
-}
-
 std::optional<int64_t> to_integer(std::string_view s) {
   s = trim(s);
   if (!s.empty() && s.front() == '+') s.remove_prefix(1);
@@ -155,6 +143,18 @@ Status refuse_unprotected(const std::string& name, std::string_view value) {
 }
 
 }  // namespace
+
+std::vector<std::string> split_list(std::string_view text) {
+  std::vector<std::string> out;
+  while (!text.empty()) {
+    size_t comma = text.find(',');
+    std::string_view item = trim(text.substr(0, comma));
+    if (!item.empty()) out.emplace_back(item);
+    if (comma == std::string_view::npos) break;
+    text.remove_prefix(comma + 1);
+  }
+  return out;
+}
 
 bool is_accepted_key(std::string_view name) {
   for (const char* key : kAcceptedKeys) {
@@ -414,8 +414,6 @@ std::vector<Synonym> synonyms_of_topic_key(const KeyInfo& key, const Layers& lay
   if (auto* v = lookup(layers.topic, key.name)) out.push_back({key.name, *v, Source::topic});
   if (const KeyInfo* broker = find_broker_key(key.synonym)) {
     for (Synonym& s : synonyms_of_broker_key(*broker, layers)) out.push_back(std::move(s));
-  } else {
-    out.push_back({key.name, key.default_text, Source::default_config});
   }
   return out;
 }

@@ -94,6 +94,9 @@ struct GroupConfig {
 #include "base/config/keys.def"
 };
 
+/// The items of a List value, trimmed, without empty ones.
+std::vector<std::string> split_list(std::string_view text);
+
 /// Parses a Java properties file: comments, '=', ':' or whitespace as separator, escapes, continued lines. The last
 /// value of a key wins.
 Result<Values> parse_properties(std::string_view text);

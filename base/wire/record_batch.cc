@@ -63,6 +63,18 @@ void set_log_append_time(Bytes batch, WallMillis time) {
   update_crc(batch);
 }
 
+Result<Buffer> recompress(const RecordBatchView& batch, Compression codec, int level, size_t decompressed_max) {
+  TRY_ASSIGN(const Buffer plain, decompress(batch.compression(), batch.records(), decompressed_max));
+  TRY_ASSIGN(const Buffer packed, compress(codec, plain, level));
+  Buffer out = Buffer::allocate(kBatchHeaderBytes + packed.size());
+  std::copy_n(packed.data(), packed.size(), std::copy_n(batch.bytes().data(), kBatchHeaderBytes, out.data()));
+  const int attributes = (load_be<int16_t>(out.data() + L::kAttributes) & ~7) | static_cast<int>(codec);
+  store_be(out.data() + L::kAttributes, static_cast<int16_t>(attributes));
+  store_be(out.data() + L::kBatchLength, static_cast<int32_t>(out.size() - kBatchLengthOverhead));
+  update_crc(out.mutable_bytes());
+  return out;
+}
+
 void set_max_timestamp(Bytes batch, WallMillis time) {
   CHECK(batch.size() >= kBatchHeaderBytes, "batch is not whole", batch.size());
   store_be(batch.data() + L::kMaxTimestamp, time);

@@ -85,6 +85,8 @@ void set_leader_epoch(Bytes batch, LeaderEpoch epoch);
 void set_log_append_time(Bytes batch, WallMillis time);
 /// For a CreateTime batch whose header has another maximum than its records. Updates the CRC.
 void set_max_timestamp(Bytes batch, WallMillis time);
+/// A copy of the batch with another codec, and all else the same. Errors: those of decompress().
+Result<Buffer> recompress(const RecordBatchView& batch, Compression codec, int level, size_t decompressed_max);
 
 /// Consecutive batches, as in a produce request, a fetch response or a segment.
 class BatchIterator {

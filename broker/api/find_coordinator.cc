@@ -1,3 +1,5 @@
+#include <algorithm>
+
 #include "broker/api/handlers.h"
 #include "broker/topic_creator.h"
 
@@ -15,6 +17,7 @@ const char* topic_of(int8_t key_type, int16_t version) {
 }
 
 Coordinator find(const ApiRequest& request, const char* topic, const std::string& key) {
+  if (topic == kShareStateTopic && std::ranges::count(key, ':') < 2) topic = nullptr;  // see ShareKey::to_string()
   const BrokerId leader = topic ? coordinator_of(request.image(), topic, key) : kNoBroker;
   if (const auto endpoint = endpoint_for(request, leader))
     return {key, leader, endpoint->host, endpoint->port, 0, std::nullopt};

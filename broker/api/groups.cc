@@ -1,7 +1,9 @@
+#include "broker/api/authorized_operations.h"
 #include "broker/api/handlers.h"
 #include "broker/group/member_requests.h"
 #include "broker/group/offset_requests.h"
 #include "broker/group/share_offset_requests.h"
+#include "broker/group/streams_requests.h"
 #include "broker/share/share_coordinator.h"
 
 namespace weir::broker {
@@ -9,6 +11,14 @@ namespace {
 
 MemberContext context_of(const ApiRequest& request) {
   return {request.version(), request.header.client_id.value_or(""), "/" + request.connection->peer().host};
+}
+
+template <class Request, class Response>
+Response with_operations(const Request& request, Response response) {
+  for (auto& group : response.groups)
+    if (request.include_authorized_operations && group.error_code == 0)
+      group.authorized_operations = authorized_operations::kOnGroup;
+  return response;
 }
 
 }  // namespace
@@ -41,6 +51,11 @@ WEIR_API(ShareGroupHeartbeat, share_group_heartbeat) {
     heartbeat(request.node.groups, body, context_of(request), reply);
   });
 }
+WEIR_API(StreamsGroupHeartbeat, streams_group_heartbeat) {
+  with_topic(request, kOffsetsTopic, [request, body = std::move(body), reply = std::move(reply)] {
+    heartbeat(request.node.groups, body, context_of(request), reply);
+  });
+}
 
 // --- offsets
 
@@ -68,9 +83,16 @@ WEIR_API(DeleteShareGroupOffsets, delete_share_group_offsets) {
 // --- groups
 
 WEIR_API(ListGroups, list_groups) { reply(request.node.groups.list(body)); }
-WEIR_API(DescribeGroups, describe_groups) { reply(request.node.groups.describe(body, request.version())); }
-WEIR_API(ConsumerGroupDescribe, consumer_group_describe) { reply(request.node.groups.describe(body)); }
-WEIR_API(ShareGroupDescribe, share_group_describe) { reply(request.node.groups.describe(body)); }
+WEIR_API(DescribeGroups, describe_groups) {
+  reply(with_operations(body, request.node.groups.describe(body, request.version())));
+}
+WEIR_API(ConsumerGroupDescribe, consumer_group_describe) {
+  reply(with_operations(body, request.node.groups.describe(body)));
+}
+WEIR_API(ShareGroupDescribe, share_group_describe) { reply(with_operations(body, request.node.groups.describe(body))); }
+WEIR_API(StreamsGroupDescribe, streams_group_describe) {
+  reply(with_operations(body, request.node.groups.describe(body)));
+}
 WEIR_API(DeleteGroups, delete_groups) { request.node.groups.remove(body, std::move(reply)); }
 
 // --- the state of share groups, for other nodes

@@ -57,6 +57,8 @@
 #include "base/wire/messages/share_fetch.h"
 #include "base/wire/messages/share_group_describe.h"
 #include "base/wire/messages/share_group_heartbeat.h"
+#include "base/wire/messages/streams_group_describe.h"
+#include "base/wire/messages/streams_group_heartbeat.h"
 #include "base/wire/messages/sync_group.h"
 #include "base/wire/messages/txn_offset_commit.h"
 #include "base/wire/messages/unregister_broker.h"

@@ -3,6 +3,7 @@
 #include <unordered_set>
 #include <utility>
 
+#include "broker/api/authorized_operations.h"
 #include "broker/api/handlers.h"
 #include "broker/suspects.h"
 #include "broker/topic_creator.h"
@@ -25,6 +26,7 @@ struct Pending {
   std::vector<std::string> names;
   size_t open = 0;
   Reply<Response> reply;
+  bool topic_operations, cluster_operations;  // the request asks for them
 };
 
 std::vector<int32_t> offline(const replication::MetadataImage& image, const std::vector<BrokerId>& replicas) {
@@ -79,7 +81,9 @@ void finish(const std::shared_ptr<Pending>& p) {
     if (!p->names[i].empty()) {
       if (const auto* topic = image.topic(p->names[i])) p->topics[i] = describe(image, *topic);
     }
+    if (p->topic_operations) p->topics[i].topic_authorized_operations = authorized_operations::kOnTopic;
   }
+  if (p->cluster_operations) response.cluster_authorized_operations = authorized_operations::kOnCluster;
   for (const auto& [id, broker] : image.brokers) {
     auto endpoint = endpoint_for(p->request, id);
     if (!endpoint) continue;
@@ -97,7 +101,13 @@ void finish(const std::shared_ptr<Pending>& p) {
 
 /// Builds the response from the current metadata image.
 void describe_all(const ApiRequest& request, const wire::MetadataRequest& body, Reply<Response> reply) {
-  auto p = std::make_shared<Pending>(Pending{request, {}, {}, 1, std::move(reply)});
+  auto p = std::make_shared<Pending>(Pending{request,
+                                             {},
+                                             {},
+                                             1,
+                                             std::move(reply),
+                                             body.include_topic_authorized_operations,
+                                             body.include_cluster_authorized_operations});
   const auto& image = request.image();
   bool all = !body.topics || (request.version() == 0 && body.topics->empty());
   if (all) {
@@ -160,14 +170,22 @@ WEIR_API(Metadata, metadata) {
 WEIR_API(DescribeCluster, describe_cluster) {
   wire::DescribeClusterResponse response;
   const auto& image = request.image();
-  response.cluster_id = image.cluster_id;
-  response.controller_id = image.controller;
-  response.endpoint_type = body.endpoint_type;
-  if (body.endpoint_type != 1 && body.endpoint_type != 2) {
+  constexpr int8_t kBrokers = 1, kControllers = 2;
+  if (body.endpoint_type != kBrokers && body.endpoint_type != kControllers) {
     response.error_code = wire_code(ErrorCode::unsupported_endpoint_type);
     response.error_message = "endpoint type must be 1 (brokers) or 2 (controllers)";
     return reply(std::move(response));
   }
+  if (body.endpoint_type == kControllers && !request.node.takes_controller_apis(request.connection->listener())) {
+    response.error_code = wire_code(ErrorCode::mismatched_endpoint_type);
+    response.error_message = "this is a broker's address: use it with --bootstrap-server";
+    return reply(std::move(response));
+  }
+  response.cluster_id = image.cluster_id;
+  response.controller_id = image.controller;
+  response.endpoint_type = body.endpoint_type;
+  if (body.include_cluster_authorized_operations)
+    response.cluster_authorized_operations = authorized_operations::kOnCluster;
   for (const auto& [id, broker] : image.brokers) {
     auto endpoint = endpoint_for(request, id);
     if (!endpoint && broker->fenced && body.include_fenced_brokers && !broker->listeners.empty())
@@ -262,6 +280,7 @@ WEIR_API(DescribeTopicPartitions, describe_topic_partitions) {
       break;
     }
   }
+  for (TopicPartitions& topic : response.topics) topic.topic_authorized_operations = authorized_operations::kOnTopic;
   reply(std::move(response));
 }
 

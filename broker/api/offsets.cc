@@ -12,6 +12,15 @@ namespace {
 constexpr int64_t kLatest = -1, kEarliest = -2, kMaxTimestamp = -3, kEarliestLocal = -4, kLatestTiered = -5,
                   kEarliestPendingUpload = -6;
 
+/// Whether the version of ListOffsets has the timestamp.
+bool knows(int16_t version, int64_t timestamp) {
+  constexpr std::pair<int64_t, int16_t> kSince[] = {
+      {kMaxTimestamp, 7}, {kEarliestLocal, 8}, {kLatestTiered, 9}, {kEarliestPendingUpload, 11}};
+  for (const auto& [special, since] : kSince)
+    if (timestamp == special) return version >= since;
+  return timestamp >= kEarliest;
+}
+
 struct Pending {
   wire::ListOffsetsResponse response;
   size_t open = 1;
@@ -31,6 +40,7 @@ void list_one(const ApiRequest& request, const wire::ListOffsetsRequest& body, c
               size_t i) {
   auto& out = p->response.topics[t].partitions[i];
   auto fail = [&](ErrorCode code) { out.error_code = wire_code(code); };
+  if (!knows(request.version(), asked.timestamp)) return fail(ErrorCode::unsupported_version);
   replication::Partition* partition = request.node.replicas.find({topic, asked.partition_index});
   if (!partition) {
     return fail(request.image().partition({topic, asked.partition_index}) ? ErrorCode::not_leader_or_follower
@@ -61,7 +71,6 @@ void list_one(const ApiRequest& request, const wire::ListOffsetsRequest& body, c
     default:
       break;
   }
-  if (asked.timestamp < kEarliestPendingUpload) return fail(ErrorCode::unsupported_version);
   ++p->open;
   auto found = [p, t, i, end, too_early](Result<log::TimestampOffset> at) {
     auto& slot = p->response.topics[t].partitions[i];
@@ -120,7 +129,7 @@ WEIR_API(OffsetForLeaderEpoch, offset_for_leader_epoch) {
                            ? ErrorCode::not_leader_or_follower
                            : ErrorCode::unknown_topic_or_partition;
       part.error_code = wire_code(code);
-      if (code != ErrorCode::none) continue;
+      if (code != ErrorCode::none || asked.leader_epoch > partition->leader_epoch()) continue;  // its end is undefined
       log::EpochEnd end = partition->log().epoch_end(asked.leader_epoch);
       part.leader_epoch = end.epoch;
       part.end_offset = end.end_offset;

@@ -5,6 +5,7 @@
 #include "broker/api/handlers.h"
 #include "broker/topic_creator.h"
 #include "broker/txn/txn_participant.h"
+#include "log/validator.h"
 
 namespace weir::broker {
 namespace {
@@ -89,7 +90,7 @@ void append(const std::shared_ptr<Pending>& p, const Target& target, replication
             Buffer records) {
   ++p->open;
   partition.produce(
-      std::move(records), p->acks, p->timeout, log::PartitionLog::Origin::client,
+      records, p->acks, p->timeout, log::PartitionLog::Origin::client,
       [p, t = target.topic, i = target.partition, tp = partition.tp()](Result<replication::ProduceOutcome> outcome) {
         auto& out = p->response.responses[t].partition_responses[i];
         if (outcome) {
@@ -107,7 +108,15 @@ void append(const std::shared_ptr<Pending>& p, const Target& target, replication
         finish(p);
       });
   // An error that is set by now means that nothing was appended.
-  note_refusal(*p, target, static_cast<ErrorCode>(result_of(*p, target).error_code));
+  auto& out = result_of(*p, target);
+  const auto code = static_cast<ErrorCode>(out.error_code);
+  note_refusal(*p, target, code);
+  // With it, a producer tells records that were deleted from records that were lost.
+  if (code != ErrorCode::none) out.log_start_offset = partition.log_start_offset();
+  if (code != ErrorCode::invalid_record && code != ErrorCode::invalid_timestamp) return;
+  for (const auto& [index, error] :
+       log::invalid_records(records, partition.log().config(), p->request.node.runtime.wall_now()))
+    out.record_errors.push_back({index, error.message()});
 }
 
 /// Appends once the coordinator has confirmed that the partition is in the producer's transaction.

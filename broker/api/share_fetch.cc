@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "broker/api/handlers.h"
+#include "broker/group/heartbeat.h"
 #include "broker/share/share_sessions.h"
 #include "broker/topic_settings.h"
 
@@ -11,7 +12,6 @@ namespace {
 using FetchResponse = wire::ShareFetchResponse;
 
 constexpr size_t kPartitionBytesMax = 1 << 20;
-constexpr size_t kIdBytesMax = 1024;
 constexpr size_t kSessionPartitionsMax = 100'000;
 
 /// One request from its acknowledgements to its response. A ShareAcknowledge is one that fetches nothing.
@@ -39,6 +39,7 @@ class ShareRequest : public std::enable_shared_from_this<ShareRequest> {
   void fetch(const wire::ShareFetchRequest& body) {
     claim_ = {session_->member, body.max_records, body.share_acquire_mode == 1};
     bytes_left_ = static_cast<size_t>(std::clamp(body.max_bytes, 1, request_.node.config.fetch_max_bytes));
+    bytes_wanted_ = std::min(bytes_left_, static_cast<size_t>(std::max(body.min_bytes, 0)));
     partitions_.assign(session_->partitions.begin(), session_->partitions.end());
     if (body.share_session_epoch == kOpenShareSession)
       for (const TopicIdPartition& tp : partitions_) result(tp);
@@ -74,11 +75,11 @@ class ShareRequest : public std::enable_shared_from_this<ShareRequest> {
     again_ = looking_;
     if (std::exchange(looking_, true)) return;
     next_ = 0;
-    look_on();
+    try_partitions();
   }
 
   /// Tries one partition after the other. A read from the disk interrupts it.
-  void look_on() {
+  void try_partitions() {
     while (next_ < partitions_.size() && claim_.records_max > 0 && bytes_left_ > 0 && !abandoned()) {
       const TopicIdPartition tp = partitions_[next_++];
       const auto share = request_.node.share_sessions.share_of(*session_, tp);
@@ -86,13 +87,15 @@ class ShareRequest : public std::enable_shared_from_this<ShareRequest> {
         take(tp, share ? (*share)->failure() : share.code());
       } else if (!(*share)->has_records()) {
         if (watched_.insert(tp).second) (*share)->wait(weak_from_this(), [this, tp] { watched_.erase(tp), look(); });
+      } else if (ends_.contains(tp) && (*share)->next_offset() < ends_[tp]) {
+        due_ = true;  // released records cannot follow later ones in the same response
       } else {
         read_pending_ = inside_read_ = true;
         (*share)->acquire(claim_, std::min(bytes_left_, kPartitionBytesMax),
                           [self = shared_from_this(), tp](Result<LedShare::Acquired> acquired) {
                             self->take(tp, std::move(acquired));
                             self->read_pending_ = false;
-                            if (!self->inside_read_) self->look_on();
+                            if (!self->inside_read_) self->try_partitions();
                           });
         inside_read_ = false;
         if (read_pending_) return;
@@ -108,16 +111,22 @@ class ShareRequest : public std::enable_shared_from_this<ShareRequest> {
 
   void take(const TopicIdPartition& tp, Result<LedShare::Acquired> acquired) {
     if (acquired && acquired->ranges.empty()) return void(again_ = true);
-    due_ = true;
     FetchResponse::PartitionData& out = result(tp);
-    out.error_code = wire_code(acquired.code());
-    if (!acquired) return;
+    if (!acquired) {
+      out = {.error_code = wire_code(acquired.code()), .acknowledge_error_code = out.acknowledge_error_code};
+      return void(due_ = true);
+    }
     for (const AcquiredRange& range : acquired->ranges) {
       out.acquired_records.push_back({range.first, range.last, range.delivery_count});
       claim_.records_max -= range.last - range.first + 1;
     }
-    bytes_left_ -= std::min(bytes_left_, chain_size(acquired->batches));
-    out.records = std::move(acquired->batches);
+    const size_t bytes = chain_size(acquired->batches);
+    bytes_left_ -= std::min(bytes_left_, bytes);
+    bytes_wanted_ -= std::min(bytes_wanted_, bytes);
+    if (!out.records) out.records.emplace();
+    for (Buffer& batch : acquired->batches) out.records->push_back(std::move(batch));
+    ends_[tp] = acquired->end_offset;
+    (bytes_wanted_ == 0 || claim_.records_max <= 0 ? due_ : again_) = true;
   }
 
   /// Records that were acquired now would only wait for their locks to run out.
@@ -174,7 +183,8 @@ class ShareRequest : public std::enable_shared_from_this<ShareRequest> {
   size_t open_ = 1;
 
   SharePartition::Claim claim_;
-  size_t bytes_left_ = 0;
+  size_t bytes_left_ = 0, bytes_wanted_ = 0;  // of max_bytes and min_bytes
+  std::map<TopicIdPartition, Offset> ends_;   // of the batches in the response
   std::vector<TopicIdPartition> partitions_;
   Assignment watched_;
   size_t next_ = 0;
@@ -190,9 +200,9 @@ class ShareRequest : public std::enable_shared_from_this<ShareRequest> {
 
 template <class Request>
 Result<ShareSessions::SessionPtr> session_of(const ApiRequest& request, const Request& body) {
-  if (!request.image().features.contains("share.version")) return ErrorCode::unsupported_version;
+  TRY(check_feature(request.node, "share.version"));
   const std::string group = body.group_id.value_or(""), member = body.member_id.value_or("");
-  if (group.empty() || group.size() > kKeyBytesMax || member.empty() || member.size() > kIdBytesMax)
+  if (group.empty() || group.size() > kKeyBytesMax || member.empty() || member.size() > kMemberIdBytesMax)
     return Error(ErrorCode::invalid_request, "share session", "The group id or the member id is not valid.");
   if (body.share_session_epoch == kOpenShareSession) {
     if (std::is_same_v<Request, wire::ShareAcknowledgeRequest>) return ErrorCode::invalid_share_session_epoch;
@@ -203,12 +213,6 @@ Result<ShareSessions::SessionPtr> session_of(const ApiRequest& request, const Re
                        "The first request of a session cannot acknowledge records.");
   }
   return request.node.share_sessions.step(group, member, body.share_session_epoch, request.connection);
-}
-
-template <class Response>
-Response refusal(const Error& error) {
-  return {.error_code = wire_code(error.code),
-          .error_message = error.detail.empty() ? std::string(error_phrase(error.code)) : error.detail};
 }
 
 wire::ShareAcknowledgeResponse acknowledgements_of(const FetchResponse& from) {
@@ -230,10 +234,10 @@ wire::ShareAcknowledgeResponse acknowledgements_of(const FetchResponse& from) {
 WEIR_API(ShareFetch, share_fetch) {
   if (body.is_renew_ack &&
       (body.max_bytes != 0 || body.min_bytes != 0 || body.max_records != 0 || body.max_wait_ms != 0))
-    return reply(refusal<FetchResponse>(
+    return reply(error_response<FetchResponse>(
         {ErrorCode::invalid_request, "share fetch", "A request that renews locks cannot fetch records."}));
   const auto session = session_of(request, body);
-  if (!session) return reply(refusal<FetchResponse>(session.error()));
+  if (!session) return reply(error_response<FetchResponse>(session.error()));
   Assignment& partitions = (*session)->partitions;
   for (const auto& topic : body.topics)
     for (const auto& p : topic.partitions)
@@ -247,7 +251,7 @@ WEIR_API(ShareFetch, share_fetch) {
 
 WEIR_API(ShareAcknowledge, share_acknowledge) {
   const auto session = session_of(request, body);
-  if (!session) return reply(refusal<wire::ShareAcknowledgeResponse>(session.error()));
+  if (!session) return reply(error_response<wire::ShareAcknowledgeResponse>(session.error()));
   const auto op = std::make_shared<ShareRequest>(
       request, *session, [reply = std::move(reply)](const FetchResponse& r) { reply(acknowledgements_of(r)); });
   op->acknowledge(body.topics, body.is_renew_ack);

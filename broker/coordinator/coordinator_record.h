@@ -65,4 +65,11 @@ std::optional<std::string> group_in_key(const CoordinatorRecord& record) {
 /// An error as a field of a response.
 inline int16_t error_number(ErrorCode code) { return static_cast<int16_t>(code); }
 
+/// A response that has nothing but the error's code and message.
+template <class Response>
+Response error_response(const Error& error) {
+  return {.error_code = error_number(error.code),
+          .error_message = error.detail.empty() ? std::string(error_phrase(error.code)) : error.detail};
+}
+
 }  // namespace weir::broker

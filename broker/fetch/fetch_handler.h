@@ -16,6 +16,7 @@ namespace weir::broker {
 struct FetchOptions {
   FetchSessionLimits sessions;
   int32_t max_bytes = 55 << 20;  // fetch.max.bytes: cap of one response
+  bool rack_aware = false;       // consumers read from an in-sync replica in their rack (KIP-392)
 };
 
 /// What a fetch needs besides the request's body.

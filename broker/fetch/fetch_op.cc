@@ -12,6 +12,14 @@ using replication::Isolation;
 using replication::Partition;
 using wire::FetchResponse;
 
+namespace {
+
+bool in_sync(const replication::PartitionImage& partition, BrokerId node) {
+  return std::ranges::count(partition.isr, node) > 0;
+}
+
+}  // namespace
+
 FetchOp::FetchOp(FetchHandler& handler, FetchContext context, wire::FetchRequest request, int16_t version,
                  FetchSessions::Opened opened, FetchHandler::Reply reply)
     : handler_(&handler),
@@ -126,8 +134,20 @@ void FetchOp::check(SessionPartition& p, Partition* partition, Found& found) con
     return fail(found, exists ? ErrorCode::not_leader_or_follower : unknown);
   }
   if (p.refused != ErrorCode::none) return fail(found, p.refused);
-  if (ErrorCode error = partition->check_leader_epoch(p.current_leader_epoch, true); error != ErrorCode::none)
+  const bool follows = !partition->leads() && may_read_from_follower();
+  if (ErrorCode error = partition->check_leader_epoch(p.current_leader_epoch, !follows); error != ErrorCode::none)
     return fail(found, error);
+  if (follows) {
+    const replication::PartitionImage* image = handler_->replicas_.image()->partition(partition->tp());
+    if (!image || !in_sync(*image, handler_->replicas_.node_id()))
+      return fail(found, ErrorCode::not_leader_or_follower);
+    // Only the leader can tell that an offset is out of range, or that it belongs to another history.
+    if (p.fetch_offset > partition->log_end_offset()) return fail(found, ErrorCode::offset_not_available);
+    if (p.fetch_offset > partition->high_watermark()) return;
+  }
+  // KIP-110: an older client could not decompress the records.
+  if (version_ < 10 && partition->log().config().compression == wire::Compression::zstd)
+    return fail(found, ErrorCode::unsupported_compression_type);
   if (replica_ < 0 && p.last_fetched_epoch == kNoLeaderEpoch) return;  // the read checks its range
   auto diverging = replication::find_divergence(partition->log(), p.fetch_offset, p.last_fetched_epoch);
   if (!diverging) {
@@ -143,6 +163,26 @@ void FetchOp::check(SessionPartition& p, Partition* partition, Found& found) con
   found.data.diverging_epoch.epoch = (*diverging)->epoch;
   found.data.diverging_epoch.end_offset = (*diverging)->end_offset;
   found.urgent = true;
+}
+
+bool FetchOp::may_read_from_follower() const {
+  return handler_->options_.rack_aware && replica_ < 0 && !request_.rack_id.empty();
+}
+
+/// Kafka: RackAwareReplicaSelector.
+BrokerId FetchOp::preferred_replica(const SessionPartition& p, const Partition& partition) const {
+  if (!may_read_from_follower() || !partition.leads() || p.fetch_offset < partition.log_start_offset())
+    return kNoBroker;
+  const replication::ReplicaState* best = nullptr;
+  const replication::PartitionView view = partition.view(looked_);
+  for (const replication::ReplicaState& replica : view.replicas) {
+    const replication::BrokerImage* broker = handler_->replicas_.image()->broker(replica.broker);
+    if (!broker || broker->rack != request_.rack_id) continue;
+    if (replica.broker == view.leader) return kNoBroker;
+    if (replica.in_sync && replica.durable_end >= p.fetch_offset && (!best || replica.durable_end > best->durable_end))
+      best = &replica;
+  }
+  return best ? best->broker : kNoBroker;
 }
 
 void FetchOp::describe(const Partition& partition, Found& found) const {
@@ -185,6 +225,12 @@ bool FetchOp::look_at(SessionPartition& p) {
     return true;
   }
   describe(*partition, found);
+  found.data.preferred_read_replica = preferred_replica(p, *partition);
+  if (found.data.preferred_read_replica != kNoBroker) {
+    found.urgent = true;
+    found_.push_back(std::move(found));
+    return true;
+  }
   const Isolation isolation = replica_ >= 0                   ? Isolation::log_end
                               : request_.isolation_level == 1 ? Isolation::read_committed
                                                               : Isolation::read_uncommitted;
@@ -194,8 +240,12 @@ bool FetchOp::look_at(SessionPartition& p) {
   const bool in_range = p.fetch_offset >= partition->log_start_offset() &&
                         p.fetch_offset <= partition->log_end_offset();
   const size_t room = max_bytes_ - std::min(bytes_, max_bytes_);
-  const size_t max_bytes = std::min(room, static_cast<size_t>(std::max(p.max_bytes, 0)));
-  const bool nothing = in_range && (p.fetch_offset >= end || p.in_flight || (max_bytes == 0 && bytes_ > 0));
+  const replication::Throttle* throttle = replica_ >= 0 ? partition->leader_throttle(replica_) : nullptr;
+  const int32_t portion = throttle ? throttle->portion_bytes() : INT32_MAX;
+  const size_t max_bytes = std::min(room, static_cast<size_t>(std::clamp(p.max_bytes, 0, portion)));
+  const bool throttled = throttle && throttle->delay(looked_) > Duration{0};
+  const bool nothing = in_range &&
+                       (p.fetch_offset >= end || p.in_flight || throttled || (max_bytes == 0 && bytes_ > 0));
   if (nothing) {
     found.unread = p.fetch_offset < end && !p.in_flight;
     found_.push_back(std::move(found));
@@ -236,6 +286,8 @@ void FetchOp::read_ended(SessionPartition& p, Partition* partition, Result<log::
     describe(*partition, found);
     found.bytes = chain_size(result->batches);
     bytes_ += found.bytes;
+    if (replication::Throttle* throttle = replica_ >= 0 ? partition->leader_throttle(replica_) : nullptr)
+      throttle->spend(found.bytes, handler_->runtime_.now());
     found.unread = found.bytes == 0 && p.fetch_offset < partition->high_watermark();
     if (request_.isolation_level == 1 && replica_ < 0) {
       std::vector<FetchResponse::AbortedTransaction> aborted;
@@ -257,7 +309,11 @@ void FetchOp::settle() {
   const bool deleted = replica_ >= 0 && std::any_of(found_.begin(), found_.end(), [](const Found& f) {
                          return f.at->sent_log_start != kNoOffset && f.data.log_start_offset > f.at->sent_log_start;
                        });
-  if (urgent || enough || out_of_time || hurried_ || deleted) return answer();
+  // So do consumers that read from a follower, until it knows the high watermark.
+  const bool committed = replica_ >= 0 && handler_->options_.rack_aware &&
+                         std::ranges::any_of(
+                             found_, [](const Found& f) { return f.data.high_watermark > f.at->sent_high_watermark; });
+  if (urgent || enough || out_of_time || hurried_ || deleted || committed) return answer();
   state_ = State::waiting;
   claim_ = {};
   // Checked again when a partition moves, or when the wait ends.

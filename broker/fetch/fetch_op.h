@@ -30,7 +30,7 @@ class FetchOp : public std::enable_shared_from_this<FetchOp> {
     wire::FetchResponse::PartitionData data;
     size_t bytes = 0;
     bool unread = false;  // there are records for which this response had no room
-    bool urgent = false;  // an error or a diverging epoch: reported without waiting
+    bool urgent = false;  // an error, a diverging epoch or a preferred replica: reported without waiting
   };
 
   void begin_look();
@@ -47,6 +47,9 @@ class FetchOp : public std::enable_shared_from_this<FetchOp> {
   std::string topic_name(const FetchKey& key) const;
   /// Sets an error or a diverging epoch in `found` if the partition cannot be read (leader, epoch, history, range).
   void check(SessionPartition& p, replication::Partition* partition, Found& found) const;
+  bool may_read_from_follower() const;
+  /// The follower that the consumer is to read from instead; kNoBroker if this node is as good.
+  BrokerId preferred_replica(const SessionPartition& p, const replication::Partition& partition) const;
   void fail(Found& found, ErrorCode error) const;
   void describe(const replication::Partition& partition, Found& found) const;
   /// A follower that has to start at this log's start gets the state of the producers whose records it missed.

@@ -10,14 +10,12 @@ void subscribe(SubscribedTopics& topics, const replication::TopicImage* topic, s
 }
 
 int64_t metadata_hash(const SubscribedTopics& topics) {
-  // FNV-1a. The result is stored, so it must not depend on the standard library.
-  uint64_t hash = 0xcbf29ce484222325;
-  auto add = [&](uint64_t value) { hash = (hash ^ value) * 0x100000001b3; };
+  StableHash hash;
   for (const auto& [name, topic] : topics) {
-    for (uint8_t byte : topic.id.bytes) add(byte);
-    add(topic.partitions);
+    for (uint8_t byte : topic.id.bytes) hash.add(byte);
+    hash.add(topic.partitions);
   }
-  return static_cast<int64_t>(hash);
+  return static_cast<int64_t>(hash.value);
 }
 
 }  // namespace weir::broker

@@ -55,6 +55,11 @@ using SubscribedTopics = std::map<std::string, SubscribedTopic>;
 
 /// Notes a subscription, if the topic exists. Members must be added in ascending order.
 void subscribe(SubscribedTopics& topics, const replication::TopicImage* topic, size_t member);
+/// FNV-1a, for hashes that are stored or sent, and so must not depend on the standard library.
+struct StableHash {
+  uint64_t value = 0xcbf29ce484222325;
+  void add(uint64_t word) { value = (value ^ word) * 0x100000001b3; }
+};
 /// Changes when one of the topics is created, deleted or enlarged, which needs a new assignment (KIP-1101).
 int64_t metadata_hash(const SubscribedTopics& topics);
 

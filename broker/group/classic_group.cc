@@ -12,14 +12,6 @@ namespace {
 
 int16_t code_of(ErrorCode c) { return static_cast<int16_t>(c); }
 
-wire::JoinGroupResponse join_error(ErrorCode code, std::string member_id) {
-  wire::JoinGroupResponse r;
-  r.error_code = code_of(code);
-  r.member_id = std::move(member_id);
-  r.protocol_name = "";  // may be null only from version 7 on; all versions read empty as none
-  return r;
-}
-
 wire::SyncGroupResponse sync_error(ErrorCode code) {
   wire::SyncGroupResponse r;
   r.error_code = code_of(code);
@@ -45,6 +37,10 @@ bool same_protocols(const std::vector<wire::JoinGroupRequest::JoinGroupRequestPr
 }
 
 }  // namespace
+
+wire::JoinGroupResponse join_error(ErrorCode code, std::string member_id) {
+  return {.error_code = code_of(code), .protocol_name = std::nullopt, .member_id = std::move(member_id)};
+}
 
 const char* ClassicGroup::state_name() const {
   switch (state_) {

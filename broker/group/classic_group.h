@@ -162,4 +162,6 @@ class ClassicGroup {
   bool persisting_ = false;
 };
 
+wire::JoinGroupResponse join_error(ErrorCode code, std::string member_id);
+
 }  // namespace weir::broker

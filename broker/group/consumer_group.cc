@@ -15,7 +15,6 @@
 #include "base/wire/records/consumer_group_target_assignment_metadata_value.h"
 #include "broker/faults.h"
 #include "broker/group/assignors.h"
-#include "broker/name_pattern.h"
 
 namespace weir::broker {
 namespace {
@@ -246,13 +245,16 @@ SubscribedTopics ConsumerGroup::subscribed_topics(const replication::MetadataIma
     const MetadataValue& metadata = entry->second.metadata;
     for (const std::string& name : metadata.subscribed_topic_names) subscribe(topics, image.topic(name), index);
     const auto [found, is_new] = matches.try_emplace(metadata.subscribed_topic_regex.value_or(""));
-    if (const auto pattern = is_new ? NamePattern::parse(found->first) : ErrorCode::not_found) {
+    if (is_new && !patterns_.contains(found->first))
+      if (auto pattern = NamePattern::parse(found->first)) patterns_.emplace(found->first, std::move(*pattern));
+    if (const auto pattern = patterns_.find(found->first); is_new && pattern != patterns_.end()) {
       for (const auto& [name, topic] : image.topics)
-        if (pattern->matches(name)) found->second.push_back(topic.get());
+        if (pattern->second.matches(name)) found->second.push_back(topic.get());
     }
     for (const replication::TopicImage* topic : found->second) subscribe(topics, topic, index);
     ++index;
   }
+  std::erase_if(patterns_, [&](const auto& entry) { return !matches.contains(entry.first); });
   return topics;
 }
 

@@ -7,6 +7,7 @@
 #include "base/wire/records/consumer_group_member_metadata_value.h"
 #include "broker/coordinator/coordinator_record.h"
 #include "broker/group/assignment.h"
+#include "broker/name_pattern.h"
 
 namespace weir::broker {
 
@@ -118,7 +119,8 @@ class ConsumerGroup {
   std::map<std::string, std::string> static_members_;  // instance id → member id
   std::multiset<TopicIdPartition> owned_;              // assigned to a member, or not revoked yet
   size_t kept_bytes_ = 0;
-  mutable Offset checked_image_ = kNoOffset;  // in which the subscribed topics were last found unchanged
+  mutable std::map<std::string, NamePattern> patterns_;  // of the members, compiled
+  mutable Offset checked_image_ = kNoOffset;             // in which the subscribed topics were last found unchanged
 };
 
 }  // namespace weir::broker

@@ -7,6 +7,7 @@
 #include "base/wire/messages/consumer_protocol_assignment.h"
 #include "broker/gather.h"
 #include "broker/group/share_offset_requests.h"
+#include "broker/group/streams_requests.h"
 
 namespace weir::broker {
 namespace {
@@ -45,6 +46,14 @@ void add_members(Group& group, const Services& node, GroupView& view) {
     for (const auto& [id, m] : consumer->members())
       view.members.push_back({id, m.metadata.client_id, m.metadata.client_host, m.metadata.instance_id,
                               named(m.assigned(), node.image())});
+  } else if (const auto* streams = group.as<StreamsGroup>()) {
+    view.protocol = kStreamsAssignor;
+    for (const auto& [id, m] : streams->members())
+      view.members.push_back({id,
+                              m.metadata.client_id,
+                              m.metadata.client_host,
+                              {},
+                              streams->partitions_of(m.current.assigned.active, node.image())});
   } else {
     view.protocol = kShareAssignor;
     for (const auto& [id, m] : group.as<ShareGroup>()->members())
@@ -189,6 +198,16 @@ wire::ShareGroupDescribeResponse GroupCoordinator::describe(const wire::ShareGro
                              m.metadata.subscribed_topic_names,
                              {by_named_topic<Topic>(m.assigned, node_->image())}});
     }
+  }
+  return response;
+}
+
+wire::StreamsGroupDescribeResponse GroupCoordinator::describe(const wire::StreamsGroupDescribeRequest& request) const {
+  wire::StreamsGroupDescribeResponse response;
+  for (const std::string& id : distinct(request.group_ids)) {
+    auto& out = response.groups.emplace_back();
+    if (const auto* group = find_to_describe<StreamsGroup>(id, "streams", out))
+      describe_streams_group(*group, node_->image(), out);
   }
   return response;
 }

@@ -7,6 +7,7 @@
 #include "base/wire/messages/describe_groups.h"
 #include "base/wire/messages/list_groups.h"
 #include "base/wire/messages/share_group_describe.h"
+#include "base/wire/messages/streams_group_describe.h"
 #include "broker/coordinator/led_partitions.h"
 #include "broker/group/led_groups.h"
 
@@ -56,6 +57,7 @@ class GroupCoordinator {
   wire::DescribeGroupsResponse describe(const wire::DescribeGroupsRequest& request, int16_t version) const;
   wire::ConsumerGroupDescribeResponse describe(const wire::ConsumerGroupDescribeRequest& request) const;
   wire::ShareGroupDescribeResponse describe(const wire::ShareGroupDescribeRequest& request) const;
+  wire::StreamsGroupDescribeResponse describe(const wire::StreamsGroupDescribeRequest& request) const;
   void remove(const wire::DeleteGroupsRequest& request, Reply<wire::DeleteGroupsResponse> reply);
   std::vector<GroupView> view() const;
 

@@ -96,12 +96,13 @@ wire::GroupMetadataValue downgrade(const ConsumerGroup& group, const std::set<st
                                    const replication::MetadataImage& image, WallMillis now) {
   wire::GroupMetadataValue value;
   value.protocol_type = "consumer";
+  value.leader.reset();  // tells a later coordinator that the rebalance which follows did not complete
   value.generation = group.assignment_epoch();
   value.current_state_timestamp = now;
   for (const auto& [id, member] : group.members()) {
     if (leaving.contains(id)) continue;
     const ClassicMetadata& classic = *member.metadata.classic_member_metadata;
-    if (value.members.empty()) value.leader = id, value.protocol = common_protocol(classic, group, leaving);
+    if (value.members.empty()) value.protocol = common_protocol(classic, group, leaving);
     CHECK(value.protocol.has_value(), "classic members without a common protocol were admitted", id);
     auto& out = value.members.emplace_back();
     out.member_id = id;

@@ -26,7 +26,7 @@ constexpr size_t kReasonBytesMax = 512;
 // --- a group
 
 const char* Group::type_name() const {
-  constexpr const char* kNames[] = {"classic", "consumer", "share"};
+  constexpr const char* kNames[] = {"classic", "consumer", "share", "streams"};
   return kNames[kind.index()];
 }
 
@@ -102,6 +102,8 @@ std::optional<std::set<std::string>> LedGroups::subscriptions(Group& group) cons
   std::set<std::string> names;
   if (const auto* consumer = group.as<ConsumerGroup>())
     for (const auto& [name, topic] : consumer->subscribed_topics(node().image())) names.insert(name);
+  if (const auto* streams = group.as<StreamsGroup>(); streams && !group.empty())
+    for (const auto& subtopology : streams->topology().subtopologies) names.merge(input_topics(subtopology));
   return names;
 }
 
@@ -153,7 +155,7 @@ void LedGroups::replay(const CoordinatorRecord& record) {
   auto classic = [this](const wire::GroupMetadataKey& key, const auto& value) { replay_classic(key.group, value); };
   if (visit_record<wire::OffsetCommitKey, wire::OffsetCommitValue>(record, offset)) return;
   if (persisting_ || visit_record<wire::GroupMetadataKey, wire::GroupMetadataValue>(record, classic)) return;
-  if (!replay_as<ConsumerGroup>(record)) replay_as<ShareGroup>(record);
+  if (!replay_as<ConsumerGroup>(record) && !replay_as<ShareGroup>(record)) replay_as<StreamsGroup>(record);
 }
 
 void LedGroups::replay_classic(const std::string& id, const std::optional<wire::GroupMetadataValue>& value) {
@@ -182,9 +184,12 @@ void LedGroups::on_loaded() {
   led_since_.reset();
   for (const auto& [id, group] : groups_) {
     group->last_rebalance.epoch = group->epoch();
-    if (auto* classic = group->as<ClassicGroup>(); classic && !group->empty())
-      classic->restore(classic->metadata(), node().runtime.now());  // sessions begin now, however long the load took
-    stepped(id, "");
+    if (auto* classic = group->as<ClassicGroup>(); classic && !group->empty()) {
+      const wire::GroupMetadataValue stored = classic->metadata();
+      classic->restore(stored, node().runtime.now());                // sessions begin now, however long the load took
+      if (!stored.leader) classic->rebalance(node().runtime.now());  // see downgrade()
+    }
+    stepped(id, "the group had just become a classic group");
   }
   // What was loaded may have expired long ago, so the first tick looks at it.
   if (groups_.empty())
@@ -200,6 +205,18 @@ void LedGroups::on_unloaded() {
 
 ErrorCode LedGroups::remove_members(const std::string& id, const std::vector<std::string>& member_ids,
                                     std::string_view reason) {
+  const auto* share = find_as<ShareGroup>(id);
+  const auto* streams = find_as<StreamsGroup>(id);
+  const ErrorCode code = share     ? write(share->remove(member_ids))
+                         : streams ? write(streams->remove(member_ids))
+                                   : remove_consumers(id, member_ids);
+  if (code != ErrorCode::none) return code;
+  find(id)->empty_since = node().runtime.wall_now();
+  stepped(id, reason);
+  return ErrorCode::none;
+}
+
+ErrorCode LedGroups::remove_consumers(const std::string& id, const std::vector<std::string>& member_ids) {
   const ConsumerGroup& group = *find_as<ConsumerGroup>(id);
   const std::set<std::string> leaving(member_ids.begin(), member_ids.end());
   const std::string& policy = node().config.group_consumer_migration_policy;
@@ -213,11 +230,9 @@ ErrorCode LedGroups::remove_members(const std::string& id, const std::vector<std
     records.push_back(make_record(wire::GroupMetadataKey{id},
                                   downgrade(group, leaving, node().image(), node().runtime.wall_now()),
                                   kGroupValueVersion));
-  if (const ErrorCode code = write(records); code != ErrorCode::none) return code;
-  if (downgrades) find_as<ClassicGroup>(id)->rebalance(node().runtime.now());
-  find(id)->empty_since = node().runtime.wall_now();
-  stepped(id, reason);
-  return ErrorCode::none;
+  const ErrorCode code = write(records);
+  if (code == ErrorCode::none && downgrades) find_as<ClassicGroup>(id)->rebalance(node().runtime.now());
+  return code;
 }
 
 ErrorCode LedGroups::remove_offsets(const std::vector<OffsetStore::Key>& keys) {
@@ -240,6 +255,7 @@ ErrorCode LedGroups::remove_group(const std::string& id) {
   if (const ErrorCode code = remove_offsets(keys); code != ErrorCode::none) return code;
   if (const auto* consumer = find_as<ConsumerGroup>(id)) return write(consumer->tombstones());
   if (const auto* share = find_as<ShareGroup>(id)) return write(share->tombstones());
+  if (const auto* streams = find_as<StreamsGroup>(id)) return write(streams->tombstones());
   return write({make_tombstone(wire::GroupMetadataKey{id})});
 }
 
@@ -267,14 +283,14 @@ void LedGroups::on_timer() {
 
 void LedGroups::expire_members(const std::string& id) {
   const MonoTime now = node().runtime.now();
-  auto reason = [](const std::vector<std::string>& late) { return fmt::format("member {} timed out", late.front()); };
-  if (auto* consumer = find_as<ConsumerGroup>(id)) {
-    const auto late = consumer->expired(now, milliseconds(config_of(id).consumer_session_timeout_ms));
-    if (!late.empty()) remove_members(id, late, reason(late));
-  } else if (auto* share = find_as<ShareGroup>(id)) {
-    const auto late = share->expired(now, milliseconds(config_of(id).share_session_timeout_ms));
-    if (!late.empty() && write(share->remove(late)) == ErrorCode::none) stepped(id, reason(late));
-  }
+  std::vector<std::string> late;
+  if (auto* consumer = find_as<ConsumerGroup>(id))
+    late = consumer->expired(now, milliseconds(config_of(id).consumer_session_timeout_ms));
+  else if (auto* share = find_as<ShareGroup>(id))
+    late = share->expired(now, milliseconds(config_of(id).share_session_timeout_ms));
+  else if (auto* streams = find_as<StreamsGroup>(id))
+    late = streams->expired(now, milliseconds(config_of(id).streams_session_timeout_ms));
+  if (!late.empty()) remove_members(id, late, fmt::format("member {} timed out", late.front()));
 }
 
 /// KIP-211: offsets expire after offsets.retention.minutes. An empty group is removed with the last of them, or at once

@@ -10,6 +10,7 @@
 #include "broker/group/consumer_group.h"
 #include "broker/group/offset_store.h"
 #include "broker/group/share_group.h"
+#include "broker/group/streams_group.h"
 
 namespace weir::broker {
 
@@ -20,13 +21,13 @@ struct GroupLimits {
 
   /// Whether a member that brings this much has room. While all groups together use a lot, members with much metadata
   /// are refused. Those with little never are: nobody may be kept out of a group because other groups are large.
-  bool has_room(size_t brought) const { return kept_bytes <= size_t{256} << 20 || brought <= size_t{16} << 10; }
+  bool admits(size_t brought) const { return kept_bytes <= size_t{256} << 20 || brought <= size_t{16} << 10; }
 };
 
 /// A group of any kind.
 class Group {
  public:
-  using Kind = std::variant<ClassicGroup, ConsumerGroup, ShareGroup>;
+  using Kind = std::variant<ClassicGroup, ConsumerGroup, ShareGroup, StreamsGroup>;
   Group(Kind kind, GroupLimits& limits) : kind(std::move(kind)), limits_(limits) {}
   ~Group() { limits_.kept_bytes -= counted_; }
 
@@ -34,7 +35,7 @@ class Group {
   K* as() {
     return std::get_if<K>(&kind);
   }
-  /// "classic", "consumer" or "share".
+  /// "classic", "consumer", "share" or "streams".
   const char* type_name() const;
   std::string protocol_type() const;
   const char* state_name() const;
@@ -46,7 +47,7 @@ class Group {
 
   Kind kind;
   std::unique_ptr<io::Timer> timer;  // of a classic group
-  WallMillis empty_since = 0;        // of a consumer group, as far as this coordinator knows
+  WallMillis empty_since = 0;        // of a consumer or streams group, as far as this coordinator knows
   struct Rebalance {
     int32_t epoch = 0;
     std::string reason;
@@ -59,8 +60,8 @@ class Group {
 };
 
 /// The groups and offsets of one partition of `__consumer_offsets`: what its records mean, and what happens to them as
-/// time passes and topics are deleted. Requests are handled in offset_requests.h, member_requests.h and
-/// share_offset_requests.h.
+/// time passes and topics are deleted. Requests are handled in offset_requests.h, member_requests.h,
+/// share_offset_requests.h and streams_requests.h.
 ///
 /// A classic group is the one exception to "only replay changes the state": as in Kafka, it runs its rebalances in
 /// memory and writes the result.
@@ -80,7 +81,7 @@ class LedGroups final : public CoordinatorRuntime {
   /// Call it after each step of a group. If the step began a rebalance, `reason` is kept for people to see.
   void stepped(const std::string& id, std::string_view reason);
 
-  /// Removes members of a consumer group. If only classic members stay, it becomes a classic group again.
+  /// Removes members of a group that is not classic. A consumer group with only classic members left becomes one.
   ErrorCode remove_members(const std::string& id, const std::vector<std::string>& member_ids, std::string_view reason);
   /// Writes the tombstones of the offsets, in batches of limited size.
   ErrorCode remove_offsets(const std::vector<OffsetStore::Key>& keys);
@@ -111,6 +112,7 @@ class LedGroups final : public CoordinatorRuntime {
   void replay_classic(const std::string& id, const std::optional<wire::GroupMetadataValue>& value);
   template <class K>
   bool replay_as(const CoordinatorRecord& record);
+  ErrorCode remove_consumers(const std::string& id, const std::vector<std::string>& member_ids);
   void expire_members(const std::string& id);
   void expire_offsets(const std::string& id);
   bool has_offsets(const std::string& id) const { return offsets_.of(id) || !offsets_.pending(id).empty(); }

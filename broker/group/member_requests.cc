@@ -6,20 +6,12 @@
 #include <fmt/ranges.h>
 
 #include "broker/group/group_migration.h"
+#include "broker/group/heartbeat.h"
 
 namespace weir::broker {
 namespace {
 
 using std::chrono::milliseconds;
-
-// A member that waits for partitions of others asks again soon, which shortens a rebalance by up to an interval.
-constexpr int32_t kWaitingIntervalMs = 500;
-constexpr size_t kIdBytesMax = 1024;
-
-Error invalid(std::string why) { return {ErrorCode::invalid_request, "group", std::move(why)}; }
-Error not_of_kind(const std::string& id, const char* kind) {
-  return {ErrorCode::group_id_not_found, "group", fmt::format("Group {} is not a {} group.", id, kind)};
-}
 
 std::string new_member_id(Services& node) {
   Random& random = node.runtime.random();
@@ -27,31 +19,14 @@ std::string new_member_id(Services& node) {
   return Uuid::from_random(high, random.next()).to_string();
 }
 
-std::string why_rebalance(const std::string& member, const char* what, const std::optional<std::string>& reason = {}) {
-  return fmt::format("member {} {}{}{}", member, what, reason.value_or("").empty() ? "" : ": ", reason.value_or(""));
-}
-
-/// The limits of broker/README.md on what a member may make the coordinator keep.
-Status check_room(const LedGroups& led, const MemberUpdate& update, size_t group_bytes) {
-  if (update.member_id.size() > kIdBytesMax) return invalid("MemberId is too long.");
+Status check_size(const LedGroups& led, const MemberUpdate& update, size_t group_bytes) {
   size_t brought = update.client_id.size();
   for (const auto* text : {&update.instance_id, &update.rack_id, &update.regex}) brought += *text ? (*text)->size() : 0;
   if (update.topics)
     for (const std::string& name : *update.topics) brought += sizeof name + name.size();
   if (update.classic)
     for (const auto& p : update.classic->supported_protocols) brought += sizeof p + p.name.size() + p.metadata.size();
-  const GroupLimits& limits = led.limits();
-  if (brought > limits.options.member_bytes_max) return invalid("The subscription is too large.");
-  if (limits.has_room(brought) && group_bytes + brought <= limits.options.group_bytes_max) return {};
-  return Error(ErrorCode::group_max_size_reached, "group", "The group has no room for this member's subscription.");
-}
-
-Status check_feature(const Services& node, const char* feature) {
-  if (node.image().features.contains(feature)) return {};
-  return Error(
-      ErrorCode::unsupported_version, "group",
-      fmt::format("The protocol is not enabled in this cluster: raise the feature {} to 1 with kafka-features.",
-                  feature));
+  return check_member_size(led, update.member_id, brought, group_bytes);
 }
 
 // --- consumer groups
@@ -63,8 +38,8 @@ Status retarget(LedGroups& led, const std::string& id) {
   return {};
 }
 
-/// The records that make room for a consumer group where there is another kind of group.
-Result<CoordinatorRecords> make_way(LedGroups& led, const std::string& id) {
+/// The records that turn a classic group into a consumer group.
+Result<CoordinatorRecords> conversion_records(LedGroups& led, const std::string& id) {
   const auto* classic = led.find_as<ClassicGroup>(id);
   const std::string& policy = led.node().config.group_consumer_migration_policy;
   if (!classic || (classic->member_count() > 0 && policy != "bidirectional" && policy != "upgrade"))
@@ -79,10 +54,10 @@ Result<const ConsumerGroup::Member*> step_consumer(LedGroups& led, const std::st
   const ConsumerGroup blank(id);
   if (!led.find_as<ConsumerGroup>(id)) {
     if (update.epoch != kJoinEpoch) return not_of_kind(id, "consumer");
-    TRY(check_room(led, update, 0));
+    TRY(check_size(led, update, 0));
     TRY(blank.admit(update, members_max));  // a member that is refused anyway must not change the group's kind
     if (led.find(id)) {
-      TRY_ASSIGN(const CoordinatorRecords records, make_way(led, id));
+      TRY_ASSIGN(const CoordinatorRecords records, conversion_records(led, id));
       TRY(Status(led.write(records)));
     }
   }
@@ -91,7 +66,7 @@ Result<const ConsumerGroup::Member*> step_consumer(LedGroups& led, const std::st
   const auto known = before.members().find(update.member_id);
   const bool is_new = known == before.members().end();
   if (is_new || update.topics || update.regex || update.rack_id)
-    TRY(check_room(led, update, before.kept_bytes() - (is_new ? 0 : known->second.bytes)));
+    TRY(check_size(led, update, before.kept_bytes() - (is_new ? 0 : known->second.bytes)));
   TRY_ASSIGN(const CoordinatorRecords records, before.admit(update, members_max));
   TRY(Status(led.write(records)));
   led.stepped(id, why_rebalance(update.member_id, is_new ? "joined" : "changed its subscription", reason));
@@ -105,18 +80,20 @@ Result<const ConsumerGroup::Member*> step_consumer(LedGroups& led, const std::st
 Status check_request(const Services& node, const wire::ConsumerGroupHeartbeatRequest& r, int16_t version) {
   TRY(check_feature(node, "group.version"));
   // From version 1 on, the client chooses its id (KIP-1082).
-  if (r.member_id.empty() && (version >= 1 || r.member_epoch != kJoinEpoch)) return invalid("MemberId can't be empty.");
-  if (r.group_id.empty()) return invalid("GroupId can't be empty.");
-  if (r.instance_id == "") return invalid("InstanceId can't be empty.");
-  if (r.rack_id == "") return invalid("RackId can't be empty.");
-  if (r.member_epoch < kStaticLeaveEpoch) return invalid("MemberEpoch is invalid.");
-  if (r.member_epoch == kStaticLeaveEpoch && !r.instance_id) return invalid("InstanceId can't be null.");
+  if (r.member_id.empty() && (version >= 1 || r.member_epoch != kJoinEpoch))
+    return invalid_heartbeat("MemberId can't be empty.");
+  if (r.group_id.empty()) return invalid_heartbeat("GroupId can't be empty.");
+  if (r.instance_id == "") return invalid_heartbeat("InstanceId can't be empty.");
+  if (r.rack_id == "") return invalid_heartbeat("RackId can't be empty.");
+  if (r.member_epoch < kStaticLeaveEpoch) return invalid_heartbeat("MemberEpoch is invalid.");
+  if (r.member_epoch == kStaticLeaveEpoch && !r.instance_id) return invalid_heartbeat("InstanceId can't be null.");
   if (r.member_epoch == kJoinEpoch) {
-    if (r.rebalance_timeout_ms < 0) return invalid("RebalanceTimeoutMs must be provided in first request.");
+    if (r.rebalance_timeout_ms < 0) return invalid_heartbeat("RebalanceTimeoutMs must be provided in first request.");
     if (!r.topic_partitions || !r.topic_partitions->empty())
-      return invalid("TopicPartitions must be empty when (re-)joining.");
+      return invalid_heartbeat("TopicPartitions must be empty when (re-)joining.");
     if (!r.subscribed_topic_names && !r.subscribed_topic_regex)
-      return invalid("Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining.");
+      return invalid_heartbeat(
+          "Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining.");
   }
   const auto& assignors = node.config.group_consumer_assignors;
   if (!r.server_assignor || std::ranges::count(assignors, *r.server_assignor) > 0) return {};
@@ -168,12 +145,12 @@ Result<wire::ConsumerGroupHeartbeatResponse> decide(LedGroups& led, const wire::
 
 Status check_request(const Services& node, const wire::ShareGroupHeartbeatRequest& r, int16_t /*version*/) {
   TRY(check_feature(node, "share.version"));
-  if (r.member_id.empty()) return invalid("MemberId can't be empty.");
-  if (r.group_id.empty()) return invalid("GroupId can't be empty.");
-  if (r.rack_id == "") return invalid("RackId can't be empty.");
-  if (r.member_epoch < kLeaveEpoch) return invalid("MemberEpoch is invalid.");
+  if (r.member_id.empty()) return invalid_heartbeat("MemberId can't be empty.");
+  if (r.group_id.empty()) return invalid_heartbeat("GroupId can't be empty.");
+  if (r.rack_id == "") return invalid_heartbeat("RackId can't be empty.");
+  if (r.member_epoch < kLeaveEpoch) return invalid_heartbeat("MemberEpoch is invalid.");
   if (r.member_epoch == kJoinEpoch && (!r.subscribed_topic_names || r.subscribed_topic_names->empty()))
-    return invalid("SubscribedTopicNames must be set in first request.");
+    return invalid_heartbeat("SubscribedTopicNames must be set in first request.");
   return {};
 }
 
@@ -186,8 +163,8 @@ Result<wire::ShareGroupHeartbeatResponse> decide(LedGroups& led, const wire::Sha
   const ShareGroup& before = existing ? *existing : blank;
   const bool is_new = !before.members().contains(r.member_id);
   if (r.member_epoch == kLeaveEpoch) {
-    TRY(Status(is_new ? ErrorCode::unknown_member_id : led.write(before.remove({r.member_id}))));
-    led.stepped(r.group_id, why_rebalance(r.member_id, "left"));
+    TRY(Status(is_new ? ErrorCode::unknown_member_id
+                      : led.remove_members(r.group_id, {r.member_id}, why_rebalance(r.member_id, "left"))));
     return Response{.member_id = r.member_id, .member_epoch = kLeaveEpoch};
   }
   const MemberUpdate update{.member_id = r.member_id,
@@ -196,7 +173,7 @@ Result<wire::ShareGroupHeartbeatResponse> decide(LedGroups& led, const wire::Sha
                             .topics = r.subscribed_topic_names,
                             .client_id = context.client_id,
                             .client_host = context.client_host};
-  if (update.topics || update.rack_id) TRY(check_room(led, update, before.kept_bytes()));
+  if (update.topics || update.rack_id) TRY(check_size(led, update, before.kept_bytes()));
   TRY_ASSIGN(const CoordinatorRecords records,
              before.admit(update, static_cast<size_t>(led.node().config.group_share_max_size)));
   TRY(Status(led.write(records)));
@@ -215,29 +192,7 @@ Result<wire::ShareGroupHeartbeatResponse> decide(LedGroups& led, const wire::Sha
   return response;
 }
 
-/// Replies when everything that the answer depends on is committed, be it an error or not.
-template <class Response, class Request>
-void run_heartbeat(GroupCoordinator& groups, const Request& request, const MemberContext& context,
-                   Reply<Response> reply) {
-  auto refusal = [](const Error& error) {
-    return Response{.error_code = error_number(error.code),
-                    .error_message = error.detail.empty() ? std::string(error_phrase(error.code)) : error.detail};
-  };
-  if (Status valid = check_request(groups.node(), request, context.api_version); !valid)
-    return reply(refusal(valid.error()));
-  const auto led = groups.find_for_member(request.group_id);
-  if (!led) return reply(refusal(led.error()));
-  Result<Response> decided = decide(**led, request, context);
-  (*led)->at_commit([refusal, decided = std::move(decided), reply = std::move(reply)](ErrorCode code) {
-    reply(code != ErrorCode::none ? refusal(code) : decided ? *decided : refusal(decided.error()));
-  });
-}
-
 // --- classic members of consumer groups
-
-wire::JoinGroupResponse join_error(ErrorCode code, const std::string& member_id) {
-  return {.error_code = error_number(code), .member_id = member_id};
-}
 
 wire::JoinGroupResponse join_consumer_group(LedGroups& led, const ConsumerGroup& group,
                                             const wire::JoinGroupRequest& request, const MemberContext& context) {
@@ -268,7 +223,8 @@ wire::JoinGroupResponse join_consumer_group(LedGroups& led, const ConsumerGroup&
 
 /// Checks the member of a SyncGroup or Heartbeat request, which keeps its session alive.
 template <class Request>
-Result<const ConsumerGroup::Member*> hear_classic(LedGroups& led, ConsumerGroup& group, const Request& request) {
+Result<const ConsumerGroup::Member*> check_classic_member(LedGroups& led, ConsumerGroup& group,
+                                                          const Request& request) {
   TRY_ASSIGN(const ConsumerGroup::Member* member, group.find(request.member_id, request.group_instance_id));
   if (!member->classic()) return ErrorCode::unknown_member_id;
   if (member->current.epoch != request.generation_id) return ErrorCode::illegal_generation;
@@ -278,7 +234,7 @@ Result<const ConsumerGroup::Member*> hear_classic(LedGroups& led, ConsumerGroup&
 
 wire::SyncGroupResponse sync_consumer_group(LedGroups& led, ConsumerGroup& group,
                                             const wire::SyncGroupRequest& request) {
-  const auto member = hear_classic(led, group, request);
+  const auto member = check_classic_member(led, group, request);
   if (!member) return {.error_code = error_number(member.code())};
   const ConsumerGroup::Current& current = (*member)->current;
   if (current.epoch < group.assignment_epoch() && current.state != ConsumerGroup::MemberState::unrevoked)
@@ -314,6 +270,10 @@ void join_group(GroupCoordinator& groups, const wire::JoinGroupRequest& request,
   if (!found) return refuse(found.code());
   LedGroups& led = **found;
   if (led.find_as<ShareGroup>(request.group_id)) return refuse(ErrorCode::inconsistent_group_protocol);
+  if (const auto* streams = led.find_as<StreamsGroup>(request.group_id)) {
+    if (!streams->members().empty()) return refuse(ErrorCode::inconsistent_group_protocol);
+    if (const ErrorCode code = led.write(streams->tombstones()); code != ErrorCode::none) return refuse(code);
+  }
   if (const auto* consumer = led.find_as<ConsumerGroup>(request.group_id)) {
     if (!consumer->members().empty()) {
       wire::JoinGroupResponse response = join_consumer_group(led, *consumer, request, context);
@@ -326,7 +286,7 @@ void join_group(GroupCoordinator& groups, const wire::JoinGroupRequest& request,
   if (!led.find(request.group_id) && !request.member_id.empty()) return refuse(ErrorCode::unknown_member_id);
   size_t brought = 0;
   for (const auto& p : request.protocols) brought += p.metadata.size();
-  if (!led.limits().has_room(brought)) return refuse(ErrorCode::group_max_size_reached);
+  if (!led.limits().admits(brought)) return refuse(ErrorCode::group_max_size_reached);
   ClassicGroup& group = *led.find_or_add(request.group_id).as<ClassicGroup>();
   const char* what = group.members().contains(request.member_id) ? "joined again" : "joined";
   group.join(request, context, led.node().runtime.now(), std::move(reply));
@@ -358,7 +318,7 @@ ErrorCode heartbeat(GroupCoordinator& groups, const wire::HeartbeatRequest& requ
   // While loading, heartbeats succeed: the member's session starts over afterwards.
   if (!led) return led.code() == ErrorCode::coordinator_load_in_progress ? ErrorCode::none : led.code();
   if (auto* consumer = (*led)->find_as<ConsumerGroup>(request.group_id)) {
-    const auto member = hear_classic(**led, *consumer, request);
+    const auto member = check_classic_member(**led, *consumer, request);
     if (!member) return member.code();
     if (const Status written = retarget(**led, request.group_id); !written) return written.code();
     return consumer->must_rejoin(**member) ? ErrorCode::rebalance_in_progress : ErrorCode::none;
@@ -385,12 +345,16 @@ wire::LeaveGroupResponse leave_group(GroupCoordinator& groups, const wire::Leave
 
 void heartbeat(GroupCoordinator& groups, const wire::ConsumerGroupHeartbeatRequest& request,
                const MemberContext& context, Reply<wire::ConsumerGroupHeartbeatResponse> reply) {
-  run_heartbeat(groups, request, context, std::move(reply));
+  run_heartbeat(
+      groups, request.group_id, check_request(groups.node(), request, context.api_version),
+      [&](LedGroups& led) { return decide(led, request, context); }, std::move(reply));
 }
 
 void heartbeat(GroupCoordinator& groups, const wire::ShareGroupHeartbeatRequest& request, const MemberContext& context,
                Reply<wire::ShareGroupHeartbeatResponse> reply) {
-  run_heartbeat(groups, request, context, std::move(reply));
+  run_heartbeat(
+      groups, request.group_id, check_request(groups.node(), request, context.api_version),
+      [&](LedGroups& led) { return decide(led, request, context); }, std::move(reply));
 }
 
 }  // namespace weir::broker

@@ -47,10 +47,25 @@ struct Commit {
   }
 };
 
-ErrorCode check_consumer(const ConsumerGroup& group, const Commit& commit) {
-  if (commit.epoch < 0 &&
-      (group.members().empty() || (commit.transactional() && commit.member.empty() && !commit.instance)))
+/// Tools may commit for an empty group, and old producers do not say which member they commit for.
+bool needs_no_member(const Group& group, const Commit& commit) {
+  return commit.epoch < 0 && (group.empty() || (commit.transactional() && commit.member.empty() && !commit.instance));
+}
+
+ErrorCode check_streams_member(const StreamsGroup& group, const Commit& commit) {
+  const auto found = group.find(commit.member);
+  if (!found) return found.code();
+  if (!commit.knows_member_epochs) return ErrorCode::unsupported_version;
+  auto had = [&](const Commit::Partition& p) {
+    return p.error != ErrorCode::none || group.had_partition(**found, {p.topic->name, p.index}, commit.epoch);
+  };
+  const int32_t epoch = (*found)->current.epoch;
+  if (commit.epoch == epoch || (commit.epoch < epoch && std::ranges::all_of(commit.partitions, had)))
     return ErrorCode::none;
+  return commit.transactional() ? ErrorCode::illegal_generation : ErrorCode::stale_member_epoch;
+}
+
+ErrorCode check_consumer(const ConsumerGroup& group, const Commit& commit) {
   const auto found = group.find(commit.member, std::nullopt);
   if (!found) return found.code();
   const ConsumerGroup::Member& member = **found;
@@ -71,7 +86,10 @@ ErrorCode check_sender(LedGroups& led, const Commit& commit) {
   if (!group)
     return commit.knows_member_epochs && !commit.transactional() ? ErrorCode::group_id_not_found
                                                                  : ErrorCode::illegal_generation;
-  if (const auto* consumer = group->as<ConsumerGroup>()) return check_consumer(*consumer, commit);
+  if (const auto* consumer = group->as<ConsumerGroup>())
+    return needs_no_member(*group, commit) ? ErrorCode::none : check_consumer(*consumer, commit);
+  if (const auto* streams = group->as<StreamsGroup>())
+    return needs_no_member(*group, commit) ? ErrorCode::none : check_streams_member(*streams, commit);
   auto* classic = group->as<ClassicGroup>();
   if (!classic) return ErrorCode::group_id_not_found;
   if (commit.transactional()) return classic->check_transactional_commit(commit.member, commit.instance, commit.epoch);
@@ -135,8 +153,13 @@ ErrorCode admission_error(ErrorCode error, int16_t version) {
 }
 
 ErrorCode check_reader(const LedGroups& led, const wire::OffsetFetchRequest::OffsetFetchRequestGroup& asked) {
+  if (asked.member_id.value_or("").empty() && asked.member_epoch < 0) return ErrorCode::none;
+  if (const auto* streams = led.find_as<StreamsGroup>(asked.group_id)) {
+    const auto member = streams->find(asked.member_id.value_or(""));
+    return !member || (*member)->current.epoch == asked.member_epoch ? member.code() : ErrorCode::stale_member_epoch;
+  }
   const auto* group = led.find_as<ConsumerGroup>(asked.group_id);
-  if (!group || (asked.member_id.value_or("").empty() && asked.member_epoch < 0)) return ErrorCode::none;
+  if (!group) return ErrorCode::none;
   const auto member = group->find(asked.member_id.value_or(""), std::nullopt);
   if (!member || (*member)->current.epoch == asked.member_epoch) return member.code();
   return (*member)->classic() ? ErrorCode::illegal_generation : ErrorCode::stale_member_epoch;

@@ -79,7 +79,8 @@ Result<CoordinatorRecords> ShareGroup::admit(const MemberUpdate& update, size_t 
   metadata.client_id = update.client_id;
   metadata.client_host = update.client_host;
   CoordinatorRecords records;
-  if (!before || metadata.subscribed_topic_names != before->metadata.subscribed_topic_names) records = remove({});
+  if (!before || metadata.subscribed_topic_names != before->metadata.subscribed_topic_names)
+    records.push_back(next_epoch());
   if (!before || metadata != before->metadata)
     records.push_back(make_record(MetadataKey{id_, update.member_id}, metadata));
   return records;
@@ -119,8 +120,12 @@ CoordinatorRecords ShareGroup::reconcile(const std::string& member_id, const rep
                       CurrentValue{epoch_, member->second.epoch, 0, by_topic<CurrentValue::TopicPartitions>(target)})};
 }
 
+CoordinatorRecord ShareGroup::next_epoch() const {
+  return make_record(EpochKey{id_}, EpochValue{epoch_ + 1, metadata_hash_});
+}
+
 CoordinatorRecords ShareGroup::remove(const std::vector<std::string>& member_ids) const {
-  CoordinatorRecords records{make_record(EpochKey{id_}, EpochValue{epoch_ + 1, metadata_hash_})};
+  CoordinatorRecords records{next_epoch()};
   for (const std::string& member_id : member_ids) {
     records.push_back(make_tombstone(CurrentKey{id_, member_id}));
     records.push_back(make_tombstone(MetadataKey{id_, member_id}));
@@ -152,6 +157,7 @@ size_t ShareGroup::kept_bytes() const {
   size_t bytes = 0;
   for (const auto& [member_id, member] : members_) {
     bytes += kMemberBytes + member_id.size() + member.metadata.client_id.size();
+    if (member.metadata.rack_id) bytes += member.metadata.rack_id->size();
     for (const std::string& name : member.metadata.subscribed_topic_names) bytes += sizeof name + name.size();
   }
   return bytes;

@@ -34,7 +34,7 @@ class ShareGroup {
   /// Raises the group epoch if a subscribed topic has changed, and adds new partitions to partitions().
   CoordinatorRecords retarget(const replication::MetadataImage& image) const;
   CoordinatorRecords reconcile(const std::string& member_id, const replication::MetadataImage& image) const;
-  /// Without members, this only raises the group epoch.
+  CoordinatorRecord next_epoch() const;
   CoordinatorRecords remove(const std::vector<std::string>& member_ids) const;
   CoordinatorRecord partitions_record(const Assignment& partitions, const replication::MetadataImage& image) const;
   /// Precondition: the group is empty.

@@ -53,16 +53,11 @@ Result<const ShareGroup*> find_empty(const Result<LedGroups*>& led, const std::s
   return group;
 }
 
-template <class Response>
-Response refusal(const Error& error) {
-  return {.error_code = error_number(error.code),
-          .error_message = error.detail.empty() ? std::string(error_phrase(error.code)) : error.detail};
-}
-
 void reset_offsets(Services& node, const wire::AlterShareGroupOffsetsRequest& request, int32_t state_epoch,
                    Reply<wire::AlterShareGroupOffsetsResponse> reply) {
   using Initialized = wire::InitializeShareGroupStateResponse;
   const Gather response(std::move(reply));
+  Assignment seen;
   for (const auto& topic : request.topics) {
     const replication::TopicImage* known = node.image().topic(topic.topic_name);
     const size_t t = response->responses.size();
@@ -72,6 +67,8 @@ void reset_offsets(Services& node, const wire::AlterShareGroupOffsetsRequest& re
       response->responses[t].partitions.push_back(
           {asked.partition_index, error_number(ErrorCode::unknown_topic_or_partition)});
       if (!node.image().partition({topic.topic_name, asked.partition_index})) continue;
+      response->responses[t].partitions[p].error_code = error_number(ErrorCode::invalid_request);
+      if (!seen.insert({known->id, asked.partition_index}).second) continue;
       node.share_state_client.call<Initialized, wire::InitializeShareGroupStateRequest>(
           {request.group_id, {known->id, asked.partition_index}}, {0, state_epoch, asked.start_offset},
           [t, p, part = response.part()](const Result<Initialized::PartitionResult>& result) {
@@ -128,7 +125,7 @@ void alter_share_offsets(GroupCoordinator& groups, const wire::AlterShareGroupOf
   Services& node = groups.node();
   const auto led = groups.find_for_member(request.group_id);
   const auto found = find_empty(led, request.group_id);
-  if (!found) return reply(refusal<Response>(found.error()));
+  if (!found) return reply(error_response<Response>(found.error()));
   const ShareGroup group = *found ? **found : ShareGroup(request.group_id);
   Assignment partitions = group.partitions();
   for (const auto& topic : request.topics)
@@ -136,10 +133,9 @@ void alter_share_offsets(GroupCoordinator& groups, const wire::AlterShareGroupOf
       if (node.image().partition({topic.topic_name, p.partition_index}))
         partitions.insert({node.image().topic(topic.topic_name)->id, p.partition_index});
   // The new group epoch becomes the state epoch, which fences leaders that still have the old state.
-  CoordinatorRecords records = group.remove({});
-  records.push_back(group.partitions_record(partitions, node.image()));
+  const CoordinatorRecords records{group.next_epoch(), group.partitions_record(partitions, node.image())};
   (*led)->commit(records, [&node, request, epoch = group.epoch() + 1, reply = std::move(reply)](ErrorCode code) {
-    code == ErrorCode::none ? reset_offsets(node, request, epoch, reply) : reply(refusal<Response>(code));
+    code == ErrorCode::none ? reset_offsets(node, request, epoch, reply) : reply(error_response<Response>(code));
   });
 }
 
@@ -147,7 +143,8 @@ void delete_share_offsets(GroupCoordinator& groups, const wire::DeleteShareGroup
                           Reply<wire::DeleteShareGroupOffsetsResponse> reply) {
   using Response = wire::DeleteShareGroupOffsetsResponse;
   const auto group = find_empty(groups.find_for_member(request.group_id), request.group_id);
-  if (!group || !*group) return reply(refusal<Response>(group ? Error(ErrorCode::group_id_not_found) : group.error()));
+  if (!group || !*group)
+    return reply(error_response<Response>(group ? Error(ErrorCode::group_id_not_found) : group.error()));
   Response response;
   Assignment partitions;
   for (const auto& topic : request.topics) {
@@ -163,7 +160,7 @@ void delete_share_offsets(GroupCoordinator& groups, const wire::DeleteShareGroup
   }
   delete_share_state(groups, request.group_id, partitions,
                      [response = std::move(response), reply = std::move(reply)](ErrorCode code) {
-                       reply(code == ErrorCode::none ? response : refusal<Response>(code));
+                       reply(code == ErrorCode::none ? response : error_response<Response>(code));
                      });
 }
 

@@ -48,6 +48,21 @@ void LedShare::start() {
       });
 }
 
+void LedShare::verify() {
+  using Response = wire::ReadShareGroupStateSummaryResponse;
+  if (!state_) return;  // it is being loaded
+  ++verifications_;
+  node_.share_state_client.call<Response, wire::ReadShareGroupStateSummaryRequest>(
+      key_, {}, [weak = weak_from_this()](Result<Response::PartitionResult> stored) {
+        const auto self = weak.lock();
+        if (!self) return;
+        --self->verifications_;
+        if (!stored) return self->fail(stored.code());
+        const bool same = stored->state_epoch == self->state_epoch_ && stored->start_offset >= 0;
+        same ? self->on_partition_moved() : self->fail(ErrorCode::fenced_state_epoch);
+      });
+}
+
 void LedShare::find_start() {
   replication::Partition* led = partition();
   if (!led || !led->high_watermark_known()) return;  // on_partition_moved() comes back
@@ -87,7 +102,7 @@ void LedShare::begin(RecordRanges records, bool is_new) {
 // --- delivery
 
 bool LedShare::has_records() const {
-  const replication::Partition* led = state_ ? partition() : nullptr;
+  const replication::Partition* led = state_ && verifications_ == 0 ? partition() : nullptr;
   const std::optional<Offset> next = led ? state_->next_offset() : std::nullopt;
   if (!next) return false;
   const Offset end = config_.share_isolation_level == "read_committed" ? led->last_stable_offset()
@@ -131,7 +146,9 @@ LedShare::Acquired LedShare::take(const SharePartition::Claim& claim, Offset fro
   auto range = out.ranges.begin();
   for (size_t i = 0; i < batches.size(); ++i) {
     while (range != out.ranges.end() && range->last < batches[i].base) ++range;
-    if (range != out.ranges.end() && range->first < batches[i].end) out.batches.push_back(std::move(slices[i]));
+    if (range == out.ranges.end() || range->first >= batches[i].end) continue;
+    out.batches.push_back(std::move(slices[i]));
+    out.end_offset = batches[i].end;
   }
   if (state_->records().start() > start) store();
   return out;

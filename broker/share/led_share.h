@@ -19,15 +19,21 @@ class LedShare : public std::enable_shared_from_this<LedShare>, private replicat
   struct Acquired {
     BufferChain batches;
     std::vector<AcquiredRange> ranges;
+    Offset end_offset = 0;  // of the last batch
   };
 
   LedShare(Services& node, ShareKey key, replication::Partition& partition);
   void start();
+  /// Delivers nothing until the coordinator has confirmed that the offsets were not reset or deleted, and fails
+  /// otherwise. That happens while the group is empty, so call it when a member begins to fetch.
+  void verify();
 
   /// Why it serves no more: unknown_topic_id, or not_leader_or_follower for every other reason.
   ErrorCode failure() const { return failure_; }
   /// Whether acquire() is worth a try.
   bool has_records() const;
+  /// Where acquire() would begin. Precondition: has_records().
+  Offset next_offset() const { return *state_->next_offset(); }
   /// Calls `wake` once, in a later call stack, when has_records() or failure() may have changed, unless `owner` is
   /// gone.
   void wait(std::weak_ptr<void> owner, std::function<void()> wake);
@@ -56,6 +62,7 @@ class LedShare : public std::enable_shared_from_this<LedShare>, private replicat
   const ShareKey key_;
   const LeaderEpoch leader_epoch_;
   int32_t state_epoch_ = 0;
+  int verifications_ = 0;                // in flight
   std::optional<SharePartition> state_;  // none while it is loading
   config::GroupConfig config_;
   ErrorCode failure_ = ErrorCode::none;

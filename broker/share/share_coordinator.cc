@@ -67,6 +67,7 @@ void LedShareStates::on_timer() {
 template <class Response, class Request, class Decide>
 void ShareCoordinator::run(const Request& request, Reply<Response> reply, const Decide& decide) {
   const Gather response(std::move(reply));
+  Assignment seen;
   for (const auto& topic : request.topics) {
     const size_t t = response->results.size();
     response->results.push_back({topic.topic_id, {}});
@@ -80,7 +81,8 @@ void ShareCoordinator::run(const Request& request, Reply<Response> reply, const 
       };
       const ShareKey key{request.group_id, {topic.topic_id, asked.partition}};
       Result<LedShareStates*> led = led_.find(node_->image(), key.to_string());
-      if (key.group.empty() || key.group.size() > kKeyBytesMax) led = ErrorCode::invalid_request;
+      if (key.group.empty() || key.group.size() > kKeyBytesMax || !seen.insert(key.tp).second)
+        led = ErrorCode::invalid_request;
       if (!known || static_cast<size_t>(asked.partition) >= known->partitions.size())
         led = ErrorCode::unknown_topic_or_partition;
       const Records records = led ? decide(**led, key, asked, response->results[t].partitions[p]) : Records(led.code());
@@ -111,7 +113,7 @@ void ShareCoordinator::handle(const wire::WriteShareGroupStateRequest& request,
   run(request, std::move(reply),
       [](const LedShareStates& led, const ShareKey& key, const auto& asked, auto&) -> Records {
         const Snapshot* before = led.find(key);
-        if (!before || asked.state_epoch < before->state_epoch) return ErrorCode::fenced_state_epoch;
+        if (!before || asked.state_epoch != before->state_epoch) return ErrorCode::fenced_state_epoch;
         if (asked.leader_epoch < before->leader_epoch) return ErrorCode::fenced_leader_epoch;
         if (asked.state_batches.size() + before->state_batches.size() > kStateBatchesMax)
           return ErrorCode::invalid_request;

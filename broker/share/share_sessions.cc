@@ -7,7 +7,7 @@ Result<ShareSessions::SessionPtr> ShareSessions::step(const std::string& group, 
   const auto it = sessions_.find({group, member});
   if (epoch == kOpenShareSession) {
     if (it == sessions_.end() && std::cmp_greater_equal(sessions_.size(), node_->config.group_share_max_share_sessions))
-      return Error(ErrorCode::share_session_not_found, "share session",
+      return Error(ErrorCode::share_session_limit_reached, "share session",
                    "This node has group.share.max.share.sessions sessions already.");
     auto session = std::make_shared<ShareSession>(
         ShareSession{.group = group, .member = member, .connection = connection});
@@ -15,6 +15,7 @@ Result<ShareSessions::SessionPtr> ShareSessions::step(const std::string& group, 
       // The member may have missed a response, so what it held is delivered again.
       session->shares = it->second->shares;
       close(SessionPtr(it->second));
+      for (const auto& [tp, share] : session->shares) share->verify();
     }
     return sessions_[{group, member}] = session;
   }
@@ -44,6 +45,8 @@ Result<std::shared_ptr<LedShare>> ShareSessions::share_of(ShareSession& session,
   if (!share || share->failure() != ErrorCode::none) {
     shares_[key] = share = std::make_shared<LedShare>(*node_, key, *partition);
     share->start();
+  } else if (!session.shares.contains(tp)) {
+    share->verify();
   }
   return session.shares[tp] = share;
 }

@@ -34,8 +34,8 @@ class ShareSessions {
   /// Call it every second.
   void tick();
 
-  /// Opens the session, or checks the epoch and moves on to the next. Errors: share_session_not_found, also if there is
-  /// no room for another one; invalid_share_session_epoch.
+  /// Opens the session, or checks the epoch and moves on to the next. Errors: share_session_not_found,
+  /// share_session_limit_reached, invalid_share_session_epoch.
   Result<SessionPtr> step(const std::string& group, const std::string& member, int32_t epoch,
                           const ConnectionPtr& connection);
   void close(const SessionPtr& session);

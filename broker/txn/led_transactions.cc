@@ -20,6 +20,8 @@ constexpr Duration kMarkersTimeout = kMarkerCommitTimeout + milliseconds(1000);
 constexpr Duration kExpiryInterval = std::chrono::minutes(1);
 constexpr size_t kExpiredBytesMax = 64 << 10;  // of the tombstones in one batch
 
+size_t bytes_of(const std::string& id) { return sizeof(Transaction) + 96 + id.size(); }
+
 CoordinatorRecord record_of(const std::string& id, const Transaction& txn) {
   return make_record(wire::TransactionLogKey{id}, txn.to_record());
 }
@@ -34,10 +36,8 @@ void LedTransactions::replay(const CoordinatorRecord& record) {
       ongoing_.insert(id);
     else
       ongoing_.erase(id);
-    if (txn)
-      transactions_[id] = std::move(*txn);
-    else
-      transactions_.erase(id);
+    if (txn && transactions_.insert_or_assign(id, std::move(*txn)).second) node_bytes_ += bytes_of(id);
+    if (!txn && transactions_.erase(id) > 0) node_bytes_ -= bytes_of(id);
   });
 }
 
@@ -50,6 +50,7 @@ void LedTransactions::step(const RequestPtr& request, ProducerId unused_id) {
   const Transaction* txn = known == transactions_.end() ? nullptr : &known->second;
   const TxnDecision decision = request->decide(txn, {node().runtime.wall_now(), unused_id});
   if (decision.needs_id) {
+    if (!txn && !has_room_for_id()) return request->done(ErrorCode::policy_violation, {});
     return node().producer_ids.next([this, weak = weak_from_this(), request](Result<ProducerId> id) {
       const auto alive = weak.lock();
       if (!alive || !loaded()) return request->done(ErrorCode::not_coordinator, {});
@@ -66,6 +67,18 @@ void LedTransactions::step(const RequestPtr& request, ProducerId unused_id) {
   at_commit([request, error = decision.error, txn = txn ? *txn : Transaction{}](ErrorCode failure) {
     request->done(failure == ErrorCode::none ? error : failure, txn);
   });
+}
+
+bool LedTransactions::has_room_for_id() {
+  if (std::cmp_less(node_bytes_, node().config.weir_transactional_ids_memory_bytes)) return true;
+  if (const MonoTime now = node().runtime.now(); now >= next_warning_) {
+    next_warning_ = now + kExpiryInterval;
+    WEIR_WARN(
+        "new transactional ids are refused: the known ones take {} bytes. Reuse ids, lower "
+        "transactional.id.expiration.ms, or raise weir.transactional.ids.memory.bytes",
+        node_bytes_);
+  }
+  return false;
 }
 
 void LedTransactions::wait(const RequestPtr& request) {
@@ -203,6 +216,7 @@ void LedTransactions::expire_ids(WallMillis now) {
 
 void LedTransactions::on_unloaded() {
   tasks_.clear();
+  for (const auto& [id, txn] : transactions_) node_bytes_ -= bytes_of(id);
   for (const auto& [id, request] : std::exchange(waiting_, {})) request->done(ErrorCode::not_coordinator, {});
 }
 

@@ -19,8 +19,10 @@ class LedTransactions final : public CoordinatorRuntime {
   /// Gets the transaction as it was right after the decision; an empty one for an unknown id.
   using Decided = std::function<void(ErrorCode, const Transaction&)>;
 
-  LedTransactions(Services& node, replication::Partition& partition)
-      : CoordinatorRuntime(node, partition), tasks_(node.runtime) {}
+  /// `node_bytes` counts the memory of all transactional ids on this node. New ones get policy_violation once that has
+  /// reached weir.transactional.ids.memory.bytes.
+  LedTransactions(Services& node, replication::Partition& partition, size_t& node_bytes)
+      : CoordinatorRuntime(node, partition), node_bytes_(node_bytes), tasks_(node.runtime) {}
 
   /// Decides, writes the result, and calls `done` when that is committed. A request that finds markers being written
   /// waits for them briefly, which saves its client a back-off.
@@ -51,6 +53,7 @@ class LedTransactions final : public CoordinatorRuntime {
   void on_unloaded() override;
 
   void step(const RequestPtr& request, ProducerId unused_id = kNoProducerId);
+  bool has_room_for_id();
   void wait(const RequestPtr& request);
   void resume(const std::string& id);
   void begin_markers(const std::string& id);
@@ -59,10 +62,11 @@ class LedTransactions final : public CoordinatorRuntime {
   void finish_round(const MarkersPtr& markers);
   void expire_ids(WallMillis now);
 
+  size_t& node_bytes_;
   std::map<std::string, Transaction> transactions_;
   std::set<std::string> ongoing_;
   std::multimap<std::string, RequestPtr> waiting_;  // for the markers of their transaction
-  MonoTime next_expiry_;
+  MonoTime next_expiry_, next_warning_;
   DelayedTasks tasks_;
 };
 

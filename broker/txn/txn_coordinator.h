@@ -21,7 +21,9 @@ class TxnCoordinator {
   using Added = wire::AddPartitionsToTxnResponse::AddPartitionsToTxnResult;
 
   void attach(Services& node) { node_ = &node; }
-  void on_leadership(replication::Partition& partition, bool leads) { led_.on_leadership(*node_, partition, leads); }
+  void on_leadership(replication::Partition& partition, bool leads) {
+    led_.on_leadership(*node_, partition, leads, kept_bytes_);
+  }
   void tick() { led_.tick(); }
 
   /// Precondition: the request has a transactional id.
@@ -38,6 +40,7 @@ class TxnCoordinator {
   void run(const std::string& id, LedTransactions::Decide decide, LedTransactions::Decided done);
 
   Services* node_ = nullptr;
+  size_t kept_bytes_ = 0;
   LedPartitions<LedTransactions> led_{kTransactionsTopic};
 };
 

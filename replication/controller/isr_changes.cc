@@ -173,6 +173,7 @@ std::vector<FeatureRange> supported_features() {
           {"eligible.leader.replicas.version", 0, 1},
           {"group.version", 0, 1},
           {"share.version", 0, 1},
+          {"streams.version", 0, 1},
           {"transaction.version", 0, 2}};
 }
 
@@ -188,6 +189,7 @@ MetadataRecords bootstrap_records(const ControllerOptions& options) {
   if (options.elr) add("eligible.leader.replicas.version", 1);
   add("group.version", 1);
   add("share.version", 1);
+  add("streams.version", 1);
   add("transaction.version", 2);
   return out;
 }

@@ -7,6 +7,7 @@
 #include "base/util/check.h"
 #include "replication/controller/partition_change.h"
 #include "replication/controller/topic_configs.h"
+#include "replication/metadata/internal_topics.h"
 
 namespace weir::replication {
 
@@ -229,7 +230,6 @@ Result<ControllerDecision<wire::CreateTopicsResponse>> decide(const ControllerCo
     wire::CreateTopicsResponse::CreatableTopicResult a;
     a.name = t.name;
     a.error_message.reset();
-    a.configs.reset();
     NewTopic topic;
     PartError e;
     if (named[t.name] > 1) {
@@ -319,7 +319,7 @@ PartError grow_topic(const ControllerContext& c, const wire::CreatePartitionsReq
                      int32_t room, MetadataRecords& out) {
   const TopicImage* topic = c.image.topic(t.name);
   if (!topic) return {ErrorCode::unknown_topic_or_partition, "The topic '" + t.name + "' does not exist."};
-  if (t.name == "__consumer_offsets" || t.name == "__transaction_state" || t.name == "__share_group_state")
+  if (is_internal_topic(t.name))
     return {
         ErrorCode::invalid_partitions,
         "The number of partitions of " + t.name +

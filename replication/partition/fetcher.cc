@@ -16,6 +16,7 @@ constexpr size_t kInFlightMax = 4;
 constexpr Duration kGrace = 1ms;
 constexpr Duration kPauseMin = 20ms;
 constexpr Duration kPauseMax = 500ms;
+constexpr Duration kThrottledMax = 1s;  // then the throttle is looked at again: it may have been lifted
 constexpr Duration kAnswerSlack = 1500ms;
 
 }  // namespace
@@ -41,6 +42,12 @@ void Fetcher::make_due(const Key& key, Followed& f) {
   if (!f.replica->fetch_position().ready) {
     set_state(f, State::writing);
     return;
+  }
+  const Throttle* throttle = f.replica->follower_throttle();
+  if (const Duration delay = throttle ? throttle->delay(runtime_.now()) : Duration{0}; delay > Duration{0}) {
+    rest(key, f, std::min(delay, kThrottledMax));
+    if (!timer_.armed() || f.rest_until < timer_.due()) runtime_.arm(timer_, f.rest_until);
+    return schedule();
   }
   set_state(f, State::due);
   if (!f.queued) {
@@ -127,6 +134,8 @@ bool Fetcher::name(const Key& key, Followed& f, std::map<Uuid, size_t>& topics, 
   asked.last_fetched_epoch = at.last_epoch;
   asked.log_start_offset = at.log_start;
   asked.partition_max_bytes = options_.partition_max_bytes;
+  if (const Throttle* throttle = f.replica->follower_throttle())
+    asked.partition_max_bytes = std::min(asked.partition_max_bytes, throttle->portion_bytes());
   request.topics[it->second].partitions.push_back(asked);
   f.asked_from = at.from;
   f.said_log_start = at.log_start;
@@ -237,6 +246,7 @@ void Fetcher::take(Followed& f, const Key& key, uint64_t number, const wire::Fet
   said.has_records = data.records && chain_size(*data.records) > 0;
   Buffer records = said.has_records ? flatten(*data.records) : Buffer();
   if (records.size() >= sizeof(int64_t)) said.first_offset = load_be<int64_t>(records.data());
+  if (Throttle* throttle = f.replica->follower_throttle()) throttle->spend(records.size(), runtime_.now());
   const auto pause = f.replica->leader_said(said, std::move(records));
   if (pause) return rest(key, f, *pause);
   if (!quiet) make_due(key, f);
@@ -261,10 +271,8 @@ void Fetcher::woke() {
   if (resting_ > 0) {
     for (auto& [key, f] : followed_) {
       if (f.state != State::resting) continue;
-      if (f.rest_until <= now)
-        make_due(key, f);
-      else
-        next = std::min(next, f.rest_until);
+      if (f.rest_until <= now) make_due(key, f);
+      if (f.state == State::resting) next = std::min(next, f.rest_until);
     }
   }
   if (next != MonoTime::max()) runtime_.arm(timer_, next);

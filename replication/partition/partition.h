@@ -7,6 +7,7 @@
 #include "base/io/runtime.h"
 #include "log/partition_log.h"
 #include "replication/metadata/image.h"
+#include "replication/partition/throttle.h"
 
 namespace weir::replication {
 
@@ -105,6 +106,8 @@ class Partition {
   /// and expand the ISR. `broker_epoch` is -1 if unknown. Errors: not_leader_or_follower, also for a non-replica or an
   /// earlier broker epoch; offset_out_of_range above the log end.
   virtual Status follower_fetched(BrokerId follower, BrokerEpoch broker_epoch, Offset from, Offset log_start) = 0;
+  /// The throttle that applies to what this follower fetches now; null if none does.
+  virtual Throttle* leader_throttle(BrokerId follower) const = 0;
 
   virtual void watch(PartitionWatcher& watcher) = 0;
   virtual void unwatch(PartitionWatcher& watcher) = 0;

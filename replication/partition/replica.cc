@@ -106,6 +106,21 @@ bool Replica::follower_silent(BrokerId follower, bool silent) {
   return leaves;
 }
 
+void Replica::configure(const TopicSettings& settings) {
+  leader_throttled_ = settings.leader_throttled.contains(tp_.partition);
+  follower_throttled_ = settings.follower_throttled.contains(tp_.partition);
+  set_min_insync_replicas(settings.min_insync_replicas);
+}
+
+// Members of the ISR are never throttled: producers wait for them.
+Throttle* Replica::leader_throttle(BrokerId follower) const {
+  return leader_throttled_ && isr_ && !isr_->in_isr(follower) ? &env_.leader_throttle : nullptr;
+}
+
+Throttle* Replica::follower_throttle() const {
+  return follower_throttled_ && std::ranges::count(isr_seen_, env_.self) == 0 ? &env_.follower_throttle : nullptr;
+}
+
 void Replica::set_min_insync_replicas(int32_t n) {
   if (n == min_insync_replicas_) return;
   min_insync_replicas_ = n;

@@ -29,6 +29,7 @@ struct ReplicaEnv {
   /// Called when a read found damaged records of this replica on this disk.
   std::function<void(Replica&)> on_damaged;
   bool has_controller = true;  // this node knows the current controller, as far as it can tell
+  Throttle leader_throttle{}, follower_throttle{};
 };
 
 /// This node's replica of one partition: its log, driven by IsrState and ProduceWaits on the leader and by
@@ -47,6 +48,8 @@ class Replica final : public Partition, public std::enable_shared_from_this<Repl
   /// Returns true if the follower is therefore proposed to leave the ISR.
   bool follower_silent(BrokerId follower, bool silent);
   void set_min_insync_replicas(int32_t n);
+  /// Takes the settings that are not the log's.
+  void configure(const TopicSettings& settings);
   /// See ReplicaManager::set_disk_stuck.
   void disk_stuck_changed();
   /// The regular ISR check.
@@ -68,6 +71,8 @@ class Replica final : public Partition, public std::enable_shared_from_this<Repl
   std::optional<Duration> leader_said(const LeaderSaid& said, Buffer records);
   /// The leader's response had no records, only a high watermark.
   void leader_committed(Offset high_watermark);
+  /// The throttle that applies to its fetches now; null if none does.
+  Throttle* follower_throttle() const;
   bool follows() const { return role_ == Role::follower; }
   bool damaged() const { return damaged_; }
   /// Empties the damaged log, so that it is copied from the leader. Precondition: this is a follower outside the ISR,
@@ -96,6 +101,7 @@ class Replica final : public Partition, public std::enable_shared_from_this<Repl
   ErrorCode read_error(ErrorCode code) const override;
   void delete_records(Offset to, Duration timeout, std::function<void(Result<Offset>)> done) override;
   Status follower_fetched(BrokerId follower, BrokerEpoch broker_epoch, Offset from, Offset log_start) override;
+  Throttle* leader_throttle(BrokerId follower) const override;
   void watch(PartitionWatcher& watcher) override;
   void unwatch(PartitionWatcher& watcher) override;
 
@@ -141,6 +147,7 @@ class Replica final : public Partition, public std::enable_shared_from_this<Repl
   std::vector<BrokerId> isr_seen_;
   Offset high_watermark_;
   int32_t min_insync_replicas_ = 1;
+  bool leader_throttled_ = false, follower_throttled_ = false;
   bool storage_failed_ = false;
   bool damaged_ = false;
   int32_t damages_ = 0;

@@ -64,6 +64,7 @@ class ShardReplicas final : public ReplicaManager {
     for (auto& [tp, r] : replicas_) all.push_back(r.get());
     return all;
   }
+  BrokerId node_id() const override { return options_.node_id; }
   const ImagePtr& image() const override { return image_; }
   void set_disk_stuck(bool stuck) override {
     if (std::exchange(env_.disk_stuck, stuck) == stuck) return;
@@ -152,6 +153,11 @@ bool ShardReplicas::takes_part() const {
 void ShardReplicas::on_metadata(const ImagePtr& image, const MetadataDelta& delta) {
   image_ = image;
   env_.has_controller = image->controller != kNoBroker;
+  if (options_.throttle_rates && (!took_part_ || !delta.changed_configs.empty())) {
+    const ThrottleRates rates = options_.throttle_rates(*image_);
+    env_.leader_throttle.set_rate(rates.leader);
+    env_.follower_throttle.set_rate(rates.follower);
+  }
   if (!took_part_ || !takes_part()) return apply_all();
   for (const auto& [name, id] : delta.deleted_topics) {
     std::vector<TopicPartition> gone;
@@ -270,7 +276,7 @@ Replica* ShardReplicas::ensure(const TopicPartition& tp, const Uuid& id, const T
     log->set_config(settings.log);
   }
   auto replica = std::make_shared<Replica>(env_, *log);
-  replica->set_min_insync_replicas(settings.min_insync_replicas);
+  replica->configure(settings);
   Replica* raw = replica.get();
   replicas_.emplace(tp, std::move(replica));
   by_id_[id][tp.partition] = raw;
@@ -308,7 +314,7 @@ void ShardReplicas::apply_settings(const std::string& topic) {
   if (replicas == by_id_.end()) return;
   for (auto& [partition, r] : replicas->second) {
     r->log().set_config(settings.log);
-    r->set_min_insync_replicas(settings.min_insync_replicas);
+    r->configure(settings);
   }
 }
 

@@ -8,6 +8,7 @@
 #include "log/log_set.h"
 #include "replication/metadata/image.h"
 #include "replication/partition/partition.h"
+#include "replication/partition/throttle.h"
 #include "replication/transport.h"
 
 namespace weir::replication {
@@ -41,6 +42,12 @@ struct TopicSettings {
   log::LogConfig log;
   int32_t min_insync_replicas = 1;
   bool unclean_leader_election = false;
+  ThrottledReplicas leader_throttled, follower_throttled;
+};
+
+/// leader.replication.throttled.rate and follower.replication.throttled.rate, in bytes per second.
+struct ThrottleRates {
+  int64_t leader = Throttle::kUnlimited, follower = Throttle::kUnlimited;
 };
 
 struct ReplicaManagerOptions {
@@ -51,6 +58,7 @@ struct ReplicaManagerOptions {
   int32_t replica_fetch_response_max_bytes = 10 << 20;  // replica.fetch.response.max.bytes, of all partitions in one
                                                         // fetch
   std::function<TopicSettings(const MetadataImage&, const std::string& topic)> settings;
+  std::function<ThrottleRates(const MetadataImage&)> throttle_rates;
 };
 
 /// All partitions of this shard. Creates and deletes their logs and makes them leader or follower as the metadata says;
@@ -65,6 +73,7 @@ class ReplicaManager : public MetadataListener {
   virtual Partition* find(const TopicPartition& tp) = 0;
   virtual Partition* find(const Uuid& topic_id, PartitionId partition) = 0;
   virtual std::vector<Partition*> all() = 0;
+  virtual BrokerId node_id() const = 0;
   /// The latest image received; never null.
   virtual const ImagePtr& image() const = 0;
   /// This node's disk has stopped responding, or responds again. Meanwhile its metadata stands still, so it cannot

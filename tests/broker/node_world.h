@@ -11,6 +11,7 @@
 #include "base/wire/frame.h"
 #include "base/wire/messages/create_topics.h"
 #include "base/wire/messages/delete_topics.h"
+#include "base/wire/messages/incremental_alter_configs.h"
 #include "base/wire/messages/produce.h"
 #include "base/wire/record_batch.h"
 #include "broker/net/peer_client.h"
@@ -24,7 +25,7 @@ using Settings = std::map<std::string, std::string>;
 inline int16_t number(ErrorCode code) { return static_cast<int16_t>(code); }
 
 /// A node as it is shipped (or more of them, for what takes followers), on simulated time, and a client that sends the
-/// first one whatever the wire protocol can say.
+/// node `target` whatever the wire protocol can say.
 class NodeWorld {
  public:
   explicit NodeWorld(Settings config = {}, int nodes = 1)
@@ -33,7 +34,7 @@ class NodeWorld {
         machine_(world.add_node("client")) {
     diag::set_level(diag::Level::off);
     peers_ = std::make_unique<PeerClient>(machine_.start_shard());
-    peers_->set_endpoint(1, {sim::SimCluster::host(0), sim::SimCluster::kPort});
+    for (int i = 0; i < nodes; ++i) peers_->set_endpoint(i + 1, {sim::SimCluster::host(i), sim::SimCluster::kPort});
     start();
   }
   ~NodeWorld() {
@@ -47,7 +48,7 @@ class NodeWorld {
   Result<Response> ask(const Request& request, int16_t version) {
     std::optional<Result<Response>> answer;
     peers_->send(
-        1, replication::Lane::controller, Request::kApiKey, version,
+        target, replication::Lane::controller, Request::kApiKey, version,
         [&](int32_t correlation) { return wire::encode_request(request, version, correlation, "client"); }, 30s,
         [&](Result<Buffer> body) {
           answer = body ? wire::decode<Response>(*body, version) : Result<Response>(body.error());
@@ -92,14 +93,27 @@ class NodeWorld {
     wire::RecordBatchBuilder batch;
     const std::vector<uint8_t> text{'x'};
     for (int i = 0; i < count; ++i) batch.append(node_wall_now(), ConstBytes(text), ConstBytes(text));
+    return produce(topic, batch.build(), acks).error_code;
+  }
+  wire::ProduceResponse::PartitionProduceResponse produce(const std::string& topic, Buffer batch, int16_t acks = -1) {
     wire::ProduceRequest request;
     request.acks = acks;
     request.timeout_ms = 5000;
     auto& data = request.topic_data.emplace_back();
     data.name = topic;
-    data.partition_data.push_back({0, BufferChain{batch.build()}});
-    return call<wire::ProduceResponse>(request, 9).responses.at(0).partition_responses.at(0).error_code;
+    data.partition_data.push_back({0, BufferChain{std::move(batch)}});
+    return call<wire::ProduceResponse>(request, 9).responses.at(0).partition_responses.at(0);
   }
+  /// Sets configs of a topic, a node or a group; gives the error code.
+  int16_t configure(replication::ConfigType type, const std::string& name, const Settings& configs) {
+    wire::IncrementalAlterConfigsRequest request;
+    request.resources.push_back({static_cast<int8_t>(type), name, {}});
+    for (const auto& [key, value] : configs) request.resources[0].configs.push_back({key, 0, value});
+    const int16_t code = call<wire::IncrementalAlterConfigsResponse>(request, 1).responses.at(0).error_code;
+    world.run_for(100ms);  // every node has the change
+    return code;
+  }
+  Uuid id_of(const std::string& topic) { return node().services().image().topic(topic)->id; }
 
   Node& node() { return *cluster.node(0); }
   WallMillis node_wall_now() { return cluster.machine(0).wall(); }
@@ -112,6 +126,7 @@ class NodeWorld {
 
   sim::SimWorld world;
   sim::SimCluster cluster;
+  BrokerId target = 1;
 
  private:
   void start() {
@@ -126,7 +141,10 @@ class NodeWorld {
   }
   static sim::ClusterOptions options(Settings config, int nodes) {
     config.emplace("offsets.topic.num.partitions", "1");
-    return {.nodes = nodes, .config = std::move(config)};
+    sim::ClusterOptions all{.nodes = nodes, .config = std::move(config)};
+    for (int i = 0; i < nodes && all.config.contains("replica.selector.class"); ++i)
+      all.machine_config[i]["broker.rack"] = "rack" + std::to_string(i + 1);
+    return all;
   }
 
   sim::SimNode& machine_;

@@ -72,6 +72,8 @@ config::BrokerConfig SimCluster::config_of(int i) const {
                         {"weir.free.bytes.floor", "0"},
                         {"weir.journal.bytes", "8388608"}};
   for (const auto& [key, value] : options_.config) values[key] = value;
+  if (const auto own = options_.machine_config.find(i); own != options_.machine_config.end())
+    for (const auto& [key, value] : own->second) values[key] = value;
   std::vector<std::string> warnings;
   auto config = config::make_broker_config(values, warnings);
   CHECK(config.ok(), "the simulator's configuration", config.ok() ? "" : config.error().message());

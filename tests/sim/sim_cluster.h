@@ -17,7 +17,8 @@ namespace weir::sim {
 
 struct ClusterOptions {
   int nodes = 3;
-  std::map<std::string, std::string> config;  // overrides what `weir cluster up` writes
+  std::map<std::string, std::string> config;                           // overrides what `weir cluster up` writes
+  std::map<int, std::map<std::string, std::string>> machine_config{};  // likewise, for one machine
   /// Topic defaults that the configuration would reject as too small: limits that a short run reaches.
   std::map<std::string, std::string> small_limits;
   uint64_t tail_cache_bytes = 0;     // 0: the configured size

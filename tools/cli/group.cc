@@ -13,6 +13,7 @@
 #include "base/wire/messages/offset_commit.h"
 #include "base/wire/messages/offset_fetch.h"
 #include "base/wire/messages/share_group_describe.h"
+#include "base/wire/messages/streams_group_describe.h"
 #include "tools/cli/admin.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/session.h"
@@ -34,24 +35,47 @@ struct Args {
   bool to_earliest = false, to_latest = false, dry_run = false, yes = false, shift_given = false;
 };
 
-/// A consumer group (KIP-848) or a share group, in the form of a classic one.
+template <class Found, class Member>
+wire::ConsumerProtocolAssignment assignment_of(const Found& /*group*/, const Member& member) {
+  wire::ConsumerProtocolAssignment assignment;
+  for (const auto& t : member.assignment.topic_partitions)
+    assignment.assigned_partitions.push_back({t.topic_name, t.partitions});
+  return assignment;
+}
+
+/// The input partitions of the member's active tasks.
+wire::ConsumerProtocolAssignment assignment_of(const wire::StreamsGroupDescribeResponse::DescribedGroup& group,
+                                               const wire::StreamsGroupDescribeResponse::Member& member) {
+  wire::ConsumerProtocolAssignment assignment;
+  if (!group.topology || !group.topology->subtopologies) return assignment;
+  for (const auto& subtopology : *group.topology->subtopologies) {
+    for (const wire::StreamsTaskIds& tasks : member.assignment.active_tasks) {
+      if (tasks.subtopology_id != subtopology.subtopology_id) continue;
+      for (const std::string& topic : subtopology.source_topics)
+        assignment.assigned_partitions.push_back({topic, tasks.partitions});
+      for (const wire::StreamsTopicInfo& topic : subtopology.repartition_source_topics)
+        assignment.assigned_partitions.push_back({topic.name, tasks.partitions});
+    }
+  }
+  return assignment;
+}
+
+/// A consumer, share or streams group, in the form of a classic one.
 template <class Request, class Response>
 Result<Group> describe_as(client::Client& client, const std::string& name, const char* protocol_type) {
   TRY_ASSIGN(auto response, (client.call_coordinator<Request, Response>(name, Request{{name}})));
   if (response.groups.size() != 1) return failed("the answer names no group", ErrorCode::malformed);
   const auto& found = response.groups[0];
   TRY(client::answered(found.error_code, "group " + name, found.error_message));
-  Group group{.group_state = found.group_state, .protocol_type = protocol_type, .protocol_data = found.assignor_name};
+  Group group{.group_state = found.group_state, .protocol_type = protocol_type};
+  if constexpr (requires { found.assignor_name; }) group.protocol_data = found.assignor_name;
   for (const auto& m : found.members) {
     auto& member = group.members.emplace_back();
     member.member_id = m.member_id;
     member.client_id = m.client_id;
     member.client_host = m.client_host;
     if constexpr (requires { m.instance_id; }) member.group_instance_id = m.instance_id;
-    wire::ConsumerProtocolAssignment assignment;
-    for (const auto& t : m.assignment.topic_partitions)
-      assignment.assigned_partitions.push_back({t.topic_name, t.partitions});
-    const Buffer bytes = wire::encode_versioned(assignment, 0);
+    const Buffer bytes = wire::encode_versioned(assignment_of(found, m), 0);
     member.member_assignment.assign(bytes.data(), bytes.data() + bytes.size());
   }
   return group;
@@ -69,6 +93,9 @@ Result<Group> describe_group(client::Client& client, const std::string& name) {
                                                                                                         "consumer");
       if (other.code() == ErrorCode::group_id_not_found)
         other = describe_as<wire::ShareGroupDescribeRequest, wire::ShareGroupDescribeResponse>(client, name, "share");
+      if (other.code() == ErrorCode::group_id_not_found)
+        other = describe_as<wire::StreamsGroupDescribeRequest, wire::StreamsGroupDescribeResponse>(client, name,
+                                                                                                   "streams");
       if (other || error_is_retriable(other.code())) return other;
     }
     TRY(client::answered(response.groups[0].error_code, "group " + name, response.groups[0].error_message));

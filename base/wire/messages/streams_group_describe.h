@@ -3,13 +3,11 @@
 #include <string>
 #include <vector>
 
-#include "base/util/buffer.h"
-#include "base/util/uuid.h"
-#include "base/wire/field.h"
+#include "base/wire/streams_structs.h"
 
 namespace weir::wire {
 
-/// State, topology and members of streams groups (KIP-1071).
+/// State, topology, members and tasks of streams groups (KIP-1071).
 struct StreamsGroupDescribeRequest {
   static constexpr int16_t kApiKey = 89;
   static constexpr int16_t kMinVersion = 0;
@@ -32,86 +30,12 @@ struct StreamsGroupDescribeResponse {
   static constexpr int16_t kMaxVersion = 0;
   static constexpr int16_t kFlexibleSince = 0;
 
-  struct Endpoint {
-    std::string host;
-    uint16_t port = 0;
-    bool operator==(const Endpoint&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("Host", host);
-      v.field("Port", port);
-    }
-  };
-
-  struct TaskOffset {
-    std::string subtopology_id;
-    int32_t partition = 0;
-    int64_t offset = 0;
-    bool operator==(const TaskOffset&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("SubtopologyId", subtopology_id);
-      v.field("Partition", partition);
-      v.field("Offset", offset);
-    }
-  };
-
-  struct TaskIds {
-    std::string subtopology_id;
-    std::vector<int32_t> partitions;
-    bool operator==(const TaskIds&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("SubtopologyId", subtopology_id);
-      v.field("Partitions", partitions);
-    }
-  };
-
-  struct Assignment {
-    std::vector<TaskIds> active_tasks;
-    std::vector<TaskIds> standby_tasks;
-    std::vector<TaskIds> warmup_tasks;
-    bool operator==(const Assignment&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("ActiveTasks", active_tasks);
-      v.field("StandbyTasks", standby_tasks);
-      v.field("WarmupTasks", warmup_tasks);
-    }
-  };
-
-  struct KeyValue {
-    std::string key;
-    std::string value;
-    bool operator==(const KeyValue&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("Key", key);
-      v.field("Value", value);
-    }
-  };
-
-  struct TopicInfo {
-    std::string name;
-    int32_t partitions = 0;
-    int16_t replication_factor = 0;
-    std::vector<KeyValue> topic_configs;
-    bool operator==(const TopicInfo&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("Name", name);
-      v.field("Partitions", partitions);
-      v.field("ReplicationFactor", replication_factor);
-      v.field("TopicConfigs", topic_configs);
-    }
-  };
-
   struct Subtopology {
     std::string subtopology_id;
     std::vector<std::string> source_topics;
     std::vector<std::string> repartition_sink_topics;
-    std::vector<TopicInfo> state_changelog_topics;
-    std::vector<TopicInfo> repartition_source_topics;
+    std::vector<StreamsTopicInfo> state_changelog_topics;
+    std::vector<StreamsTopicInfo> repartition_source_topics;
     bool operator==(const Subtopology&) const = default;
     template <class V>
     void fields(V& v) {
@@ -134,6 +58,19 @@ struct StreamsGroupDescribeResponse {
     }
   };
 
+  struct Assignment {
+    std::vector<StreamsTaskIds> active_tasks;
+    std::vector<StreamsTaskIds> standby_tasks;
+    std::vector<StreamsTaskIds> warmup_tasks;
+    bool operator==(const Assignment&) const = default;
+    template <class V>
+    void fields(V& v) {
+      v.field("ActiveTasks", active_tasks);
+      v.field("StandbyTasks", standby_tasks);
+      v.field("WarmupTasks", warmup_tasks);
+    }
+  };
+
   struct Member {
     std::string member_id;
     int32_t member_epoch = 0;
@@ -143,10 +80,10 @@ struct StreamsGroupDescribeResponse {
     std::string client_host;
     int32_t topology_epoch = 0;
     std::string process_id;
-    std::optional<Endpoint> user_endpoint;
-    std::vector<KeyValue> client_tags;
-    std::vector<TaskOffset> task_offsets;
-    std::vector<TaskOffset> task_end_offsets;
+    std::optional<StreamsEndpoint> user_endpoint;
+    std::vector<StreamsKeyValue> client_tags;
+    std::vector<StreamsTaskOffset> task_offsets;
+    std::vector<StreamsTaskOffset> task_end_offsets;
     Assignment assignment;
     Assignment target_assignment;
     bool is_classic = false;

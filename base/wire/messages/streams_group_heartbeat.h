@@ -3,117 +3,20 @@
 #include <string>
 #include <vector>
 
-#include "base/util/buffer.h"
-#include "base/util/uuid.h"
-#include "base/wire/field.h"
+#include "base/wire/streams_structs.h"
 
 namespace weir::wire {
 
-/// The only request that members of streams groups send; the first one contains the topology (KIP-1071).
+/// A thread of Kafka Streams joins its group, stays in it, or leaves it, and gets its tasks (KIP-1071).
 struct StreamsGroupHeartbeatRequest {
   static constexpr int16_t kApiKey = 88;
   static constexpr int16_t kMinVersion = 0;
   static constexpr int16_t kMaxVersion = 0;
   static constexpr int16_t kFlexibleSince = 0;
 
-  struct KeyValue {
-    std::string key;
-    std::string value;
-    bool operator==(const KeyValue&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("Key", key);
-      v.field("Value", value);
-    }
-  };
-
-  struct TopicInfo {
-    std::string name;
-    int32_t partitions = 0;
-    int16_t replication_factor = 0;
-    std::vector<KeyValue> topic_configs;
-    bool operator==(const TopicInfo&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("Name", name);
-      v.field("Partitions", partitions);
-      v.field("ReplicationFactor", replication_factor);
-      v.field("TopicConfigs", topic_configs);
-    }
-  };
-
-  struct Endpoint {
-    std::string host;
-    uint16_t port = 0;
-    bool operator==(const Endpoint&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("Host", host);
-      v.field("Port", port);
-    }
-  };
-
-  struct TaskOffset {
-    std::string subtopology_id;
-    int32_t partition = 0;
-    int64_t offset = 0;
-    bool operator==(const TaskOffset&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("SubtopologyId", subtopology_id);
-      v.field("Partition", partition);
-      v.field("Offset", offset);
-    }
-  };
-
-  struct TaskIds {
-    std::string subtopology_id;
-    std::vector<int32_t> partitions;
-    bool operator==(const TaskIds&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("SubtopologyId", subtopology_id);
-      v.field("Partitions", partitions);
-    }
-  };
-
-  struct CopartitionGroup {
-    std::vector<int16_t> source_topics;
-    std::vector<int16_t> source_topic_regex;
-    std::vector<int16_t> repartition_source_topics;
-    bool operator==(const CopartitionGroup&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("SourceTopics", source_topics);
-      v.field("SourceTopicRegex", source_topic_regex);
-      v.field("RepartitionSourceTopics", repartition_source_topics);
-    }
-  };
-
-  struct Subtopology {
-    std::string subtopology_id;
-    std::vector<std::string> source_topics;
-    std::vector<std::string> source_topic_regex;
-    std::vector<TopicInfo> state_changelog_topics;
-    std::vector<std::string> repartition_sink_topics;
-    std::vector<TopicInfo> repartition_source_topics;
-    std::vector<CopartitionGroup> copartition_groups;
-    bool operator==(const Subtopology&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("SubtopologyId", subtopology_id);
-      v.field("SourceTopics", source_topics);
-      v.field("SourceTopicRegex", source_topic_regex);
-      v.field("StateChangelogTopics", state_changelog_topics);
-      v.field("RepartitionSinkTopics", repartition_sink_topics);
-      v.field("RepartitionSourceTopics", repartition_source_topics);
-      v.field("CopartitionGroups", copartition_groups);
-    }
-  };
-
   struct Topology {
     int32_t epoch = 0;
-    std::vector<Subtopology> subtopologies;
+    std::vector<StreamsSubtopology> subtopologies;
     bool operator==(const Topology&) const = default;
     template <class V>
     void fields(V& v) {
@@ -130,14 +33,14 @@ struct StreamsGroupHeartbeatRequest {
   std::optional<std::string> rack_id;
   int32_t rebalance_timeout_ms = -1;
   std::optional<Topology> topology;
-  std::optional<std::vector<TaskIds>> active_tasks;
-  std::optional<std::vector<TaskIds>> standby_tasks;
-  std::optional<std::vector<TaskIds>> warmup_tasks;
+  std::optional<std::vector<StreamsTaskIds>> active_tasks;
+  std::optional<std::vector<StreamsTaskIds>> standby_tasks;
+  std::optional<std::vector<StreamsTaskIds>> warmup_tasks;
   std::optional<std::string> process_id;
-  std::optional<Endpoint> user_endpoint;
-  std::optional<std::vector<KeyValue>> client_tags;
-  std::optional<std::vector<TaskOffset>> task_offsets;
-  std::optional<std::vector<TaskOffset>> task_end_offsets;
+  std::optional<StreamsEndpoint> user_endpoint;
+  std::optional<std::vector<StreamsKeyValue>> client_tags;
+  std::optional<std::vector<StreamsTaskOffset>> task_offsets;
+  std::optional<std::vector<StreamsTaskOffset>> task_end_offsets;
   bool shutdown_application = false;
   bool operator==(const StreamsGroupHeartbeatRequest&) const = default;
   template <class V>
@@ -162,7 +65,6 @@ struct StreamsGroupHeartbeatRequest {
   }
 };
 
-/// Tasks of the member and where they may be queried (KIP-1071).
 struct StreamsGroupHeartbeatResponse {
   static constexpr int16_t kApiKey = 88;
   static constexpr int16_t kMinVersion = 0;
@@ -191,30 +93,8 @@ struct StreamsGroupHeartbeatResponse {
     }
   };
 
-  struct TaskIds {
-    std::string subtopology_id;
-    std::vector<int32_t> partitions;
-    bool operator==(const TaskIds&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("SubtopologyId", subtopology_id);
-      v.field("Partitions", partitions);
-    }
-  };
-
-  struct Endpoint {
-    std::string host;
-    uint16_t port = 0;
-    bool operator==(const Endpoint&) const = default;
-    template <class V>
-    void fields(V& v) {
-      v.field("Host", host);
-      v.field("Port", port);
-    }
-  };
-
   struct EndpointToPartitions {
-    Endpoint user_endpoint;
+    StreamsEndpoint user_endpoint;
     std::vector<TopicPartition> active_partitions;
     std::vector<TopicPartition> standby_partitions;
     bool operator==(const EndpointToPartitions&) const = default;
@@ -234,10 +114,10 @@ struct StreamsGroupHeartbeatResponse {
   int32_t heartbeat_interval_ms = 0;
   int32_t acceptable_recovery_lag = 0;
   int32_t task_offset_interval_ms = 0;
-  std::optional<std::vector<Status>> status{std::in_place};
-  std::optional<std::vector<TaskIds>> active_tasks;
-  std::optional<std::vector<TaskIds>> standby_tasks;
-  std::optional<std::vector<TaskIds>> warmup_tasks;
+  std::optional<std::vector<Status>> status = std::vector<Status>{};
+  std::optional<std::vector<StreamsTaskIds>> active_tasks;
+  std::optional<std::vector<StreamsTaskIds>> standby_tasks;
+  std::optional<std::vector<StreamsTaskIds>> warmup_tasks;
   int32_t endpoint_information_epoch = 0;
   std::optional<std::vector<EndpointToPartitions>> partitions_by_user_endpoint;
   bool operator==(const StreamsGroupHeartbeatResponse&) const = default;

@@ -71,8 +71,8 @@ struct PartitionClient::Append {
   std::function<void(Result<Offset>)> done;
 };
 
-/// Fetches from one other node for all reads of the partitions that it leads. There is one request in flight, so the
-/// long poll of one read never holds up another for longer than `poll_wait`.
+/// Fetches from one other node for all reads with one isolation level of the partitions that it leads. There is one
+/// request in flight, so the long poll of one read never holds up another for longer than `poll_wait`.
 class PartitionClient::Poller : public std::enable_shared_from_this<Poller> {
  public:
   Poller(broker::Services& node, BrokerId leader, Duration poll_wait, std::shared_ptr<bool> alive)
@@ -96,11 +96,10 @@ class PartitionClient::Poller : public std::enable_shared_from_this<Poller> {
     request.session_epoch = -1;
     request.isolation_level = reads_.front()->target.read_committed;
     std::vector<std::shared_ptr<Read>> asked;
-    // A request may name a partition only once, so a second read of the same one waits for the next request, as does
-    // one with another isolation level.
+    // A request may name a partition only once, so a second read of the same one waits for the next request.
     std::set<TopicPartition> taken;
     for (auto it = reads_.begin(); it != reads_.end();) {
-      if (taken.contains((*it)->tp) || (*it)->target.read_committed != (request.isolation_level == 1)) {
+      if (taken.contains((*it)->tp)) {
         ++it;
         continue;
       }
@@ -276,7 +275,7 @@ void PartitionClient::start_read(const std::shared_ptr<Read>& r) {
   if (here && (partition->leads() || options_.from_any_replica)) return read_local(r, *partition);
   BrokerId leader = (*topic)->partitions[static_cast<size_t>(r->tp.partition)].leader;
   if (leader == kNoBroker || leader == node_.node_id()) return retry_read(r);
-  auto& poller = pollers_[leader];
+  auto& poller = pollers_[{leader, r->target.read_committed}];
   if (!poller) poller = std::make_shared<Poller>(node_, leader, options_.poll_wait, alive_);
   poller->add(r);
 }

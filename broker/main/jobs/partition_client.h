@@ -73,9 +73,9 @@ class PartitionClient {
   broker::Services& node_;
   const PartitionClientOptions options_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
-  std::map<BrokerId, std::shared_ptr<Poller>> pollers_;
-  std::list<std::unique_ptr<io::Timer>> timers_;  // for retries
-  std::set<std::shared_ptr<Read>> waiting_;       // until a local partition moves
+  std::map<std::pair<BrokerId, bool>, std::shared_ptr<Poller>> pollers_;  // by leader and read_committed
+  std::list<std::unique_ptr<io::Timer>> timers_;                          // for retries
+  std::set<std::shared_ptr<Read>> waiting_;                               // until a local partition moves
   SharedReads shared_;
 };
 

@@ -66,15 +66,7 @@ TEST(BrokerConfig, PromisesOfProtectionAreRefused) {
   EXPECT_TRUE(make_broker_config({{"security.inter.broker.protocol", "PLAINTEXT"}}, warnings).ok());
 }
 
-TEST(BrokerConfig, WhatIsNotThereYetIsRefusedAndNotIgnored) {
-  for (const KeyInfo* key : {find_broker_key("compression.type"), find_topic_key("compression.type")}) {
-    EXPECT_TRUE(validate(*key, "producer").ok());
-    Status s = validate(*key, "zstd");
-    ASSERT_FALSE(s.ok());
-    EXPECT_EQ(s.code(), ErrorCode::invalid_config);
-    EXPECT_NE(s.error().message().find("does not compress"), std::string::npos) << s.error().message();
-  }
-  // Read from the file at the start only.
+TEST(BrokerConfig, WhatIsReadOnlyAtTheStartCannotBeChanged) {
   for (const char* name : {"max.connections", "producer.id.expiration.ms"})
     EXPECT_EQ(find_broker_key(name)->mode, UpdateMode::read_only) << name;
 }
@@ -92,8 +84,6 @@ TEST(TopicConfig, AKeyWithoutEffectTakesItsDefaultOnly) {
   EXPECT_EQ(refusal("min.cleanable.dirty.ratio", "0.01"), "");
   EXPECT_NE(refusal("min.cleanable.dirty.ratio", "1.5"), "");
   EXPECT_NE(refusal("min.cleanable.dirty.ratio", "nan"), "");
-  EXPECT_EQ(refusal("leader.replication.throttled.replicas", ""), "");
-  EXPECT_NE(refusal("leader.replication.throttled.replicas", "0:1"), "");
   EXPECT_NE(refusal("preallocate", "true"), "");
   EXPECT_NE(refusal("preallocate", "maybe").find("true or false"), std::string::npos);
   // What Kafka Streams and Connect set on their topics.

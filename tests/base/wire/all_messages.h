@@ -143,6 +143,7 @@
 #include "base/wire/records/share_snapshot_value.h"
 #include "base/wire/records/snapshot_footer_record.h"
 #include "base/wire/records/snapshot_header_record.h"
+#include "base/wire/records/streams_group_records.h"
 #include "base/wire/records/topic_record.h"
 #include "base/wire/records/transaction_log_key.h"
 #include "base/wire/records/transaction_log_value.h"
@@ -210,5 +211,17 @@
   X(ShareGroupStatePartitionMetadataValue)      \
   X(ShareSnapshotKey)                           \
   X(ShareSnapshotValue)                         \
+  X(StreamsGroupCurrentMemberAssignmentKey)     \
+  X(StreamsGroupCurrentMemberAssignmentValue)   \
+  X(StreamsGroupMemberMetadataKey)              \
+  X(StreamsGroupMemberMetadataValue)            \
+  X(StreamsGroupMetadataKey)                    \
+  X(StreamsGroupMetadataValue)                  \
+  X(StreamsGroupTargetAssignmentMemberKey)      \
+  X(StreamsGroupTargetAssignmentMemberValue)    \
+  X(StreamsGroupTargetAssignmentMetadataKey)    \
+  X(StreamsGroupTargetAssignmentMetadataValue)  \
+  X(StreamsGroupTopologyKey)                    \
+  X(StreamsGroupTopologyValue)                  \
   X(TransactionLogKey)                          \
   X(TransactionLogValue)

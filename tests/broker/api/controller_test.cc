@@ -30,8 +30,8 @@ TEST(AlterConfigs, ASettingWithoutEffectIsRefusedByName) {
   NodeWorld w;
   w.create("t");
   for (auto [key, value] : {std::pair("flush.ms", "1000"),
-                            {"compression.type", "gzip"},
-                            {"compression.gzip.level", "9"},
+                            {"compression.type", "brotli"},
+                            {"compression.lz4.level", "5"},
                             {"preallocate", "true"},
                             {"remote.storage.enable", "true"},
                             {"retention.ms", "abc"},

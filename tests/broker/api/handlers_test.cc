@@ -152,6 +152,7 @@ TEST(OffsetForLeaderEpoch, EndsWhereTheNextEpochBegins) {
   const LeaderEpoch now = w.node().services().replicas.find({"t", 0})->leader_epoch();
   EXPECT_GT(now, 0);
   EXPECT_EQ(end_of(now).end_offset, 8);
+  EXPECT_EQ(end_of(now + 1).end_offset, kNoOffset);
   EXPECT_EQ(end_of(now, now).end_offset, 8);
   EXPECT_EQ(end_of(now, now + 1).error_code, number(ErrorCode::unknown_leader_epoch));
   EXPECT_EQ(end_of(now, 0).error_code, number(ErrorCode::fenced_leader_epoch));

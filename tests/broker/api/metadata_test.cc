@@ -162,7 +162,7 @@ TEST(DescribeCluster, TheEndpointTypeIsChecked) {
   ASSERT_EQ(answer.brokers.size(), 1u);
   EXPECT_EQ(answer.brokers[0].port, 9092);
   request.endpoint_type = 2;
-  EXPECT_EQ(w.call<wire::DescribeClusterResponse>(request, 1).error_code, 0);
+  EXPECT_EQ(w.call<wire::DescribeClusterResponse>(request, 1).error_code, number(ErrorCode::mismatched_endpoint_type));
   request.endpoint_type = 3;
   EXPECT_EQ(w.call<wire::DescribeClusterResponse>(request, 1).error_code, number(ErrorCode::unsupported_endpoint_type));
 }

@@ -1,5 +1,6 @@
 #include <set>
 
+#include "base/wire/messages/find_coordinator.h"
 #include "base/wire/messages/init_producer_id.h"
 #include "tests/broker/node_world.h"
 
@@ -43,6 +44,19 @@ TEST(InitProducerId, WhatIsRefused) {
   EXPECT_EQ(refused.error_code, number(ErrorCode::not_coordinator));
   EXPECT_EQ(refused.producer_id, -1);
   EXPECT_EQ(refused.producer_epoch, -1);
+}
+
+TEST(InitProducerId, NewTransactionalIdsAreRefusedWhileTheirMemoryIsFull) {
+  NodeWorld w({{"weir.transactional.ids.memory.bytes", "2000"}, {"transactional.id.expiration.ms", "60000"}});
+  w.call<wire::FindCoordinatorResponse>(wire::FindCoordinatorRequest{"any", 1}, 2);
+  w.world.run_for(1s);
+  auto take = [&](char name) { return init(w, -1, -1, std::string(1000, name)).error_code; };
+  EXPECT_EQ(take('a'), 0);
+  EXPECT_EQ(take('b'), 0);
+  EXPECT_EQ(take('c'), number(ErrorCode::policy_violation));
+  EXPECT_EQ(take('a'), 0);
+  w.world.run_for(125s);
+  EXPECT_EQ(take('c'), 0);
 }
 
 }  // namespace

@@ -1,0 +1,137 @@
+// Consumer groups (KIP-848), and their migration from and to classic groups.
+#include "broker/group/member_requests.h"
+
+#include "tests/broker/group_client.h"
+
+namespace weir::broker {
+namespace {
+
+using Request = wire::ConsumerGroupHeartbeatRequest;
+using Response = wire::ConsumerGroupHeartbeatResponse;
+
+struct Consumer {
+  std::string id;
+  std::optional<std::string> instance{}, regex{};
+  int32_t epoch = kJoinEpoch;
+  Assignment owned{};
+};
+
+struct ConsumerGroups : testing::Test {
+  ConsumerGroups() { w.create("t", 4); }
+  int16_t beat(Consumer& m) {
+    Request r{.group_id = "g", .member_id = m.id, .member_epoch = m.epoch, .instance_id = m.instance};
+    r.topic_partitions = by_topic<Request::TopicPartitions>(m.owned);
+    if (m.epoch == kJoinEpoch) {
+      r.rebalance_timeout_ms = 10'000;
+      r.subscribed_topic_regex = m.regex;
+      if (!m.regex) r.subscribed_topic_names = {{"t"}};
+    }
+    const auto response = w.call<Response>(r, 1);
+    if (response.error_code != 0) return response.error_code;
+    m.epoch = response.member_epoch;
+    if (response.assignment) m.owned = assignment_of(response.assignment->topic_partitions);
+    return 0;
+  }
+  void settle() {
+    for (int round = 0; round < 3; ++round)
+      for (Consumer* m : {&a, &b}) EXPECT_EQ(beat(*m), 0);
+  }
+  int16_t leave(Consumer m, int32_t epoch = kLeaveEpoch) { return m.epoch = epoch, beat(m); }
+  void restart() {
+    w.restart();
+    c.find();
+  }
+  std::string type() { return w.call<wire::ListGroupsResponse>(wire::ListGroupsRequest{}, 5).groups.at(0).group_type; }
+  /// A classic consumer joins the group, which already has members.
+  GroupClient::Member join_classic() {
+    wire::JoinGroupRequest request{.group_id = "g", .session_timeout_ms = 30'000, .rebalance_timeout_ms = 30'000};
+    request.protocol_type = "consumer";
+    const Buffer bytes = wire::encode_versioned(wire::ConsumerProtocolSubscription{.topics = {"t"}}, 0);
+    request.protocols.push_back({"range", {bytes.data(), bytes.data() + bytes.size()}});
+    const auto joined = w.call<wire::JoinGroupResponse>(request, 3);
+    EXPECT_EQ(joined.error_code, 0);
+    return {"g", joined.member_id, joined.generation_id};
+  }
+
+  NodeWorld w;
+  GroupClient c{w};
+  Consumer a{"a"}, b{"b"};
+};
+
+TEST_F(ConsumerGroups, APartitionMovesOnlyAfterItsOwnerHasRevokedIt) {
+  beat(a);
+  beat(b);
+  EXPECT_EQ(a.owned.size(), 4u);
+  beat(a);  // is told to revoke two
+  restart();
+  beat(b);
+  EXPECT_EQ(a.owned.size(), 2u);
+  EXPECT_TRUE(b.owned.empty());
+  beat(a);  // confirms
+  beat(b);
+  EXPECT_EQ(b.owned.size(), 2u);
+  EXPECT_EQ(a.epoch, b.epoch);
+}
+
+TEST_F(ConsumerGroups, AMemberThatDoesNotRevokeInTimeIsRemoved) {
+  beat(a);
+  for (int second = 0; second < 16; ++second, w.world.run_for(1s)) {
+    Consumer stuck = a;
+    beat(stuck);
+    beat(b);
+  }
+  EXPECT_EQ(b.owned.size(), 4u);
+  EXPECT_EQ(beat(a), number(ErrorCode::unknown_member_id));
+}
+
+TEST_F(ConsumerGroups, AMemberMayHaveMissedOneResponseButNoMore) {
+  settle();
+  leave(b);
+  Consumer unaware = a;
+  beat(a);
+  EXPECT_EQ(beat(unaware), 0);
+  EXPECT_EQ(unaware.owned.size(), 4u);
+  unaware.epoch = 1;
+  EXPECT_EQ(beat(unaware), number(ErrorCode::fenced_member_epoch));
+}
+
+TEST_F(ConsumerGroups, AStaticMemberGetsItsPartitionsBackWithoutARebalance) {
+  a.instance = "host";
+  settle();
+  Consumer next{"next", "host"};
+  EXPECT_EQ(beat(next), number(ErrorCode::unreleased_instance_id));
+  EXPECT_EQ(leave(a, kStaticLeaveEpoch), 0);
+  EXPECT_EQ(beat(next), 0);
+  EXPECT_EQ(next.owned, a.owned);
+  EXPECT_EQ(next.epoch, b.epoch);
+  EXPECT_EQ(beat(a), number(ErrorCode::fenced_instance_id));
+}
+
+TEST_F(ConsumerGroups, ARegularExpressionFollowsTheTopics) {
+  a.regex = "(";
+  EXPECT_EQ(beat(a), number(ErrorCode::invalid_regular_expression));
+  a.regex = "t.+";
+  beat(a);
+  EXPECT_TRUE(a.owned.empty());
+  w.create("t2", 2);
+  beat(a);
+  EXPECT_EQ(a.owned, (Assignment{{w.id_of("t2"), 0}, {w.id_of("t2"), 1}}));
+  w.remove("t2");
+  w.world.run_for(100ms);
+  beat(a);
+  EXPECT_TRUE(a.owned.empty());
+}
+
+TEST_F(ConsumerGroups, ADowngradedGroupRebalancesAlsoUnderTheNextCoordinator) {
+  beat(a);
+  const GroupClient::Member classic = join_classic();
+  EXPECT_EQ(type(), "consumer");
+  leave(a);
+  EXPECT_EQ(type(), "classic");
+  EXPECT_EQ(c.heartbeat(classic), number(ErrorCode::rebalance_in_progress));
+  restart();
+  EXPECT_EQ(c.heartbeat(classic), number(ErrorCode::rebalance_in_progress)) << "nobody has the partitions";
+}
+
+}  // namespace
+}  // namespace weir::broker

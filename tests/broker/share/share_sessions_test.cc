@@ -1,0 +1,74 @@
+#include "broker/share/share_sessions.h"
+
+#include "base/wire/messages/alter_share_group_offsets.h"
+#include "base/wire/messages/share_fetch.h"
+#include "tests/broker/group_client.h"
+
+namespace weir::broker {
+namespace {
+
+using Ranges = std::vector<std::pair<Offset, Offset>>;
+
+struct ShareFetches : testing::Test {
+  ShareFetches() {
+    w.create("t");
+    for (int i = 0; i < 3; ++i) w.produce("t", 10);
+    reset(0);
+  }
+  void reset(Offset offset) {
+    const wire::AlterShareGroupOffsetsRequest request{"g", {{"t", {{0, offset}}}}};
+    EXPECT_EQ(w.call<wire::AlterShareGroupOffsetsResponse>(request, 0).responses.at(0).partitions.at(0).error_code, 0);
+  }
+  /// Accepts `accepted`, and fetches until there is no error.
+  Ranges fetch(const std::string& member, int32_t records_max, const Ranges& accepted = {}, int32_t min_bytes = 1) {
+    wire::ShareFetchRequest request{"g", member, 0, 2000, min_bytes, INT32_MAX, records_max};
+    request.topics.push_back({w.id_of("t"), {{0, {}}}});
+    for (auto [first, last] : accepted)
+      request.topics[0].partitions[0].acknowledgement_batches.push_back({first, last, {1}});
+    Ranges ranges;
+    for (int attempt = 0; attempt < 2; ++attempt) {
+      request.share_session_epoch = epochs[member]++;
+      const auto response = w.call<wire::ShareFetchResponse>(request, 2);
+      error = response.error_code;
+      if (response.responses.empty()) break;
+      const auto& partition = response.responses[0].partitions.at(0);
+      for (const auto& r : partition.acquired_records) ranges.emplace_back(r.first_offset, r.last_offset);
+      if (partition.error_code == 0) break;
+    }
+    return ranges;
+  }
+  NodeWorld w{Settings{{"group.share.max.share.sessions", "2"}}};
+  GroupClient c{w};
+  std::map<std::string, int32_t> epochs;
+  int16_t error = 0;
+};
+
+TEST_F(ShareFetches, WhatWasAcceptedIsNotDeliveredAfterARestartAndTheRestIs) {
+  EXPECT_EQ(fetch("a", 20), (Ranges{{0, 19}}));
+  fetch("a", 0, {{10, 19}});
+  w.restart();
+  EXPECT_EQ(fetch("b", 100), (Ranges{{0, 9}, {20, 29}}));
+}
+
+TEST_F(ShareFetches, AResetAppliesAlthoughAnOldSessionIsStillOpen) {
+  fetch("old", 0, fetch("old", 10));
+  reset(20);
+  EXPECT_EQ(fetch("new", 100), (Ranges{{20, 29}}));
+}
+
+TEST_F(ShareFetches, AResponseWaitsForMinBytes) {
+  MonoTime began = w.world.now();
+  EXPECT_EQ(fetch("a", 10, {}, 10'000), (Ranges{{0, 9}}));
+  EXPECT_LT(w.world.now() - began, 2s) << "it has as many records as it may take";
+  began = w.world.now();
+  EXPECT_EQ(fetch("a", 100, {}, 10'000), (Ranges{{10, 29}}));
+  EXPECT_GE(w.world.now() - began, 2s);
+}
+
+TEST_F(ShareFetches, SessionsAreLimited) {
+  for (const char* member : {"a", "b", "c"}) fetch(member, 1);
+  EXPECT_EQ(error, number(ErrorCode::share_session_limit_reached));
+}
+
+}  // namespace
+}  // namespace weir::broker
