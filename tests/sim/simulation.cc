@@ -183,7 +183,10 @@ void Simulation::make_coordinator_clients() {
   for (uint8_t i = 1; i <= 2; ++i)
     transactors_.push_back(
         add(std::make_unique<Transactor>(world_, ledger_, fmt::format("txn{}", i), options_.nodes, i, i == 2)));
-  add(std::make_unique<ConsumerMembers>(world_, ledger_, "consumers", options_.nodes, "t0"));
+  add(std::make_unique<ConsumerMembers>(world_, ledger_, "consumers", options_.nodes, "t0",
+                                        ConsumerMembers::Protocol::consumer));
+  add(std::make_unique<ConsumerMembers>(world_, ledger_, "threads", options_.nodes, "t0",
+                                        ConsumerMembers::Protocol::streams));
   add(std::make_unique<ShareMembers>(world_, cluster_, ledger_, "sharers", TopicPartition{"t1", 0}));
   if (options_.nodes <= 3) return;
   const std::vector<std::string> moved{

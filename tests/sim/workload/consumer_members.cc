@@ -4,12 +4,13 @@
 
 #include "base/wire/messages/consumer_group_heartbeat.h"
 #include "base/wire/messages/offset_commit.h"
+#include "base/wire/messages/streams_group_heartbeat.h"
 
 namespace weir::sim {
 
 ConsumerMembers::ConsumerMembers(SimWorld& world, Ledger& ledger, const std::string& name, int brokers,
-                                 std::string topic)
-    : ScriptedClient(world, ledger, name, brokers), topic_(std::move(topic)) {
+                                 std::string topic, Protocol protocol)
+    : ScriptedClient(world, ledger, name, brokers), topic_(std::move(topic)), protocol_(protocol) {
   want(topic_);
   for (Member& member : members_) spawn(run(member));
 }
@@ -33,7 +34,11 @@ Script ConsumerMembers::run(Member& member) {
     if (random().chance(1, 8)) refresh();
     const bool leaves = !finishing_ && member.epoch > 0 && random().chance(1, 40);
     if (leaves) member.held.clear(), member.epoch = -1;
-    const Code code = co_await heartbeat(member);
+    Code code = Code::none;
+    if (protocol_ == Protocol::streams)
+      code = co_await streams_heartbeat(member);
+    else
+      code = co_await heartbeat(member);
     const bool fenced = code == Code::unknown_member_id || code == Code::fenced_member_epoch;
     if (code != Code::none && !fenced && !retriable(code) && code != Code::group_id_not_found)
       ledger().fail(fmt::format("group {}: a heartbeat gets {}", name(), Error(code).message()));
@@ -43,6 +48,17 @@ Script ConsumerMembers::run(Member& member) {
     co_await check_exclusive(member);
     if (random().chance(1, 2)) std::erase_if(member.held, [&](auto p) { return !member.assigned.contains(p.first); });
   }
+}
+
+template <class Listed>
+void ConsumerMembers::adopt(Member& member, int32_t epoch, const std::vector<Listed>* assigned) {
+  if (member.epoch < 0) return;
+  if (epoch < member.epoch) ledger().fail(fmt::format("group {}: epoch {} follows {}", name(), epoch, member.epoch));
+  member.epoch = epoch;
+  if (!assigned) return;
+  member.assigned.clear();
+  for (const Listed& listed : *assigned) member.assigned.insert(listed.partitions.begin(), listed.partitions.end());
+  for (PartitionId p : member.assigned) member.held.try_emplace(p, member.epoch);
 }
 
 Script ConsumerMembers::heartbeat(Member& member) {
@@ -61,15 +77,30 @@ Script ConsumerMembers::heartbeat(Member& member) {
   co_await find(Coordinator::group, name(), member.coordinator);
   Code code = co_await ask(member.coordinator, member.lane, request, 1, response);
   if (code == Code::none) code = static_cast<Code>(response.error_code);
-  if (code != Code::none || member.epoch < 0) co_return code;
-  if (response.member_epoch < member.epoch)
-    ledger().fail(fmt::format("group {}: epoch {} follows {}", name(), response.member_epoch, member.epoch));
-  member.epoch = response.member_epoch;
-  if (!response.assignment) co_return code;
-  member.assigned.clear();
-  for (const auto& t : response.assignment->topic_partitions)
-    member.assigned.insert(t.partitions.begin(), t.partitions.end());
-  for (PartitionId p : member.assigned) member.held.try_emplace(p, member.epoch);
+  if (code == Code::none)
+    adopt(member, response.member_epoch, response.assignment ? &response.assignment->topic_partitions : nullptr);
+  co_return code;
+}
+
+Script ConsumerMembers::streams_heartbeat(Member& member) {
+  wire::StreamsGroupHeartbeatRequest request;
+  request.group_id = name();
+  request.member_id = member.id;
+  request.member_epoch = member.epoch;
+  request.rebalance_timeout_ms = 20'000;
+  request.process_id = member.id;
+  if (member.epoch == 0) request.topology.emplace().subtopologies.emplace_back().source_topics.push_back(topic_);
+  auto& owned = request.active_tasks.emplace().emplace_back().partitions;
+  for (const auto& [p, since] : member.held) owned.push_back(p);
+  if (owned.empty()) request.active_tasks->clear();
+  request.standby_tasks.emplace();
+  request.warmup_tasks.emplace();
+  wire::StreamsGroupHeartbeatResponse response;
+  co_await find(Coordinator::group, name(), member.coordinator);
+  Code code = co_await ask(member.coordinator, member.lane, request, 0, response);
+  if (code == Code::none) code = static_cast<Code>(response.error_code);
+  if (code == Code::none)
+    adopt(member, response.member_epoch, response.active_tasks ? &*response.active_tasks : nullptr);
   co_return code;
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/wire/messages/alter_partition_reassignments.h"
+#include "base/wire/messages/incremental_alter_configs.h"
 #include "base/wire/messages/list_partition_reassignments.h"
 
 namespace weir::sim {
@@ -17,8 +18,22 @@ bool Mover::settled(std::string& why) {
   return ended_;
 }
 
+/// Throttles one side of one topic's replication, at a rate that leaves room to catch up.
+Script Mover::throttle() {
+  constexpr int8_t kTopic = 2, kBroker = 4;
+  const std::string side = random().chance(1, 2) ? "leader" : "follower";
+  wire::IncrementalAlterConfigsRequest request;
+  request.resources.push_back({kBroker, "", {{side + ".replication.throttled.rate", 0, "100000"}}});
+  request.resources.push_back(
+      {kTopic, topics_[random().below(topics_.size())], {{side + ".replication.throttled.replicas", 0, "*"}}});
+  wire::IncrementalAlterConfigsResponse response;
+  const Code code = co_await ask(any_broker(), Lane::controller, request, 1, response);
+  co_return code;
+}
+
 Script Mover::run() {
   while (!finishing_) {
+    if (random().chance(1, 10)) co_await throttle();
     wire::AlterPartitionReassignmentsRequest request;
     request.topics.emplace_back().name = topics_[random().below(topics_.size())];
     auto& replicas = request.topics[0].partitions.emplace_back().replicas;

@@ -13,6 +13,7 @@ class Mover final : public ScriptedClient {
 
  private:
   Script run();
+  Script throttle();
 
   const std::vector<std::string> topics_;
   bool ended_ = false;
