@@ -170,10 +170,12 @@ def kcat(cluster, topic, codec, count):
 
 # ---- Kafka's own tools
 
+JARS = os.environ.get("WEIR_KAFKA_JARS", f"{CACHE}/kafka-jars")
+
+
 def java(*args):
-    jars = os.environ.get("WEIR_KAFKA_JARS", f"{CACHE}/kafka-jars")
     return ["java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", f"-Dlog4j2.configurationFile={HERE}/java/log4j2.properties",
-            "-cp", f"{jars}/*", *map(str, args)]
+            "-cp", f"{JARS}/*", *map(str, args)]
 
 
 TOOLS = "org.apache.kafka.tools."

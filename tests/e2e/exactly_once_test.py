@@ -1,10 +1,11 @@
 """Kafka Streams with exactly_once_v2 counts a steady input while each node in turn gets kill -9, so that every
 coordinator and every leader moves. A read_committed consumer must see each word's counts as 1, 2, 3, … to the end.
 
-    exactly_once_test.py"""
+    exactly_once_test.py [classic|streams]      the group protocol; `streams` is KIP-1071"""
 import collections
 import os
 import subprocess
+import sys
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, Producer, TopicPartition
 
@@ -67,7 +68,7 @@ def exactly_once_test():
         for topic in INPUT, OUTPUT:
             create_topic(cluster, topic, PARTITIONS)
         state = os.path.join(cluster.dir, "streams")
-        command = java(f"{HERE}/java/RunningCounts.java", cluster.bootstrap, INPUT, OUTPUT, state)
+        command = java(f"{HERE}/java/RunningCounts.java", cluster.bootstrap, INPUT, OUTPUT, state, (sys.argv[1:] or ["classic"])[0])
         with open(os.path.join(cluster.dir, "streams.log"), "w") as log:
             streams = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=log, stderr=log)
         try:

@@ -2,7 +2,8 @@
 
 A client's program takes BOOTSTRAP TOPIC and runs three transactions, each of which writes one record to each of three
 partitions: "committed", "aborted" and "last". The first two also send offset 1 and 2 of partition 0 for the group named
-like the topic. The program then reads with read_committed until "last" and prints "PARTITION VALUE" lines.
+like the topic. The program then reads with read_committed until "last" and prints "PARTITION VALUE" lines. Weir's
+own SQL must see the same records.
 
     transactions_test.py [CLIENT…]"""
 import subprocess
@@ -10,7 +11,7 @@ import sys
 
 from confluent_kafka import Consumer, TopicPartition
 
-from harness import CACHE, HERE, Cluster, main, say
+from harness import CACHE, HERE, WEIR, Cluster, main, run, say
 from load import create_topic
 
 PARTITIONS = 3
@@ -32,6 +33,10 @@ def check(cluster, topic, program):
     committed = consumer.committed([TopicPartition(topic, 0)], 60)[0]
     consumer.close()
     assert committed.offset == 1, committed
+    query = f"""CREATE TABLE t (v STRING) WITH ('connector' = 'kafka', 'topic' = '{topic}', 'format' = 'raw',
+                  'scan.startup.mode' = 'earliest-offset', 'scan.bounded.mode' = 'latest-offset'); SELECT v FROM t"""
+    shown = run([WEIR, "sql", "-b", cluster.bootstrap, "-e", query]).stdout
+    assert [shown.count(value) for value in ("committed", "aborted", "last")] == [PARTITIONS, 0, PARTITIONS], shown
 
 
 def transactions_test():

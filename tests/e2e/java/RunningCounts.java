@@ -9,7 +9,7 @@ import org.apache.kafka.streams.errors.StreamsUncaughtExceptionHandler.StreamThr
  * Kafka Streams with exactly_once_v2: for each input record, writes its value as the key and how often that value has
  * occurred so far. The records pass through a repartition topic and a state store. Runs until its input is closed.
  *
- * <p>java -cp … RunningCounts.java BOOTSTRAP INPUT OUTPUT STATE_DIR
+ * <p>java -cp … RunningCounts.java BOOTSTRAP INPUT OUTPUT STATE_DIR GROUP_PROTOCOL
  */
 public class RunningCounts {
   public static void main(String[] args) throws Exception {
@@ -17,6 +17,7 @@ public class RunningCounts {
     p.put("bootstrap.servers", args[0]);
     p.put("application.id", "running-counts");
     p.put("state.dir", args[3]);
+    p.put("group.protocol", args[4]);
     p.put("processing.guarantee", "exactly_once_v2");
     p.put("replication.factor", "3");
     p.put("statestore.cache.max.bytes", "0");  // Every update is written.

@@ -1,0 +1,30 @@
+"""Where Weir's responses differ from those of Kafka 4.3.1: a pattern for "API script: label vN path", and the reason."""
+INTENDED = [
+    # What Weir does not have (docs/compatibility.md).
+    (r"^ApiVersions .* ApiKeys\[(17|29|3[014689]|4[0189]|5[01]|8[01])\]$", "No SASL, ACLs, tokens, quotas, second directory or changing voters."),
+    (r"^DescribeConfigs .*Configs\[remote\.log\.[a-z.]+\]$", "No tiered storage."),
+    (r"^DescribeConfigs .*Configs\[\w+\.assignment\.interval\.ms\]$", "Assignments are computed at once."),
+    (r"^DescribeConfigs .*Synonyms\[(log\.(local|flush|preallocate)|compression\.lz4)", "These broker keys have no effect."),
+    (r"^DescribeConfigs .*Synonyms\[log\.cleaner\.", "A gap: compaction is set for each topic, and has no defaults on the broker."),
+    (r"^DescribeLogDirs .*TotalBytes$", "A gap: the size of the disk is reported as unknown."),
+    # Weir's own settings and defaults.
+    (r"^DescribeConfigs .*Configs\[weir\.", "Weir's own keys."),
+    (r"^IncrementalAlterConfigs configs: flush ", "A setting without effect is refused."),
+    (r"^ApiVersions .*FinalizedFeatures\[eligible", "Eligible leader replicas are off in a new cluster."),
+    (r"^DescribeConfigs .*\[min\.insync\.replicas\]\.(Config)?Source$", "Kafka stores it in the metadata when it enables those."),
+    # Invalid requests, which fail either way, or which Weir understands.
+    (r"^(IncrementalAlterConfigs configs: bad operation|Produce records: unknown codec) .*ErrorCode$", "Kafka says UNKNOWN_SERVER_ERROR."),
+    (r"^Produce records: (cut off|magic 1) .*ErrorCode$", "Weir's errors are more specific than INVALID_RECORD."),
+    (r"^Produce topic_rules: append time ", "A producer must not claim that the broker set the time."),
+    (r"^Fetch topic_rules: zstd v9 ", "KIP-110: the client could not decompress the records that Kafka sends."),
+    (r"^Metadata topics: by id v1[01] ", "These versions have the field, but Kafka serves it only from version 12."),
+    (r"^DescribeQuorum cluster: other topic ", "The error is the response's rather than the partition's."),
+    (r"^(DeleteTopics topics|ListOffsets records): twice .*\+\]$", "What is named twice gets its error twice."),
+    (r"^ShareAcknowledge share_groups: again .*ErrorCode$", "Records that were never delivered are not held: INVALID_RECORD_STATE."),
+    # Values that clients do not rely on.
+    (r"^Produce records: (too large|bad checksum|cut off|magic 1) .*LogStartOffset$", "Weir adds it to every error of the log."),
+    (r"^Produce topic_rules: duplicate .*LogAppendTimeMs$", "The topic has CreateTime, so there is no such time."),
+    (r"^Fetch records: no (topic|partition) .*AbortedTransactions$", "Null, as with any other error."),
+    (r"^(Consumer|Share|Streams)Group(Heartbeat|Describe) .*\b(Member|Group|Assignment)Epoch$", "Epochs start at 1 instead of 2."),
+    (r"^DescribeShareGroupOffsets .*LeaderEpoch$", "No leader has read the offset yet."),
+]
