@@ -34,6 +34,7 @@ Script ConsumerMembers::run(Member& member) {
     if (random().chance(1, 8)) refresh();
     const bool leaves = !finishing_ && member.epoch > 0 && random().chance(1, 40);
     if (leaves) member.held.clear(), member.epoch = -1;
+    member.sent = ++clock_;
     Code code = Code::none;
     if (protocol_ == Protocol::streams)
       code = co_await streams_heartbeat(member);
@@ -58,7 +59,7 @@ void ConsumerMembers::adopt(Member& member, int32_t epoch, const std::vector<Lis
   if (!assigned) return;
   member.assigned.clear();
   for (const Listed& listed : *assigned) member.assigned.insert(listed.partitions.begin(), listed.partitions.end());
-  for (PartitionId p : member.assigned) member.held.try_emplace(p, member.epoch);
+  for (PartitionId p : member.assigned) member.held.try_emplace(p, Exchange{member.sent, ++clock_});
 }
 
 Script ConsumerMembers::heartbeat(Member& member) {
@@ -113,7 +114,7 @@ Script ConsumerMembers::check_exclusive(Member& member) {
   request.topics[0].name = topic_;
   for (const auto& [p, since] : member.held) {
     for (const Member& other : members_)
-      if (other.held.contains(p) && other.held.at(p) > since) partitions.push_back({p, 0, -1, ""});
+      if (other.held.contains(p) && other.held.at(p).sent > since.received) partitions.push_back({p, 0, -1, ""});
   }
   if (partitions.empty()) co_return Code::none;
   wire::OffsetCommitResponse response;

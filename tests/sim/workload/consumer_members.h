@@ -15,13 +15,19 @@ class ConsumerMembers final : public ScriptedClient {
   bool settled(std::string& why) override;
 
  private:
+  /// When a heartbeat was sent and when its response came. Epochs cannot order them: an empty group may be removed, and
+  /// then starts over at epoch 1.
+  struct Exchange {
+    int64_t sent = 0, received = 0;
+  };
   struct Member {
     Lane lane;
     std::string id{};
     int32_t epoch = 0;
     BrokerId coordinator = kNoBroker;
     std::set<PartitionId> assigned{};
-    std::map<PartitionId, int32_t> held{};  // with the epoch in which it got each
+    std::map<PartitionId, Exchange> held{};  // with the heartbeat in which it got each
+    int64_t sent = 0;
   };
 
   Script run(Member& member);
@@ -38,6 +44,7 @@ class ConsumerMembers final : public ScriptedClient {
   const Protocol protocol_;
   Member members_[3] = {{Lane::quorum}, {Lane::fetch}, {Lane::append}};
   int ids_ = 0;
+  int64_t clock_ = 0;  // counts heartbeats and responses
 };
 
 }  // namespace weir::sim
