@@ -152,6 +152,8 @@ ErrorCode ClassicGroup::check_room(const wire::JoinGroupRequest& request, const 
   const bool known = it != members_.end() || pending_members_.contains(request.member_id);
   if (!known && members_.size() + pending_members_.size() >= options_.members_max)
     return ErrorCode::group_max_size_reached;
+  if (it != members_.end() && brought <= bytes_of(it->second.protocols) && context.client_id == it->second.client_id)
+    return ErrorCode::none;  // it needs no more than it has
   const size_t others = kept_bytes() - (it != members_.end() ? bytes_of(it->second) : 0);
   return others + kMemberBytes + context.client_id.size() + brought > options_.group_bytes_max
              ? ErrorCode::group_max_size_reached
@@ -163,6 +165,11 @@ bool ClassicGroup::accepts_protocols(const wire::JoinGroupRequest& request, cons
   size_t others = members_.size() - (members_.contains(without) ? 1 : 0);
   if (others == 0) return true;
   if (request.protocol_type != protocol_type_) return false;
+  // A member that joins again with the same protocols fits as it did before, which saves a pass over the group.
+  constexpr auto kName = &wire::JoinGroupRequest::JoinGroupRequestProtocol::name;
+  if (const auto it = members_.find(without);
+      it != members_.end() && std::ranges::equal(it->second.protocols, request.protocols, {}, kName, kName))
+    return true;
   return std::any_of(request.protocols.begin(), request.protocols.end(), [&](const auto& p) {
     return std::all_of(members_.begin(), members_.end(), [&](const auto& entry) {
       const Member& m = entry.second;

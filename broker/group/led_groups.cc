@@ -20,6 +20,17 @@ constexpr int16_t kGroupValueVersion = 3;  // what Kafka 4.3 writes
 // Limit for the keys in one batch of tombstones, which keeps it well below max.message.bytes.
 constexpr size_t kTombstoneBytes = 256 << 10;
 constexpr size_t kReasonBytesMax = 512;
+constexpr size_t kLargeGroupMembers = 64;
+constexpr Duration kLargeGroupDelay = milliseconds(20);
+
+/// Counts the memory of a classic group and sets its timer, which takes a pass over its members.
+void account(Group& group, io::Runtime& runtime) {
+  const ClassicGroup& classic = *group.as<ClassicGroup>();
+  classic.check_invariants();
+  group.count_bytes();
+  const MonoTime due = classic.next_deadline();
+  due == MonoTime::max() ? runtime.disarm(*group.timer) : runtime.arm(*group.timer, std::max(due, runtime.now()));
+}
 
 }  // namespace
 
@@ -87,14 +98,14 @@ void LedGroups::stepped(const std::string& id, std::string_view reason) {
   Group* group = find(id);
   if (!group || !loaded()) return;
   io::Runtime& runtime = node().runtime;
-  group->count_bytes();
   if (group->epoch() != group->last_rebalance.epoch)
     group->last_rebalance = {group->epoch(), std::string(reason.substr(0, kReasonBytesMax)), runtime.wall_now()};
   const auto* classic = group->as<ClassicGroup>();
-  if (!classic) return;
-  classic->check_invariants();
-  const MonoTime due = classic->next_deadline();
-  due == MonoTime::max() ? runtime.disarm(*group->timer) : runtime.arm(*group->timer, std::max(due, runtime.now()));
+  if (!classic) return group->count_bytes();
+  if (classic->member_count() <= kLargeGroupMembers) return account(*group, runtime);
+  // The timer does it once for many requests.
+  const MonoTime soon = runtime.now() + kLargeGroupDelay;
+  if (!group->timer->armed() || soon < group->timer->due()) runtime.arm(*group->timer, soon);
 }
 
 std::optional<std::set<std::string>> LedGroups::subscriptions(Group& group) const {
@@ -135,7 +146,9 @@ void LedGroups::persist_classic(const std::string& id, const wire::GroupMetadata
 void LedGroups::tick_classic(const std::string& id) {
   ClassicGroup& group = *find_as<ClassicGroup>(id);
   group.tick(node().runtime.now());
-  group.unused() && !has_offsets(id) ? erase(id) : stepped(id, "a member timed out");
+  if (group.unused() && !has_offsets(id)) return erase(id);
+  stepped(id, "a member timed out");
+  account(*find(id), node().runtime);
 }
 
 // --- records
