@@ -40,7 +40,8 @@ def full_isr(cluster, topic, partitions, rf=3, seconds=90):
         if len(rows) != partitions or not all(r["leader"] > 0 and len(r["isr"]) == rf for r in rows.values()):
             return False
         # Whoever writes on a bare socket now comes to the leaders, who may hear of it a moment later.
-        return all(partitions_of(cluster, topic, [n]).get(p, {}).get("leader") == n for p, n in ((p, r["leader"]) for p, r in rows.items()))
+        views = {n: partitions_of(cluster, topic, [n]) for n in {r["leader"] for r in rows.values()}}
+        return all(views[r["leader"]].get(p, {}).get("leader") == r["leader"] for p, r in rows.items())
     wait_for(f"full ISR of {topic}", seconds, full, 0.05)
 
 
