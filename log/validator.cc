@@ -117,13 +117,19 @@ Status validate_produced(Bytes batches, const LogConfig& config, Origin origin, 
 
 Result<Buffer> in_topic_codec(Buffer batches, const LogConfig& config) {
   if (!config.compression) return batches;
+  // Compressing holds up all other clients.
+  const size_t plain_bytes_max = size_t{16} * config.max_message_bytes;
   BufferChain converted;
   wire::BatchIterator all(batches);
   while (const auto batch = all.next()) {
     const size_t end = batches.size() - all.leftover();
     Buffer& bytes = converted.emplace_back(batches.slice(end - batch->size_in_bytes(), batch->size_in_bytes()));
     if (batch->compression() == *config.compression) continue;
-    TRY_ASSIGN(bytes, wire::recompress(*batch, *config.compression, config.compression_level, kDecompressedMax));
+    auto packed = wire::recompress(*batch, *config.compression, config.compression_level, plain_bytes_max);
+    if (!packed)
+      return Error(ErrorCode::message_too_large, "validator",
+                   "the batch is too large to be recompressed: send smaller ones, or use the topic's compression.type");
+    bytes = std::move(*packed);
     TRY(check_size(bytes.size(), config));
   }
   if (chain_size(converted) > config.segment_bytes) return Error(ErrorCode::record_list_too_large, "validator");

@@ -113,7 +113,7 @@ class ShareRequest : public std::enable_shared_from_this<ShareRequest> {
     if (acquired && acquired->ranges.empty()) return void(again_ = true);
     FetchResponse::PartitionData& out = result(tp);
     if (!acquired) {
-      out = {.error_code = wire_code(acquired.code()), .acknowledge_error_code = out.acknowledge_error_code};
+      if (out.acquired_records.empty()) out.error_code = wire_code(acquired.code());  // else the next fetch gets it
       return void(due_ = true);
     }
     for (const AcquiredRange& range : acquired->ranges) {
@@ -126,7 +126,16 @@ class ShareRequest : public std::enable_shared_from_this<ShareRequest> {
     if (!out.records) out.records.emplace();
     for (Buffer& batch : acquired->batches) out.records->push_back(std::move(batch));
     ends_[tp] = acquired->end_offset;
-    (bytes_wanted_ == 0 || claim_.records_max <= 0 ? due_ : again_) = true;
+    if (bytes_wanted_ == 0 || claim_.records_max <= 0) return void(due_ = true);
+    again_ = true;
+    // The locks are running, and the member needs most of their time.
+    const MonoTime latest = request_.node.runtime.now() + std::chrono::milliseconds(lock_duration_ms() / 10);
+    if (timer_.armed() && latest < timer_.due()) request_.node.runtime.arm(timer_, latest);
+  }
+
+  int32_t lock_duration_ms() const {
+    return config::make_group_config(layers_of_group(request_.image(), request_.node.config, session_->group))
+        .share_record_lock_duration_ms;
   }
 
   /// Records that were acquired now would only wait for their locks to run out.
@@ -143,10 +152,7 @@ class ShareRequest : public std::enable_shared_from_this<ShareRequest> {
   void done() {
     if (--open_ > 0) return;
     FetchResponse response;
-    const Services& node = request_.node;
-    response.acquisition_lock_timeout_ms = config::make_group_config(
-                                               layers_of_group(node.image(), node.config, session_->group))
-                                               .share_record_lock_duration_ms;
+    response.acquisition_lock_timeout_ms = lock_duration_ms();
     for (auto& [tp, data] : results_) {
       data.partition_index = tp.partition;
       if (!data.records) data.records.emplace();

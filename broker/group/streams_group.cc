@@ -276,10 +276,11 @@ const wire::StreamsSubtopology* StreamsGroup::subtopology(const std::string& id)
 }
 
 bool StreamsGroup::had_partition(const Member& member, const TopicPartition& tp, int32_t epoch) const {
-  return std::ranges::any_of(member.current.since, [&](const auto& entry) {
-    if (entry.first.partition != tp.partition || entry.second > epoch) return false;
-    const wire::StreamsSubtopology* of_task = subtopology(entry.first.subtopology);
-    return of_task && input_topics(*of_task).contains(tp.topic);
+  return std::ranges::any_of(topology_.subtopologies, [&](const wire::StreamsSubtopology& s) {
+    const auto since = member.current.since.find({s.subtopology_id, tp.partition});
+    return since != member.current.since.end() && since->second <= epoch &&
+           (std::ranges::count(s.source_topics, tp.topic) > 0 ||
+            std::ranges::count(s.repartition_source_topics, tp.topic, &wire::StreamsTopicInfo::name) > 0);
   });
 }
 

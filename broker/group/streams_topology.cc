@@ -15,7 +15,9 @@ namespace {
 using Counts = std::map<std::string, int32_t>;  // of partitions, by topic
 using Problem = ConfiguredTopology::Problem;
 
-constexpr size_t kSubtopologiesMax = 1000;
+// Limits on the work that one heartbeat can cause.
+constexpr size_t kSubtopologiesMax = 1000, kTopicsMax = 10'000;
+constexpr int64_t kTasksMax = 100'000;
 
 Error invalid(std::string why) { return {ErrorCode::streams_invalid_topology, "topology", std::move(why)}; }
 
@@ -48,15 +50,22 @@ void size_repartition_topics(const Subtopologies& subtopologies, Counts& counts)
   for (const auto& s : subtopologies)
     for (const auto& topic : s.repartition_source_topics)
       if (topic.partitions > 0) counts[topic.name] = topic.partitions;
-  std::vector<const wire::StreamsSubtopology*> open;
-  for (const auto& s : subtopologies) open.push_back(&s);
-  auto size_sinks = [&](const wire::StreamsSubtopology* s) {
-    const int32_t tasks = widest_input(*s, counts);
-    if (tasks == 0) return false;
-    for (const std::string& sink : s->repartition_sink_topics) counts.try_emplace(sink, tasks);
-    return true;
-  };
-  for (size_t before = 0; std::exchange(before, open.size()) != open.size();) std::erase_if(open, size_sinks);
+  std::multimap<std::string_view, size_t> readers;  // of repartition topics
+  std::vector<size_t> to_visit;
+  for (size_t i = 0; i < subtopologies.size(); ++i) {
+    for (const auto& topic : subtopologies[i].repartition_source_topics) readers.emplace(topic.name, i);
+    if (widest_input(subtopologies[i], counts) > 0) to_visit.push_back(i);
+  }
+  std::vector<bool> visited(subtopologies.size());
+  for (size_t next = 0; next < to_visit.size(); ++next) {
+    if (visited[to_visit[next]]) continue;
+    visited[to_visit[next]] = true;
+    const wire::StreamsSubtopology& s = subtopologies[to_visit[next]];
+    const int32_t tasks = widest_input(s, counts);
+    for (const std::string& sink : s.repartition_sink_topics)
+      if (counts.try_emplace(sink, tasks).second)
+        for (auto [it, end] = readers.equal_range(sink); it != end; ++it) to_visit.push_back(it->second);
+  }
 }
 
 /// Gives the repartition topics of the group the size of its other topics, which must all be the same.
@@ -105,9 +114,15 @@ std::optional<Problem> size_topics(const Subtopologies& subtopologies, const rep
   for (const auto& s : subtopologies)
     for (const auto& group : s.copartition_groups)
       if (auto problem = copartition(s, group, counts, image)) return problem;
-  for (const auto& s : subtopologies)
-    for (const auto& changelog : s.state_changelog_topics) counts[changelog.name] = widest_input(s, counts);
-  return std::nullopt;
+  int64_t all_tasks = 0;
+  for (const auto& s : subtopologies) {
+    const int32_t tasks = widest_input(s, counts);
+    for (const auto& changelog : s.state_changelog_topics) counts[changelog.name] = tasks;
+    all_tasks += tasks;
+  }
+  if (all_tasks <= kTasksMax) return std::nullopt;
+  return Problem{StreamsStatus::incorrectly_partitioned_topics,
+                 fmt::format("The topics make {} tasks, but a group may have at most {}.", all_tasks, kTasksMax)};
 }
 
 std::optional<Problem> check_internal_topics(const Subtopologies& subtopologies,
@@ -163,8 +178,13 @@ std::set<std::string> input_topics(const wire::StreamsSubtopology& subtopology) 
 }
 
 Status check_topology(const Subtopologies& subtopologies) {
-  if (subtopologies.size() > kSubtopologiesMax)
-    return invalid(fmt::format("A topology may have at most {} subtopologies.", kSubtopologiesMax));
+  size_t topics = 0;
+  for (const auto& s : subtopologies)
+    topics += s.source_topics.size() + s.repartition_source_topics.size() + s.repartition_sink_topics.size() +
+              s.state_changelog_topics.size();
+  if (subtopologies.size() > kSubtopologiesMax || topics > kTopicsMax)
+    return invalid(
+        fmt::format("A topology may have at most {} subtopologies and {} topics.", kSubtopologiesMax, kTopicsMax));
   std::set<std::string> ids;
   Counts counts;
   for (const auto& s : subtopologies) {

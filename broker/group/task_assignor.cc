@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <numeric>
 
+#include "base/util/bytes.h"
 #include "broker/group/assignors.h"
 
 namespace weir::broker {
@@ -16,7 +17,8 @@ void assign_active(const std::map<std::string, TaskSource>& subtopologies, const
   SubscribedTopics topics;
   std::map<Uuid, std::string> names;
   for (const auto& [name, source] : subtopologies) {
-    const Uuid id = Uuid::from_random(0, names.size());
+    Uuid id;
+    store_be(id.bytes.data(), uint64_t{names.size()});
     topics[name] = {id, static_cast<size_t>(source.count), everybody};
     names[id] = name;
   }

@@ -51,6 +51,9 @@ TEST(Produce, ABatchThatOutgrowsTheLimitWhenRecompressedIsRefused) {
   EXPECT_EQ(w.produce("t", batch_of(w, Compression::zstd, std::string(1000, 'v'))).error_code,
             number(ErrorCode::message_too_large));
   EXPECT_EQ(w.produce("t", batch_of(w, Compression::zstd, "v")).base_offset, 0);
+  w.create("u", 1, {{"compression.type", "gzip"}, {"max.message.bytes", "2000"}});
+  EXPECT_EQ(w.produce("u", batch_of(w, Compression::zstd, std::string(20'000, 'v'))).error_code,
+            number(ErrorCode::message_too_large));
 }
 
 TEST(Produce, NamesTheRecordsThatAreInvalid) {

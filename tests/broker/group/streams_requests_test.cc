@@ -191,6 +191,7 @@ TEST_F(StreamsGroups, ATopologyThatMakesNoSenseIsRefused) {
   const std::vector<std::function<void(Subtopologies&)>> changes{
       [](auto& t) { t[1].subtopology_id = "0"; },
       [](auto& t) { t[0].source_topics.clear(); },
+      [](auto& t) { t[0].source_topics.resize(10'000, "in"); },
       [](auto& t) { t[0].source_topics = {"not a name"}; },
       [](auto& t) { std::swap(t[0].repartition_sink_topics, t[1].repartition_sink_topics); },
       [](auto& t) { t[1].state_changelog_topics[0].partitions = 1; },

@@ -38,6 +38,12 @@ TEST(TaskAssignor, EachTaskIsActiveOnceAndHasItsStandbysInOtherProcesses) {
   }
 }
 
+TEST(TaskAssignor, TellsManySubtopologiesApart) {
+  std::map<std::string, TaskSource> sources;
+  for (int i = 0; i < 1000; ++i) sources[std::to_string(i)] = {2, false};
+  EXPECT_EQ(assign_tasks(sources, {{"p", {}}}, 0).at(0).active.size(), 2000u);
+}
+
 TEST(TaskAssignor, ATaskFailsOverToItsStandby) {
   const StreamsTask first{"s", 0}, second{"s", 1};
   const auto assigned = assign_tasks({{"s", {2, true}}}, {{"a", {{}, {second}}}, {"b", {{}, {first}}}}, 1);

@@ -21,7 +21,7 @@ struct ShareFetches : testing::Test {
   }
   /// Accepts `accepted`, and fetches until there is no error.
   Ranges fetch(const std::string& member, int32_t records_max, const Ranges& accepted = {}, int32_t min_bytes = 1) {
-    wire::ShareFetchRequest request{"g", member, 0, 2000, min_bytes, INT32_MAX, records_max};
+    wire::ShareFetchRequest request{"g", member, 0, 20'000, min_bytes, INT32_MAX, records_max};
     request.topics.push_back({w.id_of("t"), {{0, {}}}});
     for (auto [first, last] : accepted)
       request.topics[0].partitions[0].acknowledgement_batches.push_back({first, last, {1}});
@@ -63,6 +63,7 @@ TEST_F(ShareFetches, AResponseWaitsForMinBytes) {
   began = w.world.now();
   EXPECT_EQ(fetch("a", 100, {}, 10'000), (Ranges{{10, 29}}));
   EXPECT_GE(w.world.now() - began, 2s);
+  EXPECT_LT(w.world.now() - began, 4s) << "a tenth of the locks' time";
 }
 
 TEST_F(ShareFetches, SessionsAreLimited) {
