@@ -1,4 +1,4 @@
-"""Transactions with the Python and Go clients.
+"""Transactions with clients in Python, Go, JavaScript and older versions of Java, on one node and on three.
 
 A client's program takes BOOTSTRAP TOPIC and runs three transactions, each of which writes one record to each of three
 partitions: "committed", "aborted" and "last". The first two also send offset 1 and 2 of partition 0 for the group named
@@ -6,11 +6,13 @@ like the topic. The program then reads with read_committed until "last" and prin
 own SQL must see the same records.
 
     transactions_test.py [CLIENT…]"""
+import glob
 import subprocess
 import sys
 
 from confluent_kafka import Consumer, TopicPartition
 
+from clients_test import JARS
 from harness import CACHE, HERE, WEIR, Cluster, main, run, say
 from load import create_topic
 
@@ -19,11 +21,15 @@ CLIENTS = {
     "confluent": ["/usr/bin/python3", f"{HERE}/clients/confluent_transactions.py"],
     "kafka-python": [f"{CACHE}/venv-kafka-python/bin/python", f"{HERE}/clients/kafka_python_transactions.py"],
     "sarama": [f"{CACHE}/go-bin/sarama-transactions"],
+    "aiokafka": [f"{CACHE}/venv-kafka-python/bin/python", f"{HERE}/clients/aiokafka_transactions.py"],
+    "kafkajs": ["env", f"NODE_PATH={CACHE}/kafkajs/node_modules", "node", f"{HERE}/clients/kafkajs_transactions.cjs"],
+    **{f"java-{version}": ["java", "-cp", ":".join([f"{CACHE}/old-kafka-jars/kafka-clients-{version}.jar", *glob.glob(f"{JARS}/slf4j-api-*")]),
+                           f"{HERE}/java/Transactions.java"] for version in ("2.8.2", "3.9.1")},
 }
 
 
 def check(cluster, topic, program):
-    create_topic(cluster, topic, PARTITIONS)
+    create_topic(cluster, topic, PARTITIONS, cluster.n, min_insync_replicas=min(2, cluster.n))
     r = subprocess.run([*program, cluster.bootstrap, topic], capture_output=True, text=True, timeout=120)
     assert r.returncode == 0, f"exit {r.returncode}: {r.stderr[-3000:]}"
     rows = [line.split() for line in r.stdout.splitlines()]
@@ -40,10 +46,11 @@ def check(cluster, topic, program):
 
 
 def transactions_test():
-    with Cluster(3) as cluster:
-        for name in sys.argv[1:] or CLIENTS:
-            check(cluster, name, CLIENTS[name])
-            say(f"{name}: ok")
+    for nodes in 1, 3:
+        with Cluster(nodes, settings={"group.initial.rebalance.delay.ms": 0}) as cluster:
+            for name in sys.argv[1:] or CLIENTS:
+                check(cluster, name, CLIENTS[name])
+                say(f"{name}: ok")
 
 
 if __name__ == "__main__":
