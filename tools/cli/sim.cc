@@ -144,7 +144,7 @@ void add_sim(CLI::App& app, int& exit_code) {
   cmd->add_option("--faults", args->run.faults, "all, none or names with commas (see --list)")->capture_default_str();
   cmd->add_flag("--job", args->run.job, "The nodes run a SQL job as well; its rows must follow from its input");
   cmd->add_flag("--coordinators", args->run.coordinators,
-                "Clients also use transactions, a consumer group (KIP-848) and a share group; with more than 3 nodes, "
+                "Clients also use transactions, and consumer, share and streams groups; with more than 3 nodes, "
                 "partitions are reassigned");
   cmd->add_option("--mutate", args->run.mutation, "Turn a deliberate bug on (see --list)");
   cmd->add_flag("--list", args->list, "List faults and mutations");
