@@ -396,7 +396,7 @@ class AtStart(unittest.TestCase):
         self.refused(self.start(["authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"]), "authorizer.class.name")
 
     def test_what_would_do_nothing(self):
-        self.refused(self.start(["compression.type=zstd"]), "compression.type", "producer")
+        self.refused(self.start(["weir.flush=interval"]), "weir.flush", "ack")
         self.refused(self.start([f"log.dirs={self.dir}/a,{self.dir}/b"]), "log.dirs")
 
     def test_busy_port(self):
