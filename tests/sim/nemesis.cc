@@ -148,6 +148,8 @@ bool Nemesis::repaired(std::string& why) {
   const auto bytes = cluster_.machine(rotten_->node).fs().open(rotten_->path, false);
   if (!bytes || rotten_->at >= (*bytes)->data().size() || (*bytes)->data()[rotten_->at] != rotten_->value)
     rotten_.reset();
+  else if (!std::equal(rotten_->before.begin(), rotten_->before.end(), (*bytes)->data().data()))
+    rotten_.reset();  // a new index has other entries, and may have that byte by chance
   else if (!holds(rotten_->node, rotten_->tp, rotten_->segment))
     rotten_.reset();  // deleted, or about to be
   if (rotten_) why = fmt::format("{} of node {} is still damaged", rotten_->path, rotten_->node + 1);
@@ -189,6 +191,7 @@ void Nemesis::rot(int i) {
   if (!fs.rot(path, at, static_cast<uint8_t>(1 << world_.random().below(8)))) return;
   WEIR_INFO("sim: {} of node {} has rotted at byte {}", path, i + 1, at);
   rotten_ = Rotten{i, tp, segment, path, at, (*file)->data()[at]};
+  if (!path.ends_with(".log")) rotten_->before.assign((*file)->data().data(), (*file)->data().data() + at);
   rotted_.insert(rotten_->tp);
 }
 

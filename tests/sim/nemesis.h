@@ -71,6 +71,7 @@ class Nemesis {
     std::string path;
     FilePos at;
     uint8_t value;
+    std::vector<uint8_t> before{};  // of an index: the bytes up to `at`
   };
   std::optional<Rotten> rotten_;
   std::set<TopicPartition> rotted_;
