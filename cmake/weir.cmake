@@ -53,7 +53,7 @@ function(weir_pch target)
   endif()
 endfunction()
 
-# With CMAKE_UNITY_BUILD (the sanitizers' presets), up to a dozen of the target's sources are compiled as one: most of the time goes into templates they share.
+# With CMAKE_UNITY_BUILD (the presets release, asan and tsan), up to a dozen of the target's sources are compiled as one: most of the time goes into templates they share.
 function(weir_unity target)
   if(NOT CMAKE_UNITY_BUILD)
     return()
@@ -66,7 +66,9 @@ function(weir_unity target)
   execute_process(COMMAND ${WEIR_PYTHON} ${CMAKE_SOURCE_DIR}/cmake/unity_groups.py ${target} ${sources}
     OUTPUT_FILE ${groups} COMMAND_ERROR_IS_FATAL ANY)
   include(${groups})
-  set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
+  # GCC takes an included source for a header, whose classes should not have members from an unnamed namespace.
+  set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP
+    UNITY_BUILD_CODE_BEFORE_INCLUDE "#ifndef __clang__\n#pragma GCC diagnostic ignored \"-Wsubobject-linkage\"\n#endif")
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${sources})  # the groups depend on what the sources define
 endfunction()
 
@@ -123,6 +125,8 @@ function(weir_test name)
   add_executable(${name} ${sources})
   target_link_libraries(${name} PRIVATE ${ARG_DEPS} GTest::gtest GTest::gmock GTest::gtest_main)
   target_compile_definitions(${name} PRIVATE WEIR_SOURCE_DIR="${CMAKE_SOURCE_DIR}" WEIR_BINARY_DIR="${CMAKE_BINARY_DIR}")
+  # Optimizing the cases any further takes longer than running them.
+  target_compile_options(${name} PRIVATE -O1)
   weir_pch(${name})
   weir_unity(${name})
   gtest_discover_tests(${name} DISCOVERY_MODE PRE_TEST PROPERTIES TIMEOUT 120)
