@@ -30,16 +30,17 @@ inline std::string job_header_value(const std::string& job_id, int output) {
 /// The lane of rows whose order depends on how records arrived: a restarted job knows them by their contents.
 inline constexpr int64_t kUnorderedLane = -2;
 
-struct SinkRow {
+/// A row for an output. Sequences are 1, 2, 3 … within a lane of an output, and depend on the inputs alone.
+struct OutputRow {
   std::string value;
   int64_t lane = -1;  // see RowBatch
   int64_t sequence = 0;
-  int64_t number = 0;  // among all rows of the output since the host started
   int64_t window_end_ms = 0;
-  uint64_t key_hash = 0;  // of its group
-  std::optional<std::string> key{};
+  uint64_t key_hash = 0;                // the same for all rows of a group
+  std::optional<std::string> key{};     // only if the table has a key format
   std::vector<RecordHeader> headers{};  // besides those above
-  bool deletes = false;                 // the row with this key: a record without a value
+  int32_t output = 0;
+  bool deletes = false;  // the row with this key: a record without a value
 };
 
 /// What an output partition holds of a job's output. The rows of a lane are ordered by sequence, and those of windows
@@ -114,7 +115,7 @@ class Sink {
   /// one partition complete in order. An error is final: see lost_output().
   using Appended = std::function<void(Result<Offset>)>;
   virtual void append(const std::string& topic, PartitionId partition, const std::string& job_header,
-                      std::vector<SinkRow> rows, Appended done) = 0;
+                      std::vector<OutputRow> rows, Appended done) = 0;
 
   /// Why rows have to wait, for people; "" if they do not.
   virtual std::string waiting_for() const { return {}; }

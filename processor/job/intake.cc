@@ -15,14 +15,32 @@ namespace {
 
 constexpr size_t kSlotsPerWorker = 3;  // pieces that are read ahead
 constexpr size_t kBatchesAhead = 8;    // batches of rows of a piece that are read ahead
+constexpr size_t kStepBytes = 2 << 20;
+
+size_t bytes_of(const Piece& piece) {
+  size_t bytes = piece.stored ? piece.stored->size() : piece.scanned.size();
+  for (const wire::RecordBatchView& batch : piece.batches) bytes += batch.size_in_bytes();
+  return bytes;
+}
+
+/// Lets the partitions take turns. The watermark waits for the slowest one, and state piles up until it moves.
+std::vector<Piece> in_turns(std::vector<Piece> pieces) {
+  std::map<std::pair<int, PartitionId>, size_t> turns;
+  std::vector<std::pair<size_t, size_t>> order;  // turn, piece
+  for (size_t i = 0; i < pieces.size(); ++i) order.emplace_back(turns[{pieces[i].input, pieces[i].partition}]++, i);
+  std::sort(order.begin(), order.end());
+  std::vector<Piece> out;
+  for (const auto& [turn, i] : order) out.push_back(std::move(pieces[i]));
+  return out;
+}
 
 }  // namespace
 
 /// Pieces on their way through the workers.
 class Intake::Round final : public PipelineSteps {
  public:
-  Round(Intake& intake, const std::vector<Piece>& pieces, size_t batches_ahead)
-      : intake_(intake), pieces_(pieces), batches_ahead_(batches_ahead) {}
+  Round(Intake& intake, const std::vector<Piece>& pieces, size_t batches_ahead, const std::function<bool()>& on_step)
+      : intake_(intake), pieces_(pieces), batches_ahead_(batches_ahead), on_step_(on_step) {}
   void read(size_t piece, size_t slot) override {
     if (pieces_[piece].grouped) return intake_.groups(slot, pieces_[piece].input).read(pieces_[piece].scanned);
     if (!pieces_[piece].scanned.empty())
@@ -33,7 +51,16 @@ class Intake::Round final : public PipelineSteps {
     reader.begin(at(piece, slot));
     reader.read(batches_ahead_);
   }
-  bool take(size_t /*lane*/, size_t piece, size_t slot) override {
+  bool take(size_t piece, size_t slot) override {
+    if (!take_rows(piece, slot)) return false;
+    step_bytes_ += bytes_of(pieces_[piece]);
+    if (step_bytes_ < kStepBytes || piece + 1 == pieces_.size()) return true;
+    step_bytes_ = 0;
+    return on_step_();
+  }
+
+ private:
+  bool take_rows(size_t piece, size_t slot) {
     const int input = pieces_[piece].input;
     if (pieces_[piece].grouped)
       return intake_.lane_.take(pieces_[piece], intake_.groups(slot, input),
@@ -48,8 +75,6 @@ class Intake::Round final : public PipelineSteps {
     }
     return false;
   }
-
- private:
   const Piece& at(size_t piece, size_t slot) const {
     return pieces_[piece].stored ? intake_.loaded_[slot].piece : pieces_[piece];
   }
@@ -57,6 +82,8 @@ class Intake::Round final : public PipelineSteps {
   Intake& intake_;
   const std::vector<Piece>& pieces_;
   const size_t batches_ahead_;
+  const std::function<bool()>& on_step_;
+  size_t step_bytes_ = 0;
 };
 
 Intake::Intake(const CompiledJob& job, const JobCoreOptions& options, OperatorGraph& graph,
@@ -155,8 +182,9 @@ std::vector<Piece> Intake::cut(const std::vector<FetchedBatches>& fetched) const
   return pieces;
 }
 
-std::optional<RowLane::Failure> Intake::take(const std::vector<FetchedBatches>& fetched, bool share) {
-  const std::vector<Piece> pieces = cut(fetched);
+std::optional<RowLane::Failure> Intake::take(const std::vector<FetchedBatches>& fetched, bool share,
+                                             const std::function<bool()>& on_step) {
+  const std::vector<Piece> pieces = in_turns(cut(fetched));
   const size_t workers = share ? static_cast<size_t>(options_.workers) : 1;
   const size_t slots = share ? workers * kSlotsPerWorker : 1;
   while (readers_.size() < slots) readers_.emplace_back(job_.inputs.size());
@@ -164,12 +192,12 @@ std::optional<RowLane::Failure> Intake::take(const std::vector<FetchedBatches>& 
   while (groups_.size() < slots) groups_.emplace_back(job_.inputs.size());
   if (loaded_.size() < slots) loaded_.resize(slots);
   lane_.failure.reset();
-  Round round(*this, pieces, share ? kBatchesAhead : 1);
-  Pipeline pipeline(round, pieces.size(), 1, slots);
+  Round round(*this, pieces, share ? kBatchesAhead : 1, on_step);
+  Pipeline pipeline(round, pieces.size(), slots);
   if (share && options_.pool)
-    options_.pool->run(workers, [&](size_t thread) { pipeline.work(thread); });
+    options_.pool->run(workers, [&](size_t thread) { thread == 0 ? pipeline.take_all() : pipeline.read_ahead(); });
   else
-    pipeline.work(0);
+    pipeline.take_all();
   return lane_.failure;
 }
 

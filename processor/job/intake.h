@@ -1,4 +1,5 @@
 #pragma once
+#include <functional>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -17,8 +18,10 @@ class Intake {
          SideRecords& side, const std::vector<std::optional<ScanPlan>>& scans);
   ~Intake();
 
-  /// Takes everything up to the first failure. Without `share`, the calling thread does it alone.
-  std::optional<RowLane::Failure> take(const std::vector<FetchedBatches>& fetched, bool share);
+  /// Takes everything up to the first failure. The operators run on the calling thread; without `share`, it also does
+  /// all the reading. `on_step` is called on it between two pieces, every few megabytes, and returns false to stop.
+  std::optional<RowLane::Failure> take(const std::vector<FetchedBatches>& fetched, bool share,
+                                       const std::function<bool()>& on_step);
   RowLane& rows() { return lane_; }
 
  private:

@@ -94,7 +94,15 @@ void JobCore::skip_sequences(int output, int64_t lane, int64_t sequence) {
   graph_->sink(output).skip_to(lane, sequence);
 }
 
-Status JobCore::add(const std::vector<FetchedBatches>& fetched) {
+Status JobCore::add(const std::vector<FetchedBatches>& fetched, std::function<void()> on_rows) {
+  // With a disk, rows that pile up in `ready_` are what makes a window wait for the sink.
+  if (!options_.disk) ready_.on_batch = std::move(on_rows);
+  const Status taken = take_all(fetched);
+  ready_.on_batch = nullptr;
+  return taken;
+}
+
+Status JobCore::take_all(const std::vector<FetchedBatches>& fetched) {
   for (bool share = true;; share = false) {
     Status taken = take(fetched, share);
     if (taken) break;
@@ -120,8 +128,15 @@ Status JobCore::add(const std::vector<FetchedBatches>& fetched) {
 Status JobCore::take(const std::vector<FetchedBatches>& fetched, bool share) {
   size_t bytes = 0;
   for (const FetchedBatches& f : fetched) bytes += f.size();
-  auto failure = intake_->take(fetched, share && options_.workers > 1 && bytes >= options_.shared_bytes_min);
-  if (!failure) return {};
+  // Windows fire while the other workers still read. Not with a disk: a busy graph could not take the rest.
+  Status advanced;
+  auto on_step = [&] {
+    for (size_t i = 0; i < partitions_.size() && advanced && !options_.disk; ++i)
+      advanced = advance(static_cast<int>(i));
+    return advanced.ok();
+  };
+  auto failure = intake_->take(fetched, share && options_.workers > 1 && bytes >= options_.shared_bytes_min, on_step);
+  if (!failure) return advanced;
   if (failure->of_no_record) return Error(ErrorCode::invalid_record, "job", failure->why);
   if (failure->unread) return Error(ErrorCode::kafka_storage_error, "job", failure->why);
   const RecordRange& at = failure->records;
@@ -212,8 +227,8 @@ bool JobCore::ended() const {
 }
 
 std::vector<OutputRow> JobCore::take_output() {
-  std::vector<OutputRow> rows = std::exchange(ready_, {});
-  ready_.reserve(rows.size() + rows.size() / 2);  // growing would move the rows several times
+  std::vector<OutputRow> rows = std::exchange(ready_.rows, {});
+  ready_.rows.reserve(rows.size());  // growing would move the rows several times
   return rows;
 }
 
@@ -222,7 +237,7 @@ std::vector<LateRow> JobCore::take_late() { return std::exchange(intake_->rows()
 Buffer JobCore::checkpoint() const { return checkpoint(nullptr); }
 
 Buffer JobCore::checkpoint(PartSink* parts) const {
-  CHECK(ready_.empty() && !graph_->busy(), "rows not taken would be lost");
+  CHECK(ready_.rows.empty() && !graph_->busy(), "rows not taken would be lost");
   graph_->write_back();
   StateWriter out(parts);
   out.u8(kFormatVersion);

@@ -1,4 +1,5 @@
 #pragma once
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -111,8 +112,9 @@ class JobCore {
   /// partition. The more comes at once, the more the workers can share. Errors: invalid_record with
   /// "topic/partition/offset: why" when a record breaks the job; corrupt batches; kafka_storage_error when stored
   /// batches cannot be read: the job can go on from its last checkpoint. After an error the core must not be
-  /// used any further.
-  Status add(const std::vector<FetchedBatches>& fetched);
+  /// used any further. `on_rows`, if given, is called in between when many rows are ready; it may call
+  /// take_output(), and must not change the core otherwise.
+  Status add(const std::vector<FetchedBatches>& fetched, std::function<void()> on_rows = nullptr);
   Status add_batches(int input, PartitionId partition, const Buffer& batches) {
     return add({{input, partition, batches}});
   }
@@ -160,6 +162,7 @@ class JobCore {
   int workers() const { return options_.workers; }
 
  private:
+  Status take_all(const std::vector<FetchedBatches>& fetched);
   Status take(const std::vector<FetchedBatches>& fetched, bool share);
   Status advance(int input);
   Status disk_status() const;
@@ -169,7 +172,7 @@ class JobCore {
   std::shared_ptr<const CompiledJob> job_;
   JobCoreOptions options_;
   std::vector<std::vector<PartitionProgress>> partitions_;  // by input
-  std::vector<OutputRow> ready_;
+  ReadyRows ready_;
   std::unique_ptr<OperatorGraph> graph_;
   SideRecords side_;
   std::vector<std::optional<ScanPlan>> scans_;  // by input

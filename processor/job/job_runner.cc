@@ -15,6 +15,7 @@ namespace weir::processor {
 namespace {
 
 constexpr size_t kRoundBytes = 2 << 20;          // the core takes about as much at once, if it has one worker
+constexpr size_t kWorkerRoundBytes = 6 << 20;    // per worker, if there are several
 constexpr size_t kFetchBytesMax = 4 << 20;       // per partition
 constexpr int64_t kWindowRowsInFlight = 50'000;  // more rows of a window on disk wait
 constexpr size_t kDelayedBytes = 128 << 10;      // per partition: they stay in memory until they are old enough
@@ -147,12 +148,17 @@ void JobRunner::fetch(size_t i, size_t p) {
     source_.fetch(input_topic(i), inputs_[i].id, partition, in.next_fetch, bytes, std::move(done));
 }
 
+/// Workers wait for each other at the end of a round, so rounds are longer when there are several.
+size_t JobRunner::round_bytes() const {
+  return core_->workers() == 1 ? kRoundBytes : kWorkerRoundBytes * static_cast<size_t>(core_->workers());
+}
+
 /// Several workers need more at a time than one, unless it comes from many partitions.
 size_t JobRunner::fetch_bytes() const {
-  size_t partitions = 0, workers = static_cast<size_t>(core_->workers());
+  if (core_->workers() == 1) return options_.fetch_bytes;
+  size_t partitions = 0;
   for (const InputTopic& in : inputs_) partitions += in.partitions;
-  if (workers == 1) return options_.fetch_bytes;
-  return std::max(options_.fetch_bytes, std::min(kFetchBytesMax, 2 * workers * kFetchBytesMax / partitions));
+  return std::max(options_.fetch_bytes, std::min(kFetchBytesMax, round_bytes() / partitions));
 }
 
 void JobRunner::on_fetched(size_t i, size_t p, Result<Source::Batches> result) {
@@ -232,12 +238,9 @@ void JobRunner::take_soon(size_t i, size_t p) {
 }
 
 void JobRunner::take_held() {
-  // Workers wait for each other at the end of a round, so rounds are longer when there are several.
-  const size_t bytes_max = core_->workers() == 1 ? kRoundBytes
-                                                 : 2 * kRoundBytes * static_cast<size_t>(core_->workers());
   std::vector<FetchedBatches> fetched;
   const MonoTime arrived = arrivals_.front().at;
-  for (size_t bytes = 0; !arrivals_.empty() && bytes < bytes_max; arrivals_.pop_front()) {
+  for (size_t bytes = 0; !arrivals_.empty() && bytes < round_bytes(); arrivals_.pop_front()) {
     const auto [i, p, at] = arrivals_.front();
     if (holds(i, p)) continue;  // release_held() comes back to it
     for (FetchedBatches& f : take_aged(i, p)) {
@@ -306,7 +309,7 @@ void JobRunner::process(const std::vector<FetchedBatches>& fetched, MonoTime arr
   if (options_.core.pool && bytes >= options_.core.shared_bytes_min) bulk.emplace();
   follow_clock();
   if (!fetched.empty()) {
-    Status s = core_->add(fetched);
+    Status s = core_->add(fetched, [&] { emit(arrived); });
     dirty_ = true;
     emit(arrived);
     if (!s) return fail_at_record(s.error());
@@ -373,7 +376,11 @@ int64_t JobRunner::partition_lag(size_t i, size_t p) const {
 void JobRunner::emit(MonoTime arrived) {
   std::vector<OutputRow> rows = core_->take_output();
   if (rows.empty()) return;
-  std::vector<std::vector<std::vector<SinkRow>>> parts(outputs_.size());
+  struct Part {
+    int64_t first_number = 0;  // among all rows of the output since this host started
+    std::vector<OutputRow> rows;
+  };
+  std::vector<std::vector<Part>> parts(outputs_.size());
   for (size_t o = 0; o < outputs_.size(); ++o) parts[o].resize(outputs_[o].positions.size());
   for (OutputRow& r : rows) {
     auto o = static_cast<size_t>(r.output);
@@ -385,18 +392,22 @@ void JobRunner::emit(MonoTime arrived) {
       ++out.acknowledged_rows;
       continue;
     }
-    if (parts[o][p].empty()) parts[o][p].reserve(rows.size() / parts[o].size() / parts.size());
-    parts[o][p].push_back({std::move(r.value), r.lane, r.sequence, out.emitted_rows, r.window_end_ms, r.key_hash,
-                           std::move(r.key), std::move(r.headers), r.deletes});
+    Part& part = parts[o][p];
+    if (part.rows.empty()) {
+      part.first_number = out.emitted_rows;
+      part.rows.reserve(rows.size() / parts[o].size() / parts.size());
+    }
+    part.rows.push_back(std::move(r));
     ++unacknowledged_rows_;
   }
   for (size_t o = 0; o < outputs_.size(); ++o) {
     for (size_t p = 0; p < parts[o].size(); ++p) {
-      if (parts[o][p].empty()) continue;
-      const Append append{o, static_cast<PartitionId>(p), parts[o][p][0].number, std::ssize(parts[o][p]), arrived};
+      Part& part = parts[o][p];
+      if (part.rows.empty()) continue;
+      const Append append{o, static_cast<PartitionId>(p), part.first_number, std::ssize(part.rows), arrived};
       outputs_[o].open.insert(append.first_number);
       sink_.append(job_->outputs[o].table.topic, append.partition, job_header_value(id_, static_cast<int>(o)),
-                   std::move(parts[o][p]),
+                   std::move(part.rows),
                    guard<Result<Offset>>([this, append](auto end) { on_appended(append, std::move(end)); }));
     }
   }

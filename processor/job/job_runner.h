@@ -208,6 +208,7 @@ class JobRunner {
   void take_soon(size_t input, size_t partition);
   void take_held();
   void process(const std::vector<FetchedBatches>& fetched, MonoTime arrived);
+  size_t round_bytes() const;
   size_t fetch_bytes() const;
   void send_more();
   void on_all_sent();

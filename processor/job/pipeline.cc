@@ -1,70 +1,39 @@
 #include "processor/job/pipeline.h"
 
-#include <algorithm>
-
 namespace weir::processor {
 
-Pipeline::Pipeline(PipelineSteps& steps, size_t pieces, size_t lanes, size_t slots)
-    : steps_(steps), slots_(slots), lanes_(lanes), read_(pieces), end_(pieces) {}
+Pipeline::Pipeline(PipelineSteps& steps, size_t pieces, size_t slots)
+    : steps_(steps), slots_(slots), read_(pieces), end_(pieces) {}
 
-void Pipeline::work(size_t thread) {
-  while (true) {
-    const uint32_t seen = changes_.load();
-    if (done()) return;
-    bool worked = false;
-    for (size_t k = 0; k < lanes_.size() && !worked; ++k) worked = take_next((thread + k) % lanes_.size());
-    if (!worked && !read_next()) changes_.wait(seen);
+void Pipeline::take_all() {
+  for (size_t piece = 0; piece < end_; ++piece) {
+    for (uint32_t seen = changes_; !read_[piece]; seen = changes_)
+      if (!read_next()) changes_.wait(seen);
+    if (!steps_.take(piece, piece % slots_)) end_ = piece + 1;
+    next_take_ = piece + 1;
+    announce();
   }
 }
 
-bool Pipeline::can_take(size_t lane) const {
-  size_t i = lanes_[lane].next.load();
-  return i < end_.load() && read_[i].load();
+void Pipeline::read_ahead() {
+  for (uint32_t seen = changes_; next_read_ < end_; seen = changes_)
+    if (!read_next() && next_read_ < end_) changes_.wait(seen);
 }
 
-/// Takes what the lane can take. False if that is nothing, or another thread is at it.
-bool Pipeline::take_next(size_t l) {
-  Lane& lane = lanes_[l];
-  bool worked = false;
-  // A piece that is read while this thread leaves the lane is taken by this thread or by its reader: one of them sees
-  // what the other has written.
-  while (can_take(l) && !lane.busy.exchange(true)) {
-    while (can_take(l)) {
-      size_t i = lane.next.load();
-      if (!steps_.take(l, i, i % slots_)) {
-        for (size_t end = end_.load(); end > i + 1 && !end_.compare_exchange_weak(end, i + 1);) {
-        }
-      }
-      lane.next.store(i + 1);
-      worked = true;
-      announce();
-    }
-    lane.busy.store(false);
-  }
-  return worked;
-}
-
+/// False if no piece is left or no slot is free.
 bool Pipeline::read_next() {
-  size_t i = next_read_.load();
+  size_t piece = next_read_;
   do {
-    if (i >= end_.load() || i >= taken() + slots_) return false;
-  } while (!next_read_.compare_exchange_weak(i, i + 1));
-  steps_.read(i, i % slots_);
-  read_[i].store(true);
+    if (piece >= end_ || piece >= next_take_ + slots_) return false;
+  } while (!next_read_.compare_exchange_weak(piece, piece + 1));
+  steps_.read(piece, piece % slots_);
+  read_[piece] = true;
   announce();
   return true;
 }
 
-bool Pipeline::done() const { return taken() >= end_.load(); }
-
-size_t Pipeline::taken() const {
-  size_t least = SIZE_MAX;
-  for (const Lane& l : lanes_) least = std::min(least, l.next.load());
-  return least;
-}
-
 void Pipeline::announce() {
-  changes_.fetch_add(1);
+  ++changes_;
   changes_.notify_all();
 }
 

@@ -146,8 +146,7 @@ std::vector<bool> find_at_ease(const std::vector<PlanNode>& nodes) {
 
 }  // namespace
 
-OperatorGraph::OperatorGraph(const CompiledJob& job, int64_t state_bytes_max, std::vector<OutputRow>& ready,
-                             DiskState* disk)
+OperatorGraph::OperatorGraph(const CompiledJob& job, int64_t state_bytes_max, ReadyRows& ready, DiskState* disk)
     : job_(job),
       ready_(ready),
       scans_(job.inputs.size()),
@@ -298,7 +297,7 @@ Status OperatorGraph::resume(EvalContext& context) {
     if (walk_->next > 0) {
       size_t n = nodes[walk_->next - 1];
       for (Operator& op = *operators_[n]; op.busy();) {
-        if (ready_.size() >= kReadyRowsMax || ++steps > kStepsMax) return {};
+        if (ready_.rows.size() >= kReadyRowsMax || ++steps > kStepsMax) return {};
         op.resume(context);
         if (context.failed) return failed_at(n);
         context.arena.clear();
@@ -353,7 +352,7 @@ bool OperatorGraph::restore(StateReader& in, const CompiledJob* writer) {
   if (!writer) return true;
   for (const OutputPlan& o : writer->outputs) {
     if (o.is_insert()) continue;
-    std::vector<OutputRow> none;
+    ReadyRows none;
     if (!SinkRows(SinkNode{}, o.table, 0, none).restore(in)) return false;
   }
   return true;

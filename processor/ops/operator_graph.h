@@ -24,8 +24,7 @@ class OperatorGraph {
  public:
   /// `job` must outlive the graph. The rows of all outputs are appended to `ready`.
   /// `disk` takes what exceeds the memory of operators that can use it; may be null.
-  OperatorGraph(const CompiledJob& job, int64_t state_bytes_max, std::vector<OutputRow>& ready,
-                DiskState* disk = nullptr);
+  OperatorGraph(const CompiledJob& job, int64_t state_bytes_max, ReadyRows& ready, DiskState* disk = nullptr);
   ~OperatorGraph();
 
   /// Rows of an input; see Operator.
@@ -88,7 +87,7 @@ class OperatorGraph {
   Error result_row_error(size_t node, const std::string& why) const;
 
   const CompiledJob& job_;
-  std::vector<OutputRow>& ready_;
+  ReadyRows& ready_;
   std::optional<Walk> walk_;
   std::vector<std::unique_ptr<Operator>> operators_;  // by node of the plan; then sinks without a node
   std::vector<Operator*> scans_;                      // by input

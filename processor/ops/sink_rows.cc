@@ -4,7 +4,6 @@
 #include <bit>
 
 #include "processor/ops/group_table.h"
-#include "processor/sink.h"
 
 namespace weir::processor {
 
@@ -17,43 +16,36 @@ int64_t cost(const std::string& key, const std::string& value) {
 
 }  // namespace
 
-void SinkRows::prepare(int /*port*/, const RowBatch& rows, EvalContext& /*context*/) {
-  prepared_.clear();
-  rows.rows.each([&](size_t i) {
-    OutputRow& row = prepared_.emplace_back();
-    row.output = node_.output;
-    row.lane = rows.lane;
-    row.deletes = rows.taken_back && rows.taken_back[i];
-    if (!row.deletes || node_.merges) {
-      row.value.reserve(value_size_);
-      writer_.append(row.value, rows.columns.at, i);
-      value_size_ = row.value.size() + 8;
-    }
-    row.key_hash = rows.key_hash ? rows.key_hash[i] : static_cast<uint32_t>(rows.lane);
-    if (writer_.has_key()) writer_.append_key(row.key.emplace(), rows.columns.at, i);
-    row.window_end_ms = rows.time_ms ? rows.time_ms[i] : 0;
-    if (!node_.unordered) return;
-    row.lane = kUnorderedLane;
-    row.key_hash = GroupTable::hash_of(row.value);
-    // The value may lack the columns of the key.
-    if (row.key) row.key_hash ^= std::rotl(GroupTable::hash_of(*row.key), 1);
-  });
-}
-
 void SinkRows::batch(int /*port*/, const RowBatch& rows) {
-  if (prepared_.empty()) return;
-  if (rows.taken_back || node_.merges || !changes_.empty()) {
-    std::move(prepared_.begin(), prepared_.end(), std::back_inserter(changes_));
-  } else {
-    give(prepared_, node_.unordered ? kUnorderedLane : rows.lane);
-  }
-  prepared_.clear();
+  if (rows.rows.count == 0) return;
+  if (rows.taken_back || node_.merges || !changes_.empty())
+    return rows.rows.each([&](size_t i) { encode(rows, i, changes_.emplace_back()); });
+  int64_t& sequence = sequences_[node_.unordered ? kUnorderedLane : rows.lane];
+  rows.rows.each([&](size_t i) {
+    OutputRow& row = ready_.rows.emplace_back();
+    encode(rows, i, row);
+    row.sequence = ++sequence;
+  });
+  if (ready_.on_batch && ready_.rows.size() >= kBatchRows) ready_.on_batch();
 }
 
-void SinkRows::give(std::vector<OutputRow>& rows, int64_t lane) {
-  int64_t& sequence = sequences_[lane];
-  for (OutputRow& row : rows) row.sequence = ++sequence;
-  ready_.insert(ready_.end(), std::make_move_iterator(rows.begin()), std::make_move_iterator(rows.end()));
+void SinkRows::encode(const RowBatch& rows, size_t i, OutputRow& row) {
+  row.output = node_.output;
+  row.lane = rows.lane;
+  row.deletes = rows.taken_back && rows.taken_back[i];
+  if (!row.deletes || node_.merges) {
+    row.value.reserve(value_size_);
+    writer_.append(row.value, rows.columns.at, i);
+    value_size_ = row.value.size() + 8;
+  }
+  row.key_hash = rows.key_hash ? rows.key_hash[i] : static_cast<uint32_t>(rows.lane);
+  if (writer_.has_key()) writer_.append_key(row.key.emplace(), rows.columns.at, i);
+  row.window_end_ms = rows.time_ms ? rows.time_ms[i] : 0;
+  if (!node_.unordered) return;
+  row.lane = kUnorderedLane;
+  row.key_hash = GroupTable::hash_of(row.value);
+  // The value may lack the columns of the key.
+  if (row.key) row.key_hash ^= std::rotl(GroupTable::hash_of(*row.key), 1);
 }
 
 void SinkRows::flush(EvalContext& context) {
@@ -66,11 +58,10 @@ void SinkRows::flush(EvalContext& context) {
       merge(changes_[i], context);
     last[*changes_[i].key] = i;
   }
-  std::vector<OutputRow> rows;
+  int64_t& sequence = sequences_[kReleasedLane];
   for (size_t i = 0; i < changes_.size(); ++i)
-    if (last.at(*changes_[i].key) == i) rows.push_back(changes_[i]);
+    if (last.at(*changes_[i].key) == i) ready_.rows.emplace_back(changes_[i]).sequence = ++sequence;
   changes_.clear();
-  give(rows, kReleasedLane);
 }
 
 /// Adds the row's number among its equals to the key.
@@ -113,7 +104,7 @@ void SinkRows::merge(OutputRow& row, EvalContext& context) {
 void SinkRows::put(OutputRow row) {
   row.output = node_.output;
   row.sequence = ++sequences_[row.lane];
-  ready_.push_back(std::move(row));
+  ready_.rows.push_back(std::move(row));
 }
 
 int64_t SinkRows::sequence(int64_t lane) const {

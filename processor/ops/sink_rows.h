@@ -1,5 +1,6 @@
 #pragma once
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -9,21 +10,16 @@
 #include "processor/formats/table_writer.h"
 #include "processor/ops/operator.h"
 #include "processor/plan/plan.h"
-#include "processor/record_header.h"
+#include "processor/sink.h"
 
 namespace weir::processor {
 
-/// A row for an output topic. Sequences are 1, 2, 3 … within a lane of an output, and depend on the inputs alone.
-struct OutputRow {
-  int32_t output = 0;
-  int64_t lane = kReleasedLane;
-  int64_t sequence = 0;
-  uint64_t key_hash = 0;  // the same for all rows of a group
-  int64_t window_end_ms = 0;
-  std::string value;
-  std::optional<std::string> key;       // only if the table has a key format
-  std::vector<RecordHeader> headers{};  // besides those that every row gets
-  bool deletes = false;                 // the row with this key
+/// The rows of all outputs that have not been taken yet.
+struct ReadyRows {
+  std::vector<OutputRow> rows;
+  /// If set, SinkRows::batch() calls it once kBatchRows rows are ready, and it may take them. A watermark can release
+  /// far more rows than the processor's cache holds.
+  std::function<void()> on_batch;
 };
 
 /// The end of a pipeline: encodes rows, numbers them and appends them to `ready`.
@@ -36,10 +32,10 @@ struct OutputRow {
 /// their key (sink.h).
 class SinkRows : public Operator {
  public:
-  SinkRows(const SinkNode& node, const Table& table, int64_t state_bytes_max, std::vector<OutputRow>& ready)
+  SinkRows(const SinkNode& node, const Table& table, int64_t state_bytes_max, ReadyRows& ready)
       : node_(node), bytes_max_(state_bytes_max), writer_(table), ready_(ready) {}
 
-  void prepare(int port, const RowBatch& rows, EvalContext& context) override;
+  void prepare(int /*port*/, const RowBatch& /*rows*/, EvalContext& /*context*/) override {}  // encoding cannot fail
   void batch(int port, const RowBatch& rows) override;
   void flush(EvalContext& context) override;
   void checkpoint(StateWriter& out) const override;
@@ -57,15 +53,14 @@ class SinkRows : public Operator {
   void skip_to(int64_t lane, int64_t sequence);
 
  private:
-  void give(std::vector<OutputRow>& rows, int64_t lane);
+  void encode(const RowBatch& rows, size_t i, OutputRow& row);
   void merge(OutputRow& row, EvalContext& context);
   void number_equal(OutputRow& row);
 
   const SinkNode node_;
   int64_t bytes_max_;
   TableWriter writer_;
-  std::vector<OutputRow>& ready_;
-  std::vector<OutputRow> prepared_;
+  ReadyRows& ready_;
   size_t value_size_ = 0;                 // room for the next value: most are about as long as the last one
   std::map<int64_t, int64_t> sequences_;  // by lane
   std::vector<OutputRow> changes_;        // since the last flush()

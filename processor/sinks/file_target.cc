@@ -49,9 +49,9 @@ class FileTarget final : public Target {
     return last_;
   }
 
-  Status write(std::span<const SinkRow> rows) override {
+  Status write(std::span<const OutputRow> rows) override {
     std::string lines;
-    for (const SinkRow& r : rows) {
+    for (const OutputRow& r : rows) {
       lines.append(r.value).push_back('\n');
       last_[r.lane] = r.sequence;
     }

@@ -22,19 +22,19 @@ class HttpTarget final : public Target {
     return LastRows();
   }
 
-  Status write(std::span<const SinkRow> rows) override {
+  Status write(std::span<const OutputRow> rows) override {
     std::string body;
-    for (const SinkRow& r : rows) body.append(body.empty() ? "[" : ",").append(events_ ? event(r) : r.value);
+    for (const OutputRow& r : rows) body.append(body.empty() ? "[" : ",").append(events_ ? event(r) : r.value);
     auto headers = post_headers(events_ ? "application/cloudevents-batch+json" : "application/json", authorization_);
     headers.emplace_back("Idempotency-Key", id(rows.front()) + "-" + std::to_string(rows.back().sequence));
     return judge_reply(client_.post(url_.target, headers, body + "]"), url_);
   }
 
  private:
-  std::string id(const SinkRow& r) const { return fmt::format("{}/{}/{}", output_, r.lane, r.sequence); }
+  std::string id(const OutputRow& r) const { return fmt::format("{}/{}/{}", output_, r.lane, r.sequence); }
 
   /// CloudEvents 1.0, https://github.com/cloudevents/spec/blob/v1.0.2/cloudevents/formats/json-format.md
-  std::string event(const SinkRow& r) const {
+  std::string event(const OutputRow& r) const {
     return fmt::format(R"({{"specversion":"1.0","id":{},"source":"/weir/jobs/{}","type":{},"data":{}}})",
                        json_text(id(r)), output_, json_text("weir.row." + table_), r.value);
   }

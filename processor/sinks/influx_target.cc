@@ -37,9 +37,9 @@ class InfluxTarget final : public Target {
 
   Result<LastRows> take_over(const TargetWriter& /*writer*/) override { return LastRows(); }
 
-  Status write(std::span<const SinkRow> rows) override {
+  Status write(std::span<const OutputRow> rows) override {
     std::string lines;
-    for (const SinkRow& r : rows) {
+    for (const OutputRow& r : rows) {
       TRY_ASSIGN(const std::string line, point(r));
       lines += line;
     }
@@ -48,7 +48,7 @@ class InfluxTarget final : public Target {
 
  private:
   /// "" if no column has a value for a field, which InfluxDB demands.
-  Result<std::string> point(const SinkRow& row) const {
+  Result<std::string> point(const OutputRow& row) const {
     TRY_ASSIGN(const RowPoint point, points_.of(row));
     std::string tags, fields;
     for (const auto& [name, value] : point.tags) tags += "," + escaped(name, ", =") + "=" + escaped(value, ", =");

@@ -86,7 +86,7 @@ class PostgresTarget final : public Target {
     return out;
   }
 
-  Status write(std::span<const SinkRow> rows) override {
+  Status write(std::span<const OutputRow> rows) override {
     Status written = write_in_transaction(rows);
     if (!written && pq_ && connection_ && pq_->PQtransactionStatus(connection_) != PQTRANS_IDLE) (void)run("ROLLBACK");
     return written;
@@ -182,9 +182,9 @@ class PostgresTarget final : public Target {
             "PostgreSQL", trimmed(pq_->PQerrorMessage(connection_))};
   }
 
-  Status write_in_transaction(std::span<const SinkRow> rows) {
+  Status write_in_transaction(std::span<const OutputRow> rows) {
     std::map<int64_t, int64_t> last;
-    for (const SinkRow& r : rows) last[r.lane] = r.sequence;
+    for (const OutputRow& r : rows) last[r.lane] = r.sequence;
     std::string lanes;
     for (const auto& [lane, sequence] : last)
       lanes += fmt::format("{}\"{}\":{}", lanes.empty() ? "" : ",", lane, sequence);
@@ -199,15 +199,15 @@ class PostgresTarget final : public Target {
     return {};
   }
 
-  Status write_rows(std::span<const SinkRow> rows) {
+  Status write_rows(std::span<const OutputRow> rows) {
     if (keys_.empty()) {
       std::string all;
-      for (const SinkRow& r : rows) all.append(all.empty() ? "[" : ",").append(r.value);
+      for (const OutputRow& r : rows) all.append(all.empty() ? "[" : ",").append(r.value);
       return insert(all + "]");
     }
     // Of several rows with one key, only the last one counts; a statement may not change a row twice.
-    std::map<std::string_view, const SinkRow*> latest;
-    for (const SinkRow& r : rows) latest[*r.key] = &r;
+    std::map<std::string_view, const OutputRow*> latest;
+    for (const OutputRow& r : rows) latest[*r.key] = &r;
     std::string changed, deleted;
     for (const auto& [key, row] : latest) {
       std::string& list = row->deletes ? deleted : changed;

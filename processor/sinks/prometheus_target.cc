@@ -27,9 +27,9 @@ class PrometheusTarget final : public Target {
 
   Result<LastRows> take_over(const TargetWriter& /*writer*/) override { return LastRows(); }
 
-  Status write(std::span<const SinkRow> rows) override {
+  Status write(std::span<const OutputRow> rows) override {
     ProtobufMessage request;
-    for (const SinkRow& r : rows) {
+    for (const OutputRow& r : rows) {
       TRY_ASSIGN(const RowPoint point, points_.of(r));
       add(point, request);
     }

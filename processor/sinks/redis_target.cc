@@ -46,13 +46,13 @@ class RedisTarget final : public Target {
     return out;
   }
 
-  Status write(std::span<const SinkRow> rows) override {
+  Status write(std::span<const OutputRow> rows) override {
     TRY(read_state());
     if (command_ == "XADD") TRY(check_stream());
     std::vector<Command> commands;
     Command state{"HSET", state_key_};
     std::map<int64_t, int64_t> last;
-    for (const SinkRow& r : rows) {
+    for (const OutputRow& r : rows) {
       last[r.lane] = r.sequence;
       TRY(add_row(r, commands));
     }
@@ -171,14 +171,14 @@ class RedisTarget final : public Target {
   }
 
   /// "KEY:COLUMN:COLUMN"
-  Result<std::string> row_key(const SinkRow& row) const {
+  Result<std::string> row_key(const OutputRow& row) const {
     TRY_ASSIGN(const std::vector<JsonField> fields, parse_flat_json(*row.key));
     std::string out = key_;
     for (const JsonField& f : fields) out += ":" + f.text;
     return out;
   }
 
-  Status add_row(const SinkRow& row, std::vector<Command>& out) const {
+  Status add_row(const OutputRow& row, std::vector<Command>& out) const {
     if (command_ == "PUBLISH") return out.push_back({"PUBLISH", key_, row.value}), Status();
     std::string key = key_;
     if (command_ != "XADD") {

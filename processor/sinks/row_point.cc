@@ -49,7 +49,7 @@ RowPoints::RowPoints(const Table& table)
   }
 }
 
-Result<RowPoint> RowPoints::of(const SinkRow& row) const {
+Result<RowPoint> RowPoints::of(const OutputRow& row) const {
   TRY_ASSIGN(std::vector<JsonField> columns, parse_flat_json(row.value));
   RowPoint out;
   out.time_ms = row.window_end_ms;

@@ -22,7 +22,7 @@ class RowPoints {
  public:
   explicit RowPoints(const Table& table);
   /// Errors: malformed; invalid_record if the column of the time holds none.
-  Result<RowPoint> of(const SinkRow& row) const;
+  Result<RowPoint> of(const OutputRow& row) const;
 
  private:
   const std::string time_;

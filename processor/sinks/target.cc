@@ -8,7 +8,7 @@ namespace {
 class BlackholeTarget final : public Target {
  public:
   Result<LastRows> take_over(const TargetWriter&) override { return LastRows(); }
-  Status write(std::span<const SinkRow>) override { return {}; }
+  Status write(std::span<const OutputRow>) override { return {}; }
 };
 
 }  // namespace

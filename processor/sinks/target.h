@@ -21,7 +21,7 @@ struct TargetWriter {
   bool updating = false;
 };
 
-/// The number of the last row that a target has, for each lane (SinkRow::lane).
+/// The number of the last row that a target has, for each lane (OutputRow::lane).
 using LastRows = std::map<int64_t, int64_t>;
 
 /// A system outside the cluster that takes the rows of a job. Calls may block for some seconds, so each target has a
@@ -39,7 +39,7 @@ class Target {
   virtual Result<LastRows> take_over(const TargetWriter& writer) = 0;
   /// Writes rows in order and, where the system can, their numbers in the same step: all of them or none. After
   /// invalid_record, the same rows come again in smaller parts.
-  virtual Status write(std::span<const SinkRow> rows) = 0;
+  virtual Status write(std::span<const OutputRow> rows) = 0;
 };
 
 /// Errors: not_found, if a file with a secret cannot be read; invalid_argument.

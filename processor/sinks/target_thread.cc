@@ -24,7 +24,7 @@ constexpr auto kPauseFirst = std::chrono::milliseconds(100), kPauseMax = std::ch
 /// Shared with the thread, which may still wait for its target when nobody needs it any more.
 struct TargetThread::Core : std::enable_shared_from_this<Core> {
   struct Request {
-    std::vector<SinkRow> rows;
+    std::vector<OutputRow> rows;
     std::function<void(Status)> done;
   };
 
@@ -72,12 +72,12 @@ struct TargetThread::Core : std::enable_shared_from_this<Core> {
   }
 
   /// Takes the rows of as many requests as one write may hold. The requests stay until they are answered.
-  std::vector<SinkRow> take_rows(size_t& count) {
-    std::vector<SinkRow> out;
+  std::vector<OutputRow> take_rows(size_t& count) {
+    std::vector<OutputRow> out;
     size_t bytes = 0;
     for (count = 0; count < requests.size() && out.size() < kRowsMax && bytes < kBytesMax; ++count) {
-      std::vector<SinkRow> rows = std::move(requests[count].rows);
-      for (const SinkRow& r : rows) bytes += r.value.size();
+      std::vector<OutputRow> rows = std::move(requests[count].rows);
+      for (const OutputRow& r : rows) bytes += r.value.size();
       if (out.empty())
         out = std::move(rows);
       else
@@ -86,19 +86,19 @@ struct TargetThread::Core : std::enable_shared_from_this<Core> {
     return out;
   }
 
-  bool has(const SinkRow& row) const {
+  bool has(const OutputRow& row) const {
     const auto known = last.find(row.lane);
     return known != last.end() && row.sequence <= known->second;
   }
 
-  Status write(std::span<const SinkRow> rows) {
+  Status write(std::span<const OutputRow> rows) {
     for (size_t from = 0; from < rows.size(); from += kRowsMax)
       TRY(write_part(rows.subspan(from, std::min(kRowsMax, rows.size() - from))));
     return {};
   }
 
   /// If the target refuses rows, finds them by halves. The others are written in order.
-  Status write_part(std::span<const SinkRow> rows) {
+  Status write_part(std::span<const OutputRow> rows) {
     const Status s = target->write(rows);
     if (s.code() != ErrorCode::invalid_record) return s;
     if (rows.size() == 1) return set_row_aside(rows[0], s.error());
@@ -108,7 +108,7 @@ struct TargetThread::Core : std::enable_shared_from_this<Core> {
   }
 
   /// Waits until the row is safe: once the target has a later one, this host and its successors take it for written.
-  Status set_row_aside(const SinkRow& row, const Error& refusal) {
+  Status set_row_aside(const OutputRow& row, const Error& refusal) {
     const std::string& why = refusal.detail;
     std::unique_lock lock(mutex);
     if (!set_aside) {
@@ -136,9 +136,9 @@ struct TargetThread::Core : std::enable_shared_from_this<Core> {
   void write_next(std::unique_lock<std::mutex>& lock) {
     Status s;
     size_t count = 0;
-    std::vector<SinkRow> rows = take_rows(count);
+    std::vector<OutputRow> rows = take_rows(count);
     while (!closed) {
-      std::erase_if(rows, [this](const SinkRow& r) { return has(r); });
+      std::erase_if(rows, [this](const OutputRow& r) { return has(r); });
       lock.unlock();
       s = write(rows);
       lock.lock();
@@ -198,7 +198,7 @@ void TargetThread::take_over(TargetWriter writer, std::function<void(Result<Last
   core_->changed.notify_all();
 }
 
-void TargetThread::append(std::vector<SinkRow> rows, std::function<void(Status)> done) {
+void TargetThread::append(std::vector<OutputRow> rows, std::function<void(Status)> done) {
   const std::lock_guard lock(core_->mutex);
   core_->requests.push_back({std::move(rows), std::move(done)});
   core_->changed.notify_all();

@@ -15,7 +15,7 @@ class TargetThread {
   using Make = std::function<Result<std::unique_ptr<Target>>()>;
   /// Gets a row that the target refuses for good, with the reason. The next row is written once `done` has been called,
   /// on any thread. Its errors end the output, as those of append() do.
-  using SetAside = std::function<void(SinkRow row, const std::string& why, std::function<void(Status)> done)>;
+  using SetAside = std::function<void(OutputRow row, const std::string& why, std::function<void(Status)> done)>;
   /// Callbacks run on this thread: they have to bring the result to their own. None is called after the destructor has
   /// returned, which does not wait for the target.
   /// Without `set_aside`, a refused row is an error.
@@ -26,7 +26,7 @@ class TargetThread {
   /// cure.
   void take_over(TargetWriter writer, std::function<void(Result<LastRows>)> done);
   /// Calls are answered in their order. Errors: likewise.
-  void append(std::vector<SinkRow> rows, std::function<void(Status)> done);
+  void append(std::vector<OutputRow> rows, std::function<void(Status)> done);
   /// Why rows have to wait, for people; "" if they do not.
   std::string problem() const;
   /// How many rows were set aside.

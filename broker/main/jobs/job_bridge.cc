@@ -291,14 +291,14 @@ wire::RecordBatchBuilder::Options batch_options(WriterId writer, int32_t sequenc
 }
 
 /// Takes rows from the front of `rows` until the batch is full.
-void add_rows(wire::RecordBatchBuilder& batch, std::span<const processor::SinkRow>& rows, const std::string& job_header,
-              WallMillis now) {
+void add_rows(wire::RecordBatchBuilder& batch, std::span<const processor::OutputRow>& rows,
+              const std::string& job_header, WallMillis now) {
   std::vector<wire::RecordHeaderView> headers = {
       {processor::kJobHeader, as_bytes(job_header)}, {processor::kSequenceHeader}, {processor::kWindowHeader}};
   const size_t own_headers = headers.size();
   NumbersText sequence, window;
   for (; !rows.empty() && batch.size_in_bytes() < kBatchBytesMax; rows = rows.subspan(1)) {
-    const processor::SinkRow& row = rows.front();
+    const processor::OutputRow& row = rows.front();
     headers.resize(own_headers);
     headers[1].value = row.lane == -1 ? sequence.set(row.sequence) : sequence.set(row.sequence, row.lane);
     headers[2].value = window.set(row.window_end_ms, row.key_hash);
@@ -554,13 +554,13 @@ void BridgeSink::take_over(const std::string& job_id, std::vector<Output> output
 }
 
 void BridgeSink::append(const std::string& topic, PartitionId partition, const std::string& job_header,
-                        std::vector<processor::SinkRow> rows, Appended done) {
+                        std::vector<processor::OutputRow> rows, Appended done) {
   auto back = on_worker<Result<Offset>>(ends_.worker, alive_, std::move(done));
   // The batches are built here: the rows are in this thread's cache, and no client waits for this thread.
   const TopicPartition tp{topic, partition};
   int32_t& sequence = sequences_.try_emplace(tp, kFirstSequence).first->second;
   std::vector<Writer::Request> requests;
-  for (std::span<const processor::SinkRow> left = rows; !left.empty();) {
+  for (std::span<const processor::OutputRow> left = rows; !left.empty();) {
     wire::RecordBatchBuilder batch(batch_options(writer_id_, sequence));
     add_rows(batch, left, job_header, ends_.worker.wall_now());
     sequence = sequence_after(sequence, batch.count());

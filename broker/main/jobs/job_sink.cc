@@ -28,8 +28,8 @@ void JobSink::close() {
 processor::TargetThread::SetAside JobSink::set_aside(Outside& from, const processor::RefusedRows& refused) {
   using Done = std::function<void(Status)>;
   if (refused.end_job) return nullptr;
-  if (refused.topic.empty()) return [](const processor::SinkRow&, const std::string&, const Done& done) { done({}); };
-  return [this, &from, table = from.table, &worker = worker_, alive = alive_](processor::SinkRow row,
+  if (refused.topic.empty()) return [](const processor::OutputRow&, const std::string&, const Done& done) { done({}); };
+  return [this, &from, table = from.table, &worker = worker_, alive = alive_](processor::OutputRow row,
                                                                               const std::string& why, Done done) {
     row.headers.push_back({processor::kErrorMessageHeader, why});
     row.headers.push_back({processor::kErrorTableHeader, table});
@@ -117,7 +117,7 @@ void JobSink::take_over_targets(const std::shared_ptr<Claim>& claim) {
 }
 
 void JobSink::append(const std::string& topic, PartitionId partition, const std::string& job_header,
-                     std::vector<processor::SinkRow> rows, Appended done) {
+                     std::vector<processor::OutputRow> rows, Appended done) {
   const auto target = targets_.find(topic);
   if (target == targets_.end()) return topics_.append(topic, partition, job_header, std::move(rows), std::move(done));
   const Outside& out = target->second;

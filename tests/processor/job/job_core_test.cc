@@ -92,7 +92,10 @@ std::vector<Batch> batches(size_t count, size_t records, uint64_t keys) {
 
 const std::string kTable = source_table("ev", "k STRING, v BIGINT, d DOUBLE, u STRING", "5");
 
-void expect_same(const Outcome& got, const Outcome& want, const std::string& what) {
+void expect_same(Outcome got, Outcome want, const std::string& what) {
+  // How the lanes interleave depends on the rounds.
+  for (Outcome* o : {&got, &want})
+    std::ranges::stable_sort(o->rows, {}, [](const std::string& row) { return std::stoll(row); });
   ASSERT_EQ(got.rows.size(), want.rows.size()) << what;
   for (size_t i = 0; i < want.rows.size(); ++i) ASSERT_EQ(got.rows[i], want.rows[i]) << what;
   EXPECT_EQ(got.stats.rows_in, want.stats.rows_in) << what;
@@ -132,6 +135,41 @@ TEST(Workers, GiveTheRowsOfOneAlsoAcrossRestarts) {
 std::string counting(const std::string& value = "COUNT(*)") {
   return kTable + sink_table("k STRING, n BIGINT") + "INSERT INTO o SELECT k, " + value +
          " FROM TABLE(TUMBLE(TABLE ev, DESCRIPTOR(et), INTERVAL '1' HOUR)) GROUP BY window_start, window_end, k;";
+}
+
+// Otherwise, the state and the rows of a long round would all be in memory at once.
+TEST(Workers, WindowsFireAndRowsLeaveDuringALongRound) {
+  auto job = compile(R"(
+    CREATE TABLE ev (k INT, ts BIGINT, et AS TO_TIMESTAMP_LTZ(ts, 3), WATERMARK FOR et AS et)
+      WITH ('connector' = 'kafka', 'topic' = 'ev', 'format' = 'json');
+    CREATE TABLE o (k INT, n BIGINT) WITH ('connector' = 'kafka', 'topic' = 'o', 'format' = 'json');
+    INSERT INTO o SELECT k, COUNT(*) FROM TABLE(TUMBLE(TABLE ev, DESCRIPTOR(et), INTERVAL '1' SECOND))
+      GROUP BY k, window_start, window_end;)");
+  ASSERT_TRUE(job.ok()) << job.error().message();
+  io::ThreadPool pool(1);
+  JobCore core(std::make_shared<const CompiledJob>(std::move(*job)), {.workers = 2, .pool = &pool});
+  core.set_partitions(0, std::vector<PartitionProgress>(2));
+  constexpr int kRecords = 20'000;  // 6 MB in each partition
+  std::vector<FetchedBatches> fetched;
+  for (PartitionId partition : {0, 1}) {
+    for (int from = 0; from < kRecords; from += 1000) {
+      wire::RecordBatchBuilder batch({.base_offset = from});
+      for (int i = from; i < from + 1000; ++i)
+        batch.append(0, std::nullopt, as_bytes(fmt::format(R"({{"k":{0},"ts":{0},"x":"{1:270}"}})", i, "")));
+      fetched.push_back({0, partition, batch.build()});
+    }
+  }
+  size_t rows = 0;
+  std::vector<Offset> read;  // of the first partition, whenever rows left
+  ASSERT_TRUE(core.add(fetched,
+                       [&] {
+                         rows += core.take_output().size();
+                         read.push_back(core.partitions(0)[0].next_offset);
+                       })
+                  .ok());
+  ASSERT_GE(read.size(), 3u);
+  EXPECT_LT(read[0], kRecords / 2) << "the partitions take turns";
+  EXPECT_EQ(rows + core.take_output().size(), size_t{kRecords});
 }
 
 TEST(Workers, RefuseTheKeysThatOneRefuses) {

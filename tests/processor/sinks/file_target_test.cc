@@ -20,8 +20,8 @@ class FileTargets : public testing::Test {
   }
   ~FileTargets() override { std::filesystem::remove_all(dir_); }
 
-  static SinkRow row(int64_t sequence) {
-    SinkRow r;
+  static OutputRow row(int64_t sequence) {
+    OutputRow r;
     r.value = std::to_string(sequence);
     r.sequence = sequence;
     return r;
@@ -39,7 +39,7 @@ TEST_F(FileTargets, CutOffWhatWasBeingWritten) {
   {
     auto target = make_target(table_);
     ASSERT_TRUE(target.ok() && (*target)->take_over({"job/0", 1}).ok());
-    const std::vector<SinkRow> rows{row(1), row(2)};
+    const std::vector<OutputRow> rows{row(1), row(2)};
     ASSERT_TRUE((*target)->write(rows).ok());
   }
   std::ofstream(dir_ + "/t.jsonl", std::ios::app) << "3\n4";
@@ -64,7 +64,7 @@ TEST_F(FileTargets, KeepTheRowsOfOtherJobs) {
   auto target = make_target(table_);
   ASSERT_TRUE(target.ok());
   EXPECT_EQ(*(*target)->take_over({"job/0", 1}), LastRows());
-  const SinkRow one = row(1);
+  const OutputRow one = row(1);
   ASSERT_TRUE((*target)->write({&one, 1}).ok());
   EXPECT_EQ(contents(), "old\n1\n");
 }

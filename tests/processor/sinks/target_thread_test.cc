@@ -9,8 +9,8 @@
 namespace weir::processor {
 namespace {
 
-SinkRow row(int64_t sequence) {
-  SinkRow r;
+OutputRow row(int64_t sequence) {
+  OutputRow r;
   r.value = std::to_string(sequence);
   r.sequence = sequence;
   return r;
@@ -33,16 +33,16 @@ class FakeTarget final : public Target {
     if (w_.rows.empty() || !w_.knows_rows) return LastRows();
     return LastRows{{-1, w_.rows.back()}};
   }
-  Status write(std::span<const SinkRow> rows) override {
+  Status write(std::span<const OutputRow> rows) override {
     Status s;
     if (!w_.failures.empty()) {
       s = w_.failures.front();
       w_.failures.erase(w_.failures.begin());
       if (!w_.applied) return s;
     }
-    for (const SinkRow& r : rows)
+    for (const OutputRow& r : rows)
       if (w_.refused.contains(r.sequence)) return Error(ErrorCode::invalid_record, "fake", "no");
-    for (const SinkRow& r : rows) w_.rows.push_back(r.sequence);
+    for (const OutputRow& r : rows) w_.rows.push_back(r.sequence);
     return s;
   }
 
@@ -60,7 +60,7 @@ struct Driver {
     thread.take_over({"job/0", 1}, [&](Result<LastRows> r) { answer.set_value(std::move(r)); });
     return answer.get_future().get();
   }
-  Status append(std::vector<SinkRow> rows) {
+  Status append(std::vector<OutputRow> rows) {
     std::promise<Status> answer;
     thread.append(std::move(rows), [&](Status s) { answer.set_value(std::move(s)); });
     return answer.get_future().get();
@@ -115,7 +115,7 @@ TEST(TargetThread, SetsRefusedRowsAsideAndWritesTheOthersInOrder) {
   World w;
   w.refused = {1, 4, 5};
   std::vector<int64_t> aside;
-  Driver d(w, [&](const SinkRow& r, const std::string& why, const std::function<void(Status)>& done) {
+  Driver d(w, [&](const OutputRow& r, const std::string& why, const std::function<void(Status)>& done) {
     EXPECT_EQ(why, "no");
     // Later rows are written only afterwards: a restarted job takes all before them for written.
     EXPECT_TRUE(w.rows.empty() || w.rows.back() < r.sequence);
@@ -134,7 +134,7 @@ TEST(TargetThread, SetsARowAsideOnceAlthoughTheConnectionIsLostBehindIt) {
   w.refused = {2};
   w.knows_rows = false;
   int aside = 0;
-  Driver d(w, [&](const SinkRow&, const std::string&, const std::function<void(Status)>& done) {
+  Driver d(w, [&](const OutputRow&, const std::string&, const std::function<void(Status)>& done) {
     ++aside;
     w.failures = {kLost};
     done({});
@@ -148,7 +148,7 @@ TEST(TargetThread, SetsARowAsideOnceAlthoughTheConnectionIsLostBehindIt) {
 TEST(TargetThread, EndsIfARefusedRowCannotBeSetAside) {
   World w;
   w.refused = {2};
-  Driver d(w, [&](const SinkRow&, const std::string&, const std::function<void(Status)>& done) {
+  Driver d(w, [&](const OutputRow&, const std::string&, const std::function<void(Status)>& done) {
     done(ErrorCode::invalid_producer_epoch);
   });
   ASSERT_TRUE(d.take_over().ok());

@@ -372,7 +372,7 @@ TEST_F(JobHostTest, DeposedSinkWritesNothing) {
   };
   auto append = [&](BridgeSink& sink, int64_t sequence, int64_t window_end_ms, uint64_t key_hash, int64_t lane = -1) {
     std::optional<ErrorCode> done;
-    processor::SinkRow row;
+    processor::OutputRow row;
     row.value = "{}";
     row.lane = lane;
     row.sequence = sequence;
@@ -415,7 +415,7 @@ TEST_F(JobHostTest, LargeRowsAreWrittenOnceAndInOrder) {
   sink.take_over("x", {{"out", {}, "x/0", {0}}}, [&](const auto& r) { taken = r.ok(); });
   ASSERT_TRUE(world_.run_until([&] { return taken; }, 10s));
   const Offset before = led("out").log_end_offset();
-  std::vector<processor::SinkRow> rows;
+  std::vector<processor::OutputRow> rows;
   for (int64_t i = 1; i <= 5; ++i) rows.push_back({std::string(200'000, 'x'), i, i, 1});
   std::vector<Offset> ends;
   sink.append("out", 0, "x/0", rows, [&](Result<Offset> end) { ends.push_back(end.ok() ? *end : -1); });
