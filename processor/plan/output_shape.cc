@@ -75,11 +75,20 @@ class Roles {
   OutputShape& shape_;
 };
 
+/// Whether the node only passes on what one GROUP BY gives when its windows close.
+bool has_closed_windows(const CompiledJob& job, int index) {
+  const PlanNode& node = job.nodes[static_cast<size_t>(index)];
+  if (node.as<SinkNode>() || node.as<CalcNode>()) return has_closed_windows(job, node.inputs[0]);
+  const auto* groups = node.as<WindowAggregateNode>();
+  return groups && !groups->early && groups->window.kind != WindowKind::rows && groups->window.kind != WindowKind::none;
+}
+
 }  // namespace
 
 OutputShape shape_of(const CompiledJob& job, size_t output) {
   OutputShape shape;
   shape.roles = Roles(job, shape).of(job.outputs[output].node);
+  shape.by_window_end = has_closed_windows(job, job.outputs[output].node);
   return shape;
 }
 

@@ -19,6 +19,7 @@ struct OutputShape {
   std::vector<ColumnRole> roles;  // by column of the output's table
   bool windowed = false;          // the rows come from windows
   int64_t window_ms = 0;          // size of the last window, or gap of a session
+  bool by_window_end = false;     // the rows are known to be written in the order of their windows' ends
 };
 
 /// Follows the columns of an output back to the windows that they come from: their names and types say nothing.

@@ -64,6 +64,9 @@ class SeriesStore final : public SeriesSource {
 
   /// Whether the sample is refused because of its time, and therefore counted. Saves the work of finding its labels.
   bool refuse(const Sample& sample);
+  bool is_too_old(int64_t time_ms) const { return refuse_time(time_ms) == SampleOutcome::too_old; }
+  /// Counts samples that the caller has left out for that reason.
+  void count_too_old(uint64_t samples) { samples_[static_cast<size_t>(SampleOutcome::too_old)] += samples; }
 
   /// Series that are new from now on come from this source, a number of the caller's choice.
   void read_from(uint64_t source) { source_ = source; }

@@ -50,6 +50,8 @@ OutputColumns output_columns(const processor::CompiledJob& job, size_t output) {
         break;
     }
   }
+  // Without that column, the time of a row is guessed from its start, and long sessions are then out of order.
+  c.by_window_end = shape.by_window_end && !c.window_end.empty();
   return c;
 }
 

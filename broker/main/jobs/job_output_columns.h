@@ -14,6 +14,7 @@ namespace weir::main {
 struct OutputColumns {
   std::string window_start, window_end;  // empty if the table has no such column
   int64_t window_ms = 0;
+  bool by_window_end = false;  // see OutputShape
   std::vector<std::string> keys, metrics;
 
   struct Window {

@@ -27,6 +27,8 @@ void add_records(processor::SeriesStore& store, const BufferChain& buffers, Offs
     wire::BatchIterator batches(b);
     while (auto batch = batches.next()) {
       if (batch->is_control()) continue;
+      // With several tables in one topic, a batch may hold another table's rows.
+      if (tables.size() == 1 && batch->base_offset() >= from && tables[0]->skip_if_too_old(store, *batch)) continue;
       auto records = wire::RecordIterator::open(*batch, kDecompressedMax);
       if (!records) {
         store.count_malformed();

@@ -46,15 +46,6 @@ processor::Labels labels_of(const std::vector<std::string>& keys, std::string_vi
   return labels;
 }
 
-/// Finds a top-level string field without escapes, such as a timestamp, without parsing the row. Empty if in doubt.
-std::string_view plain_field(std::string_view row, std::string_view name) {
-  const size_t at = name.empty() ? std::string_view::npos : row.find(name);
-  if (at == std::string_view::npos || at < 2 || row[at - 1] != '"' || row[at - 2] == '\\') return {};
-  if (row.substr(1, at).find('{') != std::string_view::npos) return {};  // perhaps the field of a ROW
-  const std::string_view rest = row.substr(at + name.size());
-  return rest.starts_with("\":\"") ? rest.substr(3, rest.find('"', 3) - 3) : std::string_view();
-}
-
 }  // namespace
 
 std::vector<ResultTable> ResultTable::of(const processor::CompiledJob& job) {
@@ -66,15 +57,23 @@ std::vector<ResultTable> ResultTable::of(const processor::CompiledJob& job) {
   return out;
 }
 
+bool ResultTable::skip_if_too_old(SeriesStore& store, const wire::RecordBatchView& batch) const {
+  // Jobs do not compress, and decompressing twice would cost more than this saves.
+  if (!columns.by_window_end || batch.compression() != wire::Compression::none) return false;
+  auto too_old = [&](const std::optional<wire::RecordView>& row) {
+    if (!row || !row->value) return false;
+    const auto fields = processor::parse_flat_json(as_string(*row->value));
+    return fields && store.is_too_old(columns.window_of(*fields, row->timestamp).end_ms);
+  };
+  auto rows = wire::RecordIterator::open(batch);
+  if (!rows || !too_old(rows->next())) return false;
+  for (int32_t between = batch.records_count() - 2; between > 0 && rows->next(); --between) continue;
+  if (batch.records_count() > 1 && !too_old(rows->next())) return false;
+  store.count_too_old(static_cast<uint64_t>(batch.records_count()) * columns.metrics.size());
+  return true;
+}
+
 std::optional<WallMillis> ResultTable::add(SeriesStore& store, std::string_view row, WallMillis written_ms) const {
-  // A job that reads history writes millions of rows that are too old to keep, so these are not even parsed,
-  // unless one of their metrics may be NULL, which is no sample.
-  const std::string_view end_text = plain_field(row, columns.window_end);
-  if (!end_text.empty() && row.find("null") == std::string_view::npos) {
-    const int64_t end_ms = columns.window_of({}, end_text, written_ms).end_ms;
-    auto refused = [&](const std::string&) { return store.refuse({end_ms, 0}); };
-    if (std::ranges::all_of(columns.metrics, refused)) return end_ms;
-  }
   static thread_local simdjson::dom::parser parser;
   static thread_local std::string identity;
   simdjson::dom::object fields;

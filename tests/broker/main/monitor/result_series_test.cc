@@ -93,6 +93,30 @@ TEST(ResultSeries, OnlyTheRowsOwnWindowMakesItTooOld) {
   EXPECT_EQ(store.usage().count(processor::SampleOutcome::added), 2u);
 }
 
+TEST(ResultSeries, ABatchIsSkippedOnlyIfAllOfItsRowsAreTooOld) {
+  SeriesStore store({});
+  store.advance(kEnd + 60'000);
+  auto skips = [&](const std::string& select, const std::vector<std::string>& years) {
+    wire::RecordBatchBuilder rows;
+    for (const std::string& year : years)
+      rows.append(5, std::nullopt, as_bytes(R"({"window_end":")" + year + R"(-11-14 22:14:00","n":1,"avg_ms":2.0})"));
+    const Buffer batch = rows.build();
+    return tables("INSERT INTO latency " + select).at(0).skip_if_too_old(store, *wire::RecordBatchView::parse(batch));
+  };
+  const std::string from = " FROM TABLE(TUMBLE(TABLE requests, DESCRIPTOR(ts), INTERVAL '1' MINUTE))";
+  const std::string grouped = "SELECT service, window_start, window_end, COUNT(*), AVG(ms)" + from +
+                              " GROUP BY service, window_start, window_end;";
+  EXPECT_FALSE(skips(grouped, {"2020", "2021", "2023"}));
+  EXPECT_FALSE(skips(grouped, {"2020", "2023"}));
+  EXPECT_FALSE(skips(grouped, {"2023"}));
+  EXPECT_FALSE(skips("SELECT service, window_start, window_end, 1, ms" + from + ";", {"2020", "2023", "2021"}))
+      << "without GROUP BY, rows come in the order of their records";
+  EXPECT_EQ(store.usage().count(processor::SampleOutcome::too_old), 0u);
+  EXPECT_TRUE(skips(grouped, {"2020", "2021", "2022"}));
+  EXPECT_TRUE(skips(grouped, {"2020"}));
+  EXPECT_EQ(store.usage().count(processor::SampleOutcome::too_old), 8u);
+}
+
 TEST(ResultSeries, RowsWithoutWindowsAreNotSeries) {
   EXPECT_TRUE(tables("INSERT INTO slow SELECT service, ms FROM requests WHERE ms > 100;").empty());
 }
