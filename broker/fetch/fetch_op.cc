@@ -12,14 +12,6 @@ using replication::Isolation;
 using replication::Partition;
 using wire::FetchResponse;
 
-namespace {
-
-bool in_sync(const replication::PartitionImage& partition, BrokerId node) {
-  return std::ranges::count(partition.isr, node) > 0;
-}
-
-}  // namespace
-
 FetchOp::FetchOp(FetchHandler& handler, FetchContext context, wire::FetchRequest request, int16_t version,
                  FetchSessions::Opened opened, FetchHandler::Reply reply)
     : handler_(&handler),
@@ -139,8 +131,7 @@ void FetchOp::check(SessionPartition& p, Partition* partition, Found& found) con
     return fail(found, error);
   if (follows) {
     const replication::PartitionImage* image = handler_->replicas_.image()->partition(partition->tp());
-    if (!image || !in_sync(*image, handler_->replicas_.node_id()))
-      return fail(found, ErrorCode::not_leader_or_follower);
+    if (!image || !image->in_sync(handler_->replicas_.node_id())) return fail(found, ErrorCode::not_leader_or_follower);
     // Only the leader can tell that an offset is out of range, or that it belongs to another history.
     if (p.fetch_offset > partition->log_end_offset()) return fail(found, ErrorCode::offset_not_available);
     if (p.fetch_offset > partition->high_watermark()) return;

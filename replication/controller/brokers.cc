@@ -105,7 +105,7 @@ std::vector<BrokerId> without_read_only(const ControllerContext& c, const std::s
 void read_only_moves(const ControllerContext& c, BrokerId broker, MetadataRecords& out) {
   auto may_lead = [&](BrokerId id) { return id != broker && is_active(c.image, id); };
   for_each_partition_of(c.image, broker, [&](const TopicImage& t, PartitionId i, const PartitionImage& p) {
-    if (std::find(p.isr.begin(), p.isr.end(), broker) == p.isr.end()) return;
+    if (!p.in_sync(broker)) return;
     if (auto r = plan_change(p, t.id, i,
                              {.isr = without_read_only(c, t.name, p.isr, may_lead),
                               .may_lead = may_lead,
@@ -119,7 +119,7 @@ void fence_moves(const ControllerContext& c, BrokerId broker, MetadataRecords& o
   auto may_lead = [&](BrokerId id) { return id != broker && is_active(c.image, id); };
   auto may_serve = [&](BrokerId id) { return id != broker && is_serving(c.image, id); };
   for_each_partition_of(c.image, broker, [&](const TopicImage& t, PartitionId i, const PartitionImage& p) {
-    if (p.leader != broker && std::find(p.isr.begin(), p.isr.end(), broker) == p.isr.end()) return;
+    if (p.leader != broker && !p.in_sync(broker)) return;
     bool unclean = p.leader == broker && unclean_election_enabled(c, t.name);
     std::vector<BrokerId> rest = without(p.isr, broker);
     if (whole && std::all_of(rest.begin(), rest.end(), [&](BrokerId id) { return c.unheard.contains(id); }))

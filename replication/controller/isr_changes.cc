@@ -49,7 +49,7 @@ ErrorCode check(const ControllerContext& c, BrokerId from, const wire::AlterPart
     const BrokerImage* b = c.image.broker(m.id);
     if (!b || !is_serving(c.image, m.id) || (m.epoch != -1 && m.epoch != b->epoch))
       return ErrorCode::ineligible_replica;
-    bool joins = std::find(now.isr.begin(), now.isr.end(), m.id) == now.isr.end();
+    bool joins = !now.in_sync(m.id);
     if (joins && (b->read_only || aside.contains(m.id))) return ErrorCode::ineligible_replica;
   }
   return ErrorCode::none;

@@ -1,4 +1,5 @@
 #pragma once
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <optional>
@@ -22,6 +23,7 @@ struct PartitionImage {
   BrokerId leader = kNoBroker;
   LeaderEpoch leader_epoch = 0;
   PartitionEpoch partition_epoch = 0;
+  bool in_sync(BrokerId id) const { return std::find(isr.begin(), isr.end(), id) != isr.end(); }
   bool reassigning() const { return !adding_replicas.empty() || !removing_replicas.empty(); }
   bool operator==(const PartitionImage&) const = default;
 };

@@ -188,9 +188,9 @@ void IsrState::adopt(const PartitionImage& image, MonoTime now, IsrEffects& out)
   }
   if (isr_ != image.isr) {
     for (Follower& f : followers_)  // added by the controller: has lag_max to prove itself
-      if (!contains(isr_, f.id) && contains(image.isr, f.id)) f.caught_up_at = std::max(f.caught_up_at, now);
+      if (!contains(isr_, f.id) && image.in_sync(f.id)) f.caught_up_at = std::max(f.caught_up_at, now);
     for (Follower& f : followers_)  // removed: not waited for until it fetches again
-      if (contains(isr_, f.id) && !contains(image.isr, f.id)) f.put_out_at = now;
+      if (contains(isr_, f.id) && !image.in_sync(f.id)) f.put_out_at = now;
     isr_ = image.isr;
     out.isr_changed = true;
   }

@@ -357,7 +357,7 @@ void ShardReplicas::mend() {
     ++it;
     Replica& replica = *found->second;
     if (!took_part_ || state.giving_up) continue;
-    const bool in_sync = contains(partition->isr, options_.node_id);
+    const bool in_sync = partition->in_sync(options_.node_id);
     // The leader remembers how far this replica had come, and would take it back into the ISR at once.
     const bool told = runtime_.now() - state.told_at < IsrChanger::kGivenUpFor / 2;
     if (told && in_sync) continue;                 // the metadata follows

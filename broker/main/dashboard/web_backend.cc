@@ -31,10 +31,6 @@ constexpr WallMillis kJobIsNewMs = 10'000;
 
 std::string name_of(BrokerId id) { return id == kNoBroker ? "none" : std::to_string(id); }
 
-bool contains(const std::vector<BrokerId>& ids, BrokerId id) {
-  return std::find(ids.begin(), ids.end(), id) != ids.end();
-}
-
 /// Size of the file system that holds `dir`.
 std::optional<int64_t> disk_bytes(const std::string& dir) {
   struct statvfs s;
@@ -200,11 +196,10 @@ void WebBackend::note_partition(const TopicPartition& tp, const replication::Par
                           fmt::format("leader {} → {}", name_of(was.leader), name_of(is.leader)), tp);
   }
   for (BrokerId id : was.isr) {
-    if (!contains(is.isr, id))
-      events_.add_partition(now, EventKind::isr_shrink, fmt::format("node {} left the ISR", id), tp);
+    if (!is.in_sync(id)) events_.add_partition(now, EventKind::isr_shrink, fmt::format("node {} left the ISR", id), tp);
   }
   for (BrokerId id : is.isr) {
-    if (!contains(was.isr, id))
+    if (!was.in_sync(id))
       events_.add_partition(now, EventKind::isr_expand, fmt::format("node {} is in the ISR again", id), tp);
   }
 }
@@ -411,7 +406,7 @@ void WebBackend::add_partition(web::ClusterView& view, const std::string& topic,
   for (BrokerId id : image.replicas) {
     web::ReplicaView r;
     r.broker = id;
-    r.in_sync = std::find(image.isr.begin(), image.isr.end(), id) != image.isr.end();
+    r.in_sync = image.in_sync(id);
     if (const auto* p = of(id)) r.log_end = id == image.leader ? p->log_end : p->durable;
     if (leader) {
       for (const auto& told : leader->replicas) {
