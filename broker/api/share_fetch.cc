@@ -37,7 +37,7 @@ class ShareRequest : public std::enable_shared_from_this<ShareRequest> {
 
   /// Waits for records in the session's partitions, up to the request's limits.
   void fetch(const wire::ShareFetchRequest& body) {
-    claim_ = {session_->member, body.max_records, body.share_acquire_mode == 1};
+    claim_ = {session_->member, body.max_records, body.share_acquire_mode == 1, body.batch_size};
     bytes_left_ = static_cast<size_t>(std::clamp(body.max_bytes, 1, request_.node.config.fetch_max_bytes));
     bytes_wanted_ = std::min(bytes_left_, static_cast<size_t>(std::max(body.min_bytes, 0)));
     partitions_.assign(session_->partitions.begin(), session_->partitions.end());

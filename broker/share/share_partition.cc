@@ -41,11 +41,13 @@ std::vector<AcquiredRange> SharePartition::acquire(const Claim& claim, Offset fr
                                                    MonoTime now) {
   std::vector<AcquiredRange> acquired;
   int64_t left = claim.records_max;
+  bool range_full = false;
   auto take = [&](Offset first, Offset end, RecordState& state) {
     if (state.delivery != Delivery::available) return;
     state = {Delivery::acquired, static_cast<int16_t>(state.count + 1), claim.member, now + limits.lock_duration};
     left -= end - first;
-    if (!acquired.empty() && acquired.back().last + 1 == first && acquired.back().delivery_count == state.count)
+    const bool continues = !std::exchange(range_full, false) && !acquired.empty() && acquired.back().last + 1 == first;
+    if (continues && acquired.back().delivery_count == state.count)
       acquired.back().last = end - 1;
     else
       acquired.push_back({first, end - 1, state.count});
@@ -64,6 +66,8 @@ std::vector<AcquiredRange> SharePartition::acquire(const Claim& claim, Offset fr
       records_.each(std::exchange(from, end), end, take);
     }
     if (from < batch.end) break;
+    range_full = !claim.exact && claim.range_records > 0 && !acquired.empty() &&
+                 acquired.back().last - acquired.back().first + 1 >= claim.range_records;
   }
   return acquired;
 }

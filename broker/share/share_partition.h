@@ -43,6 +43,8 @@ class SharePartition {
     std::string member;
     int64_t records_max = 0;
     bool exact = false;  // otherwise the last batch is acquired whole (KIP-1206)
+    /// Unless `exact`, a range ends at the first batch boundary after this many records. 0: no limit.
+    int32_t range_records = 0;
   };
 
   explicit SharePartition(RecordRanges records) : records_(std::move(records)) { records_.advance(); }

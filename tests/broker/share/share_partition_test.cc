@@ -9,13 +9,13 @@ namespace {
 
 struct Share : testing::Test {
   /// The acquired ranges as "FIRST-LAST/COUNT ".
-  std::string acquire(const std::string& member, int64_t records_max, bool exact = false) {
+  std::string acquire(const std::string& member, int64_t records_max, bool exact = false, int32_t range_records = 0) {
     const std::optional<Offset> from = share.next_offset();
     if (!from) return "full";
     std::vector<SharePartition::Batch> read = log;
     std::erase_if(read, [&](const auto& batch) { return batch.end <= *from; });
     std::string text;
-    for (const AcquiredRange& r : share.acquire({member, records_max, exact}, *from, read, now))
+    for (const AcquiredRange& r : share.acquire({member, records_max, exact, range_records}, *from, read, now))
       text += fmt::format("{}-{}/{} ", r.first, r.last, r.delivery_count);
     return text;
   }
@@ -32,6 +32,12 @@ TEST_F(Share, MembersGetWholeBatchesUnlessTheyAskForAnExactNumber) {
   EXPECT_EQ(acquire("a", 2), "0-4/1 ");
   EXPECT_EQ(acquire("b", 2, true), "5-6/1 ");
   EXPECT_EQ(acquire("c", 100), "7-9/1 15-19/1 ") << "without the marker and the gap";
+}
+
+TEST_F(Share, RangesEndWithTheBatchThatFillsThem) {
+  log = {{0, 2}, {2, 4}, {4, 9}, {9, 10}, {10, 12}, {12, 20}};
+  EXPECT_EQ(acquire("a", 10, false, 3), "0-3/1 4-8/1 9-9/1 ");
+  EXPECT_EQ(acquire("b", 8, true, 1), "10-17/1 ") << "an exact number is one range";
 }
 
 TEST_F(Share, TheStartMovesOnlyOverCompleteRecords) {
