@@ -146,7 +146,7 @@ replication::ConfigRules config_rules(const config::BrokerConfig& broker) {
   rules.validate = [&broker](ConfigType type, const std::string& /*resource*/, const ConfigMap& overrides) -> Status {
     for (const auto& [name, value] : overrides) TRY(check_override(broker, type, name, value));
     if (type != ConfigType::topic) return {};
-    const config::TopicConfig topic = config::make_topic_config({.topic = &overrides});
+    const config::TopicConfig topic = config::make_topic_config({.topic = &overrides, .file = &broker.set});
     if (topic.min_compaction_lag_ms <= topic.max_compaction_lag_ms) return {};
     return Error(ErrorCode::invalid_config, "config", "min.compaction.lag.ms must not exceed max.compaction.lag.ms");
   };

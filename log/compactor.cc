@@ -89,11 +89,12 @@ Cleanable find_cleanable(const LogContents& log, Offset needed, const LogConfig&
 // --- a pass
 
 struct Compactor::Pass : io::Completion {
+  explicit Pass(size_t key_bytes) : last(key_bytes) {}
   std::shared_ptr<PartitionLogImpl> log;
   Compactor* compactor = nullptr;
   uint64_t generation = 0;
-  Offset cursor = 0, end = 0;
-  KeyOffsets last{kKeyBytes};
+  Offset from = 0, cursor = 0, end = 0;
+  KeyOffsets last;
   Offset known_to = kNoOffset;  // not known yet: still reading keys
   Offset tombstones_below = 0;
   AbortedBatches aborted;
@@ -110,8 +111,8 @@ struct Compactor::Pass : io::Completion {
   bool changed = false, complete = false, syncing = false;
 };
 
-Compactor::Compactor(io::Runtime& runtime, Hooks hooks)
-    : runtime_(runtime), hooks_(std::move(hooks)), timer_([this] { step(); }) {}
+Compactor::Compactor(io::Runtime& runtime, CompactorOptions options, Hooks hooks)
+    : runtime_(runtime), options_(options), hooks_(std::move(hooks)), timer_([this] { step(); }) {}
 
 Compactor::~Compactor() { stop(); }
 
@@ -171,19 +172,20 @@ void Compactor::tick(const std::map<TopicPartition, std::shared_ptr<PartitionLog
 }
 
 void Compactor::begin(std::shared_ptr<PartitionLogImpl> log, const Cleanable& part) {
-  pass_ = std::make_shared<Pass>();
+  pass_ = std::make_shared<Pass>(options_.key_bytes);
   pass_->compactor = this;
   pass_->generation = log->generation();
   pass_->tombstones_below = history_of(*log).tombstones_below(runtime_.wall_now(), log->config().delete_retention_ms);
   pass_->aborted = AbortedBatches(log->contents().aborted);
-  pass_->cursor = part.from;
+  pass_->from = pass_->cursor = part.from;
   pass_->end = part.end;
   pass_->log = std::move(log);
   step_later();
 }
 
 void Compactor::step_later() {
-  if (!stopped_) runtime_.arm_in(timer_, kPause);
+  const double seconds = static_cast<double>(std::exchange(step_bytes_, 0)) / options_.bytes_per_second;
+  if (!stopped_) runtime_.arm_in(timer_, std::max(kPause, Duration{static_cast<int64_t>(seconds * 1e9)}));
 }
 
 void Compactor::step() {
@@ -208,6 +210,7 @@ void Compactor::step() {
 }
 
 void Compactor::map_keys(const ReadResult& read) {
+  step_bytes_ += chain_size(read.batches);
   Pass& p = *pass_;
   for (const Buffer& chunk : read.batches) {
     for (size_t at = 0; at < chunk.size();) {
@@ -216,6 +219,9 @@ void Compactor::map_keys(const ReadResult& read) {
       auto room = note_keys(b, p.aborted, p.last);
       if (!room) return give_up(room.error());
       if (*room) continue;
+      if (b.base_offset() <= p.from)
+        return give_up(Error(ErrorCode::limit_reached, "compaction",
+                             "one batch has more keys than fit into log.cleaner.dedupe.buffer.size"));
       p.known_to = b.base_offset();
       return next_segment();
     }
@@ -252,6 +258,7 @@ void Compactor::next_segment() {
 }
 
 void Compactor::rewrite(const ReadResult& read) {
+  step_bytes_ += chain_size(read.batches);
   Pass& p = *pass_;
   const CompactionRules rules{p.last, p.known_to, p.tombstones_below, p.log->producers(), p.aborted, p.in_transaction};
   for (const Buffer& chunk : read.batches) {
@@ -279,6 +286,7 @@ void Compactor::written(int32_t result) {
   if (result < 0) return give_up(io::error_of_errno(result, "compaction"));
   if (!p.syncing) {
     p.written += p.out.size();
+    step_bytes_ += p.out.size();
     p.out.clear();
     if (!p.complete) return step_later();
     // If the log start has passed the end of the segment meanwhile, its last batch was not read.

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "log/compaction.h"
+#include "log/log_set.h"
 #include "log/partition_log_impl.h"
 
 namespace weir::log {
@@ -49,15 +50,14 @@ Cleanable find_cleanable(const LogContents& log, Offset needed, const LogConfig&
 /// thread. A pass reads the new records for their keys, then rewrites each sealed segment that loses something.
 class Compactor {
  public:
-  static constexpr size_t kKeyBytes = 24u << 20;  // for about 700,000 keys in one pass; more take several
-  static constexpr size_t kChunk = 256u << 10;    // read in one step
-  static constexpr Duration kPause = 2ms;         // between steps: at most about half of the thread's time
+  static constexpr size_t kChunk = 256u << 10;  // read in one step
+  static constexpr Duration kPause = 2ms;       // between steps: at most about half of the thread's time
 
   struct Hooks {
     std::function<std::vector<uint8_t>(const TopicPartition&)> read_history;
     std::function<void(const TopicPartition&, ConstBytes)> write_history;
   };
-  Compactor(io::Runtime& runtime, Hooks hooks);
+  Compactor(io::Runtime& runtime, CompactorOptions options, Hooks hooks);
   ~Compactor();
 
   /// Begins a pass over the log that needs it most, unless one is under way.
@@ -90,6 +90,7 @@ class Compactor {
   CompactionHistory& history_of(const PartitionLogImpl& log);
 
   io::Runtime& runtime_;
+  const CompactorOptions options_;
   Hooks hooks_;
   io::Timer timer_;
   std::shared_ptr<Pass> pass_;
@@ -97,6 +98,7 @@ class Compactor {
   std::function<void()> idle_;
   std::map<TopicPartition, CompactionHistory> histories_;
   std::map<TopicPartition, MonoTime> failed_until_;  // logs that could not be read or written
+  uint64_t step_bytes_ = 0;                          // read and written since the last pause
   bool stopped_ = false;
 };
 

@@ -62,10 +62,11 @@ LogSetImpl::LogSetImpl(io::Runtime& runtime, LogSetOptions options)
           {[this] { return journal_.durable_mark(); },
            [this](const JournalMark& m, std::function<void(Status)> done) { store_state(&m, false, std::move(done)); },
            [this](const Error& e) { storage_failed(e); }}),
-      compactor_(runtime, {[this](const TopicPartition& tp) { return read_cell(compaction_cell(tp)); },
-                           [this](const TopicPartition& tp, ConstBytes value) {
-                             write_cell(compaction_cell(tp), value, [](Status) {});
-                           }}),
+      compactor_(runtime, options_.compactor,
+                 {[this](const TopicPartition& tp) { return read_cell(compaction_cell(tp)); },
+                  [this](const TopicPartition& tp, ConstBytes value) {
+                    write_cell(compaction_cell(tp), value, [](Status) {});
+                  }}),
       scrubber_(runtime, logs_, options_.scrub,
                 {[this] { return read_cell(kScrubCell); },
                  [this](ConstBytes value) { write_cell(kScrubCell, value, [](Status) {}); }}) {}

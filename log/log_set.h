@@ -1,5 +1,6 @@
 #pragma once
 #include <functional>
+#include <limits>
 #include <memory>
 #include <optional>
 #include <string>
@@ -14,6 +15,12 @@ namespace weir::log {
 /// What a log directory can do: accept records and serve reads; only serve reads, until there is room again; neither,
 /// permanently.
 enum class StorageState : uint8_t { writable, full, failed };
+
+/// The limits of compaction (compactor.h).
+struct CompactorOptions {
+  size_t key_bytes = 24u << 20;                                  // log.cleaner.dedupe.buffer.size
+  double bytes_per_second = std::numeric_limits<double>::max();  // log.cleaner.io.max.bytes.per.second
+};
 
 /// How sealed segments are read again, to find damage (scrubber.h).
 struct ScrubOptions {
@@ -38,6 +45,7 @@ struct LogSetOptions {
   /// it.
   bool direct_segments = false;
   Duration retention_check_interval{0};  // log.retention.check.interval.ms; zero: every tick
+  CompactorOptions compactor;
   ScrubOptions scrub;
   uint64_t free_bytes_floor = 64ull << 20;  // with less free space, produces get no_space; the rest is for the node's
                                             // own records

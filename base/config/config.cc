@@ -250,7 +250,7 @@ Status validate(const KeyInfo& key, std::string_view value) {
     case Check::Kind::range:
       if (!(number >= static_cast<long double>(key.check.low)))
         return bad_value(key, value, fmt::format("Value must be at least {}", key.check.low));
-      if (number > static_cast<long double>(key.check.high))
+      if (key.check.high < INT64_MAX && number > static_cast<long double>(key.check.high))
         return bad_value(key, value, fmt::format("Value must be no more than {}", key.check.high));
       break;
     case Check::Kind::one_of:

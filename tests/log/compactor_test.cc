@@ -160,6 +160,20 @@ TEST_F(CompactedLog, KeepsTheLastRecordOfEachKey) {
   }
 }
 
+TEST_F(CompactedLog, CompactionKeepsToItsRate) {
+  s_.options.compactor.bytes_per_second = 1000;
+  ASSERT_TRUE(s_.close_and_reopen().ok());
+  s_.log().set_config(s_.config);
+  for (int i = 0; i < 400; ++i) write("k" + std::to_string(i % 10), "value " + std::to_string(i));
+  const uint64_t before = s_.log().size_bytes();
+  ASSERT_GT(before, 30'000u);
+  pass(seconds(20));
+  EXPECT_EQ(s_.log().size_bytes(), before) << "it is still reading the keys";
+  pass(seconds(100));
+  EXPECT_LT(s_.log().size_bytes(), before / 3);
+  expect_whole();
+}
+
 TEST_F(CompactedLog, SmallSegmentsBecomeOne) {
   for (int round = 0; round < 20; ++round) {
     for (int i = 0; i < 100; ++i) write("k" + std::to_string(i % 10), std::to_string(round));
