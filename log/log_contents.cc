@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/util/check.h"
+#include "log/checksum.h"
 
 namespace weir::log {
 
@@ -24,6 +25,15 @@ std::vector<AbortedTxn> LogContents::aborted_txns(Offset from, Offset up_to) con
   std::sort(out.begin(), out.end(),
             [](const AbortedTxn& a, const AbortedTxn& b) { return a.first_offset < b.first_offset; });
   return out;
+}
+
+std::optional<AbortedDigest> LogContents::aborted_digest(Offset from, Offset end) const {
+  static_assert(std::has_unique_object_representations_v<AbortedTxnEntry>);
+  const auto first = std::ranges::lower_bound(aborted, from, {}, &AbortedTxnEntry::last_offset);
+  const auto last = std::ranges::lower_bound(first, aborted.end(), end, {}, &AbortedTxnEntry::last_offset);
+  if (first == last) return std::nullopt;
+  const std::span entries(first, last);
+  return AbortedDigest{from, end, xxh3({reinterpret_cast<const uint8_t*>(entries.data()), entries.size_bytes()})};
 }
 
 uint64_t LogContents::size_bytes() const {

@@ -5,6 +5,7 @@
 #include "log/epoch_cache.h"
 #include "log/partition_log.h"
 #include "log/producer_state.h"
+#include "log/recovery_point.h"
 #include "log/segment.h"
 #include "log/tail_cache.h"
 
@@ -33,6 +34,8 @@ struct LogContents {
   }
   bool is_segment_base(Offset at) const { return at >= segments.front()->base && segments[segment_of(at)]->base == at; }
   std::vector<AbortedTxn> aborted_txns(Offset from, Offset up_to) const;
+  /// None if no aborted transaction ends in [from, end).
+  std::optional<AbortedDigest> aborted_digest(Offset from, Offset end) const;
   uint64_t size_bytes() const;
   void check_invariants() const;
 };

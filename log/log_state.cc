@@ -6,8 +6,9 @@
 namespace weir::log {
 namespace {
 
-constexpr uint32_t kMagic = 0x32545357;  // "WST2"
-constexpr size_t kHead = 12;             // magic, length of all
+constexpr uint32_t kMagic = 0x32545357;        // "WST2"
+constexpr size_t kHead = 12;                   // magic, length of all
+constexpr uint32_t kDigestFollows = 1u << 31;  // added to the index of a log
 
 }  // namespace
 
@@ -41,6 +42,8 @@ std::vector<uint8_t> LogState::encode() const {
   for (const auto& [name, value] : cells) put_bytes(out, as_bytes(name)), put_bytes(out, value);
   for (uint32_t i = 0; i < logs.size(); ++i) {
     if (const auto& producers = logs[i].stored.recovery.producers) put(out, i), put_bytes(out, *producers);
+    if (const auto& digest = logs[i].stored.aborted)
+      put(out, i | kDigestFollows), put(out, digest->from), put(out, digest->end), put(out, digest->hash);
   }
   store_le<uint64_t>(out.data() + 4, out.size() + 8);
   put(out, xxh3(out));
@@ -86,11 +89,15 @@ Result<LogState> LogState::decode(ConstBytes bytes) {
     s.cells[name].assign(value.begin(), value.end());
   }
   while (!r.bad && !r.left.empty()) {
-    const uint32_t log = r.take<uint32_t>();
-    ConstBytes producers = r.take_bytes();
-    if (log >= s.logs.size()) return bad;
-    s.logs[log].stored.recovery.producers = std::make_shared<const std::vector<uint8_t>>(producers.begin(),
-                                                                                         producers.end());
+    const uint32_t tag = r.take<uint32_t>();
+    if ((tag & ~kDigestFollows) >= s.logs.size()) return bad;
+    StoredLog& log = s.logs[tag & ~kDigestFollows].stored;
+    if (tag & kDigestFollows) {
+      log.aborted = AbortedDigest{r.take<Offset>(), r.take<Offset>(), r.take<uint64_t>()};
+      continue;
+    }
+    const ConstBytes producers = r.take_bytes();
+    log.recovery.producers = std::make_shared<const std::vector<uint8_t>>(producers.begin(), producers.end());
   }
   if (r.bad) return bad;
   return s;

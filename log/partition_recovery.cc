@@ -79,6 +79,7 @@ Status PartitionRecovery::load_files(const StoredLog& stored, Offset needed_from
   }
   std::erase_if(files_.snapshots, useless);
   TRY(load_txn_indexes());
+  if (stored.aborted) TRY(verify_txn_indexes(*stored.aborted));
   TRY(log_.rebuild_producers(end));
   Segment& last = contents_.active();
   if (end > 0 && last.base == end && !last.producers && !files_.has_snapshot(end))  // after a hole
@@ -413,6 +414,51 @@ Status PartitionRecovery::load_txn_indexes() {
     TRY(cut);
   }
   return {};
+}
+
+Status PartitionRecovery::verify_txn_indexes(const AbortedDigest& digest) {
+  // Retention has deleted some of the files since the digest was stored. The scrubber still checks the others.
+  if (digest.from < contents_.segments.front()->base) return {};
+  if (contents_.aborted_digest(digest.from, digest.end) == digest) return {};
+  WEIR_WARN(
+      "{}: a .txnindex file or records were lost or damaged; reading the whole log to find its aborted transactions",
+      log_.id_.tp.to_string());
+  auto aborted = replay_transactions();
+  if (!aborted && !is_damage(aborted.code())) return aborted.error();
+  if (!aborted) return {};  // the list stays as it is, and the log is copied from another replica
+  contents_.aborted = std::move(*aborted);
+  return store_.rewrite_txn_indexes();
+}
+
+Result<std::vector<AbortedTxnEntry>> PartitionRecovery::replay_transactions() {
+  // Only the first segment's snapshot will do: later ones would skip the markers before them.
+  const Offset first = contents_.segments.front()->base;
+  const std::vector<Offset> later(std::ranges::upper_bound(files_.snapshots, first), files_.snapshots.end());
+  files_.snapshots.resize(files_.snapshots.size() - later.size());
+  log_.load_snapshot(first);
+  files_.snapshots.insert(files_.snapshots.end(), later.begin(), later.end());
+
+  std::vector<AbortedTxnEntry> aborted;
+  const WallMillis now = host_.runtime().wall_now();
+  for (const SegmentPtr& s : contents_.segments) {
+    if (s->size == 0) continue;
+    SegmentCheck check(*s, {.missing = true}, log_.config_.index_interval_bytes);
+    Status sound;
+    const Status scanned = files_.scan(*s, 0, s->size, [&](BatchHeader b, Segment&, FilePos) {
+      sound = check.add(b, std::nullopt);
+      if (!sound || !b.has_producer()) return sound.ok();
+      if (auto entry = contents_.producers.update(b, now)) aborted.push_back(*entry);
+      return true;
+    });
+    if (s->sealed) s->file.reset();
+    if (sound) sound = scanned;
+    if (sound && check.position() < s->size)
+      sound = Error(ErrorCode::corrupt_message, "segment", "it ends inside a batch");
+    if (sound) continue;
+    if (is_damage(sound.code())) log_.note_damage(*s, check.position(), sound.error());
+    return sound.error();
+  }
+  return aborted;
 }
 
 Status PartitionRecovery::lower_to_cut(uint64_t number, Offset to, bool restart, Offset log_start,

@@ -73,6 +73,10 @@ class PartitionRecovery {
   /// Reads the timestamp of the first batch, which decides when the segment rolls by time; loading skips that batch.
   Status restore_first_timestamp(Segment& segment);
   Status load_txn_indexes();
+  /// Rebuilds the list of aborted transactions from the records, unless it has this digest.
+  Status verify_txn_indexes(const AbortedDigest& digest);
+  /// Reads the whole log for its aborted transactions. Reports damage that it finds to the log, and returns that error.
+  Result<std::vector<AbortedTxnEntry>> replay_transactions();
   Status cut_now(Offset to);
   /// Repeats a move of the log start by the journal entry `number` or an earlier one.
   void move_log_start(Offset to, uint64_t number);

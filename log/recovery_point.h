@@ -1,5 +1,6 @@
 #pragma once
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "log/epoch_cache.h"
@@ -21,11 +22,19 @@ struct RecoveryPoint {
   std::shared_ptr<const std::vector<uint8_t>> producers;  // of the segment, unless its .snapshot is synced
 };
 
+/// A checksum of the aborted transactions whose markers are in [from, end). `.txnindex` has none of its own.
+struct AbortedDigest {
+  Offset from = 0, end = 0;
+  uint64_t hash = 0;
+  bool operator==(const AbortedDigest&) const = default;
+};
+
 /// What the state (format.md §8) says about a log.
 struct StoredLog {
   RecoveryPoint recovery;
   Offset log_start = 0;
   Offset high_watermark = 0;
+  std::optional<AbortedDigest> aborted{};  // none: the recovery point covers no aborted transaction
 };
 
 }  // namespace weir::log

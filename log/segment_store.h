@@ -91,7 +91,11 @@ class SegmentStore {
   const RecoveryPoint& recovery_point() const { return recovery_point_; }
   /// The recovery point of whatever state a start could find is in a segment at or above this one.
   Offset first_needed_segment() const;
-  /// The log start that is stored together with it.
+  /// Covers the aborted transactions that are the same in memory and in the files of the recovery point.
+  std::optional<AbortedDigest> aborted_digest() const;
+  /// Replaces all `.txnindex` files by what is in memory. Blocks: for a start only.
+  Status rewrite_txn_indexes();
+  /// The log start that is stored together with the recovery point.
   Offset log_start_to_store() const { return log_start_to_store_; }
   /// `number`: that of the create entry.
   void begin_life(uint64_t number) { recovery_point_.entry = number + 1; }

@@ -127,6 +127,23 @@ Status SegmentStore::save_txn_indexes(Offset below) {
   return {};
 }
 
+std::optional<AbortedDigest> SegmentStore::aborted_digest() const {
+  Offset end = recovery_point_.offset;
+  for (const Cut& cut : journal_.cuts()) end = std::min(end, cut.end);
+  return contents_.aborted_digest(std::max(contents_.start, log_start_to_store_), end);
+}
+
+Status SegmentStore::rewrite_txn_indexes() {
+  for (const SegmentPtr& s : contents_.segments) {
+    TRY(files_.remove_named(files_.path(segment_file_name(s->base, ".txnindex"))));
+    s->txns_on_disk = 0;
+    TRY(save_txn_index(*s, contents_.end()));
+    if (std::exchange(s->txns_unsynced, false)) TRY(files_.sync_now(*s, ".txnindex"));
+  }
+  files_.names_changed();
+  return files_.sync_names_now();
+}
+
 void SegmentStore::save_epochs() {
   // Only for people and Kafka's tools: a start reads the epochs from the state (format.md §8), so there is no sync, and
   // errors are ignored.

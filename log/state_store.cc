@@ -37,9 +37,10 @@ LogState LogSetImpl::gather_state() {
   for (const LogPtr& log : listed_logs()) {
     // Above the durable offset, the disk may still hold truncated records, which a restart would take for committed.
     const Offset high_watermark = std::min(log->high_watermark_checkpoint(), log->durable_offset());
+    const SegmentStore& store = log->store();
     s.logs.push_back({log->topic_partition(),
                       log->topic_id(),
-                      {log->store().recovery_point(), log->store().log_start_to_store(), high_watermark}});
+                      {store.recovery_point(), store.log_start_to_store(), high_watermark, store.aborted_digest()}});
   }
   return s;
 }

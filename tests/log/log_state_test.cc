@@ -26,6 +26,7 @@ LogState example() {
   log.stored.recovery.producers = std::make_shared<const std::vector<uint8_t>>(std::vector<uint8_t>{7, 8});
   log.stored.log_start = 101;
   log.stored.high_watermark = 119;
+  log.stored.aborted = {101, 120, 42};
   s.logs = {log, {{"empty", 0}, {}, {}}};
   s.cells["votes"] = {1, 2, 3};
   return s;
@@ -60,6 +61,8 @@ TEST(LogState, EveryFieldIsReadBack) {
   EXPECT_EQ(*log.stored.recovery.producers, (std::vector<uint8_t>{7, 8}));
   EXPECT_EQ(read->logs[1].stored.recovery.epochs, nullptr);
   EXPECT_EQ(read->logs[1].stored.recovery.producers, nullptr);
+  EXPECT_EQ(log.stored.aborted, (AbortedDigest{101, 120, 42}));
+  EXPECT_FALSE(read->logs[1].stored.aborted);
   EXPECT_EQ(read->cells.at("votes"), (std::vector<uint8_t>{1, 2, 3}));
 }
 

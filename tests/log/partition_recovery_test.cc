@@ -1,4 +1,5 @@
 #include "base/util/diag.h"
+#include "log/txn_index.h"
 #include "tests/log/log_test_util.h"
 #include "tests/sim/sim_fs.h"
 
@@ -208,6 +209,51 @@ TEST_F(PartitionRecovery, ATransactionIsNotAbortedByALostMarker) {
   append(2);
   ASSERT_TRUE(s_.close_and_reopen().ok());
   EXPECT_TRUE(s_.log().aborted_txns(0, 100).empty()) << "nor by another record in its place";
+}
+
+TEST_F(PartitionRecovery, AbortedTransactionsSurviveDamageToTheirIndex) {
+  constexpr auto kCoordinator = PartitionLog::Origin::coordinator;
+  // Transactions begin at 0, 4 and 8, and are aborted at 3, 7 and 11.
+  for (int32_t sequence = 0; sequence < 3; ++sequence) {
+    const BatchSpec transactional{.producer_id = 9, .sequence = sequence, .transactional = true};
+    ASSERT_TRUE(s_.log().append_as_leader(make_batch(transactional), 0, kCoordinator).ok());
+    append(2);
+    ASSERT_TRUE(s_.log().append_as_leader(make_marker(9, 0, false), 0, kCoordinator).ok());
+  }
+  append(5);
+  auto aborted = [&] {
+    std::string text;
+    for (const AbortedTxn& t : s_.log().aborted_txns(0, 100))
+      text += fmt::format("{}@{} ", t.producer_id, t.first_offset);
+    return text;
+  };
+  ASSERT_TRUE(s_.close_and_reopen().ok());
+  ASSERT_EQ(aborted(), "9@0 9@4 9@8 ");
+  std::string index;
+  const auto files = s_.runtime->disk().list("/data/log/t-0");
+  for (const auto& entry : *files)
+    if (entry.name.ends_with(".txnindex") && index.empty()) index = "/data/log/t-0/" + entry.name;
+  const std::vector<uint8_t> sound = s_.runtime->disk().read_file(index).value();
+
+  diag::set_level(diag::Level::error);
+  // Each byte of an entry in turn; then the file is lost.
+  for (size_t at = 0; at <= kTxnEntrySize; ++at) {
+    s_.close();
+    ASSERT_TRUE(at < kTxnEntrySize ? s_.world->node(0).fs().rot(index, at, 1).ok()
+                                   : s_.runtime->disk().remove(index).ok());
+    ASSERT_TRUE(s_.open().ok());
+    EXPECT_EQ(aborted(), "9@0 9@4 9@8 ") << at;
+    EXPECT_EQ(s_.runtime->disk().read_file(index).value(), sound) << at;
+  }
+
+  // With a damaged segment as well, the other files are worth more than a list that ends at the damage.
+  diag::set_level(diag::Level::off);
+  s_.close();
+  ASSERT_TRUE(s_.runtime->disk().remove(index).ok());
+  ASSERT_TRUE(s_.world->node(0).fs().rot(file(0), BatchHeader::kSize + 1, 1).ok());
+  ASSERT_TRUE(s_.open().ok());
+  EXPECT_EQ(aborted(), "9@4 9@8 ");
+  diag::set_level(diag::Level::info);
 }
 
 TEST_F(PartitionRecovery, AStartLeavesNoSealedSegmentOpen) {

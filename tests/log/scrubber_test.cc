@@ -97,7 +97,7 @@ TEST_F(ScrubbedLog, ARotByteIsFoundAlsoWhileMemoryHoldsTheRecords) {
   EXPECT_EQ(s_.set->scrubbed().damaged, 1u);
 }
 
-TEST_F(ScrubbedLog, ADamagedListOfAbortedTransactionsIsFound) {
+TEST_F(ScrubbedLog, AListOfAbortedTransactionsThatAStartRepairedFitsTheMarkers) {
   ASSERT_TRUE(s_.log().append_as_leader(make_batch({.producer_id = 9, .sequence = 0, .transactional = true}), 0).ok());
   ASSERT_TRUE(s_.log().append_as_leader(make_marker(9, 0, false), 0, PartitionLog::Origin::coordinator).ok());
   pass(hours(1));
@@ -105,7 +105,7 @@ TEST_F(ScrubbedLog, ADamagedListOfAbortedTransactionsIsFound) {
   ASSERT_TRUE(fs().rot(path(".txnindex", s_.log().segments().size() - 1), 9, 1).ok());  // the producer id
   reopen();
   pass(hours(1));
-  EXPECT_EQ(damages_, 1);
+  EXPECT_EQ(damages_, 0);
 }
 
 // On a quiet topic, a segment stays active for days. A truncation also makes a sealed one active again.
