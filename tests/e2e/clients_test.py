@@ -258,6 +258,7 @@ CLIENTS = {
     "kafka-python": program([f"{CACHE}/venv-kafka-python/bin/python", f"{HERE}/clients/kafka_python.py"]),
     "franz-go": program([f"{CACHE}/go-bin/franz"]),
     "sarama": program([f"{CACHE}/go-bin/sarama"]),
+    "kafka-go": program([f"{CACHE}/go-bin/kafka-go"]),
     "java-console": console,
     "java-verifiable": verifiable,
 }

@@ -1,4 +1,4 @@
-"""Transactions with clients in Python, Go, JavaScript and older versions of Java, on one node and on three.
+"""Transactions with clients in Python, Go, JavaScript, Rust and older versions of Java, on one node and on three.
 
 A client's program takes BOOTSTRAP TOPIC and runs three transactions, each of which writes one record to each of three
 partitions: "committed", "aborted" and "last". The first two also send offset 1 and 2 of partition 0 for the group named
@@ -7,6 +7,7 @@ own SQL must see the same records.
 
     transactions_test.py [CLIENT…]"""
 import glob
+import os
 import subprocess
 import sys
 
@@ -17,15 +18,19 @@ from harness import CACHE, HERE, WEIR, Cluster, main, run, say
 from load import create_topic
 
 PARTITIONS = 3
+RUST = f"{CACHE}/rust/target/debug/rust-transactions"
 CLIENTS = {
     "confluent": ["/usr/bin/python3", f"{HERE}/clients/confluent_transactions.py"],
     "kafka-python": [f"{CACHE}/venv-kafka-python/bin/python", f"{HERE}/clients/kafka_python_transactions.py"],
     "sarama": [f"{CACHE}/go-bin/sarama-transactions"],
     "aiokafka": [f"{CACHE}/venv-kafka-python/bin/python", f"{HERE}/clients/aiokafka_transactions.py"],
-    "kafkajs": ["env", f"NODE_PATH={CACHE}/kafkajs/node_modules", "node", f"{HERE}/clients/kafkajs_transactions.cjs"],
+    **{name: ["env", f"NODE_PATH={CACHE}/node/node_modules", "node", f"{HERE}/clients/{name}_transactions.cjs"] for name in ("kafkajs", "platformatic")},
+    "rust-rdkafka": [RUST],
     **{f"java-{version}": ["java", "-cp", ":".join([f"{CACHE}/old-kafka-jars/kafka-clients-{version}.jar", *glob.glob(f"{JARS}/slf4j-api-*")]),
                            f"{HERE}/java/Transactions.java"] for version in ("2.8.2", "3.9.1")},
 }
+# What tools/setup installs only with a newer toolchain than Debian 12 has.
+OPTIONAL = {"platformatic": (f"{CACHE}/node/node_modules/@platformatic/kafka", "Node.js 20.19.4"), "rust-rdkafka": (RUST, "Rust 1.85")}
 
 
 def check(cluster, topic, program):
@@ -46,9 +51,16 @@ def check(cluster, topic, program):
 
 
 def transactions_test():
+    names = sys.argv[1:] or list(CLIENTS)
+    for name, (path, toolchain) in OPTIONAL.items():
+        if name in names and not os.path.exists(path):
+            say(f"{name} is skipped: install {toolchain} or later, then run tools/setup --interop")
+            names.remove(name)
+    if not names:
+        sys.exit(77)
     for nodes in 1, 3:
         with Cluster(nodes, settings={"group.initial.rebalance.delay.ms": 0}) as cluster:
-            for name in sys.argv[1:] or CLIENTS:
+            for name in names:
                 check(cluster, name, CLIENTS[name])
                 say(f"{name}: ok")
 

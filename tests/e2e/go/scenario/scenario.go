@@ -1,4 +1,4 @@
-// Package scenario is what the franz-go and the sarama program share: flags, the records, and when members come and go.
+// Package scenario is what the programs of the Go clients share: flags, the records, and when members come and go.
 //
 // One run: create a topic, produce Count records, consume them in a group: member a alone, then a and b, then b leaves and
 // a finishes. Every record processed is printed as "r MEMBER PARTITION OFFSET INDEX", every assignment as "j MEMBER TOTAL
