@@ -8,6 +8,7 @@ import select
 import subprocess
 import sys
 import tempfile
+import termios
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../e2e"))
@@ -72,6 +73,13 @@ class Terminal:
             if not select.select([self.end], [], [], max(0, deadline - time.monotonic()))[0]:
                 raise AssertionError(f"{expected!r} did not appear after {text!r}, but {self.shown!r}")
             self.shown += os.read(self.end, 65536).decode(errors="replace")
+
+    def end_input(self):
+        """Types Ctrl-D, once the line editor reads: the switch to raw mode would lose one that came earlier."""
+        deadline = time.monotonic() + 60
+        while termios.tcgetattr(self.end)[3] & termios.ICANON and time.monotonic() < deadline:
+            time.sleep(0.01)
+        self.type("\x04")
 
     def exit_code(self):
         return os.waitstatus_to_exitcode(os.waitpid(self.pid, 0)[1])
@@ -284,7 +292,7 @@ def test_select():
             shell.type(query + ";\n", "a     4\r\nbb    4")
             shell.type("\x03", "2 rows")
             shell.type("DROP TABLE events; SHOW TABLES;\n", "counts")
-            shell.type("\x04")
+            shell.end_input()
             check(shell.exit_code(), 0)
 
 
