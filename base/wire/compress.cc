@@ -216,9 +216,8 @@ struct ZstdFree {
   void operator()(ZSTD_CCtx* c) const { ZSTD_freeCCtx(c); }
 };
 
-Result<Buffer> unzstd(ConstBytes in, size_t limit) {
-  thread_local std::unique_ptr<ZSTD_DCtx, ZstdFree> ctx(ZSTD_createDCtx());
-  ZSTD_DCtx_reset(ctx.get(), ZSTD_reset_session_only);
+Result<Buffer> unzstd_with(ZSTD_DCtx* ctx, ConstBytes in, size_t limit) {
+  ZSTD_DCtx_reset(ctx, ZSTD_reset_session_only);
   unsigned long long claimed = ZSTD_getFrameContentSize(in.data(), in.size());
   if (claimed == ZSTD_CONTENTSIZE_ERROR) return Error(ErrorCode::malformed, "zstd frame");
   size_t first = first_guess(in);
@@ -232,13 +231,22 @@ Result<Buffer> unzstd(ConstBytes in, size_t limit) {
     bool full = !out.grow();
     ZSTD_outBuffer target{full ? &spare : out.end(), full ? 1 : out.room(), 0};
     size_t before = source.pos;
-    left = ZSTD_decompressStream(ctx.get(), &target, &source);
+    left = ZSTD_decompressStream(ctx, &target, &source);
     if (ZSTD_isError(left)) return Error(ErrorCode::malformed, "zstd", ZSTD_getErrorName(left));
     if (full && target.pos > 0) return over_limit();
     if (!full) out.add(target.pos);
     if (left != 0 && source.pos == before && target.pos == 0) return Error(ErrorCode::truncated, "zstd");
   }
   return out.take();
+}
+
+Result<Buffer> unzstd(ConstBytes in, size_t limit) {
+  thread_local std::unique_ptr<ZSTD_DCtx, ZstdFree> ctx(ZSTD_createDCtx());
+  Result<Buffer> out = unzstd_with(ctx.get(), in, limit);
+  // Any frame may ask for a window of up to 128 MiB, as level 22 does. The context would keep that memory.
+  constexpr size_t kKeptBytesMax = 16 << 20;
+  if (ZSTD_sizeof_DCtx(ctx.get()) > kKeptBytesMax) ctx.reset(ZSTD_createDCtx());
+  return out;
 }
 
 Result<Buffer> zstd(ConstBytes in, int level) {

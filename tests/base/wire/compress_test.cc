@@ -1,6 +1,7 @@
 #include "base/wire/compress.h"
 
 #include <gtest/gtest.h>
+#include <malloc.h>
 #include <snappy.h>
 
 #include <string>
@@ -101,6 +102,17 @@ TEST(Compress, SeveralGzipMembersAreOne) {
   auto back = decompress(Compression::gzip, as_bytes(both), 100);
   ASSERT_TRUE(back.ok());
   EXPECT_EQ(as_string(back->bytes()), "one two");
+}
+
+TEST(Compress, TheLargestZstdWindowIsAcceptedButNotKept) {
+  // A frame without a size, a window of 128 MiB, and one raw block (RFC 8878 §3.1.1).
+  const uint8_t frame[] = {0x28, 0xB5, 0x2F, 0xFD, 0x00, 0x88, 0x09, 0x00, 0x00, 'x'};
+  auto allocated = [] { return mallinfo2().hblkhd + mallinfo2().uordblks; };
+  const size_t before = allocated();
+  const auto plain = decompress(Compression::zstd, frame, 100);
+  ASSERT_TRUE(plain.ok());
+  EXPECT_EQ(as_string(plain->bytes()), "x");
+  EXPECT_LT(allocated(), before + (16 << 20));
 }
 
 TEST(Compress, NamesComeBack) {
