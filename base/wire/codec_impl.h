@@ -168,7 +168,7 @@ class Decoder {
   }
   template <class T>
   void read(std::optional<T>& v, bool may_be_null) {
-    v.emplace();
+    v.emplace(T{});  // Clang does not see that a nested struct with member initializers has a default constructor
     bool present = true;
     if constexpr (std::is_same_v<T, std::string>)
       present = read_string(*v, may_be_null);

@@ -1,15 +1,16 @@
-# Fuzz entry points, built only with -DWEIR_FUZZ=ON and clang:
-#   CXX=clang++ cmake -B build/fuzz -G Ninja -DCMAKE_BUILD_TYPE=Debug -DWEIR_FUZZ=ON -DWEIR_PCH=OFF && ninja -C build/fuzz fuzz_wire_request
-#   build/fuzz/tests/fuzz/fuzz_wire_request -max_total_time=60
+# Fuzz entry points, built only by the preset `fuzz` (tools/fuzz), which instruments all code for libFuzzer.
 function(weir_fuzz name)
-  cmake_parse_arguments(ARG "" "" "SOURCES;DEPS" ${ARGN})
+  cmake_parse_arguments(ARG "" "" "SOURCES;DEPS;DEFINE" ${ARGN})
   add_executable(${name} EXCLUDE_FROM_ALL ${ARG_SOURCES})
   target_link_libraries(${name} PRIVATE ${ARG_DEPS})
-  target_compile_options(${name} PRIVATE -fsanitize=fuzzer)
-  target_link_options(${name} PRIVATE -fsanitize=fuzzer,address,undefined)
+  target_compile_definitions(${name} PRIVATE ${ARG_DEFINE})
+  target_link_options(${name} PRIVATE -fsanitize=fuzzer)
 endfunction()
 
 weir_fuzz(fuzz_wire_request SOURCES wire_request_fuzz.cc DEPS weir_wire)
+weir_fuzz(fuzz_produce SOURCES wire_request_fuzz.cc DEPS weir_wire DEFINE WEIR_FUZZ_API_KEY=0)
+weir_fuzz(fuzz_fetch SOURCES wire_request_fuzz.cc DEPS weir_wire DEFINE WEIR_FUZZ_API_KEY=1)
+weir_fuzz(fuzz_coordinator_record SOURCES coordinator_record_fuzz.cc DEPS weir_wire)
 weir_fuzz(fuzz_wire_response SOURCES wire_response_fuzz.cc DEPS weir_wire)
 weir_fuzz(fuzz_record_batch SOURCES record_batch_fuzz.cc DEPS weir_wire)
 weir_fuzz(fuzz_metadata_record SOURCES metadata_record_fuzz.cc DEPS weir_wire)
