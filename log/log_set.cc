@@ -417,17 +417,18 @@ void LogSetImpl::write_kafka_checkpoints() {
 }
 
 void LogSetImpl::check_free_space() {
-  auto free = runtime_.disk().free_bytes(options_.dir);
-  if (!free) return;
-  bool low = *free < options_.free_bytes_floor;
+  const auto space = runtime_.disk().space(options_.dir);
+  if (!space) return;
+  const uint64_t free = space->free_bytes;
+  bool low = free < options_.free_bytes_floor;
   if (low && !low_) {
     WEIR_ERROR(
         "{}: {} MiB free, less than weir.free.bytes.floor ({} MiB): produces are refused (KAFKA_STORAGE_ERROR), reads "
         "go on. Make room: delete topics or "
         "lower retention.ms or retention.bytes, remove other files, or enlarge the disk; no restart is needed",
-        options_.dir, *free >> 20, options_.free_bytes_floor >> 20);
+        options_.dir, free >> 20, options_.free_bytes_floor >> 20);
   }
-  if (!low && low_ && !full_) WEIR_WARN("{}: {} MiB free: produces are accepted again", options_.dir, *free >> 20);
+  if (!low && low_ && !full_) WEIR_WARN("{}: {} MiB free: produces are accepted again", options_.dir, free >> 20);
   low_ = low;
   tell_storage();
 }

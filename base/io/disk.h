@@ -27,6 +27,11 @@ struct DirEntry {
   WallMillis modified = 0;  // when the file was last written
 };
 
+/// The size of a file system, and how much of it a user without privileges can still write.
+struct DiskSpace {
+  uint64_t total_bytes = 0, free_bytes = 0;
+};
+
 /// Reads one open file, from any thread, even after the file was closed or deleted.
 class FileReader {
  public:
@@ -87,7 +92,7 @@ class Disk {
   /// Takes an exclusive lock that ends with the process (`.lock` of a log directory). Errors: busy_address if another
   /// process holds it.
   virtual Result<FileId> lock(const std::string& path) = 0;
-  virtual Result<uint64_t> free_bytes(const std::string& path) = 0;
+  virtual Result<DiskSpace> space(const std::string& path) = 0;
 
   // --- built from the above
   Result<std::vector<uint8_t>> read_file(const std::string& path);

@@ -268,10 +268,10 @@ Result<FileId> OsDisk::lock(const std::string& path) {
   return id;
 }
 
-Result<uint64_t> OsDisk::free_bytes(const std::string& path) {
+Result<DiskSpace> OsDisk::space(const std::string& path) {
   struct statvfs st;
-  if (::statvfs(path.c_str(), &st) != 0) return last_error("free_bytes", path);
-  return static_cast<uint64_t>(st.f_bavail) * st.f_frsize;
+  if (::statvfs(path.c_str(), &st) != 0) return last_error("statvfs", path);
+  return DiskSpace{uint64_t{st.f_blocks} * st.f_frsize, uint64_t{st.f_bavail} * st.f_frsize};
 }
 
 }  // namespace weir::io

@@ -31,7 +31,7 @@ class OsDisk : public Disk {
   Status rename(const std::string& from, const std::string& to) override;
   Status sync_dir_now(const std::string& dir) override;
   Result<FileId> lock(const std::string& path) override;
-  Result<uint64_t> free_bytes(const std::string& path) override;
+  Result<DiskSpace> space(const std::string& path) override;
 
  protected:
   /// Whether a read that was short and has reached `end` is at the end of the file. To continue there would be an error

@@ -213,7 +213,10 @@ WEIR_API(DescribeLogDirs, describe_log_dirs) {
          false});
   }
   for (auto& [name, partitions] : topics) dir.topics.push_back({name, std::move(partitions)});
-  if (auto free = request.node.runtime.disk().free_bytes(dir.log_dir)) dir.usable_bytes = static_cast<int64_t>(*free);
+  if (const auto space = request.node.runtime.disk().space(dir.log_dir)) {
+    dir.total_bytes = static_cast<int64_t>(space->total_bytes);
+    dir.usable_bytes = static_cast<int64_t>(space->free_bytes);
+  }
   reply(std::move(response));
 }
 

@@ -227,7 +227,7 @@ TEST(DiskFaults, AFullDiskSaysSo) {
   EXPECT_EQ(m.wait(fits), 8192);
   m.disk().write_durable(f, 8192, as_bytes(block), full);
   EXPECT_EQ(m.wait(full), -ENOSPC);
-  EXPECT_EQ(m.disk().free_bytes("/").value(), 10000u - 8192u);
+  EXPECT_EQ(m.disk().space("/")->free_bytes, 10000u - 8192u);
   EXPECT_EQ(m.disk().write_now(f, 8192, as_bytes(block)).code(), ErrorCode::no_space);
   m.node.fs().quota_bytes = UINT64_MAX;
   m.disk().write_durable(f, 8192, as_bytes(block), again);

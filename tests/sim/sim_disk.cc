@@ -339,10 +339,10 @@ Result<io::FileId> SimDisk::lock(const std::string& path) {
   return next_handle_++;
 }
 
-Result<uint64_t> SimDisk::free_bytes(const std::string&) {
-  if (fs().quota_bytes == UINT64_MAX) return uint64_t{1} << 40;
-  const uint64_t used = fs().used_bytes();
-  return used < fs().quota_bytes ? fs().quota_bytes - used : 0;
+Result<io::DiskSpace> SimDisk::space(const std::string&) {
+  const uint64_t quota = fs().quota_bytes;
+  if (quota == UINT64_MAX) return io::DiskSpace{uint64_t{1} << 40, uint64_t{1} << 40};
+  return io::DiskSpace{quota, quota - std::min(quota, fs().used_bytes())};
 }
 
 }  // namespace weir::sim

@@ -43,7 +43,7 @@ class SimDisk final : public io::Disk {
   Status rename(const std::string& from, const std::string& to) override;
   Status sync_dir_now(const std::string& dir) override;
   Result<io::FileId> lock(const std::string& path) override;
-  Result<uint64_t> free_bytes(const std::string& path) override;
+  Result<io::DiskSpace> space(const std::string& path) override;
 
   size_t in_flight() const { return operations_.size(); }
   size_t open_files() const { return handles_.size(); }

@@ -35,7 +35,7 @@ void add_storage(Exposition& out, broker::Node& node) {
   out.add(Metric::journal_write_latency, s.logs.journal_write_latency().all());
   out.add(Metric::tail_cache, static_cast<int64_t>(s.logs.tail_cache_used()));
   if (const std::string dir = log_dir_of(s.config); !dir.empty())
-    if (auto free = s.runtime.disk().free_bytes(dir)) out.add(Metric::disk_free, static_cast<int64_t>(*free));
+    if (auto space = s.runtime.disk().space(dir)) out.add(Metric::disk_free, static_cast<int64_t>(space->free_bytes));
   const log::ScrubCounts scrubbed = s.logs.scrubbed();
   out.add(Metric::scrubbed, static_cast<int64_t>(scrubbed.bytes));
   out.add(Metric::scrub_rounds, static_cast<int64_t>(scrubbed.rounds));

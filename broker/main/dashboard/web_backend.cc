@@ -1,7 +1,5 @@
 #include "broker/main/dashboard/web_backend.h"
 
-#include <sys/statvfs.h>
-
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -30,13 +28,6 @@ constexpr Duration kJobsTick = std::chrono::seconds(1);
 constexpr WallMillis kJobIsNewMs = 10'000;
 
 std::string name_of(BrokerId id) { return id == kNoBroker ? "none" : std::to_string(id); }
-
-/// Size of the file system that holds `dir`.
-std::optional<int64_t> disk_bytes(const std::string& dir) {
-  struct statvfs s;
-  if (::statvfs(dir.c_str(), &s) != 0) return std::nullopt;
-  return static_cast<int64_t>(s.f_blocks) * static_cast<int64_t>(s.f_frsize);
-}
 
 }  // namespace
 
@@ -266,8 +257,10 @@ WebBackend::NodeState WebBackend::local_state() {
   v.produce_p99_us = s.produce_latency.quantile_us(0.99, now);
   v.sync_p99_us = s.logs.journal_write_latency().quantile_us(0.99, now);
   if (std::string dir = log_dir_of(s.config); !dir.empty()) {
-    if (auto free = runtime_.disk().free_bytes(dir)) v.disk_free_bytes = static_cast<int64_t>(*free);
-    v.disk_total_bytes = disk_bytes(dir).value_or(-1);
+    if (const auto space = runtime_.disk().space(dir)) {
+      v.disk_total_bytes = static_cast<int64_t>(space->total_bytes);
+      v.disk_free_bytes = static_cast<int64_t>(space->free_bytes);
+    }
   }
   for (auto* log : s.logs.all()) v.disk_used_bytes += static_cast<int64_t>(log->size_bytes());
   for (auto* partition : s.replicas.all()) {

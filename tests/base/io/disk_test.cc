@@ -200,7 +200,9 @@ TEST_P(DiskTest, PlainCalls) {
   EXPECT_FALSE(disk().exists(d).value());
   EXPECT_EQ(disk().list(d).code(), ErrorCode::not_found);
   EXPECT_EQ(disk().remove(d).code(), ErrorCode::not_found);
-  EXPECT_GT(disk().free_bytes(dir()).value(), 0u);
+  const DiskSpace space = disk().space(dir()).value();
+  EXPECT_GT(space.free_bytes, 0u);
+  EXPECT_GE(space.total_bytes, space.free_bytes);
 }
 
 TEST_P(DiskTest, AFileKnowsWhetherItIsStillInPlace) {

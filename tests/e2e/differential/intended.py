@@ -5,7 +5,6 @@ INTENDED = [
     (r"^DescribeConfigs .*Configs\[remote\.log\.[a-z.]+\]$", "No tiered storage."),
     (r"^DescribeConfigs .*Configs\[\w+\.assignment\.interval\.ms\]$", "Assignments are computed at once."),
     (r"^DescribeConfigs .*Synonyms\[(log\.(local|flush|preallocate)|compression\.lz4)", "These broker keys have no effect."),
-    (r"^DescribeLogDirs .*TotalBytes$", "A gap: the size of the disk is reported as unknown."),
     # Weir's own settings and defaults.
     (r"^DescribeConfigs .*Configs\[weir\.", "Weir's own keys."),
     (r"^IncrementalAlterConfigs configs: flush ", "A setting without effect is refused."),
