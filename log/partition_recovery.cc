@@ -432,11 +432,7 @@ Status PartitionRecovery::verify_txn_indexes(const AbortedDigest& digest) {
 
 Result<std::vector<AbortedTxnEntry>> PartitionRecovery::replay_transactions() {
   // Only the first segment's snapshot will do: later ones would skip the markers before them.
-  const Offset first = contents_.segments.front()->base;
-  const std::vector<Offset> later(std::ranges::upper_bound(files_.snapshots, first), files_.snapshots.end());
-  files_.snapshots.resize(files_.snapshots.size() - later.size());
-  log_.load_snapshot(first);
-  files_.snapshots.insert(files_.snapshots.end(), later.begin(), later.end());
+  log_.load_snapshot(contents_.segments.front()->base);
 
   std::vector<AbortedTxnEntry> aborted;
   const WallMillis now = host_.runtime().wall_now();

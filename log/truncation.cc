@@ -204,11 +204,11 @@ std::optional<Offset> PartitionLogImpl::load_snapshot(Offset end) {
   for (;;) {
     auto unsaved = std::find_if(contents_.segments.rbegin(), contents_.segments.rend(),
                                 [&](const SegmentPtr& s) { return s->producers && s->base <= end; });
-    const bool in_memory = unsaved != contents_.segments.rend() &&
-                           (files_.snapshots.empty() || files_.snapshots.back() <= (*unsaved)->base);
-    if (!in_memory && files_.snapshots.empty()) return std::nullopt;
-    const Offset at = in_memory ? (*unsaved)->base : files_.snapshots.back();
-    CHECK(at <= end, "a snapshot above the log end", at, end);
+    const auto later = std::ranges::upper_bound(files_.snapshots, end);
+    const bool on_disk = later != files_.snapshots.begin();
+    const bool in_memory = unsaved != contents_.segments.rend() && (!on_disk || later[-1] <= (*unsaved)->base);
+    if (!in_memory && !on_disk) return std::nullopt;
+    const Offset at = in_memory ? (*unsaved)->base : later[-1];
     auto bytes = in_memory ? Result<std::vector<uint8_t>>(*(*unsaved)->producers)
                            : files_.read_named(files_.path(segment_file_name(at, ".snapshot")));
     auto state = bytes ? ProducerState::decode(*bytes, at) : Result<ProducerState>(bytes.error());
@@ -224,11 +224,12 @@ std::optional<Offset> PartitionLogImpl::load_snapshot(Offset end) {
     }
     (void)host_.runtime().disk().remove(files_.path(segment_file_name(at, ".snapshot"))).ok();
     files_.names_changed();
-    files_.snapshots.pop_back();
+    files_.snapshots.erase(later - 1);
   }
 }
 
 Status PartitionLogImpl::rebuild_producers(Offset end) {
+  CHECK(files_.snapshots.empty() || files_.snapshots.back() <= end, "a snapshot above the log end", end);
   const Offset first = contents_.segments.front()->base;
   const std::optional<Offset> loaded = load_snapshot(end);
   if (!loaded && first > 0) {

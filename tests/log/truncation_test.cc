@@ -305,6 +305,33 @@ TEST(Truncation, TakesTheHighWatermarkAlong) {
   EXPECT_EQ(log.high_watermark_checkpoint(), 12);
 }
 
+/// While the journal is full, a checkpoint stores the state before the journal holds a truncation. A power cut then
+/// undoes the truncation.
+TEST(Truncation, NoRecordThatWasCutOffCountsAsCommittedAfterAPowerCut) {
+  int undone = 0;
+  for (int us = 0; us < 4000; us += 200) {
+    SimLogs s("/data/log", 1);
+    s.config.retention_ms = -1;
+    s.options.journal_bytes_initial = s.options.journal_bytes_max = 256 << 10;
+    ASSERT_TRUE(s.open().ok());
+    s.make("busy");
+    ASSERT_TRUE(s.make().append_as_leader(make_batch({.fill = '#'}), 0).ok());
+    ASSERT_TRUE(s.close_and_reopen().ok());
+    for (int i = 0; i < 100; ++i)
+      ASSERT_TRUE(s.log("busy").append_as_leader(make_batch({.value_size = 20'000}), 0).ok());
+    s.run(std::chrono::microseconds(us));
+    ASSERT_TRUE(s.log().truncate_to(0).ok());
+    ASSERT_TRUE(s.log().append_as_leader(make_batch({}), 1).ok());
+    s.log().set_high_watermark(1);
+    s.run(std::chrono::microseconds(700));
+    ASSERT_TRUE(s.crash(true).ok());
+    if (s.content(s.log()).find("########") == std::string::npos) continue;
+    ++undone;
+    EXPECT_EQ(s.log().high_watermark_checkpoint(), 0) << "truncated after " << us << " us";
+  }
+  EXPECT_GT(undone, 0);
+}
+
 /// What a read of the disk brings may be of a log that has changed since it began.
 TEST(Truncation, AReadInFlightSeesTheLogAsItIsWhenItEnds) {
   SimLogs s("/data/log", 5);
