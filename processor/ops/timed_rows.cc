@@ -30,7 +30,8 @@ void TimedRows::keep(int64_t time, int64_t lane, State state, std::string_view k
   uint8_t* bytes = to.bytes->allocate(key.size() + values.size());
   std::vector<Row>& rows = to.rows->rows;
   // Rows are spread over more spans than the hardware prefetcher can track.
-  prefetch(bytes + 128), prefetch(bytes + 192), prefetch(rows.data() + rows.size() + 3);
+  prefetch(bytes + 128), prefetch(bytes + 192);
+  if (!rows.empty()) prefetch(rows.data() + rows.size() + 3);
   copy_bytes(bytes, key.data(), key.size());
   copy_bytes(bytes + key.size(), values.data(), values.size());
   rows.push_back({time, lane, GroupTable::hash_of(key), reinterpret_cast<const char*>(bytes),
