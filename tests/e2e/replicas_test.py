@@ -4,6 +4,7 @@ import json
 
 from clients_test import TOOLS, java
 from harness import Cluster, main, run, wait_for
+from load import partitions_of
 
 
 def tool(cluster, name, *args):
@@ -32,10 +33,6 @@ def read(cluster, topic, *args):
     return [r["payload"] for r in records], {r["broker"] for r in records}
 
 
-def partition_of(cluster, topic):
-    return documents(kcat(cluster, "-L", "-t", topic, "-J"))[0]["topics"][0]["partitions"][0]
-
-
 def nearest_replica():
     with Cluster(3, settings={"replica.selector.class": "org.apache.kafka.common.replica.RackAwareReplicaSelector"}) as cluster:
         cluster.kill(3)
@@ -44,10 +41,10 @@ def nearest_replica():
         cluster.start(3)
         values = create_and_fill(cluster, "near", "1:2:3", 1000)
         wait_for("a read from the follower", 60, lambda: read(cluster, "near", "-X", "client.rack=east") == (values, {3}), 0.5)
-        leader = partition_of(cluster, "near")["leader"]
+        leader = partitions_of(cluster, "near")[0]["leader"]
         assert leader != 3 and read(cluster, "near", "-X", "client.rack=west") == (values, {leader})
         cluster.kill(3)
-        wait_for("a smaller ISR", 60, lambda: {"id": 3} not in partition_of(cluster, "near")["isrs"], 0.5)
+        wait_for("a smaller ISR", 60, lambda: 3 not in partitions_of(cluster, "near")[0]["isr"], 0.5)
         assert read(cluster, "near", "-X", "client.rack=east") == (values, {leader})
 
 
@@ -65,7 +62,7 @@ def throttled_move():
         assert "still in progress" in reassign("--verify")
         reassign("--execute", "--additional", "--throttle", 100_000_000)
         wait_for("the move", 120, lambda: "Clearing topic-level throttles" in reassign("--verify"), 0.5)
-        assert partition_of(cluster, "moved")["replicas"] == [{"id": 2}, {"id": 3}]
+        assert partitions_of(cluster, "moved")[0]["replicas"] == [2, 3]
         assert "throttled" not in tool(cluster, "TopicCommand", "--describe", "--topic", "moved")
         cluster.kill(1)
         assert read(cluster, "moved")[0] == values
