@@ -32,6 +32,12 @@ class LedPartitions {
     for (auto& [id, led] : led_) led->tick();
   }
 
+  /// Not of those that are still loading: part of a compacted log need not be a valid state.
+  void check_invariants() const {
+    for (const auto& [id, led] : led_)
+      if (led->loaded()) led->check_invariants();
+  }
+
   /// Errors: not_coordinator, coordinator_load_in_progress.
   Result<Led*> find(PartitionId partition) const {
     const auto it = led_.find(partition);

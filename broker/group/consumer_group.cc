@@ -399,4 +399,29 @@ const char* ConsumerGroup::state_name() const {
   return std::ranges::all_of(members_, reconciled) ? "Stable" : "Reconciling";
 }
 
+void ConsumerGroup::check_invariants() const {
+  CHECK(assignment_epoch_ <= epoch_, "a target for a future epoch", id_, assignment_epoch_, epoch_);
+  std::multiset<TopicIdPartition> owned;
+  Assignment targets;
+  size_t bytes = 0, static_members = 0;
+  for (const auto& [member_id, member] : members_) {
+    const Current& now = member.current;
+    CHECK(member.bytes > 0, "a member without its metadata record", id_, member_id);
+    CHECK(now.epoch <= assignment_epoch_, "a member is ahead of the target", id_, member_id, now.epoch);
+    CHECK(now.revoking.empty() != (now.state == MemberState::unrevoked), "revocations and state differ", member_id);
+    for (const Epochs* partitions : {&now.assigned, &now.revoking})
+      for (const auto& [tp, epoch] : *partitions) owned.insert(tp);
+    for (const TopicIdPartition& tp : member.target)
+      CHECK(targets.insert(tp).second, "a partition is in two targets", id_, tp.partition);
+    if (const auto& instance = member.metadata.instance_id) {
+      CHECK(static_member(*instance) == member_id, "an instance id leads to another member", id_, *instance);
+      ++static_members;
+    }
+    bytes += member.bytes;
+  }
+  CHECK(std::ranges::adjacent_find(owned) == owned.end(), "a partition has two owners", id_);
+  CHECK(owned == owned_ && static_members == static_members_.size(), "an index differs from the members", id_);
+  CHECK(bytes == kept_bytes_, "memory is miscounted", id_, bytes, kept_bytes_);
+}
+
 }  // namespace weir::broker

@@ -99,6 +99,7 @@ class ConsumerGroup {
   std::string assignor(const std::string& default_assignor) const;
   SubscribedTopics subscribed_topics(const replication::MetadataImage& image) const;
   size_t kept_bytes() const { return kept_bytes_; }
+  void check_invariants() const;
 
  private:
   using MemberEntry = std::map<std::string, Member>::value_type;

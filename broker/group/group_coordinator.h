@@ -41,6 +41,7 @@ class GroupCoordinator {
   }
   void on_topic_deleted(const std::string& topic);
   void tick() { led_.tick(); }
+  void check_invariants() const { led_.check_invariants(); }
 
   /// The partition of a group. Errors: not_coordinator, coordinator_load_in_progress, invalid_group_id if the id is too
   /// long to be stored.

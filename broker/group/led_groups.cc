@@ -325,4 +325,8 @@ void LedGroups::expire_offsets(const std::string& id) {
   if (remove_offsets(keys) == ErrorCode::none && idle && !has_offsets(id)) remove_group(id);
 }
 
+void LedGroups::check_invariants() const {
+  for (const auto& [id, group] : groups_) std::visit([](const auto& kind) { kind.check_invariants(); }, group->kind);
+}
+
 }  // namespace weir::broker

@@ -98,6 +98,7 @@ class LedGroups final : public CoordinatorRuntime {
   config::GroupConfig config_of(const std::string& id) const;
 
   void replay(const CoordinatorRecord& record) override;
+  void check_invariants() const;
 
  private:
   void on_loaded() override;

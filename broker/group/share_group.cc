@@ -163,4 +163,10 @@ size_t ShareGroup::kept_bytes() const {
   return bytes;
 }
 
+void ShareGroup::check_invariants() const {
+  for (const auto& [member_id, member] : members_)
+    CHECK(member.previous_epoch < member.epoch && member.epoch <= epoch_, "epochs out of order", id_, member_id,
+          member.previous_epoch, member.epoch, epoch_);
+}
+
 }  // namespace weir::broker

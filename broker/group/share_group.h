@@ -49,6 +49,7 @@ class ShareGroup {
   /// The partitions for which the group may have delivery state.
   const Assignment& partitions() const { return partitions_; }
   size_t kept_bytes() const;
+  void check_invariants() const;
 
  private:
   SubscribedTopics subscribed_topics(const replication::MetadataImage& image) const;

@@ -337,4 +337,22 @@ const char* StreamsGroup::state_name() const {
   return std::ranges::all_of(members_, reconciled) ? "Stable" : "Reconciling";
 }
 
+void StreamsGroup::check_invariants() const {
+  CHECK(assignment_epoch_ <= epoch(), "a target for a future epoch", id_, assignment_epoch_, epoch());
+  StreamsTasks active, targets;
+  size_t bytes = 0;
+  for (const auto& [member_id, member] : members_) {
+    const Current& now = member.current;
+    CHECK(member.bytes > 0, "a member without its metadata record", id_, member_id);
+    CHECK(now.epoch <= assignment_epoch_, "a member is ahead of the target", id_, member_id, now.epoch);
+    CHECK(now.since.size() == now.assigned.active.size() + now.revoking.active.size(),
+          "an active task without its epoch", id_, member_id);
+    for (const auto& [task, since] : now.since) CHECK(active.insert(task).second, "a task is active twice", id_);
+    for (const StreamsTask& task : member.target.active)
+      CHECK(targets.insert(task).second, "an active task is in two targets", id_);
+    bytes += member.bytes;
+  }
+  CHECK(bytes == kept_bytes_, "memory is miscounted", id_, bytes, kept_bytes_);
+}
+
 }  // namespace weir::broker

@@ -82,6 +82,7 @@ class StreamsGroup {
   const wire::StreamsGroupTopologyValue& topology() const { return topology_; }
   const ConfiguredTopology& configured(const replication::MetadataImage& image) const;
   size_t kept_bytes() const { return kept_bytes_ + topology_bytes_; }
+  void check_invariants() const;
 
   Transient transient;
 

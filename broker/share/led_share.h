@@ -45,6 +45,9 @@ class LedShare : public std::enable_shared_from_this<LedShare>, private replicat
   void release_all(const std::string& member);
   /// Call it every second.
   void tick();
+  void check_invariants() const {
+    if (state_) state_->check_invariants();
+  }
 
  private:
   void on_partition_moved() override;

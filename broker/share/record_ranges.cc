@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/util/check.h"
+
 namespace weir::broker {
 
 void RecordRanges::extend(Offset end) {
@@ -38,6 +40,17 @@ int32_t RecordRanges::complete_count() const {
   int64_t count = 0;
   for (const auto& [first, range] : ranges_) count += range.state.complete() ? range.end - first : 0;
   return static_cast<int32_t>(std::min<int64_t>(count, INT32_MAX));
+}
+
+void RecordRanges::check_invariants() const {
+  Offset at = start_;
+  for (const auto& [first, range] : ranges_) {
+    CHECK(first == at && range.end > first, "ranges do not adjoin", at, first, range.end);
+    const bool acquired = range.state.delivery == Delivery::acquired;
+    CHECK(acquired ? range.state.count > 0 : range.state.member.empty(), "lock and delivery state differ", first);
+    at = range.end;
+  }
+  CHECK(at == end_, "ranges do not reach the end", at, end_);
 }
 
 }  // namespace weir::broker

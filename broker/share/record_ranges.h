@@ -74,6 +74,7 @@ class RecordRanges {
   }
   /// How many of the offsets are complete (KIP-1226).
   int32_t complete_count() const;
+  void check_invariants() const;
 
  private:
   void split(Offset at);

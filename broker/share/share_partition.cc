@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/util/check.h"
 #include "broker/faults.h"
 
 namespace weir::broker {
@@ -134,6 +135,12 @@ bool SharePartition::skip_to(Offset log_start_offset) {
   if (log_start_offset <= records_.start()) return false;
   records_.advance(log_start_offset);
   return true;
+}
+
+void SharePartition::check_invariants() const {
+  records_.check_invariants();
+  const auto& ranges = records_.all();
+  CHECK(ranges.empty() || !ranges.begin()->second.state.complete(), "the start offset lags", records_.start());
 }
 
 }  // namespace weir::broker

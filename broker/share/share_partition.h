@@ -62,6 +62,7 @@ class SharePartition {
   bool skip_to(Offset log_start_offset);
 
   const RecordRanges& records() const { return records_; }
+  void check_invariants() const;
   ShareLimits limits;
 
  private:

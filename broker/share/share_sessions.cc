@@ -64,4 +64,10 @@ void ShareSessions::tick() {
     if (const auto share = weak.lock()) share->tick();
 }
 
+void ShareSessions::check_invariants() const {
+  for (const auto& [key, session] : sessions_) CHECK(!session->closed, "a closed session is kept", session->member);
+  for (const auto& [key, weak] : shares_)
+    if (const auto share = weak.lock()) share->check_invariants();
+}
+
 }  // namespace weir::broker

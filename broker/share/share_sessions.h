@@ -33,6 +33,7 @@ class ShareSessions {
   void attach(Services& node) { node_ = &node; }
   /// Call it every second.
   void tick();
+  void check_invariants() const;
 
   /// Opens the session, or checks the epoch and moves on to the next. Errors: share_session_not_found,
   /// share_session_limit_reached, invalid_share_session_epoch.

@@ -220,4 +220,17 @@ void LedTransactions::on_unloaded() {
   for (const auto& [id, request] : std::exchange(waiting_, {})) request->done(ErrorCode::not_coordinator, {});
 }
 
+void LedTransactions::check_invariants() const {
+  size_t ongoing = 0;
+  for (const auto& [id, txn] : transactions_) {
+    const bool is_ongoing = txn.state == TxnState::ongoing;
+    CHECK(txn.producer.id >= 0 && txn.producer.epoch >= 0, "a transactional id without a producer", id);
+    CHECK(is_ongoing || txn.prepared() || txn.partitions.empty(), "partitions outside a transaction", id);
+    CHECK(txn.prepared() || txn.next_id == kNoProducerId, "the next producer id did not take over", id);
+    CHECK(!is_ongoing || ongoing_.contains(id), "a transaction that would never time out", id);
+    ongoing += is_ongoing;
+  }
+  CHECK(ongoing == ongoing_.size(), "an ended transaction would time out", ongoing, ongoing_.size());
+}
+
 }  // namespace weir::broker

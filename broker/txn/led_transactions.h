@@ -30,6 +30,7 @@ class LedTransactions final : public CoordinatorRuntime {
   const std::map<std::string, Transaction>& transactions() const { return transactions_; }
 
   void replay(const CoordinatorRecord& record) override;
+  void check_invariants() const;
 
  private:
   struct Request {

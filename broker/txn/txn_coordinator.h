@@ -25,6 +25,7 @@ class TxnCoordinator {
     led_.on_leadership(*node_, partition, leads, kept_bytes_);
   }
   void tick() { led_.tick(); }
+  void check_invariants() const { led_.check_invariants(); }
 
   /// Precondition: the request has a transactional id.
   void init(const wire::InitProducerIdRequest& request, Reply<wire::InitProducerIdResponse> reply);

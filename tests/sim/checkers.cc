@@ -5,7 +5,10 @@
 #include <fmt/format.h>
 
 #include "base/wire/record_batch.h"
+#include "broker/group/group_coordinator.h"
 #include "broker/services.h"
+#include "broker/share/share_sessions.h"
+#include "broker/txn/txn_coordinator.h"
 
 namespace weir::sim {
 namespace {
@@ -114,6 +117,9 @@ void Checkers::check_node(int i) {
     check_image(i, *image);
   }
   s.logs.check_invariants();
+  s.groups.check_invariants();
+  s.transactions.check_invariants();
+  s.share_sessions.check_invariants();
 }
 
 void Checkers::check_image(int i, const replication::MetadataImage& image) {
