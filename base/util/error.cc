@@ -44,6 +44,13 @@ bool error_is_retriable(ErrorCode code) {
   return false;
 }
 
+Error::Error(ErrorCode c, const char* w, std::string d) : code(c), where(w), detail(std::move(d)) {}
+Error::Error(const Error&) = default;
+Error::Error(Error&&) noexcept = default;
+Error& Error::operator=(const Error&) = default;
+Error& Error::operator=(Error&&) noexcept = default;
+Error::~Error() = default;
+
 std::string Error::message() const {
   std::string out;
   if (where[0] != '\0') out.append(where).append(": ");

@@ -29,7 +29,14 @@ struct Error {
 
   Error(ErrorCode c) : code(c) {}  // NOLINT: an error code is an error
   Error(ErrorCode c, const char* w) : code(c), where(w) {}
-  Error(ErrorCode c, const char* w, std::string d) : code(c), where(w), detail(std::move(d)) {}
+  Error(ErrorCode c, const char* w, std::string d);
+  // Not inline: every TRY would carry a copy of std::string's code on a path that is rarely taken.
+  Error(const Error&);
+  Error(Error&&) noexcept;
+  Error& operator=(const Error&);
+  Error& operator=(Error&&) noexcept;
+  ~Error();
+
   /// "WHERE: phrase (detail)", for logs and responses.
   std::string message() const;
 };

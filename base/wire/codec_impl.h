@@ -242,45 +242,47 @@ class Printer {
 
   template <class S>
   void structure(const S& s) {
-    out_ += '{';
+    put("{");
     const_cast<S&>(s).fields(*this);
-    if (out_.back() == ',') out_.pop_back();
-    out_ += '}';
+    close('}');
   }
   template <class T>
   void field(const char* name, T& value, const Facet& f = {}) {
     if (!f.present(version_)) return;
-    out_ += '"';
-    out_ += name;
-    out_ += "\":";
+    key(name);
     print(value);
-    out_ += ',';
+    put(",");
   }
 
  private:
-  void print(bool v) { out_ += v ? "true" : "false"; }
-  void print(const Uuid& v) { print(v.to_string()); }
+  // All work on the text is in text.cc, so that it is not compiled again for every field of every message.
+  void put(const char* text);
+  void key(const char* name);
+  void close(char bracket);
+  void print(bool v) { put(v ? "true" : "false"); }
+  void print(int64_t v);
+  void print(double v);
+  void print(const Uuid& v);
   void print(const std::string& v);
   void print(const std::vector<uint8_t>& v);
   void print(const BufferChain& v);
   template <class T>
   void print(const std::vector<T>& v) {
-    out_ += '[';
-    for (const T& e : v) print(e), out_ += ',';
-    if (out_.back() == ',') out_.pop_back();
-    out_ += ']';
+    put("[");
+    for (const T& e : v) print(e), put(",");
+    close(']');
   }
   template <class T>
   void print(const std::optional<T>& v) {
     if (v)
       print(*v);
     else
-      out_ += "null";
+      put("null");
   }
   template <class T>
   void print(const T& v) {
-    if constexpr (std::is_arithmetic_v<T>)
-      out_ += std::to_string(v);
+    if constexpr (std::is_integral_v<T>)
+      print(int64_t{v});
     else
       structure(v);
   }

@@ -2,6 +2,21 @@
 
 namespace weir::wire::codec_detail {
 
+void Printer::put(const char* text) { out_ += text; }
+
+void Printer::key(const char* name) { out_.append("\"").append(name).append("\":"); }
+
+void Printer::close(char bracket) {
+  if (out_.back() == ',') out_.pop_back();
+  out_ += bracket;
+}
+
+void Printer::print(int64_t v) { out_ += std::to_string(v); }
+
+void Printer::print(double v) { out_ += std::to_string(v); }
+
+void Printer::print(const Uuid& v) { print(v.to_string()); }
+
 void Printer::print(const std::string& v) {
   constexpr char kHex[] = "0123456789abcdef";
   out_ += '"';
