@@ -12,25 +12,29 @@ TEMPLATE_ARGUMENTS = re.compile(r"<[^<>]*>")
 
 
 def local_names(path):
-    """Names at the first column of the file's unnamed namespaces; None when the file must stay alone."""
-    names, local = set(), False
+    """{name: definition} for the first column of the file's unnamed namespaces; None when the file must stay alone.
+
+    An alias may be repeated, so its definition is its text. Any other definition is the file's own.
+    """
+    names, local = {}, False
     with open(path, encoding="utf-8") as source:
         for line in source:
-            if line.startswith(("#define", "using namespace")):
+            if line.startswith(("#define", "using namespace")) and not line.endswith("_literals;\n"):
                 return None
             if line.startswith(("namespace {", "}  // namespace\n")):
                 local = line.startswith("namespace {")
             elif (local or line.startswith("static ")) and re.match(r"[A-Za-z\[]", line):
                 found = TYPE.match(line)
                 if found:
-                    names.add(found[1])
+                    names[found[1]] = line if line.startswith("using ") and line.endswith(";\n") else path
                     continue
                 while TEMPLATE_ARGUMENTS.search(line):
                     line = TEMPLATE_ARGUMENTS.sub("", line)
                 found = re.search(r"(\w+)(?:\(| =\s|\{|;|\[)", line)
                 if found and not re.match(r"TEST(_F|_P)?$|namespace$", found[1]):
-                    names.add(found[1])
-                names.update(re.findall(r", (\w+) = ", line) if "(" not in line else ())
+                    names[found[1]] = path
+                if "(" not in line:
+                    names.update(dict.fromkeys(re.findall(r", (\w+) = ", line), path))
     return names
 
 
@@ -41,9 +45,9 @@ def main():
         names = local_names(path)
         if names is None:
             continue
-        home = next((g for g in groups if len(g[0]) < GROUP_SIZE and not g[1] & names), None)
+        home = next((g for g in groups if len(g[0]) < GROUP_SIZE and all(g[1].get(n, d) == d for n, d in names.items())), None)
         if home is None:
-            groups.append(home := ([], set()))
+            groups.append(home := ([], {}))
         home[0].append(path)
         home[1].update(names)
     for number, (members, _) in enumerate(groups):

@@ -255,9 +255,7 @@ WEIR_API(DescribeTopicPartitions, describe_topic_partitions) {
   }
   auto left = static_cast<size_t>(std::clamp(body.response_partition_limit, 1, kPartitionsMax));
   auto stop_at = [&](const std::string& name, size_t partition) {
-    response.next_cursor.emplace();
-    response.next_cursor->topic_name = name;
-    response.next_cursor->partition_index = static_cast<int32_t>(partition);
+    response.next_cursor = wire::DescribeTopicPartitionsResponse::Cursor{name, static_cast<int32_t>(partition)};
   };
   for (const std::string& name : names) {
     if (left == 0) {

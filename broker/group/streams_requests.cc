@@ -182,7 +182,7 @@ void describe_streams_group(const StreamsGroup& group, const replication::Metada
       if (partitions.contains(topic.name)) topic.partitions = partitions.at(topic.name);
     return topics;
   };
-  auto& subtopologies = out.topology.emplace().subtopologies.emplace();
+  auto& subtopologies = out.topology.emplace(wire::StreamsGroupDescribeResponse::Topology{}).subtopologies.emplace();
   out.topology->epoch = group.topology().epoch;
   for (const wire::StreamsSubtopology& s : group.topology().subtopologies)
     subtopologies.push_back({s.subtopology_id, s.source_topics, s.repartition_sink_topics,

@@ -29,7 +29,7 @@ Text array_of(Row& row, const std::vector<Text>& elements) {
   return row.keep(out += ']');
 }
 
-void append_json(std::string& out, const Vector& v, size_t i) {
+void append_element_json(std::string& out, const Vector& v, size_t i) {
   if (v.null[i])
     out += "null";
   else
@@ -46,7 +46,7 @@ void make_collection(FunctionCall& c) {
     for (size_t k = 0; k < c.in.size(); ++k) {
       if (k > 0) out += kMap && k % 2 == 1 ? ':' : ',';
       if (kMap && k % 2 == 0 && c.in[k]->null[i]) row.index = i, row.fail("a key of a MAP is NULL");
-      append_json(out, *c.in[k], i);
+      append_element_json(out, *c.in[k], i);
     }
     out += kMap ? '}' : ']';
     c.out.null[i] = 0;
@@ -113,7 +113,7 @@ Result<ExprPtr> bind_alike(CallSite& site) {
 /// The position of an element, 0 if it is not there.
 int64_t find_element(Text array, const Vector& wanted, size_t i, std::string& json) {
   json.clear();
-  append_json(json, wanted, i);
+  append_element_json(json, wanted, i);
   int64_t position = 0;
   for (Elements e(array); e.next();)
     if (++position; e.value() == json) return position;
@@ -143,7 +143,7 @@ void change_array(FunctionCall& c, F&& f) {
     c.out.null[i] = c.in[0]->null[i];
     if (c.out.null[i]) return;
     json.clear();
-    append_json(json, *c.in[1], i);
+    append_element_json(json, *c.in[1], i);
     std::vector<Text> all = elements_of(c.in[0]->strings[i]);
     f(all, Text(json));
     c.out.strings[i] = array_of(row, all);

@@ -29,7 +29,7 @@ namespace {
 using namespace processor::alert;
 using main::PromqlExpressions;
 
-struct Args {
+struct AlertArgs {
   ClusterOptions cluster;
   std::string file, name, labels, matchers, id, comment, by, summary, duration = "2h", raised_for = "5m", over = "1d";
   std::vector<std::string> topics = {"metrics", main::kMetricsTopic};
@@ -58,7 +58,7 @@ std::string other_labels(processor::Labels labels) {
 
 /// Prints the reply's JSON, or else what `show` makes of the topic.
 template <class Show>
-Status read(const Args& args, const char* path, Show show) {
+Status read(const AlertArgs& args, const char* path, Show show) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   AlertTopic topic(client);
   TRY(topic.open(false));
@@ -69,7 +69,7 @@ Status read(const Args& args, const char* path, Show show) {
 }
 
 /// Carries out a change and prints `said`, or the reply's JSON.
-Status change(const Args& args, const ApiCall& call, const std::string& said) {
+Status change(const AlertArgs& args, const ApiCall& call, const std::string& said) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   AlertTopic topic(client);
   TRY(topic.open(true));
@@ -143,7 +143,7 @@ Status show_silences(const AlertDesk& desk) {
 }
 
 /// Files with a `route` configure the notifications; all others hold rules.
-Status apply(const Args& args) {
+Status apply(const AlertArgs& args) {
   TRY_ASSIGN(const std::string text, file_text(args.file));
   const bool notifications = text.find("\nroute:") != std::string::npos || text.starts_with("route:");
   const std::string name = notifications       ? "notifications"
@@ -157,7 +157,7 @@ Status apply(const Args& args) {
   return done;
 }
 
-Status add_silence(const Args& args) {
+Status add_silence(const AlertArgs& args) {
   TRY_ASSIGN(const int64_t duration, parse_duration_ms(args.duration));
   Silence s;
   s.matchers = args.matchers;
@@ -168,7 +168,7 @@ Status add_silence(const Args& args) {
 }
 
 /// Raises an alert by hand: to try out routes and receivers, or from a script.
-Status raise(const Args& args) {
+Status raise(const AlertArgs& args) {
   TRY_ASSIGN(const int64_t duration, parse_duration_ms(args.raised_for));
   TRY_ASSIGN(const std::vector<processor::LabelMatcher> parsed, Matchers::parse(args.labels));
   Alert alert;
@@ -205,7 +205,7 @@ Status read_since(client::Client& client, const std::string& name, int64_t from_
 
 /// Reads the samples of a time from the topics of metrics and from the results of jobs. Returns the time of the first
 /// one.
-Result<int64_t> load_samples(const Args& args, int64_t from_ms, processor::SeriesStore& store) {
+Result<int64_t> load_samples(const AlertArgs& args, int64_t from_ms, processor::SeriesStore& store) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   int64_t first = INT64_MAX;
   for (const std::string& name : args.topics)
@@ -231,7 +231,7 @@ Result<int64_t> load_samples(const Args& args, int64_t from_ms, processor::Serie
 }
 
 /// Evaluates the rules of a file over metrics of the past.
-Status test(const Args& args) {
+Status test(const AlertArgs& args) {
   TRY_ASSIGN(const std::string text, file_text(args.file));
   TRY_ASSIGN(const int64_t over, parse_duration_ms(args.over));
   const int64_t now = wall_now_ms();
@@ -264,7 +264,7 @@ Status test(const Args& args) {
 void add_alert(CLI::App& app, int& exit_code) {
   auto* cmd = app.add_subcommand("alert", "Alerts: list them, apply rules, silence, test rules on past metrics");
   cmd->require_subcommand(1);
-  auto args = std::make_shared<Args>();
+  auto args = std::make_shared<AlertArgs>();
   auto add = [&](CLI::App* to, const char* name, const char* help, std::function<Status()> run) {
     auto* sub = to->add_subcommand(name, help);
     add_cluster_options(*sub, args->cluster);

@@ -21,7 +21,7 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-struct Args {
+struct BenchArgs {
   ClusterOptions cluster;
   std::string topic = "weir-bench", acks = "all", codec = "none";
   int64_t records = 200'000, rate = 0;
@@ -49,7 +49,8 @@ class Latencies {
   std::vector<double> values_;
 };
 
-void report(const Args& args, const char* what, int64_t records, double seconds, Latencies* latencies, const char* of) {
+void report(const BenchArgs& args, const char* what, int64_t records, double seconds, Latencies* latencies,
+            const char* of) {
   double rate = seconds > 0 ? static_cast<double>(records) / seconds : 0, mib = rate * args.size / (1 << 20);
   if (latencies) latencies->sort();
   auto q = [&](double share) { return latencies->quantile(share); };
@@ -81,7 +82,7 @@ void report(const Args& args, const char* what, int64_t records, double seconds,
                q(0.5), q(0.95), q(0.99), q(0.999), q(1));
 }
 
-Result<client::ProducerOptions> producer_options(const Args& args) {
+Result<client::ProducerOptions> producer_options(const BenchArgs& args) {
   client::ProducerOptions options;
   if (args.acks == "0" || args.acks == "1")
     options.acks = args.acks == "1" ? 1 : 0;
@@ -102,7 +103,8 @@ std::string payload(int size) {
   return out;
 }
 
-Status produce_share(const Args& args, int64_t records, const client::ProducerOptions& options, Latencies& latencies) {
+Status produce_share(const BenchArgs& args, int64_t records, const client::ProducerOptions& options,
+                     Latencies& latencies) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   TRY(client.topic(args.topic, true));
   client::Producer producer(client, options);
@@ -124,7 +126,7 @@ Status produce_share(const Args& args, int64_t records, const client::ProducerOp
   return {};
 }
 
-Status bench_produce(const Args& args) {
+Status bench_produce(const BenchArgs& args) {
   TRY_ASSIGN(auto options, producer_options(args));
   auto count = static_cast<size_t>(args.producers);
   std::vector<Latencies> latencies(count);
@@ -143,7 +145,7 @@ Status bench_produce(const Args& args) {
   return {};
 }
 
-Status bench_consume(const Args& args) {
+Status bench_consume(const BenchArgs& args) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   TRY_ASSIGN(auto partitions, client.partitions_of(args.topic));
   TRY_ASSIGN(auto start, client.list_offsets(partitions, -2));
@@ -156,7 +158,7 @@ Status bench_consume(const Args& args) {
       return ++records < args.records;
     }));
   }
-  Args shown = args;
+  BenchArgs shown = args;
   if (records > 0) shown.size = static_cast<int>(bytes / records);
   report(shown, "consume", records, static_cast<double>(now_ns() - started) / 1e9, nullptr, "");
   return {};
@@ -164,7 +166,7 @@ Status bench_consume(const Args& args) {
 
 /// Each record carries the time at which it was handed to the producer. The consumer, on its own connection, computes
 /// the latency from it.
-Status bench_e2e(const Args& args) {
+Status bench_e2e(const BenchArgs& args) {
   TRY_ASSIGN(auto options, producer_options(args));
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   TRY(client.topic(args.topic, true));
@@ -229,7 +231,7 @@ Status bench_e2e(const Args& args) {
 void add_bench(CLI::App& app, int& exit_code) {
   auto* cmd = app.add_subcommand("bench", "Measure a cluster: rate and latency of writing and reading");
   cmd->require_subcommand(1);
-  auto args = std::make_shared<Args>();
+  auto args = std::make_shared<BenchArgs>();
   auto add = [&](const char* name, const char* help, std::function<Status()> run) {
     auto* sub = cmd->add_subcommand(name, help);
     sub->add_option("-t,--topic", args->topic, "Topic; made when it is not there")->capture_default_str();

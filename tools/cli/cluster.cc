@@ -28,7 +28,7 @@ using cluster::shell_word;
 
 constexpr int kNodes = 3, kKafkaPort = 19092, kHttpPort = 8081;
 
-struct Args {
+struct ClusterArgs {
   int node = 0;
   std::optional<int> nodes, kafka_port, http_port, controller_port;  // empty if not given
   std::string dir;
@@ -44,7 +44,7 @@ struct Args {
   }
 };
 
-Result<std::vector<int>> nodes_of(const Args& args, const LocalCluster& cluster) {
+Result<std::vector<int>> nodes_of(const ClusterArgs& args, const LocalCluster& cluster) {
   std::vector<int> ids = cluster.nodes();
   if (ids.empty()) return usage(fmt::format("{} holds no cluster; {} starts one", args.dir, args.command("up -n 3")));
   return ids;
@@ -64,7 +64,7 @@ Result<int> controller_port_for(int kafka, int http, int nodes) {
 }
 
 /// The settings to write to a node's file: all for a new node, otherwise only those given on the command line.
-Result<Settings> settings_of(const Args& args, const Ports& ports, int id, int nodes, bool fresh) {
+Result<Settings> settings_of(const ClusterArgs& args, const Ports& ports, int id, int nodes, bool fresh) {
   Settings out;
   if (fresh) out = cluster::settings_of_new_node(args.dir, id, nodes);
   if (ports.controller) std::ranges::move(cluster::listeners_of(ports, id, nodes), std::back_inserter(out));
@@ -81,7 +81,7 @@ Result<Settings> settings_of(const Args& args, const Ports& ports, int id, int n
 int port_of(const std::string& address) { return std::atoi(address.substr(address.rfind(':') + 1).c_str()); }
 
 /// A controller port of 0 means that the listeners in the nodes' files stay as they are.
-Result<Ports> ports_of(const Args& args, const LocalCluster& cluster, int nodes, bool fresh) {
+Result<Ports> ports_of(const ClusterArgs& args, const LocalCluster& cluster, int nodes, bool fresh) {
   Ports p{kKafkaPort, kHttpPort, 0};
   if (!fresh) {
     if (int port = port_of(cluster.kafka_address(1))) p.kafka = port;
@@ -131,7 +131,7 @@ Status check_ports_are_free(int node, const std::string& properties) {
   return check((*values)["weir.http.listeners"], "dashboard", "--http-port");
 }
 
-Status check_none_runs(const Args& args, const LocalCluster& cluster, const std::vector<int>& ids) {
+Status check_none_runs(const ClusterArgs& args, const LocalCluster& cluster, const std::vector<int>& ids) {
   std::vector<int> running, stopped;
   for (int id : ids) (cluster.pid(id) ? running : stopped).push_back(id);
   if (running.empty()) return {};
@@ -142,7 +142,7 @@ Status check_none_runs(const Args& args, const LocalCluster& cluster, const std:
                             args.command(fmt::format("start {}", stopped[0])), args.command("down")));
 }
 
-Result<std::vector<int>> nodes_to_start(const Args& args, const LocalCluster& cluster) {
+Result<std::vector<int>> nodes_to_start(const ClusterArgs& args, const LocalCluster& cluster) {
   std::vector<int> ids = cluster.nodes();
   if (ids.empty()) {
     const int nodes = args.nodes.value_or(kNodes);
@@ -160,7 +160,7 @@ std::string text_of(const fs::path& path) {
   return std::string(std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>());
 }
 
-Status up(const Args& args) {
+Status up(const ClusterArgs& args) {
   LocalCluster cluster = args.cluster();
   const bool fresh = cluster.nodes().empty();
   TRY_ASSIGN(const std::vector<int> ids, nodes_to_start(args, cluster));
@@ -197,7 +197,7 @@ Status up(const Args& args) {
   return {};
 }
 
-Status ps(const Args& args) {
+Status ps(const ClusterArgs& args) {
   const LocalCluster cluster = args.cluster();
   TRY_ASSIGN(const std::vector<int> ids, nodes_of(args, cluster));
   std::string json;
@@ -225,13 +225,13 @@ Status ps(const Args& args) {
   return {};
 }
 
-Status check_node(const Args& args, const LocalCluster& cluster) {
+Status check_node(const ClusterArgs& args, const LocalCluster& cluster) {
   TRY_ASSIGN(const std::vector<int> ids, nodes_of(args, cluster));
   if (std::ranges::find(ids, args.node) != ids.end()) return {};
   return usage(fmt::format("there is no node {} in {}, whose nodes are 1 to {}", args.node, args.dir, ids.size()));
 }
 
-Status kill(const Args& args) {
+Status kill(const ClusterArgs& args) {
   const LocalCluster cluster = args.cluster();
   TRY(check_node(args, cluster));
   TRY(cluster.signal(args.node, SIGKILL));
@@ -240,7 +240,7 @@ Status kill(const Args& args) {
   return {};
 }
 
-Status pause(const Args& args) {
+Status pause(const ClusterArgs& args) {
   const LocalCluster cluster = args.cluster();
   TRY(check_node(args, cluster));
   TRY(cluster.signal(args.node, SIGSTOP));
@@ -248,7 +248,7 @@ Status pause(const Args& args) {
   return {};
 }
 
-Status resume(const Args& args) {
+Status resume(const ClusterArgs& args) {
   const LocalCluster cluster = args.cluster();
   TRY(check_node(args, cluster));
   const bool was_paused = cluster.state(args.node) == NodeState::paused;
@@ -257,7 +257,7 @@ Status resume(const Args& args) {
   return {};
 }
 
-Status stop(const Args& args) {
+Status stop(const ClusterArgs& args) {
   const LocalCluster cluster = args.cluster();
   TRY(check_node(args, cluster));
   TRY(cluster.signal(args.node, SIGTERM));
@@ -270,7 +270,7 @@ Status stop(const Args& args) {
   return {};
 }
 
-Status start(const Args& args) {
+Status start(const ClusterArgs& args) {
   LocalCluster cluster = args.cluster();
   TRY(check_node(args, cluster));
   TRY(cluster.start(args.node));
@@ -279,7 +279,7 @@ Status start(const Args& args) {
   return {};
 }
 
-Status down(const Args& args) {
+Status down(const ClusterArgs& args) {
   LocalCluster cluster = args.cluster();
   TRY_ASSIGN(const std::vector<int> ids, nodes_of(args, cluster));
   const auto running = std::ranges::count_if(ids, [&](int id) { return cluster.pid(id) != 0; });
@@ -297,7 +297,7 @@ Status down(const Args& args) {
 void add_cluster(CLI::App& app, int& exit_code) {
   auto* cmd = app.add_subcommand("cluster", "Run a cluster of local processes");
   cmd->require_subcommand(1);
-  auto args = std::make_shared<Args>();
+  auto args = std::make_shared<ClusterArgs>();
   auto add = [&](const char* name, const char* help, bool wants_node, std::function<Status()> run) {
     auto* sub = cmd->add_subcommand(name, help);
     if (wants_node) sub->add_option("NODE", args->node, "Node id")->required();

@@ -35,7 +35,7 @@ std::string_view source_name(int8_t source) {
   }
 }
 
-struct Args {
+struct ConfigArgs {
   ClusterOptions cluster;
   std::string type, name;
   std::vector<std::string> pairs;
@@ -43,11 +43,11 @@ struct Args {
 };
 
 /// `default` stands for the defaults of all brokers, for which Kafka uses the name "".
-std::string resource_name(const Args& args, Resource type) {
+std::string resource_name(const ConfigArgs& args, Resource type) {
   return type == Resource::broker && args.name == "default" ? "" : args.name;
 }
 
-Status describe(const Args& args) {
+Status describe(const ConfigArgs& args) {
   TRY_ASSIGN(Resource type, parse_resource(args.type));
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   TRY_ASSIGN(auto settings, describe_settings(client, type, resource_name(args, type)));
@@ -78,7 +78,7 @@ Status describe(const Args& args) {
   return {};
 }
 
-Status alter(const Args& args, bool set) {
+Status alter(const ConfigArgs& args, bool set) {
   TRY_ASSIGN(Resource type, parse_resource(args.type));
   const std::vector<std::string> none;
   if (set) {
@@ -175,7 +175,7 @@ Status alter_settings(client::Client& client, Resource type, const std::string& 
 void add_config(CLI::App& app, int& exit_code) {
   auto* cmd = app.add_subcommand("config", "Settings of topics, brokers and groups");
   cmd->require_subcommand(1);
-  auto args = std::make_shared<Args>();
+  auto args = std::make_shared<ConfigArgs>();
   auto add = [&](const char* name, const char* help, const char* pairs, std::function<Status()> run) {
     auto* sub = cmd->add_subcommand(name, help);
     sub->add_option("TYPE", args->type, "topic, broker or group")->required();

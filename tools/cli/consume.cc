@@ -14,7 +14,7 @@
 namespace weir::cli {
 namespace {
 
-struct Args {
+struct ConsumeArgs {
   ClusterOptions cluster;
   std::string topic, from = "start", format = "%s\\n";
   std::vector<int> partitions;
@@ -22,7 +22,7 @@ struct Args {
   bool exit_at_end = false, uncommitted = false;
 };
 
-Result<std::vector<TopicPartition>> chosen(const Args& args, client::Client& client) {
+Result<std::vector<TopicPartition>> chosen(const ConsumeArgs& args, client::Client& client) {
   TRY_ASSIGN(auto all, client.partitions_of(args.topic));
   if (args.partitions.empty()) return all;
   std::vector<TopicPartition> out;
@@ -36,7 +36,7 @@ Result<std::vector<TopicPartition>> chosen(const Args& args, client::Client& cli
 }
 
 /// Where to start in each partition: -o start, end, N, -N (the last N of each partition), @TIME.
-Result<std::map<TopicPartition, Offset>> starts(const Args& args, client::Client& client,
+Result<std::map<TopicPartition, Offset>> starts(const ConsumeArgs& args, client::Client& client,
                                                 const std::vector<TopicPartition>& partitions) {
   const std::string& from = args.from;
   if (from == "start" || from == "beginning" || from == "earliest") return client.list_offsets(partitions, -2);
@@ -61,7 +61,7 @@ Result<std::map<TopicPartition, Offset>> starts(const Args& args, client::Client
   return out;
 }
 
-Status run(const Args& args) {
+Status run(const ConsumeArgs& args) {
   TRY_ASSIGN(RecordFormat format, RecordFormat::parse(args.format));
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   TRY_ASSIGN(auto partitions, chosen(args, client));
@@ -93,7 +93,7 @@ Status run(const Args& args) {
 
 void add_consume(CLI::App& app, int& exit_code) {
   auto* cmd = app.add_subcommand("consume", "Print the records of a topic");
-  auto args = std::make_shared<Args>();
+  auto args = std::make_shared<ConsumeArgs>();
   cmd->add_option("TOPIC", args->topic, "What to read")->required();
   cmd->add_option("-o,--offset", args->from, "start, end, an offset, -N (the last N of each partition), @TIME")
       ->capture_default_str();

@@ -20,7 +20,7 @@
 namespace weir::cli {
 namespace {
 
-struct Args {
+struct DrillArgs {
   drill::DrillOptions run;
   std::string duration = "30s", report;
   bool json = false, no_job = false;
@@ -57,7 +57,7 @@ class Jobs : public drill::JobRunner {
   }
 };
 
-Status list(const Args& args) {
+Status list(const DrillArgs& args) {
   if (args.json) {
     web::JsonWriter w;
     w.begin_array();
@@ -70,7 +70,7 @@ Status list(const Args& args) {
   return {};
 }
 
-Status run(Args& args, int& exit_code) {
+Status run(DrillArgs& args, int& exit_code) {
   TRY_ASSIGN(args.run.duration_ms, parse_duration_ms(args.duration));
   // Open the report now: a bad path must not fail only after half a minute of work.
   std::ofstream file;
@@ -112,7 +112,7 @@ Status run(Args& args, int& exit_code) {
 void add_drill(CLI::App& app, int& exit_code) {
   auto* cmd = app.add_subcommand("drill", "Break a real cluster under load and see what it does to the records");
   cmd->require_subcommand(1);
-  auto args = std::make_shared<Args>();
+  auto args = std::make_shared<DrillArgs>();
   auto* ls = cmd->add_subcommand("ls", "List the drills")->alias("list");
   ls->add_flag("--json", args->json, "Print JSON");
   set_action(*ls, exit_code, [args] { return list(*args); });

@@ -16,7 +16,7 @@ namespace {
 
 constexpr int8_t kPreferred = 0, kUnclean = 1;
 
-struct Args {
+struct ElectArgs {
   ClusterOptions cluster;
   std::vector<std::string> topics;
   std::vector<int32_t> partitions;
@@ -24,7 +24,7 @@ struct Args {
 };
 
 /// Requests an election for the named partitions, or for all that need one.
-Result<wire::ElectLeadersRequest> request_of(client::Client& client, const Args& args) {
+Result<wire::ElectLeadersRequest> request_of(client::Client& client, const ElectArgs& args) {
   wire::ElectLeadersRequest request;
   request.election_type = args.unclean ? kUnclean : kPreferred;
   request.timeout_ms = client.options().connection.request_timeout_ms;
@@ -42,7 +42,7 @@ Result<wire::ElectLeadersRequest> request_of(client::Client& client, const Args&
   return request;
 }
 
-Status run(const Args& args) {
+Status run(const ElectArgs& args) {
   if (args.topics.empty() && !args.partitions.empty()) return usage("--partition needs a TOPIC");
   if (args.topics.empty() && args.unclean)
     return usage("--unclean needs the TOPIC: what another replica lacks is lost");
@@ -87,7 +87,7 @@ Status run(const Args& args) {
 
 void add_elect(CLI::App& app, int& exit_code) {
   auto* cmd = app.add_subcommand("elect", "Give partitions their preferred leaders, or one where none is safe");
-  auto args = std::make_shared<Args>();
+  auto args = std::make_shared<ElectArgs>();
   cmd->add_option("TOPIC", args->topics, "One or more topics (default: all partitions)");
   cmd->add_option("-p,--partition", args->partitions, "Only this one; may be given several times")
       ->allow_extra_args(false)

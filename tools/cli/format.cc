@@ -10,12 +10,12 @@
 namespace weir::cli {
 namespace {
 
-struct Args {
+struct FormatArgs {
   std::string file, cluster_id, controllers;
   bool standalone = false, ignore_formatted = false, none = false;
 };
 
-Status format(const Args& args) {
+Status format(const FormatArgs& args) {
   TRY_ASSIGN(auto config, main::load_config(args.file, {}));
   if (args.cluster_id.empty())
     return Error(ErrorCode::invalid_argument, "format", "-t CLUSTER_ID is missing; `weir uuid` makes one");
@@ -66,7 +66,7 @@ Status format(const Args& args) {
 
 void add_format(CLI::App& app, int& exit_code) {
   auto* cmd = app.add_subcommand("format", "Format a node's log directory, once");
-  auto args = std::make_shared<Args>();
+  auto args = std::make_shared<FormatArgs>();
   cmd->add_option("-c,--config", args->file, "The node's server.properties")->required();
   cmd->add_option("-t,--cluster-id", args->cluster_id, "Id of the cluster: 22 characters of base64 (`weir uuid`)");
   cmd->add_flag("-s,--standalone", args->standalone, "This node is the only controller");

@@ -27,7 +27,7 @@ namespace {
 using Offsets = std::map<TopicPartition, Offset>;
 using Group = wire::DescribeGroupsResponse::DescribedGroup;
 
-struct Args {
+struct GroupArgs {
   ClusterOptions cluster;
   std::string name, topic, to_time;
   std::vector<std::string> names;
@@ -137,7 +137,7 @@ std::map<TopicPartition, std::string> assignments(const Group& group) {
   return out;
 }
 
-Status list(const Args& args) {
+Status list(const GroupArgs& args) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   TRY(client.metadata(std::vector<std::string>{}));
   struct Row {
@@ -184,7 +184,7 @@ Status list(const Args& args) {
   return {};
 }
 
-Status describe(const Args& args) {
+Status describe(const GroupArgs& args) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   TRY_ASSIGN(Group group, describe_group(client, args.name));
   // A share group commits no offsets.
@@ -260,7 +260,7 @@ Status describe(const Args& args) {
   return {};
 }
 
-Status remove(const Args& args) {
+Status remove(const GroupArgs& args) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   TRY(confirm(fmt::format("delete group{} {} with committed offsets", args.names.size() == 1 ? "" : "s",
                           fmt::join(args.names, ", ")),
@@ -283,7 +283,7 @@ Status remove(const Args& args) {
 }
 
 /// The partitions to move: those of --topic, else those that the group has committed.
-Result<std::vector<TopicPartition>> to_move(const Args& args, client::Client& client, const Offsets& offsets) {
+Result<std::vector<TopicPartition>> to_move(const GroupArgs& args, client::Client& client, const Offsets& offsets) {
   if (!args.topic.empty()) return client.partitions_of(args.topic);
   std::vector<TopicPartition> out;
   for (const auto& [tp, offset] : offsets) out.push_back(tp);
@@ -292,7 +292,7 @@ Result<std::vector<TopicPartition>> to_move(const Args& args, client::Client& cl
   return out;
 }
 
-Result<Offsets> targets(const Args& args, client::Client& client, const std::vector<TopicPartition>& partitions,
+Result<Offsets> targets(const GroupArgs& args, client::Client& client, const std::vector<TopicPartition>& partitions,
                         const Offsets& offsets) {
   TRY_ASSIGN(Offsets start, client.list_offsets(partitions, -2));
   TRY_ASSIGN(Offsets end, client.list_offsets(partitions, -1));
@@ -320,7 +320,7 @@ Result<Offsets> targets(const Args& args, client::Client& client, const std::vec
   return out;
 }
 
-Status seek(const Args& args) {
+Status seek(const GroupArgs& args) {
   int ways = args.to_earliest + args.to_latest + (args.to_offset >= 0) + args.shift_given + !args.to_time.empty();
   if (ways != 1) return usage("give one of --to-earliest, --to-latest, --to-offset N, --shift-by N, --to-time T");
   TRY_ASSIGN(client::Client client, connect(args.cluster));
@@ -386,7 +386,7 @@ Status seek(const Args& args) {
 void add_group(CLI::App& app, int& exit_code) {
   auto* cmd = app.add_subcommand("group", "Consumer groups: list, describe, delete, seek");
   cmd->require_subcommand(1);
-  auto args = std::make_shared<Args>();
+  auto args = std::make_shared<GroupArgs>();
   auto add = [&](const char* name, const char* help, std::function<Status()> run) {
     auto* sub = cmd->add_subcommand(name, help);
     add_cluster_options(*sub, args->cluster);

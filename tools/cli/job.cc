@@ -16,7 +16,7 @@
 namespace weir::cli {
 namespace {
 
-struct Args {
+struct JobArgs {
   ClusterOptions cluster;
   std::string name;
   bool yes = false, no_wait = false, flink = false;
@@ -63,7 +63,7 @@ void write_json(web::JsonWriter& w, const JobDefinition& job, const JobStatus* s
   w.end_object();
 }
 
-Status list(const Args& args) {
+Status list(const JobArgs& args) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   JobTopic jobs(client);
   TRY(jobs.open(false));
@@ -99,7 +99,7 @@ Result<JobDefinition> find(const JobTopic& jobs, const std::string& name) {
       ErrorCode::not_found);
 }
 
-Status show(const Args& args) {
+Status show(const JobArgs& args) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   JobTopic jobs(client);
   TRY(jobs.open(false));
@@ -163,7 +163,7 @@ Status show(const Args& args) {
 }
 
 /// Prints the job's script, for Weir or for Flink.
-Status export_script(const Args& args) {
+Status export_script(const JobArgs& args) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   JobTopic jobs(client);
   TRY(jobs.open(false));
@@ -186,7 +186,7 @@ Status export_script(const Args& args) {
   return {};
 }
 
-Status drop(const Args& args) {
+Status drop(const JobArgs& args) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   JobTopic jobs(client);
   TRY(jobs.open(false));
@@ -201,7 +201,7 @@ Status drop(const Args& args) {
 }
 
 /// Writes the definition with another state and waits until the job's node reports that state.
-Status change_state(const Args& args, bool pause) {
+Status change_state(const JobArgs& args, bool pause) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   JobTopic jobs(client);
   TRY(jobs.open(false));
@@ -256,7 +256,7 @@ Status change_state(const Args& args, bool pause) {
 }
 
 /// Requests a savepoint, and waits until the job's node has taken it.
-Status take_savepoint(const Args& args) {
+Status take_savepoint(const JobArgs& args) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   JobTopic jobs(client);
   TRY(jobs.open(false));
@@ -292,7 +292,7 @@ Status take_savepoint(const Args& args) {
 void add_job(CLI::App& app, int& exit_code) {
   auto* cmd = app.add_subcommand("job", "Jobs of the cluster: list, show, export, drop, pause, resume");
   cmd->require_subcommand(1);
-  auto args = std::make_shared<Args>();
+  auto args = std::make_shared<JobArgs>();
   auto add = [&](const char* name, const char* help, bool wants_name, std::function<Status()> run) {
     auto* sub = cmd->add_subcommand(name, help);
     if (wants_name) sub->add_option("NAME", args->name, "Name of the job")->required();

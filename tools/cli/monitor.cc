@@ -20,7 +20,7 @@
 namespace weir::cli {
 namespace {
 
-struct Args {
+struct MonitorArgs {
   SubmitOptions submit;
   std::string dir = "monitoring", topic = "metrics";
   bool topic_given = false;
@@ -33,7 +33,8 @@ std::string bootstrap_text(const client::Client& client) {
 }
 
 /// The script as it stands in the file; the usual one if there is no file.
-Result<std::string> script_of(const Args& args, const client::Client& client, const std::filesystem::path& file) {
+Result<std::string> script_of(const MonitorArgs& args, const client::Client& client,
+                              const std::filesystem::path& file) {
   std::ifstream in(file);
   if (!in)
     return processor::substitute_variables(kRequestsSql,
@@ -73,7 +74,7 @@ Result<bool> make_way(client::Client& client, const std::string& name, const std
   return false;
 }
 
-Status init(const Args& args) {
+Status init(const MonitorArgs& args) {
   TRY_ASSIGN(client::Client client, connect(args.submit.cluster));
   const std::filesystem::path file = std::filesystem::path(args.dir) / "requests.sql";
   std::error_code ignored;
@@ -107,7 +108,7 @@ void add_monitor(CLI::App& app, int& exit_code) {
   auto* cmd = monitor->add_subcommand(
       "init",
       "Write the job that counts and times requests to a file, and run it; again after you have edited the file");
-  auto args = std::make_shared<Args>();
+  auto args = std::make_shared<MonitorArgs>();
   cmd->add_option("--to", args->dir, "Directory of the file, requests.sql")->capture_default_str();
   cmd->add_option("--topic", args->topic, "Topic with a record for each request")->capture_default_str();
   add_cluster_options(*cmd, args->submit.cluster);

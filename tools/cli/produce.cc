@@ -16,7 +16,7 @@
 namespace weir::cli {
 namespace {
 
-struct Args {
+struct ProduceArgs {
   ClusterOptions cluster;
   std::string topic, key_separator, acks = "all", codec = "none";
   std::vector<std::string> headers;
@@ -28,7 +28,7 @@ constexpr size_t kBatchBytes = 256 << 10, kBatchRecords = 5'000;
 
 class LineProducer {
  public:
-  LineProducer(const Args& args, client::Client& client, client::ProducerOptions options)
+  LineProducer(const ProduceArgs& args, client::Client& client, client::ProducerOptions options)
       : args_(args), client_(client), producer_(client_, options) {}
 
   Status init() {
@@ -95,7 +95,7 @@ class LineProducer {
     return {};
   }
 
-  const Args& args_;
+  const ProduceArgs& args_;
   client::Client& client_;
   client::Producer producer_;
   std::vector<std::pair<std::string, std::string>> headers_;
@@ -130,7 +130,7 @@ Status read_lines(LineProducer& producer) {
   return producer.flush();
 }
 
-Status run(const Args& args) {
+Status run(const ProduceArgs& args) {
   client::ProducerOptions options;
   if (args.acks == "all" || args.acks == "-1")
     options.acks = -1;
@@ -163,7 +163,7 @@ Status run(const Args& args) {
 
 void add_produce(CLI::App& app, int& exit_code) {
   auto* cmd = app.add_subcommand("produce", "Write each line of standard input as a record");
-  auto args = std::make_shared<Args>();
+  auto args = std::make_shared<ProduceArgs>();
   cmd->add_option("TOPIC", args->topic, "Where to; made when it is not there")->required();
   cmd->add_option("-k,--key-separator", args->key_separator, "What stands between key and value of a line");
   cmd->add_option("-p,--partition", args->partition, "Partition (default: by the key, else in turn)")

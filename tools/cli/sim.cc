@@ -18,7 +18,7 @@
 namespace weir::cli {
 namespace {
 
-struct Args {
+struct SimArgs {
   sim::SimulationOptions run;
   std::string seed = "1";
   uint64_t runs = 1;
@@ -59,7 +59,7 @@ int list() {
 /// Prints each run as it ends, and the totals.
 class Account {
  public:
-  explicit Account(const Args& args) : args_(args) {}
+  explicit Account(const SimArgs& args) : args_(args) {}
 
   void add(const sim::SimulationOptions& run, const sim::SimulationReport& report) {
     ++runs_;
@@ -83,13 +83,13 @@ class Account {
         runs_, failed_, virtual_seconds_ / 60, seconds() - started_, cpu_seconds(), faults_, acknowledged_);
   }
 
-  const Args& args_;
+  const SimArgs& args_;
   const double started_ = seconds();
   uint64_t runs_ = 0, failed_ = 0, faults_ = 0, acknowledged_ = 0;
   double virtual_seconds_ = 0;
 };
 
-Status run_all(const Args& args, Account& account) {
+Status run_all(const SimArgs& args, Account& account) {
   TRY_ASSIGN([[maybe_unused]] auto faults, sim::parse_faults(args.run.faults));
   std::vector<sim::SimulationOptions> runs(args.runs, args.run);
   for (uint64_t i = 0; i < args.runs; ++i) runs[i].seed += i;
@@ -104,7 +104,7 @@ Status run_all(const Args& args, Account& account) {
   return {};
 }
 
-int run(Args& args) {
+int run(SimArgs& args) {
   if (args.seed == "now") {
     args.run.seed = static_cast<uint64_t>(::time(nullptr)) * 1000;
     fmt::print("seeds from {}\n", args.run.seed);
@@ -124,7 +124,7 @@ int run(Args& args) {
 void add_sim(CLI::App& app, int& exit_code) {
   auto* cmd = app.add_subcommand(
       "sim", "Simulate a cluster with clients and faults on virtual time; a seed decides everything");
-  auto args = std::make_shared<Args>();
+  auto args = std::make_shared<SimArgs>();
   cmd->add_option("--seed", args->seed, "First seed; now: the time, so that nobody has run it")
       ->capture_default_str()
       ->check([](const std::string& text) {

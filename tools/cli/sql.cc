@@ -26,13 +26,13 @@
 namespace weir::cli {
 namespace {
 
-struct Args : SubmitOptions {
+struct SqlArgs : SubmitOptions {
   std::string text, file, docs;
   std::vector<std::string> variables;
   bool check = false, explain = false;
 };
 
-Result<std::string> read_script(const Args& args) {
+Result<std::string> read_script(const SqlArgs& args) {
   if (args.text.empty() == args.file.empty()) return usage("give either -e \"SQL\" or -f FILE");
   if (!args.text.empty()) return args.text;
   if (args.file == "-") return std::string(std::istreambuf_iterator<char>(std::cin), std::istreambuf_iterator<char>());
@@ -41,7 +41,7 @@ Result<std::string> read_script(const Args& args) {
   return std::string(std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>());
 }
 
-Result<std::map<std::string, std::string>> variables_of(const Args& args) {
+Result<std::map<std::string, std::string>> variables_of(const SqlArgs& args) {
   std::map<std::string, std::string> out;
   for (const std::string& v : args.variables) {
     size_t equals = v.find('=');
@@ -83,7 +83,7 @@ Status update_docs(const std::string& path) {
   return out.flush() ? Status{} : failed(fmt::format("{} cannot be written", path));
 }
 
-void print_check(const Args& args, const processor::CompiledJob& plan) {
+void print_check(const SqlArgs& args, const processor::CompiledJob& plan) {
   if (plan.purpose == processor::ScriptPurpose::rows) {
     fmt::print("The script is right: its SELECT {}.\n", plan.bounded() ? "ends by itself" : "runs until Ctrl-C");
     return;
@@ -95,7 +95,7 @@ void print_check(const Args& args, const processor::CompiledJob& plan) {
 }
 
 /// Does what the script asks for: runs a job, or prints rows or a plan.
-Status run_script(const Args& args, const std::string& script, const std::atomic<bool>& stop) {
+Status run_script(const SqlArgs& args, const std::string& script, const std::atomic<bool>& stop) {
   auto compiled = compile_script(script);
   if (!compiled) return usage(sql_report(compiled.error(), script, args.file));
   if (!*compiled) {
@@ -116,7 +116,7 @@ Status run_script(const Args& args, const std::string& script, const std::atomic
   return run_select(client, std::make_shared<const processor::CompiledJob>(std::move(plan)), args.cluster.json, stop);
 }
 
-Status run(const Args& args) {
+Status run(const SqlArgs& args) {
   if (!args.docs.empty()) return update_docs(args.docs);
   auto with_args = [&](const std::string& script, const std::atomic<bool>& stop) {
     return run_script(args, script, stop);
@@ -135,7 +135,7 @@ Status run(const Args& args) {
 void add_sql(CLI::App& app, int& exit_code) {
   auto* cmd = app.add_subcommand(
       "sql", "Run Flink SQL: INSERT as a job of the cluster, SELECT right here; without a script, a shell");
-  auto args = std::make_shared<Args>();
+  auto args = std::make_shared<SqlArgs>();
   cmd->add_option("-e,--execute", args->text, "The script itself");
   cmd->add_option("-f,--file", args->file, "File of the script; - is standard input");
   cmd->add_option("--var", args->variables, "KEY=VALUE: replaces ${KEY} in the script; may be given several times");

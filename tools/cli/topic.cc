@@ -18,7 +18,7 @@
 namespace weir::cli {
 namespace {
 
-struct Args {
+struct TopicArgs {
   ClusterOptions cluster;
   std::vector<std::string> names, configs, unset;
   int partitions = -1, replication = -1, to = 0, add = 0;
@@ -35,7 +35,7 @@ size_t leaderless(const client::TopicMetadata& t) {
       std::count_if(t.partitions.begin(), t.partitions.end(), [](const auto& p) { return p.leader_id < 0; }));
 }
 
-Status list(const Args& args) {
+Status list(const TopicArgs& args) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   TRY_ASSIGN(auto metadata, client.metadata(std::nullopt));
   auto topics = std::move(metadata.topics);
@@ -72,7 +72,7 @@ Status list(const Args& args) {
   return {};
 }
 
-Status create(const Args& args) {
+Status create(const TopicArgs& args) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   wire::CreateTopicsRequest request;
   request.timeout_ms = client.options().connection.request_timeout_ms;
@@ -129,7 +129,7 @@ Status create(const Args& args) {
   return first;
 }
 
-Status describe(const Args& args) {
+Status describe(const TopicArgs& args) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   web::JsonWriter w;
   w.begin_array();
@@ -190,7 +190,7 @@ Status describe(const Args& args) {
   return {};
 }
 
-Status remove(const Args& args) {
+Status remove(const TopicArgs& args) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   if (!args.if_exists) {
     for (const std::string& name : args.names) TRY(client.topic(name));
@@ -214,7 +214,7 @@ Status remove(const Args& args) {
   });
 }
 
-Status add_partitions(const Args& args) {
+Status add_partitions(const TopicArgs& args) {
   if ((args.to > 0) == (args.add > 0)) return usage("give either --to TOTAL or --add MORE");
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   wire::CreatePartitionsRequest request;
@@ -241,7 +241,7 @@ Status add_partitions(const Args& args) {
   });
 }
 
-Status alter(const Args& args) {
+Status alter(const TopicArgs& args) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   for (const std::string& name : args.names) {
     TRY(alter_settings(client, Resource::topic, name, args.configs, args.unset));
@@ -258,7 +258,7 @@ Status alter(const Args& args) {
 void add_topic(CLI::App& app, int& exit_code) {
   auto* cmd = app.add_subcommand("topic", "Topics: list, create, describe, delete, add-partitions, alter");
   cmd->require_subcommand(1);
-  auto args = std::make_shared<Args>();
+  auto args = std::make_shared<TopicArgs>();
   auto add = [&](const char* name, const char* help, bool wants_names, std::function<Status()> run) {
     auto* sub = cmd->add_subcommand(name, help);
     if (wants_names) sub->add_option("NAME", args->names, "One or more topics")->required();

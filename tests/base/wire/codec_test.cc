@@ -105,7 +105,7 @@ TEST(Encode, NullThatAVersionDoesNotKnowIsEmpty) {
 TEST(Encode, NullableStructureHasItsMark) {
   DescribeTopicPartitionsRequest request;
   EXPECT_EQ(encode_flat(request, 0).bytes()[5], 0xff);
-  request.cursor.emplace();
+  request.cursor.emplace(DescribeTopicPartitionsRequest::Cursor{});
   EXPECT_EQ(encode_flat(request, 0).bytes()[5], 1);
 }
 

@@ -48,7 +48,7 @@ class RandomFiller {
   }
   template <class T>
   void fill(std::optional<T>& v, bool may_be_null) {
-    v.emplace();
+    v.emplace(T{});
     if (may_be_null && draw(3) == 0)
       v.reset();
     else

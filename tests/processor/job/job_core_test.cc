@@ -132,7 +132,7 @@ TEST(Workers, GiveTheRowsOfOneAlsoAcrossRestarts) {
   }
 }
 
-std::string counting(const std::string& value = "COUNT(*)") {
+std::string counting_script(const std::string& value = "COUNT(*)") {
   return kTable + sink_table("k STRING, n BIGINT") + "INSERT INTO o SELECT k, " + value +
          " FROM TABLE(TUMBLE(TABLE ev, DESCRIPTOR(et), INTERVAL '1' HOUR)) GROUP BY window_start, window_end, k;";
 }
@@ -173,7 +173,7 @@ TEST(Workers, WindowsFireAndRowsLeaveDuringALongRound) {
 }
 
 TEST(Workers, RefuseTheKeysThatOneRefuses) {
-  const std::string script = "SET 'weir.job.state.bytes.max' = '3 mb';" + counting();
+  const std::string script = "SET 'weir.job.state.bytes.max' = '3 mb';" + counting_script();
   const std::vector<Batch> input = batches(300, 150, 1'000'000);
   const Outcome one = run(script, input, 1, 3);
   EXPECT_GT(one.stats.rows_refused, 100);
@@ -187,13 +187,13 @@ TEST(Workers, ReportTheFirstRecordThatBreaksTheJob) {
   for (size_t broken : {8111u, 4321u, 4322u, 4350u})
     input[0].records[broken] = "{\"ts\":1,\"k\":\"" + std::to_string(broken) + "\",\"v\":0}";
   for (int workers : {1, 2, 4}) {
-    Outcome r = run(counting("SUM(1 / v)"), input, workers);
+    Outcome r = run(counting_script("SUM(1 / v)"), input, workers);
     EXPECT_EQ(r.broken, 4321) << workers << r.error;
     EXPECT_EQ(r.error.rfind("ev/0/4321: ", 0), 0u) << r.error;
   }
   input[0].records[8000] = "{";
-  for (int workers : {1, 2, 4}) EXPECT_EQ(run(counting("SUM(1 / v)"), input, workers).broken, 4321) << workers;
-  for (int workers : {1, 2, 4}) EXPECT_EQ(run(counting(), input, workers).broken, 8000) << workers;
+  for (int workers : {1, 2, 4}) EXPECT_EQ(run(counting_script("SUM(1 / v)"), input, workers).broken, 4321) << workers;
+  for (int workers : {1, 2, 4}) EXPECT_EQ(run(counting_script(), input, workers).broken, 8000) << workers;
 }
 
 TEST(Workers, ShareBatchesWithMoreRowsThanAreReadAhead) {
@@ -203,9 +203,9 @@ TEST(Workers, ShareBatchesWithMoreRowsThanAreReadAhead) {
   for (int i = 0; i < 5000; ++i)
     array += (i ? ",{\"ts\":" : "{\"ts\":") + std::to_string(400'000 + i) + ",\"k\":\"a\"}";
   input.push_back({0, {array + "]", "{\"ts\":500000,\"k\":\"b\"}"}});
-  const Outcome one = run(counting(), input, 1, 1);
+  const Outcome one = run(counting_script(), input, 1, 1);
   EXPECT_EQ(one.stats.rows_in, 65'001);
-  for (int workers : {2, 4}) expect_same(run(counting(), input, workers), one, std::to_string(workers));
+  for (int workers : {2, 4}) expect_same(run(counting_script(), input, workers), one, std::to_string(workers));
 }
 
 }  // namespace

@@ -27,7 +27,7 @@ std::shared_ptr<const CompiledJob> job(const std::string& select, const std::str
 }
 
 const std::string kTumble = "TUMBLE(TABLE ev, DESCRIPTOR(et), INTERVAL '10' SECOND)";
-std::shared_ptr<const CompiledJob> counting(const std::string& where = "", const std::string& set = "") {
+std::shared_ptr<const CompiledJob> counting_job(const std::string& where = "", const std::string& set = "") {
   return job("window_end, k, COUNT(*)", "e TIMESTAMP(3), k STRING, n BIGINT", kTumble, where, set);
 }
 
@@ -60,7 +60,7 @@ struct Core {
 using Rows = std::vector<std::string>;
 
 TEST(Window, FiresWithTheRecordThatMovesTheWatermarkToItsLastMillisecond) {
-  Core c(counting());
+  Core c(counting_job());
   EXPECT_EQ(c.add(9999), Rows{});
   EXPECT_EQ(c.add(14'998), Rows{});
   EXPECT_EQ(c.add(9998), Rows{});  // W = 9998: in time
@@ -75,7 +75,7 @@ TEST(Window, FiresWithTheRecordThatMovesTheWatermarkToItsLastMillisecond) {
 }
 
 TEST(Window, RecordIsJudgedByItsPredecessorsOnly) {
-  Core c(counting());
+  Core c(counting_job());
   // One batch: the closing record, then one that is late by it, then one in the next window.
   Status s = c.core.add_records(0, 0,
                                 {{0, R"({"ts":1000,"k":"a"})"},
@@ -88,13 +88,13 @@ TEST(Window, RecordIsJudgedByItsPredecessorsOnly) {
 }
 
 TEST(Window, FilteredAndLateRecordsMoveTheWatermark) {
-  Core c(counting("WHERE k <> 'skip'"));
+  Core c(counting_job("WHERE k <> 'skip'"));
   EXPECT_EQ(c.add(1000), Rows{});
   EXPECT_EQ(c.add(15'000, "skip").size(), 1u);
 }
 
 TEST(Window, FiresAtTheMinimumOverPartitionsAndDropsNothingInOrder) {
-  Core c(counting(), 2);
+  Core c(counting_job(), 2);
   EXPECT_EQ(c.add(100'000, "a", 0), Rows{});
   EXPECT_EQ(c.add(1000, "a", 1), Rows{});  // minutes behind: in order in its partition
   EXPECT_EQ(c.add(50'000, "a", 1), (Rows{R"({"e":"1970-01-01 00:00:10","k":"a","n":1})"}));
@@ -105,7 +105,7 @@ TEST(Window, FiresAtTheMinimumOverPartitionsAndDropsNothingInOrder) {
 }
 
 TEST(Window, SilentPartitionHoldsUntilIdleOrEnded) {
-  Core c(counting(), 2);
+  Core c(counting_job(), 2);
   EXPECT_EQ(c.add(1000, "a", 0), Rows{});
   EXPECT_EQ(c.add(100'000, "a", 0), Rows{});
   ASSERT_TRUE(c.core.set_idle(0, 1, true).ok());
@@ -152,13 +152,13 @@ TEST(Window, CumulateRepeatsAKeyInEveryStep) {
 }
 
 TEST(Window, NullEventTimeEndsTheJobWithItsPlace) {
-  Core c(counting());
+  Core c(counting_job());
   Status s = c.core.add_records(0, 0, {{0, R"({"ts":1})"}, {1, R"({"k":"x"})"}});
   EXPECT_EQ(s.error().detail, "in/0/1: the event time `et` is null");
 }
 
 TEST(Window, RowsThatWhereLeavesOutMayLackTheEventTime) {
-  Core c(counting("WHERE ts IS NOT NULL AND k = 'a'"));
+  Core c(counting_job("WHERE ts IS NOT NULL AND k = 'a'"));
   Status s = c.core.add_records(
       0, 0, {{0, R"({"ts":1,"k":"a"})"}, {1, R"({"k":"a"})"}, {2, R"({"ts":null})"}, {3, R"({"ts":2,"k":"a"})"}});
   ASSERT_TRUE(s.ok()) << s.error().message();
@@ -190,14 +190,14 @@ TEST(Window, EveryObjectOfAnArrayIsARow) {
   std::string record = "[";
   for (int i = 0; i < 5000; ++i)
     record += (i ? ",{\"ts\":1,\"k\":\"key-" : "{\"ts\":1,\"k\":\"key-") + std::to_string(i % 2) + "\"}";
-  Core c(counting());
+  Core c(counting_job());
   ASSERT_TRUE(c.core.add_records(0, 0, {{0, record + "]"}}).ok());
   EXPECT_EQ(c.end(), (Rows{R"({"e":"1970-01-01 00:00:10","k":"key-0","n":2500})",
                            R"({"e":"1970-01-01 00:00:10","k":"key-1","n":2500})"}));
 }
 
 TEST(Window, NullKeyIsAGroupAndOutputIsOrdered) {
-  Core c(counting());
+  Core c(counting_job());
   for (const char* k : {"b", "a", "ab"}) c.add(1, k);
   ASSERT_TRUE(c.core.add_records(0, 0, {{3, R"({"ts":2})"}, {4, R"({"ts":3,"k":null})"}}).ok());
   Rows rows = c.end();
@@ -208,7 +208,7 @@ TEST(Window, NullKeyIsAGroupAndOutputIsOrdered) {
 }
 
 TEST(Window, OverTheBudgetNewKeysAreRefusedAndCounted) {
-  Core c(counting("", "SET 'weir.job.state.bytes.max' = '1000';"));
+  Core c(counting_job("", "SET 'weir.job.state.bytes.max' = '1000';"));
   for (int i = 0; i < 100; ++i) c.add(i, "key-" + std::to_string(i));
   c.add(200, "key-0");  // a known key goes on
   EXPECT_GT(c.core.stats().rows_refused, 50);
@@ -229,12 +229,12 @@ TEST(Window, AggregatesOverHavingAndArithmetic) {
 }
 
 TEST(Checkpoint, RefusesDamageAndOtherScripts) {
-  auto j = counting();
+  auto j = counting_job();
   Core c(j);
   for (int i = 0; i < 20; ++i) c.add(i * 100, std::string(1, static_cast<char>('a' + i % 5)));
   Buffer good = c.core.checkpoint();
   EXPECT_TRUE(JobCore(j).restore(good).ok());
-  EXPECT_EQ(JobCore(counting("WHERE v > 1")).restore(good).code(), ErrorCode::invalid_argument);
+  EXPECT_EQ(JobCore(counting_job("WHERE v > 1")).restore(good).code(), ErrorCode::invalid_argument);
   for (size_t i = 0; i < good.size(); ++i) {
     Buffer bad = Buffer::copy_of(good.bytes());
     bad.data()[i] ^= 0x10;

@@ -90,7 +90,10 @@ Script ConsumerMembers::streams_heartbeat(Member& member) {
   request.member_epoch = member.epoch;
   request.rebalance_timeout_ms = 20'000;
   request.process_id = member.id;
-  if (member.epoch == 0) request.topology.emplace().subtopologies.emplace_back().source_topics.push_back(topic_);
+  if (member.epoch == 0)
+    request.topology.emplace(wire::StreamsGroupHeartbeatRequest::Topology{})
+        .subtopologies.emplace_back()
+        .source_topics.push_back(topic_);
   auto& owned = request.active_tasks.emplace().emplace_back().partitions;
   for (const auto& [p, since] : member.held) owned.push_back(p);
   if (owned.empty()) request.active_tasks->clear();
