@@ -2,6 +2,7 @@
 out; the rest is compiled. What compiled before with the same text of all headers is not compiled again
 (a stamp per header in the cache folder, keyed by its own text and that of every header of the tree)."""
 import argparse
+import collections
 import concurrent.futures
 import hashlib
 import os
@@ -68,24 +69,33 @@ def main():
     flags = ["-std=c++20", "-fsyntax-only", "-I" + ROOT, "-Wall", "-Wextra", "-Wno-missing-field-initializers", "-DFMT_HEADER_ONLY=0",
              "-DWEIR_SOURCE_DIR=\"\"", "-DWEIR_BINARY_DIR=\"\"", "-x", "c++"]
 
-    def check(path):
-        stamp = os.path.join(stamps, key_of(path, a.compiler))
-        if os.path.exists(stamp):
-            return path, None
-        r = subprocess.run([a.compiler, *flags, "-include", os.path.join(ROOT, path), "/dev/null"], stdout=subprocess.PIPE,
-                           stderr=subprocess.STDOUT, text=True)
-        if r.returncode == 0:
-            open(stamp, "w").close()
-            return path, None
-        return path, r.stdout
+    def stamp_of(path):
+        return os.path.join(stamps, key_of(path, a.compiler))
 
-    bad = total = 0
+    def errors_of(paths):
+        includes = [word for path in paths for word in ("-include", os.path.join(ROOT, path))]
+        r = subprocess.run([a.compiler, *flags, *includes, "/dev/null"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        return r.stdout if r.returncode else None
+
+    def check(paths):
+        """{header: errors} for headers with the same includes. In both orders, none of them can rely on another, so two runs prove them all."""
+        paths = [path for path in paths if not os.path.exists(stamp_of(path))]
+        together = len(paths) > 2 and not errors_of(paths) and not errors_of(paths[::-1])
+        errors = {path: None if together else errors_of([path]) for path in paths}
+        for path in paths:
+            if not errors[path]:
+                open(stamp_of(path), "w").close()
+        return {path: text for path, text in errors.items() if text}
+
+    groups = collections.defaultdict(list)
+    for path in sorted(h for h in headers() if not proven_by_build(h)):
+        groups[tuple(re.findall(rb"^#include .*", text_of(path), re.M))].append(path)
+    bad, total = 0, sum(map(len, groups.values()))
     with concurrent.futures.ThreadPoolExecutor(a.jobs) as pool:
-        for path, error in pool.map(check, sorted(h for h in headers() if not proven_by_build(h))):
-            total += 1
-            if error:
+        for errors in pool.map(check, groups.values()):
+            for path, text in errors.items():
                 bad += 1
-                print(f"{path}: does not compile alone\n{error[:1500]}")
+                print(f"{path}: does not compile alone\n{text[:1500]}")
     print(f"{total} headers compiled alone, {bad} not self-contained")
     return 1 if bad else 0
 
