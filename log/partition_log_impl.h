@@ -125,7 +125,7 @@ class PartitionLogImpl final : public PartitionLog,
   Status refresh_max_timestamp(Segment& segment);
   /// Loads the newest intact snapshot at or below `end` and adds the batches between them.
   Status rebuild_producers(Offset end);
-  /// The first half of that. Returns the snapshot's offset, if there is one.
+  /// Only loads that snapshot. Returns its offset, if there is one.
   std::optional<Offset> load_snapshot(Offset end);
 
   // reading (segment_reader.cc)

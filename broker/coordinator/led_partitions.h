@@ -32,7 +32,7 @@ class LedPartitions {
     for (auto& [id, led] : led_) led->tick();
   }
 
-  /// Not of those that are still loading: part of a compacted log need not be a valid state.
+  /// Skips partitions that are still loading: part of a compacted log need not be a valid state.
   void check_invariants() const {
     for (const auto& [id, led] : led_)
       if (led->loaded()) led->check_invariants();

@@ -420,7 +420,8 @@ void ConsumerGroup::check_invariants() const {
     bytes += member.bytes;
   }
   CHECK(std::ranges::adjacent_find(owned) == owned.end(), "a partition has two owners", id_);
-  CHECK(owned == owned_ && static_members == static_members_.size(), "an index differs from the members", id_);
+  CHECK(owned == owned_, "the owned partitions differ from those of the members", id_);
+  CHECK(static_members == static_members_.size(), "an instance id without a member", id_);
   CHECK(bytes == kept_bytes_, "memory is miscounted", id_, bytes, kept_bytes_);
 }
 

@@ -164,9 +164,10 @@ size_t ShareGroup::kept_bytes() const {
 }
 
 void ShareGroup::check_invariants() const {
-  for (const auto& [member_id, member] : members_)
-    CHECK(member.previous_epoch < member.epoch && member.epoch <= epoch_, "epochs out of order", id_, member_id,
-          member.previous_epoch, member.epoch, epoch_);
+  for (const auto& [member_id, member] : members_) {
+    CHECK(member.previous_epoch < member.epoch, "a member's epoch did not grow", id_, member_id, member.epoch);
+    CHECK(member.epoch <= epoch_, "a member is ahead of its group", id_, member_id, member.epoch, epoch_);
+  }
 }
 
 }  // namespace weir::broker

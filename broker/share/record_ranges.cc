@@ -45,7 +45,8 @@ int32_t RecordRanges::complete_count() const {
 void RecordRanges::check_invariants() const {
   Offset at = start_;
   for (const auto& [first, range] : ranges_) {
-    CHECK(first == at && range.end > first, "ranges do not adjoin", at, first, range.end);
+    CHECK(first == at, "ranges do not adjoin", at, first);
+    CHECK(range.end > first, "an empty range", first, range.end);
     const bool acquired = range.state.delivery == Delivery::acquired;
     CHECK(acquired ? range.state.count > 0 : range.state.member.empty(), "lock and delivery state differ", first);
     at = range.end;

@@ -224,7 +224,8 @@ void LedTransactions::check_invariants() const {
   size_t ongoing = 0;
   for (const auto& [id, txn] : transactions_) {
     const bool is_ongoing = txn.state == TxnState::ongoing;
-    CHECK(txn.producer.id >= 0 && txn.producer.epoch >= 0, "a transactional id without a producer", id);
+    CHECK(txn.producer.id >= 0, "a transactional id without a producer", id);
+    CHECK(txn.producer.epoch >= 0, "a producer epoch has overflowed", id);
     CHECK(is_ongoing || txn.prepared() || txn.partitions.empty(), "partitions outside a transaction", id);
     CHECK(txn.prepared() || txn.next_id == kNoProducerId, "the next producer id did not take over", id);
     CHECK(!is_ongoing || ongoing_.contains(id), "a transaction that would never time out", id);

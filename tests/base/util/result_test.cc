@@ -35,6 +35,8 @@ TEST(Result, TakesAPartOfItself) {
   result = result.error();
   EXPECT_EQ(result.error().detail, detail);
   result = result.error().detail;
+  const Result<std::string>& itself = result;
+  result = itself;
   EXPECT_EQ(*result, detail);
 }
 
