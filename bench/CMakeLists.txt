@@ -16,6 +16,8 @@ weir_bench(weir_bench_wire SOURCES micro/wire_bench.cc DEPS weir_wire)
 # Not Google Benchmark: threads, rates and latencies. bench/weir_bench_io [wakeup|echo|disk|idle] [--dir DIR]
 add_executable(weir_bench_io EXCLUDE_FROM_ALL micro/io_bench.cc)
 target_link_libraries(weir_bench_io PRIVATE weir_io_backends)
+add_executable(weir_bench_floor EXCLUDE_FROM_ALL micro/floor_bench.cc)
+target_link_libraries(weir_bench_floor PRIVATE weir_util)
 add_subdirectory(load)
 weir_bench(weir_bench_log SOURCES micro/log_bench.cc DEPS weir_log weir_io_backends)
 weir_bench(weir_bench_window SOURCES micro/window_bench.cc DEPS weir_processor)
