@@ -13,7 +13,7 @@ if(WEIR_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
       CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime ${WEIR_CCACHE})
 endif()
-set(WEIR_PCH_FLAGS $<$<CXX_COMPILER_ID:GNU>:-fpch-preprocess> "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")  # for ccache, too
+set(WEIR_PCH_FLAGS $<$<CXX_COMPILER_ID:GNU>:-fpch-preprocess> "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")  # so that ccache can cache them
 find_program(WEIR_MOLD mold)
 if(WEIR_MOLD)
   add_link_options(-fuse-ld=mold)
@@ -119,7 +119,7 @@ function(weir_library name)
 endfunction()
 
 # weir_test(NAME DIRS … DEPS …): one GoogleTest binary of every *_test.cc in the folders under tests/, registered case by case with ctest.
-# OPTIMIZE: for cases that would run for minutes without.
+# OPTIMIZE: for cases that would run for minutes without optimization.
 function(weir_test name)
   cmake_parse_arguments(ARG "OPTIMIZE" "" "DIRS;DEPS;SOURCES" ${ARGN})
   set(sources ${ARG_SOURCES})

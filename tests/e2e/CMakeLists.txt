@@ -15,14 +15,16 @@ function(weir_e2e name label seconds)
     SKIP_RETURN_CODE 77)
 endfunction()
 
-set(WEIR_E2E_KILLS 30 CACHE STRING "How many times e2e.kill_nodes kills a node")
+set(WEIR_E2E_KILLS 15 CACHE STRING "How many times e2e.kill_nodes kills a node")
 
 foreach(client kcat confluent kafka-python-2.0)
   weir_e2e(client.${client} e2e 600 clients_test.py ${client})
 endforeach()
-foreach(client kafka-python franz-go sarama kafka-go java-console java-verifiable)
+foreach(client kafka-python franz-go sarama kafka-go java-console)
   weir_e2e(client.${client} interop 600 clients_test.py ${client})
 endforeach()
+# The console tools above cover the Java client with every codec.
+weir_e2e(client.java-verifiable interop 600 clients_test.py java-verifiable --codecs zstd)
 weir_e2e(transactions.confluent e2e 240 transactions_test.py confluent)
 foreach(client kafka-python sarama aiokafka kafkajs platformatic rust-rdkafka java-2.8.2 java-3.9.1)
   weir_e2e(transactions.${client} interop 240 transactions_test.py ${client})

@@ -1,4 +1,4 @@
-"""Compiles each header alone: it must bring what it uses. A header that its own source includes first is proven by the build and left
+"""Compiles the headers without their users: each must bring what it uses. A header that its own source includes first is proven by the build and left
 out; the rest is compiled. What compiled before with the same text of all headers is not compiled again
 (a stamp per header in the cache folder, keyed by its own text and that of every header of the tree)."""
 import argparse
@@ -75,10 +75,10 @@ def main():
     def errors_of(paths):
         includes = [word for path in paths for word in ("-include", os.path.join(ROOT, path))]
         r = subprocess.run([a.compiler, *flags, *includes, "/dev/null"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-        return r.stdout if r.returncode else None
+        return (r.stdout or f"exit code {r.returncode}") if r.returncode else None
 
     def check(paths):
-        """{header: errors} for headers with the same includes. In both orders, none of them can rely on another, so two runs prove them all."""
+        """{header: errors} for headers with the same includes. To save time they are compiled together, in both orders: one that relies on another fails in one of them."""
         paths = [path for path in paths if not os.path.exists(stamp_of(path))]
         together = len(paths) > 2 and not errors_of(paths) and not errors_of(paths[::-1])
         errors = {path: None if together else errors_of([path]) for path in paths}
@@ -96,7 +96,7 @@ def main():
             for path, text in errors.items():
                 bad += 1
                 print(f"{path}: does not compile alone\n{text[:1500]}")
-    print(f"{total} headers compiled alone, {bad} not self-contained")
+    print(f"{total} headers compiled, {bad} not self-contained")
     return 1 if bad else 0
 
 
