@@ -284,6 +284,7 @@ Status NodeImpl::open() {
   lo.journal_bytes_max = static_cast<uint64_t>(c.weir_journal_bytes);
   if (options_.journal_bytes) lo.journal_bytes_initial = options_.journal_bytes;
   lo.tail_cache_bytes = static_cast<uint64_t>(c.weir_tail_cache_bytes);
+  lo.tail_cache_unread_bytes = static_cast<uint64_t>(c.weir_tail_cache_unread_bytes);
   lo.direct_segments = c.weir_segments_direct;
   lo.retention_check_interval = milliseconds(c.log_retention_check_interval_ms);
   lo.compactor = {static_cast<size_t>(c.log_cleaner_dedupe_buffer_size), c.log_cleaner_io_max_bytes_per_second};

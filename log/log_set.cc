@@ -55,7 +55,7 @@ Result<std::unique_ptr<LogSet>> LogSet::open(io::Runtime& runtime, LogSetOptions
 LogSetImpl::LogSetImpl(io::Runtime& runtime, LogSetOptions options)
     : runtime_(runtime),
       options_(std::move(options)),
-      cache_(options_.tail_cache_bytes),
+      cache_({options_.tail_cache_bytes, options_.tail_cache_unread_bytes}),
       journal_(runtime, *this, journal_options(options_)),
       flush_(
           runtime, options_.direct_segments ? FlushScheduler::kWriteDirectAfter : FlushScheduler::kWriteAfter,
@@ -363,7 +363,7 @@ void LogSetImpl::note_dirty(PartitionLogImpl& log) {
 TailCache::Evict LogSetImpl::evictor() {
   return [this](uint64_t number, uint64_t id) {
     auto it = by_number_.find(number);
-    return it == by_number_.end() || it->second->evict(id);
+    return it == by_number_.end() ? std::nullopt : it->second->evict(id);
   };
 }
 

@@ -38,8 +38,9 @@ struct ScrubCounts {
 struct LogSetOptions {
   std::string dir;  // the log directory; empty: memory only (weir dev --ephemeral), without files, durable at once
   uint64_t journal_bytes_initial = 8ull << 20;
-  uint64_t journal_bytes_max = 256ull << 20;  // weir.journal.bytes
-  uint64_t tail_cache_bytes = 64ull << 20;    // for all partitions together
+  uint64_t journal_bytes_max = 256ull << 20;      // weir.journal.bytes
+  uint64_t tail_cache_bytes = 64ull << 20;        // for all partitions together
+  uint64_t tail_cache_unread_bytes = 8ull << 20;  // beyond this, it keeps only what is unwritten or about to be read
   uint32_t journal_groups_in_flight = 4;
   /// Segments are written and read with O_DIRECT, past the page cache. A start reports whether the file system allows
   /// it.

@@ -259,19 +259,17 @@ void PartitionLogImpl::notify_failed(const Error& error) {
   if (!retired_ && listener_ != nullptr) listener_->on_storage_failed(error);
 }
 
-bool PartitionLogImpl::evict(uint64_t entry_id) {
-  if (contents_.tail.empty() || contents_.tail.front().id > entry_id) return true;  // dropped by a truncation
-  const TailEntry& e = contents_.tail.front();
-  CHECK(e.id == entry_id, "evicting out of order", e.id, entry_id);
-  if (host_.memory_only()) {
-    // These records exist nowhere else, so only retention may remove them.
-    if (e.end_offset > contents_.start) return false;
-  } else if (e.end_offset > store_.written()) {
-    return false;
+std::optional<uint64_t> PartitionLogImpl::evict(uint64_t entry_id) {
+  TailEntries& tail = contents_.tail;
+  if (tail.empty()) return std::nullopt;
+  const TailEntry& e = tail.front();
+  CHECK(e.id >= entry_id, "evicting out of order", e.id, entry_id);
+  // Without files, these records exist nowhere else, so only retention may remove them.
+  if (e.id == entry_id && e.end_offset <= (host_.memory_only() ? contents_.start : store_.written())) {
+    host_.cache().removed(e.bytes.size());
+    tail.pop_front();
   }
-  host_.cache().removed(e.bytes.size());
-  contents_.tail.pop_front();
-  return true;
+  return tail.empty() ? std::nullopt : std::optional(tail.front().id);
 }
 
 std::vector<uint8_t> PartitionLogImpl::producers_before(Offset offset) const {

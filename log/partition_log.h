@@ -47,6 +47,7 @@ struct ReadRequest {
   Offset up_to = INT64_MAX;  // exclusive: batches that begin at or above are left out
   size_t max_bytes = 1 << 20;
   bool at_least_one = true;  // return the first batch whole, even if it is larger than max_bytes
+  bool sequential = false;   // the reader will continue at next_offset, so the tail cache should keep what follows
 };
 struct ReadResult {
   BufferChain batches;     // whole batches, verbatim; the first may begin below `from`

@@ -72,7 +72,8 @@ class PartitionLogImpl final : public PartitionLog,
   /// Reports the durable offset to the listener if it or the durable log start has grown.
   void notify();
   void notify_failed(const Error& error);
-  bool evict(uint64_t entry_id);
+  /// See TailCache::Evict.
+  std::optional<uint64_t> evict(uint64_t entry_id);
   /// Rolls by age, expires producers and, if `retention` is set, deletes old segments.
   void tick(WallMillis now, bool retention);
   /// The log was removed from its set: from now on it notifies nobody and writes nothing.

@@ -88,8 +88,10 @@ void PartitionLogImpl::read(const ReadRequest& request, std::function<void(Resul
     empty.next_offset = request.from;
     return done(std::move(empty));
   }
-  if (request.from >= contents_.tail.start()) return done(read_tail(request));
-  read_disk(request, std::move(done), 0);
+  if (request.from < contents_.tail.start()) return read_disk(request, std::move(done), 0);
+  ReadResult read = read_tail(request);
+  if (request.sequential) contents_.tail.move_reader(request.from, read.next_offset);
+  done(std::move(read));
 }
 
 ReadResult PartitionLogImpl::read_tail(const ReadRequest& request) const {

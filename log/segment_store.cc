@@ -248,6 +248,7 @@ void SegmentStore::io_done(int32_t result) {
     blocks = {};  // the next write can have this memory
     written_ = std::max(written_, io_end_offset_);
     recount_dirty();
+    host_.cache().shed(contents_.tail, written_);
   } else if (kind == IoKind::sync) {
     // Syncing a deleted file succeeds, too.
     if (files_.taken_away(*segment)) return host_.storage_failed(removed_error(files_.name_of(*segment)));

@@ -1,6 +1,7 @@
 #include "log/tail_cache.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "log/batch.h"
 
@@ -12,6 +13,8 @@ void TailEntries::push(TailEntry entry) {
   CHECK(entries_.empty() || entry.base_offset >= entries_.back().end_offset, "tail entries overlap", entry.base_offset,
         entries_.back().end_offset);
   bytes_ += entry.bytes.size();
+  bytes_since_read_ += entry.bytes.size();
+  entry.readers = std::exchange(readers_at_end_, 0);
   entries_.push_back(std::move(entry));
 }
 
@@ -25,6 +28,17 @@ size_t TailEntries::drop_below(Offset start) {
   const uint64_t before = bytes_;
   while (!entries_.empty() && entries_.front().end_offset <= start) pop_front();
   return before - bytes_;
+}
+
+uint32_t& TailEntries::readers_at(Offset offset) {
+  const size_t i = find(offset);
+  return i == entries_.size() ? readers_at_end_ : entries_[i].readers;
+}
+
+void TailEntries::move_reader(Offset from, Offset next) {
+  if (uint32_t& readers = readers_at(from); readers > 0) --readers;  // a new reader has not been counted yet
+  ++readers_at(next);
+  bytes_since_read_ = 0;
 }
 
 size_t TailEntries::truncate_to(Offset end) {
@@ -72,7 +86,7 @@ void TailCache::added(uint64_t log, uint64_t id, size_t bytes) {
   CHECK(id <= last_id_, "an id that was not handed out", id, last_id_);
   used_ += bytes;
   peak_ = std::max(peak_, used_);
-  order_.push_back({log, id});
+  if (ordered_logs_.insert(log).second) order_.push({id, log});
 }
 
 void TailCache::removed(size_t bytes) {
@@ -80,13 +94,31 @@ void TailCache::removed(size_t bytes) {
   used_ -= bytes;
 }
 
-bool TailCache::trim(const Evict& evict) {
-  while (used_ > budget_ && !order_.empty()) {
-    uint64_t before = used_;
-    if (!evict(order_.front().log, order_.front().id)) return true;
-    CHECK(used_ <= before, "an eviction made the cache grow", used_, before);
-    order_.pop_front();
+void TailCache::shed(TailEntries& tail, Offset written) {
+  const bool readers_gone = tail.bytes_since_read() > budget_.bytes / 8;
+  while (used_ > budget_.unread_bytes && !tail.empty()) {
+    const TailEntry& oldest = tail.front();
+    if (oldest.end_offset > written || (oldest.readers > 0 && !readers_gone)) return;
+    removed(oldest.bytes.size());
+    tail.pop_front();
   }
+}
+
+bool TailCache::evict_oldest(const Evict& evict) {
+  const Oldest oldest = order_.top();
+  const std::optional<uint64_t> left = evict(oldest.log, oldest.id);
+  if (left == oldest.id) return false;
+  order_.pop();
+  if (left)
+    order_.push({*left, oldest.log});
+  else
+    ordered_logs_.erase(oldest.log);
+  return true;
+}
+
+bool TailCache::trim(const Evict& evict) {
+  while (used_ > budget_.bytes && !order_.empty())
+    if (!evict_oldest(evict)) return true;
   return false;
 }
 
@@ -94,8 +126,7 @@ bool TailCache::expire(MonoTime now, const Evict& evict) {
   if (marks_.empty() || marks_.back().id < last_id_) marks_.push_back({now, last_id_});
   while (marks_.size() > 1 && now - marks_[1].at >= kKeptFor) marks_.pop_front();
   if (now - marks_.front().at >= kKeptFor) {
-    while (!order_.empty() && order_.front().id <= marks_.front().id && evict(order_.front().log, order_.front().id))
-      order_.pop_front();
+    while (!order_.empty() && order_.top().id <= marks_.front().id && evict_oldest(evict)) continue;
   }
   constexpr uint64_t kLarge = 16 << 20;
   if (peak_ < kLarge || used_ > peak_ / 4) return false;

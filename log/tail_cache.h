@@ -2,6 +2,10 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <optional>
+#include <queue>
+#include <unordered_set>
+#include <vector>
 
 #include "base/util/buffer.h"
 #include "base/util/types.h"
@@ -15,6 +19,7 @@ struct TailEntry {
   FilePos pos = 0;  // in its segment
   uint64_t id = 0;  // unique in the set, increasing
   Buffer bytes;
+  uint32_t readers = 0;  // whose next read begins here
 };
 
 /// The newest entries of one partition's log, oldest first, without a gap up to the log end. Entries that are not in
@@ -27,11 +32,15 @@ class TailEntries {
   size_t truncate_to(Offset end);
   /// Drops the entries that end at or below `start`. Returns their bytes.
   size_t drop_below(Offset start);
-  void clear() { entries_.clear(), bytes_ = 0; }
+  void clear() { *this = {}; }
+  /// A reader has read [from, next) from the entries, and will continue at `next`.
+  void move_reader(Offset from, Offset next);
 
   bool empty() const { return entries_.empty(); }
   size_t size() const { return entries_.size(); }
   uint64_t bytes() const { return bytes_; }
+  /// What has been pushed since the last move_reader().
+  uint64_t bytes_since_read() const { return bytes_since_read_; }
   const TailEntry& front() const { return entries_.front(); }
   const TailEntry& operator[](size_t i) const { return entries_[i]; }
   /// Everything from this offset on is in memory; INT64_MAX when empty, as only the owner knows the log end.
@@ -41,21 +50,33 @@ class TailEntries {
   void check_invariants() const;
 
  private:
+  uint32_t& readers_at(Offset offset);
+
   std::deque<TailEntry> entries_;
-  uint64_t bytes_ = 0;
+  uint64_t bytes_ = 0, bytes_since_read_ = 0;
+  uint32_t readers_at_end_ = 0;  // they wait for the next entry
 };
 
 /// Memory budget for the tails of all partitions of one shard. Evicts the oldest append of all partitions first, so
-/// that slices of one received buffer are dropped together.
+/// that slices of one received buffer are dropped together. Beyond a smaller budget, it also drops what no reader is
+/// about to read.
 class TailCache {
  public:
-  /// Drops entry `id`, the front of log `log`. False if it is pinned, because it is not in its file yet.
-  using Evict = std::function<bool(uint64_t log, uint64_t id)>;
+  /// Drops entry `id` of log `log`, unless it is gone already, or pinned because it is not in its file yet. Returns the
+  /// id of the oldest entry that the log still has.
+  using Evict = std::function<std::optional<uint64_t>(uint64_t log, uint64_t id)>;
 
-  explicit TailCache(uint64_t budget) : budget_(budget) {}
+  struct Budget {
+    uint64_t bytes, unread_bytes;
+  };
+  explicit TailCache(Budget budget) : budget_(budget) {}
   uint64_t next_id() { return ++last_id_; }
   void added(uint64_t log, uint64_t id, size_t bytes);
   void removed(size_t bytes);
+  /// While over the smaller budget, drops the oldest entries of `tail` that end at or below `written` and have no
+  /// reader. Readers do not say when they leave: they count as gone once an eighth of the budget has arrived without
+  /// any read.
+  void shed(TailEntries& tail, Offset written);
   /// Evicts while over budget. Returns true if a pinned entry is in the way, so that write-behind should hurry.
   bool trim(const Evict& evict);
   /// Evicts what is older than kKeptFor, so that a node with little traffic stays small. Call it regularly: the age of
@@ -66,19 +87,25 @@ class TailCache {
   static constexpr Duration kKeptFor = std::chrono::minutes(1);
 
  private:
-  struct Order {
-    uint64_t log, id;
+  /// A log has no entry older than `id`.
+  struct Oldest {
+    uint64_t id, log;
+    auto operator<=>(const Oldest&) const = default;
   };
   /// The entries up to `id` were there at that time.
   struct Mark {
     MonoTime at;
     uint64_t id;
   };
+  /// False if the entry is pinned.
+  bool evict_oldest(const Evict& evict);
+
   std::deque<Mark> marks_;
-  uint64_t budget_;
+  Budget budget_;
   uint64_t used_ = 0, peak_ = 0;
   uint64_t last_id_ = 0;
-  std::deque<Order> order_;
+  std::priority_queue<Oldest, std::vector<Oldest>, std::greater<>> order_;  // each log at most once
+  std::unordered_set<uint64_t> ordered_logs_;                               // never iterated
 };
 
 }  // namespace weir::log

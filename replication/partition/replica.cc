@@ -428,7 +428,7 @@ void Replica::read(Offset from, size_t max_bytes, bool at_least_one, Isolation i
                        : isolation == Isolation::read_committed ? last_stable_offset()
                                                                 : high_watermark_;
   if (from >= up_to) return done(log::ReadResult{{}, from});
-  log_->read({from, up_to, max_bytes, at_least_one}, std::move(done));
+  log_->read({from, up_to, max_bytes, at_least_one, /*sequential=*/true}, std::move(done));
 }
 
 ErrorCode Replica::read_error(ErrorCode code) const {

@@ -86,6 +86,38 @@ TEST(SegmentReader, RecordsLeaveTheTailCacheAfterAMinute) {
   EXPECT_EQ(bases_from(s, log, 0), (std::vector<Offset>{0, 1}));
 }
 
+TEST(SegmentReader, TheTailCacheKeepsWrittenRecordsOnlyForReadersThatWillContinue) {
+  SimLogs s("/data");
+  const size_t batch_bytes = make_batch({}).size();
+  s.options.tail_cache_unread_bytes = 2 * batch_bytes;
+  s.options.tail_cache_bytes = 8 * 6 * batch_bytes;
+  ASSERT_TRUE(s.open().ok());
+  PartitionLog& log = s.make();
+  auto kept_after = [&](int batches) {
+    for (; batches > 0; --batches) {
+      EXPECT_TRUE(log.append_as_leader(make_batch({}), 1).ok());
+      s.run(std::chrono::seconds(2));
+    }
+    return s.set->tail_cache_used() / batch_bytes;
+  };
+  auto read = [&](Offset from, Offset up_to, bool sequential) {
+    const auto got = s.read(log, {from, up_to, 1 << 20, true, sequential});
+    EXPECT_TRUE(got.ok() && got->next_offset == up_to);
+  };
+  EXPECT_EQ(kept_after(5), 2u);
+  read(4, 5, false);
+  EXPECT_EQ(kept_after(5), 2u);
+  read(9, 10, true);
+  read(9, 10, true);
+  EXPECT_EQ(kept_after(5), 5u);
+  read(10, 15, true);
+  read(10, 12, true);
+  EXPECT_EQ(kept_after(1), 4u) << "from the slower reader on";
+  EXPECT_EQ(kept_after(5), 9u);
+  EXPECT_EQ(kept_after(1), 2u) << "readers that do not come back are forgotten";
+  EXPECT_EQ(bases_from(s, log, 0).size(), 22u);
+}
+
 TEST(SegmentReader, ASmallResultKeepsLittleMemory) {
   SimLogs s("/data");
   ASSERT_TRUE(s.open().ok());

@@ -78,7 +78,10 @@ config::BrokerConfig SimCluster::config_of(int i) const {
   auto config = config::make_broker_config(values, warnings);
   CHECK(config.ok(), "the simulator's configuration", config.ok() ? "" : config.error().message());
   for (const auto& [key, value] : options_.small_limits) config->set[key] = value;
-  if (options_.tail_cache_bytes) config->weir_tail_cache_bytes = static_cast<int64_t>(options_.tail_cache_bytes);
+  if (options_.tail_cache_bytes) {
+    config->weir_tail_cache_bytes = static_cast<int64_t>(options_.tail_cache_bytes);
+    config->weir_tail_cache_unread_bytes = config->weir_tail_cache_bytes / 8;
+  }
   return std::move(*config);
 }
 

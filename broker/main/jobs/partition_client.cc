@@ -290,27 +290,21 @@ void PartitionClient::read_local(const std::shared_ptr<Read>& r, replication::Pa
     return;
   }
   Batches out{{}, end, partition.log_start_offset()};
-  const bool committed = r->target.read_committed;
-  partition.read(r->from, r->bytes_max, true,
-                 committed ? replication::Isolation::read_committed : replication::Isolation::read_uncommitted,
-                 [this, r, out, committed, alive = alive_](Result<log::ReadResult> result) mutable {
-                   if (!*alive) return;
-                   if (!result) {
-                     if (may_retry(result.code())) return retry_read(r);
-                     return r->finish(result.error());
-                   }
-                   if (result->batches.empty()) return retry_read(r);
-                   out.buffers = std::move(result->batches);
-                   if (committed) {
-                     // The log may have changed during the read, and forgotten transactions that the read covers.
-                     replication::Partition* now = node_.replicas.find(r->tp);
-                     if (!now || !find(r->target) || now->log_start_offset() > r->from ||
-                         now->log_end_offset() < result->next_offset)
-                       return retry_read(r);
-                     empty_aborted(out.buffers, now->log().aborted_txns(r->from, result->next_offset));
-                   }
-                   r->finish(std::move(out));
-                 });
+  auto on_read = [this, r, out, alive = alive_](Result<log::ReadResult> result) mutable {
+    if (!*alive) return;
+    if (!result) return may_retry(result.code()) ? retry_read(r) : r->finish(result.error());
+    if (result->batches.empty()) return retry_read(r);
+    out.buffers = std::move(result->batches);
+    if (r->target.read_committed) {
+      // The log may have changed during the read, and forgotten transactions that the read covers.
+      replication::Partition* now = node_.replicas.find(r->tp);
+      if (!now || !find(r->target) || now->log_start_offset() > r->from || now->log_end_offset() < result->next_offset)
+        return retry_read(r);
+      empty_aborted(out.buffers, now->log().aborted_txns(r->from, result->next_offset));
+    }
+    r->finish(std::move(out));
+  };
+  partition.log().read({r->from, end, r->bytes_max, true, !r->target.samples}, std::move(on_read));
 }
 
 PartitionClient::Stored PartitionClient::locate(const Target& target, Offset from, Offset up_to,
