@@ -4,6 +4,7 @@
 
 #include "base/util/check.h"
 #include "base/util/crc32c.h"
+#include "base/util/prefetch.h"
 #include "base/util/short_bytes.h"
 #include "base/util/varint.h"
 
@@ -233,6 +234,17 @@ std::optional<RecordView> RecordIterator::next() {
   return std::optional<RecordView>(
       std::in_place,
       Parsed{add(base_offset_, offset_delta), timestamp, offset_delta, header_count, key, value, {headers, end}});
+}
+
+void RecordIterator::skip(int32_t count) {
+  constexpr ptrdiff_t kAhead = 4096;
+  for (; count > 0 && left_ > 0 && status_.ok(); --count, --left_) {
+    int32_t length = 0;
+    if (!get_varint(p_, end_, length) || length < 0 || length > end_ - p_) return (void)fail("record length");
+    p_ += length;
+    // Otherwise each length would wait for memory. Records tend to be alike, so this is near a later one's.
+    if (const ptrdiff_t ahead = kAhead / (length + 2) * (length + 2); ahead < end_ - p_) prefetch(p_ + ahead);
+  }
 }
 
 Result<ControlType> parse_control_key(const RecordView& record) {

@@ -131,6 +131,8 @@ class RecordIterator {
 
   /// nullopt at the end or at an error.
   std::optional<RecordView> next();
+  /// Passes over up to `count` records, of which it checks only the lengths.
+  void skip(int32_t count);
   /// After the end: invalid_record when a record is malformed, records are missing or bytes are left over.
   const Status& status() const { return status_; }
   size_t decompressed_bytes() const { return decompressed_bytes_; }
@@ -183,6 +185,8 @@ class RecordBatchBuilder {
   RecordBatchBuilder() : RecordBatchBuilder(Options{}) {}
   explicit RecordBatchBuilder(Options options);
 
+  /// Makes room for records of about this size in all.
+  void reserve(size_t bytes) { records_.reserve(bytes); }
   /// Appends a record at the next offset.
   void append(WallMillis timestamp, std::optional<ConstBytes> key, std::optional<ConstBytes> value,
               std::span<const RecordHeaderView> headers = {});

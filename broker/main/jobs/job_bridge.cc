@@ -1,5 +1,7 @@
 #include "broker/main/jobs/job_bridge.h"
 
+#include <fmt/compile.h>
+
 #include <algorithm>
 #include <atomic>
 #include <charconv>
@@ -268,12 +270,10 @@ namespace {
 /// The value of a header: "FIRST" or "FIRST/SECOND".
 class NumbersText {
  public:
-  ConstBytes set(int64_t first) { return up_to(std::to_chars(text_, text_ + kDigits, first).ptr); }
+  ConstBytes set(int64_t first) { return up_to(fmt::format_to(text_, FMT_COMPILE("{}"), first)); }
   template <class Number>
   ConstBytes set(int64_t first, Number second) {
-    char* slash = text_ + set(first).size();
-    *slash = '/';
-    return up_to(std::to_chars(slash + 1, std::end(text_), second).ptr);
+    return up_to(fmt::format_to(text_, FMT_COMPILE("{}/{}"), first, second));
   }
 
  private:
@@ -297,6 +297,9 @@ void add_rows(wire::RecordBatchBuilder& batch, std::span<const processor::Output
       {processor::kJobHeader, as_bytes(job_header)}, {processor::kSequenceHeader}, {processor::kWindowHeader}};
   const size_t own_headers = headers.size();
   NumbersText sequence, window;
+  constexpr size_t kRecordOverhead = 128;  // with the headers, about
+  const size_t row_bytes = rows.front().value.size() + job_header.size() + kRecordOverhead;
+  batch.reserve(std::min(rows.size() * row_bytes, kBatchBytesMax + row_bytes));
   for (; !rows.empty() && batch.size_in_bytes() < kBatchBytesMax; rows = rows.subspan(1)) {
     const processor::OutputRow& row = rows.front();
     headers.resize(own_headers);

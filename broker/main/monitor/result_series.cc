@@ -67,7 +67,7 @@ bool ResultTable::skip_if_too_old(SeriesStore& store, const wire::RecordBatchVie
   };
   auto rows = wire::RecordIterator::open(batch);
   if (!rows || !too_old(rows->next())) return false;
-  for (int32_t between = batch.records_count() - 2; between > 0 && rows->next(); --between) continue;
+  rows->skip(std::max(batch.records_count(), 2) - 2);
   if (batch.records_count() > 1 && !too_old(rows->next())) return false;
   store.count_too_old(static_cast<uint64_t>(batch.records_count()) * columns.metrics.size());
   return true;

@@ -80,6 +80,22 @@ TEST(RecordBatch, RecordsComeBackWithEveryCodec) {
   }
 }
 
+TEST(RecordBatch, SkippingEndsWithTheRecordsOrAtABadLength) {
+  RecordBatchBuilder builder;
+  for (size_t i = 0; i < 100; ++i) builder.append(0, std::nullopt, as_bytes(std::string(i * 3, 'x')));
+  Buffer bytes = builder.build();
+  auto records = RecordIterator::open(*RecordBatchView::parse(bytes));
+  records->skip(98);
+  EXPECT_EQ(records->next()->offset, 98);
+  records->skip(5);
+  EXPECT_FALSE(records->next());
+  EXPECT_TRUE(records->status().ok());
+  bytes.data()[kBatchHeaderBytes] = 1;  // -1
+  records = RecordIterator::open(*RecordBatchView::parse(bytes));
+  records->skip(2);
+  EXPECT_EQ(records->status().code(), ErrorCode::invalid_record);
+}
+
 TEST(RecordBatch, SettersLeaveAValidBatch) {
   Buffer batch = three_records();
   set_base_offset(batch.mutable_bytes(), 5000);
