@@ -5,6 +5,7 @@ import os
 import pathlib
 import pty
 import select
+import signal
 import subprocess
 import sys
 import tempfile
@@ -358,6 +359,25 @@ def test_jobs():
         has(weir.run("job", "pause", "once", code=1), "finished already")
 
 
+def test_jobs_topic_shrinks_under_a_command():
+    """sql: a command that waits for its job goes on when the records that it has yet to read are deleted."""
+    with Node() as weir:
+        weir.run("topic", "create", "events", "counts")
+        bound = "BOUND='scan.bounded.mode' = 'specific-offsets', 'scan.bounded.specific-offsets' = 'partition:0,offset:1',"
+        waiting = subprocess.Popen([WEIR, "sql", "-e", COUNT, "--var", bound, "-b", weir.bootstrap], stdout=subprocess.DEVNULL)
+        try:
+            wait_for("the job", 30, lambda: [j["state"] for j in weir.json("job", "ls")] == ["running"], 0.1)
+            waiting.send_signal(signal.SIGSTOP)
+            weir.run("produce", "__weir_jobs", "-k", ":", stdin="".join(f"filler/{i}:{'x' * 900_000}\n" for i in range(80)))
+            wait_for("a shrunk topic", 30, lambda: weir.json("topic", "describe", "__weir_jobs")[0]["partitions"][0]["start"] > 0, 0.1)
+            weir.run("produce", "events", stdin='{"ts":0,"name":"a"}\n')
+            waiting.send_signal(signal.SIGCONT)
+            check(waiting.wait(60), 0)
+        finally:
+            waiting.kill()
+            waiting.wait()
+
+
 def test_dump():
     """dump: a segment of a stopped node, whole and cut."""
     with tempfile.TemporaryDirectory(prefix="weir-cli-") as folder:
@@ -501,5 +521,5 @@ def test_bench():
 
 
 if __name__ == "__main__":
-    main([test_sql_errors, test_records, test_produce_keeps_the_order_of_lines, test_wrong_ports, test_topics_and_settings, test_groups, test_select, test_monitor, test_jobs, test_dump, test_bench, test_cluster_keeps_its_files, test_cluster_refuses_what_no_node_takes,
+    main([test_sql_errors, test_records, test_produce_keeps_the_order_of_lines, test_wrong_ports, test_topics_and_settings, test_groups, test_select, test_monitor, test_jobs, test_jobs_topic_shrinks_under_a_command, test_dump, test_bench, test_cluster_keeps_its_files, test_cluster_refuses_what_no_node_takes,
           test_mistyped_commands, test_leader_dies, test_leader_freezes, test_info_without_a_majority])

@@ -16,8 +16,6 @@ using main::PromqlExpressions;
 
 namespace {
 
-const TopicPartition kAlerts{main::kAlertsTopic, 0};
-
 /// `{"error":{"code":…,"message":…}}`
 struct ApiError {
   struct Inner {
@@ -36,35 +34,22 @@ struct ApiError {
 }  // namespace
 
 AlertTopic::AlertTopic(client::Client& client)
-    : client_(client),
-      consumer_(client, {.max_wait_ms = 500, .partition_bytes_max = 8 << 20, .read_committed = false}),
-      producer_(client, {}),
-      desk_(PromqlExpressions::check) {}
+    : StateTopic(client, main::kAlertsTopic), desk_(PromqlExpressions::check) {}
 
-Status AlertTopic::open(bool create) {
-  auto topic = client_.topic(kAlerts.topic, create);
-  if (!topic && topic.code() == ErrorCode::unknown_topic_or_partition && !create) return {};
-  TRY(topic);
-  TRY_ASSIGN(auto start, client_.list_offsets({kAlerts}, -2));
-  TRY_ASSIGN(auto end, client_.list_offsets({kAlerts}, -1));
-  consumer_.assign(kAlerts, start[kAlerts]);
-  while (consumer_.positions().at(kAlerts).next < end[kAlerts]) TRY(poll());
-  return {};
+void AlertTopic::clear() {
+  desk_ = AlertDesk(PromqlExpressions::check);
+  open_requests_.clear();
 }
 
-Status AlertTopic::poll() {
-  auto count = consumer_.poll([this](const TopicPartition&, const wire::RecordView& r) {
-    if (!r.key) return true;
-    const std::string key(as_string(*r.key));
-    if (!key.starts_with("request/"))
-      desk_.replay({key, r.value ? std::optional(std::string(as_string(*r.value))) : std::nullopt});
-    else if (r.value)
-      open_requests_.insert(key);
-    else
-      open_requests_.erase(key);
-    return true;
-  });
-  return count ? Status() : Status(count.error());
+void AlertTopic::take(const wire::RecordView& r) {
+  if (!r.key) return;
+  const std::string key(as_string(*r.key));
+  if (!key.starts_with("request/"))
+    desk_.replay({key, r.value ? std::optional(std::string(as_string(*r.value))) : std::nullopt});
+  else if (r.value)
+    open_requests_.insert(key);
+  else
+    open_requests_.erase(key);
 }
 
 Result<std::string> AlertTopic::call(const ApiCall& call, int timeout_s) {
@@ -78,12 +63,12 @@ Result<std::string> AlertTopic::call(const ApiCall& call, int timeout_s) {
   const auto started = std::chrono::steady_clock::now();
   const std::string key = fmt::format("request/cli-{:x}", started.time_since_epoch().count());
   const client::OutRecord record{key, to_json(*reply.request), wall_now_ms(), {}};
-  TRY(producer_.send(kAlerts, {&record, 1}));
+  TRY(write(record));
   open_requests_.insert(key);
   while (open_requests_.contains(key)) {
     TRY(poll());
     if (std::chrono::steady_clock::now() - started > std::chrono::seconds(timeout_s))
-      return failed(fmt::format("The request is in {}, but no node has carried it out yet.", kAlerts.topic),
+      return failed(fmt::format("The request is in {}, but no node has carried it out yet.", main::kAlertsTopic),
                     ErrorCode::request_timed_out);
   }
   return reply.json;

@@ -3,18 +3,15 @@
 #include <string>
 
 #include "processor/alert/alert_api.h"
-#include "tools/client/consumer.h"
-#include "tools/client/producer.h"
+#include "tools/cli/state_topic.h"
 
 namespace weir::cli {
 
 /// The alerts of a cluster, as held by the topic `__weir_alerts`. The command line follows it like a node that does not
 /// lead it, so it works with any node, with or without a dashboard.
-class AlertTopic {
+class AlertTopic final : public StateTopic {
  public:
   explicit AlertTopic(client::Client& client);
-  /// Reads the topic to its end. Without `create`, a missing topic means that there are no alerts.
-  Status open(bool create);
 
   /// Handles a request as the HTTP API does, and waits until a change is carried out. Returns the JSON of the reply.
   /// Errors: what the API refuses; request_timed_out.
@@ -23,11 +20,9 @@ class AlertTopic {
   const processor::alert::AlertDesk& desk() const { return desk_; }
 
  private:
-  Status poll();
+  void take(const wire::RecordView& record) override;
+  void clear() override;
 
-  client::Client& client_;
-  client::Consumer consumer_;
-  client::Producer producer_;
   processor::alert::AlertDesk desk_;
   std::set<std::string> open_requests_;
 };

@@ -10,7 +10,6 @@ namespace weir::cli {
 namespace {
 
 namespace dom = simdjson::dom;
-const TopicPartition kJobs{"__weir_jobs", 0};
 
 std::string text_of(const dom::object& o, std::string_view key) {
   std::string_view v;
@@ -96,31 +95,6 @@ std::optional<int64_t> JobStatus::lag_ms(WallMillis now) const {
   return most;
 }
 
-JobTopic::JobTopic(client::Client& client)
-    : client_(client),
-      consumer_(client, {.max_wait_ms = 500, .partition_bytes_max = 8 << 20, .read_committed = false}),
-      producer_(client, {}) {}
-
-Status JobTopic::open(bool create) {
-  auto topic = client_.topic(kJobs.topic, create);
-  if (!topic && topic.code() == ErrorCode::unknown_topic_or_partition && !create) return {};
-  TRY(topic);
-  TRY_ASSIGN(auto start, client_.list_offsets({kJobs}, -2));
-  TRY_ASSIGN(auto end, client_.list_offsets({kJobs}, -1));
-  consumer_.assign(kJobs, start[kJobs]);
-  while (consumer_.positions().at(kJobs).next < end[kJobs]) TRY(poll());
-  return {};
-}
-
-Status JobTopic::poll() {
-  auto count = consumer_.poll([this](const TopicPartition&, const wire::RecordView& record) {
-    take(record);
-    return true;
-  });
-  if (!count) return count.error();
-  return {};
-}
-
 void JobTopic::take(const wire::RecordView& record) {
   if (!record.key) return;
   std::string key(as_string(*record.key));
@@ -183,12 +157,6 @@ Status JobTopic::drop(const std::string& name) {
   client::OutRecord record{"job/" + name, std::nullopt, wall_now_ms(), {}};
   if (const JobDefinition* job = definition(name)) record.headers.emplace_back(main::kDroppedJobHeader, job->id);
   return write(record);
-}
-
-Status JobTopic::write(const client::OutRecord& record) {
-  auto offset = producer_.send(kJobs, std::span(&record, 1));
-  if (!offset) return offset.error();
-  return {};
 }
 
 }  // namespace weir::cli

@@ -6,9 +6,8 @@
 
 #include "broker/main/jobs/job_definition.h"
 #include "broker/main/jobs/job_savepoint.h"
+#include "tools/cli/state_topic.h"
 #include "tools/client/client.h"
-#include "tools/client/consumer.h"
-#include "tools/client/producer.h"
 
 namespace weir::cli {
 
@@ -42,14 +41,9 @@ struct JobStatus {
 
 /// The jobs of a cluster, as held by the compacted topic `__weir_jobs`. That topic is the whole interface between the
 /// command line and the nodes: definitions are written here, statuses by the nodes.
-class JobTopic {
+class JobTopic final : public StateTopic {
  public:
-  explicit JobTopic(client::Client& client);
-
-  /// Reads the topic to its end. A missing topic is created if `create` is set, otherwise it counts as empty.
-  Status open(bool create);
-  /// Reads new records; waits up to half a second for the first one.
-  Status poll();
+  explicit JobTopic(client::Client& client) : StateTopic(client, "__weir_jobs") {}
 
   const std::map<std::string, JobDefinition>& definitions() const { return definitions_; }
   const JobDefinition* definition(const std::string& name) const;
@@ -65,12 +59,9 @@ class JobTopic {
   Status drop_savepoint(const std::string& name);
 
  private:
-  Status write(const client::OutRecord& record);
-  void take(const wire::RecordView& record);
+  void take(const wire::RecordView& record) override;
+  void clear() override { definitions_.clear(), statuses_.clear(), savepoints_.clear(); }
 
-  client::Client& client_;
-  client::Consumer consumer_;
-  client::Producer producer_;
   std::map<std::string, JobDefinition> definitions_;
   std::map<std::string, JobStatus> statuses_;
   std::map<std::string, main::JobSavepoint> savepoints_;
