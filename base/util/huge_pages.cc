@@ -22,7 +22,7 @@ constexpr bool kPooled = true;
 
 constexpr size_t kPageBytes = 2 << 20, kSlabBytes = 2 * kPageBytes;
 constexpr size_t kUnitBytes = 32 << 10, kUnits = kSlabBytes / kUnitBytes;
-constexpr size_t kEmptySlabsMax = 3;
+constexpr size_t kEmptySlabsKept = 3;  // or as many as are in use
 
 size_t round_up(size_t n, size_t to) { return (n + to - 1) / to * to; }
 
@@ -55,12 +55,16 @@ class Pool {
     const Units run = run_of(bytes) << static_cast<size_t>(block - slab->bytes) / kUnitBytes;
     CHECK((slab->used & run) == run, "a block is released twice", bytes);
     slab->used &= ~run;
-    auto empty = [](const Slab& s) { return s.used.none(); };
-    if (!empty(*slab) || static_cast<size_t>(std::ranges::count_if(slabs_, empty)) <= kEmptySlabsMax) return;
-    uint8_t* const unused = slab->bytes;
-    slabs_.erase(slab);
-    lock.unlock();  // an event loop may be waiting
-    unmap(unused, kSlabBytes);
+    // A reader that fills one set of buffers while it uses another needs the first set again at once.
+    for (auto empty = [](const Slab& s) { return s.used.none(); };; lock.lock()) {
+      const auto empties = static_cast<size_t>(std::ranges::count_if(slabs_, empty));
+      if (empties <= std::max(kEmptySlabsKept, slabs_.size() - empties)) return;
+      const auto newest = std::prev(std::find_if(slabs_.rbegin(), slabs_.rend(), empty).base());
+      uint8_t* const unused = newest->bytes;
+      slabs_.erase(newest);
+      lock.unlock();  // an event loop may be waiting
+      unmap(unused, kSlabBytes);
+    }
   }
 
   size_t mapped_bytes() const { return mapped_bytes_; }

@@ -323,7 +323,8 @@ void call_user_function(FunctionCall& call) {
 void set_user_function_host(UserFunctionHost to) { host() = std::move(to); }
 
 Result<ExprPtr> bind_user_function(CallSite site) {
-  static const Function kFunction{.name = "CALL", .parameters = "", .result = {}, .eval = call_user_function};
+  static const Function kFunction{
+      .name = kUserFunctionName, .parameters = "", .result = {}, .eval = call_user_function};
   const std::string& what = site.args[0]->text;
   const size_t space = what.find(' '), dot = what.find('.');
   if (const std::string language = what.substr(0, space); language != "PYTHON" && language != "C")

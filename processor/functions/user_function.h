@@ -15,6 +15,9 @@ struct UserFunctionHost {
 /// Set once, before any job runs.
 void set_user_function_host(UserFunctionHost host);
 
+/// The Function::name of all their calls.
+inline constexpr const char* kUserFunctionName = "CALL";
+
 /// Binds a call as the parser leaves it, see ast::kUserFunction.
 Result<ExprPtr> bind_user_function(CallSite site);
 

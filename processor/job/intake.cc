@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <span>
 
 #include "base/io/worker_pool.h"
 #include "base/util/check.h"
@@ -13,9 +14,13 @@ namespace weir::processor {
 
 namespace {
 
-constexpr size_t kSlotsPerWorker = 3;  // pieces that are read ahead
+constexpr size_t kSlotsPerWorker = 3;  // tasks that are read ahead
 constexpr size_t kBatchesAhead = 8;    // batches of rows of a piece that are read ahead
 constexpr size_t kStepBytes = 2 << 20;
+constexpr size_t kGroupedBytes = 1 << 20;  // in one task: more would keep other workers waiting at the end of a round
+constexpr int64_t kGroupBytesMax = 12;     // of state for each row; beyond it, merging costs about as much as the rows
+constexpr int64_t kSmallStateBytes = 96 << 10;  // such groups are merged quickly, however few rows they have
+constexpr int kRowsInstead = 63;                // rounds after one whose groups were too large
 
 size_t bytes_of(const Piece& piece) {
   size_t bytes = piece.stored ? piece.stored->size() : piece.scanned.size();
@@ -23,64 +28,157 @@ size_t bytes_of(const Piece& piece) {
   return bytes;
 }
 
-/// Lets the partitions take turns. The watermark waits for the slowest one, and state piles up until it moves.
-std::vector<Piece> in_turns(std::vector<Piece> pieces) {
-  std::map<std::pair<int, PartitionId>, size_t> turns;
-  std::vector<std::pair<size_t, size_t>> order;  // turn, piece
-  for (size_t i = 0; i < pieces.size(); ++i) order.emplace_back(turns[{pieces[i].input, pieces[i].partition}]++, i);
-  std::sort(order.begin(), order.end());
-  std::vector<Piece> out;
-  for (const auto& [turn, i] : order) out.push_back(std::move(pieces[i]));
-  return out;
-}
-
 }  // namespace
 
-/// Pieces on their way through the workers.
+/// What one worker reads at a time: a piece, or consecutive pieces of a partition whose rows it groups.
+struct Intake::Task {
+  std::span<const Piece> pieces;
+  bool groups = false;
+  size_t bytes = 0;
+};
+
+/// Holds a task from when a worker has read it until the operators have taken it.
+class Intake::Slot {
+ public:
+  explicit Slot(Intake& intake) : intake_(intake), inputs_(intake.job_.inputs.size()) {}
+
+  /// On any thread.
+  void read(const Task& task, size_t batches_ahead) {
+    const Piece& piece = task.pieces[0];
+    Input& in = input(piece);
+    if (task.groups)
+      grouped_ = group(task);
+    else if (piece.grouped)
+      made(in.groups, intake_.job_, plan(piece)).read(piece.scanned);
+    else if (!piece.scanned.empty())
+      made(in.scanned, plan(piece)).read(piece.scanned);
+    else
+      begin(piece).read(batches_ahead);
+  }
+
+  /// On the operators' thread. False after a failure.
+  bool take(const Task& task) {
+    const Piece& piece = task.pieces[0];
+    if (task.groups) return take_groups(task);
+    if (piece.grouped) return intake_.lane_.take(piece, *input(piece).groups, plan(piece).to_windows.back());
+    if (!piece.scanned.empty()) return intake_.lane_.take(piece, *input(piece).scanned, plan(piece).filter);
+    return take_rows(piece);
+  }
+
+ private:
+  /// Each is made when it is first needed.
+  struct Input {
+    std::optional<PieceReader> reader;
+    std::optional<ScannedBatch> scanned;
+    std::optional<ScannedGroups> groups;
+    std::optional<ScannedGroupsWriter> grouper;
+  };
+  template <class T, class... Arguments>
+  static T& made(std::optional<T>& it, const Arguments&... arguments) {
+    return it ? *it : it.emplace(arguments...);
+  }
+  Input& input(const Piece& piece) { return inputs_[static_cast<size_t>(piece.input)]; }
+  const ScanPlan& plan(const Piece& piece) const { return *intake_.scans_[static_cast<size_t>(piece.input)]; }
+  const Piece& loaded(const Piece& piece) const { return piece.stored ? loaded_ : piece; }
+
+  PieceReader& begin(const Piece& piece) {
+    using OnError = PieceReader::OnError;
+    const auto on_error = intake_.side_.takes(piece.input, SideRecords::Kind::unreadable) ? OnError::set_aside
+                          : intake_.options_.ignore_errors                                ? OnError::skip
+                                                                                          : OnError::fail;
+    PieceReader& reader = made(input(piece).reader, piece.input, intake_.job_.inputs[static_cast<size_t>(piece.input)],
+                               intake_.job_.zone.get(), intake_.options_.skip, on_error);
+    if (piece.stored) load(piece);  // the worker that reads the batches decodes them: they are in its cache
+    reader.begin(loaded(piece));
+    return reader;
+  }
+
+  void load(const Piece& piece) {
+    const size_t size = piece.stored->size();
+    if (bytes_.size() < size) bytes_ = Buffer::allocate(size);
+    loaded_ = piece;
+    if (Status read = piece.stored->read(bytes_.mutable_bytes().first(size)); !read) {
+      loaded_.damage = "records cannot be read from their file: " + read.error().message();
+      return;
+    }
+    loaded_.buffer_end = bytes_.data() + bytes_.size();
+    wire::BatchIterator batches(bytes_.bytes().first(size));
+    while (auto batch = batches.next()) {
+      piece.stored->newest_timestamp = std::max(piece.stored->newest_timestamp, batch->max_timestamp());
+      if (batch->end_offset() > piece.from) loaded_.batches.push_back(*batch);
+    }
+  }
+
+  /// Returns a piece that stands for the whole task; nothing if a record or its file is bad.
+  std::optional<Piece> group(const Task& task) {
+    Piece all{task.pieces[0].input, task.pieces[0].partition};
+    ScannedGroupsWriter& grouper = made(input(all).grouper, intake_.job_, plan(all));
+    grouper.groups().clear();
+    for (const Piece& piece : task.pieces) {
+      PieceReader& reader = begin(piece);
+      do {
+        reader.read(1);
+        if (reader.size() > 0 && !grouper.add(reader.rows(0))) return std::nullopt;
+      } while (reader.more());
+      if (reader.failure() || !loaded(piece).damage.empty()) return std::nullopt;
+      all.scanned_to = std::max(all.scanned_to, reader.reached());
+    }
+    return all;
+  }
+
+  bool take_groups(const Task& task) {
+    // Only rows tell which record is to blame.
+    if (!grouped_) return take_as_rows(task);
+    ScannedGroups& groups = input(*grouped_).grouper->groups();
+    const int64_t bytes = groups.windows().stats().state_bytes;
+    // Keys are refused in the order of their rows.
+    const bool fits = intake_.options_.disk ||
+                      intake_.graph_.stats().state_bytes + bytes <= intake_.options_.state_bytes_max;
+    if (!fits || bytes > std::max(kSmallStateBytes, groups.rows_read() * kGroupBytesMax))
+      intake_.rows_instead_[static_cast<size_t>(grouped_->input)] = kRowsInstead;
+    if (!fits) return take_as_rows(task);
+    intake_.rows_grouped_ += groups.rows_read();
+    return intake_.lane_.take(*grouped_, groups, plan(*grouped_).to_windows.back());
+  }
+
+  bool take_as_rows(const Task& task) {
+    for (const Piece& piece : task.pieces) {
+      begin(piece).read(1);
+      if (!take_rows(piece)) return false;
+    }
+    return true;
+  }
+
+  bool take_rows(const Piece& piece) {
+    for (PieceReader& reader = *input(piece).reader; intake_.lane_.take(loaded(piece), reader); reader.read(1))
+      if (!reader.more()) return true;
+    return false;
+  }
+
+  Intake& intake_;
+  std::vector<Input> inputs_;
+  Buffer bytes_;  // of a piece whose batches were in a file
+  Piece loaded_;  // that piece with its batches
+  std::optional<Piece> grouped_;
+};
+
+/// Tasks on their way through the workers.
 class Intake::Round final : public PipelineSteps {
  public:
-  Round(Intake& intake, const std::vector<Piece>& pieces, size_t batches_ahead, const std::function<bool()>& on_step)
-      : intake_(intake), pieces_(pieces), batches_ahead_(batches_ahead), on_step_(on_step) {}
-  void read(size_t piece, size_t slot) override {
-    if (pieces_[piece].grouped) return intake_.groups(slot, pieces_[piece].input).read(pieces_[piece].scanned);
-    if (!pieces_[piece].scanned.empty())
-      return intake_.scanned(slot, pieces_[piece].input).read(pieces_[piece].scanned);
-    // The worker that reads the batches decodes them: they are in its cache.
-    if (pieces_[piece].stored) intake_.load(pieces_[piece], intake_.loaded_[slot]);
-    PieceReader& reader = intake_.reader(slot, pieces_[piece].input);
-    reader.begin(at(piece, slot));
-    reader.read(batches_ahead_);
-  }
-  bool take(size_t piece, size_t slot) override {
-    if (!take_rows(piece, slot)) return false;
-    step_bytes_ += bytes_of(pieces_[piece]);
-    if (step_bytes_ < kStepBytes || piece + 1 == pieces_.size()) return true;
+  Round(Intake& intake, const std::vector<Task>& tasks, size_t batches_ahead, const std::function<bool()>& on_step)
+      : intake_(intake), tasks_(tasks), batches_ahead_(batches_ahead), on_step_(on_step) {}
+  void read(size_t task, size_t slot) override { intake_.slots_[slot]->read(tasks_[task], batches_ahead_); }
+  bool take(size_t task, size_t slot) override {
+    if (!intake_.slots_[slot]->take(tasks_[task])) return false;
+    step_bytes_ += tasks_[task].bytes;
+    if (step_bytes_ < kStepBytes || task + 1 == tasks_.size()) return true;
     step_bytes_ = 0;
     return on_step_();
   }
 
  private:
-  bool take_rows(size_t piece, size_t slot) {
-    const int input = pieces_[piece].input;
-    if (pieces_[piece].grouped)
-      return intake_.lane_.take(pieces_[piece], intake_.groups(slot, input),
-                                intake_.scans_[static_cast<size_t>(input)]->to_windows.back());
-    if (!pieces_[piece].scanned.empty())
-      return intake_.lane_.take(pieces_[piece], intake_.scanned(slot, input),
-                                intake_.scans_[static_cast<size_t>(input)]->filter);
-    PieceReader& reader = intake_.reader(slot, input);
-    while (intake_.lane_.take(at(piece, slot), reader)) {
-      if (!reader.more()) return true;
-      reader.read(1);
-    }
-    return false;
-  }
-  const Piece& at(size_t piece, size_t slot) const {
-    return pieces_[piece].stored ? intake_.loaded_[slot].piece : pieces_[piece];
-  }
-
   Intake& intake_;
-  const std::vector<Piece>& pieces_;
+  const std::vector<Task>& tasks_;
   const size_t batches_ahead_;
   const std::function<bool()>& on_step_;
   size_t step_bytes_ = 0;
@@ -90,52 +188,14 @@ Intake::Intake(const CompiledJob& job, const JobCoreOptions& options, OperatorGr
                RowLane::Partitions& partitions, SideRecords& side, const std::vector<std::optional<ScanPlan>>& scans)
     : job_(job),
       options_(options),
+      graph_(graph),
       partitions_(partitions),
       side_(side),
       scans_(scans),
-      lane_(graph, partitions, side, job.zone.get(), options.keep_late) {}
+      lane_(graph, partitions, side, job.zone.get(), options.keep_late),
+      rows_instead_(job.inputs.size()) {}
 
 Intake::~Intake() = default;
-
-PieceReader& Intake::reader(size_t slot, int input) {
-  auto& reader = readers_[slot][static_cast<size_t>(input)];
-  if (!reader) {
-    const auto on_errors = side_.takes(input, SideRecords::Kind::unreadable) ? PieceReader::OnError::set_aside
-                           : options_.ignore_errors                          ? PieceReader::OnError::skip
-                                                                             : PieceReader::OnError::fail;
-    reader = std::make_unique<PieceReader>(input, job_.inputs[static_cast<size_t>(input)], job_.zone.get(),
-                                           options_.skip, on_errors);
-  }
-  return *reader;
-}
-
-ScannedBatch& Intake::scanned(size_t slot, int input) {
-  auto& batch = scanned_[slot][static_cast<size_t>(input)];
-  if (!batch) batch = std::make_unique<ScannedBatch>(*scans_[static_cast<size_t>(input)]);
-  return *batch;
-}
-
-ScannedGroups& Intake::groups(size_t slot, int input) {
-  auto& groups = groups_[slot][static_cast<size_t>(input)];
-  if (!groups) groups = std::make_unique<ScannedGroups>(job_, *scans_[static_cast<size_t>(input)]);
-  return *groups;
-}
-
-void Intake::load(const Piece& piece, Loaded& into) const {
-  const size_t size = piece.stored->size();
-  if (into.bytes.size() < size) into.bytes = Buffer::allocate(size);
-  into.piece = piece;
-  if (Status read = piece.stored->read(into.bytes.mutable_bytes().first(size)); !read) {
-    into.piece.damage = "records cannot be read from their file: " + read.error().message();
-    return;
-  }
-  into.piece.buffer_end = into.bytes.data() + into.bytes.size();
-  wire::BatchIterator batches(into.bytes.bytes().first(size));
-  while (auto batch = batches.next()) {
-    piece.stored->newest_timestamp = std::max(piece.stored->newest_timestamp, batch->max_timestamp());
-    if (batch->end_offset() > piece.from) into.piece.batches.push_back(*batch);
-  }
-}
 
 /// Cuts what was fetched into pieces of about kBatchRows records. They do not depend on the number of workers, so the
 /// operators get the same batches of rows from any.
@@ -182,18 +242,53 @@ std::vector<Piece> Intake::cut(const std::vector<FetchedBatches>& fetched) const
   return pieces;
 }
 
+bool Intake::can_group(int input) const {
+  const auto& plan = scans_[static_cast<size_t>(input)];
+  return plan && !plan->to_windows.empty() && !plan->calls_programs && !options_.keep_late;
+}
+
+/// Lets the partitions take turns. The watermark waits for the slowest one, and state piles up until it moves.
+std::vector<Piece> Intake::in_turns(std::vector<Piece> pieces) const {
+  std::map<std::pair<int, PartitionId>, size_t> taken;  // a turn is kGroupedBytes
+  std::vector<std::pair<size_t, size_t>> order;         // turn, piece
+  for (size_t i = 0; i < pieces.size(); ++i) {
+    size_t& before = taken[{pieces[i].input, pieces[i].partition}];
+    order.emplace_back(before / kGroupedBytes, i);
+    before += can_group(pieces[i].input) ? std::min(bytes_of(pieces[i]), kGroupedBytes) : kGroupedBytes;
+  }
+  std::sort(order.begin(), order.end());
+  std::vector<Piece> out;
+  for (const auto& [turn, i] : order) out.push_back(std::move(pieces[i]));
+  return out;
+}
+
+std::vector<Intake::Task> Intake::plan_tasks(const std::vector<Piece>& pieces, bool share) const {
+  std::vector<Task> tasks;
+  for (const Piece& piece : pieces) {
+    const bool groups = share && can_group(piece.input) && rows_instead_[static_cast<size_t>(piece.input)] == 0 &&
+                        piece.scanned.empty();
+    Task* last = tasks.empty() ? nullptr : &tasks.back();
+    const size_t bytes = bytes_of(piece);
+    if (groups && last && last->groups && last->bytes + bytes <= kGroupedBytes &&
+        last->pieces[0].input == piece.input && last->pieces[0].partition == piece.partition)
+      *last = {{last->pieces.data(), last->pieces.size() + 1}, true, last->bytes + bytes};
+    else
+      tasks.push_back({{&piece, 1}, groups, bytes});
+  }
+  return tasks;
+}
+
 std::optional<RowLane::Failure> Intake::take(const std::vector<FetchedBatches>& fetched, bool share,
                                              const std::function<bool()>& on_step) {
   const std::vector<Piece> pieces = in_turns(cut(fetched));
+  const std::vector<Task> tasks = plan_tasks(pieces, share);
+  for (int& rounds : rows_instead_) rounds = std::max(0, rounds - 1);
   const size_t workers = share ? static_cast<size_t>(options_.workers) : 1;
   const size_t slots = share ? workers * kSlotsPerWorker : 1;
-  while (readers_.size() < slots) readers_.emplace_back(job_.inputs.size());
-  while (scanned_.size() < slots) scanned_.emplace_back(job_.inputs.size());
-  while (groups_.size() < slots) groups_.emplace_back(job_.inputs.size());
-  if (loaded_.size() < slots) loaded_.resize(slots);
+  while (slots_.size() < slots) slots_.push_back(std::make_unique<Slot>(*this));
   lane_.failure.reset();
-  Round round(*this, pieces, share ? kBatchesAhead : 1, on_step);
-  Pipeline pipeline(round, pieces.size(), slots);
+  Round round(*this, tasks, share ? kBatchesAhead : 1, on_step);
+  Pipeline pipeline(round, tasks.size(), slots);
   if (share && options_.pool)
     options_.pool->run(workers, [&](size_t thread) { thread == 0 ? pipeline.take_all() : pipeline.read_ahead(); });
   else

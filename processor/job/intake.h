@@ -10,7 +10,8 @@
 namespace weir::processor {
 
 /// Brings what was fetched to the operators: cuts it into pieces, which the workers read in parallel and the operators
-/// take in order. So the operators see the same from any number of workers.
+/// take in order. Where a GROUP BY over windows comes next (ScanPlan::to_windows) and has far fewer groups than rows,
+/// several workers also group the rows, and the operator merges their groups. The results are the same either way.
 class Intake {
  public:
   /// The arguments must outlive it.
@@ -23,31 +24,28 @@ class Intake {
   std::optional<RowLane::Failure> take(const std::vector<FetchedBatches>& fetched, bool share,
                                        const std::function<bool()>& on_step);
   RowLane& rows() { return lane_; }
+  /// How many rows the workers have grouped.
+  int64_t rows_grouped() const { return rows_grouped_; }
 
  private:
   class Round;
-  /// A piece whose batches were in a file.
-  struct Loaded {
-    Buffer bytes;
-    Piece piece;
-  };
+  class Slot;
+  struct Task;
   std::vector<Piece> cut(const std::vector<FetchedBatches>& fetched) const;
-  PieceReader& reader(size_t slot, int input);
-  void load(const Piece& piece, Loaded& into) const;
-  ScannedBatch& scanned(size_t slot, int input);
-  ScannedGroups& groups(size_t slot, int input);
+  bool can_group(int input) const;
+  std::vector<Piece> in_turns(std::vector<Piece> pieces) const;
+  std::vector<Task> plan_tasks(const std::vector<Piece>& pieces, bool share) const;
 
   const CompiledJob& job_;
   const JobCoreOptions& options_;
+  const OperatorGraph& graph_;
   RowLane::Partitions& partitions_;
   const SideRecords& side_;
   const std::vector<std::optional<ScanPlan>>& scans_;  // by input
   RowLane lane_;
-  // By slot of the pipeline and by input.
-  std::vector<std::vector<std::unique_ptr<PieceReader>>> readers_;
-  std::vector<std::vector<std::unique_ptr<ScannedBatch>>> scanned_;
-  std::vector<std::vector<std::unique_ptr<ScannedGroups>>> groups_;
-  std::vector<Loaded> loaded_;  // by slot
+  std::vector<std::unique_ptr<Slot>> slots_;  // of the pipeline
+  std::vector<int> rows_instead_;             // by input: rounds until grouping is tried again
+  int64_t rows_grouped_ = 0;
 };
 
 }  // namespace weir::processor

@@ -296,6 +296,7 @@ JobStats JobCore::stats() const {
   OperatorStats operators = graph_->stats();
   JobStats s;
   s.rows_in = intake_->rows().rows_in;
+  s.rows_grouped = intake_->rows_grouped();
   s.rows_skipped = intake_->rows().rows_skipped;
   for (size_t o = 0; o < job_->outputs.size(); ++o)
     if (job_->outputs[o].is_insert()) s.rows_out += rows(static_cast<int>(o));

@@ -31,7 +31,7 @@ std::unique_ptr<WindowAggregate> make_windows(const CompiledJob& job, const Scan
 }  // namespace
 
 ScannedGroupsWriter::ScannedGroupsWriter(const CompiledJob& job, const ScanPlan& plan)
-    : windows_(make_windows(job, plan)), watermark_before_(kBatchRows) {
+    : groups_(job, plan), watermark_before_(kBatchRows) {
   context_.zone = job.zone.get();
   auto add = [&](std::unique_ptr<Operator> step) {
     if (!steps_.empty()) steps_.back()->connect(*step, 0);
@@ -42,17 +42,19 @@ ScannedGroupsWriter::ScannedGroupsWriter(const CompiledJob& job, const ScanPlan&
     if (const auto* calc = job.nodes[static_cast<size_t>(n)].as<CalcNode>()) add(std::make_unique<Calc>(*calc));
   if (const TimeZone* clock = window_clocks(job)[static_cast<size_t>(plan.to_windows.back())])
     add(std::make_unique<ToClock>(*clock));
-  steps_.back()->connect(*windows_, 0);
+  steps_.back()->connect(groups_.windows(), 0);
 }
 
 bool ScannedGroupsWriter::add(const DecodedRows& from) {
-  read_ += from.readable.count;
-  skipped_ += static_cast<uint64_t>(from.skipped);
+  groups_.read_ += static_cast<int64_t>(from.readable.count);
+  groups_.skipped_ += from.skipped;
   if (from.readable.count == 0) return true;
+  int64_t w = groups_.watermark_;
   from.readable.each([&](size_t i) {
-    watermark_before_[i] = watermark_;
-    if (from.watermark && !from.watermark->null[i]) watermark_ = std::max(watermark_, from.watermark->ints[i]);
+    watermark_before_[i] = w;
+    if (from.watermark && !from.watermark->null[i]) w = std::max(w, from.watermark->ints[i]);
   });
+  groups_.watermark_ = w;
   RowBatch rows;
   rows.columns.at = from.reader.columns();
   rows.size = from.count;
@@ -67,11 +69,11 @@ bool ScannedGroupsWriter::add(const DecodedRows& from) {
 
 Buffer ScannedGroupsWriter::finish(const ScannedRange& range) {
   StateWriter section;
-  section.i64(std::exchange(watermark_, kNoWatermark));
-  section.count(std::exchange(read_, 0));
-  section.count(std::exchange(skipped_, 0));
-  windows_->checkpoint(section);
-  windows_->clear();
+  section.i64(groups_.watermark_);
+  section.count(static_cast<uint64_t>(groups_.read_));
+  section.count(static_cast<uint64_t>(groups_.skipped_));
+  groups_.windows().checkpoint(section);
+  groups_.clear();
   std::vector<uint8_t> message(kScannedHeaderBytes + kSectionSizeBytes);
   message.insert(message.end(), section.bytes().begin(), section.bytes().end());
   store_le(message.data() + kScannedHeaderBytes, static_cast<uint32_t>(message.size() - kScannedHeaderBytes));
@@ -80,8 +82,13 @@ Buffer ScannedGroupsWriter::finish(const ScannedRange& range) {
 
 ScannedGroups::ScannedGroups(const CompiledJob& job, const ScanPlan& plan) : windows_(make_windows(job, plan)) {}
 
-void ScannedGroups::read(ConstBytes section) {
+void ScannedGroups::clear() {
   windows_->clear();
+  watermark_ = kNoWatermark, read_ = skipped_ = 0;
+}
+
+void ScannedGroups::read(ConstBytes section) {
+  clear();
   StateReader in(section.subspan(kSectionSizeBytes));
   watermark_ = in.i64();
   read_ = static_cast<int64_t>(in.count(0));

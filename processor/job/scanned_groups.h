@@ -5,34 +5,17 @@
 #include "processor/job/scanned_rows.h"
 #include "processor/ops/window_aggregate.h"
 
-/// Groups of a GROUP BY over windows, which the leader of an input partition has begun for the host of a job: a state
-/// for each key and slice instead of the rows. Layout: format.md.
+/// Groups of a GROUP BY over windows that were begun away from its operator, by the leader of an input partition or by
+/// a worker: a state for each key and slice instead of the rows. Layout of the leader's message: format.md.
 namespace weir::processor {
 
-/// Runs the steps from the scan to the windows, on the leader. `plan` has such steps.
-class ScannedGroupsWriter {
- public:
-  ScannedGroupsWriter(const CompiledJob& job, const ScanPlan& plan);
-  /// False: an expression has failed on one of the rows.
-  bool add(const DecodedRows& rows);
-  /// Ends the message and begins the next one.
-  Buffer finish(const ScannedRange& range);
-
- private:
-  std::vector<std::unique_ptr<Operator>> steps_;  // the last one gives its rows to windows_
-  std::unique_ptr<WindowAggregate> windows_;
-  EvalContext context_;
-  std::vector<int64_t> watermark_before_;  // by row of a batch
-  int64_t watermark_ = kNoWatermark;
-  uint64_t read_ = 0, skipped_ = 0;
-};
-
-/// What the host gets.
+/// The groups of consecutive records of one partition.
 class ScannedGroups {
  public:
   ScannedGroups(const CompiledJob& job, const ScanPlan& plan);
   /// Reads the only section of a message.
   void read(ConstBytes section);
+  void clear();
 
   bool sound() const { return sound_; }  // else nothing below means anything
   /// For WindowAggregate::merge().
@@ -42,9 +25,28 @@ class ScannedGroups {
   int64_t records_skipped() const { return skipped_; }
 
  private:
+  friend class ScannedGroupsWriter;
   std::unique_ptr<WindowAggregate> windows_;
-  bool sound_ = false;
+  bool sound_ = true;
   int64_t watermark_ = kNoWatermark, read_ = 0, skipped_ = 0;
+};
+
+/// Runs the steps from the scan to the windows. `plan` has such steps.
+class ScannedGroupsWriter {
+ public:
+  ScannedGroupsWriter(const CompiledJob& job, const ScanPlan& plan);
+  /// False: an expression has failed on one of the rows.
+  bool add(const DecodedRows& rows);
+  /// The groups of what has been added.
+  ScannedGroups& groups() { return groups_; }
+  /// Makes a message of the groups, and clears them.
+  Buffer finish(const ScannedRange& range);
+
+ private:
+  std::vector<std::unique_ptr<Operator>> steps_;  // the last one gives its rows to groups_
+  ScannedGroups groups_;
+  EvalContext context_;
+  std::vector<int64_t> watermark_before_;  // by row of a batch
 };
 
 }  // namespace weir::processor

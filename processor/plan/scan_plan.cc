@@ -8,20 +8,34 @@
 #include "base/util/version.h"
 #include "processor/aggregates/kernel.h"
 #include "processor/functions/function.h"
+#include "processor/functions/user_function.h"
 #include "processor/plan/explain.h"
 
 namespace weir::processor {
 
 namespace {
 
-/// CURRENT_WATERMARK depends on the records before those that are scanned together.
-bool reads_watermark(const Expr& e) {
-  if (e.op == Op::call && e.function->name == std::string_view("CURRENT_WATERMARK")) return true;
-  return std::any_of(e.args.begin(), e.args.end(), [](const ExprPtr& a) { return reads_watermark(*a); });
+bool calls(std::string_view function, const std::vector<ExprPtr>& exprs) {
+  return std::any_of(exprs.begin(), exprs.end(), [&](const ExprPtr& e) {
+    return e && ((e->op == Op::call && e->function->name == function) || calls(function, e->args));
+  });
 }
 
-bool reads_watermark(const std::vector<ExprPtr>& exprs) {
-  return std::any_of(exprs.begin(), exprs.end(), [](const ExprPtr& e) { return e && reads_watermark(*e); });
+/// CURRENT_WATERMARK depends on the records before those that are scanned together.
+bool reads_watermark(const std::vector<ExprPtr>& exprs) { return calls("CURRENT_WATERMARK", exprs); }
+
+/// What a calculation or a GROUP BY evaluates for each row.
+std::vector<ExprPtr> expressions(const PlanNode& node) {
+  if (const auto* calc = node.as<CalcNode>()) {
+    std::vector<ExprPtr> out = calc->columns;
+    out.push_back(calc->where);
+    return out;
+  }
+  const auto& windows = *node.as<WindowAggregateNode>();
+  std::vector<ExprPtr> out = windows.keys;
+  out.push_back(windows.time);
+  for (const AggregateCall& a : windows.aggregates) out.insert(out.end(), {a.argument, a.filter});
+  return out;
 }
 
 /// The node that takes all rows of `node`; -1: there is none.
@@ -41,10 +55,8 @@ int only_reader(const CompiledJob& job, int node) {
 bool can_be_merged(const WindowAggregateNode& node) {
   const WindowKind kind = node.window.kind;
   if (kind != WindowKind::tumble && kind != WindowKind::hop && kind != WindowKind::cumulate) return false;
-  if (reads_watermark(node.keys) || reads_watermark({node.time})) return false;
-  return std::all_of(node.aggregates.begin(), node.aggregates.end(), [](const AggregateCall& a) {
-    return (a.distinct || a.kernel->order == RowOrder::none) && !reads_watermark({a.argument, a.filter});
-  });
+  return std::all_of(node.aggregates.begin(), node.aggregates.end(),
+                     [](const AggregateCall& a) { return a.distinct || a.kernel->order == RowOrder::none; });
 }
 
 /// See ScanPlan.
@@ -53,9 +65,10 @@ std::vector<int> to_windows(const CompiledJob& job, int scan) {
   for (int n = only_reader(job, scan); n >= 0; n = only_reader(job, n)) {
     out.push_back(n);
     const PlanNode& node = job.nodes[static_cast<size_t>(n)];
-    if (const auto* windows = node.as<WindowAggregateNode>(); windows && can_be_merged(*windows)) return out;
-    const auto* calc = node.as<CalcNode>();
-    if (!calc || reads_watermark({calc->where}) || reads_watermark(calc->columns)) break;
+    const auto* windows = node.as<WindowAggregateNode>();
+    if (!(windows ? can_be_merged(*windows) : node.as<CalcNode>() != nullptr)) break;
+    if (reads_watermark(expressions(node))) break;
+    if (windows) return out;
   }
   return {};
 }
@@ -64,7 +77,7 @@ std::vector<int> to_windows(const CompiledJob& job, int scan) {
 int only_filter(const CompiledJob& job, int scan) {
   const int reader = only_reader(job, scan);
   const auto* calc = reader < 0 ? nullptr : job.nodes[static_cast<size_t>(reader)].as<CalcNode>();
-  return calc && calc->where && !reads_watermark(*calc->where) ? reader : -1;
+  return calc && calc->where && !reads_watermark({calc->where}) ? reader : -1;
 }
 
 /// By column of its input: what the filter's node reads besides its WHERE.
@@ -93,6 +106,9 @@ std::optional<ScanPlan> scan_plan(const CompiledJob& job, size_t input) {
     out.table_columns = types.size();
     out.filter = only_filter(job, static_cast<int>(n));
     out.to_windows = to_windows(job, static_cast<int>(n));
+    out.calls_programs = std::ranges::any_of(out.to_windows, [&](int step) {
+      return calls(kUserFunctionName, expressions(job.nodes[static_cast<size_t>(step)]));
+    });
     const std::vector<bool> needed = out.filter < 0
                                          ? job.nodes[n].needed
                                          : read_behind(job.nodes[static_cast<size_t>(out.filter)], types.size());

@@ -16,6 +16,7 @@ struct ScanPlan {
   int filter = -1;  // the node behind the scan whose WHERE the rows have passed; -1: none
   /// The nodes behind the scan up to a GROUP BY over windows whose groups the leaders can begin; empty: there is none.
   std::vector<int> to_windows;
+  bool calls_programs = false;  // these nodes call a user's function, which takes a process wherever they run
 };
 
 /// Nothing: only the host can read this input, because it needs the records themselves, or keeps the last row of each

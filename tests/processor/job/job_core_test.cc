@@ -137,6 +137,29 @@ std::string counting_script(const std::string& value = "COUNT(*)") {
          " FROM TABLE(TUMBLE(TABLE ev, DESCRIPTOR(et), INTERVAL '1' HOUR)) GROUP BY window_start, window_end, k;";
 }
 
+TEST(Workers, GroupRowsWhoseOrderDoesNotMatter) {
+  std::vector<Batch> input = batches(18, 1100, 3);
+  for (Batch& batch : input) batch.records[500] = R"({"ts":1,"k":"late","v":1})";
+  for (const char* window : {"TUMBLE(TABLE ev, DESCRIPTOR(et), INTERVAL '10' SECOND)",
+                             "HOP(TABLE ev, DESCRIPTOR(et), INTERVAL '2' SECOND, INTERVAL '6' SECOND)"}) {
+    const std::string script = kTable + sink_table("e TIMESTAMP(3), k STRING, n BIGINT, s BIGINT, u BIGINT") +
+                               "INSERT INTO o SELECT window_end, k, COUNT(*), SUM(v), COUNT(DISTINCT SUBSTRING(u, 1, "
+                               "6)) FROM TABLE(" +
+                               window + ") WHERE v <> 7 GROUP BY window_start, window_end, k;";
+    const Outcome one = run(script, input, 1, 7), two = run(script, input, 2, 7);
+    EXPECT_GT(one.stats.rows_late, 10);
+    EXPECT_EQ(one.stats.rows_grouped, 0);
+    EXPECT_GT(two.stats.rows_grouped, 7000);
+    expect_same(two, one, script);
+    expect_same(run(script, input, 4, 5, 1), one, script + " restarted");
+  }
+}
+
+TEST(Workers, StopGroupingWhenMostKeysDiffer) {
+  const std::vector<Batch> input = batches(6, 3000, 1'000'000);
+  EXPECT_EQ(run(counting_script(), input, 2, 2).stats.rows_grouped, 6000) << "only those of the first round";
+}
+
 // Otherwise, the state and the rows of a long round would all be in memory at once.
 TEST(Workers, WindowsFireAndRowsLeaveDuringALongRound) {
   auto job = compile(R"(
