@@ -16,7 +16,7 @@ namespace weir::processor {
 namespace {
 
 constexpr uint8_t kFormatVersion = 2;
-constexpr int64_t kBytesBesideDisk = 64 << 20;  // memory for groups, if there is a disk for more
+constexpr int64_t kBytesBesideDisk = 32 << 20;  // memory for groups, if there is a disk for more
 constexpr size_t kLastPartBytes = 128 << 10;    // more becomes a part of its own, if the checkpoint has parts
 constexpr const char* kWorkersSetting = "parallelism.default";  // apply_setting() has checked that it is a number
 
@@ -95,8 +95,10 @@ void JobCore::skip_sequences(int output, int64_t lane, int64_t sequence) {
 }
 
 Status JobCore::add(const std::vector<FetchedBatches>& fetched, std::function<void()> on_rows) {
-  // With a disk, rows that pile up in `ready_` are what makes a window wait for the sink.
-  if (!options_.disk) ready_.on_batch = std::move(on_rows);
+  ready_.on_batch = [&] {
+    // Rows that pile up in `ready_` are what makes a window on disk wait for the sink.
+    if (on_rows && !(options_.disk && graph_->busy())) on_rows();
+  };
   const Status taken = take_all(fetched);
   ready_.on_batch = nullptr;
   return taken;

@@ -274,6 +274,7 @@ class JobRunner {
   PartList stored_parts_;  // of the last durable checkpoint
   uint64_t next_part_;     // ids of different hosts never meet
   bool writing_checkpoint_ = false;
+  Duration rest_{};  // before the next round, if a checkpoint is being written then
   bool final_checkpoint_ = false;
   bool dirty_ = false;    // something happened since the last snapshot
   bool sending_ = false;  // send_more() has been posted
@@ -282,7 +283,8 @@ class JobRunner {
   int64_t last_checkpoint_bytes_ = 0, checkpoints_ = 0;
   Duration last_checkpoint_duration_{};
   mutable metrics::RecentLatency emit_latency_;
-  io::Timer checkpoint_timer_, idle_timer_, look_timer_, clock_timer_, early_timer_, delay_timer_, retry_timer_;
+  io::Timer checkpoint_timer_, idle_timer_, look_timer_, clock_timer_, early_timer_, delay_timer_, retry_timer_,
+      rest_timer_;
   std::vector<std::function<void()>> retries_;
   std::shared_ptr<int> alive_ = std::make_shared<int>(0);
 };

@@ -22,7 +22,7 @@ class ManualRuntime : public io::Runtime {
   io::Net& net() override { abort(); }
   Random& random() override { return random_; }
   MonoTime now() const override { return now_; }
-  WallMillis wall_now() const override { return 1'700'000'000'000 + now_.ns / 1'000'000; }
+  WallMillis wall_now() const override { return 1'700'000'000'000 + now_.ns / 1'000'000 + (busy_ms_ += ms_per_call); }
   void defer(std::function<void()> task) override { tasks_.add(std::move(task)); }
   void post(std::function<void()> task) override { tasks_.add(std::move(task)); }
   void arm(io::Timer& timer, MonoTime due) override { timers_.arm(timer, due, now_, *this); }
@@ -32,6 +32,9 @@ class ManualRuntime : public io::Runtime {
   void note(const char*) override {}
   uint64_t stalls() const override { return 0; }
   std::string_view backend() const override { return "manual"; }
+
+  /// The wall clock moves by this much whenever it is read, as if all work were slow.
+  int64_t ms_per_call = 0;
 
   /// One round of tasks.
   bool turn() {
@@ -52,6 +55,7 @@ class ManualRuntime : public io::Runtime {
  private:
   SplitMix64 random_{1};
   MonoTime now_;
+  mutable int64_t busy_ms_ = 0;
   io::TaskQueue tasks_;
   io::TimerQueue timers_;
 };

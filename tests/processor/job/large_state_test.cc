@@ -72,6 +72,24 @@ TEST(LargeState, OnlyWhatHasChangedIsStoredAgain) {
   EXPECT_EQ(kept, before.size() - 2) << "the changed groups, and how far the job has read";
 }
 
+TEST(LargeState, ASlowJobThatLagsPausesForItsCheckpoint) {
+  const std::vector<std::string> records = one_for_each_key();
+  LargeState w(records);
+  w.runtime.ms_per_call = 100;
+  w.batch_rows = 100;
+  std::vector<std::string>& input = w.inputs["in"][0];
+  input.insert(input.end(), records.begin(), records.begin() + 5000);
+  w.host->source.wake();
+  while (w.rows_in() == kKeys) ASSERT_TRUE(w.runtime.turn());
+  const int64_t before = w.rows_in();
+  w.parts_until_crash = 0;  // so the checkpoint takes forever
+  EXPECT_FALSE(w.save());
+  EXPECT_EQ(w.rows_in(), before);
+  w.runtime.advance(std::chrono::seconds(1));
+  EXPECT_GT(w.rows_in(), before) << "the pause is limited";
+  EXPECT_LE(w.rows_in(), before + 100);
+}
+
 TEST(LargeState, SurvivesACrashBeforeAnyPart) {
   const std::vector<std::string> records = one_for_each_key();
   LargeState reference(records);
