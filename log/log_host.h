@@ -50,6 +50,8 @@ class LogHost {
   virtual ErrorCode refusal(Need need) const = 0;
   /// The largest append that the journal accepts.
   virtual uint64_t append_bytes_max() const = 0;
+  /// How much a log may grow before it writes a snapshot of its producers. A start after a crash reads that again.
+  virtual uint64_t bytes_per_snapshot() const = 0;
   /// Notifies the log's listener later, not from inside the current call.
   virtual void notify_later(PartitionLogImpl& log) = 0;
   /// An index of this sealed segment is missing or wrong: it is compared with the segment soon, and made anew.

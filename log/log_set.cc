@@ -348,7 +348,7 @@ void LogSetImpl::notify_all() {
 }
 
 void LogSetImpl::note_dirty(PartitionLogImpl& log) {
-  if (cache_.used() > options_.tail_cache_bytes && !trim_scheduled_) {
+  if (cache_.over_budget() && !trim_scheduled_) {
     trim_scheduled_ = true;
     runtime_.defer([this, alive = alive_] {
       if (!*alive) return;
@@ -358,6 +358,11 @@ void LogSetImpl::note_dirty(PartitionLogImpl& log) {
   }
   if (memory_only()) return;
   flush_.dirty(log);
+}
+
+uint64_t LogSetImpl::bytes_per_snapshot() const {
+  constexpr uint64_t kPerLog = 16 << 20, kAllLogs = 256 << 20;
+  return std::min(kPerLog, kAllLogs / std::max<uint64_t>(1, logs_.size()));
 }
 
 TailCache::Evict LogSetImpl::evictor() {
@@ -379,7 +384,7 @@ void LogSetImpl::on_journal_progress() {
     return;
   }
   flush_.write_large();
-  if (cache_.used() > options_.tail_cache_bytes) trim_cache();
+  if (cache_.over_budget()) trim_cache();
   uint64_t written = journal_.bytes_written();
   if (written - bytes_since_space_check_ > kSpaceCheckEvery) {
     bytes_since_space_check_ = written;

@@ -70,6 +70,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   bool direct_segments() const override { return options_.direct_segments && direct_io_ && started_; }
   ErrorCode refusal(Need need) const override;
   uint64_t append_bytes_max() const override;
+  uint64_t bytes_per_snapshot() const override;
   void notify_later(PartitionLogImpl& log) override;
   void check_soon(const TopicPartition& tp, Offset segment) override { scrubber_.check_soon(tp, segment); }
   void note_dirty(PartitionLogImpl& log) override;

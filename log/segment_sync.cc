@@ -5,11 +5,6 @@
 #include "log/txn_index.h"
 
 namespace weir::log {
-namespace {
-
-constexpr uint64_t kSnapshotEvery = 16ull << 20;
-
-}  // namespace
 
 Status SegmentStore::start_sync(IoKind kind, const SegmentPtr& segment, const std::string& name) {
   io::Disk& disk = host_.runtime().disk();
@@ -81,7 +76,7 @@ Result<bool> SegmentStore::sync_step() {
   }
   TRY_ASSIGN(bool started, sync_txn_indexes());
   if (started) return true;
-  if (bytes_since_snapshot_ > kSnapshotEvery) write_snapshot();
+  if (bytes_since_snapshot_ > host_.bytes_per_snapshot()) write_snapshot();
   if (files_.metadata_unsynced()) {
     TRY(start_sync(IoKind::metadata_sync, nullptr, files_.metadata_path()));
     files_.metadata_synced();

@@ -83,7 +83,8 @@ void TailEntries::check_invariants() const {
 }
 
 void TailCache::added(uint64_t log, uint64_t id, size_t bytes) {
-  CHECK(id <= last_id_, "an id that was not handed out", id, last_id_);
+  CHECK(id == added_, "an id that was not the next one", id, added_);
+  added_ += bytes;
   used_ += bytes;
   peak_ = std::max(peak_, used_);
   if (ordered_logs_.insert(log).second) order_.push({id, log});
@@ -95,7 +96,8 @@ void TailCache::removed(size_t bytes) {
 }
 
 void TailCache::shed(TailEntries& tail, Offset written) {
-  const bool readers_gone = tail.bytes_since_read() > budget_.bytes / 8;
+  const uint64_t bytes_without_read_max = budget_.bytes / 8;
+  const bool readers_gone = tail.bytes_since_read() > bytes_without_read_max;
   while (used_ > budget_.unread_bytes && !tail.empty()) {
     const TailEntry& oldest = tail.front();
     if (oldest.end_offset > written || (oldest.readers > 0 && !readers_gone)) return;
@@ -117,16 +119,16 @@ bool TailCache::evict_oldest(const Evict& evict) {
 }
 
 bool TailCache::trim(const Evict& evict) {
-  while (used_ > budget_.bytes && !order_.empty())
+  while (over_budget())
     if (!evict_oldest(evict)) return true;
   return false;
 }
 
 bool TailCache::expire(MonoTime now, const Evict& evict) {
-  if (marks_.empty() || marks_.back().id < last_id_) marks_.push_back({now, last_id_});
+  if (marks_.empty() || marks_.back().id < added_) marks_.push_back({now, added_});
   while (marks_.size() > 1 && now - marks_[1].at >= kKeptFor) marks_.pop_front();
   if (now - marks_.front().at >= kKeptFor) {
-    while (!order_.empty() && order_.top().id <= marks_.front().id && evict_oldest(evict)) continue;
+    while (!order_.empty() && order_.top().id < marks_.front().id && evict_oldest(evict)) continue;
   }
   constexpr uint64_t kLarge = 16 << 20;
   if (peak_ < kLarge || used_ > peak_ / 4) return false;

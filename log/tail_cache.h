@@ -19,11 +19,11 @@ struct TailEntry {
   FilePos pos = 0;  // in its segment
   uint64_t id = 0;  // unique in the set, increasing
   Buffer bytes;
-  uint32_t readers = 0;  // whose next read begins here
+  uint32_t readers = 0;  // number of readers whose next read begins here
 };
 
 /// The newest entries of one partition's log, oldest first, without a gap up to the log end. Entries that are not in
-/// their segment's file yet are pinned: only the owner drops them.
+/// their segment's file yet are pinned: they must not be evicted.
 class TailEntries {
  public:
   void push(TailEntry entry);
@@ -57,9 +57,8 @@ class TailEntries {
   uint32_t readers_at_end_ = 0;  // they wait for the next entry
 };
 
-/// Memory budget for the tails of all partitions of one shard. Evicts the oldest append of all partitions first, so
-/// that slices of one received buffer are dropped together. Beyond a smaller budget, it also drops what no reader is
-/// about to read.
+/// Memory budget for the tails of all partitions of one shard. An entry is evicted once Budget::bytes have arrived
+/// since it did, even if most of them are gone: it may be a small slice that keeps a large received buffer alive.
 class TailCache {
  public:
   /// Drops entry `id` of log `log`, unless it is gone already, or pinned because it is not in its file yet. Returns the
@@ -70,12 +69,13 @@ class TailCache {
     uint64_t bytes, unread_bytes;
   };
   explicit TailCache(Budget budget) : budget_(budget) {}
-  uint64_t next_id() { return ++last_id_; }
+  /// An entry's id is the number of bytes that were added before it.
+  uint64_t next_id() const { return added_; }
   void added(uint64_t log, uint64_t id, size_t bytes);
   void removed(size_t bytes);
-  /// While over the smaller budget, drops the oldest entries of `tail` that end at or below `written` and have no
-  /// reader. Readers do not say when they leave: they count as gone once an eighth of the budget has arrived without
-  /// any read.
+  /// While over Budget::unread_bytes, drops the oldest entries of `tail` that end at or below `written` and have no
+  /// reader. Readers do not say when they leave: they count as gone once `tail` has grown by an eighth of Budget::bytes
+  /// without a read.
   void shed(TailEntries& tail, Offset written);
   /// Evicts while over budget. Returns true if a pinned entry is in the way, so that write-behind should hurry.
   bool trim(const Evict& evict);
@@ -83,6 +83,7 @@ class TailCache {
   /// an entry counts from the next call. Returns true if the cache has just released most of a large size.
   bool expire(MonoTime now, const Evict& evict);
   uint64_t used() const { return used_; }
+  bool over_budget() const { return !order_.empty() && added_ - order_.top().id > budget_.bytes; }
 
   static constexpr Duration kKeptFor = std::chrono::minutes(1);
 
@@ -92,7 +93,7 @@ class TailCache {
     uint64_t id, log;
     auto operator<=>(const Oldest&) const = default;
   };
-  /// The entries up to `id` were there at that time.
+  /// The entries below `id` were there at that time.
   struct Mark {
     MonoTime at;
     uint64_t id;
@@ -103,7 +104,7 @@ class TailCache {
   std::deque<Mark> marks_;
   Budget budget_;
   uint64_t used_ = 0, peak_ = 0;
-  uint64_t last_id_ = 0;
+  uint64_t added_ = 0;
   std::priority_queue<Oldest, std::vector<Oldest>, std::greater<>> order_;  // each log at most once
   std::unordered_set<uint64_t> ordered_logs_;                               // never iterated
 };

@@ -55,6 +55,7 @@ class CrashRun {
     s_.options.journal_bytes_initial = 64 * 4096 * (1 + random_.below(4));
     s_.options.journal_bytes_max = s_.options.journal_bytes_initial * (1 + random_.below(3));
     s_.options.tail_cache_bytes = random_.chance(1, 2) ? 20'000 : 1 << 20;
+    if (seed % 4 < 2) s_.options.tail_cache_unread_bytes = 0;
     s_.options.direct_segments = seed % 2 == 1;
     s_.config.segment_bytes = 6'000 + random_.below(40'000);
     s_.config.index_interval_bytes = 500;

@@ -118,6 +118,22 @@ TEST(SegmentReader, TheTailCacheKeepsWrittenRecordsOnlyForReadersThatWillContinu
   EXPECT_EQ(bases_from(s, log, 0).size(), 22u);
 }
 
+TEST(SegmentReader, ASmallEntryDoesNotKeepItsBufferWhileOtherLogsGrow) {
+  SimLogs s("/data");
+  s.options.tail_cache_bytes = 1 << 20;
+  s.options.tail_cache_unread_bytes = 0;
+  ASSERT_TRUE(s.open().ok());
+  PartitionLog &quiet = s.make("quiet"), &busy = s.make("busy");
+  const Buffer slice = make_batch({.value_size = 3000});
+  ASSERT_TRUE(quiet.append_as_leader(slice, 1).ok());
+  for (int i = 0; i < 5; ++i) {
+    EXPECT_TRUE(i > 3 || !slice.unique());
+    ASSERT_TRUE(busy.append_as_leader(make_batch({.value_size = 300'000}), 1).ok());
+    s.run();
+  }
+  EXPECT_TRUE(slice.unique());
+}
+
 TEST(SegmentReader, ASmallResultKeepsLittleMemory) {
   SimLogs s("/data");
   ASSERT_TRUE(s.open().ok());
@@ -127,6 +143,22 @@ TEST(SegmentReader, ASmallResultKeepsLittleMemory) {
   auto read = s.read(s.log(), {0, INT64_MAX, 100, true});
   ASSERT_TRUE(read.ok());
   EXPECT_LE(read->batches.at(0).block_size(), 2 * read->batches[0].size());
+}
+
+TEST(SegmentReader, AStartAfterACrashReadsLessOfEachLogIfThereAreMany) {
+  SimLogs s("/data");
+  s.options.journal_bytes_initial = s.options.journal_bytes_max = 1 << 20;
+  ASSERT_TRUE(s.open().ok());
+  for (PartitionId p = 0; p < 512; ++p) s.make("t", p);
+  s.run(std::chrono::seconds(1));
+  for (int i = 0; i < 150; ++i) {
+    ASSERT_TRUE(s.log().append_as_leader(make_batch({.value_size = 100'000}), 1).ok());
+    s.run(std::chrono::milliseconds(100));
+  }
+  const uint64_t before = s.world->node(0).fs().bytes_read;
+  ASSERT_TRUE(s.crash(false).ok());
+  EXPECT_EQ(s.log().log_end_offset(), 150);
+  EXPECT_LT(s.world->node(0).fs().bytes_read - before, 10'000'000u);
 }
 
 TEST(SegmentReader, ATruncationFindsTheLargestTimestampWithoutReadingTheSegment) {
