@@ -55,8 +55,9 @@ class Pool {
     const Units run = run_of(bytes) << static_cast<size_t>(block - slab->bytes) / kUnitBytes;
     CHECK((slab->used & run) == run, "a block is released twice", bytes);
     slab->used &= ~run;
-    // A reader that fills one set of buffers while it uses another needs the first set again at once.
-    for (auto empty = [](const Slab& s) { return s.used.none(); };; lock.lock()) {
+    // Keep as many empty slabs as used ones: a double-buffering reader needs them again at once.
+    auto empty = [](const Slab& s) { return s.used.none(); };
+    while (true) {
       const auto empties = static_cast<size_t>(std::ranges::count_if(slabs_, empty));
       if (empties <= std::max(kEmptySlabsKept, slabs_.size() - empties)) return;
       const auto newest = std::prev(std::find_if(slabs_.rbegin(), slabs_.rend(), empty).base());
@@ -64,6 +65,7 @@ class Pool {
       slabs_.erase(newest);
       lock.unlock();  // an event loop may be waiting
       unmap(unused, kSlabBytes);
+      lock.lock();
     }
   }
 

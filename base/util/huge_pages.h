@@ -13,7 +13,7 @@ inline constexpr size_t kAlignment = 4096;
 
 /// The whole block may become resident at once. Throws std::bad_alloc.
 void* allocate(size_t bytes);
-/// `bytes`: as given to allocate(). A few MiB are kept for the next blocks; the rest goes back to the system.
+/// `bytes`: as given to allocate(). 12 MiB, or as much as is in use, are kept; the rest goes back to the system.
 void release(void* block, size_t bytes);
 /// Bytes taken from the system at present, used or not.
 size_t mapped_bytes();

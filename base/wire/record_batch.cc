@@ -242,7 +242,7 @@ void RecordIterator::skip(int32_t count) {
     int32_t length = 0;
     if (!get_varint(p_, end_, length) || length < 0 || length > end_ - p_) return (void)fail("record length");
     p_ += length;
-    // Otherwise each length would wait for memory. Records tend to be alike, so this is near a later one's.
+    // Prefetch where a later length probably is: records tend to be of similar size.
     if (const ptrdiff_t ahead = kAhead / (length + 2) * (length + 2); ahead < end_ - p_) prefetch(p_ + ahead);
   }
 }

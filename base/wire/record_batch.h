@@ -185,7 +185,7 @@ class RecordBatchBuilder {
   RecordBatchBuilder() : RecordBatchBuilder(Options{}) {}
   explicit RecordBatchBuilder(Options options);
 
-  /// Makes room for records of about this size in all.
+  /// Reserves space for `bytes` of encoded records.
   void reserve(size_t bytes) { records_.reserve(bytes); }
   /// Appends a record at the next offset.
   void append(WallMillis timestamp, std::optional<ConstBytes> key, std::optional<ConstBytes> value,

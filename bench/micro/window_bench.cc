@@ -73,7 +73,7 @@ std::shared_ptr<const CompiledJob> job(const std::string& select) {
   return std::make_shared<const CompiledJob>(std::move(*r));
 }
 
-constexpr size_t kRoundBytes = 4 << 20;  // as much as a running job with two workers takes at once
+constexpr size_t kRoundBytes = 4 << 20;
 
 void run(benchmark::State& state, const std::string& select, size_t rows, wire::Compression compression) {
   auto compiled = job(select);

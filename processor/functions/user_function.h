@@ -15,7 +15,7 @@ struct UserFunctionHost {
 /// Set once, before any job runs.
 void set_user_function_host(UserFunctionHost host);
 
-/// The Function::name of all their calls.
+/// The Function::name shared by all calls of user functions.
 inline constexpr const char* kUserFunctionName = "CALL";
 
 /// Binds a call as the parser leaves it, see ast::kUserFunction.

@@ -18,9 +18,10 @@ constexpr size_t kSlotsPerWorker = 3;  // tasks that are read ahead
 constexpr size_t kBatchesAhead = 8;    // batches of rows of a piece that are read ahead
 constexpr size_t kStepBytes = 2 << 20;
 constexpr size_t kGroupedBytes = 1 << 20;  // in one task: more would keep other workers waiting at the end of a round
-constexpr int64_t kGroupBytesMax = 12;     // of state for each row; beyond it, merging costs about as much as the rows
-constexpr int64_t kSmallStateBytes = 96 << 10;  // such groups are merged quickly, however few rows they have
-constexpr int kRowsInstead = 63;                // rounds after one whose groups were too large
+constexpr int64_t kGroupBytesMax = 12;     // per row; with more state, merging costs as much as the rows
+constexpr int64_t kSmallStateBytes = 96 << 10;   // such groups are merged quickly, however few rows they have
+constexpr int kBackoffRounds = 63;               // without grouping, after the groups were too large
+constexpr int64_t kTaskStateBytesMax = 4 << 20;  // compressed records may make far more groups than their size suggests
 
 size_t bytes_of(const Piece& piece) {
   size_t bytes = piece.stored ? piece.stored->size() : piece.scanned.size();
@@ -33,7 +34,7 @@ size_t bytes_of(const Piece& piece) {
 /// What one worker reads at a time: a piece, or consecutive pieces of a partition whose rows it groups.
 struct Intake::Task {
   std::span<const Piece> pieces;
-  bool groups = false;
+  bool group_here = false;
   size_t bytes = 0;
 };
 
@@ -46,12 +47,12 @@ class Intake::Slot {
   void read(const Task& task, size_t batches_ahead) {
     const Piece& piece = task.pieces[0];
     Input& in = input(piece);
-    if (task.groups)
-      grouped_ = group(task);
+    if (task.group_here)
+      summary_ = group(task);
     else if (piece.grouped)
-      made(in.groups, intake_.job_, plan(piece)).read(piece.scanned);
+      get_or_create(in.groups, intake_.job_, plan(piece)).read(piece.scanned);
     else if (!piece.scanned.empty())
-      made(in.scanned, plan(piece)).read(piece.scanned);
+      get_or_create(in.scanned, plan(piece)).read(piece.scanned);
     else
       begin(piece).read(batches_ahead);
   }
@@ -59,7 +60,7 @@ class Intake::Slot {
   /// On the operators' thread. False after a failure.
   bool take(const Task& task) {
     const Piece& piece = task.pieces[0];
-    if (task.groups) return take_groups(task);
+    if (task.group_here) return take_groups(task);
     if (piece.grouped) return intake_.lane_.take(piece, *input(piece).groups, plan(piece).to_windows.back());
     if (!piece.scanned.empty()) return intake_.lane_.take(piece, *input(piece).scanned, plan(piece).filter);
     return take_rows(piece);
@@ -74,7 +75,7 @@ class Intake::Slot {
     std::optional<ScannedGroupsWriter> grouper;
   };
   template <class T, class... Arguments>
-  static T& made(std::optional<T>& it, const Arguments&... arguments) {
+  static T& get_or_create(std::optional<T>& it, const Arguments&... arguments) {
     return it ? *it : it.emplace(arguments...);
   }
   Input& input(const Piece& piece) { return inputs_[static_cast<size_t>(piece.input)]; }
@@ -86,8 +87,9 @@ class Intake::Slot {
     const auto on_error = intake_.side_.takes(piece.input, SideRecords::Kind::unreadable) ? OnError::set_aside
                           : intake_.options_.ignore_errors                                ? OnError::skip
                                                                                           : OnError::fail;
-    PieceReader& reader = made(input(piece).reader, piece.input, intake_.job_.inputs[static_cast<size_t>(piece.input)],
-                               intake_.job_.zone.get(), intake_.options_.skip, on_error);
+    PieceReader& reader = get_or_create(input(piece).reader, piece.input,
+                                        intake_.job_.inputs[static_cast<size_t>(piece.input)], intake_.job_.zone.get(),
+                                        intake_.options_.skip, on_error);
     if (piece.stored) load(piece);  // the worker that reads the batches decodes them: they are in its cache
     reader.begin(loaded(piece));
     return reader;
@@ -109,16 +111,18 @@ class Intake::Slot {
     }
   }
 
-  /// Returns a piece that stands for the whole task; nothing if a record or its file is bad.
+  /// Returns a piece that stands for the whole task; nothing if a record or its file is bad, or the groups are too
+  /// large.
   std::optional<Piece> group(const Task& task) {
     Piece all{task.pieces[0].input, task.pieces[0].partition};
-    ScannedGroupsWriter& grouper = made(input(all).grouper, intake_.job_, plan(all));
-    grouper.groups().clear();
+    ScannedGroupsWriter& grouper = get_or_create(input(all).grouper, intake_.job_, plan(all));
+    grouper.groups().clear();  // a failure may have ended the last round before they were taken
     for (const Piece& piece : task.pieces) {
       PieceReader& reader = begin(piece);
       do {
         reader.read(1);
         if (reader.size() > 0 && !grouper.add(reader.rows(0))) return std::nullopt;
+        if (grouper.groups().windows().stats().state_bytes > kTaskStateBytesMax) return std::nullopt;
       } while (reader.more());
       if (reader.failure() || !loaded(piece).damage.empty()) return std::nullopt;
       all.scanned_to = std::max(all.scanned_to, reader.reached());
@@ -127,18 +131,19 @@ class Intake::Slot {
   }
 
   bool take_groups(const Task& task) {
-    // Only rows tell which record is to blame.
-    if (!grouped_) return take_as_rows(task);
-    ScannedGroups& groups = input(*grouped_).grouper->groups();
+    const Piece& first = task.pieces[0];
+    ScannedGroups& groups = input(first).grouper->groups();
     const int64_t bytes = groups.windows().stats().state_bytes;
-    // Keys are refused in the order of their rows.
-    const bool fits = intake_.options_.disk ||
-                      intake_.graph_.stats().state_bytes + bytes <= intake_.options_.state_bytes_max;
-    if (!fits || bytes > std::max(kSmallStateBytes, groups.rows_read() * kGroupBytesMax))
-      intake_.rows_instead_[static_cast<size_t>(grouped_->input)] = kRowsInstead;
-    if (!fits) return take_as_rows(task);
-    intake_.rows_grouped_ += groups.rows_read();
-    return intake_.lane_.take(*grouped_, groups, plan(*grouped_).to_windows.back());
+    // Only rows tell which record is bad, and keys beyond the memory budget are refused in the order of their rows.
+    const bool merges = summary_ && (intake_.options_.disk ||
+                                     intake_.graph_.stats().state_bytes + bytes <= intake_.options_.state_bytes_max);
+    if (!merges || bytes > std::max(kSmallStateBytes, groups.rows_read() * kGroupBytesMax))
+      intake_.backoff_rounds_[static_cast<size_t>(first.input)] = kBackoffRounds;
+    if (merges) intake_.rows_grouped_ += groups.rows_read();
+    const bool taken = merges ? intake_.lane_.take(*summary_, groups, plan(first).to_windows.back())
+                              : take_as_rows(task);
+    groups.clear();
+    return taken;
   }
 
   bool take_as_rows(const Task& task) {
@@ -159,7 +164,7 @@ class Intake::Slot {
   std::vector<Input> inputs_;
   Buffer bytes_;  // of a piece whose batches were in a file
   Piece loaded_;  // that piece with its batches
-  std::optional<Piece> grouped_;
+  std::optional<Piece> summary_;
 };
 
 /// Tasks on their way through the workers.
@@ -193,7 +198,7 @@ Intake::Intake(const CompiledJob& job, const JobCoreOptions& options, OperatorGr
       side_(side),
       scans_(scans),
       lane_(graph, partitions, side, job.zone.get(), options.keep_late),
-      rows_instead_(job.inputs.size()) {}
+      backoff_rounds_(job.inputs.size()) {}
 
 Intake::~Intake() = default;
 
@@ -244,12 +249,12 @@ std::vector<Piece> Intake::cut(const std::vector<FetchedBatches>& fetched) const
 
 bool Intake::can_group(int input) const {
   const auto& plan = scans_[static_cast<size_t>(input)];
-  return plan && !plan->to_windows.empty() && !plan->calls_programs && !options_.keep_late;
+  return plan && !plan->to_windows.empty() && !plan->calls_user_functions && !options_.keep_late;
 }
 
 /// Lets the partitions take turns. The watermark waits for the slowest one, and state piles up until it moves.
 std::vector<Piece> Intake::in_turns(std::vector<Piece> pieces) const {
-  std::map<std::pair<int, PartitionId>, size_t> taken;  // a turn is kGroupedBytes
+  std::map<std::pair<int, PartitionId>, size_t> taken;  // a turn is a piece, or kGroupedBytes if they can be grouped
   std::vector<std::pair<size_t, size_t>> order;         // turn, piece
   for (size_t i = 0; i < pieces.size(); ++i) {
     size_t& before = taken[{pieces[i].input, pieces[i].partition}];
@@ -265,11 +270,11 @@ std::vector<Piece> Intake::in_turns(std::vector<Piece> pieces) const {
 std::vector<Intake::Task> Intake::plan_tasks(const std::vector<Piece>& pieces, bool share) const {
   std::vector<Task> tasks;
   for (const Piece& piece : pieces) {
-    const bool groups = share && can_group(piece.input) && rows_instead_[static_cast<size_t>(piece.input)] == 0 &&
+    const bool groups = share && can_group(piece.input) && backoff_rounds_[static_cast<size_t>(piece.input)] == 0 &&
                         piece.scanned.empty();
     Task* last = tasks.empty() ? nullptr : &tasks.back();
     const size_t bytes = bytes_of(piece);
-    if (groups && last && last->groups && last->bytes + bytes <= kGroupedBytes &&
+    if (groups && last && last->group_here && last->bytes + bytes <= kGroupedBytes &&
         last->pieces[0].input == piece.input && last->pieces[0].partition == piece.partition)
       *last = {{last->pieces.data(), last->pieces.size() + 1}, true, last->bytes + bytes};
     else
@@ -282,7 +287,7 @@ std::optional<RowLane::Failure> Intake::take(const std::vector<FetchedBatches>& 
                                              const std::function<bool()>& on_step) {
   const std::vector<Piece> pieces = in_turns(cut(fetched));
   const std::vector<Task> tasks = plan_tasks(pieces, share);
-  for (int& rounds : rows_instead_) rounds = std::max(0, rounds - 1);
+  for (int& rounds : backoff_rounds_) rounds = std::max(0, rounds - 1);
   const size_t workers = share ? static_cast<size_t>(options_.workers) : 1;
   const size_t slots = share ? workers * kSlotsPerWorker : 1;
   while (slots_.size() < slots) slots_.push_back(std::make_unique<Slot>(*this));

@@ -44,7 +44,7 @@ class Intake {
   const std::vector<std::optional<ScanPlan>>& scans_;  // by input
   RowLane lane_;
   std::vector<std::unique_ptr<Slot>> slots_;  // of the pipeline
-  std::vector<int> rows_instead_;             // by input: rounds until grouping is tried again
+  std::vector<int> backoff_rounds_;           // by input: rounds until grouping is tried again
   int64_t rows_grouped_ = 0;
 };
 

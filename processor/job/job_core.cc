@@ -16,8 +16,7 @@ namespace weir::processor {
 namespace {
 
 constexpr uint8_t kFormatVersion = 2;
-constexpr int64_t kBytesBesideDisk = 32 << 20;  // memory for groups, if there is a disk for more
-constexpr size_t kLastPartBytes = 128 << 10;    // more becomes a part of its own, if the checkpoint has parts
+constexpr size_t kLastPartBytes = 128 << 10;  // more becomes a part of its own, if the checkpoint has parts
 constexpr const char* kWorkersSetting = "parallelism.default";  // apply_setting() has checked that it is a number
 
 uint64_t plan_hash(const std::string& script) { return GroupTable::hash_of(script); }
@@ -28,7 +27,6 @@ size_t FetchedBatches::size() const { return stored ? stored->size() : bytes.siz
 
 JobCore::JobCore(std::shared_ptr<const CompiledJob> job, JobCoreOptions options)
     : job_(std::move(job)), options_(options), partitions_(job_->inputs.size()), side_(*job_) {
-  if (options_.disk) options_.state_bytes_max = kBytesBesideDisk;
   if (job_->state_bytes_max > 0) options_.state_bytes_max = job_->state_bytes_max;
   if (auto set = job_->settings.find(kWorkersSetting); set != job_->settings.end())
     options_.workers = std::stoi(set->second);
@@ -96,7 +94,7 @@ void JobCore::skip_sequences(int output, int64_t lane, int64_t sequence) {
 
 Status JobCore::add(const std::vector<FetchedBatches>& fetched, std::function<void()> on_rows) {
   ready_.on_batch = [&] {
-    // Rows that pile up in `ready_` are what makes a window on disk wait for the sink.
+    // While a window is sent from disk, its rows stay in `ready_`: that is the backpressure from the sink.
     if (on_rows && !(options_.disk && graph_->busy())) on_rows();
   };
   const Status taken = take_all(fetched);

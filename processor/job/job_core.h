@@ -46,7 +46,7 @@ struct PartitionProgress {
 struct JobStats {
   int64_t rows_in = 0, rows_skipped = 0, rows_late = 0, rows_refused = 0, rows_out = 0;
   int64_t groups = 0, state_bytes = 0;
-  int64_t rows_grouped = 0;  // of rows_in: by the workers in parallel, since this core was made
+  int64_t rows_grouped = 0;  // how many of rows_in the workers grouped; not checkpointed
 };
 
 /// Whole record batches of one partition, in the order of the log, or the rows that its leader has read from them.

@@ -32,7 +32,7 @@ class RowLane {
   /// The same for rows that the partition's leader has read; `filter` as in ScanPlan.
   bool take(const Piece& piece, const ScannedBatch& scanned, int filter);
 
-  /// The same for the groups that it has made of them, for the windows of the node `windows`.
+  /// The same for groups that the leader or a worker has built, for the windows of the node `windows`.
   bool take(const Piece& piece, ScannedGroups& groups, int windows);
 
   std::optional<Failure> failure;

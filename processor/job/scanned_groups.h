@@ -5,8 +5,8 @@
 #include "processor/job/scanned_rows.h"
 #include "processor/ops/window_aggregate.h"
 
-/// Groups of a GROUP BY over windows that were begun away from its operator, by the leader of an input partition or by
-/// a worker: a state for each key and slice instead of the rows. Layout of the leader's message: format.md.
+/// Partial groups of a windowed GROUP BY, built by an input partition's leader or by a worker: a state for each key and
+/// slice instead of the rows. Layout of the leader's message: format.md.
 namespace weir::processor {
 
 /// The groups of consecutive records of one partition.

@@ -32,6 +32,17 @@ namespace {
 constexpr size_t kReadyRowsMax = 16'384;  // then a busy operator waits until they are taken
 constexpr int kStepsMax = 64;             // batches of a busy operator in one call
 
+constexpr int64_t kBytesWithDisk = 32 << 20;  // default memory of an operator that has a disk for more
+
+bool can_use_disk(const PlanNode& node) {
+  const auto* aggregate = node.as<WindowAggregateNode>();
+  if (!aggregate) return false;
+  const WindowKind kind = aggregate->window.kind;
+  return kind == WindowKind::none
+             ? RunningAggregate::can_use_disk(node)
+             : kind == WindowKind::tumble || kind == WindowKind::hop || kind == WindowKind::cumulate;
+}
+
 std::unique_ptr<Operator> make_aggregate(const PlanNode& plan, int64_t state_bytes_max, DiskState* disk) {
   const auto& node = *plan.as<WindowAggregateNode>();
   if (node.window.kind == WindowKind::session) return std::make_unique<SessionAggregate>(node, state_bytes_max);
@@ -160,7 +171,8 @@ OperatorGraph::OperatorGraph(const CompiledJob& job, int64_t state_bytes_max, Re
   std::vector<Operator*> exits;  // by node: where its rows come out
   for (const PlanNode& node : job.nodes) {
     const TimeZone* clock = clocks_[operators_.size()];
-    std::unique_ptr<Operator> op = make_operator(clock ? with_local_time(node) : node, state_bytes_max, disk);
+    const int64_t bytes = disk && job.state_bytes_max == 0 && can_use_disk(node) ? kBytesWithDisk : state_bytes_max;
+    std::unique_ptr<Operator> op = make_operator(clock ? with_local_time(node) : node, bytes, disk);
     if (auto* rank = dynamic_cast<WindowRank*>(op.get()); rank && keeps_newest(job, node)) rank->prefer_last();
     if (const auto* scan = node.as<ScanNode>()) scans_[static_cast<size_t>(scan->input)] = op.get();
     if (node.as<ClockNode>()) job_clocks_.push_back(static_cast<Clock*>(op.get()));

@@ -12,19 +12,19 @@ std::vector<Type> result_types(const WindowAggregateNode& node) {
   return out;
 }
 
-/// Whoever follows changes has to know whether a group is new, which a disk does not tell.
-DiskState* disk_for(const PlanNode& node, DiskState* disk) {
-  const auto& aggregate = *node.as<WindowAggregateNode>();
-  return node.takes_back || aggregate.over_changes || aggregate.aggregates.empty() ? nullptr : disk;
-}
-
 }  // namespace
+
+bool RunningAggregate::can_use_disk(const PlanNode& node) {
+  const auto& aggregate = *node.as<WindowAggregateNode>();
+  return !node.takes_back && !aggregate.over_changes && !aggregate.aggregates.empty();
+}
 
 RunningAggregate::RunningAggregate(const PlanNode& node, int64_t state_bytes_max, DiskState* disk)
     : takes_back_(node.takes_back),
       over_changes_(node.as<WindowAggregateNode>()->over_changes),
       input_(*node.as<WindowAggregateNode>()),
-      groups_(node.as<WindowAggregateNode>()->aggregates, input_.keys(), state_bytes_max, disk_for(node, disk)),
+      groups_(node.as<WindowAggregateNode>()->aggregates, input_.keys(), state_bytes_max,
+              can_use_disk(node) ? disk : nullptr),
       results_(groups_.aggregates(), input_.keys()),
       table_(groups_.aggregates().words()),
       states_(kBatchRows),

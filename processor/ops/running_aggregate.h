@@ -20,6 +20,8 @@ namespace weir::processor {
 class RunningAggregate : public Operator {
  public:
   RunningAggregate(const PlanNode& node, int64_t state_bytes_max, DiskState* disk = nullptr);
+  /// Whoever follows changes has to know whether a group is new, which a disk does not tell.
+  static bool can_use_disk(const PlanNode& node);
   ~RunningAggregate() override { groups_.drop(table_); }
 
   void prepare(int /*port*/, const RowBatch& rows, EvalContext& context) override { input_.take(rows, context); }

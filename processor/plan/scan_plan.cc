@@ -106,7 +106,7 @@ std::optional<ScanPlan> scan_plan(const CompiledJob& job, size_t input) {
     out.table_columns = types.size();
     out.filter = only_filter(job, static_cast<int>(n));
     out.to_windows = to_windows(job, static_cast<int>(n));
-    out.calls_programs = std::ranges::any_of(out.to_windows, [&](int step) {
+    out.calls_user_functions = std::ranges::any_of(out.to_windows, [&](int step) {
       return calls(kUserFunctionName, expressions(job.nodes[static_cast<size_t>(step)]));
     });
     const std::vector<bool> needed = out.filter < 0

@@ -14,9 +14,10 @@ struct ScanPlan {
   std::vector<Type> types;   // of these
   size_t table_columns = 0;
   int filter = -1;  // the node behind the scan whose WHERE the rows have passed; -1: none
-  /// The nodes behind the scan up to a GROUP BY over windows whose groups the leaders can begin; empty: there is none.
+  /// The nodes behind the scan up to a GROUP BY over windows whose groups leaders and workers can begin; empty: there
+  /// is none.
   std::vector<int> to_windows;
-  bool calls_programs = false;  // these nodes call a user's function, which takes a process wherever they run
+  bool calls_user_functions = false;  // then each copy of these nodes would start a process
 };
 
 /// Nothing: only the host can read this input, because it needs the records themselves, or keeps the last row of each

@@ -83,7 +83,7 @@ constexpr Setting kSettings[] = {
      },
      "Memory for the state of each operator. When it is used up, new keys are refused and counted, unless they can go "
      "to "
-     "disk (`state.backend.type`). Default: 1 GiB, and 32 MiB beside a disk. Not in Flink."},
+     "disk (`state.backend.type`). Default: 1 GiB, or 32 MiB for groups that can go to disk. Not in Flink."},
 };
 
 /// Settings that tune Flink's runtime: accepted without effect, so that a script runs on both.

@@ -360,7 +360,7 @@ def test_jobs():
 
 
 def test_jobs_topic_shrinks_under_a_command():
-    """sql: a command that waits for its job goes on when the records that it has yet to read are deleted."""
+    """sql: a command that waits for its job continues when the records that it has yet to read are deleted."""
     with Node() as weir:
         weir.run("topic", "create", "events", "counts")
         bound = "BOUND='scan.bounded.mode' = 'specific-offsets', 'scan.bounded.specific-offsets' = 'partition:0,offset:1',"

@@ -20,7 +20,7 @@ Status StateTopic::poll() {
   return read.code() == ErrorCode::offset_out_of_range ? read_all() : read;
 }
 
-/// Starts over if the topic is shrunk meanwhile: the deleted records may have removed entries.
+/// Starts over if the topic is shrunk during the read: the deleted records may have included tombstones.
 Status StateTopic::read_all() {
   constexpr int kAttemptsMax = 5;
   for (int attempt = 1;; ++attempt) {

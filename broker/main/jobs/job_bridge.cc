@@ -297,7 +297,7 @@ void add_rows(wire::RecordBatchBuilder& batch, std::span<const processor::Output
       {processor::kJobHeader, as_bytes(job_header)}, {processor::kSequenceHeader}, {processor::kWindowHeader}};
   const size_t own_headers = headers.size();
   NumbersText sequence, window;
-  constexpr size_t kRecordOverhead = 128;  // with the headers, about
+  constexpr size_t kRecordOverhead = 128;  // approximate, including headers
   const size_t row_bytes = rows.front().value.size() + job_header.size() + kRecordOverhead;
   batch.reserve(std::min(rows.size() * row_bytes, kBatchBytesMax + row_bytes));
   for (; !rows.empty() && batch.size_in_bytes() < kBatchBytesMax; rows = rows.subspan(1)) {

@@ -304,7 +304,8 @@ void PartitionClient::read_local(const std::shared_ptr<Read>& r, replication::Pa
     }
     r->finish(std::move(out));
   };
-  partition.log().read({r->from, end, r->bytes_max, true, !r->target.samples}, std::move(on_read));
+  partition.log().read({.from = r->from, .up_to = end, .max_bytes = r->bytes_max, .sequential = !r->target.may_skip},
+                       std::move(on_read));
 }
 
 PartitionClient::Stored PartitionClient::locate(const Target& target, Offset from, Offset up_to,

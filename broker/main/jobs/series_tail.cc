@@ -106,7 +106,7 @@ struct SeriesTails::Reader : std::enable_shared_from_this<Reader> {
   void read() {
     if (!tail->active) return;
     ReadTarget target(tp);
-    target.samples = true;
+    target.may_skip = true;
     partitions.read(target, next, kReadBytes, [self = shared_from_this()](Result<PartitionClient::Batches> r) {
       if (!self->tail->active) return;
       r ? self->pass_on(std::move(r->buffers)) : self->later();

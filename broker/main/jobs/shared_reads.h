@@ -28,7 +28,7 @@ struct ReadTarget {
   TopicPartition tp;
   Uuid topic_id;
   bool read_committed = false;
-  bool samples = false;  // the reader skips what it cannot keep up with, so the tail cache need not keep it
+  bool may_skip = false;  // the reader skips what it cannot keep up with, so the tail cache need not keep it
   auto operator<=>(const ReadTarget&) const = default;
 };
 

@@ -158,6 +158,8 @@ TEST(Workers, GroupRowsWhoseOrderDoesNotMatter) {
 TEST(Workers, StopGroupingWhenMostKeysDiffer) {
   const std::vector<Batch> input = batches(6, 3000, 1'000'000);
   EXPECT_EQ(run(counting_script(), input, 2, 2).stats.rows_grouped, 6000) << "only those of the first round";
+  EXPECT_EQ(run(counting_script(), batches(1, 60'000, 1'000'000'000), 2).stats.rows_grouped, 0)
+      << "too much for a worker";
 }
 
 // Otherwise, the state and the rows of a long round would all be in memory at once.

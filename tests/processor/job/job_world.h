@@ -48,9 +48,10 @@ class ManualRuntime : public io::Runtime {
   }
   void advance(Duration d) {
     now_ = now_ + d;
-    timers_.fire_due(now_);
+    fire_timers();
     settle();
   }
+  void fire_timers() { timers_.fire_due(now_); }
 
  private:
   SplitMix64 random_{1};

@@ -81,6 +81,10 @@ TEST(LargeState, ASlowJobThatLagsPausesForItsCheckpoint) {
   input.insert(input.end(), records.begin(), records.begin() + 5000);
   w.host->source.wake();
   while (w.rows_in() == kKeys) ASSERT_TRUE(w.runtime.turn());
+  ASSERT_TRUE(w.save());
+  const int64_t saved = w.rows_in();
+  w.runtime.fire_timers();
+  ASSERT_GT(w.rows_in(), saved) << "the pause ends with the checkpoint";
   const int64_t before = w.rows_in();
   w.parts_until_crash = 0;  // so the checkpoint takes forever
   EXPECT_FALSE(w.save());
@@ -143,6 +147,18 @@ TEST(LargeState, OnDiskIsNotCheckpointedWhileAWindowCloses) {
   EXPECT_EQ(w.sequences(), count_to(static_cast<size_t>(kKeys)));
   EXPECT_TRUE(w.save());
   EXPECT_EQ(w.rows_in(), kKeys + 2);
+}
+
+TEST(LargeState, OperatorsThatCannotUseTheDiskKeepTheirMemory) {
+  std::vector<std::string> records;
+  for (int i = 0; i < 400; ++i) records.push_back(R"({"k":")" + std::to_string(i) + std::string(100'000, 'x') + "\"}");
+  World w({records});
+  w.compiled = compile_job(R"(SET 'state.backend.type' = 'rocksdb';
+    CREATE TABLE i (k STRING) WITH ('connector' = 'kafka', 'topic' = 'in', 'format' = 'json');
+    CREATE TABLE o (k STRING, PRIMARY KEY (k) NOT ENFORCED) WITH ('connector' = 'blackhole');
+    INSERT INTO o SELECT DISTINCT k FROM i;)");
+  w.start({.state_dir = ::testing::TempDir() + "weir_large_state_" + std::to_string(::getpid())});
+  EXPECT_EQ(w.info().stats.groups, 400) << "40 MB";
 }
 
 TEST(LargeState, OnDiskNeedsADisk) {
