@@ -125,13 +125,15 @@ bool TailCache::trim(const Evict& evict) {
 }
 
 bool TailCache::expire(MonoTime now, const Evict& evict) {
+  // Under load, memory that is given back would be needed again at once.
+  const bool busy = !marks_.empty() && added_ - marks_.back().id > budget_.bytes / 64;
   if (marks_.empty() || marks_.back().id < added_) marks_.push_back({now, added_});
   while (marks_.size() > 1 && now - marks_[1].at >= kKeptFor) marks_.pop_front();
   if (now - marks_.front().at >= kKeptFor) {
     while (!order_.empty() && order_.top().id < marks_.front().id && evict_oldest(evict)) continue;
   }
   constexpr uint64_t kLarge = 16 << 20;
-  if (peak_ < kLarge || used_ > peak_ / 4) return false;
+  if (busy || peak_ < kLarge || used_ > peak_ / 4) return false;
   peak_ = used_;
   return true;
 }
