@@ -14,12 +14,12 @@ namespace weir::processor {
 
 namespace {
 
-constexpr size_t kRoundBytes = 2 << 20;          // the core takes about as much at once, if it has one worker
-constexpr size_t kWorkerRoundBytes = 12 << 20;   // per worker, if there are several
-constexpr size_t kFetchBytesMax = 4 << 20;       // per partition
-constexpr int64_t kWindowRowsInFlight = 50'000;  // more rows of a window on disk wait
-constexpr size_t kDelayedBytes = 128 << 10;      // per partition: they stay in memory until they are old enough
-constexpr int64_t kRoundPerPause = 4, kPauseMsMax = 1000;  // see take_held()
+constexpr size_t kRoundBytes = 2 << 20;                  // the core takes about as much at once, if it has one worker
+constexpr size_t kWorkerRoundBytes = 12 << 20;           // per worker, if there are several
+constexpr size_t kFetchBytesMax = 4 << 20;               // per partition
+constexpr int64_t kWindowRowsInFlight = 50'000;          // more rows of a window on disk wait
+constexpr size_t kDelayedBytes = 128 << 10;              // per partition: they stay in memory until they are old enough
+constexpr int64_t kRoundPerWait = 4, kWaitMsMax = 1000;  // see take_held()
 
 bool retriable(const Error& e) { return error_is_retriable(e.code); }
 
@@ -57,7 +57,7 @@ JobRunner::JobRunner(io::Runtime& runtime, std::string id, std::shared_ptr<const
       retry_timer_([this] {
         for (auto& task : std::exchange(retries_, {})) task();
       }),
-      pause_timer_([this] {
+      checkpoint_wait_timer_([this] {
         if (!ended()) take_held();
       }) {
   if (job_->checkpoint_interval_ms > 0)
@@ -242,9 +242,9 @@ void JobRunner::take_soon(size_t i, size_t p) {
 }
 
 void JobRunner::take_held() {
-  // Each part of a checkpoint needs a turn, so without a pause a lagging job would write only one part per round.
-  if (const Duration pause = std::exchange(pause_, {}); pause > Duration{} && writing_checkpoint_)
-    return runtime_.arm_in(pause_timer_, pause);
+  // Each part of a checkpoint needs a turn, so without this wait a lagging job would write only one part per round.
+  if (const Duration wait = std::exchange(checkpoint_wait_, {}); wait > Duration{} && writing_checkpoint_)
+    return runtime_.arm_in(checkpoint_wait_timer_, wait);
   std::vector<FetchedBatches> fetched;
   const MonoTime arrived = arrivals_.front().at;
   for (size_t bytes = 0; !arrivals_.empty() && bytes < round_bytes(); arrivals_.pop_front()) {
@@ -260,7 +260,7 @@ void JobRunner::take_held() {
   if (!arrivals_.empty()) runtime_.post(guarded([this] { take_held(); }));
   const WallMillis began_ms = runtime_.wall_now();  // now() stands still during a turn
   process(fetched, arrived);
-  pause_ = std::chrono::milliseconds(std::min((runtime_.wall_now() - began_ms) / kRoundPerPause, kPauseMsMax));
+  checkpoint_wait_ = std::chrono::milliseconds(std::min((runtime_.wall_now() - began_ms) / kRoundPerWait, kWaitMsMax));
 }
 
 /// Lets the core have what was fetched: at once, or when it is as old as 'scan.delay' demands.
@@ -508,7 +508,7 @@ void JobRunner::write_next_part() {
 
 void JobRunner::on_checkpoint_written(const Status& written) {
   writing_checkpoint_ = false;
-  if (pause_timer_.armed()) runtime_.arm_in(pause_timer_, {});
+  if (checkpoint_wait_timer_.armed()) runtime_.arm_in(checkpoint_wait_timer_, {});
   if (!written) {
     if (!retriable(written.error()))
       return fail(Error(written.error().code, "job", "cannot write the checkpoint: " + written.error().message()));

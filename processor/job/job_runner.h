@@ -274,7 +274,7 @@ class JobRunner {
   PartList stored_parts_;  // of the last durable checkpoint
   uint64_t next_part_;     // ids of different hosts never meet
   bool writing_checkpoint_ = false;
-  Duration pause_{};  // before the next round, if a checkpoint is being written then
+  Duration checkpoint_wait_{};  // before the next round, if a checkpoint is being written then
   bool final_checkpoint_ = false;
   bool dirty_ = false;    // something happened since the last snapshot
   bool sending_ = false;  // send_more() has been posted
@@ -284,7 +284,7 @@ class JobRunner {
   Duration last_checkpoint_duration_{};
   mutable metrics::RecentLatency emit_latency_;
   io::Timer checkpoint_timer_, idle_timer_, look_timer_, clock_timer_, early_timer_, delay_timer_, retry_timer_,
-      pause_timer_;
+      checkpoint_wait_timer_;
   std::vector<std::function<void()>> retries_;
   std::shared_ptr<int> alive_ = std::make_shared<int>(0);
 };

@@ -20,7 +20,7 @@ namespace weir::processor {
 class RunningAggregate : public Operator {
  public:
   RunningAggregate(const PlanNode& node, int64_t state_bytes_max, DiskState* disk = nullptr);
-  /// Whoever follows changes has to know whether a group is new, which a disk does not tell.
+  /// False if the operator has to know whether a group is new, which a disk does not tell.
   static bool can_use_disk(const PlanNode& node);
   ~RunningAggregate() override { groups_.drop(table_); }
 
