@@ -88,23 +88,28 @@ Status SegmentFiles::load_indexes(Segment& segment) {
   return {};
 }
 
-Status SegmentFiles::save_indexes(Segment& s, bool whole) {
-  CHECK(s.indexes_loaded, "saving indexes that are not in memory", s.base);
+template <class Index>
+Status SegmentFiles::save_index(Offset base, const char* suffix, const Index& index, size_t entries, size_t& on_disk) {
   std::vector<uint8_t> bytes;
-  if (s.index.entries() > s.index_on_disk || whole) {
-    s.index.encode(s.index_on_disk, bytes);
-    TRY(write_named(path(segment_file_name(s.base, ".index")), s.index_on_disk * OffsetIndex::kEntrySize, bytes));
-    s.index_on_disk = s.index.entries();
-    names_changed();
-  }
-  if (s.times.entries() > s.times_on_disk || whole) {
-    bytes.clear();
-    s.times.encode(s.times_on_disk, bytes);
-    TRY(write_named(path(segment_file_name(s.base, ".timeindex")), s.times_on_disk * TimeIndex::kEntrySize, bytes));
-    s.times_on_disk = s.times.entries();
-    names_changed();
-  }
+  index.encode(on_disk, bytes);
+  bytes.resize((entries - on_disk) * Index::kEntrySize);
+  TRY(write_named(path(segment_file_name(base, suffix)), on_disk * Index::kEntrySize, bytes));
+  on_disk = entries;
+  names_changed();
   return {};
+}
+
+Status SegmentFiles::save_indexes(Segment& s, Offset written) {
+  CHECK(s.indexes_loaded, "saving indexes that are not in memory", s.base);
+  const size_t offsets = s.index.entries_below(s.written), times = s.times.entries_below(written);
+  if (offsets > s.index_on_disk) TRY(save_index(s.base, ".index", s.index, offsets, s.index_on_disk));
+  return times > s.times_on_disk ? save_index(s.base, ".timeindex", s.times, times, s.times_on_disk) : Status();
+}
+
+Status SegmentFiles::save_final_indexes(Segment& s) {
+  CHECK(s.indexes_loaded, "saving indexes that are not in memory", s.base);
+  TRY(save_index(s.base, ".index", s.index, s.index.entries(), s.index_on_disk));
+  return save_index(s.base, ".timeindex", s.times, s.times.entries(), s.times_on_disk);
 }
 
 Status SegmentFiles::save_producers(const Segment& s) {

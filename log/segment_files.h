@@ -44,8 +44,11 @@ class SegmentFiles {
   /// Whether the file is open but was moved or deleted.
   bool taken_away(const Segment& segment) const;
   Status load_indexes(Segment& segment);
-  /// `whole`: writes the files even without new entries, so that they exist and end with the last entry.
-  Status save_indexes(Segment& segment, bool whole);
+  /// Saves the index entries of the batches that are in the file, which end at offset `written`. Kafka's tools fail on
+  /// an entry that points past the end of the file.
+  Status save_indexes(Segment& segment, Offset written);
+  /// Saves all entries of a sealed segment. Both files exist afterwards, even if they are empty.
+  Status save_final_indexes(Segment& segment);
   /// Writes the producer state before the segment to its .snapshot.
   Status save_producers(const Segment& segment);
   Status sync_now(const Segment& segment, const char* suffix) {
@@ -76,6 +79,9 @@ class SegmentFiles {
   static constexpr const char* kMetadataName = "partition.metadata";
   std::string metadata_text() const { return "version: 0\ntopic_id: " + id_.topic_id.to_string() + "\n"; }
   Status write_metadata();
+  /// Extends the segment's file with this suffix from `on_disk` entries to `entries`, and updates `on_disk`.
+  template <class Index>
+  Status save_index(Offset base, const char* suffix, const Index& index, size_t entries, size_t& on_disk);
 
   LogHost& host_;
   const LogIdentity& id_;

@@ -19,7 +19,7 @@ Status SegmentStore::start_sync(IoKind kind, const SegmentPtr& segment, const st
 /// started a sync.
 Result<bool> SegmentStore::sync_final_indexes(const SegmentPtr& s) {
   if (s->indexes_final) return false;
-  if (s->index_files_synced == 0) TRY(files_.save_indexes(*s, true));
+  if (s->index_files_synced == 0) TRY(files_.save_final_indexes(*s));
   if (s->index_files_synced < 2) {
     const char* suffix = s->index_files_synced == 0 ? ".index" : ".timeindex";
     TRY(start_sync(IoKind::index_sync, s, files_.path(segment_file_name(s->base, suffix))));
@@ -64,7 +64,7 @@ Result<bool> SegmentStore::sync_step() {
       TRY_ASSIGN(const bool trimmed, trim(*s));
       s->cut_unsynced = s->cut_unsynced || trimmed;
     } else if (s->synced < need) {
-      TRY(files_.save_indexes(*s, false));
+      TRY(files_.save_indexes(*s, written_));
     }
     if (s->synced >= need && !s->cut_unsynced) continue;
     TRY(files_.open(*s));
@@ -282,7 +282,7 @@ Status SegmentStore::write_now(bool sync) {
       s->producers.reset();
     }
     if (s->sealed && !s->indexes_final) {
-      TRY(files_.save_indexes(*s, true));
+      TRY(files_.save_final_indexes(*s));
       for (const char* suffix : {".index", ".timeindex"}) TRY(files_.sync_now(*s, suffix));
       s->indexes_final = true;
     }
@@ -293,7 +293,7 @@ Status SegmentStore::write_now(bool sync) {
     TRY(files_.open(*s));
     TRY(disk.sync_now(s->file->id));
     s->synced = s->written;
-    if (!s->sealed) TRY(files_.save_indexes(*s, false));
+    if (!s->sealed) TRY(files_.save_indexes(*s, written_));
   }
   if (files_.made()) TRY(save_txn_indexes(contents_.end()));
   for (const SegmentPtr& s : contents_.segments) {

@@ -238,6 +238,19 @@ TEST_F(SegmentWriter, ARecoveryPointTellsHowMuchOfTheIndexFilesItCovers) {
   }
 }
 
+TEST_F(SegmentWriter, IndexFilesDoNotPointPastTheEndOfTheSegmentFile) {
+  s_.config.index_interval_bytes = 1;
+  log().set_config(s_.config);
+  for (WallMillis t : {1000, 2000}) ASSERT_TRUE(log().append_as_leader(make_batch({.timestamp = t}), 0).ok());
+  s_.run();
+  ASSERT_TRUE(log().append_as_leader(make_batch({.timestamp = 3000}), 0).ok());
+  store().checkpoint([] {});
+  s_.run();
+  ASSERT_EQ(store().written(), 2) << "the last batch was not in the journal when the checkpoint began";
+  EXPECT_EQ(on_disk(0, ".index")->data().size(), OffsetIndex::kEntrySize);
+  EXPECT_EQ(on_disk(0, ".timeindex")->data().size(), TimeIndex::kEntrySize);
+}
+
 /// A crash could bring the truncated records back.
 TEST_F(SegmentWriter, NoProducerSnapshotIsWrittenWhileACutWaitsForTheJournal) {
   append(6);
