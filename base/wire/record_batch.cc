@@ -135,6 +135,10 @@ struct Field {
   return true;
 }
 
+[[gnu::always_inline]] inline bool get_record_length(const uint8_t*& p, const uint8_t* end, int32_t& length) {
+  return get_varint(p, end, length) && length >= 0 && length <= end - p;
+}
+
 [[gnu::always_inline]] inline bool get_header(const uint8_t*& p, const uint8_t* end, Field& key, Field& value) {
   return get_field(p, end, key) && key.size >= 0 && get_field(p, end, value);
 }
@@ -197,7 +201,7 @@ std::optional<RecordView> RecordIterator::next() {
   if (left_ <= 0) return p_ == end_ ? std::nullopt : fail("bytes behind the last record");
   const uint8_t* p = p_;
   int32_t length = 0;
-  if (!get_varint(p, end_, length) || length < 0 || length > end_ - p) return fail("record length");
+  if (!get_record_length(p, end_, length)) return fail("record length");
   const uint8_t* const end = p + length;
   if (p++ == end) return fail("record attributes");  // none are defined
   int64_t timestamp_delta = 0;
@@ -240,7 +244,7 @@ void RecordIterator::skip(int32_t count) {
   constexpr ptrdiff_t kAhead = 4096;
   for (; count > 0 && left_ > 0 && status_.ok(); --count, --left_) {
     int32_t length = 0;
-    if (!get_varint(p_, end_, length) || length < 0 || length > end_ - p_) return (void)fail("record length");
+    if (!get_record_length(p_, end_, length)) return (void)fail("record length");
     p_ += length;
     // Prefetch where a later length probably is: records tend to be of similar size.
     if (const ptrdiff_t ahead = kAhead / (length + 2) * (length + 2); ahead < end_ - p_) prefetch(p_ + ahead);

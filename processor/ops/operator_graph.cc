@@ -38,9 +38,7 @@ bool can_use_disk(const PlanNode& node) {
   const auto* aggregate = node.as<WindowAggregateNode>();
   if (!aggregate) return false;
   const WindowKind kind = aggregate->window.kind;
-  return kind == WindowKind::none
-             ? RunningAggregate::can_use_disk(node)
-             : kind == WindowKind::tumble || kind == WindowKind::hop || kind == WindowKind::cumulate;
+  return kind == WindowKind::none ? RunningAggregate::can_use_disk(node) : is_aligned(kind);
 }
 
 std::unique_ptr<Operator> make_aggregate(const PlanNode& plan, int64_t state_bytes_max, DiskState* disk) {

@@ -18,6 +18,11 @@ class TimeZone;
 
 enum class WindowKind { tumble, hop, cumulate, session, rows, given, none };
 
+/// Whether the time of a row alone decides which windows it is in.
+inline bool is_aligned(WindowKind kind) {
+  return kind == WindowKind::tumble || kind == WindowKind::hop || kind == WindowKind::cumulate;
+}
+
 /// Windows aligned to the epoch plus `offset_ms`. Rows are kept in slices of slice_ms; a window is a run of slices. For
 /// a session, size_ms is the gap. `rows` stands for windows of a number of rows, `given` for rows that carry the window
 /// they belong to, `none` for groups that never close.

@@ -53,8 +53,7 @@ int only_reader(const CompiledJob& job, int node) {
 
 /// Whether groups of some of the rows can be merged later, with the same result to the last bit.
 bool can_be_merged(const WindowAggregateNode& node) {
-  const WindowKind kind = node.window.kind;
-  if (kind != WindowKind::tumble && kind != WindowKind::hop && kind != WindowKind::cumulate) return false;
+  if (!is_aligned(node.window.kind)) return false;
   return std::all_of(node.aggregates.begin(), node.aggregates.end(),
                      [](const AggregateCall& a) { return a.distinct || a.kernel->order == RowOrder::none; });
 }

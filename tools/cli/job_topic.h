@@ -43,7 +43,7 @@ struct JobStatus {
 /// command line and the nodes: definitions are written here, statuses by the nodes.
 class JobTopic final : public StateTopic {
  public:
-  explicit JobTopic(client::Client& client) : StateTopic(client, "__weir_jobs") {}
+  explicit JobTopic(client::Client& client) : StateTopic(client, main::kJobsTopic) {}
 
   const std::map<std::string, JobDefinition>& definitions() const { return definitions_; }
   const JobDefinition* definition(const std::string& name) const;

@@ -10,6 +10,8 @@
 
 namespace weir::main {
 
+inline constexpr const char* kJobsTopic = "__weir_jobs";
+
 /// Records [from, end) of an input partition that a job skips.
 struct SkippedRecords {
   std::string topic;

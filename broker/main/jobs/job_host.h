@@ -8,6 +8,7 @@
 #include "base/io/runtime.h"
 #include "broker/main/jobs/job_bridge.h"
 #include "broker/main/jobs/job_checkpoints.h"
+#include "broker/main/jobs/job_definition.h"
 #include "broker/main/jobs/job_scan_client.h"
 #include "broker/main/jobs/job_scan_server.h"
 #include "broker/main/jobs/job_status.h"
@@ -19,8 +20,6 @@
 #include "web/backend.h"
 
 namespace weir::main {
-
-inline constexpr const char* kJobsTopic = "__weir_jobs";
 
 /// Is told about every job of the cluster, also about those that run on other nodes.
 class JobWatcher {
