@@ -86,6 +86,7 @@ class Node final : public QuorumNode, private QuorumListener {
     v.role = s.role_name();
     v.leader = s.leader();
     v.epoch = s.cell().epoch;
+    v.voted_for = s.cell().voted_for;
     v.high_watermark = s.high_watermark();
     v.log_end = driver_.log_end();
     v.durable = driver_.durable();

@@ -63,6 +63,7 @@ struct QuorumView {
   const char* role = "unattached";  // unattached, voted, prospective, candidate, leader, follower, observer
   BrokerId leader = kNoBroker;
   LeaderEpoch epoch = 0;
+  BrokerId voted_for = kNoBroker;  // in `epoch`
   Offset high_watermark = 0, log_end = 0, durable = 0;
   std::vector<QuorumReplicaView> replicas;  // on the leader all, with progress; elsewhere only the voters' ids
   bool controller_active = false;           // leads, and its state is complete

@@ -102,6 +102,12 @@ void Checkers::check_node(int i) {
     auto [it, made] = quorum_leaders_.try_emplace(q.epoch, i);
     if (!made && it->second != i)
       world_.fail(fmt::format("nodes {} and {} both lead the quorum in epoch {}", it->second + 1, i + 1, q.epoch));
+    // Others only vote for a candidate whose own vote is on disk. A single voter does not wait for that.
+    if (cluster_.size() > 1) last_led_[i] = q.epoch;
+  }
+  if (auto led = last_led_.find(i); led != last_led_.end() && q.epoch <= led->second) {
+    if (q.epoch < led->second || q.voted_for != i + 1)
+      world_.fail(fmt::format("node {} has forgotten that it voted for itself in epoch {}", i + 1, led->second));
   }
   auto& [life, hw] = quorum_watermarks_[i];
   if (life == cluster_.life(i) && q.high_watermark < hw) {

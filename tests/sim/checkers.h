@@ -15,8 +15,9 @@ class Checkers {
  public:
   Checkers(SimWorld& world, SimCluster& cluster, Ledger& ledger) : world_(world), cluster_(cluster), ledger_(ledger) {}
 
-  /// One leader per epoch (partitions and quorum); high watermarks never fall while a process lives; log start ≤ last
-  /// stable ≤ high watermark ≤ log end; metadata images agree at equal offsets; the logs' own invariants.
+  /// One leader per epoch (partitions and quorum); a leader of the quorum never forgets its vote for itself; high
+  /// watermarks never fall while a process lives; log start ≤ last stable ≤ high watermark ≤ log end; metadata images
+  /// agree at equal offsets; the logs' own invariants.
   void check();
   /// Whether all nodes serve, all replicas are in sync and all images are equal. `why`: what is not.
   bool converged(std::string& why);
@@ -35,6 +36,7 @@ class Checkers {
   Ledger& ledger_;
   std::map<std::tuple<Uuid, PartitionId, LeaderEpoch>, int> leaders_;
   std::map<LeaderEpoch, int> quorum_leaders_;
+  std::map<int, LeaderEpoch> last_led_;  // the last epoch in which each node led the quorum
   struct Seen {
     uint64_t life = 0;
     Offset high_watermark = 0;
