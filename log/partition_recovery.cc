@@ -39,7 +39,8 @@ PartitionRecovery::PartitionRecovery(PartitionLogImpl& log, uint64_t next_entry)
   store_.begin_recovery(next_entry);
 }
 
-Status PartitionRecovery::load(const StoredLog& stored, Offset needed_from) {
+Status PartitionRecovery::load(const StoredLog& stored, Offset needed_from, uint64_t verify_bytes_max) {
+  verify_bytes_max_ = verify_bytes_max;
   Status loaded = load_files(stored, needed_from);
   if (!is_damage(loaded.code())) return loaded;
   // The damage lies where the indexes let us skip batches: read everything, and end the log at the first damaged one.
@@ -221,7 +222,7 @@ Result<PartitionRecovery::SealedEnd> PartitionRecovery::sealed_end(Segment& s, O
   };
   // Scan from the last index entry on, if there is one, so that a start does not read every batch.
   uint8_t entry[OffsetIndex::kEntrySize];
-  auto found = files_.last_entry(files_.path(segment_file_name(s.base, ".index")), Bytes(entry, sizeof entry));
+  auto found = files_.last_entry(files_.name_of(s, ".index"), Bytes(entry, sizeof entry));
   if (found && *found && !read_all_) {
     TRY_ASSIGN(SealedEnd end,
                scan(OffsetIndex::decode(s.base, ConstBytes(entry, sizeof entry), size).last_position(), s.base));
@@ -237,8 +238,7 @@ Status PartitionRecovery::cut_sealed(Segment& s, SealedEnd end) {
   TRY(disk.sync_now(s.file->id));
   TRY(index_anew(s, end.size));  // the index files extend past the cut
   CHECK(s.size == end.size && s.end == end.offset, "two scans of a segment differ", s.size, end.size);
-  for (const char* suffix : {".index", ".timeindex"})
-    TRY(files_.remove_named(files_.path(segment_file_name(s.base, suffix))));
+  for (const char* suffix : {".index", ".timeindex"}) TRY(files_.remove_named(files_.name_of(s, suffix)));
   return {};
 }
 
@@ -285,7 +285,7 @@ Status PartitionRecovery::load_sealed(Segment& s) {
   TRY(files_.open(s));
   TRY_ASSIGN(s.size, disk.size(s.file->id));
   for (const char* suffix : {".index", ".timeindex"}) {
-    TRY_ASSIGN(const bool there, disk.exists(files_.path(segment_file_name(s.base, suffix))));
+    TRY_ASSIGN(const bool there, disk.exists(files_.name_of(s, suffix)));
     if (there || s.size == 0) continue;
     // Lost, or the process ended while compaction replaced the segment.
     const Offset end = s.end;
@@ -298,8 +298,7 @@ Status PartitionRecovery::load_sealed(Segment& s) {
   s.sealed = s.indexes_final = true;
   s.indexes_loaded = false;
   uint8_t last[TimeIndex::kEntrySize];
-  TRY_ASSIGN(bool found,
-             files_.last_entry(files_.path(segment_file_name(s.base, ".timeindex")), Bytes(last, sizeof last)));
+  TRY_ASSIGN(bool found, files_.last_entry(files_.name_of(s, ".timeindex"), Bytes(last, sizeof last)));
   if (found) {
     s.max_timestamp = load_be<int64_t>(last);
     s.max_timestamp_offset = s.base + load_be<uint32_t>(last + 8);
@@ -317,14 +316,43 @@ Status PartitionRecovery::load_sealed(Segment& s) {
   return {};
 }
 
+Result<std::vector<uint8_t>> PartitionRecovery::read_headers(Segment& s, FilePos from, FilePos limit, Offset end) {
+  std::vector<uint8_t> headers;
+  Offset next = s.base;
+  while (from < limit) {
+    headers.resize(headers.size() + BatchHeader::kSize);
+    const Bytes bytes = Bytes(headers).last(BatchHeader::kSize);
+    TRY_ASSIGN(const size_t got, host_.runtime().disk().read_now(s.file->id, from, bytes));
+    const Result<BatchHeader> framed = frame_batch(bytes, 0);
+    const BatchHeader b(bytes.data());
+    if (got < bytes.size() || is_damage(framed.code()) || b.base_offset() < next || b.base_offset() >= end ||
+        b.last_offset_delta() < 0)
+      break;
+    from += b.size();
+    next = b.end_offset();
+  }
+  if (from != limit || next != end) headers.clear();
+  return headers;
+}
+
 Status PartitionRecovery::scan_active(Segment& s, FilePos from, FilePos limit, Offset end) {
   s.size = from;
   s.end = s.records_end = s.base;
   s.max_timestamp = s.times.last_timestamp();
   s.max_timestamp_offset = s.times.entries() > 0 ? s.times.last_offset() : kNoOffset;
-  Status scanned = files_.scan(s, from, limit, [&](BatchHeader b, Segment& segment, FilePos) {
-    if (b.base_offset() < segment.end || b.end_offset() > end || !check_stored_batch(b)) return false;
-    segment.added(b.last_offset(), b.max_timestamp(), b.size(), log_.config_.index_interval_bytes);
+  const auto add = [&](BatchHeader b) {
+    s.added(b.last_offset(), b.max_timestamp(), b.size(), log_.config_.index_interval_bytes);
+  };
+  // Only few batches follow an index entry, but the last one may be large. It was synced like those before it, so its
+  // CRC can be left to reads and to the scrubber, too.
+  if (s.index.entries() > 0 && limit - from > verify_bytes_max_) {
+    TRY_ASSIGN(const std::vector<uint8_t> headers, read_headers(s, from, limit, end));
+    for (size_t at = 0; at < headers.size(); at += BatchHeader::kSize) add(BatchHeader(&headers[at]));
+    if (!headers.empty()) return {};
+  }
+  Status scanned = files_.scan(s, from, limit, [&](BatchHeader b, Segment&, FilePos) {
+    if (b.base_offset() < s.end || b.end_offset() > end || !check_stored_batch(b)) return false;
+    add(b);
     return true;
   });
   return is_damage(scanned.code()) ? Status() : scanned;
@@ -336,13 +364,15 @@ Status PartitionRecovery::load_active(Segment& s, const StoredLog& stored) {
         stored.recovery.segment_base);
   s.producers = stored.recovery.producers;
   uint64_t limit = stored.recovery.position;
-  TRY_ASSIGN(bool there, disk.exists(files_.path(segment_file_name(s.base, ".log"))));
+  TRY_ASSIGN(bool there, disk.exists(files_.name_of(s)));
   if (there) {
     TRY(files_.open(s));
     // The process may have been killed before its first checkpoint, with the name only in the page cache.
     if (limit == 0) files_.names_changed();
     TRY_ASSIGN(uint64_t have, disk.size(s.file->id));
-    if (have > limit) TRY(disk.truncate(s.file->id, limit));
+    // The rest of the last block stays: nearly every log has it after a crash, and a truncation waits for the disk.
+    s.padded = have > limit && have - limit < OpenFile::kBlock && have % OpenFile::kBlock == 0;
+    if (have > limit && !s.padded) TRY(disk.truncate(s.file->id, limit));
     // Even if nothing was cut now: an earlier process may have left a truncation in the page cache only.
     s.cut_unsynced = true;
     if (have < limit)
@@ -354,8 +384,8 @@ Status PartitionRecovery::load_active(Segment& s, const StoredLog& stored) {
     // tells whether they are unchanged since then, as they are if only the process died. After the last trusted entry
     // they are rebuilt.
     const RecoveryPoint& point = stored.recovery;
-    auto index = files_.read_named(files_.path(segment_file_name(s.base, ".index")));
-    auto times = files_.read_named(files_.path(segment_file_name(s.base, ".timeindex")));
+    auto index = files_.read_named(files_.name_of(s, ".index"));
+    auto times = files_.read_named(files_.name_of(s, ".timeindex"));
     size_t index_bytes = point.index_entries * OffsetIndex::kEntrySize,
            time_bytes = point.time_entries * TimeIndex::kEntrySize;
     if (!read_all_ && index && times && index->size() >= index_bytes && times->size() >= time_bytes &&
@@ -379,6 +409,7 @@ Status PartitionRecovery::load_active(Segment& s, const StoredLog& stored) {
     if (s.size < limit) {
       WEIR_ERROR("{}: segment {} is damaged at byte {}; cut there", log_.id_.tp.to_string(), s.base, s.size);
       TRY(disk.truncate(s.file->id, s.size));
+      s.padded = false;
     }
     s.written = s.synced = s.size;
     s.index_on_disk = std::min(s.index_on_disk, s.index.entries());
@@ -390,7 +421,7 @@ Status PartitionRecovery::load_active(Segment& s, const StoredLog& stored) {
 
 Status PartitionRecovery::load_txn_indexes() {
   for (const SegmentPtr& s : contents_.segments) {
-    auto bytes = host_.runtime().disk().read_file(files_.path(segment_file_name(s->base, ".txnindex")));
+    auto bytes = host_.runtime().disk().read_file(files_.name_of(*s, ".txnindex"));
     if (bytes.code() == ErrorCode::not_found) continue;
     if (!bytes) return bytes.error();
     for (size_t at = 0; at + kTxnEntrySize <= bytes->size(); at += kTxnEntrySize) {
@@ -407,7 +438,7 @@ Status PartitionRecovery::load_txn_indexes() {
     if (s->txns_on_disk * kTxnEntrySize == bytes->size()) continue;
     // The rest belongs to records above the recovery point. It must not come back once the log has grown past them.
     io::Disk& disk = host_.runtime().disk();
-    TRY_ASSIGN(io::FileId file, files_.open_named(files_.path(segment_file_name(s->base, ".txnindex"))));
+    TRY_ASSIGN(io::FileId file, files_.open_named(files_.name_of(*s, ".txnindex")));
     Status cut = disk.truncate(file, s->txns_on_disk * kTxnEntrySize);
     if (cut) cut = disk.sync_now(file);
     disk.close(file);
@@ -507,7 +538,7 @@ Status PartitionRecovery::replay_records(const JournalScan::Entry& entry, uint64
     log_.durable_ = contents_.end();
     ++restored;
   }
-  if (store_.dirty_bytes() > kReplayDirtyMax) TRY(store_.write_now(false));
+  if (store_.dirty_bytes() > kReplayDirtyMax) TRY(store_.write_now());
   return {};
 }
 
@@ -554,15 +585,18 @@ void PartitionRecovery::move_log_start(Offset to, uint64_t number) {
   store_.set_log_start_to_store(contents_.start);
 }
 
-Status PartitionRecovery::finish(uint64_t next_entry) {
-  TRY(store_.write_now(true));
+Status PartitionRecovery::complete_files(io::SyncList& unsynced) {
+  TRY(store_.complete_files(unsynced));
   for (const SegmentPtr& s : contents_.segments) s->file.reset();  // from now on they are opened for direct I/O
+  return {};
+}
+
+void PartitionRecovery::finish(uint64_t next_entry) {
   store_.end_recovery(next_entry);
   journal_.set_end(contents_.end());
   journal_.recovered(next_entry - 1, contents_.start);
   log_.durable_ = log_.notified_ = contents_.end();
   log_.check_invariants();
-  return {};
 }
 
 }  // namespace weir::log

@@ -23,8 +23,8 @@ class PartitionRecovery {
 
   /// Loads the segments up to the stored recovery point, with indexes, epochs and producer state as of that point, and
   /// removes everything above. Segments below `needed_from` may be gone already, because the journal moves the log
-  /// start there.
-  Status load(const StoredLog& stored, Offset needed_from);
+  /// start there. The newest batches are read whole, for their CRCs, unless they are larger than `verify_bytes_max`.
+  Status load(const StoredLog& stored, Offset needed_from, uint64_t verify_bytes_max);
   /// Brings the log to its state after entry `number`, a truncation or restart below the stored recovery point. Only in
   /// memory. `log_start`: after that entry; `producers`: what a restart was given.
   Status lower_to_cut(uint64_t number, Offset to, bool restart, Offset log_start, ConstBytes producers);
@@ -41,8 +41,10 @@ class PartitionRecovery {
   void also_lost(const EpochEnd& end) {
     if (!lost_ || !reaches(*lost_, end)) lost_ = end;
   }
-  /// Writes and syncs everything. From now on the log works by itself.
-  Status finish(uint64_t next_entry);
+  /// Writes everything, and adds what must be synced before finish() to `unsynced`.
+  Status complete_files(io::SyncList& unsynced);
+  /// From now on the log works by itself.
+  void finish(uint64_t next_entry);
 
  private:
   Status load_files(const StoredLog& stored, Offset needed_from);
@@ -70,6 +72,8 @@ class PartitionRecovery {
   Status load_active(Segment& segment, const StoredLog& stored);
   /// Adds the batches at [from, limit) up to offset `end`. The segment ends before the first damaged one.
   Status scan_active(Segment& s, FilePos from, FilePos limit, Offset end);
+  /// The headers of the batches at [from, limit), one after the other. Empty unless they end at `limit` and at `end`.
+  Result<std::vector<uint8_t>> read_headers(Segment& s, FilePos from, FilePos limit, Offset end);
   /// Reads the timestamp of the first batch, which decides when the segment rolls by time; loading skips that batch.
   Status restore_first_timestamp(Segment& segment);
   Status load_txn_indexes();
@@ -91,7 +95,8 @@ class PartitionRecovery {
   SegmentFiles& files_;
   std::map<Offset, WallMillis> modified_;  // when the segments' files were last written
   bool read_all_ = false;                  // while loading without trusting the indexes
-  std::optional<EpochEnd> lost_;           // the journal may not continue what is left
+  uint64_t verify_bytes_max_ = 0;
+  std::optional<EpochEnd> lost_;  // the journal may not continue what is left
 };
 
 }  // namespace weir::log

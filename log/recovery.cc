@@ -12,6 +12,7 @@ namespace weir::log {
 namespace {
 
 constexpr uint64_t kFillChunk = 1ull << 20;
+constexpr uint64_t kVerifyBytes = 64ull << 20;  // of the newest batches of all logs, which a start reads for their CRCs
 
 uint64_t ring_size(uint64_t bytes) { return bytes / CommitJournal::kBlock * CommitJournal::kBlock; }
 
@@ -53,7 +54,10 @@ Status Recovery::run() {
   // A lowered point may cover an entry that the journal has lost since (a power failure while only the page cache held
   // it). Its number must not be used again.
   for (auto& [tp, log] : set_.logs_) end.entry = std::max(end.entry, log->store().recovery_point().entry);
-  for (auto& [tp, log] : logs_) TRY(log.finish(end.entry));
+  io::SyncList unsynced;
+  for (auto& [tp, log] : logs_) TRY(log.complete_files(unsynced));
+  TRY(disk.sync_all_now(unsynced));
+  for (auto& [tp, log] : logs_) log.finish(end.entry);
   note_losses(accepted_loss_);
   TRY(start_journal(end, !known));
   report_.clean_shutdown = known && set_.state_.clean && report_.journal_groups_replayed == 0;
@@ -259,7 +263,7 @@ Status Recovery::load_logs() {
     }
     // A cut may come before the log start was moved above it. What follows the cut is then read from there.
     const bool cut = plan.cut_by != 0 && !plan.restart;
-    TRY(log.load(from, cut ? std::min(plan.log_start, plan.end) : plan.log_start));
+    TRY(log.load(from, cut ? std::min(plan.log_start, plan.end) : plan.log_start, kVerifyBytes / stored.size()));
     const bool found = log.lost().has_value();
     // There may be an earlier loss that was not made up for, or an earlier start was interrupted after it had accepted
     // this loss but before it had replayed the whole journal.

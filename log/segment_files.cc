@@ -22,16 +22,17 @@ Status SegmentFiles::look() {
   return {};
 }
 
-Status SegmentFiles::sync_names_now() {
-  if (metadata_unsynced_) {
-    TRY(sync_named(metadata_path()));
-    metadata_unsynced_ = false;
-  }
-  if (made_ && names_changed_) {
-    TRY(with_descriptors(host_, [&] { return host_.runtime().disk().sync_dir_now(id_.dir); }));
+void SegmentFiles::hand_over_names(io::SyncList& unsynced) {
+  if (std::exchange(metadata_unsynced_, false)) unsynced.files.push_back(metadata_path());
+  if (std::exchange(names_changed_, false) && made_) {
+    unsynced.dirs.push_back(id_.dir);
     names_unsure_ = false;
   }
-  names_changed_ = false;
+}
+
+Status SegmentFiles::sync_names_now() {
+  if (made_) TRY(with_descriptors(host_, [&] { return host_.runtime().disk().sync_dir_now(id_.dir); }));
+  names_synced();
   return {};
 }
 
@@ -46,11 +47,15 @@ Status SegmentFiles::open(Segment& segment) {
     made_ = true;
     names_changed();
   }
+  // A segment that is being loaded has nothing written either, but its name is not new.
+  if (segment.written == 0) {
+    TRY_ASSIGN(const bool there, disk.exists(name_of(segment)));
+    if (!there) names_changed();
+  }
   const bool direct = host_.direct_segments();
   TRY_ASSIGN(io::FileId id,
              open_named(name_of(segment), direct ? io::OpenMode::read_write_direct : io::OpenMode::read_write));
   segment.file = std::make_shared<OpenFile>(disk, id, direct);
-  if (segment.written == 0) names_changed();
   return {};
 }
 
@@ -73,8 +78,8 @@ bool SegmentFiles::taken_away(const Segment& segment) const {
 
 Status SegmentFiles::load_indexes(Segment& segment) {
   if (segment.indexes_loaded) return {};
-  auto index = read_named(path(segment_file_name(segment.base, ".index")));
-  auto times = read_named(path(segment_file_name(segment.base, ".timeindex")));
+  auto index = read_named(name_of(segment, ".index"));
+  auto times = read_named(name_of(segment, ".timeindex"));
   if (!index && index.code() != ErrorCode::not_found) return index.error();
   if (!times && times.code() != ErrorCode::not_found) return times.error();
   if ((!index || !times) && segment.sealed) host_.check_soon(id_.tp, segment.base);
@@ -113,10 +118,18 @@ Status SegmentFiles::save_final_indexes(Segment& s) {
 }
 
 Status SegmentFiles::save_producers(const Segment& s) {
-  TRY(write_named(path(segment_file_name(s.base, ".snapshot")), 0, *s.producers));
+  TRY(write_named(name_of(s, ".snapshot"), 0, *s.producers));
   if (!has_snapshot(s.base)) snapshots.insert(std::upper_bound(snapshots.begin(), snapshots.end(), s.base), s.base);
   names_changed();
   return {};
+}
+
+Status SegmentFiles::sync_now(const Segment& segment, const char* suffix) {
+  io::Disk& disk = host_.runtime().disk();
+  TRY_ASSIGN(io::FileId file, open_named(name_of(segment, suffix)));
+  Status synced = disk.sync_now(file);
+  disk.close(file);
+  return synced;
 }
 
 Status SegmentFiles::remove(Offset base) {
@@ -183,14 +196,6 @@ Result<bool> SegmentFiles::last_entry(const std::string& name, Bytes entry) {
   auto got = entries > 0 ? disk.read_now(file, (entries - 1) * entry.size(), entry) : Result<size_t>(size_t{0});
   disk.close(file);
   return got && *got == entry.size();
-}
-
-Status SegmentFiles::sync_named(const std::string& name) {
-  io::Disk& disk = host_.runtime().disk();
-  TRY_ASSIGN(io::FileId file, open_named(name));
-  Status synced = disk.sync_now(file);
-  disk.close(file);
-  return synced;
 }
 
 Status SegmentFiles::remove_named(const std::string& name) {

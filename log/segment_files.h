@@ -16,7 +16,9 @@ class SegmentFiles {
   SegmentFiles(LogHost& host, const LogIdentity& id) : host_(host), id_(id) {}
 
   std::string path(const std::string& name) const { return id_.dir + "/" + name; }
-  std::string name_of(const Segment& segment) const { return path(segment_file_name(segment.base, ".log")); }
+  std::string name_of(const Segment& segment, const char* suffix = ".log") const {
+    return path(segment_file_name(segment.base, suffix));
+  }
 
   // --- the directory
   /// Finds out whether it exists, and checks `partition.metadata`. A start begins with this.
@@ -27,9 +29,11 @@ class SegmentFiles {
   /// Whether names may only be in the page cache, where an earlier process may have left them, too.
   bool names_unsynced() const { return made_ && (names_changed_ || names_unsure_); }
   void names_synced() { names_changed_ = names_unsure_ = false; }
-  /// Syncs what an earlier process may have left there with the next sync_names_now().
+  /// Syncs what an earlier process may have left there with the next changes.
   void distrust_names() { names_changed_ = names_changed_ || names_unsure_; }
-  /// Syncs names and metadata if they have changed.
+  /// Adds the names and the metadata to `unsynced` if they have changed. They count as synced from now on.
+  void hand_over_names(io::SyncList& unsynced);
+  /// Syncs the names, whether or not they have changed.
   Status sync_names_now();
   bool metadata_unsynced() const { return metadata_unsynced_; }
   std::string metadata_path() const { return path(kMetadataName); }
@@ -51,9 +55,7 @@ class SegmentFiles {
   Status save_final_indexes(Segment& segment);
   /// Writes the producer state before the segment to its .snapshot.
   Status save_producers(const Segment& segment);
-  Status sync_now(const Segment& segment, const char* suffix) {
-    return sync_named(path(segment_file_name(segment.base, suffix)));
-  }
+  Status sync_now(const Segment& segment, const char* suffix);
   Status remove(Offset base);
   using OnBatch = std::function<bool(BatchHeader, Segment&, FilePos)>;  // false: stop
   /// Scans the batches at [from, to) in the segment's file. Errors: io_error; corrupt_message if they are not batches.
@@ -66,7 +68,6 @@ class SegmentFiles {
   Status write_named(const std::string& name, FilePos at, ConstBytes bytes);
   /// Reads the last whole entry of an index file into `entry`. False: there is none, or it cannot be read.
   Result<bool> last_entry(const std::string& name, Bytes entry);
-  Status sync_named(const std::string& name);
   /// Removes the file if it exists.
   Status remove_named(const std::string& name);
 

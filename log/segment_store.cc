@@ -159,13 +159,14 @@ void SegmentStore::keep_last_block(Segment& s, const Buffer& blocks) {
   s.last_block.assign(block, block + (s.written - begin));
 }
 
-Result<bool> SegmentStore::trim(Segment& s) {
-  if (!s.padded) return false;
+Status SegmentStore::trim(Segment& s) {
+  if (!s.padded) return {};
   TRY(files_.open(s));
   TRY(host_.runtime().disk().truncate(s.file->id, s.written));
   s.padded = false;
   s.last_block = {};
-  return true;
+  s.cut_unsynced = true;
+  return {};
 }
 
 void SegmentStore::trim_files() {

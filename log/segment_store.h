@@ -115,7 +115,10 @@ class SegmentStore {
   void set_written(Offset end) { written_ = end; }
   /// Applies the changes to the files, but for those that wait for a state with a later recovery point.
   Status apply_cuts_now();
-  Status write_now(bool sync);
+  /// Writes what was replayed to the segments.
+  Status write_now();
+  /// Writes everything else that a recovery point at the log end needs, and adds what must be synced to `unsynced`.
+  Status complete_files(io::SyncList& unsynced);
   /// Everything is synced: the recovery point is the log end, and the background work begins.
   void end_recovery(uint64_t next_entry);
 
@@ -144,8 +147,8 @@ class SegmentStore {
   Status write_blocks(const SegmentPtr& segment, const std::vector<ConstBytes>& slices, size_t bytes);
   /// Keeps the last block for the next write.
   void keep_last_block(Segment& segment, const Buffer& blocks);
-  /// Ends the file where its records do. Returns whether it was longer.
-  Result<bool> trim(Segment& segment);
+  /// Ends the file where its records do. It then has to be synced before a recovery point passes it.
+  Status trim(Segment& segment);
   bool pump_sync();
   bool pump_replacement();
   bool prepare_replacement();

@@ -22,7 +22,7 @@ Result<bool> SegmentStore::sync_final_indexes(const SegmentPtr& s) {
   if (s->index_files_synced == 0) TRY(files_.save_final_indexes(*s));
   if (s->index_files_synced < 2) {
     const char* suffix = s->index_files_synced == 0 ? ".index" : ".timeindex";
-    TRY(start_sync(IoKind::index_sync, s, files_.path(segment_file_name(s->base, suffix))));
+    TRY(start_sync(IoKind::index_sync, s, files_.name_of(*s, suffix)));
     return true;
   }
   CHECK(s->sealed, "final indexes of a segment that is not sealed", s->base);
@@ -35,7 +35,7 @@ Result<bool> SegmentStore::sync_txn_indexes() {
   TRY(save_txn_indexes(syncing_point_.offset));
   for (const SegmentPtr& s : contents_.segments) {
     if (!s->txns_unsynced) continue;
-    TRY(start_sync(IoKind::txns_sync, s, files_.path(segment_file_name(s->base, ".txnindex"))));
+    TRY(start_sync(IoKind::txns_sync, s, files_.name_of(*s, ".txnindex")));
     s->txns_unsynced = false;
     return true;
   }
@@ -52,7 +52,7 @@ Result<bool> SegmentStore::sync_step() {
     if (s->base > syncing_point_.segment_base) break;
     if (s->producers && files_.made() && !restarts) {
       TRY(files_.save_producers(*s));
-      TRY(start_sync(IoKind::snapshot_sync, s, files_.path(segment_file_name(s->base, ".snapshot"))));
+      TRY(start_sync(IoKind::snapshot_sync, s, files_.name_of(*s, ".snapshot")));
       return true;
     }
     const bool sealed = s->base < syncing_point_.segment_base;
@@ -61,8 +61,7 @@ Result<bool> SegmentStore::sync_step() {
       TRY_ASSIGN(bool started, sync_final_indexes(s));
       if (started) return true;
       // A start takes a sealed segment as long as its file.
-      TRY_ASSIGN(const bool trimmed, trim(*s));
-      s->cut_unsynced = s->cut_unsynced || trimmed;
+      TRY(trim(*s));
     } else if (s->synced < need) {
       TRY(files_.save_indexes(*s, written_));
     }
@@ -108,7 +107,7 @@ Status SegmentStore::save_txn_index(Segment& s, Offset below) {
   }
   if (bytes.empty()) return {};
   if (s.txns_on_disk == 0) files_.names_changed();
-  TRY(files_.write_named(files_.path(segment_file_name(s.base, ".txnindex")), s.txns_on_disk * kTxnEntrySize, bytes));
+  TRY(files_.write_named(files_.name_of(s, ".txnindex"), s.txns_on_disk * kTxnEntrySize, bytes));
   s.txns_on_disk = n;
   s.txns_unsynced = true;
   return {};
@@ -130,12 +129,11 @@ std::optional<AbortedDigest> SegmentStore::aborted_digest() const {
 
 Status SegmentStore::rewrite_txn_indexes() {
   for (const SegmentPtr& s : contents_.segments) {
-    TRY(files_.remove_named(files_.path(segment_file_name(s->base, ".txnindex"))));
+    TRY(files_.remove_named(files_.name_of(*s, ".txnindex")));
     s->txns_on_disk = 0;
     TRY(save_txn_index(*s, contents_.end()));
     if (std::exchange(s->txns_unsynced, false)) TRY(files_.sync_now(*s, ".txnindex"));
   }
-  files_.names_changed();
   return files_.sync_names_now();
 }
 
@@ -262,7 +260,7 @@ void SegmentStore::set_recovered(uint64_t entry, std::shared_ptr<const std::vect
   note_producers(recovery_point_);
 }
 
-Status SegmentStore::write_now(bool sync) {
+Status SegmentStore::write_now() {
   io::Disk& disk = host_.runtime().disk();
   for (size_t i = contents_.tail.find(written_); i < contents_.tail.size(); ++i) {
     const TailEntry& e = contents_.tail[i];
@@ -274,33 +272,39 @@ Status SegmentStore::write_now(bool sync) {
     written_ = e.end_offset;
   }
   recount_dirty();
-  if (!sync) return {};
+  return {};
+}
+
+Status SegmentStore::complete_files(io::SyncList& unsynced) {
+  TRY(write_now());
   for (const SegmentPtr& s : contents_.segments) {
     if (s->producers && files_.made()) {
       TRY(files_.save_producers(*s));
-      TRY(files_.sync_now(*s, ".snapshot"));
+      unsynced.files.push_back(files_.name_of(*s, ".snapshot"));
       s->producers.reset();
     }
     if (s->sealed && !s->indexes_final) {
       TRY(files_.save_final_indexes(*s));
-      for (const char* suffix : {".index", ".timeindex"}) TRY(files_.sync_now(*s, suffix));
+      for (const char* suffix : {".index", ".timeindex"}) unsynced.files.push_back(files_.name_of(*s, suffix));
       s->indexes_final = true;
     }
+    if (s->sealed) TRY(trim(*s));
     if (s->synced == s->written && !(s->cut_unsynced && s->sealed)) continue;
     if (s->synced == 0) files_.names_changed();
     s->cut_unsynced = false;
     files_.distrust_names();
     TRY(files_.open(*s));
-    TRY(disk.sync_now(s->file->id));
+    unsynced.files.push_back(files_.name_of(*s));
     s->synced = s->written;
     if (!s->sealed) TRY(files_.save_indexes(*s, written_));
   }
   if (files_.made()) TRY(save_txn_indexes(contents_.end()));
   for (const SegmentPtr& s : contents_.segments) {
-    if (std::exchange(s->txns_unsynced, false)) TRY(files_.sync_now(*s, ".txnindex"));
+    if (std::exchange(s->txns_unsynced, false)) unsynced.files.push_back(files_.name_of(*s, ".txnindex"));
   }
   save_epochs();
-  return files_.sync_names_now();
+  files_.hand_over_names(unsynced);
+  return {};
 }
 
 void SegmentStore::end_recovery(uint64_t next_entry) {

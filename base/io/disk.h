@@ -32,6 +32,11 @@ struct DiskSpace {
   uint64_t total_bytes = 0, free_bytes = 0;
 };
 
+/// Files and directories to be synced, by their paths.
+struct SyncList {
+  std::vector<std::string> files, dirs;
+};
+
 /// Reads one open file, from any thread, even after the file was closed or deleted.
 class FileReader {
  public:
@@ -89,6 +94,9 @@ class Disk {
   virtual Status rename(const std::string& from, const std::string& to) = 0;
   /// The same as a blocking call.
   virtual Status sync_dir_now(const std::string& dir) = 0;
+  /// Syncs all of them, in no particular order and several at once, so that they share the flushes of the disk's cache.
+  /// A failure is final, as with sync().
+  virtual Status sync_all_now(const SyncList& list) = 0;
   /// Takes an exclusive lock that ends with the process (`.lock` of a log directory). Errors: busy_address if another
   /// process holds it.
   virtual Result<FileId> lock(const std::string& path) = 0;

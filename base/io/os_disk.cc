@@ -12,11 +12,14 @@
 #include <cstring>
 #include <filesystem>
 
+#include "base/io/worker_pool.h"
 #include "base/util/check.h"
 
 namespace weir::io {
 
 namespace {
+constexpr size_t kSyncThreads = 32;
+
 Error last_error(const char* where, const std::string& path) { return error_of_errno(-errno, where, path); }
 Error not_open(const char* where) { return Error(ErrorCode::closed, where, "the file is not open"); }
 
@@ -52,6 +55,16 @@ Result<size_t> read_direct(int fd, FilePos pos, Bytes into, const std::string& p
     if (got < want) break;  // the end of the file
   }
   return done;
+}
+
+Status sync_path(const std::string& path, bool dir) {
+  const char* where = dir ? "sync_dir" : "sync";
+  const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | (dir ? O_DIRECTORY : 0));
+  if (fd < 0) return last_error(where, path);
+  Status result;
+  if ((dir ? ::fsync(fd) : ::fdatasync(fd)) != 0) result = last_error(where, path);
+  ::close(fd);
+  return result;
 }
 
 class OsFileReader final : public FileReader {
@@ -247,13 +260,20 @@ Status OsDisk::rename(const std::string& from, const std::string& to) {
   return ::rename(from.c_str(), to.c_str()) == 0 ? Status() : Status(last_error("rename", from + " to " + to));
 }
 
-Status OsDisk::sync_dir_now(const std::string& dir) {
-  const int fd = ::open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (fd < 0) return last_error("sync_dir", dir);
-  Status result;
-  if (::fsync(fd) != 0) result = last_error("sync_dir", dir);
-  ::close(fd);
-  return result;
+Status OsDisk::sync_dir_now(const std::string& dir) { return sync_path(dir, true); }
+
+Status OsDisk::sync_all_now(const SyncList& list) {
+  const size_t files = list.files.size();
+  std::vector<Status> results(files + list.dirs.size());
+  const auto sync = [&](size_t i) {
+    results[i] = i < files ? sync_path(list.files[i], false) : sync_path(list.dirs[i - files], true);
+  };
+  ThreadPool(kSyncThreads).run(results.size(), sync);
+  for (size_t i = 0; i < results.size(); ++i) {
+    if (results[i].code() == ErrorCode::limit_reached) sync(i);  // the other threads had the last descriptors
+    TRY(results[i]);
+  }
+  return {};
 }
 
 Result<FileId> OsDisk::lock(const std::string& path) {

@@ -30,6 +30,7 @@ class OsDisk : public Disk {
   Status remove_tree(const std::string& path) override;
   Status rename(const std::string& from, const std::string& to) override;
   Status sync_dir_now(const std::string& dir) override;
+  Status sync_all_now(const SyncList& list) override;
   Result<FileId> lock(const std::string& path) override;
   Result<DiskSpace> space(const std::string& path) override;
 

@@ -256,6 +256,52 @@ TEST_F(PartitionRecovery, AbortedTransactionsSurviveDamageToTheirIndex) {
   diag::set_level(diag::Level::info);
 }
 
+TEST_F(PartitionRecovery, ThePaddingOfASegmentStaysUntilTheSegmentIsSealed) {
+  const auto size = [&] { return s_.runtime->disk().read_file(file(0))->size(); };
+  s_.options.direct_segments = true;
+  ASSERT_TRUE(s_.close_and_reopen().ok());
+  append(3);
+  s_.set->write_cell("changed", as_bytes("x"), [](Status) {});
+  for (int i = 0; i < 7; ++i) s_.run(std::chrono::seconds(1)), s_.set->tick();
+  ASSERT_TRUE(s_.crash(false).ok());
+  ASSERT_EQ(s_.report.batches_restored, 0u);
+  EXPECT_EQ(size(), OpenFile::kBlock);
+  ASSERT_TRUE(s_.log().append_as_leader(make_batch({.value_size = 200}), 0).ok());  // too large for the segment
+  s_.run();
+  ASSERT_TRUE(s_.crash(false).ok());
+  ASSERT_EQ(s_.report.batches_restored, 1u);
+  ASSERT_TRUE(s_.crash(true).ok());
+  EXPECT_EQ(size(), 3 * make_batch({}).size());
+  EXPECT_EQ(s_.log().log_end_offset(), 4);
+}
+
+/// So many logs that each may only have 512 KiB read for its CRCs.
+TEST(LargeLastBatch, IsNotVerifiedByAStartWithManyLogs) {
+  constexpr size_t kLarge = 900'000;
+  SimLogs s("/data/log", 5);
+  s.config.retention_ms = -1;
+  s.options.until_configured = s.config;
+  ASSERT_TRUE(s.open().ok());
+  s.make();
+  for (PartitionId p = 1; p < 128; ++p) ASSERT_TRUE(s.make("t", p).append_as_leader(make_batch({}), 0).ok());
+  for (const BatchSpec& batch : {BatchSpec{.timestamp = 1000, .value_size = 5000},
+                                 {.timestamp = 2000},
+                                 {.records = 3, .timestamp = 3000, .value_size = kLarge / 3}})
+    ASSERT_TRUE(s.log().append_as_leader(make_batch(batch), 0).ok());
+  for (int i = 0; i < 7; ++i) s.run(std::chrono::seconds(1)), s.set->tick();
+  const std::string content = s.content(s.log());
+  sim::SimFs& fs = s.world->node(0).fs();
+  ASSERT_TRUE(fs.rot("/data/log/t-0/" + segment_file_name(0, ".log"), content.size() - 100, 1).ok());
+  ASSERT_TRUE(s.crash(false).ok());
+  ASSERT_EQ(s.report.batches_restored, 0u);
+  EXPECT_EQ(s.log().log_end_offset(), 5) << "a start that had verified the batch would have cut it off";
+  EXPECT_EQ(s.log().size_bytes(), content.size());
+  diag::set_level(diag::Level::off);
+  EXPECT_FALSE(s.read(s.log(), {.from = 2}).ok()) << "the damaged batch is not served";
+  diag::set_level(diag::Level::info);
+  EXPECT_EQ(s.log().segments().back().max_timestamp, 3002);
+}
+
 TEST_F(PartitionRecovery, AStartLeavesNoSealedSegmentOpen) {
   append(4);
   ASSERT_TRUE(s_.close_and_reopen().ok());

@@ -331,6 +331,18 @@ Status SimDisk::sync_dir_now(const std::string& dir) {
   return {};
 }
 
+Status SimDisk::sync_all_now(const io::SyncList& list) {
+  // Names first: of all orders, that one is the most likely to show a caller that relies on one.
+  for (const std::string& dir : list.dirs) TRY(sync_dir_now(dir));
+  for (const std::string& path : list.files) {
+    TRY_ASSIGN(const io::FileId file, open(path, io::OpenMode::read_only));
+    const Status synced = sync_now(file);
+    close(file);
+    TRY(synced);
+  }
+  return {};
+}
+
 Result<io::FileId> SimDisk::lock(const std::string& path) {
   if (runtime_.dead()) return Error(ErrorCode::closed, "lock", path);
   TRY(fs().open(path, true));

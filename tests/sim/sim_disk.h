@@ -42,6 +42,7 @@ class SimDisk final : public io::Disk {
   Status remove_tree(const std::string& path) override;
   Status rename(const std::string& from, const std::string& to) override;
   Status sync_dir_now(const std::string& dir) override;
+  Status sync_all_now(const io::SyncList& list) override;
   Result<io::FileId> lock(const std::string& path) override;
   Result<io::DiskSpace> space(const std::string& path) override;
 

@@ -142,6 +142,21 @@ TEST_P(DiskTest, DirectoriesAreSyncedInTheBackground) {
   disk().close(f);
 }
 
+TEST_P(DiskTest, ManyFilesAndDirectoriesAreSyncedInOneCall) {
+  SyncList list{.files = {}, .dirs = {dir()}};
+  for (int i = 0; i < 50; ++i) {
+    disk().close(open(std::to_string(i)));
+    list.files.push_back(dir() + "/" + std::to_string(i));
+  }
+  EXPECT_TRUE(disk().sync_all_now({}).ok());
+  EXPECT_TRUE(disk().sync_all_now(list).ok());
+  list.dirs.push_back(dir() + "/none");
+  EXPECT_EQ(disk().sync_all_now(list).code(), ErrorCode::not_found);
+  list.dirs.pop_back();
+  ASSERT_TRUE(disk().remove(list.files[37]).ok());
+  EXPECT_EQ(disk().sync_all_now(list).code(), ErrorCode::not_found);
+}
+
 TEST_P(DiskTest, FilesAreDeletedInTheBackground) {
   for (const char* name : {"a", "b", "c"}) disk().close(open(name));
   Op removed, nothing, no_directory;
