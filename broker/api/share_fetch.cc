@@ -43,7 +43,7 @@ class ShareRequest : public std::enable_shared_from_this<ShareRequest> {
     partitions_.assign(session_->partitions.begin(), session_->partitions.end());
     if (body.share_session_epoch == kOpenShareSession)
       for (const TopicIdPartition& tp : partitions_) result(tp);
-    if (partitions_.empty() || body.max_records <= 0) return;
+    if (partitions_.empty() || body.max_records <= 0 || body.max_bytes == 0) return;
     std::ranges::rotate(partitions_,
                         partitions_.begin() + static_cast<ptrdiff_t>(session_->turn++ % partitions_.size()));
     ++open_;

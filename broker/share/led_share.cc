@@ -23,7 +23,8 @@ replication::Partition* LedShare::partition() const {
 }
 
 void LedShare::read_config() {
-  config_ = config::make_group_config(layers_of_group(node_.image(), node_.config, key_.group));
+  if (std::exchange(config_read_at_, node_.image().offset) != node_.image().offset)
+    config_ = config::make_group_config(layers_of_group(node_.image(), node_.config, key_.group));
   if (state_)
     state_->limits = {config_.share_partition_max_record_locks, config_.share_delivery_count_limit,
                       std::chrono::milliseconds(config_.share_record_lock_duration_ms),
@@ -143,6 +144,7 @@ LedShare::Acquired LedShare::take(const SharePartition::Claim& claim, Offset fro
   }
   const Offset start = state_->records().start();
   Acquired out{{}, state_->acquire(claim, from, batches, node_.runtime.now())};
+  watch_locks();
   auto range = out.ranges.begin();
   for (size_t i = 0; i < batches.size(); ++i) {
     while (range != out.ranges.end() && range->last < batches[i].base) ++range;
@@ -160,7 +162,19 @@ void LedShare::acknowledge(const std::string& member, std::span<const Acknowledg
   const ErrorCode code = state_ ? state_->acknowledge(member, batches, node_.runtime.now())
                                 : ErrorCode::invalid_record_state;
   if (code != ErrorCode::none || faults().acknowledgement_not_stored) return wake(), done(code);
+  watch_locks();
   store(std::move(done));
+}
+
+void LedShare::watch_locks() {
+  const MonoTime due = node_.runtime.now() + state_->limits.lock_duration;
+  if (!lock_timer_.armed() || due < lock_timer_.due()) node_.runtime.arm(lock_timer_, due);
+}
+
+void LedShare::expire_locks() {
+  const bool expired = state_->expire_locks(node_.runtime.now());
+  if (const auto next = state_->next_expiry()) node_.runtime.arm(lock_timer_, *next);
+  if (expired) store();
 }
 
 void LedShare::release_all(const std::string& member) {
@@ -169,7 +183,6 @@ void LedShare::release_all(const std::string& member) {
 
 void LedShare::tick() {
   read_config();
-  if (state_ && state_->expire_locks(node_.runtime.now())) store();
   std::erase_if(waiting_, [](const auto& entry) { return entry.first.expired(); });
   on_partition_moved();
 }

@@ -28,6 +28,9 @@ class LedShare : public std::enable_shared_from_this<LedShare>, private replicat
   /// otherwise. That happens while the group is empty, so call it when a member begins to fetch.
   void verify();
 
+  /// Picks up changes of the group's configs. Cheap if the metadata has not changed.
+  void read_config();
+
   /// Why it serves no more: unknown_topic_id, or not_leader_or_follower for every other reason.
   ErrorCode failure() const { return failure_; }
   /// Whether acquire() is worth a try.
@@ -52,10 +55,12 @@ class LedShare : public std::enable_shared_from_this<LedShare>, private replicat
  private:
   void on_partition_moved() override;
   replication::Partition* partition() const;
-  void read_config();
   void find_start();
   void begin(RecordRanges records, bool is_new);
   Acquired take(const SharePartition::Claim& claim, Offset from, const log::ReadResult& read);
+  /// Call after locks were taken or renewed.
+  void watch_locks();
+  void expire_locks();
   void store(Done done = nullptr);
   void write();
   void fail(ErrorCode code);
@@ -68,8 +73,10 @@ class LedShare : public std::enable_shared_from_this<LedShare>, private replicat
   int verifications_ = 0;                // in flight
   std::optional<SharePartition> state_;  // none while it is loading
   config::GroupConfig config_;
+  std::optional<Offset> config_read_at_;  // offset of the metadata
   ErrorCode failure_ = ErrorCode::none;
   bool needs_start_ = false, writing_ = false, dirty_ = false;
+  io::Timer lock_timer_{[this] { expire_locks(); }};  // due no later than the next lock
   std::vector<Done> to_store_;
   std::vector<std::pair<std::weak_ptr<void>, std::function<void()>>> waiting_;
 };

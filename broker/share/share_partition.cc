@@ -131,6 +131,15 @@ bool SharePartition::expire_locks(MonoTime now) {
   return release_if([&](const RecordState& state) { return state.locked_until <= now; });
 }
 
+std::optional<MonoTime> SharePartition::next_expiry() const {
+  std::optional<MonoTime> next;
+  for (const auto& [first, range] : records_.all()) {
+    const RecordState& state = range.state;
+    if (state.delivery == Delivery::acquired && (!next || state.locked_until < *next)) next = state.locked_until;
+  }
+  return next;
+}
+
 bool SharePartition::skip_to(Offset log_start_offset) {
   if (log_start_offset <= records_.start()) return false;
   records_.advance(log_start_offset);

@@ -59,6 +59,9 @@ class SharePartition {
   /// Each of these returns whether anything has changed.
   bool release_all(const std::string& member);
   bool expire_locks(MonoTime now);
+
+  /// When the next lock runs out, if there is any.
+  std::optional<MonoTime> next_expiry() const;
   bool skip_to(Offset log_start_offset);
 
   const RecordRanges& records() const { return records_; }

@@ -48,6 +48,7 @@ Result<std::shared_ptr<LedShare>> ShareSessions::share_of(ShareSession& session,
   } else if (!session.shares.contains(tp)) {
     share->verify();
   }
+  share->read_config();
   return session.shares[tp] = share;
 }
 

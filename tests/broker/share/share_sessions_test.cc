@@ -21,7 +21,7 @@ struct ShareFetches : testing::Test {
   }
   /// Accepts `accepted`, and fetches until there is no error.
   Ranges fetch(const std::string& member, int32_t records_max, const Ranges& accepted = {}, int32_t min_bytes = 1) {
-    wire::ShareFetchRequest request{"g", member, 0, 20'000, min_bytes, INT32_MAX, records_max};
+    wire::ShareFetchRequest request{"g", member, 0, 20'000, min_bytes, max_bytes, records_max};
     request.topics.push_back({w.id_of("t"), {{0, {}}}});
     for (auto [first, last] : accepted)
       request.topics[0].partitions[0].acknowledgement_batches.push_back({first, last, {1}});
@@ -40,6 +40,7 @@ struct ShareFetches : testing::Test {
   NodeWorld w{Settings{{"group.share.max.share.sessions", "2"}}};
   GroupClient c{w};
   std::map<std::string, int32_t> epochs;
+  int32_t max_bytes = INT32_MAX;
   int16_t error = 0;
 };
 
@@ -48,6 +49,34 @@ TEST_F(ShareFetches, WhatWasAcceptedIsNotDeliveredAfterARestartAndTheRestIs) {
   fetch("a", 0, {{10, 19}});
   w.restart();
   EXPECT_EQ(fetch("b", 100), (Ranges{{0, 9}, {20, 29}}));
+}
+
+TEST_F(ShareFetches, LocksRunOutOnTime) {
+  ASSERT_EQ(w.configure(replication::ConfigType::group, "g", {{"share.record.lock.duration.ms", "15000"}}), 0);
+  w.world.run_for(1500ms);
+  EXPECT_EQ(fetch("a", 10), (Ranges{{0, 9}}));
+  const MonoTime first = w.world.now();
+  w.world.run_for(400ms);
+  EXPECT_EQ(fetch("a", 20), (Ranges{{10, 29}}));
+  const MonoTime second = w.world.now();
+  EXPECT_EQ(fetch("b", 100), (Ranges{{0, 9}}));
+  EXPECT_NEAR((w.world.now() - first) / 1ms, 15'000, 50);
+  EXPECT_EQ(fetch("b", 100), (Ranges{{10, 29}}));
+  EXPECT_NEAR((w.world.now() - second) / 1ms, 15'000, 50);
+}
+
+TEST_F(ShareFetches, AChangedConfigAppliesToTheNextFetch) {
+  EXPECT_EQ(fetch("a", 10), (Ranges{{0, 9}}));
+  ASSERT_EQ(w.configure(replication::ConfigType::group, "g", {{"share.record.lock.duration.ms", "15000"}}), 0);
+  EXPECT_EQ(fetch("a", 20), (Ranges{{10, 29}}));
+  EXPECT_EQ(fetch("b", 100), (Ranges{{10, 29}})) << "their locks are the shorter ones";
+}
+
+TEST_F(ShareFetches, MaxBytesOfZeroAsksForNoRecords) {
+  max_bytes = 0;
+  EXPECT_EQ(fetch("a", 10), Ranges{});
+  max_bytes = 1;
+  EXPECT_EQ(fetch("a", 100), (Ranges{{0, 9}}));
 }
 
 TEST_F(ShareFetches, AResetAppliesAlthoughAnOldSessionIsStillOpen) {
