@@ -160,6 +160,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
   }
 
   void tick() {
+    logs_->set_compaction_backoff_ms(broker_number(services_->image(), options_.config, "log.cleaner.backoff.ms"));
     logs_->tick();
     look_at_storage();
     groups_.tick();

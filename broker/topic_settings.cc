@@ -75,12 +75,14 @@ replication::TopicSettings topic_settings(const MetadataImage& image, const conf
   return s;
 }
 
-replication::ThrottleRates throttle_rates(const MetadataImage& image, const config::BrokerConfig& broker) {
+int64_t broker_number(const MetadataImage& image, const config::BrokerConfig& broker, const char* name) {
   const config::Layers layers = layers_of_broker(image, broker, broker.node_id);
-  auto rate = [&](const char* name) {
-    return std::stoll(config::effective_broker_value(*config::find_broker_key(name), layers).value);
-  };
-  return {rate("leader.replication.throttled.rate"), rate("follower.replication.throttled.rate")};
+  return std::stoll(config::effective_broker_value(*config::find_broker_key(name), layers).value);
+}
+
+replication::ThrottleRates throttle_rates(const MetadataImage& image, const config::BrokerConfig& broker) {
+  return {broker_number(image, broker, "leader.replication.throttled.rate"),
+          broker_number(image, broker, "follower.replication.throttled.rate")};
 }
 
 namespace {
@@ -103,6 +105,12 @@ Status check_broker_value(const std::string& name, const std::string& value) {
   const config::KeyInfo* key = config::find_broker_key(name);
   if (!key && config::is_accepted_key(name))
     return Error(ErrorCode::invalid_config, "config", "The key has no effect here: " + name);
+  if (const config::KeyInfo* of_topics = key ? nullptr : config::find_topic_key(name)) {
+    // Kafka stores any name and ignores it. Like every key without effect, this one may only have its default.
+    if (value == of_topics->default_text) return {};
+    const std::string instead = *of_topics->synonym ? fmt::format("; a broker has {}", of_topics->synonym) : "";
+    return Error(ErrorCode::invalid_config, "config", fmt::format("{} is a config of topics{}", name, instead));
+  }
   if (!key) return unknown_key("Unknown broker config name: ", name, config::nearest_key(name));
   if (key->mode == config::UpdateMode::read_only)
     return Error(ErrorCode::invalid_config, "config", "Cannot update these configs dynamically: " + name);

@@ -17,6 +17,8 @@ config::Layers layers_of_broker(const replication::MetadataImage& image, const c
 /// The settings that the log and replication use for a topic.
 replication::TopicSettings topic_settings(const replication::MetadataImage& image, const config::BrokerConfig& broker,
                                           const std::string& topic);
+/// The value that a numeric broker key has now, with what was set at run time.
+int64_t broker_number(const replication::MetadataImage& image, const config::BrokerConfig& broker, const char* name);
 replication::ThrottleRates throttle_rates(const replication::MetadataImage& image, const config::BrokerConfig& broker);
 
 /// The controller's view of base/config.

@@ -155,6 +155,7 @@ void Compactor::tick(const std::map<TopicPartition, std::shared_ptr<PartitionLog
   // A removed log does not say what became of the segment that it was to replace.
   if (pass_ && !in_flight_ && pass_->log->retired()) abandon();
   if (stopped_ || pass_ || in_flight_) return;
+  if (found_nothing_at_ && (runtime_.now() - *found_nothing_at_) / 1ms < backoff_ms_) return;
   std::shared_ptr<PartitionLogImpl> next;
   Cleanable part;
   for (const auto& [tp, log] : logs) {
@@ -168,6 +169,7 @@ void Compactor::tick(const std::map<TopicPartition, std::shared_ptr<PartitionLog
     if (next && here.ratio() <= part.ratio()) continue;
     next = log, part = here;
   }
+  found_nothing_at_ = next ? std::nullopt : std::optional(runtime_.now());
   if (next) begin(std::move(next), part);
 }
 

@@ -62,6 +62,7 @@ class Compactor {
 
   /// Begins a pass over the log that needs it most, unless one is under way.
   void tick(const std::map<TopicPartition, std::shared_ptr<PartitionLogImpl>>& logs, WallMillis now);
+  void set_backoff_ms(int64_t ms) { backoff_ms_ = ms; }
   bool busy() const { return pass_ != nullptr; }
   /// The log is removed.
   void forget(const TopicPartition& tp);
@@ -99,6 +100,8 @@ class Compactor {
   std::map<TopicPartition, CompactionHistory> histories_;
   std::map<TopicPartition, MonoTime> failed_until_;  // logs that could not be read or written
   uint64_t step_bytes_ = 0;                          // read and written since the last pause
+  std::optional<MonoTime> found_nothing_at_;
+  int64_t backoff_ms_ = 0;
   bool stopped_ = false;
 };
 

@@ -102,6 +102,8 @@ class LogSet {
   /// Retention, rolling by time, producer expiry, high watermark checkpoints. Called by the node about every second;
   /// cheap when nothing is due.
   virtual void tick() = 0;
+  /// How long compaction waits after it has found nothing to do (log.cleaner.backoff.ms); at first, not at all.
+  virtual void set_compaction_backoff_ms(int64_t) {}
   /// Writes and syncs everything and marks the shutdown as clean. Nothing may be appended afterwards.
   virtual void close(std::function<void(Status)> done) = 0;
 

@@ -365,6 +365,13 @@ Result<BrokerConfig> make_broker_config(const Values& values, std::vector<std::s
                              "(to use several disks, run a node on each)",
                              config.log_dirs.size()));
   }
+  if (config.set.contains("weir.tail.cache.unread.bytes") &&
+      config.weir_tail_cache_unread_bytes > config.weir_tail_cache_bytes) {
+    return Error(ErrorCode::invalid_config, "config",
+                 fmt::format("weir.tail.cache.unread.bytes: {} is more than the whole cache; lower it, or raise "
+                             "weir.tail.cache.bytes from {}",
+                             config.weir_tail_cache_unread_bytes, config.weir_tail_cache_bytes));
+  }
   return config;
 }
 

@@ -174,6 +174,18 @@ TEST_F(CompactedLog, CompactionKeepsToItsRate) {
   expect_whole();
 }
 
+TEST_F(CompactedLog, CompactionBacksOffWhenThereIsNothingToDo) {
+  s_.set->set_compaction_backoff_ms(INT64_MAX);
+  pass(seconds(1));
+  for (int i = 0; i < 400; ++i) write("k" + std::to_string(i % 10), "value " + std::to_string(i));
+  const uint64_t before = s_.log().size_bytes();
+  pass(seconds(20));
+  EXPECT_EQ(s_.log().size_bytes(), before);
+  s_.set->set_compaction_backoff_ms(25'000);
+  pass(seconds(10));
+  EXPECT_LT(s_.log().size_bytes(), before / 3);
+}
+
 TEST_F(CompactedLog, SmallSegmentsBecomeOne) {
   for (int round = 0; round < 20; ++round) {
     for (int i = 0; i < 100; ++i) write("k" + std::to_string(i % 10), std::to_string(round));

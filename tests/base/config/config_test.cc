@@ -54,6 +54,13 @@ TEST(BrokerConfig, ASecondLogDirectoryIsNotDroppedSilently) {
   EXPECT_NE(c.error().message().find("log.dirs"), std::string::npos) << c.error().message();
 }
 
+TEST(BrokerConfig, ThePartOfTheTailCacheForUnreadRecordsIsNotLargerThanTheCache) {
+  std::vector<std::string> warnings;
+  EXPECT_TRUE(make_broker_config({{"weir.tail.cache.bytes", "4194304"}}, warnings).ok()) << "its default may be";
+  EXPECT_TRUE(make_broker_config({{"weir.tail.cache.unread.bytes", "67108864"}}, warnings).ok());
+  EXPECT_FALSE(make_broker_config({{"weir.tail.cache.unread.bytes", "67108865"}}, warnings).ok());
+}
+
 TEST(BrokerConfig, PromisesOfProtectionAreRefused) {
   std::vector<std::string> warnings;
   auto a = make_broker_config({{"authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"}},

@@ -49,9 +49,14 @@ TEST(AlterConfigs, BrokersAndGroups) {
   NodeWorld w;
   EXPECT_EQ(set(w, kBroker, "1", "log.retention.ms", "1000").code, 0);
   EXPECT_EQ(set(w, kBroker, "", "log.retention.ms", "1000").code, 0);
+  EXPECT_EQ(set(w, kBroker, "1", "cleanup.policy", "delete").code, 0) << "a key of topics, but with its default";
+  EXPECT_EQ(set(w, kBroker, "1", "log.cleaner.backoff.ms", "1001").code, 0);
   EXPECT_EQ(set(w, kBroker, "99", "log.retention.ms", "1000").code, number(ErrorCode::invalid_request));
-  for (auto [key, value] :
-       {std::pair("log.retention.ms", "abc"), {"node.id", "7"}, {"num.network.threads", "3"}, {"no.such.key", "1"}}) {
+  for (auto [key, value] : {std::pair("log.retention.ms", "abc"),
+                            {"node.id", "7"},
+                            {"num.network.threads", "3"},
+                            {"no.such.key", "1"},
+                            {"cleanup.policy", "compact"}}) {
     const Answer a = set(w, kBroker, "1", key, value);
     EXPECT_EQ(a.code, number(ErrorCode::invalid_request)) << key;
     EXPECT_NE(a.message.find(key), std::string::npos) << a.message;
