@@ -48,7 +48,10 @@ WEIR_API(CreateTopics, create_topics) {
         when_visible(request, std::move(response), std::move(reply));
       });
 }
-WEIR_API(DeleteTopics, delete_topics) { forward(request, std::move(body), std::move(reply)); }
+WEIR_API(DeleteTopics, delete_topics) {
+  request.connection->session.deleted_topics = true;
+  forward(request, std::move(body), std::move(reply));
+}
 WEIR_API(CreatePartitions, create_partitions) { forward(request, std::move(body), std::move(reply)); }
 WEIR_API(IncrementalAlterConfigs, incremental_alter_configs) { forward(request, std::move(body), std::move(reply)); }
 WEIR_API(AlterConfigs, alter_configs) { forward(request, std::move(body), std::move(reply)); }

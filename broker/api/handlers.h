@@ -5,6 +5,7 @@
 #include "base/wire/messages/alter_configs.h"
 #include "base/wire/messages/alter_partition.h"
 #include "base/wire/messages/alter_partition_reassignments.h"
+#include "base/wire/messages/alter_replica_log_dirs.h"
 #include "base/wire/messages/alter_share_group_offsets.h"
 #include "base/wire/messages/api_versions.h"
 #include "base/wire/messages/assign_replicas_to_dirs.h"

@@ -76,9 +76,11 @@ Topic failed(const std::optional<std::string>& name, const Uuid& id, ErrorCode c
 void finish(const std::shared_ptr<Pending>& p) {
   const auto& image = p->request.image();
   Response response;
+  // Topics that were created for this request are looked up now, which saves the client a retry. Kafka reports them as
+  // unknown, and a client that has just deleted topics may rely on that to see that they are gone.
+  const bool show_created = !std::exchange(p->request.connection->session.deleted_topics, false);
   for (size_t i = 0; i < p->topics.size(); ++i) {
-    // Topics that were created for this request are looked up now.
-    if (!p->names[i].empty()) {
+    if (show_created && !p->names[i].empty()) {
       if (const auto* topic = image.topic(p->names[i])) p->topics[i] = describe(image, *topic);
     }
     if (p->topic_operations) p->topics[i].topic_authorized_operations = authorized_operations::kOnTopic;

@@ -1,6 +1,5 @@
 #include <algorithm>
 #include <unordered_map>
-#include <unordered_set>
 
 #include "broker/api/handlers.h"
 #include "broker/topic_settings.h"
@@ -190,34 +189,6 @@ WEIR_API(DeleteRecords, delete_records) {
     }
   }
   p->done();
-}
-
-WEIR_API(DescribeLogDirs, describe_log_dirs) {
-  wire::DescribeLogDirsResponse response;
-  auto& dir = response.results.emplace_back();
-  dir.log_dir = request.node.config.log_dirs.empty() ? request.node.config.log_dir : request.node.config.log_dirs[0];
-  if (request.node.logs.offline()) dir.error_code = wire_code(ErrorCode::kafka_storage_error);
-  std::map<std::string, std::vector<wire::DescribeLogDirsResponse::DescribeLogDirsPartition>> topics;
-  std::unordered_set<TopicPartition> asked;
-  if (body.topics) {
-    for (const auto& t : *body.topics) {
-      for (PartitionId p : t.partitions) asked.insert({t.topic, p});
-    }
-  }
-  for (replication::Partition* partition : request.node.replicas.all()) {
-    const TopicPartition& tp = partition->tp();
-    if (body.topics && !asked.contains(tp)) continue;
-    topics[tp.topic].push_back(
-        {tp.partition, static_cast<int64_t>(partition->log().size_bytes()),
-         partition->leads() ? 0 : std::max<int64_t>(0, partition->high_watermark() - partition->log_end_offset()),
-         false});
-  }
-  for (auto& [name, partitions] : topics) dir.topics.push_back({name, std::move(partitions)});
-  if (const auto space = request.node.runtime.disk().space(dir.log_dir)) {
-    dir.total_bytes = static_cast<int64_t>(space->total_bytes);
-    dir.usable_bytes = static_cast<int64_t>(space->free_bytes);
-  }
-  reply(std::move(response));
 }
 
 }  // namespace weir::broker

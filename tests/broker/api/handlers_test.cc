@@ -45,6 +45,16 @@ int16_t delete_records(NodeWorld& w, const std::string& topic, Offset to, Partit
   return answer.error_code;
 }
 
+TEST(DeleteRecords, NeedsNoTimeWithoutFollowers) {
+  NodeWorld w;
+  w.create("t");
+  w.produce("t", 5);
+  wire::DeleteRecordsRequest request;
+  request.topics.push_back({"t", {{0, 3}}});
+  request.timeout_ms = 0;
+  EXPECT_EQ(w.call<wire::DeleteRecordsResponse>(request, 2).topics.at(0).partitions.at(0).low_watermark, 3);
+}
+
 TEST(DeleteRecords, OnlyWhereRecordsAreDeletedAnyway) {
   NodeWorld w;
   for (auto [topic, policy] : {std::pair("deleted", "delete"), {"both", "compact,delete"}, {"compacted", "compact"}}) {
@@ -168,6 +178,20 @@ TEST(DescribeLogDirs, OfWhatIsAskedFor) {
   ASSERT_EQ(topics.size(), 1u);
   ASSERT_EQ(topics[0].partitions.size(), 1u);
   EXPECT_EQ(topics[0].partitions[0].partition_index, 1);
+}
+
+TEST(AlterReplicaLogDirs, AReplicaCanOnlyMoveToWhereItIs) {
+  NodeWorld w;
+  w.create("t");
+  const std::string
+      dir = w.call<wire::DescribeLogDirsResponse>(wire::DescribeLogDirsRequest{}, 4).results.at(0).log_dir;
+  const auto move = [&](const std::string& to, PartitionId partition) {
+    const wire::AlterReplicaLogDirsRequest request{{{to, {{"t", {partition}}}}}};
+    return w.call<wire::AlterReplicaLogDirsResponse>(request, 2).results.at(0).partitions.at(0).error_code;
+  };
+  EXPECT_EQ(move(dir, 0), 0);
+  EXPECT_EQ(move(dir + "2", 0), number(ErrorCode::log_dir_not_found));
+  EXPECT_EQ(move(dir, 1), number(ErrorCode::unknown_topic_or_partition));
 }
 
 TEST(ListOffsets, StartTimesAndErrors) {

@@ -52,6 +52,17 @@ TEST(Metadata, ATopicIsMadeOnlyWhenBothSidesWantIt) {
   EXPECT_TRUE(strict.call<wire::MetadataResponse>(about({}), 0).topics.empty());
 }
 
+TEST(Metadata, ATopicThatTheClientHasJustDeletedIsUnknownOnce) {
+  NodeWorld w;
+  w.create("a");
+  ASSERT_EQ(w.remove("a"), 0);
+  const auto deleted = w.call<wire::MetadataResponse>(about({"a"}, true), 8).topics.at(0);
+  EXPECT_EQ(deleted.error_code, number(ErrorCode::unknown_topic_or_partition));
+  EXPECT_TRUE(deleted.partitions.empty());
+  EXPECT_EQ(w.call<wire::MetadataResponse>(about({"a"}), 8).topics.at(0).error_code, 0) << "it was created again";
+  EXPECT_EQ(w.call<wire::MetadataResponse>(about({"b"}, true), 8).topics.at(0).error_code, 0);
+}
+
 TEST(Metadata, AllNoneAndNamedTopics) {
   NodeWorld w;
   w.create("a");

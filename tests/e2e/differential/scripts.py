@@ -131,6 +131,7 @@ def topics(s):
         s.ask(label, "AlterPartitionReassignments", Topics=[{"Name": t.name, "Partitions": [{"PartitionIndex": partition, "Replicas": replicas}]}])
     s.ask("none", "ListPartitionReassignments")
     s.ask_all("empty", "DescribeLogDirs", Topics=[{"Topic": t.name, "Partitions": [0, 9]}])
+    s.ask_all("no such directory", "AlterReplicaLogDirs", Dirs=[{"Path": "/none", "Topics": [{"Name": t.name, "Partitions": [0, 9]}]}])
     s.ask_all("unknown", "DeleteTopics", TopicNames=["x"], Topics=[{"Name": "x"}, {"TopicId": UNKNOWN_ID}], TimeoutMs=20000)
     for label, names in {"name and id": [{"Name": t.name, "TopicId": t.id}], "neither": [{}], "twice": [{"Name": t.name}] * 2,
                          "by id": [{"TopicId": t.id}]}.items():
