@@ -183,7 +183,7 @@ TOOLS = "org.apache.kafka.tools."
 
 def java_topic(cluster, topic):
     run(java(TOOLS + "TopicCommand", "--bootstrap-server", cluster.bootstrap, "--create", "--topic", topic, "--partitions", PARTITIONS,
-             "--replication-factor", 3))
+             "--replication-factor", cluster.n))
     out = run(java(TOOLS + "TopicCommand", "--bootstrap-server", cluster.bootstrap, "--describe", "--topic", topic)).stdout
     assert f"PartitionCount: {PARTITIONS}" in out and "ReplicationFactor: 3" in out, out
 
@@ -264,29 +264,38 @@ CLIENTS = {
 }
 
 
-def main():
-    p = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    p.add_argument("client", nargs="*", choices=[[], *CLIENTS], default=[])
-    p.add_argument("--list", action="store_true")
-    p.add_argument("--count", type=int, default=100000)
-    p.add_argument("--codecs", default=",".join(CODECS))
-    a = p.parse_args()
-    if a.list:
-        print("\n".join(CLIENTS))
-        return 0
+def play_all(nodes, clients, codecs, count):
+    """Returns what has failed."""
     failed = []
-    with Cluster(3, settings={"num.partitions": PARTITIONS}) as cluster:
-        for name in a.client or CLIENTS:
-            for codec in a.codecs.split(","):
+    with Cluster(nodes, settings={"num.partitions": PARTITIONS}) as cluster:
+        for name in clients:
+            for codec in codecs:
                 t = time.monotonic()
                 topic = f"{name.replace('.', '-')}-{codec}"
                 try:
-                    say(f"{name} {codec}: ok, {CLIENTS[name](cluster, topic, codec, a.count)}, {time.monotonic() - t:.1f} s")
+                    say(f"{name} {codec}: ok, {CLIENTS[name](cluster, topic, codec, count)}, {time.monotonic() - t:.1f} s")
                 except (AssertionError, RuntimeError, subprocess.TimeoutExpired) as e:
                     say(f"{name} {codec}: FAILED after {time.monotonic() - t:.1f} s: {e}")
                     failed.append(f"{name} {codec}")
         if failed:
             cluster.show_logs()
+    return failed
+
+
+def main():
+    p = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    p.add_argument("client", nargs="*", choices=[[], *CLIENTS], default=[])
+    p.add_argument("--list", action="store_true")
+    p.add_argument("--count", type=int, default=100000)
+    p.add_argument("--codecs", default=",".join(CODECS), help="of several, the first runs on one node and the others on three")
+    a = p.parse_args()
+    if a.list:
+        print("\n".join(CLIENTS))
+        return 0
+    first, *others = a.codecs.split(",")
+    failed = play_all(3, a.client or CLIENTS, others or [first], a.count)
+    if others:
+        failed += play_all(1, a.client or CLIENTS, [first], a.count)
     say(f"failed: {', '.join(failed)}" if failed else f"every record once and in order, {a.count} a codec")
     return 1 if failed else 0
 

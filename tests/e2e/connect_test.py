@@ -10,11 +10,12 @@ import urllib.request
 from confluent_kafka import OFFSET_BEGINNING, Consumer, Producer, TopicPartition
 
 from clients_test import java
-from harness import Cluster, free_base, main, say, wait_for
+from harness import NODES, Cluster, free_base, main, say, wait_for
 from load import create_topic
 from real_kafka import RealKafka
 
 STRINGS = "org.apache.kafka.connect.storage.StringConverter"
+STORES = "config", "offset", "status"
 WORKER = {"plugin.discovery": "service_load", "offset.storage.partitions": 1, "status.storage.partitions": 1,
           "offset.flush.interval.ms": 200, "scheduled.rebalance.max.delay.ms": 0}
 
@@ -63,13 +64,14 @@ def put_connector(port, name, config):
 
 def connect_test():
     """A file goes through an exactly-once source and a sink, while a node and then the worker are killed."""
-    with Cluster(3, settings={"group.initial.rebalance.delay.ms": 0}) as cluster:
+    with Cluster(NODES or 3, settings={"group.initial.rebalance.delay.ms": 0}) as cluster:
         create_topic(cluster, "lines", 1)
         source, sink, port, lines = os.path.join(cluster.dir, "in.txt"), os.path.join(cluster.dir, "out.txt"), free_base(), []
         settings = {**WORKER, "bootstrap.servers": cluster.bootstrap, "group.id": "connect", "listeners": f"http://127.0.0.1:{port}",
                     "key.converter": STRINGS, "value.converter": STRINGS, "exactly.once.source.support": "enabled",
                     "session.timeout.ms": 6000, "heartbeat.interval.ms": 500, "consumer.isolation.level": "read_committed",
-                    "consumer.group.instance.id": "sink", **{f"{kind}.storage.topic": "connect-" + kind for kind in ("config", "offset", "status")}}
+                    "consumer.group.instance.id": "sink", **{f"{kind}.storage.topic": "connect-" + kind for kind in STORES},
+                    **{f"{kind}.storage.replication.factor": cluster.n for kind in STORES}}
 
         def write():
             more = [f"line {n}" for n in range(len(lines), len(lines) + 5000)]
@@ -89,7 +91,7 @@ def connect_test():
             put_connector(port, "sink", {"connector.class": "FileStreamSink", "file": sink, "topics": "lines"})
             reader.expect(lines)
             write()
-            cluster.kill(1)
+            cluster.lose_one()
             reader.expect(lines)
             write()
         write()
@@ -102,7 +104,7 @@ def connect_test():
 def mirror_maker_test():
     """Each side's topic appears on the other, with its records in order."""
     settings = {"group.initial.rebalance.delay.ms": 0, "offsets.topic.num.partitions": 1}
-    with Cluster(1, settings=settings) as weir, RealKafka(settings) as kafka:
+    with Cluster(NODES or 1, settings=settings) as weir, RealKafka(settings) as kafka:
         sides, values = {"weir": weir, "kafka": kafka}, [str(n) for n in range(10_000)]
         for name, side in sides.items():
             producer = Producer({"bootstrap.servers": side.bootstrap, "enable.idempotence": True})

@@ -1,35 +1,57 @@
-"""Kafka Streams with exactly_once_v2 counts a steady input while each node in turn gets kill -9, so that every
-coordinator and every leader moves. A read_committed consumer must see each word's counts as 1, 2, 3, … to the end.
+"""Kafka Streams with exactly_once_v2 counts a steady input in windows while each node in turn gets kill -9, so that every coordinator and
+every leader moves. Then Streams itself is killed, and has to restore its windows from their topic. A read_committed consumer must see the
+counts of each word in each window as 1, 2, 3, … to the end.
 
     exactly_once_test.py [classic|streams]      the group protocol; `streams` is KIP-1071"""
 import collections
 import os
+import shutil
 import subprocess
 import sys
+import time
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, Producer, TopicPartition
 
 from clients_test import java
-from harness import HERE, Cluster, main, say, wait_for
+from harness import HERE, NODES, Cluster, main, say, wait_for
 from load import create_topic, full_isr
 
 INPUT, OUTPUT, PARTITIONS, WORDS = "words", "counts", 3, 50
+WINDOWS = 4  # all of them grow to the end, so that each has to be restored
+BACKLOG_MAX = 1000  # records; without a limit, a slow machine would fall further behind with every step
+SETTINGS = {"group.initial.rebalance.delay.ms": 0, "group.streams.initial.rebalance.delay.ms": 0,
+            "group.streams.session.timeout.ms": 6000, "group.streams.min.session.timeout.ms": 6000,
+            "group.streams.heartbeat.interval.ms": 1000, "group.streams.min.heartbeat.interval.ms": 1000}
 
 
 class Pipeline:
-    """Feeds the input of the Streams process and checks its output."""
+    """Runs the Streams process, feeds its input and checks its output."""
 
-    def __init__(self, cluster, streams):
-        self.streams, self.written, self.counted = streams, collections.Counter(), collections.Counter()
+    def __init__(self, cluster):
+        self.cluster, self.written, self.counted = cluster, collections.Counter(), collections.Counter()
+        self.windows = [(int(time.time()) - w) * 1000 for w in range(WINDOWS)]
         self.producer = Producer({"bootstrap.servers": cluster.bootstrap, "enable.idempotence": True})
         self.consumer = Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": "check",
                                   "isolation.level": "read_committed", "enable.auto.commit": False})
         self.consumer.assign([TopicPartition(OUTPUT, p, OFFSET_BEGINNING) for p in range(PARTITIONS)])
 
+    def start_streams(self):
+        """Without any state on disk."""
+        state = os.path.join(self.cluster.dir, "streams")
+        shutil.rmtree(state, ignore_errors=True)
+        command = java(f"{HERE}/java/RunningCounts.java", self.cluster.bootstrap, INPUT, OUTPUT, state, (sys.argv[1:] or ["classic"])[0])
+        with open(os.path.join(self.cluster.dir, "streams.log"), "a") as log:
+            self.streams = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=log, stderr=log)
+
+    def kill_streams(self):
+        self.streams.kill()
+        self.streams.wait()
+
     def write(self):
         for n in range(WORDS):
-            self.producer.produce(INPUT, f"w{n}", partition=n % PARTITIONS)
-            self.written[f"w{n}"] += 1
+            word, start = f"w{n // WINDOWS}", self.windows[n % WINDOWS]
+            self.producer.produce(INPUT, word, partition=n % PARTITIONS, timestamp=start + n)
+            self.written[f"{word}@{start}"] += 1
         self.producer.poll(0)
 
     def read(self):
@@ -47,7 +69,8 @@ class Pipeline:
         before = dict(self.written)
 
         def step():
-            self.write()
+            if self.written.total() - self.counted.total() < BACKLOG_MAX:
+                self.write()
             self.read()
             return all(self.counted[word] > before.get(word, 0) for word in self.written)
         wait_for("new counts", 120, step, 0)
@@ -64,29 +87,30 @@ def wait_in_sync(cluster):
 
 
 def exactly_once_test():
-    with Cluster(3, settings={"group.initial.rebalance.delay.ms": 0}) as cluster:
+    with Cluster(NODES or 3, settings=SETTINGS) as cluster:
         for topic in INPUT, OUTPUT:
             create_topic(cluster, topic, PARTITIONS)
-        state = os.path.join(cluster.dir, "streams")
-        command = java(f"{HERE}/java/RunningCounts.java", cluster.bootstrap, INPUT, OUTPUT, state, (sys.argv[1:] or ["classic"])[0])
-        with open(os.path.join(cluster.dir, "streams.log"), "w") as log:
-            streams = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=log, stderr=log)
+        pipeline = Pipeline(cluster)
+        pipeline.start_streams()
         try:
-            pipeline = Pipeline(cluster, streams)
-            for node in 1, 2, 3:
+            for node in range(1, cluster.n + 1):
                 pipeline.advance()
                 cluster.kill(node)
-                pipeline.advance()
-                say(f"without node {node}: {pipeline.counted.total()} records counted")
+                if cluster.n > 1:
+                    pipeline.advance()
+                    say(f"without node {node}: {pipeline.counted.total()} records counted")
                 cluster.start(node)
                 wait_in_sync(cluster)
+            pipeline.advance()
+            pipeline.kill_streams()
+            pipeline.start_streams()
+            pipeline.advance()
             pipeline.drain()
-            streams.stdin.close()
-            assert streams.wait(90) == 0
+            pipeline.streams.stdin.close()
+            assert pipeline.streams.wait(90) == 0
             say(f"{pipeline.counted.total()} records, each counted once")
         finally:
-            streams.kill()
-            streams.wait()
+            pipeline.kill_streams()
 
 
 if __name__ == "__main__":

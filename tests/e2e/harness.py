@@ -4,6 +4,7 @@ Running the same test against Kafka proves the test; running it against Weir pro
   WEIR_BIN         the binary (default build/release/weir of this checkout)
   WEIR_E2E_PEER    weir (default) or kafka; kafka needs WEIR_PEERS, a folder that holds kafka/start, stop, kill-node, restart-node
   WEIR_E2E_SET     more `--set` pairs for our nodes, separated by spaces
+  WEIR_E2E_NODES   1 or 3: the size of the cluster for Kafka Streams, Connect, MirrorMaker and Spark, instead of the one that CI uses
   WEIR_E2E_PORTS   LOW-HIGH, where the nodes' ports are taken from (21000-31900)
   WEIR_E2E_KEEP    keep the cluster's folder (1)
   WEIR_E2E_BASE    use the cluster that listens on this port and the next ones, start none (for writing tests)
@@ -23,6 +24,7 @@ import time
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))
 PEER = os.environ.get("WEIR_E2E_PEER", "weir")
+NODES = int(os.environ.get("WEIR_E2E_NODES", "0"))
 WEIR = os.environ.get("WEIR_BIN", os.path.join(ROOT, "build/release/weir"))
 PEERS = os.environ.get("WEIR_PEERS", os.path.join(ROOT, "../shared/peers"))
 FLINK_TOOLS = os.path.join(os.environ.get("XDG_CACHE_HOME", os.path.expanduser("~/.cache")), "peers/flink/bin")  # generator and loader
@@ -277,6 +279,12 @@ class Cluster:
         if self.peer == "weir":  # so that `cluster ps` and `start` know that it was meant
             run([WEIR, "cluster", "kill", node, "--dir", self.dir], timeout=20, check=False)
         return t
+
+    def lose_one(self):
+        """Kills the first node. If it is the only one, it is started again."""
+        self.kill(1)
+        if self.n == 1:
+            self.start(1)
 
     def kill_all(self):
         for pid in self.known.values():

@@ -14,11 +14,19 @@ SETTINGS = {"group.initial.rebalance.delay.ms": 0,
             "group.share.heartbeat.interval.ms": 300, "group.share.min.heartbeat.interval.ms": 300}
 
 
-def java_test():
-    with Cluster(3, settings=SETTINGS) as cluster:
-        status = subprocess.run(java(f"{HERE}/java/Scenarios.java", cluster.bootstrap, *sys.argv[1:])).returncode
+def play(nodes, scenarios):
+    with Cluster(nodes, settings=SETTINGS) as cluster:
+        status = subprocess.run(java(f"{HERE}/java/Scenarios.java", cluster.bootstrap, *scenarios)).returncode
         assert status == 0, f"exit {status}"
 
 
+def three_nodes_test():
+    play(3, sys.argv[1:])
+
+
+def one_node_test():
+    play(1, ["commit-abort-v2", "offsets-v2", "migration", "share-group"])
+
+
 if __name__ == "__main__":
-    main([java_test])
+    main([three_nodes_test] if sys.argv[1:] else [three_nodes_test, one_node_test])

@@ -12,10 +12,11 @@ import wire
 from harness import percentile, say, wait_for
 
 
-def create_topic(cluster, topic, partitions, rf=3, **config):
-    """Makes the topic and waits until every partition has a leader and a full ISR."""
+def create_topic(cluster, topic, partitions, rf=None, **config):
+    """Makes the topic and waits until every partition has a leader and a full ISR. By default it has three replicas, if there are so many nodes."""
+    rf = rf or min(3, cluster.n)
     admin = AdminClient({"bootstrap.servers": cluster.bootstrap, "broker.address.family": "v4"})
-    config = {"min.insync.replicas": "2", **{k.replace("_", "."): str(v) for k, v in config.items()}}
+    config = {"min.insync.replicas": str(min(2, cluster.n)), **{k.replace("_", "."): str(v) for k, v in config.items()}}
     for f in admin.create_topics([NewTopic(topic, partitions, rf, config=config)], operation_timeout=20).values():
         f.result(30)
     full_isr(cluster, topic, partitions, rf)
@@ -34,7 +35,9 @@ def partitions_of(cluster, topic, nodes=None):
     return {}
 
 
-def full_isr(cluster, topic, partitions, rf=3, seconds=90):
+def full_isr(cluster, topic, partitions, rf=None, seconds=90):
+    rf = rf or min(3, cluster.n)
+
     def full():
         rows = partitions_of(cluster, topic)
         if len(rows) != partitions or not all(r["leader"] > 0 and len(r["isr"]) == rf for r in rows.values()):

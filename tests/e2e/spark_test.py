@@ -5,7 +5,7 @@ import os
 
 from confluent_kafka import Producer
 
-from harness import CACHE, HERE, Cluster, main, run, say
+from harness import CACHE, HERE, NODES, Cluster, main, run, say
 from load import create_topic
 
 KEYS, RECORDS = 10, 3000
@@ -37,15 +37,15 @@ def sums_of_spark(cluster):
 
 
 def spark_test():
-    with Cluster(3) as cluster:
+    with Cluster(NODES or 3) as cluster:
         for topic in "amounts", "sums":
-            create_topic(cluster, topic, 3, 3, min_insync_replicas=2)
+            create_topic(cluster, topic, 3)
         sums = collections.Counter()
         produce(cluster, sums)
         assert sums_of_spark(cluster) == sums
         say("the first run has the committed sums")
         produce(cluster, sums)
-        cluster.kill(2)
+        cluster.lose_one()
         assert sums_of_spark(cluster) == sums
         say("the second run has continued from its checkpoint")
 

@@ -7,7 +7,7 @@ run = scenario.Run()
 common = {"bootstrap.servers": run.bootstrap, "broker.address.family": "v4"}
 
 admin = AdminClient(common)
-for f in admin.create_topics([NewTopic(run.topic, run.partitions, 3)], operation_timeout=20).values():
+for f in admin.create_topics([NewTopic(run.topic, run.partitions, run.nodes)], operation_timeout=20).values():
     f.result(30)
 
 failed = []

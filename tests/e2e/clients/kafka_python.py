@@ -9,7 +9,7 @@ servers = run.bootstrap.split(",")
 old = kafka.__version__.startswith("2.0")
 
 admin = KafkaAdminClient(bootstrap_servers=servers)
-admin.create_topics([NewTopic(run.topic, run.partitions, 3)], timeout_ms=20000)
+admin.create_topics([NewTopic(run.topic, run.partitions, run.nodes)], timeout_ms=20000)
 admin.close()
 
 options = {} if old else {"enable_idempotence": True}

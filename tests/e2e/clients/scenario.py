@@ -19,6 +19,7 @@ class Run:
         p.add_argument("--partitions", type=int, default=6)
         self.args = a = p.parse_args()
         self.bootstrap, self.topic, self.codec, self.count, self.partitions = a.bootstrap, a.topic, a.codec, a.count, a.partitions
+        self.nodes = len(a.bootstrap.split(","))
         self.lock, self.lines, self.total, self.b_got = threading.Lock(), [], 0, 0
         self.b_join, self.b_leave, self.done = threading.Event(), threading.Event(), threading.Event()
 

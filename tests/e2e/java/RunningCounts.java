@@ -4,10 +4,12 @@ import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.errors.StreamsUncaughtExceptionHandler.StreamThreadExceptionResponse;
+import org.apache.kafka.streams.kstream.TimeWindows;
 
 /**
- * Kafka Streams with exactly_once_v2: for each input record, writes its value as the key and how often that value has
- * occurred so far. The records pass through a repartition topic and a state store. Runs until its input is closed.
+ * Kafka Streams with exactly_once_v2: for each input record, writes VALUE@START as the key and how often that value has
+ * occurred so far in the window of one second that begins at START. The records pass through a repartition topic and a
+ * window store. Runs until its input is closed.
  *
  * <p>java -cp … RunningCounts.java BOOTSTRAP INPUT OUTPUT STATE_DIR GROUP_PROTOCOL
  */
@@ -19,13 +21,15 @@ public class RunningCounts {
     p.put("state.dir", args[3]);
     p.put("group.protocol", args[4]);
     p.put("processing.guarantee", "exactly_once_v2");
-    p.put("replication.factor", "3");
+    p.put("replication.factor", args[0].split(",").length);
+    if (args[4].equals("classic")) p.put("session.timeout.ms", "6000");  // Otherwise the brokers set it.
     p.put("statestore.cache.max.bytes", "0");  // Every update is written.
     p.put("default.key.serde", Serdes.StringSerde.class);
     p.put("default.value.serde", Serdes.StringSerde.class);
     StreamsBuilder builder = new StreamsBuilder();
-    builder.<String, String>stream(args[1]).groupBy((key, value) -> value).count()
-        .toStream().mapValues(count -> count.toString()).to(args[2]);
+    builder.<String, String>stream(args[1]).groupBy((key, value) -> value)
+        .windowedBy(TimeWindows.ofSizeAndGrace(Duration.ofSeconds(1), Duration.ofHours(1))).count()
+        .toStream((key, count) -> key.key() + "@" + key.window().start()).mapValues(count -> count.toString()).to(args[2]);
     KafkaStreams streams = new KafkaStreams(builder.build(), p);
     streams.setUncaughtExceptionHandler(e -> {
       e.printStackTrace();

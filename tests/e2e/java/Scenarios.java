@@ -333,7 +333,7 @@ public class Scenarios {
   }
 
   static List<TopicPartition> createTopic(String name, int partitions) throws Exception {
-    admin.createTopics(List.of(new NewTopic(name, partitions, (short) 3))).all().get();
+    admin.createTopics(List.of(new NewTopic(name, partitions, (short) bootstrap.split(",").length))).all().get();
     return IntStream.range(0, partitions).mapToObj(p -> new TopicPartition(name, p)).toList();
   }
 

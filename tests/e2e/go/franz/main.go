@@ -23,7 +23,7 @@ func main() {
 	if err != nil {
 		scenario.Die("client", err)
 	}
-	if answer, err := kadm.NewClient(producer).CreateTopic(ctx, int32(run.Partitions), 3, nil, run.Topic); err != nil || answer.Err != nil {
+	if answer, err := kadm.NewClient(producer).CreateTopic(ctx, int32(run.Partitions), int16(len(run.Brokers)), nil, run.Topic); err != nil || answer.Err != nil {
 		scenario.Die("create", err)
 	}
 	var failed error

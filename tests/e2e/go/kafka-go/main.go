@@ -16,7 +16,7 @@ func main() {
 	run.Watchdog(100 * time.Second)
 	client := &kafka.Client{Addr: kafka.TCP(run.Brokers...)}
 	created, err := client.CreateTopics(context.Background(), &kafka.CreateTopicsRequest{
-		Topics: []kafka.TopicConfig{{Topic: run.Topic, NumPartitions: run.Partitions, ReplicationFactor: 3}}})
+		Topics: []kafka.TopicConfig{{Topic: run.Topic, NumPartitions: run.Partitions, ReplicationFactor: len(run.Brokers)}}})
 	if err == nil {
 		err = created.Errors[run.Topic]
 	}

@@ -34,7 +34,7 @@ func main() {
 	if err != nil {
 		scenario.Die("admin", err)
 	}
-	if err := admin.CreateTopic(run.Topic, &sarama.TopicDetail{NumPartitions: int32(run.Partitions), ReplicationFactor: 3}, false); err != nil {
+	if err := admin.CreateTopic(run.Topic, &sarama.TopicDetail{NumPartitions: int32(run.Partitions), ReplicationFactor: int16(len(run.Brokers))}, false); err != nil {
 		scenario.Die("create", err)
 	}
 	admin.Close()
