@@ -56,7 +56,10 @@ class UniformAssignor {
       by_load.emplace(load_[member] = load, member);
     };
     bool moved = false;
-    for (size_t& owner : topic.owners) {
+    // As in Kafka, partitions are handed out from the first, and an owner gives up its last ones.
+    const size_t count = topic.owners.size();
+    for (size_t i = 0; i < count; ++i) {
+      size_t& owner = topic.owners[above == SIZE_MAX ? i : count - 1 - i];
       const auto [least, taker] = *by_load.begin();
       if (owner != kNobody && (load_[owner] <= std::max(above, least + 1) || least >= below)) continue;
       if (owner != kNobody) change(owner, load_[owner] - 1);

@@ -33,6 +33,17 @@ TEST(UniformAssignor, ANewMemberGetsItsShareAndNothingElseMoves) {
   }
 }
 
+TEST(UniformAssignor, AnOwnerKeepsItsFirstPartitions) {
+  std::vector<Assignment> assigned;
+  for (size_t members = 1; members <= 3; ++members) {
+    assigned.emplace_back();
+    assigned = assign_uniform(topics_of({6}, members), assigned);
+  }
+  EXPECT_EQ(assigned[0], (Assignment{{id(0), 0}, {id(0), 1}}));
+  EXPECT_EQ(assigned[1], (Assignment{{id(0), 3}, {id(0), 4}}));
+  EXPECT_EQ(assigned[2], (Assignment{{id(0), 2}, {id(0), 5}}));
+}
+
 TEST(UniformAssignor, BalancesAnySubscriptions) {
   std::mt19937 random(1);
   std::vector<Assignment> assigned;
