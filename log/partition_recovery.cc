@@ -343,7 +343,7 @@ Status PartitionRecovery::scan_active(Segment& s, FilePos from, FilePos limit, O
   const auto add = [&](BatchHeader b) {
     s.added(b.last_offset(), b.max_timestamp(), b.size(), log_.config_.index_interval_bytes);
   };
-  // Only few batches follow an index entry, but the last one may be large. It was synced like those before it, so its
+  // Only a few batches follow an index entry, but the last one may be large. It was synced like those before it, so its
   // CRC can be left to reads and to the scrubber, too.
   if (s.index.entries() > 0 && limit - from > verify_bytes_max_) {
     TRY_ASSIGN(const std::vector<uint8_t> headers, read_headers(s, from, limit, end));
@@ -358,6 +358,13 @@ Status PartitionRecovery::scan_active(Segment& s, FilePos from, FilePos limit, O
   return is_damage(scanned.code()) ? Status() : scanned;
 }
 
+Result<bool> PartitionRecovery::is_padding(const Segment& s, FilePos from, FilePos to) {
+  if (to <= from || to - from >= OpenFile::kBlock || to % OpenFile::kBlock != 0) return false;
+  std::vector<uint8_t> bytes(to - from);
+  TRY(host_.runtime().disk().read_now(s.file->id, from, bytes));
+  return std::ranges::all_of(bytes, [](uint8_t b) { return b == 0; });
+}
+
 Status PartitionRecovery::load_active(Segment& s, const StoredLog& stored) {
   io::Disk& disk = host_.runtime().disk();
   CHECK(s.base == stored.recovery.segment_base, "not the segment of the recovery point", s.base,
@@ -370,8 +377,8 @@ Status PartitionRecovery::load_active(Segment& s, const StoredLog& stored) {
     // The process may have been killed before its first checkpoint, with the name only in the page cache.
     if (limit == 0) files_.names_changed();
     TRY_ASSIGN(uint64_t have, disk.size(s.file->id));
-    // The rest of the last block stays: nearly every log has it after a crash, and a truncation waits for the disk.
-    s.padded = have > limit && have - limit < OpenFile::kBlock && have % OpenFile::kBlock == 0;
+    // Nearly every log has padding after a crash. It stays, because a truncation waits for the disk.
+    TRY_ASSIGN(s.padded, is_padding(s, limit, have));
     if (have > limit && !s.padded) TRY(disk.truncate(s.file->id, limit));
     // Even if nothing was cut now: an earlier process may have left a truncation in the page cache only.
     s.cut_unsynced = true;

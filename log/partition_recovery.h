@@ -69,6 +69,8 @@ class PartitionRecovery {
   Status index_anew(Segment& segment, uint64_t size);
   /// Removes what was not loaded and begins an empty segment at the hole, or at the log start if that is higher.
   Status end_at_hole(const std::vector<Offset>& bases, Offset hole, const StoredLog& stored);
+  /// Whether [from, to) of the segment's file is zeros up to the end of a block, as a direct write leaves them.
+  Result<bool> is_padding(const Segment& s, FilePos from, FilePos to);
   Status load_active(Segment& segment, const StoredLog& stored);
   /// Adds the batches at [from, limit) up to offset `end`. The segment ends before the first damaged one.
   Status scan_active(Segment& s, FilePos from, FilePos limit, Offset end);

@@ -170,7 +170,7 @@ Status SegmentStore::trim(Segment& s) {
 }
 
 void SegmentStore::trim_files() {
-  if (!busy_ && !retired_) (void)trim(contents_.active()).ok();  // the next start does it
+  if (!busy_ && !retired_) (void)trim(contents_.active()).ok();  // the padding does no harm
 }
 
 bool SegmentStore::pump_sync() {
