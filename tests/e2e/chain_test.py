@@ -5,6 +5,7 @@ and again from the beginning afterwards. Needs root and loop devices. CI does no
     chain_test.py [--cpu-minutes 30] [--seed N]"""
 import argparse
 import collections
+import itertools
 import os
 import random
 import signal
@@ -15,7 +16,7 @@ import time
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, TopicPartition
 
-from clients.chain import INPUT, OUTPUTS, PARTITIONS, SESSION_SECONDS
+from clients.chain import GAVE_UP, INPUT, OUTPUTS, PARTITIONS, SESSION_SECONDS
 from disk import disk_or_skip
 from harness import HERE, Cluster, cpu_seconds, say, wait_for
 from load import create_topic
@@ -59,6 +60,7 @@ class Chain:
         """Starts the stages that have ended, notes the CPU time of all processes, and reads."""
         for name, process in self.stages.items():
             if process is None or process.poll() is not None:
+                assert process is None or process.returncode in (GAVE_UP, -signal.SIGKILL), f"{name} ended with exit {process.returncode}"
                 self.stages[name] = subprocess.Popen([sys.executable, f"{HERE}/clients/chain.py", self.cluster.bootstrap, name], stdout=self.commits)
         for pid in [*self.cluster.known.values(), *(process.pid for process in self.stages.values())]:
             try:
@@ -84,8 +86,12 @@ class Chain:
             process.wait()
 
     def acknowledged(self):
+        """The ranges of numbers whose commit the source has seen. If one had been lost, a later one would overlap it."""
         self.commits.seek(0)
-        return [int(line) for line in self.commits]
+        ranges = [range(*map(int, line.split())) for line in self.commits]
+        for earlier, later in itertools.pairwise(ranges):
+            assert later.start >= earlier.stop, f"the source has committed {later} after {earlier}"
+        return ranges
 
     # ---- faults
     def kill_node(self):
@@ -135,8 +141,8 @@ def shake(chain, cpu_minutes):
 
 def main():
     p = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    p.add_argument("--cpu-minutes", type=float, default=30, help="of the nodes and the stages together")
-    p.add_argument("--seed", type=int, default=random.randrange(10**6), help="of the faults")
+    p.add_argument("--cpu-minutes", type=float, default=30, help="how much CPU time the nodes and the stages use before the faults end")
+    p.add_argument("--seed", type=int, default=random.randrange(10**6), help="chooses the faults")
     a = p.parse_args()
     say(f"seed {a.seed}")
     with disk_or_skip(12_000) as disk, Cluster(3, directory=disk.mount_point, settings={"group.initial.rebalance.delay.ms": 0}) as cluster:
@@ -148,8 +154,8 @@ def main():
             shake(chain, a.cpu_minutes)
             chain.stop("source")
             commits = chain.acknowledged()
-            assert commits == sorted(set(commits)), "the source has committed the same numbers twice"
-            wait_for("equal sums", 120, lambda: chain.step() or chain.reader.is_balanced(commits[-1]), 0)
+            wait_for("equal sums", 120, lambda: chain.step() or chain.reader.is_balanced(commits[-1].stop), 0)
+            chain.run_for(3 * SESSION_SECONDS, 3 * SESSION_SECONDS)  # a copier that had lost its offsets would write again
             again = Reader(cluster)
             wait_for("equal sums in a second reading", 600, lambda: again.read() or again.is_balanced(chain.reader.counts[INPUT]), 0)
             say(f"{again.counts[INPUT]:,} transfers in {len(commits):,} transactions of the source; each topic has each of them once")

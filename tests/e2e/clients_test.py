@@ -185,7 +185,7 @@ def java_topic(cluster, topic):
     run(java(TOOLS + "TopicCommand", "--bootstrap-server", cluster.bootstrap, "--create", "--topic", topic, "--partitions", PARTITIONS,
              "--replication-factor", cluster.n))
     out = run(java(TOOLS + "TopicCommand", "--bootstrap-server", cluster.bootstrap, "--describe", "--topic", topic)).stdout
-    assert f"PartitionCount: {PARTITIONS}" in out and "ReplicationFactor: 3" in out, out
+    assert f"PartitionCount: {PARTITIONS}" in out and f"ReplicationFactor: {cluster.n}" in out, out
 
 
 def java_group_is_done(cluster, topic, count):

@@ -47,6 +47,13 @@ class Copies:
             return awaited not in self.missing
         wait_for(f"the copy of {awaited}", 120, step, 0)
 
+    def drain(self):
+        """Twice, so that a second copy of the last values would have come, too."""
+        for _ in range(2):
+            for _ in range(PARTITIONS):
+                self.write()
+            wait_for("the last copies", 120, lambda: self.read() or not self.missing, 0)
+
 
 def copy_on(nodes):
     with Cluster(nodes) as cluster:
@@ -66,7 +73,7 @@ def copy_on(nodes):
             if nodes > 1:
                 cluster.kill(2)
             copies.advance()
-            wait_for("the last copies", 120, lambda: copies.read() or not copies.missing, 0)
+            copies.drain()
             say(f"{copies.written} values, each copied once")
         finally:
             flink.kill()

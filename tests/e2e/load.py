@@ -13,7 +13,7 @@ from harness import percentile, say, wait_for
 
 
 def create_topic(cluster, topic, partitions, rf=None, **config):
-    """Makes the topic and waits until every partition has a leader and a full ISR. By default it has three replicas, if there are so many nodes."""
+    """Makes the topic and waits until every partition has a leader and a full ISR. By default it has three replicas, or one per node in a smaller cluster."""
     rf = rf or min(3, cluster.n)
     admin = AdminClient({"bootstrap.servers": cluster.bootstrap, "broker.address.family": "v4"})
     config = {"min.insync.replicas": str(min(2, cluster.n)), **{k.replace("_", "."): str(v) for k, v in config.items()}}

@@ -1,16 +1,19 @@
-"""One stage of the chain of chain_test.py. It ends at the first error that it cannot retry; the test starts it again.
+"""One stage of the chain of chain_test.py. It ends with GAVE_UP at the first error that faults may cause; the test starts it again.
 
-    chain.py BOOTSTRAP source      writes 0, 1, 2, … to `transfers`, and prints how many are committed after each transaction
+    chain.py BOOTSTRAP source      writes 0, 1, 2, … to `transfers`, and prints the range of each transaction once it is committed
     chain.py BOOTSTRAP NAME        a member of the group that copies each transfer to both `debits` and `credits`
 
 Number n always goes to partition n mod PARTITIONS. Some transactions write "aborted" instead of the numbers, and are aborted."""
 import random
 import sys
 
-from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
+from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
 
 INPUT, OUTPUTS, PARTITIONS = "transfers", ("debits", "credits"), 6
 SESSION_SECONDS, PATIENCE_SECONDS, RECORDS_MAX = 6, 20, 60
+GAVE_UP = 3
+# Exactly once is broken if a stage sees one of these.
+FORBIDDEN = KafkaError.OUT_OF_ORDER_SEQUENCE_NUMBER, KafkaError.UNKNOWN_PRODUCER_ID, KafkaError.OFFSET_OUT_OF_RANGE
 
 
 def retried(call, *args):
@@ -43,13 +46,13 @@ class Stage:
 
 
 def source(stage):
-    """Keeps its count as a group's offset, so that a successor goes on from there."""
+    """Keeps its count as a group's offset, so that a successor continues from there."""
     count = max(0, stage.consumer.committed([TopicPartition(INPUT, 0)], PATIENCE_SECONDS)[0].offset)
     while True:
         numbers = range(count, count + random.randint(1, RECORDS_MAX))
         stage.write([INPUT], numbers, [TopicPartition(INPUT, 0, numbers.stop)])
         count = numbers.stop
-        print(count, flush=True)
+        print(numbers.start, numbers.stop, flush=True)
 
 
 def copy(stage):
@@ -70,4 +73,5 @@ if __name__ == "__main__":
     try:
         source(Stage(bootstrap, name, "source")) if name == "source" else copy(Stage(bootstrap, name, "copiers"))
     except KafkaException as e:
-        sys.exit(f"{name}: {e.args[0].name()}: {e.args[0].str()}")
+        print(f"{name}: {e.args[0].name()}: {e.args[0].str()}", file=sys.stderr)
+        sys.exit(1 if e.args[0].code() in FORBIDDEN else GAVE_UP)
