@@ -108,8 +108,8 @@ Status check_broker_value(const std::string& name, const std::string& value) {
   if (const config::KeyInfo* of_topics = key ? nullptr : config::find_topic_key(name)) {
     // Kafka stores any name and ignores it. Like every key without effect, this one may only have its default.
     if (value == of_topics->default_text) return {};
-    const std::string instead = *of_topics->synonym ? fmt::format("; a broker has {}", of_topics->synonym) : "";
-    return Error(ErrorCode::invalid_config, "config", fmt::format("{} is a config of topics{}", name, instead));
+    const std::string instead = *of_topics->synonym ? fmt::format("; the broker config is {}", of_topics->synonym) : "";
+    return Error(ErrorCode::invalid_config, "config", fmt::format("{} is a topic config{}", name, instead));
   }
   if (!key) return unknown_key("Unknown broker config name: ", name, config::nearest_key(name));
   if (key->mode == config::UpdateMode::read_only)

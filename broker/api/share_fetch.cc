@@ -38,12 +38,12 @@ class ShareRequest : public std::enable_shared_from_this<ShareRequest> {
   /// Waits for records in the session's partitions, up to the request's limits.
   void fetch(const wire::ShareFetchRequest& body) {
     claim_ = {session_->member, body.max_records, body.share_acquire_mode == 1, body.batch_size};
-    bytes_left_ = static_cast<size_t>(std::clamp(body.max_bytes, 1, request_.node.config.fetch_max_bytes));
+    bytes_left_ = static_cast<size_t>(std::clamp(body.max_bytes, 0, request_.node.config.fetch_max_bytes));
     bytes_wanted_ = std::min(bytes_left_, static_cast<size_t>(std::max(body.min_bytes, 0)));
     partitions_.assign(session_->partitions.begin(), session_->partitions.end());
     if (body.share_session_epoch == kOpenShareSession)
       for (const TopicIdPartition& tp : partitions_) result(tp);
-    if (partitions_.empty() || body.max_records <= 0 || body.max_bytes == 0) return;
+    if (partitions_.empty() || body.max_records <= 0 || body.max_bytes <= 0) return;
     std::ranges::rotate(partitions_,
                         partitions_.begin() + static_cast<ptrdiff_t>(session_->turn++ % partitions_.size()));
     ++open_;

@@ -56,12 +56,12 @@ class SharePartition {
   /// Changes nothing after an error. Errors: invalid_request; invalid_record_state if the member does not hold all the
   /// records.
   ErrorCode acknowledge(const std::string& member, std::span<const AcknowledgementBatch> batches, MonoTime now);
+  /// When the next lock runs out, if there is any.
+  std::optional<MonoTime> next_expiry() const;
+
   /// Each of these returns whether anything has changed.
   bool release_all(const std::string& member);
   bool expire_locks(MonoTime now);
-
-  /// When the next lock runs out, if there is any.
-  std::optional<MonoTime> next_expiry() const;
   bool skip_to(Offset log_start_offset);
 
   const RecordRanges& records() const { return records_; }

@@ -235,7 +235,7 @@ void Replica::delete_records(Offset to, Duration timeout, std::function<void(Res
   }
   // Not the own log start: that may be ahead because of a deletion that is still under way.
   if (const Offset deleted = deleted_below(); deleted >= to) return done(deleted);
-  // In Kafka only the wait for followers can time out, and clients without any ask with a timeout of 0.
+  // Kafka times out only while it waits for followers, so a timeout of 0 must succeed if there are none.
   if (isr_->followers().empty()) timeout = std::max<Duration>(timeout, std::chrono::seconds(30));
   deleting_.emplace(deletions_.add(-1, to, env_.runtime.now() + timeout), std::move(done));
   arm();
