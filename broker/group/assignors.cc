@@ -1,6 +1,7 @@
 #include "broker/group/assignors.h"
 
 #include <algorithm>
+#include <ranges>
 
 namespace weir::broker {
 namespace {
@@ -25,7 +26,7 @@ class UniformAssignor {
 
   std::vector<Assignment> assign() {
     if (load_.empty()) return {};
-    for (Topic& topic : topics_) move(topic, SIZE_MAX, SIZE_MAX);
+    for (Topic& topic : topics_) hand_out(topic);
     // With equal subscriptions, everybody ends at `least` or one more. Going there directly moves nothing twice.
     const size_t least = total_ / load_.size();
     for (const auto& [above, below] : {std::pair(least + 1, least), {least + 1, least + 1}, {least, least}})
@@ -46,24 +47,39 @@ class UniformAssignor {
     std::vector<size_t> owners;  // by partition
   };
 
-  /// Gives the subscriber with the least load each partition without an owner, and, while that load is less than
-  /// `below`, those of owners with more than `above`, if it improves the balance. Returns whether anything moved.
-  bool move(Topic& topic, size_t above, size_t below) {
-    std::set<std::pair<size_t, size_t>> by_load;
+  using ByLoad = std::set<std::pair<size_t, size_t>>;  // load, member
+
+  ByLoad subscribers(const Topic& topic) const {
+    ByLoad by_load;
     for (size_t member : topic.subscribed->members) by_load.emplace(load_[member], member);
-    auto change = [&](size_t member, size_t load) {
-      by_load.erase({load_[member], member});
-      by_load.emplace(load_[member] = load, member);
-    };
+    return by_load;
+  }
+
+  void set_load(ByLoad& by_load, size_t member, size_t load) {
+    by_load.erase({load_[member], member});
+    by_load.emplace(load_[member] = load, member);
+  }
+
+  /// Gives each partition without an owner to the subscriber with the least load.
+  void hand_out(Topic& topic) {
+    ByLoad by_load = subscribers(topic);
+    for (size_t& owner : topic.owners) {
+      if (owner != kNobody) continue;
+      owner = by_load.begin()->second;
+      set_load(by_load, owner, load_[owner] + 1);
+    }
+  }
+
+  /// Moves partitions from owners with a load of more than `above` to the subscriber with the least load, while that
+  /// is less than `below` and the balance improves. Returns whether anything moved.
+  bool move(Topic& topic, size_t above, size_t below) {
+    ByLoad by_load = subscribers(topic);
     bool moved = false;
-    // As in Kafka, partitions are handed out from the first, and an owner gives up its last ones.
-    const size_t count = topic.owners.size();
-    for (size_t i = 0; i < count; ++i) {
-      size_t& owner = topic.owners[above == SIZE_MAX ? i : count - 1 - i];
+    for (size_t& owner : std::views::reverse(topic.owners)) {  // as in Kafka, an owner gives up its last partitions
       const auto [least, taker] = *by_load.begin();
-      if (owner != kNobody && (load_[owner] <= std::max(above, least + 1) || least >= below)) continue;
-      if (owner != kNobody) change(owner, load_[owner] - 1);
-      change(owner = taker, least + 1);
+      if (load_[owner] <= std::max(above, least + 1) || least >= below) continue;
+      set_load(by_load, owner, load_[owner] - 1);
+      set_load(by_load, owner = taker, least + 1);
       moved = true;
     }
     return moved;

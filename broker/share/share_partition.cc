@@ -1,6 +1,7 @@
 #include "broker/share/share_partition.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/util/check.h"
 #include "broker/faults.h"
