@@ -1,9 +1,12 @@
 #include "broker/topic_settings.h"
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include "broker/name_pattern.h"
 #include "broker/share/offset_reset.h"
 
 namespace weir::broker {
@@ -30,6 +33,11 @@ config::Layers layers_of_topic(const MetadataImage& image, const config::BrokerC
 config::Layers layers_of_group(const MetadataImage& image, const config::BrokerConfig& broker,
                                const std::string& group) {
   return {.topic = &image.config(ConfigType::group, group), .file = &broker.set};
+}
+
+log::FlushPolicy flush_policy(const config::TopicConfig& topic) {
+  const bool limited = topic.flush_messages != INT64_MAX || topic.flush_ms != INT64_MAX;
+  return topic.weir_flush == "os" && !limited ? log::FlushPolicy::os : log::FlushPolicy::ack;
 }
 
 replication::TopicSettings topic_settings(const MetadataImage& image, const config::BrokerConfig& broker,
@@ -71,7 +79,7 @@ replication::TopicSettings topic_settings(const MetadataImage& image, const conf
   s.log.delete_retention_ms = t.delete_retention_ms;
   s.log.system = topic.starts_with("__");
   s.log.producer_id_expiration_ms = broker.producer_id_expiration_ms;
-  s.log.flush = t.weir_flush == "os" ? log::FlushPolicy::os : log::FlushPolicy::ack;
+  s.log.flush = flush_policy(t);
   return s;
 }
 
@@ -137,10 +145,34 @@ Status check_group_value(const config::BrokerConfig& broker, const std::string& 
   return {};
 }
 
+/// The error codes are those of Kafka's ClientMetricsConfigs.
+Status check_client_metrics_value(const std::string& name, const std::string& value) {
+  constexpr std::string_view kMatched[] = {"client_instance_id",    "client_id",
+                                           "client_software_name",  "client_software_version",
+                                           "client_source_address", "client_source_port"};
+  const config::KeyInfo* key = config::find_client_metrics_key(name);
+  if (!key) return Error(ErrorCode::invalid_request, "config", "Unknown client metrics config name: " + name);
+  if (Status s = config::validate(*key, value); !s)
+    return Error(ErrorCode::invalid_request, "config", s.error().detail);
+  if (name != "match") return {};
+  std::set<std::string_view> seen;
+  for (const std::string& item : config::split_list(value)) {
+    const size_t equals = item.find('=');
+    const auto known = std::ranges::find(kMatched, std::string_view(item).substr(0, equals));
+    if (equals == std::string::npos || known == std::end(kMatched) || !seen.insert(*known).second ||
+        !NamePattern::parse(item.substr(equals + 1)))
+      return Error(ErrorCode::invalid_config, "config",
+                   fmt::format("match: {} must be NAME=REGEX, where NAME appears only once and is one of {}", item,
+                               fmt::join(kMatched, ", ")));
+  }
+  return {};
+}
+
 Status check_override(const config::BrokerConfig& broker, ConfigType type, const std::string& name,
                       const std::string& value) {
   if (type == ConfigType::topic) return check_topic_value(name, value);
   if (type == ConfigType::group) return check_group_value(broker, name, value);
+  if (type == ConfigType::client_metrics) return check_client_metrics_value(name, value);
   // Kafka's error for an invalid broker config is INVALID_REQUEST (KAFKA-13609).
   if (Status s = check_broker_value(name, value); !s)
     return Error(ErrorCode::invalid_request, "config", s.error().detail);

@@ -14,6 +14,9 @@ config::Layers layers_of_group(const replication::MetadataImage& image, const co
 config::Layers layers_of_broker(const replication::MetadataImage& image, const config::BrokerConfig& broker,
                                 BrokerId id);
 
+/// weir.flush, unless flush.messages or flush.ms sets a limit: syncing before the acknowledgement satisfies any such
+/// limit.
+log::FlushPolicy flush_policy(const config::TopicConfig& topic);
 /// The settings that the log and replication use for a topic.
 replication::TopicSettings topic_settings(const replication::MetadataImage& image, const config::BrokerConfig& broker,
                                           const std::string& topic);

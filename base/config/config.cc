@@ -194,26 +194,28 @@ std::span<const KeyInfo> group_keys() {
   return keys;
 }
 
-const KeyInfo* find_group_key(std::string_view name) {
-  for (const KeyInfo& key : group_keys()) {
-    if (key.name == name) return &key;
-  }
-  return nullptr;
+std::span<const KeyInfo> client_metrics_keys() {
+  static const std::vector<KeyInfo> keys = {
+#define CLIENT_METRICS(identifier, type, default_text, check, doc) \
+  {dotted(#identifier), ValueType::type, default_text, UpdateMode::cluster_wide, "", check, doc},
+#include "base/config/keys.def"
+  };
+  return keys;
 }
 
-const KeyInfo* find_broker_key(std::string_view name) {
-  for (const KeyInfo& key : broker_keys()) {
-    if (key.name == name) return &key;
-  }
-  return nullptr;
+namespace {
+
+const KeyInfo* find_key(std::span<const KeyInfo> keys, std::string_view name) {
+  const auto found = std::ranges::find(keys, name, &KeyInfo::name);
+  return found == keys.end() ? nullptr : &*found;
 }
 
-const KeyInfo* find_topic_key(std::string_view name) {
-  for (const KeyInfo& key : topic_keys()) {
-    if (key.name == name) return &key;
-  }
-  return nullptr;
-}
+}  // namespace
+
+const KeyInfo* find_client_metrics_key(std::string_view name) { return find_key(client_metrics_keys(), name); }
+const KeyInfo* find_group_key(std::string_view name) { return find_key(group_keys(), name); }
+const KeyInfo* find_broker_key(std::string_view name) { return find_key(broker_keys(), name); }
+const KeyInfo* find_topic_key(std::string_view name) { return find_key(topic_keys(), name); }
 
 Status validate(const KeyInfo& key, std::string_view value) {
   value = trim(value);

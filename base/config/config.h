@@ -31,6 +31,7 @@ enum class Source : int8_t {
   dynamic_default_broker = 3,
   static_broker = 4,
   default_config = 5,
+  client_metrics = 7,
   group = 8
 };
 
@@ -68,6 +69,8 @@ struct KeyInfo {
 std::span<const KeyInfo> broker_keys();
 std::span<const KeyInfo> topic_keys();
 std::span<const KeyInfo> group_keys();
+std::span<const KeyInfo> client_metrics_keys();
+const KeyInfo* find_client_metrics_key(std::string_view name);
 const KeyInfo* find_group_key(std::string_view name);
 const KeyInfo* find_broker_key(std::string_view name);
 const KeyInfo* find_topic_key(std::string_view name);

@@ -1,6 +1,8 @@
 #include <algorithm>
 #include <set>
 
+#include <fmt/format.h>
+
 #include "broker/api/handlers.h"
 #include "broker/topic_settings.h"
 #include "replication/controller/topics.h"
@@ -10,6 +12,9 @@ namespace {
 
 using Response = wire::DescribeConfigsResponse;
 using Resource = wire::DescribeConfigsRequest::DescribeConfigsResource;
+
+// Groups and subscriptions in one request. They need not exist, so nothing else limits the response.
+constexpr size_t kFreeNamesMax = 10'000;
 
 Response::DescribeConfigsResourceResult describe(const config::KeyInfo& key, const config::Effective& value,
                                                  std::vector<config::Synonym> synonyms, bool read_only,
@@ -39,19 +44,19 @@ bool asked_for(const Resource& resource, const std::string& name) {
          resource.configuration_keys->end();
 }
 
-std::vector<Response::DescribeConfigsResourceResult> describe_group(const config::Layers& layers,
-                                                                    const Resource& resource,
-                                                                    const wire::DescribeConfigsRequest& body) {
-  auto as_group = [](config::Source& source) {
-    source = source == config::Source::topic ? config::Source::group : source;
-  };
+/// For topics, groups and subscriptions to client metrics. `own`: the source of what the resource itself has set.
+std::vector<Response::DescribeConfigsResourceResult> describe_keys(std::span<const config::KeyInfo> keys,
+                                                                   config::Source own, const config::Layers& layers,
+                                                                   const Resource& resource,
+                                                                   const wire::DescribeConfigsRequest& body) {
+  auto rename = [own](config::Source& source) { source = source == config::Source::topic ? own : source; };
   std::vector<Response::DescribeConfigsResourceResult> configs;
-  for (const config::KeyInfo& key : config::group_keys()) {
+  for (const config::KeyInfo& key : keys) {
     if (!asked_for(resource, key.name)) continue;
     config::Effective value = config::effective_topic_value(key, layers);
     std::vector<config::Synonym> synonyms = config::synonyms_of_topic_key(key, layers);
-    as_group(value.source);
-    for (config::Synonym& synonym : synonyms) as_group(synonym.source);
+    rename(value.source);
+    for (config::Synonym& synonym : synonyms) rename(synonym.source);
     configs.push_back(describe(key, value, std::move(synonyms), false, body));
   }
   return configs;
@@ -59,25 +64,28 @@ std::vector<Response::DescribeConfigsResourceResult> describe_group(const config
 
 }  // namespace
 
-/// KIP-1142. Version 0 lists only the subscriptions to client metrics, of which there are none.
+/// KIP-1142. Version 0 lists only the subscriptions to client metrics.
 WEIR_API(ListConfigResources, list_config_resources) {
   using replication::ConfigType;
-  constexpr int8_t kBrokerLogger = 8, kClientMetrics = 16;
+  constexpr int8_t kBrokerLogger = 8;
   wire::ListConfigResourcesResponse response;
   std::set<int8_t> types(body.resource_types.begin(), body.resource_types.end());
-  const bool all = types.empty() && request.version() >= 1;
+  if (request.version() == 0) types = {static_cast<int8_t>(ConfigType::client_metrics)};
+  const bool all = types.empty();
   auto wanted = [&](ConfigType type) { return types.erase(static_cast<int8_t>(type)) > 0 || all; };
   auto add = [&](ConfigType type, std::string name) {
     response.config_resources.push_back({std::move(name), static_cast<int8_t>(type)});
   };
-  if (wanted(ConfigType::group))
+  for (const ConfigType type : {ConfigType::group, ConfigType::client_metrics}) {
+    if (!wanted(type)) continue;
     for (const auto& [resource, configs] : request.image().configs)
-      if (resource.first == ConfigType::group) add(ConfigType::group, resource.second);
+      if (resource.first == type) add(type, resource.second);
+  }
   if (wanted(ConfigType::broker))
     for (const auto& [id, broker] : request.image().brokers) add(ConfigType::broker, std::to_string(id));
   if (wanted(ConfigType::topic))
     for (const auto& [name, topic] : request.image().topics) add(ConfigType::topic, name);
-  if (types.size() > types.count(kBrokerLogger) + types.count(kClientMetrics))
+  if (types.size() > types.count(kBrokerLogger))
     return reply({.error_code = wire_code(ErrorCode::unsupported_version)});
   reply(std::move(response));
 }
@@ -87,6 +95,7 @@ WEIR_API(DescribeConfigs, describe_configs) {
   const auto& image = request.image();
   const auto& broker = request.node.config;
   std::set<std::pair<int8_t, std::string_view>> seen;  // a resource named twice is described once
+  size_t free_names = 0;
   for (const Resource& resource : body.resources) {
     if (!seen.emplace(resource.resource_type, resource.resource_name).second) continue;
     auto& out = response.results.emplace_back();
@@ -96,7 +105,7 @@ WEIR_API(DescribeConfigs, describe_configs) {
     auto fail = [&](ErrorCode code, std::string message) {
       out.error_code = wire_code(code), out.error_message = std::move(message);
     };
-    switch (static_cast<replication::ConfigType>(resource.resource_type)) {
+    switch (const auto type = static_cast<replication::ConfigType>(resource.resource_type)) {
       case replication::ConfigType::topic: {
         if (auto bad = replication::check_topic_name(resource.resource_name); bad.code != ErrorCode::none) {
           fail(bad.code, bad.message);
@@ -106,12 +115,8 @@ WEIR_API(DescribeConfigs, describe_configs) {
           fail(ErrorCode::unknown_topic_or_partition, "there is no topic " + resource.resource_name);
           break;
         }
-        config::Layers layers = layers_of_topic(image, broker, resource.resource_name);
-        for (const config::KeyInfo& key : config::topic_keys()) {
-          if (!asked_for(resource, key.name)) continue;
-          out.configs.push_back(describe(key, config::effective_topic_value(key, layers),
-                                         config::synonyms_of_topic_key(key, layers), false, body));
-        }
+        out.configs = describe_keys(config::topic_keys(), config::Source::topic,
+                                    layers_of_topic(image, broker, resource.resource_name), resource, body);
         break;
       }
       case replication::ConfigType::broker: {
@@ -139,10 +144,18 @@ WEIR_API(DescribeConfigs, describe_configs) {
         break;
       }
       case replication::ConfigType::group:
+      case replication::ConfigType::client_metrics:
         if (resource.resource_name.empty())
-          fail(ErrorCode::invalid_request, "Group name must not be empty");
+          fail(ErrorCode::invalid_request, "The name must not be empty");
+        else if (++free_names > kFreeNamesMax)
+          fail(ErrorCode::invalid_request,
+               fmt::format("A request may describe at most {} groups and subscriptions", kFreeNamesMax));
+        else if (type == replication::ConfigType::group)
+          out.configs = describe_keys(config::group_keys(), config::Source::group,
+                                      layers_of_group(image, broker, resource.resource_name), resource, body);
         else
-          out.configs = describe_group(layers_of_group(image, broker, resource.resource_name), resource, body);
+          out.configs = describe_keys(config::client_metrics_keys(), config::Source::client_metrics,
+                                      {.topic = &image.config(type, resource.resource_name)}, resource, body);
         break;
       default:
         fail(ErrorCode::invalid_request,

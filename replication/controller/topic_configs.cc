@@ -43,6 +43,9 @@ PartError check_resource(const ControllerContext& c, int8_t type, const std::str
       if (BrokerId id = std::stoi(name); !c.image.broker(id) || std::to_string(id) != name)
         return {ErrorCode::invalid_request, "No broker with id " + name + " is registered."};
       return {};
+    case ConfigType::client_metrics:
+      if (name.empty()) return {ErrorCode::invalid_request, "A subscription to client metrics needs a name."};
+      return {};
     case ConfigType::group:
       if (name.empty()) return {ErrorCode::invalid_request, "Default group resources are not allowed."};
       return {};
@@ -74,10 +77,14 @@ PartError change(const ControllerContext& c, ConfigType type,
   else if (type == ConfigType::topic && c.options.configs.topic_default)
     base = c.options.configs.topic_default(c.image, op.name).value_or("");
   std::vector<std::string> items = split_list(base);
-  for (const auto& item : split_list(*op.value)) {
-    auto at = std::find(items.begin(), items.end(), item);
-    if (op.config_operation == kAppend && at == items.end()) items.push_back(item);
-    if (op.config_operation == kSubtract && at != items.end()) items.erase(at);
+  const std::vector<std::string> operands = split_list(*op.value);
+  if (op.config_operation == kAppend) {
+    std::set<std::string> present(items.begin(), items.end());
+    for (const std::string& item : operands)
+      if (present.insert(item).second) items.push_back(item);
+  } else {
+    const std::set<std::string> unwanted(operands.begin(), operands.end());
+    std::erase_if(items, [&](const std::string& item) { return unwanted.contains(item); });
   }
   overrides[op.name] = join_list(items);
   return {};

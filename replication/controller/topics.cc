@@ -14,6 +14,7 @@ namespace weir::replication {
 namespace {
 
 constexpr int32_t kPartitionsMax = 100'000;  // in one request, because it becomes one batch
+constexpr size_t kTopicsMax = 10'000;        // in one request, as in Kafka; the response has all configs of each
 int16_t number(ErrorCode code) { return static_cast<int16_t>(code); }
 
 std::string normalized(std::string name) {
@@ -178,7 +179,7 @@ PartError check_topic_name(std::string_view name) {
   };
   if (name.empty()) return bad("the empty string is not allowed");
   if (name == "." || name == "..") return bad("'.' or '..' is not allowed");
-  if (name.size() > 249)
+  if (name.size() > kTopicNameMax)
     return bad("the length of '" + std::string(name) + "' is longer than the max allowed length 249");
   for (char ch : name)
     if (!((ch >= 'a' && ch <= 'z') || (ch >= 'A' && ch <= 'Z') || (ch >= '0' && ch <= '9') || ch == '.' || ch == '_' ||
@@ -236,6 +237,8 @@ Result<ControllerDecision<wire::CreateTopicsResponse>> decide(const ControllerCo
       if (named[t.name] == INT32_MAX) continue;
       named[t.name] = INT32_MAX;  // answered once
       e = {ErrorCode::invalid_request, "Duplicate topic name."};
+    } else if (r.topics.size() > kTopicsMax) {
+      e = {ErrorCode::policy_violation, "A request may create at most " + std::to_string(kTopicsMax) + " topics."};
     } else {
       e = plan_topic(c, t, room, collisions, topic);
       if (e.code == ErrorCode::none && !planned.insert(normalized(t.name)).second)

@@ -16,6 +16,7 @@ Result<ControllerDecision<wire::DeleteTopicsResponse>> decide(const ControllerCo
 Result<ControllerDecision<wire::CreatePartitionsResponse>> decide(const ControllerContext& c,
                                                                   const wire::CreatePartitionsRequest& r);
 
+inline constexpr size_t kTopicNameMax = 249;
 /// Kafka's rules for topic names: 1-249 of [a-zA-Z0-9._-], not "." or "..".
 PartError check_topic_name(std::string_view name);
 

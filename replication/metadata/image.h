@@ -56,7 +56,7 @@ struct BrokerImage {
   bool operator==(const BrokerImage&) const = default;
 };
 
-enum class ConfigType : int8_t { topic = 2, broker = 4, group = 32 };
+enum class ConfigType : int8_t { topic = 2, broker = 4, client_metrics = 16, group = 32 };
 using ConfigMap = std::map<std::string, std::string>;
 
 /// All cluster metadata as of one offset of `__cluster_metadata`. Immutable once published; unchanged parts are shared

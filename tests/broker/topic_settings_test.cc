@@ -41,5 +41,16 @@ TEST(TopicSettings, EveryConfigReachesTheLog) {
   EXPECT_TRUE(config("__system").cleanup_delete);
 }
 
+TEST(TopicSettings, AFlushLimitOverridesWeirFlush) {
+  NodeWorld w(Settings{{"weir.flush", "os"}});
+  ASSERT_EQ(w.create("none"), 0);
+  ASSERT_EQ(w.create("messages", 1, {{"flush.messages", "1"}}), 0);
+  ASSERT_EQ(w.create("ms", 1, {{"flush.ms", "1000"}}), 0);
+  auto policy = [&](const char* topic) { return w.node().services().replicas.find({topic, 0})->log().config().flush; };
+  EXPECT_EQ(policy("none"), log::FlushPolicy::os);
+  EXPECT_EQ(policy("messages"), log::FlushPolicy::ack);
+  EXPECT_EQ(policy("ms"), log::FlushPolicy::ack);
+}
+
 }  // namespace
 }  // namespace weir::broker

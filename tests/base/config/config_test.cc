@@ -84,10 +84,10 @@ TEST(TopicConfig, AKeyWithoutEffectTakesItsDefaultOnly) {
     EXPECT_TRUE(s.ok() || s.code() == ErrorCode::invalid_config);
     return s.ok() ? "" : s.error().detail;
   };
-  const std::string flush = refusal("flush.ms", "1000");
-  EXPECT_NE(flush.find("flush.ms"), std::string::npos) << flush;
-  EXPECT_NE(flush.find("weir.flush"), std::string::npos) << flush;
-  EXPECT_EQ(refusal("flush.ms", "9223372036854775807"), "");
+  const std::string local = refusal("local.retention.ms", "1000");
+  EXPECT_NE(local.find("local.retention.ms"), std::string::npos) << local;
+  EXPECT_NE(local.find("no tiered storage"), std::string::npos) << local;
+  EXPECT_EQ(refusal("local.retention.ms", "-2"), "");
   EXPECT_EQ(refusal("min.cleanable.dirty.ratio", "0.01"), "");
   EXPECT_NE(refusal("min.cleanable.dirty.ratio", "1.5"), "");
   EXPECT_NE(refusal("min.cleanable.dirty.ratio", "nan"), "");

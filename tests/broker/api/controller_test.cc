@@ -29,7 +29,7 @@ Answer set(NodeWorld& w, int8_t type, const std::string& resource, const std::st
 TEST(AlterConfigs, ASettingWithoutEffectIsRefusedByName) {
   NodeWorld w;
   w.create("t");
-  for (auto [key, value] : {std::pair("flush.ms", "1000"),
+  for (auto [key, value] : {std::pair("local.retention.ms", "1000"),
                             {"compression.type", "brotli"},
                             {"compression.lz4.level", "5"},
                             {"preallocate", "true"},
@@ -78,6 +78,14 @@ TEST(CreateTopics, ValidateOnlyMakesNothing) {
   grow.topics.push_back({"t", 2, std::nullopt});
   EXPECT_EQ(w.call<wire::CreatePartitionsResponse>(grow, 3).results.at(0).error_code,
             number(ErrorCode::unknown_topic_or_partition));
+}
+
+TEST(CreateTopics, TheNumberOfTopicsIsLimited) {
+  NodeWorld w;
+  wire::CreateTopicsRequest request;
+  for (int i = 0; i <= 10'000; ++i) request.topics.push_back({std::to_string(i), 1, 1});
+  EXPECT_EQ(w.call<wire::CreateTopicsResponse>(request, 7).topics.at(0).error_code,
+            number(ErrorCode::policy_violation));
 }
 
 TEST(UpdateFeatures, AnErrorIsAtTheTopInEveryVersion) {

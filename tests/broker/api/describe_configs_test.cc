@@ -80,6 +80,15 @@ TEST(DescribeConfigs, WhatIsToldOfAKey) {
   }
 }
 
+TEST(DescribeConfigs, TheNumberOfGroupsIsLimited) {
+  NodeWorld w;
+  wire::DescribeConfigsRequest request;
+  for (int i = 0; i <= 10'000; ++i) request.resources.push_back({32, std::to_string(i), {{"no.such.key"}}});
+  const auto results = w.call<wire::DescribeConfigsResponse>(request, 4).results;
+  EXPECT_EQ(results.at(9999).error_code, 0);
+  EXPECT_EQ(results.at(10'000).error_code, number(ErrorCode::invalid_request));
+}
+
 TEST(DescribeConfigs, SecretsAreNotShown) {
   NodeWorld w(Settings{{"weir.http.token", "s3cret"}});
   auto request = about(kBroker, "1", std::vector<std::string>{"weir.http.token"});
