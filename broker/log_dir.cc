@@ -4,8 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "base/config/config.h"
-
 namespace weir::broker {
 namespace {
 

@@ -3,11 +3,17 @@
 #include <string>
 #include <vector>
 
+#include "base/config/config.h"
 #include "base/io/disk.h"
 #include "base/util/uuid.h"
 #include "replication/quorum/voter_set.h"
 
 namespace weir::broker {
+
+/// The directory in which a node with this config keeps its logs; empty: in memory.
+inline const std::string& log_dir_of(const config::BrokerConfig& config) {
+  return config.log_dirs.empty() ? config.log_dir : config.log_dirs[0];
+}
 
 /// `meta.properties` of a log directory, in Kafka's format (version=1).
 struct MetaProperties {

@@ -3,18 +3,15 @@
 #include <unordered_set>
 
 #include "broker/api/handlers.h"
+#include "broker/log_dir.h"
 
 namespace weir::broker {
 namespace {
 
-const std::string& log_dir(const config::BrokerConfig& config) {
-  return config.log_dirs.empty() ? config.log_dir : config.log_dirs[0];
-}
-
 /// A node has one directory, so the only possible move is to where the replica already is. `topic` may be null.
 ErrorCode move_replica(Services& node, const replication::TopicImage* topic, PartitionId partition,
                        const std::string& to) {
-  if (to != log_dir(node.config)) return ErrorCode::log_dir_not_found;
+  if (to != log_dir_of(node.config)) return ErrorCode::log_dir_not_found;
   if (node.logs.offline()) return ErrorCode::kafka_storage_error;
   if (!topic || static_cast<size_t>(partition) >= topic->partitions.size())
     return ErrorCode::unknown_topic_or_partition;
@@ -26,7 +23,7 @@ ErrorCode move_replica(Services& node, const replication::TopicImage* topic, Par
 WEIR_API(DescribeLogDirs, describe_log_dirs) {
   wire::DescribeLogDirsResponse response;
   auto& dir = response.results.emplace_back();
-  dir.log_dir = log_dir(request.node.config);
+  dir.log_dir = log_dir_of(request.node.config);
   if (request.node.logs.offline()) dir.error_code = wire_code(ErrorCode::kafka_storage_error);
   std::map<std::string, std::vector<wire::DescribeLogDirsResponse::DescribeLogDirsPartition>> topics;
   std::unordered_set<const replication::Partition*> asked;

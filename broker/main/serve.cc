@@ -167,7 +167,7 @@ Status identify(io::Runtime& runtime, const ServeOptions& options, broker::NodeO
     node.config.log_dir.clear();
     return {};
   }
-  node.log_dir = log_dir_of(c);
+  node.log_dir = broker::log_dir_of(c);
   auto meta = broker::read_meta_properties(runtime.disk(), node.log_dir);
   if (!meta && meta.code() == ErrorCode::not_found) {
     if (!options.auto_format) {
@@ -195,10 +195,6 @@ Status identify(io::Runtime& runtime, const ServeOptions& options, broker::NodeO
 }
 
 }  // namespace
-
-std::string log_dir_of(const config::BrokerConfig& config) {
-  return config.log_dirs.empty() ? config.log_dir : config.log_dirs[0];
-}
 
 Result<config::BrokerConfig> load_config(const std::string& path, const std::vector<std::string>& overrides) {
   std::ifstream in(path);
@@ -251,8 +247,8 @@ int serve(ServeOptions options) {
   broker::NodeOptions node_options;
   node_options.config = options.config;
   node_options.host_name = host_name;
-  node_options.retry_locked = LockWait(log_dir_of(options.config));
-  node_options.on_storage_failed = [dir = log_dir_of(options.config)](const Error&) {
+  node_options.retry_locked = LockWait(broker::log_dir_of(options.config));
+  node_options.on_storage_failed = [dir = broker::log_dir_of(options.config)](const Error&) {
     // Without its only directory a node would just keep others waiting. When it exits, they notice at once and lead its
     // partitions. There is nothing left to close cleanly.
     WEIR_ERROR("this node ends, because its log directory {} failed", dir);
@@ -295,7 +291,7 @@ int serve(ServeOptions options) {
     };
     return std::make_unique<processor::JobWorker>(make_runtime, pool);
   };
-  const std::string log_dir = log_dir_of(options.config);
+  const std::string log_dir = broker::log_dir_of(options.config);
   JobHost jobs(rt, node, make_job_thread, options.memory_only ? "" : log_dir + "/job-state");
   SelectHost selects(node.services(), jobs, make_job_thread);
   WebBackend backend(rt, node, jobs);

@@ -24,7 +24,4 @@ int serve(ServeOptions options);
 /// file and the key.
 Result<config::BrokerConfig> load_config(const std::string& path, const std::vector<std::string>& overrides);
 
-/// The directory in which a node with this config keeps its logs; empty: in memory.
-std::string log_dir_of(const config::BrokerConfig& config);
-
 }  // namespace weir::main

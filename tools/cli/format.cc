@@ -26,8 +26,8 @@ Status format(const FormatArgs& args) {
   }
   std::string why;
   TRY_ASSIGN(auto runtime, io::make_runtime(io::IoChoice::posix, why));
-  auto draw = [&] { return Uuid::from_random(runtime->random().next(), runtime->random().next()); };
-  broker::MetaProperties meta{args.cluster_id, config.node_id, draw()};
+  broker::MetaProperties meta{args.cluster_id, config.node_id,
+                              Uuid::from_random(runtime->random().next(), runtime->random().next())};
   std::vector<replication::Voter> voters;
   if (args.standalone) {
     TRY_ASSIGN(auto spec, broker::parse_listener(config.listeners.back()));
@@ -48,17 +48,14 @@ Status format(const FormatArgs& args) {
     voters.push_back(voter);
     rest.remove_prefix(comma == std::string_view::npos ? rest.size() : comma + 1);
   }
-  std::vector<std::string> dirs = config.log_dirs.empty() ? std::vector<std::string>{config.log_dir} : config.log_dirs;
-  for (const std::string& dir : dirs) {
-    Status s = broker::format_log_dir(runtime->disk(), dir, meta, voters);
-    if (!s && s.code() == ErrorCode::already_exists && args.ignore_formatted) {
-      fmt::print("{} is formatted already\n", dir);
-      continue;
-    }
-    TRY(s);
-    fmt::print("Formatting {} with cluster id {} and node id {}.\n", dir, args.cluster_id, config.node_id);
-    if (&dir != &dirs.back()) meta.directory_id = draw();
+  const std::string& dir = broker::log_dir_of(config);
+  const Status formatted = broker::format_log_dir(runtime->disk(), dir, meta, voters);
+  if (formatted.code() == ErrorCode::already_exists && args.ignore_formatted) {
+    fmt::print("{} is formatted already\n", dir);
+    return {};
   }
+  TRY(formatted);
+  fmt::print("Formatting {} with cluster id {} and node id {}.\n", dir, args.cluster_id, config.node_id);
   return {};
 }
 

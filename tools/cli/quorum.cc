@@ -82,7 +82,7 @@ Status run(const ClusterOptions& options) {
 /// Makes the stopped node with the given server.properties vote at its next start.
 Status admit(const std::string& file) {
   TRY_ASSIGN(auto config, main::load_config(file, {}));
-  const std::string dir = main::log_dir_of(config);
+  const std::string dir = broker::log_dir_of(config);
   std::string why;
   TRY_ASSIGN(auto runtime, io::make_runtime(io::IoChoice::posix, why));
   TRY_ASSIGN(auto meta, broker::read_meta_properties(runtime->disk(), dir));

@@ -3,8 +3,8 @@
 #include "base/metrics/exposition.h"
 #include "base/util/version.h"
 #include "broker/fetch/fetch_handler.h"
+#include "broker/log_dir.h"
 #include "broker/main/dashboard/process_usage.h"
-#include "broker/main/serve.h"
 
 namespace weir::main {
 namespace {
@@ -34,7 +34,7 @@ void add_storage(Exposition& out, broker::Node& node) {
   out.add(Metric::journal_written, static_cast<int64_t>(s.logs.journal_bytes_written()));
   out.add(Metric::journal_write_latency, s.logs.journal_write_latency().all());
   out.add(Metric::tail_cache, static_cast<int64_t>(s.logs.tail_cache_used()));
-  if (const std::string dir = log_dir_of(s.config); !dir.empty())
+  if (const std::string dir = broker::log_dir_of(s.config); !dir.empty())
     if (auto space = s.runtime.disk().space(dir)) out.add(Metric::disk_free, static_cast<int64_t>(space->free_bytes));
   const log::ScrubCounts scrubbed = s.logs.scrubbed();
   out.add(Metric::scrubbed, static_cast<int64_t>(scrubbed.bytes));

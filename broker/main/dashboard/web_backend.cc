@@ -7,6 +7,7 @@
 #include "base/util/diag.h"
 #include "base/util/version.h"
 #include "broker/group/group_coordinator.h"
+#include "broker/log_dir.h"
 #include "broker/main/dashboard/node_metrics.h"
 #include "broker/main/dashboard/process_usage.h"
 #include "broker/main/events/event_api.h"
@@ -14,7 +15,6 @@
 #include "broker/main/monitor/alert_host.h"
 #include "broker/main/monitor/monitoring.h"
 #include "broker/main/monitor/query_api.h"
-#include "broker/main/serve.h"
 #include "broker/topic_settings.h"
 #include "replication/call.h"
 
@@ -256,7 +256,7 @@ WebBackend::NodeState WebBackend::local_state() {
   }
   v.produce_p99_us = s.produce_latency.quantile_us(0.99, now);
   v.sync_p99_us = s.logs.journal_write_latency().quantile_us(0.99, now);
-  if (std::string dir = log_dir_of(s.config); !dir.empty()) {
+  if (std::string dir = broker::log_dir_of(s.config); !dir.empty()) {
     if (const auto space = runtime_.disk().space(dir)) {
       v.disk_total_bytes = static_cast<int64_t>(space->total_bytes);
       v.disk_free_bytes = static_cast<int64_t>(space->free_bytes);
@@ -430,7 +430,7 @@ const std::vector<web::TopicView>& WebBackend::topics() {
     t.retention_ms = c.retention_ms;
     t.retention_bytes = c.retention_bytes;
     t.cleanup_policy = fmt::format("{}", fmt::join(c.cleanup_policy, ","));
-    t.flush_policy = c.weir_flush;
+    t.flush_policy = broker::flush_policy(c) == log::FlushPolicy::os ? "os" : "ack";
     t.min_insync_replicas = c.min_insync_replicas;
     topics_.push_back(std::move(t));
   }
