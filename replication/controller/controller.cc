@@ -43,8 +43,7 @@ void Controller::activate(const MetadataImage& committed, BrokerId former) {
   WEIR_INFO("controller: active from offset {}, {} brokers, {} topics", committed.offset, committed.brokers.size(),
             committed.topics.size());
   if (committed.features.empty()) {
-    if (Status s = term_->runtime.apply(bootstrap_records(options_)); !s)
-      WEIR_ERROR("controller: {}", s.error().message());
+    if (Status s = term_->runtime.apply(bootstrap_records()); !s) WEIR_ERROR("controller: {}", s.error().message());
   }
   // The last leader's death began this term: find out at once who died with it, without waiting for sessions.
   for (const auto& [id, b] : committed.brokers) {

@@ -41,7 +41,6 @@ struct ControllerOptions {
   Duration leader_imbalance_check_interval{300'000'000'000};  // leader.imbalance.check.interval.seconds
   bool auto_leader_rebalance = true;                          // auto.leader.rebalance.enable
   bool delete_topics = true;                                  // delete.topic.enable
-  bool elr = false;  // finalize eligible.leader.replicas.version=1 at bootstrap
   ConfigRules configs;
 };
 

@@ -170,14 +170,14 @@ Result<ControllerDecision<wire::AllocateProducerIdsResponse>> decide(const Contr
 
 std::vector<FeatureRange> supported_features() {
   return {{"metadata.version", kMetadataVersionMin, kMetadataVersion},
-          {"eligible.leader.replicas.version", 0, 1},
+          {"eligible.leader.replicas.version", 0, 0},  // elections do not use them
           {"group.version", 0, 1},
           {"share.version", 0, 1},
           {"streams.version", 0, 1},
           {"transaction.version", 0, 2}};
 }
 
-MetadataRecords bootstrap_records(const ControllerOptions& options) {
+MetadataRecords bootstrap_records() {
   MetadataRecords out;
   auto add = [&](const char* name, int16_t level) {
     wire::FeatureLevelRecord r;
@@ -186,7 +186,6 @@ MetadataRecords bootstrap_records(const ControllerOptions& options) {
     out.push_back(r);
   };
   add("metadata.version", kMetadataVersion);
-  if (options.elr) add("eligible.leader.replicas.version", 1);
   add("group.version", 1);
   add("share.version", 1);
   add("streams.version", 1);

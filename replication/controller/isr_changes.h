@@ -31,6 +31,6 @@ struct FeatureRange {
 };
 std::vector<FeatureRange> supported_features();
 /// The first records of a cluster: the finalized feature levels.
-MetadataRecords bootstrap_records(const ControllerOptions& options);
+MetadataRecords bootstrap_records();
 
 }  // namespace weir::replication

@@ -7,6 +7,7 @@
 #include "replication/controller/elections.h"
 #include "replication/controller/isr_changes.h"
 #include "replication/controller/partition_change.h"
+#include "replication/controller/reassignment.h"
 #include "replication/controller/topic_configs.h"
 #include "replication/controller/topics.h"
 
@@ -188,16 +189,14 @@ TEST(Topics, DeletionByNameAndIdAndWhenItIsDisabled) {
 
 TEST(Features, NothingIsWrittenWithoutAChange) {
   World w;
-  w.replay(bootstrap_records(w.options));
+  w.replay(bootstrap_records());
   wire::UpdateFeaturesRequest r;
   const int16_t now = w.builder.state().features.at("metadata.version");
   r.feature_updates.push_back({"metadata.version", now, false, 1});
   const size_t records = w.log.size();
   EXPECT_EQ(w.did(decide(w.context(), r, 1)).error_code, 0);
   EXPECT_EQ(w.log.size(), records) << "it has this level";
-  r.feature_updates = {{"eligible.leader.replicas.version", 1, false, 1}};
-  if (w.builder.state().features.contains("eligible.leader.replicas.version"))
-    r.feature_updates = {{"eligible.leader.replicas.version", 0, false, 2}};
+  r.feature_updates = {{"share.version", 0, false, 2}};
   r.validate_only = true;
   EXPECT_EQ(w.did(decide(w.context(), r, 1)).error_code, 0);
   EXPECT_EQ(w.log.size(), records) << "only validated";
@@ -994,35 +993,82 @@ TEST(TopicConfigs, ResourcesThatCannotBeAreRefused) {
 
 TEST(Features, AllUpdatesOrNone) {
   World w;
-  for (auto& r : bootstrap_records(w.options)) w.builder.replay(r);
-  constexpr const char* kElr = "eligible.leader.replicas.version";
+  for (auto& r : bootstrap_records()) w.builder.replay(r);
+  constexpr const char* kShare = "share.version";
   auto update = [&](std::vector<wire::UpdateFeaturesRequest::FeatureUpdateKey> updates, int16_t version) {
     wire::UpdateFeaturesRequest r;
     r.feature_updates = std::move(updates);
     return w.did(decide(w.context(), r, version));
   };
+  ASSERT_EQ(update({{kShare, 0, false, 2}}, 1).error_code, 0);
   for (int16_t version : {0, 1, 2}) {
-    // A level that is not supported, an unknown feature, a downgrade of metadata.version.
-    for (const auto& bad : {wire::UpdateFeaturesRequest::FeatureUpdateKey{kElr, 2, false, 1},
+    // Levels that are not supported, an unknown feature, a downgrade of metadata.version.
+    for (const auto& bad : {wire::UpdateFeaturesRequest::FeatureUpdateKey{kShare, 2, false, 1},
+                            {"eligible.leader.replicas.version", 1, false, 1},
                             {"no.such", 1, false, 1},
                             {"metadata.version", 8, true, 2}}) {
-      auto a = update({{kElr, 1, false, 1}, bad}, version);
+      auto a = update({{kShare, 1, false, 1}, bad}, version);
       EXPECT_EQ(a.error_code, number(ErrorCode::invalid_update_version)) << bad.feature << " v" << version;
       EXPECT_NE(a.error_message.value_or("").find(bad.feature), std::string::npos);
       EXPECT_TRUE(a.results.empty());
-      EXPECT_FALSE(w.builder.state().features.contains(kElr));
+      EXPECT_FALSE(w.builder.state().features.contains(kShare));
     }
   }
-  EXPECT_EQ(update({{kElr, 1, false, 0}}, 1).error_code, number(ErrorCode::invalid_update_version));  // unknown type
-  EXPECT_EQ(update({{kElr, 1, false, 2}}, 1).error_code, number(ErrorCode::invalid_update_version));  // no downgrade
-  auto done = update({{kElr, 1, false, 1}}, 1);
+  EXPECT_EQ(update({{kShare, 1, false, 0}}, 1).error_code, number(ErrorCode::invalid_update_version));  // unknown type
+  EXPECT_EQ(update({{kShare, 1, false, 2}}, 1).error_code, number(ErrorCode::invalid_update_version));  // no downgrade
+  auto done = update({{kShare, 1, false, 1}}, 1);
   EXPECT_EQ(done.error_code, 0);
   ASSERT_EQ(done.results.size(), 1u);
   EXPECT_EQ(done.results[0].error_code, 0);
-  EXPECT_EQ(w.builder.state().features.at(kElr), 1);
-  EXPECT_EQ(update({{kElr, 0, false, 1}}, 2).error_code, number(ErrorCode::invalid_update_version));
-  EXPECT_TRUE(update({{kElr, 0, false, 2}}, 2).results.empty());
-  EXPECT_FALSE(w.builder.state().features.contains(kElr));
+  EXPECT_EQ(w.builder.state().features.at(kShare), 1);
+  EXPECT_EQ(update({{kShare, 0, false, 1}}, 2).error_code, number(ErrorCode::invalid_update_version));
+  EXPECT_TRUE(update({{kShare, 0, false, 2}}, 2).results.empty());
+  EXPECT_FALSE(w.builder.state().features.contains(kShare));
+}
+
+struct Reassignment : testing::Test {
+  Reassignment() { w.create("t", -1, -1, {{1, 2}}); }
+  int16_t move_to(std::optional<Ids> replicas, bool may_resize = true) {
+    wire::AlterPartitionReassignmentsRequest r;
+    r.allow_replication_factor_change = may_resize;
+    r.topics.push_back({"t", {{0, std::move(replicas)}}});
+    return w.did(decide(w.context(), r)).responses.at(0).partitions.at(0).error_code;
+  }
+  int16_t set_isr(Ids isr) {
+    return w.alter_isr(w.p("t").leader, "t", std::move(isr), w.p("t").leader_epoch, w.p("t").partition_epoch);
+  }
+  World w{4};
+};
+
+TEST_F(Reassignment, KeepsTheReplicationFactorIfAskedTo) {
+  EXPECT_EQ(move_to(Ids{1, 2, 3}, false), number(ErrorCode::invalid_replication_factor));
+  EXPECT_EQ(move_to(Ids{1, 3}, false), 0);
+  EXPECT_EQ(move_to(Ids{1, 4}, false), 0) << "the replica that is being removed does not count";
+}
+
+TEST_F(Reassignment, ANewTargetReplacesTheOldOne) {
+  ASSERT_EQ(move_to(Ids{1, 3}), 0);
+  ASSERT_EQ(move_to(Ids{1, 4}), 0);
+  const auto
+      listed = w.did(decide(w.context(), wire::ListPartitionReassignmentsRequest{})).topics.at(0).partitions.at(0);
+  EXPECT_EQ(listed.adding_replicas, Ids{4});
+  EXPECT_TRUE(std::ranges::is_permutation(listed.removing_replicas, Ids{2, 3}));
+  ASSERT_EQ(set_isr({1, 2, 4}), number(ErrorCode::new_leader_elected)) << "the end of a move raises the epoch";
+  EXPECT_EQ(w.p("t").replicas, (Ids{1, 4}));
+  EXPECT_EQ(move_to(std::nullopt), number(ErrorCode::no_reassignment_in_progress));
+}
+
+TEST_F(Reassignment, IsNotCancelledWhileOnlyNewReplicasAreInSync) {
+  ASSERT_EQ(move_to(Ids{3, 4}), 0);
+  ASSERT_EQ(set_isr({1, 2, 3}), 0);
+  for (BrokerId id : {1, 2}) w.fence(id);
+  ASSERT_EQ(w.p("t").isr, Ids{3});
+  EXPECT_EQ(move_to(std::nullopt), number(ErrorCode::invalid_replica_assignment));
+  w.beat(1);
+  ASSERT_EQ(set_isr({3, 1}), 0);
+  EXPECT_EQ(move_to(std::nullopt), 0);
+  EXPECT_EQ(w.p("t").leader, 1);
+  EXPECT_TRUE(std::ranges::is_permutation(w.p("t").replicas, Ids{1, 2}));
 }
 
 TEST(Election, OnRequest) {
