@@ -52,6 +52,8 @@ class LogHost {
   virtual uint64_t append_bytes_max() const = 0;
   /// How much a log may grow before it writes a snapshot of its producers. A start after a crash reads that again.
   virtual uint64_t bytes_per_snapshot() const = 0;
+  /// For validate_produced(). All logs share it, and it is renewed in each turn of the event loop.
+  virtual size_t& expansion_left() = 0;
   /// Notifies the log's listener later, not from inside the current call.
   virtual void notify_later(PartitionLogImpl& log) = 0;
   /// An index of this sealed segment is missing or wrong: it is compared with the segment soon, and made anew.

@@ -10,6 +10,7 @@
 #include "log/le_fields.h"
 #include "log/log_set_impl.h"
 #include "log/recovery.h"
+#include "log/validator.h"
 
 namespace weir::log {
 namespace {
@@ -358,6 +359,11 @@ void LogSetImpl::note_dirty(PartitionLogImpl& log) {
   }
   if (memory_only()) return;
   flush_.dirty(log);
+}
+
+size_t& LogSetImpl::expansion_left() {
+  if (std::exchange(expansion_turn_, runtime_.now()) != runtime_.now()) expansion_left_ = kDecompressedMax;
+  return expansion_left_;
 }
 
 uint64_t LogSetImpl::bytes_per_snapshot() const {

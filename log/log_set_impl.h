@@ -72,6 +72,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   ErrorCode refusal(Need need) const override;
   uint64_t append_bytes_max() const override;
   uint64_t bytes_per_snapshot() const override;
+  size_t& expansion_left() override;
   void notify_later(PartitionLogImpl& log) override;
   void check_soon(const TopicPartition& tp, Offset segment) override { scrubber_.check_soon(tp, segment); }
   void note_dirty(PartitionLogImpl& log) override;
@@ -165,6 +166,8 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   bool dirs_changed_ = false;
   bool dirs_removed_ = false;
   uint64_t bytes_since_space_check_ = 0;
+  size_t expansion_left_ = 0;
+  MonoTime expansion_turn_{INT64_MIN};
   MonoTime last_checkpoint_{INT64_MIN / 2};
   MonoTime last_high_watermarks_{0};
   MonoTime next_retention_{0};

@@ -70,7 +70,7 @@ Result<AppendInfo> PartitionLogImpl::append_as_leader(Buffer batches, LeaderEpoc
     TRY(contents_.producers.fence(*fence, contents_.end(), now));
     return AppendInfo{contents_.end(), contents_.end(), -1, true};
   }
-  TRY(validate_produced(batches.mutable_bytes(), config_, origin, now));
+  TRY(validate_produced(batches.mutable_bytes(), config_, origin, now, host_.expansion_left()));
   TRY_ASSIGN(auto duplicate, check_producers(batches, origin));
   if (duplicate) return *duplicate;
   if (origin == Origin::client) {

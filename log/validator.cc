@@ -57,12 +57,17 @@ Status check_record(const wire::RecordView& record, const LogConfig& config, Wal
   return check_timestamp(record.timestamp, config, now);
 }
 
-/// Most memory that one batch may take when decompressed: a limit against decompression bombs. Clients limit a batch by
-/// its size before compression (Java batch.size, librdkafka batch.size), so this is far above what they send.
-constexpr size_t kDecompressedMax = 128u << 20;
-
-Result<wire::RecordIterator> open_records(const wire::RecordBatchView& view) {
-  auto records = wire::RecordIterator::open(view, kDecompressedMax);
+Result<wire::RecordIterator> open_records(const wire::RecordBatchView& view, size_t& expansion_left) {
+  constexpr size_t kUsualRatioMax = 32;
+  const size_t usual = kUsualRatioMax * view.size_in_bytes();
+  const size_t limit = std::min(kDecompressedMax, usual + expansion_left);
+  auto records = wire::RecordIterator::open(view, limit);
+  // An error does not tell how far decompression got, so it counts in full.
+  const size_t expanded = records ? records->decompressed_bytes() : limit;
+  expansion_left -= expanded - std::min(expanded, usual);
+  if (records.code() == ErrorCode::limit_reached && limit < kDecompressedMax)
+    return Error(ErrorCode::request_timed_out, "validator",
+                 "too many highly compressed batches at once; send it again");
   if (records.code() == ErrorCode::limit_reached)
     return Error(ErrorCode::message_too_large, "validator", "more than 128 MiB when decompressed");
   // Any other error means that these are not the bytes that a producer compressed.
@@ -72,13 +77,13 @@ Result<wire::RecordIterator> open_records(const wire::RecordBatchView& view) {
 
 /// Checks every record (structure, timestamp, key), then sets the header's timestamp: the largest of the records or,
 /// with LogAppendTime, `now`.
-Status check_records(Bytes batch, const LogConfig& config, WallMillis now) {
+Status check_records(Bytes batch, const LogConfig& config, WallMillis now, size_t& expansion_left) {
   BatchHeader b(batch.data());
   bool append_time = config.message_timestamp_type == TimestampType::log_append_time;
   if (!append_time && b.log_append_time())
     return Error(ErrorCode::invalid_timestamp, "validator", "a producer may not set log append time");
   TRY_ASSIGN(auto view, wire::RecordBatchView::parse(batch));
-  TRY_ASSIGN(auto records, open_records(view));
+  TRY_ASSIGN(auto records, open_records(view, expansion_left));
   WallMillis max_timestamp = -1;
   int32_t expected = 0;
   while (auto record = records.next()) {
@@ -97,7 +102,8 @@ Status check_records(Bytes batch, const LogConfig& config, WallMillis now) {
 
 }  // namespace
 
-Status validate_produced(Bytes batches, const LogConfig& config, Origin origin, WallMillis now) {
+Status validate_produced(Bytes batches, const LogConfig& config, Origin origin, WallMillis now,
+                         size_t& expansion_left) {
   if (batches.empty()) return invalid("no batch");
   if (batches.size() > config.segment_bytes) return Error(ErrorCode::record_list_too_large, "validator");
   for (size_t at = 0; at < batches.size();) {
@@ -108,7 +114,7 @@ Status validate_produced(Bytes batches, const LogConfig& config, Origin origin, 
     BatchHeader b = *framed;
     if (batch_crc(b) != b.crc()) return Error(ErrorCode::corrupt_message, "validator", "CRC mismatch");
     TRY(check_header(b, config, origin));
-    if (origin == Origin::client) TRY(check_records(batches.subspan(at, b.size()), config, now));
+    if (origin == Origin::client) TRY(check_records(batches.subspan(at, b.size()), config, now, expansion_left));
     at += b.size();
     CHECK(at <= batches.size(), "a framed batch reaches over its bytes", at, batches.size());
   }
@@ -140,7 +146,8 @@ std::vector<RecordError> invalid_records(ConstBytes batch, const LogConfig& conf
   constexpr size_t kErrorsMax = 1000;
   std::vector<RecordError> errors;
   const auto view = wire::RecordBatchView::parse(batch);
-  auto records = view ? open_records(*view) : Result<wire::RecordIterator>(view.error());
+  auto records = view ? wire::RecordIterator::open(*view, kDecompressedMax)
+                      : Result<wire::RecordIterator>(view.error());
   for (int32_t index = 0; records && errors.size() < kErrorsMax; ++index) {
     const auto record = records->next();
     if (!record) break;

@@ -8,12 +8,20 @@
 
 namespace weir::log {
 
+/// Most memory that one batch may take when decompressed: a limit against decompression bombs. Clients limit a batch by
+/// its size before compression (Java batch.size, librdkafka batch.size), so this is far above what they send.
+inline constexpr size_t kDecompressedMax = 128u << 20;
+
 /// Checks produced batches as Kafka's LogValidator does, before offsets are assigned: framing, magic, CRC, size, record
 /// count, the structure of every record, timestamps (KIP-937), keys for compacted topics. Clients may not send
 /// control batches. Updates headers in place: the append time with LogAppendTime, else a wrong max
 /// timestamp. Otherwise pure. The records in batches from Raft and the coordinators are not checked. Errors: see
 /// PartitionLog::append_as_leader.
-Status validate_produced(Bytes batches, const LogConfig& config, PartitionLog::Origin origin, WallMillis now);
+///
+/// What a batch expands to beyond 32 times its size is taken from `expansion_left`. If that is not enough, the error is
+/// request_timed_out, which clients retry. So many small bombs cannot add up to a long stall.
+Status validate_produced(Bytes batches, const LogConfig& config, PartitionLog::Origin origin, WallMillis now,
+                         size_t& expansion_left);
 /// The batches in the codec of `config`, if that names one. Precondition: validate_produced() has accepted them.
 /// Errors: message_too_large if one no longer fits.
 Result<Buffer> in_topic_codec(Buffer batches, const LogConfig& config);

@@ -221,6 +221,22 @@ TEST(PartitionLog, TrackedTransactionsHoldTheLastStableOffsetBack) {
   EXPECT_TRUE(log.aborted_txns(0, 2).empty());
 }
 
+TEST(PartitionLog, AbortedTransactionsAreSortedByFirstOffset) {
+  SimLogs s;
+  ASSERT_TRUE(s.open().ok());
+  PartitionLog& log = s.make();
+  constexpr auto kCoordinator = PartitionLog::Origin::coordinator;
+  for (ProducerId id : {9, 8})
+    ASSERT_TRUE(
+        log.append_as_leader(make_batch({.producer_id = id, .sequence = 0, .transactional = true}), 0, kCoordinator)
+            .ok());
+  for (ProducerId id : {8, 9}) ASSERT_TRUE(log.append_as_leader(make_marker(id, 0, false), 0, kCoordinator).ok());
+  const auto aborted = log.aborted_txns(0, 100);
+  ASSERT_EQ(aborted.size(), 2u);
+  EXPECT_EQ(aborted[0].first_offset, 0);
+  EXPECT_EQ(aborted[1].first_offset, 1);
+}
+
 TEST(PartitionLog, RetentionBySizeAndTime) {
   SimLogs s;
   size_t size = make_batch({}).size();

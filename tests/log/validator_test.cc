@@ -48,7 +48,8 @@ std::vector<uint8_t> operator+(std::vector<uint8_t> a, const std::vector<uint8_t
 class Validator : public ::testing::Test {
  protected:
   ErrorCode judge(Buffer bytes, Origin origin = Origin::client) {
-    return validate_produced(bytes.mutable_bytes(), config_, origin, kNow).code();
+    size_t expansion_left = kDecompressedMax;
+    return validate_produced(bytes.mutable_bytes(), config_, origin, kNow, expansion_left).code();
   }
   ErrorCode judge(const Forged& f, Origin origin = Origin::client) { return judge(f.bytes, origin); }
   LogConfig config_;

@@ -45,6 +45,21 @@ TEST(Produce, BatchesAreStoredInTheTopicsCodec) {
   }
 }
 
+TEST(Produce, HighlyCompressedBatchesShareALimitInEachTurn) {
+  NodeWorld w;
+  w.create("t", 4);
+  const Buffer large = batch_of(w, Compression::zstd, std::string(16 << 20, 'v'));  // 48 MiB
+  wire::ProduceRequest request{.acks = 1, .timeout_ms = 5000};
+  request.topic_data.push_back({"t", {}, {}});
+  for (PartitionId p : {0, 1, 2}) request.topic_data[0].partition_data.push_back({p, BufferChain{large}});
+  request.topic_data[0].partition_data.push_back({3, BufferChain{batch_of(w, Compression::zstd, "usual")}});
+  const auto response = w.call<wire::ProduceResponse>(request, 9);
+  std::vector<int16_t> codes;
+  for (const auto& p : response.responses.at(0).partition_responses) codes.push_back(p.error_code);
+  EXPECT_EQ(codes, (std::vector<int16_t>{0, 0, number(ErrorCode::request_timed_out), 0}));
+  EXPECT_EQ(w.produce("t", large).error_code, 0);
+}
+
 TEST(Produce, ABatchThatOutgrowsTheLimitWhenRecompressedIsRefused) {
   NodeWorld w;
   w.create("t", 1, {{"compression.type", "uncompressed"}, {"max.message.bytes", "2000"}});
