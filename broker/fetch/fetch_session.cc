@@ -3,22 +3,32 @@
 #include "base/util/check.h"
 
 namespace weir::broker {
+namespace {
+
+/// A session has a partition's key twice.
+size_t partition_bytes(const std::string& topic) {
+  return sizeof(SessionPartition) + sizeof(FetchKey) + 2 * topic.size();
+}
+
+}  // namespace
 
 void SessionPartition::on_partition_moved() { session_.touch(*this); }
 
 std::vector<SessionPartition*> FetchSession::apply(const std::vector<wire::FetchRequest::FetchTopic>& topics,
                                                    const std::vector<wire::FetchRequest::ForgottenTopic>& forgotten) {
   for (const auto& topic : forgotten) {
-    for (PartitionId partition : topic.partitions)
-      forget({by_id_ ? std::string() : topic.topic, by_id_ ? topic.topic_id : Uuid{}, partition});
+    for (PartitionId partition : topic.partitions) forget(key_of(topic, partition));
   }
   ++applied_;
   std::vector<SessionPartition*> named;
   for (const auto& topic : topics) {
     for (const auto& asked : topic.partitions) {
-      FetchKey key{by_id_ ? std::string() : topic.topic, by_id_ ? topic.topic_id : Uuid{}, asked.partition};
+      FetchKey key = key_of(topic, asked.partition);
       std::unique_ptr<SessionPartition>& slot = partitions_[key];
-      if (slot == nullptr) slot = std::make_unique<SessionPartition>(*this, std::move(key));
+      if (slot == nullptr) {
+        bytes_ += partition_bytes(key.topic);
+        slot = std::make_unique<SessionPartition>(*this, std::move(key));
+      }
       SessionPartition& p = *slot;
       p.current_leader_epoch = asked.current_leader_epoch;
       p.fetch_offset = asked.fetch_offset;
@@ -41,6 +51,7 @@ void FetchSession::forget(const FetchKey& key) {
   auto it = partitions_.find(key);
   if (it == partitions_.end()) return;
   if (it->second->dirty_) dirty_.erase(it->second->at_);
+  bytes_ -= partition_bytes(key.topic);
   partitions_.erase(it);
 }
 
@@ -73,7 +84,9 @@ FetchSessions::Opened FetchSessions::open(const wire::FetchRequest& request, int
   if (request.session_epoch == 0 || request.session_epoch == -1) {
     if (request.session_id != 0) sessions_.erase(request.session_id);
     int32_t id = 0;
-    if (request.session_epoch == 0 && version >= 7 && !request.topics.empty() && make_room(follower, now)) {
+    if (request.session_epoch == 0 && version >= 7 && !request.topics.empty() &&
+        reserve(FetchSession(0, by_id, follower), request, now) &&
+        (sessions_.size() < limits_.slots || evict_one(follower, now))) {
       do {
         id = static_cast<int32_t>(random.next() & 0x7fffffff);
       } while (id == 0 || sessions_.count(id) > 0);
@@ -88,13 +101,38 @@ FetchSessions::Opened FetchSessions::open(const wire::FetchRequest& request, int
   FetchSession& session = *it->second;
   if (request.session_epoch != session.next_epoch_) return {ErrorCode::invalid_fetch_session_epoch, nullptr, false};
   if (session.by_id_ != by_id) return {ErrorCode::fetch_session_topic_id_error, nullptr, false};  // KIP-516
-  session.next_epoch_ = session.next_epoch_ == INT32_MAX ? 1 : session.next_epoch_ + 1;
   session.used_ = now;
+  if (!reserve(session, request, now)) {
+    sessions_.erase(it);
+    ++evictions_;
+    return {ErrorCode::fetch_session_id_not_found, nullptr, false};
+  }
+  session.next_epoch_ = session.next_epoch_ == INT32_MAX ? 1 : session.next_epoch_ + 1;
   return {ErrorCode::none, it->second, false};
 }
 
-bool FetchSessions::make_room(bool follower, MonoTime now) {
-  if (sessions_.size() < limits_.slots) return true;
+bool FetchSessions::reserve(const FetchSession& session, const wire::FetchRequest& request, MonoTime now) {
+  auto fits = [&](size_t more) {
+    if (more == 0 || (session.bytes_ + more) * limits_.slots <= limits_.bytes) return true;
+    for (const auto& [id, other] : sessions_) more += other->bytes_;
+    return more <= limits_.bytes;
+  };
+  size_t named = 0, added = 0;
+  for (const auto& topic : request.topics) named += topic.partitions.size() * partition_bytes(topic.topic);
+  if (fits(named)) return true;  // nearly always, which saves the lookups
+  for (const auto& topic : request.topics) {
+    for (const auto& asked : topic.partitions) {
+      const bool known = session.partitions_.contains(session.key_of(topic, asked.partition));
+      added += known ? 0 : partition_bytes(topic.topic);
+    }
+  }
+  while (!fits(added)) {
+    if (!evict_one(session.follower_, now)) return false;
+  }
+  return true;
+}
+
+bool FetchSessions::evict_one(bool follower, MonoTime now) {
   auto victim = sessions_.end();
   for (auto it = sessions_.begin(); it != sessions_.end(); ++it) {
     const FetchSession& s = *it->second;

@@ -89,6 +89,10 @@ class FetchSession {
 
  private:
   friend class FetchSessions;
+  template <class Topic>
+  FetchKey key_of(const Topic& topic, PartitionId partition) const {
+    return {by_id_ ? std::string() : topic.topic, by_id_ ? topic.topic_id : Uuid{}, partition};
+  }
   void forget(const FetchKey& key);
 
   const int32_t id_;
@@ -96,6 +100,7 @@ class FetchSession {
   const bool follower_;
   int32_t next_epoch_ = 1;
   uint64_t applied_ = 0;
+  size_t bytes_ = 0;  // memory of the partitions, roughly
   MonoTime created_{0};
   MonoTime used_{0};
   std::list<SessionPartition*> dirty_;
@@ -106,6 +111,7 @@ class FetchSession {
 struct FetchSessionLimits {
   size_t slots = 1000;                 // max.incremental.fetch.session.cache.slots
   Duration min_idle{120'000'000'000};  // a consumer's session may be evicted earlier, but only for a follower
+  size_t bytes = 256 << 20;            // of all sessions; each may always have bytes / slots
 };
 
 /// The sessions of one shard. A state machine: the time and random numbers come in as parameters.
@@ -119,14 +125,18 @@ class FetchSessions {
     bool full = false;                      // the response names every partition
   };
   /// KIP-227: epoch 0 creates a session, epoch -1 fetches without one; both end the session that `session_id` names.
-  /// Any other epoch must be the next one of that session.
+  /// Any other epoch must be the next one of that session. A session that would take too much memory is evicted, or not
+  /// created.
   Opened open(const wire::FetchRequest& request, int16_t version, MonoTime now, Random& random);
 
   size_t size() const { return sessions_.size(); }
   uint64_t evictions() const { return evictions_; }
 
  private:
-  bool make_room(bool follower, MonoTime now);
+  /// Evicts the least recently used session that is idle or, for a follower, a consumer's. False if there is none.
+  bool evict_one(bool follower, MonoTime now);
+  /// Makes room for the partitions that the request adds to the session. False if other sessions need that memory.
+  bool reserve(const FetchSession& session, const wire::FetchRequest& request, MonoTime now);
 
   FetchSessionLimits limits_;
   std::unordered_map<int32_t, std::shared_ptr<FetchSession>> sessions_;

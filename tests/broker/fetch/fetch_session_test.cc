@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <numeric>
+
 namespace weir::broker {
 namespace {
 
@@ -60,6 +62,42 @@ TEST(FetchSessions, FinalEpochClosesAndOldVersionsHaveNone) {
   EXPECT_EQ(c.sessions.size(), 0u);
   EXPECT_EQ(c.open(request(0, -1, {0}), 0, 4).session->id(), 0);
   EXPECT_EQ(c.sessions.size(), 0u);
+}
+
+/// Has memory for one session of 300 partitions, but not for two.
+struct FetchSessionMemory : testing::Test {
+  FetchSessionMemory() { c.sessions = FetchSessions({.slots = 10, .bytes = 100'000}); }
+  /// Names `count` partitions from `first` on. Returns the session's id, or -1 for an error.
+  int32_t fetch(int32_t id, int32_t epoch, PartitionId first, size_t count) {
+    std::vector<PartitionId> partitions(count);
+    std::iota(partitions.begin(), partitions.end(), first);
+    wire::FetchRequest r = request(id, epoch, partitions);
+    r.replica_state.replica_id = replica;
+    const auto opened = c.open(r, second);
+    if (opened.session) opened.session->apply(r.topics, {});
+    return opened.session ? opened.session->id() : -1;
+  }
+  Cache c;
+  BrokerId replica = kNoBroker;
+  int64_t second = 0;
+};
+
+TEST_F(FetchSessionMemory, ALargeSessionCannotGrowButASmallOneCan) {
+  const int32_t large = fetch(0, 0, 0, 300), small = fetch(0, 0, 0, 1);
+  EXPECT_EQ(fetch(0, 0, 0, 300), 0) << "served without a session";
+  EXPECT_EQ(fetch(small, 1, 1, 1), small);
+  EXPECT_EQ(fetch(large, 1, 0, 300), large) << "it has these already";
+  EXPECT_EQ(fetch(large, 2, 300, 300), -1);
+  EXPECT_GT(fetch(0, 0, 0, 300), 0) << "there is room again";
+}
+
+TEST_F(FetchSessionMemory, IdleSessionsMakeRoomAndConsumersDoForFollowers) {
+  fetch(0, 0, 0, 300);
+  second = 121;
+  EXPECT_GT(fetch(0, 0, 0, 300), 0);
+  replica = 2;
+  EXPECT_GT(fetch(0, 0, 0, 300), 0);
+  EXPECT_EQ(fetch(0, 0, 0, 300), 0);
 }
 
 TEST(FetchSessions, FullCacheGivesUpIdleSessionsAndConsumersForFollowers) {
