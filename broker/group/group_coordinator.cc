@@ -17,14 +17,19 @@ std::string lower(std::string text) {
   return text;
 }
 
-/// The partitions that the group's leader assigned to a member. Only assignments of consumers can be parsed.
-std::vector<TopicPartition> assigned_to(const ClassicGroup::Member& member, const ClassicGroup& group) {
-  std::vector<TopicPartition> out;
-  if (group.protocol_type() != "consumer" || member.assignment.empty()) return out;
-  auto assignment = wire::decode_versioned<wire::ConsumerProtocolAssignment>(member.assignment);
+/// The partitions that the group's leader assigned to a member, as far as they exist. Only assignments of consumers can
+/// be parsed.
+Assignment assigned_to(const ClassicGroup::Member& member, const ClassicGroup& group,
+                       const replication::MetadataImage& image) {
+  Assignment out;
+  if (group.protocol_type() != "consumer") return out;
+  const auto assignment = wire::decode_versioned<wire::ConsumerProtocolAssignment>(member.assignment);
   if (!assignment) return out;
-  for (const auto& topic : assignment->assigned_partitions)
-    for (int32_t partition : topic.partitions) out.push_back({topic.topic, partition});
+  for (const auto& assigned : assignment->assigned_partitions) {
+    const replication::TopicImage* topic = image.topic(assigned.topic);
+    for (PartitionId p : assigned.partitions)
+      if (topic && static_cast<size_t>(p) < topic->partitions.size()) out.insert({topic->id, p});
+  }
   return out;
 }
 
@@ -40,7 +45,8 @@ void add_members(Group& group, const Services& node, GroupView& view) {
     view.protocol = classic->protocol().value_or("");
     view.generation = classic->generation();
     for (const auto& [id, m] : classic->members())
-      view.members.push_back({id, m.client_id, m.client_host, m.instance_id, assigned_to(m, *classic)});
+      view.members.push_back(
+          {id, m.client_id, m.client_host, m.instance_id, named(assigned_to(m, *classic, node.image()), node.image())});
   } else if (const auto* consumer = group.as<ConsumerGroup>()) {
     view.protocol = consumer->assignor(default_assignor(node.config));
     for (const auto& [id, m] : consumer->members())

@@ -229,15 +229,17 @@ ErrorCode LedGroups::remove_members(const std::string& id, const std::vector<std
   return ErrorCode::none;
 }
 
+bool LedGroups::downgrades_without(const ConsumerGroup& group, const std::set<std::string>& leaving) const {
+  const std::string& policy = node().config.group_consumer_migration_policy;
+  return (policy == "bidirectional" || policy == "downgrade") && leaving.size() < group.members().size() &&
+         std::ranges::all_of(group.members(),
+                             [&](const auto& m) { return m.second.classic() || leaving.contains(m.first); });
+}
+
 ErrorCode LedGroups::remove_consumers(const std::string& id, const std::vector<std::string>& member_ids) {
   const ConsumerGroup& group = *find_as<ConsumerGroup>(id);
   const std::set<std::string> leaving(member_ids.begin(), member_ids.end());
-  const std::string& policy = node().config.group_consumer_migration_policy;
-  const bool downgrades = (policy == "bidirectional" || policy == "downgrade") &&
-                          leaving.size() < group.members().size() &&
-                          std::ranges::all_of(group.members(), [&](const auto& m) {
-                            return m.second.classic() || leaving.contains(m.first);
-                          });
+  const bool downgrades = downgrades_without(group, leaving);
   CoordinatorRecords records = downgrades ? group.tombstones() : group.remove(member_ids);
   if (downgrades)
     records.push_back(make_record(wire::GroupMetadataKey{id},

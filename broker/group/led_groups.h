@@ -83,6 +83,8 @@ class LedGroups final : public CoordinatorRuntime {
 
   /// Removes members of a group that is not classic. A consumer group with only classic members left becomes one.
   ErrorCode remove_members(const std::string& id, const std::vector<std::string>& member_ids, std::string_view reason);
+  /// Whether a consumer group becomes a classic one when these members are removed.
+  bool downgrades_without(const ConsumerGroup& group, const std::set<std::string>& leaving) const;
   /// Writes the tombstones of the offsets, in batches of limited size.
   ErrorCode remove_offsets(const std::vector<OffsetStore::Key>& keys);
   /// Writes the tombstones of an empty group and its offsets.

@@ -214,8 +214,16 @@ wire::JoinGroupResponse join_consumer_group(LedGroups& led, const ConsumerGroup&
   }
   const auto member = step_consumer(led, request.group_id, *update, request.reason);
   if (!member) return join_error(member.code(), request.member_id);
+  const int32_t generation = (*member)->current.epoch;
+  // A static member may have taken the place of the last one with the new protocol. Its SyncGroup then tells it to
+  // rejoin.
+  if (led.downgrades_without(group, {})) {
+    const ErrorCode code = led.remove_members(request.group_id, {},
+                                              why_rebalance(update->member_id, "returned as a classic member"));
+    if (code != ErrorCode::none) return join_error(code, request.member_id);
+  }
   // No member is the leader: the coordinator has assigned the partitions.
-  return {.generation_id = (*member)->current.epoch,
+  return {.generation_id = generation,
           .protocol_type = request.protocol_type,
           .protocol_name = request.protocols[0].name,
           .member_id = update->member_id};

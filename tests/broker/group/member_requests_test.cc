@@ -1,6 +1,7 @@
 // Consumer groups (KIP-848), and their migration from and to classic groups.
 #include "broker/group/member_requests.h"
 
+#include "base/wire/messages/consumer_protocol_assignment.h"
 #include "tests/broker/group_client.h"
 
 namespace weir::broker {
@@ -11,16 +12,18 @@ using Response = wire::ConsumerGroupHeartbeatResponse;
 
 struct Consumer {
   std::string id;
-  std::optional<std::string> instance{}, regex{};
+  std::optional<std::string> instance{}, regex{}, assignor{};
   int32_t epoch = kJoinEpoch;
   Assignment owned{};
+  bool tells_owned = true;
 };
 
 struct ConsumerGroups : testing::Test {
-  ConsumerGroups() { w.create("t", 4); }
+  explicit ConsumerGroups(Settings settings = {}) : w(std::move(settings)) { w.create("t", 4); }
   int16_t beat(Consumer& m) {
     Request r{.group_id = "g", .member_id = m.id, .member_epoch = m.epoch, .instance_id = m.instance};
-    r.topic_partitions = by_topic<Request::TopicPartitions>(m.owned);
+    if (m.tells_owned) r.topic_partitions = by_topic<Request::TopicPartitions>(m.owned);
+    r.server_assignor = m.assignor;
     if (m.epoch == kJoinEpoch) {
       r.rebalance_timeout_ms = 10'000;
       r.subscribed_topic_regex = m.regex;
@@ -42,13 +45,15 @@ struct ConsumerGroups : testing::Test {
     c.find();
   }
   std::string type() { return w.call<wire::ListGroupsResponse>(wire::ListGroupsRequest{}, 5).groups.at(0).group_type; }
+  GroupView view() { return w.node().services().groups.view().at(0); }
   /// A classic consumer joins the group, which already has members.
-  GroupClient::Member join_classic() {
+  GroupClient::Member join_classic(std::optional<std::string> instance = {}) {
     wire::JoinGroupRequest request{.group_id = "g", .session_timeout_ms = 30'000, .rebalance_timeout_ms = 30'000};
     request.protocol_type = "consumer";
+    request.group_instance_id = instance;
     const Buffer bytes = wire::encode_versioned(wire::ConsumerProtocolSubscription{.topics = {"t"}}, 0);
     request.protocols.push_back({"range", {bytes.data(), bytes.data() + bytes.size()}});
-    const auto joined = w.call<wire::JoinGroupResponse>(request, 3);
+    const auto joined = w.call<wire::JoinGroupResponse>(request, instance ? 5 : 3);
     EXPECT_EQ(joined.error_code, 0);
     return {"g", joined.member_id, joined.generation_id};
   }
@@ -131,6 +136,92 @@ TEST_F(ConsumerGroups, ADowngradedGroupRebalancesAlsoUnderTheNextCoordinator) {
   EXPECT_EQ(c.heartbeat(classic), number(ErrorCode::rebalance_in_progress));
   restart();
   EXPECT_EQ(c.heartbeat(classic), number(ErrorCode::rebalance_in_progress)) << "nobody has the partitions";
+}
+
+TEST_F(ConsumerGroups, TheLastMemberOfTheNewProtocolMayReturnAsAClassicOne) {
+  a.instance = "host";
+  beat(a);
+  leave(a, kStaticLeaveEpoch);
+  const GroupClient::Member classic = join_classic("host");
+  EXPECT_EQ(type(), "classic");
+  EXPECT_EQ(c.heartbeat(classic), number(ErrorCode::rebalance_in_progress));
+}
+
+TEST_F(ConsumerGroups, AHeartbeatWithoutPartitionsConfirmsNoRevocation) {
+  beat(a);
+  beat(b);
+  a.tells_owned = false;
+  settle();
+  EXPECT_TRUE(b.owned.empty());
+  a.tells_owned = true;
+  settle();
+  EXPECT_EQ(b.owned.size(), 2u);
+}
+
+TEST_F(ConsumerGroups, MembersChooseTheAssignor) {
+  b.assignor = "range";
+  beat(b);
+  settle();
+  EXPECT_EQ(a.owned, (Assignment{{w.id_of("t"), 0}, {w.id_of("t"), 1}})) << "uniform would leave these with b";
+}
+
+TEST_F(ConsumerGroups, OnlyAGroupOfConsumersIsUpgraded) {
+  const GroupClient::Member worker = c.join("g", {"t"}, "connect");
+  EXPECT_EQ(beat(a), number(ErrorCode::group_id_not_found));
+  EXPECT_EQ(c.heartbeat(worker), 0);
+}
+
+TEST_F(ConsumerGroups, TheReasonOfARebalanceIsKept) {
+  beat(a);
+  EXPECT_EQ(view().last_rebalance.reason, "member a joined");
+  const GroupClient::Member classic = join_classic();
+  wire::LeaveGroupRequest request{.group_id = "g", .members = {{classic.id, std::nullopt, "it is closing"}}};
+  w.call<wire::LeaveGroupResponse>(request, 5);
+  EXPECT_TRUE(view().last_rebalance.reason.ends_with("it is closing")) << "KIP-800";
+}
+
+TEST_F(ConsumerGroups, AnAssignmentIsShownWithoutPartitionsThatDoNotExist) {
+  const GroupClient::Member member = join_classic();
+  const Buffer bytes = wire::encode_versioned(wire::ConsumerProtocolAssignment{{{"t", {1, 1, 4, -1}}, {"none", {0}}}},
+                                              0);
+  wire::SyncGroupRequest sync{.group_id = "g", .generation_id = member.generation, .member_id = member.id};
+  sync.assignments.push_back({member.id, {bytes.data(), bytes.data() + bytes.size()}});
+  ASSERT_EQ(w.call<wire::SyncGroupResponse>(sync, 3).error_code, 0);
+  EXPECT_EQ(view().members.at(0).assigned, (std::vector<TopicPartition>{{"t", 1}}));
+}
+
+TEST_F(ConsumerGroups, AThousandMembersShareThePartitions) {
+  std::vector<Consumer> members;
+  for (int i = 0; i < 1000; ++i) members.push_back({std::to_string(i)});
+  for (int round = 0; round < 3; ++round)
+    for (Consumer& m : members) ASSERT_EQ(beat(m), 0);
+  restart();
+  size_t owners = 0;
+  for (Consumer& m : members) {
+    ASSERT_EQ(beat(m), 0);
+    EXPECT_EQ(m.epoch, members[0].epoch);
+    owners += m.owned.size() == 1;
+  }
+  EXPECT_EQ(owners, 4u);
+}
+
+TEST_F(ConsumerGroups, TenThousandGroupsAreLoadedAfterARestart) {
+  for (int i = 0; i < 10'000; ++i) ASSERT_EQ(c.commit(std::to_string(i), {"t", 0}, i), 0);
+  restart();
+  EXPECT_EQ(c.groups().size(), 10'000u);
+  EXPECT_EQ(c.committed("9999", {"t", 0}), 9999);
+}
+
+struct UpgradeOnly : ConsumerGroups {
+  UpgradeOnly() : ConsumerGroups(Settings{{"group.consumer.migration.policy", "upgrade"}}) {}
+};
+
+TEST_F(UpgradeOnly, AGroupOfClassicMembersStaysAConsumerGroup) {
+  beat(a);
+  join_classic();
+  leave(a);
+  join_classic();
+  EXPECT_EQ(type(), "consumer");
 }
 
 }  // namespace
