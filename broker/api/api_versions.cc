@@ -25,8 +25,9 @@ WEIR_API(ApiVersions, api_versions) {
       refused.error_code = wire_code(ErrorCode::invalid_request);
       return reply(std::move(refused));
     }
-    request.connection->session.software_name = body.client_software_name;
-    request.connection->session.software_version = body.client_software_version;
+    constexpr size_t kKeptMax = 64;
+    request.connection->session.software_name = body.client_software_name.substr(0, kKeptMax);
+    request.connection->session.software_version = body.client_software_version.substr(0, kKeptMax);
   }
   // Weir's own APIs are advertised only to its own tools: other clients may stumble over unknown API keys.
   const bool own_tool = body.client_software_name == "weir";

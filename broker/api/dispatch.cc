@@ -7,6 +7,7 @@
 
 #include "base/wire/apis.h"
 #include "broker/api/handlers.h"
+#include "broker/api/repeated_bytes.h"
 #include "replication/call.h"
 
 namespace weir::broker {
@@ -14,6 +15,8 @@ namespace {
 
 // Limit for the decoded arrays of one request. 100,000 topic names take 6 MiB, 100,000 partitions to fetch 9 MiB.
 constexpr size_t kDecodedMax = 24 << 20;
+// Limit for repeated_bytes(): room for 100,000 partitions of a topic with the longest name.
+constexpr size_t kRepeatedMax = 32 << 20;
 
 using Run = void (*)(const ApiRequest&, const Buffer& body, std::shared_ptr<ReplyTicket>);
 
@@ -22,9 +25,17 @@ void refuse_malformed(ReplyTicket& ticket, const ApiRequest& request, const Erro
                             request.version(), error.message()));
 }
 
+template <class Request>
+Result<Request> decode_request(const Buffer& body, int16_t version) {
+  auto message = wire::decode<Request>(body, version, kDecodedMax);
+  if (message && repeated_bytes(*message) > kRepeatedMax)
+    return Error(ErrorCode::limit_reached, "request", "its names are too long for so many entries");
+  return message;
+}
+
 template <class Request, class Response, void (*Handle)(const ApiRequest&, Request, Reply<Response>)>
 void run(const ApiRequest& request, const Buffer& body, std::shared_ptr<ReplyTicket> ticket) {
-  auto message = wire::decode<Request>(body, request.version(), kDecodedMax);
+  auto message = decode_request<Request>(body, request.version());
   if (!message) return refuse_malformed(*ticket, request, message.error());
   int16_t version = request.version();
   int32_t correlation = request.header.correlation_id;
@@ -35,7 +46,7 @@ void run(const ApiRequest& request, const Buffer& body, std::shared_ptr<ReplyTic
 
 /// Produce with acks=0 has no response; an error then closes the connection.
 void run_produce(const ApiRequest& request, const Buffer& body, std::shared_ptr<ReplyTicket> ticket) {
-  auto message = wire::decode<wire::ProduceRequest>(body, request.version(), kDecodedMax);
+  auto message = decode_request<wire::ProduceRequest>(body, request.version());
   if (!message) return refuse_malformed(*ticket, request, message.error());
   int16_t version = request.version();
   int32_t correlation = request.header.correlation_id;

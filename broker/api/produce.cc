@@ -6,6 +6,7 @@
 #include "broker/topic_creator.h"
 #include "broker/txn/txn_participant.h"
 #include "log/validator.h"
+#include "replication/controller/topics.h"
 
 namespace weir::broker {
 namespace {
@@ -73,7 +74,7 @@ Response::PartitionProduceResponse& result_of(Pending& p, const Target& target) 
 }
 
 void note_refusal(Pending& p, const Target& target, ErrorCode code) {
-  if (target.batch && error_is_retriable(code))
+  if (target.batch && error_is_retriable(code) && target.named.topic.size() <= replication::kTopicNameMax)
     p.request.node.producer_ids.refused_batches.refused(target.named, *target.batch);
 }
 
@@ -139,6 +140,8 @@ void append_in_transaction(const std::shared_ptr<Pending>& p, const Target& targ
       refuse(*p, target, ErrorCode::out_of_order_sequence_number, "a transaction begins with sequence 0");
     else
       append(p, target, *partition, std::move(records));
+    if (code == ErrorCode::not_leader_or_follower)
+      name_leader(*p, result_of(*p, target), p->request.image().partition(tp));
     finish(p);
   });
 }

@@ -1,3 +1,5 @@
+#include <set>
+
 #include "broker/api/handlers.h"
 #include "broker/gather.h"
 #include "broker/group/offset_requests.h"
@@ -59,7 +61,12 @@ WEIR_API(AddPartitionsToTxn, add_partitions_to_txn) {
           reply({.results_by_topic_v3_and_below = std::move(result.topic_results)});
         });
   }
-  // Later versions come from the leaders of partitions.
+  // Later versions come from the leaders of partitions. Each entry holds a copy of its transaction until it is
+  // answered.
+  std::set<std::string_view> ids;
+  for (const auto& addition : body.transactions)
+    if (!ids.insert(addition.transactional_id).second)
+      return reply({.error_code = wire_code(ErrorCode::invalid_request)});
   const Gather response(std::move(reply));
   response->results_by_transaction.resize(body.transactions.size());
   for (size_t i = 0; i < body.transactions.size(); ++i) {

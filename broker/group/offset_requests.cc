@@ -170,12 +170,14 @@ FetchedGroup read_offsets(const LedGroups& led, const wire::OffsetFetchRequest::
   FetchedGroup out{asked.group_id, {}, error_number(check_reader(led, asked))};
   if (out.error_code != 0) return out;
   const replication::MetadataImage& image = led.node().image();
+  std::set<const wire::OffsetCommitValue*> returned;  // an offset may have kilobytes of metadata
   auto add = [&](const TopicPartition& tp, ErrorCode error) {
     const OffsetStore::Key key{asked.group_id, tp};
     // KIP-447: the offset is about to change, and whoever started from it would process records a second time.
     if (require_stable && led.offsets().is_pending(key) && !faults().unstable_offsets_served)
       error = ErrorCode::unstable_offset_commit;
     const wire::OffsetCommitValue* value = error == ErrorCode::none ? led.offsets().find(key) : nullptr;
+    if (value && !returned.insert(value).second) return;
     out.topics.back().partitions.push_back({tp.partition, value ? value->offset : -1, value ? value->leader_epoch : -1,
                                             value ? value->metadata : "", error_number(error)});
   };
@@ -298,7 +300,7 @@ void delete_offsets(GroupCoordinator& groups, const wire::OffsetDeleteRequest& r
   if (!group->empty() && group->protocol_type() != "consumer") return refuse(ErrorCode::non_empty_group);
   const std::optional<std::set<std::string>> subscriptions = led.subscriptions(*group);
   wire::OffsetDeleteResponse response;
-  std::vector<OffsetStore::Key> keys;
+  std::set<OffsetStore::Key> keys;
   for (const auto& topic : request.topics) {
     response.topics.push_back({topic.name, {}});
     const bool subscribed = !subscriptions || subscriptions->contains(topic.name);
@@ -308,10 +310,11 @@ void delete_offsets(GroupCoordinator& groups, const wire::OffsetDeleteRequest& r
                              : subscribed                              ? ErrorCode::group_subscribed_to_topic
                                                                        : ErrorCode::none;
       response.topics.back().partitions.push_back({p.partition_index, error_number(code)});
-      if (code == ErrorCode::none && (led.offsets().find(key) || led.offsets().is_pending(key))) keys.push_back(key);
+      if (code == ErrorCode::none && (led.offsets().find(key) || led.offsets().is_pending(key))) keys.insert(key);
     }
   }
-  if (const ErrorCode code = led.remove_offsets(keys); code != ErrorCode::none) return refuse(code);
+  if (const ErrorCode code = led.remove_offsets({keys.begin(), keys.end()}); code != ErrorCode::none)
+    return refuse(code);
   led.at_commit([response = std::move(response), reply = std::move(reply)](ErrorCode code) mutable {
     response.error_code = error_number(code);
     reply(std::move(response));

@@ -18,6 +18,7 @@ using Problem = ConfiguredTopology::Problem;
 // Limits on the work that one heartbeat can cause.
 constexpr size_t kSubtopologiesMax = 1000, kTopicsMax = 10'000;
 constexpr int64_t kTasksMax = 100'000;
+constexpr size_t kSubtopologyIdMax = 64;  // each task has a copy; Kafka Streams uses numbers
 
 Error invalid(std::string why) { return {ErrorCode::streams_invalid_topology, "topology", std::move(why)}; }
 
@@ -147,6 +148,8 @@ std::optional<Problem> check_internal_topics(const Subtopologies& subtopologies,
 }
 
 Status check_subtopology(const wire::StreamsSubtopology& s) {
+  if (s.subtopology_id.size() > kSubtopologyIdMax)
+    return invalid(fmt::format("The id of a subtopology is longer than {} bytes.", kSubtopologyIdMax));
   if (!s.source_topic_regex.empty())
     return Error(ErrorCode::invalid_request, "topology", "Regular expressions for source topics are not supported.");
   std::set<std::string> topics = input_topics(s);

@@ -90,7 +90,10 @@ void Connection::close(const char* why) {
 
 void Connection::refuse(const std::string& why) {
   if (closed_) return;
-  if (memory_.refusals.take(runtime_.now())) WEIR_WARN("closing {}: {}", peer_.to_string(), why);
+  if (memory_.refusals.take(runtime_.now())) {
+    const std::string software = " (" + session.software_name + " " + session.software_version + ")";
+    WEIR_WARN("closing {}{}: {}", peer_.to_string(), session.software_name.empty() ? "" : software, why);
+  }
   close("refused");
 }
 

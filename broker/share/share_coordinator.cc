@@ -117,6 +117,12 @@ void ShareCoordinator::handle(const wire::WriteShareGroupStateRequest& request,
         if (asked.leader_epoch < before->leader_epoch) return ErrorCode::fenced_leader_epoch;
         if (asked.state_batches.size() + before->state_batches.size() > kStateBatchesMax)
           return ErrorCode::invalid_request;
+        // Leaders send them in order. Merging nested ones would take quadratic time.
+        Offset last = -1;
+        for (const auto& batch : asked.state_batches) {
+          if (batch.first_offset <= last || batch.last_offset < batch.first_offset) return ErrorCode::invalid_request;
+          last = batch.last_offset;
+        }
         RecordRanges records(std::max({before->start_offset, asked.start_offset, Offset{0}}));
         records.merge(before->state_batches);
         records.merge(asked.state_batches);

@@ -43,16 +43,25 @@ class NodeWorld {
     diag::set_level(diag::Level::info);
   }
 
+  /// Does not wait. Each lane is a connection of its own.
+  template <class Response, class Request>
+  void send(const Request& request, int16_t version, replication::Lane lane,
+            std::function<void(Result<Response>)> done) {
+    peers_->send(
+        target, lane, Request::kApiKey, version,
+        [request, version](int32_t correlation) {
+          return wire::encode_request(request, version, correlation, "client");
+        },
+        30s,
+        [version, done = std::move(done)](Result<Buffer> body) {
+          done(body ? wire::decode<Response>(*body, version) : Result<Response>(body.error()));
+        });
+  }
   /// The answer, or why there is none: the node closed the connection.
   template <class Response, class Request>
   Result<Response> ask(const Request& request, int16_t version) {
     std::optional<Result<Response>> answer;
-    peers_->send(
-        target, replication::Lane::controller, Request::kApiKey, version,
-        [&](int32_t correlation) { return wire::encode_request(request, version, correlation, "client"); }, 30s,
-        [&](Result<Buffer> body) {
-          answer = body ? wire::decode<Response>(*body, version) : Result<Response>(body.error());
-        });
+    send<Response>(request, version, replication::Lane::controller, [&](Result<Response> r) { answer = std::move(r); });
     CHECK(world.run_until([&] { return answer.has_value(); }), "a request has an end", Request::kApiKey);
     return std::move(*answer);
   }

@@ -114,5 +114,20 @@ TEST_P(ThrottledMove, CanBeCancelled) {
   EXPECT_FALSE(w.cluster.node(1)->services().logs.find({"t", 0}));
 }
 
+TEST(Fetch, AWaitEndsWhenTheTopicIsDeleted) {
+  NodeWorld w;
+  w.create("t");
+  wire::FetchRequest request{.max_wait_ms = 20'000, .min_bytes = 1};
+  request.topics.push_back({"t", {}, {{.partition_max_bytes = 1 << 20}}});
+  std::optional<wire::FetchResponse> response;
+  w.send<wire::FetchResponse>(request, 12, replication::Lane::fetch, [&](auto r) { response = std::move(*r); });
+  w.world.run_for(1s);
+  ASSERT_FALSE(response);
+  w.remove("t");
+  w.world.run_for(1s);
+  ASSERT_TRUE(response);
+  EXPECT_EQ(response->responses.at(0).partitions.at(0).error_code, number(ErrorCode::unknown_topic_or_partition));
+}
+
 }  // namespace
 }  // namespace weir::broker

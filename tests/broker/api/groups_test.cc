@@ -109,6 +109,8 @@ TEST(OffsetFetch, TopicsAndGroupsAreListedOnce) {
   ASSERT_EQ(groups.size(), 1u);
   ASSERT_EQ(groups[0].topics.size(), 2u);
   EXPECT_EQ(groups[0].topics[0].partitions.size(), 2u);
+  fetch.groups = {{"g", {}, -1, {{{"t", {}, {0, 1, 0, 0}}}}}};
+  EXPECT_EQ(w.call<wire::OffsetFetchResponse>(fetch, 8).groups.at(0).topics.at(0).partitions.size(), 2u);
 }
 
 TEST(ListGroups, FiltersIgnoreCase) {

@@ -2,6 +2,7 @@
 #include "broker/api/handlers.h"
 
 #include "broker/api/dispatch.h"
+#include "broker/api/repeated_bytes.h"
 #include "tests/broker/node_world.h"
 
 namespace weir::broker {
@@ -32,6 +33,23 @@ TEST(Handlers, WhatIsNotServedClosesTheConnection) {
   EXPECT_FALSE(w.ask<wire::WeirScanResponse>(wire::WeirScanRequest{}, 0).ok());
   // The node goes on, and the client with a new connection.
   EXPECT_EQ(w.create("t"), 0);
+}
+
+TEST(Handlers, ALongNameWithManyPartitionsClosesTheConnection) {
+  NodeWorld w;
+  auto served = [&](size_t name_bytes, size_t partitions) {
+    wire::DescribeProducersRequest request;
+    request.topics.push_back({std::string(name_bytes, 'x'), std::vector<PartitionId>(partitions)});
+    return w.ask<wire::DescribeProducersResponse>(request, 0).ok();
+  };
+  EXPECT_TRUE(served(32'000, 100));
+  EXPECT_TRUE(served(249, 100'000));
+  EXPECT_FALSE(served(32'000, 2000));
+}
+
+TEST(Handlers, ANameCountsForAllEntriesWithinItsStruct) {
+  wire::OffsetDeleteRequest request{"group", {{"t", {{0}, {1}}}, {"other", {{0}}}}};
+  EXPECT_EQ(repeated_bytes(request), 5u * (2 + 3) + 1 * 2 + 5 * 1);
 }
 
 int16_t delete_records(NodeWorld& w, const std::string& topic, Offset to, PartitionId partition = 0,

@@ -1,5 +1,6 @@
 #include <set>
 
+#include "base/wire/messages/add_partitions_to_txn.h"
 #include "base/wire/messages/find_coordinator.h"
 #include "base/wire/messages/init_producer_id.h"
 #include "tests/broker/node_world.h"
@@ -33,6 +34,14 @@ TEST(InitProducerId, EverybodyGetsANewId) {
   take(init(w, known, 5));
   w.restart();
   take(init(w));
+}
+
+TEST(AddPartitionsToTxn, ATransactionIsNamedOnce) {
+  NodeWorld w;
+  wire::AddPartitionsToTxnRequest request{.transactions = {{"a"}, {"b"}}};
+  EXPECT_EQ(w.call<wire::AddPartitionsToTxnResponse>(request, 4).results_by_transaction.size(), 2u);
+  request.transactions.push_back({"a"});
+  EXPECT_EQ(w.call<wire::AddPartitionsToTxnResponse>(request, 4).error_code, number(ErrorCode::invalid_request));
 }
 
 TEST(InitProducerId, WhatIsRefused) {

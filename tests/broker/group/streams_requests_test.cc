@@ -196,6 +196,7 @@ TEST_F(StreamsGroups, ATopologyThatMakesNoSenseIsRefused) {
       [](auto& t) { std::swap(t[0].repartition_sink_topics, t[1].repartition_sink_topics); },
       [](auto& t) { t[1].state_changelog_topics[0].partitions = 1; },
       [](auto& t) { t[1].state_changelog_topics[0].name = kTransactionsTopic; },
+      [](auto& t) { t[1].subtopology_id.assign(65, '1'); },
       [](auto& t) { t[1].copartition_groups.push_back({.source_topics = {0}}); }};
   for (const auto& change : changes) {
     change(a.topology = counting());

@@ -1,7 +1,9 @@
 #include "broker/share/share_sessions.h"
 
 #include "base/wire/messages/alter_share_group_offsets.h"
+#include "base/wire/messages/read_share_group_state.h"
 #include "base/wire/messages/share_fetch.h"
+#include "base/wire/messages/write_share_group_state.h"
 #include "tests/broker/group_client.h"
 
 namespace weir::broker {
@@ -21,7 +23,7 @@ struct ShareFetches : testing::Test {
   }
   /// Accepts `accepted`, and fetches until there is no error.
   Ranges fetch(const std::string& member, int32_t records_max, const Ranges& accepted = {}, int32_t min_bytes = 1) {
-    wire::ShareFetchRequest request{"g", member, 0, 20'000, min_bytes, max_bytes, records_max};
+    wire::ShareFetchRequest request{group, member, 0, 20'000, min_bytes, max_bytes, records_max};
     request.topics.push_back({w.id_of("t"), {{0, {}}}});
     for (auto [first, last] : accepted)
       request.topics[0].partitions[0].acknowledgement_batches.push_back({first, last, {1}});
@@ -40,6 +42,7 @@ struct ShareFetches : testing::Test {
   NodeWorld w{Settings{{"group.share.max.share.sessions", "2"}}};
   GroupClient c{w};
   std::map<std::string, int32_t> epochs;
+  std::string group = "g";
   int32_t max_bytes = INT32_MAX;
   int16_t error = 0;
 };
@@ -93,6 +96,30 @@ TEST_F(ShareFetches, AResponseWaitsForMinBytes) {
   EXPECT_EQ(fetch("a", 100, {}, 10'000), (Ranges{{10, 29}}));
   EXPECT_GE(w.world.now() - began, 2s);
   EXPECT_LT(w.world.now() - began, 4s) << "a tenth of the locks' time";
+}
+
+TEST_F(ShareFetches, ANewGroupStartsAtTheEndOrAtAnAge) {
+  w.world.run_for(100s);
+  w.produce("t", 10);
+  group = "recent";
+  ASSERT_EQ(w.configure(replication::ConfigType::group, group, {{"share.auto.offset.reset", "by_duration:PT1M"}}), 0);
+  EXPECT_EQ(fetch("a", 100), (Ranges{{30, 39}}));
+  group = "latest";
+  EXPECT_EQ(fetch("b", 100), Ranges{});
+  w.produce("t", 10);
+  EXPECT_EQ(fetch("b", 100), (Ranges{{40, 49}}));
+}
+
+TEST_F(ShareFetches, StateBatchesThatOverlapAreRefused) {
+  auto write = [&](std::vector<wire::WriteShareGroupStateRequest::StateBatch> batches) {
+    const wire::ReadShareGroupStateRequest read{"g", {{w.id_of("t"), {{0, 0}}}}};
+    const int32_t epoch = w.call<wire::ReadShareGroupStateResponse>(read, 0).results.at(0).partitions.at(0).state_epoch;
+    const wire::WriteShareGroupStateRequest request{
+        "g", {{w.id_of("t"), {{.state_epoch = epoch, .state_batches = batches}}}}};
+    return w.call<wire::WriteShareGroupStateResponse>(request, 1).results.at(0).partitions.at(0).error_code;
+  };
+  EXPECT_EQ(write({{1, 2, 0, 1}, {0, 3, 0, 1}}), number(ErrorCode::invalid_request));
+  EXPECT_EQ(write({{0, 1, 0, 1}, {2, 3, 0, 2}}), 0);
 }
 
 TEST_F(ShareFetches, SessionsAreLimited) {
