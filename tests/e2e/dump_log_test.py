@@ -1,5 +1,5 @@
-"""Kafka's own kafka-dump-log reads our files: segments with --deep-iteration, offset and time indexes, the offsets, the metadata log
-and its snapshots with their decoders. (Producer snapshots hold five batches a producer and are in a format of our own: log/format.md.) Once after
+"""Kafka's own kafka-dump-log reads our files: segments with --deep-iteration, offset and time indexes, the coordinators' topics, the metadata
+log and its snapshots with their decoders. (Producer snapshots hold five batches a producer and are in a format of our own: log/format.md.) Once after
 a clean stop, once after kill -9, and a compacted topic.
 
     dump_log_test.py"""
@@ -14,6 +14,7 @@ import sys
 from confluent_kafka import Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
+import differential_test
 from clients_test import CODECS, TOOLS, java
 from harness import WEIR, Cluster, gone, run, say, wait_for
 
@@ -57,6 +58,12 @@ def data_dir(cluster):
     return os.path.dirname(found[0])
 
 
+def stop(cluster):
+    pid = cluster.known[1]
+    run([WEIR, "cluster", "down", "--dir", cluster.dir], timeout=40)
+    wait_for("the node's end", 20, lambda: gone(pid))
+
+
 def without_padding(root, copy):
     """A copy of the directory of a killed node. There, a segment that was being written ends with zeros up to a whole block (log/format.md §5)."""
     shutil.copytree(root, copy, ignore=shutil.ignore_patterns("commit.journal"))
@@ -84,13 +91,16 @@ def check_partition(folder, expect, whole):
     numbers = [int(n) for n in re.findall(r"payload: value (\d+) ", text)]
     assert len(numbers) == at and numbers == expect[:len(numbers)], f"{folder}: {len(numbers)} records are not those that were sent"
     for kind in ("index", "timeindex"):
-        files = sorted(glob.glob(f"{folder}/*.{kind}"))
+        files = glob.glob(f"{folder}/*.{kind}")
         assert len(files) >= (len(logs) - 1 if whole else 1), f"{len(files)} .{kind} for {len(logs)} segments"
-        said = dump(files, "--index-sanity-check")
-        assert said.count("passed sanity check") == len(files), said
-        dump(files, "--verify-index-only")
-        dump(files)
     return len(numbers), len(logs)
+
+
+def check_indexes(files):
+    said = dump(files, "--index-sanity-check")
+    assert said.count("passed sanity check") == len(files), said
+    dump(files, "--verify-index-only")
+    dump(files)
 
 
 def check_all(cluster, sent, whole, when):
@@ -100,6 +110,7 @@ def check_all(cluster, sent, whole, when):
         records, segments = check_partition(f"{root}/dump-{p}", expect, whole)
         assert records == len(expect) or not whole, f"partition {p}: {records} of {len(expect)} records"
         say(f"{when}: partition {p}: {records} of {len(expect)} records in {segments} segments: no complaint")
+    check_indexes(glob.glob(f"{root}/dump-*/*index"))
     groups = [f for f in glob.glob(f"{root}/__consumer_offsets-*/*.log") if os.path.getsize(f)]
     if whole:
         assert "dumped" in dump(groups, "--offsets-decoder")
@@ -138,6 +149,21 @@ def check_compacted(root, last):
     say(f"compacted topic: {len(found)} records in {len(files)} segments: no complaint")
 
 
+def check_coordinators():
+    """Kafka's decoders read what the scripts of the differential test leave in the internal topics."""
+    scripts = [s for s in differential_test.SCRIPTS if s.__name__.endswith("_groups") or s.__name__.startswith("transactions")]
+    with Cluster(1, settings=differential_test.SETTINGS) as cluster:
+        differential_test.record(cluster, scripts)
+        stop(cluster)
+        for topic, decoder, fields in [
+                ("__consumer_offsets", "offsets", ["protocolType", "subscribedTopicNames", "assignedPartitions", "subtopologies", "initializedTopics"]),
+                ("__transaction_state", "transaction-log", ["transactionPartitions"]), ("__share_group_state", "share-group-state", ["stateBatches"])]:
+            text = dump(glob.glob(f"{data_dir(cluster)}/{topic}-0/*.log"), f"--{decoder}-decoder")
+            missing = [field for field in fields if f'"{field}"' not in text]
+            assert not missing and not re.search(r"(?i)unknown record|error at offset", text), f"{topic} lacks {missing}:\n{text[-3000:]}"
+    say("records of groups, transactions and share groups: no complaint")
+
+
 def main():
     settings = {"offsets.topic.num.partitions": 1, "log.index.interval.bytes": 512, "metadata.log.max.record.bytes.between.snapshots": 500}
     with Cluster(1, settings=settings) as cluster:
@@ -146,9 +172,7 @@ def main():
         admin.create_topics([topic])["dump"].result(20)
         sent = produce(cluster, "dump", 0)
         commit(cluster, "dump")
-        pid = cluster.known[1]
-        run([WEIR, "cluster", "down", "--dir", cluster.dir], timeout=40)
-        wait_for("the node's end", 20, lambda: gone(pid))
+        stop(cluster)
         check_all(cluster, sent, True, "after a clean stop")
         cluster.start(1)
         sent = produce(cluster, "dump", sent)
@@ -156,11 +180,10 @@ def main():
         check_all(cluster, sent, False, "after kill -9")
         cluster.start(1)
         last = compact(cluster)
-        pid = cluster.known[1]
-        run([WEIR, "cluster", "down", "--dir", cluster.dir], timeout=40)
-        wait_for("the node's end", 20, lambda: gone(pid))
+        stop(cluster)
         check_all(cluster, sent, True, "after recovery and a clean stop")
         check_compacted(data_dir(cluster), last)
+    check_coordinators()
     return 0
 
 

@@ -5,11 +5,11 @@ INTENDED = [
     (r"^DescribeConfigs .*Configs\[remote\.log\.[a-z.]+\]$", "No tiered storage."),
     (r"^DescribeConfigs .*Configs\[\w+\.assignment\.interval\.ms\]$", "Assignments are computed at once."),
     (r"^DescribeConfigs .*Synonyms\[(log\.(local|flush|preallocate)|compression\.lz4)", "These broker keys have no effect."),
+    (r"^ApiVersions .*Features\[eligible", "No eligible leader replicas."),
     # Weir's own settings and defaults.
     (r"^DescribeConfigs .*Configs\[weir\.", "Weir's own keys."),
-    (r"^IncrementalAlterConfigs configs: flush ", "A setting without effect is refused."),
-    (r"^ApiVersions .*FinalizedFeatures\[eligible", "Eligible leader replicas are off in a new cluster."),
-    (r"^DescribeConfigs .*\[min\.insync\.replicas\]\.(Config)?Source$", "Kafka stores it in the metadata when it enables those."),
+    (r"^IncrementalAlterConfigs configs: preallocate ", "A setting without effect is refused."),
+    (r"^DescribeConfigs .*\[min\.insync\.replicas\]\.(Config)?Source$", "Kafka stores it in the metadata for eligible leader replicas."),
     # Invalid requests, which fail either way, or which Weir understands.
     (r"^(IncrementalAlterConfigs configs: bad operation|Produce records: unknown codec) .*ErrorCode$", "Kafka says UNKNOWN_SERVER_ERROR."),
     (r"^Produce records: (cut off|magic 1) .*ErrorCode$", "Weir's errors are more specific than INVALID_RECORD."),
@@ -24,5 +24,6 @@ INTENDED = [
     (r"^Produce topic_rules: duplicate .*LogAppendTimeMs$", "The topic has CreateTime, so there is no such time."),
     (r"^Fetch records: no (topic|partition) .*AbortedTransactions$", "Null, as with any other error."),
     (r"^(Consumer|Share|Streams)Group(Heartbeat|Describe) .*\b(Member|Group|Assignment)Epoch$", "Epochs start at 1 instead of 2."),
+    (r"^ShareFetch share_isolation: .*(Records|FirstOffset)$", "Weir skips a marker before the first record; Kafka leaves that to the client."),
     (r"^DescribeShareGroupOffsets .*LeaderEpoch$", "No leader has read the offset yet."),
 ]

@@ -8,7 +8,7 @@ from wire import W, crc32c, varint
 T0 = 4_000_000_000_000  # the timestamps of records; far ahead, so that retention leaves them alone
 ANY_TIME = {"message.timestamp.after.max.ms": str(2**63 - 1)}
 UNKNOWN_ID = bytes(range(1, 17))
-TOPIC, BROKER, GROUP = 2, 4, 32
+TOPIC, BROKER, CLIENT_METRICS, GROUP = 2, 4, 16, 32
 SCRIPTS = []
 
 
@@ -146,6 +146,7 @@ def configs(s):
                            "bad operation": [("retention.ms", 7, "1")], "delete unknown": [("no", 1, None)],
                            "bad throttle": [("leader.replication.throttled.replicas", 0, "1")],
                            "bad level": [("compression.gzip.level", 0, "0")], "flush": [("flush.ms", 0, "1000")],
+                           "preallocate": [("preallocate", 0, "true")],
                            "lags": [("min.compaction.lag.ms", 0, "9"), ("max.compaction.lag.ms", 0, "8")]}.items():
         alter(s, label, TOPIC, t.name, *changes, ValidateOnly=True)
     alter(s, "append", TOPIC, t.name, ("cleanup.policy", 2, "compact"))
@@ -165,6 +166,20 @@ def configs(s):
     s.ask_all("replace", "AlterConfigs", Resources=[{"ResourceType": TOPIC, "ResourceName": t.name, "Configs": [{"Name": "segment.ms", "Value": "9000"}]}])
     s.ask("brokers", "ListConfigResources", ResourceTypes=[BROKER])
     s.ask("bad type", "ListConfigResources", ResourceTypes=[99])
+
+
+@script
+def client_metrics(s):
+    for label, name, key, value in [("no name", "", "metrics", "*"), ("unknown", "m", "no", "1"), ("too often", "m", "interval.ms", "99"),
+                                    ("unknown property", "m", "match", "a=b"), ("bad pattern", "m", "match", "client_id=(")]:
+        alter(s, label, CLIENT_METRICS, name, (key, 0, value))
+    alter(s, "new", CLIENT_METRICS, "m", ("metrics", 0, "org.apache."), ("match", 0, "client_id=a.*"))
+    await_config(s, CLIENT_METRICS, "m", "match", "client_id=a.*")
+    s.ask("new", "DescribeConfigs", IncludeSynonyms=True,
+          Resources=[{"ResourceType": CLIENT_METRICS, "ResourceName": name, "ConfigurationKeys": None} for name in ("m", "none", "")])
+    s.ask_all("new", "ListConfigResources", ResourceTypes=[CLIENT_METRICS])
+    alter(s, "delete", CLIENT_METRICS, "m", ("metrics", 1, None), ("match", 1, None))
+    s.ask("deleted", "ListConfigResources", until=lambda r: not r["ConfigResources"], ResourceTypes=[CLIENT_METRICS])
 
 
 @script
@@ -271,6 +286,9 @@ def transaction(s, second_version):
     s.ask("open", "DescribeTransactions", TransactionalIds=[name, "unknown"])
     s.ask("open", "ListTransactions", StateFilters=["Ongoing", "Unheard"], TransactionalIdPattern=name)
     s.ask("bad pattern", "ListTransactions", TransactionalIdPattern="(")
+    for label, filters in {"this producer": {"ProducerIdFilters": [who["ProducerId"]]}, "another producer": {"ProducerIdFilters": [1 << 40]},
+                           "older than an hour": {"DurationFilter": 3_600_000}}.items():
+        s.ask(label, "ListTransactions", TransactionalIdPattern=name, **filters)
     s.ask("open", "DescribeProducers", Topics=[{"Name": name, "PartitionIndexes": [0]}])
     t.fetch("open", 0, IsolationLevel=1)
     t.offsets("open", -1, IsolationLevel=1)
@@ -301,6 +319,37 @@ def transactions_v1(s):
 @script
 def transactions_v2(s):
     transaction(s, True)
+
+
+def open_transaction(s, t):
+    """Writes two records with the topic's name as the transactional id, and returns the fields that identify the producer."""
+    producer = s.call("InitProducerId", TransactionalId=t.name, TransactionTimeoutMs=60000)
+    t.produce("open", batch(2, producer=(producer["ProducerId"], producer["ProducerEpoch"]), sequence=0, attributes=16), TransactionalId=t.name)
+    return {k: producer[k] for k in ("ProducerId", "ProducerEpoch")}
+
+
+def abort(s, label, t, producer):
+    """What `kafka-transactions abort` sends."""
+    s.ask(label, "WriteTxnMarkers", Markers=[{**producer, "TransactionResult": False, "Topics": [{"Name": t.name, "PartitionIndexes": [0]}]}])
+
+
+@script
+def hanging_transaction(s):
+    t = Topic(s, "hanging")
+    producer = open_transaction(s, t)
+    abort(s, "abort", t, producer)
+    t.fetch("aborted", 0, IsolationLevel=1)
+    s.ask("aborted", "DescribeProducers", Topics=[{"Name": t.name, "PartitionIndexes": [0]}])
+
+
+def commit_as_zombie(s, t, member, generation):
+    """KIP-447: a transaction commits offsets only for a current member of the group that has the topic's name."""
+    producer = open_transaction(s, t)
+    for label, changes in {"member": {}, "later generation": {"GenerationId": generation + 1}, "old generation": {"GenerationId": 0},
+                           "unknown member": {"MemberId": "x"}, "replaced instance": {"MemberId": "x", "GroupInstanceId": "i"}}.items():
+        s.ask(label, "TxnOffsetCommit", TransactionalId=t.name, GroupId=t.name, Topics=[{"Name": t.name, "Partitions": [{"CommittedOffset": 1}]}],
+              **{"MemberId": member, "GenerationId": generation, **producer, **changes})
+    s.call("EndTxn", TransactionalId=t.name, **producer)
 
 
 @script
@@ -373,6 +422,7 @@ def classic_groups(s):
     old = join("static", 9, GroupInstanceId="i")
     me.update(MemberId=old["MemberId"], GenerationId=old["GenerationId"], GroupInstanceId="i")
     s.ask("static", "SyncGroup", **me, **protocol)
+    commit_as_zombie(s, t, me["MemberId"], me["GenerationId"])
     join("replaced", 9, GroupInstanceId="i")
     s.ask("replaced", "Heartbeat", **me)
     s.ask("by instance", "LeaveGroup", GroupId="classic", Members=[{"GroupInstanceId": "i"}])
@@ -400,6 +450,7 @@ def consumer_groups(s):
             t.commit(f"epoch {step:+}", "consumer", version, MemberId="a", GenerationIdOrMemberEpoch=epoch + step)
         t.committed(f"epoch {step:+}", "consumer", member={"MemberId": "a", "MemberEpoch": epoch + step})
     t.commit("outsider", "consumer")
+    commit_as_zombie(s, t, "a", epoch)
     s.ask("in use", "OffsetDelete", GroupId="consumer", Topics=[{"Name": t.name, "Partitions": [{}]}])
     s.ask("pause", "ConsumerGroupHeartbeat", **{**me, "MemberEpoch": -2}, InstanceId="i")
     s.ask("resume", "ConsumerGroupHeartbeat", **{**join, "MemberId": "b"}, InstanceId="i")
@@ -439,6 +490,19 @@ def share_groups(s):
     t.commit("share group", "share")
     s.ask("empty", "DeleteShareGroupOffsets", GroupId="share", Topics=[{"TopicName": t.name}, {"TopicName": "x"}])
     s.ask("empty", "DeleteGroups", GroupsNames=["share"])
+
+
+@script
+def share_isolation(s):
+    t = Topic(s, "isolated")
+    abort(s, "abort", t, open_transaction(s, t))
+    t.produce("plain", batch(2))
+    alter(s, "committed", GROUP, t.name, ("share.auto.offset.reset", 0, "earliest"), ("share.isolation.level", 0, "read_committed"))
+    await_config(s, GROUP, t.name, "share.isolation.level", "read_committed")
+    me = {"GroupId": t.name, "MemberId": "bWVtYmVyLW9mLWEtZ3JvdQ"}
+    s.call("ShareGroupHeartbeat", until=lambda r: r["Assignment"] and r["Assignment"]["TopicPartitions"], **me, SubscribedTopicNames=[t.name])
+    s.ask("after an abort", "ShareFetch", until=lambda r: fine(r) and r["Responses"][0]["Partitions"][0]["AcquiredRecords"], **me,
+          MaxWaitMs=5000, MinBytes=1, MaxRecords=100, BatchSize=100, Topics=[{"TopicId": t.id, "Partitions": [{}]}])
 
 
 @script
