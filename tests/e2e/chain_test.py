@@ -14,12 +14,10 @@ import sys
 import tempfile
 import time
 
-from confluent_kafka import OFFSET_BEGINNING, Consumer, TopicPartition
-
 from clients.chain import GAVE_UP, INPUT, OUTPUTS, PARTITIONS, SESSION_SECONDS
 from disk import disk_or_skip
 from harness import HERE, Cluster, cpu_seconds, say, wait_for
-from load import create_topic
+from load import committed_reader, create_topic
 
 TOPICS, STAGES = (INPUT, *OUTPUTS), ("source", "copier-1", "copier-2")
 
@@ -30,9 +28,8 @@ class Reader:
     def __init__(self, cluster):
         self.next = {(t, p): p for t in TOPICS for p in range(PARTITIONS)}
         self.counts, self.sums = collections.Counter(), collections.Counter()
-        self.consumer = Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": "check", "isolation.level": "read_committed", "log_level": 0,
-                                  "enable.auto.commit": False, "auto.offset.reset": "error", "reconnect.backoff.max.ms": 200})
-        self.consumer.assign([TopicPartition(t, p, OFFSET_BEGINNING) for t, p in self.next])
+        self.consumer = committed_reader(cluster.bootstrap, TOPICS, PARTITIONS,
+                                         {"log_level": 0, "auto.offset.reset": "error", "reconnect.backoff.max.ms": 200})
 
     def read(self):
         for m in self.consumer.consume(10_000, 0.1):

@@ -16,6 +16,7 @@ from harness import CACHE, HERE, Cluster, run, say
 
 CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]
 PARTITIONS = 6
+SETTINGS = {"num.partitions": PARTITIONS, "group.consumer.heartbeat.interval.ms": 300, "group.consumer.min.heartbeat.interval.ms": 300}
 FILLER = ("the river measures itself " * 4)[:92]
 
 
@@ -254,6 +255,7 @@ def verifiable(cluster, topic, codec, count):
 CLIENTS = {
     "kcat": kcat,
     "confluent": program(["/usr/bin/python3", f"{HERE}/clients/confluent.py"]),
+    "confluent-2": program([f"{CACHE}/venv-kafka-python/bin/python", f"{HERE}/clients/confluent.py"]),
     "kafka-python-2.0": program(["/usr/bin/python3", f"{HERE}/clients/kafka_python.py"]),
     "kafka-python": program([f"{CACHE}/venv-kafka-python/bin/python", f"{HERE}/clients/kafka_python.py"]),
     "franz-go": program([f"{CACHE}/go-bin/franz"]),
@@ -267,7 +269,7 @@ CLIENTS = {
 def play_all(nodes, clients, codecs, count):
     """Returns what has failed."""
     failed = []
-    with Cluster(nodes, settings={"num.partitions": PARTITIONS}) as cluster:
+    with Cluster(nodes, settings=SETTINGS) as cluster:
         for name in clients:
             for codec in codecs:
                 t = time.monotonic()

@@ -7,11 +7,12 @@ import os
 import subprocess
 import urllib.request
 
-from confluent_kafka import OFFSET_BEGINNING, Consumer, Producer, TopicPartition
+from confluent_kafka import Producer
+from confluent_kafka.admin import AdminClient
 
 from clients_test import java
 from harness import NODES, Cluster, free_base, main, say, wait_for
-from load import create_topic
+from load import committed_reader, create_topic
 from real_kafka import RealKafka
 
 STRINGS = "org.apache.kafka.connect.storage.StringConverter"
@@ -40,10 +41,9 @@ class Reader:
 
     def __init__(self, bootstrap, topic):
         self.topic, self.values = topic, []
-        self.consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": "check", "isolation.level": "read_committed",
-                                  "enable.auto.commit": False})
-        wait_for(f"topic {topic}", 120, lambda: topic in self.consumer.list_topics(timeout=30).topics)
-        self.consumer.assign([TopicPartition(topic, 0, OFFSET_BEGINNING)])
+        admin = AdminClient({"bootstrap.servers": bootstrap})
+        wait_for(f"topic {topic}", 120, lambda: topic in admin.list_topics(timeout=30).topics)
+        self.consumer = committed_reader(bootstrap, [topic], 1)
 
     def expect(self, values):
         def read():
@@ -86,8 +86,10 @@ def connect_test():
         reader = Reader(cluster.bootstrap, "lines")
         write()
         with worker(cluster.dir, "cli.ConnectDistributed", settings):
+            # Commits go by time. With one right after another, a starved Java producer may send EndTxn before the transaction's
+            # first batch, which is a fatal INVALID_TXN_STATE on Kafka, too.
             put_connector(port, "source", {"connector.class": "FileStreamSource", "file": source, "topic": "lines", "batch.size": 100,
-                                           "exactly.once.support": "required"})
+                                           "exactly.once.support": "required", "transaction.boundary": "interval"})
             put_connector(port, "sink", {"connector.class": "FileStreamSink", "file": sink, "topics": "lines"})
             reader.expect(lines)
             write()

@@ -10,11 +10,11 @@ import subprocess
 import sys
 import time
 
-from confluent_kafka import OFFSET_BEGINNING, Consumer, Producer, TopicPartition
+from confluent_kafka import Producer
 
 from clients_test import java
 from harness import HERE, NODES, Cluster, main, say, wait_for
-from load import create_topic, full_isr
+from load import committed_reader, create_topic, full_isr
 
 INPUT, OUTPUT, PARTITIONS, WORDS = "words", "counts", 3, 50
 WINDOWS = 4  # all of them grow to the end, so that each has to be restored
@@ -31,9 +31,7 @@ class Pipeline:
         self.cluster, self.written, self.counted = cluster, collections.Counter(), collections.Counter()
         self.windows = [(int(time.time()) - w) * 1000 for w in range(WINDOWS)]
         self.producer = Producer({"bootstrap.servers": cluster.bootstrap, "enable.idempotence": True})
-        self.consumer = Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": "check",
-                                  "isolation.level": "read_committed", "enable.auto.commit": False})
-        self.consumer.assign([TopicPartition(OUTPUT, p, OFFSET_BEGINNING) for p in range(PARTITIONS)])
+        self.consumer = committed_reader(cluster.bootstrap, [OUTPUT], PARTITIONS)
 
     def start_streams(self):
         """Without any state on disk."""

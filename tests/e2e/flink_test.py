@@ -3,12 +3,13 @@ A read_committed consumer must see each value exactly once."""
 import os
 import subprocess
 
-from confluent_kafka import OFFSET_BEGINNING, Consumer, Producer, TopicPartition
+from confluent_kafka import Producer
 
 from harness import CACHE, HERE, Cluster, main, run, say, wait_for
-from load import create_topic
+from load import committed_reader, create_topic
 
 INPUT, OUTPUT, PARTITIONS = "values", "copies", 3
+BACKLOG_MAX = 5000  # records; without a limit, a slow machine would fall further behind with every step
 
 
 class Copies:
@@ -17,9 +18,7 @@ class Copies:
     def __init__(self, cluster, flink):
         self.flink, self.written, self.missing = flink, 0, set()
         self.producer = Producer({"bootstrap.servers": cluster.bootstrap, "enable.idempotence": True})
-        self.consumer = Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": "check", "isolation.level": "read_committed",
-                                  "enable.auto.commit": False})
-        self.consumer.assign([TopicPartition(OUTPUT, p, OFFSET_BEGINNING) for p in range(PARTITIONS)])
+        self.consumer = committed_reader(cluster.bootstrap, [OUTPUT], PARTITIONS)
 
     def write(self, value=None):
         value = value or str(self.written)
@@ -41,7 +40,7 @@ class Copies:
         awaited = self.write(value)
 
         def step():
-            for _ in range(10):
+            for _ in range(min(10, BACKLOG_MAX - len(self.missing))):
                 self.write()
             self.read()
             return awaited not in self.missing

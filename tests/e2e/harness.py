@@ -4,7 +4,7 @@ Running the same test against Kafka proves the test; running it against Weir pro
   WEIR_BIN         the binary (default build/release/weir of this checkout)
   WEIR_E2E_PEER    weir (default) or kafka; kafka needs WEIR_PEERS, a folder that holds kafka/start, stop, kill-node, restart-node
   WEIR_E2E_SET     more `--set` pairs for our nodes, separated by spaces
-  WEIR_E2E_NODES   1 or 3: the size of the cluster for Kafka Streams, Connect, MirrorMaker and Spark, instead of the one that CI uses
+  WEIR_E2E_NODES   1 or 3: the size of the cluster for Kafka Streams, Connect, MirrorMaker and Spark, instead of their default
   WEIR_E2E_PORTS   LOW-HIGH, where the nodes' ports are taken from (21000-31900)
   WEIR_E2E_KEEP    keep the cluster's folder (1)
   WEIR_E2E_BASE    use the cluster that listens on this port and the next ones, start none (for writing tests)

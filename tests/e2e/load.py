@@ -22,6 +22,14 @@ def create_topic(cluster, topic, partitions, rf=None, **config):
     full_isr(cluster, topic, partitions, rf)
 
 
+def committed_reader(bootstrap, topics, partitions, settings=None):
+    """A read_committed consumer at the beginning of the first `partitions` partitions of each topic."""
+    consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": "check", "isolation.level": "read_committed", "enable.auto.commit": False,
+                         **(settings or {})})
+    consumer.assign([TopicPartition(topic, p, OFFSET_BEGINNING) for topic in topics for p in range(partitions)])
+    return consumer
+
+
 def partitions_of(cluster, topic, nodes=None):
     """{partition: row of Metadata} from the first node (of `nodes`) that answers; {} when none does."""
     for node in nodes or range(1, cluster.n + 1):

@@ -21,6 +21,7 @@ PARTITIONS = 3
 RUST = f"{CACHE}/rust/target/debug/rust-transactions"
 CLIENTS = {
     "confluent": ["/usr/bin/python3", f"{HERE}/clients/confluent_transactions.py"],
+    "confluent-2": [f"{CACHE}/venv-kafka-python/bin/python", f"{HERE}/clients/confluent_transactions.py"],
     "kafka-python": [f"{CACHE}/venv-kafka-python/bin/python", f"{HERE}/clients/kafka_python_transactions.py"],
     "sarama": [f"{CACHE}/go-bin/sarama-transactions"],
     "aiokafka": [f"{CACHE}/venv-kafka-python/bin/python", f"{HERE}/clients/aiokafka_transactions.py"],

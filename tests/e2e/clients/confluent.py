@@ -1,10 +1,12 @@
-"""The scenario with confluent-kafka: AdminClient, idempotent producer, group with a synchronous commit before revoke."""
+"""The scenario with confluent-kafka: AdminClient, idempotent producer, group with a synchronous commit before revoke.
+The group uses the protocol of KIP-848 if librdkafka has it."""
 import scenario
-from confluent_kafka import Consumer, KafkaException, Producer
+from confluent_kafka import Consumer, KafkaException, Producer, libversion
 from confluent_kafka.admin import AdminClient, NewTopic
 
 run = scenario.Run()
 common = {"bootstrap.servers": run.bootstrap, "broker.address.family": "v4"}
+protocol = {"group.protocol": "consumer"} if libversion()[1] >= 0x020C0000 else {"heartbeat.interval.ms": 300, "session.timeout.ms": 10000}
 
 admin = AdminClient(common)
 for f in admin.create_topics([NewTopic(run.topic, run.partitions, run.nodes)], operation_timeout=20).values():
@@ -32,8 +34,7 @@ def member(name, leave):
         except KafkaException as e:
             if e.args[0].name() != "_NO_OFFSET":
                 raise
-    c = Consumer({**common, "group.id": "group-" + run.topic, "auto.offset.reset": "earliest", "enable.auto.commit": False,
-                  "heartbeat.interval.ms": 300, "session.timeout.ms": 10000,
+    c = Consumer({**common, **protocol, "group.id": "group-" + run.topic, "auto.offset.reset": "earliest", "enable.auto.commit": False,
                   # librdkafka queues a rebalance behind what it has prefetched; with less it pauses a second after each full queue
                   "queued.min.messages": max(100, run.count // 50), "fetch.message.max.bytes": max(10000, run.count)})
     c.subscribe([run.topic], on_assign=lambda _, parts: run.joined(name, [p.partition for p in parts]), on_revoke=revoke)

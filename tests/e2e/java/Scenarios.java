@@ -42,6 +42,7 @@ public class Scenarios {
     }
     scenarios.put("consumer-group", Scenarios::consumerGroup);
     scenarios.put("migration", Scenarios::migration);
+    scenarios.put("cooperative", Scenarios::cooperative);
     scenarios.put("share-group", Scenarios::shareGroup);
     scenarios.put("reassignment", Scenarios::reassignment);
     List<String> chosen = Arrays.asList(args).subList(1, args.length);
@@ -249,10 +250,27 @@ public class Scenarios {
     }
   }
 
+  /** Incremental rebalances (KIP-429) take two rounds. */
+  static void cooperative(String name) throws Exception {
+    try (var group = new Group(name)) {
+      for (int i = 0; i < 2; i++) {
+        group.join("cooperative");
+        group.settle(GroupType.CLASSIC);
+      }
+      group.oldestLeaves();
+      group.settle(GroupType.CLASSIC);
+    }
+  }
+
+  /** The protocol is "consumer", "classic", or "cooperative": classic with an incremental assignor. */
   static KafkaConsumer<String, String> member(String group, String topic, String protocol) {
-    var config = config("group.id", group, "group.protocol", protocol, "enable.auto.commit", "false",
-        "auto.offset.reset", "earliest");
-    if (protocol.equals("classic")) config.put("heartbeat.interval.ms", "300");
+    boolean classic = !protocol.equals("consumer");
+    var config = config("group.id", group, "group.protocol", classic ? "classic" : "consumer",
+        "enable.auto.commit", "false", "auto.offset.reset", "earliest");
+    if (classic) config.put("heartbeat.interval.ms", "300");
+    if (protocol.equals("cooperative")) {
+      config.put("partition.assignment.strategy", CooperativeStickyAssignor.class.getName());
+    }
     var consumer = new KafkaConsumer<String, String>(config);
     consumer.subscribe(List.of(topic));
     return consumer;
