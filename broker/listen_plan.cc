@@ -80,6 +80,13 @@ Advertised advertise(const ListenPlan& plan, const ListenerSpec& listener, uint1
   return out;
 }
 
+std::optional<Advertised> advertise_controller(const ListenPlan& plan, const std::string& host_for_others) {
+  for (const std::string& name : plan.controller_names)
+    for (const ListenerSpec& listener : plan.open)
+      if (listener.name == name) return advertise(plan, listener, listener.endpoint.port, host_for_others);
+  return std::nullopt;
+}
+
 std::string host_for_others(const std::vector<replication::Voter>& voters, BrokerId self,
                             const std::function<std::string()>& host_name) {
   bool all_here = true;
@@ -119,6 +126,13 @@ Result<ListenPlan> plan_listeners(const config::BrokerConfig& config) {
     TRY_ASSIGN(auto spec, parse_listener(text));
     TRY(require_plain(protocols, "advertised.listeners", spec.name));
     plan.advertised.push_back(spec);
+  }
+  for (const std::string& text : config.controller_quorum_bootstrap_servers) {
+    const auto server = parse_host_port(text);
+    if (!server)
+      return Error(ErrorCode::invalid_config, "config",
+                   "controller.quorum.bootstrap.servers: " + server.error().detail);
+    plan.bootstrap_servers.push_back(*server);
   }
   for (const std::string& name : plan.controller_names)
     TRY(require_plain(protocols, "controller.listener.names", name));

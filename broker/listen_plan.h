@@ -1,5 +1,6 @@
 #pragma once
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,7 @@ struct ListenPlan {
   std::vector<ListenerSpec> open;        // to bind, controllers last
   std::vector<ListenerSpec> advertised;  // as configured; a host may be missing
   std::vector<std::string> controller_names;
+  std::vector<io::Endpoint> bootstrap_servers;  // controller.quorum.bootstrap.servers
 
   bool is_controller(const std::string& name) const;
   /// Whether controllers reach each other through listeners of their own: there are some, and this node's address in
@@ -37,6 +39,9 @@ struct Advertised {
 };
 Advertised advertise(const ListenPlan& plan, const ListenerSpec& listener, uint16_t port,
                      const std::string& host_for_others);
+
+/// The same for the first controller listener, at its configured port; nothing if there is none.
+std::optional<Advertised> advertise_controller(const ListenPlan& plan, const std::string& host_for_others);
 
 /// The host for listeners without a configured one: the one under which the other voters reach this node, 127.0.0.1 if
 /// all of them are on this machine, otherwise `host_name()`, as in Kafka.

@@ -38,8 +38,7 @@ Result<MetaProperties> read_meta_properties(io::Disk& disk, const std::string& d
   return meta;
 }
 
-Status format_log_dir(io::Disk& disk, const std::string& dir, const MetaProperties& meta,
-                      const std::vector<replication::Voter>& voters) {
+Status format_log_dir(io::Disk& disk, const std::string& dir, const MetaProperties& meta, const InitialVoters& voters) {
   TRY(disk.make_dirs(dir));
   auto old = read_meta_properties(disk, dir);
   if (old) {
@@ -48,19 +47,21 @@ Status format_log_dir(io::Disk& disk, const std::string& dir, const MetaProperti
                              dir, old->node_id, old->cluster_id));
   }
   if (old.code() != ErrorCode::not_found) return old.error();
-  std::string voters_text;
-  for (const auto& v : voters)
-    voters_text += fmt::format("{}@{}:{}\n", v.id, v.endpoint.to_string(), v.directory_id.to_string());
-  if (!voters.empty()) TRY(disk.write_file_atomic(path_of(dir, "weir.voters"), as_bytes(voters_text)));
+  if (voters) {
+    std::string lines;
+    for (const auto& v : *voters)
+      lines += fmt::format("{}@{}:{}\n", v.id, v.endpoint.to_string(), v.directory_id.to_string());
+    TRY(disk.write_file_atomic(path_of(dir, "weir.voters"), as_bytes(lines)));
+  }
   std::string text = fmt::format("#\nversion=1\ncluster.id={}\nnode.id={}\ndirectory.id={}\n", meta.cluster_id,
                                  meta.node_id, meta.directory_id.to_string());
   return disk.write_file_atomic(path_of(dir, "meta.properties"), as_bytes(text));
 }
 
-Result<std::vector<replication::Voter>> read_voters(io::Disk& disk, const std::string& dir) {
+Result<InitialVoters> read_voters(io::Disk& disk, const std::string& dir) {
   std::vector<replication::Voter> voters;
   TRY_ASSIGN(bool there, disk.exists(path_of(dir, "weir.voters")));
-  if (!there) return voters;
+  if (!there) return InitialVoters();
   TRY_ASSIGN(auto bytes, disk.read_file(path_of(dir, "weir.voters")));
   std::string_view text = as_string(bytes);
   while (!text.empty()) {
@@ -72,7 +73,7 @@ Result<std::vector<replication::Voter>> read_voters(io::Disk& disk, const std::s
     }
     text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
   }
-  return voters;
+  return InitialVoters(std::move(voters));
 }
 
 std::string admission_file(const std::string& dir) { return path_of(dir, "weir.admit-voter"); }

@@ -22,15 +22,16 @@ struct MetaProperties {
   Uuid directory_id;
 };
 
+/// The voters given to `weir format`: by --initial-controllers or --standalone, an empty list by
+/// --no-initial-controllers, otherwise nothing. Stored in `weir.voters`, one "ID@HOST:PORT:DIRECTORY" per line.
+using InitialVoters = std::optional<std::vector<replication::Voter>>;
+
 /// Errors: not_found if the directory is not formatted; malformed, with the path, if the file is not valid.
 Result<MetaProperties> read_meta_properties(io::Disk& disk, const std::string& dir);
 /// Creates the directory if it is missing. Errors: already_exists if it is already formatted; `detail` says for which
 /// node and cluster.
-Status format_log_dir(io::Disk& disk, const std::string& dir, const MetaProperties& meta,
-                      const std::vector<replication::Voter>& voters);
-/// The voters given to `weir format` (--initial-controllers, --standalone); empty if there were none. Stored in
-/// `weir.voters`, one "ID@HOST:PORT:DIRECTORY" per line.
-Result<std::vector<replication::Voter>> read_voters(io::Disk& disk, const std::string& dir);
+Status format_log_dir(io::Disk& disk, const std::string& dir, const MetaProperties& meta, const InitialVoters& voters);
+Result<InitialVoters> read_voters(io::Disk& disk, const std::string& dir);
 
 /// If this file exists, a voter whose metadata log is empty may vote again (`weir quorum admit`). The next start of the
 /// node removes it.

@@ -211,7 +211,10 @@ class NodeImpl final : public Node, public replication::MetadataListener {
 
 /// Binds the listeners; `advertised` gets what the broker registers, with the actual ports.
 Status NodeImpl::open_listeners(std::vector<replication::ListenerImage>& advertised) {
-  const std::string stand_in = host_for_others(options_.voters, options_.config.node_id, options_.host_name);
+  std::vector<replication::Voter> controllers = options_.voters;
+  if (controllers.empty() && options_.dynamic_voters)
+    for (const io::Endpoint& server : plan_.bootstrap_servers) controllers.push_back({.endpoint = server});
+  const std::string stand_in = host_for_others(controllers, options_.config.node_id, options_.host_name);
   for (const ListenerSpec& spec : plan_.open) {
     auto listener = std::make_unique<Listener>(runtime_, spec.name, *dispatcher_, memory_, limits_);
     listener->set_connections_max(static_cast<size_t>(options_.config.max_connections));
@@ -248,7 +251,11 @@ replication::QuorumNodeOptions NodeImpl::quorum_options(std::vector<replication:
   const Uuid holds = logs_->directory_id();
   o.log_dirs = {holds.is_zero() ? options_.directory_id : holds};
   o.voters = options_.voters;
-  if (o.voters.empty()) {
+  o.dynamic_voters = options_.dynamic_voters;
+  o.bootstrap_servers = plan_.bootstrap_servers;
+  const auto own = advertise_controller(plan_, "");
+  if (own && !own->host_unknown && own->endpoint.port != 0) o.controller_endpoint = own->endpoint;
+  if (o.voters.empty() && !o.dynamic_voters) {
     // A single node: any listener will do.
     io::Endpoint self = listeners_.back()->endpoint();
     if (is_open_host(self.host)) self.host = "127.0.0.1";

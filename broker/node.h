@@ -16,11 +16,13 @@ struct NodeOptions {
   std::string cluster_id;
   std::string log_dir;  // empty: memory only
   Uuid directory_id;
-  std::vector<replication::Voter> voters;  // static; empty: this node alone
-  int32_t quorum_fetch_bytes = 0;          // how much of the quorum's log a follower fetches at a time;
-                                           // 0: the quorum's default
-  uint64_t journal_bytes = 0;  // initial size of a new commit journal, which grows up to weir.journal.bytes;
-                               // 0: the log's default
+  std::vector<replication::Voter> voters;  // the initial ones; empty: this node alone, unless they are dynamic
+  /// The voters can be changed (KIP-853). Without initial ones, the node joins through its bootstrap servers.
+  bool dynamic_voters = false;
+  int32_t quorum_fetch_bytes = 0;  // how much of the quorum's log a follower fetches at a time;
+                                   // 0: the quorum's default
+  uint64_t journal_bytes = 0;      // initial size of a new commit journal, which grows up to weir.journal.bytes;
+                                   // 0: the log's default
   /// Called whenever another process holds the lock of the log directory: true tries again, false (or null) fails.
   std::function<bool()> retry_locked;
   std::function<void(const Error&)> on_storage_failed;  // the log directory has failed for good; may be null

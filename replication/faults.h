@@ -17,6 +17,7 @@ struct Faults {
   bool log_cut_before_snapshot = false;  // quorum_snapshots.cc: the log is cut while its snapshot is being written
   bool uncommitted_snapshot = false;  // quorum_snapshots.cc: a snapshot claims the records that are not committed yet
   bool old_image_kept = false;        // quorum_snapshots.cc: a fetched snapshot replaces the log, not the image
+  bool voters_changed_early = false;  // voter_changes.cc: a change of voters does not wait for what came before it
   bool count_old_epoch = false;       // leader_progress.cc: records of older epochs are committed by counting replicas
 };
 inline Faults& faults() {

@@ -40,7 +40,7 @@ WEIR_API(ApiVersions, api_versions) {
   }
   // The levels this build supports, as the controller enforces them; the finalized levels come from the metadata.
   auto supported = replication::supported_features();
-  supported.push_back({"kraft.version", 0, 1});  // belongs to the quorum: the controller cannot change it
+  supported.push_back({replication::kKRaftVersion, 0, 1});  // belongs to the quorum, not to the controller
   for (const replication::FeatureRange& f : supported) {
     // Clients before version 4 cannot read a minimum of 0 (KAFKA-17011).
     if (request.version() < 4 && f.min == 0) continue;
@@ -50,6 +50,8 @@ WEIR_API(ApiVersions, api_versions) {
   for (const auto& [name, level] : request.image().features) {
     if (level > 0) response.finalized_features.push_back({name, level, level});
   }
+  if (const int16_t level = request.node.quorum.kraft_version(); level > 0)
+    response.finalized_features.push_back({replication::kKRaftVersion, level, level});
   reply(std::move(response));
 }
 

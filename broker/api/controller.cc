@@ -65,7 +65,10 @@ WEIR_API(ListPartitionReassignments, list_partition_reassignments) {
 WEIR_API(UpdateFeatures, update_features) { forward(request, std::move(body), std::move(reply)); }
 WEIR_API(UnregisterBroker, unregister_broker) { forward(request, std::move(body), std::move(reply)); }
 WEIR_API(DescribeQuorum, describe_quorum) { forward(request, std::move(body), std::move(reply)); }
+WEIR_API(AddRaftVoter, add_raft_voter) { forward(request, std::move(body), std::move(reply)); }
+WEIR_API(RemoveRaftVoter, remove_raft_voter) { forward(request, std::move(body), std::move(reply)); }
 
+WEIR_API(UpdateRaftVoter, update_raft_voter) { serve(request, body, std::move(reply)); }
 WEIR_API(Vote, vote) { serve(request, body, std::move(reply)); }
 WEIR_API(BeginQuorumEpoch, begin_quorum_epoch) { serve(request, body, std::move(reply)); }
 WEIR_API(EndQuorumEpoch, end_quorum_epoch) { serve(request, body, std::move(reply)); }

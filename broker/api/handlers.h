@@ -1,6 +1,7 @@
 #pragma once
 #include "base/wire/messages/add_offsets_to_txn.h"
 #include "base/wire/messages/add_partitions_to_txn.h"
+#include "base/wire/messages/add_raft_voter.h"
 #include "base/wire/messages/allocate_producer_ids.h"
 #include "base/wire/messages/alter_configs.h"
 #include "base/wire/messages/alter_partition.h"
@@ -54,6 +55,7 @@
 #include "base/wire/messages/produce.h"
 #include "base/wire/messages/read_share_group_state.h"
 #include "base/wire/messages/read_share_group_state_summary.h"
+#include "base/wire/messages/remove_raft_voter.h"
 #include "base/wire/messages/share_acknowledge.h"
 #include "base/wire/messages/share_fetch.h"
 #include "base/wire/messages/share_group_describe.h"
@@ -64,6 +66,7 @@
 #include "base/wire/messages/txn_offset_commit.h"
 #include "base/wire/messages/unregister_broker.h"
 #include "base/wire/messages/update_features.h"
+#include "base/wire/messages/update_raft_voter.h"
 #include "base/wire/messages/vote.h"
 #include "base/wire/messages/weir_events.h"
 #include "base/wire/messages/weir_node_view.h"

@@ -188,6 +188,12 @@ WEIR_API(DescribeCluster, describe_cluster) {
   response.endpoint_type = body.endpoint_type;
   if (body.include_cluster_authorized_operations)
     response.cluster_authorized_operations = authorized_operations::kOnCluster;
+  if (body.endpoint_type == kControllers) {
+    const replication::VoterSet voters = request.node.quorum.voters();
+    for (const replication::Voter& v : voters.all())
+      response.brokers.push_back({v.id, v.endpoint.host, v.endpoint.port, std::nullopt, false});
+    return reply(std::move(response));
+  }
   for (const auto& [id, broker] : image.brokers) {
     auto endpoint = endpoint_for(request, id);
     if (!endpoint && broker->fenced && body.include_fenced_brokers && !broker->listeners.empty())

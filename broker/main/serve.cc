@@ -152,13 +152,9 @@ Result<Uuid> random_uuid(io::Runtime& runtime) {
   return Uuid::from_random(runtime.random().next(), runtime.random().next());
 }
 
-/// Sets the cluster id, directory id and voters: read from the formatted directory, or generated now.
+/// Sets the cluster id and the directory id: read from the formatted directory, or generated now.
 Status identify(io::Runtime& runtime, const ServeOptions& options, broker::NodeOptions& node) {
   const config::BrokerConfig& c = options.config;
-  for (const std::string& text : c.controller_quorum_voters) {
-    TRY_ASSIGN(auto voter, broker::parse_voter(text));
-    node.voters.push_back(voter);
-  }
   TRY_ASSIGN(node.directory_id, random_uuid(runtime));
   TRY_ASSIGN(Uuid fresh, random_uuid(runtime));
   node.cluster_id = options.cluster_id.empty() ? fresh.to_string() : options.cluster_id;
@@ -188,10 +184,30 @@ Status identify(io::Runtime& runtime, const ServeOptions& options, broker::NodeO
   node.cluster_id = meta->cluster_id;
   node.directory_id = meta->directory_id;
   TRY_ASSIGN(node.readmit_voter, runtime.disk().exists(broker::admission_file(node.log_dir)));
-  if (node.voters.empty()) {
-    TRY_ASSIGN(node.voters, broker::read_voters(runtime.disk(), node.log_dir));
-  }
   return {};
+}
+
+/// Sets the voters that count until the metadata log records others.
+Status find_voters(io::Disk& disk, broker::NodeOptions& node) {
+  const config::BrokerConfig& c = node.config;
+  for (const std::string& text : c.controller_quorum_voters) {
+    TRY_ASSIGN(auto voter, broker::parse_voter(text));
+    node.voters.push_back(voter);
+  }
+  if (!node.voters.empty()) return {};
+  broker::InitialVoters formatted;
+  if (!node.log_dir.empty()) {
+    TRY_ASSIGN(formatted, broker::read_voters(disk, node.log_dir));
+  }
+  if (formatted) node.voters = *formatted;
+  // In Kafka's sample configuration, a single node has itself as its bootstrap server.
+  const size_t servers = c.controller_quorum_bootstrap_servers.size();
+  const size_t servers_alone = std::ranges::count(c.process_roles, "controller") > 0 ? 1 : 0;
+  node.dynamic_voters = formatted || servers > servers_alone;
+  if (!node.dynamic_voters || !node.voters.empty() || servers > 0) return {};
+  return Error(ErrorCode::invalid_config, "quorum",
+               "this node was formatted with --no-initial-controllers, to join a cluster; set "
+               "controller.quorum.bootstrap.servers=HOST:PORT,… to the controllers of that cluster");
 }
 
 }  // namespace
@@ -262,13 +278,7 @@ int serve(ServeOptions options) {
   node_options.machine_memory_bytes = machine_memory();
   node_options.give_back_memory = give_back_memory;
   if (Status s = identify(rt, options, node_options); !s) return fail(s.error());
-  if (node_options.voters.empty() && options.config.controller_quorum_bootstrap_servers.size() > 1) {
-    // Otherwise each node would form a cluster of its own.
-    return fail({ErrorCode::invalid_config, "quorum",
-                 "controller.quorum.bootstrap.servers names several controllers and nothing says which ids they have; "
-                 "set controller.quorum.voters=ID@HOST:PORT,…, "
-                 "or format every node with --initial-controllers"});
-  }
+  if (Status s = find_voters(rt.disk(), node_options); !s) return fail(s.error());
   std::string cluster_id = node_options.cluster_id;
   const std::string admitted = node_options.readmit_voter ? broker::admission_file(node_options.log_dir) : "";
   auto opened = broker::Node::open(rt, std::move(node_options));

@@ -22,6 +22,14 @@ constexpr Duration kGiveUpTimeout{10'000'000'000};
 constexpr Duration kLastOut{20'000'000};
 constexpr size_t kSnapshotBatch = 1000;  // records: a fraction of a millisecond
 
+wire::UpdateFeaturesResponse kraft_version_refusal(int16_t level, const Error& why) {
+  wire::UpdateFeaturesResponse r;
+  r.error_code = static_cast<int16_t>(is_misdirected(why.code) ? ErrorCode::not_controller
+                                                               : ErrorCode::invalid_update_version);
+  r.error_message = "kraft.version cannot be set to " + std::to_string(level) + ": " + why.detail;
+  return r;
+}
+
 class Node final : public QuorumNode, private QuorumListener {
  public:
   Node(io::Runtime& runtime, log::LogSet& logs, Transport& transport, QuorumNodeOptions options)
@@ -33,7 +41,11 @@ class Node final : public QuorumNode, private QuorumListener {
                 {.node_id = options_.node_id,
                  .cluster_id = options_.cluster_id,
                  .directory_id = options_.directory_id,
+                 .is_controller = options_.is_controller,
                  .voters = VoterSet(options_.voters),
+                 .dynamic_voters = options_.dynamic_voters,
+                 .bootstrap_servers = options_.bootstrap_servers,
+                 .endpoint = options_.controller_endpoint,
                  .timing = options_.quorum,
                  .snapshots = options_.snapshots,
                  .readmit = options_.readmit_voter,
@@ -50,8 +62,6 @@ class Node final : public QuorumNode, private QuorumListener {
   ~Node() override { *alive_ = false; }
 
   Status start() override {
-    for (const Voter& v : options_.voters)
-      if (v.id != options_.node_id) transport_.set_endpoint(v.id, v.endpoint);
     transport_.on_disconnect([this, alive = alive_](BrokerId node) {
       if (!*alive || !started_) return;
       driver_.on_disconnect(node);
@@ -97,6 +107,11 @@ class Node final : public QuorumNode, private QuorumListener {
     return v;
   }
 
+  VoterSet voters() const override { return started_ ? driver_.state().voters() : VoterSet(); }
+  int16_t kraft_version() const override {
+    return started_ && driver_.state().history().recorded_below(driver_.state().high_watermark());
+  }
+
   // --- quorum
 #define WEIR_HANDLE(Api)                                                                                \
   void handle(const wire::Api##Request& r, RequestContext, Reply<wire::Api##Response> reply) override { \
@@ -108,6 +123,9 @@ class Node final : public QuorumNode, private QuorumListener {
   WEIR_HANDLE(EndQuorumEpoch)
   WEIR_HANDLE(FetchSnapshot)
   WEIR_HANDLE(DescribeQuorum)
+  WEIR_HANDLE(AddRaftVoter)
+  WEIR_HANDLE(RemoveRaftVoter)
+  WEIR_HANDLE(UpdateRaftVoter)
 #undef WEIR_HANDLE
   void handle(const wire::FetchRequest& r, RequestContext x, Reply<wire::FetchResponse> reply) override {
     if (!started_) return reply(refuse<wire::FetchResponse>(r, ErrorCode::broker_not_available));
@@ -133,8 +151,31 @@ class Node final : public QuorumNode, private QuorumListener {
   WEIR_HANDLE(ElectLeaders)
   WEIR_HANDLE(AlterPartitionReassignments)
   WEIR_HANDLE(ListPartitionReassignments)
-  WEIR_HANDLE(UpdateFeatures)
 #undef WEIR_HANDLE
+  /// kraft.version belongs to the quorum, all other features to the controller. The quorum's part is checked first and
+  /// done last, so that a refusal of either changes nothing.
+  void handle(const wire::UpdateFeaturesRequest& r, RequestContext x,
+              Reply<wire::UpdateFeaturesResponse> reply) override {
+    const auto is_kraft = [](const auto& update) { return update.feature == kKRaftVersion; };
+    const auto kraft = std::ranges::find_if(r.feature_updates, is_kraft);
+    if (kraft == r.feature_updates.end() || !is_leader()) return controller_.handle(r, x, std::move(reply));
+    const int16_t level = kraft->max_version_level;
+    Status allowed;
+    set_kraft_version(level, true, [&](Status checked) { allowed = std::move(checked); });
+    if (!allowed) return reply(kraft_version_refusal(level, allowed.error()));
+    wire::UpdateFeaturesRequest others = r;
+    std::erase_if(others.feature_updates, is_kraft);
+    controller_.handle(
+        others, x,
+        Reply<wire::UpdateFeaturesResponse>([this, x, level, validate_only = r.validate_only,
+                                             reply = std::move(reply)](wire::UpdateFeaturesResponse response) {
+          if (response.error_code != 0) return reply(std::move(response));
+          if (x.api_version <= 1) response.results.push_back({kKRaftVersion, 0, std::nullopt});
+          set_kraft_version(level, validate_only, [level, response, reply](const Status& set) {
+            reply(set ? response : kraft_version_refusal(level, set.error()));
+          });
+        }));
+  }
 
   // --- to the active controller
 #define WEIR_CALL(Api)                                                                                          \
@@ -153,6 +194,8 @@ class Node final : public QuorumNode, private QuorumListener {
   WEIR_CALL(UpdateFeatures)
   WEIR_CALL(UnregisterBroker)
   WEIR_CALL(DescribeQuorum)
+  WEIR_CALL(AddRaftVoter)
+  WEIR_CALL(RemoveRaftVoter)
 #undef WEIR_CALL
 
   void allocate_producer_ids(Duration timeout, CallDone<wire::AllocateProducerIdsResponse> done) override {
@@ -195,6 +238,13 @@ class Node final : public QuorumNode, private QuorumListener {
     Change change;
     std::function<void(Outcome)> done;
   };
+
+  /// With `validate_only`, `done` is called from within.
+  void set_kraft_version(int16_t level, bool validate_only, std::function<void(Status)> done) {
+    if (level == kraft_version()) return done({});
+    if (level == 1) return driver_.upgrade(validate_only, std::move(done));
+    done(Error(ErrorCode::invalid_update_version, "quorum", "it can only be raised from 0 to 1"));
+  }
 
   BrokerLifecycle::Options lifecycle_options() {
     if (options_.incarnation_id.is_zero())
@@ -283,15 +333,11 @@ class Node final : public QuorumNode, private QuorumListener {
     publisher_.publish(applied_);
     controller_.on_image(*image());
     for (const auto& [id, b] : image()->brokers) {
-      // For voters, peers keep using the endpoints of the voter set.
-      if (id == options_.node_id || driver_.state().voters().contains(id) || b->listeners.empty()) continue;
+      // Voters are reached through their controller listeners.
+      if (id == options_.node_id || driver_.endpoint_of(id) || b->listeners.empty()) continue;
       auto l = std::find_if(b->listeners.begin(), b->listeners.end(),
                             [&](const ListenerImage& x) { return x.name == options_.peer_listener; });
-      const io::Endpoint& at = (l == b->listeners.end() ? b->listeners.begin() : l)->endpoint;
-      auto [known, fresh] = endpoints_.try_emplace(id, at);
-      if (!fresh && known->second == at) continue;
-      known->second = at;
-      transport_.set_endpoint(id, at);
+      transport_.set_endpoint(id, (l == b->listeners.end() ? b->listeners.begin() : l)->endpoint);
     }
   }
 
@@ -369,7 +415,6 @@ class Node final : public QuorumNode, private QuorumListener {
   BrokerLifecycle lifecycle_;
   io::Timer stop_timer_;
   io::Timer last_out_timer_;
-  std::map<BrokerId, io::Endpoint> endpoints_;  // of brokers that are not voters, as set on the transport
   Offset applied_ = 0;
   Offset complete_at_ = kNoOffset;
   LeaderEpoch term_epoch_ = -1;

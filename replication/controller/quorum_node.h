@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/io/runtime.h"
+#include "base/wire/messages/add_raft_voter.h"
 #include "base/wire/messages/allocate_producer_ids.h"
 #include "base/wire/messages/alter_configs.h"
 #include "base/wire/messages/alter_partition.h"
@@ -23,8 +24,10 @@
 #include "base/wire/messages/fetch_snapshot.h"
 #include "base/wire/messages/incremental_alter_configs.h"
 #include "base/wire/messages/list_partition_reassignments.h"
+#include "base/wire/messages/remove_raft_voter.h"
 #include "base/wire/messages/unregister_broker.h"
 #include "base/wire/messages/update_features.h"
+#include "base/wire/messages/update_raft_voter.h"
 #include "base/wire/messages/vote.h"
 #include "log/log_set.h"
 #include "replication/controller/controller_options.h"
@@ -36,16 +39,20 @@
 
 namespace weir::replication {
 
+inline constexpr const char* kKRaftVersion = "kraft.version";
+
 struct QuorumNodeOptions {
   BrokerId node_id = kNoBroker;
   bool is_controller = true;  // process.roles
   bool is_broker = true;
   std::string cluster_id;
-  Uuid directory_id;           // of the metadata log directory
-  std::vector<Uuid> log_dirs;  // registered by the broker
-  std::vector<Voter> voters;   // with the endpoints at which peers are reached (Transport::set_endpoint is called for
-                               // them)
-  std::vector<ListenerImage> listeners;  // registered by the broker (advertised.listeners)
+  Uuid directory_id;            // of the metadata log directory
+  std::vector<Uuid> log_dirs;   // registered by the broker
+  std::vector<Voter> voters;    // until the log records others; may be empty if there are bootstrap servers
+  bool dynamic_voters = false;  // they come from `weir format`, and the first leader records them (KIP-853)
+  std::vector<io::Endpoint> bootstrap_servers;      // controller.quorum.bootstrap.servers
+  std::optional<io::Endpoint> controller_endpoint;  // QuorumDriverOptions::endpoint
+  std::vector<ListenerImage> listeners;             // registered by the broker (advertised.listeners)
   std::string peer_listener;  // inter.broker.listener.name: which of a broker's listeners peers use; empty: the first
                               // one
   std::optional<std::string> rack;
@@ -100,6 +107,10 @@ class QuorumNode : public IsrChanger {
   /// Whether this node leads the quorum and its controller is active.
   virtual bool is_leader() const = 0;
   virtual QuorumView view() const = 0;
+  /// As far as this node's log tells.
+  virtual VoterSet voters() const = 0;
+  /// The committed level of the feature: 0 with static voters, otherwise 1.
+  virtual int16_t kraft_version() const = 0;
   /// `heard` is called each time this broker is registered, with its epoch.
   virtual void on_broker_epoch(std::function<void(BrokerEpoch)> heard) = 0;
   /// `heard` is called when this broker is first unfenced after a registration: the node is ready.
@@ -116,6 +127,9 @@ class QuorumNode : public IsrChanger {
   virtual void handle(const wire::FetchRequest&, RequestContext, Reply<wire::FetchResponse>) = 0;
   virtual void handle(const wire::FetchSnapshotRequest&, RequestContext, Reply<wire::FetchSnapshotResponse>) = 0;
   virtual void handle(const wire::DescribeQuorumRequest&, RequestContext, Reply<wire::DescribeQuorumResponse>) = 0;
+  virtual void handle(const wire::AddRaftVoterRequest&, RequestContext, Reply<wire::AddRaftVoterResponse>) = 0;
+  virtual void handle(const wire::RemoveRaftVoterRequest&, RequestContext, Reply<wire::RemoveRaftVoterResponse>) = 0;
+  virtual void handle(const wire::UpdateRaftVoterRequest&, RequestContext, Reply<wire::UpdateRaftVoterResponse>) = 0;
 
   // --- controller
   virtual void handle(const wire::BrokerRegistrationRequest&, RequestContext,
@@ -166,6 +180,10 @@ class QuorumNode : public IsrChanger {
                     CallDone<wire::UnregisterBrokerResponse>) = 0;
   virtual void call(const wire::DescribeQuorumRequest&, int16_t version, Duration timeout,
                     CallDone<wire::DescribeQuorumResponse>) = 0;
+  virtual void call(const wire::AddRaftVoterRequest&, int16_t version, Duration timeout,
+                    CallDone<wire::AddRaftVoterResponse>) = 0;
+  virtual void call(const wire::RemoveRaftVoterRequest&, int16_t version, Duration timeout,
+                    CallDone<wire::RemoveRaftVoterResponse>) = 0;
   /// Fills in this broker's id and epoch.
   virtual void allocate_producer_ids(Duration timeout, CallDone<wire::AllocateProducerIdsResponse>) = 0;
 };

@@ -56,8 +56,10 @@ struct VoteAnswer {
 /// The votes of one round. Only a voter's first answer counts.
 class Tally {
  public:
+  /// `self`: kNoBroker if the candidate is not in the voter set.
   void reset(BrokerId self) {
     granted_ = {self};
+    granted_.erase(kNoBroker);
     rejected_.clear();
   }
   void count(BrokerId from, bool granted) {

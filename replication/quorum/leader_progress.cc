@@ -7,12 +7,20 @@
 
 namespace weir::replication {
 
-void LeaderProgress::reset(BrokerId self, const VoterSet& voters, Offset epoch_start, MonoTime now) {
+void LeaderProgress::reset(BrokerId self, const VoterSet& voters, Offset epoch_start, MonoTime now,
+                           const Uuid& directory_id) {
   self_ = self;
+  directory_id_ = directory_id;
   epoch_start_ = epoch_start;
   replicas_.clear();
   for (const Voter& v : voters.all())
     if (v.id != self) replicas_[v.id].last_fetch = now;
+}
+
+void LeaderProgress::identify(BrokerId replica, const Uuid& directory_id) {
+  Replica& r = replicas_[replica];
+  if (other_directory(r.directory_id, directory_id)) r = {};
+  r.directory_id = directory_id;
 }
 
 void LeaderProgress::fetched(BrokerId replica, Offset from, Offset leader_end, bool joining, MonoTime now) {
@@ -40,8 +48,8 @@ void LeaderProgress::forget_observers(const VoterSet& voters, MonoTime silent_si
 Offset LeaderProgress::high_watermark(const VoterSet& voters, Offset own_durable, Offset current) const {
   std::vector<Offset> ends;
   for (const Voter& v : voters.all()) {
-    const Replica* r = find(v.id);
-    ends.push_back(v.id == self_ ? own_durable : r && !r->joining ? r->durable_end : kNoOffset);
+    const Replica* r = find(v);
+    ends.push_back(v.is(self_, directory_id_) ? own_durable : r && !r->joining ? r->durable_end : kNoOffset);
   }
   std::sort(ends.begin(), ends.end(), std::greater<>());
   Offset majority_end = ends[voters.majority() - 1];
@@ -52,8 +60,8 @@ Offset LeaderProgress::high_watermark(const VoterSet& voters, Offset own_durable
 size_t LeaderProgress::voters_heard(const VoterSet& voters, MonoTime since) const {
   size_t n = 0;
   for (const Voter& v : voters.all()) {
-    const Replica* r = find(v.id);
-    n += v.id == self_ || (r && !r->joining && r->last_fetch >= since);
+    const Replica* r = find(v);
+    n += v.is(self_, directory_id_) || (r && !r->joining && r->last_fetch >= since);
   }
   return n;
 }
@@ -65,6 +73,11 @@ void LeaderProgress::forgive_silence(MonoTime now) {
 const LeaderProgress::Replica* LeaderProgress::find(BrokerId id) const {
   auto it = replicas_.find(id);
   return it == replicas_.end() ? nullptr : &it->second;
+}
+
+const LeaderProgress::Replica* LeaderProgress::find(const Voter& voter) const {
+  const Replica* r = find(voter.id);
+  return r && voter.is(voter.id, r->directory_id) ? r : nullptr;
 }
 
 }  // namespace weir::replication

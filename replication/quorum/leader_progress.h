@@ -11,6 +11,7 @@ namespace weir::replication {
 class LeaderProgress {
  public:
   struct Replica {
+    Uuid directory_id;               // zero: unknown
     Offset durable_end = kNoOffset;  // the offset of its last fetch; -1: no fetch in this epoch
     bool fetched = false;
     bool joining = false;  // its fetches acknowledge nothing
@@ -21,7 +22,9 @@ class LeaderProgress {
   };
 
   /// `epoch_start`: the offset of the leader change message.
-  void reset(BrokerId self, const VoterSet& voters, Offset epoch_start, MonoTime now);
+  void reset(BrokerId self, const VoterSet& voters, Offset epoch_start, MonoTime now, const Uuid& directory_id = {});
+  /// Call this first for each fetch. What the node has acknowledged from another directory is forgotten.
+  void identify(BrokerId replica, const Uuid& directory_id);
   void fetched(BrokerId replica, Offset from, Offset leader_end, bool joining, MonoTime now);
   /// A replica that is alive but acknowledged nothing: it is fetching a snapshot.
   void contacted(BrokerId replica, MonoTime now) { replicas_[replica].last_fetch = now; }
@@ -30,16 +33,19 @@ class LeaderProgress {
   /// leader's own epoch: records of older epochs are not committed by counting replicas (Raft §5.4.2). Never less than
   /// `current`.
   Offset high_watermark(const VoterSet& voters, Offset own_durable, Offset current) const;
-  /// Number of voters heard from at or after `since`, including self but not joining voters.
+  /// Number of voters heard from at or after `since`, including self, if it is one, but not joining voters.
   size_t voters_heard(const VoterSet& voters, MonoTime since) const;
   /// Call this after a stall of our own process: the silence until now is not held against the others.
   void forgive_silence(MonoTime now);
   const std::map<BrokerId, Replica>& replicas() const { return replicas_; }
   const Replica* find(BrokerId id) const;
+  /// Null if the node fetches from another directory, too.
+  const Replica* find(const Voter& voter) const;
   Offset epoch_start() const { return epoch_start_; }
 
  private:
   BrokerId self_ = kNoBroker;
+  Uuid directory_id_;
   Offset epoch_start_ = 0;
   std::map<BrokerId, Replica> replicas_;  // without self, with observers
 };

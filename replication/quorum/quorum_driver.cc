@@ -122,13 +122,17 @@ Status QuorumDriver::start() {
   }
   QuorumTiming timing{.fetch_timeout = options_.timing.fetch_timeout,
                       .election_timeout = options_.timing.election_timeout};
-  state_ = std::make_unique<QuorumState>(options_.node_id, options_.voters, timing, *log_view_, runtime_.random());
+  TRY_ASSIGN(VoterHistory voters, load_voters());
+  const LocalReplica self{options_.node_id, options_.directory_id, options_.bootstrap_servers.size()};
+  state_ = std::make_unique<QuorumState>(self, std::move(voters), timing, *log_view_, runtime_.random());
+  for (size_t i = 0; i < self.bootstrap_servers; ++i)
+    transport_.set_endpoint(bootstrap_server(i), options_.bootstrap_servers[i]);
   LogEnd had;
   if (auto lost = logs_.lost_end(tp)) {
     had = {lost->epoch, lost->end_offset};
     const bool lacks = LogEnd{log_view_->last_epoch(), log_->log_end_offset()} < had;
     // It would forget topics, and then delete their records.
-    if (lacks && state_->is_voter() && options_.voters.size() == 1 && !options_.readmit)
+    if (lacks && state_->is_only_voter() && !had_other_voters() && !options_.readmit)
       return Error(
           ErrorCode::corrupt_message, "quorum",
           fmt::format("this node lost metadata records, and no other controller has them: its log ends at {} "
@@ -142,7 +146,10 @@ Status QuorumDriver::start() {
           "it neither campaigns nor votes for a node that has fewer: start the nodes that have them",
           log_->log_end_offset(), had.offset);
   }
-  if (written.empty() && log_->log_end_offset() == 0 && had == LogEnd{}) cell.joining = state_->is_voter();
+  // An empty log does not tell whether this controller was made a voter.
+  if (written.empty() && log_->log_end_offset() == 0 && had == LogEnd{})
+    cell.joining = state_->is_voter() || options_.is_controller;
+  if (options_.readmit && state_->is_only_voter()) had = {};
   QuorumEffects out;
   if (auto b = logs_.read_cell(kCommittedCell); b.size() == 8) committed_on_disk_ = load_le<int64_t>(b.data());
   const Offset in_snapshot = loaded_ ? loaded_->id.offset : 0;
@@ -162,8 +169,7 @@ void QuorumDriver::stop(std::function<void()> resigned) {
   auto done = [this, resigned = std::move(resigned)] { snapshots_.stop(resigned); };
   QuorumEffects out;
   state_->on_stop(runtime_.now(), out);
-  end_epochs_ = static_cast<int>(out.end_epoch_to.size());
-  bool wait = end_epochs_ > 0;
+  bool wait = !out.end_epoch_to.empty();
   if (wait) stopped_ = std::move(done);
   carry_out(out);
   if (!wait) return runtime_.defer(std::move(done));
@@ -174,7 +180,8 @@ void QuorumDriver::stop(std::function<void()> resigned) {
 
 void QuorumDriver::carry_out(QuorumEffects& out) {
   if (out.persist) persist_cell();
-  if (out.became_leader) begin_leading();
+  if (out.became_leader) begin_leading(out);
+  if (out.voters_changed || out.leader_changed) set_endpoints();
   for (const auto& v : out.votes) send_vote(v);
   for (BrokerId to : out.begin_epoch_to) send_begin_epoch(to);
   for (BrokerId to : out.end_epoch_to) send_end_epoch(to, out);
@@ -193,6 +200,7 @@ void QuorumDriver::carry_out(QuorumEffects& out) {
       if (*alive) deliver();
     });
   }
+  finish_changes();
   arm();
   fetch();
 }
@@ -243,22 +251,27 @@ void QuorumDriver::tick() {
   QuorumEffects out;
   state_->on_tick(runtime_.now(), out);
   carry_out(out);
+  if (!state_->leads()) return;
+  tell_voters();
+  update_own_endpoint();
 }
 
-void QuorumDriver::begin_leading() {
+void QuorumDriver::begin_leading(QuorumEffects& out) {
   const ElectionCell& cell = state_->cell();
   log_->begin_epoch(cell.epoch);
   // Version 0, as Kafka writes it with static voters: its tools decode every version as 0 (ControlRecordUtils).
   wire::LeaderChangeMessage m;
   m.leader_id = options_.node_id;
-  for (const Voter& v : options_.voters.all()) m.voters.push_back({v.id, v.directory_id});
+  const VoterSet voters = state_->voters();
+  for (const Voter& v : voters.all()) m.voters.push_back({v.id, v.directory_id});
   for (BrokerId id : state_->tally().granted())
-    if (const Voter* v = options_.voters.find(id)) m.granting_voters.push_back({v->id, v->directory_id});
+    if (const Voter* v = voters.find(id)) m.granting_voters.push_back({v->id, v->directory_id});
   wire::RecordBatchBuilder batch({.leader_epoch = cell.epoch, .control = true});
   batch.append_control(wire::ControlType::leader_change, runtime_.wall_now(), wire::encode_flat(m, 0));
-  auto appended = log_->append_as_leader(batch.build(), cell.epoch, log::PartitionLog::Origin::raft);
-  if (!appended) return on_storage_failed(appended.error());
-  complete_at_ = appended->end_offset;
+  const bool first = state_->history().dynamic() && state_->history().end() == 0;
+  const Result<Offset> end = append_control(std::move(batch), first ? &voters : nullptr, out);
+  if (!end) return on_storage_failed(end.error());
+  complete_at_ = *end;
 }
 
 Result<Offset> QuorumDriver::append(const MetadataRecords& records) {
@@ -299,7 +312,7 @@ void QuorumDriver::on_storage_failed(const Error& error) {
 /// The next start ends the log at the first damaged record, and the other controllers send the rest. A lone controller
 /// has nobody to ask, so it keeps everything and continues for as long as it can.
 void QuorumDriver::on_damaged(const Error& why) {
-  if (storage_failed_ || (state_->is_voter() && options_.voters.size() == 1)) return;
+  if (storage_failed_ || state_->is_only_voter()) return;
   Error error(
       why.code, "quorum",
       "records of the metadata log are damaged on this node's disk, so it ends. Start it again: it then fetches "
@@ -335,13 +348,14 @@ void QuorumDriver::note_refusal(BrokerId from, ErrorCode why) {
   if (!refusals_said_.insert({from, why}).second) return;
   if (why == ErrorCode::inconsistent_cluster_id)
     WEIR_ERROR(
-        "quorum: node {} belongs to another cluster than this node (cluster.id {}): compare meta.properties in the log "
+        "quorum: {} belongs to another cluster than this node (cluster.id {}): compare meta.properties in the log "
         "directories of both, and format the wrong one again",
-        from, options_.cluster_id);
+        peer_name(from), options_.cluster_id);
   else if (why == ErrorCode::invalid_voter_key)
     WEIR_ERROR(
-        "quorum: node {} has another log directory than the voter set names for it (weir.voters), so it does not vote; "
-        "format its directory with the directory id that --initial-controllers gave it",
+        "quorum: node {0} has another log directory than the voter set names for it, so it does not vote. If there is "
+        "a leader, run `weir quorum remove {0}` and `weir quorum add`; else format that node with the directory id "
+        "that it had",
         from);
 }
 
@@ -407,6 +421,7 @@ void QuorumDriver::fetched(BrokerId from, LeaderEpoch epoch, Offset offset, Resu
   fetch_in_flight_ = false;
   if (!answer || answer->error_code != 0 || answer->responses.empty() || answer->responses[0].partitions.empty()) {
     state_->fetch_failed();
+    if (answer) note_refusal(from, static_cast<ErrorCode>(answer->error_code));
     if (!answer && answer.code() == ErrorCode::connection_failed) on_disconnect(from);
     return runtime_.arm_in(fetch_backoff_, kFetchBackoff);
   }
@@ -417,13 +432,19 @@ void QuorumDriver::fetched(BrokerId from, LeaderEpoch epoch, Offset offset, Resu
   if (p.diverging_epoch.epoch >= 0) a.diverging = LogEnd{p.diverging_epoch.epoch, p.diverging_epoch.end_offset};
   QuorumEffects out;
   BrokerId asked = state_->fetch_from();
-  if (state_->on_fetch_answer(from, epoch, a, runtime_.now(), out)) {
+  const bool from_leader = state_->on_fetch_answer(from, epoch, a, runtime_.now(), out);
+  for (const auto& at : answer->node_endpoints) note_leader_endpoint(at.node_id, at.host, at.port);
+  if (from_leader) {
     apply_fetch(p, offset, out);
   } else {
     state_->fetch_failed();
-    if (state_->fetch_from() == asked) runtime_.arm_in(fetch_backoff_, kFetchBackoff);
+    const bool found = state_->leader() != kNoBroker && state_->leader() != asked;
+    if (!found) runtime_.arm_in(fetch_backoff_, kFetchBackoff);
   }
   carry_out(out);
+  if (!from_leader || storage_failed_ || log_->log_end_offset() < p.high_watermark) return;
+  tell_voters();
+  update_own_endpoint();
 }
 
 void QuorumDriver::apply_fetch(const wire::FetchResponse::PartitionData& p, Offset offset, QuorumEffects& out) {
@@ -433,12 +454,15 @@ void QuorumDriver::apply_fetch(const wire::FetchResponse::PartitionData& p, Offs
     if (to < state_->high_watermark()) return refuse_to_forget(to);
     WEIR_INFO("quorum: log cut from {} to {}: epoch {} of the leader ended there", log_->log_end_offset(), to,
               p.diverging_epoch.epoch);
-    if (Status s = log_->truncate_to(to); !s) on_storage_failed(s.error());
-    return;
+    if (Status s = log_->truncate_to(to); !s) return on_storage_failed(s.error());
+    return state_->on_truncated(out);
   }
   if (p.snapshot_id.end_offset >= 0) return begin_download({p.snapshot_id.epoch, p.snapshot_id.end_offset});
   if (p.records && chain_size(*p.records) > 0 && log_->log_end_offset() == offset) {
-    auto appended = log_->append_as_follower(flatten(*p.records));
+    const Buffer batches = flatten(*p.records);
+    const Result<RecordedVoters> recorded = read_voter_records(batches);
+    const Result<Offset> appended = recorded ? append_batches(batches, *recorded, out)
+                                             : Result<Offset>(recorded.error());
     if (!appended) {
       WEIR_WARN("quorum: fetched records were refused: {}", appended.error().message());
       runtime_.arm_in(fetch_backoff_, kFetchBackoff);

@@ -9,17 +9,21 @@
 #include <vector>
 
 #include "base/io/runtime.h"
+#include "base/wire/messages/add_raft_voter.h"
 #include "base/wire/messages/begin_quorum_epoch.h"
 #include "base/wire/messages/describe_quorum.h"
 #include "base/wire/messages/end_quorum_epoch.h"
 #include "base/wire/messages/fetch.h"
 #include "base/wire/messages/fetch_snapshot.h"
+#include "base/wire/messages/remove_raft_voter.h"
+#include "base/wire/messages/update_raft_voter.h"
 #include "base/wire/messages/vote.h"
 #include "base/wire/records/metadata_record.h"
 #include "log/log_set.h"
 #include "replication/quorum/quorum_options.h"
 #include "replication/quorum/quorum_state.h"
 #include "replication/quorum/snapshot_store.h"
+#include "replication/quorum/voter_records.h"
 #include "replication/transport.h"
 
 namespace weir::replication {
@@ -49,7 +53,11 @@ struct QuorumDriverOptions {
   BrokerId node_id = kNoBroker;
   std::string cluster_id;
   Uuid directory_id;
-  VoterSet voters;
+  bool is_controller = true;  // process.roles: this node may become a voter
+  VoterSet voters;            // the initial ones (VoterHistory)
+  bool dynamic_voters = false;
+  std::vector<io::Endpoint> bootstrap_servers;
+  std::optional<io::Endpoint> endpoint;  // of this node's controller listener, if its host is configured
   QuorumOptions timing;
   SnapshotOptions snapshots;
   bool readmit = false;  // vote although this log is empty (QuorumState::readmit)
@@ -78,6 +86,12 @@ class QuorumDriver : private log::LogListener {
   void handle(const wire::FetchRequest& request, int16_t version, Reply<wire::FetchResponse> reply);
   void handle(const wire::FetchSnapshotRequest& request, Reply<wire::FetchSnapshotResponse> reply);
   void handle(const wire::DescribeQuorumRequest& request, Reply<wire::DescribeQuorumResponse> reply);
+  /// Errors of these: see voter_changes.h.
+  void handle(const wire::AddRaftVoterRequest& request, Reply<wire::AddRaftVoterResponse> reply);
+  void handle(const wire::RemoveRaftVoterRequest& request, Reply<wire::RemoveRaftVoterResponse> reply);
+  void handle(const wire::UpdateRaftVoterRequest& request, Reply<wire::UpdateRaftVoterResponse> reply);
+  /// Raises kraft.version to 1: records the static voters in the log. `done` may be called from within.
+  void upgrade(bool validate_only, std::function<void(Status)> done);
 
   /// Leader only: appends the records as one batch. Errors: not_controller; the log's. Returns the log end after them.
   Result<Offset> append(const MetadataRecords& records);
@@ -89,6 +103,8 @@ class QuorumDriver : private log::LogListener {
   Offset log_end() const { return log_ ? log_->log_end_offset() : 0; }
   Offset durable() const { return log_ ? log_->durable_offset() : 0; }
   std::vector<QuorumReplicaView> replicas() const;
+  /// The controller listener of a voter or of the leader, which the driver sets on the Transport; null for other nodes.
+  const io::Endpoint* endpoint_of(BrokerId node) const;
 
  private:
   class LogView;
@@ -109,6 +125,11 @@ class QuorumDriver : private log::LogListener {
     BufferChain pieces;
     bool whole = false;
   };
+  struct AwaitedChange {
+    Offset end;  // of its VotersRecord
+    std::function<void(Status)> done;
+  };
+  using DecideVoters = std::function<Result<VoterSet>()>;
   struct LoadedSnapshot {
     LogEnd id;
     Buffer file;
@@ -122,14 +143,18 @@ class QuorumDriver : private log::LogListener {
   void refuse_to_forget(Offset agreed);
   void note_refusal(BrokerId from, ErrorCode why);
 
+  bool is_addressed(BrokerId voter, const Uuid& directory_id) const;
+  bool may_be_voter(BrokerId sender, const Uuid& named_directory) const;
+
   void carry_out(QuorumEffects& out);
   void persist_cell();
   void persist_committed();
   void leave(std::function<void()> send);
   void send_vote(const QuorumEffects::Vote& vote);
+  wire::BeginQuorumEpochRequest begin_epoch_request(const Voter& to) const;
   void send_begin_epoch(BrokerId to);
   void send_end_epoch(BrokerId to, const QuorumEffects& out);
-  void begin_leading();
+  void begin_leading(QuorumEffects& out);
   void tell_leader();
   void arm();
   void tick();
@@ -155,6 +180,23 @@ class QuorumDriver : private log::LogListener {
   bool take_piece(const wire::FetchSnapshotResponse::PartitionSnapshot& piece);
   void install();
   void installed(const LoadedSnapshot& snapshot, const Status& written);
+
+  // quorum_voters.cc
+  /// Appends as leader or follower. `recorded`: the VotersRecords in `batches`. Returns the log end.
+  Result<Offset> append_batches(Buffer batches, const RecordedVoters& recorded, QuorumEffects& out);
+  Result<VoterHistory> load_voters() const;
+  bool had_other_voters() const;
+  /// Appends the control batch, and `voters` at its end unless that is null. Returns the log end.
+  Result<Offset> append_control(wire::RecordBatchBuilder batch, const VoterSet* voters, QuorumEffects& out);
+  void set_endpoints();
+  void note_leader_endpoint(BrokerId node, const std::string& host, int32_t port);
+  std::string peer_name(BrokerId peer) const;
+  void tell_voters();
+  void update_own_endpoint();
+  void change_voters(const DecideVoters& decide, bool await_commit, std::function<void(Status)> done);
+  void change_voters_if_reachable(const Voter& voter, DecideVoters decide, bool await_commit,
+                                  std::function<void(Status)> done);
+  void finish_changes();
 
   void deliver();
   void delivered(Result<log::ReadResult> read);
@@ -196,6 +238,12 @@ class QuorumDriver : private log::LogListener {
   std::optional<LoadedSnapshot> loaded_;  // to be delivered before what is in the log
   Offset complete_at_ = kNoOffset;        // leader: the offset after its leader change message
   std::list<Parked> parked_;
+  Voter reported_leader_;  // where another node has last said that the leader is
+  std::list<AwaitedChange> awaited_changes_;
+  bool rival_told_ = false;      // that this node has formed a second cluster
+  bool checking_voter_ = false;  // its endpoint
+  Offset voters_told_ = 0;       // VoterHistory::end() at the last log line about them
+  MonoTime next_move_;           // when this voter may ask again for its endpoint to be recorded
   std::function<void()> stopped_;
   int end_epochs_ = 0;  // EndQuorumEpoch requests without a response yet
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

@@ -35,11 +35,6 @@ bool sane_log(const wire::VoteRequest::PartitionData& p) {
          (p.pre_vote ? p.last_offset_epoch <= p.replica_epoch : p.last_offset_epoch < p.replica_epoch);
 }
 
-/// KIP-853: a voter is identified by its id and its directory. A zero directory id matches any.
-bool other_directory(const Uuid& named, const Uuid& actual) {
-  return !named.is_zero() && !actual.is_zero() && named != actual;
-}
-
 }  // namespace
 
 // --- outgoing
@@ -52,7 +47,7 @@ void QuorumDriver::send_vote(const QuorumEffects::Vote& vote) {
   p.replica_epoch = vote.ask.epoch;
   p.replica_id = vote.ask.candidate;
   p.replica_directory_id = options_.directory_id;
-  if (const Voter* v = options_.voters.find(vote.to)) p.voter_directory_id = v->directory_id;
+  if (const Voter* v = state_->voters().find(vote.to)) p.voter_directory_id = v->directory_id;
   p.last_offset_epoch = vote.ask.log.epoch;
   p.last_offset = vote.ask.log.offset;
   p.pre_vote = vote.ask.pre_vote;
@@ -71,29 +66,36 @@ void QuorumDriver::send_vote(const QuorumEffects::Vote& vote) {
           state_->on_vote_answer(vote.to, vote.ask,
                                  {.granted = p.vote_granted, .epoch = p.leader_epoch, .leader = p.leader_id},
                                  runtime_.now(), out);
+          for (const auto& at : answer->node_endpoints) note_leader_endpoint(at.node_id, at.host, at.port);
           carry_out(out);
         });
   });
 }
 
-void QuorumDriver::send_begin_epoch(BrokerId to) {
+wire::BeginQuorumEpochRequest QuorumDriver::begin_epoch_request(const Voter& to) const {
   wire::BeginQuorumEpochRequest r;
   r.cluster_id = options_.cluster_id;
-  r.voter_id = to;
+  r.voter_id = to.id;
   wire::BeginQuorumEpochRequest::PartitionData p;
-  if (const Voter* v = options_.voters.find(to)) p.voter_directory_id = v->directory_id;
+  p.voter_directory_id = to.directory_id;
   p.leader_id = options_.node_id;
   p.leader_epoch = state_->cell().epoch;
   r.topics.push_back({kMetadataTopic, {p}});
-  if (const Voter* self = options_.voters.find(options_.node_id))
-    r.leader_endpoints.push_back({"CONTROLLER", self->endpoint.host, self->endpoint.port});
-  leave([this, to, r = std::move(r)] {
+  if (const io::Endpoint* at = endpoint_of(options_.node_id))
+    r.leader_endpoints.push_back({kVoterListener, at->host, at->port});
+  return r;
+}
+
+void QuorumDriver::send_begin_epoch(BrokerId to) {
+  leave([this, to, r = begin_epoch_request(*state_->voters().find(to))] {
     call<wire::BeginQuorumEpochResponse>(
         transport_, to, Lane::quorum, r, wire::BeginQuorumEpochRequest::kMaxVersion, options_.timing.request_timeout,
-        [this, alive = alive_](Result<wire::BeginQuorumEpochResponse> answer) {
+        [this, alive = alive_, to](Result<wire::BeginQuorumEpochResponse> answer) {
           if (!*alive || !answer || answer->topics.empty() || answer->topics[0].partitions.empty()) return;
           const auto& p = answer->topics[0].partitions[0];
           if (p.error_code == 0) return;
+          if (p.error_code == number(ErrorCode::invalid_voter_key))
+            return note_refusal(to, ErrorCode::invalid_voter_key);
           QuorumEffects out;
           state_->on_leader_heard(p.leader_id, p.leader_epoch, runtime_.now(), out);
           carry_out(out);
@@ -107,8 +109,9 @@ void QuorumDriver::send_end_epoch(BrokerId to, const QuorumEffects& out) {
   wire::EndQuorumEpochRequest::PartitionData p;
   p.leader_id = options_.node_id;
   p.leader_epoch = out.ended_epoch;
-  for (BrokerId id : out.successors) p.preferred_candidates.push_back({id, options_.voters.find(id)->directory_id});
+  for (BrokerId id : out.successors) p.preferred_candidates.push_back({id, state_->voters().find(id)->directory_id});
   r.topics.push_back({kMetadataTopic, {p}});
+  ++end_epochs_;
   call<wire::EndQuorumEpochResponse>(transport_, to, Lane::quorum, r, wire::EndQuorumEpochRequest::kMaxVersion,
                                      options_.timing.election_timeout,
                                      [this, alive = alive_](Result<wire::EndQuorumEpochResponse>) {
@@ -119,6 +122,19 @@ void QuorumDriver::send_end_epoch(BrokerId to, const QuorumEffects& out) {
 }
 
 // --- incoming
+
+/// Whether a request for this voter is meant for this node.
+bool QuorumDriver::is_addressed(BrokerId voter, const Uuid& directory_id) const {
+  return (voter == kNoBroker || voter == options_.node_id) && !other_directory(directory_id, options_.directory_id) &&
+         (options_.is_controller || state_->is_voter());
+}
+
+/// Whether `sender` may campaign or lead. Only static voters are known for certain: otherwise this node's log may be
+/// behind, even behind the upgrade, which shows in a request that names this node's directory.
+bool QuorumDriver::may_be_voter(BrokerId sender, const Uuid& named_directory) const {
+  if (sender < 0 || sender == options_.node_id) return false;
+  return state_->history().dynamic() || !named_directory.is_zero() || state_->voters().contains(sender);
+}
 
 void QuorumDriver::handle(const wire::VoteRequest& request, Reply<wire::VoteResponse> reply) {
   wire::VoteResponse r;
@@ -132,12 +148,9 @@ void QuorumDriver::handle(const wire::VoteRequest& request, Reply<wire::VoteResp
   }
   wire::VoteResponse::PartitionData a;
   QuorumEffects out;
-  const Voter* candidate = options_.voters.find(p->replica_id);
-  if ((request.voter_id != -1 && request.voter_id != options_.node_id) ||
-      other_directory(p->voter_directory_id, options_.directory_id)) {
+  if (!is_addressed(request.voter_id, p->voter_directory_id)) {
     a.error_code = number(ErrorCode::invalid_voter_key);
-  } else if (!candidate || p->replica_id == options_.node_id || !state_->is_voter() ||
-             other_directory(candidate->directory_id, p->replica_directory_id)) {
+  } else if (!may_be_voter(p->replica_id, p->voter_directory_id)) {
     a.error_code = number(ErrorCode::inconsistent_voter_set);
   } else if (!sane_log(*p)) {
     a.error_code = number(ErrorCode::invalid_request);
@@ -154,6 +167,7 @@ void QuorumDriver::handle(const wire::VoteRequest& request, Reply<wire::VoteResp
   a.leader_id = state_->leader();
   a.leader_epoch = state_->cell().epoch;
   r.topics.push_back({kMetadataTopic, {a}});
+  if (const io::Endpoint* at = endpoint_of(a.leader_id)) r.node_endpoints.push_back({a.leader_id, at->host, at->port});
   carry_out(out);
   leave([reply = std::move(reply), r = std::move(r)] { reply(r); });
 }
@@ -169,10 +183,20 @@ void QuorumDriver::handle(const wire::BeginQuorumEpochRequest& request, Reply<wi
   }
   QuorumEffects out;
   wire::BeginQuorumEpochResponse::PartitionData a;
-  if (!options_.voters.contains(p->leader_id) || p->leader_id == options_.node_id) {
+  if (!is_addressed(request.voter_id, p->voter_directory_id)) {
+    a.error_code = number(ErrorCode::invalid_voter_key);
+    if (request.voter_id == options_.node_id && state_->is_only_voter() && !std::exchange(rival_told_, true))
+      WEIR_ERROR(
+          "quorum: node {} leads a cluster with this id, in which this node had another log directory. This directory "
+          "is a cluster of its own: stop the node, move the directory away, and format it with "
+          "--no-initial-controllers",
+          p->leader_id);
+  } else if (!may_be_voter(p->leader_id, p->voter_directory_id)) {
     a.error_code = number(ErrorCode::inconsistent_voter_set);
   } else {
     a.error_code = number(state_->on_begin_epoch(p->leader_id, p->leader_epoch, runtime_.now(), out));
+    if (a.error_code == 0 && !request.leader_endpoints.empty())
+      note_leader_endpoint(p->leader_id, request.leader_endpoints[0].host, request.leader_endpoints[0].port);
   }
   a.leader_id = state_->leader();
   a.leader_epoch = state_->cell().epoch;
@@ -194,7 +218,7 @@ void QuorumDriver::handle(const wire::EndQuorumEpochRequest& request, Reply<wire
   for (const auto& c : p->preferred_candidates) successors.push_back(c.candidate_id);
   QuorumEffects out;
   wire::EndQuorumEpochResponse::PartitionData a;
-  a.error_code = number(options_.voters.contains(p->leader_id) && p->leader_id != options_.node_id
+  a.error_code = number(may_be_voter(p->leader_id, {})
                             ? state_->on_end_epoch(p->leader_id, p->leader_epoch, successors, runtime_.now(), out)
                             : ErrorCode::inconsistent_voter_set);
   a.leader_id = state_->leader();
@@ -217,8 +241,8 @@ wire::FetchResponse QuorumDriver::fetch_response(ErrorCode error) const {
   t.topic_id = kMetadataTopicId;
   t.partitions.push_back(std::move(p));
   r.responses.push_back(std::move(t));
-  if (const Voter* v = options_.voters.find(state_->leader()))
-    r.node_endpoints.push_back({v->id, v->endpoint.host, v->endpoint.port, std::nullopt});
+  if (const io::Endpoint* at = endpoint_of(state_->leader()))
+    r.node_endpoints.push_back({state_->leader(), at->host, at->port, std::nullopt});
   return r;
 }
 
@@ -237,7 +261,8 @@ void QuorumDriver::handle(const wire::FetchRequest& request, int16_t version, Re
                         .epoch = p.current_leader_epoch,
                         .offset = p.fetch_offset,
                         .last_epoch = p.last_fetched_epoch,
-                        .joining = version >= 15 && request.replica_state.replica_epoch == kJoiningReplicaEpoch},
+                        .joining = version >= 15 && request.replica_state.replica_epoch == kJoiningReplicaEpoch,
+                        .directory_id = p.replica_directory_id},
                 .known_high_watermark = p.high_watermark,
                 .max_bytes = std::clamp(p.partition_max_bytes, 1, 8 << 20),
                 .deadline = runtime_.now() + Duration{std::max<int64_t>(0, request.max_wait_ms) * 1'000'000},
@@ -342,20 +367,19 @@ void QuorumDriver::handle(const wire::DescribeQuorumRequest& request, Reply<wire
     }
   }
   r.topics.push_back({kMetadataTopic, {p}});
-  for (const Voter& v : options_.voters.all())
-    r.nodes.push_back({v.id, {{"CONTROLLER", v.endpoint.host, v.endpoint.port}}});
+  for (const Voter& v : state_->voters().all())
+    r.nodes.push_back({v.id, {{kVoterListener, v.endpoint.host, v.endpoint.port}}});
   reply(std::move(r));
 }
 
 std::vector<QuorumReplicaView> QuorumDriver::replicas() const {
   std::vector<QuorumReplicaView> out;
-  auto add = [&](BrokerId id, const Voter* voter) {
-    QuorumReplicaView v{.id = id, .voter = voter != nullptr};
-    if (voter) v.directory_id = voter->directory_id;
-    if (id == options_.node_id) {
+  auto add = [&](const Voter& key, bool voter) {
+    QuorumReplicaView v{.id = key.id, .directory_id = key.directory_id, .voter = voter};
+    if (key.is(options_.node_id, options_.directory_id)) {
       v.log_end = log_end();
       v.last_fetch_ago = v.last_caught_up_ago = Duration{0};
-    } else if (const auto* r = state_->leads() ? state_->progress().find(id) : nullptr; r && r->fetched) {
+    } else if (const auto* r = state_->leads() ? state_->progress().find(key) : nullptr; r && r->fetched) {
       v.log_end = r->durable_end;
       v.lag = std::max<Offset>(0, log_end() - r->durable_end);
       v.last_fetch_ago = runtime_.now() - r->last_fetch;
@@ -366,10 +390,11 @@ std::vector<QuorumReplicaView> QuorumDriver::replicas() const {
     }
     out.push_back(v);
   };
-  for (const Voter& v : options_.voters.all()) add(v.id, &v);
-  if (state_->leads())
-    for (const auto& [id, r] : state_->progress().replicas())
-      if (!options_.voters.contains(id)) add(id, nullptr);
+  for (const Voter& v : state_->voters().all()) add(v, true);
+  if (!state_->leads()) return out;
+  if (!state_->is_voter()) add({options_.node_id, options_.directory_id, {}}, false);
+  for (const auto& [id, r] : state_->progress().replicas())
+    if (!state_->voters().contains(id, r.directory_id)) add({id, r.directory_id, {}}, false);
   return out;
 }
 

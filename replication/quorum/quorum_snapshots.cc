@@ -93,7 +93,9 @@ void QuorumDriver::take_snapshot_if_due() {
   bytes_since_snapshot_ = 0;
   snapshot_at_ = runtime_.now();
   const LogEnd id{told_epoch_, faults().uncommitted_snapshot ? log_->log_end_offset() : told_};
-  auto encoder = std::make_shared<SnapshotEncoder>(id, told_timestamp_, listener_.snapshot_records());
+  const VoterSet* voters = state_->history().recorded_below(id.offset);
+  auto encoder = std::make_shared<SnapshotEncoder>(id, told_timestamp_, listener_.snapshot_records(),
+                                                   voters ? std::optional(*voters) : std::nullopt);
   snapshots_.write(
       id, [encoder] { return encoder->next(); },
       [this, alive = alive_, id](Status written) {
@@ -117,7 +119,10 @@ void QuorumDriver::snapshot_taken(const LogEnd& id, const Status& written) {
   if (Status cut = log_->advance_log_start(ids[ids.size() - 2].offset); !cut) on_storage_failed(cut.error());
 }
 
-void QuorumDriver::on_log_start_durable() { snapshots_.remove_below(log_->durable_log_start_offset()); }
+void QuorumDriver::on_log_start_durable() {
+  snapshots_.remove_below(log_->durable_log_start_offset());
+  if (state_) state_->on_log_start(log_->durable_log_start_offset());
+}
 
 // --- serving them
 
@@ -147,8 +152,8 @@ void QuorumDriver::handle(const wire::FetchSnapshotRequest& request, Reply<wire:
     }
     r.topics.push_back({kMetadataTopic, {}});
     r.topics[0].partitions.push_back(std::move(a));
-    if (const Voter* v = options_.voters.find(state_->leader()))
-      r.node_endpoints.push_back({v->id, v->endpoint.host, v->endpoint.port});
+    if (const io::Endpoint* at = endpoint_of(state_->leader()))
+      r.node_endpoints.push_back({state_->leader(), at->host, at->port});
     leave([reply = std::move(reply), r = std::move(r)] { reply(r); });
   };
   const ErrorCode error = state_->on_snapshot_fetch(request.replica_id, p.current_leader_epoch, runtime_.now());
@@ -253,10 +258,12 @@ void QuorumDriver::installed(const LoadedSnapshot& snapshot, const Status& writt
   }
   // Elected meanwhile, without committed records: only if a majority lost them. Then this node's log counts.
   if (state_->leads()) return snapshots_.remove(snapshot.id);
+  const auto voters = snapshot_voters(snapshot.file);
+  if (!voters) return on_storage_failed(voters.error());
   if (Status continues = continue_from(snapshot.id); !continues) return on_storage_failed(continues.error());
   loaded_ = snapshot;
   QuorumEffects out;
-  state_->on_snapshot_installed(snapshot.id.offset, out);
+  state_->on_snapshot_installed(snapshot.id.offset, *voters, runtime_.now(), out);
   carry_out(out);
 }
 

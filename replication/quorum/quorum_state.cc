@@ -17,17 +17,20 @@ constexpr Duration kStartDelay{20'000'000};  // before the first round after a s
 constexpr Duration kRoundFirst{60'000'000};  // the first pre-vote round; later ones double up to the election timeout
 constexpr Duration kObserverMemory{300'000'000'000};
 constexpr uint64_t kDistance = 1'000'000;
-constexpr int kRoundsExplained = 12;  // pre-vote rounds without a result before the log says why: a few seconds
+constexpr int kRoundsExplained = 12;    // pre-vote rounds without a result before the log says why: a few seconds
+constexpr int kFetchesExplained = 100;  // likewise for fetches that fail
 }  // namespace
 
-QuorumState::QuorumState(BrokerId self, VoterSet voters, QuorumTiming timing, const QuorumLog& log, Random& random)
-    : self_(self),
-      voters_(std::move(voters)),
+QuorumState::QuorumState(LocalReplica self, VoterHistory voters, QuorumTiming timing, const QuorumLog& log,
+                         Random& random)
+    : local_(self),
+      self_(self.id),
+      history_(std::move(voters)),
       timing_(timing),
       log_(log),
       random_(random),
       silence_(timing.fetch_timeout * 3 / 10, timing.fetch_timeout) {
-  CHECK(voters_.size() > 0, "a quorum has voters");
+  CHECK(history_.latest().size() + local_.bootstrap_servers > 0, "a node knows where to look for the quorum");
 }
 
 void QuorumState::start(ElectionCell cell, Offset high_watermark, LogEnd had, MonoTime now, QuorumEffects& out) {
@@ -40,10 +43,10 @@ void QuorumState::start(ElectionCell cell, Offset high_watermark, LogEnd had, Mo
   high_watermark_ = std::min(high_watermark, log_.end_offset());
   role_ = QuorumRole::unattached;
   out.leader_changed = true;
-  bootstrap_turn_ = random_.below(voters_.size());
+  bootstrap_turn_ = random_.below(voters().size() + local_.bootstrap_servers);
   found_at_ = now + timing_.founding_wait;
-  if (!is_voter()) return;
-  if (voters_.size() == 1) return become_prospective(now, out);
+  if (!may_lead()) return;
+  if (is_only_voter() && !incomplete()) return become_prospective(now, out);
   wake_at_ = now + kStartDelay + draw(kStartDelay);
 }
 
@@ -85,7 +88,7 @@ void QuorumState::admit_if_caught_up(QuorumEffects& out) {
   if (!cell_.joining || role_ != QuorumRole::follower || leader_end_ == kNoOffset) return;
   if (leader_high_watermark_ <= leader_end_ || log_.end_offset() < leader_high_watermark_) return;
   if (log_.durable_offset() != log_.end_offset()) return;
-  WEIR_INFO("quorum: caught up with leader {} at offset {}; this node votes from now on", cell_.leader,
+  WEIR_INFO("quorum: caught up with leader {} at offset {}; this node may vote from now on", cell_.leader,
             log_.end_offset());
   admit(out);
 }
@@ -113,7 +116,7 @@ void QuorumState::become_unattached(LeaderEpoch epoch, MonoTime now, QuorumEffec
   leave_role(out);
   set_cell({epoch, epoch == cell_.epoch ? cell_.voted_for : kNoBroker, kNoBroker}, out);
   role_ = QuorumRole::unattached;
-  wake_at_ = is_voter() && !stopping_ ? now + election_timeout() : MonoTime::max();
+  wake_at_ = may_lead() && !stopping_ ? now + election_timeout() : MonoTime::max();
 }
 
 void QuorumState::become_follower(LeaderEpoch epoch, BrokerId leader, MonoTime now, QuorumEffects& out) {
@@ -126,14 +129,20 @@ void QuorumState::become_follower(LeaderEpoch epoch, BrokerId leader, MonoTime n
   wake_at_ = now + timing_.fetch_timeout;
 }
 
+/// The leader that this node had lost turns out to be alive.
+void QuorumState::follow_again(MonoTime now, QuorumEffects& out) {
+  become_follower(cell_.epoch, cell_.leader, now, out);
+  wake_at_ = now + election_timeout();
+}
+
 void QuorumState::become_prospective(MonoTime now, QuorumEffects& out) {
-  CHECK(is_voter() && !stopping_, "only a voter campaigns", self_);
+  CHECK(may_lead() && !stopping_, "only a voter campaigns", self_);
   if (role_ != QuorumRole::prospective) out.leader_changed = true;
   if (rounds_ == kRoundsExplained) explain_rounds();
   role_ = QuorumRole::prospective;
   round_over_ = false;
-  tally_.reset(self_);
-  if (tally_.won(voters_)) return become_candidate(now, out);
+  reset_tally();
+  if (tally_.won(voters())) return become_candidate(now, out);
   ask_all(true, out);
   Duration patience = std::min(timing_.election_timeout, kRoundFirst * (1 << std::min(rounds_++, 6)));
   wake_at_ = now + patience + draw(patience);
@@ -148,11 +157,11 @@ void QuorumState::become_candidate(MonoTime now, QuorumEffects& out) {
     return;
   }
   role_ = QuorumRole::candidate;
-  const bool others_absent = joining() && tally_.granted().size() < voters_.size();
+  const bool others_absent = joining() && tally_.granted().size() < voters().size();
   set_cell({others_absent ? distant_epoch() : cell_.epoch + 1, self_, kNoBroker}, out);
   out.leader_changed = true;
-  tally_.reset(self_);
-  if (tally_.won(voters_)) return become_leader(now, out);
+  reset_tally();
+  if (tally_.won(voters())) return become_leader(now, out);
   ask_all(false, out);
   wake_at_ = now + election_timeout();
 }
@@ -163,15 +172,15 @@ void QuorumState::become_leader(MonoTime now, QuorumEffects& out) {
   leave_role(out);
   role_ = QuorumRole::leader;
   set_cell({cell_.epoch, self_, self_}, out);
-  progress_.reset(self_, voters_, log_.end_offset(), now);
+  progress_.reset(self_, voters(), log_.end_offset(), now, local_.directory_id);
   out.became_leader = true;
-  for (const Voter& v : voters_.all())
+  for (const Voter& v : voters().all())
     if (v.id != self_) out.begin_epoch_to.push_back(v.id);
   wake_at_ = now + timing_.begin_epoch_retry;
 }
 
 void QuorumState::ask_all(bool pre_vote, QuorumEffects& out) {
-  for (const Voter& v : voters_.all())
+  for (const Voter& v : voters().all())
     if (v.id != self_)
       out.votes.push_back({v.id, {.epoch = cell_.epoch, .candidate = self_, .log = log_end(), .pre_vote = pre_vote}});
 }
@@ -179,7 +188,8 @@ void QuorumState::ask_all(bool pre_vote, QuorumEffects& out) {
 // --- votes
 
 bool QuorumState::may_grant(const VoteAsk& ask, MonoTime now) const {
-  if (!is_voter() || ask.log < promised_end()) return false;
+  // Whether this node is a voter is for the candidate to know: the record that says so may not be here yet.
+  if (ask.log < promised_end()) return false;
   if (joining() && (!founding() || ask.log != LogEnd{})) return false;
   switch (role_) {
     case QuorumRole::leader:
@@ -225,20 +235,20 @@ void QuorumState::on_vote_answer(BrokerId from, const VoteAsk& ask, const VoteAn
                                  QuorumEffects& out) {
   on_leader_heard(answer.leader, answer.epoch, now, out);
   bool running = ask.pre_vote ? role_ == QuorumRole::prospective : role_ == QuorumRole::candidate;
-  if (!running || round_over_ || ask.epoch != cell_.epoch || !voters_.contains(from)) return;
+  if (!running || round_over_ || ask.epoch != cell_.epoch || !voters().contains(from)) return;
   tally_.count(from, answer.granted);
-  if (tally_.won(voters_)) {
+  if (tally_.won(voters())) {
     if (!ask.pre_vote) return become_leader(now, out);
     if (!joining() || may_found(now)) return become_candidate(now, out);
     return;  // on_tick() decides at the end of the round
   }
-  if (!tally_.lost(voters_)) return;
-  if (role_ == QuorumRole::prospective && cell_.leader != kNoBroker && !leader_gone_) {
-    // The others are in contact with the leader that we lost: follow it again.
-    become_follower(cell_.epoch, cell_.leader, now, out);
-    wake_at_ = now + election_timeout();
-    return;
+  if (role_ == QuorumRole::prospective && cell_.leader != kNoBroker && !answer.granted) {
+    // A node that has missed its own removal gets no BeginQuorumEpoch, and most of the voters it knows may be gone.
+    const bool vouched = answer.leader == cell_.leader && answer.epoch == cell_.epoch;
+    const bool in_contact = tally_.lost(voters()) || (vouched && !voters().contains(cell_.leader));
+    if ((vouched && from == cell_.leader) || (in_contact && !leader_gone_)) return follow_again(now, out);
   }
+  if (!tally_.lost(voters())) return;
   round_over_ = true;
   wake_at_ = std::min(wake_at_,
                       now + kStartDelay + draw(leader_gone_ ? 2 * kStartDelay : timing_.election_timeout / 4));
@@ -248,7 +258,7 @@ void QuorumState::on_vote_answer(BrokerId from, const VoteAsk& ask, const VoteAn
 
 void QuorumState::on_leader_heard(BrokerId leader, LeaderEpoch epoch, MonoTime now, QuorumEffects& out) {
   if (epoch < cell_.epoch || epoch > kEpochMax) return;
-  bool another = leader != kNoBroker && leader != self_;
+  bool another = leader >= 0 && leader != self_;
   if (epoch > cell_.epoch)
     return another ? become_follower(epoch, leader, now, out) : become_unattached(epoch, now, out);
   if (!another || cell_.leader == leader) return;
@@ -278,7 +288,7 @@ ErrorCode QuorumState::on_end_epoch(BrokerId leader, LeaderEpoch epoch, const st
   on_leader_heard(leader, epoch, now, out);
   if (role_ != QuorumRole::follower || cell_.leader != leader) return ErrorCode::none;
   leader_gone_ = true;
-  if (!is_voter() || stopping_) return ErrorCode::none;
+  if (!may_lead() || stopping_) return ErrorCode::none;
   auto at = std::find(successors.begin(), successors.end(), self_) - successors.begin();
   wake_at_ = std::min(wake_at_, now + timing_.rank_delay * at);
   return ErrorCode::none;
@@ -287,8 +297,8 @@ ErrorCode QuorumState::on_end_epoch(BrokerId leader, LeaderEpoch epoch, const st
 void QuorumState::on_leader_gone(BrokerId leader, MonoTime now) {
   if (role_ != QuorumRole::follower || cell_.leader != leader) return;
   leader_gone_ = true;
-  if (!is_voter() || stopping_) return;
-  wake_at_ = std::min(wake_at_, now + timing_.rank_delay * static_cast<int64_t>(voters_.rank(self_, leader)) +
+  if (!may_lead() || stopping_) return;
+  wake_at_ = std::min(wake_at_, now + timing_.rank_delay * static_cast<int64_t>(voters().rank(self_, leader)) +
                                     draw(timing_.rank_delay / 8));
 }
 
@@ -319,6 +329,7 @@ ErrorCode QuorumState::on_snapshot_fetch(BrokerId replica, LeaderEpoch epoch, Mo
 FetchVerdict QuorumState::on_fetch(const FetchAsk& ask, MonoTime now, QuorumEffects& out) {
   if (ErrorCode error = check_fetch(ask.replica, ask.epoch); error != ErrorCode::none) return {.error = error};
   if (ask.offset < 0) return {.error = ErrorCode::invalid_request};
+  if (ask.replica != kNoBroker) progress_.identify(ask.replica, ask.directory_id);
   if (auto snapshot = snapshot_for(ask)) {
     if (ask.replica != kNoBroker) progress_.contacted(ask.replica, now);
     return {.snapshot = snapshot};
@@ -335,7 +346,7 @@ FetchVerdict QuorumState::on_fetch(const FetchAsk& ask, MonoTime now, QuorumEffe
     update_high_watermark(out);
   }
   const bool has_all = ask.offset == log_.end_offset() && high_watermark_ == log_.end_offset();
-  return {.needs_record = ask.joining && voters_.contains(ask.replica) && has_all};
+  return {.needs_record = ask.joining && ask.replica != kNoBroker && has_all};
 }
 
 bool QuorumState::on_fetch_answer(BrokerId from, LeaderEpoch epoch, const FetchAnswer& answer, MonoTime now,
@@ -343,8 +354,11 @@ bool QuorumState::on_fetch_answer(BrokerId from, LeaderEpoch epoch, const FetchA
   // An observer that is looking for the leader may have happened to ask it: then the response counts at once.
   on_leader_heard(answer.leader, answer.epoch, now, out);
   if (answer.error != ErrorCode::none) return false;
+  if (role_ == QuorumRole::prospective && from < kNoBroker && epoch == cell_.epoch && cell_.leader != kNoBroker)
+    follow_again(now, out);  // the bootstrap server is the leader
   if (epoch != cell_.epoch || role_ != QuorumRole::follower || cell_.leader != from) return false;
   heard_in_epoch_ = true;
+  failed_fetches_ = 0;
   heard_from_leader_ = now;
   leader_gone_ = false;
   disk_was_behind_ = false;
@@ -373,16 +387,35 @@ void QuorumState::on_leader_high_watermark(Offset high_watermark, QuorumEffects&
   out.high_watermark_moved = true;
 }
 
-void QuorumState::on_snapshot_installed(Offset end, QuorumEffects& out) {
+void QuorumState::on_snapshot_installed(Offset end, const std::optional<VoterSet>& voters, MonoTime now,
+                                        QuorumEffects& out) {
   CHECK(!leads(), "a leader's log is the cluster's", end);
   CHECK(end > high_watermark_ && end == log_.end_offset(), "a snapshot continues the log", end, high_watermark_,
         log_.end_offset());
   high_watermark_ = end;
   out.high_watermark_moved = true;
+  if (!voters && history_.end() == 0) return;
+  history_.truncate(0);
+  if (voters) history_.add(end - 1, *voters);
+  out.voters_changed = true;
+  if (role_ != QuorumRole::follower) become_unattached(cell_.epoch, now, out);  // a campaign asked other voters
+}
+
+void QuorumState::on_voters(Offset offset, VoterSet voters, QuorumEffects& out) {
+  CHECK(leads() || role_ == QuorumRole::follower, "only a leader and its followers append", role_name());
+  history_.add(offset, std::move(voters));
+  out.voters_changed = true;
+  if (leads()) update_high_watermark(out);
+}
+
+void QuorumState::on_truncated(QuorumEffects& out) {
+  if (history_.end() <= log_.end_offset()) return;
+  history_.truncate(log_.end_offset());
+  out.voters_changed = true;
 }
 
 void QuorumState::update_high_watermark(QuorumEffects& out) {
-  Offset next = progress_.high_watermark(voters_, log_.durable_offset(), high_watermark_);
+  Offset next = progress_.high_watermark(voters(), log_.durable_offset(), high_watermark_);
   CHECK(next >= high_watermark_ && next <= log_.end_offset(), "the high watermark grows inside the log", next,
         high_watermark_, log_.end_offset());
   if (next == high_watermark_) return;
@@ -405,7 +438,7 @@ void QuorumState::on_tick(MonoTime now, QuorumEffects& out) {
       if (late) progress_.forgive_silence(now);
       return tick_leader(now, out);
     case QuorumRole::follower:
-      if (!is_voter()) {
+      if (!may_lead()) {
         bootstrap_turn_++;
         return become_unattached(cell_.epoch, now, out);
       }
@@ -432,47 +465,50 @@ void QuorumState::on_tick(MonoTime now, QuorumEffects& out) {
     case QuorumRole::candidate:
       break;
   }
-  const bool campaigns = is_voter() && !stopping_;
-  if (campaigns && role_ == QuorumRole::prospective && !round_over_ && tally_.won(voters_) && may_found(now))
+  const bool campaigns = may_lead() && !stopping_;
+  if (campaigns && role_ == QuorumRole::prospective && !round_over_ && tally_.won(voters()) && may_found(now))
     return become_candidate(now, out);  // the wait for silent voters is over
   if (campaigns && !incomplete()) return become_prospective(now, out);
   wake_at_ = campaigns ? now + election_timeout() : MonoTime::max();
 }
 
 void QuorumState::tick_leader(MonoTime now, QuorumEffects& out) {
+  if (!may_lead()) return resign(now, out);
   // Check quorum (KIP-595): a leader that a majority no longer fetches from has to resign.
-  if (progress_.voters_heard(voters_, now - timing_.fetch_timeout * 3 / 2) < voters_.majority()) {
+  if (progress_.voters_heard(voters(), now - timing_.fetch_timeout * 3 / 2) < voters().majority()) {
     WEIR_WARN("quorum: no majority fetched for {} ms, epoch {} is given up",
               timing_.fetch_timeout.count() * 3 / 2 / 1'000'000, cell_.epoch);
     return become_unattached(cell_.epoch, now, out);
   }
   bool all_fetch = true;
-  for (const Voter& v : voters_.all()) {
+  for (const Voter& v : voters().all()) {
     if (v.id == self_) continue;
-    const auto* r = progress_.find(v.id);
+    const auto* r = progress_.find(v);
     if (r && r->fetched && now - r->last_fetch < timing_.fetch_timeout / 2) continue;
     all_fetch = false;
     out.begin_epoch_to.push_back(v.id);
   }
-  progress_.forget_observers(voters_, now - kObserverMemory);
+  progress_.forget_observers(voters(), now - kObserverMemory);
   wake_at_ = now + (all_fetch ? timing_.fetch_timeout / 4 : timing_.begin_epoch_retry);
+}
+
+void QuorumState::resign(MonoTime now, QuorumEffects& out) {
+  out.ended_epoch = cell_.epoch;
+  for (const Voter& v : voters().all())
+    if (v.id != self_) out.end_epoch_to.push_back(v.id);
+  out.successors = out.end_epoch_to;
+  auto end_of = [&](BrokerId id) {
+    const auto* r = progress_.find(*voters().find(id));
+    return r && !r->joining ? r->durable_end : kNoOffset;
+  };
+  std::stable_sort(out.successors.begin(), out.successors.end(),
+                   [&](BrokerId a, BrokerId b) { return end_of(a) > end_of(b); });
+  become_unattached(cell_.epoch, now, out);
 }
 
 void QuorumState::on_stop(MonoTime now, QuorumEffects& out) {
   stopping_ = true;
-  if (leads()) {
-    out.ended_epoch = cell_.epoch;
-    for (const Voter& v : voters_.all())
-      if (v.id != self_) out.end_epoch_to.push_back(v.id);
-    out.successors = out.end_epoch_to;
-    auto end_of = [&](BrokerId id) {
-      const auto* r = progress_.find(id);
-      return r && !r->joining ? r->durable_end : kNoOffset;
-    };
-    std::stable_sort(out.successors.begin(), out.successors.end(),
-                     [&](BrokerId a, BrokerId b) { return end_of(a) > end_of(b); });
-    return become_unattached(cell_.epoch, now, out);
-  }
+  if (leads()) return resign(now, out);
   if (role_ != QuorumRole::follower) wake_at_ = MonoTime::max();
 }
 
@@ -480,12 +516,19 @@ void QuorumState::on_stop(MonoTime now, QuorumEffects& out) {
 
 BrokerId QuorumState::fetch_from() const {
   if (role_ == QuorumRole::follower) return cell_.leader;
-  if (!is_voter() && role_ == QuorumRole::unattached) return voters_.all()[bootstrap_turn_ % voters_.size()].id;
-  return kNoBroker;
+  // A voter finds the leader by asking for votes, unless all the voters that it knows were replaced.
+  const VoterSet asked = may_lead() ? VoterSet() : voters().without(self_);
+  if (leads() || asked.size() + local_.bootstrap_servers == 0) return kNoBroker;
+  const size_t turn = bootstrap_turn_ % (asked.size() + local_.bootstrap_servers);
+  return turn < asked.size() ? asked.all()[turn].id : bootstrap_server(turn - asked.size());
 }
 
 void QuorumState::fetch_failed() {
-  if (!is_voter() && role_ == QuorumRole::unattached) bootstrap_turn_++;
+  if (role_ != QuorumRole::follower) bootstrap_turn_++;
+  if (!may_lead() && failed_fetches_ <= kFetchesExplained && ++failed_fetches_ == kFetchesExplained)
+    WEIR_WARN(
+        "quorum: this node is not a voter and reaches no leader. Start the controllers, and check their addresses. "
+        "The first controllers of a new cluster are formatted with --standalone or --initial-controllers");
 }
 
 const char* QuorumState::role_name() const {
@@ -507,12 +550,12 @@ const char* QuorumState::role_name() const {
 /// Logs whose votes are missing when one election after another fails.
 void QuorumState::explain_rounds() const {
   std::string granted, rejected, silent;
-  for (const Voter& v : voters_.all()) {
+  for (const Voter& v : voters().all()) {
     std::string& in = tally_.granted().contains(v.id) ? granted : tally_.rejected().contains(v.id) ? rejected : silent;
     in += (in.empty() ? "" : ",") + std::to_string(v.id);
   }
   WEIR_WARN("quorum: no leader yet: {} of {} votes are needed; granted by [{}], rejected by [{}], no answer from [{}]",
-            voters_.majority(), voters_.size(), granted, rejected, silent);
+            voters().majority(), voters().size(), granted, rejected, silent);
 }
 
 void QuorumState::check_invariants() const {
@@ -524,7 +567,8 @@ void QuorumState::check_invariants() const {
   CHECK(role_ != QuorumRole::candidate || cell_.voted_for == self_, "a candidate voted for itself", cell_.voted_for);
   CHECK(high_watermark_ <= log_.end_offset(), "the high watermark is inside the log", high_watermark_,
         log_.end_offset());
-  CHECK(stopping_ || !is_voter() || wake_at_ != MonoTime::max(), "a voter's timer runs", role_name());
+  CHECK(history_.end() <= log_.end_offset(), "voters come from the log", history_.end(), log_.end_offset());
+  CHECK(stopping_ || !may_lead() || wake_at_ != MonoTime::max(), "a voter's timer runs", role_name());
 }
 
 }  // namespace weir::replication

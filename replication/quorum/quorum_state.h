@@ -1,4 +1,5 @@
 #pragma once
+#include <algorithm>
 #include <optional>
 #include <vector>
 
@@ -9,7 +10,7 @@
 #include "replication/faults.h"
 #include "replication/quorum/election.h"
 #include "replication/quorum/leader_progress.h"
-#include "replication/quorum/voter_set.h"
+#include "replication/quorum/voter_history.h"
 #include "replication/silence.h"
 
 namespace weir::replication {
@@ -29,19 +30,30 @@ class QuorumLog {
   virtual std::optional<LogEnd> snapshot() const { return std::nullopt; }
 };
 
+/// The node that a QuorumState belongs to.
+struct LocalReplica {
+  BrokerId id = kNoBroker;
+  Uuid directory_id{};
+  size_t bootstrap_servers = 0;  // how many controller.quorum.bootstrap.servers it has
+};
+/// Stands for the unknown node id of a bootstrap server.
+inline BrokerId bootstrap_server(size_t index) { return kNoBroker - 1 - static_cast<BrokerId>(index); }
+
 struct FetchAsk {
   BrokerId replica = kNoBroker;
   LeaderEpoch epoch = 0;
   Offset offset = 0;           // the replica's durable end
   LeaderEpoch last_epoch = 0;  // of its last record
   bool joining = false;        // ElectionCell::joining
+  Uuid directory_id{};
 };
 struct FetchVerdict {
   ErrorCode error = ErrorCode::none;  // none, an epoch error (KIP-320), not_leader_or_follower or invalid_request
   std::optional<LogEnd> diverging;
   /// The replica needs records that were cut from the log: it continues from this snapshot (KIP-630).
   std::optional<LogEnd> snapshot;
-  /// A joining voter has the whole log, and everything in it is committed: it votes once a newer record is committed.
+  /// A joining replica has the whole log, and everything in it is committed: it may vote once a newer record is
+  /// committed.
   bool needs_record = false;
 };
 struct FetchAnswer {
@@ -68,6 +80,7 @@ struct QuorumEffects {
   bool lost_leadership = false;
   bool leader_changed = false;  // cell().leader or epoch changed: fetch from the new leader
   bool high_watermark_moved = false;
+  bool voters_changed = false;
 };
 
 enum class QuorumRole : uint8_t { unattached, prospective, candidate, leader, follower };
@@ -82,15 +95,15 @@ struct QuorumTiming {
   Duration founding_wait{3'000'000'000};
 };
 
-/// The rules of the metadata quorum: Raft as in KRaft, where followers fetch (KIP-595, KIP-996). Pure: events, time and
-/// random numbers go in, effects come out. All that a node must not forget is in cell(). Used by one thread.
+/// The rules of the metadata quorum: Raft as in KRaft, where followers fetch (KIP-595, KIP-853, KIP-996). Pure: events,
+/// time and random numbers go in, effects come out. All that a node must not forget is in cell(). Used by one thread.
 class QuorumState {
  public:
-  QuorumState(BrokerId self, VoterSet voters, QuorumTiming timing, const QuorumLog& log, Random& random);
+  QuorumState(LocalReplica self, VoterHistory voters, QuorumTiming timing, const QuorumLog& log, Random& random);
 
   /// `cell` is as read from disk, with an epoch below kEpochMax (the driver refuses others); `high_watermark` is the
-  /// checkpointed one. `had` is where the log ended before the disk lost part of it, if it did. A single voter is the
-  /// leader when this returns.
+  /// checkpointed one. `had` is where the log ended before the disk lost part of it, if it did. A single voter that
+  /// lacks nothing is the leader when this returns.
   void start(ElectionCell cell, Offset high_watermark, LogEnd had, MonoTime now, QuorumEffects& out);
 
   VoteAnswer on_vote(const VoteAsk& ask, MonoTime now, QuorumEffects& out);
@@ -116,7 +129,14 @@ class QuorumState {
   void on_leader_high_watermark(Offset high_watermark, QuorumEffects& out);
 
   /// This node's log now begins at `end`, behind a snapshot of another one. Only what is committed is in a snapshot.
-  void on_snapshot_installed(Offset end, QuorumEffects& out);
+  /// `voters`: those of the snapshot, if it has any.
+  void on_snapshot_installed(Offset end, const std::optional<VoterSet>& voters, MonoTime now, QuorumEffects& out);
+  /// The leader or a follower has appended a VotersRecord at `offset`. It counts at once.
+  void on_voters(Offset offset, VoterSet voters, QuorumEffects& out);
+  /// A follower has truncated its log.
+  void on_truncated(QuorumEffects& out);
+  /// The log was cut below `start`.
+  void on_log_start(Offset start) { history_.forget_below(start); }
 
   /// The durable offset of this node's log moved.
   void on_durable(QuorumEffects& out);
@@ -129,22 +149,35 @@ class QuorumState {
   const ElectionCell& cell() const { return cell_; }
   QuorumRole role() const { return role_; }
   bool leads() const { return role_ == QuorumRole::leader; }
-  bool is_voter() const { return voters_.contains(self_); }
+  const LocalReplica& self() const { return local_; }
+  bool is_voter() const { return voters().contains(self_, local_.directory_id); }
+  bool is_only_voter() const { return is_voter() && voters().size() == 1; }
+  /// A voter campaigns and leads until its removal is committed, though its own vote no longer counts: its log may be
+  /// the only one that the others can elect (Raft dissertation, §4.2.2).
+  bool may_lead() const {
+    // All changes but the last are committed, even if the high watermark known here says less.
+    const Offset committed = std::max(high_watermark_, history_.end() - 1);
+    return is_voter() || history_.below(committed).contains(self_, local_.directory_id);
+  }
   /// This node's fetches acknowledge nothing yet.
   bool joining() const { return cell_.joining && !faults().loss_forgotten; }
   /// A joining voter that does not know yet where the leader's log ends.
   bool seeks_end() const { return joining() && leader_end_ == kNoOffset; }
   /// Explicit re-admission of a voter with an empty log: the operator vouches that the records it lacks are lost.
   void readmit(QuorumEffects& out);
-  const VoterSet& voters() const { return voters_; }
+  const VoterSet& voters() const { return history_.latest(); }
+  const VoterHistory& history() const { return history_; }
+  /// A replica that has not fetched since then is presumably not running.
+  MonoTime recently(MonoTime now) const { return now - timing_.fetch_timeout; }
   const LeaderProgress& progress() const { return progress_; }
   const Tally& tally() const { return tally_; }
   Offset high_watermark() const { return high_watermark_; }
   /// The leader as known here; -1 if unknown, and while this node campaigns.
   BrokerId leader() const { return role_ == QuorumRole::follower || leads() ? cell_.leader : kNoBroker; }
-  /// The node to fetch from; -1: none. An observer without a leader asks the voters in turn.
+  /// The node to fetch from; -1: none. Without a leader, a node asks its bootstrap servers in turn, and an observer the
+  /// voters, too.
   BrokerId fetch_from() const;
-  void fetch_failed();  // an observer turns to the next voter
+  void fetch_failed();  // without a leader: turns to the next node
   MonoTime wake_at() const { return wake_at_; }
   const char* role_name() const;
   void check_invariants() const;
@@ -155,6 +188,9 @@ class QuorumState {
   void become_prospective(MonoTime now, QuorumEffects& out);
   void become_candidate(MonoTime now, QuorumEffects& out);
   void become_leader(MonoTime now, QuorumEffects& out);
+  void follow_again(MonoTime now, QuorumEffects& out);
+  void resign(MonoTime now, QuorumEffects& out);
+  void reset_tally() { tally_.reset(is_voter() ? self_ : kNoBroker); }
   void leave_role(QuorumEffects& out);
   void set_cell(ElectionCell cell, QuorumEffects& out);
   void ask_all(bool pre_vote, QuorumEffects& out);
@@ -170,14 +206,14 @@ class QuorumState {
   void explain_rounds() const;
   /// No voter that answered holds records, so electing a leader with an empty log loses none.
   bool may_found(MonoTime now) const {
-    return tally_.granted().size() == voters_.size() || (!tally_.any_rejected() && now >= found_at_);
+    return tally_.granted().size() == voters().size() || (!tally_.any_rejected() && now >= found_at_);
   }
   /// The log end that a candidate needs to get this node's vote. Raft relies on voters to keep what they acknowledged:
   /// one that lost records votes as if it still had them, and does not campaign until it has them again.
   LogEnd promised_end() const { return faults().loss_forgotten ? log_end() : std::max(log_end(), had_); }
   /// A joining voter with an empty log that knows of no node with records.
   bool founding() const { return cell_.joining && log_end() == LogEnd{} && !records_seen_; }
-  bool incomplete() const { return voters_.size() > 1 && (log_end() < promised_end() || (joining() && !founding())); }
+  bool incomplete() const { return log_end() < promised_end() || (joining() && !founding()); }
   /// The leader has been silent for so long that another voter may consider it gone.
   bool leader_silent(MonoTime now) const { return now - heard_from_leader_ >= silence_.limit() / 2; }
   LogEnd log_end() const { return {log_.last_epoch(), log_.end_offset()}; }
@@ -186,8 +222,9 @@ class QuorumState {
     return Duration{static_cast<int64_t>(random_.below(static_cast<uint64_t>(below.count())))};
   }
 
+  const LocalReplica local_;
   const BrokerId self_;
-  VoterSet voters_;
+  VoterHistory history_;
   const QuorumTiming timing_;
   const QuorumLog& log_;
   Random& random_;
@@ -211,7 +248,8 @@ class QuorumState {
   bool round_over_ = false;                   // candidate, prospective: round over; the timer starts the next one
   bool stopping_ = false;
   int rounds_ = 0;             // pre-vote rounds since the last leader; later ones take longer
-  size_t bootstrap_turn_ = 0;  // observer: which voter is asked for the leader
+  size_t bootstrap_turn_ = 0;  // which node is asked for the leader
+  int failed_fetches_ = 0;     // in a row
 };
 
 }  // namespace weir::replication

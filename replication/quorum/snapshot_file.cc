@@ -8,6 +8,7 @@
 #include "base/wire/codec.h"
 #include "base/wire/records/snapshot_footer_record.h"
 #include "base/wire/records/snapshot_header_record.h"
+#include "replication/quorum/voter_records.h"
 
 namespace weir::replication {
 
@@ -51,8 +52,13 @@ std::optional<LogEnd> snapshot_of_file(std::string_view name) {
 
 template <class Message>
 Buffer SnapshotEncoder::control_batch(wire::ControlType type, const Message& message) {
-  wire::RecordBatchBuilder batch({.base_offset = next_offset_++, .leader_epoch = id_.epoch, .control = true});
+  wire::RecordBatchBuilder batch({.base_offset = next_offset_, .leader_epoch = id_.epoch, .control = true});
   batch.append_control(type, last_timestamp_, wire::encode_flat(message, 0));
+  if (type == wire::ControlType::snapshot_header && voters_) {
+    append_kraft_version(batch, last_timestamp_);
+    append_voters(batch, last_timestamp_, *voters_);
+  }
+  next_offset_ += batch.count();
   return batch.build();
 }
 
@@ -90,6 +96,11 @@ Status check_snapshot(ConstBytes file) {
     at += b.size_in_bytes();
   }
   return ended ? Status() : damaged(file.size(), "the footer is missing");
+}
+
+Result<std::optional<VoterSet>> snapshot_voters(ConstBytes file) {
+  TRY_ASSIGN(const RecordedVoters recorded, read_voter_records(file));
+  return recorded.empty() ? std::nullopt : std::optional(recorded.rbegin()->second);
 }
 
 Result<MetadataRecords> metadata_records(const wire::RecordBatchView& batch) {

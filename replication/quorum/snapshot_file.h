@@ -21,8 +21,10 @@ std::optional<LogEnd> snapshot_of_file(std::string_view name);
 class SnapshotEncoder {
  public:
   /// `records` returns the next ones, none at the end. `last_timestamp` is that of the last record below the snapshot.
-  SnapshotEncoder(LogEnd id, WallMillis last_timestamp, std::function<MetadataRecords()> records)
-      : id_(id), last_timestamp_(last_timestamp), records_(std::move(records)) {}
+  /// `voters` are those of the last VotersRecord below it, if there is one; they follow the header in its batch.
+  SnapshotEncoder(LogEnd id, WallMillis last_timestamp, std::function<MetadataRecords()> records,
+                  std::optional<VoterSet> voters = {})
+      : id_(id), last_timestamp_(last_timestamp), records_(std::move(records)), voters_(std::move(voters)) {}
   /// Empty at the end.
   Buffer next();
 
@@ -34,12 +36,15 @@ class SnapshotEncoder {
   const LogEnd id_;
   const WallMillis last_timestamp_;
   const std::function<MetadataRecords()> records_;
+  const std::optional<VoterSet> voters_;
   Part part_ = Part::header;
   Offset next_offset_ = 0;  // batches are numbered within the file
 };
 
 /// Whether the file is whole: its checksums, header and footer. Errors: corrupt_message, with the position.
 Status check_snapshot(ConstBytes file);
+/// Precondition: the file is whole. Errors: those of read_voter_records().
+Result<std::optional<VoterSet>> snapshot_voters(ConstBytes file);
 /// Calls `each` with the records of one batch after the other. Errors: those of decoding.
 Status read_snapshot(ConstBytes file, const std::function<void(const MetadataRecords&)>& each);
 /// The records of one batch; none for a control batch.

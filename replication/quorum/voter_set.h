@@ -1,6 +1,5 @@
 #pragma once
 #include <algorithm>
-#include <optional>
 #include <vector>
 
 #include "base/io/net.h"
@@ -9,17 +8,23 @@
 
 namespace weir::replication {
 
+/// A zero directory id matches any.
+inline bool other_directory(const Uuid& a, const Uuid& b) { return !a.is_zero() && !b.is_zero() && a != b; }
+
 /// One member of the metadata quorum and where its peers reach it. The directory id is zero in a static voter set
 /// (kraft.version 0).
 struct Voter {
   BrokerId id = kNoBroker;
   Uuid directory_id;
   io::Endpoint endpoint;
+  /// KIP-853: a voter is a node with a certain log directory. With a new one, the node is an observer.
+  bool is(BrokerId node, const Uuid& directory) const {
+    return id == node && !other_directory(directory_id, directory);
+  }
   bool operator==(const Voter&) const = default;
 };
 
-/// The voters of the metadata quorum. Static today (controller.quorum.voters); all code goes through this class, so
-/// that VotersRecord (KIP-853) needs a change in one place only.
+/// The voters of the metadata quorum at one point of its log, ordered by id.
 class VoterSet {
  public:
   VoterSet() = default;
@@ -35,6 +40,7 @@ class VoterSet {
     return nullptr;
   }
   bool contains(BrokerId id) const { return find(id) != nullptr; }
+  bool contains(BrokerId id, const Uuid& directory) const { return contains(id) && find(id)->is(id, directory); }
   /// Position of `id` among the voters without `other` (the lost leader): the order of campaigns. 0 for a non-voter.
   size_t rank(BrokerId id, BrokerId other) const {
     size_t n = 0;
@@ -44,6 +50,18 @@ class VoterSet {
     }
     return 0;
   }
+  VoterSet without(BrokerId id) const {
+    VoterSet rest = *this;
+    std::erase_if(rest.voters_, [&](const Voter& v) { return v.id == id; });
+    return rest;
+  }
+  /// `voter` replaces one with the same id.
+  VoterSet with(Voter voter) const {
+    std::vector<Voter> all = without(voter.id).voters_;
+    all.push_back(std::move(voter));
+    return VoterSet(std::move(all));
+  }
+  bool operator==(const VoterSet&) const = default;
 
  private:
   std::vector<Voter> voters_;

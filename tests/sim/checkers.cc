@@ -103,7 +103,7 @@ void Checkers::check_node(int i) {
     if (!made && it->second != i)
       world_.fail(fmt::format("nodes {} and {} both lead the quorum in epoch {}", it->second + 1, i + 1, q.epoch));
     // Others only vote for a candidate whose own vote is on disk. A single voter does not wait for that.
-    if (cluster_.size() > 1) last_led_[i] = q.epoch;
+    if (s.quorum.voters().size() > 1) last_led_[i] = q.epoch;
   }
   if (auto led = last_led_.find(i); led != last_led_.end() && q.epoch <= led->second) {
     if (q.epoch < led->second || q.voted_for != i + 1)
@@ -148,6 +148,8 @@ bool Checkers::converged(std::string& why) {
     if (offset >= 0 && image.offset != offset)
       return why = fmt::format("node {}'s image is at {}, node 1's at {}", i + 1, image.offset, offset), false;
     offset = image.offset;
+    if (s.quorum.voters() != cluster_.node(0)->services().quorum.voters())
+      return why = fmt::format("nodes 1 and {} know different voters", i + 1), false;
     for (const auto& [name, t] : image.topics) {
       for (size_t p = 0; p < t->partitions.size(); ++p) {
         const auto& image_p = t->partitions[p];

@@ -31,6 +31,8 @@ const std::vector<Mutation>& mutations() {
        +[]() -> bool& { return faults().stale_leader_not_fenced; }},
       {"count-old-epoch", "the quorum's records of older epochs are committed by counting replicas",
        +[]() -> bool& { return faults().count_old_epoch; }, "tests/replication/quorum/quorum_state_test.cc"},
+      {"voters-changed-early", "the quorum's voters change before the previous change is committed",
+       +[]() -> bool& { return faults().voters_changed_early; }, "tests/replication/quorum/quorum_random_test.cc"},
       {"log-cut-before-snapshot", "the metadata log is cut while the snapshot that replaces it is still being written",
        +[]() -> bool& { return faults().log_cut_before_snapshot; }},
       {"uncommitted-snapshot", "a metadata snapshot claims to have records that are not committed yet",

@@ -49,14 +49,16 @@ void SimCluster::bury(Member& m) {
 /// The configuration that `weir cluster up` writes (tools/cli/cluster.cc), with fewer offsets partitions.
 config::BrokerConfig SimCluster::config_of(int i) const {
   const std::string rf = std::to_string(std::min(options_.nodes, 3));
+  const bool dynamic = options_.initial_controllers > 0;
   std::string voters;
   for (int v = 0; v < options_.nodes; ++v)
-    voters += std::string(v ? "," : "") + std::to_string(v + 1) + "@" + host(v) + ":" + std::to_string(kControllerPort);
+    voters += (v ? "," : "") + (dynamic ? "" : std::to_string(v + 1) + "@") + host(v) + ":" +
+              std::to_string(kControllerPort);
   const std::string listener = "PLAINTEXT://" + host(i) + ":" + std::to_string(kPort);
   const std::string controller = "CONTROLLER://" + host(i) + ":" + std::to_string(kControllerPort);
   config::Values values{{"process.roles", "broker,controller"},
                         {"node.id", std::to_string(i + 1)},
-                        {"controller.quorum.voters", voters},
+                        {dynamic ? "controller.quorum.bootstrap.servers" : "controller.quorum.voters", voters},
                         {"listeners", listener + "," + controller},
                         {"advertised.listeners", listener},
                         {"log.dirs", kLogDir},
@@ -95,10 +97,15 @@ Status SimCluster::open(Member& m, int i, SimRuntime& runtime) {
     TRY_ASSIGN(auto voter, broker::parse_voter(text));
     options.voters.push_back(voter);
   }
+  options.dynamic_voters = options_.initial_controllers > 0;
+  const auto initial_directory = [](int v) { return Uuid::from_random(1, static_cast<uint64_t>(v)); };
+  for (int v = 0; i < options_.initial_controllers && v < options_.initial_controllers; ++v)
+    options.voters.push_back({v + 1, initial_directory(v), {host(v), kControllerPort}});
   auto meta = broker::read_meta_properties(runtime.disk(), kLogDir);
   if (!meta && meta.code() == ErrorCode::not_found) {
     Uuid directory = Uuid::from_random(runtime.random().next(), runtime.random().next());
-    broker::MetaProperties fresh{kClusterId, i + 1, directory};
+    broker::MetaProperties fresh{kClusterId, i + 1,
+                                 i < options_.initial_controllers ? initial_directory(i) : directory};
     TRY(broker::format_log_dir(runtime.disk(), kLogDir, fresh, {}));
     meta = fresh;
   }

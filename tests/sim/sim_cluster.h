@@ -17,6 +17,7 @@ namespace weir::sim {
 
 struct ClusterOptions {
   int nodes = 3;
+  int initial_controllers = 0;  // the first nodes, which the others join (KIP-853); 0: all are static voters
   std::map<std::string, std::string> config;                           // overrides what `weir cluster up` writes
   std::map<int, std::map<std::string, std::string>> machine_config{};  // likewise, for one machine
   /// Topic defaults that the configuration would reject as too small: limits that a short run reaches.

@@ -25,6 +25,7 @@
 #include "tests/sim/workload/share_members.h"
 #include "tests/sim/workload/transactor.h"
 #include "tests/sim/workload/trimmer.h"
+#include "tests/sim/workload/voter_changer.h"
 
 namespace weir::sim {
 namespace {
@@ -95,6 +96,8 @@ class Simulation {
     o.config["weir.scrub.interval.ms"] = "3000";
     o.config["log.segment.delete.delay.ms"] = options_.seed % 4 == 0 ? "3000" : "0";
     o.jobs = options_.job;
+    // Static voters that are upgraded, or two, which the others join.
+    if (options_.voters && options_.seed % 3 > 0) o.initial_controllers = std::min(2, options_.nodes);
     for (const std::string kind : {"consumer", "share"}) {
       for (const std::string& prefix : {"group." + kind, "group." + kind + ".min"}) {
         o.config[prefix + ".heartbeat.interval.ms"] = "500";
@@ -166,6 +169,11 @@ void Simulation::make_clients() {
   admin_->start();
   for (Producer* p : producers_) p->start();
   if (options_.coordinators) make_coordinator_clients();
+  if (options_.voters) {
+    auto changer = std::make_unique<VoterChanger>(world_, ledger_, "voters", options_.nodes);
+    scripted_.push_back(changer.get());
+    clients_.push_back(std::move(changer));
+  }
   if (!options_.job) return;
   auto job = std::make_unique<JobLoad>(world_, cluster_, ledger_, "job");
   job_ = job.get();
@@ -304,6 +312,7 @@ std::string replay_command(const SimulationOptions& o) {
   if (o.faults != "all") text += " --faults " + o.faults;
   if (o.job) text += " --job";
   if (o.coordinators) text += " --coordinators";
+  if (o.voters) text += " --voters";
   if (!o.mutation.empty()) text += " --mutate " + o.mutation;
   return text;
 }

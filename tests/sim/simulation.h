@@ -18,6 +18,7 @@ struct SimulationOptions {
   std::string mutation;       // a deliberate bug (mutations.h); empty: none
   bool job = false;           // the nodes run a SQL job as well
   bool coordinators = false;  // clients also use transactions, a consumer group (KIP-848) and a share group
+  bool voters = false;        // voters are added and removed (KIP-853)
 };
 
 struct SimulationReport {

@@ -2,6 +2,7 @@
 #include <CLI/CLI.hpp>
 
 #include "base/io/backends/make_runtime.h"
+#include "broker/listen_plan.h"
 #include "broker/log_dir.h"
 #include "broker/main/serve.h"
 #include "broker/main/startup_error.h"
@@ -30,32 +31,34 @@ Status format(const FormatArgs& args) {
                               Uuid::from_random(runtime->random().next(), runtime->random().next())};
   std::vector<replication::Voter> voters;
   if (args.standalone) {
-    TRY_ASSIGN(auto spec, broker::parse_listener(config.listeners.back()));
-    for (const std::string& text : config.listeners) {
-      TRY_ASSIGN(auto l, broker::parse_listener(text));
-      if (std::find(config.controller_listener_names.begin(), config.controller_listener_names.end(), l.name) !=
-          config.controller_listener_names.end())
-        spec = l;
-    }
-    if (spec.endpoint.host.empty() || spec.endpoint.host == "0.0.0.0") spec.endpoint.host = "127.0.0.1";
-    voters.push_back({config.node_id, meta.directory_id, spec.endpoint});
+    TRY_ASSIGN(const broker::ListenPlan plan, broker::plan_listeners(config));
+    const broker::ListenerSpec& last = plan.open.back();
+    const broker::Advertised self = broker::advertise_controller(plan, "127.0.0.1")
+                                        .value_or(broker::advertise(plan, last, last.endpoint.port, "127.0.0.1"));
+    voters.push_back({config.node_id, meta.directory_id, self.endpoint});
   }
   std::string_view rest = args.controllers;
   while (!rest.empty()) {
     size_t comma = rest.find(',');
     TRY_ASSIGN(auto voter, broker::parse_voter(rest.substr(0, comma)));
+    if (std::ranges::count(voters, voter.id, &replication::Voter::id) > 0)
+      return Error(ErrorCode::invalid_argument, "format",
+                   fmt::format("--initial-controllers names node {} twice", voter.id));
     if (voter.id == config.node_id && !voter.directory_id.is_zero()) meta.directory_id = voter.directory_id;
     voters.push_back(voter);
     rest.remove_prefix(comma == std::string_view::npos ? rest.size() : comma + 1);
   }
   const std::string& dir = broker::log_dir_of(config);
-  const Status formatted = broker::format_log_dir(runtime->disk(), dir, meta, voters);
+  const Status formatted = broker::format_log_dir(runtime->disk(), dir, meta,
+                                                  voters.empty() && !args.none ? broker::InitialVoters() : voters);
   if (formatted.code() == ErrorCode::already_exists && args.ignore_formatted) {
     fmt::print("{} is formatted already\n", dir);
     return {};
   }
   TRY(formatted);
   fmt::print("Formatting {} with cluster id {} and node id {}.\n", dir, args.cluster_id, config.node_id);
+  if (!voters.empty() && !config.controller_quorum_voters.empty())
+    fmt::print("The controllers given here only count once controller.quorum.voters is removed from {}.\n", args.file);
   return {};
 }
 
@@ -66,10 +69,13 @@ void add_format(CLI::App& app, int& exit_code) {
   auto args = std::make_shared<FormatArgs>();
   cmd->add_option("-c,--config", args->file, "The node's server.properties")->required();
   cmd->add_option("-t,--cluster-id", args->cluster_id, "Id of the cluster: 22 characters of base64 (`weir uuid`)");
-  cmd->add_flag("-s,--standalone", args->standalone, "This node is the only controller");
-  cmd->add_option("-I,--initial-controllers", args->controllers,
-                  "The first controllers: ID@HOST:PORT:DIRECTORY-ID, several with commas");
-  cmd->add_flag("-N,--no-initial-controllers", args->none, "The controllers are those of controller.quorum.voters");
+  auto* standalone = cmd->add_flag("-s,--standalone", args->standalone, "This node is the only controller, for now");
+  auto* initial = cmd->add_option("-I,--initial-controllers", args->controllers,
+                                  "The first controllers: ID@HOST:PORT:DIRECTORY-ID, several with commas")
+                      ->excludes(standalone);
+  cmd->add_flag("-N,--no-initial-controllers", args->none,
+                "Join the controllers of controller.quorum.bootstrap.servers or controller.quorum.voters")
+      ->excludes(standalone, initial);
   cmd->add_flag("-g,--ignore-formatted", args->ignore_formatted, "A formatted directory is no error");
   cmd->callback([args, &exit_code] {
     if (Status s = format(*args); !s) {

@@ -4,7 +4,11 @@
 #include <fmt/format.h>
 
 #include "base/io/backends/make_runtime.h"
+#include "base/wire/messages/add_raft_voter.h"
 #include "base/wire/messages/describe_quorum.h"
+#include "base/wire/messages/remove_raft_voter.h"
+#include "base/wire/messages/update_features.h"
+#include "broker/listen_plan.h"
 #include "broker/log_dir.h"
 #include "broker/main/serve.h"
 #include "tools/cli/admin.h"
@@ -13,8 +17,8 @@
 #include "tools/cli/table.h"
 #include "web/json_writer.h"
 
-/// `weir quorum`: shows the leader of the metadata log and how far the others are. `weir quorum admit` lets a voter
-/// with an emptied log directory vote.
+/// `weir quorum`: shows the leader of the metadata log and how far the others are. Its subcommands change the
+/// voters (KIP-853), and let one with an emptied log directory vote.
 namespace weir::cli {
 namespace {
 
@@ -34,6 +38,16 @@ Result<Partition> ask(client::Client& client) {
     TRY(client::answered(p.error_code, "quorum", p.error_message));
     return p;
   });
+}
+
+Result<broker::MetaProperties> read_meta(const config::BrokerConfig& config) {
+  std::string why;
+  TRY_ASSIGN(auto runtime, io::make_runtime(io::IoChoice::posix, why));
+  auto meta = broker::read_meta_properties(runtime->disk(), broker::log_dir_of(config));
+  if (meta.code() != ErrorCode::not_found) return meta;
+  return failed(
+      broker::log_dir_of(config) + " is not formatted; run this on the node's machine, once the node has started",
+      ErrorCode::not_found);
 }
 
 Status run(const ClusterOptions& options) {
@@ -56,7 +70,8 @@ Status run(const ClusterOptions& options) {
         .key("replicas")
         .begin_array();
     each([&](const auto& r, const char* role) {
-      w.begin_object().field("node", r.replica_id).field("role", role).field("log_end_offset", r.log_end_offset);
+      w.begin_object().field("node", r.replica_id).field("role", role);
+      w.field("directory_id", r.replica_directory_id.to_string()).field("log_end_offset", r.log_end_offset);
       w.field("lag",
               r.log_end_offset < 0 ? std::optional<int64_t>() : std::max<int64_t>(0, leader_end - r.log_end_offset));
       w.field("last_caught_up_ms", r.last_caught_up_timestamp).end_object();
@@ -79,6 +94,63 @@ Status run(const ClusterOptions& options) {
   return {};
 }
 
+/// Sends a change of the voters, and repeats it for a while if the leader says that it is too early. Then prints
+/// `done`, or the quorum as JSON.
+template <class Response, class Request>
+Status change_voters(const ClusterOptions& options, const Request& request, const std::string& done) {
+  constexpr int kPatienceMs = 5'000;
+  TRY_ASSIGN(client::Client client, connect(options));
+  for (client::Patience patience(std::min(kPatienceMs, client.options().retry_ms));;) {
+    TRY_ASSIGN(const Response response, (client.call_any<Request, Response>(request)));
+    const auto code = static_cast<ErrorCode>(response.error_code);
+    if (code == ErrorCode::none) break;
+    if (code != ErrorCode::request_timed_out || !patience.pause())
+      return failed(response.error_message.value_or(std::string(error_phrase(code))), ErrorCode::invalid_request);
+  }
+  if (options.json) return run(options);
+  fmt::print("{}\n", done);
+  return {};
+}
+
+Status add_controller(const ClusterOptions& options, const std::string& file) {
+  TRY_ASSIGN(const auto config, main::load_config(file, {}));
+  TRY_ASSIGN(const broker::ListenPlan plan, broker::plan_listeners(config));
+  const auto listener = broker::advertise_controller(plan, "127.0.0.1");
+  if (!listener || std::ranges::count(config.process_roles, "controller") == 0)
+    return failed(file + " is not a controller's: see process.roles and controller.listener.names",
+                  ErrorCode::invalid_argument);
+  TRY_ASSIGN(const broker::MetaProperties meta, read_meta(config));
+  wire::AddRaftVoterRequest request;
+  request.cluster_id = meta.cluster_id;
+  request.voter_id = meta.node_id;
+  request.voter_directory_id = meta.directory_id;
+  request.listeners.push_back({config.controller_listener_names[0], listener->endpoint.host, listener->endpoint.port});
+  return change_voters<wire::AddRaftVoterResponse>(
+      options, request, fmt::format("Node {} at {} is a voter now.", meta.node_id, listener->endpoint.to_string()));
+}
+
+Status remove_controller(const ClusterOptions& options, BrokerId node) {
+  TRY_ASSIGN(client::Client client, connect(options));
+  TRY_ASSIGN(const Partition quorum, ask(client));
+  wire::RemoveRaftVoterRequest request;
+  request.cluster_id.reset();
+  request.voter_id = node;
+  request.voter_directory_id = Uuid::from_random(1, 1);  // any will do for a voter that has none
+  for (const auto& v : quorum.current_voters)
+    if (v.replica_id == node && !v.replica_directory_id.is_zero()) request.voter_directory_id = v.replica_directory_id;
+  return change_voters<wire::RemoveRaftVoterResponse>(options, request,
+                                                      fmt::format("Node {} is no longer a voter.", node));
+}
+
+Status upgrade_quorum(const ClusterOptions& options) {
+  wire::UpdateFeaturesRequest request;
+  auto& update = request.feature_updates.emplace_back();
+  update.feature = "kraft.version";
+  update.max_version_level = 1;
+  return change_voters<wire::UpdateFeaturesResponse>(
+      options, request, "kraft.version is 1: the metadata log records the voters, and they can be added and removed.");
+}
+
 /// Makes the stopped node with the given server.properties vote at its next start.
 Status admit(const std::string& file) {
   TRY_ASSIGN(auto config, main::load_config(file, {}));
@@ -97,13 +169,25 @@ Status admit(const std::string& file) {
 }  // namespace
 
 void add_quorum(CLI::App& app, int& exit_code) {
-  auto* cmd = app.add_subcommand("quorum", "The controllers: leader, epoch, lag");
+  auto* cmd = app.add_subcommand("quorum", "The controllers: show leader, epoch and lag; add or remove one");
   auto options = std::make_shared<ClusterOptions>();
   add_cluster_options(*cmd, *options);
   set_action(*cmd, exit_code, [options, cmd] { return cmd->get_subcommands().empty() ? run(*options) : Status{}; });
-  auto* sub = cmd->add_subcommand(
-      "admit", "Let a stopped controller with a new, empty log directory vote before it has caught up with a leader");
   auto file = std::make_shared<std::string>();
+  auto* sub = cmd->add_subcommand("add", "Make a running controller a voter");
+  sub->add_option("-c,--config", *file, "That node's server.properties")->required();
+  add_cluster_options(*sub, *options);
+  set_action(*sub, exit_code, [options, file] { return add_controller(*options, *file); });
+  sub = cmd->add_subcommand("remove", "Remove a voter; if it is running, it stays as an observer");
+  auto node = std::make_shared<BrokerId>();
+  sub->add_option("node", *node, "Its node id")->required()->check(CLI::NonNegativeNumber);
+  add_cluster_options(*sub, *options);
+  set_action(*sub, exit_code, [options, node] { return remove_controller(*options, *node); });
+  sub = cmd->add_subcommand("upgrade", "Turn static voters into ones that can be added and removed; cannot be undone");
+  add_cluster_options(*sub, *options);
+  set_action(*sub, exit_code, [options] { return upgrade_quorum(*options); });
+  sub = cmd->add_subcommand(
+      "admit", "Let a stopped controller with a new, empty log directory vote before it has caught up with a leader");
   sub->add_option("-c,--config", *file, "The node's server.properties")->required();
   set_action(*sub, exit_code, [file] { return admit(*file); });
 }

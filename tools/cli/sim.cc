@@ -143,6 +143,7 @@ void add_sim(CLI::App& app, int& exit_code) {
       ->capture_default_str();
   cmd->add_option("--faults", args->run.faults, "all, none or names with commas (see --list)")->capture_default_str();
   cmd->add_flag("--job", args->run.job, "The nodes run a SQL job as well; its rows must follow from its input");
+  cmd->add_flag("--voters", args->run.voters, "Voters of the metadata quorum are added and removed, too");
   cmd->add_flag("--coordinators", args->run.coordinators,
                 "Clients also use transactions, and consumer, share and streams groups; with more than 3 nodes, "
                 "partitions are reassigned");

@@ -1,7 +1,7 @@
 """Where Weir's responses differ from those of Kafka 4.3.1: a pattern for "API script: label vN path", and the reason."""
 INTENDED = [
     # What Weir does not have (docs/compatibility.md).
-    (r"^ApiVersions .* ApiKeys\[(17|29|3[01689]|4[0189]|5[01]|8[01])\]$", "No SASL, ACLs, tokens, quotas or changing voters."),
+    (r"^ApiVersions .* ApiKeys\[(17|29|3[01689]|4[0189]|5[01])\]$", "No SASL, ACLs, tokens or quotas."),
     (r"^DescribeConfigs .*Configs\[remote\.log\.[a-z.]+\]$", "No tiered storage."),
     (r"^DescribeConfigs .*Configs\[\w+\.assignment\.interval\.ms\]$", "Assignments are computed at once."),
     (r"^DescribeConfigs .*Synonyms\[(log\.(local|flush|preallocate)|compression\.lz4)", "These broker keys have no effect."),

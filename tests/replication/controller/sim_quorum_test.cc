@@ -429,7 +429,8 @@ TEST(SimQuorum, AVoteNamesTheDirectoryThatItIsMeantFor) {
   EXPECT_EQ(ask(mine, mine), ErrorCode::none);
   EXPECT_EQ(ask({}, {}), ErrorCode::none) << "static voters name no directory";
   EXPECT_EQ(ask(other, mine), ErrorCode::invalid_voter_key);
-  EXPECT_EQ(ask(mine, other), ErrorCode::inconsistent_voter_set);
+  EXPECT_EQ(ask(mine, other), ErrorCode::none)
+      << "the candidate may have been replaced in records that are not here yet";
 }
 
 /// Frozen or cut off, controller or not: within a second others lead what it led, and the ISRs of the rest go on.

@@ -21,7 +21,7 @@ struct One {
   MonoTime now{1'000'000'000};
   QuorumEffects out;
   explicit One(std::vector<Entry> entries = {}, int voters = 3, ElectionCell cell = {}, LogEnd had = {})
-      : log(make(std::move(entries))), s(1, set(voters), {}, log, random) {
+      : log(make(std::move(entries))), s({1}, set(voters), {}, log, random) {
     s.start(cell, 0, had, now, out);
   }
   static MemoryQuorumLog make(std::vector<Entry> entries) {
@@ -30,10 +30,10 @@ struct One {
     l.durable = l.end_offset();
     return l;
   }
-  static VoterSet set(int n) {
+  static VoterHistory set(int n) {
     std::vector<Voter> v;
     for (int i = 1; i <= n; i++) v.push_back({.id = i});
-    return VoterSet(v);
+    return VoterHistory(VoterSet(v));
   }
   QuorumEffects take() { return std::exchange(out, {}); }
   void tick() {
@@ -252,7 +252,7 @@ TEST(QuorumState, AJoiningVoterThatHasEverythingNeedsAnotherRecord) {
   ASSERT_EQ(n.s.high_watermark(), 1);
   EXPECT_FALSE(needs_record(3, 0, true));
   EXPECT_TRUE(needs_record(3, 1, true));
-  EXPECT_FALSE(needs_record(7, 1, true)) << "an observer";
+  EXPECT_TRUE(needs_record(7, 1, true)) << "an observer may become a voter";
   n.log.entries.push_back({1, 1});
   EXPECT_FALSE(needs_record(3, 1, true)) << "one is on its way";
 }
@@ -327,9 +327,11 @@ TEST(QuorumState, ALeaderIsNotBlamedWhileOurOwnDiskIsBusy) {
   EXPECT_EQ(n.s.role(), QuorumRole::prospective);
 }
 
-TEST(QuorumState, ASingleVoterLeadsWithWhatItHasLeft) {
+/// The records that it lost may have added other voters.
+TEST(QuorumState, ASingleVoterThatLostRecordsDoesNotLead) {
   One n({{1, 0}}, 1, {}, {1, 3});
-  EXPECT_TRUE(n.s.leads());
+  n.tick();
+  EXPECT_FALSE(n.s.leads());
 }
 
 TEST(QuorumState, AVoteSurvivesARestart) {
@@ -463,7 +465,7 @@ TEST(QuorumState, TheCheckpointedHighWatermarkIsCappedAtTheLogEnd) {
   SplitMix64 random{7};
   QuorumEffects out;
   for (auto [stored, expected] : {std::pair<Offset, Offset>{9, 2}, {1, 1}}) {
-    QuorumState s(1, One::set(3), {}, log, random);
+    QuorumState s({1}, One::set(3), {}, log, random);
     s.start({.epoch = 1}, stored, {}, MonoTime{1}, out);
     EXPECT_EQ(s.high_watermark(), expected);
   }
@@ -643,18 +645,17 @@ TEST(QuorumState, AStoppingVoterNeverCampaignsAndStillVotes) {
   EXPECT_EQ(n.s.wake_at(), MonoTime::max());
 }
 
-/// A node outside the voter set: it follows, asks the voters in turn for the leader, and never votes.
-TEST(QuorumState, AnObserverLooksForTheLeaderAndNeverVotes) {
+/// A node outside the voter set: it follows, asks the voters in turn for the leader, and never campaigns.
+TEST(QuorumState, AnObserverLooksForTheLeaderAndNeverCampaigns) {
   MemoryQuorumLog log;
   SplitMix64 random{7};
-  QuorumState s(9, One::set(3), {}, log, random);
+  QuorumState s({9}, One::set(3), {}, log, random);
   QuorumEffects out;
   MonoTime now{1};
   s.start({}, 0, {}, now, out);
   std::set<BrokerId> asked;
   for (int i = 0; i < 3; i++) asked.insert(s.fetch_from()), s.fetch_failed();
   EXPECT_EQ(asked, (std::set<BrokerId>{1, 2, 3}));
-  for (bool pre : {true, false}) EXPECT_FALSE(s.on_vote({1, 2, {9, 9}, pre}, now, out).granted);
   EXPECT_EQ(s.wake_at(), MonoTime::max());
   s.on_leader_heard(2, 1, now, out);
   EXPECT_EQ(s.fetch_from(), 2);

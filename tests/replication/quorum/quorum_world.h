@@ -8,13 +8,14 @@
 
 #include "base/util/rng.h"
 #include "replication/faults.h"
-#include "replication/quorum/quorum_state.h"
+#include "replication/quorum/voter_changes.h"
 
 namespace weir::replication::test {
 
 struct Entry {
   LeaderEpoch epoch;
   uint64_t value;
+  VoterSet voters{};  // not empty: a VotersRecord
   bool operator==(const Entry&) const = default;
 };
 
@@ -45,6 +46,7 @@ struct WorldOptions {
   bool faults = true;
   bool losses = false;        // disks lose synced records too
   bool replacements = false;  // disks are replaced by empty ones
+  bool dynamic = false;       // the voters can be changed (KIP-853); a new disk may have a new directory id
 };
 
 /// Some voters on virtual time with a network that loses, delays, doubles and reorders, and disks that lose what was
@@ -54,6 +56,7 @@ class QuorumWorld {
  public:
   struct Node {
     BrokerId id = 0;
+    Uuid directory_id;
     bool up = false, paused = false;
     uint64_t life = 0;
     MemoryQuorumLog log;
@@ -71,12 +74,13 @@ class QuorumWorld {
 
   explicit QuorumWorld(WorldOptions o) : options_(o), random_(o.seed) {
     std::vector<Voter> voters;
-    for (int i = 1; i <= o.nodes; i++) voters.push_back({.id = i});
-    voters_ = VoterSet(voters);
     for (int i = 1; i <= o.nodes + o.observers; i++) {
       nodes_[i].id = i;
-      restart(nodes_[i]);
+      if (o.dynamic) nodes_[i].directory_id = new_directory();
+      if (i <= o.nodes) voters.push_back({i, nodes_[i].directory_id, {}});
     }
+    voters_ = VoterSet(voters);
+    for (auto& [id, n] : nodes_) restart(n);
   }
 
   Node& node(BrokerId id) { return nodes_.at(id); }
@@ -100,10 +104,15 @@ class QuorumWorld {
   void restart(Node& n) {
     n.up = true, n.paused = false, n.life++;
     n.cell_writes = 0, n.held.clear(), n.fetching = false;
-    n.state = std::make_unique<QuorumState>(n.id, voters_, QuorumTiming{}, n.log, random_);
+    const bool initial = voters_.contains(n.id, n.directory_id);
+    VoterHistory history(initial || !options_.dynamic ? voters_ : VoterSet(), options_.dynamic);
+    for (Offset at = 0; at < n.log.end_offset(); ++at)
+      if (const VoterSet& set = n.log.entries[static_cast<size_t>(at)].voters; set.size() > 0) history.add(at, set);
+    const LocalReplica self{n.id, n.directory_id, options_.dynamic ? nodes_.size() : 0};
+    n.state = std::make_unique<QuorumState>(self, history, QuorumTiming{}, n.log, random_);
     QuorumEffects out;
     ElectionCell cell = n.disk_cell;
-    if (!n.cell_written && n.log.entries.empty()) cell.joining = voters_.contains(n.id);  // as QuorumDriver does
+    if (!n.cell_written && n.log.entries.empty()) cell.joining = initial || options_.dynamic;  // as QuorumDriver does
     n.state->start(cell, 0, n.had, now_, out);
     carry_out(n, out);
   }
@@ -127,11 +136,33 @@ class QuorumWorld {
     crash(n);
     n.log.truncate(0);
     n.disk_cell = {}, n.cell_written = false, n.had = {};
+    if (options_.dynamic && random_.chance(1, 2)) n.directory_id = new_directory();
   }
   /// One at a time: a voter with an empty disk must have caught up before another one loses its own.
   bool may_replace() const {
     for (const auto& [id, n] : nodes_)
       if (!n.cell_written || n.disk_cell.joining) return false;
+    if (!options_.dynamic) return true;
+    // Nor may a voter still be missed that is gone with its directory.
+    for (const auto& [id, n] : nodes_) {
+      if (!n.up || n.state->high_watermark() < n.state->history().end() || n.state->history().end() == 0) return false;
+      for (const Voter& v : n.state->voters().all())
+        if (v.directory_id != nodes_.at(v.id).directory_id || n.state->voters() != nodes_.at(1).state->voters())
+          return false;
+    }
+    return true;
+  }
+  /// Has the node add or remove a random one, if it may. Returns whether it did.
+  bool change_voters(Node& n, size_t voters_min) {
+    if (!n.up || n.paused || !n.state->leads()) return false;
+    const Node& other = nodes_.at(1 + static_cast<BrokerId>(random_.below(nodes_.size())));
+    const Voter* voter = n.state->voters().find(other.id);
+    const Result<VoterSet> next = voter ? remove_voter(*n.state, voter->id, voter->directory_id, now_)
+                                        : add_voter(*n.state, {other.id, other.directory_id, {}}, now_);
+    if (!next || next->size() < voters_min) return false;
+    QuorumEffects out;
+    append_voters(n, *next, out);
+    carry_out(n, out);
     return true;
   }
   void append(Node& n, uint64_t value) {
@@ -164,11 +195,13 @@ class QuorumWorld {
       note_leader(n);
       n.log.entries.push_back({n.state->cell().epoch, 0});
       make_durable(n);
+      if (options_.dynamic && n.state->history().end() == 0) append_voters(n, n.state->voters(), out);
     }
     for (auto& v : out.votes) send_vote(n, v);
     for (BrokerId to : out.begin_epoch_to)
-      leave(n, [this, &n, to, cell = n.state->cell()] {
-        deliver(n.id, to, [this, cell](Node& peer) {
+      leave(n, [this, &n, to = *n.state->voters().find(to), cell = n.state->cell()] {
+        deliver(n.id, to.id, [this, to, cell](Node& peer) {
+          if (!to.is(peer.id, peer.directory_id)) return;
           QuorumEffects e;
           peer.state->on_begin_epoch(cell.leader, cell.epoch, now_, e);
           carry_out(peer, e);
@@ -253,6 +286,13 @@ class QuorumWorld {
   };
   static Duration ms(uint64_t n) { return Duration{static_cast<int64_t>(n) * 1'000'000}; }
 
+  Uuid new_directory() { return Uuid::from_random(random_.next(), random_.next()); }
+  void append_voters(Node& n, VoterSet voters, QuorumEffects& out) {
+    n.log.entries.push_back({n.state->cell().epoch, 0, voters});
+    make_durable(n);
+    n.state->on_voters(n.log.end_offset() - 1, std::move(voters), out);
+  }
+
   void leave(Node& n, std::function<void()> send) {
     if (n.cell_writes > 0)
       n.held.push_back(std::move(send));
@@ -276,8 +316,9 @@ class QuorumWorld {
     act(n);
   }
   void send_vote(Node& n, QuorumEffects::Vote v) {
-    leave(n, [this, &n, life = n.life, v] {
-      deliver(n.id, v.to, [this, v, life](Node& peer) {
+    leave(n, [this, &n, life = n.life, v, to = *n.state->voters().find(v.to)] {
+      deliver(n.id, v.to, [this, v, to, life](Node& peer) {
+        if (!to.is(peer.id, peer.directory_id)) return;
         QuorumEffects e;
         VoteAnswer answer = peer.state->on_vote(v.ask, now_, e);
         carry_out(peer, e);
@@ -325,7 +366,8 @@ class QuorumWorld {
                  .epoch = n.state->cell().epoch,
                  .offset = n.log.durable,
                  .last_epoch = n.log.last_epoch(),
-                 .joining = n.state->joining()};
+                 .joining = n.state->joining(),
+                 .directory_id = n.directory_id};
     at(ms(600), [this, &n, life = n.life, id] {
       if (n.life != life || n.fetch_id != id || !n.fetching) return;
       n.fetching = false;
@@ -333,7 +375,8 @@ class QuorumWorld {
       if (!n.paused) fetch(n);
     });
     leave(n, [this, &n, to, ask, id, life = n.life] {
-      deliver(n.id, to, [this, ask, id, life, from = n.id](Node& leader) {
+      const BrokerId node = to < kNoBroker ? kNoBroker - to : to;  // every node is a bootstrap server
+      deliver(n.id, node, [this, to, ask, id, life, from = n.id](Node& leader) {
         QuorumEffects e;
         FetchVerdict v = leader.state->on_fetch(ask, now_, e);
         FetchAnswer answer{.error = v.error,
@@ -347,9 +390,7 @@ class QuorumWorld {
         Offset hw = leader.state->high_watermark();
         carry_out(leader, e);
         leave(leader, [=, this, &leader] {
-          deliver(leader.id, from, [=, this, leader_id = leader.id](Node& n) {
-            fetched(n, leader_id, ask, id, life, answer, records, hw);
-          });
+          deliver(leader.id, from, [=, this](Node& n) { fetched(n, to, ask, id, life, answer, records, hw); });
         });
       });
     });
@@ -364,15 +405,19 @@ class QuorumWorld {
         Offset to = n.state->truncation_point(*answer.diverging);
         if (to < n.state->high_watermark()) return fail("truncation below the high watermark");
         n.log.truncate(to);
+        n.state->on_truncated(e);
       } else if (n.log.end_offset() == ask.offset || faults().no_truncation_by_epoch) {
-        n.log.entries.insert(n.log.entries.end(), records.begin(), records.end());
+        for (const Entry& record : records) {
+          n.log.entries.push_back(record);
+          if (record.voters.size() > 0) n.state->on_voters(n.log.end_offset() - 1, record.voters, e);
+        }
         if (!records.empty())
           make_durable(n);
         else if (n.log.end_offset() == ask.offset)
           n.state->on_end_reached();
         n.state->on_leader_high_watermark(hw, e);
       }
-    } else if (answer.error != ErrorCode::none) {
+    } else if (answer.error != ErrorCode::none || from < kNoBroker) {
       n.state->fetch_failed();
     }
     if (n.state->fetch_from() != kNoBroker)
@@ -390,8 +435,11 @@ class QuorumWorld {
     if (broken_.empty()) broken_ = why + " at " + std::to_string(now_.ns / 1'000'000) + " ms";
   }
   void note_leader(Node& n) {
-    auto [it, fresh] = leaders_.try_emplace(n.state->cell().epoch, n.id);
-    if (!fresh) return fail("two leaders in epoch " + std::to_string(n.state->cell().epoch));
+    const auto note = [this, id = n.id, epoch = n.state->cell().epoch] {
+      if (!leaders_.try_emplace(epoch, id).second) fail("two leaders in epoch " + std::to_string(epoch));
+    };
+    // A single voter leads before its vote is on disk, but nobody hears of it until then.
+    n.state->is_only_voter() ? leave(n, note) : note();
     for (size_t i = 0; i < committed_.size(); i++)
       if (i >= n.log.entries.size() || !(n.log.entries[i] == committed_[i]))
         return fail("the new leader lacks committed records");

@@ -114,7 +114,7 @@ function Quorum({ quorum }: { quorum: QuorumView }) {
             {quorum.voters.map((v) => {
               const lag = v.lag ?? (v.log_end_offset === null ? null : top - v.log_end_offset);
               return (
-                <tr key={v.id}>
+                <tr key={`${v.id}-${v.observer}`}>
                   <td>
                     {t('node')} {v.id} {v.observer && <span class="muted">{t('observer')}</span>}
                   </td>
