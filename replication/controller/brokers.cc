@@ -76,6 +76,31 @@ size_t min_insync_replicas(const ControllerContext& c, const std::string& topic)
 
 }  // namespace
 
+std::optional<wire::PartitionChangeRecord> plan_change(const ControllerContext& c, const TopicImage& topic,
+                                                       PartitionId partition, const PartitionImage& now,
+                                                       PartitionPlan plan) {
+  // With weir.flush=os, a replica may come back with fewer records without knowing it.
+  const auto feature = c.image.features.find(kElrFeature);
+  if (feature != c.image.features.end() && feature->second > 0 && topic_setting(c, topic.name, "weir.flush") != "os")
+    plan.min_isr = min_insync_replicas(c, topic.name);
+  return plan_change(now, topic.id, partition, plan);
+}
+
+MetadataRecords clear_needless_elrs(const ControllerContext& c) {
+  MetadataRecords out;
+  auto may_lead = [&](BrokerId id) { return is_active(c.image, id); };
+  for (const auto& [name, t] : c.image.topics) {
+    for (size_t i = 0; i < t->partitions.size(); i++) {
+      const PartitionImage& p = t->partitions[i];
+      if (p.elr.empty()) continue;
+      if (auto r = plan_change(c, *t, static_cast<PartitionId>(i), p,
+                               {.isr = p.isr, .may_lead = may_lead, .may_serve = serving(c.image)}))
+        out.push_back(*r);
+    }
+  }
+  return out;
+}
+
 bool unclean_election_enabled(const ControllerContext& c, const std::string& topic) {
   return topic_setting(c, topic, "unclean.leader.election.enable") == "true";
 }
@@ -88,7 +113,7 @@ MetadataRecords set_aside(const ControllerContext& c, BrokerId broker) {
     if (p.leader == broker || p.leader == kNoBroker || rest.size() == p.isr.size() ||
         rest.size() < min_insync_replicas(c, t.name))
       return;
-    if (auto r = plan_change(p, t.id, i, {.isr = rest, .may_lead = may_lead, .may_serve = serving(c.image)}))
+    if (auto r = plan_change(c, t, i, p, {.isr = rest, .may_lead = may_lead, .may_serve = serving(c.image)}))
       out.push_back(*r);
   });
   return out;
@@ -106,7 +131,7 @@ void read_only_moves(const ControllerContext& c, BrokerId broker, MetadataRecord
   auto may_lead = [&](BrokerId id) { return id != broker && is_active(c.image, id); };
   for_each_partition_of(c.image, broker, [&](const TopicImage& t, PartitionId i, const PartitionImage& p) {
     if (!p.in_sync(broker)) return;
-    if (auto r = plan_change(p, t.id, i,
+    if (auto r = plan_change(c, t, i, p,
                              {.isr = without_read_only(c, t.name, p.isr, may_lead),
                               .may_lead = may_lead,
                               .last_choice = c.last_choice,
@@ -124,7 +149,7 @@ void fence_moves(const ControllerContext& c, BrokerId broker, MetadataRecords& o
     std::vector<BrokerId> rest = without(p.isr, broker);
     if (whole && std::all_of(rest.begin(), rest.end(), [&](BrokerId id) { return c.unheard.contains(id); }))
       rest = p.isr;
-    if (auto r = plan_change(p, t.id, i,
+    if (auto r = plan_change(c, t, i, p,
                              {.isr = rest,
                               .may_lead = may_lead,
                               .unclean = unclean,
@@ -136,16 +161,26 @@ void fence_moves(const ControllerContext& c, BrokerId broker, MetadataRecords& o
 
 namespace {
 
-/// `broker` lost records that it had acknowledged. If it is the last ISR member, no replica is known to be complete,
-/// and electing it would truncate the others to its log: there is no leader until an unclean election.
+/// Like fence_moves(), for a broker that lost records which it had acknowledged: it is no eligible leader either. If it
+/// is the last ISR member, electing it would truncate the others to its log: there is no leader until an eligible one
+/// returns, or an unclean election.
 void loss_moves(const ControllerContext& c, BrokerId broker, MetadataRecords& out) {
   auto may_lead = [&](BrokerId id) { return id != broker && is_active(c.image, id); };
+  auto may_serve = [&](BrokerId id) { return id != broker && is_serving(c.image, id); };
   for_each_partition_of(c.image, broker, [&](const TopicImage& t, PartitionId i, const PartitionImage& p) {
-    if (p.replicas.size() == 1 || p.isr != std::vector<BrokerId>{broker}) return;
-    bool unclean = unclean_election_enabled(c, t.name);
-    if (auto r = plan_change(p, t.id, i, {.isr = {}, .may_lead = may_lead, .unclean = unclean, .lost = true}))
+    if (!p.in_sync(broker) && !p.in_elr(broker)) return;
+    const bool last = p.replicas.size() > 1 && p.isr == std::vector<BrokerId>{broker};
+    const bool unclean = unclean_election_enabled(c, t.name);
+    if (auto r = plan_change(c, t, i, p,
+                             {.isr = without(p.isr, broker),
+                              .may_lead = may_lead,
+                              .unclean = unclean,
+                              .lost = last,
+                              .last_choice = c.last_choice,
+                              .may_serve = may_serve,
+                              .incomplete = broker}))
       out.push_back(*r);
-    if (!unclean)
+    if (!unclean && (last || p.isr.empty()) && without(p.elr, broker).empty())
       WEIR_ERROR(
           "controller: {}-{} has no leader: node {} lost records of it, and it was the last in sync. Another replica "
           "may lack acknowledged records; to go on with what it has: weir elect {} --partition {} --unclean",
@@ -160,7 +195,7 @@ void unfence_moves(const ControllerContext& c, BrokerId broker, bool can_write, 
   auto may_serve = [&](BrokerId id) { return id == broker || is_serving(c.image, id); };
   for_each_partition_of(c.image, broker, [&](const TopicImage& t, PartitionId i, const PartitionImage& p) {
     if (p.leader != kNoBroker && may_lead(p.leader)) return;
-    if (auto r = plan_change(p, t.id, i,
+    if (auto r = plan_change(c, t, i, p,
                              {.isr = p.isr,
                               .may_lead = may_lead,
                               .unclean = unclean_election_enabled(c, t.name),
@@ -186,7 +221,7 @@ MetadataRecords rebalance_leaders(const ControllerContext& c, size_t limit) {
     for (size_t i = 0; i < t->partitions.size() && out.size() < limit; i++) {
       const PartitionImage& p = t->partitions[i];
       if (p.replicas.empty() || p.leader == p.replicas.front() || p.leader == kNoBroker) continue;
-      if (auto r = plan_change(p, t->id, static_cast<PartitionId>(i),
+      if (auto r = plan_change(c, *t, static_cast<PartitionId>(i), p,
                                {.isr = p.isr,
                                 .may_lead = may_lead,
                                 .prefer_first = true,
@@ -228,7 +263,7 @@ Result<ControllerDecision<wire::BrokerRegistrationResponse>> decide(const Contro
     for (size_t i = 0; same_place && i < r.listeners.size(); i++)
       same_place = known->listeners[i].endpoint == io::Endpoint{r.listeners[i].host, r.listeners[i].port};
     if (session_alive && !same_place) return refuse(ErrorCode::duplicate_broker_registration);
-    fence_moves(c, r.broker_id, d.records, !lost_records(*known, r));
+    if (!lost_records(*known, r)) fence_moves(c, r.broker_id, d.records, true);
   }
   if (known && lost_records(*known, r)) loss_moves(c, r.broker_id, d.records);
   wire::RegisterBrokerRecord record;
@@ -318,7 +353,6 @@ Result<ControllerDecision<wire::UnregisterBrokerResponse>> decide(const Controll
     d.response.error_message = "Broker ID " + std::to_string(r.broker_id) + " is not currently registered";
     return d;
   }
-  fence_moves(c, r.broker_id, d.records);
   // The next broker with this id may come with an empty directory, and nothing would reveal it.
   loss_moves(c, r.broker_id, d.records);
   wire::UnregisterBrokerRecord record;

@@ -30,6 +30,13 @@ MetadataRecords fence_broker(const ControllerContext& c, BrokerId broker);
 /// Moves leadership back to preferred replicas that are in the ISR and active, for at most `limit` partitions.
 MetadataRecords rebalance_leaders(const ControllerContext& c, size_t limit);
 
+/// Empties the eligible leader replicas that min.insync.replicas, or another setting, no longer calls for.
+MetadataRecords clear_needless_elrs(const ControllerContext& c);
+
+/// plan_change() with the topic's PartitionPlan::min_isr.
+std::optional<wire::PartitionChangeRecord> plan_change(const ControllerContext& c, const TopicImage& topic,
+                                                       PartitionId partition, const PartitionImage& now,
+                                                       PartitionPlan plan);
 bool unclean_election_enabled(const ControllerContext& c, const std::string& topic);
 
 /// Whether none of the broker's previous log directories is among those that it registers. A directory that lost

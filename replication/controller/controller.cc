@@ -45,6 +45,7 @@ void Controller::activate(const MetadataImage& committed, BrokerId former) {
   if (committed.features.empty()) {
     if (Status s = term_->runtime.apply(bootstrap_records()); !s) WEIR_ERROR("controller: {}", s.error().message());
   }
+  clear_elrs();  // this node's configuration may differ from the last controller's
   // The last leader's death began this term: find out at once who died with it, without waiting for sessions.
   for (const auto& [id, b] : committed.brokers) {
     if (id == self_ || b->fenced) continue;
@@ -159,6 +160,12 @@ void Controller::change(const MetadataRecords& records, std::string what) {
     return;
   }
   log_at_commit(std::move(what));
+}
+
+void Controller::clear_elrs() {
+  if (!active()) return;
+  if (const MetadataRecords records = clear_needless_elrs(context()); !records.empty())
+    change(records, fmt::format("{} partitions no longer need eligible leader replicas", records.size()));
 }
 
 void Controller::log_at_commit(std::string what) {
@@ -283,9 +290,11 @@ void Controller::handle(const wire::IncrementalAlterConfigsRequest& r, RequestCo
                         Reply<wire::IncrementalAlterConfigsResponse> reply) {
   run<wire::IncrementalAlterConfigsResponse>(r, std::move(reply),
                                              [&](const ControllerContext& c) { return decide(c, r); });
+  clear_elrs();
 }
 void Controller::handle(const wire::AlterConfigsRequest& r, RequestContext, Reply<wire::AlterConfigsResponse> reply) {
   run<wire::AlterConfigsResponse>(r, std::move(reply), [&](const ControllerContext& c) { return decide(c, r); });
+  clear_elrs();
 }
 void Controller::handle(const wire::ElectLeadersRequest& r, RequestContext, Reply<wire::ElectLeadersResponse> reply) {
   run<wire::ElectLeadersResponse>(r, std::move(reply), [&](const ControllerContext& c) { return decide(c, r); });
@@ -304,6 +313,7 @@ void Controller::handle(const wire::UpdateFeaturesRequest& r, RequestContext x,
                         Reply<wire::UpdateFeaturesResponse> reply) {
   run<wire::UpdateFeaturesResponse>(r, std::move(reply),
                                     [&](const ControllerContext& c) { return decide(c, r, x.api_version); });
+  clear_elrs();
 }
 
 }  // namespace weir::replication

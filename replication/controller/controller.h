@@ -93,6 +93,8 @@ class Controller {
   void check_sessions();
   void arm_sessions();
   void rebalance();
+  /// Call this when settings may have changed: eligible leader replicas keep a partition from committing.
+  void clear_elrs();
 
   io::Runtime& runtime_;
   Transport& transport_;

@@ -25,6 +25,8 @@ class ControllerState {
   ImageBuilder builder_;
 };
 
+inline constexpr const char* kElrFeature = "eligible.leader.replicas.version";
+
 template <class Response>
 using ControllerDecision = Decision<wire::MetadataRecord, Response>;
 

@@ -1,7 +1,7 @@
 #include "replication/controller/elections.h"
 
 #include "base/util/diag.h"
-#include "replication/controller/partition_change.h"
+#include "replication/controller/brokers.h"
 
 namespace weir::replication {
 
@@ -19,14 +19,14 @@ PartError elect(const ControllerContext& c, const std::string& topic, PartitionI
     return {ErrorCode::election_not_needed, "Leader election not needed for topic partition."};
   auto may_lead = [&](BrokerId id) { return is_active(c.image, id); };
   if (!preferred) {
-    auto record = plan_change(*p, t->id, partition, {.isr = p->isr, .may_lead = may_lead, .unclean = true});
+    auto record = plan_change(c, *t, partition, *p, {.isr = p->isr, .may_lead = may_lead, .unclean = true});
     if (!record || record->leader < 0) return {ErrorCode::eligible_leaders_not_available, "No replica is available."};
     WEIR_WARN("controller: {}-{}: node {} leads by an unclean election on request; acknowledged records may be lost",
               topic, partition, record->leader);
     out.push_back(*record);
     return {};
   }
-  auto record = plan_change(*p, t->id, partition,
+  auto record = plan_change(c, *t, partition, *p,
                             {.isr = p->isr, .may_lead = may_lead, .prefer_first = true, .may_serve = serving(c.image)});
   if (!record || record->leader != p->replicas.front())
     return {ErrorCode::preferred_leader_not_available, "The preferred leader was not available."};

@@ -84,7 +84,7 @@ Result<ControllerDecision<wire::AlterPartitionResponse>> decide(const Controller
         for (const NewMember& m : isr) ids.push_back(m.id);
         auto may_lead = [&](BrokerId id) { return is_active(c.image, id); };
         ids = without_read_only(c, topic->name, ids, may_lead);
-        auto record = plan_change(*now, topic->id, p.partition_index,
+        auto record = plan_change(c, *topic, p.partition_index, *now,
                                   {.isr = ids, .may_lead = may_lead, .may_serve = serving(c.image)});
         a.leader_id = now->leader;
         a.leader_epoch = now->leader_epoch;
@@ -92,6 +92,9 @@ Result<ControllerDecision<wire::AlterPartitionResponse>> decide(const Controller
         a.partition_epoch = now->partition_epoch;
         if (record) {
           a.partition_epoch++;
+          // The response cannot name eligible leader replicas, so the leader is made to wait for the metadata.
+          if (!record->eligible_leader_replicas.value_or(now->elr).empty())
+            a.error_code = number(ErrorCode::invalid_update_version);
           // The leader was reassigned, or it cannot write and the new ISR has a member that can.
           if (record->leader != -2) a.error_code = number(ErrorCode::new_leader_elected);
           d.records.push_back(*record);
@@ -119,9 +122,13 @@ Result<ControllerDecision<wire::AssignReplicasToDirsResponse>> decide(const Cont
     if (!p) return ErrorCode::unknown_topic_or_partition;
     std::vector<BrokerId> rest;
     std::copy_if(p->isr.begin(), p->isr.end(), std::back_inserter(rest), may_serve);
-    if (rest.empty() || rest.size() == p->isr.size()) return ErrorCode::none;
-    auto record = plan_change(
-        *p, topic.id, index, {.isr = rest, .may_lead = may_lead, .last_choice = c.last_choice, .may_serve = may_serve});
+    if (!p->in_elr(r.broker_id) && (rest.empty() || rest.size() == p->isr.size())) return ErrorCode::none;
+    auto record = plan_change(c, topic, index, *p,
+                              {.isr = rest,
+                               .may_lead = may_lead,
+                               .last_choice = c.last_choice,
+                               .may_serve = may_serve,
+                               .incomplete = r.broker_id});
     if (record) d.records.push_back(*record);
     return ErrorCode::none;
   };
@@ -170,7 +177,7 @@ Result<ControllerDecision<wire::AllocateProducerIdsResponse>> decide(const Contr
 
 std::vector<FeatureRange> supported_features() {
   return {{"metadata.version", kMetadataVersionMin, kMetadataVersion},
-          {"eligible.leader.replicas.version", 0, 0},  // elections do not use them
+          {kElrFeature, 0, 1},
           {"group.version", 0, 1},
           {"share.version", 0, 1},
           {"streams.version", 0, 1},
@@ -186,6 +193,7 @@ MetadataRecords bootstrap_records() {
     out.push_back(r);
   };
   add("metadata.version", kMetadataVersion);
+  add(kElrFeature, 1);
   add("group.version", 1);
   add("share.version", 1);
   add("streams.version", 1);

@@ -20,6 +20,16 @@ bool completes_reassignment(const PartitionImage& p, const std::vector<BrokerId>
   return without(needed, isr).empty() && std::ranges::any_of(without(isr, p.removing_replicas), plan.may_lead);
 }
 
+/// The eligible leader replicas beside this ISR. A leader commits nothing while there are any, so they keep having all
+/// that is committed. In assignment order.
+std::vector<BrokerId> eligible_replicas(const PartitionImage& now, const std::vector<BrokerId>& replicas,
+                                        const std::vector<BrokerId>& isr, const PartitionPlan& plan) {
+  if (isr.size() >= std::min(plan.min_isr, replicas.size())) return {};
+  std::vector<BrokerId> elr = without(replicas, isr);
+  std::erase_if(elr, [&](BrokerId id) { return id == plan.incomplete || !(now.in_sync(id) || now.in_elr(id)); });
+  return elr;
+}
+
 }  // namespace
 
 std::vector<BrokerId> without(std::vector<BrokerId> ids, const std::vector<BrokerId>& others) {
@@ -66,25 +76,33 @@ std::optional<wire::PartitionChangeRecord> plan_change(const PartitionImage& now
     auto first = std::find_if(now.replicas.begin(), now.replicas.end(), serves);
     leader = serves(now.leader) ? now.leader : first != now.replicas.end() ? *first : kNoBroker;
   }
+  const std::vector<BrokerId> replicas = completes ? without(now.replicas, now.removing_replicas) : now.replicas;
+  std::vector<BrokerId> elr = eligible_replicas(now, replicas, isr, plan);
+  if (const auto first = std::ranges::find_if(elr, plan.may_lead); leader == kNoBroker && first != elr.end()) {
+    leader = *first;
+    isr = {leader};
+    elr = eligible_replicas(now, replicas, isr, plan);
+  }
   if (leader == kNoBroker && plan.unclean) {
     for (BrokerId r : now.replicas)
       if (plan.may_lead(r) && (leader == kNoBroker || (holds(lost, leader) && !holds(lost, r)))) leader = r;
-    if (leader != kNoBroker) isr = {leader};
+    if (leader != kNoBroker) isr = {leader}, elr.clear();
   }
   wire::PartitionChangeRecord r;
   r.topic_id = topic;
   r.partition_id = partition;
   if (isr != now.isr) r.isr = isr;
   if (leader != now.leader) r.leader = leader;
+  if (elr != now.elr) r.eligible_leader_replicas = elr;
   std::vector<BrokerId> last_known = isr.empty() ? lost : std::vector<BrokerId>{};
   if (last_known != now.last_known_elr) r.last_known_elr = last_known;
   if (completes) {
-    r.replicas = without(now.replicas, now.removing_replicas);
+    r.replicas = replicas;
     r.adding_replicas = r.removing_replicas = std::vector<BrokerId>{};
     // A new leader epoch voids the fetches of removed replicas, which would be wrong if they are added again.
     if (!now.removing_replicas.empty()) r.leader = leader;
   }
-  if (!r.isr && r.leader == -2 && !completes) return std::nullopt;
+  if (!r.isr && !r.eligible_leader_replicas && r.leader == -2 && !completes) return std::nullopt;
   CHECK(!isr.empty() || plan.lost || now.isr.empty(), "an ISR keeps its last member unless that is lost", partition);
   CHECK(leader == kNoBroker || holds(isr, leader), "a leader is in its ISR", leader);
   return r;

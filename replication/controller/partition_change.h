@@ -24,13 +24,15 @@ struct PartitionPlan {
   LastChoice last_choice = {};
   /// Which brokers may lead when no ISR member may otherwise: they take no records, but serve reads.
   std::function<bool(BrokerId)> may_serve = {};
+  BrokerId incomplete = kNoBroker;  // lost records of the partition, so it is no eligible leader
+  size_t min_isr = 0;               // replicas that leave a smaller ISR stay eligible leaders; 0: none do
 };
 
 /// The record that changes `now` as planned, with a leader elected by these rules: the leader stays while it is in the
 /// ISR and may lead; else the first replica in assignment order that is in the ISR and may lead (brokers of last choice
-/// after the others); else a member that can at least serve reads, the current leader first; else, if unclean, any
-/// replica that may lead, those known to have lost records last; else none (-1).
-/// Returns nullopt if nothing changes. A lost ISR becomes empty; LastKnownElr keeps its last member (KIP-966). A
+/// after the others); else a member that can at least serve reads, the current leader first; else an eligible leader
+/// replica (KIP-966); else, if unclean, any replica that may lead, those known to have lost records last; else none
+/// (-1). Returns nullopt if nothing changes. A lost ISR becomes empty; LastKnownElr keeps its last member (KIP-966). A
 /// reassignment ends in the change that brings its new replicas into the ISR.
 std::optional<wire::PartitionChangeRecord> plan_change(const PartitionImage& now, const Uuid& topic,
                                                        PartitionId partition, const PartitionPlan& plan);

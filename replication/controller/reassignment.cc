@@ -14,7 +14,7 @@ namespace {
 std::optional<wire::PartitionChangeRecord> change_to(const ControllerContext& c, const TopicImage& topic,
                                                      PartitionId index, const PartitionImage& wanted, bool unclean) {
   const PartitionImage& now = topic.partitions[static_cast<size_t>(index)];
-  auto record = plan_change(wanted, topic.id, index,
+  auto record = plan_change(c, topic, index, wanted,
                             {.isr = wanted.isr,
                              .may_lead = [&](BrokerId id) { return is_active(c.image, id); },
                              .unclean = unclean,

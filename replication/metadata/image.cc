@@ -18,6 +18,8 @@ std::string check_partition(const MetadataImage& image, const PartitionImage& p)
     if (!holds(p.replicas, p.isr[i])) return "an ISR member is not a replica";
     if (std::count(p.isr.begin(), p.isr.end(), p.isr[i]) > 1) return "an ISR member is named twice";
   }
+  for (BrokerId id : p.elr)
+    if (!holds(p.replicas, id) || holds(p.isr, id)) return "an ELR member is not a replica, or is in the ISR";
   if (p.isr.empty() && p.last_known_elr.empty()) return "an ISR lost its last member without a trace";
   if (p.leader == kNoBroker) return {};
   if (!holds(p.isr, p.leader)) return "a leader is not in its ISR";

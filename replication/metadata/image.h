@@ -17,13 +17,14 @@ namespace weir::replication {
 struct PartitionImage {
   std::vector<BrokerId> replicas;
   std::vector<BrokerId> isr;
-  std::vector<BrokerId> elr;  // eligible leader replicas (KIP-966)
+  std::vector<BrokerId> elr;  // eligible leader replicas (KIP-966): not in sync, but with all committed records
   std::vector<BrokerId> last_known_elr;
   std::vector<BrokerId> adding_replicas, removing_replicas;
   BrokerId leader = kNoBroker;
   LeaderEpoch leader_epoch = 0;
   PartitionEpoch partition_epoch = 0;
   bool in_sync(BrokerId id) const { return std::find(isr.begin(), isr.end(), id) != isr.end(); }
+  bool in_elr(BrokerId id) const { return std::find(elr.begin(), elr.end(), id) != elr.end(); }
   bool reassigning() const { return !adding_replicas.empty() || !removing_replicas.empty(); }
   bool operator==(const PartitionImage&) const = default;
 };

@@ -25,6 +25,7 @@ IsrState::IsrState(IsrOptions options, const Start& start, MonoTime now)
       partition_epoch_(start.image.partition_epoch),
       replicas_(start.image.replicas),
       isr_(start.image.isr),
+      elr_(start.image.elr),
       epoch_start_(start.log_end),
       log_end_(start.log_end),
       durable_(start.durable),
@@ -46,13 +47,14 @@ IsrState::Follower* IsrState::find(BrokerId id) {
 }
 
 bool IsrState::in_isr(BrokerId id) const { return contains(isr_, id); }
+bool IsrState::in_elr(BrokerId id) const { return contains(elr_, id); }
 bool IsrState::in_maximal_isr(BrokerId id) const { return in_isr(id) || (proposed_ && contains(*proposed_, id)); }
 
 size_t IsrState::isr_wanted() const {
   return std::min(static_cast<size_t>(std::max(options_.min_insync_replicas, 1)), replicas_.size());
 }
 
-bool IsrState::under_min_isr() const { return isr_.size() < isr_wanted(); }
+bool IsrState::under_min_isr() const { return isr_.size() < isr_wanted() || !elr_.empty(); }
 
 bool IsrState::lags(const Follower& f, MonoTime now) const {
   return f.durable_end < log_end_ && now - f.caught_up_at > options_.lag_max;
@@ -173,6 +175,7 @@ void IsrState::step(const ImageSeen& e, MonoTime now, IsrEffects& out) {
     proposed_.reset();  // it was applied, or never will be: its partition epoch has passed
     retry_at_ = MonoTime::max();
   }
+  elr_ = e.image.elr;
   adopt(e.image, now, out);
 }
 

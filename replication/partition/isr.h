@@ -35,7 +35,8 @@ struct IsrEffects {
 /// - The high watermark is the least *durable* offset over the maximal ISR (the committed ISR and what a pending change
 ///   would add: KIP-497). It also waits briefly for a caught-up replica that may join, so that the replica can join
 ///   under constant load. It never falls, and it stands still while the committed ISR is smaller than
-///   min.insync.replicas (KIP-966, strict min ISR).
+///   min.insync.replicas (KIP-966, strict min ISR) or the partition has eligible leader replicas. Those come from the
+///   controller, whose min.insync.replicas may be higher than this node's.
 /// - A member whose node is silent leaves as soon as records wait for it, unless that would break min.insync.replicas.
 /// - A member leaves when it has not caught up with the log end for lag_max. A replica joins when its durable end has
 ///   reached the high watermark and the start of this leader epoch, and the controller would accept it (alive, same
@@ -123,6 +124,7 @@ class IsrState {
   };
   const std::vector<Follower>& followers() const { return followers_; }
   bool in_isr(BrokerId id) const;
+  bool in_elr(BrokerId id) const;
   /// KIP-497: also true for one whose joining is proposed but not yet known to be committed.
   bool in_maximal_isr(BrokerId id) const;
   /// Empty if all invariants hold, otherwise what is broken.
@@ -146,6 +148,7 @@ class IsrState {
   PartitionEpoch partition_epoch_;
   std::vector<BrokerId> replicas_;
   std::vector<BrokerId> isr_;                      // committed
+  std::vector<BrokerId> elr_;                      // as in the metadata
   std::optional<std::vector<BrokerId>> proposed_;  // sent to the controller, outcome unknown
   std::vector<Follower> followers_;
   Offset epoch_start_;

@@ -244,7 +244,7 @@ void Replica::delete_records(Offset to, Duration timeout, std::function<void(Res
 Offset Replica::deleted_below() const {
   Offset least = log_->durable_log_start_offset();
   for (const IsrState::Follower& f : isr_->followers()) {
-    if (!isr_->in_maximal_isr(f.id)) continue;
+    if (!isr_->in_maximal_isr(f.id) && !isr_->in_elr(f.id)) continue;  // it cannot become the leader
     auto said = follower_log_starts_.find(f.id);
     least = std::min(least, said == follower_log_starts_.end() ? 0 : said->second);
   }

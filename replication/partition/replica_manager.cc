@@ -360,7 +360,7 @@ void ShardReplicas::mend() {
     const bool in_sync = partition->in_sync(options_.node_id);
     // The leader remembers how far this replica had come, and would take it back into the ISR at once.
     const bool told = runtime_.now() - state.told_at < IsrChanger::kGivenUpFor / 2;
-    if (told && in_sync) continue;                 // the metadata follows
+    if (told && (in_sync || partition->in_elr(options_.node_id))) continue;  // the metadata follows
     if (!in_sync && !replica.follows()) continue;  // no leader: what is here may still be needed
     if (!told && !faults().emptied_in_isr) {
       const bool alone = in_sync && partition->isr.size() == 1;

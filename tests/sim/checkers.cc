@@ -87,6 +87,7 @@ void Checkers::check_node(int i) {
     // A follower that has nothing in common with its leader; it may have fetched records already.
     // Or one that was reassigned away and back.
     const replication::PartitionImage* placed = s.image().partition(tp);
+    if (placed && p->leads()) check_eligible(*p, *placed);
     const bool added = placed && std::ranges::count(placed->adding_replicas, i + 1) > 0;
     const bool starts_again = start == end || start < seen.log_start || added;
     const bool fell = seen.life == cluster_.life(i) && hw < seen.high_watermark && !starts_again;
@@ -126,6 +127,18 @@ void Checkers::check_node(int i) {
   s.groups.check_invariants();
   s.transactions.check_invariants();
   s.share_sessions.check_invariants();
+}
+
+void Checkers::check_eligible(replication::Partition& leader, const replication::PartitionImage& placed) {
+  for (BrokerId id : placed.elr) {
+    if (!cluster_.up(id - 1)) continue;
+    broker::Services& s = cluster_.node(id - 1)->services();
+    const replication::PartitionImage* known = s.image().partition(leader.tp());
+    replication::Partition* replica = s.replicas.find(leader.topic_id(), leader.tp().partition);
+    if (!replica || !known || *known != placed || replica->log_end_offset() >= leader.high_watermark()) continue;
+    world_.fail(fmt::format("{}: node {} is an eligible leader, but ends at {}, below the high watermark {}",
+                            leader.tp().to_string(), id, replica->log_end_offset(), leader.high_watermark()));
+  }
 }
 
 void Checkers::check_image(int i, const replication::MetadataImage& image) {

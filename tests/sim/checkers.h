@@ -28,6 +28,7 @@ class Checkers {
 
  private:
   void check_node(int i);
+  void check_eligible(replication::Partition& leader, const replication::PartitionImage& placed);
   void check_image(int i, const replication::MetadataImage& image);
   std::vector<std::vector<uint8_t>> read_all(replication::Partition& partition, Offset from, Offset end, bool& ok);
 

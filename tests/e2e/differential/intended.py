@@ -5,11 +5,10 @@ INTENDED = [
     (r"^DescribeConfigs .*Configs\[remote\.log\.[a-z.]+\]$", "No tiered storage."),
     (r"^DescribeConfigs .*Configs\[\w+\.assignment\.interval\.ms\]$", "Assignments are computed at once."),
     (r"^DescribeConfigs .*Synonyms\[(log\.(local|flush|preallocate)|compression\.lz4)", "These broker keys have no effect."),
-    (r"^ApiVersions .*Features\[eligible", "No eligible leader replicas."),
     # Weir's own settings and defaults.
     (r"^DescribeConfigs .*Configs\[weir\.", "Weir's own keys."),
     (r"^IncrementalAlterConfigs configs: preallocate ", "A setting without effect is refused."),
-    (r"^DescribeConfigs .*\[min\.insync\.replicas\]\.(Config)?Source$", "Kafka stores it in the metadata for eligible leader replicas."),
+    (r"^DescribeConfigs .*\[min\.insync\.replicas\]\.(Config)?Source$", "Kafka copies it to the metadata for eligible leader replicas; Weir's work without that."),
     # Invalid requests, which fail either way, or which Weir understands.
     (r"^(IncrementalAlterConfigs configs: bad operation|Produce records: unknown codec) .*ErrorCode$", "Kafka says UNKNOWN_SERVER_ERROR."),
     (r"^Produce records: (cut off|magic 1) .*ErrorCode$", "Weir's errors are more specific than INVALID_RECORD."),

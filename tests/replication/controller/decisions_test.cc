@@ -464,6 +464,99 @@ TEST(Brokers, UncleanElectionOnlyWhereItIsAllowed) {
   EXPECT_EQ(w.p("loose").isr, (Ids{2}));
 }
 
+TEST(Brokers, AFencedBrokerThatLostRecordsLeavesAnIsrInWhichItHadStayed) {
+  World w;
+  w.create("t", -1, -1, {{1, 2}});
+  w.unheard = {2};
+  w.enlist(1, 2);
+  ASSERT_EQ(w.p("t").isr, (Ids{1, 2}));
+  w.enlist(1, 3, false, 2);
+  EXPECT_EQ(w.p("t").isr, Ids{2});
+}
+
+namespace {
+
+/// Topic "t" on [1, 2, 3] with min.insync.replicas = 2. Nodes 3 and 2 have failed, in this order.
+struct ElrWorld : World {
+  ElrWorld() {
+    replay(bootstrap_records());
+    create("t", -1, -1, {{1, 2, 3}});
+    set("min.insync.replicas", "2");
+    fence(3), fence(2);
+  }
+  void set(const char* key, const char* value) {
+    replay({config_record(ConfigType::topic, "t", key, value)});
+    replay(clear_needless_elrs(context()));
+  }
+};
+
+}  // namespace
+
+TEST(Elr, AReplicaThatLeftATooSmallIsrLeadsWhenTheLastMemberFails) {
+  ElrWorld w;
+  EXPECT_EQ(w.p("t").elr, Ids{2});
+  w.fence(1);
+  w.beat(3);
+  EXPECT_EQ(w.p("t").leader, kNoBroker) << "records were committed without node 3";
+  w.beat(2);
+  EXPECT_EQ(w.p("t").leader, 2);
+  EXPECT_EQ(w.p("t").isr, Ids{2});
+  EXPECT_EQ(w.p("t").elr, Ids{1});
+  EXPECT_EQ(w.alter_isr(2, "t", {2, 3}, w.p("t").leader_epoch, w.p("t").partition_epoch), 0);
+  EXPECT_EQ(w.p("t").elr, Ids{});
+}
+
+TEST(Elr, ALeaderLearnsOfThemFromTheMetadataOnly) {
+  ElrWorld w;
+  w.beat(2);
+  ASSERT_EQ(w.alter_isr(1, "t", {1, 2}, w.p("t").leader_epoch, w.p("t").partition_epoch), 0);
+  EXPECT_EQ(w.alter_isr(1, "t", {1}, w.p("t").leader_epoch, w.p("t").partition_epoch),
+            number(ErrorCode::invalid_update_version));
+  EXPECT_EQ(w.p("t").elr, Ids{2});
+}
+
+TEST(Elr, TheLastMemberMayLoseItsDisk) {
+  ElrWorld w;
+  w.enlist(1, 2, false, 2);
+  w.beat(1);
+  EXPECT_EQ(w.p("t").leader, kNoBroker);
+  w.beat(2);
+  EXPECT_EQ(w.p("t").leader, 2);
+  EXPECT_EQ(w.p("t").elr, Ids{});
+}
+
+TEST(Elr, AReplicaThatLostRecordsIsNotEligible) {
+  ElrWorld replaced;
+  replaced.enlist(2, 2, false, 2);
+  EXPECT_EQ(replaced.p("t").elr, Ids{});
+  ElrWorld damaged;
+  wire::AssignReplicasToDirsRequest r;
+  r.broker_id = 2;
+  r.broker_epoch = damaged.builder.state().broker(2)->epoch;
+  r.directories.push_back({kLostDirectory, {{damaged.builder.state().topic("t")->id, {{0}}}}});
+  damaged.did(decide(damaged.context(), r));
+  EXPECT_EQ(damaged.p("t").elr, Ids{});
+}
+
+TEST(Elr, SettingsThatLetThePartitionCommitClearThem) {
+  for (const auto& [key, value] : {std::pair{"min.insync.replicas", "1"}, {"weir.flush", "os"}}) {
+    ElrWorld w;
+    w.set("min.insync.replicas", "3");
+    EXPECT_EQ(w.p("t").elr, Ids{2});
+    w.set(key, value);
+    EXPECT_EQ(w.p("t").elr, Ids{}) << key;
+  }
+}
+
+TEST(Elr, AnUncleanElectionClearsThem) {
+  ElrWorld w;
+  w.set("unclean.leader.election.enable", "true");
+  w.beat(3);
+  w.fence(1);
+  EXPECT_EQ(w.p("t").leader, 3);
+  EXPECT_EQ(w.p("t").elr, Ids{});
+}
+
 TEST(Brokers, TheLastIsrMemberThatLostRecordsIsNotElected) {
   World w;
   w.create("t", -1, -1, {{1, 2, 3}});
@@ -1004,7 +1097,7 @@ TEST(Features, AllUpdatesOrNone) {
   for (int16_t version : {0, 1, 2}) {
     // Levels that are not supported, an unknown feature, a downgrade of metadata.version.
     for (const auto& bad : {wire::UpdateFeaturesRequest::FeatureUpdateKey{kShare, 2, false, 1},
-                            {"eligible.leader.replicas.version", 1, false, 1},
+                            {kElrFeature, 2, false, 1},
                             {"no.such", 1, false, 1},
                             {"metadata.version", 8, true, 2}}) {
       auto a = update({{kShare, 1, false, 1}, bad}, version);

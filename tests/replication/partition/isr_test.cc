@@ -48,6 +48,17 @@ struct Leader {
   IsrEffects out;
 };
 
+TEST(Isr, NothingIsCommittedWhileThereAreEligibleLeadersWhateverTheOwnMinimum) {
+  Leader l({1, 2});
+  PartitionImage shrunk = image({1}, 2);
+  shrunk.elr = {2};
+  l.state.step(IsrState::ImageSeen{shrunk}, at(1), l.out);
+  l.own(10, 10, 2);
+  EXPECT_EQ(l.state.high_watermark(), 0);
+  l.state.step(IsrState::ImageSeen{image({1}, 3)}, at(3), l.out);
+  EXPECT_EQ(l.state.high_watermark(), 10);
+}
+
 TEST(Isr, HighWatermarkIsTheLeastDurableOffsetOfTheIsr) {
   Leader l({1, 2, 3});
   l.own(10, 0, 1);
