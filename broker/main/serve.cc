@@ -187,6 +187,17 @@ Status identify(io::Runtime& runtime, const ServeOptions& options, broker::NodeO
   return {};
 }
 
+bool is_own_listener(const config::BrokerConfig& config, const std::string& address) {
+  const auto at = broker::parse_host_port(address);
+  const auto is_there = [&](const std::string& text) {
+    const auto own = broker::parse_listener(text);
+    return own && own->endpoint.port == at->port &&
+           (own->endpoint.host == at->host || at->host == "localhost" || at->host == "127.0.0.1");
+  };
+  return at && (std::ranges::any_of(config.listeners, is_there) ||
+                std::ranges::any_of(config.advertised_listeners, is_there));
+}
+
 /// Sets the voters that count until the metadata log records others.
 Status find_voters(io::Disk& disk, broker::NodeOptions& node) {
   const config::BrokerConfig& c = node.config;
@@ -204,6 +215,11 @@ Status find_voters(io::Disk& disk, broker::NodeOptions& node) {
   const size_t servers = c.controller_quorum_bootstrap_servers.size();
   const size_t servers_alone = std::ranges::count(c.process_roles, "controller") > 0 ? 1 : 0;
   node.dynamic_voters = formatted || servers > servers_alone;
+  if (!node.dynamic_voters && servers == 1 && !is_own_listener(c, c.controller_quorum_bootstrap_servers[0]))
+    WEIR_WARN(
+        "quorum: unless its log names other voters, this node is a cluster of its own. To join the one at {}, format "
+        "it with --no-initial-controllers",
+        c.controller_quorum_bootstrap_servers[0]);
   if (!node.dynamic_voters || !node.voters.empty() || servers > 0) return {};
   return Error(ErrorCode::invalid_config, "quorum",
                "this node was formatted with --no-initial-controllers, to join a cluster; set "

@@ -24,8 +24,8 @@ constexpr size_t kSnapshotBatch = 1000;  // records: a fraction of a millisecond
 
 wire::UpdateFeaturesResponse kraft_version_refusal(int16_t level, const Error& why) {
   wire::UpdateFeaturesResponse r;
-  r.error_code = static_cast<int16_t>(is_misdirected(why.code) ? ErrorCode::not_controller
-                                                               : ErrorCode::invalid_update_version);
+  const ErrorCode refusal = why.code == ErrorCode::request_timed_out ? why.code : ErrorCode::invalid_update_version;
+  r.error_code = static_cast<int16_t>(is_misdirected(why.code) ? ErrorCode::not_controller : refusal);
   r.error_message = "kraft.version cannot be set to " + std::to_string(level) + ": " + why.detail;
   return r;
 }

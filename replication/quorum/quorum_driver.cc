@@ -351,12 +351,12 @@ void QuorumDriver::note_refusal(BrokerId from, ErrorCode why) {
         "quorum: {} belongs to another cluster than this node (cluster.id {}): compare meta.properties in the log "
         "directories of both, and format the wrong one again",
         peer_name(from), options_.cluster_id);
-  else if (why == ErrorCode::invalid_voter_key)
+  else if (const Voter* voter = state_->voters().find(from); voter && why == ErrorCode::invalid_voter_key)
     WEIR_ERROR(
-        "quorum: node {0} has another log directory than the voter set names for it, so it does not vote. If there is "
-        "a leader, run `weir quorum remove {0}` and `weir quorum add`; else format that node with the directory id "
-        "that it had",
-        from);
+        "quorum: node {0} does not vote, because it no longer has the log directory {1}. Run `weir quorum remove {0}` "
+        "and `weir quorum add`. Without a leader, format it again with --initial-controllers, naming all voters with "
+        "the directory ids that they had, and run `weir quorum admit`",
+        from, voter->directory_id.to_string());
 }
 
 void QuorumDriver::take_no_part() {
@@ -422,7 +422,10 @@ void QuorumDriver::fetched(BrokerId from, LeaderEpoch epoch, Offset offset, Resu
   if (!answer || answer->error_code != 0 || answer->responses.empty() || answer->responses[0].partitions.empty()) {
     state_->fetch_failed();
     if (answer) note_refusal(from, static_cast<ErrorCode>(answer->error_code));
-    if (!answer && answer.code() == ErrorCode::connection_failed) on_disconnect(from);
+    if (const auto moved = std::exchange(moved_leader_, std::nullopt); moved && moved->id == from)
+      note_leader_endpoint(from, moved->endpoint.host, moved->endpoint.port);
+    else if (!answer && answer.code() == ErrorCode::connection_failed)
+      on_disconnect(from);
     return runtime_.arm_in(fetch_backoff_, kFetchBackoff);
   }
   const auto& p = answer->responses[0].partitions[0];
@@ -433,7 +436,11 @@ void QuorumDriver::fetched(BrokerId from, LeaderEpoch epoch, Offset offset, Resu
   QuorumEffects out;
   BrokerId asked = state_->fetch_from();
   const bool from_leader = state_->on_fetch_answer(from, epoch, a, runtime_.now(), out);
-  for (const auto& at : answer->node_endpoints) note_leader_endpoint(at.node_id, at.host, at.port);
+  const bool reached = a.error == ErrorCode::none && a.leader == state_->cell().leader &&
+                       (from < kNoBroker || (from_leader && endpoint_of(from)));
+  if (reached) keep_leader_endpoint(from);
+  for (const auto& at : answer->node_endpoints)
+    if (!reached) note_leader_endpoint(at.node_id, at.host, at.port);
   if (from_leader) {
     apply_fetch(p, offset, out);
   } else {
@@ -519,6 +526,7 @@ void QuorumDriver::delivered(Result<log::ReadResult> read) {
     if (batch->end_offset() <= told_) continue;
     auto records = metadata_records(*batch);
     if (!records) return on_storage_failed(records.error());
+    if (Status adopted = adopt_voters(*batch); !adopted) return on_storage_failed(adopted.error());
     told_epoch_ = batch->leader_epoch();
     told_timestamp_ = batch->max_timestamp();
     bytes_since_snapshot_ += batch->size_in_bytes();

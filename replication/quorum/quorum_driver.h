@@ -182,6 +182,9 @@ class QuorumDriver : private log::LogListener {
   void installed(const LoadedSnapshot& snapshot, const Status& written);
 
   // quorum_voters.cc
+  void write_voters_cell(ConstBytes bytes);
+  Status note_voters(const RecordedVoters& recorded);
+  Status adopt_voters(const wire::RecordBatchView& committed);
   /// Appends as leader or follower. `recorded`: the VotersRecords in `batches`. Returns the log end.
   Result<Offset> append_batches(Buffer batches, const RecordedVoters& recorded, QuorumEffects& out);
   Result<VoterHistory> load_voters() const;
@@ -190,6 +193,9 @@ class QuorumDriver : private log::LogListener {
   Result<Offset> append_control(wire::RecordBatchBuilder batch, const VoterSet* voters, QuorumEffects& out);
   void set_endpoints();
   void note_leader_endpoint(BrokerId node, const std::string& host, int32_t port);
+  void keep_leader_endpoint(BrokerId asked);
+  /// Whether this voter is configured with another endpoint than the log has.
+  bool has_moved() const;
   std::string peer_name(BrokerId peer) const;
   void tell_voters();
   void update_own_endpoint();
@@ -238,7 +244,8 @@ class QuorumDriver : private log::LogListener {
   std::optional<LoadedSnapshot> loaded_;  // to be delivered before what is in the log
   Offset complete_at_ = kNoOffset;        // leader: the offset after its leader change message
   std::list<Parked> parked_;
-  Voter reported_leader_;  // where another node has last said that the leader is
+  Voter reported_leader_;              // where another node has last said that the leader is
+  std::optional<Voter> moved_leader_;  // its other address, to be tried if that one fails
   std::list<AwaitedChange> awaited_changes_;
   bool rival_told_ = false;      // that this node has formed a second cluster
   bool checking_voter_ = false;  // its endpoint

@@ -83,6 +83,8 @@ wire::BeginQuorumEpochRequest QuorumDriver::begin_epoch_request(const Voter& to)
   r.topics.push_back({kMetadataTopic, {p}});
   if (const io::Endpoint* at = endpoint_of(options_.node_id))
     r.leader_endpoints.push_back({kVoterListener, at->host, at->port});
+  // Either may be the right one, and the new one cannot be recorded until the followers fetch.
+  if (has_moved()) r.leader_endpoints.push_back({"CONFIGURED", options_.endpoint->host, options_.endpoint->port});
   return r;
 }
 
@@ -195,8 +197,10 @@ void QuorumDriver::handle(const wire::BeginQuorumEpochRequest& request, Reply<wi
     a.error_code = number(ErrorCode::inconsistent_voter_set);
   } else {
     a.error_code = number(state_->on_begin_epoch(p->leader_id, p->leader_epoch, runtime_.now(), out));
-    if (a.error_code == 0 && !request.leader_endpoints.empty())
-      note_leader_endpoint(p->leader_id, request.leader_endpoints[0].host, request.leader_endpoints[0].port);
+    if (const auto& at = request.leader_endpoints; a.error_code == 0 && !at.empty()) {
+      note_leader_endpoint(p->leader_id, at[0].host, at[0].port);
+      if (at.size() > 1) moved_leader_ = Voter{p->leader_id, {}, {at[1].host, at[1].port}};
+    }
   }
   a.leader_id = state_->leader();
   a.leader_epoch = state_->cell().epoch;

@@ -17,8 +17,8 @@ constexpr Duration kStartDelay{20'000'000};  // before the first round after a s
 constexpr Duration kRoundFirst{60'000'000};  // the first pre-vote round; later ones double up to the election timeout
 constexpr Duration kObserverMemory{300'000'000'000};
 constexpr uint64_t kDistance = 1'000'000;
-constexpr int kRoundsExplained = 12;    // pre-vote rounds without a result before the log says why: a few seconds
-constexpr int kFetchesExplained = 100;  // likewise for fetches that fail
+constexpr int kRoundsExplained = 12;       // pre-vote rounds without a result before the log says why: a few seconds
+constexpr size_t kFetchesExplained = 100;  // likewise for fetches that fail
 }  // namespace
 
 QuorumState::QuorumState(LocalReplica self, VoterHistory voters, QuorumTiming timing, const QuorumLog& log,
@@ -46,7 +46,7 @@ void QuorumState::start(ElectionCell cell, Offset high_watermark, LogEnd had, Mo
   bootstrap_turn_ = random_.below(voters().size() + local_.bootstrap_servers);
   found_at_ = now + timing_.founding_wait;
   if (!may_lead()) return;
-  if (is_only_voter() && !incomplete()) return become_prospective(now, out);
+  if (is_only_voter() && !incomplete() && !looks_for_cluster(now)) return become_prospective(now, out);
   wake_at_ = now + kStartDelay + draw(kStartDelay);
 }
 
@@ -157,7 +157,9 @@ void QuorumState::become_candidate(MonoTime now, QuorumEffects& out) {
     return;
   }
   role_ = QuorumRole::candidate;
-  const bool others_absent = joining() && tally_.granted().size() < voters().size();
+  // Voters may have been added to the only one that this node knows of.
+  const bool others_absent = joining() &&
+                             (tally_.granted().size() < voters().size() || (is_only_voter() && history_.dynamic()));
   set_cell({others_absent ? distant_epoch() : cell_.epoch + 1, self_, kNoBroker}, out);
   out.leader_changed = true;
   reset_tally();
@@ -326,12 +328,21 @@ ErrorCode QuorumState::on_snapshot_fetch(BrokerId replica, LeaderEpoch epoch, Mo
   return error;
 }
 
+/// Whether the fetch comes from a second process with the id of a voter that is running.
+bool QuorumState::displaces_voter(const FetchAsk& ask, MonoTime now) const {
+  const Voter* voter = voters().find(ask.replica);
+  if (!voter || voter->is(ask.replica, ask.directory_id)) return false;
+  const LeaderProgress::Replica* running = progress_.find(*voter);
+  return running && running->fetched && running->last_fetch >= recently(now);
+}
+
 FetchVerdict QuorumState::on_fetch(const FetchAsk& ask, MonoTime now, QuorumEffects& out) {
   if (ErrorCode error = check_fetch(ask.replica, ask.epoch); error != ErrorCode::none) return {.error = error};
   if (ask.offset < 0) return {.error = ErrorCode::invalid_request};
-  if (ask.replica != kNoBroker) progress_.identify(ask.replica, ask.directory_id);
+  const bool tracked = ask.replica != kNoBroker && !displaces_voter(ask, now);
+  if (tracked) progress_.identify(ask.replica, ask.directory_id);
   if (auto snapshot = snapshot_for(ask)) {
-    if (ask.replica != kNoBroker) progress_.contacted(ask.replica, now);
+    if (tracked) progress_.contacted(ask.replica, now);
     return {.snapshot = snapshot};
   }
   if (ask.offset > 0) {
@@ -341,12 +352,12 @@ FetchVerdict QuorumState::on_fetch(const FetchAsk& ask, MonoTime now, QuorumEffe
       return {.diverging = LogEnd{end.epoch, end.end_offset}};
     }
   }
-  if (ask.replica != kNoBroker) {
+  if (tracked) {
     progress_.fetched(ask.replica, ask.offset, log_.end_offset(), ask.joining, now);
     update_high_watermark(out);
   }
   const bool has_all = ask.offset == log_.end_offset() && high_watermark_ == log_.end_offset();
-  return {.needs_record = ask.joining && ask.replica != kNoBroker && has_all};
+  return {.needs_record = ask.joining && tracked && has_all};
 }
 
 bool QuorumState::on_fetch_answer(BrokerId from, LeaderEpoch epoch, const FetchAnswer& answer, MonoTime now,
@@ -401,11 +412,11 @@ void QuorumState::on_snapshot_installed(Offset end, const std::optional<VoterSet
   if (role_ != QuorumRole::follower) become_unattached(cell_.epoch, now, out);  // a campaign asked other voters
 }
 
-void QuorumState::on_voters(Offset offset, VoterSet voters, QuorumEffects& out) {
-  CHECK(leads() || role_ == QuorumRole::follower, "only a leader and its followers append", role_name());
+void QuorumState::on_voters(Offset offset, VoterSet voters, MonoTime now, QuorumEffects& out) {
   history_.add(offset, std::move(voters));
   out.voters_changed = true;
-  if (leads()) update_high_watermark(out);
+  if (leads()) return update_high_watermark(out);
+  if (role_ != QuorumRole::follower) become_unattached(cell_.epoch, now, out);
 }
 
 void QuorumState::on_truncated(QuorumEffects& out) {
@@ -466,6 +477,10 @@ void QuorumState::on_tick(MonoTime now, QuorumEffects& out) {
       break;
   }
   const bool campaigns = may_lead() && !stopping_;
+  if (campaigns && looks_for_cluster(now)) {
+    wake_at_ = now + kStartDelay;
+    return;
+  }
   if (campaigns && role_ == QuorumRole::prospective && !round_over_ && tally_.won(voters()) && may_found(now))
     return become_candidate(now, out);  // the wait for silent voters is over
   if (campaigns && !incomplete()) return become_prospective(now, out);
@@ -525,7 +540,7 @@ BrokerId QuorumState::fetch_from() const {
 
 void QuorumState::fetch_failed() {
   if (role_ != QuorumRole::follower) bootstrap_turn_++;
-  if (!may_lead() && failed_fetches_ <= kFetchesExplained && ++failed_fetches_ == kFetchesExplained)
+  if (++failed_fetches_ == kFetchesExplained && !may_lead())
     WEIR_WARN(
         "quorum: this node is not a voter and reaches no leader. Start the controllers, and check their addresses. "
         "The first controllers of a new cluster are formatted with --standalone or --initial-controllers");

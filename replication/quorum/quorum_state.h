@@ -131,8 +131,8 @@ class QuorumState {
   /// This node's log now begins at `end`, behind a snapshot of another one. Only what is committed is in a snapshot.
   /// `voters`: those of the snapshot, if it has any.
   void on_snapshot_installed(Offset end, const std::optional<VoterSet>& voters, MonoTime now, QuorumEffects& out);
-  /// The leader or a follower has appended a VotersRecord at `offset`. It counts at once.
-  void on_voters(Offset offset, VoterSet voters, QuorumEffects& out);
+  /// The log has a VotersRecord at `offset`, after all that are known. It counts at once.
+  void on_voters(Offset offset, VoterSet voters, MonoTime now, QuorumEffects& out);
   /// A follower has truncated its log.
   void on_truncated(QuorumEffects& out);
   /// The log was cut below `start`.
@@ -198,6 +198,7 @@ class QuorumState {
   void update_high_watermark(QuorumEffects& out);
   ErrorCode check_fetch(BrokerId replica, LeaderEpoch epoch) const;
   std::optional<LogEnd> snapshot_for(const FetchAsk& ask) const;
+  bool displaces_voter(const FetchAsk& ask, MonoTime now) const;
   bool may_grant(const VoteAsk& ask, MonoTime now) const;
   void admit(QuorumEffects& out);
   void admit_if_caught_up(QuorumEffects& out);
@@ -211,8 +212,16 @@ class QuorumState {
   /// The log end that a candidate needs to get this node's vote. Raft relies on voters to keep what they acknowledged:
   /// one that lost records votes as if it still had them, and does not campaign until it has them again.
   LogEnd promised_end() const { return faults().loss_forgotten ? log_end() : std::max(log_end(), had_); }
-  /// A joining voter with an empty log that knows of no node with records.
-  bool founding() const { return cell_.joining && log_end() == LogEnd{} && !records_seen_; }
+  /// A joining voter with an empty log that knows of no node with records. An only voter that has heard of an epoch
+  /// knows that its cluster has grown.
+  bool founding() const {
+    return cell_.joining && log_end() == LogEnd{} && !records_seen_ && !(is_only_voter() && cell_.epoch > 0);
+  }
+  /// So it asks each of its bootstrap servers once before it founds a cluster.
+  bool looks_for_cluster(MonoTime now) const {
+    return founding() && is_only_voter() && history_.dynamic() && failed_fetches_ < local_.bootstrap_servers &&
+           now < found_at_;
+  }
   bool incomplete() const { return log_end() < promised_end() || (joining() && !founding()); }
   /// The leader has been silent for so long that another voter may consider it gone.
   bool leader_silent(MonoTime now) const { return now - heard_from_leader_ >= silence_.limit() / 2; }
@@ -249,7 +258,7 @@ class QuorumState {
   bool stopping_ = false;
   int rounds_ = 0;             // pre-vote rounds since the last leader; later ones take longer
   size_t bootstrap_turn_ = 0;  // which node is asked for the leader
-  int failed_fetches_ = 0;     // in a row
+  size_t failed_fetches_ = 0;  // in a row
 };
 
 }  // namespace weir::replication

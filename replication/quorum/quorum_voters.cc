@@ -46,8 +46,7 @@ Result<Voter> requested_voter(const Request& request, const std::string& cluster
   constexpr size_t kHostMax = 255;
   TRY(check_voter_key(request, cluster_id));
   const auto* at = request.listeners.empty() ? nullptr : &request.listeners[0];
-  if (!at || at->port == 0 || at->host.empty() || at->host.size() > kHostMax || at->host == "0.0.0.0" ||
-      at->host == "::")
+  if (!at || at->port == 0 || at->host.size() > kHostMax || !is_dialable(at->host))
     return Error(ErrorCode::invalid_request, "quorum",
                  "a voter needs a host and a port at which the others reach it; see its advertised.listeners");
   return Voter{request.voter_id, request.voter_directory_id, {at->host, at->port}};
@@ -57,33 +56,49 @@ Result<Voter> requested_voter(const Request& request, const std::string& cluster
 
 // --- the voter sets of this node's log
 
+void QuorumDriver::write_voters_cell(ConstBytes bytes) {
+  logs_.write_cell(kVotersCell, bytes, [this, alive = alive_](const Status& written) {
+    if (*alive && !written) on_storage_failed(written.error());
+  });
+}
+
 /// A start needs the voters before it may read the log, so a cell has a copy of each VotersRecord. It goes into the
 /// journal first, so it may also name records that the log has never had, or no longer has.
+Status QuorumDriver::note_voters(const RecordedVoters& recorded) {
+  if (recorded.empty()) return {};
+  TRY_ASSIGN(RecordedVoters noted, read_voter_records(logs_.read_cell(kVotersCell)));
+  std::erase_if(noted, [&](const auto& set) { return set.first.offset < log_->durable_log_start_offset(); });
+  for (const auto& [at, voters] : recorded) noted[at] = voters;
+  write_voters_cell(write_voter_records(noted));
+  return {};
+}
+
 Result<Offset> QuorumDriver::append_batches(Buffer batches, const RecordedVoters& recorded, QuorumEffects& out) {
-  const auto write_cell = [this](ConstBytes bytes) {
-    logs_.write_cell(kVotersCell, bytes, [this, alive = alive_](const Status& written) {
-      if (*alive && !written) on_storage_failed(written.error());
-    });
-  };
-  std::vector<uint8_t> before;
-  if (!recorded.empty()) {
-    before = logs_.read_cell(kVotersCell);
-    TRY_ASSIGN(RecordedVoters noted, read_voter_records(before));
-    std::erase_if(noted, [&](const auto& set) { return set.first.offset < log_->durable_log_start_offset(); });
-    for (const auto& [at, voters] : recorded) noted[at] = voters;
-    write_cell(write_voter_records(noted));
-  }
+  const std::vector<uint8_t> before = recorded.empty() ? std::vector<uint8_t>() : logs_.read_cell(kVotersCell);
+  TRY(note_voters(recorded));
   const auto appended = state_->leads() ? log_->append_as_leader(std::move(batches), state_->cell().epoch,
                                                                  log::PartitionLog::Origin::raft)
                                         : log_->append_as_follower(std::move(batches));
   if (!appended) {
-    if (!recorded.empty()) write_cell(before);  // another record may get that epoch and offset
+    if (!recorded.empty()) write_voters_cell(before);  // another record may get that epoch and offset
     return appended.error();
   }
   for (const auto& [at, voters] : recorded)
     if (at.offset >= std::max(appended->base_offset, state_->history().end()) && at.offset < appended->end_offset)
-      state_->on_voters(at.offset, voters, out);
+      state_->on_voters(at.offset, voters, runtime_.now(), out);
   return appended->end_offset;
+}
+
+/// Versions without dynamic voters have fetched these records without noting them.
+Status QuorumDriver::adopt_voters(const wire::RecordBatchView& committed) {
+  if (!committed.is_control() || committed.end_offset() <= state_->history().end()) return {};
+  TRY_ASSIGN(const RecordedVoters recorded, read_voter_records(committed.bytes()));
+  if (recorded.empty() || recorded.begin()->first.offset < state_->history().end()) return {};
+  TRY(note_voters(recorded));
+  QuorumEffects out;
+  for (const auto& [at, voters] : recorded) state_->on_voters(at.offset, voters, runtime_.now(), out);
+  carry_out(out);
+  return {};
 }
 
 Result<VoterHistory> QuorumDriver::load_voters() const {
@@ -145,6 +160,19 @@ void QuorumDriver::note_leader_endpoint(BrokerId node, const std::string& host, 
   if (std::exchange(reported_leader_, reported) != reported) set_endpoints();
 }
 
+/// An address that has just worked is better than a reported one, which may be out of date or only valid elsewhere.
+void QuorumDriver::keep_leader_endpoint(BrokerId asked) {
+  const io::Endpoint* at = asked < kNoBroker
+                               ? &options_.bootstrap_servers[static_cast<size_t>(bootstrap_server(0) - asked)]
+                               : endpoint_of(asked);
+  if (at) note_leader_endpoint(state_->cell().leader, at->host, at->port);
+}
+
+bool QuorumDriver::has_moved() const {
+  return options_.endpoint && state_->history().end() > 0 && state_->is_voter() &&
+         state_->voters().find(options_.node_id)->endpoint != *options_.endpoint;
+}
+
 std::string QuorumDriver::peer_name(BrokerId peer) const {
   for (size_t i = 0; i < options_.bootstrap_servers.size(); ++i)
     if (peer == bootstrap_server(i)) return "the controller at " + options_.bootstrap_servers[i].to_string();
@@ -166,14 +194,14 @@ void QuorumDriver::tell_voters() {
     WEIR_WARN("quorum: this controller does not vote; `weir quorum add -c` with its server.properties changes that");
 }
 
-/// Has this voter's endpoint recorded if its configuration has changed.
+/// Has this voter's endpoint recorded if its configuration has changed. Only another node can check it, so a leader
+/// waits until it follows, unless it is alone.
 void QuorumDriver::update_own_endpoint() {
-  if (!options_.endpoint || state_->history().end() == 0 || !state_->is_voter() || runtime_.now() < next_move_ ||
-      state_->voters().find(options_.node_id)->endpoint == *options_.endpoint)
-    return;
+  if (!has_moved() || runtime_.now() < next_move_) return;
   const Voter self{options_.node_id, options_.directory_id, *options_.endpoint};
-  if (state_->leads())
-    return change_voters([this, self] { return move_voter(*state_, self); }, false, [](const Status&) {});
+  if (state_->is_only_voter() && state_->leads())
+    change_voters([this, self] { return move_voter(*state_, self); }, false, [](const Status&) {});
+  if (state_->leads()) return;
   next_move_ = runtime_.now() + kMoveInterval;
   wire::UpdateRaftVoterRequest r;
   r.cluster_id = options_.cluster_id;

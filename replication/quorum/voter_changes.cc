@@ -95,6 +95,10 @@ Result<VoterSet> identify_voters(const QuorumState& quorum, MonoTime now) {
   TRY(check_settled(quorum));
   std::vector<Voter> voters = quorum.voters().all();
   for (Voter& v : voters) {
+    if (!is_dialable(v.endpoint.host))
+      return voter_error(ErrorCode::invalid_request,
+                         fmt::format("the others cannot reach voter {} at {}; correct controller.quorum.voters", v.id,
+                                     v.endpoint.to_string()));
     if (!takes_part(quorum, v, now))
       return voter_error(ErrorCode::request_timed_out,
                          fmt::format("voter {} is not running, or still catching up; the upgrade needs all", v.id));

@@ -8,6 +8,9 @@
 /// the set is static; invalid_request if the new set would have no majority that is running. `detail` is for people.
 namespace weir::replication {
 
+/// Not for the addresses that stand for all of a machine's.
+inline bool is_dialable(const std::string& host) { return !host.empty() && host != "0.0.0.0" && host != "::"; }
+
 /// The node must have caught up as an observer. Errors: duplicate_voter.
 Result<VoterSet> add_voter(const QuorumState& quorum, const Voter& voter, MonoTime now);
 /// Errors: voter_not_found.

@@ -10,7 +10,7 @@ import subprocess
 from clients_test import TOOLS, java
 from dump_log_test import dump
 from harness import WEIR, Cluster, main, run, wait_for
-from load import Load, create_topic, full_isr
+from load import Load, create_topic, full_isr, partitions_of
 
 CLUSTER_ID = "dm90ZXJzLWNvbWUtYW5kLQ"
 
@@ -125,6 +125,34 @@ def grow_replace_and_move():
         assert voters(c) == before
 
 
+def moved_and_emptied_founder():
+    """Of two voters, the one with the longer log comes back on another port; later it loses its log, but not its directory id."""
+    with Servers(3, peer="weir") as c:
+        c.format(1, "--standalone")
+        shutil.copytree(c.data(1), formatted := c.dir + "/formatted")
+        for node in (2, 3):
+            c.format(node, "--no-initial-controllers")
+        c.start(1, 2)
+        quorum(c, "add", "-c", c.config(2))
+        c.kill(2)
+        run([WEIR, "topic", "create", "uncommitted", "--timeout", 1, "-b", c.address(1)], check=False)
+        c.kill(1)
+        c.controller_ports[1] += 3
+        c.configure(1)
+        c.start(1, 2)
+        assert leader(c) == 1
+        c.configure(3)
+        c.start(3)
+        quorum(c, "add", "-c", c.config(3))
+        create_topic(c, "t", 1)
+
+        c.kill(1)
+        shutil.rmtree(c.data(1))
+        shutil.move(formatted, c.data(1))
+        c.start(1)
+        assert partitions_of(c, "t", [1]) and "leader in epoch" not in c.output(1)
+
+
 def upgrade_and_shrink():
     """Static voters are upgraded; then the leader removes itself twice, and the last voter works alone."""
     with Cluster(3, peer="weir") as c:
@@ -147,4 +175,4 @@ def upgrade_and_shrink():
 
 
 if __name__ == "__main__":
-    main([grow_replace_and_move, upgrade_and_shrink])
+    main([grow_replace_and_move, moved_and_emptied_founder, upgrade_and_shrink])

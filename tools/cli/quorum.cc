@@ -117,7 +117,7 @@ Status add_controller(const ClusterOptions& options, const std::string& file) {
   TRY_ASSIGN(const broker::ListenPlan plan, broker::plan_listeners(config));
   const auto listener = broker::advertise_controller(plan, "127.0.0.1");
   if (!listener || std::ranges::count(config.process_roles, "controller") == 0)
-    return failed(file + " is not a controller's: see process.roles and controller.listener.names",
+    return failed(file + " does not configure a controller: see process.roles and controller.listener.names",
                   ErrorCode::invalid_argument);
   TRY_ASSIGN(const broker::MetaProperties meta, read_meta(config));
   wire::AddRaftVoterRequest request;

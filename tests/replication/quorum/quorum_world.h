@@ -290,7 +290,7 @@ class QuorumWorld {
   void append_voters(Node& n, VoterSet voters, QuorumEffects& out) {
     n.log.entries.push_back({n.state->cell().epoch, 0, voters});
     make_durable(n);
-    n.state->on_voters(n.log.end_offset() - 1, std::move(voters), out);
+    n.state->on_voters(n.log.end_offset() - 1, std::move(voters), now_, out);
   }
 
   void leave(Node& n, std::function<void()> send) {
@@ -409,7 +409,7 @@ class QuorumWorld {
       } else if (n.log.end_offset() == ask.offset || faults().no_truncation_by_epoch) {
         for (const Entry& record : records) {
           n.log.entries.push_back(record);
-          if (record.voters.size() > 0) n.state->on_voters(n.log.end_offset() - 1, record.voters, e);
+          if (record.voters.size() > 0) n.state->on_voters(n.log.end_offset() - 1, record.voters, now_, e);
         }
         if (!records.empty())
           make_durable(n);

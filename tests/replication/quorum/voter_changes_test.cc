@@ -47,7 +47,7 @@ struct Member {
   void append(const VoterSet& voters) {
     log.entries.push_back({s.cell().epoch, 0, voters});
     log.durable = log.end_offset();
-    if (voters.size() > 0) s.on_voters(log.end_offset() - 1, voters, out);
+    if (voters.size() > 0) s.on_voters(log.end_offset() - 1, voters, now, out);
     s.on_durable(out);
   }
   void fetch(const Voter& by, bool joining = false) {
@@ -163,6 +163,31 @@ TEST(VoterChanges, TruncationBringsThePreviousVotersBack) {
   n.log.truncate(1);
   n.s.on_truncated(n.out);
   EXPECT_EQ(n.s.voters(), voters_of({1, 2, 3}));
+}
+
+TEST(VoterChanges, ASecondProcessWithAVotersIdDoesNotDisplaceIt) {
+  Member n(voters_of({1, 2, 3}));
+  n.lead();
+  n.fetch(2);
+  n.fetch({2, Uuid::from_random(9, 9), {}});
+  EXPECT_TRUE(n.remove(3).ok());
+}
+
+TEST(VoterChanges, AnEmptiedFounderFoundsNoSecondClusterIfItHearsOfTheFirst) {
+  for (const LeaderEpoch heard : {0, 5}) {
+    SplitMix64 random{7};
+    MemoryQuorumLog log;
+    QuorumState s({1, voter_of(1).directory_id, 1}, VoterHistory(voters_of({1}), true), {}, log, random);
+    QuorumEffects out;
+    s.start({.joining = true}, 0, {}, {}, out);
+    s.on_tick(s.wake_at(), out);
+    ASSERT_EQ(s.fetch_from(), bootstrap_server(0));
+    s.on_fetch_answer(bootstrap_server(0), 0, {ErrorCode::not_leader_or_follower, kNoBroker, heard, {}}, {}, out);
+    s.fetch_failed();
+    s.on_tick(s.wake_at(), out);
+    EXPECT_EQ(s.leads(), heard == 0);
+    EXPECT_GT(s.cell().epoch, 1) << "an earlier founder may have used the first epoch";
+  }
 }
 
 TEST(VoterRecords, AreReadBackFromALogAndFromASnapshot) {
