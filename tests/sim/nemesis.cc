@@ -30,6 +30,8 @@ const std::vector<FaultKind>& fault_kinds() {
       {"leaders", "who is elected leader of the quorum is cut off soon after, several times in a row", true},
       {"lost", "a node is killed and comes back without a file of its metadata log, one node at a time", true},
       {"again", "a power cut, and more of them at the first writes of the starts that follow", true},
+      {"dwindle", "two nodes are killed in turn, and a third when the second returns: with 5 nodes, some ISRs run out",
+       true},
   };
   return kinds;
 }
@@ -305,6 +307,13 @@ void Nemesis::strike() {
     lose_metadata(i);
   } else if (kind == "again") {
     power_again(i, static_cast<int>(1 + world_.random().below(4)));
+  } else if (kind == "dwindle") {
+    const auto kill = [this, i](int next, Duration down) {
+      if (const int n = (i + next) % cluster_.size(); cluster_.up(n)) crash(n, false, down);
+    };
+    kill(0, some(6s, 12s));
+    later(2s, [kill] { kill(1, 2s); });
+    later(some(3500ms, 4100ms), [this, kill] { kill(2, some(2s, 6s)); });
   } else if (kind == "clock") {
     const auto ppm = static_cast<int64_t>(world_.random().below(2001)) - 1000;
     const auto skew = static_cast<int64_t>(world_.random().below(20'000)) - 10'000;

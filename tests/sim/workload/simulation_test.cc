@@ -32,6 +32,10 @@ TEST_F(Simulation, AClusterWithoutFaultsServes) {
   EXPECT_LT(r.retries, 20u);
 }
 
+TEST_F(Simulation, EligibleLeadersLoseNothing) {
+  for (uint64_t seed = 1; seed <= 4; ++seed) run({.seed = seed, .nodes = 5, .minutes = 0.5, .faults = "dwindle,cut"});
+}
+
 TEST_F(Simulation, OneNodeAloneServes) {
   SimulationReport r = run({.seed = 2, .nodes = 1, .minutes = 0.3, .faults = "none"});
   EXPECT_GT(r.acknowledged, 500u);
