@@ -6,9 +6,10 @@
 namespace weir::log {
 namespace {
 
-constexpr uint32_t kMagic = 0x32545357;        // "WST2"
-constexpr size_t kHead = 12;                   // magic, length of all
-constexpr uint32_t kDigestFollows = 1u << 31;  // added to the index of a log
+constexpr uint32_t kMagic = 0x32545357;         // "WST2"
+constexpr size_t kHead = 12;                    // magic, length of all
+constexpr uint32_t kDigestFollows = 1u << 31;   // added to the index of a log
+constexpr uint32_t kSummaryFollows = 1u << 30;  // likewise
 
 }  // namespace
 
@@ -44,6 +45,10 @@ std::vector<uint8_t> LogState::encode() const {
     if (const auto& producers = logs[i].stored.recovery.producers) put(out, i), put_bytes(out, *producers);
     if (const auto& digest = logs[i].stored.aborted)
       put(out, i | kDigestFollows), put(out, digest->from), put(out, digest->end), put(out, digest->hash);
+    if (const auto& s = logs[i].stored.recovery.summary) {
+      put(out, i | kSummaryFollows), put(out, s->records_end), put(out, s->first_timestamp);
+      put(out, s->max_timestamp), put(out, s->max_timestamp_offset), put(out, s->bytes_since_index_entry);
+    }
   }
   store_le<uint64_t>(out.data() + 4, out.size() + 8);
   put(out, xxh3(out));
@@ -90,8 +95,14 @@ Result<LogState> LogState::decode(ConstBytes bytes) {
   }
   while (!r.bad && !r.left.empty()) {
     const uint32_t tag = r.take<uint32_t>();
-    if ((tag & ~kDigestFollows) >= s.logs.size()) return bad;
-    StoredLog& log = s.logs[tag & ~kDigestFollows].stored;
+    const uint32_t index = tag & ~(kDigestFollows | kSummaryFollows);
+    if (index >= s.logs.size()) return bad;
+    StoredLog& log = s.logs[index].stored;
+    if (tag & kSummaryFollows) {
+      log.recovery.summary = SegmentSummary{r.take<Offset>(), r.take<WallMillis>(), r.take<WallMillis>(),
+                                            r.take<Offset>(), r.take<uint64_t>()};
+      continue;
+    }
     if (tag & kDigestFollows) {
       log.aborted = AbortedDigest{r.take<Offset>(), r.take<Offset>(), r.take<uint64_t>()};
       continue;

@@ -13,7 +13,7 @@
 namespace weir::log {
 namespace {
 
-constexpr uint64_t kReplayDirtyMax = 4ull << 20;
+constexpr uint64_t kReplayDirtyMax = 64 << 10;  // per log
 /// The offset in a file name like "00000000000000000042.log"; -1 if it has another form.
 Offset offset_of_file(const std::string& name, std::string_view suffix) {
   if (name.size() != 20 + suffix.size() || !name.ends_with(suffix)) return -1;
@@ -142,9 +142,7 @@ Status PartitionRecovery::load_segments(const StoredLog& stored, Offset needed_f
     bases.push_back(stored.recovery.segment_base);
   TRY_ASSIGN(bool whole, load_sealed_ones(bases, stored, needed_from));
   if (!whole) return {};
-  TRY(load_active(contents_.active(), stored));
-  TRY(restore_first_timestamp(*contents_.segments.front()));
-  return contents_.segments.size() > 1 ? restore_first_timestamp(contents_.active()) : Status();
+  return load_active(contents_.active(), stored);
 }
 
 Status PartitionRecovery::remove_merged(std::vector<Offset>& bases, size_t at, const StoredLog& stored) {
@@ -267,16 +265,14 @@ Status PartitionRecovery::end_at_hole(const std::vector<Offset>& bases, Offset h
   contents_.segments.push_back(std::make_shared<Segment>(hole));
   contents_.segments.back()->created = host_.runtime().wall_now();
   if (hole == stored.recovery.segment_base) contents_.segments.back()->producers = stored.recovery.producers;
-  return restore_first_timestamp(*contents_.segments.front());
+  return {};
 }
 
 Status PartitionRecovery::restore_first_timestamp(Segment& s) {
   uint8_t header[BatchHeader::kSize];
   if (s.size < sizeof header) return {};
-  TRY(files_.open(s));
   TRY_ASSIGN(size_t got, host_.runtime().disk().read_now(s.file->id, 0, Bytes(header, sizeof header)));
   if (got == sizeof header) s.first_timestamp = BatchHeader(header).max_timestamp();
-  if (s.sealed) s.file.reset();
   return {};
 }
 
@@ -358,71 +354,90 @@ Status PartitionRecovery::scan_active(Segment& s, FilePos from, FilePos limit, O
   return is_damage(scanned.code()) ? Status() : scanned;
 }
 
-Result<bool> PartitionRecovery::is_padding(const Segment& s, FilePos from, FilePos to) {
-  if (to <= from || to - from >= OpenFile::kBlock || to % OpenFile::kBlock != 0) return false;
-  std::vector<uint8_t> bytes(to - from);
-  TRY(host_.runtime().disk().read_now(s.file->id, from, bytes));
-  return std::ranges::all_of(bytes, [](uint8_t b) { return b == 0; });
+Status PartitionRecovery::cut_leftovers(Segment& s) {
+  if (!s.padded) return {};
+  io::Disk& disk = host_.runtime().disk();
+  TRY(files_.open(s));
+  TRY_ASSIGN(const uint64_t size, disk.size(s.file->id));
+  bool padding = size > s.written && size - s.written < OpenFile::kBlock && size % OpenFile::kBlock == 0;
+  // Only what the journal has can have been written after the recovery point.
+  if (padding && replayed_) {
+    std::vector<uint8_t> bytes(size - s.written);
+    TRY(disk.read_now(s.file->id, s.written, bytes));
+    padding = std::ranges::all_of(bytes, [](uint8_t b) { return b == 0; });
+  }
+  s.padded = padding;
+  return size > s.written && !padding ? disk.truncate(s.file->id, s.written) : Status();
+}
+
+bool PartitionRecovery::load_active_indexes(Segment& s, const RecoveryPoint& point) {
+  auto index = files_.read_named(files_.name_of(s, ".index"));
+  auto times = files_.read_named(files_.name_of(s, ".timeindex"));
+  const ConstBytes index_file = index ? ConstBytes(*index) : ConstBytes(),
+                   time_file = times ? ConstBytes(*times) : ConstBytes();
+  const size_t index_bytes = point.index_entries * OffsetIndex::kEntrySize,
+               time_bytes = point.time_entries * TimeIndex::kEntrySize;
+  if (index_file.size() < index_bytes || time_file.size() < time_bytes ||
+      index_files_hash(index_file.first(index_bytes), time_file.first(time_bytes)) != point.index_hash)
+    return false;
+  s.index = OffsetIndex::decode(s.base, index_file.first(index_bytes), point.position);
+  s.times = TimeIndex::decode(s.base, time_file.first(time_bytes), point.offset);
+  s.index_on_disk = s.index.entries();
+  s.times_on_disk = s.times.entries();
+  return true;
+}
+
+Status PartitionRecovery::read_active(Segment& s, FilePos limit, Offset end) {
+  const FilePos from = s.index.last_position();
+  TRY(scan_active(s, from, limit, end));
+  if (s.size == from && from < limit) {
+    // Even the batch of the last index entry is damaged. Only reading the ones before it tells how many are intact.
+    s.index = OffsetIndex(s.base);
+    s.times = TimeIndex(s.base);
+    s.index_on_disk = s.times_on_disk = 0;
+    TRY(scan_active(s, 0, limit, end));
+  }
+  if (s.size == limit) return {};
+  WEIR_ERROR("{}: segment {} is damaged at byte {}; cut there", log_.id_.tp.to_string(), s.base, s.size);
+  s.padded = false;
+  return host_.runtime().disk().truncate(s.file->id, s.size);
 }
 
 Status PartitionRecovery::load_active(Segment& s, const StoredLog& stored) {
-  io::Disk& disk = host_.runtime().disk();
-  CHECK(s.base == stored.recovery.segment_base, "not the segment of the recovery point", s.base,
-        stored.recovery.segment_base);
-  s.producers = stored.recovery.producers;
-  uint64_t limit = stored.recovery.position;
-  TRY_ASSIGN(bool there, disk.exists(files_.name_of(s)));
-  if (there) {
-    TRY(files_.open(s));
-    // The process may have been killed before its first checkpoint, with the name only in the page cache.
-    if (limit == 0) files_.names_changed();
-    TRY_ASSIGN(uint64_t have, disk.size(s.file->id));
-    // Nearly every log has padding after a crash. It stays, because a truncation waits for the disk.
-    TRY_ASSIGN(s.padded, is_padding(s, limit, have));
-    if (have > limit && !s.padded) TRY(disk.truncate(s.file->id, limit));
-    // Even if nothing was cut now: an earlier process may have left a truncation in the page cache only.
-    s.cut_unsynced = true;
-    if (have < limit)
-      WEIR_ERROR("{}: segment {} has {} bytes, {} were synced", log_.id_.tp.to_string(), s.base, have, limit);
-    limit = std::min(limit, have);
-    s.written = limit;
-    s.end = stored.recovery.offset;
-    // The index files are not synced with the segment, which would take two more syncs per log and checkpoint. A hash
-    // tells whether they are unchanged since then, as they are if only the process died. After the last trusted entry
-    // they are rebuilt.
-    const RecoveryPoint& point = stored.recovery;
-    auto index = files_.read_named(files_.name_of(s, ".index"));
-    auto times = files_.read_named(files_.name_of(s, ".timeindex"));
-    size_t index_bytes = point.index_entries * OffsetIndex::kEntrySize,
-           time_bytes = point.time_entries * TimeIndex::kEntrySize;
-    if (!read_all_ && index && times && index->size() >= index_bytes && times->size() >= time_bytes &&
-        limit == point.position &&
-        index_files_hash(ConstBytes(*index).first(index_bytes), ConstBytes(*times).first(time_bytes)) ==
-            point.index_hash) {
-      s.index = OffsetIndex::decode(s.base, ConstBytes(*index).first(index_bytes), limit);
-      s.times = TimeIndex::decode(s.base, ConstBytes(*times).first(time_bytes), point.offset);
-    }
-    s.index_on_disk = s.index.entries();
-    s.times_on_disk = s.times.entries();
-    FilePos from = s.index.last_position();
-    TRY(scan_active(s, from, limit, stored.recovery.offset));
-    if (s.size == from && from < limit) {
-      // Even the batch of the last index entry is damaged. Only reading the ones before it tells how many are intact.
-      s.index = OffsetIndex(s.base);
-      s.times = TimeIndex(s.base);
-      s.index_on_disk = s.times_on_disk = 0;
-      TRY(scan_active(s, 0, limit, stored.recovery.offset));
-    }
-    if (s.size < limit) {
-      WEIR_ERROR("{}: segment {} is damaged at byte {}; cut there", log_.id_.tp.to_string(), s.base, s.size);
-      TRY(disk.truncate(s.file->id, s.size));
-      s.padded = false;
-    }
-    s.written = s.synced = s.size;
-    s.index_on_disk = std::min(s.index_on_disk, s.index.entries());
-    s.times_on_disk = std::min(s.times_on_disk, s.times.entries());
+  const RecoveryPoint& point = stored.recovery;
+  CHECK(s.base == point.segment_base, "not the segment of the recovery point", s.base, point.segment_base);
+  s.producers = point.producers;
+  if (!modified_.contains(s.base)) {  // there is no file
+    if (point.position == 0) s.end = point.offset;
+    return {};
   }
-  if (s.size == stored.recovery.position) s.end = stored.recovery.offset;
+  s.written = point.position;
+  TRY(files_.open(s));
+  // The process may have been killed before its first checkpoint, with the name only in the page cache.
+  if (point.position == 0) files_.names_changed();
+  TRY_ASSIGN(const uint64_t have, host_.runtime().disk().size(s.file->id));
+  // The replay overwrites what follows the point, which is faster than to free its blocks first. See cut_leftovers().
+  s.padded = have > point.position;
+  // An earlier process may have left a truncation in the page cache only.
+  s.cut_unsynced = true;
+  if (have < point.position)
+    WEIR_ERROR("{}: segment {} has {} bytes, {} were synced", log_.id_.tp.to_string(), s.base, have, point.position);
+  const FilePos limit = std::min(point.position, have);
+  const bool trusted = !read_all_ && limit == point.position && load_active_indexes(s, point);
+  const SegmentSummary* summary = trusted && point.summary ? &*point.summary : nullptr;
+  if (summary && limit - s.index.last_position() > verify_bytes_max_) {
+    s.size = limit;
+    s.records_end = summary->records_end;
+    s.max_timestamp = summary->max_timestamp;
+    s.max_timestamp_offset = summary->max_timestamp_offset;
+    s.bytes_since_index_entry = summary->bytes_since_index_entry;
+  } else {
+    TRY(read_active(s, limit, point.offset));
+  }
+  s.written = s.synced = s.size;
+  if (s.size == point.position) s.end = point.offset;
+  if (!summary || s.size < limit) return restore_first_timestamp(s);
+  s.first_timestamp = summary->first_timestamp;
   return {};
 }
 
@@ -545,7 +560,10 @@ Status PartitionRecovery::replay_records(const JournalScan::Entry& entry, uint64
     log_.durable_ = contents_.end();
     ++restored;
   }
-  if (store_.dirty_bytes() > kReplayDirtyMax) TRY(store_.write_now());
+  replayed_ = true;
+  if (store_.dirty_bytes() <= kReplayDirtyMax) return {};
+  TRY(store_.write_now());
+  host_.cache().shed(contents_.tail, store_.written());
   return {};
 }
 
@@ -593,6 +611,8 @@ void PartitionRecovery::move_log_start(Offset to, uint64_t number) {
 }
 
 Status PartitionRecovery::complete_files(io::SyncList& unsynced) {
+  TRY(store_.write_now());
+  TRY(cut_leftovers(contents_.active()));
   TRY(store_.complete_files(unsynced));
   for (const SegmentPtr& s : contents_.segments) s->file.reset();  // from now on they are opened for direct I/O
   return {};

@@ -69,9 +69,15 @@ class PartitionRecovery {
   Status index_anew(Segment& segment, uint64_t size);
   /// Removes what was not loaded and begins an empty segment at the hole, or at the log start if that is higher.
   Status end_at_hole(const std::vector<Offset>& bases, Offset hole, const StoredLog& stored);
-  /// Whether [from, to) of the segment's file is zeros up to the end of a block, as a direct write leaves them.
-  Result<bool> is_padding(const Segment& s, FilePos from, FilePos to);
+  /// Truncates the file after its records, unless only the zeros of a direct write follow: nearly every log has those
+  /// after a crash, and a truncation waits for the disk.
+  Status cut_leftovers(Segment& s);
   Status load_active(Segment& segment, const StoredLog& stored);
+  /// The index files are not synced with the segment, which would take two more syncs per log and checkpoint. Returns
+  /// false unless their hash shows that they still have the entries of the point, as they do if only the process died.
+  bool load_active_indexes(Segment& s, const RecoveryPoint& point);
+  /// Adds the batches from the last index entry on, and cuts the file at the first damaged one.
+  Status read_active(Segment& s, FilePos limit, Offset end);
   /// Adds the batches at [from, limit) up to offset `end`. The segment ends before the first damaged one.
   Status scan_active(Segment& s, FilePos from, FilePos limit, Offset end);
   /// The headers of the batches at [from, limit), one after the other. Empty unless they end at `limit` and at `end`.
@@ -97,6 +103,7 @@ class PartitionRecovery {
   SegmentFiles& files_;
   std::map<Offset, WallMillis> modified_;  // when the segments' files were last written
   bool read_all_ = false;                  // while loading without trusting the indexes
+  bool replayed_ = false;                  // the journal had records for this log
   uint64_t verify_bytes_max_ = 0;
   std::optional<EpochEnd> lost_;  // the journal may not continue what is left
 };

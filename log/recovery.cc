@@ -259,6 +259,7 @@ Status Recovery::load_logs() {
     auto from = s.stored;
     if (!set_.read_cell(reread_cell(s.tp)).empty()) {
       from.recovery.index_entries = from.recovery.time_entries = 0;  // the scan begins after the last trusted entry
+      from.recovery.summary.reset();
       set_.set_cell(reread_cell(s.tp), {});
     }
     // A cut may come before the log start was moved above it. What follows the cut is then read from there.

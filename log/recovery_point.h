@@ -7,6 +7,14 @@
 
 namespace weir::log {
 
+/// The fields of a Segment for which a start would have to read its first and last batches.
+struct SegmentSummary {
+  Offset records_end = 0;
+  WallMillis first_timestamp = -1, max_timestamp = -1;
+  Offset max_timestamp_offset = kNoOffset;
+  uint64_t bytes_since_index_entry = 0;
+};
+
 /// An exact image of a log: it contains all of the log's journal entries numbered below `entry` and no others, and its
 /// bytes are synced, in segment files whose names are durable.
 struct RecoveryPoint {
@@ -20,6 +28,7 @@ struct RecoveryPoint {
   uint32_t index_entries = 0, time_entries = 0;
   uint64_t index_hash = 0;
   std::shared_ptr<const std::vector<uint8_t>> producers;  // of the segment, unless its .snapshot is synced
+  std::optional<SegmentSummary> summary{};  // if the point is the end of the segment and has all of its index entries
 };
 
 /// A checksum of the aborted transactions whose markers are in [from, end). `.txnindex` has none of its own.

@@ -199,6 +199,10 @@ void SegmentStore::note_indexes(RecoveryPoint& point) const {
   point.time_entries = static_cast<uint32_t>(time_entries);
   point.index_hash = index_files_hash(ConstBytes(index).first(index_entries * OffsetIndex::kEntrySize),
                                       ConstBytes(times).first(time_entries * TimeIndex::kEntrySize));
+  if (!s.sealed && s.size == point.position && s.end == point.offset && index_entries == s.index.entries() &&
+      time_entries == s.times.entries())
+    point.summary = {s.records_end, s.first_timestamp, s.max_timestamp, s.max_timestamp_offset,
+                     s.bytes_since_index_entry};
 }
 
 void SegmentStore::note_producers(RecoveryPoint& point) const {

@@ -19,6 +19,7 @@ namespace weir::io {
 
 namespace {
 constexpr size_t kSyncThreads = 32;
+constexpr size_t kWriteBackBytes = 64 << 10;
 
 Error last_error(const char* where, const std::string& path) { return error_of_errno(-errno, where, path); }
 Error not_open(const char* where) { return Error(ErrorCode::closed, where, "the file is not open"); }
@@ -201,6 +202,9 @@ Status OsDisk::write_now(FileId id, FilePos pos, ConstBytes bytes) {
     if (n < 0) return last_error("write", file->path);
     done += static_cast<size_t>(n);
   }
+  // A sync follows sooner or later, and the disk can work until then. This is only a hint: errors show in the sync.
+  if (!file->direct && bytes.size() >= kWriteBackBytes)
+    ::sync_file_range(file->fd, static_cast<off_t>(pos), static_cast<off_t>(bytes.size()), SYNC_FILE_RANGE_WRITE);
   return {};
 }
 

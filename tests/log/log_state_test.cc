@@ -24,6 +24,7 @@ LogState example() {
   log.stored.recovery.epochs = std::make_shared<const std::vector<EpochCache::Entry>>(
       std::vector<EpochCache::Entry>{{2, 0}, {5, 110}});
   log.stored.recovery.producers = std::make_shared<const std::vector<uint8_t>>(std::vector<uint8_t>{7, 8});
+  log.stored.recovery.summary = {118, 1000, 2000, 117, 50};
   log.stored.log_start = 101;
   log.stored.high_watermark = 119;
   log.stored.aborted = {101, 120, 42};
@@ -55,6 +56,10 @@ TEST(LogState, EveryFieldIsReadBack) {
   EXPECT_EQ(log.stored.recovery.index_hash, 99u);
   ASSERT_NE(log.stored.recovery.epochs, nullptr);
   EXPECT_EQ(*log.stored.recovery.epochs, (std::vector<EpochCache::Entry>{{2, 0}, {5, 110}}));
+  const SegmentSummary& summary = log.stored.recovery.summary.value();
+  EXPECT_EQ(std::tie(summary.records_end, summary.first_timestamp, summary.max_timestamp, summary.max_timestamp_offset,
+                     summary.bytes_since_index_entry),
+            std::tuple(118, 1000, 2000, 117, 50u));
   EXPECT_EQ(log.stored.log_start, 101);
   EXPECT_EQ(log.stored.high_watermark, 119);
   ASSERT_NE(log.stored.recovery.producers, nullptr);

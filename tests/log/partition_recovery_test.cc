@@ -300,6 +300,29 @@ TEST(LargeLastBatch, IsNotVerifiedByAStartWithManyLogs) {
   EXPECT_FALSE(s.read(s.log(), {.from = 2}).ok()) << "the damaged batch is not served";
   diag::set_level(diag::Level::info);
   EXPECT_EQ(s.log().segments().back().max_timestamp, 3002);
+  // The segment's age counts from its first batch, which the start has not read either.
+  for (const WallMillis age : {s.config.segment_ms, s.config.segment_ms + 1}) {
+    EXPECT_EQ(s.log().segments().size(), 1u);
+    ASSERT_TRUE(s.log().append_as_leader(make_batch({.timestamp = 1000 + age}), 0).ok());
+  }
+  EXPECT_EQ(s.log().segments().size(), 2u);
+}
+
+TEST_F(PartitionRecovery, WhatTheReplayDoesNotOverwriteIsCutOff) {
+  const size_t batch = make_batch({}).size();
+  append(1);
+  ASSERT_TRUE(s_.close_and_reopen().ok());
+  for (const size_t file_bytes : {OpenFile::kBlock, 3 * OpenFile::kBlock + 1}) {
+    append(1);
+    io::Disk& disk = s_.runtime->disk();
+    const size_t synced = static_cast<size_t>(s_.log().log_end_offset() - 1) * batch;
+    const io::FileId id = *disk.open(file(0), io::OpenMode::read_write);
+    ASSERT_TRUE(disk.write_now(id, synced, std::vector<uint8_t>(file_bytes - synced, 0xff)).ok());
+    disk.close(id);
+    ASSERT_TRUE(s_.crash(false).ok());
+    ASSERT_EQ(s_.report.batches_restored, 1u);
+    EXPECT_EQ(s_.runtime->disk().read_file(file(0))->size(), synced + batch);
+  }
 }
 
 TEST_F(PartitionRecovery, AStartLeavesNoSealedSegmentOpen) {
