@@ -3,6 +3,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -115,7 +116,7 @@ class Sink {
   /// one partition complete in order. An error is final: see lost_output().
   using Appended = std::function<void(Result<Offset>)>;
   virtual void append(const std::string& topic, PartitionId partition, const std::string& job_header,
-                      std::vector<OutputRow> rows, Appended done) = 0;
+                      std::span<const OutputRow> rows, Appended done) = 0;
 
   /// Why rows have to wait, for people; "" if they do not.
   virtual std::string waiting_for() const { return {}; }

@@ -232,6 +232,13 @@ std::vector<OutputRow> JobCore::take_output() {
   return rows;
 }
 
+void JobCore::recycle(std::vector<OutputRow> rows) {
+  constexpr size_t kValuesMax = 2 * kBatchRows, kValueBytesMax = 512;
+  for (OutputRow& row : rows)
+    if (ready_.spare_values.size() < kValuesMax && row.value.capacity() <= kValueBytesMax)
+      ready_.spare_values.push_back(std::move(row.value));
+}
+
 std::vector<LateRow> JobCore::take_late() { return std::exchange(intake_->rows().late, {}); }
 
 Buffer JobCore::checkpoint() const { return checkpoint(nullptr); }

@@ -141,6 +141,8 @@ class JobCore {
 
   /// Rows since the last call, in order.
   std::vector<OutputRow> take_output();
+  /// Takes rows that are no longer needed, so that later ones can have their memory. Allowed wherever take_output() is.
+  void recycle(std::vector<OutputRow> rows);
   std::vector<LateRow> take_late();
 
   /// The whole state as bytes (state/format.md). Precondition: all rows were taken with take_output().

@@ -416,8 +416,8 @@ void JobRunner::emit(MonoTime arrived) {
       const Append append{o, static_cast<PartitionId>(p), part.first_number, std::ssize(part.rows), arrived};
       outputs_[o].open.insert(append.first_number);
       sink_.append(job_->outputs[o].table.topic, append.partition, job_header_value(id_, static_cast<int>(o)),
-                   std::move(part.rows),
-                   guard<Result<Offset>>([this, append](auto end) { on_appended(append, std::move(end)); }));
+                   part.rows, guard<Result<Offset>>([this, append](auto end) { on_appended(append, std::move(end)); }));
+      core_->recycle(std::move(part.rows));
     }
   }
 }

@@ -34,6 +34,11 @@ void SinkRows::encode(const RowBatch& rows, size_t i, OutputRow& row) {
   row.lane = rows.lane;
   row.deletes = rows.taken_back && rows.taken_back[i];
   if (!row.deletes || node_.merges) {
+    if (!ready_.spare_values.empty()) {
+      row.value.swap(ready_.spare_values.back());
+      ready_.spare_values.pop_back();
+      row.value.clear();
+    }
     row.value.reserve(value_size_);
     writer_.append(row.value, rows.columns.at, i);
     value_size_ = row.value.size() + 8;

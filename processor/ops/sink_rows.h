@@ -17,6 +17,7 @@ namespace weir::processor {
 /// The rows of all outputs that have not been taken yet.
 struct ReadyRows {
   std::vector<OutputRow> rows;
+  std::vector<std::string> spare_values;  // of rows that were sent: reusing one is cheaper than to allocate
   /// If set, SinkRows::batch() calls it once kBatchRows rows are ready, and it may take them. A watermark can release
   /// far more rows than the processor's cache holds.
   std::function<void()> on_batch;

@@ -557,7 +557,7 @@ void BridgeSink::take_over(const std::string& job_id, std::vector<Output> output
 }
 
 void BridgeSink::append(const std::string& topic, PartitionId partition, const std::string& job_header,
-                        std::vector<processor::OutputRow> rows, Appended done) {
+                        std::span<const processor::OutputRow> rows, Appended done) {
   auto back = on_worker<Result<Offset>>(ends_.worker, alive_, std::move(done));
   // The batches are built here: the rows are in this thread's cache, and no client waits for this thread.
   const TopicPartition tp{topic, partition};

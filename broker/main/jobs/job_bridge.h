@@ -81,7 +81,7 @@ class BridgeSink final : public processor::Sink {
   void open(const std::string& topic, Opened done) override;
   void take_over(const std::string& job_id, std::vector<Output> outputs, TakenOver done) override;
   void append(const std::string& topic, PartitionId partition, const std::string& job_header,
-              std::vector<processor::OutputRow> rows, Appended done) override;
+              std::span<const processor::OutputRow> rows, Appended done) override;
   void close() override;
   /// Grows with each host that takes over the job's outputs. Known once take_over() has succeeded.
   int64_t epoch() const;

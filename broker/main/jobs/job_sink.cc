@@ -35,7 +35,7 @@ processor::TargetThread::SetAside JobSink::set_aside(Outside& from, const proces
     row.headers.push_back({processor::kErrorTableHeader, table});
     worker.post([this, &from, alive, row = std::move(row), done = std::move(done)] {
       if (!*alive) return;
-      topics_.append(from.error_topic, 0, from.job_header, {row}, [&from, done](Result<Offset> end) {
+      topics_.append(from.error_topic, 0, from.job_header, {&row, 1}, [&from, done](Result<Offset> end) {
         if (end) from.error_end = *end;
         done(end ? Status() : Status(end.error()));
       });
@@ -117,15 +117,16 @@ void JobSink::take_over_targets(const std::shared_ptr<Claim>& claim) {
 }
 
 void JobSink::append(const std::string& topic, PartitionId partition, const std::string& job_header,
-                     std::vector<processor::OutputRow> rows, Appended done) {
+                     std::span<const processor::OutputRow> rows, Appended done) {
   const auto target = targets_.find(topic);
-  if (target == targets_.end()) return topics_.append(topic, partition, job_header, std::move(rows), std::move(done));
+  if (target == targets_.end()) return topics_.append(topic, partition, job_header, rows, std::move(done));
   const Outside& out = target->second;
-  out.thread->append(std::move(rows), [&out, &worker = worker_, alive = alive_, done = std::move(done)](Status s) {
-    worker.post([&out, alive, done, s = std::move(s)] {
-      if (*alive) done(s ? Result<Offset>(out.error_end) : Result<Offset>(s.error()));
-    });
-  });
+  out.thread->append({rows.begin(), rows.end()},
+                     [&out, &worker = worker_, alive = alive_, done = std::move(done)](Status s) {
+                       worker.post([&out, alive, done, s = std::move(s)] {
+                         if (*alive) done(s ? Result<Offset>(out.error_end) : Result<Offset>(s.error()));
+                       });
+                     });
 }
 
 std::string JobSink::waiting_for() const {

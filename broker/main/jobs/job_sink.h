@@ -23,7 +23,7 @@ class JobSink final : public processor::Sink {
   void open(const std::string& topic, Opened done) override;
   void take_over(const std::string& job_id, std::vector<Output> outputs, TakenOver done) override;
   void append(const std::string& topic, PartitionId partition, const std::string& job_header,
-              std::vector<processor::OutputRow> rows, Appended done) override;
+              std::span<const processor::OutputRow> rows, Appended done) override;
   std::string waiting_for() const override;
   int64_t refused_rows(const std::string& topic) const override;
   void close() override;

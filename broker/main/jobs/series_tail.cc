@@ -13,8 +13,11 @@ namespace {
 
 constexpr Offset kBacklogRecords = 2000;  // per partition: what a page shows when it opens
 constexpr size_t kReadBytes = 1 << 20;
-constexpr Duration kPause = std::chrono::milliseconds(500);  // after a failed read, and after more rows than a page can
-                                                             // show
+// After a failed read, and after more rows than a page can show.
+constexpr Duration kPause = std::chrono::milliseconds(500);
+// If a page sees less than a tenth of the rows anyway, a smaller sample will do.
+constexpr Offset kFloodRecords = 10 * kBacklogRecords;
+constexpr Duration kFloodPause = 4 * kPause;
 
 /// Whether the text is an integer that a double cannot represent exactly.
 bool is_integer_rounded(std::string_view number) {
@@ -81,6 +84,7 @@ struct SeriesTails::Reader : std::enable_shared_from_this<Reader> {
   std::shared_ptr<Tail> tail;
   TopicPartition tp;
   Offset next = 0;
+  bool flooded = false;
   RowAllowance allowance;
   std::unique_ptr<io::Timer> timer;
   Reader(PartitionClient& p, io::Runtime& r, std::shared_ptr<Tail> t, TopicPartition q)
@@ -91,6 +95,7 @@ struct SeriesTails::Reader : std::enable_shared_from_this<Reader> {
       if (!b) return self->later();
       // What a page could not show in time is skipped. A topic that was created anew may end earlier.
       const Offset newest = std::max(b->log_start_offset, b->high_watermark - kBacklogRecords);
+      self->flooded = self->next > 0 && newest - self->next > kFloodRecords;
       if (self->next < newest || self->next > b->high_watermark) self->next = newest;
       self->read();
     });
@@ -101,7 +106,7 @@ struct SeriesTails::Reader : std::enable_shared_from_this<Reader> {
       const auto reader = std::move(self);  // which owns the timer
       reader->begin();
     });
-    runtime.arm_in(*timer, kPause);
+    runtime.arm_in(*timer, std::exchange(flooded, false) ? kFloodPause : kPause);
   }
   void read() {
     if (!tail->active) return;

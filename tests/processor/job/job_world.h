@@ -279,8 +279,8 @@ class FakeSink : public Sink {
       done(all);
     });
   }
-  void append(const std::string& topic, PartitionId partition, const std::string& header, std::vector<OutputRow> rows,
-              Appended done) override {
+  void append(const std::string& topic, PartitionId partition, const std::string& header,
+              std::span<const OutputRow> rows, Appended done) override {
     ++w_.appends;
     // Written at once; the acknowledgement comes later, or never when the runner is gone by then.
     if (w_.append_error != ErrorCode::none)
@@ -288,7 +288,7 @@ class FakeSink : public Sink {
     if (epoch_ != w_.writer_epoch) return w_.runtime.post([done] { done(ErrorCode::invalid_producer_epoch); });
     auto& p = w_.outputs[topic][static_cast<size_t>(partition)];
     const bool loses = room_ && (lossy_topic_.empty() || lossy_topic_ == topic);
-    for (OutputRow& r : rows) {
+    for (const OutputRow& r : rows) {
       if (loses && taken_[{topic, partition}]++ >= *room_) return;
       p.push_back({header, r.value, r.sequence, r.window_end_ms, r.key_hash, r.lane, r.headers});
     }

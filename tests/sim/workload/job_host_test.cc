@@ -378,7 +378,7 @@ TEST_F(JobHostTest, DeposedSinkWritesNothing) {
     row.sequence = sequence;
     row.window_end_ms = window_end_ms;
     row.key_hash = key_hash;
-    sink.append("out", 0, "x/0", {row}, [&](Result<Offset> r) { done = r.code(); });
+    sink.append("out", 0, "x/0", {&row, 1}, [&](Result<Offset> r) { done = r.code(); });
     EXPECT_TRUE(world_.run_until([&] { return done.has_value(); }, 10s));
     return *done;
   };
@@ -419,7 +419,8 @@ TEST_F(JobHostTest, LargeRowsAreWrittenOnceAndInOrder) {
   for (int64_t i = 1; i <= 5; ++i) rows.push_back({std::string(200'000, 'x'), i, i, 1});
   std::vector<Offset> ends;
   sink.append("out", 0, "x/0", rows, [&](Result<Offset> end) { ends.push_back(end.ok() ? *end : -1); });
-  sink.append("out", 0, "x/0", {{"last", 6, 6, 1}}, [&](Result<Offset> end) { ends.push_back(end.ok() ? *end : -1); });
+  const processor::OutputRow last_row{"last", 6, 6, 1};
+  sink.append("out", 0, "x/0", {&last_row, 1}, [&](Result<Offset> end) { ends.push_back(end.ok() ? *end : -1); });
   ASSERT_TRUE(world_.run_until([&] { return ends.size() == 2; }, 10s));
   EXPECT_EQ(ends, (std::vector<Offset>{before + 5, before + 6}));
 }
