@@ -96,7 +96,7 @@ def grow_replace_and_move():
             c.format(1, "--no-initial-controllers")
             c.start(1)
             wait_for("the advice", 10, lambda: "weir quorum remove 1" in c.output(1))
-            assert voters(c) == before and replicas(c, "observer")[1] != before[1]
+            assert wait_for("the observer", 10, lambda: replicas(c, "observer").get(1)) != before[1] and voters(c) == before
             assert "former directory" in quorum(c, "add", "-c", c.config(1), check=False)
             kafka_quorum("--bootstrap-controller", f"127.0.0.1:{c.controller_ports[2]}", "remove-controller", "-i", "1", "-d", before[1])
             quorum(c, "add", "-c", c.config(1))
