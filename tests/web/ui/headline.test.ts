@@ -38,6 +38,16 @@ const quorum = {
   leaderless_ms: null,
   voters: [],
 };
+/** Node 2 is listed as a voter and as an observer, which were last caught up at these times. */
+const listedTwice = (voter: number | null, observer: number) => ({
+  quorum: {
+    ...quorum,
+    voters: [
+      { id: 2, log_end_offset: 9, lag: 0, last_caught_up_ms: voter, observer: false },
+      { id: 2, log_end_offset: 9, lag: 0, last_caught_up_ms: observer, observer: true },
+    ],
+  },
+});
 const fine: Facts = {
   connection: 'live',
   silenceMs: 200,
@@ -129,6 +139,9 @@ const table: [string, Partial<Facts>, string, string, string?][] = [
     'cannotWrite',
     '/cluster',
   ],
+  ['the disk of a voter was replaced', listedTwice(now - 9000, now), 'warn', 'voterReplaced', '/cluster'],
+  ['it was replaced before the last election', listedTwice(null, now), 'warn', 'voterReplaced', '/cluster'],
+  ['the old disk of a voter is back', listedTwice(now, now - 9000), 'ok', 'healthy'],
   ['a replica is damaged', { nodes: [node(1, { damaged_replicas: 2 })] }, 'warn', 'damaged', '/cluster'],
   [
     'a replica is damaged, alone',

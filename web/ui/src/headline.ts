@@ -53,6 +53,15 @@ const isDown = (n: NodeView) => !n.alive || n.fenced;
 export const diskUsed = (n: NodeView) =>
   n.disk_total_bytes && n.disk_free_bytes !== null ? 1 - n.disk_free_bytes / n.disk_total_bytes : null;
 
+/** Voters whose node follows the quorum from another log directory, and so without a vote (KIP-853). */
+export function replacedVoters(quorum?: QuorumView): number[] {
+  const all = quorum?.voters ?? [];
+  const seen = (v: (typeof all)[0]) => v.last_caught_up_ms ?? 0;
+  // An observer stays listed for a while after its last fetch: the more recent of the two is the running one.
+  const replaced = all.filter((v) => !v.observer && all.some((o) => o.observer && o.id === v.id && seen(o) > seen(v)));
+  return replaced.map((v) => v.id);
+}
+
 /** How old a result is, if older than a job at work would leave it; else null. */
 export function oldAge(result: Result, now: number): number | null {
   const age = now - result.newestEnd;
@@ -126,6 +135,7 @@ export function problemsOf(f: Facts): Problem[] {
   if (down.length)
     say('warn', down.length === 1 ? 'nodeDown' : 'nodesDown', { n: ids(down), of: f.nodes.length }, '/cluster');
   if (silent.length) say('warn', silent.length === 1 ? 'nodeSilent' : 'nodesSilent', { n: ids(silent) }, '/cluster');
+  for (const n of replacedVoters(quorum)) say('warn', 'voterReplaced', { n }, '/cluster');
   const under = health.under_replicated - health.leaderless - health.under_min_isr;
   if (under > 0) say('warn', 'degraded', { u: under, p: health.partitions }, troubled);
   if (lost && !out.some((p) => p.key === 'quorumLost')) say('warn', 'electing', {}, '/cluster');

@@ -125,6 +125,7 @@ const en = {
   onlyProblems: 'Only under-replicated',
   behind: '{n} behind',
   caughtUp: 'caught up',
+  directoryReplaced: 'directory replaced',
   out: 'out of ISR',
   scale:
     'Each bar is the end of one replica’s log, zoomed until the one furthest behind fits. The line is the high watermark: what lies left of it is committed.',
@@ -262,6 +263,8 @@ const en = {
   skipRecord: 'Skip this record',
   ignoreErrors: 'Skip every broken record',
   skipLost: 'Continue after the lost records',
+  voterReplaced:
+    'Node {n} has a new log directory and no longer votes. Run weir quorum remove {n}, then weir quorum add on its machine.',
   damaged: 'Records of {r} replicas on node {n} cannot be read; they are copied from other nodes.',
   damagedAlone:
     'Records of {r} replicas on node {n} cannot be read, and no other replica is in sync to copy them from. Start the nodes of the other replicas; without any, let consumers seek past the damage.',
@@ -491,6 +494,7 @@ const zh: Partial<Record<Key, string>> = {
   onlyProblems: '仅副本不足',
   behind: '落后 {n}',
   caughtUp: '已追上',
+  directoryReplaced: '目录已更换',
   out: '不在 ISR',
   scale: '每条表示一个副本日志的末端，缩放到最落后的副本可见；竖线为高水位，其左侧已提交。',
   lastRecords: '最近 {n} 条记录',
@@ -625,6 +629,8 @@ const zh: Partial<Record<Key, string>> = {
   skipRecord: '跳过这条记录',
   ignoreErrors: '跳过所有损坏的记录',
   skipLost: '从丢失的记录之后继续',
+  voterReplaced:
+    '节点 {n} 的日志目录已更换，不再参与投票。请先运行 weir quorum remove {n}，再在该节点所在的机器上运行 weir quorum add。',
   damaged: '节点 {n} 上有 {r} 个副本的记录无法读取；正在从其他节点复制。',
   damagedAlone:
     '节点 {n} 上有 {r} 个副本的记录无法读取，且没有其他同步副本可供复制。请启动其他副本所在的节点；如果没有其他副本，请让消费者跳过损坏的记录。',

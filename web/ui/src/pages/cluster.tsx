@@ -1,6 +1,6 @@
 import { Events, Meter, Panel, Tag, Waiting, newest } from '../parts/bits';
 import { byteRate, bytes, duration, int, ms, pct, rate, unknown } from '../fmt';
-import { diskUsed, isSilent } from '../headline';
+import { diskUsed, isSilent, replacedVoters } from '../headline';
 import { useChannel } from '../store';
 import { t } from '../strings';
 import type { EventView, HealthView, MetaView, NodeView, QuorumView } from '../types';
@@ -84,6 +84,9 @@ function NodeCard({ node, local }: { node: NodeView; local: boolean }) {
 
 function Quorum({ quorum }: { quorum: QuorumView }) {
   const top = Math.max(0, ...quorum.voters.map((v) => v.log_end_offset ?? 0));
+  const replaced = replacedVoters(quorum);
+  // A leader that is being removed is an observer itself.
+  const hasVote = (id: number) => quorum.voters.some((v) => v.id === id && !v.observer);
   return (
     <Panel
       title={t('quorum')}
@@ -119,7 +122,9 @@ function Quorum({ quorum }: { quorum: QuorumView }) {
                     {t('node')} {v.id} {v.observer && <span class="muted">{t('observer')}</span>}
                   </td>
                   <td>
-                    {v.id === quorum.leader ? (
+                    {!v.observer && replaced.includes(v.id) ? (
+                      <Tag level="warn">{t('directoryReplaced')}</Tag>
+                    ) : v.id === quorum.leader && !(v.observer && hasVote(v.id)) ? (
                       <span class="mark">{t('quorumLeader')}</span>
                     ) : lag === null ? (
                       <span class="muted">{unknown}</span>
