@@ -458,6 +458,7 @@ TEST(PartitionLog, TheListenerIsToldWhenTheLogStartIsDurable) {
   ASSERT_TRUE(s.log().truncate_fully_and_start_at(100).ok());
   s.run();
   EXPECT_EQ(s.log().durable_log_start_offset(), 100);
+  EXPECT_EQ(listener.starts, (std::vector<Offset>{4, 100})) << "a follower joins the ISR only once it has said so";
   s.log().set_listener(nullptr);
 }
 
