@@ -563,7 +563,7 @@ void LogSetImpl::tick() {
   check_free_space();
   delete_next_directory();
   if (flush_.anything_dirty()) flush_.write_all();
-  if (state_changed_ && runtime_.now() - last_high_watermarks_ > kHighWatermarksEvery) {
+  if ((state_changed_ || flush_.anything_dirty()) && runtime_.now() - last_high_watermarks_ > kHighWatermarksEvery) {
     last_high_watermarks_ = runtime_.now();
     if (!flush_.checkpointing()) flush_.checkpoint(nullptr);
   }

@@ -11,7 +11,7 @@ from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Producer, To
 from harness import Cluster, main, say, wait_for
 from load import create_topic, full_isr, partitions_of
 
-TOPIC, KEYS, UPDATES, DELETED = "keys", 10_000, 300_000, 500
+TOPIC, KEYS, UPDATES, DELETED = "keys", 10_000, 1_000_000, 500
 SEGMENT = 1 << 20
 
 
@@ -57,7 +57,7 @@ def read_all(cluster):
 def compaction_test():
     """Updates of 10,000 keys, the leader killed in the middle of them."""
     with Cluster(3) as cluster:
-        create_topic(cluster, TOPIC, 1, cleanup_policy="compact", segment_bytes=SEGMENT, min_cleanable_dirty_ratio=0.1)
+        create_topic(cluster, TOPIC, 1, cleanup_policy="compact", segment_bytes=SEGMENT, max_compaction_lag_ms=3000, min_cleanable_dirty_ratio=0.1)
         deleted = set(range(DELETED))
         write(cluster, range(UPDATES // 2), set())
         leader = partitions_of(cluster, TOPIC)[0]["leader"]
@@ -67,11 +67,11 @@ def compaction_test():
         full_isr(cluster, TOPIC, 1)
         live = sum(len(f"{UPDATES - KEYS + i} ".encode() * 12) + 20 for i in range(KEYS))
         before = time.monotonic()
-        wait_for("compact logs on all nodes", 60, lambda: all(size_on(cluster, n) < 1.5 * live + SEGMENT for n in (1, 2, 3)), 0.2)
+        wait_for("compact logs on all nodes", 60, lambda: all(size_on(cluster, n) < 1.5 * live for n in (1, 2, 3)), 0.2)
         say(f"{live >> 10} KiB of last records are {[size_on(cluster, n) >> 10 for n in (1, 2, 3)]} KiB on the nodes, "
             f"{time.monotonic() - before:.1f} s after the last write")
         last, seen = read_all(cluster)
-        assert seen < UPDATES / 3, f"{seen} records are left of {UPDATES}"
+        assert seen < 1.5 * KEYS, f"{seen} records are left of {UPDATES}"
         assert len(last) == KEYS, f"{len(last)} keys"
         for n in range(UPDATES - KEYS, UPDATES):
             key = n * 7919 % KEYS

@@ -160,6 +160,19 @@ TEST_F(CompactedLog, KeepsTheLastRecordOfEachKey) {
   }
 }
 
+TEST_F(CompactedLog, AnIdleLogIsCompactedAfterTheMaximumLag) {
+  s_.config.segment_bytes = 1 << 20;
+  s_.config.max_compaction_lag_ms = 20'000;
+  s_.log().set_config(s_.config);
+  for (int i = 0; i < 100; ++i) write("k" + std::to_string(i % 10), "value " + std::to_string(i));
+  pass(seconds(15));
+  EXPECT_EQ(records().size(), 100u);
+  pass(seconds(15));
+  EXPECT_EQ(records().size(), 10u);
+  ASSERT_TRUE(s_.crash(true).ok());
+  expect_whole();
+}
+
 TEST_F(CompactedLog, CompactionKeepsToItsRate) {
   s_.options.compactor.bytes_per_second = 1000;
   ASSERT_TRUE(s_.close_and_reopen().ok());
