@@ -43,7 +43,7 @@ bool AbortedBatches::contains(BatchHeader b) const {
 }
 
 Result<bool> note_keys(BatchHeader b, const AbortedBatches& aborted, KeyOffsets& last) {
-  if (b.is_control() || aborted.contains(b)) return true;
+  if (b.is_control() || (aborted.contains(b) && !mutations().compact_aborted_keys)) return true;
   TRY_ASSIGN(const auto view, wire::RecordBatchView::parse(b.bytes()));
   TRY_ASSIGN(auto records, wire::RecordIterator::open(view));
   while (auto record = records.next()) {

@@ -16,6 +16,10 @@ struct Mutations {
   bool merge_keeps_old_segments = false;   // a start takes segments that compaction has put into another for the log's
   bool keep_quiet_about_rot = false;       // the scrubber reports no damage
   bool compact_with_old_indexes = false;  // the index files of a segment that was written anew stay until the next sync
+  bool retention_by_first_record = false;  // a segment expires with its oldest record, not its newest
+  bool retention_above_watermark = false;  // retention deletes records that are not committed
+  bool log_start_not_journaled = false;    // the journal does not say that the log start has moved
+  bool compact_aborted_keys = false;       // an aborted record counts as the last one of its key
 };
 
 #ifndef WEIR_NO_MUTATIONS

@@ -322,9 +322,11 @@ void PartitionLogImpl::tick(WallMillis now, bool retention) {
     for (size_t i = 0; i < infos.size(); ++i) {
       if (infos[i].max_timestamp < 0)
         infos[i].max_timestamp = contents_.segments[i]->last_append;  // Kafka uses the file's time
+      if (mutations().retention_by_first_record) infos[i].max_timestamp = contents_.segments[i]->first_timestamp;
     }
     // Never above the high watermark: retention does not apply to uncommitted records.
-    Offset start = retention_start(infos, contents_.start, contents_.high_watermark, contents_.end(), now, config_);
+    const Offset committed = mutations().retention_above_watermark ? contents_.end() : contents_.high_watermark;
+    Offset start = retention_start(infos, contents_.start, committed, contents_.end(), now, config_);
     if (start > contents_.start) {
       if (start > contents_.active().base && contents_.active().size > 0) roll(contents_.active().records_end, now);
       Status advanced = advance_log_start(start);

@@ -2,6 +2,7 @@
 
 #include "base/util/diag.h"
 #include "log/batch.h"
+#include "log/faults.h"
 #include "log/partition_log_impl.h"
 
 namespace weir::log {
@@ -43,7 +44,8 @@ Status PartitionLogImpl::advance_log_start(Offset to) {
   contents_.start = to;
   contents_.epochs.advance_start(to);
   store_.epochs_changed();
-  uint64_t number = journal_entry(EntryKind::log_start, to, contents_.end(), {});
+  uint64_t number = journal_entry(EntryKind::log_start, mutations().log_start_not_journaled ? 0 : to, contents_.end(),
+                                  {});
   drop_below(to, number);
   host_.note_state_changed();
   return {};

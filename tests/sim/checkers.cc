@@ -13,6 +13,8 @@
 namespace weir::sim {
 namespace {
 
+constexpr int64_t kSlackMs = 100;  // a clock may have been set back since the last check
+
 /// FNV hash of what nodes must agree on. The quorum's leader is not part of it: each node has its own view.
 class Hash {
  public:
@@ -60,6 +62,7 @@ uint64_t hash_of(const replication::MetadataImage& image) {
 
 void Checkers::check() {
   ++checks_;
+  for (int i = 0; i < cluster_.size(); ++i) latest_wall_ = std::max(latest_wall_, cluster_.machine(i).wall());
   for (int i = 0; i < cluster_.size(); ++i) {
     if (cluster_.up(i) && cluster_.machine(i).running()) check_node(i);
   }
@@ -84,6 +87,8 @@ void Checkers::check_node(int i) {
                               tp.to_string(), i + 1, start, lso, hw, p->log().durable_offset(), end));
     }
     Seen& seen = watermarks_[{i, p->topic_id(), tp.partition}];
+    if (start > seen.log_start && ledger_.has_retention(tp))
+      ledger_.check_retention(tp, start, latest_wall_ + kSlackMs);
     // A follower that has nothing in common with its leader; it may have fetched records already.
     // Or one that was reassigned away and back.
     const replication::PartitionImage* placed = s.image().partition(tp);
@@ -179,6 +184,8 @@ bool Checkers::converged(std::string& why) {
                                    partition->high_watermark(), partition->log_end_offset()),
                  false;
         }
+        if (ledger_.has_retention(partition->tp()) && partition->log_start_offset() < partition->log_end_offset())
+          return why = fmt::format("{}-{} on node {} still has records after retention.ms", name, p, i + 1), false;
       }
     }
   }

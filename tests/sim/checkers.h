@@ -46,6 +46,7 @@ class Checkers {
     Offset log_start = 0;
   };
   std::map<std::tuple<int, Uuid, PartitionId>, Seen> watermarks_;
+  WallMillis latest_wall_ = 0;  // that any node's clock has shown
   std::map<int, std::pair<uint64_t, Offset>> quorum_watermarks_;
   std::map<Offset, uint64_t> images_;
   std::map<int, const void*> last_image_;

@@ -94,6 +94,7 @@ class Simulation {
       o.config["metadata.log.max.record.bytes.between.snapshots"] = std::to_string(options_.seed % 8 * 500);
     o.config["weir.scrub.bytes.per.second"] = rots_ ? "1000000" : "0";
     o.config["weir.scrub.interval.ms"] = "3000";
+    o.config["log.retention.check.interval.ms"] = "1000";
     o.config["log.segment.delete.delay.ms"] = options_.seed % 4 == 0 ? "3000" : "0";
     o.jobs = options_.job;
     // Static voters that are upgraded, or two, which the others join.
@@ -135,6 +136,14 @@ class Simulation {
 void Simulation::make_clients() {
   Random& r = world_.random();
   std::vector<Admin::Wanted> topics{{"t0", 3}, {"t1", 1}, {"t2", 1}};
+  // The share group of `coordinators` expects all records of this topic.
+  if (options_.seed % 3 == 2 && !options_.coordinators) {
+    const Ledger::Retention retention{options_.seed % 5 < 2 ? 3000 : 20'000, 40'000};
+    ledger_.set_retention({topics[1].name, 0}, retention);
+    topics[1].configs = {{"retention.ms", std::to_string(retention.ms)},
+                         {"retention.bytes", std::to_string(retention.bytes)},
+                         {"segment.ms", "2000"}};
+  }
   if (options_.job) {
     topics.push_back({JobLoad::kInput, JobLoad::kInputPartitions});
     topics.push_back({JobLoad::kOutput, JobLoad::kOutputPartitions});

@@ -33,6 +33,8 @@ void Admin::create(const std::string& name, int partitions) {
   t.name = name;
   t.num_partitions = partitions;
   t.replication_factor = -1;
+  if (const auto wanted = std::ranges::find(topics_, name, &Wanted::name); wanted != topics_.end())
+    for (const auto& [key, value] : wanted->configs) t.configs.push_back({key, value});
   request.timeout_ms = 10000;
   call<wire::CreateTopicsResponse>(any_broker(), Lane::controller, std::move(request), 7, kTimeout,
                                    [this, name, partitions](Result<wire::CreateTopicsResponse> r) {

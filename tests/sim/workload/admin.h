@@ -12,6 +12,7 @@ class Admin final : public Client {
   struct Wanted {
     std::string name;
     int partitions;
+    std::map<std::string, std::string> configs{};
   };
   Admin(SimWorld& world, Ledger& ledger, const std::string& name, int brokers, std::vector<Wanted> topics);
   void start();

@@ -6,10 +6,12 @@
 
 namespace weir::sim {
 
-void Ledger::sent(const TopicPartition& tp, uint32_t client, int64_t end_n) {
-  int64_t& end = partitions_[tp].sent_end[client];
-  sent_ += static_cast<uint64_t>(end_n - end);
-  end = end_n;
+void Ledger::sent(const TopicPartition& tp, uint32_t client, SentBatch batch) {
+  Partition& p = partitions_[tp];
+  int64_t& end = p.sent_end[client];
+  if (p.retention) p.batches[{client, end}] = batch;
+  sent_ += static_cast<uint64_t>(batch.end_n - end);
+  end = batch.end_n;
 }
 
 void Ledger::acknowledged(const TopicPartition& tp, uint32_t client, int64_t first_n, int count, Offset base) {
@@ -84,6 +86,31 @@ void Ledger::skipped(const TopicPartition& tp, Offset position, Offset start, co
   }
   p.deleted = std::max(p.deleted, start);
   advance(tp, p);
+}
+
+void Ledger::set_retention(const TopicPartition& tp, Retention retention) {
+  partitions_[tp].retention = retention;
+  deletion_asked(tp, INT64_MAX);  // readers cannot tell; check_retention() can
+}
+
+bool Ledger::has_retention(const TopicPartition& tp) const {
+  const auto it = partitions_.find(tp);
+  return it != partitions_.end() && it->second.retention;
+}
+
+void Ledger::check_retention(const TopicPartition& tp, Offset start, WallMillis now) {
+  const Partition& p = partitions_.at(tp);
+  uint64_t left = 0;  // an upper bound: some of the batches may not be in the log yet
+  for (const auto& [first, batch] : p.batches) left += batch.bytes;
+  for (size_t at = 0; at < std::min(p.content.size(), static_cast<size_t>(start)); ++at) {
+    const auto batch = p.batches.find({p.content[at].client, p.content[at].n});
+    if (batch == p.batches.end()) continue;
+    left -= batch->second.bytes;
+    const int64_t age_ms = now - batch->second.timestamp;
+    if (left >= p.retention->bytes || age_ms > p.retention->ms) continue;
+    return fail(fmt::format("{} offset {}: deleted at an age of {} ms, with {} bytes after it", tp.to_string(), at,
+                            age_ms, left));
+  }
 }
 
 Offset Ledger::end(const TopicPartition& tp) const {

@@ -1,5 +1,6 @@
 #pragma once
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -25,7 +26,12 @@ class Ledger {
   explicit Ledger(SimWorld& world) : world_(world) {}
   bool disks_rot = false;  // so a partition's only leader may have damaged records for a while
 
-  void sent(const TopicPartition& tp, uint32_t client, int64_t end_n);
+  struct SentBatch {
+    int64_t end_n = 0;
+    uint64_t bytes = 0;
+    WallMillis timestamp = 0;
+  };
+  void sent(const TopicPartition& tp, uint32_t client, SentBatch batch);
   /// `base` -1: acknowledged as a duplicate whose offset the broker no longer knows.
   void acknowledged(const TopicPartition& tp, uint32_t client, int64_t first_n, int count, Offset base);
   void seen(const TopicPartition& tp, Offset offset, RecordId id, const char* by);
@@ -35,6 +41,16 @@ class Ledger {
   Offset deletable(const TopicPartition& tp) const;
   /// A reader was told that the log starts at `start` and continues there, having read up to `position`.
   void skipped(const TopicPartition& tp, Offset position, Offset start, const char* by);
+  // --- or by retention
+  struct Retention {
+    int64_t ms = 0;
+    uint64_t bytes = 0;
+  };
+  void set_retention(const TopicPartition& tp, Retention retention);
+  bool has_retention(const TopicPartition& tp) const;
+  /// A replica's log starts at `start`; `now` is the latest time that any node's clock has shown. Each batch below must
+  /// be too old, or be followed by enough bytes.
+  void check_retention(const TopicPartition& tp, Offset start, WallMillis now);
 
   /// Where the known content of the partition ends; -1 if none is known.
   Offset end(const TopicPartition& tp) const;
@@ -65,6 +81,8 @@ class Ledger {
     std::set<uint32_t> behind_holes;  // clients whose next record is not known, because some may be in a deleted part
     std::map<uint32_t, int64_t> next_n;  // of the content below `checked`
     std::map<uint32_t, int64_t> sent_end;
+    std::optional<Retention> retention;
+    std::map<std::pair<uint32_t, int64_t>, SentBatch> batches;  // by (client, first n); only with retention
     std::map<uint32_t, int64_t> acked_end;
     std::map<std::pair<uint32_t, int64_t>, int> acked_early;  // (client, first n) → count: beyond acked_end
   };

@@ -120,7 +120,7 @@ void Producer::make_batch(const TopicPartition& tp, Part& part) {
   batch.bytes = builder.build();
   part.next_n += batch.count;
   part.next_sequence += batch.count;
-  ledger().sent(tp, options_.client, part.next_n);
+  ledger().sent(tp, options_.client, {part.next_n, batch.bytes.size(), runtime().wall_now()});
   part.batches.push_back(std::move(batch));
 }
 
