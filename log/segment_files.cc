@@ -99,8 +99,7 @@ Status SegmentFiles::save_index(Offset base, const char* suffix, const Index& in
   index.encode(on_disk, bytes);
   bytes.resize((entries - on_disk) * Index::kEntrySize);
   TRY(write_named(path(segment_file_name(base, suffix)), on_disk * Index::kEntrySize, bytes));
-  on_disk = entries;
-  names_changed();
+  if (std::exchange(on_disk, entries) == 0) names_changed();
   return {};
 }
 
@@ -113,6 +112,7 @@ Status SegmentFiles::save_indexes(Segment& s, Offset written) {
 
 Status SegmentFiles::save_final_indexes(Segment& s) {
   CHECK(s.indexes_loaded, "saving indexes that are not in memory", s.base);
+  names_changed();  // unlike those of the newest segment, these files must not be missing after a crash
   TRY(save_index(s.base, ".index", s.index, s.index.entries(), s.index_on_disk));
   return save_index(s.base, ".timeindex", s.times, s.times.entries(), s.times_on_disk);
 }

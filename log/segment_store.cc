@@ -323,9 +323,8 @@ void SegmentStore::write_snapshot() {
   }
   const std::string name = segment_file_name(at, ".snapshot");
   if (std::find(doomed_files_.begin(), doomed_files_.end(), name) != doomed_files_.end()) return;
-  io::Disk& disk = host_.runtime().disk();
-  std::vector<uint8_t> bytes = contents_.producers.encode(at);
-  Status written = files_.write_named(files_.path(name), 0, bytes);
+  retire_old_snapshots(files_.path(name));
+  Status written = files_.write_named(files_.path(name), 0, contents_.producers.encode(at));
   if (!written) {
     if (written.code() != ErrorCode::no_space)
       WEIR_WARN("{}: no producer snapshot: {}", id_.tp.to_string(), written.error().message());
@@ -333,11 +332,18 @@ void SegmentStore::write_snapshot() {
   }
   CHECK(files_.snapshots.empty() || files_.snapshots.back() < at, "snapshots do not grow", at);
   files_.snapshots.push_back(at);
-  // One like this only saves a start from reading the segment, so just the newest are kept.
-  size_t others = 0;
+  own_snapshots_from_ = std::min(own_snapshots_from_, at);
+}
+
+void SegmentStore::retire_old_snapshots(const std::string& next) {
+  size_t kept = 1;  // the next one
   for (size_t i = files_.snapshots.size(); i-- > 0;) {
-    if (contents_.is_segment_base(files_.snapshots[i]) || ++others <= kSnapshotsKept) continue;
-    (void)disk.remove(files_.path(segment_file_name(files_.snapshots[i], ".snapshot"))).ok();
+    if (contents_.is_segment_base(files_.snapshots[i]) || ++kept <= kSnapshotsKept) continue;
+    // Creating a file costs far more than renaming one. Until it is overwritten, its offset shows that it is invalid.
+    const std::string old = files_.path(segment_file_name(files_.snapshots[i], ".snapshot"));
+    // One that a start found may hold a later offset than its name says, from records that were cut since.
+    if (files_.snapshots[i] < own_snapshots_from_ || !host_.runtime().disk().rename(old, next))
+      (void)files_.remove_named(old).ok();
     files_.names_changed();  // a later truncation does not remove it again
     files_.snapshots.erase(files_.snapshots.begin() + static_cast<ptrdiff_t>(i));
   }

@@ -176,6 +176,9 @@ class SegmentStore {
   Status save_txn_index(Segment& segment, Offset below);
   Status save_txn_indexes(Offset below);
   void save_epochs();
+  /// Snapshots inside a segment only save a start from reading it, so just the newest are kept. The file of an older
+  /// one becomes `next`.
+  void retire_old_snapshots(const std::string& next);
 
   // the recovery point
   /// End of the newest image of the log that is completely written: above `written_` if it ends with skipped offsets.
@@ -211,6 +214,7 @@ class SegmentStore {
   Offset written_ = 0;
   uint64_t dirty_bytes_ = 0;  // in the tail but not yet in the files
   uint64_t bytes_since_snapshot_ = 0;
+  Offset own_snapshots_from_ = INT64_MAX;  // those from here on were written since the start
   bool sync_wanted_ = false;
   Offset sync_goal_ = 0;
   std::function<void()> checkpoint_done_;
