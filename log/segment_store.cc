@@ -100,6 +100,8 @@ bool SegmentStore::pump_write() {
   }
   CHECK(contents_.tail[i].pos == segment->written, "write-behind leaves a hole", contents_.tail[i].pos,
         segment->written);
+  if (segment->file->direct && segment->last_block.size() != segment->written % OpenFile::kBlock)
+    return read_last_block(segment), true;
   const Offset cut = first_waiting_cut();
   std::vector<ConstBytes> slices;
   size_t bytes = 0;
@@ -116,30 +118,27 @@ bool SegmentStore::pump_write() {
   }
   CHECK(!slices.empty(), "nothing to write where something is");
   io_end_ = segment->written + bytes;
-  if (segment->file->direct) {
-    Status written = write_blocks(segment, slices, bytes);
-    if (!written) host_.storage_failed(written.error());
-    return written.ok();
-  }
+  if (segment->file->direct) return write_blocks(segment, slices, bytes), true;
   begin_io(IoKind::write, segment);
   host_.runtime().disk().writev(segment->file->id, segment->written, slices, io_);
   return true;
 }
 
-Status SegmentStore::write_blocks(const SegmentPtr& segment, const std::vector<ConstBytes>& slices, size_t bytes) {
+void SegmentStore::read_last_block(const SegmentPtr& segment) {
+  io_blocks_ = Buffer::allocate(OpenFile::kBlock, OpenFile::kBlock);
+  io_blocks_at_ = segment->written / OpenFile::kBlock * OpenFile::kBlock;
+  begin_io(IoKind::read, segment);
+  host_.runtime().disk().read(segment->file->id, io_blocks_at_, io_blocks_.mutable_bytes(), io_);
+}
+
+void SegmentStore::write_blocks(const SegmentPtr& segment, const std::vector<ConstBytes>& slices, size_t bytes) {
   Segment& s = *segment;
   constexpr size_t kBlock = OpenFile::kBlock;
   const FilePos begin = s.written / kBlock * kBlock;
   const size_t lead = s.written - begin, size = (lead + bytes + kBlock - 1) / kBlock * kBlock;
   Buffer blocks = Buffer::allocate(size, kBlock);
-  if (s.last_block.size() == lead) {
-    std::copy(s.last_block.begin(), s.last_block.end(), blocks.data());
-  } else {
-    TRY_ASSIGN(const size_t got,
-               host_.runtime().disk().read_now(s.file->id, begin, blocks.mutable_bytes().first(lead)));
-    if (got < lead) return Error(ErrorCode::io_error, "segment write", files_.name_of(s) + " is too short");
-  }
-  uint8_t* end = blocks.data() + lead;
+  CHECK(s.last_block.size() == lead, "the last block is not known", s.last_block.size(), lead);
+  uint8_t* end = std::copy(s.last_block.begin(), s.last_block.end(), blocks.data());
   for (ConstBytes slice : slices) end = staging_copy(slice, end);
   std::fill(end, blocks.data() + size, uint8_t{0});
   io_blocks_ = std::move(blocks);
@@ -148,7 +147,6 @@ Status SegmentStore::write_blocks(const SegmentPtr& segment, const std::vector<C
   begin_io(IoKind::write, segment);
   s.padded = true;
   host_.runtime().disk().write(s.file->id, begin, io_blocks_, io_);
-  return {};
 }
 
 void SegmentStore::keep_last_block(Segment& s, const Buffer& blocks) {
@@ -231,6 +229,7 @@ void SegmentStore::io_done(int32_t result) {
   if (result < 0) {
     Error error = io::error_of_errno(result,
                                      kind == IoKind::write    ? "segment write"
+                                     : kind == IoKind::read   ? "segment read"
                                      : kind == IoKind::remove ? "segment removal"
                                                               : "segment sync",
                                      id_.tp.to_string());
@@ -250,6 +249,10 @@ void SegmentStore::io_done(int32_t result) {
     written_ = std::max(written_, io_end_offset_);
     recount_dirty();
     host_.cache().shed(contents_.tail, written_);
+  } else if (kind == IoKind::read) {
+    if (io_blocks_at_ + static_cast<FilePos>(result) < segment->written)
+      return host_.storage_failed({ErrorCode::io_error, "segment write", files_.name_of(*segment) + " is too short"});
+    keep_last_block(*segment, blocks);
   } else if (kind == IoKind::sync) {
     // Syncing a deleted file succeeds, too.
     if (files_.taken_away(*segment)) return host_.storage_failed(removed_error(files_.name_of(*segment)));
@@ -328,6 +331,7 @@ void SegmentStore::write_snapshot() {
   if (!written) {
     if (written.code() != ErrorCode::no_space)
       WEIR_WARN("{}: no producer snapshot: {}", id_.tp.to_string(), written.error().message());
+    (void)files_.remove_named(files_.path(name)).ok();
     return;
   }
   CHECK(files_.snapshots.empty() || files_.snapshots.back() < at, "snapshots do not grow", at);

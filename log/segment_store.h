@@ -117,7 +117,8 @@ class SegmentStore {
   Status apply_cuts_now();
   /// Writes what was replayed to the segments.
   Status write_now();
-  /// Writes everything else that a recovery point at the log end needs, and adds what must be synced to `unsynced`.
+  /// Call after write_now(): writes everything else that a recovery point at the log end needs, and adds what must be
+  /// synced to `unsynced`.
   Status complete_files(io::SyncList& unsynced);
   /// Everything is synced: the recovery point is the log end, and the background work begins.
   void end_recovery(uint64_t next_entry);
@@ -125,6 +126,7 @@ class SegmentStore {
  private:
   enum class IoKind {
     none,
+    read,
     write,
     sync,
     remove,
@@ -142,9 +144,10 @@ class SegmentStore {
   bool pump_removals();
   bool pump_file_changes();
   bool pump_write();
+  /// After a start or a cut, a direct write first needs what the last block holds.
+  void read_last_block(const SegmentPtr& segment);
   /// Writes the slices at the end of the segment's file, in whole blocks that include what the last one has already.
-  /// Errors: if that had to be read and could not.
-  Status write_blocks(const SegmentPtr& segment, const std::vector<ConstBytes>& slices, size_t bytes);
+  void write_blocks(const SegmentPtr& segment, const std::vector<ConstBytes>& slices, size_t bytes);
   /// Keeps the last block for the next write.
   void keep_last_block(Segment& segment, const Buffer& blocks);
   /// Ends the file where its records do. It then has to be synced before a recovery point passes it.
@@ -206,7 +209,7 @@ class SegmentStore {
   uint64_t io_end_ = 0;
   uint64_t io_generation_ = 0;  // of the journal's cursor when the operation began
   std::vector<Buffer> io_buffers_;
-  Buffer io_blocks_;  // of a direct write
+  Buffer io_blocks_;  // of a direct read or write
   FilePos io_blocks_at_ = 0;
   Offset io_end_offset_ = 0;
 

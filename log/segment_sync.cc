@@ -280,7 +280,6 @@ Status SegmentStore::write_now() {
 }
 
 Status SegmentStore::complete_files(io::SyncList& unsynced) {
-  TRY(write_now());
   for (const SegmentPtr& s : contents_.segments) {
     if (s->producers && files_.made()) {
       TRY(files_.save_producers(*s));
