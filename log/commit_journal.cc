@@ -3,52 +3,23 @@
 #include <algorithm>
 #include <cstring>
 
-#include "log/checksum.h"
 #include "log/faults.h"
-#include "log/staging_copy.h"
 
 namespace weir::log {
 namespace {
 
-constexpr uint32_t kGroupMagic = 0x32474A57;  // "WJG2"
-constexpr size_t kEntryHeader = 48;
 constexpr uint64_t kGrowChunk = 1ull << 20;
 constexpr uint64_t kReadAhead = 1ull << 20;
 constexpr uint64_t kGapMax = 64ull << 20;  // how far behind the last group later ones are looked for
 
 uint64_t round_up(uint64_t n, uint64_t to) { return (n + to - 1) / to * to; }
-size_t entry_size(size_t bytes) { return kEntryHeader + round_up(bytes, 8); }
-
-/// A group's checksum covers its header up to the checksum field, as the seed, and its content.
-uint64_t checksum_seed(const uint8_t* group) { return xxh3({group, CommitJournal::kHeaderSize - 8}); }
-uint64_t group_checksum(const uint8_t* group, size_t content) {
-  return xxh3({group + CommitJournal::kHeaderSize, content}, checksum_seed(group));
-}
-
-void put_entry(uint8_t* p, const JournalEntry& e, Xxh3Stream& checksum) {
-  store_le<uint32_t>(p, static_cast<uint32_t>(e.bytes.size()));
-  p[4] = static_cast<uint8_t>(e.kind);
-  p[5] = p[6] = p[7] = 0;
-  std::memcpy(p + 8, e.key.id.bytes.data(), 16);
-  store_le<int32_t>(p + 24, e.key.partition);
-  store_le<uint32_t>(p + 28, 0);
-  store_le<int64_t>(p + 32, e.offset);
-  store_le<int64_t>(p + 40, e.before);
-  checksum.add({p, kEntryHeader});
-  // The copy is not in the cache afterwards, so the checksum reads the original.
-  checksum.add(e.bytes);
-  p = staging_copy(e.bytes, p + kEntryHeader);
-  const size_t padding = entry_size(e.bytes.size()) - kEntryHeader - e.bytes.size();
-  std::memset(p, 0, padding);
-  checksum.add({p, padding});
-}
 
 }  // namespace
 
 struct CommitJournal::Group : io::Completion {
   CommitJournal* journal = nullptr;
   JournalMark end;
-  Buffer buffer;
+  EncodedGroup encoded;
   std::vector<JournalEntry> entries;
   MonoTime began;
   bool ended = false;
@@ -148,43 +119,30 @@ uint64_t CommitJournal::largest_room() const {
 }
 
 std::unique_ptr<CommitJournal::Group> CommitJournal::gather(size_t budget) {
-  auto group = std::make_unique<Group>();
   size_t content = 0;
   size_t count = 0;
   for (const JournalEntry& e : pending_) {
-    size_t next = content + entry_size(e.bytes.size());
+    const size_t next = content_with(content, e);
     if (count > 0 && (next > budget || next > options_.group_bytes_max)) break;
     content = next;
     ++count;
   }
   if (content > budget) return nullptr;
-  size_t bytes = round_up(kHeaderSize + content, kBlock);
+  auto group = std::make_unique<Group>();
   group->journal = this;
-  group->buffer = Buffer::allocate(bytes, kBlock);
-  uint8_t* p = group->buffer.data();
-  std::memset(p, 0, kHeaderSize);
-  store_le<uint32_t>(p, kGroupMagic);
-  store_le<uint32_t>(p + 4, static_cast<uint32_t>(count));
-  store_le<uint64_t>(p + 8, head_.sequence);
-  store_le<uint64_t>(p + 16, incarnation_);
-  store_le<uint64_t>(p + 24, head_.previous_checksum);
-  store_le<uint64_t>(p + 32, content);
-  store_le<uint64_t>(p + 40, head_.entry);
-  store_le<uint64_t>(p + 48, durable_.sequence);
-  size_t at = kHeaderSize;
-  Xxh3Stream hashed(checksum_seed(p));
-  for (size_t i = 0; i < count; ++i) {
-    put_entry(p + at, pending_.front(), hashed);
-    at += entry_size(pending_.front().bytes.size());
-    pending_.front().bytes = Buffer();
-    group->entries.push_back(std::move(pending_.front()));
-    pending_.pop_front();
-  }
-  CHECK(at == kHeaderSize + content, "the group is not what was counted", at, content);
-  std::memset(p + at, 0, bytes - at);
-  const uint64_t checksum = hashed.digest();
-  store_le<uint64_t>(p + 56, checksum);
-  group->end = {head_.sequence + 1, head_.entry + count, bytes, checksum};
+  const auto taken = pending_.begin() + static_cast<ptrdiff_t>(count);
+  group->entries.assign(std::make_move_iterator(pending_.begin()), std::make_move_iterator(taken));
+  pending_.erase(pending_.begin(), taken);
+  group->encoded = encode_group({.sequence = head_.sequence,
+                                 .incarnation = incarnation_,
+                                 .previous_checksum = head_.previous_checksum,
+                                 .content_bytes = content,
+                                 .first_entry = head_.entry,
+                                 .durable_sequence = durable_.sequence},
+                                group->entries);
+  for (JournalEntry& e : group->entries) e.bytes = Buffer();
+  group->end = {head_.sequence + 1, head_.entry + count, round_up(kHeaderSize + content, kBlock),
+                group->encoded.checksum};
   return group;
 }
 
@@ -219,7 +177,7 @@ bool CommitJournal::write_group() {
       owner_.on_journal_progress();
     });
   }
-  runtime_.disk().write_durable(file_, pos, g.buffer, g);
+  runtime_.disk().writev_durable(file_, pos, {g.encoded.slices.begin(), g.encoded.slices.end()}, g);
   if (live_bytes() * 2 > size_) owner_.on_journal_pressure(false);
   return true;
 }
@@ -357,47 +315,39 @@ Result<const uint8_t*> JournalScan::bytes_at(FilePos pos, uint64_t bytes) {
   return window_bytes_ < bytes ? none : data;
 }
 
+Result<std::optional<GroupHeader>> JournalScan::header_at(FilePos pos) {
+  const std::optional<GroupHeader> none;
+  if (pos < CommitJournal::kBlock || pos + CommitJournal::kBlock > size_) return none;
+  TRY_ASSIGN(const uint8_t* p, bytes_at(pos, CommitJournal::kBlock));
+  const auto header = p ? GroupHeader::decode(p) : none;
+  return header && header->content_bytes <= size_ - pos - CommitJournal::kHeaderSize ? header : none;
+}
+
+Result<bool> JournalScan::is_whole(FilePos pos, const GroupHeader& header) {
+  const uint64_t bytes = CommitJournal::kHeaderSize + header.content_bytes;
+  TRY_ASSIGN(const uint8_t* p, bytes_at(pos, round_up(bytes, CommitJournal::kBlock)));
+  group_ = {p, p ? bytes : 0};
+  return p != nullptr && group_checksum(group_) == header.checksum;
+}
+
 Result<bool> JournalScan::load_group(FilePos pos) {
-  const uint64_t block = CommitJournal::kBlock;
-  if (pos < block || pos + block > size_) return false;
-  TRY_ASSIGN(const uint8_t* p, bytes_at(pos, block));
-  if (p == nullptr) return false;
-  uint64_t content = load_le<uint64_t>(p + 32);
-  if (load_le<uint32_t>(p) != kGroupMagic || load_le<uint64_t>(p + 8) != mark_.sequence) return false;
-  if (load_le<uint64_t>(p + 24) != mark_.previous_checksum && !mutations().ignore_group_chain) return false;
-  if (load_le<uint64_t>(p + 40) != mark_.entry && !mutations().ignore_group_chain) return false;
-  if (content > size_ || pos + CommitJournal::kHeaderSize + content > size_) return false;
-  uint64_t bytes = round_up(CommitJournal::kHeaderSize + content, block);
-  TRY_ASSIGN(p, bytes_at(pos, bytes));
-  if (p == nullptr) return false;
-  group_ = p;
-  uint64_t checksum = load_le<uint64_t>(p + 56);
-  if (group_checksum(p, content) != checksum) return false;
-  mark_ = {mark_.sequence + 1, load_le<uint64_t>(p + 40) + load_le<uint32_t>(p + 4), pos + bytes, checksum};
+  TRY_ASSIGN(const auto header, header_at(pos));
+  if (!header || header->sequence != mark_.sequence) return false;
+  const bool follows = header->previous_checksum == mark_.previous_checksum && header->first_entry == mark_.entry;
+  if (!follows && !mutations().ignore_group_chain) return false;
+  TRY_ASSIGN(const bool whole, is_whole(pos, *header));
+  if (!whole) return false;
+  const uint64_t bytes = round_up(group_.size(), CommitJournal::kBlock);
+  mark_ = {mark_.sequence + 1, header->first_entry + header->entries, pos + bytes, header->checksum};
   ++groups_;
   bytes_ += bytes;
   return true;
 }
 
-Result<JournalScan::Header> JournalScan::header_at(FilePos pos) {
-  Header none;
-  TRY_ASSIGN(const uint8_t* p, bytes_at(pos, CommitJournal::kBlock));
-  if (p == nullptr || load_le<uint32_t>(p) != kGroupMagic) return none;
-  const uint64_t content = load_le<uint64_t>(p + 32);
-  if (content > size_ || pos + CommitJournal::kHeaderSize + content > size_) return none;
-  return Header{load_le<uint64_t>(p + 8), load_le<uint64_t>(p + 16), load_le<uint64_t>(p + 48), content};
-}
-
-Result<bool> JournalScan::is_whole(FilePos pos, const Header& header) {
-  TRY_ASSIGN(const uint8_t* p,
-             bytes_at(pos, round_up(CommitJournal::kHeaderSize + header.content, CommitJournal::kBlock)));
-  return p != nullptr && group_checksum(p, header.content) == load_le<uint64_t>(p + 56);
-}
-
 Result<bool> JournalScan::begins_with(uint64_t incarnation) {
-  TRY_ASSIGN(const Header first, header_at(CommitJournal::kBlock));
-  if (first.sequence == 0 || first.incarnation != incarnation) return false;
-  return is_whole(CommitJournal::kBlock, first);
+  TRY_ASSIGN(const auto first, header_at(CommitJournal::kBlock));
+  if (!first || first->incarnation != incarnation) return false;
+  return is_whole(CommitJournal::kBlock, *first);
 }
 
 Result<bool> JournalScan::lacks_groups(uint64_t incarnation) {
@@ -405,36 +355,14 @@ Result<bool> JournalScan::lacks_groups(uint64_t incarnation) {
   const uint64_t ring = size_ - block;
   for (uint64_t passed = 0; passed < std::min(ring, kGapMax); passed += block) {
     const FilePos pos = block + (mark_.position - block + passed) % ring;
-    TRY_ASSIGN(const Header later, header_at(pos));
-    if (later.incarnation != incarnation || later.sequence <= mark_.sequence || later.durable <= mark_.sequence)
+    TRY_ASSIGN(const auto later, header_at(pos));
+    if (!later || later->incarnation != incarnation || later->sequence <= mark_.sequence ||
+        later->durable_sequence <= mark_.sequence)
       continue;
-    TRY_ASSIGN(const bool whole, is_whole(pos, later));
+    TRY_ASSIGN(const bool whole, is_whole(pos, *later));
     if (whole) return true;
   }
   return false;
-}
-
-Status JournalScan::entries(const OnEntry& on_entry) {
-  const uint8_t* p = group_;
-  uint32_t count = load_le<uint32_t>(p + 4);
-  size_t end = CommitJournal::kHeaderSize + load_le<uint64_t>(p + 32);
-  size_t at = CommitJournal::kHeaderSize;
-  for (uint32_t i = 0; i < count; ++i) {
-    const Error bad(ErrorCode::malformed, "journal",
-                    "an entry of group " + std::to_string(mark_.sequence - 1) + " does not fit");
-    if (end - at < kEntryHeader) return bad;
-    uint32_t size = load_le<uint32_t>(p + at);
-    if (end - at - kEntryHeader < size) return bad;
-    Entry e{static_cast<EntryKind>(p[at + 4]), {},
-            load_le<int64_t>(p + at + 32),     load_le<int64_t>(p + at + 40),
-            mark_.entry - count + i,           {p + at + kEntryHeader, size}};
-    std::memcpy(e.key.id.bytes.data(), p + at + 8, 16);
-    e.key.partition = load_le<int32_t>(p + at + 24);
-    TRY(on_entry(e));
-    at += entry_size(size);
-    CHECK(at <= round_up(end, 8), "an entry reaches over its group", at, end);
-  }
-  return {};
 }
 
 Status JournalScan::run(JournalMark mark, const OnEntry& on_entry) {
@@ -446,7 +374,7 @@ Status JournalScan::run(JournalMark mark, const OnEntry& on_entry) {
       TRY_ASSIGN(found, load_group(CommitJournal::kBlock));
     }
     if (!found) return {};
-    TRY(entries(on_entry));
+    TRY(for_each_entry(group_, on_entry));
   }
 }
 

@@ -8,48 +8,9 @@
 #include "base/io/runtime.h"
 #include "base/metrics/recent_latency.h"
 #include "base/util/buffer.h"
-#include "base/util/uuid.h"
+#include "log/journal_group.h"
 
 namespace weir::log {
-
-/// The log that an entry belongs to: the topic's id (or a hash of its name, if it has no id) and the partition.
-struct LogKey {
-  Uuid id;
-  PartitionId partition = 0;
-  auto operator<=>(const LogKey&) const = default;
-};
-
-enum class EntryKind : uint8_t {
-  records = 1,
-  truncate = 2,
-  restart = 3,
-  log_start = 4,
-  create = 5,
-  remove = 6,
-  cell = 7
-};
-
-/// Notified, in order, when its entries are durable. They keep it alive.
-struct JournalEntry;
-class JournalTarget {
- public:
-  virtual ~JournalTarget() = default;
-  /// `entry` is durable, and so is everything before it. Its bytes have been released.
-  virtual void on_journaled(const JournalEntry& entry) = 0;
-};
-
-struct JournalEntry {
-  EntryKind kind = EntryKind::records;
-  LogKey key;
-  Offset offset = 0;  // records: base offset; truncate, restart, log_start: the new bound
-  Offset before = 0;  // the log end when the entry was made
-  Buffer bytes;       // records: the batches; create: the topic's name; cell: name and value (format.md §2)
-  std::shared_ptr<JournalTarget> target;  // may be null
-  uint64_t generation = 0;  // the target's own data: its count of cuts and, in `end`, the log end after this entry
-  Offset end = 0;
-  uint64_t number = 0;               // assigned by add()
-  std::function<void(Status)> done;  // may be null
-};
 
 /// A point between two groups: everything before it is durable.
 struct JournalMark {
@@ -82,8 +43,8 @@ struct JournalOptions {
 /// §2. Without a file (memory only) entries are durable at the end of the turn.
 class CommitJournal {
  public:
-  static constexpr uint64_t kBlock = 4096;
-  static constexpr uint64_t kHeaderSize = 64;
+  static constexpr uint64_t kBlock = GroupHeader::kBlock;
+  static constexpr uint64_t kHeaderSize = GroupHeader::kSize;
 
   CommitJournal(io::Runtime& runtime, JournalOwner& owner, JournalOptions options);
   ~CommitJournal();
@@ -155,14 +116,7 @@ class CommitJournal {
 /// runs.
 class JournalScan {
  public:
-  struct Entry {
-    EntryKind kind;
-    LogKey key;
-    Offset offset;
-    Offset before;
-    uint64_t number;
-    ConstBytes bytes;  // into the group's buffer, valid until the next group
-  };
+  using Entry = StoredEntry;  // its bytes are valid until the next group
   using OnEntry = std::function<Status(const Entry&)>;
 
   JournalScan(io::Disk& disk, io::FileId file, uint64_t file_bytes) : disk_(disk), file_(file), size_(file_bytes) {}
@@ -182,15 +136,9 @@ class JournalScan {
   /// The `bytes` bytes of the file from `pos` on, valid until the next call; null if the file ends before.
   Result<const uint8_t*> bytes_at(FilePos pos, uint64_t bytes);
   Result<bool> load_group(FilePos pos);
-  struct Header {
-    uint64_t sequence = 0;  // 0: there is none
-    uint64_t incarnation = 0;
-    uint64_t durable = 0;  // sequence of the first group that was not, when this one was written
-    uint64_t content = 0;
-  };
-  Result<Header> header_at(FilePos pos);
-  Result<bool> is_whole(FilePos pos, const Header& header);
-  Status entries(const OnEntry& on_entry);
+  Result<std::optional<GroupHeader>> header_at(FilePos pos);
+  /// Reads the group into `group_` and checks it.
+  Result<bool> is_whole(FilePos pos, const GroupHeader& header);
 
   io::Disk& disk_;
   io::FileId file_;
@@ -199,7 +147,7 @@ class JournalScan {
   Buffer window_;  // read-ahead: a group is often one block, and a direct read of 4 KiB costs as much as one of 100
   FilePos window_at_ = 0;
   uint64_t window_bytes_ = 0;
-  const uint8_t* group_ = nullptr;  // into the window
+  ConstBytes group_;  // into the window
   uint64_t groups_ = 0, bytes_ = 0;
 };
 

@@ -6,10 +6,12 @@
 namespace weir::log {
 namespace {
 
-constexpr uint32_t kMagic = 0x32545357;         // "WST2"
-constexpr size_t kHead = 12;                    // magic, length of all
-constexpr uint32_t kDigestFollows = 1u << 31;   // added to the index of a log
-constexpr uint32_t kSummaryFollows = 1u << 30;  // likewise
+// Versions that wrote "WST2" would take a group with records in place for the end of the journal, so they must not
+// start.
+constexpr uint32_t kMagic = 0x33545357, kEarlierMagic = 0x32545357;  // "WST3", "WST2"
+constexpr size_t kHead = 12;                                         // magic, length of all
+constexpr uint32_t kDigestFollows = 1u << 31;                        // added to the index of a log
+constexpr uint32_t kSummaryFollows = 1u << 30;                       // likewise
 
 }  // namespace
 
@@ -57,13 +59,15 @@ std::vector<uint8_t> LogState::encode() const {
 
 Result<LogState> LogState::decode(ConstBytes bytes) {
   const Error bad(ErrorCode::malformed, "log state");
-  if (bytes.size() < kHead + 8 || load_le<uint32_t>(bytes.data()) != kMagic) return bad;
+  if (bytes.size() < kHead + 8) return bad;
+  if (const auto magic = load_le<uint32_t>(bytes.data()); magic != kMagic && magic != kEarlierMagic) return bad;
   uint64_t length = load_le<uint64_t>(bytes.data() + 4);
   if (length < kHead + 8 || length > bytes.size()) return bad;
   bytes = bytes.first(length);
   if (load_le<uint64_t>(bytes.data() + length - 8) != xxh3(bytes.first(length - 8))) return bad;
   FieldReader r{bytes.subspan(kHead, length - kHead - 8)};
   LogState s;
+  s.earlier_format = load_le<uint32_t>(bytes.data()) == kEarlierMagic;
   s.sequence = r.take<uint64_t>();
   s.clean = r.take<uint32_t>() != 0;
   s.journal.sequence = r.take<uint64_t>(), s.journal.entry = r.take<uint64_t>(),

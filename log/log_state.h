@@ -26,6 +26,7 @@ struct LogState {
   uint64_t incarnation = 0;
   std::vector<Log> logs;
   std::map<std::string, std::vector<uint8_t>> cells;
+  bool earlier_format = false;  // decoded from a slot that older versions can read, too
 
   std::vector<uint8_t> encode() const;
   static Result<LogState> decode(ConstBytes bytes);

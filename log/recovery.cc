@@ -139,6 +139,7 @@ Result<bool> Recovery::load_state() {
     if (!bytes && bytes.code() != ErrorCode::not_found) return bytes.error();
     if (bytes) {
       auto state = LogState::decode(*bytes);
+      earlier_format_ = earlier_format_ || (state && state->earlier_format);
       if (state && (!found || state->sequence > set_.state_.sequence)) {
         set_.state_ = std::move(*state);
         found = true;
@@ -393,6 +394,7 @@ Status Recovery::start_journal(const JournalMark& end, bool fresh) {
   if (fresh) set_directory_id(Uuid::from_random(set_.state_.incarnation, set_.state_.journal.previous_checksum));
   set_.note_journal_bytes(ring_size(bytes));
   TRY(set_.write_state_now());
+  if (earlier_format_) TRY(set_.write_state_now());  // an older version must not start from the other slot
   if (accepted_loss_) TRY(disk.remove(set_.path(kAcceptLossName)));
   set_.state_.clean = clean;
   set_.journal_.start(set_.journal_file_, ring_size(bytes), set_.state_.journal, set_.state_.incarnation);

@@ -49,6 +49,7 @@ class Recovery {
   LogSetImpl& set_;
   RecoveryReport& report_;
   bool accepted_loss_ = false;
+  bool earlier_format_ = false;  // in one of the state files
   std::map<LogKey, LogPlan> plan_;
   std::map<TopicPartition, PartitionRecovery> logs_;
 };

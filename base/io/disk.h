@@ -60,8 +60,9 @@ class Disk {
   virtual void write(FileId file, FilePos pos, ConstBytes bytes, Completion& completion) = 0;
   /// Gathering write; the slices (at most 512) must stay valid until it is done.
   virtual void writev(FileId file, FilePos pos, const std::vector<ConstBytes>& slices, Completion& completion) = 0;
-  /// One write that is on stable storage when done (RWF_DSYNC). On a direct file: aligned.
-  virtual void write_durable(FileId file, FilePos pos, ConstBytes bytes, Completion& completion) = 0;
+  /// The same, but on stable storage when done (RWF_DSYNC). On a direct file, each slice is aligned.
+  virtual void writev_durable(FileId file, FilePos pos, const std::vector<ConstBytes>& slices,
+                              Completion& completion) = 0;
   /// fdatasync: what was written before is durable when it is done. A failure is final: never try again (the log
   /// directory goes offline).
   virtual void sync(FileId file, Completion& completion) = 0;
@@ -103,6 +104,9 @@ class Disk {
   virtual Result<DiskSpace> space(const std::string& path) = 0;
 
   // --- built from the above
+  void write_durable(FileId file, FilePos pos, ConstBytes bytes, Completion& completion) {
+    writev_durable(file, pos, {bytes}, completion);
+  }
   Result<std::vector<uint8_t>> read_file(const std::string& path);
   /// Writes PATH.tmp, syncs it, renames it over PATH, syncs the directory.
   Status write_file_atomic(const std::string& path, ConstBytes bytes);

@@ -136,6 +136,11 @@ void set_connection_options(int fd) {
   ::setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
 }
 
+void set_receive_low_water_mark(int fd, size_t bytes) {
+  const int value = static_cast<int>(std::min<size_t>(bytes, INT32_MAX));
+  ::setsockopt(fd, SOL_SOCKET, SO_RCVLOWAT, &value, sizeof value);
+}
+
 bool refuse_last_descriptors(int fd) {
   // Descriptors are given out lowest first, so a high one shows how many are left.
   constexpr rlim_t kReservedMax = 1024;

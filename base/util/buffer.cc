@@ -56,6 +56,7 @@ Buffer Buffer::slice(size_t from, size_t size) const {
 }
 
 size_t Buffer::block_size() const { return block_ ? block_->size : 0; }
+bool Buffer::on_huge_pages() const { return block_ && block_->on_huge_pages; }
 bool Buffer::unique() const { return block_ && block_->references.load(std::memory_order_acquire) == 1; }
 
 void Buffer::retain() {

@@ -44,6 +44,9 @@ class Buffer {
   /// Size of the whole block, which this slice keeps in memory.
   size_t block_size() const;
   bool unique() const;
+  /// Whether the block is large, and was allocated for direct I/O. The slice's position within its page then does not
+  /// depend on the allocator.
+  bool on_huge_pages() const;
 
  private:
   struct Block;

@@ -9,7 +9,8 @@
 namespace weir::broker {
 namespace {
 constexpr size_t kSlicesPerSend = 512;
-constexpr size_t kBytesPerSend = 512 << 10;
+// A send that ends shows that the client still reads. Other nodes are faster, and fewer sends cost less.
+constexpr size_t kBytesPerSend = 512 << 10, kBytesPerPeerSend = 4 << 20;
 constexpr size_t kLargeBlock = 4 << 20;
 constexpr size_t kFrameBytesAtOnce = 2 << 20;
 // Requests a connection may have in progress while answer memory is full; a follower has four fetches in flight.
@@ -100,9 +101,8 @@ void Connection::refuse(const std::string& why) {
 /// A connection with no unsent answers may always accept a request.
 bool Connection::may_take() {
   if (others_held_ && slots_.empty() && held_ == 0) others_held_ = false;
-  const bool peer = answers_ == &memory_.peer_answers;
   return !others_held_ && slots_.size() < limits_.requests_in_flight_max &&
-         held_ < (peer ? limits_.peer_held_bytes_max : limits_.held_bytes_max) &&
+         held_ < (is_peer() ? limits_.peer_held_bytes_max : limits_.held_bytes_max) &&
          ((held_ == 0 && slots_.size() < kInWorkWhenFull) || !answers_->bytes.full()) &&
          (slots_.empty() || !memory_.requests.bytes.full());
 }
@@ -125,7 +125,7 @@ void Connection::let_go(size_t bytes) {
 }
 
 void Connection::count_as_peer() {
-  if (answers_ == &memory_.peer_answers || closed_) return;
+  if (is_peer() || closed_) return;
   const size_t held = held_;
   let_go(held);
   answers_ = &memory_.peer_answers;
@@ -152,7 +152,9 @@ void Connection::receive() {
   }
   receiving_ = true;
   self_ = shared_from_this();
-  runtime_.net().recv(socket_, frames_.space(), recv_);
+  const Bytes space = frames_.space();
+  runtime_.net().set_low_water_mark(socket_, frames_.low_water_mark());
+  runtime_.net().recv(socket_, space, recv_);
 }
 
 void Connection::on_received(int32_t result) {
@@ -242,7 +244,7 @@ void Connection::flush() {
   sending_ = true;
   self_ = shared_from_this();
   std::vector<ConstBytes> slices;
-  size_t room = kBytesPerSend;
+  size_t room = is_peer() ? kBytesPerPeerSend : kBytesPerSend;
   while (room > 0 && !unsent_.empty() && slices.size() < kSlicesPerSend) {
     Buffer& front = unsent_.front();
     const size_t size = std::min(room, front.size());

@@ -109,6 +109,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void on_received(int32_t result);
   void take_frames();
   void count_unfinished();
+  bool is_peer() const { return answers_ == &memory_.peer_answers; }
   bool may_take();
   void hold(size_t bytes);
   void let_go(size_t bytes);

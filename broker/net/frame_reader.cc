@@ -3,16 +3,24 @@
 #include <algorithm>
 
 #include "base/util/check.h"
+#include "base/util/huge_pages.h"
 
 namespace weir::broker {
+namespace {
+constexpr size_t kLowWaterMarkMax = 1 << 20;
+}  // namespace
 
 Bytes FrameReader::space() {
   CHECK(left_.empty(), "bytes received before were not looked at", left_.size());
+  low_water_mark_ = 1;
   into_frame_ = in_frame_ && frame_size_ - have_ >= limits_.chunk_bytes;
   if (into_frame_) {
     make_room();
     target_ = frame_;
-    return frame_.mutable_bytes().subspan(have_, std::min(frame_.size() - have_, limits_.direct_bytes_max));
+    const size_t size = std::min(frame_.size() - have_, limits_.direct_bytes_max);
+    // Bytes that wait in the socket are not counted, so only if the whole frame is already.
+    if (frame_.on_huge_pages()) low_water_mark_ = std::min(size, kLowWaterMarkMax);
+    return frame_.mutable_bytes().subspan(have_, size);
   }
   target_ = Buffer();
   if (!chunk_) chunk_ = std::make_unique_for_overwrite<uint8_t[]>(limits_.chunk_bytes);
@@ -47,7 +55,10 @@ Status FrameReader::take_length() {
   }
   length_have_ = 0;
   frame_size_ = static_cast<size_t>(length);
-  frame_ = Buffer::allocate(std::min(frame_size_, limits_.begin_bytes_max));
+  const bool huge = frame_size_ >= huge_pages::kBlockBytesMin &&
+                    frame_size_ <= std::min<uint64_t>(limits_.begin_bytes_max, completed_bytes_);
+  frame_ = huge ? Buffer::allocate(frame_size_, huge_pages::kAlignment)
+                : Buffer::allocate(std::min(frame_size_, limits_.begin_bytes_max));
   have_ = 0;
   in_frame_ = true;
   return {};
@@ -75,13 +86,14 @@ Result<std::optional<Buffer>> FrameReader::next() {
   if (have_ < frame_size_) return std::optional<Buffer>();
   in_frame_ = false;
   have_ = 0;
+  completed_bytes_ += frame_size_;
   return std::optional<Buffer>(std::exchange(frame_, Buffer()));
 }
 
 void FrameReader::reset() {
   left_ = {};
   frame_ = Buffer();
-  length_have_ = have_ = frame_size_ = 0;
+  length_have_ = have_ = frame_size_ = completed_bytes_ = 0;
   in_frame_ = into_frame_ = false;
 }
 

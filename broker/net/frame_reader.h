@@ -18,19 +18,24 @@ struct FrameLimits {
 /// Splits a byte stream into Kafka's frames: four bytes of length, then the content. Owns the memory that a receive
 /// writes into. At most one receive may be in flight, and what space() returned stays valid until the next space(),
 /// even after a reset(). A long frame is received directly into its own buffer.
+///
+/// Such a buffer is on huge pages, from where the journal writes records without a copy. As all of it is resident at
+/// once, a peer gets one only after it has sent as many bytes in complete frames.
 class FrameReader {
  public:
   explicit FrameReader(const FrameLimits& limits) : limits_(limits) {}
 
   /// Where the next bytes go; never empty.
   Bytes space();
+  /// How many bytes of the last space() are worth waiting for; the peer owes at least that many.
+  size_t low_water_mark() const { return low_water_mark_; }
   /// Call it when `bytes` have arrived in space(). Precondition: next() has returned nullopt.
   void received(size_t bytes);
   /// The next complete frame without its length; nullopt if more bytes are needed. Errors: malformed, with the length,
   /// if that is out of bounds; then only reset() helps.
   Result<std::optional<Buffer>> next();
-  /// Bytes received of a frame that is not complete yet.
-  size_t unfinished_bytes() const { return have_; }
+  /// Memory in use for a frame that is not complete yet.
+  size_t unfinished_bytes() const { return frame_.on_huge_pages() ? frame_.size() : have_; }
   /// Starts over for a new stream.
   void reset();
 
@@ -43,7 +48,8 @@ class FrameReader {
   ConstBytes left_;        // the part of the chunk that is received but not parsed
   Buffer frame_, target_;  // the current frame; what a receive may write into
   uint8_t length_[4];
-  size_t length_have_ = 0, have_ = 0, frame_size_ = 0;
+  size_t length_have_ = 0, have_ = 0, frame_size_ = 0, low_water_mark_ = 1;
+  uint64_t completed_bytes_ = 0;
   bool in_frame_ = false, into_frame_ = false;
 };
 

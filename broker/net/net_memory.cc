@@ -21,13 +21,14 @@ void RequestMemory::arrived(Connection& connection, size_t more) {
   if (std::find(growing_.begin(), growing_.end(), &connection) == growing_.end()) growing_.push_back(&connection);
   unfinished_ += more;
   bytes.take(more);
-  if (unfinished_ <= bytes.limit()) return;
-  // The connection whose request began first and is still incomplete is the slowest.
-  Connection& slowest = *growing_.front();
-  slowest.refuse(
-      fmt::format("its request of which {} bytes came is the slowest of all that hold {} bytes "
-                  "(weir.request.memory.bytes)",
-                  slowest.unfinished_bytes(), bytes.limit()));
+  while (unfinished_ > bytes.limit()) {
+    // The connection whose request began first and is still incomplete is the slowest.
+    Connection& slowest = *growing_.front();
+    slowest.refuse(
+        fmt::format("its incomplete request, which holds {} bytes, is the slowest of all that hold {} bytes "
+                    "(weir.request.memory.bytes)",
+                    slowest.unfinished_bytes(), bytes.limit()));
+  }
 }
 
 void RequestMemory::whole(Connection& connection, size_t unfinished) {

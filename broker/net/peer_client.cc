@@ -128,7 +128,9 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
     receiving_ = true;
     recv_.generation = generation_;
     hold();
-    runtime_.net().recv(socket_, frames_.space(), recv_);
+    const Bytes space = frames_.space();
+    runtime_.net().set_low_water_mark(socket_, frames_.low_water_mark());
+    runtime_.net().recv(socket_, space, recv_);
   }
 
   void on_received(int32_t result) {

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/util/diag.h"
+#include "log/checksum.h"
 #include "tests/log/log_test_util.h"
 #include "tests/sim/sim_fs.h"
 
@@ -98,6 +99,25 @@ TEST_F(JournalDamage, AnotherDirectorysJournalIsRefused) {
   put(kJournal, own);
   ASSERT_TRUE(s_.open().ok());
   EXPECT_EQ(s_.log().log_end_offset(), 5);
+}
+
+/// Such a version would take a group with an entry in place for the end of the journal.
+TEST_F(JournalDamage, NoStateIsLeftForAVersionThatCannotReadTheJournal) {
+  write(5);
+  stop();
+  const std::string slots[] = {"/data/log/weir-state.0", "/data/log/weir-state.1"};
+  ASSERT_TRUE(s_.open().ok());  // both slots are in use now
+  stop();
+  for (const std::string& slot : slots) {
+    std::vector<uint8_t> state = file(slot);
+    const auto hashed = load_le<uint64_t>(&state[4]) - 8;
+    state[3] = '2';
+    store_le<uint64_t>(&state[hashed], xxh3(ConstBytes(state).first(hashed)));
+    put(slot, state);
+  }
+  ASSERT_TRUE(s_.open().ok());
+  EXPECT_EQ(s_.log().log_end_offset(), 5);
+  for (const std::string& slot : slots) EXPECT_TRUE(as_string(file(slot)).starts_with("WST3")) << slot;
 }
 
 TEST_F(JournalDamage, ACopyFromBeforeTheLastStartIsRefused) {

@@ -51,13 +51,13 @@ BatchHeader header(const std::string& batch) { return BatchHeader(reinterpret_ca
 
 class CrashRun {
  public:
-  explicit CrashRun(uint64_t seed) : random_(seed), s_("/data/log", seed) {
+  explicit CrashRun(uint64_t seed) : random_(seed), s_("/data/log", seed), some_large_(seed % 5 == 4) {
     s_.options.journal_bytes_initial = 64 * 4096 * (1 + random_.below(4));
     s_.options.journal_bytes_max = s_.options.journal_bytes_initial * (1 + random_.below(3));
     s_.options.tail_cache_bytes = random_.chance(1, 2) ? 20'000 : 1 << 20;
     if (seed % 4 < 2) s_.options.tail_cache_unread_bytes = 0;
     s_.options.direct_segments = seed % 2 == 1;
-    s_.config.segment_bytes = 6'000 + random_.below(40'000);
+    s_.config.segment_bytes = (some_large_ ? 60'000 : 6'000) + random_.below(40'000);
     s_.config.index_interval_bytes = 500;
     s_.config.retention_ms = -1;
     s_.options.until_configured = s_.config;
@@ -89,11 +89,13 @@ class CrashRun {
 
   void append(Model& m) {
     int n = 1 + static_cast<int>(random_.below(3));
+    const bool large = some_large_ && random_.chance(1, 20);
     std::vector<Buffer> parts;
     std::map<ProducerId, int32_t> next;
     for (int i = 0; i < n; ++i) {
       BatchSpec spec{.records = 1 + static_cast<int>(random_.below(5)),
                      .value_size = random_.below(random_.chance(1, 10) ? 9000 : 400)};
+      if (large) spec.value_size += 33'000 / static_cast<size_t>(n * spec.records);
       spec.fill = static_cast<char>('a' + random_.below(26));
       // Some write seldom, so that all their records are deleted while others go on.
       spec.producer_id = static_cast<ProducerId>(random_.below(1 + random_.below(12)));
@@ -104,6 +106,7 @@ class CrashRun {
     }
     epoch_ += random_.chance(1, 10) ? 1 : 0;
     Buffer all = concat(parts);
+    if (large) all = on_huge_pages(all, random_.below(5000));
     const bool copied = random_.chance(1, 6);  // from a leader whose log skips offsets
     Offset base = m.log->log_end_offset();
     if (copied) {
@@ -353,6 +356,7 @@ class CrashRun {
 
   SplitMix64 random_;
   SimLogs s_;
+  const bool some_large_;  // appends, which the journal writes in place
   std::map<int, Model> models_;
   std::string cell_;
   std::deque<std::string> cells_offered_;  // from the last one that was acknowledged on

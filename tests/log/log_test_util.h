@@ -3,6 +3,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <functional>
 #include <memory>
@@ -10,6 +11,7 @@
 #include <vector>
 
 #include "base/util/flatten.h"
+#include "base/util/huge_pages.h"
 #include "base/wire/record_batch.h"
 #include "log/faults.h"
 #include "log/log_set.h"
@@ -70,6 +72,14 @@ inline size_t records_end(ConstBytes file) {
 
 /// One piece of bytes of its own, whatever the parts are.
 inline Buffer concat(const BufferChain& parts) { return Buffer::copy_of(flatten(parts)); }
+
+/// A copy that begins `lead` bytes into a block like that of a long request.
+inline Buffer on_huge_pages(ConstBytes bytes, size_t lead) {
+  Buffer copy = Buffer::allocate(huge_pages::kBlockBytesMin + lead + bytes.size(), huge_pages::kAlignment)
+                    .slice(lead, bytes.size());
+  std::ranges::copy(bytes, copy.data());
+  return copy;
+}
 
 /// Whether `body` complains with the deliberate bug, in a process of its own: a broken log may well end in a CHECK.
 inline bool fails_with(bool Mutations::*bug, const std::function<void()>& body) {

@@ -188,8 +188,10 @@ void SimDisk::writev(io::FileId file, FilePos pos, const std::vector<ConstBytes>
   CHECK(slices.size() <= 512, "too many slices", slices.size());
   start(file, Kind::write, pos, {}, slices, completion);
 }
-void SimDisk::write_durable(io::FileId file, FilePos pos, ConstBytes bytes, io::Completion& completion) {
-  start(file, Kind::write_durable, pos, {}, {bytes}, completion);
+void SimDisk::writev_durable(io::FileId file, FilePos pos, const std::vector<ConstBytes>& slices,
+                             io::Completion& completion) {
+  CHECK(slices.size() <= 512, "too many slices", slices.size());
+  start(file, Kind::write_durable, pos, {}, slices, completion);
 }
 void SimDisk::sync(io::FileId file, io::Completion& completion) { start(file, Kind::sync, 0, {}, {}, completion); }
 void SimDisk::sync_dir(const std::string& dir, io::Completion& completion) {

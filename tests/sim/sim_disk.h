@@ -21,7 +21,8 @@ class SimDisk final : public io::Disk {
   void read(io::FileId file, FilePos pos, Bytes into, io::Completion& completion) override;
   void write(io::FileId file, FilePos pos, ConstBytes bytes, io::Completion& completion) override;
   void writev(io::FileId file, FilePos pos, const std::vector<ConstBytes>& slices, io::Completion& completion) override;
-  void write_durable(io::FileId file, FilePos pos, ConstBytes bytes, io::Completion& completion) override;
+  void writev_durable(io::FileId file, FilePos pos, const std::vector<ConstBytes>& slices,
+                      io::Completion& completion) override;
   void sync(io::FileId file, io::Completion& completion) override;
   void sync_dir(const std::string& dir, io::Completion& completion) override;
   void remove_files(const std::string& dir, std::vector<std::string> names, io::Completion& completion) override;

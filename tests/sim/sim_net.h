@@ -68,6 +68,7 @@ class SimNet final : public io::Net {
   io::Endpoint local_endpoint(io::SocketId socket) override;
   void connect(const io::Endpoint& to, io::Completion& completion) override;
   void recv(io::SocketId connection, Bytes into, io::Completion& completion) override;
+  void set_low_water_mark(io::SocketId, size_t) override {}
   void send(io::SocketId connection, const std::vector<ConstBytes>& slices, io::Completion& completion) override;
   void shutdown_send(io::SocketId connection) override;
   void close(io::SocketId socket) override;

@@ -73,8 +73,10 @@ void PosixDisk::writev(FileId file, FilePos pos, const std::vector<ConstBytes>& 
   CHECK(slices.size() <= kMaxSlices, "too many slices", slices.size());
   start(Kind::write, file, pos, slices.data(), slices.size(), completion);
 }
-void PosixDisk::write_durable(FileId file, FilePos pos, ConstBytes bytes, Completion& completion) {
-  start(Kind::write_durable, file, pos, &bytes, 1, completion);
+void PosixDisk::writev_durable(FileId file, FilePos pos, const std::vector<ConstBytes>& slices,
+                               Completion& completion) {
+  CHECK(slices.size() <= kMaxSlices, "too many slices", slices.size());
+  start(Kind::write_durable, file, pos, slices.data(), slices.size(), completion);
 }
 void PosixDisk::sync(FileId file, Completion& completion) { start(Kind::sync, file, 0, nullptr, 0, completion); }
 void PosixDisk::sync_dir(const std::string& dir, Completion& completion) {

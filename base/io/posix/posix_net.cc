@@ -145,6 +145,13 @@ void PosixNet::try_recv(SocketId id, Socket& socket) {
   end(id, socket, socket.recv, n < 0 ? -errno : static_cast<int32_t>(n));
 }
 
+void PosixNet::set_low_water_mark(SocketId id, size_t bytes) {
+  Socket* socket = sockets_.find(id);
+  if (!socket || socket->closing || socket->fd < 0 || socket->low_water_mark == bytes) return;
+  socket->low_water_mark = bytes;
+  set_receive_low_water_mark(socket->fd, bytes);
+}
+
 void PosixNet::send(SocketId id, const std::vector<ConstBytes>& slices, Completion& completion) {
   Socket* socket = sockets_.find(id);
   if (!socket || socket->closing || socket->fd < 0) return runtime_.complete_later(completion, -EBADF);

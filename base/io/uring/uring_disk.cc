@@ -44,8 +44,10 @@ void UringDisk::writev(FileId file, FilePos pos, const std::vector<ConstBytes>& 
   CHECK(slices.size() <= kMaxSlices, "too many slices", slices.size());
   start(Kind::write, file, pos, slices.data(), slices.size(), completion);
 }
-void UringDisk::write_durable(FileId file, FilePos pos, ConstBytes bytes, Completion& completion) {
-  start(Kind::write_durable, file, pos, &bytes, 1, completion);
+void UringDisk::writev_durable(FileId file, FilePos pos, const std::vector<ConstBytes>& slices,
+                               Completion& completion) {
+  CHECK(slices.size() <= kMaxSlices, "too many slices", slices.size());
+  start(Kind::write_durable, file, pos, slices.data(), slices.size(), completion);
 }
 void UringDisk::sync(FileId file, Completion& completion) { start(Kind::sync, file, 0, nullptr, 0, completion); }
 void UringDisk::sync_dir(const std::string& dir, Completion& completion) {

@@ -15,7 +15,7 @@ class UringDisk final : public OsDisk {
   void read(FileId file, FilePos pos, Bytes into, Completion& completion) override;
   void write(FileId file, FilePos pos, ConstBytes bytes, Completion& completion) override;
   void writev(FileId file, FilePos pos, const std::vector<ConstBytes>& slices, Completion& completion) override;
-  void write_durable(FileId file, FilePos pos, ConstBytes bytes, Completion& completion) override;
+  void writev_durable(FileId file, FilePos pos, const std::vector<ConstBytes>& slices, Completion& completion) override;
   void sync(FileId file, Completion& completion) override;
   void sync_dir(const std::string& dir, Completion& completion) override;
   void remove_files(const std::string& dir, std::vector<std::string> names, Completion& completion) override;

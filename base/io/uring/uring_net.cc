@@ -160,6 +160,13 @@ void UringNet::recv(SocketId id, Bytes into, Completion& completion) {
   ring_.push(op);
 }
 
+void UringNet::set_low_water_mark(SocketId id, size_t bytes) {
+  Socket* socket = sockets_.find(id);
+  if (!socket || socket->closing || socket->fd < 0 || socket->low_water_mark == bytes) return;
+  socket->low_water_mark = bytes;
+  set_receive_low_water_mark(socket->fd, bytes);
+}
+
 void UringNet::send(SocketId id, const std::vector<ConstBytes>& slices, Completion& completion) {
   Socket* socket = sockets_.find(id);
   if (!socket || socket->closing || socket->fd < 0) return runtime_.complete_later(completion, -EBADF);

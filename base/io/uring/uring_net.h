@@ -21,6 +21,7 @@ class UringNet final : public Net {
   Endpoint local_endpoint(SocketId socket) override;
   void connect(const Endpoint& to, Completion& completion) override;
   void recv(SocketId connection, Bytes into, Completion& completion) override;
+  void set_low_water_mark(SocketId connection, size_t bytes) override;
   void send(SocketId connection, const std::vector<ConstBytes>& slices, Completion& completion) override;
   void shutdown_send(SocketId connection) override;
   void close(SocketId socket) override;
@@ -38,6 +39,7 @@ class UringNet final : public Net {
   };
   struct Socket {
     int fd = -1;
+    size_t low_water_mark = 1;
     bool closing = false;
     bool maybe_more = true;  // the last recv may have left data in the socket
     Acceptor* acceptor = nullptr;

@@ -61,6 +61,29 @@ TEST_P(NetTest, BytesGoBothWays) {
   EXPECT_EQ(result_of(answered), 2);
 }
 
+TEST_P(NetTest, ALowWaterMarkHoldsBackNeitherLaterBytesNorTheEnd) {
+  make_pair();
+  uint8_t buffer[8];
+  const auto receive = [&](size_t bytes) {
+    for (Op received; bytes > 0; received.times = 0) {
+      net().set_low_water_mark(server_, bytes);
+      net().recv(server_, Bytes(buffer).first(bytes), received);
+      const int32_t got = result_of(received);
+      ASSERT_GT(got, 0);
+      bytes -= static_cast<size_t>(got);
+    }
+  };
+  Op sent, end;
+  net().send(client_, {as_bytes("123456789")}, sent);
+  receive(8);
+  receive(1);
+  EXPECT_EQ(result_of(sent), 9);
+  net().set_low_water_mark(server_, 8);
+  net().recv(server_, buffer, end);
+  net().shutdown_send(client_);
+  EXPECT_EQ(result_of(end), 0);
+}
+
 TEST_P(NetTest, CompletionsNeverComeFromInsideTheCall) {
   make_pair();
   uint8_t buffer[8];

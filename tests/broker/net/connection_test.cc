@@ -322,6 +322,18 @@ TEST_F(ConnectionTest, TheSlowestOfTooManyUnfinishedRequestsIsClosed) {
   EXPECT_LE(memory.requests.bytes.used(), 4 * kMiB);
 }
 
+TEST_F(ConnectionTest, SlowRequestsAreClosedUntilTheOthersFit) {
+  answer_bytes = 10;
+  auto decoy = client(), slow = client(), large = client();
+  large->ask(1, 2 * kMiB);
+  EXPECT_EQ(large->take_all(), 10u);
+  decoy->begin_request(1000, 10);
+  slow->begin_request(50 * kMiB, 3 * kMiB);
+  large->begin_request(2 * kMiB - 100, 10);  // counts in full
+  EXPECT_EQ(listener.connection_count(), 1u);
+  EXPECT_LE(memory.requests.bytes.used(), 2 * kMiB);
+}
+
 TEST_F(ConnectionTest, AClientWhoseRequestIsCompleteIsNotTheSlowest) {
   answer_bytes = 10;
   auto whole = client(), first = client(), second = client();

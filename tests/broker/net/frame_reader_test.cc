@@ -75,6 +75,28 @@ TEST(FrameReader, ALongFrameTakesMemoryAsItComes) {
   EXPECT_EQ(feed(reader, std::string_view(stream).substr(1504), 5000)->at(0), content);
 }
 
+TEST(FrameReader, AWholeFrameIsAllocatedAndAwaitedOnlyAfterAsManyBytesHaveCome) {
+  FrameReader reader({});
+  const std::string content(200'000, 'x'), stream = framed(content), longer = framed(content + content + "x");
+  const auto begin = [&](std::string_view frame) {
+    EXPECT_TRUE(feed(reader, frame.substr(0, 104), 104)->empty());
+    reader.space();
+    reader.received(0);
+    return std::pair(reader.unfinished_bytes(), reader.low_water_mark());
+  };
+  const auto finish = [&](std::string_view frame) { EXPECT_EQ(feed(reader, frame.substr(104), 50'000)->size(), 1u); };
+  using Sizes = std::pair<size_t, size_t>;
+  EXPECT_EQ(begin(stream), Sizes(100, 1));
+  finish(stream);
+  EXPECT_EQ(begin(stream), Sizes(200'000, 199'900));
+  finish(stream);
+  reader.space();
+  EXPECT_EQ(reader.low_water_mark(), 1u) << "the next frame may be short";
+  EXPECT_EQ(begin(longer), Sizes(100, 1));
+  reader.reset();
+  EXPECT_EQ(begin(stream), Sizes(100, 1)) << "another stream";
+}
+
 TEST(FrameReader, CountsWhatIsUnfinishedAndBeginsAnew) {
   FrameReader reader({.chunk_bytes = 16});
   EXPECT_TRUE(feed(reader, framed(std::string(100, 'x')).substr(0, 54), 54)->empty());
