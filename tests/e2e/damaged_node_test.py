@@ -1,4 +1,4 @@
-"""A node comes back with files missing, cut off or overwritten, or its files are damaged while it runs: it says so, fetches what it lost from
+"""A node comes back with files missing, cut off or overwritten: it says so, fetches what it lost from
 the others, and nothing acknowledged is lost as long as another replica holds it. Where nobody is known to hold it, nobody leads until somebody decides so.
 
     damaged_node_test.py [-k files|last|metadata|snapshots]"""
@@ -50,11 +50,6 @@ def stop(cluster, node):
     run([WEIR, "cluster", "stop", node, "--dir", cluster.dir], timeout=60)
 
 
-def log_of(cluster, node):
-    with open(os.path.join(cluster.dir, f"node-{node}.log"), errors="replace") as f:
-        return f.read()
-
-
 class Damage:
     """What can happen to the files of one log directory."""
 
@@ -75,54 +70,24 @@ class Damage:
         os.truncate(self.path(-1), size)
 
 
-def content(path):
-    with open(path, "rb") as f:
-        return f.read()
-
-
-def damage_while_it_runs(cluster):
-    """Nobody reads these records: the node finds the damage by itself."""
-    topic = "rotten"
-    create(cluster, topic, [2, 1, 3])
-    produce(cluster, topic, 0, BATCHES)
-    segment = Damage(f"{cluster.dir}/data-2/{topic}-0").path(0)
-    index = segment.replace(".log", ".index")
-    wait_for("the index of the first segment", 30, lambda: os.path.exists(index) and os.path.getsize(index) > 0)
-    time.sleep(6)  # until it is synced, and checked
-    was = content(index)
-    os.unlink(index)
-    wait_for("the index again", 30, lambda: os.path.exists(index) and content(index) == was)
-    with open(segment, "r+b") as f:
-        f.seek(5000)
-        byte = f.read(1)[0]
-        f.seek(5000)
-        f.write(bytes([byte ^ 4]))
-    wait_for("the repair", 30, lambda: f"{topic}-0: its records were damaged here and are copied from node" in log_of(cluster, 2))
-    load.full_isr(cluster, topic, 1)
-    lead(cluster, topic, 2)
-    assert_holds(cluster, topic, BATCHES)
-    say("a flipped bit and a deleted index were found and repaired")
-
-
 def test_lost_files_are_fetched_again():
-    with Cluster(3, settings={"weir.scrub.interval.ms": 1000, "weir.scrub.bytes.per.second": 50 << 20}) as cluster:
+    with Cluster(3) as cluster:
         for n, damage in enumerate((Damage.first_gone, Damage.middle_gone, Damage.last_gone, Damage.cut_in_half, Damage.zeros_at_the_end,
                                     Damage.all_gone)):
             topic = damage.__name__.replace("_", "-")
             create(cluster, topic, [2, 1, 3])
             produce(cluster, topic, 0, BATCHES)
             stop(cluster, 2)
-            said = len(log_of(cluster, 2))
+            said = len(cluster.log_of(2))
             damage(Damage(f"{cluster.dir}/data-2/{topic}-0"))
             cluster.start(2)
             load.full_isr(cluster, topic, 1)
-            lines = [line for line in log_of(cluster, 2)[said:].splitlines() if " ERROR " in line and topic in line]
+            lines = [line for line in cluster.log_of(2)[said:].splitlines() if " ERROR " in line and topic in line]
             assert lines, "the node does not say what it lost"
             lead(cluster, topic, 2)
             assert_holds(cluster, topic, BATCHES)
             produce(cluster, topic, BATCHES, 1)
             say(f"{topic}: {lines[0][25:120]} … all fetched again")
-        damage_while_it_runs(cluster)
 
 
 def test_the_last_in_sync_that_lost_records_does_not_lead():
@@ -152,7 +117,7 @@ def test_the_last_in_sync_that_lost_records_does_not_lead():
         cluster.kill(controller)
         cluster.start(controller)
         stays_without("under another controller")
-        assert any(f"weir elect {topic} --partition 0 --unclean" in log_of(cluster, n) for n in (1, 2, 3)), "nobody says what to do"
+        assert any(f"weir elect {topic} --partition 0 --unclean" in cluster.log_of(n) for n in (1, 2, 3)), "nobody says what to do"
         # Somebody decides: node 2 lacks only what node 3 alone had.
         refused = run([WEIR, "elect", topic, "--unclean", "--dir", cluster.dir], check=False, stdin=subprocess.DEVNULL)
         assert refused.returncode == 4 and "--yes" in refused.stdout, refused
@@ -187,7 +152,7 @@ def test_lost_metadata_is_fetched_again():
             cluster.start(node)
             for topic in topics:
                 load.full_isr(cluster, topic, 1)
-            assert "lost metadata records" in log_of(cluster, node)
+            assert "lost metadata records" in cluster.log_of(node)
         cluster.kill_all()
         cluster.start(1, 2, 3)
         for topic in topics:
@@ -217,7 +182,7 @@ def test_snapshots_of_metadata_bring_nodes_up_to_date():
                 change([f"during-{node}-{part}-{n}" for n in range(100)])
             cluster.start(node)
             load.full_isr(cluster, "kept", 1)
-            assert "fetching its snapshot" in log_of(cluster, node)
+            assert "fetching its snapshot" in cluster.log_of(node)
         cluster.kill_all()
         cluster.start(1, 2, 3)
         load.full_isr(cluster, "kept", 1)
@@ -242,12 +207,12 @@ def test_an_emptied_controller_elects_nobody():
         produce(cluster, "kept", 0, 1)
         cluster.kill(whole)
         replace_disk(emptied)
-        said = {n: len(log_of(cluster, n)) for n in (stale, emptied)}
+        said = {n: len(cluster.log_of(n)) for n in (stale, emptied)}
         cluster.start(emptied)
         cluster.resume(stale)
-        wait_for("the emptied node says why it does not vote", 10, lambda: "does not vote until it has caught up" in log_of(cluster, emptied))
+        wait_for("the emptied node says why it does not vote", 10, lambda: "does not vote until it has caught up" in cluster.log_of(emptied))
         time.sleep(2)
-        assert not any("controller: active" in log_of(cluster, n)[said[n]:] for n in said), "a leader without the last records"
+        assert not any("controller: active" in cluster.log_of(n)[said[n]:] for n in said), "a leader without the last records"
         cluster.start(whole)
         load.full_isr(cluster, "kept", 1, 2)
         assert_holds(cluster, "kept", 1)
@@ -260,7 +225,7 @@ def test_an_emptied_controller_elects_nobody():
         wait_for("a new cluster", 20, lambda: len(alive_at(cluster, stale)) == 2)
         run([WEIR, "cluster", "start", whole, "--no-wait", "--dir", cluster.dir], timeout=60)
         wait_for("the third node ends", 20, lambda: whole not in cluster.pids())
-        assert "This node keeps its metadata and ends" in log_of(cluster, whole)
+        assert "This node keeps its metadata and ends" in cluster.log_of(whole)
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
 """A small disk of a test's own: an ext4 on a loop device. Needs root and loop devices; the test counts as skipped otherwise."""
 import contextlib
 import fcntl
+import mmap
 import os
 import shutil
 import struct
@@ -36,7 +37,50 @@ class Disk:
             os.close(fd)
 
     def unmount(self):
-        wait_for("umount", 20, lambda: run(["umount", self.mount_point], check=False).returncode == 0, 0.2)
+        wait_for("umount", 20, lambda: not os.path.ismount(self.mount_point) or run(["umount", self.mount_point], check=False).returncode == 0, 0.2)
+
+
+class CachingDisk(Disk):
+    """A Disk with a volatile write cache: its image lies on another Disk, whose page cache holds every write until a flush. So a cut also
+    loses direct writes that have completed, but were never synced."""
+
+    def __init__(self, folder, mib):
+        self.platter = Disk(folder, mib + mib // 4)
+        try:
+            super().__init__(self.platter.mount_point, mib)
+            os.sync()
+            self.prove_volatile()
+        except BaseException:
+            self.unmount()
+            raise
+
+    def prove_volatile(self):
+        path, block = os.path.join(self.mount_point, "probe"), mmap.mmap(-1, 4096)  # aligned
+        fd = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_DIRECT)
+        os.pwrite(fd, block, 0)
+        os.sync()
+        block[0] = 1
+        os.pwrite(fd, block, 0)
+        os.close(fd)
+        self.cut()
+        self.unmount()
+        self.mount()
+        with open(path, "rb") as f:
+            assert f.read(1) == b"\0", "a write that was not synced has survived the cut"
+        os.unlink(path)
+
+    def mount(self):
+        if not os.path.ismount(self.platter.mount_point):
+            self.platter.mount()
+        super().mount()
+
+    def cut(self):
+        self.platter.cut()
+        super().cut()
+
+    def unmount(self):
+        super().unmount()
+        self.platter.unmount()
 
 
 def skip(why):
@@ -45,19 +89,19 @@ def skip(why):
 
 
 @contextlib.contextmanager
-def disk_or_skip(mib):
-    """A mounted Disk of so many MiB; unmounted and gone afterwards."""
+def disk_or_skip(mib, kind=Disk):
+    """A mounted disk of so many MiB; unmounted and gone afterwards."""
     if os.geteuid() != 0:
         skip("mounting a loop device needs root")
     folder = tempfile.mkdtemp(prefix="weir-disk-")
     disk = None
     try:
         try:
-            disk = Disk(folder, mib)
+            disk = kind(folder, mib)
         except (RuntimeError, OSError, subprocess.SubprocessError) as e:
             skip(f"no loop device here: {str(e).splitlines()[-1]}")
         yield disk
     finally:
-        if disk and os.path.ismount(disk.mount_point):
+        if disk:
             disk.unmount()
         shutil.rmtree(folder, ignore_errors=True)

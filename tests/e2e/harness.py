@@ -246,6 +246,10 @@ class Cluster:
                 out[int(row.get("node", row.get("node_id")))] = pid
         return out
 
+    def log_of(self, node):
+        with open(os.path.join(self.dir, f"node-{node}.log"), errors="replace") as f:
+            return f.read()
+
     def log_files(self):
         return [f for f in glob.glob(f"{self.dir}/**/*.log", recursive=True)
                 if not os.path.basename(f)[:20].isdigit() and os.path.getsize(f)]

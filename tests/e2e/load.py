@@ -80,10 +80,10 @@ def controller_of(cluster):
 
 
 class Load:
-    """Sends `rate` records a second, evenly over the partitions; the value is "partition:sequence"."""
+    """Sends `rate` records a second, evenly over the partitions; the value is "partition:sequence", followed by `padding()`."""
 
-    def __init__(self, cluster, topic, partitions, rate=1500, **config):
-        self.cluster, self.topic, self.partitions, self.rate = cluster, topic, partitions, rate
+    def __init__(self, cluster, topic, partitions, rate=1500, padding=bytes, **config):
+        self.cluster, self.topic, self.partitions, self.rate, self.padding = cluster, topic, partitions, rate, padding
         self.sent = [0] * partitions
         self.acked = [[] for _ in range(partitions)]  # (sequence, offset)
         self.acks = [collections.deque() for _ in range(partitions)]  # (sent at, acknowledged at), since the last mark
@@ -120,7 +120,7 @@ class Load:
             while n < due:
                 p = n % self.partitions
                 try:
-                    self.producer.produce(self.topic, b"%d:%d" % (p, self.sent[p]), partition=p,
+                    self.producer.produce(self.topic, b"%d:%d" % (p, self.sent[p]) + self.padding(), partition=p,
                                           on_delivery=self.delivered(p, self.sent[p], time.monotonic()))
                     self.sent[p] += 1
                     n += 1

@@ -325,6 +325,15 @@ def delete_topic(c, name):
     return r.array(lambda: (r.str(), r.i16()))[0][1]
 
 
+def set_topic_config(c, topics, key, value):
+    incremental_alter_configs, topic_resource = 44, 2
+    w = W()
+    w.array(topics, lambda t: w.i8(topic_resource).str(t).i32(1).str(key).i8(0).str(value)).boolean(False)
+    r = c.call(incremental_alter_configs, 0, w.done())
+    r.i32()
+    assert not any(r.array(lambda: (r.i16(), r.str(), r.i8(), r.str())[0]))
+
+
 def produce_body(topic, partition, records, acks=-1, version=8, timeout_ms=20000):
     w = W(version >= 9)
     w.str(None).i16(acks).i32(timeout_ms)
