@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/wire/record_batch.h"
 #include "log/batch.h"
 #include "log/faults.h"
 
@@ -30,6 +29,19 @@ bool stays(const wire::RecordView& record, const CompactionRules& rules) {
   return record.value || record.offset >= rules.tombstones_below;
 }
 
+wire::RecordBatchBuilder::Options options_like(BatchHeader b) {
+  wire::RecordBatchBuilder::Options options;
+  options.compression = static_cast<wire::Compression>(b.codec());
+  options.base_offset = b.base_offset();
+  options.leader_epoch = b.leader_epoch();
+  options.producer_id = b.producer_id();
+  options.producer_epoch = b.producer_epoch();
+  options.base_sequence = b.base_sequence();
+  options.transactional = b.is_transactional();
+  if (b.log_append_time()) options.log_append_time = b.max_timestamp();
+  return options;
+}
+
 }  // namespace
 
 AbortedBatches::AbortedBatches(std::span<const AbortedTxnEntry> aborted) {
@@ -42,42 +54,48 @@ bool AbortedBatches::contains(BatchHeader b) const {
   return next != first_offsets_.end() && next->first.first == b.producer_id() && next->second <= b.base_offset();
 }
 
-Result<bool> note_keys(BatchHeader b, const AbortedBatches& aborted, KeyOffsets& last) {
-  if (b.is_control() || (aborted.contains(b) && !mutations().compact_aborted_keys)) return true;
-  TRY_ASSIGN(const auto view, wire::RecordBatchView::parse(b.bytes()));
-  TRY_ASSIGN(auto records, wire::RecordIterator::open(view));
-  while (auto record = records.next()) {
-    if (record->key && !last.put(*record->key, record->offset)) return false;
+template <class Visit>
+Result<bool> BatchCompaction::visit_records(size_t& budget, Visit visit) {
+  if (!records_) {
+    TRY_ASSIGN(const auto view, wire::RecordBatchView::parse(batch_.bytes()));
+    TRY_ASSIGN(records_, wire::RecordIterator::open(view));
   }
-  TRY(records.status());
+  for (; budget > 0 && !done_; --budget) {
+    const auto record = records_->next();
+    if (record && !visit(*record)) return false;
+    done_ = !record;
+  }
+  TRY(records_->status());
   return true;
 }
 
-Result<std::optional<Buffer>> compact_batch(BatchHeader b, const CompactionRules& rules, bool ends_segment) {
-  if (b.is_control()) return marker_stays(b, rules) || ends_segment ? std::nullopt : std::optional(Buffer());
-  if (b.is_transactional()) rules.in_transaction.insert(b.producer_id());
-  const bool aborted = rules.aborted.contains(b);
-  TRY_ASSIGN(const auto view, wire::RecordBatchView::parse(b.bytes()));
-  TRY_ASSIGN(auto records, wire::RecordIterator::open(view));
-  wire::RecordBatchBuilder::Options options;
-  options.compression = view.compression();
-  options.base_offset = b.base_offset();
-  options.leader_epoch = b.leader_epoch();
-  options.producer_id = b.producer_id();
-  options.producer_epoch = b.producer_epoch();
-  options.base_sequence = b.base_sequence();
-  options.transactional = b.is_transactional();
-  if (b.log_append_time()) options.log_append_time = b.max_timestamp();
-  wire::RecordBatchBuilder left(options);
-  while (auto record = records.next()) {
-    if (!aborted && stays(*record, rules))
-      left.append_at(record->offset, record->timestamp, record->key, record->value, record->headers());
-  }
-  TRY(records.status());
-  if (left.empty() && !ends_segment && !is_last_of_producer(b, rules.producers)) return std::optional(Buffer());
-  if (left.count() == b.record_count()) return std::optional<Buffer>();
-  left.extend_to(b.last_offset());
-  return std::optional(left.build());
+Result<bool> BatchCompaction::note_keys(const AbortedBatches& aborted, KeyOffsets& last, size_t& budget) {
+  done_ = batch_.is_control() || (aborted.contains(batch_) && !mutations().compact_aborted_keys);
+  if (done_) return true;
+  return visit_records(budget, [&](const wire::RecordView& r) { return !r.key || last.put(*r.key, r.offset); });
+}
+
+Status BatchCompaction::filter(const CompactionRules& rules, size_t& budget) {
+  done_ = batch_.is_control();
+  if (done_) return {};
+  if (!left_) left_.emplace(options_like(batch_));
+  const bool aborted = rules.aborted.contains(batch_);
+  const auto keep = [&](const wire::RecordView& r) {
+    if (!aborted && stays(r, rules)) left_->append_at(r.offset, r.timestamp, r.key, r.value, r.headers());
+    return true;
+  };
+  TRY(visit_records(budget, keep));
+  return {};
+}
+
+std::optional<Buffer> BatchCompaction::finish(const CompactionRules& rules, bool ends_segment) {
+  CHECK(done_, "a batch is finished before its last record", batch_.base_offset());
+  if (batch_.is_control()) return marker_stays(batch_, rules) || ends_segment ? std::nullopt : std::optional(Buffer());
+  if (batch_.is_transactional()) rules.in_transaction.insert(batch_.producer_id());
+  if (left_->empty() && !ends_segment && !is_last_of_producer(batch_, rules.producers)) return Buffer();
+  if (left_->count() == batch_.record_count()) return std::nullopt;
+  left_->extend_to(batch_.last_offset());
+  return left_->build();
 }
 
 }  // namespace weir::log

@@ -6,6 +6,7 @@
 
 #include "base/util/buffer.h"
 #include "base/util/result.h"
+#include "base/wire/record_batch.h"
 #include "log/key_offsets.h"
 #include "log/producer_state.h"
 
@@ -28,20 +29,42 @@ struct CompactionRules {
   Offset tombstones_below = 0;     // those below have been kept long enough
   const ProducerState& producers;  // of the whole log
   const AbortedBatches& aborted;
-  /// Producers of whose current transaction the pass has seen a batch. compact_batch() keeps it up to date.
+  /// Producers of whose current transaction the pass has seen a batch. BatchCompaction keeps it up to date.
   std::set<ProducerId>& in_transaction;
 };
 
-/// Remembers the keys of the batch, unless it was aborted. False if there is no room for all of them: those that it
-/// took do no harm, as the batch is then not `known`. Errors: the batch cannot be read.
-Result<bool> note_keys(BatchHeader batch, const AbortedBatches& aborted, KeyOffsets& last);
+/// The work of a pass on one batch: note_keys() or filter(), until it is done(). A batch may have tens of thousands of
+/// records, so each call takes at most `budget` of them, and deducts those. The batch's bytes must outlive this.
+/// Errors of both: the batch cannot be read.
+class BatchCompaction {
+ public:
+  explicit BatchCompaction(BatchHeader batch) : batch_(batch) {}
 
-/// What compaction leaves of a batch: the last record of each key, without old tombstones (Kafka's
-/// Cleaner.shouldRetainRecord). Offsets stay. The result is empty if nothing is left; a batch that ends its segment
-/// (`ends_segment`) or that is the last one of an active producer stays as a header, since the log would otherwise have
-/// a hole, or followers would not know the producer. Aborted records are removed. A commit marker is removed like an
-/// old tombstone once an earlier pass has removed all batches of its transaction. Abort markers stay, because
-/// `.txnindex` refers to them. None: the batch stays as it is. Errors: the batch cannot be read.
-Result<std::optional<Buffer>> compact_batch(BatchHeader batch, const CompactionRules& rules, bool ends_segment);
+  /// Remembers the keys, unless the batch was aborted. False if there is no room for all of them: those that it took do
+  /// no harm, as the batch is then not `known`.
+  Result<bool> note_keys(const AbortedBatches& aborted, KeyOffsets& last, size_t& budget);
+  /// Keeps the last record of each key, without old tombstones (Kafka's Cleaner.shouldRetainRecord) and aborted
+  /// records.
+  Status filter(const CompactionRules& rules, size_t& budget);
+  /// What filter() has left; offsets stay. The result is empty if nothing is left; a batch that ends its segment
+  /// (`ends_segment`) or that is the last one of an active producer stays as a header, since the log would otherwise
+  /// have a hole, or followers would not know the producer. A commit marker is removed like an old tombstone once an
+  /// earlier pass has removed all batches of its transaction. Abort markers stay, because `.txnindex` refers to them.
+  /// None: the batch stays as it is.
+  std::optional<Buffer> finish(const CompactionRules& rules, bool ends_segment);
+
+  BatchHeader batch() const { return batch_; }
+  bool done() const { return done_; }
+
+ private:
+  /// Stops early when `visit` returns false, and then returns false.
+  template <class Visit>
+  Result<bool> visit_records(size_t& budget, Visit visit);
+
+  BatchHeader batch_;
+  std::optional<wire::RecordIterator> records_;
+  std::optional<wire::RecordBatchBuilder> left_;
+  bool done_ = false;
+};
 
 }  // namespace weir::log

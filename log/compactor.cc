@@ -101,6 +101,29 @@ struct Compactor::Pass : io::Completion {
   std::set<ProducerId> in_transaction;
   uint64_t bytes_before = 0, bytes_after = 0;
 
+  // what was read, and how far the steps are in it
+  std::optional<ReadResult> read;
+  size_t chunk = 0, position = 0;  // of the batch after `work`
+  std::optional<BatchCompaction> work;
+
+  /// Null after the last batch.
+  BatchCompaction* unfinished_batch() {
+    if (work && !work->done()) return &*work;
+    work.reset();
+    for (; chunk < read->batches.size(); ++chunk, position = 0) {
+      if (position == read->batches[chunk].size()) continue;
+      work.emplace(BatchHeader(read->batches[chunk].data() + position));
+      position += work->batch().size();
+      return &*work;
+    }
+    return nullptr;
+  }
+  ReadResult end_read() {
+    work.reset();
+    chunk = position = 0;
+    return *std::exchange(read, std::nullopt);
+  }
+
   // the segments that are being rewritten as one
   std::vector<SegmentPtr> old;
   SegmentPtr fresh;
@@ -195,8 +218,9 @@ void Compactor::step() {
   Pass& p = *pass_;
   // Whatever was read before a truncation may be wrong now. The next tick begins again.
   if (p.log->retired() || p.log->generation() != p.generation) return abandon();
-  p.cursor = std::max(p.cursor, p.log->log_start_offset());
   const bool keys = p.known_to == kNoOffset;
+  if (p.read) return keys ? map_keys() : rewrite();
+  p.cursor = std::max(p.cursor, p.log->log_start_offset());
   if (keys && p.cursor >= p.end) {
     p.known_to = p.end;
     return next_segment();
@@ -207,27 +231,27 @@ void Compactor::step() {
                 const auto now = pass.lock();
                 if (!now || now != pass_) return;
                 if (!read) return give_up(read.error());
-                keys ? map_keys(*read) : rewrite(*read);
+                step_bytes_ += chain_size(read->batches);
+                now->read = std::move(*read);
+                keys ? map_keys() : rewrite();
               });
 }
 
-void Compactor::map_keys(const ReadResult& read) {
-  step_bytes_ += chain_size(read.batches);
+void Compactor::map_keys() {
   Pass& p = *pass_;
-  for (const Buffer& chunk : read.batches) {
-    for (size_t at = 0; at < chunk.size();) {
-      const BatchHeader b(chunk.data() + at);
-      at += b.size();
-      auto room = note_keys(b, p.aborted, p.last);
-      if (!room) return give_up(room.error());
-      if (*room) continue;
-      if (b.base_offset() <= p.from)
-        return give_up(Error(ErrorCode::limit_reached, "compaction",
-                             "one batch has more keys than fit into log.cleaner.dedupe.buffer.size"));
-      p.known_to = b.base_offset();
-      return next_segment();
-    }
+  for (size_t budget = kRecordsPerStep; BatchCompaction* work = p.unfinished_batch();) {
+    if (budget == 0) return runtime_.arm_in(timer_, kStepPause);
+    auto room = work->note_keys(p.aborted, p.last, budget);
+    if (!room) return give_up(room.error());
+    if (*room) continue;
+    if (work->batch().base_offset() <= p.from)
+      return give_up(Error(ErrorCode::limit_reached, "compaction",
+                           "one batch has more keys than fit into log.cleaner.dedupe.buffer.size"));
+    p.known_to = work->batch().base_offset();
+    p.end_read();
+    return next_segment();
   }
+  const ReadResult read = p.end_read();
   p.cursor = read.batches.empty() ? p.end : read.next_offset;
   step_later();
 }
@@ -259,24 +283,22 @@ void Compactor::next_segment() {
   step_later();
 }
 
-void Compactor::rewrite(const ReadResult& read) {
-  step_bytes_ += chain_size(read.batches);
+void Compactor::rewrite() {
   Pass& p = *pass_;
   const CompactionRules rules{p.last, p.known_to, p.tombstones_below, p.log->producers(), p.aborted, p.in_transaction};
-  for (const Buffer& chunk : read.batches) {
-    for (size_t at = 0; at < chunk.size();) {
-      const BatchHeader b(chunk.data() + at);
-      at += b.size();
-      auto left = compact_batch(b, rules, b.end_offset() >= p.old.back()->records_end);
-      if (!left) return give_up(left.error());
-      p.changed = p.changed || left->has_value();
-      const ConstBytes bytes = *left ? (*left)->bytes() : b.bytes();
-      if (bytes.empty()) continue;
-      const BatchHeader now(bytes.data());
-      p.out.insert(p.out.end(), bytes.begin(), bytes.end());
-      p.fresh->added(now.last_offset(), now.max_timestamp(), now.size(), p.log->config().index_interval_bytes);
-    }
+  for (size_t budget = kRecordsPerStep; BatchCompaction* work = p.unfinished_batch();) {
+    if (budget == 0) return runtime_.arm_in(timer_, kStepPause);
+    if (Status filtered = work->filter(rules, budget); !filtered) return give_up(filtered.error());
+    if (!work->done()) continue;
+    const std::optional<Buffer> left = work->finish(rules, work->batch().end_offset() >= p.old.back()->records_end);
+    p.changed = p.changed || left;
+    const ConstBytes bytes = left ? left->bytes() : work->batch().bytes();
+    if (bytes.empty()) continue;
+    const BatchHeader now(bytes.data());
+    p.out.insert(p.out.end(), bytes.begin(), bytes.end());
+    p.fresh->added(now.last_offset(), now.max_timestamp(), now.size(), p.log->config().index_interval_bytes);
   }
+  const ReadResult read = p.end_read();
   p.cursor = read.next_offset;
   p.complete = read.batches.empty() || p.cursor >= p.old.back()->records_end;
   if (!p.complete && p.out.size() < kWriteAtOnce) return step_later();

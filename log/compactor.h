@@ -50,8 +50,12 @@ Cleanable find_cleanable(const LogContents& log, Offset needed, const LogConfig&
 /// thread. A pass reads the new records for their keys, then rewrites each sealed segment that loses something.
 class Compactor {
  public:
-  static constexpr size_t kChunk = 256u << 10;  // read in one step
-  static constexpr Duration kPause = 2ms;       // between steps: at most about half of the thread's time
+  static constexpr size_t kChunk = 256u << 10;  // read at once, unless a batch is larger
+  static constexpr Duration kPause = 2ms;       // between reads
+  // A request passes several turns on several nodes, and waits for the step that each of them is in. So a step takes
+  // about a tenth of a millisecond, and leaves most of the thread's time to others.
+  static constexpr size_t kRecordsPerStep = 400;
+  static constexpr Duration kStepPause = 500us;
 
   struct Hooks {
     std::function<std::vector<uint8_t>(const TopicPartition&)> read_history;
@@ -78,8 +82,9 @@ class Compactor {
   void step();
   /// For the next operation on the pass's file.
   io::Completion& completion();
-  void map_keys(const ReadResult& read);
-  void rewrite(const ReadResult& read);
+  /// Each does one step on what was read.
+  void map_keys();
+  void rewrite();
   void next_segment();
   void written(int32_t result);
   void finish_segment(bool replaced);

@@ -40,6 +40,18 @@ TEST(CompactionHistory, TombstonesGoOnceTheyWereKeptLongEnough) {
   EXPECT_EQ(history.end(), 100) << "the log was truncated";
 }
 
+/// One record at a time.
+std::optional<Buffer> compact_batch(BatchHeader batch, const CompactionRules& rules, bool ends_segment) {
+  BatchCompaction work(batch);
+  int32_t steps = 0;
+  for (; !work.done(); ++steps) {
+    size_t budget = 1;
+    CHECK(work.filter(rules, budget).ok(), "the batch can be read");
+  }
+  EXPECT_GE(steps, batch.record_count());
+  return work.finish(rules, ends_segment);
+}
+
 TEST(Compaction, AnEmptiedBatchStaysOnlyAsLongAsItIsNeeded) {
   KeyOffsets last(1 << 20);
   ASSERT_TRUE(last.put(as_bytes("k0"), 9));
@@ -49,15 +61,15 @@ TEST(Compaction, AnEmptiedBatchStaysOnlyAsLongAsItIsNeeded) {
   const CompactionRules rules{last, 10, 0, producers, aborted, in_transaction};
   const Buffer batch = make_batch({.producer_id = 7, .sequence = 3});
   auto emptied = compact_batch(BatchHeader(batch.data()), rules, true);
-  ASSERT_TRUE(emptied.ok() && emptied->has_value());
-  const BatchHeader header((*emptied)->data());
+  ASSERT_TRUE(emptied.has_value());
+  const BatchHeader header(emptied->data());
   EXPECT_EQ(header.record_count(), 0);
   EXPECT_EQ(header.last_offset(), 0);
   EXPECT_EQ(header.last_sequence(), 3);
-  EXPECT_FALSE(compact_batch(header, rules, true)->has_value()) << "it ends its segment";
+  EXPECT_FALSE(compact_batch(header, rules, true).has_value()) << "it ends its segment";
   auto gone = compact_batch(header, rules, false);
-  ASSERT_TRUE(gone.ok() && gone->has_value());
-  EXPECT_TRUE((*gone)->empty());
+  ASSERT_TRUE(gone.has_value());
+  EXPECT_TRUE(gone->empty());
 }
 
 /// Writes single records to a compacted log and knows what a reader must find.
@@ -158,6 +170,21 @@ TEST_F(CompactedLog, KeepsTheLastRecordOfEachKey) {
     EXPECT_FALSE(s_.set->lost_end({"t", 0}).has_value());
     EXPECT_TRUE(records() == left);
   }
+}
+
+TEST_F(CompactedLog, BatchesWithMoreRecordsThanAStepAreCompacted) {
+  constexpr int kRecords = 2 * Compactor::kRecordsPerStep + 7;
+  s_.config.segment_bytes = 1 << 20;
+  s_.config.max_compaction_lag_ms = 1000;
+  s_.log().set_config(s_.config);
+  for (auto codec : {wire::Compression::none, wire::Compression::lz4, wire::Compression::none}) {
+    const int records = s_.log().log_end_offset() < 2 * kRecords ? kRecords : kRecords / 2;
+    ASSERT_TRUE(s_.log().append_as_leader(make_batch({.records = records, .compression = codec}), 0).ok());
+  }
+  pass(seconds(20));
+  const auto left = records();
+  ASSERT_EQ(left.size(), size_t{kRecords}) << "each batch has the same keys";
+  EXPECT_EQ(left.begin()->first, kRecords + kRecords / 2);
 }
 
 TEST_F(CompactedLog, AnIdleLogIsCompactedAfterTheMaximumLag) {
