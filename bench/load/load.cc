@@ -25,6 +25,7 @@ struct Options {
   std::string mode, brokers = "127.0.0.1:9092", topic = "bench", codec = "none";
   size_t size = 1024;
   int partitions = 1, rf = 1;
+  uint64_t keys = 0;
   double seconds = 5, rate = 0;
   bool idempotent = false;
 };
@@ -173,8 +174,9 @@ Outcome produce(const Options& options) {
     const std::string& record = pool[i % pool.size()];
     // runs of 64 records per partition, as a sticky partitioner produces
     const auto partition = static_cast<int32_t>(i / 64 % static_cast<uint64_t>(partitions));
-    while (rd_kafka_produce(topic, partition, 0, const_cast<char*>(record.data()), record.size(), nullptr, 0,
-                            nullptr) == -1) {
+    const uint64_t key = options.keys > 0 ? i % options.keys : 0;
+    while (rd_kafka_produce(topic, partition, 0, const_cast<char*>(record.data()), record.size(),
+                            options.keys > 0 ? &key : nullptr, options.keys > 0 ? sizeof key : 0, nullptr) == -1) {
       if (rd_kafka_last_error() != RD_KAFKA_RESP_ERR__QUEUE_FULL) die(rd_kafka_err2str(rd_kafka_last_error()));
       rd_kafka_poll(client, 1);
     }
@@ -309,7 +311,9 @@ void add_modes(CLI::App& app, Options& options) {
       ->capture_default_str()
       ->check(CLI::Range(1, 1'000'000));
   create->add_option("--rf", options.rf, "Replicas of each")->capture_default_str()->check(CLI::Range(1, 1'000'000));
-  writes(add("produce", "Write as fast as acks=all allows"));
+  CLI::App* producer = add("produce", "Write as fast as acks=all allows");
+  writes(producer);
+  producer->add_option("--keys", options.keys, "Give the records this many different keys, in turn");
   add("consume", "Read from the beginning to the end");
   // Each record carries the time at which it was due, so delays in the sender count as latency.
   CLI::App* e2e = add("e2e", "Latency from producer to consumer at a fixed rate, without the first two seconds");

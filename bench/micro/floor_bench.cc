@@ -1,68 +1,29 @@
 // The least that three nodes can do with a produced batch: each receives it over loopback, computes its CRC, writes it
 // durably to a ring file and acknowledges it; the leader also sends it to the other two. No protocol, no segments.
-//   weir_bench_floor DIR [BATCH_KIB [TOTAL_MIB]]
+//   weir_bench_floor DIR [BATCH_KIB [TOTAL_MIB [TARGET]]]
+// TARGET `both` also copies the batch and appends it to a growing file, as Weir does for its segments; `segment` only
+// does that, durably, as a log without a journal would.
 // Prints the CPU time of the three nodes, without the producer's, for one run; take the median of five.
-#include <fcntl.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <sys/socket.h>
-#include <unistd.h>
+#include <poll.h>
 
-#include <cerrno>
-#include <cstdio>
-#include <cstdlib>
-#include <cstring>
-#include <ctime>
 #include <future>
-#include <string>
+#include <string_view>
 #include <vector>
 
-#include "base/util/buffer.h"
 #include "base/util/crc32c.h"
+#include "bench/micro/bench_support.h"
+#include "log/staging_copy.h"
 
-namespace weir {
+namespace weir::bench {
 namespace {
 
-constexpr size_t kBlock = 4096, kRingBytes = 32 << 20;
+constexpr size_t kInFlight = 4;  // batches that are not acknowledged yet
 
-void require(bool ok, const std::string& what) {
-  if (ok) return;
-  std::fprintf(stderr, "weir_bench_floor: %s: %s\n", what.c_str(), std::strerror(errno));
-  std::_Exit(1);
-}
-
-double seconds(clockid_t clock) {
-  timespec t;
-  ::clock_gettime(clock, &t);
-  return static_cast<double>(t.tv_sec) + static_cast<double>(t.tv_nsec) / 1e9;
-}
-
-/// The two ends of a TCP connection over loopback.
-struct Link {
-  int sender, receiver;
+struct Load {
+  std::string dir;
+  size_t batch_bytes, batches;
+  bool journal, segment;
 };
-
-Link connect_link() {
-  sockaddr_in address{.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
-  auto* generic = reinterpret_cast<sockaddr*>(&address);
-  socklen_t size = sizeof address;
-  const int listener = ::socket(AF_INET, SOCK_STREAM, 0), sender = ::socket(AF_INET, SOCK_STREAM, 0);
-  require(::bind(listener, generic, size) == 0 && ::listen(listener, 1) == 0, "listen");
-  require(::getsockname(listener, generic, &size) == 0 && ::connect(sender, generic, size) == 0, "connect");
-  const int receiver = ::accept(listener, nullptr, nullptr), on = 1;
-  require(receiver >= 0, "accept");
-  ::close(listener);
-  for (int end : {sender, receiver}) ::setsockopt(end, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-  return {sender, receiver};
-}
-
-void send_all(int socket, const void* data, size_t size) {
-  require(::send(socket, data, size, 0) == static_cast<ssize_t>(size), "send");
-}
-
-void receive_all(int socket, void* data, size_t size) {
-  require(::recv(socket, data, size, MSG_WAITALL) == static_cast<ssize_t>(size), "receive");
-}
 
 void expect_acknowledgement(int socket, uint32_t crc) {
   uint32_t answer;
@@ -71,69 +32,87 @@ void expect_acknowledgement(int socket, uint32_t crc) {
   require(answer == crc, "acknowledgement");
 }
 
-Buffer filled(size_t size) {
-  Buffer buffer = Buffer::allocate(size, kBlock);
-  std::memset(buffer.data(), 'x', size);
-  return buffer;
+/// With as few wake-ups as possible.
+void receive_batch(int socket, Bytes into) {
+  while (!into.empty()) {
+    const int low_water_mark = static_cast<int>(into.size());
+    ::setsockopt(socket, SOL_SOCKET, SO_RCVLOWAT, &low_water_mark, sizeof low_water_mark);
+    pollfd readable{.fd = socket, .events = POLLIN};
+    require(::poll(&readable, 1, -1) == 1, "poll");
+    const ssize_t got = ::recv(socket, into.data(), into.size(), MSG_DONTWAIT);
+    require(got > 0, "receive");
+    into = into.subspan(static_cast<size_t>(got));
+  }
 }
 
-/// A file without a name, written once already: a write into an unwritten extent costs more.
-int open_ring(const std::string& dir) {
-  const int ring = ::open(dir.c_str(), O_TMPFILE | O_WRONLY | O_DIRECT | O_DSYNC, 0600);
-  require(ring >= 0, "cannot open a file for direct I/O in " + dir);
-  require(::pwrite(ring, filled(kRingBytes).data(), kRingBytes, 0) == kRingBytes, "write");
-  return ring;
+void write_all(int file, const Buffer& bytes, size_t at) {
+  require(::pwrite(file, bytes.data(), bytes.size(), static_cast<off_t>(at)) == static_cast<ssize_t>(bytes.size()),
+          "write");
 }
 
 /// Returns the CPU seconds that it took.
-double run_node(int source, const std::vector<int>& followers, int ring, size_t batch_bytes, size_t batches) {
-  Buffer batch = filled(batch_bytes);
+double run_node(const Load& load, int source, const std::vector<int>& followers, int ring) {
+  Buffer batch = filled(load.batch_bytes), copy = filled(load.batch_bytes);
+  const int segment = ::open(load.dir.c_str(), O_TMPFILE | O_WRONLY | O_DIRECT | (load.journal ? 0 : O_DSYNC), 0600);
+  require(segment >= 0, "cannot open a file for direct I/O in " + load.dir);
+  uint32_t crc = 0;
   const double before = seconds(CLOCK_THREAD_CPUTIME_ID);
-  for (size_t i = 0; i < batches; ++i) {
-    receive_all(source, batch.data(), batch_bytes);
-    const uint32_t crc = crc32c(batch);
-    for (int follower : followers) send_all(follower, batch.data(), batch_bytes);
-    const auto at = static_cast<off_t>(i % (kRingBytes / batch_bytes) * batch_bytes);
-    require(::pwrite(ring, batch.data(), batch_bytes, at) == static_cast<ssize_t>(batch_bytes), "write");
+  const size_t lag = followers.empty() ? 0 : 1;  // the leader takes the next batch while the followers write
+  for (size_t i = 0; i < load.batches + lag; ++i) {
+    if (i < load.batches) {
+      receive_batch(source, batch.mutable_bytes());
+      crc = crc32c(batch);
+      for (int follower : followers) send_all(follower, batch.data(), load.batch_bytes);
+      if (load.journal) write_all(ring, batch, i % (kRingBytes / load.batch_bytes) * load.batch_bytes);
+      if (load.segment) log::staging_copy(batch, copy.data()), write_all(segment, copy, i * load.batch_bytes);
+    }
+    if (i < lag) continue;
     for (int follower : followers) expect_acknowledgement(follower, crc);
     send_all(source, &crc, sizeof crc);
   }
   return seconds(CLOCK_THREAD_CPUTIME_ID) - before;
 }
 
-void measure(const std::string& dir, size_t batch_bytes, size_t batches) {
+void measure(const Load& load) {
   const Link producer = connect_link(), second = connect_link(), third = connect_link();
   auto start = [&](int source, std::vector<int> followers) {
-    return std::async(std::launch::async, run_node, source, std::move(followers), open_ring(dir), batch_bytes, batches);
+    return std::async(std::launch::async, run_node, load, source, std::move(followers), open_ring(load.dir));
   };
   std::future<double> nodes[] = {start(producer.receiver, {second.sender, third.sender}), start(second.receiver, {}),
                                  start(third.receiver, {})};
-  const Buffer batch = filled(batch_bytes);
+  const Buffer batch = filled(load.batch_bytes);
   const uint32_t crc = crc32c(batch);
   const double began = seconds(CLOCK_MONOTONIC);
-  for (size_t i = 0; i < batches; ++i) {
-    send_all(producer.sender, batch.data(), batch_bytes);
-    expect_acknowledgement(producer.sender, crc);
+  for (size_t i = 0; i < load.batches + kInFlight; ++i) {
+    if (i >= kInFlight) expect_acknowledgement(producer.sender, crc);
+    if (i < load.batches) send_all(producer.sender, batch.data(), load.batch_bytes);
   }
-  const double elapsed = seconds(CLOCK_MONOTONIC) - began, gigabytes = static_cast<double>(batches * batch_bytes) / 1e9;
+  const double elapsed = seconds(CLOCK_MONOTONIC) - began;
+  const double gigabytes = static_cast<double>(load.batches * load.batch_bytes) / 1e9;
   double cpu = 0;
   for (auto& node : nodes) cpu += node.get();
-  std::printf("batches of %zu KiB: %.0f MB/s, %.2f CPU s/GB\n", batch_bytes >> 10, gigabytes * 1e3 / elapsed,
+  std::printf("batches of %zu KiB: %.0f MB/s, %.2f CPU s/GB\n", load.batch_bytes >> 10, gigabytes * 1e3 / elapsed,
               cpu / gigabytes);
 }
 
 }  // namespace
-}  // namespace weir
+}  // namespace weir::bench
 
 int main(int argc, char** argv) {
   const long batch_kib = argc > 2 ? std::atol(argv[2]) : 1024, total_mib = argc > 3 ? std::atol(argv[3]) : 512;
-  if (argc < 2 || argc > 4 || argv[1][0] == '-' || batch_kib < 4 || batch_kib > 16384 || batch_kib % 4 != 0 ||
-      total_mib < 16) {
+  const std::string_view target = argc > 4 ? argv[4] : "journal";
+  if (argc < 2 || argc > 5 || argv[1][0] == '-' || batch_kib < 4 || batch_kib > 16384 || batch_kib % 4 != 0 ||
+      total_mib < 16 || (target != "journal" && target != "segment" && target != "both")) {
     std::fputs(
-        "usage: weir_bench_floor DIR [BATCH_KIB [TOTAL_MIB]]\n"
-        "BATCH_KIB: a multiple of 4 up to 16384 (default 1024). TOTAL_MIB: at least 16 (default 512).\n",
+        "usage: weir_bench_floor DIR [BATCH_KIB [TOTAL_MIB [TARGET]]]\n"
+        "BATCH_KIB: a multiple of 4 up to 16384 (default 1024). TOTAL_MIB: at least 16 (default 512).\n"
+        "TARGET: journal (default), segment or both.\n",
         stderr);
     return 2;
   }
-  weir::measure(argv[1], static_cast<size_t>(batch_kib) << 10, static_cast<size_t>((total_mib << 10) / batch_kib));
+  weir::bench::measure({.dir = argv[1],
+                        .batch_bytes = static_cast<size_t>(batch_kib) << 10,
+                        .batches = static_cast<size_t>((total_mib << 10) / batch_kib),
+                        .journal = target != "segment",
+                        .segment = target != "journal"});
 }
