@@ -763,7 +763,7 @@ export function setLanguage(l: 'en' | 'zh') {
 
 export function t(key: Key, values?: Record<string, string | number>): string {
   let text = (language.value === 'zh' && zh[key]) || en[key];
-  for (const name in values) text = text.replace(`{${name}}`, String(values[name]));
+  for (const name in values) text = text.replaceAll(`{${name}}`, String(values[name]));
   return text;
 }
 /** A word that comes from the server: translated if it is known, else as it is. */
