@@ -35,7 +35,7 @@ struct CompactionRules {
 
 /// The work of a pass on one batch: note_keys() or filter(), until it is done(). A batch may have tens of thousands of
 /// records, so each call takes at most `budget` of them, and deducts those. The batch's bytes must outlive this.
-/// Errors of both: the batch cannot be read.
+/// Reaching its end counts as one record. Both fail if the batch cannot be read.
 class BatchCompaction {
  public:
   explicit BatchCompaction(BatchHeader batch) : batch_(batch) {}
@@ -43,8 +43,7 @@ class BatchCompaction {
   /// Remembers the keys, unless the batch was aborted. False if there is no room for all of them: those that it took do
   /// no harm, as the batch is then not `known`.
   Result<bool> note_keys(const AbortedBatches& aborted, KeyOffsets& last, size_t& budget);
-  /// Keeps the last record of each key, without old tombstones (Kafka's Cleaner.shouldRetainRecord) and aborted
-  /// records.
+  /// Drops superseded records, old tombstones and aborted records (Kafka's Cleaner.shouldRetainRecord).
   Status filter(const CompactionRules& rules, size_t& budget);
   /// What filter() has left; offsets stay. The result is empty if nothing is left; a batch that ends its segment
   /// (`ends_segment`) or that is the last one of an active producer stays as a header, since the log would otherwise

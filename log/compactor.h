@@ -52,8 +52,8 @@ class Compactor {
  public:
   static constexpr size_t kChunk = 256u << 10;  // read at once, unless a batch is larger
   static constexpr Duration kPause = 2ms;       // between reads
-  // A request passes several turns on several nodes, and waits for the step that each of them is in. So a step takes
-  // about a tenth of a millisecond, and leaves most of the thread's time to others.
+  // A request waits for the current step at every hop, so steps are short and leave most of the time to others. A batch
+  // is still decompressed and compressed within one step.
   static constexpr size_t kRecordsPerStep = 400;
   static constexpr Duration kStepPause = 500us;
 

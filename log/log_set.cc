@@ -20,7 +20,7 @@ constexpr uint64_t kGroupBytes = (1ull << 20) - CommitJournal::kBlock;  // a gro
 constexpr Duration kFirstRetention = std::chrono::seconds(30);  // as in Kafka: a starting node has more urgent work
 constexpr Duration kGrowWithin = std::chrono::seconds(5);
 constexpr size_t kLogsCheckedATick = 256;
-constexpr Duration kHighWatermarksEvery = std::chrono::seconds(5);
+constexpr Duration kCheckpointEvery = std::chrono::seconds(5);
 constexpr Duration kSayFilesEvery = std::chrono::minutes(1);
 
 JournalOptions journal_options(const LogSetOptions& o) {
@@ -563,8 +563,8 @@ void LogSetImpl::tick() {
   check_free_space();
   delete_next_directory();
   if (flush_.anything_dirty()) flush_.write_all();
-  if ((state_changed_ || flush_.anything_dirty()) && runtime_.now() - last_high_watermarks_ > kHighWatermarksEvery) {
-    last_high_watermarks_ = runtime_.now();
+  if ((state_changed_ || flush_.anything_dirty()) && runtime_.now() - last_timed_checkpoint_ > kCheckpointEvery) {
+    last_timed_checkpoint_ = runtime_.now();
     if (!flush_.checkpointing()) flush_.checkpoint(nullptr);
   }
 }

@@ -169,7 +169,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   size_t expansion_left_ = 0;
   MonoTime expansion_turn_{INT64_MIN};
   MonoTime last_checkpoint_{INT64_MIN / 2};
-  MonoTime last_high_watermarks_{0};
+  MonoTime last_timed_checkpoint_{0};
   MonoTime next_retention_{0};
   MonoTime files_said_next_{INT64_MIN / 2};
   std::function<void(Status)> close_done_;

@@ -251,7 +251,7 @@ void SegmentStore::io_done(int32_t result) {
     host_.cache().shed(contents_.tail, written_);
   } else if (kind == IoKind::read) {
     if (io_blocks_at_ + static_cast<FilePos>(result) < segment->written)
-      return host_.storage_failed({ErrorCode::io_error, "segment write", files_.name_of(*segment) + " is too short"});
+      return host_.storage_failed({ErrorCode::io_error, "segment read", files_.name_of(*segment) + " is too short"});
     keep_last_block(*segment, blocks);
   } else if (kind == IoKind::sync) {
     // Syncing a deleted file succeeds, too.

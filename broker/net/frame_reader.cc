@@ -18,7 +18,7 @@ Bytes FrameReader::space() {
     make_room();
     target_ = frame_;
     const size_t size = std::min(frame_.size() - have_, limits_.direct_bytes_max);
-    // Bytes that wait in the socket are not counted, so only if the whole frame is already.
+    // Bytes in the socket are not counted, so wait only if the whole frame is already counted.
     if (frame_.on_huge_pages()) low_water_mark_ = std::min(size, kLowWaterMarkMax);
     return frame_.mutable_bytes().subspan(have_, size);
   }

@@ -19,8 +19,8 @@ struct FrameLimits {
 /// writes into. At most one receive may be in flight, and what space() returned stays valid until the next space(),
 /// even after a reset(). A long frame is received directly into its own buffer.
 ///
-/// Such a buffer is on huge pages, from where the journal writes records without a copy. As all of it is resident at
-/// once, a peer gets one only after it has sent as many bytes in complete frames.
+/// From 128 KiB to `begin_bytes_max`, such a buffer is on huge pages, from where the journal writes records without a
+/// copy. As all of it is resident at once, a peer gets one only after it has sent as many bytes in complete frames.
 class FrameReader {
  public:
   explicit FrameReader(const FrameLimits& limits) : limits_(limits) {}

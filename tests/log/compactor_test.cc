@@ -187,6 +187,34 @@ TEST_F(CompactedLog, BatchesWithMoreRecordsThanAStepAreCompacted) {
   EXPECT_EQ(left.begin()->first, kRecords + kRecords / 2);
 }
 
+TEST_F(CompactedLog, APassEndsInTheMiddleOfABatchWhenItsLogIsCutOrRemoved) {
+  constexpr int kRecords = 20 * Compactor::kRecordsPerStep;
+  s_.config.segment_bytes = 1 << 20;
+  s_.config.max_compaction_lag_ms = 1000;
+  s_.log().set_config(s_.config);
+  // Returns while the new file is open and the steps are inside the first batch.
+  const auto begin_rewrite = [&] {
+    while (s_.log().log_end_offset() < 2 * kRecords)
+      ASSERT_TRUE(s_.log().append_as_leader(make_batch({.records = kRecords}), 0).ok());
+    s_.run(milliseconds(500));  // the first write makes the directory
+    for (int i = 0; i < 10'000 && files(".compacted") == 0; ++i) {
+      s_.log().set_high_watermark(s_.log().durable_offset());
+      s_.set->tick();
+      s_.run(milliseconds(2));
+    }
+    s_.run(milliseconds(4));
+    ASSERT_EQ(files(".compacted"), 1);
+  };
+  begin_rewrite();
+  ASSERT_TRUE(s_.log().truncate_to(kRecords).ok());
+  pass(seconds(20));
+  EXPECT_EQ(records().size(), size_t{kRecords}) << "the keys of the batch that was cut must not count";
+  begin_rewrite();
+  ASSERT_TRUE(s_.set->remove({"t", 0}).ok());
+  s_.run(seconds(1));
+  s_.set->check_invariants();
+}
+
 TEST_F(CompactedLog, AnIdleLogIsCompactedAfterTheMaximumLag) {
   s_.config.segment_bytes = 1 << 20;
   s_.config.max_compaction_lag_ms = 20'000;
