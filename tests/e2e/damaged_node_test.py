@@ -1,4 +1,4 @@
-"""A node comes back with files missing, cut off or overwritten: it says so, fetches what it lost from
+"""A node comes back with files missing, cut off or overwritten, or its files are damaged while it runs: it says so, fetches what it lost from
 the others, and nothing acknowledged is lost as long as another replica holds it. Where nobody is known to hold it, nobody leads until somebody decides so.
 
     damaged_node_test.py [-k files|last|metadata|snapshots]"""
@@ -70,8 +70,37 @@ class Damage:
         os.truncate(self.path(-1), size)
 
 
+def content(path):
+    with open(path, "rb") as f:
+        return f.read()
+
+
+def damage_while_it_runs(cluster):
+    """Nobody reads these records: the node finds the damage by itself."""
+    topic = "rotten"
+    create(cluster, topic, [2, 1, 3])
+    produce(cluster, topic, 0, BATCHES)
+    segment = Damage(f"{cluster.dir}/data-2/{topic}-0").path(0)
+    index = segment.replace(".log", ".index")
+    wait_for("the index of the first segment", 30, lambda: os.path.exists(index) and os.path.getsize(index) > 0)
+    time.sleep(6)  # until it is synced, and checked
+    was = content(index)
+    os.unlink(index)
+    wait_for("the index again", 30, lambda: os.path.exists(index) and content(index) == was)
+    with open(segment, "r+b") as f:
+        f.seek(5000)
+        byte = f.read(1)[0]
+        f.seek(5000)
+        f.write(bytes([byte ^ 4]))
+    wait_for("the repair", 30, lambda: f"{topic}-0: its records were damaged here and are copied from node" in cluster.log_of(2))
+    load.full_isr(cluster, topic, 1)
+    lead(cluster, topic, 2)
+    assert_holds(cluster, topic, BATCHES)
+    say("a flipped bit and a deleted index were found and repaired")
+
+
 def test_lost_files_are_fetched_again():
-    with Cluster(3) as cluster:
+    with Cluster(3, settings={"weir.scrub.interval.ms": 1000, "weir.scrub.bytes.per.second": 50 << 20}) as cluster:
         for n, damage in enumerate((Damage.first_gone, Damage.middle_gone, Damage.last_gone, Damage.cut_in_half, Damage.zeros_at_the_end,
                                     Damage.all_gone)):
             topic = damage.__name__.replace("_", "-")
@@ -88,6 +117,7 @@ def test_lost_files_are_fetched_again():
             assert_holds(cluster, topic, BATCHES)
             produce(cluster, topic, BATCHES, 1)
             say(f"{topic}: {lines[0][25:120]} … all fetched again")
+        damage_while_it_runs(cluster)
 
 
 def test_the_last_in_sync_that_lost_records_does_not_lead():

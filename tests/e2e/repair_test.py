@@ -10,6 +10,7 @@ import time
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, TopicPartition
 
+from damaged_node_test import content
 from harness import Cluster, gone, main, say, wait_for
 from load import Load, create_topic, full_isr, partitions_of
 
@@ -40,11 +41,6 @@ class Rereader(threading.Thread):
                         self.wrong.append(m.error())
             self.rounds += not unfinished
         self.consumer.close()
-
-
-def content(path):
-    with open(path, "rb") as f:
-        return f.read()
 
 
 def directory(cluster, node, partition): return f"{cluster.dir}/data-{node}/{TOPIC}-{partition}"
