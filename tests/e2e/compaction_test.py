@@ -2,13 +2,11 @@
 a consumer from the beginning sees exactly those.
 
     compaction_test.py"""
-import glob
-import os
 import time
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Producer, TopicPartition
 
-from harness import Cluster, main, say, wait_for
+from harness import Cluster, main, say, segment_bytes, wait_for
 from load import create_topic, full_isr, partitions_of
 
 TOPIC, KEYS, UPDATES, DELETED = "keys", 10_000, 1_000_000, 500
@@ -16,7 +14,7 @@ SEGMENT = 1 << 20
 
 
 def size_on(cluster, node):
-    return sum(os.path.getsize(f) for f in glob.glob(os.path.join(cluster.dir, f"data-{node}", f"{TOPIC}-0", "*.log")))
+    return segment_bytes(f"{cluster.dir}/data-{node}/{TOPIC}-0")
 
 
 def write(cluster, updates, deleted):

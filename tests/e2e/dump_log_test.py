@@ -16,7 +16,7 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 import differential_test
 from clients_test import CODECS, TOOLS, java
-from harness import WEIR, Cluster, gone, run, say, wait_for
+from harness import WEIR, Cluster, gone, run, say, segment_bytes, wait_for
 
 PARTITIONS, COUNT = 2, 3000  # records for each codec
 KEYS, UPDATES = 100, 20_000  # of the compacted topic
@@ -136,7 +136,7 @@ def compact(cluster):
         p.produce("keys", f"{n} " + "x" * 500, str(n % KEYS))
         p.poll(0)
     assert p.flush(60) == 0
-    wait_for("compaction", 60, lambda: sum(map(os.path.getsize, glob.glob(f"{data_dir(cluster)}/keys-0/*.log"))) < 3 << 20, 0.2)
+    wait_for("compaction", 60, lambda: segment_bytes(f"{data_dir(cluster)}/keys-0") < 3 << 20, 0.2)
     return last
 
 

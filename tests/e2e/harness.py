@@ -92,6 +92,15 @@ def wait_for(what, seconds, poll, every=0.05):
         time.sleep(every)
 
 
+def segment_bytes(directory):
+    """The size of a partition's segments, which a running node may replace or delete at any time."""
+    while True:
+        try:
+            return sum(map(os.path.getsize, glob.glob(f"{directory}/*.log")))
+        except FileNotFoundError:
+            pass  # its records may now be in a file that the listing missed
+
+
 def stat_of(pid):
     with open(f"/proc/{pid}/stat") as f:
         return f.read().rsplit(")", 1)[1].split()

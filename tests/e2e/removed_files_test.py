@@ -29,8 +29,7 @@ def taken_away(what, led, start_anew):
             acks = load.next_ack(t + took, range(PARTITIONS), 30)
             say(f"node {node} ended {took:.2f} s after {missing} was gone; next acks after {1000 * max(acks.values()):.0f} ms at most")
             assert took < NOTICED, took
-            with open(os.path.join(cluster.dir, f"node-{node}.log"), errors="replace") as f:
-                said = [line for line in f if " ERROR " in line]
+            said = [line for line in cluster.log_of(node).splitlines() if " ERROR " in line]
             assert any(data in line and "is offline" in line and missing in line and "start it again" in line for line in said), said
             assert any("this node ends" in line for line in said), said
             wait_for("the others without it", 10, lambda: all(row["leader"] not in (node, -1) and node not in row["isr"]
