@@ -12,8 +12,6 @@ constexpr uint64_t kGrowChunk = 1ull << 20;
 constexpr uint64_t kReadAhead = 1ull << 20;
 constexpr uint64_t kGapMax = 64ull << 20;  // how far behind the last group later ones are looked for
 
-uint64_t round_up(uint64_t n, uint64_t to) { return (n + to - 1) / to * to; }
-
 }  // namespace
 
 struct CommitJournal::Group : io::Completion {

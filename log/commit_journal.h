@@ -116,8 +116,7 @@ class CommitJournal {
 /// runs.
 class JournalScan {
  public:
-  using Entry = StoredEntry;  // its bytes are valid until the next group
-  using OnEntry = std::function<Status(const Entry&)>;
+  using OnEntry = std::function<Status(const StoredEntry&)>;  // its bytes are valid until the next group
 
   JournalScan(io::Disk& disk, io::FileId file, uint64_t file_bytes) : disk_(disk), file_(file), size_(file_bytes) {}
   /// Calls back for each entry of each group. Errors: those of the callback, io_error; malformed if an entry does not

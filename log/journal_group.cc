@@ -16,8 +16,6 @@ constexpr size_t kEntryHeader = 48, kChecksumAt = GroupHeader::kSize - 8, kPage 
 constexpr uint8_t kInPlace = 1;
 constexpr size_t kInPlaceBytesMin = 32 << 10;  // the gap before such a body takes half a page on average
 
-size_t align_up(size_t n, size_t to) { return (n + to - 1) / to * to; }
-
 /// With ordinary pages, pinning them for the disk costs as much as the copy.
 bool is_in_place(const JournalEntry& e) {
   return e.kind == EntryKind::records && e.bytes.size() >= kInPlaceBytesMin && e.bytes.on_huge_pages();
@@ -48,7 +46,7 @@ class GroupWriter {
   }
   void copy(ConstBytes bytes) { staging_copy(bytes, take(bytes.size())); }
   ConstBytes zeros(size_t bytes) { return {static_cast<uint8_t*>(std::memset(take(bytes), 0, bytes)), bytes}; }
-  ConstBytes pad_to(size_t multiple) { return zeros(align_up(position_, multiple) - position_); }
+  ConstBytes pad_to(size_t multiple) { return zeros(round_up(position_, multiple) - position_); }
   void refer_to(Buffer pages) {
     end_slice();
     position_ += pages.size();
@@ -130,11 +128,11 @@ std::optional<GroupHeader> GroupHeader::decode(const uint8_t* p) {
 }
 
 size_t content_with(size_t content_bytes, const JournalEntry& e) {
-  return align_up(content_bytes + kEntryHeader + gap_of(e, GroupHeader::kSize + content_bytes) + e.bytes.size(), 8);
+  return round_up(content_bytes + kEntryHeader + gap_of(e, GroupHeader::kSize + content_bytes) + e.bytes.size(), 8);
 }
 
 EncodedGroup encode_group(const GroupHeader& header, std::span<const JournalEntry> entries) {
-  size_t copied_bytes = align_up(GroupHeader::kSize + header.content_bytes, kPage);
+  size_t copied_bytes = round_up(GroupHeader::kSize + header.content_bytes, kPage);
   for (const JournalEntry& e : entries) copied_bytes -= pages_of(e).size();
   GroupWriter out(copied_bytes);
   uint8_t* p = out.take(GroupHeader::kSize);
@@ -158,7 +156,7 @@ EncodedGroup encode_group(const GroupHeader& header, std::span<const JournalEntr
 std::optional<uint64_t> group_checksum(ConstBytes group) {
   Xxh3Stream hashed(xxh3(group.first(kChecksumAt)));
   size_t at = GroupHeader::kSize, hashed_to = at;
-  for (; const auto body = body_at(group, at); at = align_up(end_in(group, *body), 8)) {
+  for (; const auto body = body_at(group, at); at = round_up(end_in(group, *body), 8)) {
     if (group[at + 5] != kInPlace) continue;
     hashed.add(group.subspan(hashed_to, at + kEntryHeader - hashed_to));
     for (size_t next = 0; next < body->size();) {
@@ -187,7 +185,7 @@ Status for_each_entry(ConstBytes group, const std::function<Status(const StoredE
     std::memcpy(e.key.id.bytes.data(), p + 8, 16);
     e.key.partition = load_le<int32_t>(p + 24);
     TRY(on_entry(e));
-    at = align_up(end_in(group, *body), 8);
+    at = round_up(end_in(group, *body), 8);
   }
   return {};
 }

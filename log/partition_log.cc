@@ -224,9 +224,10 @@ uint64_t PartitionLogImpl::journal_entry(EntryKind kind, Offset offset, Offset b
 
 void PartitionLogImpl::on_journaled(const JournalEntry& e) {
   if (retired_ || e.number <= journal_.number()) return;
+  const Offset log_start = journal_.log_start();
   const std::optional<Cut> cut = journal_.advance(e);
   if (store_.journaled(e, cut ? &*cut : nullptr)) journal_.forget_marks();
-  if (e.kind == EntryKind::log_start || e.kind == EntryKind::restart) host_.notify_later(*this);
+  if (journal_.log_start() != log_start) host_.notify_later(*this);
   if (!host_.memory_only()) journal_.mark(e);
   journal_.raise_end(e.end);
   CHECK(journal_.end() <= contents_.end(), "journaled above the log end", journal_.end(), contents_.end());

@@ -541,7 +541,7 @@ Error PartitionRecovery::malformed(std::string what) const {
   return Error(ErrorCode::malformed, "journal", log_.id_.tp.to_string() + ": " + std::move(what));
 }
 
-Status PartitionRecovery::replay_records(const JournalScan::Entry& entry, uint64_t& restored) {
+Status PartitionRecovery::replay_records(const StoredEntry& entry, uint64_t& restored) {
   if (entry.number < store_.recovery_point().entry) return {};
   if (entry.before > contents_.end() || entry.offset < contents_.end()) {
     // If the disk lost synced bytes, later records cannot follow. The log ends at the hole, as logged during the load,
@@ -567,7 +567,7 @@ Status PartitionRecovery::replay_records(const JournalScan::Entry& entry, uint64
   return {};
 }
 
-Status PartitionRecovery::note_lost(const JournalScan::Entry& entry) {
+Status PartitionRecovery::note_lost(const StoredEntry& entry) {
   for (size_t at = 0; at < entry.bytes.size();) {
     TRY_ASSIGN(BatchHeader b, frame_batch(entry.bytes, at));
     at += b.size();
@@ -576,7 +576,7 @@ Status PartitionRecovery::note_lost(const JournalScan::Entry& entry) {
   return {};
 }
 
-Status PartitionRecovery::replay_cut(const JournalScan::Entry& entry, bool restart) {
+Status PartitionRecovery::replay_cut(const StoredEntry& entry, bool restart) {
   if (entry.number < store_.recovery_point().entry) return {};
   if (restart) {
     log_.restart_memory(entry.offset, entry.bytes);
@@ -593,7 +593,7 @@ Status PartitionRecovery::replay_cut(const JournalScan::Entry& entry, bool resta
   return store_.apply_cuts_now();
 }
 
-Status PartitionRecovery::replay_log_start(const JournalScan::Entry& entry) {
+Status PartitionRecovery::replay_log_start(const StoredEntry& entry) {
   if (entry.number < store_.recovery_point().entry) return {};
   move_log_start(entry.offset, entry.number);
   return {};

@@ -32,9 +32,9 @@ class PartitionRecovery {
   Status apply_cuts() { return store_.apply_cuts_now(); }
   /// Replay journal entries, in order; those that the recovery point covers are skipped. Errors: malformed if one does
   /// not continue the log.
-  Status replay_records(const JournalScan::Entry& entry, uint64_t& restored);
-  Status replay_cut(const JournalScan::Entry& entry, bool restart);
-  Status replay_log_start(const JournalScan::Entry& entry);
+  Status replay_records(const StoredEntry& entry, uint64_t& restored);
+  Status replay_cut(const StoredEntry& entry, bool restart);
+  Status replay_log_start(const StoredEntry& entry);
   /// How far the log reached according to the state and the journal, if the disk has less of it.
   const std::optional<EpochEnd>& lost() const { return lost_; }
   /// Notes that the log had reached `end` as well.
@@ -92,7 +92,7 @@ class PartitionRecovery {
   Status cut_now(Offset to);
   /// Repeats a move of the log start by the journal entry `number` or an earlier one.
   void move_log_start(Offset to, uint64_t number);
-  Status note_lost(const JournalScan::Entry& entry);
+  Status note_lost(const StoredEntry& entry);
   Error malformed(std::string what) const;
 
   PartitionLogImpl& log_;

@@ -78,14 +78,14 @@ Result<JournalMark> Recovery::replay() {
     plan.log_start = log.stored.log_start;
   }
   JournalScan plan_scan(disk, set_.journal_file_, ring_size(journal_bytes));
-  TRY(plan_scan.run(set_.state_.journal, [&](const JournalScan::Entry& e) { return plan_entry(e); }));
+  TRY(plan_scan.run(set_.state_.journal, [&](const StoredEntry& e) { return plan_entry(e); }));
   TRY(check_end(plan_scan));
   // If the process was killed while it wrote a group, only the page cache may hold it. It must still be there for the
   // next attempt, in case this one is interrupted.
   TRY(disk.sync_now(set_.journal_file_));
   TRY(load_logs());
   JournalScan scan(disk, set_.journal_file_, ring_size(journal_bytes));
-  TRY(scan.run(set_.state_.journal, [&](const JournalScan::Entry& e) { return apply_entry(e); }));
+  TRY(scan.run(set_.state_.journal, [&](const StoredEntry& e) { return apply_entry(e); }));
   CHECK(scan.groups() == plan_scan.groups(), "two passes over the journal differ", scan.groups(), plan_scan.groups());
   report_.journal_groups_replayed = scan.groups();
   report_.journal_bytes_replayed = scan.bytes();
@@ -211,7 +211,7 @@ Status Recovery::open_journal(bool fresh) {
   return disk.sync_now(set_.journal_file_);
 }
 
-Status Recovery::plan_entry(const JournalScan::Entry& entry) {
+Status Recovery::plan_entry(const StoredEntry& entry) {
   if (entry.kind < EntryKind::records || entry.kind > EntryKind::cell) {
     return Error(ErrorCode::malformed, "journal",
                  "unknown kind of entry " + std::to_string(static_cast<int>(entry.kind)));
@@ -297,7 +297,7 @@ void Recovery::note_losses(bool news) {
   if (news) set_directory_id(Uuid::from_random(set_.runtime_.random().next(), set_.runtime_.random().next()));
 }
 
-Status Recovery::replay_create(const JournalScan::Entry& entry) {
+Status Recovery::replay_create(const StoredEntry& entry) {
   if (entry.bytes.size() <= 16) return Error(ErrorCode::malformed, "journal", "a create entry without a topic");
   TopicPartition tp{std::string(as_string(entry.bytes.subspan(16))), entry.key.partition};
   Uuid id;
@@ -318,7 +318,7 @@ Status Recovery::replay_create(const JournalScan::Entry& entry) {
   return {};
 }
 
-Status Recovery::apply_entry(const JournalScan::Entry& entry) {
+Status Recovery::apply_entry(const StoredEntry& entry) {
   if (entry.kind == EntryKind::cell) return {};  // the first pass applied them
   if (entry.kind == EntryKind::create) return replay_create(entry);
   const LogPtr found = set_.by_key(entry.key);
@@ -352,7 +352,7 @@ Status Recovery::apply_entry(const JournalScan::Entry& entry) {
   }
 }
 
-Status Recovery::replay_remove(const LogPtr& log, const JournalScan::Entry& entry) {
+Status Recovery::replay_remove(const LogPtr& log, const StoredEntry& entry) {
   // Only for logs that the journal created: a stored log that is removed later was not loaded.
   if (entry.number < log->store().recovery_point().entry) return {};
   TopicPartition tp = log->topic_partition();

@@ -35,14 +35,14 @@ class Recovery {
   Status check_end(JournalScan& scan);
   /// The journal lacks acknowledged records, for the reason `what`. Errors: malformed, unless an operator accepts that.
   Status journal_lost(const std::string& what);
-  Status plan_entry(const JournalScan::Entry& entry);
+  Status plan_entry(const StoredEntry& entry);
   Status load_logs();
   /// Writes the losses of logs to their cells, so that the state that accepts a loss also contains it. `news`: this
   /// start found a loss, even if the cells already record a larger one.
   void note_losses(bool news);
-  Status apply_entry(const JournalScan::Entry& entry);
-  Status replay_create(const JournalScan::Entry& entry);
-  Status replay_remove(const LogPtr& log, const JournalScan::Entry& entry);
+  Status apply_entry(const StoredEntry& entry);
+  Status replay_create(const StoredEntry& entry);
+  Status replay_remove(const LogPtr& log, const StoredEntry& entry);
   Status start_journal(const JournalMark& end, bool fresh);
   void set_directory_id(const Uuid& id) { set_.set_cell(kDirectoryCell, id.bytes); }
 

@@ -135,7 +135,7 @@ void SegmentStore::write_blocks(const SegmentPtr& segment, const std::vector<Con
   Segment& s = *segment;
   constexpr size_t kBlock = OpenFile::kBlock;
   const FilePos begin = s.written / kBlock * kBlock;
-  const size_t lead = s.written - begin, size = (lead + bytes + kBlock - 1) / kBlock * kBlock;
+  const size_t lead = s.written - begin, size = round_up(lead + bytes, kBlock);
   Buffer blocks = Buffer::allocate(size, kBlock);
   CHECK(s.last_block.size() == lead, "the last block is not known", s.last_block.size(), lead);
   uint8_t* end = std::copy(s.last_block.begin(), s.last_block.end(), blocks.data());

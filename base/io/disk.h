@@ -104,9 +104,6 @@ class Disk {
   virtual Result<DiskSpace> space(const std::string& path) = 0;
 
   // --- built from the above
-  void write_durable(FileId file, FilePos pos, ConstBytes bytes, Completion& completion) {
-    writev_durable(file, pos, {bytes}, completion);
-  }
   Result<std::vector<uint8_t>> read_file(const std::string& path);
   /// Writes PATH.tmp, syncs it, renames it over PATH, syncs the directory.
   Status write_file_atomic(const std::string& path, ConstBytes bytes);

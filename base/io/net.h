@@ -45,8 +45,8 @@ class Net {
   virtual void connect(const Endpoint& to, Completion& completion) = 0;
   /// completion.result: bytes received (> 0), 0 at the peer's end of stream, or -errno.
   virtual void recv(SocketId connection, Bytes into, Completion& completion) = 0;
-  /// A hint that saves wake-ups (SO_RCVLOWAT): from now on, a recv may wait until so many bytes have arrived, or the
-  /// stream has ended. At first it is 1.
+  /// A hint that saves wake-ups (SO_RCVLOWAT): from now on, a recv may wait until this many bytes have arrived, or the
+  /// stream has ended. The default is 1.
   virtual void set_low_water_mark(SocketId connection, size_t bytes) = 0;
   /// Sends all slices in order; result: total bytes or -errno (the implementation continues partial sends). The slices
   /// must stay valid until it is done.

@@ -13,6 +13,9 @@ using ConstBytes = std::span<const uint8_t>;
 inline ConstBytes as_bytes(std::string_view s) { return {reinterpret_cast<const uint8_t*>(s.data()), s.size()}; }
 inline std::string_view as_string(ConstBytes b) { return {reinterpret_cast<const char*>(b.data()), b.size()}; }
 
+/// The smallest multiple of `unit` that is at least `n`.
+constexpr uint64_t round_up(uint64_t n, uint64_t unit) { return (n + unit - 1) / unit * unit; }
+
 /// Big-endian (the network's and Kafka's order) loads and stores at any alignment.
 template <class T>
 inline T byteswap_if_little(T v) {

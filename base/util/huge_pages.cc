@@ -9,6 +9,7 @@
 #include <mutex>
 #include <new>
 
+#include "base/util/bytes.h"
 #include "base/util/check.h"
 
 namespace weir::huge_pages {
@@ -23,8 +24,6 @@ constexpr bool kPooled = true;
 constexpr size_t kPageBytes = 2 << 20, kSlabBytes = 2 * kPageBytes;
 constexpr size_t kUnitBytes = 32 << 10, kUnits = kSlabBytes / kUnitBytes;
 constexpr size_t kEmptySlabsKept = 3;  // or as many as are in use
-
-size_t round_up(size_t n, size_t to) { return (n + to - 1) / to * to; }
 
 /// Blocks larger than a slab have a mapping of their own. The others are cut from the oldest slab that has room, so
 /// that the newest slabs become empty when less is needed.

@@ -190,7 +190,7 @@ void bench_disk(const std::string& dir) {
           begun[static_cast<size_t>(lane)] = seconds();
           const FilePos pos = static_cast<FilePos>(started++) * kBlock % kFile;
           if (c.durable)
-            disk.write_durable(file, pos, block, *ops[static_cast<size_t>(lane)]);
+            disk.writev_durable(file, pos, {block}, *ops[static_cast<size_t>(lane)]);
           else
             disk.write(file, pos, block, *ops[static_cast<size_t>(lane)]);
         };

@@ -149,7 +149,7 @@ void BM_RecoveryScan(benchmark::State& state) {
   for (auto _ : state) {
     JournalScan scan(bench.disk(), file, kRing);
     int64_t seen = 0;
-    CHECK(scan.run(begin, [&](const JournalScan::Entry&) { return ++seen, Status(); }).ok(), "the scan failed");
+    CHECK(scan.run(begin, [&](const StoredEntry&) { return ++seen, Status(); }).ok(), "the scan failed");
     CHECK(seen == entries, "entries are missing", seen, entries);
     bytes += scan.bytes();
   }

@@ -45,7 +45,7 @@ class Ring {
   std::vector<Offset> read(uint64_t drawn) {
     std::vector<Offset> found;
     JournalScan scan(disk(), file_, kBytes);
-    Status status = scan.run(front(drawn), [&](const JournalScan::Entry& entry) {
+    Status status = scan.run(front(drawn), [&](const StoredEntry& entry) {
       found.push_back(entry.offset);
       return Status();
     });
@@ -144,8 +144,7 @@ TEST_F(SmallRing, EntriesWaitForRoomAndAreWrittenOnceThereIsSome) {
   EXPECT_EQ(durable_, 9) << "one block stays free";
   std::vector<uint64_t> found;
   JournalScan scan(disk(), file_, 8 * kBlock);
-  ASSERT_TRUE(
-      scan.run(marks[2], [&](const JournalScan::Entry& e) { return found.push_back(e.number), Status(); }).ok());
+  ASSERT_TRUE(scan.run(marks[2], [&](const StoredEntry& e) { return found.push_back(e.number), Status(); }).ok());
   EXPECT_EQ(found, (std::vector<uint64_t>{4, 5, 6, 7, 8, 9}));
 }
 

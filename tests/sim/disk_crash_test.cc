@@ -70,7 +70,7 @@ TEST(DiskCrash, ADurableWriteSurvivesAlsoAboveUnsyncedOnes) {
     const std::string b = blocks('b', 4), c = blocks('c', 1);
     m.disk().write(f, 0, as_bytes(b), unsynced);
     EXPECT_EQ(m.wait(unsynced), 4 * 4096);
-    m.disk().write_durable(f, 4096, as_bytes(c), durable);
+    m.disk().writev_durable(f, 4096, {as_bytes(c)}, durable);
     EXPECT_EQ(m.wait(durable), 4096);
     m.power_cycle();
     EXPECT_EQ(m.content("/tmp/f").substr(4096, 4096), c) << seed;
@@ -85,7 +85,7 @@ TEST(DiskCrash, AnOperationInFlightIsDoneOrNot) {
     FileId f = m.disk().open("/tmp/f", OpenMode::read_write).value();
     Op durable;
     const std::string b = blocks('b', 1);
-    m.disk().write_durable(f, 0, as_bytes(b), durable);
+    m.disk().writev_durable(f, 0, {as_bytes(b)}, durable);
     m.power_cycle();
     m.world.run_for(1s);
     EXPECT_EQ(durable.times, 0);  // nobody is left to be called
@@ -225,12 +225,12 @@ TEST(DiskFaults, AFullDiskSaysSo) {
   const std::string block = blocks('a', 2);
   m.disk().write(f, 0, as_bytes(block), fits);
   EXPECT_EQ(m.wait(fits), 8192);
-  m.disk().write_durable(f, 8192, as_bytes(block), full);
+  m.disk().writev_durable(f, 8192, {as_bytes(block)}, full);
   EXPECT_EQ(m.wait(full), -ENOSPC);
   EXPECT_EQ(m.disk().space("/")->free_bytes, 10000u - 8192u);
   EXPECT_EQ(m.disk().write_now(f, 8192, as_bytes(block)).code(), ErrorCode::no_space);
   m.node.fs().quota_bytes = UINT64_MAX;
-  m.disk().write_durable(f, 8192, as_bytes(block), again);
+  m.disk().writev_durable(f, 8192, {as_bytes(block)}, again);
   EXPECT_EQ(m.wait(again), 8192);
 }
 

@@ -201,7 +201,7 @@ TEST(World, EqualSeedsGiveEqualRuns) {
     Op sent, written;
     w.net_a().send(w.at_a, {big}, sent);
     io::FileId f = w.a.shard(0).disk().open("/tmp/f", io::OpenMode::read_write).value();
-    w.a.shard(0).disk().write_durable(f, 0, big, written);
+    w.a.shard(0).disk().writev_durable(f, 0, {big}, written);
     size_t got = 0;
     while (got < big.size()) {
       Op received;

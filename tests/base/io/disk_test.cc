@@ -59,7 +59,7 @@ TEST_P(DiskTest, ManyAtOnce) {
   for (int i = 0; i < 300; ++i) {
     ops.push_back(std::make_unique<Op>());
     if (i % 3 == 0)
-      disk().write_durable(f, static_cast<FilePos>(i) * 4096, blocks[static_cast<size_t>(i)], *ops.back());
+      disk().writev_durable(f, static_cast<FilePos>(i) * 4096, {blocks[static_cast<size_t>(i)]}, *ops.back());
     else
       disk().write(f, static_cast<FilePos>(i) * 4096, blocks[static_cast<size_t>(i)], *ops.back());
   }
@@ -78,13 +78,13 @@ TEST_P(DiskTest, DirectFilesWantAlignment) {
   Buffer block = Buffer::allocate(65536, 4096);
   memset(block.data(), 7, block.size());
   Op odd_size, odd_pos, odd_address, good, read;
-  disk().write_durable(f, 0, ConstBytes(block.data(), 100), odd_size);
+  disk().writev_durable(f, 0, {ConstBytes(block.data(), 100)}, odd_size);
   EXPECT_EQ(result_of(odd_size), -EINVAL);
-  disk().write_durable(f, 100, block.slice(0, 4096), odd_pos);
+  disk().writev_durable(f, 100, {block.slice(0, 4096)}, odd_pos);
   EXPECT_EQ(result_of(odd_pos), -EINVAL);
-  disk().write_durable(f, 0, ConstBytes(block.data() + 1, 4096), odd_address);
+  disk().writev_durable(f, 0, {ConstBytes(block.data() + 1, 4096)}, odd_address);
   EXPECT_EQ(result_of(odd_address), -EINVAL);
-  disk().write_durable(f, 4096, block, good);
+  disk().writev_durable(f, 4096, {block}, good);
   EXPECT_EQ(result_of(good), 65536);
   Buffer back = Buffer::allocate(65536, 4096);
   disk().read(f, 4096, back.mutable_bytes(), read);
