@@ -15,7 +15,10 @@
 namespace weir::huge_pages {
 namespace {
 
-#ifdef __SANITIZE_ADDRESS__
+#ifndef __has_feature
+#define __has_feature(feature) 0
+#endif
+#if defined(__SANITIZE_ADDRESS__) || __has_feature(address_sanitizer)  // GCC, Clang
 constexpr bool kPooled = false;  // the sanitizer has to see where blocks begin and end
 #else
 constexpr bool kPooled = true;
