@@ -1,12 +1,15 @@
 #include "log/compaction.h"
 
 #include <algorithm>
+#include <array>
 
 #include "log/batch.h"
 #include "log/faults.h"
 
 namespace weir::log {
 namespace {
+
+constexpr size_t kRecordsAhead = 16;  // whose keys are prefetched
 
 bool marker_stays(BatchHeader b, const CompactionRules& rules) {
   const std::optional<TxnMarker> marker = read_txn_marker(b);
@@ -55,15 +58,22 @@ bool AbortedBatches::contains(BatchHeader b) const {
 }
 
 template <class Visit>
-Result<bool> BatchCompaction::visit_records(size_t& budget, Visit visit) {
+Result<bool> BatchCompaction::visit_records(const KeyOffsets& keys, size_t& budget, Visit visit) {
   if (!records_) {
     TRY_ASSIGN(const auto view, wire::RecordBatchView::parse(batch_.bytes()));
     TRY_ASSIGN(records_, wire::RecordIterator::open(view));
   }
-  for (; budget > 0 && !done_; --budget) {
-    const auto record = records_->next();
-    if (record && !visit(*record)) return false;
-    done_ = !record;
+  std::array<wire::RecordView, kRecordsAhead> ahead;
+  while (budget > 0 && !done_) {
+    size_t count = 0;
+    for (; count < ahead.size() && budget > 0 && !done_; --budget) {
+      const auto record = records_->next();
+      done_ = !record;
+      if (done_) continue;
+      if (record->key) keys.prefetch(*record->key);
+      ahead[count++] = *record;
+    }
+    if (!std::all_of(ahead.begin(), ahead.begin() + count, visit)) return false;
   }
   TRY(records_->status());
   return true;
@@ -72,7 +82,7 @@ Result<bool> BatchCompaction::visit_records(size_t& budget, Visit visit) {
 Result<bool> BatchCompaction::note_keys(const AbortedBatches& aborted, KeyOffsets& last, size_t& budget) {
   done_ = batch_.is_control() || (aborted.contains(batch_) && !mutations().compact_aborted_keys);
   if (done_) return true;
-  return visit_records(budget, [&](const wire::RecordView& r) { return !r.key || last.put(*r.key, r.offset); });
+  return visit_records(last, budget, [&](const wire::RecordView& r) { return !r.key || last.put(*r.key, r.offset); });
 }
 
 Status BatchCompaction::filter(const CompactionRules& rules, size_t& budget) {
@@ -84,7 +94,7 @@ Status BatchCompaction::filter(const CompactionRules& rules, size_t& budget) {
     if (!aborted && stays(r, rules)) left_->append_at(r.offset, r.timestamp, r.key, r.value, r.headers());
     return true;
   };
-  TRY(visit_records(budget, keep));
+  TRY(visit_records(rules.last, budget, keep));
   return {};
 }
 

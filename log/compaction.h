@@ -56,9 +56,9 @@ class BatchCompaction {
   bool done() const { return done_; }
 
  private:
-  /// Stops early when `visit` returns false, and then returns false.
+  /// `visit` looks the keys up in `keys`. If it returns false, so does this, and the batch cannot be continued.
   template <class Visit>
-  Result<bool> visit_records(size_t& budget, Visit visit);
+  Result<bool> visit_records(const KeyOffsets& keys, size_t& budget, Visit visit);
 
   BatchHeader batch_;
   std::optional<wire::RecordIterator> records_;

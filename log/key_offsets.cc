@@ -5,7 +5,7 @@
 
 namespace weir::log {
 
-size_t KeyOffsets::find(const std::vector<Slot>& slots, uint64_t high, uint64_t low) {
+size_t KeyOffsets::find(const huge_pages::Vector<Slot>& slots, uint64_t high, uint64_t low) {
   size_t at = low & (slots.size() - 1);
   while (slots[at].offset != kNoOffset && (slots[at].low != low || slots[at].high != high))
     at = (at + 1) & (slots.size() - 1);
@@ -15,7 +15,7 @@ size_t KeyOffsets::find(const std::vector<Slot>& slots, uint64_t high, uint64_t 
 bool KeyOffsets::grow() {
   const size_t count = slots_.empty() ? 1024 : 2 * slots_.size();
   if (!slots_.empty() && count * sizeof(Slot) > bytes_max_) return false;
-  std::vector<Slot> slots(count);
+  huge_pages::Vector<Slot> slots(count);
   for (const Slot& slot : slots_) {
     if (slot.offset != kNoOffset) slots[find(slots, slot.high, slot.low)] = slot;
   }
@@ -33,6 +33,10 @@ bool KeyOffsets::put(ConstBytes key, Offset offset) {
   slots_[find(slots_, hash.high64, hash.low64)] = {hash.high64, hash.low64, offset};
   ++size_;
   return true;
+}
+
+void KeyOffsets::prefetch(ConstBytes key) const {
+  if (!slots_.empty()) __builtin_prefetch(&slots_[XXH3_128bits(key.data(), key.size()).low64 & (slots_.size() - 1)]);
 }
 
 Offset KeyOffsets::last(ConstBytes key) const {

@@ -1,8 +1,8 @@
 #pragma once
 #include <cstdint>
-#include <vector>
 
 #include "base/util/bytes.h"
+#include "base/util/huge_pages.h"
 #include "base/util/types.h"
 
 namespace weir::log {
@@ -16,6 +16,8 @@ class KeyOffsets {
   bool put(ConstBytes key, Offset offset);
   /// kNoOffset if the key is not there.
   Offset last(ConstBytes key) const;
+  /// Begins to load the key's slot into the processor's cache. Doing so for several keys overlaps their cache misses.
+  void prefetch(ConstBytes key) const;
   size_t size() const { return size_; }
 
  private:
@@ -24,11 +26,11 @@ class KeyOffsets {
     Offset offset = kNoOffset;  // an empty slot has none
   };
   /// The slot of the key, or the empty one where it belongs.
-  static size_t find(const std::vector<Slot>& slots, uint64_t high, uint64_t low);
+  static size_t find(const huge_pages::Vector<Slot>& slots, uint64_t high, uint64_t low);
   bool grow();
 
   size_t bytes_max_;
-  std::vector<Slot> slots_;  // a power of two, at most three quarters of them in use
+  huge_pages::Vector<Slot> slots_;  // a power of two, at most three quarters of them in use
   size_t size_ = 0;
 };
 
