@@ -11,6 +11,9 @@ namespace {
 
 constexpr size_t kPassesKept = 16;
 constexpr size_t kWriteAtOnce = 1u << 20;
+// A pass reads a new byte for its key and again to rewrite it, along with the clean bytes, usually no more than one.
+constexpr uint64_t kReadsPerAppend = 3;
+constexpr uint64_t kHurryAt = 16u << 20;  // of Pass::bytes_behind
 constexpr Duration kRestAfterFailure = std::chrono::minutes(10);
 
 /// Whether a segment can become one with those before it: `first`, of `bytes` in all. Otherwise the segments of a log
@@ -100,6 +103,7 @@ struct Compactor::Pass : io::Completion {
   AbortedBatches aborted;
   std::set<ProducerId> in_transaction;
   uint64_t bytes_before = 0, bytes_after = 0;
+  uint64_t bytes_behind = 0;  // still to be read to keep up with the appends since the pass began
 
   // what was read, and how far the steps are in it
   std::optional<ReadResult> read;
@@ -208,9 +212,15 @@ void Compactor::begin(std::shared_ptr<PartitionLogImpl> log, const Cleanable& pa
   step_later();
 }
 
+void Compactor::appended(size_t bytes) {
+  if (pass_) pass_->bytes_behind += kReadsPerAppend * bytes;
+}
+
+const Compactor::Pace& Compactor::pace() const { return pass_->bytes_behind > kHurryAt ? kHurried : kGentle; }
+
 void Compactor::step_later() {
   const double seconds = static_cast<double>(std::exchange(step_bytes_, 0)) / options_.bytes_per_second;
-  if (!stopped_) runtime_.arm_in(timer_, std::max(kPause, Duration{static_cast<int64_t>(seconds * 1e9)}));
+  if (!stopped_) runtime_.arm_in(timer_, std::max(pace().read_pause, Duration{static_cast<int64_t>(seconds * 1e9)}));
 }
 
 void Compactor::step() {
@@ -226,12 +236,14 @@ void Compactor::step() {
     return next_segment();
   }
   const Offset up_to = keys ? p.end : p.old.back()->end;
-  p.log->read({p.cursor, up_to, kChunk, true},
+  p.log->read({p.cursor, up_to, pace().read_bytes, true},
               [this, pass = std::weak_ptr<Pass>(pass_), keys](Result<ReadResult> read) {
                 const auto now = pass.lock();
                 if (!now || now != pass_) return;
                 if (!read) return give_up(read.error());
-                step_bytes_ += chain_size(read->batches);
+                const uint64_t bytes = chain_size(read->batches);
+                step_bytes_ += bytes;
+                now->bytes_behind -= std::min(now->bytes_behind, bytes);
                 now->read = std::move(*read);
                 keys ? map_keys() : rewrite();
               });
@@ -239,8 +251,8 @@ void Compactor::step() {
 
 void Compactor::map_keys() {
   Pass& p = *pass_;
-  for (size_t budget = kRecordsPerStep; BatchCompaction* work = p.unfinished_batch();) {
-    if (budget == 0) return runtime_.arm_in(timer_, kStepPause);
+  for (size_t budget = pace().step_records; BatchCompaction* work = p.unfinished_batch();) {
+    if (budget == 0) return runtime_.arm_in(timer_, pace().step_pause);
     auto room = work->note_keys(p.aborted, p.last, budget);
     if (!room) return give_up(room.error());
     if (*room) continue;
@@ -286,8 +298,8 @@ void Compactor::next_segment() {
 void Compactor::rewrite() {
   Pass& p = *pass_;
   const CompactionRules rules{p.last, p.known_to, p.tombstones_below, p.log->producers(), p.aborted, p.in_transaction};
-  for (size_t budget = kRecordsPerStep; BatchCompaction* work = p.unfinished_batch();) {
-    if (budget == 0) return runtime_.arm_in(timer_, kStepPause);
+  for (size_t budget = pace().step_records; BatchCompaction* work = p.unfinished_batch();) {
+    if (budget == 0) return runtime_.arm_in(timer_, pace().step_pause);
     if (Status filtered = work->filter(rules, budget); !filtered) return give_up(filtered.error());
     if (!work->done()) continue;
     const std::optional<Buffer> left = work->finish(rules, work->batch().end_offset() >= p.old.back()->records_end);

@@ -50,12 +50,16 @@ Cleanable find_cleanable(const LogContents& log, Offset needed, const LogConfig&
 /// thread. A pass reads the new records for their keys, then rewrites each sealed segment that loses something.
 class Compactor {
  public:
-  static constexpr size_t kChunk = 256u << 10;  // read at once, unless a batch is larger
-  static constexpr Duration kPause = 2ms;       // between reads
-  // A request waits for the current step at every hop, so steps are short and leave most of the time to others. A batch
-  // is still decompressed and compressed within one step.
-  static constexpr size_t kRecordsPerStep = 400;
-  static constexpr Duration kStepPause = 500us;
+  struct Pace {
+    size_t read_bytes;  // at once, unless a batch is larger
+    Duration read_pause;
+    size_t step_records;  // a batch is still decompressed and compressed within one step
+    Duration step_pause;
+  };
+  /// A request waits for the current step at every hop, so steps are short and leave most of the time to others.
+  static constexpr Pace kGentle{256u << 10, 2ms, 400, 500us};
+  /// While appends outrun a pass. Otherwise the logs would grow until the disk is full.
+  static constexpr Pace kHurried{2u << 20, 0ms, 20'000, 0ms};
 
   struct Hooks {
     std::function<std::vector<uint8_t>(const TopicPartition&)> read_history;
@@ -66,6 +70,8 @@ class Compactor {
 
   /// Begins a pass over the log that needs it most, unless one is under way.
   void tick(const std::map<TopicPartition, std::shared_ptr<PartitionLogImpl>>& logs, WallMillis now);
+  /// Call for each append to a compacted log.
+  void appended(size_t bytes);
   void set_backoff_ms(int64_t ms) { backoff_ms_ = ms; }
   bool busy() const { return pass_ != nullptr; }
   /// The log is removed.
@@ -78,6 +84,7 @@ class Compactor {
  private:
   struct Pass;
   void begin(std::shared_ptr<PartitionLogImpl> log, const Cleanable& part);
+  const Pace& pace() const;
   void step_later();
   void step();
   /// For the next operation on the pass's file.

@@ -60,6 +60,8 @@ class LogHost {
   virtual void check_soon(const TopicPartition& tp, Offset segment) = 0;
   /// The log has bytes or changes that are not synced.
   virtual void note_dirty(PartitionLogImpl& log) = 0;
+  /// That many bytes were appended to a compacted log.
+  virtual void note_compactable(size_t bytes) = 0;
   /// Something about the log's files or bounds has changed that the next checkpoint must store.
   virtual void note_state_changed() = 0;
   /// Call before creating a directory in the log directory, so that the next checkpoint syncs the latter.

@@ -151,6 +151,7 @@ void PartitionLogImpl::place_batches(Buffer batches, Offset before, WallMillis n
   contents_.tail.push(std::move(entry));
   host_.cache().added(id_.number, id, bytes);
   store_.appended(bytes);
+  if (config_.cleanup_compact) host_.note_compactable(bytes);
   if (!store_.recovering()) journal_entry(EntryKind::records, base, before, std::move(batches));
   host_.note_dirty(*this);
 }

@@ -173,7 +173,7 @@ TEST_F(CompactedLog, KeepsTheLastRecordOfEachKey) {
 }
 
 TEST_F(CompactedLog, BatchesWithMoreRecordsThanAStepAreCompacted) {
-  constexpr int kRecords = 2 * Compactor::kRecordsPerStep + 7;
+  constexpr int kRecords = 2 * Compactor::kGentle.step_records + 7;
   s_.config.segment_bytes = 1 << 20;
   s_.config.max_compaction_lag_ms = 1000;
   s_.log().set_config(s_.config);
@@ -188,7 +188,7 @@ TEST_F(CompactedLog, BatchesWithMoreRecordsThanAStepAreCompacted) {
 }
 
 TEST_F(CompactedLog, APassEndsInTheMiddleOfABatchWhenItsLogIsCutOrRemoved) {
-  constexpr int kRecords = 20 * Compactor::kRecordsPerStep;
+  constexpr int kRecords = 20 * Compactor::kGentle.step_records;
   s_.config.segment_bytes = 1 << 20;
   s_.config.max_compaction_lag_ms = 1000;
   s_.log().set_config(s_.config);
@@ -226,6 +226,22 @@ TEST_F(CompactedLog, AnIdleLogIsCompactedAfterTheMaximumLag) {
   EXPECT_EQ(records().size(), 10u);
   ASSERT_TRUE(s_.crash(true).ok());
   expect_whole();
+}
+
+TEST_F(CompactedLog, HurriesWhileAppendsOutrunIt) {
+  s_.config.segment_bytes = 4 << 20;
+  s_.log().set_config(s_.config);
+  const Buffer batch = make_batch({.records = 20'000});
+  uint64_t appended = 0, largest = 0;
+  for (int i = 0; i < 1000; ++i) {  // a million records a second, for 20 seconds
+    ASSERT_TRUE(s_.log().append_as_leader(Buffer::copy_of(batch), 0).ok());
+    appended += batch.size();
+    s_.log().set_high_watermark(s_.log().durable_offset());
+    s_.set->tick();
+    s_.run(milliseconds(20));
+    largest = std::max(largest, s_.log().size_bytes());
+  }
+  EXPECT_LT(largest, appended / 2);
 }
 
 TEST_F(CompactedLog, CompactionKeepsToItsRate) {
