@@ -15,6 +15,13 @@ constexpr size_t kCopyBelow = 2048;
 /// A larger append is split into several journal entries, so that no group grows without bound.
 constexpr size_t kEntryBytes = 1 << 20;
 
+size_t largest_batch_bytes(ConstBytes batches) {
+  size_t largest = 0;
+  for (size_t at = 0; at < batches.size(); at += BatchHeader(batches.data() + at).size())
+    largest = std::max<size_t>(largest, BatchHeader(batches.data() + at).size());
+  return largest;
+}
+
 }  // namespace
 
 PartitionLogImpl::PartitionLogImpl(LogHost& host, LogIdentity identity, const LogConfig& config)
@@ -33,7 +40,7 @@ Status PartitionLogImpl::accepting(size_t bytes, Origin origin) const {
                                                                 : Need::data;
   if (ErrorCode code = host_.refusal(need); code != ErrorCode::none) return Error(code, "log");
   if (bytes > host_.append_bytes_max())
-    return Error(ErrorCode::record_list_too_large, "log", "larger than a quarter of weir.journal.bytes");
+    return Error(ErrorCode::record_list_too_large, "log", "larger than a quarter of weir.journal.bytes: raise that");
   return {};
 }
 
@@ -93,8 +100,9 @@ Result<AppendInfo> PartitionLogImpl::append_as_leader(Buffer batches, LeaderEpoc
 }
 
 Result<AppendInfo> PartitionLogImpl::append_as_follower(Buffer batches) {
-  TRY(accepting(batches.size(), Origin::client));
   TRY(validate_fetched(batches, contents_.end()));
+  // The size of a fetch does not depend on the journal's, so only what cannot be split is limited.
+  TRY(accepting(largest_batch_bytes(batches), Origin::client));
   return append_checked(std::move(batches), host_.runtime().wall_now());
 }
 
@@ -103,7 +111,8 @@ AppendInfo PartitionLogImpl::append_checked(Buffer batches, WallMillis now) {
   info.base_offset = BatchHeader(batches.data()).base_offset();
   CHECK(info.base_offset >= contents_.end(), "an append below the log end", info.base_offset, contents_.end());
   if (batches.size() < kCopyBelow && batches.block_size() > 4 * batches.size()) batches = Buffer::copy_of(batches);
-  // An append that does not fit into one segment is placed in parts.
+  // An append that does not fit into one segment or journal entry is placed in parts.
+  const uint64_t entry_bytes = std::min<uint64_t>(kEntryBytes, host_.append_bytes_max());
   while (!batches.empty()) {
     size_t part = BatchHeader(batches.data()).size();
     Offset before = contents_.end();  // a roll over a gap moves it
@@ -112,7 +121,7 @@ AppendInfo PartitionLogImpl::append_checked(Buffer batches, WallMillis now) {
                                                                     : 0;
     while (part < batches.size()) {
       BatchHeader b(batches.data() + part);
-      if (part + b.size() > room || part + b.size() > kEntryBytes ||
+      if (part + b.size() > room || part + b.size() > entry_bytes ||
           b.last_offset() - contents_.active().base > INT32_MAX)
         break;
       part += b.size();

@@ -540,6 +540,25 @@ TEST(PartitionLog, AnAppendMayTakeAQuarterOfTheJournal) {
   EXPECT_EQ(log.durable_offset(), 1);
 }
 
+/// How much a fetch returns depends on replica.fetch.max.bytes, not on the journal (simulator seed 32003569).
+TEST(PartitionLog, AFollowerAppendsMoreThanItsJournalHolds) {
+  SimLogs s("/data/log", 5);
+  s.options.journal_bytes_initial = s.options.journal_bytes_max = 64 * CommitJournal::kBlock;
+  ASSERT_TRUE(s.open().ok());
+  constexpr Offset kBatches = 200;
+  BufferChain fetched;
+  for (Offset i = 0; i < kBatches; ++i) fetched.push_back(make_batch({.value_size = CommitJournal::kBlock}, i, 0));
+  ASSERT_TRUE(s.make().append_as_follower(flatten(fetched)).ok());
+  s.run(std::chrono::seconds(1));
+  EXPECT_EQ(s.log().durable_offset(), kBatches);
+
+  // A single batch cannot be split.
+  EXPECT_EQ(s.log().append_as_follower(make_batch({.value_size = 16 * CommitJournal::kBlock}, kBatches, 0)).code(),
+            ErrorCode::record_list_too_large);
+  ASSERT_TRUE(s.crash(/*power=*/true).ok());
+  EXPECT_EQ(s.log().log_end_offset(), kBatches);
+}
+
 /// For people and Kafka's tools.
 TEST(PartitionLog, CheckpointsAreWrittenInKafkasFiles) {
   SimLogs s("/data/log", 5);
