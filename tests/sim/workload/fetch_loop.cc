@@ -23,7 +23,8 @@ void FetchLoop::assign(std::map<TopicPartition, Position> positions) {
 
 const Client::Partition* FetchLoop::leader(const TopicPartition& tp, const Position& position) const {
   const Partition* p = partition(tp);
-  return p && p->leader != kNoBroker && p->epoch >= position.last_epoch ? p : nullptr;
+  return p && p->leader != kNoBroker && p->epoch >= std::max(position.last_epoch, position.skipped_in_epoch) ? p
+                                                                                                             : nullptr;
 }
 
 void FetchLoop::fetch_all() {
@@ -183,7 +184,9 @@ void FetchLoop::skip_deleted(const TopicPartition& tp, BrokerId leader) {
                                     if (start > position.next) {  // else it is asked for after the next fetch
                                       ledger().skipped(tp, position.next, start, name().c_str());
                                       position.next = start;
-                                      position.last_epoch = std::max(position.last_epoch, epoch);
+                                      // `epoch` is that of the record at `start`, not of the one before it.
+                                      position.skipped_in_epoch = std::max(position.last_epoch, epoch);
+                                      position.last_epoch = kNoLeaderEpoch;
                                     }
                                     fetch_all();
                                   });

@@ -21,6 +21,7 @@ class FetchLoop : public Client {
   struct Position {
     Offset next = 0;
     LeaderEpoch last_epoch = kNoLeaderEpoch;  // of the last batch read, also by an earlier reader that committed `next`
+    LeaderEpoch skipped_in_epoch = kNoLeaderEpoch;  // a leader of an earlier epoch may not know the new log start
     LeaderEpoch watermark_epoch = kNoLeaderEpoch;
     Offset high_watermark = -1;  // as last reported by the leader of that epoch
     bool skipping = false;       // a request for the log start is in flight

@@ -246,6 +246,8 @@ void GroupMember::commit() {
   request.member_id = member_;
   std::map<TopicPartition, Offset> offsets;
   for (const auto& [tp, position] : positions()) {
+    // Right after a skip there is no epoch to commit, and the next reader needs one to recognize a deposed leader.
+    if (position.last_epoch == kNoLeaderEpoch && position.skipped_in_epoch != kNoLeaderEpoch) continue;
     if (request.topics.empty() || request.topics.back().name != tp.topic) request.topics.emplace_back().name = tp.topic;
     auto& p = request.topics.back().partitions.emplace_back();
     p.partition_index = tp.partition;
