@@ -63,9 +63,11 @@ def compaction_test():
         write(cluster, range(UPDATES // 2, UPDATES), deleted)
         cluster.start(leader)
         full_isr(cluster, TOPIC, 1)
+        # An upper bound: 20 bytes a record are more than its key and header take. Waiting for anything larger could end before the last
+        # pass, with half a segment of updates left.
         live = sum(len(f"{UPDATES - KEYS + i} ".encode() * 12) + 20 for i in range(KEYS))
         before = time.monotonic()
-        wait_for("compact logs on all nodes", 60, lambda: all(size_on(cluster, n) < 1.5 * live for n in (1, 2, 3)), 0.2)
+        wait_for("compact logs on all nodes", 60, lambda: all(size_on(cluster, n) <= live for n in (1, 2, 3)), 0.2)
         say(f"{live >> 10} KiB of last records are {[size_on(cluster, n) >> 10 for n in (1, 2, 3)]} KiB on the nodes, "
             f"{time.monotonic() - before:.1f} s after the last write")
         last, seen = read_all(cluster)
