@@ -112,6 +112,18 @@ int partitions_of(rd_kafka_t* client, rd_kafka_topic_t* topic, const Options& op
   die("no such topic: " + options.topic);
 }
 
+/// Retries, because the metadata of a new partition can name a leader that does not serve it yet.
+int64_t end_offset(rd_kafka_t* client, const Options& options, int partition) {
+  for (int attempt = 1;; ++attempt) {
+    int64_t low = 0, high = 0;
+    const auto error = rd_kafka_query_watermark_offsets(client, options.topic.c_str(), partition, &low, &high, 10000);
+    if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return high;
+    if (attempt == 100 || error == RD_KAFKA_RESP_ERR__TIMED_OUT)
+      die(std::string("no end offset: ") + rd_kafka_err2str(error));
+    wait_until(now_ns() + 100000000u);
+  }
+}
+
 /// Random bytes, which do not compress, generated in advance so that they cost nothing during the measurement.
 std::vector<std::string> make_pool(size_t size) {
   std::mt19937_64 random(1);
@@ -202,12 +214,8 @@ Outcome read(const Options& options, bool from_end, std::atomic<bool>* ready, st
   rd_kafka_queue_t* queue = rd_kafka_queue_new(client);
   const uint64_t start_ns = now_ns();
   for (int p = 0; p < partitions; ++p) {
-    int64_t low = 0, high = RD_KAFKA_OFFSET_BEGINNING;
-    if (from_end && rd_kafka_query_watermark_offsets(client, options.topic.c_str(), p, &low, &high, 10000) !=
-                        RD_KAFKA_RESP_ERR_NO_ERROR) {
-      die("no watermark offsets");
-    }
-    if (rd_kafka_consume_start_queue(topic, p, high, queue) != 0) die("cannot consume");
+    const int64_t from = from_end ? end_offset(client, options, p) : RD_KAFKA_OFFSET_BEGINNING;
+    if (rd_kafka_consume_start_queue(topic, p, from, queue) != 0) die("cannot consume");
   }
   if (ready != nullptr) *ready = true;
   Outcome outcome;
