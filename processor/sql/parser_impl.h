@@ -9,8 +9,8 @@
 
 namespace weir::processor {
 
-/// Recursive descent over the tokens of one script. parser.cc holds the statements, parser_expr.cc the expressions,
-/// parser_call.cc the arguments of calls.
+/// Recursive descent over the tokens of one script. parser.cc holds the statements, parser_query.cc the queries,
+/// parser_expr.cc the expressions, and parser_call.cc the arguments of calls.
 class Parser {
  public:
   explicit Parser(std::vector<Token> tokens) : tokens_(std::move(tokens)) {}
@@ -49,6 +49,12 @@ class Parser {
   Result<std::vector<ast::Option>> options(std::string_view behind);
   Result<ast::Statement> insert();
   Result<ast::Statement> set_option();
+  Result<ast::TypeName> type_name();
+  Error no_end_of_statement() const;
+  Status nullability(ast::TypeName& type);
+  Status type_parts(ast::TypeName& type);
+
+  // Queries.
   /// At the beginning of a query.
   bool at_query(size_t ahead = 0) const;
   /// Whether what comes next cannot be part of a query without ORDER BY, LIMIT and UNION.
@@ -67,10 +73,6 @@ class Parser {
   Status values(ast::From& item);
   Status joins(ast::From& left);
   Result<ast::WindowCall> window_call();
-  Result<ast::TypeName> type_name();
-  Error no_end_of_statement() const;
-  Status nullability(ast::TypeName& type);
-  Status type_parts(ast::TypeName& type);
 
   // Expressions, weakest binding first.
   Result<ast::ExprPtr> expression();

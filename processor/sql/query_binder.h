@@ -9,7 +9,18 @@
 namespace weir::processor {
 
 struct Correlation;  // sql/subquery_binder.h
+struct SortValues;   // sql/order_binder.h
 
+/// A SELECT, and what it has to give besides its columns.
+struct Selecting {
+  const ast::Select& select;
+  Catalog& catalog;
+  Correlation* correlation;  // of a subquery; otherwise null
+  SortValues* order;         // the values of ORDER BY; null: they are found later
+};
+
+/// The name of a result column: its alias, the column that it repeats, or EXPR$position.
+std::string column_name(const ast::SelectItem& item, size_t position);
 /// PROCTIME()
 bool is_processing_time(const ast::Expr& e);
 

@@ -123,4 +123,71 @@ Result<WindowSpec> bind_group_window(const ast::Expr& call) {
   return out;
 }
 
+Status check_time(const ast::Name& name, const Relation::Column* time, const Relation& in, Catalog& catalog) {
+  if (in.updating)
+    return sql_error(name.at,
+                     "the rows of this table change, which a window cannot follow; GROUP BY without a window can");
+  if (time->role == Relation::Role::time || time->role == Relation::Role::processing_time) return {};
+  if (in.table < 0)
+    return sql_error(name.at,
+                     "`" + name.text + "` is not an event time; the time of a window's results is window_time");
+  const Table& source = catalog.table(in.table);
+  return sql_error(name.at,
+                   "`" + name.text + "` is not the time column of `" + source.name + "`" +
+                       (source.time_column < 0
+                            ? "; add WATERMARK FOR " + name.text + " AS " + name.text + " - INTERVAL '5' SECOND"
+                            : "; that is `" + source.columns[static_cast<size_t>(source.time_column)].name + "`"));
+}
+
+Result<const Relation::Column*> time_column(const ast::Name& name, const Relation& in, Catalog& catalog) {
+  const Relation::Column* time = nullptr;
+  for (const Relation::Column& c : in.columns)
+    if (c.name == name.text) time = &c;
+  if (!time) return sql_error(name.at, "unknown column `" + name.text + "`" + name_hint(name.text, in.names()));
+  TRY(check_time(name, time, in, catalog));
+  return time;
+}
+
+ExprPtr window_time(const Relation::Column& time, Relation& in, Catalog& catalog) {
+  if (time.role != Relation::Role::processing_time) return time.expr;
+  std::vector<Type> types = catalog.node(in.node).types;
+  types.push_back(kTimestampLtz3);
+  const int column = static_cast<int>(types.size()) - 1;
+  in.node = catalog.add({{in.node}, ClockNode{}, std::move(types)});
+  return make_column(column, kTimestampLtz3);
+}
+
+bool assigns_windows(const ast::WindowCall& w) {
+  return w.function.text != "SESSION" && !w.function.text.ends_with("_ROWS");
+}
+
+Result<Relation> assign_windows(const ast::From& from, Catalog& catalog) {
+  const ast::WindowCall& w = *from.window;
+  TRY_ASSIGN(Relation in, catalog.relation(w.table));
+  WindowAssignNode node;
+  TRY_ASSIGN(node.window, bind_window(w));
+  if (!assigns_windows(w))
+    return sql_error(w.function.at,
+                     w.function.text + " without GROUP BY window_start, window_end is not supported yet");
+  materialize(in, catalog);
+  TRY_ASSIGN(const Relation::Column* time, time_column(w.time_column, in, catalog));
+  const Relation::Role time_role = time->role;
+  node.time_name = time->name;
+  node.time = window_time(*time, in, catalog);
+  Type time_type{node.time->type.kind, 3};
+  for (Relation::Column& c : in.columns)
+    if (c.role != Relation::Role::processing_time) c.role = Relation::Role::plain;
+  std::vector<Type> types = catalog.node(in.node).types;
+  auto add = [&](const char* name, Type type, Relation::Role role) {
+    in.columns.push_back({name, make_column(static_cast<int>(types.size()), type), role});
+    types.push_back(type);
+  };
+  add("window_start", kTimestamp3, Relation::Role::window_start);
+  add("window_end", kTimestamp3, Relation::Role::window_end);
+  add("window_time", time_type, time_role);
+  in.node = catalog.add({{in.node}, std::move(node), std::move(types)});
+  in.table = -1;
+  return in;
+}
+
 }  // namespace weir::processor

@@ -2,6 +2,7 @@
 #include "base/util/result.h"
 #include "processor/plan/plan.h"
 #include "processor/sql/ast.h"
+#include "processor/sql/relation.h"
 
 namespace weir::processor {
 
@@ -9,5 +10,16 @@ namespace weir::processor {
 Result<WindowSpec> bind_window(const ast::WindowCall& w);
 /// TUMBLE(time, size), HOP(time, slide, size) or SESSION(time, gap) in GROUP BY.
 Result<WindowSpec> bind_group_window(const ast::Expr& call);
+
+/// Whether a window can follow a column.
+Status check_time(const ast::Name& name, const Relation::Column* time, const Relation& in, Catalog& catalog);
+/// The column that DESCRIPTOR names.
+Result<const Relation::Column*> time_column(const ast::Name& name, const Relation& in, Catalog& catalog);
+/// The event time of a window's rows. For processing time, a new column with the job's clock.
+ExprPtr window_time(const Relation::Column& time, Relation& in, Catalog& catalog);
+/// Whether the windows of a row follow from its time alone.
+bool assigns_windows(const ast::WindowCall& w);
+/// FROM TABLE(TUMBLE(…)) without GROUP BY: the rows with their windows.
+Result<Relation> assign_windows(const ast::From& from, Catalog& catalog);
 
 }  // namespace weir::processor
