@@ -173,7 +173,9 @@ class QuorumDriver : private log::LogListener {
   Status continue_from(const LogEnd& id);
   void deliver_snapshot();
   void take_snapshot_if_due();
+  void take_snapshot();
   void snapshot_taken(const LogEnd& id, const Status& written);
+  void replace_if_damaged(const LogEnd& id);
   void begin_download(const LogEnd& id);
   void fetch_piece(BrokerId to, uint64_t number);
   void piece_fetched(BrokerId from, LeaderEpoch epoch, Result<wire::FetchSnapshotResponse> answer);
@@ -239,6 +241,7 @@ class QuorumDriver : private log::LogListener {
   LeaderEpoch told_epoch_ = 0;      // of the last of them
   WallMillis told_timestamp_ = -1;  // of the last of them
   uint64_t bytes_since_snapshot_ = 0;
+  MonoTime snapshot_check_next_{INT64_MIN / 2};
   MonoTime snapshot_at_;  // when the last one was begun, or this node started
   std::optional<Download> download_;
   std::optional<LoadedSnapshot> loaded_;  // to be delivered before what is in the log

@@ -17,6 +17,7 @@ namespace {
 constexpr uint64_t kSnapshotBytesMax = 2ull << 30;
 constexpr Offset kEveryOffset = INT64_MAX;
 constexpr Duration kRetry{30'000'000};
+constexpr Duration kCheckEvery = std::chrono::seconds(1);  // at most: the check blocks
 
 int16_t number(ErrorCode code) { return static_cast<int16_t>(code); }
 
@@ -85,11 +86,14 @@ void QuorumDriver::deliver_snapshot() {
 // --- taking snapshots
 
 void QuorumDriver::take_snapshot_if_due() {
-  if (!snapshots_.enabled() || snapshots_.writing() || storage_failed_ || loaded_) return;
   if (!snapshots_.ids().empty() && snapshots_.ids().back().offset >= told_) return;
   const SnapshotOptions& o = options_.snapshots;
   const bool late = o.interval > Duration{0} && runtime_.now() - snapshot_at_ >= o.interval;
-  if (bytes_since_snapshot_ < o.log_bytes && !late) return;
+  if (bytes_since_snapshot_ >= o.log_bytes || late) take_snapshot();
+}
+
+void QuorumDriver::take_snapshot() {
+  if (!snapshots_.enabled() || snapshots_.writing() || storage_failed_ || loaded_) return;
   bytes_since_snapshot_ = 0;
   snapshot_at_ = runtime_.now();
   const LogEnd id{told_epoch_, faults().uncommitted_snapshot ? log_->log_end_offset() : told_};
@@ -158,8 +162,19 @@ void QuorumDriver::handle(const wire::FetchSnapshotRequest& request, Reply<wire:
   };
   const ErrorCode error = state_->on_snapshot_fetch(request.replica_id, p.current_leader_epoch, runtime_.now());
   if (error != ErrorCode::none) return answer(Error(error));
+  if (p.position == 0) replace_if_damaged(id);
   const int32_t bytes_max = std::clamp(request.max_bytes, 1, options_.timing.fetch_bytes);
   snapshots_.read(id, p.position, static_cast<size_t>(bytes_max), std::move(answer));
+}
+
+/// A follower would refuse a damaged snapshot and fetch it again, for as long as it is the newest.
+void QuorumDriver::replace_if_damaged(const LogEnd& id) {
+  if (runtime_.now() < snapshot_check_next_ || snapshots_.ids().empty() || snapshots_.ids().back() != id) return;
+  snapshot_check_next_ = runtime_.now() + kCheckEvery;
+  const auto file = snapshots_.load(id);
+  if (file || file.code() == ErrorCode::limit_reached) return;
+  WEIR_ERROR("quorum: {} is damaged, so a new snapshot is taken: {}", snapshot_file_name(id), file.error().message());
+  take_snapshot();
 }
 
 // --- fetching one

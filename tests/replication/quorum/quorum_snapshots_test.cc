@@ -117,6 +117,18 @@ TEST_F(Snapshots, BringANodeUpToDateThatWasDownOrLostItsDisk) {
   }
 }
 
+TEST_F(Snapshots, TheLeaderReplacesADamagedOneThatAFollowerNeeds) {
+  c.start_all();
+  ASSERT_TRUE(c.until([&] { return c.settled(); }));
+  const BrokerId absent = c.leader() % 3 + 1;
+  c.kill(absent);
+  change(60);
+  c.world().run_for(std::chrono::seconds(5));
+  for (const std::string& name : files(c.leader())) damage(c.leader(), name, 100);
+  c.start(absent);
+  EXPECT_TRUE(c.until([&] { return agree(); }));
+}
+
 TEST_F(Snapshots, TheOneBeforeADamagedOneIsUsed) {
   c.start_all();
   ASSERT_TRUE(c.until([&] { return c.settled(); }));
