@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include "base/util/diag.h"
 #include "log/batch.h"
 #include "log/le_fields.h"
@@ -10,6 +12,7 @@ namespace weir::log {
 namespace {
 
 constexpr size_t kPassesKept = 16;
+constexpr size_t kGrowthMax = 2;  // of a batch, relative to its old size or to max.message.bytes
 constexpr size_t kWriteAtOnce = 1u << 20;
 // A pass reads a new byte for its key and again to rewrite it, along with the clean bytes, usually no more than one.
 constexpr uint64_t kReadsPerAppend = 3;
@@ -165,6 +168,14 @@ io::Completion& Compactor::completion() {
   return *pass_;
 }
 
+void Compactor::cut(const TopicPartition& tp, Offset end) {
+  CompactionHistory history = CompactionHistory::decode(hooks_.read_history(tp));
+  if (history.end() <= end) return;
+  history.limit_to(end);
+  hooks_.write_history(tp, history.encode());
+  histories_.erase(tp);
+}
+
 void Compactor::forget(const TopicPartition& tp) {
   histories_.erase(tp);
   failed_until_.erase(tp);
@@ -174,7 +185,6 @@ void Compactor::forget(const TopicPartition& tp) {
 CompactionHistory& Compactor::history_of(const PartitionLogImpl& log) {
   const auto [found, is_new] = histories_.try_emplace(log.topic_partition());
   if (is_new) found->second = CompactionHistory::decode(hooks_.read_history(log.topic_partition()));
-  found->second.limit_to(log.log_end_offset());
   return found->second;
 }
 
@@ -307,6 +317,7 @@ void Compactor::rewrite() {
     const ConstBytes bytes = left ? left->bytes() : work->batch().bytes();
     if (bytes.empty()) continue;
     const BatchHeader now(bytes.data());
+    if (Status fits = check_growth(work->batch(), now); !fits) return give_up(fits.error());
     p.out.insert(p.out.end(), bytes.begin(), bytes.end());
     p.fresh->added(now.last_offset(), now.max_timestamp(), now.size(), p.log->config().index_interval_bytes);
   }
@@ -315,6 +326,21 @@ void Compactor::rewrite() {
   p.complete = read.batches.empty() || p.cursor >= p.old.back()->records_end;
   if (!p.complete && p.out.size() < kWriteAtOnce) return step_later();
   runtime_.disk().write(p.file, p.written, p.out, completion());
+}
+
+/// What is left of a batch is compressed at the default level, which may do far worse than its producer's.
+Status Compactor::check_growth(BatchHeader old, BatchHeader now) const {
+  if (now.size() > kGrowthMax * std::max<size_t>(old.size(), pass_->log->config().max_message_bytes)) {
+    return Error(ErrorCode::limit_reached, "compaction",
+                 fmt::format("the batch at offset {} would grow to {} bytes when it is compressed again; raise "
+                             "max.message.bytes",
+                             old.base_offset(), now.size()));
+  }
+  if (pass_->fresh->size + now.size() <= INT32_MAX) return {};
+  return Error(ErrorCode::limit_reached, "compaction",
+               fmt::format("the segment at offset {} would exceed 2 GiB when its batches are compressed again; set a "
+                           "lower segment.bytes, and delete its records",
+                           pass_->fresh->base));
 }
 
 void Compactor::written(int32_t result) {
@@ -340,7 +366,11 @@ void Compactor::written(int32_t result) {
   fresh.last_append = p.old.back()->last_append;
   p.log->store().replace(p.old, p.fresh, p.path, [this, pass = std::weak_ptr<Pass>(pass_)](bool replaced) {
     const auto now = pass.lock();
-    if (now && now == pass_) finish_segment(replaced);
+    if (!now || now != pass_) return;
+    if (replaced) return finish_segment(true);
+    // The old values are still there, so the pass must not count: later ones would remove their tombstones.
+    if (now->log->generation() != now->generation || !now->log->contents().has(now->old.front())) return abandon();
+    give_up(Error(ErrorCode::io_error, "compaction", "cannot put " + now->path + " in place"));
   });
 }
 
@@ -363,6 +393,7 @@ void Compactor::close_file(bool renamed) {
 
 void Compactor::finish() {
   Pass& p = *pass_;
+  if (p.log->retired() || p.log->generation() != p.generation) return abandon();
   const TopicPartition& tp = p.log->topic_partition();
   CompactionHistory& history = histories_[tp];
   history.add({p.known_to, runtime_.wall_now()}, p.log->config().delete_retention_ms);

@@ -22,7 +22,7 @@ struct CompactionHistory {
   std::vector<Pass> passes;  // both increase
 
   Offset end() const { return passes.empty() ? 0 : passes.back().end; }
-  /// The log ends at `log_end` now: it may have been truncated or emptied since the last pass.
+  /// Forgets the passes that ended above `log_end`.
   void limit_to(Offset log_end);
   /// Notes a pass, and forgets those that say nothing any more.
   void add(Pass pass, int64_t delete_retention_ms);
@@ -74,6 +74,9 @@ class Compactor {
   void appended(size_t bytes);
   void set_backoff_ms(int64_t ms) { backoff_ms_ = ms; }
   bool busy() const { return pass_ != nullptr; }
+  /// The log ends at `end` now. What follows may be copied from a replica that has not compacted it, so passes over it
+  /// no longer count: a tombstone there would be removed before the values that it deletes.
+  void cut(const TopicPartition& tp, Offset end);
   /// The log is removed.
   void forget(const TopicPartition& tp);
   /// No further step. An operation may still be in flight.
@@ -94,6 +97,8 @@ class Compactor {
   void rewrite();
   void next_segment();
   void written(int32_t result);
+  /// Errors: limit_reached if the batch has grown too much, or no longer fits into the new segment.
+  Status check_growth(BatchHeader old, BatchHeader now) const;
   void finish_segment(bool replaced);
   void close_file(bool renamed);
   void finish();

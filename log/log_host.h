@@ -62,6 +62,8 @@ class LogHost {
   virtual void note_dirty(PartitionLogImpl& log) = 0;
   /// That many bytes were appended to a compacted log.
   virtual void note_compactable(size_t bytes) = 0;
+  /// The log was truncated or emptied, and now ends at `end`. Call before that is journaled.
+  virtual void note_cut(const TopicPartition& tp, Offset end) = 0;
   /// Something about the log's files or bounds has changed that the next checkpoint must store.
   virtual void note_state_changed() = 0;
   /// Call before creating a directory in the log directory, so that the next checkpoint syncs the latter.

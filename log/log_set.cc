@@ -90,6 +90,7 @@ Status LogSetImpl::start(RecoveryReport& report) {
   if (memory_only()) return {};
   TRY(Recovery(*this, report).run());
   started_ = true;
+  for (const auto& [tp, log] : logs_) compactor_.cut(tp, log->log_end_offset());  // the disk may have lost records
   check_free_space();
   check_invariants();
   return {};

@@ -77,6 +77,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   void check_soon(const TopicPartition& tp, Offset segment) override { scrubber_.check_soon(tp, segment); }
   void note_dirty(PartitionLogImpl& log) override;
   void note_compactable(size_t bytes) override { compactor_.appended(bytes); }
+  void note_cut(const TopicPartition& tp, Offset end) override { compactor_.cut(tp, end); }
   void note_state_changed() override { state_changed_ = true; }
   Status before_directory_made() override;
   void store_points_soon() override;

@@ -137,6 +137,7 @@ void PartitionLogImpl::after_cut(Cut cut, FileChange change) {
   const Offset end = cut.end;
   const bool restart = cut.restart;
   cut.log_start = contents_.start;
+  if (!store_.recovering()) host_.note_cut(id_.tp, end);
   journal_.cut(std::move(cut), !store_.recovering());
   change.generation = journal_.generation();
   host_.cache().removed(contents_.tail.truncate_to(end));

@@ -320,6 +320,23 @@ TEST_F(CompactedLog, TombstonesGoAfterTheirTime) {
   expect_whole();
 }
 
+TEST_F(CompactedLog, ADeletedKeyStaysDeletedAfterTheLogIsCopiedAgain) {
+  s_.config.delete_retention_ms = 1000;
+  s_.log().set_config(s_.config);
+  write("gone", "old");
+  write("gone", std::nullopt);
+  for (int i = 0; i < 100; ++i) write("other", "x");
+  const std::string uncompacted = s_.content(s_.log());
+  pass(seconds(20));
+  ASSERT_FALSE(records().contains(0));
+  ASSERT_TRUE(s_.log().truncate_fully_and_start_at(0).ok());
+  ASSERT_TRUE(s_.log().append_as_follower(Buffer::copy_of(as_bytes(uncompacted))).ok());
+  for (int i = 0; i < 300; ++i) write("other", "x");
+  pass(seconds(30));
+  EXPECT_LT(records().size(), 100u);
+  EXPECT_FALSE(records().contains(0));
+}
+
 TEST_F(CompactedLog, ItsProducerStaysKnown) {
   for (int i = 0; i < 100; ++i) write("k", "x");
   const int32_t last = sequence_ - 1;
