@@ -223,6 +223,8 @@ void SegmentStore::renew_indexes(Segment& segment, Segment fresh) {
   files_.names_changed();
   segment.index = std::move(fresh.index);
   segment.times = std::move(fresh.times);
+  segment.max_timestamp = fresh.max_timestamp;
+  segment.max_timestamp_offset = fresh.max_timestamp_offset;
   segment.indexes_loaded = true;
   segment.indexes_final = false;
   segment.index_files_synced = 0;

@@ -61,6 +61,8 @@ struct StoredBatches {
   size_t size = 0;
   /// Where to go on. The batch behind these may begin below it, but none of these reaches it.
   Offset next_offset = 0;
+  /// The last offset of the first batch, according to the index; the segment's base if `pos` is 0.
+  Offset indexed_offset = 0;
 };
 /// Reads them into the first `size` bytes of `into`. Errors: corrupt_message, io_error; read() then tells more.
 Status read_stored(const StoredBatches& batches, Bytes into);

@@ -133,6 +133,7 @@ class PartitionLogImpl final : public PartitionLog,
   ReadResult read_tail(const ReadRequest& request) const;
   void read_disk(const ReadRequest& request, ReadDone done, size_t bytes_wanted);
   void disk_read_done(DiskRead& read, int32_t result);
+  void read_past_file(const Segment& segment, Offset end, const ReadRequest& request, ReadDone done);
   void read_on(ReadRequest request, ReadResult empty, ReadDone done);
   static void on_disk_read(io::Completion& completion, int32_t result) noexcept;
   /// Blocking scan of the batches that overlap [from, to), on disk and in the tail; for rare work.

@@ -26,6 +26,11 @@ bool is_damage(ErrorCode code) {
   return code == ErrorCode::corrupt_message || code == ErrorCode::unsupported_for_message_format;
 }
 
+Error missing_offsets(Offset from, Offset end) {
+  return {ErrorCode::corrupt_message, "start",
+          "offsets " + std::to_string(from) + " to " + std::to_string(end - 1) + " are missing or cannot be reached"};
+}
+
 }  // namespace
 
 PartitionRecovery::PartitionRecovery(PartitionLogImpl& log, uint64_t next_entry)
@@ -39,7 +44,9 @@ PartitionRecovery::PartitionRecovery(PartitionLogImpl& log, uint64_t next_entry)
   store_.begin_recovery(next_entry);
 }
 
-Status PartitionRecovery::load(const StoredLog& stored, Offset needed_from, uint64_t verify_bytes_max) {
+Status PartitionRecovery::load(const StoredLog& stored, Offset needed_from, uint64_t verify_bytes_max,
+                               bool cut_follows) {
+  cut_follows_ = cut_follows;
   verify_bytes_max_ = verify_bytes_max;
   Status loaded = load_files(stored, needed_from);
   if (!is_damage(loaded.code())) return loaded;
@@ -168,12 +175,15 @@ Status PartitionRecovery::remove_merged(std::vector<Offset>& bases, size_t at, c
 Result<bool> PartitionRecovery::load_sealed_ones(const std::vector<Offset>& bases, const StoredLog& stored,
                                                  Offset needed_from) {
   // The log must be complete from its start to the recovery point. Otherwise records after a hole would be served as if
-  // nothing were missing, and the node would count as caught up because of its log end. So the log ends at the hole,
-  // and the rest is fetched again.
+  // nothing were missing, and the node would count as caught up because of its log end. So the log is either marked as
+  // damaged, or it ends at the hole and the rest is fetched again.
   const Offset first = bases.empty() ? stored.recovery.offset : bases.front();
   if (first > needed_from) {
-    TRY(end_at_hole(bases, stored.log_start, stored));
-    return false;
+    if (!keeps_past_holes() || !modified_.contains(first)) {
+      TRY(end_at_hole(bases, stored.log_start, stored));
+      return false;
+    }
+    add_missing(needed_from, first);
   }
   for (size_t i = 0; i < bases.size(); ++i) {
     bool is_active = bases[i] == stored.recovery.segment_base;
@@ -186,10 +196,21 @@ Result<bool> PartitionRecovery::load_sealed_ones(const std::vector<Offset>& base
       return true;
     }
     Offset next = i + 1 < bases.size() ? bases[i + 1] : stored.recovery.segment_base;
-    TRY_ASSIGN(SealedEnd end, sealed_end(*s, next));
+    TRY_ASSIGN(const bool indexed, files_.has_index_files(*s));
+    TRY_ASSIGN(SealedEnd end, sealed_end(*s, next, indexed));
     s->end = s->records_end = next;
-    if (end.offset == next || next - end.offset > kLeap) {
+    const bool whole = !ends_early(*s, end.offset);
+    if (whole || (keeps_past_holes() && i + 1 < bases.size())) {
       TRY(load_sealed(*s));
+      if (!whole) {
+        log_.note_damage(*s, end.size, missing_offsets(end.offset, next));
+      } else if (indexed || s->size == 0) {
+        TRY(load_max_timestamp(*s, end.max_timestamp));
+      } else {  // lost, or the process ended while compaction replaced the segment
+        TRY(index_anew(*s, s->size));
+        s->end = s->records_end = next;
+      }
+      s->file.reset();  // the next read reopens it
       contents_.segments.push_back(std::move(s));
       continue;
     }
@@ -204,15 +225,30 @@ Result<bool> PartitionRecovery::load_sealed_ones(const std::vector<Offset>& base
   return false;
 }
 
-Result<PartitionRecovery::SealedEnd> PartitionRecovery::sealed_end(Segment& s, Offset expected) {
+bool PartitionRecovery::keeps_past_holes() const {
+  // The metadata log is of no use with a hole, and the quorum knows how to make up for a loss. A cut needs readable
+  // batches, and may legitimately lie below segments that were deleted.
+  return log_.id_.topic_id != kMetadataTopicId && !cut_follows_ && !read_all_;
+}
+
+void PartitionRecovery::add_missing(Offset base, Offset end) {
+  auto s = std::make_shared<Segment>(base);
+  s->end = s->records_end = end;
+  s->created = s->last_append = modified_.at(end);  // retention deletes it no later than the next one
+  s->sealed = s->indexes_final = true;
+  log_.note_damage(*s, 0, missing_offsets(base, end));
+  contents_.segments.push_back(std::move(s));
+}
+
+Result<PartitionRecovery::SealedEnd> PartitionRecovery::sealed_end(Segment& s, Offset expected, bool indexed) {
   io::Disk& disk = host_.runtime().disk();
   TRY(files_.open(s));
   TRY_ASSIGN(uint64_t size, disk.size(s.file->id));
   auto scan = [&](FilePos from, Offset base) -> Result<SealedEnd> {
     SealedEnd end{base, from};
     Status scanned = files_.scan(s, from, size, [&](BatchHeader b, Segment&, FilePos pos) {
-      if (b.base_offset() < end.offset || b.end_offset() > expected) return false;
-      end = {b.end_offset(), pos + b.size()};
+      if (!check_place(b, end.offset, expected, std::nullopt)) return false;
+      end = {b.end_offset(), pos + b.size(), std::max(end.max_timestamp, b.max_timestamp())};
       return true;
     });
     if (!scanned && !is_damage(scanned.code())) return scanned.error();
@@ -221,7 +257,7 @@ Result<PartitionRecovery::SealedEnd> PartitionRecovery::sealed_end(Segment& s, O
   // Scan from the last index entry on, if there is one, so that a start does not read every batch.
   uint8_t entry[OffsetIndex::kEntrySize];
   auto found = files_.last_entry(files_.name_of(s, ".index"), Bytes(entry, sizeof entry));
-  if (found && *found && !read_all_) {
+  if (indexed && found && *found && !read_all_) {
     TRY_ASSIGN(SealedEnd end,
                scan(OffsetIndex::decode(s.base, ConstBytes(entry, sizeof entry), size).last_position(), s.base));
     if (end.offset == expected) return end;
@@ -242,6 +278,8 @@ Status PartitionRecovery::cut_sealed(Segment& s, SealedEnd end) {
 
 Status PartitionRecovery::index_anew(Segment& s, uint64_t size) {
   s.size = 0, s.end = s.records_end = s.base;
+  s.sealed = s.indexes_final = false;
+  s.indexes_loaded = true;
   TRY(files_.scan(s, 0, size, [&](BatchHeader b, Segment& segment, FilePos) {
     segment.added(b.last_offset(), b.max_timestamp(), b.size(), log_.config_.index_interval_bytes);
     return true;
@@ -277,38 +315,32 @@ Status PartitionRecovery::restore_first_timestamp(Segment& s) {
 }
 
 Status PartitionRecovery::load_sealed(Segment& s) {
-  io::Disk& disk = host_.runtime().disk();
   TRY(files_.open(s));
-  TRY_ASSIGN(s.size, disk.size(s.file->id));
-  for (const char* suffix : {".index", ".timeindex"}) {
-    TRY_ASSIGN(const bool there, disk.exists(files_.name_of(s, suffix)));
-    if (there || s.size == 0) continue;
-    // Lost, or the process ended while compaction replaced the segment.
-    const Offset end = s.end;
-    TRY(index_anew(s, s.size));
-    s.end = s.records_end = end;
-    return {};
-  }
-  s.file.reset();  // the next read reopens it
+  TRY_ASSIGN(s.size, host_.runtime().disk().size(s.file->id));
   s.written = s.synced = s.size;
   s.sealed = s.indexes_final = true;
   s.indexes_loaded = false;
+  return {};
+}
+
+Status PartitionRecovery::load_max_timestamp(Segment& s, WallMillis at_least) {
   uint8_t last[TimeIndex::kEntrySize];
   TRY_ASSIGN(bool found, files_.last_entry(files_.name_of(s, ".timeindex"), Bytes(last, sizeof last)));
-  if (found) {
+  // The file has no checksum, and retention would delete young records because of a timestamp that is too low.
+  if (found && load_be<int64_t>(last) >= at_least) {
     s.max_timestamp = load_be<int64_t>(last);
     s.max_timestamp_offset = s.base + load_be<uint32_t>(last + 8);
     return {};
   }
-  if (s.size == 0) return {};
-  TRY(files_.scan(s, 0, s.size, [&](BatchHeader b, Segment&, FilePos) {
+  const Status scanned = files_.scan(s, 0, s.size, [&](BatchHeader b, Segment&, FilePos) {
     if (b.max_timestamp() > s.max_timestamp)
       s.max_timestamp = b.max_timestamp(), s.max_timestamp_offset = b.last_offset();
     return true;
-  }));
+  });
+  if (!scanned && !is_damage(scanned.code())) return scanned;
+  s.max_timestamp = std::max(s.max_timestamp, at_least);
   // Without any timestamp there is nothing to put into a time index, as in a segment that compaction has emptied.
-  if (s.max_timestamp >= 0)
-    WEIR_WARN("{}: the time index of segment {} was empty; read it anew", log_.id_.tp.to_string(), s.base);
+  if (s.max_timestamp >= 0) host_.check_soon(log_.id_.tp, s.base);
   return {};
 }
 

@@ -24,7 +24,8 @@ class PartitionRecovery {
   /// Loads the segments up to the stored recovery point, with indexes, epochs and producer state as of that point, and
   /// removes everything above. Segments below `needed_from` may be gone already, because the journal moves the log
   /// start there. The newest batches are read whole, for their CRCs, unless they are larger than `verify_bytes_max`.
-  Status load(const StoredLog& stored, Offset needed_from, uint64_t verify_bytes_max);
+  /// `cut_follows`: lower_to_cut() will be called.
+  Status load(const StoredLog& stored, Offset needed_from, uint64_t verify_bytes_max, bool cut_follows);
   /// Brings the log to its state after entry `number`, a truncation or restart below the stored recovery point. Only in
   /// memory. `log_start`: after that entry; `producers`: what a restart was given.
   Status lower_to_cut(uint64_t number, Offset to, bool restart, Offset log_start, ConstBytes producers);
@@ -60,11 +61,19 @@ class PartitionRecovery {
   struct SealedEnd {
     Offset offset;
     FilePos size;
+    WallMillis max_timestamp = -1;  // of the batches that were read to find it
   };
-  /// Where the intact batches of a sealed segment end.
-  Result<SealedEnd> sealed_end(Segment& segment, Offset expected);
+  /// Where the intact batches of a sealed segment end. `indexed`: it has both index files.
+  Result<SealedEnd> sealed_end(Segment& segment, Offset expected, bool indexed);
   Status cut_sealed(Segment& segment, SealedEnd end);
+  /// Takes the segment's file as it is.
   Status load_sealed(Segment& segment);
+  /// Takes the largest timestamp from the time index. Reads the segment if that has none, or one below `at_least`.
+  Status load_max_timestamp(Segment& segment, WallMillis at_least);
+  /// Whether the log keeps the segments after a hole, and counts as damaged. They may be the only copy.
+  bool keeps_past_holes() const;
+  /// Adds an empty segment for [base, end), whose files are gone.
+  void add_missing(Offset base, Offset end);
   /// Reads the first `size` bytes of a sealed segment for its indexes.
   Status index_anew(Segment& segment, uint64_t size);
   /// Removes what was not loaded and begins an empty segment at the hole, or at the log start if that is higher.
@@ -103,7 +112,8 @@ class PartitionRecovery {
   SegmentFiles& files_;
   std::map<Offset, WallMillis> modified_;  // when the segments' files were last written
   bool read_all_ = false;                  // while loading without trusting the indexes
-  bool replayed_ = false;                  // the journal had records for this log
+  bool cut_follows_ = false;
+  bool replayed_ = false;  // the journal had records for this log
   uint64_t verify_bytes_max_ = 0;
   std::optional<EpochEnd> lost_;  // the journal may not continue what is left
 };

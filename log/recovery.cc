@@ -265,7 +265,7 @@ Status Recovery::load_logs() {
     }
     // A cut may come before the log start was moved above it. What follows the cut is then read from there.
     const bool cut = plan.cut_by != 0 && !plan.restart;
-    TRY(log.load(from, cut ? std::min(plan.log_start, plan.end) : plan.log_start, kVerifyBytes / stored.size()));
+    TRY(log.load(from, cut ? std::min(plan.log_start, plan.end) : plan.log_start, kVerifyBytes / stored.size(), cut));
     const bool found = log.lost().has_value();
     // There may be an earlier loss that was not made up for, or an earlier start was interrupted after it had accepted
     // this loss but before it had replayed the whole journal.

@@ -37,7 +37,7 @@ Offset retention_start(const std::vector<SegmentInfo>& segments, Offset log_star
     const SegmentInfo& s = segments[i];
     bool last = i + 1 == segments.size();
     Offset end = last ? log_end : segments[i + 1].base_offset;
-    if (end > high_watermark || s.bytes == 0) break;
+    if (end > high_watermark || (last && s.bytes == 0)) break;
     bool too_old = config.retention_ms >= 0 && s.max_timestamp >= 0 && now - s.max_timestamp > config.retention_ms;
     // At least retention.bytes always remain, so the last segment is deleted for its size only if that is 0.
     CHECK(total >= s.bytes, "a segment is larger than the log", total, s.bytes);

@@ -209,8 +209,6 @@ void Scrubber::end_segment() {
               w.log->topic_partition().to_string(), w.log->store().files().name_of(*w.segment));
     w.log->store().renew_indexes(*w.segment, w.check.take_indexes());
   }
-  // Readers may have dropped entries of the index in memory, because they found damage behind them.
-  if (w.urgent && w.segment->indexes_final) w.segment->indexes_loaded = false;
   leave(w.segment->base + 1);
 }
 
@@ -222,6 +220,8 @@ void Scrubber::found_damage(FilePos at, const Error& why) {
 
 /// Goes on with the first segment at or above `next` in the same log.
 void Scrubber::leave(Offset next) {
+  // Readers may have dropped entries of the index in memory, because they found damage behind them.
+  if (work_->urgent && work_->segment->indexes_final) work_->segment->indexes_loaded = false;
   if (!work_->urgent) {
     place_->from = next;
     note_place(false);

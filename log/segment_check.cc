@@ -13,6 +13,17 @@ Error damage(std::string what) { return {ErrorCode::corrupt_message, "segment ch
 
 }  // namespace
 
+Status check_place(BatchHeader batch, Offset from, Offset end, std::optional<LeaderEpoch> epoch) {
+  const Offset base = batch.base_offset();
+  if (base < from || base >= end || batch.last_offset_delta() < 0 || batch.last_offset_delta() >= end - base) {
+    return damage("a batch with base offset " + std::to_string(base) + " does not fit between offsets " +
+                  std::to_string(from) + " and " + std::to_string(end));
+  }
+  if (!epoch || batch.leader_epoch() == *epoch) return {};
+  return damage("offset " + std::to_string(base) + " is of leader epoch " + std::to_string(*epoch) + ", not " +
+                std::to_string(batch.leader_epoch()));
+}
+
 SegmentCheck::SegmentCheck(const Segment& segment, IndexFiles files, uint32_t index_interval_bytes)
     : segment_(segment),
       files_(std::move(files)),
@@ -22,16 +33,8 @@ SegmentCheck::SegmentCheck(const Segment& segment, IndexFiles files, uint32_t in
 
 Status SegmentCheck::add(BatchHeader batch, std::optional<LeaderEpoch> epoch) {
   TRY(check_stored_batch(batch));
-  // The CRC covers neither the epoch nor the base offset. If that is wrong, the batch overlaps one of its neighbours.
-  if (epoch && batch.leader_epoch() != *epoch) {
-    return damage("offset " + std::to_string(batch.base_offset()) + " is of leader epoch " + std::to_string(*epoch) +
-                  ", not " + std::to_string(batch.leader_epoch()));
-  }
-  if (batch.base_offset() < seen_.end || batch.end_offset() > segment_.end ||
-      batch.last_offset() - segment_.base > INT32_MAX) {
-    return damage("offsets " + std::to_string(batch.base_offset()) + " to " + std::to_string(batch.last_offset()) +
-                  " after " + std::to_string(seen_.end) + " in a segment that ends at " + std::to_string(segment_.end));
-  }
+  // If the base offset is wrong, the batch overlaps one of its neighbours.
+  TRY(check_place(batch, seen_.end, std::min(segment_.end, segment_.base + INT32_MAX + 1), epoch));
   compare_entries(batch);
   largest_batch_ = std::max(largest_batch_, batch.size());
   seen_.added(batch.last_offset(), batch.max_timestamp(), batch.size(), interval_);
@@ -83,8 +86,7 @@ Status SegmentCheck::check_transaction(BatchHeader b, std::span<const AbortedTxn
 Status SegmentCheck::end() const {
   CHECK(segment_.sealed, "a segment that still grows has no end to check", segment_.base);
   CHECK(seen_.size == segment_.size, "the check has not read the whole segment", seen_.size, segment_.size);
-  const Offset missing = segment_.records_end - seen_.records_end;
-  if (missing == 0 || missing > kLeap) return {};
+  if (!ends_early(segment_, seen_.records_end)) return {};
   return damage("the last batch ends at " + std::to_string(seen_.records_end) + " instead of " +
                 std::to_string(segment_.records_end));
 }

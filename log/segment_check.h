@@ -13,6 +13,14 @@ namespace weir::log {
 /// Offsets may leap farther than a segment reaches (see PartitionLogImpl::roll()). A loss never takes as many.
 inline constexpr Offset kLeap = Offset{1} << 30;
 
+/// Checks the fields of a batch that its CRC does not cover: its offsets must lie in [from, end), and `epoch` is the
+/// leader epoch at its base offset, if the log knows it. Errors: corrupt_message.
+Status check_place(BatchHeader batch, Offset from, Offset end, std::optional<LeaderEpoch> epoch);
+/// Whether records are missing at the end of a sealed segment whose last batch ends at `end`.
+inline bool ends_early(const Segment& segment, Offset end) {
+  return end < segment.records_end && segment.records_end - end <= kLeap;
+}
+
 /// Checks a segment batch by batch, and the index files of a sealed one against the batches. Pure.
 class SegmentCheck {
  public:

@@ -76,6 +76,11 @@ bool SegmentFiles::taken_away(const Segment& segment) const {
   return there && !*there;
 }
 
+Result<bool> SegmentFiles::has_index_files(const Segment& segment) const {
+  TRY_ASSIGN(const bool offsets, host_.runtime().disk().exists(name_of(segment, ".index")));
+  return offsets ? host_.runtime().disk().exists(name_of(segment, ".timeindex")) : false;
+}
+
 Status SegmentFiles::load_indexes(Segment& segment) {
   if (segment.indexes_loaded) return {};
   auto index = read_named(name_of(segment, ".index"));

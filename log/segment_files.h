@@ -47,6 +47,8 @@ class SegmentFiles {
   Result<std::shared_ptr<OpenFile>> open_past_cache(const Segment& segment);
   /// Whether the file is open but was moved or deleted.
   bool taken_away(const Segment& segment) const;
+  /// Whether both exist.
+  Result<bool> has_index_files(const Segment& segment) const;
   Status load_indexes(Segment& segment);
   /// Saves the index entries of the batches that are in the file, which end at offset `written`. Kafka's tools fail on
   /// an entry that points past the end of the file.

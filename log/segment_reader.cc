@@ -5,6 +5,7 @@
 #include "log/batch.h"
 #include "log/partition_log_impl.h"
 #include "log/record_search.h"
+#include "log/segment_check.h"
 
 namespace weir::log {
 namespace {
@@ -46,6 +47,8 @@ ReadRequest past_file(const LogContents& log, size_t i, ReadRequest request) {
   return request;
 }
 
+Error missing_records() { return {ErrorCode::corrupt_message, "read", "the file ends before its last batch"}; }
+
 }  // namespace
 
 struct PartitionLogImpl::DiskRead : io::Completion {
@@ -56,23 +59,43 @@ struct PartitionLogImpl::DiskRead : io::Completion {
   ReadDone done;
   FilePos pos = 0;
   uint64_t generation = 0;
+  std::optional<Offset> previous_end;  // of the batch before the current one; unknown at an index entry
+  Offset indexed_offset = 0;           // of that entry; the index may change or be unloaded during the read
   Buffer buffer = {};
   size_t lead = 0;  // bytes of the buffer before `pos`: direct reads begin with a whole block
   size_t size = 0;
+  size_t ahead = 0;  // bytes that are read after `size`, for the base offset of the next batch
 
   void start(io::Disk& disk, size_t bytes) {
     size = bytes;
+    ahead = std::min<uint64_t>(sizeof(Offset), segment->written - pos - size);
     if (!file->direct) {
-      buffer = Buffer::allocate(size);
+      buffer = Buffer::allocate(size + ahead);
       return disk.read(file->id, pos, buffer.mutable_bytes(), *this);
     }
     constexpr size_t kBlock = OpenFile::kBlock;
     lead = pos % kBlock;
-    buffer = Buffer::allocate((lead + size + kBlock - 1) / kBlock * kBlock, kBlock);
+    buffer = Buffer::allocate((lead + size + ahead + kBlock - 1) / kBlock * kBlock, kBlock);
     disk.read(file->id, pos - lead, buffer.mutable_bytes(), *this);
   }
   /// Leaves only what was asked for in the buffer.
-  void ended(size_t read) { buffer = buffer.slice(lead, std::min(size, read - std::min(read, lead))); }
+  void ended(size_t read) { buffer = buffer.slice(lead, std::min(size + ahead, read - std::min(read, lead))); }
+  ConstBytes bytes() const { return buffer.bytes().first(std::min(size, buffer.size())); }
+
+  /// Checks the batch that begins `at` bytes into the buffer. Call it for each batch in turn.
+  Status check(BatchHeader b, size_t at) {
+    if (!previous_end && b.base_offset() == indexed_offset - b.last_offset_delta()) previous_end = b.base_offset();
+    if (!previous_end) return Error(ErrorCode::corrupt_message, "read", "a batch does not match its index entry");
+    const size_t after = at + b.size();
+    const Offset next = after + sizeof(Offset) <= buffer.size() ? load_be<int64_t>(buffer.data() + after)
+                                                                : segment->end;
+    // Compaction leaves gaps, but so does a base offset that has rotted. That batch overlaps the next one.
+    const Offset end = b.base_offset() == *previous_end ? segment->end : std::min(next, segment->end);
+    TRY(check_place(b, *previous_end, end, log->epoch_of(b.base_offset())));
+    previous_end = b.end_offset();
+    // Damage to a batch that is skipped must not keep a reader from the later ones, as long as none is left out.
+    return b.end_offset() <= request.from && next <= request.from ? Status() : check_stored_batch(b);
+  }
 };
 
 void PartitionLogImpl::read(const ReadRequest& request, std::function<void(Result<ReadResult>)> done) {
@@ -136,13 +159,13 @@ void PartitionLogImpl::read_disk(const ReadRequest& request, ReadDone done, size
   if (Status st = files_.load_indexes(s); !st) return fail(st.error());
   auto pos = s.index.lookup(request.from);
   CHECK(pos.ok(), "index lookup below its segment", request.from, s.base);
-  if (*pos >= s.written) {
-    // Only skipped offsets lie between here and the next segment or the tail.
-    return read(past_file(contents_, i, request), std::move(done));
-  }
+  if (*pos >= s.written) return read_past_file(s, s.base, request, std::move(done));
   if (Status st = files_.open(s); !st) return fail(st.error());
-  for (const OpenFile::ReadEnd& end : s.file->read_ends)
-    if (end.offset == request.from && end.generation == journal_.generation() && end.pos < s.written) *pos = end.pos;
+  std::optional<Offset> previous_end = *pos == 0 ? std::optional(s.base) : std::nullopt;
+  for (const OpenFile::ReadEnd& end : s.file->read_ends) {
+    if (end.offset == request.from && end.generation == journal_.generation() && end.pos < s.written)
+      *pos = end.pos, previous_end = end.offset;
+  }
   size_t want = std::max(
       {kReadBytesMin, std::min<size_t>(request.max_bytes, kReadBytesMax) + config_.index_interval_bytes, bytes_wanted});
   // End the read at an index entry if possible: a batch that is cut off would be read twice.
@@ -155,7 +178,9 @@ void PartitionLogImpl::read_disk(const ReadRequest& request, ReadDone done, size
                             request,
                             std::move(done),
                             *pos,
-                            journal_.generation()};
+                            journal_.generation(),
+                            previous_end,
+                            s.index.last_offset_below(*pos + 1)};
   read->start(host_.runtime().disk(), std::min<uint64_t>(want, s.written - *pos));
 }
 
@@ -170,7 +195,7 @@ std::optional<StoredBatches> PartitionLogImpl::locate(const ReadRequest& request
   if (!files_.open(s) || s.file->direct || !files_.load_indexes(s)) return std::nullopt;
   const auto begin = s.index.lookup(request.from);
   CHECK(begin.ok(), "index lookup below its segment", request.from, s.base);
-  StoredBatches out{nullptr, *begin, 0, 0};
+  StoredBatches out{.pos = *begin, .indexed_offset = s.index.last_offset_below(*begin + 1)};
   const auto end = s.index.cut(*begin, *begin + request.max_bytes, request.up_to);
   const bool whole = s.sealed && s.written == s.size && s.end <= request.up_to;
   if (whole && (!end || s.size - *begin <= request.max_bytes)) {
@@ -195,9 +220,14 @@ Status read_stored(const StoredBatches& batches, Bytes into) {
   const Bytes bytes = into.first(batches.size);
   TRY_ASSIGN(const size_t got, batches.file->read(batches.pos, bytes));
   if (got < bytes.size()) return Error(ErrorCode::corrupt_message, "read", "the segment is too short");
+  Offset from = batches.pos == 0 ? batches.indexed_offset : 0;
   for (size_t at = 0; at < bytes.size();) {
     TRY_ASSIGN(const BatchHeader batch, frame_batch(bytes, at));
     TRY(check_stored_batch(batch));
+    TRY(check_place(batch, from, batches.next_offset, std::nullopt));
+    if (at == 0 && batches.pos > 0 && batch.last_offset() != batches.indexed_offset)
+      return Error(ErrorCode::corrupt_message, "read", "a batch does not match its index entry");
+    from = batch.end_offset();
     at += batch.size();
   }
   return {};
@@ -221,7 +251,7 @@ void PartitionLogImpl::disk_read_done(DiskRead& r, int32_t result) {
     return read(r.request, std::move(r.done));
   const bool cut_off = static_cast<size_t>(result) < r.lead + r.size;  // the file ends before its last batch
   r.ended(static_cast<size_t>(result));
-  const ConstBytes bytes = r.buffer.bytes();
+  const ConstBytes bytes = r.bytes();
   ReadResult out;
   out.next_offset = r.request.from;
   size_t at = 0, begin = 0, left = r.request.max_bytes;
@@ -231,19 +261,22 @@ void PartitionLogImpl::disk_read_done(DiskRead& r, int32_t result) {
     framed = frame_batch(bytes, at);
     if (!framed) break;
     BatchHeader b = *framed;
+    const auto too_much = [&] {
+      return b.base_offset() >= r.request.up_to || (b.size() > left && !(at == begin && r.request.at_least_one));
+    };
+    if (at > begin && too_much()) break;
+    if (Status sound = r.check(b, at); !sound) {
+      if (doubt_index(*r.segment, r.request.from, r.pos + at)) return read(r.request, std::move(r.done));
+      note_damage(*r.segment, r.pos + at, sound.error());
+      if (at == begin) return r.done(sound.error());
+      break;
+    }
     if (b.end_offset() <= r.request.from) {
       begin = at = at + b.size();
       continue;
     }
-    full = b.base_offset() >= r.request.up_to || (b.size() > left && !(at == begin && r.request.at_least_one));
+    full = too_much();
     if (full) break;
-    if (Status whole = check_stored_batch(b); !whole) {
-      if (doubt_index(*r.segment, r.request.from, r.pos + at)) return read(r.request, std::move(r.done));
-      note_damage(*r.segment, r.pos + at, whole.error());
-      if (at == begin) return r.done(whole.error());
-      full = true;
-      break;
-    }
     records = records || b.record_count() > 0;
     left -= std::min(left, b.size());
     out.next_offset = b.end_offset();
@@ -274,8 +307,8 @@ void PartitionLogImpl::disk_read_done(DiskRead& r, int32_t result) {
     uint64_t room = r.segment->written - next_pos;
     if (cut_off || (need > room && left_bytes >= BatchHeader::kLengthEnd)) {
       if (doubt_index(*r.segment, r.request.from, next_pos)) return read(r.request, std::move(r.done));
-      Error error(ErrorCode::corrupt_message, "read",
-                  cut_off ? "the file ends before its last batch" : "a batch reaches over its segment");
+      const Error error = cut_off ? missing_records()
+                                  : Error(ErrorCode::corrupt_message, "read", "a batch reaches over its segment");
       note_damage(*r.segment, next_pos, error);
       return r.done(error);
     }
@@ -286,11 +319,23 @@ void PartitionLogImpl::disk_read_done(DiskRead& r, int32_t result) {
                                r.request,
                                std::move(r.done),
                                next_pos,
-                               journal_.generation()};
+                               journal_.generation(),
+                               r.previous_end,
+                               r.indexed_offset};
     again->start(host_.runtime().disk(), std::min<uint64_t>(std::max(need, kReadBytesMin), room));
     return;
   }
-  read(past_file(contents_, contents_.segment_of(r.segment->base), r.request), std::move(r.done));
+  read_past_file(*r.segment, *r.previous_end, r.request, std::move(r.done));
+}
+
+/// The batches in the segment's file end at `end`, below the requested offset. Unless some were lost, only skipped
+/// offsets lie between here and the next segment or the tail.
+void PartitionLogImpl::read_past_file(const Segment& s, Offset end, const ReadRequest& request, ReadDone done) {
+  if (s.sealed && s.written == s.size && ends_early(s, end)) {
+    note_damage(s, s.size, missing_records());
+    return done(missing_records());
+  }
+  read(past_file(contents_, contents_.segment_of(s.base), request), std::move(done));
 }
 
 /// Goes on behind batches that compaction has emptied: librdkafka takes an answer without any record for a sign that
@@ -310,7 +355,8 @@ void PartitionLogImpl::read_on(ReadRequest request, ReadResult empty, ReadDone d
 /// No sound batch begins at `at`. If only the index leads there, the index may be wrong: then the next read begins at
 /// an earlier entry.
 bool PartitionLogImpl::doubt_index(Segment& segment, Offset target, FilePos at) {
-  if (!segment.sealed || !segment.indexes_loaded || at == 0) return false;
+  // Readers of a damaged log need its index to get past the damage.
+  if (damaged_ || !segment.sealed || !segment.indexes_loaded || at == 0) return false;
   const auto from = segment.index.lookup(target);
   if (!from || *from != at) return false;
   segment.index.truncate_to_position(at);

@@ -129,7 +129,7 @@ def test_the_last_in_sync_that_lost_records_does_not_lead():
         wait_for("ISR of node 3 alone", 20, lambda: load.partitions_of(cluster, topic)[0]["isr"] == [3])
         produce(cluster, topic, BATCHES, 5)
         stop(cluster, 3)
-        Damage(f"{cluster.dir}/data-3/{topic}-0").first_gone()
+        Damage(f"{cluster.dir}/data-3/{topic}-0").last_gone()
         cluster.start(2, 3)
 
         def stays_without(what):
@@ -156,6 +156,24 @@ def test_the_last_in_sync_that_lost_records_does_not_lead():
         load.full_isr(cluster, topic, 1, 2)
         assert_holds(cluster, topic, BATCHES)
         produce(cluster, topic, BATCHES, 1)
+
+
+def test_the_last_in_sync_keeps_what_follows_a_missing_segment():
+    """Only node 2 has the first records, and only node 3 the last ones."""
+    with Cluster(3) as cluster:
+        topic = "two-halves"
+        create(cluster, topic, [3, 2], **{"min.insync.replicas": "1"})
+        produce(cluster, topic, 0, BATCHES)
+        cluster.kill(2)
+        wait_for("ISR of node 3 alone", 20, lambda: load.partitions_of(cluster, topic)[0]["isr"] == [3])
+        produce(cluster, topic, BATCHES, 5)
+        stop(cluster, 3)
+        Damage(f"{cluster.dir}/data-3/{topic}-0").first_gone()
+        cluster.start(2, 3)
+        wait_for("the repair", 30, lambda: f"{topic}-0: its records were damaged here and are copied from node 2" in cluster.log_of(3))
+        load.full_isr(cluster, topic, 1, 2)
+        lead(cluster, topic, 3)
+        assert_holds(cluster, topic, BATCHES + 5)
 
 
 def alive(cluster): return alive_at(cluster, 1)
@@ -260,4 +278,5 @@ def test_an_emptied_controller_elects_nobody():
 
 if __name__ == "__main__":
     main([test_lost_files_are_fetched_again, test_the_last_in_sync_that_lost_records_does_not_lead, test_lost_metadata_is_fetched_again,
-          test_snapshots_of_metadata_bring_nodes_up_to_date, test_an_emptied_controller_elects_nobody])
+          test_the_last_in_sync_keeps_what_follows_a_missing_segment, test_snapshots_of_metadata_bring_nodes_up_to_date,
+          test_an_emptied_controller_elects_nobody])

@@ -187,6 +187,23 @@ class DamagedLog : public ::testing::Test {
       ASSERT_TRUE(s_.crash(round == 1).ok());
     }
   }
+  /// The log is whole but for [from, to), which no reader passes unnoticed. That stays so over another start.
+  void expect_all_but(Offset from, Offset to) {
+    ASSERT_TRUE(s_.open().ok());
+    for (int round = 0; round < 2; ++round) {
+      PartitionLog& log = s_.log();
+      EXPECT_TRUE(static_cast<PartitionLogImpl&>(log).damaged());
+      ASSERT_EQ(log.log_start_offset(), 0);
+      ASSERT_EQ(log.log_end_offset(), kBatches);
+      for (Offset at = 0; at < kBatches; ++at) {
+        const auto read = s_.read(log, {at, INT64_MAX, 1, true});
+        ASSERT_EQ(read.code(), at >= from && at < to ? ErrorCode::corrupt_message : ErrorCode::none) << at;
+        if (!read) continue;
+        EXPECT_EQ(BatchHeader(read->batches[0].data()).base_offset(), at);
+      }
+      ASSERT_TRUE(s_.crash(false).ok());
+    }
+  }
 
   SimLogs s_{"/data/log", 9};
   Uuid directory_;  // before the damage
@@ -234,24 +251,41 @@ TEST_F(DamagedLog, WithoutItsActiveSegmentTheLogEndsThere) {
   expect_holds(base(segments_.size() - 1));
 }
 
-TEST_F(DamagedLog, AMissingSegmentEndsTheLogBeforeIt) {
+TEST_F(DamagedLog, TheSegmentsAfterAMissingOneAreKept) {
   ASSERT_TRUE(disk().remove(segments_[1]).ok());
-  expect_holds(base(1));
+  expect_all_but(base(1), base(2));
 }
 
-TEST_F(DamagedLog, ACutSealedSegmentEndsTheLogInIt) {
+TEST_F(DamagedLog, TheSegmentsAfterACutOneAreKept) {
   cut(segments_[1], 10);
-  expect_holds(base(2) - 1);
+  expect_all_but(base(2) - 1, base(2));
 }
 
-TEST_F(DamagedLog, AnEmptiedSealedSegmentEndsTheLogAtItsBase) {
+TEST_F(DamagedLog, TheSegmentsAfterAnEmptiedOneAreKept) {
   cut(segments_[1], UINT64_MAX);
-  expect_holds(base(1));
+  expect_all_but(base(1), base(2));
 }
 
-TEST_F(DamagedLog, WithoutItsFirstSegmentTheLogIsEmptyAtItsStart) {
+TEST_F(DamagedLog, TheSegmentsAfterARottenLastHeaderAreKept) {
+  const uint64_t size = size_of(segments_[0]);
+  overwrite(segments_[0], size - size / static_cast<uint64_t>(base(1)) + 16, {6});  // the magic byte
+  expect_all_but(base(1) - 1, base(1));
+}
+
+TEST_F(DamagedLog, TheSegmentsAfterAMissingFirstOneAreKept) {
   ASSERT_TRUE(disk().remove(segments_[0]).ok());
-  expect_holds(0);
+  expect_all_but(0, base(1));
+  ASSERT_TRUE(s_.log().advance_log_start(base(1)).ok());
+  s_.run();
+  ASSERT_TRUE(s_.close_and_reopen().ok());
+  EXPECT_FALSE(static_cast<PartitionLogImpl&>(s_.log()).damaged()) << "the missing records are deleted now";
+}
+
+TEST_F(DamagedLog, WithoutItsActiveSegmentTheLogEndsInACutSealedOne) {
+  const size_t last = segments_.size() - 1;
+  ASSERT_TRUE(disk().remove(segments_[last]).ok());
+  cut(segments_[last - 1], 10);
+  expect_holds(base(last) - 1);
 }
 
 TEST_F(DamagedLog, WithoutAnySegmentTheLogIsEmptyAtItsStart) {
@@ -260,7 +294,7 @@ TEST_F(DamagedLog, WithoutAnySegmentTheLogIsEmptyAtItsStart) {
 }
 
 TEST_F(DamagedLog, AnotherLossBeforeTheFirstIsMadeGoodIsNotedToo) {
-  cut(segments_[1], 10);
+  ASSERT_TRUE(disk().remove(segments_.back()).ok());
   ASSERT_TRUE(s_.open().ok());
   const Uuid first = s_.set->directory_id();
   const Offset end = s_.log().log_end_offset();
@@ -285,7 +319,7 @@ TEST_F(DamagedLog, AnotherLossBeforeTheFirstIsMadeGoodIsNotedToo) {
 }
 
 TEST_F(DamagedLog, ALossGoesWithItsLog) {
-  cut(segments_[1], 10);
+  cut(segments_.back(), 10);
   ASSERT_TRUE(s_.open().ok());
   ASSERT_TRUE(s_.set->lost_end({"t", 0}).has_value());
   ASSERT_TRUE(s_.set->remove({"t", 0}).ok());

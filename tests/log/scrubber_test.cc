@@ -210,6 +210,67 @@ TEST_F(ScrubbedLog, AReaderThatAWrongIndexMisleadsFindsItsRecords) {
   }
 }
 
+TEST_F(ScrubbedLog, NoReaderGetsAWrongOffsetOrEpochBeforeTheScrubberComes) {
+  s_.options.scrub.bytes_per_second = 0;
+  s_.options.tail_cache_bytes = 1;
+  const std::string file = path(".log"), intact = bytes(file);
+  const Offset base = s_.log().segments()[1].base_offset, end = s_.log().segments()[2].base_offset;
+  const size_t batch = intact.size() / static_cast<size_t>(end - base);
+  for (const Offset victim : {base, base + 1, base + 2, end - 1}) {
+    for (const auto& [byte, mask] : {std::pair{7, 1}, {7, 4}, {7, 32}, {0, 64}, {15, 1}}) {
+      SCOPED_TRACE(testing::Message() << victim << " " << byte << " " << mask);
+      reopen();
+      const FilePos pos = static_cast<size_t>(victim - base) * batch + static_cast<size_t>(byte);
+      ASSERT_TRUE(fs().rot(file, pos, static_cast<uint8_t>(mask)).ok());
+      for (Offset from = end; from-- > base;) {
+        const auto read = s_.read(s_.log(), {from, end, 1 << 20, true});
+        if (!read) continue;
+        const std::string got(as_string(read->batches.at(0).bytes()));
+        ASSERT_TRUE(got == intact.substr(static_cast<size_t>(from - base) * batch, got.size())) << from;
+      }
+      EXPECT_TRUE(static_cast<PartitionLogImpl&>(s_.log()).damaged());
+      ASSERT_TRUE(fs().rot(file, pos, static_cast<uint8_t>(mask)).ok());
+    }
+  }
+}
+
+TEST_F(ScrubbedLog, AnIndexEntryThatIsTooLowHidesNoRecord) {
+  s_.options.scrub.bytes_per_second = 0;
+  s_.options.tail_cache_bytes = 1;
+  reopen();
+  ASSERT_EQ(bytes(path(".index"))[3], 2);
+  ASSERT_TRUE(fs().rot(path(".index"), 3, 3).ok());
+  expect_readable();
+  EXPECT_EQ(damages_, 0);
+}
+
+TEST_F(ScrubbedLog, AnIndexThatIsUnloadedDuringAReadIsNoDamage) {
+  s_.options.tail_cache_bytes = 1;
+  reopen();
+  bool served = false;
+  s_.log().read({s_.log().segments()[1].base_offset + 9, INT64_MAX, 1, true},
+                [&](Result<ReadResult> read) { served = read.ok(); });
+  static_cast<PartitionLogImpl&>(s_.log()).store().close_idle_files();
+  s_.run(seconds(1));
+  EXPECT_TRUE(served);
+  EXPECT_EQ(damages_, 0);
+}
+
+/// Retention goes by this timestamp.
+TEST_F(ScrubbedLog, AWrongTimeIndexDoesNotChangeTheAgeOfASegment) {
+  const WallMillis newest = s_.log().segments()[1].max_timestamp;
+  const size_t entry = bytes(path(".timeindex")).size() - TimeIndex::kEntrySize;
+  ASSERT_TRUE(newest & 0x400);
+  ASSERT_TRUE(fs().rot(path(".timeindex"), entry + 6, 4).ok());  // older
+  reopen();
+  EXPECT_EQ(s_.log().segments()[1].max_timestamp, newest);
+  pass(seconds(30));
+  ASSERT_TRUE(fs().rot(path(".timeindex"), entry + 1, 1).ok());  // younger
+  reopen();
+  pass(hours(1) + minutes(1));
+  EXPECT_EQ(s_.log().segments()[1].max_timestamp, newest);
+}
+
 TEST_F(ScrubbedLog, AReadOfASegmentWhoseFileIsGoneEnds) {
   s_.options.tail_cache_bytes = 1;
   reopen();

@@ -187,9 +187,7 @@ void Nemesis::rot(int i) {
   SimFs& fs = cluster_.machine(i).fs();
   const auto file = fs.open(path, false);
   if (!file || (*file)->data().empty()) return;
-  // A start reads the end of a segment. If it cut the log there, and this node were the only one in sync by then, the
-  // partition would rightly stay without a leader.
-  const FilePos at = world_.random().below((*file)->data().size() / 2 + 1);
+  const FilePos at = world_.random().below((*file)->data().size());
   if (!fs.rot(path, at, static_cast<uint8_t>(1 << world_.random().below(8)))) return;
   WEIR_INFO("sim: {} of node {} has rotted at byte {}", path, i + 1, at);
   rotten_ = Rotten{i, tp, segment, path, at, (*file)->data()[at]};
