@@ -113,6 +113,9 @@ struct Compactor::Pass : io::Completion {
   size_t chunk = 0, position = 0;  // of the batch after `work`
   std::optional<BatchCompaction> work;
 
+  /// Whatever was read before a truncation may be wrong now, and a repair comes first. A later tick begins again.
+  bool stale() const { return log->changed_since(generation) || log->damaged(); }
+
   /// Null after the last batch.
   BatchCompaction* unfinished_batch() {
     if (work && !work->done()) return &*work;
@@ -188,6 +191,10 @@ CompactionHistory& Compactor::history_of(const PartitionLogImpl& log) {
   return found->second;
 }
 
+Cleanable Compactor::cleanable(const PartitionLogImpl& log, WallMillis now) {
+  return find_cleanable(log.contents(), log.store().first_needed_segment(), log.config(), history_of(log).end(), now);
+}
+
 void Compactor::tick(const std::map<TopicPartition, std::shared_ptr<PartitionLogImpl>>& logs, WallMillis now) {
   // A removed log does not say what became of the segment that it was to replace.
   if (pass_ && !in_flight_ && pass_->log->retired()) abandon();
@@ -197,11 +204,10 @@ void Compactor::tick(const std::map<TopicPartition, std::shared_ptr<PartitionLog
   Cleanable part;
   for (const auto& [tp, log] : logs) {
     const LogConfig& config = log->config();
-    if (!config.cleanup_compact || log->contents().segments.size() < 2) continue;
+    if (!config.cleanup_compact || log->contents().segments.size() < 2 || log->damaged()) continue;
     if (auto failed = failed_until_.find(tp); failed != failed_until_.end() && runtime_.now() < failed->second)
       continue;
-    const Cleanable here = find_cleanable(log->contents(), log->store().first_needed_segment(), config,
-                                          history_of(*log).end(), now);
+    const Cleanable here = cleanable(*log, now);
     if (here.dirty_bytes == 0 || (here.ratio() < config.min_cleanable_dirty_ratio && !here.overdue)) continue;
     if (next && here.ratio() <= part.ratio()) continue;
     next = log, part = here;
@@ -236,8 +242,7 @@ void Compactor::step_later() {
 void Compactor::step() {
   if (!pass_) return;
   Pass& p = *pass_;
-  // Whatever was read before a truncation may be wrong now. The next tick begins again.
-  if (p.log->retired() || p.log->generation() != p.generation) return abandon();
+  if (p.stale()) return abandon();
   const bool keys = p.known_to == kNoOffset;
   if (p.read) return keys ? map_keys() : rewrite();
   p.cursor = std::max(p.cursor, p.log->log_start_offset());
@@ -253,6 +258,7 @@ void Compactor::step() {
                 if (!read) return give_up(read.error());
                 const uint64_t bytes = chain_size(read->batches);
                 step_bytes_ += bytes;
+                counts_.read_bytes += bytes;
                 now->bytes_behind -= std::min(now->bytes_behind, bytes);
                 now->read = std::move(*read);
                 keys ? map_keys() : rewrite();
@@ -352,24 +358,17 @@ void Compactor::written(int32_t result) {
     p.out.clear();
     if (!p.complete) return step_later();
     // If the log start has passed the end of the segment meanwhile, its last batch was not read.
-    if (!p.changed || p.fresh->records_end != p.old.back()->records_end) return finish_segment(false);
+    if (!p.changed || p.log->log_start_offset() >= p.old.back()->records_end) return finish_segment(false);
     p.syncing = true;
     return runtime_.disk().sync(p.file, completion());
   }
-  Segment& fresh = *p.fresh;
-  fresh.seal();
-  fresh.written = fresh.synced = fresh.size;
-  fresh.end = p.old.back()->end;
-  fresh.records_end = p.old.back()->records_end;
-  fresh.txns_on_disk = p.old.front()->txns_on_disk;  // it keeps that file
-  fresh.created = p.old.front()->created;
-  fresh.last_append = p.old.back()->last_append;
+  p.fresh->seal();
   p.log->store().replace(p.old, p.fresh, p.path, [this, pass = std::weak_ptr<Pass>(pass_)](bool replaced) {
     const auto now = pass.lock();
     if (!now || now != pass_) return;
     if (replaced) return finish_segment(true);
     // The old values are still there, so the pass must not count: later ones would remove their tombstones.
-    if (now->log->generation() != now->generation || !now->log->contents().has(now->old.front())) return abandon();
+    if (!now->log->contents().has(now->old.front())) return abandon();
     give_up(Error(ErrorCode::io_error, "compaction", "cannot put " + now->path + " in place"));
   });
 }
@@ -378,8 +377,10 @@ void Compactor::finish_segment(bool replaced) {
   Pass& p = *pass_;
   uint64_t before = 0;
   for (const SegmentPtr& s : p.old) before += s->size;
+  const uint64_t after = replaced ? p.fresh->size : before;
   p.bytes_before += before;
-  p.bytes_after += replaced ? p.fresh->size : before;
+  p.bytes_after += after;
+  counts_.freed_bytes += before - std::min(before, after);
   close_file(replaced);
   next_segment();
 }
@@ -393,14 +394,15 @@ void Compactor::close_file(bool renamed) {
 
 void Compactor::finish() {
   Pass& p = *pass_;
-  if (p.log->retired() || p.log->generation() != p.generation) return abandon();
+  if (p.stale()) return abandon();
   const TopicPartition& tp = p.log->topic_partition();
   CompactionHistory& history = histories_[tp];
   history.add({p.known_to, runtime_.wall_now()}, p.log->config().delete_retention_ms);
   hooks_.write_history(tp, history.encode());
   if (p.bytes_after < p.bytes_before)
-    WEIR_INFO("{}: compacted up to offset {}: {} KiB are now {} KiB", tp.to_string(), p.known_to, p.bytes_before >> 10,
-              p.bytes_after >> 10);
+    WEIR_INFO("{}: compacted up to offset {}: {} bytes are now {}", tp.to_string(), p.known_to, p.bytes_before,
+              p.bytes_after);
+  ++counts_.passes;
   pass_.reset();
 }
 
@@ -410,6 +412,8 @@ void Compactor::abandon() {
 }
 
 void Compactor::give_up(const Error& error) {
+  if (pass_->stale()) return abandon();
+  ++counts_.failed;
   const TopicPartition& tp = pass_->log->topic_partition();
   WEIR_WARN("{}: not compacted: {}; it is tried again in ten minutes", tp.to_string(), error.message());
   failed_until_[tp] = runtime_.now() + kRestAfterFailure;

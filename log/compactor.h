@@ -74,6 +74,9 @@ class Compactor {
   void appended(size_t bytes);
   void set_backoff_ms(int64_t ms) { backoff_ms_ = ms; }
   bool busy() const { return pass_ != nullptr; }
+  const CompactionCounts& counts() const { return counts_; }
+  /// What a pass over the log would work on now.
+  Cleanable cleanable(const PartitionLogImpl& log, WallMillis now);
   /// The log ends at `end` now. What follows may be copied from a replica that has not compacted it, so passes over it
   /// no longer count: a tombstone there would be removed before the values that it deletes.
   void cut(const TopicPartition& tp, Offset end);
@@ -118,6 +121,7 @@ class Compactor {
   std::map<TopicPartition, MonoTime> failed_until_;  // logs that could not be read or written
   uint64_t step_bytes_ = 0;                          // read and written since the last pause
   std::optional<MonoTime> found_nothing_at_;
+  CompactionCounts counts_;
   int64_t backoff_ms_ = 0;
   bool stopped_ = false;
 };

@@ -5,6 +5,21 @@
 #include "log/txn_index.h"
 
 namespace weir::log {
+namespace {
+
+/// Gives a sealed segment that was written anew what its batches do not say about the segments that it replaces.
+void take_over(Segment& fresh, const Segment& first, const Segment& last) {
+  fresh.written = fresh.synced = fresh.size;
+  fresh.end = last.end;
+  fresh.records_end = last.records_end;
+  fresh.txns_on_disk = first.txns_on_disk;  // it keeps that file
+  fresh.txns_unsynced = first.txns_unsynced;
+  fresh.producers = first.producers;
+  fresh.created = first.created;
+  fresh.last_append = last.last_append;
+}
+
+}  // namespace
 
 void SegmentStore::add(FileChange change) {
   if (host_.memory_only()) return;
@@ -142,9 +157,13 @@ Offset SegmentStore::first_waiting_cut() const {
   return first;
 }
 
+bool SegmentStore::replaceable(const Segment& s) const {
+  return s.sealed && s.indexes_final && s.synced == s.size && s.end <= first_needed_segment();
+}
+
 void SegmentStore::replace(std::vector<SegmentPtr> old, SegmentPtr fresh, std::string path,
                            std::function<void(bool)> done) {
-  CHECK(!replacement_, "segments are replaced twice at once", old.front()->base);
+  if (replacement_) return done(false);
   replacement_ = Replacement{std::move(old), std::move(fresh), std::move(path), std::move(done)};
   pump();
 }
@@ -187,9 +206,9 @@ void SegmentStore::replacement_synced() {
   using Stage = Replacement::Stage;
   Replacement& r = *replacement_;
   if (r.stage == Stage::begun) {
-    const bool replaced = put_in_place();
-    if (!replaced || r.old.size() == 1) return end_replacement(replaced);
-    r.stage = Stage::renamed;
+    if (!put_in_place()) return end_replacement(false);
+    // The owner notes that the old records are gone, so the rename must be durable before it is told.
+    r.stage = r.old.size() == 1 ? Stage::removed : Stage::renamed;
   } else if (r.stage == Stage::renamed) {
     for (size_t i = 1; i < r.old.size(); ++i)
       for (const char* suffix : kSegmentFiles) doomed_files_.push_back(segment_file_name(r.old[i]->base, suffix));
@@ -205,6 +224,7 @@ bool SegmentStore::put_in_place() {
   const bool replaced = at != contents_.segments.end() &&
                         host_.runtime().disk().rename(r.path, files_.name_of(*r.old.front())).ok();
   if (replaced) {
+    take_over(*r.fresh, *r.old.front(), *r.old.back());
     *at = r.fresh;
     contents_.segments.erase(at + 1, at + static_cast<ptrdiff_t>(r.old.size()));
     // Otherwise readers would get the old records from memory.

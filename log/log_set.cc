@@ -75,8 +75,7 @@ LogSetImpl::LogSetImpl(io::Runtime& runtime, LogSetOptions options)
 LogSetImpl::~LogSetImpl() {
   *alive_ = false;
   flush_.stop();
-  compactor_.stop();
-  scrubber_.stop();
+  stop_upkeep();
   for (auto& [tp, log] : logs_) log->store().abandon_io();
   for (auto& log : retired_) log->store().abandon_io();
   io::Disk& disk = runtime_.disk();
@@ -85,12 +84,21 @@ LogSetImpl::~LogSetImpl() {
   }
 }
 
+void LogSetImpl::stop_upkeep() {
+  compactor_.stop();
+  scrubber_.stop();
+  if (repair_) repair_->stop();
+}
+
 Status LogSetImpl::start(RecoveryReport& report) {
   next_retention_ = runtime_.now() + std::min(kFirstRetention, options_.retention_check_interval);
   if (memory_only()) return {};
   TRY(Recovery(*this, report).run());
   started_ = true;
-  for (const auto& [tp, log] : logs_) compactor_.cut(tp, log->log_end_offset());  // the disk may have lost records
+  for (const auto& [tp, log] : logs_) {
+    compactor_.cut(tp, log->log_end_offset());  // the disk may have lost records
+    log->restore_damage(read_cell(damage_cell(tp)));
+  }
   check_free_space();
   check_invariants();
   return {};
@@ -181,6 +189,7 @@ Status LogSetImpl::remove(const TopicPartition& tp) {
   journal_.add(std::move(e));
   compactor_.forget(tp);
   if (lost_end(tp)) write_cell(loss_cell(tp), {}, [](Status) {});  // a new log of this name has lost nothing
+  if (cells_.contains(damage_cell(tp))) write_cell(damage_cell(tp), {}, [](Status) {});
   logs_.erase(it);
   by_number_.erase(log->identity().number);
   by_key_.erase(log->identity().key);
@@ -189,6 +198,47 @@ Status LogSetImpl::remove(const TopicPartition& tp) {
   log->retire();
   state_changed_ = true;
   return {};
+}
+
+std::optional<CompactionProgress> LogSetImpl::compaction_progress(const TopicPartition& tp) {
+  const auto found = logs_.find(tp);
+  if (found == logs_.end() || !found->second->config().cleanup_compact || memory_only()) return std::nullopt;
+  const Cleanable part = compactor_.cleanable(*found->second, runtime_.wall_now());
+  return CompactionProgress{part.from, part.dirty_bytes};
+}
+
+void LogSetImpl::repair(const TopicPartition& tp, FetchBatches fetch, RepairDone done) {
+  CHECK(!repair_ || !repair_->running(), "two repairs at once", tp.to_string());
+  const auto found = logs_.find(tp);
+  const auto refusal = found == logs_.end() ? std::optional(RepairResult{}) : prepare_repair(*found->second);
+  if (refusal) return runtime_.defer([done = std::move(done), refusal] { done(*refusal); });
+  const LogPtr& log = found->second;
+  repair_ = std::make_shared<SegmentRepair>(runtime_, log, log->first_damaged(), std::move(fetch), std::move(done));
+  repair_->start();
+}
+
+std::optional<RepairResult> LogSetImpl::prepare_repair(PartitionLogImpl& log) {
+  const auto impossible = [](const char* why) {
+    return RepairResult{.kind = RepairResult::Kind::impossible, .why = why};
+  };
+  const SegmentPtr segment = log.first_damaged();
+  if (!segment || offline_ || closing_ || full_) return RepairResult{};
+  if (log.aborted_unsure()) return impossible("the list of aborted transactions is damaged, too");
+  const auto space = runtime_.disk().space(options_.dir);
+  if (space && space->free_bytes < options_.free_bytes_floor + segment->size)
+    return impossible("the disk has no room for a copy of it");
+  if (log.store().replaceable(*segment)) return std::nullopt;
+  if (!segment->sealed) log.seal_active(runtime_.wall_now());
+  flush_.dirty(log);
+  if (!flush_.checkpointing()) flush_.checkpoint(nullptr);
+  return RepairResult{};
+}
+
+void LogSetImpl::store_damage(const PartitionLogImpl& log) {
+  // Damage to the metadata log ends the node, and the next start reads all of that log anyway.
+  if (!log.had_damage() || log.topic_id() == kMetadataTopicId) return;
+  const std::string name = damage_cell(log.topic_partition());
+  if (const auto value = log.encode_damage(); value != read_cell(name)) write_cell(name, value, [](Status) {});
 }
 
 Result<bool> LogSetImpl::holds_log(const std::string& dir) {
@@ -548,7 +598,12 @@ void LogSetImpl::tick() {
   if (retention) next_retention_ = runtime_.now() + options_.retention_check_interval;
   if (!memory_only()) check_files();
   if (offline_) return;
-  for (auto& [tp, log] : logs_) log->tick(now, retention);
+  for (auto& [tp, log] : logs_) {
+    log->tick(now, retention);
+    store_damage(*log);
+  }
+  if (repair_) repair_->tick();
+  if (repair_ && !repair_->running()) repair_.reset();
   std::erase_if(retired_, [](const LogPtr& log) { return !log->store().busy() && log.use_count() == 1; });
   if (memory_only()) return;
   if (full_ && waiting_.empty() && !state_waits_) {
@@ -573,8 +628,7 @@ void LogSetImpl::tick() {
 void LogSetImpl::close(std::function<void(Status)> done) {
   CHECK(!closing_, "closed twice");
   closing_ = true;
-  compactor_.stop();
-  scrubber_.stop();
+  stop_upkeep();
   close_done_ = std::move(done);
   runtime_.defer([this, alive = alive_] {
     if (!*alive) return;
@@ -621,8 +675,7 @@ void LogSetImpl::storage_failed(const Error& error) {
       options_.dir, error.message());
   journal_.fail(error);
   flush_.stop();
-  compactor_.stop();
-  scrubber_.stop();
+  stop_upkeep();
   tell_storage();
   runtime_.defer([this, alive = alive_, error] {
     if (!*alive) return;

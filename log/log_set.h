@@ -9,8 +9,12 @@
 #include "base/io/runtime.h"
 #include "base/metrics/recent_latency.h"
 #include "log/partition_log.h"
+#include "log/repair.h"
 
 namespace weir::log {
+
+/// The file in a log directory that the running node has locked.
+inline constexpr const char* kLockName = ".lock";
 
 /// What a log directory can do: accept records and serve reads; only serve reads, until there is room again; neither,
 /// permanently.
@@ -20,6 +24,19 @@ enum class StorageState : uint8_t { writable, full, failed };
 struct CompactorOptions {
   size_t key_bytes = 24u << 20;                                  // log.cleaner.dedupe.buffer.size
   double bytes_per_second = std::numeric_limits<double>::max();  // log.cleaner.io.max.bytes.per.second
+};
+
+/// What compaction has done since the start.
+struct CompactionCounts {
+  uint64_t read_bytes = 0;
+  uint64_t freed_bytes = 0;
+  uint64_t passes = 0;  // that were completed
+  uint64_t failed = 0;  // passes
+};
+/// How far the compaction of one log is.
+struct CompactionProgress {
+  Offset compacted_to = 0;
+  uint64_t dirty_bytes = 0;  // of the segments above that which may be compacted now
 };
 
 /// How sealed segments are read again, to find damage (scrubber.h).
@@ -88,6 +105,10 @@ class LogSet {
   /// Removes the log at once. Journaled, so it stays removed after a crash. Its files are deleted in the background.
   virtual Status remove(const TopicPartition& tp) = 0;
 
+  /// Writes the first damaged segment of the log anew, with batches from `fetch` where its own cannot be read. Calls
+  /// `done` once, later, unless the set is closed or goes offline first. Precondition: no other repair is under way.
+  virtual void repair(const TopicPartition& tp, FetchBatches fetch, RepairDone done) = 0;
+
   /// Sets a small durable value (votes, directory ids) through the same journal; it is on disk when `done` is called.
   virtual void write_cell(const std::string& name, ConstBytes value, std::function<void(Status)> done) = 0;
   virtual std::vector<uint8_t> read_cell(const std::string& name) const = 0;  // empty: not set
@@ -111,6 +132,9 @@ class LogSet {
   virtual StorageState storage() const { return offline() ? StorageState::failed : StorageState::writable; }
   /// When the oldest journal write still in flight was issued, if there is one.
   virtual std::optional<MonoTime> write_pending_since() const { return std::nullopt; }
+  virtual CompactionCounts compacted() const { return {}; }
+  /// None unless the log is compacted.
+  virtual std::optional<CompactionProgress> compaction_progress(const TopicPartition&) { return std::nullopt; }
   virtual ScrubCounts scrubbed() const { return {}; }
   virtual uint64_t tail_cache_used() const = 0;
   virtual uint64_t journal_bytes_written() const = 0;

@@ -11,6 +11,7 @@
 #include "log/log_set.h"
 #include "log/log_state.h"
 #include "log/scrubber.h"
+#include "log/segment_repair.h"
 
 namespace weir::log {
 
@@ -20,10 +21,10 @@ inline constexpr const char* kJournalCell = "journal-bytes";
 inline constexpr const char* kIdentityCell = "journal-identity";
 inline constexpr const char* kScrubCell = "scrub";
 inline std::string compaction_cell(const TopicPartition& tp) { return "compacted/" + tp.to_string(); }
+inline std::string damage_cell(const TopicPartition& tp) { return "damaged/" + tp.to_string(); }
 inline constexpr std::string_view kLossCells = "lost/";
 inline std::string loss_cell(const TopicPartition& tp) { return std::string(kLossCells).append(tp.to_string()); }
 
-inline constexpr const char* kLockName = ".lock";
 inline constexpr const char* kStateNames[2] = {"weir-state.0", "weir-state.1"};
 inline constexpr const char* kJournalName = "commit.journal";
 inline constexpr const char* kAcceptLossName = "accept-journal-loss";
@@ -40,6 +41,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   std::vector<PartitionLog*> all() override;
   Result<PartitionLog*> create(const TopicPartition& tp, const Uuid& topic_id, const LogConfig& config) override;
   Status remove(const TopicPartition& tp) override;
+  void repair(const TopicPartition& tp, FetchBatches fetch, RepairDone done) override;
   void write_cell(const std::string& name, ConstBytes value, std::function<void(Status)> done) override;
   std::vector<uint8_t> read_cell(const std::string& name) const override;
   void tick() override;
@@ -50,6 +52,8 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
     return offline_ ? StorageState::failed : low_ || full_ ? StorageState::full : StorageState::writable;
   }
   std::optional<MonoTime> write_pending_since() const override { return journal_.oldest_write(); }
+  CompactionCounts compacted() const override { return compactor_.counts(); }
+  std::optional<CompactionProgress> compaction_progress(const TopicPartition& tp) override;
   ScrubCounts scrubbed() const override { return scrubber_.counts(); }
   uint64_t tail_cache_used() const override { return cache_.used(); }
   uint64_t journal_bytes_written() const override { return journal_.bytes_written(); }
@@ -90,6 +94,12 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   void on_journal_pressure(bool blocked) override;
   void on_journal_failed(const Error& error) override { storage_failed(error); }
 
+  /// Stops compaction, the scrubber and a repair.
+  void stop_upkeep();
+  /// Why the log's first damaged segment cannot be rewritten now, if it cannot. Does what it can to change that.
+  std::optional<RepairResult> prepare_repair(PartitionLogImpl& log);
+  /// Brings the cell that lists the log's damaged segments up to date.
+  void store_damage(const PartitionLogImpl& log);
   void notify_all();
   void schedule_notify();
   void trim_cache();
@@ -142,6 +152,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   FlushScheduler flush_;
   Compactor compactor_;
   Scrubber scrubber_;
+  std::shared_ptr<SegmentRepair> repair_;
   std::map<TopicPartition, LogPtr> logs_;
   std::map<uint64_t, PartitionLogImpl*> by_number_;
   std::map<LogKey, LogPtr> by_key_;

@@ -315,6 +315,11 @@ std::vector<SegmentInfo> PartitionLogImpl::segments() const {
   return out;
 }
 
+void PartitionLogImpl::seal_active(WallMillis now) {
+  roll(contents_.active().records_end, now);
+  host_.note_dirty(*this);  // there may be no append to cause a checkpoint
+}
+
 void PartitionLogImpl::tick(WallMillis now, bool retention) {
   if (retired_) return;
   if (!configured_) return store_.close_idle_files();
@@ -323,11 +328,7 @@ void PartitionLogImpl::tick(WallMillis now, bool retention) {
   // The newest segment is never compacted, so it must end in time.
   int64_t roll_after = roll_after_ms(config_, roll_seed(s));
   if (config_.cleanup_compact) roll_after = std::min(roll_after, config_.max_compaction_lag_ms);
-  if (s.size > 0 && now - s.created >= roll_after) {
-    roll(s.records_end, now);
-    // Compaction takes the old segment only after a checkpoint, and there may be no append to cause one.
-    host_.note_dirty(*this);
-  }
+  if (s.size > 0 && now - s.created >= roll_after) seal_active(now);
   if (retention && config_.cleanup_delete) {
     std::vector<SegmentInfo> infos = segments();
     for (size_t i = 0; i < infos.size(); ++i) {

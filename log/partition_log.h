@@ -38,7 +38,7 @@ class LogListener {
   virtual void on_log_start_durable() {}
   /// The log directory went offline: no append will ever be durable again here.
   virtual void on_storage_failed(const Error& error) = 0;
-  /// A read found damaged records of this log on disk. Called once, until the log is emptied and starts again.
+  /// A read found damaged records of this log on disk. Called when PartitionLog::damaged() becomes true.
   virtual void on_damaged(const Error&) {}
 };
 
@@ -174,6 +174,9 @@ class PartitionLog {
   virtual void set_config(const LogConfig& config) = 0;
   virtual uint64_t size_bytes() const = 0;
   virtual std::vector<SegmentInfo> segments() const = 0;
+  /// Whether records on the disk are known to be unreadable. Survives a restart; ends when they are repaired
+  /// (LogSet::repair) or deleted.
+  virtual bool damaged() const = 0;
   virtual void set_listener(LogListener* listener) = 0;
 };
 

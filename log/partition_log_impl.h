@@ -59,6 +59,7 @@ class PartitionLogImpl final : public PartitionLog,
   void set_config(const LogConfig& config) override;
   uint64_t size_bytes() const override { return contents_.size_bytes(); }
   std::vector<SegmentInfo> segments() const override;
+  bool damaged() const override { return first_damaged() != nullptr; }
   void set_listener(LogListener* listener) override;
 
   // --- for the set
@@ -69,6 +70,8 @@ class PartitionLogImpl final : public PartitionLog,
   const LogContents& contents() const { return contents_; }
   /// See JournalCursor.
   uint64_t generation() const { return journal_.generation(); }
+  /// Whether the log was removed or truncated, so that what was read from it at that generation may be wrong.
+  bool changed_since(uint64_t generation) const { return retired_ || journal_.generation() != generation; }
   /// Reports the durable offset to the listener if it or the durable log start has grown.
   void notify();
   void notify_failed(const Error& error);
@@ -81,10 +84,6 @@ class PartitionLogImpl final : public PartitionLog,
   bool retired() const { return retired_; }
   /// Path of the newest segment's file if it is open but was moved or deleted, else "".
   std::string missing_file() const;
-  /// Damage was found on the disk: notifies the listener and, once in a while, writes a log line.
-  void note_damage(const Segment& segment, FilePos at, const Error& why);
-  /// Whether that was so, until the log is emptied.
-  bool damaged() const { return damaged_; }
   uint64_t tail_bytes() const { return contents_.tail.bytes(); }
   const ProducerState& producers() const { return contents_.producers; }
   const EpochCache& epochs() const { return contents_.epochs; }
@@ -92,6 +91,23 @@ class PartitionLogImpl final : public PartitionLog,
   /// Whether the create entry is durable, so that a state may list the log.
   bool created() const { return created_; }
   void on_created() { created_ = true; }
+
+  // --- damage (damage.cc)
+  /// Damage was found on the disk: marks the segment, notifies the listener and, once in a while, writes a log line.
+  void note_damage(Segment& segment, FilePos at, const Error& why);
+  /// Whether the segment is marked as damaged, and holds records of this log.
+  bool needs_repair(const SegmentPtr& segment) const;
+  /// The first such segment; null if there is none.
+  SegmentPtr first_damaged() const;
+  /// Whether the list of aborted transactions may be wrong, because damage kept a start from checking it.
+  bool aborted_unsure() const { return aborted_unsure_; }
+  /// Whether any damage was noted or restored since the start.
+  bool had_damage() const { return had_damage_; }
+  /// The value of the cell `damaged/TOPIC-N` (format.md §9); empty if the log is sound.
+  std::vector<uint8_t> encode_damage() const;
+  void restore_damage(ConstBytes cell);
+  /// Begins a new segment, so that the current one can be rewritten after the next checkpoint.
+  void seal_active(WallMillis now);
 
  private:
   friend class PartitionRecovery;  // builds the log at startup
@@ -133,7 +149,7 @@ class PartitionLogImpl final : public PartitionLog,
   ReadResult read_tail(const ReadRequest& request) const;
   void read_disk(const ReadRequest& request, ReadDone done, size_t bytes_wanted);
   void disk_read_done(DiskRead& read, int32_t result);
-  void read_past_file(const Segment& segment, Offset end, const ReadRequest& request, ReadDone done);
+  void read_past_file(Segment& segment, Offset end, const ReadRequest& request, ReadDone done);
   void read_on(ReadRequest request, ReadResult empty, ReadDone done);
   static void on_disk_read(io::Completion& completion, int32_t result) noexcept;
   /// Blocking scan of the batches that overlap [from, to), on disk and in the tail; for rare work.
@@ -157,7 +173,8 @@ class PartitionLogImpl final : public PartitionLog,
   bool created_ = false;
   bool configured_ = true;  // false from a start that found the log to the first set_config
   bool retired_ = false;
-  bool damaged_ = false;  // a read found damage; the listener was notified
+  bool had_damage_ = false;
+  bool aborted_unsure_ = false;
   MonoTime corrupt_said_next_{INT64_MIN / 2};
   mutable std::array<uint64_t, 11> checked_{};  // what check_invariants saw last
 };

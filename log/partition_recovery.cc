@@ -26,6 +26,13 @@ bool is_damage(ErrorCode code) {
   return code == ErrorCode::corrupt_message || code == ErrorCode::unsupported_for_message_format;
 }
 
+/// Takes the segment's file of `size` bytes, and its index files, as they are.
+void take_as_sealed(Segment& s, uint64_t size) {
+  s.size = s.written = s.synced = size;
+  s.sealed = s.indexes_final = true;
+  s.indexes_loaded = false;
+}
+
 Error missing_offsets(Offset from, Offset end) {
   return {ErrorCode::corrupt_message, "start",
           "offsets " + std::to_string(from) + " to " + std::to_string(end - 1) + " are missing or cannot be reached"};
@@ -87,6 +94,7 @@ Status PartitionRecovery::load_files(const StoredLog& stored, Offset needed_from
   }
   std::erase_if(files_.snapshots, useless);
   TRY(load_txn_indexes());
+  log_.aborted_unsure_ = stored.aborted && log_.damaged();  // a lost segment takes its .txnindex with it
   if (stored.aborted) TRY(verify_txn_indexes(*stored.aborted));
   TRY(log_.rebuild_producers(end));
   Segment& last = contents_.active();
@@ -119,7 +127,8 @@ Result<std::vector<Offset>> PartitionRecovery::find_segments(const StoredLog& st
       else if (suffix == std::string_view(".index"))
         indexed.insert(base);
     }
-    if (offset_of_file(e.name, kCompactedSuffix) >= 0) TRY(remove(e));  // of a compaction that did not end
+    for (const char* unfinished : {kCompactedSuffix, kRepairedSuffix})
+      if (offset_of_file(e.name, unfinished) >= 0) TRY(remove(e));
     Offset snapshot = offset_of_file(e.name, ".snapshot");
     if (snapshot > stored.recovery.offset)
       TRY(remove(e));
@@ -197,19 +206,20 @@ Result<bool> PartitionRecovery::load_sealed_ones(const std::vector<Offset>& base
     }
     Offset next = i + 1 < bases.size() ? bases[i + 1] : stored.recovery.segment_base;
     TRY_ASSIGN(const bool indexed, files_.has_index_files(*s));
-    TRY_ASSIGN(SealedEnd end, sealed_end(*s, next, indexed));
+    TRY(files_.open(*s));
+    TRY_ASSIGN(const uint64_t size, host_.runtime().disk().size(s->file->id));
+    TRY_ASSIGN(SealedEnd end, sealed_end(*s, size, next, indexed));
     s->end = s->records_end = next;
     const bool whole = !ends_early(*s, end.offset);
     if (whole || (keeps_past_holes() && i + 1 < bases.size())) {
-      TRY(load_sealed(*s));
-      if (!whole) {
-        log_.note_damage(*s, end.size, missing_offsets(end.offset, next));
-      } else if (indexed || s->size == 0) {
-        TRY(load_max_timestamp(*s, end.max_timestamp));
-      } else {  // lost, or the process ended while compaction replaced the segment
-        TRY(index_anew(*s, s->size));
-        s->end = s->records_end = next;
+      if (whole && !indexed && size > 0) {  // lost, or the process ended while the segment was being replaced
+        TRY(index_anew(*s, size));
+      } else {
+        take_as_sealed(*s, size);
+        if (whole) TRY(load_max_timestamp(*s, end.max_timestamp));
       }
+      s->end = s->records_end = next;
+      if (!whole) log_.note_damage(*s, end.size, missing_offsets(end.offset, next));
       s->file.reset();  // the next read reopens it
       contents_.segments.push_back(std::move(s));
       continue;
@@ -240,10 +250,8 @@ void PartitionRecovery::add_missing(Offset base, Offset end) {
   contents_.segments.push_back(std::move(s));
 }
 
-Result<PartitionRecovery::SealedEnd> PartitionRecovery::sealed_end(Segment& s, Offset expected, bool indexed) {
-  io::Disk& disk = host_.runtime().disk();
-  TRY(files_.open(s));
-  TRY_ASSIGN(uint64_t size, disk.size(s.file->id));
+Result<PartitionRecovery::SealedEnd> PartitionRecovery::sealed_end(Segment& s, uint64_t size, Offset expected,
+                                                                   bool indexed) {
   auto scan = [&](FilePos from, Offset base) -> Result<SealedEnd> {
     SealedEnd end{base, from};
     Status scanned = files_.scan(s, from, size, [&](BatchHeader b, Segment&, FilePos pos) {
@@ -255,9 +263,9 @@ Result<PartitionRecovery::SealedEnd> PartitionRecovery::sealed_end(Segment& s, O
     return end;
   };
   // Scan from the last index entry on, if there is one, so that a start does not read every batch.
+  if (!indexed || read_all_) return scan(0, s.base);
   uint8_t entry[OffsetIndex::kEntrySize];
-  auto found = files_.last_entry(files_.name_of(s, ".index"), Bytes(entry, sizeof entry));
-  if (indexed && found && *found && !read_all_) {
+  if (auto found = files_.last_entry(files_.name_of(s, ".index"), Bytes(entry, sizeof entry)); found && *found) {
     TRY_ASSIGN(SealedEnd end,
                scan(OffsetIndex::decode(s.base, ConstBytes(entry, sizeof entry), size).last_position(), s.base));
     if (end.offset == expected) return end;
@@ -277,9 +285,7 @@ Status PartitionRecovery::cut_sealed(Segment& s, SealedEnd end) {
 }
 
 Status PartitionRecovery::index_anew(Segment& s, uint64_t size) {
-  s.size = 0, s.end = s.records_end = s.base;
-  s.sealed = s.indexes_final = false;
-  s.indexes_loaded = true;
+  s.end = s.records_end = s.base;
   TRY(files_.scan(s, 0, size, [&](BatchHeader b, Segment& segment, FilePos) {
     segment.added(b.last_offset(), b.max_timestamp(), b.size(), log_.config_.index_interval_bytes);
     return true;
@@ -311,15 +317,6 @@ Status PartitionRecovery::restore_first_timestamp(Segment& s) {
   if (s.size < sizeof header) return {};
   TRY_ASSIGN(size_t got, host_.runtime().disk().read_now(s.file->id, 0, Bytes(header, sizeof header)));
   if (got == sizeof header) s.first_timestamp = BatchHeader(header).max_timestamp();
-  return {};
-}
-
-Status PartitionRecovery::load_sealed(Segment& s) {
-  TRY(files_.open(s));
-  TRY_ASSIGN(s.size, host_.runtime().disk().size(s.file->id));
-  s.written = s.synced = s.size;
-  s.sealed = s.indexes_final = true;
-  s.indexes_loaded = false;
   return {};
 }
 
@@ -504,12 +501,16 @@ Status PartitionRecovery::load_txn_indexes() {
 Status PartitionRecovery::verify_txn_indexes(const AbortedDigest& digest) {
   // Retention has deleted some of the files since the digest was stored. The scrubber still checks the others.
   if (digest.from < contents_.segments.front()->base) return {};
-  if (contents_.aborted_digest(digest.from, digest.end) == digest) return {};
+  if (contents_.aborted_digest(digest.from, digest.end) == digest) {
+    log_.aborted_unsure_ = false;
+    return {};
+  }
   WEIR_WARN(
       "{}: a .txnindex file or records were lost or damaged; reading the whole log to find its aborted transactions",
       log_.id_.tp.to_string());
   auto aborted = replay_transactions();
   if (!aborted && !is_damage(aborted.code())) return aborted.error();
+  log_.aborted_unsure_ = log_.damaged();
   if (!aborted) return {};  // the list stays as it is, and the log is copied from another replica
   contents_.aborted = std::move(*aborted);
   return store_.rewrite_txn_indexes();

@@ -63,11 +63,9 @@ class PartitionRecovery {
     FilePos size;
     WallMillis max_timestamp = -1;  // of the batches that were read to find it
   };
-  /// Where the intact batches of a sealed segment end. `indexed`: it has both index files.
-  Result<SealedEnd> sealed_end(Segment& segment, Offset expected, bool indexed);
+  /// Where the intact batches of a sealed segment of `size` bytes end. `indexed`: it has both index files.
+  Result<SealedEnd> sealed_end(Segment& segment, uint64_t size, Offset expected, bool indexed);
   Status cut_sealed(Segment& segment, SealedEnd end);
-  /// Takes the segment's file as it is.
-  Status load_sealed(Segment& segment);
   /// Takes the largest timestamp from the time index. Reads the segment if that has none, or one below `at_least`.
   Status load_max_timestamp(Segment& segment, WallMillis at_least);
   /// Whether the log keeps the segments after a hole, and counts as damaged. They may be the only copy.

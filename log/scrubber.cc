@@ -105,11 +105,10 @@ bool Scrubber::begin_next() {
   if (!place_ || place_->ended()) return false;
   for (auto log = logs_.lower_bound(place_->tp); log != logs_.end(); ++log) {
     if (log->first != place_->tp) place_->tp = log->first, place_->from = 0;
-    if (log->second->damaged()) continue;  // it is copied again, or it is the only one left
     // A node whose metadata log is damaged ends, to be started again. Each start reads all of it anyway.
     if (log->second->topic_id() == kMetadataTopicId) continue;
     for (const SegmentPtr& s : log->second->contents().segments) {
-      if (s->base >= place_->from && s->synced > 0 && begin(log->second, s, false)) return true;
+      if (s->base >= place_->from && s->synced > 0 && !s->damaged && begin(log->second, s, false)) return true;
     }
   }
   *place_ = {place_->began, {}, 0};
@@ -167,8 +166,7 @@ void Scrubber::step_after(size_t bytes) {
 void Scrubber::read_done(int32_t result) {
   Work& w = *work_;
   // A truncation, retention or compaction may have changed the file during the read.
-  if (w.log->retired() || w.log->generation() != w.generation || !w.log->contents().has(w.segment))
-    return leave(w.segment->base + 1);
+  if (w.log->changed_since(w.generation) || !w.log->contents().has(w.segment)) return leave(w.segment->base + 1);
   if (result < 0) {
     const Error error = io::error_of_errno(result, "segment check");
     return error.code == ErrorCode::io_error ? found_damage(w.check.position(), error) : leave(w.segment->base + 1);
@@ -215,12 +213,12 @@ void Scrubber::end_segment() {
 void Scrubber::found_damage(FilePos at, const Error& why) {
   ++counts_.damaged;
   if (!mutations().keep_quiet_about_rot) work_->log->note_damage(*work_->segment, at, why);
-  leave(INT64_MAX);
+  leave(work_->segment->base + 1);
 }
 
 /// Goes on with the first segment at or above `next` in the same log.
 void Scrubber::leave(Offset next) {
-  // Readers may have dropped entries of the index in memory, because they found damage behind them.
+  // Readers have dropped the entries of the index in memory that they doubted.
   if (work_->urgent && work_->segment->indexes_final) work_->segment->indexes_loaded = false;
   if (!work_->urgent) {
     place_->from = next;

@@ -49,6 +49,7 @@ struct Segment {
   Offset max_timestamp_offset = kNoOffset;  // last offset of the first batch that has it
   uint64_t bytes_since_index_entry = 0;
   bool sealed = false;
+  bool damaged = false;            // some of its records cannot be read from the file
   bool indexes_final = false;      // sealed, and the index files are synced
   uint8_t index_files_synced = 0;  // how many of .index and .timeindex are synced in their final form
   bool indexes_loaded = true;

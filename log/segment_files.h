@@ -94,8 +94,9 @@ class SegmentFiles {
   bool metadata_unsynced_ = false;
 };
 
-/// A segment that compaction is writing anew.
+/// A segment that compaction or a repair is writing anew.
 inline constexpr const char* kCompactedSuffix = ".compacted";
+inline constexpr const char* kRepairedSuffix = ".repaired";
 inline constexpr const char* kSegmentFiles[] = {".log", ".index", ".timeindex", ".txnindex"};
 
 }  // namespace weir::log

@@ -1,7 +1,6 @@
 #include <algorithm>
 #include <iterator>
 
-#include "base/util/diag.h"
 #include "log/batch.h"
 #include "log/partition_log_impl.h"
 #include "log/record_search.h"
@@ -13,7 +12,6 @@ namespace {
 constexpr size_t kReadBytesMin = 64 * 1024, kReadBytesMax = 4 << 20;
 constexpr size_t kReadEndsMax = 16;
 constexpr size_t kSearchChunk = 512 * 1024;
-constexpr Duration kSayCorruptEvery = std::chrono::minutes(1);
 
 /// Looks for the largest timestamp in [cursor, end), then for its record.
 struct NewestSearch {
@@ -48,6 +46,12 @@ ReadRequest past_file(const LogContents& log, size_t i, ReadRequest request) {
 }
 
 Error missing_records() { return {ErrorCode::corrupt_message, "read", "the file ends before its last batch"}; }
+
+/// Checks the batch that an index entry with the offset `indexed` points to.
+Status check_indexed(BatchHeader batch, Offset indexed) {
+  if (batch.base_offset() == indexed - batch.last_offset_delta()) return {};
+  return Error(ErrorCode::corrupt_message, "read", "a batch does not match its index entry");
+}
 
 }  // namespace
 
@@ -84,8 +88,10 @@ struct PartitionLogImpl::DiskRead : io::Completion {
 
   /// Checks the batch that begins `at` bytes into the buffer. Call it for each batch in turn.
   Status check(BatchHeader b, size_t at) {
-    if (!previous_end && b.base_offset() == indexed_offset - b.last_offset_delta()) previous_end = b.base_offset();
-    if (!previous_end) return Error(ErrorCode::corrupt_message, "read", "a batch does not match its index entry");
+    if (!previous_end) {
+      TRY(check_indexed(b, indexed_offset));
+      previous_end = b.base_offset();
+    }
     const size_t after = at + b.size();
     const Offset next = after + sizeof(Offset) <= buffer.size() ? load_be<int64_t>(buffer.data() + after)
                                                                 : segment->end;
@@ -186,7 +192,7 @@ void PartitionLogImpl::read_disk(const ReadRequest& request, ReadDone done, size
 
 std::optional<StoredBatches> PartitionLogImpl::locate(const ReadRequest& request) {
   // Damage is for read() to deal with.
-  if (retired_ || damaged_ || host_.offline() || host_.memory_only()) return std::nullopt;
+  if (retired_ || damaged() || host_.offline() || host_.memory_only()) return std::nullopt;
   if (request.from < contents_.start || request.from >= std::min(contents_.tail.start(), contents_.end()))
     return std::nullopt;
   const size_t i = contents_.segment_of(request.from);
@@ -225,8 +231,7 @@ Status read_stored(const StoredBatches& batches, Bytes into) {
     TRY_ASSIGN(const BatchHeader batch, frame_batch(bytes, at));
     TRY(check_stored_batch(batch));
     TRY(check_place(batch, from, batches.next_offset, std::nullopt));
-    if (at == 0 && batches.pos > 0 && batch.last_offset() != batches.indexed_offset)
-      return Error(ErrorCode::corrupt_message, "read", "a batch does not match its index entry");
+    if (at == 0 && batches.pos > 0) TRY(check_indexed(batch, batches.indexed_offset));
     from = batch.end_offset();
     at += batch.size();
   }
@@ -330,7 +335,7 @@ void PartitionLogImpl::disk_read_done(DiskRead& r, int32_t result) {
 
 /// The batches in the segment's file end at `end`, below the requested offset. Unless some were lost, only skipped
 /// offsets lie between here and the next segment or the tail.
-void PartitionLogImpl::read_past_file(const Segment& s, Offset end, const ReadRequest& request, ReadDone done) {
+void PartitionLogImpl::read_past_file(Segment& s, Offset end, const ReadRequest& request, ReadDone done) {
   if (s.sealed && s.written == s.size && ends_early(s, end)) {
     note_damage(s, s.size, missing_records());
     return done(missing_records());
@@ -355,37 +360,13 @@ void PartitionLogImpl::read_on(ReadRequest request, ReadResult empty, ReadDone d
 /// No sound batch begins at `at`. If only the index leads there, the index may be wrong: then the next read begins at
 /// an earlier entry.
 bool PartitionLogImpl::doubt_index(Segment& segment, Offset target, FilePos at) {
-  // Readers of a damaged log need its index to get past the damage.
-  if (damaged_ || !segment.sealed || !segment.indexes_loaded || at == 0) return false;
+  // Readers of a damaged segment need its index to get past the damage.
+  if (segment.damaged || !segment.sealed || !segment.indexes_loaded || at == 0) return false;
   const auto from = segment.index.lookup(target);
   if (!from || *from != at) return false;
   segment.index.truncate_to_position(at);
   host_.check_soon(id_.tp, segment.base);
   return true;
-}
-
-void PartitionLogImpl::set_listener(LogListener* listener) {
-  listener_ = listener;
-  // The scrubber may have found it while the node was still waiting for its metadata.
-  if (listener != nullptr && damaged_) tell_of_damage(Error(ErrorCode::corrupt_message, "scrubber"));
-}
-
-void PartitionLogImpl::tell_of_damage(const Error& why) {
-  host_.runtime().defer([self = shared_from_this(), why] {
-    if (self->listener_ != nullptr && self->damaged_) self->listener_->on_damaged(why);
-  });
-}
-
-void PartitionLogImpl::note_damage(const Segment& segment, FilePos at, const Error& why) {
-  if (!std::exchange(damaged_, true)) tell_of_damage(why);
-  const MonoTime now = host_.runtime().now();
-  if (now < corrupt_said_next_) return;  // every read of every consumer gets here
-  corrupt_said_next_ = now + kSayCorruptEvery;
-  WEIR_ERROR(
-      "{}: {} is damaged on disk at byte {}: {}. The records there cannot be read from this node. If another replica "
-      "is "
-      "in sync, it takes over and this node copies the partition from it; otherwise consumers cannot get past them",
-      id_.tp.to_string(), files_.name_of(segment), at, why.message());
 }
 
 Status PartitionLogImpl::for_each_batch(Offset from, Offset to, const SegmentFiles::OnBatch& fn) {

@@ -80,8 +80,11 @@ class SegmentStore {
   /// Call after journaled(): goes on with what was waiting for the journal.
   void journal_moved();
   void recount_dirty();
-  /// Compaction has written sealed segments, which follow each other, anew as one, to the synced file `path`: that one
-  /// takes the place of the old. `done`: whether it did. One at a time.
+  /// Whether the segment is completely in its files, and no start needs it as it is.
+  bool replaceable(const Segment& segment) const;
+  /// Sealed segments, which follow each other, were written anew as one, to the synced file `path`: that one takes the
+  /// place of the old. `fresh`: its batches. `done`: whether it did; it does not while another replacement is under
+  /// way.
   void replace(std::vector<SegmentPtr> old, SegmentPtr fresh, std::string path, std::function<void(bool)> done);
 
   /// The index files of a sealed segment were lost or damaged: the next checkpoint writes those of `fresh`.

@@ -115,7 +115,7 @@ void PartitionLogImpl::restart_memory(Offset to, ConstBytes producers) {
   // Recovery points may now never reach what these wait for, so their segments are dropped with the rest.
   store_.hand_over_removals(change);
   contents_.segments.clear();
-  damaged_ = false;
+  aborted_unsure_ = false;
   contents_.segments.push_back(std::make_shared<Segment>(to));
   contents_.segments.back()->created = host_.runtime().wall_now();
   contents_.segments.back()->producers = snapshot;
@@ -162,6 +162,8 @@ void PartitionLogImpl::drop_below(Offset start, uint64_t number) {
   host_.cache().removed(contents_.tail.drop_below(first));
   if (change.dropped.empty()) return;
   Offset base = contents_.segments.front()->base;
+  if (!store_.recovering() && !config_.system)
+    WEIR_INFO("{}: deleting the segments before offset {}; the log starts at {}", id_.tp.to_string(), base, start);
   // The records that its .snapshot stands for are about to be deleted. It is only missing if it was lost.
   if (!contents_.segments.front()->producers && !files_.has_snapshot(base))
     contents_.segments.front()->producers = std::make_shared<std::vector<uint8_t>>(contents_.producers.encode(base));

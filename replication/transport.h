@@ -25,7 +25,8 @@ enum class Lane : uint8_t {
   scan,
   txn_verify,
   txn_markers,
-  share_state
+  share_state,
+  repair
 };
 
 class Transport {

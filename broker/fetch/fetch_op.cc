@@ -126,12 +126,14 @@ void FetchOp::check(SessionPartition& p, Partition* partition, Found& found) con
     return fail(found, exists ? ErrorCode::not_leader_or_follower : unknown);
   }
   if (p.refused != ErrorCode::none) return fail(found, p.refused);
-  const bool follows = !partition->leads() && may_read_from_follower();
+  const bool any_replica = replica_ == replication::kDebuggingReplicaId;
+  const bool follows = !partition->leads() && (any_replica || may_read_from_follower());
   if (ErrorCode error = partition->check_leader_epoch(p.current_leader_epoch, !follows); error != ErrorCode::none)
     return fail(found, error);
   if (follows) {
     const replication::PartitionImage* image = handler_->replicas_.image()->partition(partition->tp());
-    if (!image || !image->in_sync(handler_->replicas_.node_id())) return fail(found, ErrorCode::not_leader_or_follower);
+    const bool in_sync = image && image->in_sync(handler_->replicas_.node_id());
+    if (!in_sync && !any_replica) return fail(found, ErrorCode::not_leader_or_follower);
     // Only the leader can tell that an offset is out of range, or that it belongs to another history.
     if (p.fetch_offset > partition->log_end_offset()) return fail(found, ErrorCode::offset_not_available);
     if (p.fetch_offset > partition->high_watermark()) return;

@@ -11,6 +11,9 @@
 
 namespace weir::replication {
 
+/// The replica id of a fetch that any replica answers, up to its high watermark (Kafka: DEBUGGING_CONSUMER_ID).
+inline constexpr BrokerId kDebuggingReplicaId = -2;
+
 /// Waits for a partition to change: a long poll, a pending acks=all produce. Embedded in its owner; stops watching when
 /// destroyed.
 class PartitionWatcher {

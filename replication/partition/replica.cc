@@ -308,8 +308,7 @@ void Replica::on_storage_failed(const Error& error) {
 }
 
 void Replica::on_damaged(const Error&) {
-  damaged_ = true;  // the log has already reported the details
-  ++damages_;
+  ++damages_;  // the log has already reported the details
   if (env_.on_damaged) env_.on_damaged(*this);
 }
 
@@ -394,7 +393,6 @@ Status Replica::start_again() {
   CHECK(!in_sync || faults().emptied_in_isr, "a member of the ISR keeps what it acknowledged", tp_.partition);
   TRY(log_->truncate_fully_and_start_at(log_->log_start_offset()));
   if (!faults().watermark_of_emptied) high_watermark_ = log_->log_start_offset();
-  damaged_ = false;
   notify();
   return {};
 }
@@ -454,7 +452,7 @@ PartitionView Replica::view(MonoTime now) const {
   v.leader_epoch = leader_epoch_;
   v.isr = isr_seen_;
   v.leads = leads();
-  v.damaged = damaged_;
+  v.damaged = damaged();
   v.damages = damages_;
   v.log_start = log_start_offset();
   v.high_watermark = high_watermark_;

@@ -74,7 +74,7 @@ class Replica final : public Partition, public std::enable_shared_from_this<Repl
   /// The throttle that applies to its fetches now; null if none does.
   Throttle* follower_throttle() const;
   bool follows() const { return role_ == Role::follower; }
-  bool damaged() const { return damaged_; }
+  bool damaged() const { return log_ != nullptr && log_->damaged(); }
   /// Empties the damaged log, so that it is copied from the leader. Precondition: this is a follower outside the ISR,
   /// so that nobody relies on what it held.
   Status start_again();
@@ -149,7 +149,6 @@ class Replica final : public Partition, public std::enable_shared_from_this<Repl
   int32_t min_insync_replicas_ = 1;
   bool leader_throttled_ = false, follower_throttled_ = false;
   bool storage_failed_ = false;
-  bool damaged_ = false;
   int32_t damages_ = 0;
   std::optional<IsrState> isr_;  // leader
   ProduceWaits waits_;

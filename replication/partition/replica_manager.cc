@@ -5,9 +5,9 @@
 
 #include "base/util/check.h"
 #include "base/util/diag.h"
-#include "replication/faults.h"
 #include "replication/partition/fetcher.h"
 #include "replication/partition/follower_watch.h"
+#include "replication/partition/mender.h"
 #include "replication/partition/replica.h"
 
 namespace weir::replication {
@@ -31,19 +31,18 @@ class ShardReplicas final : public ReplicaManager {
         env_{runtime, isr_changer, options_.node_id, options_.replica_lag_time_max, -1, false, {}, {}},
         tick_([this] { tick(); }),
         watch_(options_.replica_lag_time_max),
-        watch_timer_([this] { look_for_silent(); }) {
+        watch_timer_([this] { look_for_silent(); }),
+        mender_(env_, logs, transport,
+                {[this](const TopicPartition& tp) { return took_part_ ? image_->partition(tp) : nullptr; },
+                 [this](Replica& r) { fetchers_.at(r.leader())->add(r); }}) {
     env_.on_follower_durable = [this](Replica& r) {
       if (auto it = fetchers_.find(r.leader()); it != fetchers_.end()) it->second->durable(r);
     };
-    env_.on_damaged = [this](Replica& r) {
-      damaged_[r.tp()];
-      mend();
-    };
+    env_.on_damaged = [this](Replica& r) { mender_.add(r); };
     runtime_.arm_in(tick_, tick_interval());
   }
 
   ~ShardReplicas() override {
-    *alive_ = false;
     fetchers_.clear();
     for (auto& [tp, r] : replicas_) r->detach();
   }
@@ -110,9 +109,6 @@ class ShardReplicas final : public ReplicaManager {
   void apply_settings(const std::string& topic);
   void follow(Replica& replica, const PartitionImage& partition);
   void unfollow(Replica& replica);
-  /// Takes the repair of damaged replicas one step further: out of the ISR, then copied from the leader.
-  void mend();
-  void give_up(const TopicPartition& tp, const Uuid& topic_id);
   void note_leadership(Replica& replica, bool led);
   void tell_leadership();
 
@@ -128,19 +124,13 @@ class ShardReplicas final : public ReplicaManager {
   std::unordered_map<Uuid, std::unordered_map<PartitionId, Replica*>> by_id_;
   std::map<BrokerId, std::unique_ptr<Fetcher>> fetchers_;
   std::unordered_map<const Replica*, BrokerId> fetched_from_;
-  struct Damaged {
-    bool giving_up = false;           // a request to the controller is pending
-    MonoTime told_at{INT64_MIN / 2};  // when the last successful one was sent
-    bool alone = false;               // no other replica is in sync; logged once
-  };
-  std::map<TopicPartition, Damaged> damaged_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   std::vector<std::pair<std::shared_ptr<Replica>, bool>> leadership_changes_;
   std::vector<std::function<void(Partition&, bool)>> leadership_heard_;
   std::vector<std::function<void(const TopicPartition&, const Uuid&)>> deleted_heard_;
   io::Timer tick_;
   FollowerWatch watch_;
   io::Timer watch_timer_;
+  Mender mender_;
 };
 
 /// Until the metadata contains this incarnation's registration, it describes an earlier one: leading by it could mean
@@ -177,7 +167,7 @@ void ShardReplicas::on_metadata(const ImagePtr& image, const MetadataDelta& delt
   if (!delta.changed_brokers.empty())
     for (auto& [tp, r] : replicas_) r->brokers_seen(*image_);
   tell_leadership();
-  mend();
+  mender_.step();
 }
 
 void ShardReplicas::apply_all() {
@@ -201,7 +191,7 @@ void ShardReplicas::apply_all() {
   for (const auto& [name, topic] : image_->topics) apply_topic(*topic);
   for (auto& [tp, r] : replicas_) r->brokers_seen(*image_);
   tell_leadership();
-  mend();
+  mender_.step();
 }
 
 /// Removes the logs of topics that were deleted while this node was down.
@@ -345,60 +335,6 @@ void ShardReplicas::unfollow(Replica& replica) {
   fetched_from_.erase(from);
 }
 
-void ShardReplicas::mend() {
-  for (auto it = damaged_.begin(); it != damaged_.end();) {
-    auto& [tp, state] = *it;
-    auto found = replicas_.find(tp);
-    const PartitionImage* partition = image_->partition(tp);
-    if (found == replicas_.end() || partition == nullptr || !found->second->damaged()) {
-      it = damaged_.erase(it);
-      continue;
-    }
-    ++it;
-    Replica& replica = *found->second;
-    if (!took_part_ || state.giving_up) continue;
-    const bool in_sync = partition->in_sync(options_.node_id);
-    // The leader remembers how far this replica had come, and would take it back into the ISR at once.
-    const bool told = runtime_.now() - state.told_at < IsrChanger::kGivenUpFor / 2;
-    if (told && (in_sync || partition->in_elr(options_.node_id))) continue;  // the metadata follows
-    if (!in_sync && !replica.follows()) continue;  // no leader: what is here may still be needed
-    if (!told && !faults().emptied_in_isr) {
-      const bool alone = in_sync && partition->isr.size() == 1;
-      if (alone && !std::exchange(state.alone, true))
-        WEIR_ERROR(
-            "{}: its records are damaged here, and no other replica is in sync to copy them from: what can be read is "
-            "kept. Bring the nodes of the other replicas back; if there are none, let consumers seek past the damage",
-            tp.to_string());
-      state.alone = alone;
-      if (!alone) give_up(tp, replica.topic_id());
-      continue;
-    }
-    if (Status s = replica.start_again(); !s) {
-      WEIR_WARN("{}: the damaged log cannot be emptied: {}", tp.to_string(), s.error().message());
-      continue;
-    }
-    WEIR_INFO("{}: its records were damaged here and are copied from node {}", tp.to_string(), replica.leader());
-    fetchers_.at(replica.leader())->add(replica);
-  }
-}
-
-void ShardReplicas::give_up(const TopicPartition& tp, const Uuid& topic_id) {
-  damaged_[tp].giving_up = true;
-  env_.isr_changer.give_up(tp, topic_id, [this, alive = alive_, tp, sent = runtime_.now()](ErrorCode error) {
-    if (!*alive) return;
-    if (error != ErrorCode::none)
-      WEIR_WARN("{}: the controller did not take the damaged replica out of the ISR: {}", tp.to_string(),
-                error_name(error));
-    auto it = damaged_.find(tp);
-    if (it == damaged_.end()) return;
-    it->second.giving_up = false;  // after an error, the next tick asks again
-    if (error == ErrorCode::none) it->second.told_at = sent;
-    runtime_.defer([this, alive] {
-      if (*alive) mend();
-    });
-  });
-}
-
 void ShardReplicas::note_leadership(Replica& replica, bool led) {
   if (led != replica.leads()) leadership_changes_.emplace_back(replica.shared_from_this(), replica.leads());
 }
@@ -440,8 +376,11 @@ void ShardReplicas::tick() {
     incomplete_ = false;
     apply_all();
   }
-  for (auto& [tp, r] : replicas_) r->tick();
-  mend();
+  for (auto& [tp, r] : replicas_) {
+    r->tick();
+    // No read announces it if a damaged segment lost all its records and then gets new ones.
+    if (r->damaged()) mender_.add(*r);
+  }
 }
 
 }  // namespace

@@ -3,6 +3,7 @@ the others, and nothing acknowledged is lost as long as another replica holds it
 
     damaged_node_test.py [-k files|last|metadata|snapshots]"""
 import os
+import re
 import shutil
 import subprocess
 import time
@@ -13,6 +14,7 @@ from confluent_kafka.admin import AdminClient, NewTopic
 from harness import WEIR, Cluster, main, run, say, wait_for
 
 BATCHES, RECORDS = 180, 20  # of 1 KB records, in segments of 1 MiB
+SCRUB = {"weir.scrub.interval.ms": 1000, "weir.scrub.bytes.per.second": 50 << 20}
 
 
 def create(cluster, topic, replicas, **config):
@@ -46,6 +48,9 @@ def lead(cluster, topic, node):
     wait_for(f"node {node} leads {topic}", 20, leads)
 
 
+def describe(cluster, topic): return run([WEIR, "topic", "describe", topic, "--dir", cluster.dir]).stdout
+
+
 def stop(cluster, node):
     run([WEIR, "cluster", "stop", node, "--dir", cluster.dir], timeout=60)
 
@@ -75,6 +80,16 @@ def content(path):
         return f.read()
 
 
+def flip_bit(path, at):
+    with open(path, "r+b") as f:
+        os.pwrite(f.fileno(), bytes([os.pread(f.fileno(), 1, at)[0] ^ 4]), at)
+
+
+def repairs(cluster, node, partition):
+    """How many segments of the partition, given as TOPIC-N, the node has repaired."""
+    return len(re.findall(rf"{partition}: the damaged segment with offsets \d+ to \d+ is repaired", cluster.log_of(node)))
+
+
 def damage_while_it_runs(cluster):
     """Nobody reads these records: the node finds the damage by itself."""
     topic = "rotten"
@@ -87,12 +102,8 @@ def damage_while_it_runs(cluster):
     was = content(index)
     os.unlink(index)
     wait_for("the index again", 30, lambda: os.path.exists(index) and content(index) == was)
-    with open(segment, "r+b") as f:
-        f.seek(5000)
-        byte = f.read(1)[0]
-        f.seek(5000)
-        f.write(bytes([byte ^ 4]))
-    wait_for("the repair", 30, lambda: f"{topic}-0: its records were damaged here and are copied from node" in cluster.log_of(2))
+    flip_bit(segment, 5000)
+    wait_for("the repair", 30, lambda: repairs(cluster, 2, f"{topic}-0"))
     load.full_isr(cluster, topic, 1)
     lead(cluster, topic, 2)
     assert_holds(cluster, topic, BATCHES)
@@ -100,7 +111,7 @@ def damage_while_it_runs(cluster):
 
 
 def test_lost_files_are_fetched_again():
-    with Cluster(3, settings={"weir.scrub.interval.ms": 1000, "weir.scrub.bytes.per.second": 50 << 20}) as cluster:
+    with Cluster(3, settings=SCRUB) as cluster:
         for n, damage in enumerate((Damage.first_gone, Damage.middle_gone, Damage.last_gone, Damage.cut_in_half, Damage.zeros_at_the_end,
                                     Damage.all_gone)):
             topic = damage.__name__.replace("_", "-")
@@ -113,6 +124,7 @@ def test_lost_files_are_fetched_again():
             load.full_isr(cluster, topic, 1)
             lines = [line for line in cluster.log_of(2)[said:].splitlines() if " ERROR " in line and topic in line]
             assert lines, "the node does not say what it lost"
+            wait_for("the repair", 30, lambda: "damaged" not in describe(cluster, topic))
             lead(cluster, topic, 2)
             assert_holds(cluster, topic, BATCHES)
             produce(cluster, topic, BATCHES, 1)
@@ -120,17 +132,22 @@ def test_lost_files_are_fetched_again():
         damage_while_it_runs(cluster)
 
 
+def damage_the_last_in_sync(cluster, topic, damage):
+    """Node 3 alone gets five more batches. It is stopped and damaged, and comes back together with node 2."""
+    create(cluster, topic, [3, 2], **{"min.insync.replicas": "1"})
+    produce(cluster, topic, 0, BATCHES)
+    cluster.kill(2)
+    wait_for("ISR of node 3 alone", 20, lambda: load.partitions_of(cluster, topic)[0]["isr"] == [3])
+    produce(cluster, topic, BATCHES, 5)
+    stop(cluster, 3)
+    damage(Damage(f"{cluster.dir}/data-3/{topic}-0"))
+    cluster.start(2, 3)
+
+
 def test_the_last_in_sync_that_lost_records_does_not_lead():
     with Cluster(3) as cluster:
         topic = "last-in-sync"
-        create(cluster, topic, [3, 2], **{"min.insync.replicas": "1"})
-        produce(cluster, topic, 0, BATCHES)
-        cluster.kill(2)
-        wait_for("ISR of node 3 alone", 20, lambda: load.partitions_of(cluster, topic)[0]["isr"] == [3])
-        produce(cluster, topic, BATCHES, 5)
-        stop(cluster, 3)
-        Damage(f"{cluster.dir}/data-3/{topic}-0").last_gone()
-        cluster.start(2, 3)
+        damage_the_last_in_sync(cluster, topic, Damage.last_gone)
 
         def stays_without(what):
             wait_for("three nodes", 20, lambda: len(alive(cluster)) == 3)
@@ -148,6 +165,7 @@ def test_the_last_in_sync_that_lost_records_does_not_lead():
         cluster.start(controller)
         stays_without("under another controller")
         assert any(f"weir elect {topic} --partition 0 --unclean" in cluster.log_of(n) for n in (1, 2, 3)), "nobody says what to do"
+        assert f"no leader ({topic}-0)" in run([WEIR, "info", "--dir", cluster.dir]).stdout
         # Somebody decides: node 2 lacks only what node 3 alone had.
         refused = run([WEIR, "elect", topic, "--unclean", "--dir", cluster.dir], check=False, stdin=subprocess.DEVNULL)
         assert refused.returncode == 4 and "--yes" in refused.stdout, refused
@@ -162,18 +180,51 @@ def test_the_last_in_sync_keeps_what_follows_a_missing_segment():
     """Only node 2 has the first records, and only node 3 the last ones."""
     with Cluster(3) as cluster:
         topic = "two-halves"
-        create(cluster, topic, [3, 2], **{"min.insync.replicas": "1"})
-        produce(cluster, topic, 0, BATCHES)
-        cluster.kill(2)
-        wait_for("ISR of node 3 alone", 20, lambda: load.partitions_of(cluster, topic)[0]["isr"] == [3])
-        produce(cluster, topic, BATCHES, 5)
-        stop(cluster, 3)
-        Damage(f"{cluster.dir}/data-3/{topic}-0").first_gone()
-        cluster.start(2, 3)
-        wait_for("the repair", 30, lambda: f"{topic}-0: its records were damaged here and are copied from node 2" in cluster.log_of(3))
+        damage_the_last_in_sync(cluster, topic, Damage.first_gone)
+        wait_for("the repair", 30, lambda: repairs(cluster, 3, f"{topic}-0"))
         load.full_isr(cluster, topic, 1, 2)
         lead(cluster, topic, 3)
         assert_holds(cluster, topic, BATCHES + 5)
+
+
+def test_two_damaged_replicas_repair_each_other():
+    with Cluster(3, settings=SCRUB) as cluster:
+        topic = "both"
+        create(cluster, topic, [1, 2], **{"min.insync.replicas": "1"})
+        produce(cluster, topic, 0, BATCHES)
+        for node in (1, 2):
+            stop(cluster, node)
+            flip_bit(Damage(f"{cluster.dir}/data-{node}/{topic}-0").path(0), node * 300_000)
+        cluster.start(1, 2)
+        wait_for("both repairs", 30, lambda: all(repairs(cluster, node, f"{topic}-0") for node in (1, 2)))
+        load.full_isr(cluster, topic, 1, 2)
+        lead(cluster, topic, 1)
+        assert_holds(cluster, topic, BATCHES)
+        stop(cluster, 1)
+        assert_holds(cluster, topic, BATCHES)
+
+
+def test_damage_to_the_only_replica_is_shown_until_its_records_are_deleted():
+    with Cluster(1) as cluster:
+        topic = "only"
+        create(cluster, topic, [1])
+        produce(cluster, topic, 0, BATCHES)
+        stop(cluster, 1)
+        flip_bit(Damage(f"{cluster.dir}/data-1/{topic}-0").path(0), 30_000)  # in the second batch
+        cluster.start(1)
+        load.full_isr(cluster, topic, 1, 1)
+        run([WEIR, "consume", topic, "--exit", "--timeout", 3, "--dir", cluster.dir], check=False)
+        wait_for("advice", 20, lambda: f"offsets {RECORDS} to {2 * RECORDS - 1} cannot be read" in cluster.log_of(1))
+        stop(cluster, 1)
+        cluster.start(1)
+        load.full_isr(cluster, topic, 1, 1)
+        assert "damaged on 1" in describe(cluster, topic)
+        assert "1 damaged" in run([WEIR, "topic", "ls", "--dir", cluster.dir]).stdout
+        assert f"damaged records ({topic}-0)" in run([WEIR, "info", "--dir", cluster.dir]).stdout
+        with wire.Conn(cluster.address(1)) as c:
+            assert wire.delete_records(c, topic, 0, 2 * RECORDS) == 0
+        wait_for("a sound replica", 20, lambda: "damaged" not in describe(cluster, topic))
+        assert load.read_all(cluster, topic, 1)[0] == [(n, record(n)) for n in range(2 * RECORDS, BATCHES * RECORDS)]
 
 
 def alive(cluster): return alive_at(cluster, 1)
@@ -279,4 +330,5 @@ def test_an_emptied_controller_elects_nobody():
 if __name__ == "__main__":
     main([test_lost_files_are_fetched_again, test_the_last_in_sync_that_lost_records_does_not_lead, test_lost_metadata_is_fetched_again,
           test_the_last_in_sync_keeps_what_follows_a_missing_segment, test_snapshots_of_metadata_bring_nodes_up_to_date,
-          test_an_emptied_controller_elects_nobody])
+          test_an_emptied_controller_elects_nobody, test_two_damaged_replicas_repair_each_other,
+          test_damage_to_the_only_replica_is_shown_until_its_records_are_deleted])

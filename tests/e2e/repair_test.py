@@ -10,7 +10,7 @@ import time
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, TopicPartition
 
-from damaged_node_test import content
+from damaged_node_test import SCRUB, content, flip_bit, repairs
 from harness import Cluster, gone, main, say, wait_for
 from load import Load, create_topic, full_isr, partitions_of
 
@@ -66,12 +66,10 @@ def lose_index(cluster, node, partition):
     wait_for("the index again", 30, lambda: os.path.exists(index) and content(index) == was)
 
 
-def flip_bit(cluster, node, partition):
-    said = len(cluster.log_of(node))
-    with open(sealed_segment(cluster, node, partition), "r+b") as f:
-        byte = os.pread(f.fileno(), 1, 70)[0]  # in the first record
-        os.pwrite(f.fileno(), bytes([byte ^ 4]), 70)
-    wait_for("the repair", 30, lambda: f"{TOPIC}-{partition}: its records were damaged here and are copied" in cluster.log_of(node)[said:])
+def rot(cluster, node, partition):
+    before = repairs(cluster, node, f"{TOPIC}-{partition}")
+    flip_bit(sealed_segment(cluster, node, partition), 70)  # in the first record
+    wait_for("the repair", 30, lambda: repairs(cluster, node, f"{TOPIC}-{partition}") > before)
 
 
 def lose_directory(cluster, node, partition):
@@ -83,7 +81,7 @@ def lose_directory(cluster, node, partition):
 
 
 def test_damage_on_each_node_in_turn():
-    with Cluster(3, settings={"weir.scrub.interval.ms": 1000, "weir.scrub.bytes.per.second": 50 << 20}) as cluster:
+    with Cluster(3, settings=SCRUB) as cluster:
         create_topic(cluster, TOPIC, PARTITIONS, segment_ms=1000)
         reader = Rereader(cluster)
         with Load(cluster, TOPIC, PARTITIONS, rate=900) as load:
@@ -92,7 +90,7 @@ def test_damage_on_each_node_in_turn():
                 # The readers of a leader come across the damage, too; that of a follower is left to the scrubber.
                 rows = partitions_of(cluster, TOPIC)
                 partition = next((p for p, row in rows.items() if row["leader"] == node), 0)
-                for damage in (lose_index, flip_bit, lose_directory):
+                for damage in (lose_index, rot, lose_directory):
                     began = time.monotonic()
                     damage(cluster, node, partition)
                     load.next_ack(time.monotonic(), range(PARTITIONS), 30)

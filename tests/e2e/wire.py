@@ -7,12 +7,12 @@ import time
 
 PRODUCE, FETCH, LIST_OFFSETS, METADATA, OFFSET_COMMIT, OFFSET_FETCH, FIND_COORDINATOR = 0, 1, 2, 3, 8, 9, 10
 JOIN_GROUP, HEARTBEAT, LEAVE_GROUP, SYNC_GROUP, DESCRIBE_GROUPS, LIST_GROUPS, API_VERSIONS = 11, 12, 13, 14, 15, 16, 18
-CREATE_TOPICS, DELETE_TOPICS, INIT_PRODUCER_ID, OFFSET_FOR_LEADER_EPOCH, DESCRIBE_CONFIGS = 19, 20, 22, 23, 32
+CREATE_TOPICS, DELETE_TOPICS, DELETE_RECORDS, INIT_PRODUCER_ID, OFFSET_FOR_LEADER_EPOCH, DESCRIBE_CONFIGS = 19, 20, 21, 22, 23, 32
 
 # first flexible version of the APIs used here (request header v2, response header v1 from then on)
 FLEXIBLE = {PRODUCE: 9, FETCH: 12, LIST_OFFSETS: 6, METADATA: 9, OFFSET_COMMIT: 8, OFFSET_FETCH: 6, FIND_COORDINATOR: 3,
             JOIN_GROUP: 6, HEARTBEAT: 4, LEAVE_GROUP: 4, SYNC_GROUP: 4, DESCRIBE_GROUPS: 5, LIST_GROUPS: 3, API_VERSIONS: 3,
-            CREATE_TOPICS: 5, DELETE_TOPICS: 4, INIT_PRODUCER_ID: 2, OFFSET_FOR_LEADER_EPOCH: 4, DESCRIBE_CONFIGS: 4}
+            CREATE_TOPICS: 5, DELETE_TOPICS: 4, DELETE_RECORDS: 2, INIT_PRODUCER_ID: 2, OFFSET_FOR_LEADER_EPOCH: 4, DESCRIBE_CONFIGS: 4}
 
 
 def crc32c_table():
@@ -443,6 +443,15 @@ def list_offsets(c, topic, partition, timestamp, version=5, isolation=0, leader_
         r.tags()
         return row
     return r.array(lambda: (r.str(), r.array(answer), r.tags())[1])[0][0]
+
+
+def delete_records(c, topic, partition, before):
+    """The error code."""
+    w = W()
+    w.array([topic], lambda t: (w.str(t), w.array([partition], lambda p: (w.i32(p), w.i64(before))))).i32(20000)
+    r = c.call(DELETE_RECORDS, 1, w.done())
+    r.i32()
+    return r.array(lambda: (r.str(), r.array(lambda: (r.i32(), r.i64(), r.i16())))[1])[0][0][2]
 
 
 def init_producer_id(c):

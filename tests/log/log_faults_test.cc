@@ -91,7 +91,7 @@ TEST(LogFaults, AByteThatRotIsSaidOnceAMinuteWithWhatToDo) {
   EXPECT_GT(s.read(log, {20, 30, 10'000, true})->next_offset, 20) << "and other segments";
   ASSERT_EQ(said_errors.size(), 1u);
   for (const std::string& word :
-       {std::string("t-0: "), file, "byte " + std::to_string(at), std::string("copies the partition")})
+       {std::string("t-0: "), file, "byte " + std::to_string(at), std::string("fetched from another replica")})
     EXPECT_NE(said_errors[0].find(word), std::string::npos) << said_errors[0];
   s.run(std::chrono::seconds(61));
   EXPECT_EQ(s.read(log, {2, 30, 10'000, true}).code(), ErrorCode::corrupt_message);
@@ -192,7 +192,7 @@ class DamagedLog : public ::testing::Test {
     ASSERT_TRUE(s_.open().ok());
     for (int round = 0; round < 2; ++round) {
       PartitionLog& log = s_.log();
-      EXPECT_TRUE(static_cast<PartitionLogImpl&>(log).damaged());
+      EXPECT_TRUE(log.damaged());
       ASSERT_EQ(log.log_start_offset(), 0);
       ASSERT_EQ(log.log_end_offset(), kBatches);
       for (Offset at = 0; at < kBatches; ++at) {
@@ -278,7 +278,7 @@ TEST_F(DamagedLog, TheSegmentsAfterAMissingFirstOneAreKept) {
   ASSERT_TRUE(s_.log().advance_log_start(base(1)).ok());
   s_.run();
   ASSERT_TRUE(s_.close_and_reopen().ok());
-  EXPECT_FALSE(static_cast<PartitionLogImpl&>(s_.log()).damaged()) << "the missing records are deleted now";
+  EXPECT_FALSE(s_.log().damaged()) << "the missing records are deleted now";
 }
 
 TEST_F(DamagedLog, WithoutItsActiveSegmentTheLogEndsInACutSealedOne) {

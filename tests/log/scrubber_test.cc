@@ -50,6 +50,13 @@ class ScrubbedLog : public ::testing::Test, private LogListener {
     s_.log().set_config(s_.config);
     listen();
   }
+  /// Clears the mark of a segment whose file is sound again.
+  void repair() {
+    s_.set->repair(
+        {"t", 0}, [](Offset, auto) { ADD_FAILURE() << "the file is still damaged"; }, [](RepairResult) {});
+    pass(seconds(10));
+    ASSERT_FALSE(s_.log().damaged());
+  }
   void listen() { s_.log().set_listener(this); }
   sim::SimFs& fs() { return s_.world->node(0).fs(); }
   std::string path(const char* suffix, size_t segment = 1) {
@@ -134,7 +141,7 @@ TEST_F(ScrubbedLog, AWrongOffsetIsFoundThoughNoChecksumCoversIt) {
     pass(hours(1) + minutes(1));
     EXPECT_EQ(damages_, before + 1);
     ASSERT_TRUE(fs().rot(path(".log"), 7, static_cast<uint8_t>(1 << bit)).ok());
-    reopen();  // forgets the damage
+    repair();
   }
 }
 
@@ -228,7 +235,7 @@ TEST_F(ScrubbedLog, NoReaderGetsAWrongOffsetOrEpochBeforeTheScrubberComes) {
         const std::string got(as_string(read->batches.at(0).bytes()));
         ASSERT_TRUE(got == intact.substr(static_cast<size_t>(from - base) * batch, got.size())) << from;
       }
-      EXPECT_TRUE(static_cast<PartitionLogImpl&>(s_.log()).damaged());
+      EXPECT_TRUE(s_.log().damaged());
       ASSERT_TRUE(fs().rot(file, pos, static_cast<uint8_t>(mask)).ok());
     }
   }

@@ -7,6 +7,7 @@
 #include "base/util/check.h"
 #include "base/util/diag.h"
 #include "broker/services.h"
+#include "log/segment_files.h"
 #include "tests/sim/sim_net.h"
 
 namespace weir::sim {
@@ -26,7 +27,8 @@ const std::vector<FaultKind>& fault_kinds() {
       {"full", "a disk without space"},
       {"sync", "a sync that fails: the log directory goes offline; the machine is started anew later"},
       {"clock", "clocks that run fast or slow, and wall clocks that are off"},
-      {"rot", "a flipped bit in a sealed segment or its indexes, one at a time, while the other replicas are in sync"},
+      {"rot",
+       "a flipped bit in a sealed segment or its indexes while all replicas are in sync; at times on two of them"},
       {"leaders", "who is elected leader of the quorum is cut off soon after, several times in a row", true},
       {"lost", "a node is killed and comes back without a file of its metadata log, one node at a time", true},
       {"again", "a power cut, and more of them at the first writes of the starts that follow", true},
@@ -145,17 +147,16 @@ void Nemesis::lose_metadata(int i) {
 }
 
 bool Nemesis::repaired(std::string& why) {
-  if (!rotten_) return true;
-  // Written again: the file is another one now, or the byte has its old value.
-  const auto bytes = cluster_.machine(rotten_->node).fs().open(rotten_->path, false);
-  if (!bytes || rotten_->at >= (*bytes)->data().size() || (*bytes)->data()[rotten_->at] != rotten_->value)
-    rotten_.reset();
-  else if (!std::equal(rotten_->before.begin(), rotten_->before.end(), (*bytes)->data().data()))
-    rotten_.reset();  // a new index has other entries, and may have that byte by chance
-  else if (!holds(rotten_->node, rotten_->tp, rotten_->segment))
-    rotten_.reset();  // deleted, or about to be
-  if (rotten_) why = fmt::format("{} of node {} is still damaged", rotten_->path, rotten_->node + 1);
-  return !rotten_;
+  std::erase_if(rotten_, [&](const Rotten& r) {
+    // Written again: the file is another one now, or the byte has its old value.
+    const auto file = cluster_.machine(r.node).fs().open(r.path, false);
+    if (!file || r.at >= (*file)->data().size() || (*file)->data()[r.at] != r.value) return true;
+    // A new index has other entries, and may have that byte by chance.
+    if (!std::equal(r.before.begin(), r.before.end(), (*file)->data().data())) return true;
+    return !holds(r.node, r.tp, r.segment);  // deleted, or about to be
+  });
+  if (!rotten_.empty()) why = fmt::format("{} of node {} is still damaged", rotten_[0].path, rotten_[0].node + 1);
+  return rotten_.empty();
 }
 
 bool Nemesis::holds(int i, const TopicPartition& tp, Offset segment) {
@@ -171,18 +172,40 @@ void Nemesis::rot(int i) {
   if (!repaired(why)) return;
   for (int n = 0; n < cluster_.size(); ++n)
     if (!cluster_.up(n) || !cluster_.machine(n).running()) return;
-  std::vector<std::pair<TopicPartition, Offset>> sealed;
+  const std::vector<Sealed> sealed = sealed_segments(i);
+  if (sealed.empty()) return;
+  const Sealed& first = sealed[world_.random().below(sealed.size())];
+  rot(i, first);
+  // Without room for a new segment, the node must copy the whole partition.
+  const bool no_room = world_.random().chance(1, 2);
+  for (int n = 0; n < cluster_.size(); ++n)
+    cluster_.machine(n).fs().refused_suffix = no_room ? log::kRepairedSuffix : "";
+  // Other records of the same partition on a second node. Compacted replicas cannot always complete each other.
+  const int second = any_node();
+  if (no_room || second == i || first.compacted) return;
+  std::vector<Sealed> others = sealed_segments(second);
+  std::erase_if(others,
+                [&](const Sealed& s) { return s.tp != first.tp || (s.base < first.end && first.base < s.end); });
+  if (!others.empty()) rot(second, others[world_.random().below(others.size())]);
+}
+
+std::vector<Nemesis::Sealed> Nemesis::sealed_segments(int i) {
+  std::vector<Sealed> sealed;
   broker::Services& node = cluster_.node(i)->services();
   for (replication::Partition* p : node.replicas.all()) {
     const replication::PartitionImage* image = node.image().partition(p->tp());
     if (!image || image->replicas.size() < 2 || image->isr.size() != image->replicas.size()) continue;
     const auto segments = p->log().segments();
-    for (size_t s = 0; s + 1 < segments.size(); ++s) sealed.emplace_back(p->tp(), segments[s].base_offset);
+    for (size_t s = 0; s + 1 < segments.size(); ++s)
+      sealed.push_back(
+          {p->tp(), segments[s].base_offset, segments[s + 1].base_offset, p->log().config().cleanup_compact});
   }
-  if (sealed.empty()) return;
-  const auto& [tp, segment] = sealed[world_.random().below(sealed.size())];
+  return sealed;
+}
+
+void Nemesis::rot(int i, const Sealed& segment) {
   const char* suffixes[] = {".log", ".log", ".log", ".index", ".timeindex"};
-  const std::string path = fmt::format("{}/{}/{:020}{}", SimCluster::kLogDir, tp.to_string(), segment,
+  const std::string path = fmt::format("{}/{}/{:020}{}", SimCluster::kLogDir, segment.tp.to_string(), segment.base,
                                        suffixes[world_.random().below(5)]);
   SimFs& fs = cluster_.machine(i).fs();
   const auto file = fs.open(path, false);
@@ -190,9 +213,9 @@ void Nemesis::rot(int i) {
   const FilePos at = world_.random().below((*file)->data().size());
   if (!fs.rot(path, at, static_cast<uint8_t>(1 << world_.random().below(8)))) return;
   WEIR_INFO("sim: {} of node {} has rotted at byte {}", path, i + 1, at);
-  rotten_ = Rotten{i, tp, segment, path, at, (*file)->data()[at]};
-  if (!path.ends_with(".log")) rotten_->before.assign((*file)->data().data(), (*file)->data().data() + at);
-  rotted_.insert(rotten_->tp);
+  Rotten& rotten = rotten_.emplace_back(Rotten{i, segment.tp, segment.base, path, at, (*file)->data()[at]});
+  if (!path.ends_with(".log")) rotten.before.assign((*file)->data().data(), (*file)->data().data() + at);
+  rotted_.insert(segment.tp);
 }
 
 void Nemesis::hunt(MonoTime until) {

@@ -52,8 +52,16 @@ class Nemesis {
   void doom(int i, uint64_t change, Duration limit);
   void cut_links();
   bool holds(int i, const TopicPartition& tp, Offset segment);
-  /// Damages a file of a replica, unless the last one is not repaired yet.
+  /// Damages a file of a replica, and at times one of a second replica, unless the last ones are not repaired yet.
   void rot(int i);
+  struct Sealed {
+    TopicPartition tp;
+    Offset base, end;
+    bool compacted;
+  };
+  /// Of the node's replicas whose partitions are fully replicated.
+  std::vector<Sealed> sealed_segments(int i);
+  void rot(int i, const Sealed& segment);
   /// Until `until`, cuts off each new leader of the quorum soon after its election.
   void hunt(MonoTime until);
   void power_again(int i, int times);
@@ -73,7 +81,7 @@ class Nemesis {
     uint8_t value;
     std::vector<uint8_t> before{};  // of an index: the bytes up to `at`
   };
-  std::optional<Rotten> rotten_;
+  std::vector<Rotten> rotten_;
   std::set<TopicPartition> rotted_;
   LeaderEpoch hunted_ = kNoLeaderEpoch;
   std::map<std::string, int> counts_;

@@ -201,6 +201,8 @@ Result<std::shared_ptr<SimFile>> SimFs::open(const std::string& raw, bool create
   }
   if (!create || !is_dir(parent(path)))
     return Error(ErrorCode::not_found, "open", path + ": No such file or directory");
+  if (!refused_suffix.empty() && path.ends_with(refused_suffix))
+    return Error(ErrorCode::no_space, "open", path + ": No space left on device");
   auto file = std::make_shared<SimFile>();
   record({parent(path), path, false, {}, file});
   return file;

@@ -10,6 +10,7 @@
 #include "tools/cli/admin.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/next_command.h"
+#include "tools/cli/node_storage.h"
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
 #include "web/json_writer.h"
@@ -41,6 +42,7 @@ Status list(const TopicArgs& args) {
   auto topics = std::move(metadata.topics);
   std::erase_if(topics, [&](const auto& t) { return !t.name || (!args.all && t.name->starts_with("__")); });
   std::sort(topics.begin(), topics.end(), [](const auto& a, const auto& b) { return a.name < b.name; });
+  TRY_ASSIGN(const NodeStorage storage, ask_for_storage(client.options()));
   if (args.cluster.json) {
     web::JsonWriter w;
     w.begin_array();
@@ -50,6 +52,7 @@ Status list(const TopicArgs& args) {
           .field("replication_factor", uint64_t{t.partitions.empty() ? 0 : t.partitions[0].replica_nodes.size()});
       w.field("under_replicated", uint64_t{under_replicated(t)})
           .field("leaderless", uint64_t{leaderless(t)})
+          .field("damaged", storage.damaged_of(*t.name))
           .end_object();
     }
     fmt::print("{}\n", w.end_array().text());
@@ -62,7 +65,9 @@ Status list(const TopicArgs& args) {
   }
   Table table({"NAME", ">PARTITIONS", ">REPLICAS", "STATE"});
   for (const auto& t : topics) {
+    const int64_t damaged = storage.damaged_of(*t.name);
     std::string state = leaderless(t) > 0         ? fmt::format("{} without a leader", leaderless(t))
+                        : damaged > 0             ? fmt::format("{} damaged", damaged)
                         : under_replicated(t) > 0 ? fmt::format("{} under-replicated", under_replicated(t))
                                                   : "ok";
     table.add({*t.name, std::to_string(t.partitions.size()),
@@ -131,6 +136,7 @@ Status create(const TopicArgs& args) {
 
 Status describe(const TopicArgs& args) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
+  TRY_ASSIGN(NodeStorage storage, ask_for_storage(client.options()));
   web::JsonWriter w;
   w.begin_array();
   for (const std::string& name : args.names) {
@@ -163,6 +169,7 @@ Status describe(const TopicArgs& args) {
             .field("leader_epoch", p.leader_epoch)
             .field("replicas", p.replica_nodes);
         w.field("isr", p.isr_nodes)
+            .field("damaged_on", storage.damaged[{name, p.partition_index}])
             .field("start", offset(starts, p.partition_index))
             .field("end", offset(ends, p.partition_index))
             .end_object();
@@ -176,7 +183,9 @@ Status describe(const TopicArgs& args) {
     Table table({">PARTITION", ">LEADER", ">EPOCH", "REPLICAS", "IN SYNC", ">START", ">END", "STATE"});
     auto shown = [](const std::optional<int64_t>& n) { return n ? std::to_string(*n) : "-"; };
     for (const auto& p : t.partitions) {
-      std::string state = p.leader_id < 0                               ? "no leader"
+      const std::vector<BrokerId>& damaged = storage.damaged[{name, p.partition_index}];
+      std::string state = p.leader_id < 0    ? "no leader"
+                          : !damaged.empty() ? fmt::format("damaged on {}", fmt::join(damaged, ","))
                           : p.isr_nodes.size() < p.replica_nodes.size() ? "under-replicated"
                                                                         : "ok";
       table.add({std::to_string(p.partition_index), p.leader_id < 0 ? "-" : std::to_string(p.leader_id),

@@ -138,6 +138,7 @@ class FakeLog final : public log::PartitionLog {
   void set_config(const log::LogConfig& config) override { config_ = config; }
   uint64_t size_bytes() const override { return s_.batches.size() * kFakeBatchBytes; }
   std::vector<log::SegmentInfo> segments() const override { return {}; }
+  bool damaged() const override { return damaged_at_.has_value(); }
   void set_listener(log::LogListener* listener) override { listener_ = listener; }
   /// From here on a read of this offset finds damage, and the listener has been told of it.
   void damage(Offset offset) {
@@ -200,6 +201,9 @@ class FakeLogSet final : public log::LogSet {
     logs_.erase(tp);
     disk_.logs.erase(tp);
     return {};
+  }
+  void repair(const TopicPartition&, log::FetchBatches, log::RepairDone done) override {
+    runtime_.defer([done] { done({.kind = log::RepairResult::Kind::impossible, .why = "it has no segments"}); });
   }
   void write_cell(const std::string&, ConstBytes, std::function<void(Status)> done) override { done({}); }
   std::vector<uint8_t> read_cell(const std::string&) const override { return {}; }

@@ -281,6 +281,7 @@ replication::IsrChanger::Outcome ReplicaCluster::change(int from, const replicat
   for (const auto& [id, epoch] : change.new_isr) {
     const Node& node = nodes_[static_cast<size_t>(id)];
     if (!node.alive || (epoch != -1 && epoch != node.epoch)) return {ErrorCode::ineligible_replica, {}};
+    if (!p.in_sync(id) && world_->now() < node.given_up_until) return {ErrorCode::ineligible_replica, {}};
     isr.push_back(id);
   }
   p.isr = isr;
@@ -291,6 +292,7 @@ replication::IsrChanger::Outcome ReplicaCluster::change(int from, const replicat
 
 void ReplicaCluster::give_up(int n, PartitionId partition) {
   PartitionImage& p = partitions_[static_cast<size_t>(partition)];
+  nodes_[static_cast<size_t>(n)].given_up_until = world_->now() + replication::IsrChanger::kGivenUpFor;
   if (p.isr.size() < 2 || std::erase(p.isr, n) == 0) return;
   ++p.partition_epoch;
   if (p.leader == n) elect(partition);
@@ -386,7 +388,8 @@ void ReplicaCluster::check() {
         epoch = p->leader_epoch();
         continue;
       }
-      if (p->high_watermark() < hw && epoch == p->leader_epoch() && !added)
+      const bool emptied = p->log_end_offset() == p->log_start_offset() && p->view(world_->now()).damages > 0;
+      if (p->high_watermark() < hw && epoch == p->leader_epoch() && !added && !emptied)
         return world_->fail("high watermark fell from " + std::to_string(hw) + " to " +
                             std::to_string(p->high_watermark()));
       const auto& batches = static_cast<FakeLog&>(p->log()).batches();

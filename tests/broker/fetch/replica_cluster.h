@@ -85,7 +85,8 @@ class ReplicaCluster {
     std::unique_ptr<Process> process;
     BrokerEpoch epoch = -1;
     uint64_t life = 0;
-    bool alive = false;  // as the controller sees it
+    bool alive = false;          // as the controller sees it
+    MonoTime given_up_until{0};  // it joins no ISR before
     MonoTime images_until{0};
   };
 

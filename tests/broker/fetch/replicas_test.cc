@@ -209,8 +209,8 @@ TEST(Replicas, ADamagedLeaderIsReplacedAndCopiesThePartition) {
   ASSERT_TRUE(c.world().run_until([&] { return c.image_of(0).leader != damaged && c.leader_of(0); }, 100ms));
   c.produce(0);
   ASSERT_TRUE(c.world().run_until([&] { return c.acked().size() == 21; }, 100ms)) << "the others go on at once";
+  ASSERT_TRUE(c.world().run_until([&] { return !p->view(c.world().now()).damaged; }, 10s)) << "it is emptied";
   ASSERT_TRUE(c.world().run_until([&] { return c.settled(); }, 10s)) << "it joins the ISR again";
-  EXPECT_FALSE(p->view(c.world().now()).damaged);
   EXPECT_EQ(c.check_acked(), "");
 }
 
@@ -236,6 +236,28 @@ TEST(Replicas, ADamagedReplicaKeepsWhatItHasUntilAnotherIsInSync) {
   c.start(other);
   ASSERT_TRUE(c.world().run_until([&] { return c.image_of(0).leader == other && c.settled(); }, 10s));
   EXPECT_EQ(c.check_acked(), "");
+}
+
+TEST(Replicas, ADamagedReplicaKeepsWhatItHasIfTheLeaderIsDamagedToo) {
+  ReplicaCluster::Options options;
+  options.nodes = 2;
+  options.partitions = 1;
+  options.min_insync_replicas = 1;
+  ReplicaCluster c(8, options);
+  c.world().run_for(1s);
+  for (int i = 0; i < 5; ++i) c.produce(0), c.world().run_for(5ms);
+  ASSERT_TRUE(c.world().run_until([&] { return c.settled(); }, 5s));
+  const Offset end = c.leader_of(0)->log_end_offset();
+  const auto log = [&](int node) -> FakeLog& { return static_cast<FakeLog&>(c.replicas(node)->find({"t", 0})->log()); };
+  for (int node : {0, 1}) c.runtime(node).post([&, node] { log(node).damage(node); });
+  c.world().run_for(30s);
+  const LeaderEpoch epoch = c.image_of(0).leader_epoch;
+  c.world().run_for(200s);
+  EXPECT_EQ(c.image_of(0).leader_epoch, epoch) << "the leadership comes to rest";
+  for (int node : {0, 1}) {
+    EXPECT_TRUE(log(node).damaged());
+    EXPECT_EQ(log(node).log_end_offset(), end);
+  }
 }
 
 /// Kills, cuts, moves and produces as the seed says, then peace; what went wrong, or empty.

@@ -3,6 +3,7 @@
 
 #include "base/util/diag.h"
 #include "broker/services.h"
+#include "log/batch.h"
 #include "tests/sim/sim_cluster.h"
 #include "tests/sim/workload/admin.h"
 #include "tests/sim/workload/fetch_loop.h"
@@ -17,7 +18,7 @@ class BadDisk : public ::testing::Test {
 
   BadDisk()
       : world_(21),
-        cluster_(world_, {}),
+        cluster_(world_, {.config = {{"weir.scrub.interval.ms", "10000"}}, .small_limits = {}, .companion = {}}),
         ledger_(world_),
         admin_(world_, ledger_, "admin", 3, {{"t", kPartitions}}),
         producer_(world_, ledger_, "p", 3, {.topics = {"t"}, .client = 1, .pace = 20ms}),
@@ -117,21 +118,26 @@ TEST_F(BadDisk, OthersLeadWhileADiskStandsStill) {
   expect_complete();
 }
 
-TEST_F(BadDisk, ARottenPartitionIsCopiedFromAnotherNode) {
+TEST_F(BadDisk, ReplicasThatAreAllDamagedRepairEachOther) {
   world_.run_for(2s);
   for (int i = 0; i < 3; ++i) cluster_.kill(i);  // their memory holds the records
   cluster_.start_all();
   ASSERT_TRUE(until([&] { return image(0).partition({"t", 0}) && t(0, 0).leader > 0 && all_in_sync(0); }, 30s));
-  const int rotten = t(0, 0).leader - 1;
   const std::string file = std::string(SimCluster::kLogDir) + "/t-0/00000000000000000000.log";
-  ASSERT_TRUE(fs(rotten).rot(file, 100, 1).ok());
+  const auto bytes = [&](int i) -> const auto& { return (*fs(i).open(file, false))->data(); };
+  std::vector<FilePos> rotten;  // in another batch on each node
+  for (size_t i = 0, at = 0; i < 3; ++i) {
+    for (int skipped = 0; skipped < 3; ++skipped) at += log::BatchHeader(bytes(0).data() + at).size();
+    rotten.push_back(at + log::BatchHeader::kSize);
+  }
+  for (int i = 0; i < 3; ++i) ASSERT_TRUE(fs(i).rot(file, rotten[static_cast<size_t>(i)], 1).ok());
   consumer_.start();  // fails the world if it gets CORRUPT_MESSAGE
-  ASSERT_TRUE(until([&] { return t(0, 0).leader != rotten + 1; }, 5s)) << "another one leads";
-  EXPECT_TRUE(until([&] { return all_in_sync(0); }, 30s)) << "and this one is whole again";
-  auto* copy = cluster_.node(rotten)->services().replicas.find({"t", 0});
-  ASSERT_NE(copy, nullptr);
-  EXPECT_FALSE(copy->view(world_.now()).damaged);
-  EXPECT_EQ(copy->log_start_offset(), 0);
+  const auto repaired = [&] {
+    EXPECT_TRUE(all_in_sync(0)) << "no replica leaves the ISR";
+    return std::ranges::all_of(
+        rotten, [&](FilePos at) { return bytes(0)[at] == bytes(1)[at] && bytes(1)[at] == bytes(2)[at]; });
+  };
+  EXPECT_TRUE(until(repaired, 120s));
   expect_complete();
 }
 

@@ -55,7 +55,7 @@ INSTANTIATE_TEST_SUITE_P(
         Case{"loss-forgotten", "lost,kill,power,cut", 99, 120}, Case{"compact-newest", "all", 1, 40},
         Case{"log-cut-before-snapshot", "power,kill", 1, 40}, Case{"uncommitted-snapshot", "all", 1, 40},
         Case{"old-image-kept", "all", 1, 40}, Case{"keep-quiet-about-rot", "rot", 1, 20},
-        Case{"watermark-of-emptied", "rot", 1, 40}, Case{"emptied-in-isr", "rot,kill,power-all", 1, 40},
+        Case{"watermark-of-emptied", "rot", 1, 40}, Case{"emptied-in-isr", "rot,kill,power-all", 50, 200},
         Case{"retention-by-first-record", "all", 1, 20}, Case{"retention-above-watermark", "cut,kill", 1, 60},
         Case{"log-start-not-journaled", "kill,power-all", 1, 20}, of_coordinators("compact-aborted-keys"),
         Case{"deposed-host-writes", "pause", 1, 40, true}, Case{"rows-lost-at-new-leader", "cut,kill", 171, 60, true},

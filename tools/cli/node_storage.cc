@@ -1,0 +1,40 @@
+#include "tools/cli/node_storage.h"
+
+#include <algorithm>
+
+#include "base/wire/messages/weir_node_view.h"
+
+namespace weir::cli {
+namespace {
+
+constexpr int kNodeTimeoutMs = 2'000;
+
+}  // namespace
+
+int64_t NodeStorage::damaged_on(BrokerId node) const {
+  return std::ranges::count_if(damaged, [&](const auto& entry) { return std::ranges::count(entry.second, node) > 0; });
+}
+
+int64_t NodeStorage::damaged_of(const std::string& topic) const {
+  return std::ranges::count_if(damaged, [&](const auto& entry) { return entry.first.topic == topic; });
+}
+
+Result<NodeStorage> ask_for_storage(client::ClientOptions options) {
+  options.connection.connect_timeout_ms = options.connection.request_timeout_ms = kNodeTimeoutMs;
+  client::Client client(options);
+  TRY_ASSIGN(auto metadata, client.metadata(std::vector<std::string>()));
+  std::ranges::sort(metadata.brokers, {}, [](const auto& b) { return b.node_id; });
+  NodeStorage out;
+  for (const auto& b : metadata.brokers) {
+    const auto view = client.call_node<wire::WeirNodeViewRequest, wire::WeirNodeViewResponse>(b.node_id, {});
+    if (view.code() == ErrorCode::request_timed_out || view.code() == ErrorCode::connection_failed)
+      out.silent.push_back(b.node_id);
+    if (!view || view->error_code != 0) continue;
+    out.problems[b.node_id] = view->storage_problem.empty() ? std::nullopt : std::optional(view->storage_problem);
+    for (const auto& p : view->partitions)
+      if (p.damaged) out.damaged[{p.topic, p.partition}].push_back(b.node_id);
+  }
+  return out;
+}
+
+}  // namespace weir::cli
