@@ -36,6 +36,11 @@ void add_storage(Exposition& out, broker::Node& node) {
   out.add(Metric::tail_cache, static_cast<int64_t>(s.logs.tail_cache_used()));
   if (const std::string dir = broker::log_dir_of(s.config); !dir.empty())
     if (auto space = s.runtime.disk().space(dir)) out.add(Metric::disk_free, static_cast<int64_t>(space->free_bytes));
+  const log::CompactionCounts compacted = s.logs.compacted();
+  out.add(Metric::compaction_read, static_cast<int64_t>(compacted.read_bytes));
+  out.add(Metric::compaction_freed, static_cast<int64_t>(compacted.freed_bytes));
+  out.add(Metric::compaction_passes, static_cast<int64_t>(compacted.passes));
+  out.add(Metric::compaction_failures, static_cast<int64_t>(compacted.failed));
   const log::ScrubCounts scrubbed = s.logs.scrubbed();
   out.add(Metric::scrubbed, static_cast<int64_t>(scrubbed.bytes));
   out.add(Metric::scrub_rounds, static_cast<int64_t>(scrubbed.rounds));
@@ -51,6 +56,10 @@ void add_partitions(Exposition& out, broker::Services& s) {
     const Exposition::Labels labels = {p->tp().topic, number};
     const replication::PartitionView view = p->view(s.runtime.now());
     out.add(Metric::replica_size, static_cast<int64_t>(p->log().size_bytes()), labels);
+    if (const auto progress = s.logs.compaction_progress(p->tp())) {
+      out.add(Metric::replica_compacted_offset, progress->compacted_to, labels);
+      out.add(Metric::replica_dirty, static_cast<int64_t>(progress->dirty_bytes), labels);
+    }
     damaged += view.damaged;
     const replication::PartitionImage* image = s.image().partition(p->tp());
     if (!p->leads() || !image) continue;
