@@ -121,7 +121,9 @@ Status check_broker_value(const std::string& name, const std::string& value) {
   }
   if (!key) return unknown_key("Unknown broker config name: ", name, config::nearest_key(name));
   if (key->mode == config::UpdateMode::read_only)
-    return Error(ErrorCode::invalid_config, "config", "Cannot update these configs dynamically: " + name);
+    return Error(
+        ErrorCode::invalid_config, "config",
+        "Cannot update these configs dynamically: " + name + "; set it in the properties file and restart the node");
   return config::validate(*key, value);
 }
 
