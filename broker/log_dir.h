@@ -33,8 +33,8 @@ Result<MetaProperties> read_meta_properties(io::Disk& disk, const std::string& d
 Status format_log_dir(io::Disk& disk, const std::string& dir, const MetaProperties& meta, const InitialVoters& voters);
 Result<InitialVoters> read_voters(io::Disk& disk, const std::string& dir);
 
-/// If this file exists, a voter whose metadata log is empty may vote again (`weir quorum admit`). The next start of the
-/// node removes it.
+/// If this file exists, a voter whose metadata log is empty or has lost records may vote again (`weir quorum admit`).
+/// The next start of the node removes it.
 std::string admission_file(const std::string& dir);
 
 /// "1@localhost:9093" or "1@localhost:9093:DIRECTORY-ID". Errors: invalid_argument.

@@ -128,9 +128,10 @@ Status QuorumDriver::start() {
   for (size_t i = 0; i < self.bootstrap_servers; ++i)
     transport_.set_endpoint(bootstrap_server(i), options_.bootstrap_servers[i]);
   LogEnd had;
+  bool lacks = false;
   if (auto lost = logs_.lost_end(tp)) {
     had = {lost->epoch, lost->end_offset};
-    const bool lacks = LogEnd{log_view_->last_epoch(), log_->log_end_offset()} < had;
+    lacks = LogEnd{log_view_->last_epoch(), log_->log_end_offset()} < had;
     // It would forget topics, and then delete their records.
     if (lacks && state_->is_only_voter() && !had_other_voters() && !options_.readmit)
       return Error(
@@ -140,25 +141,29 @@ Status QuorumDriver::start() {
                       "that is left, and lose the topics that it lacks, run `weir quorum admit -c` with the "
                       "node's server.properties and start it again",
                       log_->log_end_offset(), had.offset));
-    if (lacks)
+    if (lacks && !options_.readmit)
       WEIR_ERROR(
           "quorum: this node lost metadata records: its log ends at {} and reached {} before. Until it has them again "
-          "it neither campaigns nor votes for a node that has fewer: start the nodes that have them",
+          "it neither campaigns nor votes for a node that has fewer: start the nodes that have them. If no node has "
+          "them any more, stop a majority of the controllers, run `weir quorum admit -c` with the server.properties of "
+          "each, and start them again",
           log_->log_end_offset(), had.offset);
   }
   // An empty log does not tell whether this controller was made a voter.
   if (written.empty() && log_->log_end_offset() == 0 && had == LogEnd{})
     cell.joining = state_->is_voter() || options_.is_controller;
-  if (options_.readmit && state_->is_only_voter()) had = {};
+  if (options_.readmit) had = {};
   QuorumEffects out;
   if (auto b = logs_.read_cell(kCommittedCell); b.size() == 8) committed_on_disk_ = load_le<int64_t>(b.data());
   const Offset in_snapshot = loaded_ ? loaded_->id.offset : 0;
   state_->start(cell, std::max({committed_on_disk_, log_->high_watermark_checkpoint(), in_snapshot}), had,
                 runtime_.now(), out);
-  if (options_.readmit && state_->cell().joining) {
+  if (options_.readmit && (lacks || state_->cell().joining)) {
     WEIR_WARN("quorum: this node votes again although its metadata log ends at {}, as an operator decided",
               log_->log_end_offset());
-    state_->readmit(out);
+    if (state_->cell().joining) state_->readmit(out);
+  } else if (options_.readmit) {
+    WEIR_WARN("quorum: `weir quorum admit` had no effect, because this node has lost no metadata");
   }
   out.high_watermark_moved = state_->high_watermark() > 0;
   carry_out(out);

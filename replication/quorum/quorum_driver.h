@@ -60,7 +60,7 @@ struct QuorumDriverOptions {
   std::optional<io::Endpoint> endpoint;  // of this node's controller listener, if its host is configured
   QuorumOptions timing;
   SnapshotOptions snapshots;
-  bool readmit = false;  // vote although this log is empty (QuorumState::readmit)
+  bool readmit = false;  // vote although this log is empty or has lost records
   /// Called if this node can take no part as it is, after the reason was logged: the leader lacks records that are
   /// committed here, or records here are damaged, which a restart mends. Optional.
   std::function<void(const Error&)> on_foreign_metadata;

@@ -260,6 +260,31 @@ def test_lost_metadata_is_fetched_again():
         say("three nodes lost metadata in turn; every topic is there")
 
 
+def test_an_operator_accepts_that_all_controllers_lost_metadata():
+    with Cluster(3) as cluster:
+        def admit(node, *flags):
+            return run([WEIR, "quorum", "admit", "-c", f"{cluster.dir}/node-{node}.properties", *flags], check=False, stdin=subprocess.DEVNULL)
+        create(cluster, "lost", [1, 2, 3])
+        refused = admit(1, "--yes")
+        assert refused.returncode != 0 and "is running" in refused.stdout, refused
+        time.sleep(1)
+        for node in (1, 2, 3):
+            stop(cluster, node)
+            shutil.rmtree(f"{cluster.dir}/data-{node}/__cluster_metadata-0")
+        assert admit(1).returncode == 4, "it must be confirmed"
+        for node in (1, 2):
+            assert admit(node, "--yes").returncode == 0
+        cluster.start(1, 2, 3)
+        assert "weir quorum admit" in cluster.log_of(3) and "as an operator decided" in cluster.log_of(1)
+        wait_for("three nodes", 20, lambda: len(alive(cluster)) == 3)
+        create(cluster, "new", [1, 2, 3])
+        produce(cluster, "new", 0, 1)
+        cluster.kill_all()
+        cluster.start(1, 2, 3)
+        load.full_isr(cluster, "new", 1)
+        assert_holds(cluster, "new", 1)
+
+
 def test_snapshots_of_metadata_bring_nodes_up_to_date():
     """The changes that a node missed are no longer in the log of any other."""
     with Cluster(3, settings={"metadata.log.max.record.bytes.between.snapshots": 20000}) as cluster:
@@ -331,4 +356,4 @@ if __name__ == "__main__":
     main([test_lost_files_are_fetched_again, test_the_last_in_sync_that_lost_records_does_not_lead, test_lost_metadata_is_fetched_again,
           test_the_last_in_sync_keeps_what_follows_a_missing_segment, test_snapshots_of_metadata_bring_nodes_up_to_date,
           test_an_emptied_controller_elects_nobody, test_two_damaged_replicas_repair_each_other,
-          test_damage_to_the_only_replica_is_shown_until_its_records_are_deleted])
+          test_damage_to_the_only_replica_is_shown_until_its_records_are_deleted, test_an_operator_accepts_that_all_controllers_lost_metadata])

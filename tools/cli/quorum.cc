@@ -11,6 +11,7 @@
 #include "broker/listen_plan.h"
 #include "broker/log_dir.h"
 #include "broker/main/serve.h"
+#include "log/log_set.h"
 #include "tools/cli/admin.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/session.h"
@@ -18,7 +19,7 @@
 #include "web/json_writer.h"
 
 /// `weir quorum`: shows the leader of the metadata log and how far the others are. Its subcommands change the
-/// voters (KIP-853), and let one with an emptied log directory vote.
+/// voters (KIP-853), and let one that lost metadata vote.
 namespace weir::cli {
 namespace {
 
@@ -152,16 +153,26 @@ Status upgrade_quorum(const ClusterOptions& options) {
 }
 
 /// Makes the stopped node with the given server.properties vote at its next start.
-Status admit(const std::string& file) {
+Status admit(const std::string& file, bool yes) {
   TRY_ASSIGN(auto config, main::load_config(file, {}));
   const std::string dir = broker::log_dir_of(config);
   std::string why;
   TRY_ASSIGN(auto runtime, io::make_runtime(io::IoChoice::posix, why));
-  TRY_ASSIGN(auto meta, broker::read_meta_properties(runtime->disk(), dir));
+  TRY_ASSIGN(const broker::MetaProperties meta, read_meta(config));
+  if (std::ranges::count(config.process_roles, "controller") == 0)
+    return failed(file + " does not configure a controller: see process.roles", ErrorCode::invalid_argument);
+  const auto lock = runtime->disk().lock(dir + "/" + log::kLockName);
+  if (lock.code() == ErrorCode::busy_address)
+    return failed(fmt::format("node {} is running; stop it first", meta.node_id), ErrorCode::invalid_request);
+  if (!lock) return lock.error();
+  TRY(confirm(fmt::format("let node {} vote without the metadata that it lost; topics that no running controller "
+                          "knows are lost for good, with their records",
+                          meta.node_id),
+              yes));
   TRY(runtime->disk().write_file_atomic(broker::admission_file(dir), {}));
   fmt::print(
-      "Node {} votes at its next start, whatever metadata it lacks. Records that only lost directories held are gone "
-      "from then on.\n",
+      "Node {} votes at its next start, whatever metadata it lacks. A leader needs the votes of a majority: admit "
+      "further controllers that lost metadata until there is one.\n",
       meta.node_id);
   return {};
 }
@@ -187,9 +198,11 @@ void add_quorum(CLI::App& app, int& exit_code) {
   add_cluster_options(*sub, *options);
   set_action(*sub, exit_code, [options] { return upgrade_quorum(*options); });
   sub = cmd->add_subcommand(
-      "admit", "Let a stopped controller with a new, empty log directory vote before it has caught up with a leader");
+      "admit", "Let a stopped controller that lost metadata vote without it; for when no controller has it any more");
   sub->add_option("-c,--config", *file, "The node's server.properties")->required();
-  set_action(*sub, exit_code, [file] { return admit(*file); });
+  auto yes = std::make_shared<bool>();
+  sub->add_flag("-y,--yes", *yes, "Do not ask");
+  set_action(*sub, exit_code, [file, yes] { return admit(*file, *yes); });
 }
 
 }  // namespace weir::cli
