@@ -400,7 +400,7 @@ void Compactor::finish() {
   history.add({p.known_to, runtime_.wall_now()}, p.log->config().delete_retention_ms);
   hooks_.write_history(tp, history.encode());
   if (p.bytes_after < p.bytes_before)
-    WEIR_INFO("{}: compacted up to offset {}: {} bytes are now {}", tp.to_string(), p.known_to, p.bytes_before,
+    WEIR_INFO("{}: compacted up to offset {}, from {} to {} bytes", tp.to_string(), p.known_to, p.bytes_before,
               p.bytes_after);
   ++counts_.passes;
   pass_.reset();

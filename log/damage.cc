@@ -56,7 +56,7 @@ SegmentPtr PartitionLogImpl::first_damaged() const {
 std::vector<uint8_t> PartitionLogImpl::encode_damage() const {
   std::vector<uint8_t> cell;
   if (!damaged()) return cell;
-  put(cell, static_cast<uint8_t>(aborted_unsure_));
+  put(cell, static_cast<uint8_t>(aborted_list_suspect_));
   for (const SegmentPtr& s : contents_.segments)
     if (has_damaged_records(*s, contents_.start)) put(cell, s->base);
   return cell;
@@ -71,7 +71,7 @@ void PartitionLogImpl::restore_damage(ConstBytes cell) {
     const auto base = fields.take<Offset>();
     for (const SegmentPtr& s : contents_.segments) s->damaged = s->damaged || s->base == base;
   }
-  aborted_unsure_ = damaged() && (aborted_unsure_ || unsure);
+  aborted_list_suspect_ = damaged() && (aborted_list_suspect_ || unsure);
 }
 
 }  // namespace weir::log

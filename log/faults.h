@@ -15,7 +15,7 @@ struct Mutations {
   bool compact_newest = false;             // compaction removes the last record of a key, too
   bool merge_keeps_old_segments = false;   // a start takes segments that compaction has put into another for the log's
   bool keep_quiet_about_rot = false;       // the scrubber reports no damage
-  bool compact_with_old_indexes = false;  // the index files of a segment that was written anew stay until the next sync
+  bool compact_with_old_indexes = false;   // the index files of a segment that was rewritten stay until the next sync
   bool retention_by_first_record = false;  // a segment expires with its oldest record, not its newest
   bool retention_above_watermark = false;  // retention deletes records that are not committed
   bool log_start_not_journaled = false;    // the journal does not say that the log start has moved

@@ -7,7 +7,7 @@
 namespace weir::log {
 namespace {
 
-/// Gives a sealed segment that was written anew what its batches do not say about the segments that it replaces.
+/// Copies what cannot be derived from batches from the replaced segments to the rewritten one.
 void take_over(Segment& fresh, const Segment& first, const Segment& last) {
   fresh.written = fresh.synced = fresh.size;
   fresh.end = last.end;
@@ -186,7 +186,7 @@ bool SegmentStore::pump_replacement() {
 }
 
 /// The index files are deleted first, and that is synced: with those of the old segment, a start would look for batches
-/// in the wrong places of the new one. Without any, it makes them anew.
+/// in the wrong places of the new one. Without any, it rebuilds them.
 bool SegmentStore::prepare_replacement() {
   Segment& first = *replacement_->old.front();
   if (find_replaced() == contents_.segments.end() || replacement_->old.back()->end > first_needed_segment() ||
@@ -237,7 +237,7 @@ bool SegmentStore::put_in_place() {
 
 void SegmentStore::renew_indexes(Segment& segment, Segment fresh) {
   CHECK(segment.sealed && segment.indexes_final, "indexes that are not in their files yet", segment.base);
-  // If the process ends before the checkpoint, a start finds no index files and makes them anew, too.
+  // If the process ends before the checkpoint, a start finds no index files and rebuilds them, too.
   for (const char* suffix : {".index", ".timeindex"})
     (void)files_.remove_named(files_.path(segment_file_name(segment.base, suffix))).ok();
   files_.names_changed();

@@ -56,7 +56,7 @@ class LogHost {
   virtual size_t& expansion_left() = 0;
   /// Notifies the log's listener later, not from inside the current call.
   virtual void notify_later(PartitionLogImpl& log) = 0;
-  /// An index of this sealed segment is missing or wrong: it is compared with the segment soon, and made anew.
+  /// An index of this sealed segment is missing or wrong: it is compared with the segment soon, and rebuilt.
   virtual void check_soon(const TopicPartition& tp, Offset segment) = 0;
   /// The log has bytes or changes that are not synced.
   virtual void note_dirty(PartitionLogImpl& log) = 0;

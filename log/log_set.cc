@@ -223,7 +223,7 @@ std::optional<RepairResult> LogSetImpl::prepare_repair(PartitionLogImpl& log) {
   };
   const SegmentPtr segment = log.first_damaged();
   if (!segment || offline_ || closing_ || full_) return RepairResult{};
-  if (log.aborted_unsure()) return impossible("the list of aborted transactions is damaged, too");
+  if (log.aborted_list_suspect()) return impossible("the list of aborted transactions is damaged, too");
   const auto space = runtime_.disk().space(options_.dir);
   if (space && space->free_bytes < options_.free_bytes_floor + segment->size)
     return impossible("the disk has no room for a copy of it");

@@ -49,7 +49,7 @@ struct ScrubCounts {
   uint64_t bytes = 0;
   uint64_t rounds = 0;   // over all segments
   uint64_t damaged = 0;  // segments
-  uint64_t indexes = 0;  // of segments, made anew
+  uint64_t indexes = 0;  // of segments, rebuilt
 };
 
 struct LogSetOptions {
@@ -105,7 +105,7 @@ class LogSet {
   /// Removes the log at once. Journaled, so it stays removed after a crash. Its files are deleted in the background.
   virtual Status remove(const TopicPartition& tp) = 0;
 
-  /// Writes the first damaged segment of the log anew, with batches from `fetch` where its own cannot be read. Calls
+  /// Rewrites the first damaged segment of the log, with batches from `fetch` where its own cannot be read. Calls
   /// `done` once, later, unless the set is closed or goes offline first. Precondition: no other repair is under way.
   virtual void repair(const TopicPartition& tp, FetchBatches fetch, RepairDone done) = 0;
 

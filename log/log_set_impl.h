@@ -96,7 +96,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
 
   /// Stops compaction, the scrubber and a repair.
   void stop_upkeep();
-  /// Why the log's first damaged segment cannot be rewritten now, if it cannot. Does what it can to change that.
+  /// Returns nullopt if the repair can start, else the result to report. May seal the segment and start a checkpoint.
   std::optional<RepairResult> prepare_repair(PartitionLogImpl& log);
   /// Brings the cell that lists the log's damaged segments up to date.
   void store_damage(const PartitionLogImpl& log);

@@ -100,7 +100,7 @@ class PartitionLogImpl final : public PartitionLog,
   /// The first such segment; null if there is none.
   SegmentPtr first_damaged() const;
   /// Whether the list of aborted transactions may be wrong, because damage kept a start from checking it.
-  bool aborted_unsure() const { return aborted_unsure_; }
+  bool aborted_list_suspect() const { return aborted_list_suspect_; }
   /// Whether any damage was noted or restored since the start.
   bool had_damage() const { return had_damage_; }
   /// The value of the cell `damaged/TOPIC-N` (format.md §9); empty if the log is sound.
@@ -174,7 +174,7 @@ class PartitionLogImpl final : public PartitionLog,
   bool configured_ = true;  // false from a start that found the log to the first set_config
   bool retired_ = false;
   bool had_damage_ = false;
-  bool aborted_unsure_ = false;
+  bool aborted_list_suspect_ = false;
   MonoTime corrupt_said_next_{INT64_MIN / 2};
   mutable std::array<uint64_t, 11> checked_{};  // what check_invariants saw last
 };

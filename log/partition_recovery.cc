@@ -94,7 +94,7 @@ Status PartitionRecovery::load_files(const StoredLog& stored, Offset needed_from
   }
   std::erase_if(files_.snapshots, useless);
   TRY(load_txn_indexes());
-  log_.aborted_unsure_ = stored.aborted && log_.damaged();  // a lost segment takes its .txnindex with it
+  log_.aborted_list_suspect_ = stored.aborted && log_.damaged();  // a lost segment takes its .txnindex with it
   if (stored.aborted) TRY(verify_txn_indexes(*stored.aborted));
   TRY(log_.rebuild_producers(end));
   Segment& last = contents_.active();
@@ -213,7 +213,7 @@ Result<bool> PartitionRecovery::load_sealed_ones(const std::vector<Offset>& base
     const bool whole = !ends_early(*s, end.offset);
     if (whole || (keeps_past_holes() && i + 1 < bases.size())) {
       if (whole && !indexed && size > 0) {  // lost, or the process ended while the segment was being replaced
-        TRY(index_anew(*s, size));
+        TRY(rebuild_indexes(*s, size));
       } else {
         take_as_sealed(*s, size);
         if (whole) TRY(load_max_timestamp(*s, end.max_timestamp));
@@ -278,13 +278,13 @@ Status PartitionRecovery::cut_sealed(Segment& s, SealedEnd end) {
   TRY(files_.open(s));
   TRY(disk.truncate(s.file->id, end.size));
   TRY(disk.sync_now(s.file->id));
-  TRY(index_anew(s, end.size));  // the index files extend past the cut
+  TRY(rebuild_indexes(s, end.size));  // the index files extend past the cut
   CHECK(s.size == end.size && s.end == end.offset, "two scans of a segment differ", s.size, end.size);
   for (const char* suffix : {".index", ".timeindex"}) TRY(files_.remove_named(files_.name_of(s, suffix)));
   return {};
 }
 
-Status PartitionRecovery::index_anew(Segment& s, uint64_t size) {
+Status PartitionRecovery::rebuild_indexes(Segment& s, uint64_t size) {
   s.end = s.records_end = s.base;
   TRY(files_.scan(s, 0, size, [&](BatchHeader b, Segment& segment, FilePos) {
     segment.added(b.last_offset(), b.max_timestamp(), b.size(), log_.config_.index_interval_bytes);
@@ -502,7 +502,7 @@ Status PartitionRecovery::verify_txn_indexes(const AbortedDigest& digest) {
   // Retention has deleted some of the files since the digest was stored. The scrubber still checks the others.
   if (digest.from < contents_.segments.front()->base) return {};
   if (contents_.aborted_digest(digest.from, digest.end) == digest) {
-    log_.aborted_unsure_ = false;
+    log_.aborted_list_suspect_ = false;
     return {};
   }
   WEIR_WARN(
@@ -510,7 +510,7 @@ Status PartitionRecovery::verify_txn_indexes(const AbortedDigest& digest) {
       log_.id_.tp.to_string());
   auto aborted = replay_transactions();
   if (!aborted && !is_damage(aborted.code())) return aborted.error();
-  log_.aborted_unsure_ = log_.damaged();
+  log_.aborted_list_suspect_ = log_.damaged();
   if (!aborted) return {};  // the list stays as it is, and the log is copied from another replica
   contents_.aborted = std::move(*aborted);
   return store_.rewrite_txn_indexes();

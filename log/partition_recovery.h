@@ -73,7 +73,7 @@ class PartitionRecovery {
   /// Adds an empty segment for [base, end), whose files are gone.
   void add_missing(Offset base, Offset end);
   /// Reads the first `size` bytes of a sealed segment for its indexes.
-  Status index_anew(Segment& segment, uint64_t size);
+  Status rebuild_indexes(Segment& segment, uint64_t size);
   /// Removes what was not loaded and begins an empty segment at the hole, or at the log start if that is higher.
   Status end_at_hole(const std::vector<Offset>& bases, Offset hole, const StoredLog& stored);
   /// Truncates the file after its records, unless only the zeros of a direct write follow: nearly every log has those

@@ -203,7 +203,7 @@ void Scrubber::end_segment() {
   if (const Status end = w.check.end(); !end) return found_damage(0, end.error());
   if (w.indexes_final && w.segment->indexes_final && !w.check.indexes_fit()) {
     ++counts_.indexes;
-    WEIR_WARN("{}: the index files of {} are missing or do not fit it, and are made anew",
+    WEIR_WARN("{}: the index files of {} are missing or do not fit it, and are rebuilt",
               w.log->topic_partition().to_string(), w.log->store().files().name_of(*w.segment));
     w.log->store().renew_indexes(*w.segment, w.check.take_indexes());
   }

@@ -24,7 +24,7 @@ struct ScrubPlace {
 
 /// Reads the segments of a set from the disk, active ones as far as they are synced, round after round, to find damage
 /// before somebody needs the records. Damaged records are handled like those that a read finds. Index files that are
-/// lost or wrong are made anew. Works in small steps on the set's thread. It reads by position instead of
+/// lost or wrong are rebuilt. Works in small steps on the set's thread. It reads by position instead of
 /// PartitionLog::read(), which relies on the index and on memory.
 class Scrubber {
  public:

@@ -94,7 +94,7 @@ Status SegmentCheck::end() const {
 bool SegmentCheck::indexes_fit() const {
   // An entry that belongs to no batch stops the comparison, so the rest of the file is left.
   const bool all_seen = offsets_at_ == files_.offsets.size() && times_at_ == files_.times.size();
-  // Otherwise the file was cut off. A start that makes an index anew does not know `index.interval.bytes` yet.
+  // Otherwise the file was cut off. A start that rebuilds an index does not know `index.interval.bytes` yet.
   const uint64_t interval = std::max(interval_, LogConfig().index_interval_bytes);
   const bool enough = seen_.size - last_entry_ <= interval + 2 * largest_batch_;
   const bool newest = files_.times.size() >= TimeIndex::kEntrySize

@@ -94,7 +94,7 @@ class SegmentFiles {
   bool metadata_unsynced_ = false;
 };
 
-/// A segment that compaction or a repair is writing anew.
+/// A segment that compaction or a repair is rewriting.
 inline constexpr const char* kCompactedSuffix = ".compacted";
 inline constexpr const char* kRepairedSuffix = ".repaired";
 inline constexpr const char* kSegmentFiles[] = {".log", ".index", ".timeindex", ".txnindex"};

@@ -39,6 +39,7 @@ auto SegmentRepair::unless_stale(Fn fn) {
 bool SegmentRepair::stale() const { return log_->changed_since(generation_) || !log_->needs_repair(segment_); }
 
 void SegmentRepair::start() {
+  CHECK(log_->store().replaceable(*segment_), "a repair of a segment that a start may need", segment_->base);
   const auto file = log_->store().files().open_named(path_);
   if (!file) return file.code() == ErrorCode::limit_reached ? finish({}) : give_up(file.error().message());
   file_ = std::make_unique<OpenFile>(runtime_.disk(), *file, false);

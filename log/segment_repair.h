@@ -8,7 +8,7 @@
 
 namespace weir::log {
 
-/// Writes a damaged segment anew from its own batches and, where those cannot be read, from another replica's. Batches
+/// Rewrites a damaged segment from its own batches and, where those cannot be read, from another replica's. Batches
 /// with the same offset and leader epoch are the same on all replicas. The old file stays until the new one is complete
 /// and synced (format.md §11). Works in small steps on the set's thread.
 class SegmentRepair final : public std::enable_shared_from_this<SegmentRepair>, private io::Completion {
@@ -20,7 +20,7 @@ class SegmentRepair final : public std::enable_shared_from_this<SegmentRepair>, 
   void start();
   /// Ends the repair without a result. An operation may still be in flight.
   void stop();
-  /// Call it about every second: a removed log does not say what became of the segment that it was to replace.
+  /// Call about once a second, to end a repair whose log was removed: replace() never calls back in that case.
   void tick();
   bool running() const { return on_done_ != nullptr; }
 

@@ -82,9 +82,8 @@ class SegmentStore {
   void recount_dirty();
   /// Whether the segment is completely in its files, and no start needs it as it is.
   bool replaceable(const Segment& segment) const;
-  /// Sealed segments, which follow each other, were written anew as one, to the synced file `path`: that one takes the
-  /// place of the old. `fresh`: its batches. `done`: whether it did; it does not while another replacement is under
-  /// way.
+  /// Replaces the consecutive sealed segments `old` with `fresh`, stored in the synced file `path`. Calls `done(true)`
+  /// once that is durable, and `done(false)` on failure or if another replacement is running.
   void replace(std::vector<SegmentPtr> old, SegmentPtr fresh, std::string path, std::function<void(bool)> done);
 
   /// The index files of a sealed segment were lost or damaged: the next checkpoint writes those of `fresh`.

@@ -115,7 +115,7 @@ void PartitionLogImpl::restart_memory(Offset to, ConstBytes producers) {
   // Recovery points may now never reach what these wait for, so their segments are dropped with the rest.
   store_.hand_over_removals(change);
   contents_.segments.clear();
-  aborted_unsure_ = false;
+  aborted_list_suspect_ = false;
   contents_.segments.push_back(std::make_shared<Segment>(to));
   contents_.segments.back()->created = host_.runtime().wall_now();
   contents_.segments.back()->producers = snapshot;

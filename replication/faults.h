@@ -12,7 +12,7 @@ struct Faults {
   bool vote_not_durable = false;         // quorum_driver.cc: a vote is sent, but its cell is never written
   bool loss_forgotten = false;           // quorum_state.h: a voter that lost records votes by what is left of its log
   bool stale_leader_not_fenced = false;  // quorum_state.cc: BeginQuorumEpoch of an older epoch is obeyed
-  bool emptied_in_isr = false;           // mender.cc: a damaged replica is emptied while it is in the ISR
+  bool emptied_in_isr = false;           // repair_state.cc: a damaged replica is emptied while it is in the ISR
   bool watermark_of_emptied = false;     // replica.cc: an emptied replica keeps its high watermark
   bool log_cut_before_snapshot = false;  // quorum_snapshots.cc: the log is cut while its snapshot is being written
   bool uncommitted_snapshot = false;  // quorum_snapshots.cc: a snapshot claims the records that are not committed yet

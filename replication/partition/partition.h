@@ -97,7 +97,7 @@ class Partition {
                     std::function<void(Result<log::ReadResult>)> done) = 0;
 
   /// The error that a client gets for a read that failed with `code`. Damage on this disk becomes a retriable error if
-  /// another replica is in sync, because that one is about to lead.
+  /// another replica is in sync, because the records will be fetched from it.
   virtual ErrorCode read_error(ErrorCode code) const { return code; }
 
   /// Deletes all records below `to` (DeleteRecords, KIP-107). Calls `done` once with the new log start, when every ISR

@@ -7,7 +7,7 @@
 #include "base/util/diag.h"
 #include "replication/partition/fetcher.h"
 #include "replication/partition/follower_watch.h"
-#include "replication/partition/mender.h"
+#include "replication/partition/repair_driver.h"
 #include "replication/partition/replica.h"
 
 namespace weir::replication {
@@ -32,13 +32,13 @@ class ShardReplicas final : public ReplicaManager {
         tick_([this] { tick(); }),
         watch_(options_.replica_lag_time_max),
         watch_timer_([this] { look_for_silent(); }),
-        mender_(env_, logs, transport,
-                {[this](const TopicPartition& tp) { return took_part_ ? image_->partition(tp) : nullptr; },
-                 [this](Replica& r) { fetchers_.at(r.leader())->add(r); }}) {
+        repairs_(env_, logs, transport,
+                 {[this](const TopicPartition& tp) { return took_part_ ? image_->partition(tp) : nullptr; },
+                  [this](Replica& r) { fetchers_.at(r.leader())->add(r); }}) {
     env_.on_follower_durable = [this](Replica& r) {
       if (auto it = fetchers_.find(r.leader()); it != fetchers_.end()) it->second->durable(r);
     };
-    env_.on_damaged = [this](Replica& r) { mender_.add(r); };
+    env_.on_damaged = [this](Replica& r) { repairs_.add(r); };
     runtime_.arm_in(tick_, tick_interval());
   }
 
@@ -130,7 +130,7 @@ class ShardReplicas final : public ReplicaManager {
   io::Timer tick_;
   FollowerWatch watch_;
   io::Timer watch_timer_;
-  Mender mender_;
+  RepairDriver repairs_;
 };
 
 /// Until the metadata contains this incarnation's registration, it describes an earlier one: leading by it could mean
@@ -167,7 +167,7 @@ void ShardReplicas::on_metadata(const ImagePtr& image, const MetadataDelta& delt
   if (!delta.changed_brokers.empty())
     for (auto& [tp, r] : replicas_) r->brokers_seen(*image_);
   tell_leadership();
-  mender_.step();
+  repairs_.step();
 }
 
 void ShardReplicas::apply_all() {
@@ -191,7 +191,7 @@ void ShardReplicas::apply_all() {
   for (const auto& [name, topic] : image_->topics) apply_topic(*topic);
   for (auto& [tp, r] : replicas_) r->brokers_seen(*image_);
   tell_leadership();
-  mender_.step();
+  repairs_.step();
 }
 
 /// Removes the logs of topics that were deleted while this node was down.
@@ -378,8 +378,8 @@ void ShardReplicas::tick() {
   }
   for (auto& [tp, r] : replicas_) {
     r->tick();
-    // No read announces it if a damaged segment lost all its records and then gets new ones.
-    if (r->damaged()) mender_.add(*r);
+    // A damaged segment that was emptied and then appended to is damaged again, without on_damaged.
+    if (r->damaged()) repairs_.add(*r);
   }
 }
 

@@ -157,7 +157,7 @@ TEST_F(ScrubbedLog, AFileThatIsGoneOrTooShortIsDamage) {
   EXPECT_EQ(damages_, 1);
 }
 
-TEST_F(ScrubbedLog, ALostOrDamagedIndexIsMadeAnew) {
+TEST_F(ScrubbedLog, ALostOrDamagedIndexIsRebuilt) {
   const std::string index = bytes(path(".index")), times = bytes(path(".timeindex"));
   ASSERT_GT(index.size(), OffsetIndex::kEntrySize);
   const std::vector<std::function<void()>> harms{

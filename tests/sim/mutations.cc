@@ -69,7 +69,7 @@ const std::vector<Mutation>& mutations() {
        +[]() -> bool& { return faults().emptied_in_isr; }},
       {"watermark-of-emptied", "a damaged replica that was emptied keeps its high watermark",
        +[]() -> bool& { return faults().watermark_of_emptied; }},
-      {"compact-with-old-indexes", "a segment that was written anew keeps its old index files until the next sync",
+      {"compact-with-old-indexes", "a segment that was rewritten keeps its old index files until the next sync",
        +[]() -> bool& { return log::mutations().compact_with_old_indexes; }, kCompactionTest},
       {"merge-keeps-old-segments", "a start keeps segments that compaction has put into another",
        +[]() -> bool& { return log::mutations().merge_keeps_old_segments; }, kCompactionTest},

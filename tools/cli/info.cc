@@ -73,7 +73,7 @@ Status run(const ClusterOptions& options) {
   }
   std::sort(metadata.brokers.begin(), metadata.brokers.end(),
             [](const auto& a, const auto& b) { return a.node_id < b.node_id; });
-  TRY_ASSIGN(const NodeStorage storage, ask_for_storage(client.options()));
+  const NodeStorage storage = ask_for_storage(client.options());
   auto topics = static_cast<int64_t>(metadata.topics.size());
   if (options.json) {
     web::JsonWriter w;

@@ -19,13 +19,14 @@ int64_t NodeStorage::damaged_of(const std::string& topic) const {
   return std::ranges::count_if(damaged, [&](const auto& entry) { return entry.first.topic == topic; });
 }
 
-Result<NodeStorage> ask_for_storage(client::ClientOptions options) {
+NodeStorage ask_for_storage(client::ClientOptions options) {
   options.connection.connect_timeout_ms = options.connection.request_timeout_ms = kNodeTimeoutMs;
   client::Client client(options);
-  TRY_ASSIGN(auto metadata, client.metadata(std::vector<std::string>()));
-  std::ranges::sort(metadata.brokers, {}, [](const auto& b) { return b.node_id; });
+  auto metadata = client.metadata(std::vector<std::string>());
+  if (!metadata) return {};
+  std::ranges::sort(metadata->brokers, {}, [](const auto& b) { return b.node_id; });
   NodeStorage out;
-  for (const auto& b : metadata.brokers) {
+  for (const auto& b : metadata->brokers) {
     const auto view = client.call_node<wire::WeirNodeViewRequest, wire::WeirNodeViewResponse>(b.node_id, {});
     if (view.code() == ErrorCode::request_timed_out || view.code() == ErrorCode::connection_failed)
       out.silent.push_back(b.node_id);

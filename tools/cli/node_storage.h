@@ -9,7 +9,7 @@
 namespace weir::cli {
 
 /// What the nodes report about their disks, which Kafka's metadata does not show. A node that does not run Weir, or
-/// refuses the request, is in none of the members.
+/// refuses the request, is omitted.
 struct NodeStorage {
   std::map<BrokerId, std::optional<std::string>> problems;  // why a node cannot write; nullopt if it can
   std::map<TopicPartition, std::vector<BrokerId>> damaged;  // the nodes whose replicas have unreadable records
@@ -19,7 +19,7 @@ struct NodeStorage {
   int64_t damaged_of(const std::string& topic) const;
 };
 
-/// Asks every node that is up, and waits at most two seconds for each. Errors: those of Client::metadata().
-Result<NodeStorage> ask_for_storage(client::ClientOptions options);
+/// Asks every node that is up, and waits at most two seconds for each.
+NodeStorage ask_for_storage(client::ClientOptions options);
 
 }  // namespace weir::cli

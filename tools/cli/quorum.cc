@@ -171,8 +171,8 @@ Status admit(const std::string& file, bool yes) {
               yes));
   TRY(runtime->disk().write_file_atomic(broker::admission_file(dir), {}));
   fmt::print(
-      "Node {} votes at its next start, whatever metadata it lacks. A leader needs the votes of a majority: admit "
-      "further controllers that lost metadata until there is one.\n",
+      "Node {} will vote at its next start, even though it lacks metadata. Admit more controllers if a majority still "
+      "cannot vote.\n",
       meta.node_id);
   return {};
 }
@@ -198,7 +198,7 @@ void add_quorum(CLI::App& app, int& exit_code) {
   add_cluster_options(*sub, *options);
   set_action(*sub, exit_code, [options] { return upgrade_quorum(*options); });
   sub = cmd->add_subcommand(
-      "admit", "Let a stopped controller that lost metadata vote without it; for when no controller has it any more");
+      "admit", "Let a stopped controller vote despite lost metadata. Use only if no controller still has it");
   sub->add_option("-c,--config", *file, "The node's server.properties")->required();
   auto yes = std::make_shared<bool>();
   sub->add_flag("-y,--yes", *yes, "Do not ask");

@@ -42,7 +42,7 @@ Status list(const TopicArgs& args) {
   auto topics = std::move(metadata.topics);
   std::erase_if(topics, [&](const auto& t) { return !t.name || (!args.all && t.name->starts_with("__")); });
   std::sort(topics.begin(), topics.end(), [](const auto& a, const auto& b) { return a.name < b.name; });
-  TRY_ASSIGN(const NodeStorage storage, ask_for_storage(client.options()));
+  const NodeStorage storage = ask_for_storage(client.options());
   if (args.cluster.json) {
     web::JsonWriter w;
     w.begin_array();
@@ -136,7 +136,7 @@ Status create(const TopicArgs& args) {
 
 Status describe(const TopicArgs& args) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
-  TRY_ASSIGN(NodeStorage storage, ask_for_storage(client.options()));
+  NodeStorage storage = ask_for_storage(client.options());
   web::JsonWriter w;
   w.begin_array();
   for (const std::string& name : args.names) {

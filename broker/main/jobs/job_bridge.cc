@@ -137,7 +137,7 @@ class StoredPart final : public processor::StoredBatches {
     const Status read = log::read_stored(batches_, into);
     if (read)
       *compressed_ = is_compressed(into);
-    else  // The log reads them once more, to find out whether they are damaged. If so, another replica may take over.
+    else  // The log reads them once more, to find out whether they are damaged. If so, the segment is repaired.
       on_shard(ends_, [ends = ends_, target = target_, from = from_, size = batches_.size] {
         ends.partitions.read(target, from, size, [](const Result<PartitionClient::Batches>&) {});
       });

@@ -86,7 +86,7 @@ class ReplicaCluster {
     BrokerEpoch epoch = -1;
     uint64_t life = 0;
     bool alive = false;          // as the controller sees it
-    MonoTime given_up_until{0};  // it joins no ISR before
+    MonoTime given_up_until{0};  // cannot rejoin an ISR before this time
     MonoTime images_until{0};
   };
 

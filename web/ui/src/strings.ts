@@ -265,7 +265,8 @@ const en = {
   skipLost: 'Continue after the lost records',
   voterReplaced:
     'Node {n} has a new log directory and no longer votes. Run weir quorum remove {n}, then weir quorum add on its machine.',
-  damaged: 'Records of {r} replicas on node {n} cannot be read; they are copied from other nodes.',
+  damaged:
+    'Records of {r} replicas on node {n} cannot be read. The node asks the others for them; if this persists, see its log.',
   damagedAlone:
     'Records of {r} replicas on node {n} cannot be read, and no other replica is in sync to copy them from. Start the nodes of the other replicas; without any, let consumers seek past the damage.',
   query: 'Query',
@@ -631,7 +632,7 @@ const zh: Partial<Record<Key, string>> = {
   skipLost: '从丢失的记录之后继续',
   voterReplaced:
     '节点 {n} 的日志目录已更换，不再参与投票。请先运行 weir quorum remove {n}，再在该节点所在的机器上运行 weir quorum add。',
-  damaged: '节点 {n} 上有 {r} 个副本的记录无法读取；正在从其他节点复制。',
+  damaged: '节点 {n} 上有 {r} 个副本的记录无法读取；该节点正在向其他节点请求这些记录；若持续不恢复，请查看其日志。',
   damagedAlone:
     '节点 {n} 上有 {r} 个副本的记录无法读取，且没有其他同步副本可供复制。请启动其他副本所在的节点；如果没有其他副本，请让消费者跳过损坏的记录。',
   query: '查询',
