@@ -1,0 +1,292 @@
+#include <algorithm>
+
+#include "processor/plan/values.h"
+#include "processor/sql/expr_binder.h"
+#include "processor/sql/script_binder.h"
+#include "processor/sql/table_options.h"
+#include "processor/sql/type_binder.h"
+
+namespace weir::processor {
+namespace {
+
+constexpr size_t kStepsMax = 10'000;  // subqueries beside GROUP BY are bound twice, and so are those within them
+
+}  // namespace
+
+Result<Relation> ScriptBinder::relation(const ast::TableName& name) {
+  if (job_.nodes.size() > kStepsMax)
+    return sql_error(name.at, "the script needs more than " + std::to_string(kStepsMax) + " steps");
+  for (const auto& [n, view] : views_) {
+    if (n != name.text) continue;
+    if (!name.hints.empty())
+      return sql_error(name.hints[0].key_at, "`" + n + "` is a view; OPTIONS belong behind the table that it reads");
+    return view;
+  }
+  TRY_ASSIGN(int t, find_table(name));
+  if (tables_[static_cast<size_t>(t)].outside)
+    return sql_error(name.at, "`" + name.text + "` lies outside the cluster: a job can write to it, but not read it");
+  if (!name.hints.empty()) {
+    TRY_ASSIGN(t, table_with(t, name));
+  }
+  return relations_[static_cast<size_t>(t)];
+}
+
+Relation ScriptBinder::single_row() {
+  for (size_t t = 0; t < tables_.size(); ++t)
+    if (tables_[t].topic == kValuesTopic) return relations_[t];
+  Table one;
+  one.topic = kValuesTopic;
+  one.format = JsonFormat{};
+  one.source.bounded = BoundedMode::latest;
+  TableColumn& column = one.columns.emplace_back();
+  column.name = "n", column.type = kInt, column.number = 0;
+  Relation row;
+  row.columns.push_back({column.name, column_value(column, 0)});
+  const int t = add_table(std::move(one), std::move(row), {});
+  dropped_.emplace(t, "VALUES");
+  return relations_[static_cast<size_t>(t)];
+}
+
+Status ScriptBinder::add_view(const ast::Name& name, Relation relation) {
+  TRY(unused(name));
+  views_.emplace_back(name.text, std::move(relation));
+  return {};
+}
+
+int ScriptBinder::add(PlanNode node) {
+  job_.nodes.push_back(std::move(node));
+  return static_cast<int>(job_.nodes.size()) - 1;
+}
+
+Result<int> ScriptBinder::find_table(const ast::Name& name) {
+  std::vector<std::string> names;
+  for (size_t i = 0; i < tables_.size(); ++i) {
+    if (tables_[i].name == name.text) return static_cast<int>(i);
+    const bool known = std::find(names.begin(), names.end(), tables_[i].name) != names.end();
+    if (!known && !tables_[i].name.empty()) names.push_back(tables_[i].name);
+  }
+  for (const auto& [n, v] : views_) names.push_back(n);
+  std::string hint = name_hint(name.text, names);
+  return sql_error(name.at, "unknown table `" + name.text + "`" + (hint.empty() ? "; CREATE TABLE it before" : hint));
+}
+
+Result<int> ScriptBinder::table_with(int table, const ast::TableName& name) {
+  auto t = static_cast<size_t>(table);
+  std::vector<ast::Option> options = override_options(options_[t], name.hints);
+  Table changed;
+  changed.name = tables_[t].name;
+  TRY(apply_table_options(name, options, changed));
+  changed.columns = tables_[t].columns;
+  changed.time_column = tables_[t].time_column;
+  changed.time = tables_[t].time;
+  changed.watermark = tables_[t].watermark;
+  TRY(check_formats(name, changed));
+  return add_table(std::move(changed), relations_[t], std::move(options));
+}
+
+int ScriptBinder::add_table(Table table, Relation relation, std::vector<ast::Option> options) {
+  relation.table = static_cast<int>(tables_.size());
+  relation.node = add({{}, ScanNode{relation.table}, table.value_types()});
+  if (table.upsert) follow_changes(table, relation);
+  tables_.push_back(std::move(table));
+  relations_.push_back(std::move(relation));
+  options_.push_back(std::move(options));
+  return static_cast<int>(tables_.size()) - 1;
+}
+
+void ScriptBinder::follow_changes(const Table& table, Relation& relation) {
+  LatestNode latest;
+  for (const std::string& key : table.key_columns) {
+    for (size_t c = 0; c < table.columns.size(); ++c) {
+      if (table.columns[c].name != key) continue;
+      relation.columns[c].group_key = static_cast<int>(latest.key.size());
+      latest.key.push_back(static_cast<int>(c));
+    }
+  }
+  relation.updating = true;
+  relation.keys = {first_keys(latest.key.size())};
+  relation.node = add({{relation.node}, std::move(latest), table.value_types()});
+}
+
+bool ScriptBinder::exists(const std::string& name) const {
+  return std::any_of(tables_.begin(), tables_.end(), [&](const Table& t) { return t.name == name; }) ||
+         std::any_of(views_.begin(), views_.end(), [&](const auto& v) { return v.first == name; });
+}
+
+Status ScriptBinder::unused(const ast::Name& name) const {
+  if (exists(name.text)) return sql_error(name.at, "`" + name.text + "` exists already in this script");
+  return {};
+}
+
+Status ScriptBinder::drop(const ast::Drop& d) {
+  if (!exists(d.name.text) && !d.if_exists) return find_table(d.name).error();
+  std::erase_if(views_, [&](const auto& v) { return v.first == d.name.text; });
+  declarations_.erase(d.name.text);
+  for (size_t t = 0; t < tables_.size(); ++t)
+    if (tables_[t].name == d.name.text) dropped_.emplace(t, std::exchange(tables_[t].name, {}));
+  for (const OutputPlan& o : job_.outputs)
+    if (o.table.name == d.name.text) written_before_drop_.insert(o.table.topic);
+  return {};
+}
+
+Result<ScriptBinder::Declaration> ScriptBinder::declaration_of(const ast::CreateTable& from) {
+  Declaration out;
+  if (from.like) {
+    auto base = declarations_.find(from.like->table.text);
+    if (base == declarations_.end()) {
+      TRY(find_table(from.like->table));
+      return sql_error(from.like->table.at, "LIKE takes a table that CREATE TABLE declares with its columns");
+    }
+    out = base->second;
+    auto excludes = [&](const char* part) {
+      const auto& parts = from.like->excluded;
+      return std::find(parts.begin(), parts.end(), part) != parts.end();
+    };
+    if (excludes("OPTIONS")) out.options.clear();
+    if (excludes("WATERMARKS")) out.watermark_column = nullptr, out.watermark = nullptr;
+    if (excludes("CONSTRAINTS")) out.primary_key.clear();
+    if (excludes("GENERATED")) std::erase_if(out.columns, [](const ast::Column* c) { return c->computed != nullptr; });
+    if (excludes("METADATA")) std::erase_if(out.columns, [](const ast::Column* c) { return c->metadata.has_value(); });
+  }
+  for (const ast::Column& c : from.columns) out.columns.push_back(&c);
+  if (from.watermark_column) out.watermark_column = &*from.watermark_column, out.watermark = from.watermark.get();
+  if (!from.primary_key.empty()) out.primary_key = from.primary_key;
+  out.options = override_options(std::move(out.options), from.options);
+  return out;
+}
+
+Status ScriptBinder::create_table(const ast::CreateTable& statement) {
+  if (statement.if_not_exists && exists(statement.name.text)) return {};
+  TRY(unused(statement.name));
+  if (statement.as) return create_table_as(statement);
+  TRY_ASSIGN(const Declaration from, declaration_of(statement));
+  const ast::Name& table_name = statement.name;
+  Table t;
+  t.name = table_name.text;
+  TRY(apply_table_options(table_name, from.options, t));
+  Relation r;
+  int next_number = static_cast<int>(from.columns.size());
+  // Physical columns first: computed ones may refer to any of them.
+  for (const ast::Column* declared : from.columns) {
+    const ast::Column& c = *declared;
+    for (const TableColumn& other : t.columns)
+      if (other.name == c.name.text) return sql_error(c.name.at, "column `" + c.name.text + "` is there twice");
+    TableColumn column;
+    column.name = c.name.text;
+    if (!c.computed) {
+      TRY_ASSIGN(column, bind_column(c.name, c.type, next_number));
+      if (c.metadata) TRY(bind_metadata(*c.metadata, column));
+      column.is_virtual = c.is_virtual;
+      r.columns.push_back({column.name, column_value(column, static_cast<int>(t.columns.size()))});
+    }
+    t.columns.push_back(std::move(column));
+  }
+  Relation physical = r;
+  r.columns.clear();
+  for (size_t i = 0; i < from.columns.size(); ++i) {
+    TableColumn& column = t.columns[i];
+    const ast::Column& declared = *from.columns[i];
+    if (declared.computed && is_processing_time(*declared.computed)) {
+      column.computed = make_null(kTimestampLtz3);
+      column.type = kTimestampLtz3;
+      r.columns.push_back({column.name, column.computed, Relation::Role::processing_time});
+      continue;
+    }
+    if (declared.computed) {
+      TRY_ASSIGN(column.computed, bind_over(*declared.computed, physical, t.name));
+      column.type = column.computed->type;
+      if (column.type.kind == TypeKind::null)
+        return sql_error(declared.name.at, "column `" + column.name + "` has no type; CAST the NULL");
+    }
+    r.columns.push_back({column.name, column.computed ? column.computed : column_value(column, static_cast<int>(i))});
+  }
+  for (const ast::Name& key : from.primary_key) {
+    auto column = std::find_if(t.columns.begin(), t.columns.end(),
+                               [&](const TableColumn& c) { return c.name == key.text; });
+    if (column == t.columns.end())
+      return sql_error(key.at, "unknown column `" + key.text + "`" + name_hint(key.text, r.names()));
+    column->not_null = true;
+  }
+  TRY(take_key(table_name, from.primary_key, t));
+  TRY(check_formats(table_name, t));
+  if (from.watermark_column) TRY(watermark(from, t, r));
+  add_table(std::move(t), std::move(r), from.options);
+  declarations_.emplace(table_name.text, from);
+  return {};
+}
+
+Status ScriptBinder::take_key(const ast::Name& table, const std::vector<ast::Name>& primary_key, Table& t) {
+  if (t.outside) {
+    const std::string refusal = outside_key_refusal(*t.outside, !primary_key.empty());
+    if (!refusal.empty()) return sql_error(table.at, refusal);
+    t.upsert = !primary_key.empty();
+    if (t.upsert) t.key_format = t.format;
+  }
+  if (!t.upsert) return {};
+  for (const ast::Name& key : primary_key) t.key_columns.push_back(key.text);
+  if (!t.key_columns.empty()) return {};
+  return sql_error(table.at, "'connector' = 'upsert-kafka' needs PRIMARY KEY (…) NOT ENFORCED");
+}
+
+Status ScriptBinder::create_table_as(const ast::CreateTable& from) {
+  if (!from.columns.empty() || from.watermark)
+    return sql_error(from.name.at,
+                     "CREATE TABLE … AS takes its columns from the query; only a PRIMARY KEY may be added");
+  TRY(set_purpose(ScriptPurpose::job, from.name.at));
+  TRY_ASSIGN(Relation query, bind_select(*from.as, *this));
+  Table t;
+  t.name = from.name.text;
+  TRY(apply_table_options(from.name, from.options, t));
+  Relation r;
+  std::vector<size_t> given;
+  for (const Relation::Column& c : query.columns) {
+    if (c.expr && c.expr->type.kind == TypeKind::null)
+      return sql_error(c.at, "column `" + c.name + "` has no type; CAST the NULL");
+    if (has_column(t, c.name)) return sql_error(c.at, "column `" + c.name + "` is there twice");
+    given.push_back(t.columns.size());
+    t.columns.push_back(result_column(c.name, *c.expr));
+    r.columns.push_back({c.name, make_null(c.expr->type)});
+  }
+  for (const ast::Name& key : from.primary_key)
+    if (!has_column(t, key.text))
+      return sql_error(key.at, "unknown column `" + key.text + "`" + name_hint(key.text, r.names()));
+  TRY(take_key(from.name, from.primary_key, t));
+  TRY(check_formats(from.name, t));
+  const int table = add_table(std::move(t), std::move(r), from.options);
+  return write({*from.as, from.name, tables_[static_cast<size_t>(table)], given}, std::move(query));
+}
+
+Status ScriptBinder::watermark(const Declaration& from, Table& t, Relation& r) {
+  const ast::Name& name = *from.watermark_column;
+  for (size_t i = 0; i < r.columns.size(); ++i)
+    if (r.columns[i].name == name.text) t.time_column = static_cast<int>(i);
+  if (t.time_column < 0)
+    return sql_error(name.at, "unknown column `" + name.text + "`" + name_hint(name.text, r.names()));
+  Relation::Column& time = r.columns[static_cast<size_t>(t.time_column)];
+  if (time.role == Relation::Role::processing_time)
+    return sql_error(name.at, "`" + name.text + "` is the processing time, which needs no WATERMARK");
+  if (time.expr->type.is_fine_timestamp())
+    return sql_error(name.at, "event time has milliseconds, `" + name.text + "` is " + type_name(time.expr->type) +
+                                  "; declare it as " + type_name(time.expr->type.in_millis()));
+  if (!time.expr->type.is_timestamp())
+    return sql_error(name.at, "the time column must be TIMESTAMP(3) or TIMESTAMP_LTZ(3), `" + name.text + "` is " +
+                                  type_name(time.expr->type) + "; add a column such as et AS TO_TIMESTAMP_LTZ(" +
+                                  name.text + ", 3)");
+  time.role = Relation::Role::time;
+  t.time = time.expr;
+  TRY_ASSIGN(t.watermark, bind_over(*from.watermark, r, t.name));
+  if (!t.watermark->type.is_timestamp())
+    return sql_error(from.watermark->at, "the watermark must be a time, such as " + name.text +
+                                             " - INTERVAL '5' SECOND; found " + type_name(t.watermark->type));
+  return {};
+}
+
+Status ScriptBinder::create_view(const ast::CreateView& v) {
+  if (v.if_not_exists && exists(v.name.text)) return {};
+  TRY(unused(v.name));
+  TRY_ASSIGN(Relation r, bind_select(*v.select, *this));
+  TRY(name_columns(v.columns, v.name.text, r));
+  return add_view(v.name, std::move(r));
+}
+
+}  // namespace weir::processor
