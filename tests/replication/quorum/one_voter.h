@@ -1,0 +1,51 @@
+#pragma once
+#include <utility>
+#include <vector>
+
+#include "replication/quorum/quorum_state.h"
+#include "tests/replication/quorum/quorum_world.h"
+
+namespace weir::replication::test {
+
+/// Node 1 of three, by hand.
+struct One {
+  SplitMix64 random{7};
+  MemoryQuorumLog log;
+  QuorumState s;
+  MonoTime now{1'000'000'000};
+  QuorumEffects out;
+  explicit One(std::vector<Entry> entries = {}, int voters = 3, ElectionCell cell = {}, LogEnd had = {})
+      : log(make(std::move(entries))), s({1}, set(voters), {}, log, random) {
+    s.start(cell, 0, had, now, out);
+  }
+  static MemoryQuorumLog make(std::vector<Entry> entries) {
+    MemoryQuorumLog l;
+    l.entries = std::move(entries);
+    l.durable = l.end_offset();
+    return l;
+  }
+  static VoterHistory set(int n) {
+    std::vector<Voter> v;
+    for (int i = 1; i <= n; i++) v.push_back({.id = i});
+    return VoterHistory(VoterSet(v));
+  }
+  QuorumEffects take() { return std::exchange(out, {}); }
+  void tick() {
+    now = s.wake_at();
+    s.on_tick(now, out);
+  }
+  VoteAnswer vote(LeaderEpoch epoch, BrokerId candidate, LogEnd end, bool pre) {
+    return s.on_vote({.epoch = epoch, .candidate = candidate, .log = end, .pre_vote = pre}, now, out);
+  }
+  void win(BrokerId voter = 2) {
+    tick();  // pre-vote
+    s.on_vote_answer(voter, out.votes.back().ask, {.granted = true, .epoch = s.cell().epoch}, now, out);
+    s.on_vote_answer(voter, out.votes.back().ask, {.granted = true, .epoch = s.cell().epoch}, now, out);
+    if (!s.leads()) return;
+    log.entries.push_back({s.cell().epoch, 0});
+    log.durable = log.end_offset();
+    s.on_durable(out);
+  }
+};
+
+}  // namespace weir::replication::test
