@@ -8,6 +8,7 @@
 #include "base/util/diag.h"
 #include "base/wire/messages/api_versions.h"
 #include "replication/call.h"
+#include "replication/controller/metadata_loss.h"
 #include "replication/controller/refusals.h"
 #include "replication/partition/replica_manager.h"
 
@@ -17,6 +18,7 @@ namespace {
 constexpr Duration kProbeTimeout{200'000'000};
 constexpr Duration kSessionStep{50'000'000};  // sessions are checked at most this often
 constexpr size_t kRebalanceMax = 1000;
+constexpr ptrdiff_t kSkippedPerBatch = 1000;  // partitions
 // A client whose connection was refused tries again after its back-off, up to 10 s in librdkafka: until then a broker
 // that has returned serves none of its former clients.
 constexpr Duration kClientsReturn{12'000'000'000};
@@ -35,7 +37,7 @@ Controller::Controller(io::Runtime& runtime, Transport& transport, BrokerId self
 
 Controller::~Controller() { *alive_ = false; }
 
-void Controller::activate(const MetadataImage& committed, BrokerId former) {
+void Controller::activate(const MetadataImage& committed, BrokerId former, bool after_loss) {
   CHECK(!active(), "the controller is activated once a term", self_);
   term_ = std::make_shared<Term>(committed, hooks_);
   sessions_.reset(committed, runtime_.now());
@@ -44,6 +46,17 @@ void Controller::activate(const MetadataImage& committed, BrokerId former) {
             committed.topics.size());
   if (committed.features.empty()) {
     if (Status s = term_->runtime.apply(bootstrap_records()); !s) WEIR_ERROR("controller: {}", s.error().message());
+  }
+  if (after_loss) {
+    WEIR_WARN("controller: metadata may have been lost, so leader epochs and producer ids skip ahead");
+    const MetadataRecords records = skip_lost_numbers(committed);
+    for (auto at = records.begin(); at != records.end();) {
+      const auto end = at + std::min(kSkippedPerBatch, records.end() - at);
+      if (Status s = term_->runtime.apply({std::exchange(at, end), end}); !s) {
+        WEIR_ERROR("controller: {}", s.error().message());
+        break;
+      }
+    }
   }
   clear_elrs();  // this node's configuration may differ from the last controller's
   // The last leader's death began this term: find out at once who died with it, without waiting for sessions.

@@ -35,7 +35,8 @@ class Controller {
 
   /// Precondition: `committed` contains every record of the log. `former` is the previous leader, -1 if unknown: it was
   /// replaced because it was silent, so as a broker it gets less than a whole session.
-  void activate(const MetadataImage& committed, BrokerId former);
+  /// `after_loss`: see MetadataLoss.
+  void activate(const MetadataImage& committed, BrokerId former, bool after_loss);
   /// Leadership is lost: pending requests fail with NOT_CONTROLLER, and uncommitted changes are dropped.
   void deactivate();
   bool active() const { return term_ != nullptr; }

@@ -8,6 +8,7 @@
 #include "replication/controller/broker_lifecycle.h"
 #include "replication/controller/controller.h"
 #include "replication/controller/controller_channel.h"
+#include "replication/controller/metadata_loss.h"
 #include "replication/metadata/image_records.h"
 #include "replication/metadata/publisher.h"
 #include "replication/quorum/quorum_driver.h"
@@ -290,12 +291,16 @@ class Node final : public QuorumNode, private QuorumListener {
 
   // QuorumListener
   void on_committed(const MetadataRecords& records, LeaderEpoch epoch, Offset end_offset) override {
+    loss_.on_committed(records, epoch);
     publisher_.replay(records);
     (void)epoch;
     applied_ = end_offset;
   }
 
-  void on_snapshot() override { publisher_.start_over(); }
+  void on_snapshot() override {
+    publisher_.start_over();
+    loss_.on_snapshot();
+  }
   std::function<MetadataRecords()> snapshot_records() override {
     auto records = std::make_shared<ImageRecords>(image());
     return [records] { return records->next(kSnapshotBatch); };
@@ -325,7 +330,7 @@ class Node final : public QuorumNode, private QuorumListener {
       return;
     term_epoch_ = driver_.state().cell().epoch;
     complete_at_ = kNoOffset;
-    controller_.activate(*publisher_.image(), former_leader_);
+    controller_.activate(*publisher_.image(), former_leader_, loss_.pending(term_epoch_));
     channel_.leader_changed();
   }
 
@@ -419,6 +424,7 @@ class Node final : public QuorumNode, private QuorumListener {
   Offset complete_at_ = kNoOffset;
   LeaderEpoch term_epoch_ = -1;
   BrokerId former_leader_ = kNoBroker;
+  MetadataLoss loss_;
   std::vector<IsrChange> isr_changes_;
   bool isr_in_flight_ = false;
   bool isr_flush_scheduled_ = false;

@@ -30,26 +30,28 @@ void add(const TopicImage& topic, MetadataRecords& out) {
   t.name = topic.name;
   t.topic_id = topic.id;
   out.emplace_back(std::move(t));
-  for (size_t i = 0; i < topic.partitions.size(); ++i) {
-    const PartitionImage& p = topic.partitions[i];
-    wire::PartitionRecord r;
-    r.partition_id = static_cast<PartitionId>(i);
-    r.topic_id = topic.id;
-    r.replicas = p.replicas;
-    r.isr = p.isr;
-    if (!p.elr.empty()) r.eligible_leader_replicas = p.elr;
-    if (!p.last_known_elr.empty()) r.last_known_elr = p.last_known_elr;
-    r.adding_replicas = p.adding_replicas;
-    r.removing_replicas = p.removing_replicas;
-    r.leader = p.leader;
-    r.leader_epoch = p.leader_epoch;
-    r.partition_epoch = p.partition_epoch;
-    r.directories.assign(p.replicas.size(), Uuid{});
-    out.emplace_back(std::move(r));
-  }
+  for (size_t i = 0; i < topic.partitions.size(); ++i) out.emplace_back(partition_record(topic, i));
 }
 
 }  // namespace
+
+wire::PartitionRecord partition_record(const TopicImage& topic, size_t i) {
+  const PartitionImage& p = topic.partitions[i];
+  wire::PartitionRecord r;
+  r.partition_id = static_cast<PartitionId>(i);
+  r.topic_id = topic.id;
+  r.replicas = p.replicas;
+  r.isr = p.isr;
+  if (!p.elr.empty()) r.eligible_leader_replicas = p.elr;
+  if (!p.last_known_elr.empty()) r.last_known_elr = p.last_known_elr;
+  r.adding_replicas = p.adding_replicas;
+  r.removing_replicas = p.removing_replicas;
+  r.leader = p.leader;
+  r.leader_epoch = p.leader_epoch;
+  r.partition_epoch = p.partition_epoch;
+  r.directories.assign(p.replicas.size(), Uuid{});
+  return r;
+}
 
 ImageRecords::ImageRecords(ImagePtr image)
     : image_(std::move(image)), topic_(image_->topics.begin()), config_(image_->configs.begin()) {}

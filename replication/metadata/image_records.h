@@ -4,6 +4,9 @@
 
 namespace weir::replication {
 
+/// The record that creates partition `i` of the topic as it is now.
+wire::PartitionRecord partition_record(const TopicImage& topic, size_t i);
+
 /// The content of a metadata snapshot (KIP-630): records that rebuild an image when they are replayed in this order.
 /// They are made a part at a time, so that a large image does not hold up the event loop.
 class ImageRecords {

@@ -152,7 +152,6 @@ Status QuorumDriver::start() {
   // An empty log does not tell whether this controller was made a voter.
   if (written.empty() && log_->log_end_offset() == 0 && had == LogEnd{})
     cell.joining = state_->is_voter() || options_.is_controller;
-  if (options_.readmit) had = {};
   QuorumEffects out;
   if (auto b = logs_.read_cell(kCommittedCell); b.size() == 8) committed_on_disk_ = load_le<int64_t>(b.data());
   const Offset in_snapshot = loaded_ ? loaded_->id.offset : 0;
@@ -161,7 +160,7 @@ Status QuorumDriver::start() {
   if (options_.readmit && (lacks || state_->cell().joining)) {
     WEIR_WARN("quorum: this node votes again although its metadata log ends at {}, as an operator decided",
               log_->log_end_offset());
-    if (state_->cell().joining) state_->readmit(out);
+    state_->readmit(out);
   } else if (options_.readmit) {
     WEIR_WARN("quorum: `weir quorum admit` had no effect, because this node has lost no metadata");
   }

@@ -71,12 +71,13 @@ void QuorumState::admit(QuorumEffects& out) {
 /// An epoch far above those in an absent voter's log. If one of those were used again, that voter would take another
 /// leader's records for a continuation of its own; with a distant epoch it notices that they differ.
 LeaderEpoch QuorumState::distant_epoch() {
-  const uint64_t distance = cell_.epoch < kEpochHigh / 2 ? random_.below(kDistance) : 0;
+  const uint64_t distance = cell_.epoch < kEpochHigh / 2 ? kAdmissionLeap + random_.below(kDistance) : 0;
   return cell_.epoch + 1 + static_cast<LeaderEpoch>(distance);
 }
 
 void QuorumState::readmit(QuorumEffects& out) {
   CHECK(role_ == QuorumRole::unattached, "a voter is re-admitted at its start", role_name());
+  had_ = {};
   set_cell({distant_epoch(), kNoBroker, kNoBroker}, out);
   admit(out);
 }

@@ -264,25 +264,34 @@ def test_an_operator_accepts_that_all_controllers_lost_metadata():
     with Cluster(3) as cluster:
         def admit(node, *flags):
             return run([WEIR, "quorum", "admit", "-c", f"{cluster.dir}/node-{node}.properties", *flags], check=False, stdin=subprocess.DEVNULL)
-        create(cluster, "lost", [1, 2, 3])
+        def metadata_log(node): return Damage(f"{cluster.dir}/data-{node}/__cluster_metadata-0").path(-1)
+        create(cluster, "old", [1, 2, 3])
         refused = admit(1, "--yes")
         assert refused.returncode != 0 and "is running" in refused.stdout, refused
-        time.sleep(1)
+        kept = {}
+        for node in (1, 2, 3):  # the records get ever higher leader epochs
+            stop(cluster, node)
+            kept[node] = os.path.getsize(metadata_log(node))
+            cluster.start(node)
+            load.full_isr(cluster, "old", 1)
+            produce(cluster, "old", node - 1, 1)
         for node in (1, 2, 3):
             stop(cluster, node)
-            shutil.rmtree(f"{cluster.dir}/data-{node}/__cluster_metadata-0")
+        for node in (1, 2, 3):
+            os.truncate(metadata_log(node), kept[1])
         assert admit(1).returncode == 4, "it must be confirmed"
         for node in (1, 2):
             assert admit(node, "--yes").returncode == 0
         cluster.start(1, 2, 3)
         assert "weir quorum admit" in cluster.log_of(3) and "as an operator decided" in cluster.log_of(1)
         wait_for("three nodes", 20, lambda: len(alive(cluster)) == 3)
-        create(cluster, "new", [1, 2, 3])
-        produce(cluster, "new", 0, 1)
+        load.full_isr(cluster, "old", 1)
+        produce(cluster, "old", 3, 1)
         cluster.kill_all()
         cluster.start(1, 2, 3)
-        load.full_isr(cluster, "new", 1)
-        assert_holds(cluster, "new", 1)
+        load.full_isr(cluster, "old", 1)
+        assert_holds(cluster, "old", 4)
+        assert sum(cluster.log_of(node).count("skip ahead") for node in (1, 2, 3)) == 1
 
 
 def test_snapshots_of_metadata_bring_nodes_up_to_date():
