@@ -2,7 +2,9 @@
 a consumer from the beginning sees exactly those.
 
     compaction_test.py"""
+import re
 import time
+import urllib.request
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Producer, TopicPartition
 
@@ -15,6 +17,12 @@ SEGMENT = 1 << 20
 
 def size_on(cluster, node):
     return segment_bytes(f"{cluster.dir}/data-{node}/{TOPIC}-0")
+
+
+def metric(cluster, name):
+    """Its sum over all labels on node 1."""
+    with urllib.request.urlopen(cluster.http(1) + "/metrics", timeout=10) as reply:
+        return sum(map(float, re.findall(rf"^{name}(?:{{.*}})? (\S+)$", reply.read().decode(), re.M)))
 
 
 def write(cluster, updates, deleted):
@@ -70,6 +78,9 @@ def compaction_test():
         wait_for("compact logs on all nodes", 60, lambda: all(size_on(cluster, n) <= live for n in (1, 2, 3)), 0.2)
         say(f"{live >> 10} KiB of last records are {[size_on(cluster, n) >> 10 for n in (1, 2, 3)]} KiB on the nodes, "
             f"{time.monotonic() - before:.1f} s after the last write")
+        wait_for("the progress in the metrics", 20, lambda: metric(cluster, "weir_replica_compacted_offset") >= UPDATES - KEYS)
+        assert metric(cluster, "weir_compaction_read_bytes_total") > metric(cluster, "weir_compaction_freed_bytes_total") > live
+        assert metric(cluster, "weir_compaction_passes_total") > 0 == metric(cluster, "weir_compaction_failures_total")
         last, seen = read_all(cluster)
         assert seen < 1.5 * KEYS, f"{seen} records are left of {UPDATES}"
         assert len(last) == KEYS, f"{len(last)} keys"
