@@ -46,17 +46,26 @@ bool PartitionLogImpl::needs_repair(const SegmentPtr& segment) const {
   return contents_.has(segment) && has_damaged_records(*segment, contents_.start);
 }
 
-SegmentPtr PartitionLogImpl::first_damaged() const {
+SegmentPtr PartitionLogImpl::first_damaged(std::span<const Offset> skip) const {
   if (!had_damage_) return nullptr;
-  const auto found = std::ranges::find_if(
-      contents_.segments, [&](const SegmentPtr& s) { return has_damaged_records(*s, contents_.start); });
-  return found == contents_.segments.end() ? nullptr : *found;
+  for (const SegmentPtr& s : contents_.segments) {
+    const auto is_inside = [&](Offset offset) { return s->base <= offset && offset < s->end; };
+    if (has_damaged_records(*s, contents_.start) && std::ranges::none_of(skip, is_inside)) return s;
+  }
+  return nullptr;
+}
+
+void PartitionLogImpl::suspect_producers(const Error& why) {
+  WEIR_ERROR("{}: the state of producers and transactions cannot be rebuilt after a truncation: {}", id_.tp.to_string(),
+             why.message());
+  if (listener_ != nullptr) tell_of_damage(why);
+  had_damage_ = producers_suspect_ = true;
 }
 
 std::vector<uint8_t> PartitionLogImpl::encode_damage() const {
   std::vector<uint8_t> cell;
   if (!damaged()) return cell;
-  put(cell, static_cast<uint8_t>(aborted_list_suspect_));
+  put(cell, static_cast<uint8_t>(producers_suspect_));
   for (const SegmentPtr& s : contents_.segments)
     if (has_damaged_records(*s, contents_.start)) put(cell, s->base);
   return cell;
@@ -66,12 +75,11 @@ void PartitionLogImpl::restore_damage(ConstBytes cell) {
   if (cell.empty()) return;
   had_damage_ = true;
   FieldReader fields{cell};
-  const bool unsure = fields.take<uint8_t>() != 0;
+  producers_suspect_ = fields.take<uint8_t>() != 0 || producers_suspect_;
   while (fields.left.size() >= sizeof(Offset)) {
     const auto base = fields.take<Offset>();
     for (const SegmentPtr& s : contents_.segments) s->damaged = s->damaged || s->base == base;
   }
-  aborted_list_suspect_ = damaged() && (aborted_list_suspect_ || unsure);
 }
 
 }  // namespace weir::log

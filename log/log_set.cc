@@ -207,23 +207,24 @@ std::optional<CompactionProgress> LogSetImpl::compaction_progress(const TopicPar
   return CompactionProgress{part.from, part.dirty_bytes};
 }
 
-void LogSetImpl::repair(const TopicPartition& tp, FetchBatches fetch, RepairDone done) {
+void LogSetImpl::repair(const TopicPartition& tp, std::span<const Offset> skip, FetchBatches fetch, RepairDone done) {
   CHECK(!repair_ || !repair_->running(), "two repairs at once", tp.to_string());
-  const auto found = logs_.find(tp);
-  const auto refusal = found == logs_.end() ? std::optional(RepairResult{}) : prepare_repair(*found->second);
-  if (refusal) return runtime_.defer([done = std::move(done), refusal] { done(*refusal); });
-  const LogPtr& log = found->second;
-  repair_ = std::make_shared<SegmentRepair>(runtime_, log, log->first_damaged(), std::move(fetch), std::move(done));
+  const LogPtr& log = logs_.at(tp);
+  const SegmentPtr segment = log->first_damaged(skip);
+  if (const auto refusal = prepare_repair(*log, segment.get()))
+    return runtime_.defer([done = std::move(done), refusal] { done(*refusal); });
+  repair_ = std::make_shared<SegmentRepair>(runtime_, log, segment, std::move(fetch), std::move(done));
   repair_->start();
 }
 
-std::optional<RepairResult> LogSetImpl::prepare_repair(PartitionLogImpl& log) {
+std::optional<RepairResult> LogSetImpl::prepare_repair(PartitionLogImpl& log, Segment* segment) {
   const auto impossible = [](const char* why) {
     return RepairResult{.kind = RepairResult::Kind::impossible, .why = why};
   };
-  const SegmentPtr segment = log.first_damaged();
+  if (log.producers_suspect()) return impossible("the state of its producers is incomplete");
+  if (log.aborted_list_suspect() && !log.first_damaged())
+    return impossible("its list of aborted transactions is incomplete, unless the node is restarted");
   if (!segment || offline_ || closing_ || full_) return RepairResult{};
-  if (log.aborted_list_suspect()) return impossible("the list of aborted transactions is damaged, too");
   const auto space = runtime_.disk().space(options_.dir);
   if (space && space->free_bytes < options_.free_bytes_floor + segment->size)
     return impossible("the disk has no room for a copy of it");

@@ -3,6 +3,7 @@
 #include <limits>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -106,8 +107,9 @@ class LogSet {
   virtual Status remove(const TopicPartition& tp) = 0;
 
   /// Rewrites the first damaged segment of the log, with batches from `fetch` where its own cannot be read. Calls
-  /// `done` once, later, unless the set is closed or goes offline first. Precondition: no other repair is under way.
-  virtual void repair(const TopicPartition& tp, FetchBatches fetch, RepairDone done) = 0;
+  /// `done` once, later, unless the set is closed or goes offline first. Precondition: the log exists, and no other
+  /// repair is under way. Segments that hold one of the offsets `skip` are left alone.
+  virtual void repair(const TopicPartition& tp, std::span<const Offset> skip, FetchBatches fetch, RepairDone done) = 0;
 
   /// Sets a small durable value (votes, directory ids) through the same journal; it is on disk when `done` is called.
   virtual void write_cell(const std::string& name, ConstBytes value, std::function<void(Status)> done) = 0;

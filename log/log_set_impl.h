@@ -41,7 +41,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   std::vector<PartitionLog*> all() override;
   Result<PartitionLog*> create(const TopicPartition& tp, const Uuid& topic_id, const LogConfig& config) override;
   Status remove(const TopicPartition& tp) override;
-  void repair(const TopicPartition& tp, FetchBatches fetch, RepairDone done) override;
+  void repair(const TopicPartition& tp, std::span<const Offset> skip, FetchBatches fetch, RepairDone done) override;
   void write_cell(const std::string& name, ConstBytes value, std::function<void(Status)> done) override;
   std::vector<uint8_t> read_cell(const std::string& name) const override;
   void tick() override;
@@ -97,7 +97,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   /// Stops compaction, the scrubber and a repair.
   void stop_upkeep();
   /// Returns nullopt if the repair can start, else the result to report. May seal the segment and start a checkpoint.
-  std::optional<RepairResult> prepare_repair(PartitionLogImpl& log);
+  std::optional<RepairResult> prepare_repair(PartitionLogImpl& log, Segment* segment);
   /// Brings the cell that lists the log's damaged segments up to date.
   void store_damage(const PartitionLogImpl& log);
   void notify_all();

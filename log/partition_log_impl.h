@@ -3,6 +3,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -59,7 +60,7 @@ class PartitionLogImpl final : public PartitionLog,
   void set_config(const LogConfig& config) override;
   uint64_t size_bytes() const override { return contents_.size_bytes(); }
   std::vector<SegmentInfo> segments() const override;
-  bool damaged() const override { return first_damaged() != nullptr; }
+  bool damaged() const override { return producers_suspect_ || aborted_list_suspect_ || first_damaged() != nullptr; }
   void set_listener(LogListener* listener) override;
 
   // --- for the set
@@ -97,10 +98,13 @@ class PartitionLogImpl final : public PartitionLog,
   void note_damage(Segment& segment, FilePos at, const Error& why);
   /// Whether the segment is marked as damaged, and holds records of this log.
   bool needs_repair(const SegmentPtr& segment) const;
-  /// The first such segment; null if there is none.
-  SegmentPtr first_damaged() const;
-  /// Whether the list of aborted transactions may be wrong, because damage kept a start from checking it.
+  /// The first such segment that holds none of the offsets `skip`; null if there is none.
+  SegmentPtr first_damaged(std::span<const Offset> skip = {}) const;
+  /// Whether the list of aborted transactions may be wrong, because damage kept a start from checking it. A later start
+  /// tries again.
   bool aborted_list_suspect() const { return aborted_list_suspect_; }
+  /// Whether damage kept a truncation from rebuilding the producer state. Only a copy of the whole log mends that.
+  bool producers_suspect() const { return producers_suspect_; }
   /// Whether any damage was noted or restored since the start.
   bool had_damage() const { return had_damage_; }
   /// The value of the cell `damaged/TOPIC-N` (format.md §9); empty if the log is sound.
@@ -112,6 +116,7 @@ class PartitionLogImpl final : public PartitionLog,
  private:
   friend class PartitionRecovery;  // builds the log at startup
   void tell_of_damage(const Error& why);
+  void suspect_producers(const Error& why);
   using ReadDone = std::function<void(Result<ReadResult>)>;
   struct DiskRead;
   struct TimestampSearch;
@@ -175,6 +180,7 @@ class PartitionLogImpl final : public PartitionLog,
   bool retired_ = false;
   bool had_damage_ = false;
   bool aborted_list_suspect_ = false;
+  bool producers_suspect_ = false;
   MonoTime corrupt_said_next_{INT64_MIN / 2};
   mutable std::array<uint64_t, 11> checked_{};  // what check_invariants saw last
 };

@@ -21,11 +21,6 @@ Offset offset_of_file(const std::string& name, std::string_view suffix) {
   return number ? *number : -1;
 }
 
-/// Whether a scan failed because the bytes are not valid batches.
-bool is_damage(ErrorCode code) {
-  return code == ErrorCode::corrupt_message || code == ErrorCode::unsupported_for_message_format;
-}
-
 /// Takes the segment's file of `size` bytes, and its index files, as they are.
 void take_as_sealed(Segment& s, uint64_t size) {
   s.size = s.written = s.synced = size;
@@ -94,7 +89,7 @@ Status PartitionRecovery::load_files(const StoredLog& stored, Offset needed_from
   }
   std::erase_if(files_.snapshots, useless);
   TRY(load_txn_indexes());
-  log_.aborted_list_suspect_ = stored.aborted && log_.damaged();  // a lost segment takes its .txnindex with it
+  log_.aborted_list_suspect_ = stored.aborted && log_.first_damaged();  // a lost segment takes its .txnindex with it
   if (stored.aborted) TRY(verify_txn_indexes(*stored.aborted));
   TRY(log_.rebuild_producers(end));
   Segment& last = contents_.active();
@@ -510,7 +505,7 @@ Status PartitionRecovery::verify_txn_indexes(const AbortedDigest& digest) {
       log_.id_.tp.to_string());
   auto aborted = replay_transactions();
   if (!aborted && !is_damage(aborted.code())) return aborted.error();
-  log_.aborted_list_suspect_ = log_.damaged();
+  log_.aborted_list_suspect_ = log_.first_damaged() != nullptr;
   if (!aborted) return {};  // the list stays as it is, and the log is copied from another replica
   contents_.aborted = std::move(*aborted);
   return store_.rewrite_txn_indexes();

@@ -15,7 +15,7 @@ using FetchBatches = std::function<void(Offset from, std::function<void(Buffer)>
 struct RepairResult {
   enum class Kind {
     repaired,     // the segment with the offsets [from, end) is sound again
-    interrupted,  // try again in a moment
+    interrupted,  // or nothing can be done now: try again in a moment
     incomplete,   // the offsets [from, end) cannot be read here, and no replica has provided the first of them
     impossible,   // only a copy of the whole log will help, because of `why`
   };

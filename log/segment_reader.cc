@@ -384,7 +384,10 @@ Status PartitionLogImpl::for_each_batch(Offset from, Offset to, const SegmentFil
     Segment& s = *contents_.segments[i];
     TRY(files_.load_indexes(s));
     TRY_ASSIGN(FilePos pos, s.index.lookup(cursor));
-    TRY(files_.scan(s, pos, std::min(s.written, s.size), visit));
+    if (Status scanned = files_.scan(s, pos, std::min(s.written, s.size), visit); !scanned) {
+      if (is_damage(scanned.code()) && !store_.recovering()) note_damage(s, pos, scanned.error());
+      return scanned;
+    }
     if (stopped) return {};
     Offset next = i + 1 < contents_.segments.size() ? contents_.segments[i + 1]->base
                                                     : std::min(contents_.tail.start(), to);

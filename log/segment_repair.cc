@@ -74,6 +74,7 @@ void SegmentRepair::step() {
 }
 
 void SegmentRepair::fetch() {
+  fetched_ = true;
   fetch_(cursor_, unless_stale([this](Buffer batches) {
            batches.empty() ? find_end_of_damage(cursor_, kNoOffset) : copy({std::move(batches)});
          }));
@@ -86,7 +87,8 @@ void SegmentRepair::copy(const BufferChain& batches) {
       const auto batch = frame_batch(chunk.bytes(), at);
       if (!batch || batch->base_offset() >= segment_->end) break;
       Status sound = check_.add(*batch, log_->epoch_of(batch->base_offset()));
-      if (sound) sound = check_.check_transaction(*batch, log_->contents().aborted, log_->log_start_offset());
+      if (sound && !log_->aborted_list_suspect())
+        sound = check_.check_transaction(*batch, log_->contents().aborted, log_->log_start_offset());
       if (!sound) return give_up(sound.error().message());
       out_.insert(out_.end(), batch->bytes().begin(), batch->bytes().end());
       cursor_ = batch->end_offset();
@@ -101,7 +103,8 @@ void SegmentRepair::copy(const BufferChain& batches) {
 void SegmentRepair::complete() {
   // Records from a replica that has compacted less could bring back a deleted key; one that has compacted more may lack
   // a tombstone that this log still needs.
-  if (ends_early(*segment_, cursor_) || (log_->config().cleanup_compact && check_.position() != segment_->size))
+  if (ends_early(*segment_, cursor_) ||
+      (fetched_ && log_->config().cleanup_compact && check_.position() != segment_->size))
     return give_up("the replicas have compacted the segment differently");
   runtime_.disk().sync(file_->id, completion());
 }
@@ -119,11 +122,13 @@ void SegmentRepair::written(int32_t result) {
   if (stale()) return finish({});
   if (result < 0) return give_up(io::error_of_errno(result, "repair", path_).message());
   if (!std::exchange(out_, {}).empty()) return runtime_.arm_in(timer_, kPause);
-  log_->store().replace(
-      {segment_}, std::make_shared<Segment>(check_.take_indexes()), path_, [weak = weak_from_this()](bool replaced) {
-        const auto self = weak.lock();
-        if (self) self->finish({replaced ? Kind::repaired : Kind::interrupted, self->segment_->base, self->cursor_});
-      });
+  log_->store().replace({segment_}, std::make_shared<Segment>(check_.take_indexes()), path_,
+                        [weak = weak_from_this()](bool replaced) {
+                          const auto self = weak.lock();
+                          if (!self) return;
+                          if (replaced) return self->finish({Kind::repaired, self->segment_->base, self->cursor_});
+                          self->stale() ? self->finish({}) : self->give_up("cannot put " + self->path_ + " in place");
+                        });
 }
 
 void SegmentRepair::find_end_of_damage(Offset unreadable, Offset readable) {

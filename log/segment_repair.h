@@ -52,6 +52,7 @@ class SegmentRepair final : public std::enable_shared_from_this<SegmentRepair>, 
   io::Timer timer_;
   SegmentCheck check_;  // of the new file
   Offset cursor_;
+  bool fetched_ = false;
   std::unique_ptr<OpenFile> file_;
   std::vector<uint8_t> out_;  // being written; empty during the final sync
   std::shared_ptr<SegmentRepair> in_flight_;

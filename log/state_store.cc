@@ -38,9 +38,12 @@ LogState LogSetImpl::gather_state() {
     // Above the durable offset, the disk may still hold truncated records, which a restart would take for committed.
     const Offset high_watermark = std::min(log->high_watermark_checkpoint(), log->durable_offset());
     const SegmentStore& store = log->store();
+    // No list has this digest, so the next start reads the log for its aborted transactions.
+    constexpr AbortedDigest kUnknown{INT64_MAX, INT64_MAX, 0};
+    const auto aborted = log->aborted_list_suspect() ? kUnknown : store.aborted_digest();
     s.logs.push_back({log->topic_partition(),
                       log->topic_id(),
-                      {store.recovery_point(), store.log_start_to_store(), high_watermark, store.aborted_digest()}});
+                      {store.recovery_point(), store.log_start_to_store(), high_watermark, aborted}});
   }
   return s;
 }

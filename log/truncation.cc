@@ -94,10 +94,12 @@ Result<Offset> PartitionLogImpl::cut_memory(Offset to) {
   contents_.start = std::min(contents_.start, end);  // it may lie inside the removed batch
   store_.cut_segment(contents_.segments[keep], pos);
   after_cut({0, end, s.base, pos, false, 0}, std::move(change));
-  if (s.max_timestamp_offset >= end) TRY(refresh_max_timestamp(s));
+  // The log is cut now, so no error may keep that from being journaled. A repair restores the timestamp.
+  if (s.max_timestamp_offset >= end) (void)refresh_max_timestamp(s).ok();
   contents_.epochs.truncate_to(end);
   store_.epochs_changed();
-  if (contents_.producers.last_offset_seen() >= end) TRY(rebuild_producers(end));
+  if (contents_.producers.last_offset_seen() < end) return end;
+  if (Status rebuilt = rebuild_producers(end); !rebuilt) suspect_producers(rebuilt.error());
   return end;
 }
 
@@ -115,7 +117,7 @@ void PartitionLogImpl::restart_memory(Offset to, ConstBytes producers) {
   // Recovery points may now never reach what these wait for, so their segments are dropped with the rest.
   store_.hand_over_removals(change);
   contents_.segments.clear();
-  aborted_list_suspect_ = false;
+  aborted_list_suspect_ = producers_suspect_ = false;
   contents_.segments.push_back(std::make_shared<Segment>(to));
   contents_.segments.back()->created = host_.runtime().wall_now();
   contents_.segments.back()->producers = snapshot;

@@ -87,7 +87,7 @@ void RepairDriver::carry_out(const RepairPtr& r, Action action, const PartitionI
     case Action::rewrite:
       return rewrite(r, sources(partition, env_.self));
     case Action::probe:
-      return fetch_any(r, sources(partition, env_.self), *r->state.missing(), [this, r](Buffer batches) {
+      return fetch_any(r, sources(partition, env_.self), r->state.missing().front(), [this, r](Buffer batches) {
         deliver(*r, RepairState::Probed{!batches.empty(), r->replica->high_watermark()});
       });
     case Action::check_leader:
@@ -103,7 +103,7 @@ void RepairDriver::rewrite(const RepairPtr& r, const std::vector<BrokerId>& node
   rewriting_ = true;
   r->source = kNoBroker;
   auto fetch = [this, r, nodes](Offset from, std::function<void(Buffer)> done) { fetch_any(r, nodes, from, done); };
-  logs_.repair(r->replica->tp(), if_alive(fetch), if_alive([this, r](log::RepairResult result) {
+  logs_.repair(r->replica->tp(), r->state.missing(), if_alive(fetch), if_alive([this, r](log::RepairResult result) {
                  rewriting_ = false;
                  report(*r, result);
                  deliver(*r, result);
@@ -117,6 +117,7 @@ void RepairDriver::report(Repair& r, const log::RepairResult& result) {
     case Kind::interrupted:
       return;
     case Kind::incomplete:
+      r.reported = false;  // each segment is named once
       return report_stuck(r,
                           fmt::format("offsets {} to {} cannot be read here, and no other replica has provided them",
                                       result.from, result.end - 1),

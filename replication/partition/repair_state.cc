@@ -10,11 +10,11 @@ RepairState::Action RepairState::next(const Facts& facts, MonoTime now) {
   if (busy() || (now < due_ && facts.leader_epoch == epoch_)) return Action::none;
   epoch_ = facts.leader_epoch;
   began_ = now;
-  if (missing_ && *missing_ < facts.log_start) missing_.reset(), plan_ = Plan::segment;  // the records were deleted
-  const Action action = plan_ == Plan::copy ? next_of_copy(facts, now)
-                        : missing_          ? Action::probe
-                        : facts.may_rewrite ? Action::rewrite
-                                            : Action::none;
+  if (std::erase_if(missing_, [&](Offset offset) { return offset < facts.log_start; }) > 0) plan_ = Plan::segment;
+  const Action action = plan_ == Plan::copy                ? next_of_copy(facts, now)
+                        : probe_next_ && !missing_.empty() ? Action::probe
+                        : facts.may_rewrite                ? Action::rewrite
+                                                           : Action::none;
   if (action != Action::wait_for_isr) pending_ = action;
   return action;
 }
@@ -27,7 +27,7 @@ RepairState::Action RepairState::next_of_copy(const Facts& facts, MonoTime now) 
   // Only once: two damaged replicas would pass the leadership back and forth.
   if (facts.leads && !facts.alone && leadership_ == Leadership::led && !kept_out) return Action::leave_isr;
   if (facts.alone || !facts.follows) {
-    postpone_copy();
+    postpone_copy(now);
     due_ = now + kPollInterval;
     return facts.alone ? Action::wait_for_isr : Action::none;
   }
@@ -37,8 +37,8 @@ RepairState::Action RepairState::next_of_copy(const Facts& facts, MonoTime now) 
   return facts.eligible ? Action::none : Action::empty;  // none: the metadata does not show it yet
 }
 
-void RepairState::postpone_copy() {
-  if (missing_) plan_ = Plan::segment;
+void RepairState::postpone_copy(MonoTime now) {
+  if (probe_next_ || now - copy_chosen_at_ >= kRewriteAgainAfter) plan_ = Plan::segment;
 }
 
 void RepairState::finish(Action action, MonoTime due) {
@@ -49,18 +49,23 @@ void RepairState::finish(Action action, MonoTime due) {
 
 void RepairState::step(const log::RepairResult& rewritten, MonoTime now) {
   using Kind = log::RepairResult::Kind;
-  if (rewritten.kind == Kind::incomplete) missing_ = rewritten.from;
-  if (rewritten.kind == Kind::impossible) plan_ = Plan::copy;
+  if (rewritten.kind == Kind::incomplete) missing_.push_back(rewritten.from);
+  if (rewritten.kind == Kind::impossible) plan_ = Plan::copy, copy_chosen_at_ = now;
+  probe_next_ = plan_ == Plan::segment;
   const bool retry = rewritten.kind == Kind::interrupted || rewritten.kind == Kind::incomplete;
   finish(Action::rewrite, retry ? now + kPollInterval : now);
 }
 
 void RepairState::step(const Probed& e, MonoTime now) {
-  CHECK(missing_.has_value(), "a probe without a missing offset");
-  if (e.provided) missing_.reset();
+  CHECK(!missing_.empty(), "a probe without a missing offset");
+  const Offset offset = missing_.front();
+  missing_.erase(missing_.begin());
+  if (!e.provided) missing_.push_back(offset);
   // Other replicas only serve committed records, and may never have had these.
-  if (missing_ && *missing_ >= e.high_watermark) plan_ = Plan::copy;
-  finish(Action::probe, missing_ && plan_ == Plan::segment ? now + kRetryBackoff : now);
+  const bool uncommitted = !e.provided && offset >= e.high_watermark;
+  if (uncommitted) plan_ = Plan::copy;
+  probe_next_ = uncommitted;
+  finish(Action::probe, e.provided || uncommitted ? now : now + kRetryBackoff);
 }
 
 void RepairState::step(const LeaderChecked& e, MonoTime now) {
@@ -69,7 +74,7 @@ void RepairState::step(const LeaderChecked& e, MonoTime now) {
       checked_leader_ = e.leader;
       return finish(Action::check_leader, now);
     case LeaderChecked::Result::damaged:
-      postpone_copy();
+      postpone_copy(now);
       return finish(Action::check_leader, now + kRecheckAfter);
     case LeaderChecked::Result::unknown:
       return finish(Action::check_leader, now + kPollInterval);

@@ -1,5 +1,5 @@
 #pragma once
-#include <optional>
+#include <vector>
 
 #include "base/util/types.h"
 #include "log/repair.h"
@@ -16,6 +16,7 @@ class RepairState {
   static constexpr Duration kPollInterval = 200ms;
   static constexpr Duration kRetryBackoff = 2s;
   static constexpr Duration kRecheckAfter = 60s;  // for steps that read or change a whole log
+  static constexpr Duration kRewriteAgainAfter = 600s;
 
   /// The replica, and its partition according to the metadata.
   struct Facts {
@@ -31,7 +32,7 @@ class RepairState {
   enum class Action { none, wait_for_isr, rewrite, probe, check_leader, leave_isr, empty };
   Action next(const Facts& facts, MonoTime now);
 
-  /// The result of asking the other replicas for the offset missing().
+  /// The result of asking the other replicas for the first offset of missing().
   struct Probed {
     bool provided;
     Offset high_watermark;
@@ -53,15 +54,15 @@ class RepairState {
   void step(const Emptied& e, MonoTime now);
 
   bool busy() const { return pending_ != Action::none; }
-  /// The first offset that no replica has provided. Another rewrite is pointless until one does.
-  std::optional<Offset> missing() const { return missing_; }
+  /// For each segment that could not be completed, the first offset that no replica has provided. Another rewrite of it
+  /// is pointless until one does.
+  const std::vector<Offset>& missing() const { return missing_; }
 
  private:
   Action next_of_copy(const Facts& facts, MonoTime now);
   void finish(Action action, MonoTime due);
-  /// The copy cannot proceed. If it was only chosen because the missing records seemed uncommitted, that is
-  /// reconsidered.
-  void postpone_copy();
+  /// The copy cannot proceed, so its reason is reconsidered: at once if records seemed uncommitted, else after a while.
+  void postpone_copy(MonoTime now);
 
   enum class Plan { segment, copy } plan_ = Plan::segment;
   enum class Leadership { never_led, led, stepped_down } leadership_ = Leadership::never_led;
@@ -69,7 +70,9 @@ class RepairState {
   MonoTime began_{0};                   // of the pending action
   LeaderEpoch epoch_ = kNoLeaderEpoch;  // in which the last action began
   MonoTime due_{INT64_MIN};             // of the next action, unless the epoch has changed
-  std::optional<Offset> missing_;
+  std::vector<Offset> missing_;
+  bool probe_next_ = false;  // probes take turns with rewrites of the other segments
+  MonoTime copy_chosen_at_{0};
   BrokerId checked_leader_ = kNoBroker;
   MonoTime left_isr_at_{INT64_MIN / 2};  // when the last successful request was sent
 };

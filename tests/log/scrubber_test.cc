@@ -53,7 +53,7 @@ class ScrubbedLog : public ::testing::Test, private LogListener {
   /// Clears the mark of a segment whose file is sound again.
   void repair() {
     s_.set->repair(
-        {"t", 0}, [](Offset, auto) { ADD_FAILURE() << "the file is still damaged"; }, [](RepairResult) {});
+        {"t", 0}, {}, [](Offset, auto) { ADD_FAILURE() << "the file is still damaged"; }, [](RepairResult) {});
     pass(seconds(10));
     ASSERT_FALSE(s_.log().damaged());
   }

@@ -53,7 +53,7 @@ class RepairedLog : public ::testing::Test {
       const size_t at = std::min(other_.size(), static_cast<size_t>(from) * batch_);
       s_.runtime->defer([done, bytes = other_.substr(at, 2 * batch_)] { done(Buffer::copy_of(as_bytes(bytes))); });
     };
-    s_.set->repair({"t", 0}, fetch, [this](RepairResult result) { result_ = result; });
+    s_.set->repair({"t", 0}, skip_, fetch, [this](RepairResult result) { result_ = result; });
   }
   RepairResult repair() {
     for (int tries = 0; tries < 5 && (tries == 0 || result_.value().kind == Kind::interrupted); ++tries) {
@@ -72,7 +72,7 @@ class RepairedLog : public ::testing::Test {
   SimLogs s_{"/data/log", 7};
   std::string intact_, other_;
   size_t batch_ = 0;
-  std::vector<Offset> asked_;
+  std::vector<Offset> asked_, skip_;
   std::optional<RepairResult> result_;
 };
 
@@ -100,9 +100,12 @@ TEST_F(RepairedLog, TheActiveSegmentIsSealedFirst) {
 TEST_F(RepairedLog, SegmentsAreRepairedOneByOne) {
   rot(base(2));
   rot(base(1) - 1);
-  EXPECT_EQ(repair().from, 0);
-  EXPECT_TRUE(s_.log().damaged());
+  skip_ = {base(1) - 1};
   EXPECT_EQ(repair().from, base(2));
+  EXPECT_EQ(repair().kind, Kind::interrupted);
+  EXPECT_TRUE(s_.log().damaged());
+  skip_.clear();
+  EXPECT_EQ(repair().from, 0);
   expect_whole();
 }
 
@@ -157,7 +160,35 @@ TEST_F(RepairedLog, RecordsOfAReplicaThatCompactedMoreAreRefused) {
   expect_whole();
 }
 
-TEST_F(RepairedLog, ALostListOfAbortedTransactionsNeedsAWholeCopy) {
+TEST_F(RepairedLog, DeletingTheDamagedRecordsMendsACompactedLog) {
+  s_.config.cleanup_compact = true;
+  s_.log().set_config(s_.config);
+  rot(5);
+  ASSERT_TRUE(s_.log().advance_log_start(10).ok());
+  EXPECT_EQ(repair().kind, Kind::repaired);
+}
+
+TEST_F(RepairedLog, ATruncationThatCannotRebuildTheProducersIsDurableAndNeedsAWholeCopy) {
+  const Offset cut = kBatches + 20;  // so far into the segment that the index leads past its first batch
+  while (s_.log().log_end_offset() <= cut)
+    ASSERT_TRUE(s_.log().append_as_leader(make_batch({.timestamp = 2000, .value_size = 300}), 0).ok());
+  ASSERT_TRUE(s_.log().append_as_leader(make_batch({.timestamp = 2000, .producer_id = 9, .sequence = 0}), 0).ok());
+  ASSERT_TRUE(s_.close_and_reopen().ok());
+  const Offset last = s_.log().segments().back().base_offset;
+  ASSERT_TRUE(fs().rot(path(last), 16, 0x40).ok());  // the magic byte of the first batch
+  ASSERT_TRUE(s_.log().truncate_to(cut).ok());
+  s_.run();
+  EXPECT_EQ(repair().kind, Kind::impossible);
+  s_.set->tick();
+  s_.run();
+  ASSERT_TRUE(s_.crash(true).ok());
+  EXPECT_LE(s_.log().log_end_offset(), cut);
+  EXPECT_TRUE(s_.log().damaged());
+  ASSERT_TRUE(s_.log().truncate_fully_and_start_at(0).ok());
+  EXPECT_FALSE(s_.log().damaged());
+}
+
+TEST_F(RepairedLog, ALostListOfAbortedTransactionsStaysSuspectUntilAStartRebuildsIt) {
   ASSERT_TRUE(s_.log().append_as_leader(make_batch({.producer_id = 9, .sequence = 0, .transactional = true}), 0).ok());
   const auto fill_segment = [&] {
     for (const size_t before = s_.log().segments().size(); s_.log().segments().size() == before;)
@@ -169,11 +200,16 @@ TEST_F(RepairedLog, ALostListOfAbortedTransactionsNeedsAWholeCopy) {
   fill_segment();
   fill_segment();
   s_.close();
-  for (const char* suffix : {".log", ".txnindex"})
-    ASSERT_TRUE(s_.runtime->disk().remove(path(with_marker, suffix)).ok());
+  ASSERT_TRUE(s_.runtime->disk().remove(path(with_marker, ".txnindex")).ok());
+  ASSERT_TRUE(fs().rot(path(0), 100, 1).ok());
   ASSERT_TRUE(s_.open().ok());
+  ASSERT_TRUE(s_.log().advance_log_start(base(1)).ok());
+  EXPECT_TRUE(s_.log().damaged()) << "although the damaged segment is deleted";
   EXPECT_EQ(repair().kind, Kind::impossible);
-  EXPECT_TRUE(asked_.empty());
+  s_.set->tick();
+  ASSERT_TRUE(s_.close_and_reopen().ok());
+  EXPECT_FALSE(s_.log().damaged());
+  EXPECT_EQ(s_.log().aborted_txns(base(0), INT64_MAX).size(), 1u);
 }
 
 TEST_F(RepairedLog, APowerFailureAtAnyStepLosesNothing) {

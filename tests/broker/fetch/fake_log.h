@@ -202,7 +202,7 @@ class FakeLogSet final : public log::LogSet {
     disk_.logs.erase(tp);
     return {};
   }
-  void repair(const TopicPartition&, log::FetchBatches, log::RepairDone done) override {
+  void repair(const TopicPartition&, std::span<const Offset>, log::FetchBatches, log::RepairDone done) override {
     runtime_.defer([done] { done({.kind = log::RepairResult::Kind::impossible, .why = "it has no segments"}); });
   }
   void write_cell(const std::string&, ConstBytes, std::function<void(Status)> done) override { done({}); }

@@ -52,8 +52,10 @@ TEST_F(Repair, MissingRecordsAreProbedForUntilTheyAreProvidedOrDeleted) {
   for (const bool provided : {false, false, true}) {
     ASSERT_EQ(next(RepairState::kRetryBackoff), Action::probe);
     s_.step(RepairState::Probed{provided, 100}, now_);
+    EXPECT_EQ(s_.missing().empty(), provided);
+    now_ = now_ + RepairState::kRetryBackoff;
+    rewritten(provided ? Kind::incomplete : Kind::interrupted, 70);  // of other segments, as long as it is missing
   }
-  rewritten(Kind::incomplete, 70);
   facts_.log_start = 71;
   EXPECT_EQ(next(1s), Action::rewrite);
 }
@@ -93,6 +95,15 @@ TEST_F(Repair, ALeaderStepsDownOnceAndNotIfItIsAlone) {
   checked(Checked::Result::damaged);
   elect(1);
   EXPECT_EQ(next(5s), Action::none);
+}
+
+TEST_F(Repair, AnOnlyReplicaTriesTheSegmentAgainLater) {
+  elect(1);
+  facts_.alone = true;
+  rewritten(Kind::impossible);  // the disk is full, for example
+  EXPECT_EQ(next(), Action::wait_for_isr);
+  EXPECT_EQ(next(RepairState::kRewriteAgainAfter), Action::wait_for_isr);
+  rewritten(Kind::repaired);
 }
 
 TEST_F(Repair, UncommittedRecordsAreDroppedOnlyIfTheLeaderIsIntact) {
