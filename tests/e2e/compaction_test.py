@@ -4,11 +4,10 @@ a consumer from the beginning sees exactly those.
     compaction_test.py"""
 import re
 import time
-import urllib.request
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Producer, TopicPartition
 
-from harness import Cluster, main, say, segment_bytes, wait_for
+from harness import Cluster, get, main, say, segment_bytes, wait_for
 from load import create_topic, full_isr, partitions_of
 
 TOPIC, KEYS, UPDATES, DELETED = "keys", 10_000, 1_000_000, 500
@@ -21,8 +20,7 @@ def size_on(cluster, node):
 
 def metric(cluster, name):
     """Its sum over all labels on node 1."""
-    with urllib.request.urlopen(cluster.http(1) + "/metrics", timeout=10) as reply:
-        return sum(map(float, re.findall(rf"^{name}(?:{{.*}})? (\S+)$", reply.read().decode(), re.M)))
+    return sum(map(float, re.findall(rf"^{name}(?:{{.*}})? (\S+)$", get(cluster, 1, "/metrics"), re.M)))
 
 
 def write(cluster, updates, deleted):

@@ -182,6 +182,7 @@ def test_the_last_in_sync_keeps_what_follows_a_missing_segment():
         topic = "two-halves"
         damage_the_last_in_sync(cluster, topic, Damage.first_gone)
         wait_for("the repair", 30, lambda: repairs(cluster, 3, f"{topic}-0"))
+        assert "is repaired, with records from node 2" in cluster.log_of(3)
         load.full_isr(cluster, topic, 1, 2)
         lead(cluster, topic, 3)
         assert_holds(cluster, topic, BATCHES + 5)

@@ -14,15 +14,10 @@ import websocket
 from confluent_kafka import Consumer, Producer, TopicPartition
 
 import windows as windows_job
-from harness import WEIR, Cluster, main, run, say, wait_for
+from harness import WEIR, Cluster, get, main, run, say, wait_for
 from load import create_topic
 
 WINDOWS = 300
-
-
-def get(cluster, node, path):
-    with urllib.request.urlopen(cluster.http(node) + path, timeout=10) as reply:
-        return reply.read().decode()
 
 
 class Live:

@@ -20,6 +20,7 @@ import subprocess
 import sys
 import tempfile
 import time
+import urllib.request
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))
@@ -332,6 +333,11 @@ class Cluster:
                 run([WEIR, "cluster", "start", i, "--no-wait", "--dir", self.dir], timeout=60)
             self.wait_ready(nodes, 60)
         self.remember()
+
+
+def get(cluster, node, path):
+    with urllib.request.urlopen(cluster.http(node) + path, timeout=10) as reply:
+        return reply.read().decode()
 
 
 def percentile(values, p):

@@ -136,6 +136,16 @@ class SimLogs {
   PartitionLog& log(const std::string& topic = "t", PartitionId partition = 0) {
     return *set->find({topic, partition});
   }
+  /// Opens the set and makes a log of several small segments, with one record per batch.
+  void open_with_segments(int batches) {
+    config.segment_bytes = 12'000;
+    config.index_interval_bytes = 500;
+    config.retention_ms = -1;
+    ASSERT_TRUE(open().ok());
+    PartitionLog& l = make();
+    for (int i = 0; i < batches; ++i)
+      ASSERT_TRUE(l.append_as_leader(make_batch({.timestamp = 1000 + i, .value_size = 300}), 0).ok());
+  }
   void run(Duration d = std::chrono::milliseconds(20)) { world->run_for(d); }
   /// Ends the process (power: and loses what is not synced), then starts a new one and opens again.
   Status crash(bool power) {

@@ -20,14 +20,9 @@ class ScrubbedLog : public ::testing::Test, private LogListener {
 
   void SetUp() override {
     diag::set_level(diag::Level::off);
-    s_.config.segment_bytes = 12'000;
-    s_.config.index_interval_bytes = 500;
-    s_.config.retention_ms = -1;
     s_.options.scrub = {1 << 20, hours(1)};
-    ASSERT_TRUE(s_.open().ok());
-    s_.make().set_listener(this);
-    for (int i = 0; i < kBatches; ++i)
-      ASSERT_TRUE(s_.log().append_as_leader(make_batch({.timestamp = 1000 + i, .value_size = 300}), 0).ok());
+    ASSERT_NO_FATAL_FAILURE(s_.open_with_segments(kBatches));
+    listen();
     pass(seconds(10));
     ASSERT_GT(s_.log().segments().size(), 4u);
   }

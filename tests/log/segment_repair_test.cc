@@ -16,14 +16,8 @@ class RepairedLog : public ::testing::Test {
 
   void SetUp() override {
     diag::set_level(diag::Level::off);
-    s_.config.segment_bytes = 12'000;
-    s_.config.index_interval_bytes = 500;
-    s_.config.retention_ms = -1;
     s_.options.direct_segments = true;
-    ASSERT_TRUE(s_.open().ok());
-    s_.make();
-    for (int i = 0; i < kBatches; ++i)
-      ASSERT_TRUE(s_.log().append_as_leader(make_batch({.timestamp = 1000 + i, .value_size = 300}), 0).ok());
+    ASSERT_NO_FATAL_FAILURE(s_.open_with_segments(kBatches));
     s_.run();
     s_.log().set_high_watermark(kBatches);
     intact_ = other_ = s_.content(s_.log());

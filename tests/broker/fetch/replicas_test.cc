@@ -197,11 +197,25 @@ TEST(Replicas, LossOfLeadershipAnswersPendingProduces) {
   EXPECT_EQ(error, ErrorCode::not_leader_or_follower);
 }
 
+/// One partition that stays writable with either node alone.
+ReplicaCluster::Options two_nodes() {
+  ReplicaCluster::Options options;
+  options.nodes = 2;
+  options.partitions = 1;
+  options.min_insync_replicas = 1;
+  return options;
+}
+
+/// Lets a new cluster start, and produces to partition 0. Returns whether all replicas got the batches.
+bool produce_and_settle(ReplicaCluster& c, int batches) {
+  c.world().run_for(1s);
+  for (int i = 0; i < batches; ++i) c.produce(0), c.world().run_for(5ms);
+  return c.world().run_until([&] { return c.settled(); }, 5s);
+}
+
 TEST(Replicas, ADamagedLeaderIsReplacedAndCopiesThePartition) {
   ReplicaCluster c(6);
-  c.world().run_for(1s);
-  for (int i = 0; i < 20; ++i) c.produce(0), c.world().run_for(5ms);
-  ASSERT_TRUE(c.world().run_until([&] { return c.settled(); }, 5s));
+  ASSERT_TRUE(produce_and_settle(c, 20));
   const BrokerId damaged = c.image_of(0).leader;
   replication::Partition* p = c.leader_of(0);
   EXPECT_EQ(p->read_error(ErrorCode::corrupt_message), ErrorCode::kafka_storage_error) << "clients look for a leader";
@@ -215,14 +229,8 @@ TEST(Replicas, ADamagedLeaderIsReplacedAndCopiesThePartition) {
 }
 
 TEST(Replicas, ADamagedReplicaKeepsWhatItHasUntilAnotherIsInSync) {
-  ReplicaCluster::Options options;
-  options.nodes = 2;
-  options.partitions = 1;
-  options.min_insync_replicas = 1;
-  ReplicaCluster c(7, options);
-  c.world().run_for(1s);
-  for (int i = 0; i < 5; ++i) c.produce(0), c.world().run_for(5ms);
-  ASSERT_TRUE(c.world().run_until([&] { return c.settled(); }, 5s));
+  ReplicaCluster c(7, two_nodes());
+  ASSERT_TRUE(produce_and_settle(c, 5));
   const BrokerId damaged = c.image_of(0).leader, other = 1 - damaged;
   c.kill(other);
   ASSERT_TRUE(c.world().run_until([&] { return c.image_of(0).isr.size() == 1; }, 1s));
@@ -239,14 +247,8 @@ TEST(Replicas, ADamagedReplicaKeepsWhatItHasUntilAnotherIsInSync) {
 }
 
 TEST(Replicas, ADamagedReplicaKeepsWhatItHasIfTheLeaderIsDamagedToo) {
-  ReplicaCluster::Options options;
-  options.nodes = 2;
-  options.partitions = 1;
-  options.min_insync_replicas = 1;
-  ReplicaCluster c(8, options);
-  c.world().run_for(1s);
-  for (int i = 0; i < 5; ++i) c.produce(0), c.world().run_for(5ms);
-  ASSERT_TRUE(c.world().run_until([&] { return c.settled(); }, 5s));
+  ReplicaCluster c(8, two_nodes());
+  ASSERT_TRUE(produce_and_settle(c, 5));
   const Offset end = c.leader_of(0)->log_end_offset();
   const auto log = [&](int node) -> FakeLog& { return static_cast<FakeLog&>(c.replicas(node)->find({"t", 0})->log()); };
   for (int node : {0, 1}) c.runtime(node).post([&, node] { log(node).damage(node); });

@@ -4,6 +4,7 @@
 #include "base/util/diag.h"
 #include "broker/services.h"
 #include "log/batch.h"
+#include "log/segment_files.h"
 #include "tests/sim/sim_cluster.h"
 #include "tests/sim/workload/admin.h"
 #include "tests/sim/workload/fetch_loop.h"
@@ -67,6 +68,13 @@ class BadDisk : public ::testing::Test {
       if (t(p, seen_by).isr.size() != 3) return false;
     return true;
   }
+  /// Afterwards records are read from the disks. Returns whether the cluster is whole again.
+  bool restart_all() {
+    world_.run_for(2s);
+    for (int i = 0; i < 3; ++i) cluster_.kill(i);
+    cluster_.start_all();
+    return until([&] { return image(0).partition({"t", 0}) && t(0, 0).leader > 0 && all_in_sync(0); }, 30s);
+  }
   /// Expects everything acknowledged to be read, in order and once.
   void expect_complete() {
     consumer_.start();
@@ -118,11 +126,24 @@ TEST_F(BadDisk, OthersLeadWhileADiskStandsStill) {
   expect_complete();
 }
 
+TEST_F(BadDisk, ARottenPartitionIsCopiedFromAnotherNode) {
+  ASSERT_TRUE(restart_all());
+  const int rotten = t(0, 0).leader - 1;
+  const std::string file = std::string(SimCluster::kLogDir) + "/t-0/00000000000000000000.log";
+  ASSERT_TRUE(fs(rotten).rot(file, 100, 1).ok());
+  fs(rotten).refused_suffix = log::kRepairedSuffix;  // no room to rewrite the segment
+  consumer_.start();                                 // fails the world if it gets CORRUPT_MESSAGE
+  ASSERT_TRUE(until([&] { return t(0, 0).leader != rotten + 1; }, 5s)) << "another one leads";
+  EXPECT_TRUE(until([&] { return all_in_sync(0); }, 30s)) << "and this one is whole again";
+  auto* copy = cluster_.node(rotten)->services().replicas.find({"t", 0});
+  ASSERT_NE(copy, nullptr);
+  EXPECT_FALSE(copy->view(world_.now()).damaged);
+  EXPECT_EQ(copy->log_start_offset(), 0);
+  expect_complete();
+}
+
 TEST_F(BadDisk, ReplicasThatAreAllDamagedRepairEachOther) {
-  world_.run_for(2s);
-  for (int i = 0; i < 3; ++i) cluster_.kill(i);  // their memory holds the records
-  cluster_.start_all();
-  ASSERT_TRUE(until([&] { return image(0).partition({"t", 0}) && t(0, 0).leader > 0 && all_in_sync(0); }, 30s));
+  ASSERT_TRUE(restart_all());
   const std::string file = std::string(SimCluster::kLogDir) + "/t-0/00000000000000000000.log";
   const auto bytes = [&](int i) -> const auto& { return (*fs(i).open(file, false))->data(); };
   std::vector<FilePos> rotten;  // in another batch on each node
