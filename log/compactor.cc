@@ -79,7 +79,7 @@ Cleanable find_cleanable(const LogContents& log, Offset needed, const LogConfig&
       {log.high_watermark, needed, log.producers.first_unstable_offset().value_or(INT64_MAX)});
   for (const SegmentPtr& s : log.segments) {
     const WallMillis newest = s->max_timestamp >= 0 ? s->max_timestamp : s->last_append;
-    if (!s->sealed || !s->indexes_final || s->synced < s->size || s->end > limit) break;
+    if (!s->is_final() || s->end > limit) break;
     if (config.min_compaction_lag_ms > 0 && now - newest < config.min_compaction_lag_ms) break;
     if (s->end <= out.from) {
       out.clean_bytes += s->size;
@@ -196,8 +196,6 @@ Cleanable Compactor::cleanable(const PartitionLogImpl& log, WallMillis now) {
 }
 
 void Compactor::tick(const std::map<TopicPartition, std::shared_ptr<PartitionLogImpl>>& logs, WallMillis now) {
-  // A removed log does not say what became of the segment that it was to replace.
-  if (pass_ && !in_flight_ && pass_->log->retired()) abandon();
   if (stopped_ || pass_ || in_flight_) return;
   if (found_nothing_at_ && (runtime_.now() - *found_nothing_at_) / 1ms < backoff_ms_) return;
   std::shared_ptr<PartitionLogImpl> next;

@@ -157,9 +157,7 @@ Offset SegmentStore::first_waiting_cut() const {
   return first;
 }
 
-bool SegmentStore::replaceable(const Segment& s) const {
-  return s.sealed && s.indexes_final && s.synced == s.size && s.end <= first_needed_segment();
-}
+bool SegmentStore::replaceable(const Segment& s) const { return s.is_final() && s.end <= first_needed_segment(); }
 
 void SegmentStore::replace(std::vector<SegmentPtr> old, SegmentPtr fresh, std::string path,
                            std::function<void(bool)> done) {

@@ -209,12 +209,14 @@ Result<bool> PartitionRecovery::load_sealed_ones(const std::vector<Offset>& base
     if (whole || (keeps_past_holes() && i + 1 < bases.size())) {
       if (whole && !indexed && size > 0) {  // lost, or the process ended while the segment was being replaced
         TRY(rebuild_indexes(*s, size));
+        s->end = s->records_end = next;
       } else {
         take_as_sealed(*s, size);
-        if (whole) TRY(load_max_timestamp(*s, end.max_timestamp));
+        if (whole)
+          TRY(load_max_timestamp(*s, end.max_timestamp));
+        else
+          log_.note_damage(*s, end.size, missing_offsets(end.offset, next));
       }
-      s->end = s->records_end = next;
-      if (!whole) log_.note_damage(*s, end.size, missing_offsets(end.offset, next));
       s->file.reset();  // the next read reopens it
       contents_.segments.push_back(std::move(s));
       continue;

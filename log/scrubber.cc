@@ -166,10 +166,10 @@ void Scrubber::step_after(size_t bytes) {
 void Scrubber::read_done(int32_t result) {
   Work& w = *work_;
   // A truncation, retention or compaction may have changed the file during the read.
-  if (w.log->changed_since(w.generation) || !w.log->contents().has(w.segment)) return leave(w.segment->base + 1);
+  if (w.log->changed_since(w.generation) || !w.log->contents().has(w.segment)) return leave();
   if (result < 0) {
     const Error error = io::error_of_errno(result, "segment check");
-    return error.code == ErrorCode::io_error ? found_damage(w.check.position(), error) : leave(w.segment->base + 1);
+    return error.code == ErrorCode::io_error ? found_damage(w.check.position(), error) : leave();
   }
   const size_t got = static_cast<size_t>(result) - std::min(static_cast<size_t>(result), w.lead);
   const ConstBytes bytes = w.buffer.bytes().subspan(w.lead, std::min(got, w.wanted));
@@ -184,14 +184,14 @@ void Scrubber::read_done(int32_t result) {
     at += batch->size();
   }
   const uint64_t left = w.end - w.check.position();
-  if (left == 0) return w.whole ? end_segment() : leave(w.segment->base + 1);
+  if (left == 0) return w.whole ? end_segment() : leave();
   w.batch = bytes.size() - at >= BatchHeader::kLengthEnd
                 ? BatchHeader::kLengthEnd + load_be<uint32_t>(bytes.data() + at + 8)
                 : 0;
   const bool past_end = w.batch > left || (at == 0 && w.batch == 0);
   // A sync may end in the middle of a batch. The next round reads the rest.
   if (!w.whole && past_end && bytes.size() == w.wanted && w.batch <= w.segment->size - w.check.position())
-    return leave(w.segment->base + 1);
+    return leave();
   if (bytes.size() < w.wanted || past_end)
     return found_damage(w.check.position(),
                         Error(ErrorCode::corrupt_message, "segment check", "the file ends before its last batch"));
@@ -207,21 +207,21 @@ void Scrubber::end_segment() {
               w.log->topic_partition().to_string(), w.log->store().files().name_of(*w.segment));
     w.log->store().renew_indexes(*w.segment, w.check.take_indexes());
   }
-  leave(w.segment->base + 1);
+  leave();
 }
 
 void Scrubber::found_damage(FilePos at, const Error& why) {
   ++counts_.damaged;
   if (!mutations().keep_quiet_about_rot) work_->log->note_damage(*work_->segment, at, why);
-  leave(work_->segment->base + 1);
+  leave();
 }
 
-/// Goes on with the first segment at or above `next` in the same log.
-void Scrubber::leave(Offset next) {
+/// Continues with the next segment.
+void Scrubber::leave() {
   // Readers have dropped the entries of the index in memory that they doubted.
   if (work_->urgent && work_->segment->indexes_final) work_->segment->indexes_loaded = false;
   if (!work_->urgent) {
-    place_->from = next;
+    place_->from = work_->segment->base + 1;
     note_place(false);
   }
   step_after(work_->wanted);

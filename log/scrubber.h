@@ -56,7 +56,7 @@ class Scrubber {
   void read_done(int32_t result);
   void end_segment();
   void found_damage(FilePos at, const Error& why);
-  void leave(Offset next);
+  void leave();
   void note_place(bool now);
 
   io::Runtime& runtime_;

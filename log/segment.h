@@ -71,6 +71,8 @@ struct Segment {
   void added(Offset last_offset, WallMillis batch_max_timestamp, uint64_t bytes, uint32_t index_interval_bytes);
   /// Ends the appends and adds the last entry to the time index.
   void seal();
+  /// Whether it is sealed, and its records and indexes are synced.
+  bool is_final() const { return sealed && indexes_final && synced == size; }
   void check_invariants() const;
 };
 

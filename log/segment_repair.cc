@@ -55,10 +55,6 @@ void SegmentRepair::stop() {
   if (!log_->retired()) (void)log_->store().files().remove_named(path_).ok();
 }
 
-void SegmentRepair::tick() {
-  if (running() && !in_flight_ && log_->retired()) finish({});
-}
-
 void SegmentRepair::step() {
   if (stale()) return finish({});
   if (const Offset start = log_->log_start_offset(); start > cursor_) {

@@ -20,8 +20,6 @@ class SegmentRepair final : public std::enable_shared_from_this<SegmentRepair>, 
   void start();
   /// Ends the repair without a result. An operation may still be in flight.
   void stop();
-  /// Call about once a second, to end a repair whose log was removed: replace() never calls back in that case.
-  void tick();
   bool running() const { return on_done_ != nullptr; }
 
  private:

@@ -286,7 +286,7 @@ void SegmentStore::retire() {
   dirty_bytes_ = 0;
   file_changes_.clear();
   doomed_files_.clear();
-  replacement_.reset();
+  if (replacement_) end_replacement(false);
   if (checkpoint_done_ && !busy_) std::exchange(checkpoint_done_, nullptr)();
 }
 

@@ -83,7 +83,7 @@ class SegmentStore {
   /// Whether the segment is completely in its files, and no start needs it as it is.
   bool replaceable(const Segment& segment) const;
   /// Replaces the consecutive sealed segments `old` with `fresh`, stored in the synced file `path`. Calls `done(true)`
-  /// once that is durable, and `done(false)` on failure or if another replacement is running.
+  /// once that is durable, and `done(false)` on failure, if the log is removed, or if another is running.
   void replace(std::vector<SegmentPtr> old, SegmentPtr fresh, std::string path, std::function<void(bool)> done);
 
   /// The index files of a sealed segment were lost or damaged: the next checkpoint writes those of `fresh`.

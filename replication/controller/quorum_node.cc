@@ -293,7 +293,6 @@ class Node final : public QuorumNode, private QuorumListener {
   void on_committed(const MetadataRecords& records, LeaderEpoch epoch, Offset end_offset) override {
     loss_.on_committed(records, epoch);
     publisher_.replay(records);
-    (void)epoch;
     applied_ = end_offset;
   }
 

@@ -25,9 +25,9 @@ struct ElectionCell {
 inline constexpr LeaderEpoch kEpochMax = std::numeric_limits<LeaderEpoch>::max() - 1;
 /// From here on a request may raise the epoch by kEpochStep at most: a stray message must not use up the rest.
 inline constexpr LeaderEpoch kEpochHigh = std::numeric_limits<LeaderEpoch>::max() - 1'000'000;
+inline constexpr LeaderEpoch kEpochStep = 1000;
 /// An admitted voter raises its epoch by at least this, which tells the next controller that metadata may be lost.
 inline constexpr LeaderEpoch kAdmissionLeap = 100'000;
-inline constexpr LeaderEpoch kEpochStep = 1000;
 
 /// Whether a node in epoch `own` accepts a request that carries `epoch`.
 inline bool may_ask(LeaderEpoch epoch, LeaderEpoch own) {
