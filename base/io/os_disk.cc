@@ -166,8 +166,12 @@ Result<bool> OsDisk::is_in_place(FileId id) {
   struct stat st;
   if (::fstat(file->fd, &st) != 0) return last_error("is_in_place", file->path);
   if (st.st_nlink == 0) return false;
-  // By name only: on some file systems the inode number of a path differs from call to call.
-  return exists(file->path);
+  struct stat named;
+  if (::stat(file->path.c_str(), &named) != 0) return exists(file->path);
+  if (named.st_ino == st.st_ino) return true;
+  // On some file systems the inode number of a path differs from call to call, so a copy must also have missed a write.
+  const auto modified = [](const struct stat& s) { return std::pair(s.st_mtim.tv_sec, s.st_mtim.tv_nsec); };
+  return named.st_size >= st.st_size && modified(named) >= modified(st);
 }
 
 Status OsDisk::truncate(FileId id, uint64_t size) {

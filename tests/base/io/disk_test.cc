@@ -242,6 +242,15 @@ TEST_P(DiskTest, AFileKnowsWhetherItIsStillInPlace) {
   EXPECT_EQ(disk().is_in_place(kept).code(), ErrorCode::closed);
 }
 
+TEST_P(DiskTest, AFileThatWasSwappedForACopyIsNotInPlaceAfterAWrite) {
+  const FileId original = open("a");
+  ASSERT_TRUE(disk().rename(dir() + "/a", dir() + "/old").ok());
+  disk().close(open("a"));
+  ASSERT_TRUE(disk().write_now(original, 0, as_bytes(std::string_view("more"))).ok());
+  EXPECT_FALSE(disk().is_in_place(original).value());
+  disk().close(original);
+}
+
 TEST_P(DiskTest, ALockIsExclusiveUntilClosed) {
   auto lock = disk().lock(dir() + "/.lock");
   ASSERT_TRUE(lock.ok()) << lock.error().message();
