@@ -33,6 +33,7 @@ void PartitionLogImpl::note_damage(Segment& segment, FilePos at, const Error& wh
   // Readers need the index to get past the damage, but doubt_index() may have dropped entries on the way here.
   if (!segment.damaged && segment.indexes_final && segment.size > 0) segment.indexes_loaded = false;
   had_damage_ = segment.damaged = true;
+  if (files_removed_) return;  // that was reported
   const MonoTime now = host_.runtime().now();
   if (now < corrupt_said_next_) return;  // every read of every consumer gets here
   corrupt_said_next_ = now + kSayCorruptEvery;
@@ -40,6 +41,13 @@ void PartitionLogImpl::note_damage(Segment& segment, FilePos at, const Error& wh
       "{}: {} is damaged on disk at byte {}: {}. The records there cannot be read from this node until they have been "
       "fetched from another replica",
       id_.tp.to_string(), files_.name_of(segment), at, why.message());
+}
+
+void PartitionLogImpl::note_files_removed(const Error& why) {
+  if (listener_ != nullptr) tell_of_damage(why);
+  files_removed_ = true;
+  abandoned_end_ = {latest_epoch(), contents_.end()};
+  store_.stop();  // last: this may complete a checkpoint, which stores the state
 }
 
 bool PartitionLogImpl::needs_repair(const SegmentPtr& segment) const {

@@ -52,9 +52,19 @@ void LogSetImpl::check_files() {
     auto next = by_number_.upper_bound(last_checked_);
     if (next == by_number_.end()) next = by_number_.begin();
     last_checked_ = next->first;
-    if (std::string missing = next->second->missing_file(); !missing.empty())
-      return storage_failed(removed_error(missing));
+    next->second->store().check_files();
   }
+}
+
+void LogSetImpl::on_files_removed(PartitionLogImpl& log, const Error& error) {
+  // A voter must not continue without records that it has acknowledged. And an only copy may just have been moved: if
+  // it is put back, the next start needs the journal's records.
+  if (log.topic_id() == kMetadataTopicId || log.is_only_copy()) return storage_failed(error);
+  if (offline_) return;
+  WEIR_ERROR("{}: {}. This replica accepts no records until it has been copied from another node",
+             log.topic_partition().to_string(), error.message());
+  dirs_removed_ = true;  // whoever removed the directory did not sync that
+  log.note_files_removed(error);
 }
 
 void LogSetImpl::note_full(const Error& error) {

@@ -19,6 +19,7 @@ struct Mutations {
   bool retention_by_first_record = false;  // a segment expires with its oldest record, not its newest
   bool retention_above_watermark = false;  // retention deletes records that are not committed
   bool log_start_not_journaled = false;    // the journal does not say that the log start has moved
+  bool forget_abandoned_end = false;       // the state does not say that a log has lost its files
   bool compact_aborted_keys = false;       // an aborted record counts as the last one of its key
 };
 

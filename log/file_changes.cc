@@ -127,7 +127,7 @@ Status SegmentStore::apply_file_change(FileChange& change) {
     return cut(".timeindex", change.cut->times_on_disk * TimeIndex::kEntrySize);
   };
   Status done = run();
-  if (done.code() == ErrorCode::limit_reached) return done;
+  if (done.code() == ErrorCode::limit_reached || done.code() == ErrorCode::not_found) return done;
   if (!done) host_.storage_failed(done.error());
   return {};
 }
@@ -161,7 +161,7 @@ bool SegmentStore::replaceable(const Segment& s) const { return s.is_final() && 
 
 void SegmentStore::replace(std::vector<SegmentPtr> old, SegmentPtr fresh, std::string path,
                            std::function<void(bool)> done) {
-  if (replacement_) return done(false);
+  if (replacement_ || stopped_) return done(false);
   replacement_ = Replacement{std::move(old), std::move(fresh), std::move(path), std::move(done)};
   pump();
 }

@@ -79,6 +79,10 @@ class LogHost {
   virtual bool close_unused_files() = 0;
   /// The log could not open a file for lack of descriptors: the set calls pump() again by the next tick.
   virtual void out_of_files(PartitionLogImpl& log, const Error& error) = 0;
+  /// The log's directory, or a segment that it writes to, was removed or cut short.
+  virtual void on_files_removed(PartitionLogImpl& log, const Error& error) = 0;
+  /// Deletes the log's directory, if there is one. The name is free at once.
+  virtual Status delete_log_files(const TopicPartition& tp) = 0;
   /// A write or sync failed: the directory goes offline.
   virtual void storage_failed(const Error& error) = 0;
 };

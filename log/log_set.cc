@@ -219,6 +219,7 @@ std::optional<RepairResult> LogSetImpl::prepare_repair(PartitionLogImpl& log, Se
   const auto impossible = [](const char* why) {
     return RepairResult{.kind = RepairResult::Kind::impossible, .why = why};
   };
+  if (log.files_removed()) return impossible("its files were removed");
   if (log.producers_suspect()) return impossible("the state of its producers is incomplete");
   if (log.aborted_list_suspect() && !log.first_damaged())
     return impossible("its list of aborted transactions is incomplete, unless the node is restarted");
@@ -349,7 +350,17 @@ void LogSetImpl::forget_losses() {
 }
 
 std::optional<EpochEnd> LogSet::lost_end(const TopicPartition& tp) const {
-  std::vector<uint8_t> cell = read_cell(loss_cell(tp));
+  return decode_end(read_cell(loss_cell(tp)));
+}
+
+std::vector<uint8_t> encode_end(const EpochEnd& end) {
+  std::vector<uint8_t> cell;
+  put(cell, end.epoch);
+  put(cell, end.end_offset);
+  return cell;
+}
+
+std::optional<EpochEnd> decode_end(ConstBytes cell) {
   FieldReader fields{cell};
   EpochEnd end;
   end.epoch = fields.take<int32_t>();

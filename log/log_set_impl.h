@@ -22,8 +22,12 @@ inline constexpr const char* kIdentityCell = "journal-identity";
 inline constexpr const char* kScrubCell = "scrub";
 inline std::string compaction_cell(const TopicPartition& tp) { return "compacted/" + tp.to_string(); }
 inline std::string damage_cell(const TopicPartition& tp) { return "damaged/" + tp.to_string(); }
+inline std::string abandoned_cell(const TopicPartition& tp) { return "abandoned/" + tp.to_string(); }
 inline constexpr std::string_view kLossCells = "lost/";
 inline std::string loss_cell(const TopicPartition& tp) { return std::string(kLossCells).append(tp.to_string()); }
+/// The value of a cell that holds the end of a log.
+std::vector<uint8_t> encode_end(const EpochEnd& end);
+std::optional<EpochEnd> decode_end(ConstBytes cell);
 
 inline constexpr const char* kStateNames[2] = {"weir-state.0", "weir-state.1"};
 inline constexpr const char* kJournalName = "commit.journal";
@@ -88,6 +92,8 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   void disk_full(PartitionLogImpl& log, const Error& error) override;
   bool close_unused_files() override;
   void out_of_files(PartitionLogImpl& log, const Error& error) override;
+  void on_files_removed(PartitionLogImpl& log, const Error& error) override;
+  Status delete_log_files(const TopicPartition& tp) override;
   void storage_failed(const Error& error) override;
   // JournalOwner
   void on_journal_progress() override;
@@ -118,7 +124,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   std::vector<LogPtr> listed_logs() const;
   void write_kafka_checkpoints();
   void check_free_space();
-  /// Goes offline if one of our files was removed: it would still take writes and syncs, but the data would be lost.
+  /// Looks for files that were removed: they would still take writes and syncs, but the data would be lost.
   void check_files();
   void note_full(const Error& error);
   /// Call after changing anything that storage() depends on.
@@ -143,7 +149,6 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   void forget_losses();
   /// Whether `dir` is a log's directory, not just named like one ("backup-2024"): it is empty or has a log's files.
   Result<bool> holds_log(const std::string& dir);
-  Status delete_log_files(const TopicPartition& tp);
 
   io::Runtime& runtime_;
   LogSetOptions options_;

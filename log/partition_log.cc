@@ -34,6 +34,7 @@ PartitionLogImpl::~PartitionLogImpl() = default;
 
 Status PartitionLogImpl::accepting(size_t bytes, Origin origin) const {
   CHECK(!retired_, "append to a removed log");
+  if (files_removed_) return Error(ErrorCode::kafka_storage_error, "log", "its files were removed");
   using Need = LogHost::Need;
   Need need = origin == Origin::raft                            ? Need::raft
               : origin == Origin::coordinator || config_.system ? Need::system
@@ -236,6 +237,7 @@ void PartitionLogImpl::on_journaled(const JournalEntry& e) {
   if (retired_ || e.number <= journal_.number()) return;
   const Offset log_start = journal_.log_start();
   const std::optional<Cut> cut = journal_.advance(e);
+  if (cut && cut->restart && !files_removed_) abandoned_end_.reset();
   if (store_.journaled(e, cut ? &*cut : nullptr)) journal_.forget_marks();
   if (journal_.log_start() != log_start) host_.notify_later(*this);
   if (!host_.memory_only()) journal_.mark(e);
@@ -279,6 +281,8 @@ std::optional<uint64_t> PartitionLogImpl::evict(uint64_t entry_id) {
   if (e.id == entry_id && e.end_offset <= (host_.memory_only() ? contents_.start : store_.written())) {
     host_.cache().removed(e.bytes.size());
     tail.pop_front();
+  } else if (files_removed_ && e.id == entry_id) {
+    return std::nullopt;  // it will never be written, and must not hold up the eviction of other logs' entries
   }
   return tail.empty() ? std::nullopt : std::optional(tail.front().id);
 }
@@ -321,7 +325,7 @@ void PartitionLogImpl::seal_active(WallMillis now) {
 }
 
 void PartitionLogImpl::tick(WallMillis now, bool retention) {
-  if (retired_) return;
+  if (retired_ || files_removed_) return;
   if (!configured_) return store_.close_idle_files();
   contents_.producers.expire(now, config_.producer_id_expiration_ms);
   Segment& s = contents_.active();
@@ -354,12 +358,7 @@ void PartitionLogImpl::retire() {
   listener_ = nullptr;
   host_.cache().removed(contents_.tail.bytes());
   contents_.tail.clear();
-  store_.retire();
-}
-
-std::string PartitionLogImpl::missing_file() const {
-  const Segment& newest = *contents_.segments.back();
-  return files_.taken_away(newest) ? files_.name_of(newest) : std::string();
+  store_.stop();
 }
 
 void PartitionLogImpl::check_invariants() const {

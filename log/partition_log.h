@@ -40,6 +40,9 @@ class LogListener {
   virtual void on_storage_failed(const Error& error) = 0;
   /// A read found damaged records of this log on disk. Called when PartitionLog::damaged() becomes true.
   virtual void on_damaged(const Error&) {}
+  /// Whether no other node is known to have all committed records. If the files of such a log are removed, the
+  /// directory goes offline, which keeps the journal as it is.
+  virtual bool is_only_copy() const { return false; }
 };
 
 struct ReadRequest {
@@ -175,8 +178,14 @@ class PartitionLog {
   virtual uint64_t size_bytes() const = 0;
   virtual std::vector<SegmentInfo> segments() const = 0;
   /// Whether records on the disk are known to be unreadable. Survives a restart; ends when they are repaired
-  /// (LogSet::repair) or deleted.
+  /// (LogSet::repair) or deleted. Also true while files_removed() or transactions_suspect().
   virtual bool damaged() const = 0;
+  /// Whether its directory or its newest segment was removed (or cut short) under the running node. The log then
+  /// refuses all changes (kafka_storage_error) except truncate_fully_and_start_at(), which gives it a new directory.
+  virtual bool files_removed() const { return false; }
+  /// Whether damage has left aborted_txns() or first_unstable_offset() in doubt. Such a log must not be read with
+  /// read_committed.
+  virtual bool transactions_suspect() const { return false; }
   virtual void set_listener(LogListener* listener) = 0;
 };
 

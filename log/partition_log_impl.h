@@ -60,7 +60,9 @@ class PartitionLogImpl final : public PartitionLog,
   void set_config(const LogConfig& config) override;
   uint64_t size_bytes() const override { return contents_.size_bytes(); }
   std::vector<SegmentInfo> segments() const override;
-  bool damaged() const override { return producers_suspect_ || aborted_list_suspect_ || first_damaged() != nullptr; }
+  bool damaged() const override { return files_removed_ || transactions_suspect() || first_damaged() != nullptr; }
+  bool files_removed() const override { return files_removed_; }
+  bool transactions_suspect() const override { return producers_suspect_ || aborted_list_suspect_; }
   void set_listener(LogListener* listener) override;
 
   // --- for the set
@@ -83,8 +85,6 @@ class PartitionLogImpl final : public PartitionLog,
   /// The log was removed from its set: from now on it notifies nobody and writes nothing.
   void retire();
   bool retired() const { return retired_; }
-  /// Path of the newest segment's file if it is open but was moved or deleted, else "".
-  std::string missing_file() const;
   uint64_t tail_bytes() const { return contents_.tail.bytes(); }
   const ProducerState& producers() const { return contents_.producers; }
   const EpochCache& epochs() const { return contents_.epochs; }
@@ -110,6 +110,12 @@ class PartitionLogImpl final : public PartitionLog,
   /// The value of the cell `damaged/TOPIC-N` (format.md §9); empty if the log is sound.
   std::vector<uint8_t> encode_damage() const;
   void restore_damage(ConstBytes cell);
+  bool is_only_copy() const { return listener_ != nullptr && listener_->is_only_copy(); }
+  /// See files_removed(). Its recovery point stays where it is, and checkpoints skip it.
+  void note_files_removed(const Error& why);
+  /// Where the log ended when it lost its files, until the journal says that it was emptied. A start must know: the
+  /// journal does not keep the records after the recovery point.
+  const std::optional<EpochEnd>& abandoned_end() const { return abandoned_end_; }
   /// Begins a new segment, so that the current one can be rewritten after the next checkpoint.
   void seal_active(WallMillis now);
 
@@ -179,6 +185,8 @@ class PartitionLogImpl final : public PartitionLog,
   bool configured_ = true;  // false from a start that found the log to the first set_config
   bool retired_ = false;
   bool had_damage_ = false;
+  bool files_removed_ = false;
+  std::optional<EpochEnd> abandoned_end_;
   bool aborted_list_suspect_ = false;
   bool producers_suspect_ = false;
   MonoTime corrupt_said_next_{INT64_MIN / 2};

@@ -5,7 +5,6 @@
 #include "base/util/diag.h"
 #include "log/faults.h"
 #include "log/journal_identity.h"
-#include "log/le_fields.h"
 #include "log/reread.h"
 
 namespace weir::log {
@@ -248,6 +247,8 @@ Status Recovery::load_logs() {
   std::vector<LogState::Log> stored = set_.state_.logs;
   for (const LogState::Log& s : stored) {
     const LogPlan& plan = plan_[LogSetImpl::key_of(s.tp, s.topic_id)];
+    const auto abandoned = decode_end(set_.read_cell(abandoned_cell(s.tp)));
+    set_.set_cell(abandoned_cell(s.tp), {});
     if (plan.removed) {
       // Removed, or created again later in the journal, which then holds all of it.
       TRY(set_.runtime_.disk().remove_tree(set_.path(s.tp.to_string())));
@@ -266,6 +267,11 @@ Status Recovery::load_logs() {
     // A cut may come before the log start was moved above it. What follows the cut is then read from there.
     const bool cut = plan.cut_by != 0 && !plan.restart;
     TRY(log.load(from, cut ? std::min(plan.log_start, plan.end) : plan.log_start, kVerifyBytes / stored.size(), cut));
+    if (abandoned && !plan.restart) {
+      WEIR_ERROR("{}: its files were removed when it ended at offset {}, and what is left ends at {}", s.tp.to_string(),
+                 abandoned->end_offset, made->log_end_offset());
+    }
+    if (abandoned) log.also_lost(*abandoned);
     const bool found = log.lost().has_value();
     // There may be an earlier loss that was not made up for, or an earlier start was interrupted after it had accepted
     // this loss but before it had replayed the whole journal.
@@ -288,10 +294,7 @@ void Recovery::note_losses(bool news) {
     if (!log.lost()) continue;
     auto known = set_.lost_end(tp);
     if (known && reaches(*known, *log.lost())) continue;
-    std::vector<uint8_t> cell;
-    put(cell, log.lost()->epoch);
-    put(cell, log.lost()->end_offset);
-    set_.set_cell(loss_cell(tp), cell);
+    set_.set_cell(loss_cell(tp), encode_end(*log.lost()));
     news = news || tells_directory(*set_.logs_.at(tp));
   }
   if (news) set_directory_id(Uuid::from_random(set_.runtime_.random().next(), set_.runtime_.random().next()));

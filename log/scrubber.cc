@@ -106,7 +106,7 @@ bool Scrubber::begin_next() {
   for (auto log = logs_.lower_bound(place_->tp); log != logs_.end(); ++log) {
     if (log->first != place_->tp) place_->tp = log->first, place_->from = 0;
     // A node whose metadata log is damaged ends, to be started again. Each start reads all of it anyway.
-    if (log->second->topic_id() == kMetadataTopicId) continue;
+    if (log->second->topic_id() == kMetadataTopicId || log->second->files_removed()) continue;
     for (const SegmentPtr& s : log->second->contents().segments) {
       if (s->base >= place_->from && s->synced > 0 && !s->damaged && begin(log->second, s, false)) return true;
     }

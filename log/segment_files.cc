@@ -22,6 +22,12 @@ Status SegmentFiles::look() {
   return {};
 }
 
+Status SegmentFiles::discard() {
+  TRY(host_.delete_log_files(id_.tp));
+  made_ = names_changed_ = names_unsure_ = metadata_unsynced_ = false;
+  return {};
+}
+
 void SegmentFiles::hand_over_names(io::SyncList& unsynced) {
   if (std::exchange(metadata_unsynced_, false)) unsynced.files.push_back(metadata_path());
   if (std::exchange(names_changed_, false) && made_) {
@@ -70,9 +76,10 @@ Result<std::shared_ptr<OpenFile>> SegmentFiles::open_past_cache(const Segment& s
   return std::make_shared<OpenFile>(disk, cached, false);
 }
 
-bool SegmentFiles::taken_away(const Segment& segment) const {
-  if (!segment.file) return false;
-  auto there = host_.runtime().disk().is_in_place(segment.file->id);
+bool SegmentFiles::was_removed(const Segment& segment) const {
+  if (!segment.file && segment.written == 0) return false;
+  io::Disk& disk = host_.runtime().disk();
+  const auto there = segment.file ? disk.is_in_place(segment.file->id) : disk.exists(name_of(segment));
   return there && !*there;
 }
 

@@ -24,6 +24,8 @@ class SegmentFiles {
   /// Finds out whether it exists, and checks `partition.metadata`. A start begins with this.
   Status look();
   bool made() const { return made_; }
+  /// Deletes it with all that it holds. The next segment that is opened makes a new one.
+  Status discard();
   /// Call after creating or removing a file: names must be synced before a recovery point relies on them.
   void names_changed() { names_changed_ = true; }
   /// Whether names may only be in the page cache, where an earlier process may have left them, too.
@@ -45,8 +47,8 @@ class SegmentFiles {
   /// Opens the segment's file once more, to read what is on the disk instead of what is in the page cache, if the file
   /// system allows it. Errors: not_found if it was deleted.
   Result<std::shared_ptr<OpenFile>> open_past_cache(const Segment& segment);
-  /// Whether the file is open but was moved or deleted.
-  bool taken_away(const Segment& segment) const;
+  /// Whether the segment had a file that was moved or deleted.
+  bool was_removed(const Segment& segment) const;
   /// Whether both exist.
   Result<bool> has_index_files(const Segment& segment) const;
   Status load_indexes(Segment& segment);

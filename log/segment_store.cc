@@ -29,7 +29,7 @@ void SegmentStore::write_behind() {
 
 void SegmentStore::checkpoint(std::function<void()> done) {
   CHECK(!checkpoint_done_, "a second checkpoint of one log at once");
-  CHECK(!retired_, "checkpoint of a removed log");
+  if (stopped_) return done();
   checkpoint_done_ = std::move(done);
   sync_wanted_ = true;
   sync_goal_ = write_goal_ = journal_.end();
@@ -38,7 +38,7 @@ void SegmentStore::checkpoint(std::function<void()> done) {
 }
 
 void SegmentStore::pump() {
-  if (pumping_ || busy_ || retired_ || recovering_ || host_.memory_only() || host_.offline()) return;
+  if (pumping_ || busy_ || stopped_ || recovering_ || host_.memory_only() || host_.offline()) return;
   pumping_ = true;
   while (!busy_ && (pump_removals() || pump_file_changes() || pump_replacement() || pump_write() || pump_sync())) {
   }
@@ -93,6 +93,7 @@ bool SegmentStore::pump_write() {
       if (dropped->base == segment->base) return false;
     }
   }
+  if (!segment->file && report_if_removed(*segment)) return false;  // opening it would create an empty file
   Status opened = files_.open(*segment);
   if (!opened) {
     disk_refused(opened.error());
@@ -168,7 +169,7 @@ Status SegmentStore::trim(Segment& s) {
 }
 
 void SegmentStore::trim_files() {
-  if (!busy_ && !retired_) (void)trim(contents_.active()).ok();  // the padding does no harm
+  if (!busy_ && !stopped_) (void)trim(contents_.active()).ok();  // the padding does no harm
 }
 
 bool SegmentStore::pump_sync() {
@@ -222,7 +223,7 @@ void SegmentStore::io_done(int32_t result) {
   io_buffers_.clear();
   Buffer blocks = std::exchange(io_blocks_, {});
   if (kind == IoKind::remove && result == -ENOENT) result = 0;  // the whole directory is gone: check_files() tells
-  if (retired_) {
+  if (stopped_) {
     if (checkpoint_done_) std::exchange(checkpoint_done_, nullptr)();
     return;
   }
@@ -233,7 +234,7 @@ void SegmentStore::io_done(int32_t result) {
                                      : kind == IoKind::remove ? "segment removal"
                                                               : "segment sync",
                                      id_.tp.to_string());
-    if (kind == IoKind::remove) return disk_refused(error);
+    if (kind == IoKind::remove || error.code == ErrorCode::not_found) return disk_refused(error);
     if ((kind == IoKind::dir_sync || kind == IoKind::replace) && error.code == ErrorCode::limit_reached) {
       files_.names_changed();  // the directory could not even be opened: nothing was synced, but nothing was lost
       if (kind == IoKind::replace && replacement_->stage == Replacement::Stage::begun) end_replacement(false);
@@ -251,11 +252,12 @@ void SegmentStore::io_done(int32_t result) {
     host_.cache().shed(contents_.tail, written_);
   } else if (kind == IoKind::read) {
     if (io_blocks_at_ + static_cast<FilePos>(result) < segment->written)
-      return host_.storage_failed({ErrorCode::io_error, "segment read", files_.name_of(*segment) + " is too short"});
+      return host_.on_files_removed(log_,
+                                    {ErrorCode::io_error, "segment read", files_.name_of(*segment) + " is too short"});
     keep_last_block(*segment, blocks);
   } else if (kind == IoKind::sync) {
     // Syncing a deleted file succeeds, too.
-    if (files_.taken_away(*segment)) return host_.storage_failed(removed_error(files_.name_of(*segment)));
+    if (report_if_removed(*segment)) return;
     segment->synced = std::max(segment->synced, std::min(io_end_, segment->written));
   } else if (kind == IoKind::remove) {
     doomed_files_.clear();
@@ -277,12 +279,32 @@ void SegmentStore::disk_refused(const Error& error) {
     host_.disk_full(log_, error);
   else if (error.code == ErrorCode::limit_reached)
     host_.out_of_files(log_, error);
+  else if (error.code == ErrorCode::not_found)
+    host_.on_files_removed(log_, removed_error(id_.dir));
   else
     host_.storage_failed(error);
 }
 
-void SegmentStore::retire() {
-  retired_ = true;
+bool SegmentStore::report_if_removed(const Segment& segment) {
+  if (!files_.was_removed(segment)) return false;
+  host_.on_files_removed(log_, removed_error(files_.name_of(segment)));
+  return true;
+}
+
+void SegmentStore::check_files() {
+  if (stopped_ || !files_.made()) return;
+  const Segment& newest = contents_.active();
+  if (newest.file || newest.written > 0) {
+    report_if_removed(newest);
+  } else if (const auto there = host_.runtime().disk().exists(id_.dir); there && !*there) {
+    host_.on_files_removed(log_, removed_error(id_.dir));
+  }
+}
+
+void SegmentStore::stop() {
+  stopped_ = true;
+  sync_wanted_ = false;
+  write_goal_ = 0;
   dirty_bytes_ = 0;
   file_changes_.clear();
   doomed_files_.clear();
@@ -290,8 +312,16 @@ void SegmentStore::retire() {
   if (checkpoint_done_ && !busy_) std::exchange(checkpoint_done_, nullptr)();
 }
 
+Status SegmentStore::start_over() {
+  CHECK(stopped_, "start_over() on a store that is not stopped");
+  if (busy_) return Error(ErrorCode::kafka_storage_error, "log", "an operation on its old files has not ended yet");
+  TRY(files_.discard());
+  stopped_ = false;
+  return {};
+}
+
 size_t SegmentStore::close_files(Closing which) {
-  if (busy_ || retired_) return 0;
+  if (busy_ || stopped_) return 0;
   size_t closed = 0;
   for (const SegmentPtr& s : contents_.segments) {
     const bool synced = s->synced == s->written && !s->cut_unsynced;
@@ -319,7 +349,7 @@ void SegmentStore::write_snapshot() {
   // No snapshot of a history that the journal does not have yet: a crash could bring the truncated records back.
   Offset at = contents_.end();
   bytes_since_snapshot_ = 0;
-  if (!files_.made() || !journal_.cuts().empty() || files_.has_snapshot(at)) return;
+  if (stopped_ || !files_.made() || !journal_.cuts().empty() || files_.has_snapshot(at)) return;
   // Nor over one of the truncated records: without a sync, a power failure could bring that one back.
   for (const FileChange& c : file_changes_) {
     if (std::find(c.snapshots.begin(), c.snapshots.end(), at) != c.snapshots.end()) return;

@@ -52,8 +52,12 @@ class SegmentStore {
   Offset written() const { return written_; }
   /// Writes the producer state at the log end, which saves a start from reading the last segment.
   void write_snapshot();
-  /// The log was removed: nothing is written any more.
-  void retire();
+  /// The log was removed or has lost its files: nothing is written any more, and checkpoints end at once.
+  void stop();
+  /// Deletes the remaining files and resumes writing. Call it after stop(), just before the log is emptied.
+  Status start_over();
+  /// Tells the host if the directory or the newest segment's file is gone.
+  void check_files();
   /// Releases the log from an operation in flight whose runtime is dead and will not call back.
   void abandon_io() { log_in_io_.reset(); }
   /// Closes the files of the segments without unsynced data, or all of them. Returns how many.
@@ -83,7 +87,7 @@ class SegmentStore {
   /// Whether the segment is completely in its files, and no start needs it as it is.
   bool replaceable(const Segment& segment) const;
   /// Replaces the consecutive sealed segments `old` with `fresh`, stored in the synced file `path`. Calls `done(true)`
-  /// once that is durable, and `done(false)` on failure, if the log is removed, or if another is running.
+  /// once that is durable, and `done(false)` on failure, if the store is stopped, or if another is running.
   void replace(std::vector<SegmentPtr> old, SegmentPtr fresh, std::string path, std::function<void(bool)> done);
 
   /// The index files of a sealed segment were lost or damaged: the next checkpoint writes those of `fresh`.
@@ -163,13 +167,15 @@ class SegmentStore {
   void begin_io(IoKind kind, SegmentPtr segment);
   void io_done(int32_t result);
   void disk_refused(const Error& error);
+  /// If the segment's file is gone, tells the host and returns true.
+  bool report_if_removed(const Segment& segment);
 
   // file changes
   bool allowed_by(const RecoveryPoint& point, const FileChange& change) const;
   /// Notes the files that `change` deletes; pump_removals() deletes them in the background.
   void doom_files(FileChange& change);
-  /// Errors: limit_reached if no file could be opened; the change can then be applied again. Any other failure has
-  /// already been reported to the host.
+  /// Errors: limit_reached if no file could be opened; the change can then be applied again. not_found if the directory
+  /// is gone. Any other failure has already been reported to the host.
   Status apply_file_change(FileChange& change);
   Offset first_waiting_cut() const;
 
@@ -243,7 +249,7 @@ class SegmentStore {
   std::optional<Replacement> replacement_;
   std::vector<std::string> doomed_files_;  // being deleted; nothing else happens to the files until they are
   bool recovering_ = false;
-  bool retired_ = false;
+  bool stopped_ = false;
 };
 
 }  // namespace weir::log

@@ -1,5 +1,6 @@
 #include "base/util/diag.h"
 #include "log/checkpoint_text.h"
+#include "log/faults.h"
 #include "log/log_set_impl.h"
 
 namespace weir::log {
@@ -38,6 +39,8 @@ LogState LogSetImpl::gather_state() {
     // Above the durable offset, the disk may still hold truncated records, which a restart would take for committed.
     const Offset high_watermark = std::min(log->high_watermark_checkpoint(), log->durable_offset());
     const SegmentStore& store = log->store();
+    if (const auto& end = log->abandoned_end(); end && !mutations().forget_abandoned_end)
+      s.cells[abandoned_cell(log->topic_partition())] = encode_end(*end);
     // No list has this digest, so the next start reads the log for its aborted transactions.
     constexpr AbortedDigest kUnknown{INT64_MAX, INT64_MAX, 0};
     const auto aborted = log->aborted_list_suspect() ? kUnknown : store.aborted_digest();

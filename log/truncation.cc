@@ -18,6 +18,7 @@ Status PartitionLogImpl::truncate_to(Offset to) {
   if (to < 0) return Error(ErrorCode::offset_out_of_range, "truncate");
   if (to >= contents_.end()) return {};
   if (to < contents_.start || to < contents_.segments.front()->base) return truncate_fully_and_start_at(to, {});
+  if (files_removed_) return ErrorCode::kafka_storage_error;
   Offset before = contents_.end();
   TRY_ASSIGN(Offset end, cut_memory(to));
   journal_.number_cut(journal_entry(EntryKind::truncate, end, before, {}));
@@ -29,6 +30,8 @@ Status PartitionLogImpl::truncate_fully_and_start_at(Offset to, ConstBytes produ
   CHECK(!retired_, "truncation of a removed log");
   if (host_.offline()) return ErrorCode::kafka_storage_error;
   if (to < 0) return Error(ErrorCode::offset_out_of_range, "truncate");
+  if (files_removed_) TRY(store_.start_over());
+  files_removed_ = false;
   Offset before = contents_.end();
   restart_memory(to, producers);
   journal_.number_cut(journal_entry(EntryKind::restart, to, before, Buffer::copy_of(*contents_.active().producers)));
@@ -40,7 +43,7 @@ Status PartitionLogImpl::advance_log_start(Offset to) {
   CHECK(!retired_, "log start of a removed log");
   if (to <= contents_.start) return {};
   if (to > contents_.end()) return Error(ErrorCode::offset_out_of_range, "log start above the log end");
-  if (host_.offline()) return ErrorCode::kafka_storage_error;
+  if (host_.offline() || files_removed_) return ErrorCode::kafka_storage_error;
   contents_.start = to;
   contents_.epochs.advance_start(to);
   store_.epochs_changed();

@@ -31,6 +31,14 @@ Offset end_of(ConstBytes batches, Offset from) {
   return from;
 }
 
+std::string advice_when_alone(const Replica& replica) {
+  const char*
+      without_others = replica.files_removed()
+                           ? "restart this node; its log then explains how to continue with the remaining records"
+                           : "let consumers seek past the damage";
+  return fmt::format("Bring the nodes of the other replicas back; if that does not help, {}", without_others);
+}
+
 }  // namespace
 
 RepairDriver::RepairDriver(const ReplicaEnv& env, log::LogSet& logs, Transport& transport, Hooks hooks)
@@ -70,6 +78,7 @@ void RepairDriver::step() {
                                    .follows = replica.follows(),
                                    .eligible = in_sync || partition->in_elr(env_.self),
                                    .alone = in_sync && partition->isr.size() == 1,
+                                   .files_removed = replica.files_removed(),
                                    .log_start = replica.log_start_offset(),
                                    .may_rewrite = !rewriting_};
     carry_out(r, r->state.next(facts, env_.runtime.now()), *partition);
@@ -82,8 +91,7 @@ void RepairDriver::carry_out(const RepairPtr& r, Action action, const PartitionI
       return;
     case Action::wait_for_isr:
       return report_stuck(*r, "the local log is damaged, and no other replica is in sync to copy it from",
-                          "Bring the nodes of the other replicas back; if there are none, let consumers seek past the "
-                          "damage");
+                          advice_when_alone(*r->replica));
     case Action::rewrite:
       return rewrite(r, sources(partition, env_.self));
     case Action::probe:
@@ -136,8 +144,12 @@ void RepairDriver::report(Repair& r, const log::RepairResult& result) {
 }
 
 void RepairDriver::report_stuck(Repair& r, const std::string& why, const std::string& advice) {
-  if (!std::exchange(r.reported, true))
-    WEIR_ERROR("{}: {}. What can be read is kept. {}", r.replica->tp().to_string(), why, advice);
+  if (std::exchange(r.reported, true)) return;
+  const char* transactions = r.replica->transactions_suspect()
+                                 ? ". Consumers with read_committed cannot read this replica at all until it is "
+                                   "repaired, or until the damaged records are deleted and this node is restarted"
+                                 : "";
+  WEIR_ERROR("{}: {}. What can be read is kept. {}{}", r.replica->tp().to_string(), why, advice, transactions);
 }
 
 void RepairDriver::check_leader(const RepairPtr& r, BrokerId leader, Offset from, Offset end) {

@@ -7,10 +7,13 @@
 namespace weir::replication {
 
 RepairState::Action RepairState::next(const Facts& facts, MonoTime now) {
-  if (busy() || (now < due_ && facts.leader_epoch == epoch_)) return Action::none;
+  const bool changed = facts.leader_epoch != epoch_ || facts.files_removed != files_removed_;
+  if (busy() || (now < due_ && !changed)) return Action::none;
   epoch_ = facts.leader_epoch;
+  files_removed_ = facts.files_removed;
   began_ = now;
   if (std::erase_if(missing_, [&](Offset offset) { return offset < facts.log_start; }) > 0) plan_ = Plan::segment;
+  if (facts.files_removed) plan_ = Plan::copy;
   const Action action = plan_ == Plan::copy                ? next_of_copy(facts, now)
                         : probe_next_ && !missing_.empty() ? Action::probe
                         : facts.may_rewrite                ? Action::rewrite
@@ -22,6 +25,8 @@ RepairState::Action RepairState::next(const Facts& facts, MonoTime now) {
 RepairState::Action RepairState::next_of_copy(const Facts& facts, MonoTime now) {
   // The leader remembers how far this replica had come. The controller keeps it out of the ISR only for a while.
   const bool kept_out = now - left_isr_at_ < IsrChanger::kGivenUpFor / 2;
+  // A replica without files cannot append, so acks=all producers would wait for it.
+  if (facts.files_removed && facts.eligible && !facts.alone && !kept_out) return Action::leave_isr;
   if (facts.leads && leadership_ == Leadership::never_led) leadership_ = Leadership::led;
   if (facts.follows && leadership_ == Leadership::led) leadership_ = Leadership::stepped_down;
   // Only once: two damaged replicas would pass the leadership back and forth.

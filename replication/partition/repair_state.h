@@ -10,7 +10,7 @@ namespace weir::replication {
 ///
 /// It rewrites the damaged segment with records from any other replica, and keeps its role meanwhile. If that is
 /// impossible, it copies the whole partition: a leader steps down first, and the log is emptied only after the leader's
-/// copy has been read and the replica has left the ISR.
+/// copy has been read and the replica has left the ISR. A replica that has lost its files leaves the ISR at once.
 class RepairState {
  public:
   static constexpr Duration kPollInterval = 200ms;
@@ -25,6 +25,7 @@ class RepairState {
     bool leads = false, follows = false;
     bool eligible = false;  // in the ISR or the ELR
     bool alone = false;     // the only member of the ISR
+    bool files_removed = false;
     Offset log_start = 0;
     bool may_rewrite = true;  // no other segment of this node is being rewritten
   };
@@ -69,7 +70,8 @@ class RepairState {
   Action pending_ = Action::none;
   MonoTime began_{0};                   // of the pending action
   LeaderEpoch epoch_ = kNoLeaderEpoch;  // in which the last action began
-  MonoTime due_{INT64_MIN};             // of the next action, unless the epoch has changed
+  bool files_removed_ = false;
+  MonoTime due_{INT64_MIN};  // of the next action, unless the epoch has changed
   std::vector<Offset> missing_;
   bool probe_next_ = false;  // probes take turns with rewrites of the other segments
   MonoTime copy_chosen_at_{0};

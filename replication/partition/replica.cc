@@ -312,6 +312,10 @@ void Replica::on_damaged(const Error&) {
   if (env_.on_damaged) env_.on_damaged(*this);
 }
 
+bool Replica::is_only_copy() const {
+  return std::ranges::all_of(isr_seen_, [this](BrokerId id) { return id == env_.self; });
+}
+
 void Replica::set_high_watermark(Offset hw) {
   if (hw == high_watermark_) return;
   high_watermark_ = hw;
@@ -340,9 +344,10 @@ void Replica::woke() {
 
 Replica::FetchPosition Replica::fetch_position() const {
   FetchPosition at;
-  at.from = log_->durable_offset();
+  // A replica without files says that it has nothing. Otherwise the leader of an idle partition would keep it in sync.
+  at.from = files_removed() ? log_->log_start_offset() : log_->durable_offset();
   at.log_start = log_->durable_log_start_offset();
-  at.ready = !storage_failed_ && at.from >= log_->log_end_offset();
+  at.ready = !storage_failed_ && log_->durable_offset() >= log_->log_end_offset();
   // The epoch of the last record. An epoch that this node led without writing does not count.
   at.last_epoch = at.from > log_->log_start_offset() ? log_->epoch_of(at.from - 1).value_or(kNoLeaderEpoch)
                                                      : kNoLeaderEpoch;
@@ -350,6 +355,7 @@ Replica::FetchPosition Replica::fetch_position() const {
 }
 
 std::optional<Duration> Replica::leader_said(const LeaderSaid& said, Buffer records) {
+  if (files_removed()) return 1s;  // until RepairDriver has emptied the log
   const FollowerLog log{log_->log_start_offset(), log_->log_end_offset(), log_->durable_offset(), high_watermark_};
   const log::EpochEnd own = said.diverging ? log_->epoch_end(said.diverging->epoch) : log::EpochEnd{};
   FollowerEffects effects;
@@ -428,6 +434,8 @@ void Replica::read(Offset from, size_t max_bytes, bool at_least_one, Isolation i
                        : isolation == Isolation::read_committed ? last_stable_offset()
                                                                 : high_watermark_;
   if (from >= up_to) return done(log::ReadResult{{}, from});
+  if (isolation == Isolation::read_committed && transactions_suspect())
+    return done(Error(ErrorCode::corrupt_message, "read", "damage has left the state of transactions in doubt"));
   log_->read({from, up_to, max_bytes, at_least_one, /*sequential=*/true}, std::move(done));
 }
 

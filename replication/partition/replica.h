@@ -75,6 +75,8 @@ class Replica final : public Partition, public std::enable_shared_from_this<Repl
   Throttle* follower_throttle() const;
   bool follows() const { return role_ == Role::follower; }
   bool damaged() const { return log_ != nullptr && log_->damaged(); }
+  bool files_removed() const { return log_ != nullptr && log_->files_removed(); }
+  bool transactions_suspect() const { return log_ != nullptr && log_->transactions_suspect(); }
   /// Empties the damaged log, so that it is copied from the leader. Precondition: this is a follower outside the ISR,
   /// so that nobody relies on what it held.
   Status start_again();
@@ -119,6 +121,7 @@ class Replica final : public Partition, public std::enable_shared_from_this<Repl
   void on_log_start_durable() override { on_durable(log_->durable_offset()); }
   void on_storage_failed(const Error& error) override;
   void on_damaged(const Error& error) override;
+  bool is_only_copy() const override;
 
   /// Whether clients are told to look for another leader.
   bool sends_away() const { return storage_failed_ || (env_.disk_stuck && isr_seen_.size() > 1); }

@@ -38,7 +38,10 @@ class ShardReplicas final : public ReplicaManager {
     env_.on_follower_durable = [this](Replica& r) {
       if (auto it = fetchers_.find(r.leader()); it != fetchers_.end()) it->second->durable(r);
     };
-    env_.on_damaged = [this](Replica& r) { repairs_.add(r); };
+    env_.on_damaged = [this](Replica& r) {
+      if (r.files_removed() && r.follows()) fetchers_.at(r.leader())->add(r);  // to tell the leader at once
+      repairs_.add(r);
+    };
     runtime_.arm_in(tick_, tick_interval());
   }
 

@@ -1,9 +1,11 @@
 """Somebody removes a running node's files: its directory, one partition's, the journal alone. Writes and syncs of a file without a name
-succeed, so the node has to look: within about a second it says what is gone and ends with an error, others lead, and nothing that was
-acknowledged is missing. With an empty directory it comes back and catches up.
+succeed, so the node has to look: within about a second it says what is gone, others lead, and nothing that was acknowledged is missing.
+A partition with other replicas is copied again without a restart. In the other cases the node exits with an error, and has to be started again.
 
-    removed_files_test.py [-k directory|partition|journal]"""
+    removed_files_test.py [-k directory|partition|only|journal]"""
+import glob
 import os
+import re
 import shutil
 import time
 
@@ -51,13 +53,14 @@ def whole(data):
     return data
 
 
-def one_partition(data):
-    path = os.path.join(data, f"{TOPIC}-0")
-    shutil.rmtree(path)
-    return path
+def remove_partition(cluster, node):
+    """Returns once the node has said so."""
+    path, before = os.path.join(cluster.dir, f"data-{node}", f"{TOPIC}-0"), len(cluster.log_of(node))
+    wait_for("a segment", 20, lambda: glob.glob(f"{path}/*.log"))
+    whole(path)
+    wait_for(f"an error from node {node}", NOTICED, lambda: re.search(f" ERROR .*{re.escape(path)}.* was removed", cluster.log_of(node)[before:]))
 
 
-def with_what_is_left(*_): pass
 def with_nothing(cluster, node, data): whole(data)
 
 
@@ -79,8 +82,41 @@ def directory_test():
 
 
 def partition_test():
-    """rm -rf of one partition's directory at its leader; the rest of the node's files stay."""
-    taken_away(one_partition, True, with_what_is_left)
+    """rm -rf of one partition's directory on each node in turn, first at its leader."""
+    with Cluster(3) as cluster:
+        create_topic(cluster, TOPIC, PARTITIONS)
+        pids, leader = cluster.pids(), partitions_of(cluster, TOPIC)[0]["leader"]
+        with Load(cluster, TOPIC, PARTITIONS, rate=1500) as load:
+            for node in sorted(pids, key=lambda n: n != leader):
+                t = time.monotonic()
+                remove_partition(cluster, node)
+                wait_for("the copy", 30, lambda: f"{TOPIC}-0: the local log was damaged; copying" in cluster.log_of(node))
+                wait_for("the node in the ISR", 30, lambda: node in partitions_of(cluster, TOPIC, [node])[0]["isr"])
+                full_isr(cluster, TOPIC, PARTITIONS)
+                load.next_ack(time.monotonic(), range(PARTITIONS), 30)
+                say(f"node {node} has the partition again after {time.monotonic() - t:.1f} s")
+            load.finish()
+        assert cluster.pids() == pids, "a node ended"
+        cluster.kill_all()
+        cluster.start(1, 2, 3)
+        full_isr(cluster, TOPIC, PARTITIONS)
+        verify(cluster, TOPIC, load.acked, load.errors)
+
+
+def only_replica_test():
+    """The node ends. With the directory moved back, it has all records, also those that it acknowledged in between."""
+    with Cluster(1) as cluster:
+        create_topic(cluster, TOPIC, 1)
+        path, pid = os.path.join(cluster.dir, "data-1", f"{TOPIC}-0"), cluster.pids()[1]
+        with Load(cluster, TOPIC, 1, rate=500) as load:
+            wait_for("a segment", 20, lambda: glob.glob(f"{path}/*.log"))
+            os.rename(path, f"{cluster.dir}/away")
+            wait_for("the node to end", NOTICED, lambda: gone(pid))
+            os.rename(f"{cluster.dir}/away", path)
+            cluster.start(1)
+            load.next_ack(time.monotonic(), range(1), 30)
+            load.finish()
+        verify(cluster, TOPIC, load.acked, load.errors)
 
 
 def journal_test():
@@ -89,4 +125,4 @@ def journal_test():
 
 
 if __name__ == "__main__":
-    main([directory_test, partition_test, journal_test])
+    main([directory_test, partition_test, only_replica_test, journal_test])

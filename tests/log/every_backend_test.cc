@@ -368,9 +368,6 @@ TEST_P(LogOnEveryBackend, FilesThatAreTakenAwayEndTheDirectory) {
       {"commit.journal", [](io::Disk& d, const std::string& dir) { return d.remove(dir + "/commit.journal"); }},
       {".lock", [](io::Disk& d, const std::string& dir) { return d.remove(dir + "/.lock"); }},
       {"weir-state.1", [](io::Disk& d, const std::string& dir) { return d.remove(dir + "/weir-state.1"); }},
-      {"00000000000000000000.log", [](io::Disk& d, const std::string& dir) { return d.remove_tree(dir + "/t-0"); }},
-      {"00000000000000000000.log",
-       [](io::Disk& d, const std::string& dir) { return d.rename(dir + "/t-0", dir + "/t-0.bak"); }},
   };
   const std::string dir = options_.dir;
   for (size_t i = 0; i < damages.size(); ++i) {
@@ -402,17 +399,37 @@ TEST_P(LogOnEveryBackend, FilesThatAreTakenAwayEndTheDirectory) {
   }
 }
 
+TEST_P(LogOnEveryBackend, ALogWhoseDirectoryIsTakenAwayStartsOverInANewOne) {
+  killed([&](Life& life) {
+    PartitionLog& log = life.log(config_);
+    const std::string dir = options_.dir + "/t-0";
+    for (const bool moved : {false, true}) {
+      life.append(log, kPlain, 3);
+      life.written(log);
+      io::Disk& disk = life.runtime.disk();
+      ASSERT_TRUE((moved ? disk.rename(dir, dir + ".bak") : disk.remove_tree(dir)).ok());
+      life.set->tick();
+      EXPECT_TRUE(log.files_removed());
+      EXPECT_FALSE(life.set->offline());
+      EXPECT_TRUE(life.until([&] { return !log.files_removed() || log.truncate_fully_and_start_at(0).ok(); }));
+    }
+    life.append(log, kPlain, 3);
+    life.written(log);
+    EXPECT_TRUE(*life.runtime.disk().exists(dir + "/00000000000000000000.log"));
+  });
+}
+
 TEST_P(LogOnEveryBackend, ASegmentThatWasTakenAwayIsNotedWhenItIsSynced) {
   killed([&](Life& life) {
     PartitionLog& log = life.log(config_);
     life.append(log, kPlain, 2);
     life.written(log);
     ASSERT_TRUE(life.runtime.disk().remove(options_.dir + "/t-0/00000000000000000000.log").ok());
-    for (int i = 0; i < 200 && !life.set->offline(); ++i) {
+    for (int i = 0; i < 200 && !log.files_removed(); ++i) {
       (void)log.append_as_leader(make_batch(kPlain), 0).ok();
-      EXPECT_TRUE(life.until([&] { return life.set->offline() || log.durable_offset() == log.log_end_offset(); }));
+      EXPECT_TRUE(life.until([&] { return log.durable_offset() == log.log_end_offset(); }));
     }
-    EXPECT_TRUE(life.set->offline()) << "the journal's range is recycled by syncs";
+    EXPECT_TRUE(log.files_removed()) << "the journal's range is recycled by syncs";
   });
 }
 

@@ -198,7 +198,7 @@ TEST_F(RepairedLog, ALostListOfAbortedTransactionsStaysSuspectUntilAStartRebuild
   ASSERT_TRUE(fs().rot(path(0), 100, 1).ok());
   ASSERT_TRUE(s_.open().ok());
   ASSERT_TRUE(s_.log().advance_log_start(base(1)).ok());
-  EXPECT_TRUE(s_.log().damaged()) << "although the damaged segment is deleted";
+  EXPECT_TRUE(s_.log().damaged() && s_.log().transactions_suspect()) << "although the damaged segment is deleted";
   EXPECT_EQ(repair().kind, Kind::impossible);
   s_.set->tick();
   ASSERT_TRUE(s_.close_and_reopen().ok());

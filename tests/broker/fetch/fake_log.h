@@ -139,6 +139,7 @@ class FakeLog final : public log::PartitionLog {
   uint64_t size_bytes() const override { return s_.batches.size() * kFakeBatchBytes; }
   std::vector<log::SegmentInfo> segments() const override { return {}; }
   bool damaged() const override { return damaged_at_.has_value(); }
+  bool transactions_suspect() const override { return suspect; }
   void set_listener(log::LogListener* listener) override { listener_ = listener; }
   /// From here on a read of this offset finds damage, and the listener has been told of it.
   void damage(Offset offset) {
@@ -150,6 +151,7 @@ class FakeLog final : public log::PartitionLog {
 
   std::optional<Offset> unstable;
   std::vector<log::AbortedTxn> aborted;
+  bool suspect = false;
   std::vector<uint8_t> producers_known;
 
  private:

@@ -97,6 +97,28 @@ TEST_F(Repair, ALeaderStepsDownOnceAndNotIfItIsAlone) {
   EXPECT_EQ(next(5s), Action::none);
 }
 
+TEST_F(Repair, AReplicaWithoutFilesLeavesTheIsrFirstAndNeverLeadsForLong) {
+  facts_.files_removed = true;
+  facts_.may_rewrite = false;
+  left_isr();
+  checked(Checked::Result::damaged);
+  now_ = now_ + 5s;
+  elect(1);
+  left_isr();
+  facts_.eligible = false;
+  elect(3);
+  checked(Checked::Result::readable);
+  EXPECT_EQ(next(), Action::empty);
+}
+
+TEST_F(Repair, RemovedFilesEndABackoff) {
+  rewritten(Kind::impossible);
+  checked(Checked::Result::damaged);
+  EXPECT_EQ(next(1s), Action::none);
+  facts_.files_removed = true;
+  EXPECT_EQ(next(), Action::leave_isr);
+}
+
 TEST_F(Repair, AnOnlyReplicaTriesTheSegmentAgainLater) {
   elect(1);
   facts_.alone = true;

@@ -411,6 +411,19 @@ TEST_F(ReplicaTest, ADamagedRecordIsWorthAnotherTryIfAnotherReplicaHasIt) {
   EXPECT_EQ(replica->read_error(ErrorCode::corrupt_message), ErrorCode::corrupt_message);
 }
 
+TEST_F(ReplicaTest, ReadCommittedFailsWhileTransactionsAreInDoubt) {
+  lead({1});
+  produce(1);
+  static_cast<broker::FakeLog&>(replica->log()).suspect = true;
+  const auto read = [&](Isolation isolation) {
+    std::optional<ErrorCode> code;
+    replica->read(0, 1 << 20, true, isolation, [&](Result<log::ReadResult> r) { code = r.code(); });
+    return code;
+  };
+  EXPECT_EQ(read(Isolation::read_committed), ErrorCode::corrupt_message);
+  EXPECT_EQ(read(Isolation::read_uncommitted), ErrorCode::none);
+}
+
 TEST_F(ReplicaTest, ReadsEndWhereTheirIsolationSays) {
   lead({1, 2});
   for (int i = 0; i < 4; ++i) produce(1);

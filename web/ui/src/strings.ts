@@ -268,7 +268,7 @@ const en = {
   damaged:
     'Records of {r} replicas on node {n} cannot be read. The node asks the others for them; if this persists, see its log.',
   damagedAlone:
-    'Records of {r} replicas on node {n} cannot be read, and no other replica is in sync to copy them from. Start the nodes of the other replicas; without any, let consumers seek past the damage.',
+    'Records of {r} replicas on node {n} cannot be read, and no other replica is in sync to copy them from. Start the nodes of the other replicas; if there are none, see the log of node {n} for what to do.',
   query: 'Query',
   queryLanguage: 'Language',
   typePromql: 'Type a query, such as rate(weir_requests_total[1m])',
@@ -634,7 +634,7 @@ const zh: Partial<Record<Key, string>> = {
     '节点 {n} 的日志目录已更换，不再参与投票。请先运行 weir quorum remove {n}，再在该节点所在的机器上运行 weir quorum add。',
   damaged: '节点 {n} 上有 {r} 个副本的记录无法读取；该节点正在向其他节点请求这些记录；若持续不恢复，请查看其日志。',
   damagedAlone:
-    '节点 {n} 上有 {r} 个副本的记录无法读取，且没有其他同步副本可供复制。请启动其他副本所在的节点；如果没有其他副本，请让消费者跳过损坏的记录。',
+    '节点 {n} 上有 {r} 个副本的记录无法读取，且没有其他同步副本可供复制。请启动其他副本所在的节点；如果没有其他副本，请按节点 {n} 日志中的说明处理。',
   query: '查询',
   queryLanguage: '语言',
   typePromql: '输入查询，例如 rate(weir_requests_total[1m])',
