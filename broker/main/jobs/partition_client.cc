@@ -300,6 +300,7 @@ void PartitionClient::read_local(const std::shared_ptr<Read>& r, replication::Pa
       replication::Partition* now = node_.replicas.find(r->tp);
       if (!now || !find(r->target) || now->log_start_offset() > r->from || now->log_end_offset() < result->next_offset)
         return retry_read(r);
+      if (now->log().transactions_suspect()) return retry_read(r);
       empty_aborted(out.buffers, now->log().aborted_txns(r->from, result->next_offset));
     }
     r->finish(std::move(out));
@@ -316,6 +317,7 @@ PartitionClient::Stored PartitionClient::locate(const Target& target, Offset fro
   if (!partition || !partition->leads() || partition->topic_id() != (*topic)->id) return out;
   out.high_watermark = readable_end(*partition, target);
   out.log_start_offset = partition->log_start_offset();
+  if (target.read_committed && partition->log().transactions_suspect()) return out;
   up_to = std::min(up_to, out.high_watermark);
   for (size_t bytes = 0; bytes < bytes_max && from < up_to;) {
     auto part = partition->log().locate({from, up_to, kStoredBytes, false});
