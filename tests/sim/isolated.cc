@@ -15,7 +15,7 @@ namespace weir::sim {
 namespace {
 
 struct Numbers {
-  uint8_t ok;
+  uint8_t ok, blocked;
   uint64_t trace_hash, events, acknowledged, seen, commits, retries, checks, job_rows, transactions;
   double virtual_seconds;
   uint32_t failure_bytes, faults_bytes;
@@ -40,6 +40,7 @@ void put(int fd, const void* data, size_t n) {
   std::string faults;
   for (const auto& [kind, n] : out.faults) faults += fmt::format("{}={};", kind, n);
   Numbers numbers{out.ok,
+                  out.blocked,
                   out.trace_hash,
                   out.events,
                   out.acknowledged,
@@ -65,7 +66,7 @@ SimulationReport decode(const std::string& bytes) {
   out.ok = n.ok, out.trace_hash = n.trace_hash, out.events = n.events, out.acknowledged = n.acknowledged,
   out.seen = n.seen, out.commits = n.commits;
   out.retries = n.retries, out.checks = n.checks, out.job_rows = n.job_rows, out.virtual_seconds = n.virtual_seconds;
-  out.transactions = n.transactions;
+  out.transactions = n.transactions, out.blocked = n.blocked;
   out.failure = bytes.substr(sizeof n, n.failure_bytes);
   std::string faults = bytes.substr(sizeof n + n.failure_bytes, n.faults_bytes);
   for (size_t at = 0; at < faults.size();) {

@@ -73,6 +73,8 @@ const std::vector<Mutation>& mutations() {
        +[]() -> bool& { return log::mutations().compact_with_old_indexes; }, kCompactionTest},
       {"merge-keeps-old-segments", "a start keeps segments that compaction has put into another",
        +[]() -> bool& { return log::mutations().merge_keeps_old_segments; }, kCompactionTest},
+      {"forget-abandoned-end", "the state does not say where a log ended whose files were removed",
+       +[]() -> bool& { return log::mutations().forget_abandoned_end; }, "tests/log/removed_files_test.cc"},
       {"deposed-host-writes", "a job's new host does not shut the one before it out",
        +[]() -> bool& { return main::faults().deposed_host_writes; }},
       {"rows-lost-at-new-leader", "a job's rows are not sent again when their partition's leader changes",

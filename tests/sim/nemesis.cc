@@ -29,6 +29,7 @@ const std::vector<FaultKind>& fault_kinds() {
       {"clock", "clocks that run fast or slow, and wall clocks that are off"},
       {"rot",
        "a flipped bit in a sealed segment or its indexes while all replicas are in sync; at times on two of them"},
+      {"remove", "a replica's directory or newest segment is deleted under the running node while all are in sync"},
       {"leaders", "who is elected leader of the quorum is cut off soon after, several times in a row", true},
       {"lost", "a node is killed and comes back without a file of its metadata log, one node at a time", true},
       {"again", "a power cut, and more of them at the first writes of the starts that follow", true},
@@ -156,7 +157,8 @@ bool Nemesis::repaired(std::string& why) {
     return !holds(r.node, r.tp, r.segment);  // deleted, or about to be
   });
   if (!rotten_.empty()) why = fmt::format("{} of node {} is still damaged", rotten_[0].path, rotten_[0].node + 1);
-  return rotten_.empty();
+  if (files_removed_) why = "a replica whose files were removed has not been copied again";
+  return rotten_.empty() && !files_removed_;
 }
 
 bool Nemesis::holds(int i, const TopicPartition& tp, Offset segment) {
@@ -167,11 +169,54 @@ bool Nemesis::holds(int i, const TopicPartition& tp, Offset segment) {
   return std::any_of(segments.begin(), segments.end(), [&](const auto& s) { return s.base_offset == segment; });
 }
 
-void Nemesis::rot(int i) {
+bool Nemesis::may_damage() {
   std::string why;
-  if (!repaired(why)) return;
   for (int n = 0; n < cluster_.size(); ++n)
-    if (!cluster_.up(n) || !cluster_.machine(n).running()) return;
+    if (!cluster_.up(n) || !cluster_.machine(n).running()) return false;
+  return repaired(why);
+}
+
+void Nemesis::remove_files(int i) {
+  if (!may_damage()) return;
+  const std::vector<Sealed> sealed = sealed_segments(i);
+  if (sealed.empty()) return;
+  const TopicPartition tp = sealed[world_.random().below(sealed.size())].tp;
+  const Offset newest = cluster_.node(i)->services().replicas.find(tp)->log().segments().back().base_offset;
+  const std::string dir = fmt::format("{}/{}", SimCluster::kLogDir, tp.to_string());
+  const bool whole = world_.random().chance(2, 3);
+  SimFs& fs = cluster_.machine(i).fs();
+  const std::string path = whole ? dir : fmt::format("{}/{:020}.log", dir, newest);
+  if (!fs.exists(path) || !(whole ? fs.remove_tree(path) : fs.remove(path))) return;
+  WEIR_INFO("sim: {} of node {} is gone", path, i + 1);
+  files_removed_ = true;
+  damaged_.insert(tp);
+  world_.schedule_in(2s, Trace::fault, 0, [=, this, life = cluster_.life(i)] { watch_loss(i, tp, life, 0); });
+}
+
+void Nemesis::watch_loss(int i, TopicPartition tp, uint64_t life, int seconds_alone) {
+  constexpr int kOperatorWaitsSeconds = 15;
+  cluster_.reap();
+  restarted_with_loss_ = restarted_with_loss_ || !cluster_.up(i) || cluster_.life(i) != life;
+  if (cluster_.up(i) && !cluster_.machine(i).paused()) {
+    broker::Services& node = cluster_.node(i)->services();
+    const replication::PartitionImage* image = node.image().partition(tp);
+    replication::Partition* replica = node.replicas.find(tp);
+    const bool lost = replica && replica->log().files_removed();
+    const bool whole = replica && !replica->log().damaged() && !node.logs.lost_end(tp) && image &&
+                       image->isr.size() == image->replicas.size();
+    if (whole || (!replica && image && !std::ranges::count(image->replicas, i + 1)))
+      return void(files_removed_ = false);
+    seconds_alone = lost && image && image->isr == std::vector<BrokerId>{i + 1} ? seconds_alone + 1 : 0;
+    if (seconds_alone == kOperatorWaitsSeconds || node.logs.offline()) {
+      cluster_.kill(i);
+      start_node(i);
+    }
+  }
+  world_.schedule_in(1s, Trace::fault, 0, [=, this] { watch_loss(i, tp, life, seconds_alone); });
+}
+
+void Nemesis::rot(int i) {
+  if (!may_damage()) return;
   const std::vector<Sealed> sealed = sealed_segments(i);
   if (sealed.empty()) return;
   const Sealed& first = sealed[world_.random().below(sealed.size())];
@@ -215,7 +260,7 @@ void Nemesis::rot(int i, const Sealed& segment) {
   WEIR_INFO("sim: {} of node {} has rotted at byte {}", path, i + 1, at);
   Rotten& rotten = rotten_.emplace_back(Rotten{i, segment.tp, segment.base, path, at, (*file)->data()[at]});
   if (!path.ends_with(".log")) rotten.before.assign((*file)->data().data(), (*file)->data().data() + at);
-  rotted_.insert(segment.tp);
+  damaged_.insert(segment.tp);
 }
 
 void Nemesis::hunt(MonoTime until) {
@@ -322,6 +367,8 @@ void Nemesis::strike() {
     });
   } else if (kind == "rot") {
     rot(i);
+  } else if (kind == "remove") {
+    remove_files(i);
   } else if (kind == "leaders") {
     hunt(world_.now() + some(5s, 30s));
   } else if (kind == "lost") {

@@ -35,8 +35,8 @@ class Nemesis {
   void heal();
   /// Whether no file is damaged any more. `why`: which one is.
   bool repaired(std::string& why);
-  /// Whether a file of this partition has rotted at any time.
-  bool has_rotted(const TopicPartition& tp) const { return rotted_.contains(tp); }
+  /// Whether the faults may have left the partition without a replica that is known to be complete.
+  bool has_damaged(const TopicPartition& tp) const { return damaged_.contains(tp) || restarted_with_loss_; }
   const std::map<std::string, int>& counts() const { return counts_; }
 
  private:
@@ -62,6 +62,13 @@ class Nemesis {
   /// Of the node's replicas whose partitions are fully replicated.
   std::vector<Sealed> sealed_segments(int i);
   void rot(int i, const Sealed& segment);
+  /// Whether all nodes run, and nothing is left of earlier damage.
+  bool may_damage();
+  /// Deletes the directory of a replica, or only its newest segment, under the running node.
+  void remove_files(int i);
+  /// Follows that loss until the replica is whole again. Restarts its node if that goes offline, or if the replica
+  /// stays the only one in sync.
+  void watch_loss(int i, TopicPartition tp, uint64_t life, int seconds_alone);
   /// Until `until`, cuts off each new leader of the quorum soon after its election.
   void hunt(MonoTime until);
   void power_again(int i, int times);
@@ -82,7 +89,9 @@ class Nemesis {
     std::vector<uint8_t> before{};  // of an index: the bytes up to `at`
   };
   std::vector<Rotten> rotten_;
-  std::set<TopicPartition> rotted_;
+  std::set<TopicPartition> damaged_;
+  bool files_removed_ = false;        // and not copied yet
+  bool restarted_with_loss_ = false;  // the controller then trusts none of that node's replicas
   LeaderEpoch hunted_ = kNoLeaderEpoch;
   std::map<std::string, int> counts_;
 };

@@ -45,7 +45,7 @@ class Simulation {
  public:
   Simulation(const SimulationOptions& options, uint32_t faults)
       : options_(options),
-        rots_(faults & fault_bit("rot")),
+        damages_files_(faults & (fault_bit("rot") | fault_bit("remove"))),
         world_(options.seed, profile_of(options.seed)),
         cluster_(world_, cluster_options()),
         ledger_(world_),
@@ -53,7 +53,7 @@ class Simulation {
         nemesis_(world_, cluster_, faults) {
     g_world = &world_;
     diag::set_sink(log_line);
-    ledger_.disks_rot = rots_;
+    ledger_.disks_rot = damages_files_;
   }
 
   ~Simulation() {
@@ -92,7 +92,7 @@ class Simulation {
     // Snapshots of the metadata after every few changes, or none.
     if (options_.seed % 8 > 0)
       o.config["metadata.log.max.record.bytes.between.snapshots"] = std::to_string(options_.seed % 8 * 500);
-    o.config["weir.scrub.bytes.per.second"] = rots_ ? "1000000" : "0";
+    o.config["weir.scrub.bytes.per.second"] = damages_files_ ? "1000000" : "0";
     o.config["weir.scrub.interval.ms"] = "3000";
     o.config["log.retention.check.interval.ms"] = "1000";
     o.config["log.segment.delete.delay.ms"] = options_.seed % 4 == 0 ? "3000" : "0";
@@ -114,11 +114,11 @@ class Simulation {
   void keep_checking();
   /// Runs until `pred` is true, checking it every 50 ms.
   bool until(Duration limit, const std::function<bool()>& pred);
-  /// Whether rot has hit the last in-sync replica of a partition, which then rightly waits for an unclean election.
+  /// Whether damage has hit the last in-sync replica of a partition, which then rightly waits for an unclean election.
   bool waits_for_operator();
 
   const SimulationOptions options_;
-  const bool rots_;  // files, which the nodes must notice
+  const bool damages_files_;  // files, which the nodes must notice
   SimWorld world_;
   SimCluster cluster_;
   Ledger ledger_;
@@ -227,11 +227,11 @@ bool Simulation::until(Duration limit, const std::function<bool()>& pred) {
 }
 
 bool Simulation::waits_for_operator() {
-  if (!rots_ || !cluster_.up(0)) return false;
+  if (!damages_files_ || !cluster_.up(0)) return false;
   for (const auto& [name, topic] : cluster_.node(0)->services().quorum.image()->topics)
     for (size_t p = 0; p < topic->partitions.size(); ++p)
       if (topic->partitions[p].leader == kNoBroker && topic->partitions[p].isr.empty() &&
-          nemesis_.has_rotted({name, static_cast<PartitionId>(p)}))
+          nemesis_.has_damaged({name, static_cast<PartitionId>(p)}))
         return true;
   return false;
 }
@@ -241,6 +241,7 @@ SimulationReport Simulation::run() {
   keep_checking();
   make_clients();
   nemesis_.start();
+  bool blocked = false;
   const Duration half{static_cast<int64_t>(options_.minutes * 30e9)};
   world_.run_for(half);
   if (!world_.failed() && job_ && options_.seed % 3 == 0) job_->recreate_input();
@@ -254,7 +255,6 @@ SimulationReport Simulation::run() {
     if (job_) job_->finish();
     for (ScriptedClient* c : scripted_) c->finish();
     std::string why = "?";
-    bool blocked = false;
     if (!until(kConvergeMax,
                [&] {
                  return ledger_.complete(why) && ledger_.group_caught_up("group", "t0", why) && admin_->settled(why) &&
@@ -275,6 +275,7 @@ SimulationReport Simulation::run() {
   }
   SimulationReport report;
   report.ok = !world_.failed();
+  report.blocked = blocked;
   report.failure = world_.failure();
   report.trace_hash = world_.trace_hash();
   report.events = world_.events();
@@ -297,6 +298,7 @@ std::string SimulationReport::summary() const {
   for (const auto& [kind, n] : faults) f += fmt::format("{}{} {}", f.empty() ? "" : ", ", n, kind);
   std::string more = transactions > 0 ? fmt::format(", {} transactions", transactions) : "";
   if (job_rows > 0) more += fmt::format(", {} rows of a job", job_rows);
+  if (blocked) more += ", a partition waits for an unclean election";
   return fmt::format(
       "trace {:016x}, {:.1f} virtual s, {} events, {} checks, {} records acknowledged, {} seen, {} retries, {} "
       "commits{}; faults: {}",

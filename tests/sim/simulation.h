@@ -23,7 +23,8 @@ struct SimulationOptions {
 
 struct SimulationReport {
   bool ok = false;
-  std::string failure;  // the invariant that broke
+  bool blocked = false;  // a damaged partition waits for an unclean election, so the final checks were left out
+  std::string failure;   // the invariant that broke
   uint64_t trace_hash = 0;
   uint64_t events = 0;
   double virtual_seconds = 0;

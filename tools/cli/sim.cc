@@ -67,7 +67,7 @@ class Account {
     acknowledged_ += report.acknowledged;
     for (const auto& [kind, n] : report.faults) faults_ += static_cast<uint64_t>(n);
     if (!report.ok) ++failed_;
-    if (!args_.quiet || !report.ok)
+    if (!args_.quiet || !report.ok || report.blocked)
       fmt::print("seed={} {}: {}\n", run.seed, report.ok ? "ok" : "FAILED", report.summary());
     if (!report.ok) fmt::print("  {}\n  replay: {}\n", report.failure, sim::replay_command(run));
     if (args_.runs > 1 && (runs_ == args_.runs || (args_.quiet && runs_ % 50 == 0))) sum();

@@ -142,6 +142,36 @@ TEST_F(BadDisk, ARottenPartitionIsCopiedFromAnotherNode) {
   expect_complete();
 }
 
+TEST_F(BadDisk, ADeletedDirectoryIsCopiedAgainOnEachNodeInTurn) {
+  for (int i = 0; i < 3; ++i) {
+    const uint64_t life = cluster_.life(i);
+    ASSERT_TRUE(until([&] { return fs(i).exists(std::string(SimCluster::kLogDir) + "/t-0"); }, 10s));
+    ASSERT_TRUE(fs(i).remove_tree(std::string(SimCluster::kLogDir) + "/t-0").ok());
+    EXPECT_LT(longest_gap(10s), 2s);
+    EXPECT_TRUE(until([&] { return all_in_sync(i); }, 30s));
+    EXPECT_FALSE(cluster_.node(i)->services().replicas.find({"t", 0})->log().damaged());
+    EXPECT_EQ(cluster_.life(i), life);
+  }
+  ASSERT_TRUE(restart_all());
+  expect_complete();
+}
+
+TEST_F(BadDisk, AReplicaWithoutFilesStaysOutOfTheIsrOfAnIdlePartition) {
+  producer_.finish();
+  world_.run_for(10s);  // a checkpoint, so that no start replays these records into memory
+  ASSERT_TRUE(restart_all());
+  world_.run_for(1s);  // until the leaders are settled
+  const int leader = t(0, 0).leader - 1, follower = (leader + 1) % 3;
+  const std::string dir = std::string(SimCluster::kLogDir) + "/t-0";
+  for (const int other : {leader, (leader + 2) % 3})  // so that there is nothing to copy from
+    ASSERT_TRUE(fs(other).rot(dir + "/00000000000000000000.log", 100, 1).ok());
+  ASSERT_TRUE(fs(follower).remove_tree(dir).ok());
+  const auto in_sync = [&] { return t(0, leader).in_sync(follower + 1); };
+  ASSERT_TRUE(until([&] { return !in_sync(); }, 3s));
+  EXPECT_FALSE(until(in_sync, 20s));
+  EXPECT_TRUE(cluster_.node(follower)->services().replicas.find({"t", 0})->log().files_removed());
+}
+
 TEST_F(BadDisk, ReplicasThatAreAllDamagedRepairEachOther) {
   ASSERT_TRUE(restart_all());
   const std::string file = std::string(SimCluster::kLogDir) + "/t-0/00000000000000000000.log";
