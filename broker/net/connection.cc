@@ -79,7 +79,7 @@ void Connection::close(const char* why) {
   closed_ = true;
   WEIR_DEBUG("connection {} closed: {}", peer_.to_string(), why);
   if (unfinished_ > 0) memory_.requests.whole(*this, std::exchange(unfinished_, 0));
-  for (const Slot& slot : slots_) memory_.requests.bytes.give(slot.request_bytes);
+  memory_.requests.bytes.give(std::exchange(unanswered_bytes_, 0));
   runtime_.net().close(socket_);
   slots_.clear();
   unsent_.clear();
@@ -102,6 +102,7 @@ void Connection::refuse(const std::string& why) {
 bool Connection::may_take() {
   if (others_held_ && slots_.empty() && held_ == 0) others_held_ = false;
   return !others_held_ && slots_.size() < limits_.requests_in_flight_max &&
+         unanswered_bytes_ < limits_.unanswered_bytes_max &&
          held_ < (is_peer() ? limits_.peer_held_bytes_max : limits_.held_bytes_max) &&
          ((held_ == 0 && slots_.size() < kInWorkWhenFull) || !answers_->bytes.full()) &&
          (slots_.empty() || !memory_.requests.bytes.full());
@@ -190,6 +191,7 @@ void Connection::take_frames() {
     memory_.took_one(runtime_.now());
     if (unfinished_ > 0) memory_.requests.whole(*this, std::exchange(unfinished_, 0));
     slots_.push_back({.request_bytes = (*frame)->size()});
+    unanswered_bytes_ += (*frame)->size();
     memory_.requests.bytes.take((*frame)->size());
     handler_.on_frame(std::move(**frame), ReplyTicket(shared_from_this(), next_number_++));
   }
@@ -211,7 +213,8 @@ void Connection::answer(uint64_t number, BufferChain frame) {
   CHECK(!slot.answered, "request answered twice", number);
   slot.answered = true;
   slot.frame = std::move(frame);
-  memory_.requests.bytes.give(std::exchange(slot.request_bytes, 0));
+  unanswered_bytes_ -= slot.request_bytes;
+  memory_.requests.bytes.give(slot.request_bytes);
   slot.cost = cost_of(slot.frame);
   hold(slot.cost);
   bool moved = false;

@@ -53,6 +53,9 @@ class FrameHandler {
 struct ConnectionLimits {
   size_t request_bytes_max = 100 << 20;  // socket.request.max.bytes
   size_t requests_in_flight_max = 1024;  // beyond that, the socket is not read until responses are sent
+  // The same for the size of these requests. A producer that gets further ahead only pushes records out of the tail
+  // cache before the followers have fetched them.
+  size_t unanswered_bytes_max = 4 << 20;
   // The same for the memory of unsent responses. Other nodes may have more, because their next request acknowledges
   // records and should be read soon.
   size_t held_bytes_max = 1 << 20, peer_held_bytes_max = 64 << 20;
@@ -136,7 +139,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::shared_ptr<Connection> self_;  // while operations are in flight
 
   FrameReader frames_;
-  size_t unfinished_ = 0;  // as counted in memory_
+  size_t unfinished_ = 0, unanswered_bytes_ = 0;  // as counted in memory_
   MonoTime last_active_, last_taken_;
 
   uint64_t next_number_ = 0, first_number_ = 0;

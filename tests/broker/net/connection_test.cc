@@ -233,6 +233,15 @@ TEST_F(ConnectionTest, AClientHasALimitedNumberOfRequestsInProgress) {
   EXPECT_EQ(taken_up(), 6u);
 }
 
+TEST_F(ConnectionTest, AClientHasALimitedSizeOfRequestsInProgress) {
+  limits.unanswered_bytes_max = 2500;
+  auto c = client();
+  c->ask(20, 1000);
+  EXPECT_EQ(taken_up(), 3u);
+  answer_first(10);
+  EXPECT_EQ(taken_up(), 4u);
+}
+
 TEST_F(ConnectionTest, AtTwiceTheLimitTheyAreClosedSoon) {
   answer_bytes = 3 * kMiB;
   std::vector<Client*> silent;
