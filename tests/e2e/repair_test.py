@@ -11,7 +11,7 @@ import time
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, TopicPartition
 
 from damaged_node_test import SCRUB, content, flip_bit, repairs
-from harness import Cluster, gone, main, say, wait_for
+from harness import Cluster, main, say, wait_for
 from load import Load, create_topic, full_isr, partitions_of
 
 TOPIC, PARTITIONS = "repaired", 3
@@ -73,11 +73,11 @@ def rot(cluster, node, partition):
 
 
 def lose_directory(cluster, node, partition):
-    """The node cannot tell what else is being removed, so it ends. Its next start finds out."""
+    copying = f"{TOPIC}-{partition}: the local log was damaged; copying"
+    before = cluster.log_of(node).count(copying)
     shutil.move(directory(cluster, node, partition), f"{cluster.dir}/lost-{node}")
-    wait_for("the node to end", 30, lambda: gone(cluster.known[node]))
-    cluster.start(node)
-    full_isr(cluster, TOPIC, PARTITIONS)
+    wait_for("the copy", 30, lambda: cluster.log_of(node).count(copying) > before)
+    wait_for("the node in the ISR", 30, lambda: node in partitions_of(cluster, TOPIC, [node])[partition]["isr"])
 
 
 def test_damage_on_each_node_in_turn():
