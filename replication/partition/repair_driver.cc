@@ -32,11 +32,9 @@ Offset end_of(ConstBytes batches, Offset from) {
 }
 
 std::string advice_when_alone(const Replica& replica) {
-  const char*
-      without_others = replica.files_removed()
-                           ? "restart this node; its log then explains how to continue with the remaining records"
-                           : "let consumers seek past the damage";
-  return fmt::format("Bring the nodes of the other replicas back; if that does not help, {}", without_others);
+  const std::string advice = "Bring the nodes of the other replicas back; if that does not help, ";
+  if (!replica.files_removed()) return advice + "let consumers seek past the damage";
+  return advice + "restart this node; its log then explains how to continue with the remaining records";
 }
 
 }  // namespace

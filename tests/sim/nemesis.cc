@@ -185,7 +185,7 @@ void Nemesis::remove_files(int i) {
   const std::string dir = fmt::format("{}/{}", SimCluster::kLogDir, tp.to_string());
   const bool whole = world_.random().chance(2, 3);
   SimFs& fs = cluster_.machine(i).fs();
-  const std::string path = whole ? dir : fmt::format("{}/{:020}.log", dir, newest);
+  const std::string path = whole ? dir : dir + "/" + log::segment_file_name(newest, ".log");
   if (!fs.exists(path) || !(whole ? fs.remove_tree(path) : fs.remove(path))) return;
   WEIR_INFO("sim: {} of node {} is gone", path, i + 1);
   files_removed_ = true;
