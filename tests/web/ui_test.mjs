@@ -249,7 +249,7 @@ await test('an alert is told on each page, and can be silenced', async () => {
   await page.getByText('DiskFull').first().waitFor();
   await page.getByRole('button', { name: 'Test some' }).click();
   await page.getByRole('button', { name: 'Test', exact: true }).click();
-  await page.getByText('One alert would have fired within').waitFor();
+  await page.getByText('1 alert would have fired within').waitFor();
   await page.click('nav a[href="/"]');
   await page.waitForSelector('[data-chart="Error rate"] [aria-label*="ErrorsHigh > 5"]');
   await page.close();

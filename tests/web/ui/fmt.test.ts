@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { byteRate, bytes, compact, duration, int, moment, ms, num, pct, rate } from '../../../web/ui/src/fmt';
+import { byteRate, bytes, compact, duration, fill, int, moment, ms, num, pct, rate } from '../../../web/ui/src/fmt';
 
 test('unknown is a dash, never 0', () => {
   for (const format of [int, num, compact, bytes, byteRate, rate, pct, ms, duration, moment]) {
@@ -43,4 +43,18 @@ test('a time that is not of today has its date', () => {
   assert.equal(moment(new Date(2026, 11, 23, 9, 5, 7).getTime(), now), '09:05:07');
   assert.equal(moment(new Date(2026, 10, 2, 9, 5, 7).getTime(), now), '2 Nov 09:05:07');
   assert.equal(moment(new Date(2023, 10, 14, 9, 5, 7).getTime(), now), '14 Nov 2023 09:05:07');
+});
+
+test('a noun agrees with its number', () => {
+  const rows = (n: string | number) => fill('{n|row|rows} in {took}', { n, took: '2 ms' });
+  assert.deepEqual([0, 1, '1', '1.2 k'].map(rows), [
+    '0 rows in 2 ms',
+    '1 row in 2 ms',
+    '1 row in 2 ms',
+    '1.2 k rows in 2 ms',
+  ]);
+});
+
+test('a value is inserted as it is', () => {
+  assert.equal(fill('{why} ({j}, {x})', { why: "no path $' in {j}", j: 'a' }), "no path $' in {j} (a, {x})");
 });

@@ -68,3 +68,12 @@ export function moment(t: N, now = Date.now()): string {
   return `${at.toLocaleDateString('en-GB', { day: 'numeric', month: 'short', year })} ${clock(t)}`;
 }
 export const clock = (t: N) => (known(t) ? new Date(t).toLocaleTimeString('en-GB') : unknown);
+
+/** Replaces {n} by the value of n, and {n|row|rows} by "1 row" or "2 rows". Placeholders without a value stay. */
+export function fill(text: string, values: Record<string, string | number>): string {
+  return text.replace(/\{(\w+)(?:\|([^|}]+)\|([^|}]+))?\}/g, (placeholder, name, one, many) => {
+    if (!(name in values)) return placeholder;
+    const value = String(values[name]);
+    return one ? `${value} ${value === '1' ? one : many}` : value;
+  });
+}

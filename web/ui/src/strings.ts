@@ -1,11 +1,13 @@
-// Every word on the page, in both languages. {x} is replaced by a value.
+// Every word on the page, in both languages. fill() replaces the placeholders.
 import { signal } from '@preact/signals';
+import { fill } from './fmt';
 
 const en = {
   wall: 'Wall',
   cluster: 'Cluster',
   replication: 'Replication',
   topics: 'Topics',
+  topicCount: '{n|topic|topics}',
   groups: 'Groups',
   jobs: 'Jobs',
   live: 'Live',
@@ -35,7 +37,7 @@ const en = {
   viewChart: 'Chart',
   time: 'Time',
   healthy: 'All {p} partitions are in sync on {n} nodes.',
-  healthyOne: 'One node, {p} partitions, all in order.',
+  healthyOne: 'One node, {p|partition|partitions}, all in order.',
   healthyEmpty: 'The cluster is up. There are no topics yet.',
   noAnswer: 'Node {n} has not answered for {ago}; all figures are from then.',
   degraded: '{u} of {p} partitions are under-replicated.',
@@ -256,8 +258,7 @@ const en = {
   forTime: 'for {t}',
   onNode: 'on node {n}',
   onNodes: 'on nodes {n}',
-  worker: '{n} worker',
-  workers: '{n} workers',
+  workers: '{n|worker|workers}',
   waitingFor: 'The job waits for {what}.',
   tryAgain: 'Try again',
   skipRecord: 'Skip this record',
@@ -266,9 +267,9 @@ const en = {
   voterReplaced:
     'Node {n} has a new log directory and no longer votes. Run weir quorum remove {n}, then weir quorum add on its machine.',
   damaged:
-    'Records of {r} replicas on node {n} cannot be read. The node asks the others for them; if this persists, see its log.',
+    'Records of {r|replica|replicas} on node {n} cannot be read. The node asks the others for them; if this persists, see its log.',
   damagedAlone:
-    'Records of {r} replicas on node {n} cannot be read, and no other replica is in sync to copy them from. Start the nodes of the other replicas; if there are none, see the log of node {n} for what to do.',
+    'Node {n} has {r|damaged replica|damaged replicas} and no in-sync copy to repair from. Start the other nodes, or see its log.',
   query: 'Query',
   queryLanguage: 'Language',
   typePromql: 'Type a query, such as rate(weir_requests_total[1m])',
@@ -288,7 +289,7 @@ const en = {
   min: 'Min',
   max: 'Max',
   seriesIn: '{n} series in {took}',
-  rowsOfRecords: '{n} rows of {r} records in {took}',
+  rowsOfRecords: '{n|row|rows} of {r|record|records} in {took}',
   overTime: 'Over time',
   largestOf: 'the {n} largest of {all} series',
   noSeries: 'No series has a value in this time.',
@@ -360,14 +361,13 @@ const en = {
   testSome: 'Test some',
   testOver: 'Over the last',
   test: 'Test',
-  wouldFire: 'One alert would have fired within {t}.',
-  wouldFireN: '{n} alerts would have fired within {t}.',
+  wouldFire: '{n|alert|alerts} would have fired within {t}.',
   fired: 'Fired',
   untilNow: 'until now',
   summary: 'Summary',
   alertsUnread: 'The alerts cannot be read: {why}',
   alertsAsOf: 'What is shown here is from {t}.',
-  alertsDropped: '{n} alerts were dropped, because there were too many.',
+  alertsDropped: '{n|alert was|alerts were} dropped, because there were too many.',
   alertFires: '{a} is firing.',
   alertFiresWhy: '{a}: {why}',
   alertsFire: '{n} alerts are firing: {a}.',
@@ -380,6 +380,7 @@ const zh: Partial<Record<Key, string>> = {
   cluster: '集群',
   replication: '副本',
   topics: '主题',
+  topicCount: '{n} 个主题',
   groups: '消费组',
   jobs: '作业',
   live: '实时',
@@ -623,7 +624,6 @@ const zh: Partial<Record<Key, string>> = {
   forTime: '已 {t}',
   onNode: '位于节点 {n}',
   onNodes: '位于节点 {n}',
-  worker: '{n} 个线程',
   workers: '{n} 个线程',
   waitingFor: '作业正在等待：{what}。',
   tryAgain: '重试',
@@ -726,8 +726,7 @@ const zh: Partial<Record<Key, string>> = {
   testSome: '测试',
   testOver: '时间范围',
   test: '测试',
-  wouldFire: '过去 {t} 内会触发一个告警。',
-  wouldFireN: '过去 {t} 内会触发 {n} 个告警。',
+  wouldFire: '过去 {t} 内会触发 {n} 个告警。',
   fired: '触发于',
   untilNow: '至今',
   summary: '摘要',
@@ -763,9 +762,8 @@ export function setLanguage(l: 'en' | 'zh') {
 }
 
 export function t(key: Key, values?: Record<string, string | number>): string {
-  let text = (language.value === 'zh' && zh[key]) || en[key];
-  for (const name in values) text = text.replaceAll(`{${name}}`, String(values[name]));
-  return text;
+  const text = (language.value === 'zh' && zh[key]) || en[key];
+  return values ? fill(text, values) : text;
 }
 /** A word that comes from the server: translated if it is known, else as it is. */
 export const word = (text: string) => (text in en ? t(text as Key) : text);

@@ -191,9 +191,7 @@ function Job({ job, now }: { job: JobView; now: number }) {
         <h1>{job.name}</h1>
         <State job={job} />
         {job.node !== null && <span class="muted">{t('onNode', { n: job.node })}</span>}
-        {job.workers !== null && (
-          <span class="muted">{t(job.workers === 1 ? 'worker' : 'workers', { n: job.workers })}</span>
-        )}
+        {job.workers !== null && <span class="muted">{t('workers', { n: job.workers })}</span>}
         {job.since_ms !== null && <span class="muted">{t('forTime', { t: duration(age(job.since_ms, now)) })}</span>}
         <span class="muted">
           →{' '}

@@ -103,7 +103,7 @@ function Result({ result }: { result: RuleTestResult }) {
           <Prose text={p} />
         </p>
       ))}
-      <p role="status">{t(count === 1 ? 'wouldFire' : 'wouldFireN', { n: count, t: duration(to_ms - from_ms) })}</p>
+      <p role="status">{t('wouldFire', { n: count, t: duration(to_ms - from_ms) })}</p>
       {count > 0 && (
         <DataTable
           id="t"

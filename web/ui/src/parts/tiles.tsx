@@ -108,7 +108,7 @@ export function Tiles({ frame, health, history }: { frame: Frame | null; health?
       {
         label: t('partitions'),
         text: compact(health.partitions),
-        note: `${compact(health.topics)} ${t('topics').toLowerCase()}`,
+        note: t('topicCount', { n: compact(health.topics) }),
       },
     );
   }
