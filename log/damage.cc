@@ -86,7 +86,9 @@ void PartitionLogImpl::restore_damage(ConstBytes cell) {
   producers_suspect_ = fields.take<uint8_t>() != 0 || producers_suspect_;
   while (fields.left.size() >= sizeof(Offset)) {
     const auto base = fields.take<Offset>();
-    for (const SegmentPtr& s : contents_.segments) s->damaged = s->damaged || s->base == base;
+    // The cell may be older than a truncation that emptied the segment: what is appended to it from now on is sound.
+    for (const SegmentPtr& s : contents_.segments)
+      if (s->base == base && s->records_end > base) s->damaged = true;
   }
 }
 

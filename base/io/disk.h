@@ -78,8 +78,8 @@ class Disk {
   virtual Result<FileId> open(const std::string& path, OpenMode mode) = 0;
   virtual void close(FileId file) = 0;
   virtual Result<uint64_t> size(FileId file) = 0;
-  /// Whether the file is still where it was opened. False: it was deleted, or it or a directory above it was moved, so
-  /// nobody will find what is written to it. Also works for a locked file.
+  /// Whether the file is still where it was opened. False: it was deleted, or it or a directory above it was moved or
+  /// replaced by a copy, so nobody will find what is written to it. Also works for a locked file.
   virtual Result<bool> is_in_place(FileId file) = 0;
   virtual Status truncate(FileId file, uint64_t size) = 0;
   virtual Result<size_t> read_now(FileId file, FilePos pos, Bytes into) = 0;  // fewer bytes than requested: end of file

@@ -135,6 +135,20 @@ TEST_F(RepairedLog, WithoutASourceTheDamageIsLocatedAndRemembered) {
   EXPECT_FALSE(s_.log().damaged());
 }
 
+TEST_F(RepairedLog, DamageThatATruncationRemovedStaysGoneAfterACrash) {
+  const Offset last = s_.log().segments().back().base_offset;
+  rot(last);
+  s_.set->tick();  // stores the damage
+  s_.run();
+  ASSERT_TRUE(s_.log().truncate_to(last).ok());
+  s_.run();
+  ASSERT_TRUE(s_.crash(true).ok());
+  s_.log().set_config(s_.config);
+  ASSERT_TRUE(s_.log().append_as_leader(make_batch({.timestamp = 2000}), 0).ok());
+  ASSERT_EQ(s_.log().segments().back().base_offset, last);
+  EXPECT_FALSE(s_.log().damaged());
+}
+
 TEST_F(RepairedLog, RecordsOfAnotherHistoryAreRefused) {
   rot(5);
   other_[5 * batch_ + 15] = 1;  // the leader epoch
