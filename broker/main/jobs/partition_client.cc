@@ -317,7 +317,6 @@ PartitionClient::Stored PartitionClient::locate(const Target& target, Offset fro
   if (!partition || !partition->leads() || partition->topic_id() != (*topic)->id) return out;
   out.high_watermark = readable_end(*partition, target);
   out.log_start_offset = partition->log_start_offset();
-  if (target.read_committed && partition->log().transactions_suspect()) return out;
   up_to = std::min(up_to, out.high_watermark);
   for (size_t bytes = 0; bytes < bytes_max && from < up_to;) {
     auto part = partition->log().locate({from, up_to, kStoredBytes, false});

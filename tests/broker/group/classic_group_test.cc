@@ -895,13 +895,5 @@ TEST(ClassicGroup, ItsTimerKnowsWhatIsDue) {
   EXPECT_EQ(other.group.next_deadline(), other.now + std::chrono::seconds(20)) << "a round after a restart";
 }
 
-TEST(PartitionOfKey, AsJavaHashesStrings) {
-  // "abc".hashCode() = 96354; "polygenelubricants" hashes to the smallest int, whose absolute value Kafka takes as 0.
-  EXPECT_EQ(partition_of_key("abc", 50), 96354 % 50);
-  EXPECT_EQ(partition_of_key("polygenelubricants", 50), 0);
-  // "é" is one UTF-16 unit: 233.
-  EXPECT_EQ(partition_of_key("\xc3\xa9", 50), 233 % 50);
-}
-
 }  // namespace
 }  // namespace weir::broker

@@ -217,6 +217,28 @@ TEST_F(JobHostTest, JobThatLostItsOutputWaitsBeforeItStartsAgain) {
   EXPECT_TRUE(world_.run_until([&] { return job()->rows_out == 1; }, 10s));
 }
 
+/// The records could belong to an aborted transaction that the log no longer knows.
+TEST_F(JobHostTest, NothingCountsAsCommittedWhileDamageLeavesTransactionsInDoubt) {
+  put("in", {}, R"({"ts":100})");
+  bool stored = false;
+  const std::vector<uint8_t> producers_suspect{1};  // log/format.md §9
+  cluster_.node(0)->services().logs.write_cell("damaged/in-0", producers_suspect, [&](Status s) { stored = s.ok(); });
+  ASSERT_TRUE(world_.run_until([&] { return stored; }, 10s));
+  cluster_.kill(0);
+  ASSERT_TRUE(cluster_.start(0));
+  ASSERT_TRUE(led("in").log().transactions_suspect());
+
+  PartitionClient partitions(cluster_.node(0)->services());
+  const ReadTarget all({"in", 0}, led("in").topic_id());
+  const auto committed = ReadTarget::committed_only(all.tp, all.topic_id);
+  bool read_all = false, read_committed = false;
+  partitions.read(all, 0, 1 << 20, [&](const auto& r) { read_all = r.ok(); });
+  partitions.read(committed, 0, 1 << 20, [&](const auto& r) { read_committed = r.ok(); });
+  world_.run_for(5s);
+  EXPECT_TRUE(read_all);
+  EXPECT_FALSE(read_committed);
+}
+
 TEST_F(JobHostTest, DeletedOutputIsCreatedAgain) {
   ASSERT_TRUE(reaches("running"));
   wire::DeleteTopicsRequest request;
