@@ -96,12 +96,16 @@ void Checkers::check_node(int i) {
     const bool added = placed && std::ranges::count(placed->adding_replicas, i + 1) > 0;
     const bool starts_again = start == end || start < seen.log_start || added;
     const bool fell = seen.life == cluster_.life(i) && hw < seen.high_watermark && !starts_again;
-    const int32_t damages = fell ? p->view(world_.now()).damages : seen.damages;  // after damage a replica starts again
-    if (fell && damages == seen.damages) {
-      world_.fail(fmt::format("{} on node {}: high watermark fell from {} (epoch {}) to {} (epoch {})", tp.to_string(),
-                              i + 1, seen.high_watermark, seen.epoch, hw, epoch));
+    if (fell) {
+      const int32_t damages = p->view(world_.now()).damages;  // after damage a replica starts again
+      if (damages == seen.damages) {
+        world_.fail(fmt::format("{} on node {}: high watermark fell from {} (epoch {}) to {} (epoch {})",
+                                tp.to_string(), i + 1, seen.high_watermark, seen.epoch, hw, epoch));
+      }
+      // It may have been emptied and damaged again since the last check. That damage explains the next fall.
+      seen.damages = p->log().damaged() ? damages - 1 : damages;
     }
-    seen = {cluster_.life(i), hw, epoch, seen.life == cluster_.life(i) ? damages : 0, start};
+    seen = {cluster_.life(i), hw, epoch, seen.life == cluster_.life(i) ? seen.damages : 0, start};
   }
   const replication::QuorumView q = s.quorum.view();
   if (std::string_view(q.role) == "leader") {

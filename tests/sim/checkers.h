@@ -42,7 +42,7 @@ class Checkers {
     uint64_t life = 0;
     Offset high_watermark = 0;
     LeaderEpoch epoch = -1;
-    int32_t damages = 0;  // when the high watermark last fell
+    int32_t damages = 0;  // that have already explained a fall of the high watermark
     Offset log_start = 0;
   };
   std::map<std::tuple<int, Uuid, PartitionId>, Seen> watermarks_;
