@@ -253,6 +253,8 @@ int serve(ServeOptions options) {
   int64_t started = now_ms();
   keep_freed_memory();
   SignalThread::block();
+  // Libraries write to sockets without MSG_NOSIGNAL, and the log may go to a pipe. ChildProcess restores the default.
+  ::signal(SIGPIPE, SIG_IGN);
   if (options.end_with_parent) {
     pid_t parent = ::getppid();
     ::prctl(PR_SET_PDEATHSIG, SIGTERM);
@@ -378,14 +380,16 @@ int serve(ServeOptions options) {
     io::Endpoint kafka = node.listeners()[0].endpoint;
     if (kafka.host == "0.0.0.0" || kafka.host.empty()) kafka.host = "127.0.0.1";
     int64_t ms = now_ms() - started;
-    fmt::print(
+    // Not with fmt::print, which throws if nobody reads the output any more.
+    const std::string line = fmt::format(
         "{{\"event\":\"ready\",\"node_id\":{},\"cluster_id\":{},\"kafka\":{},\"http\":{},\"io\":{},\"startup_ms\":{}}}"
         "\n",
         options.config.node_id, json_text(cluster_id), json_text(kafka.to_string()),
         http_url.empty() ? "null" : json_text(http_url), json_text(rt.backend()), ms);
+    std::fputs(line.c_str(), stdout);
     if (options.human_banner)
-      fmt::print(stderr, "Weir is ready.\n  Kafka      {}\n  Dashboard  {}\nStop with Ctrl-C.\n", kafka.to_string(),
-                 http_url.empty() ? "off" : http_url);
+      std::fprintf(stderr, "Weir is ready.\n  Kafka      %s\n  Dashboard  %s\nStop with Ctrl-C.\n",
+                   kafka.to_string().c_str(), http_url.empty() ? "off" : http_url.c_str());
     std::fflush(stdout);
     backend.set_ready();
     jobs.start();

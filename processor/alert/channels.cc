@@ -172,8 +172,10 @@ Result<ChannelRequest> topic(const Context& c) {
   return r;
 }
 
-std::string topic_problem(const std::map<std::string, std::string>& settings) {
-  const std::string& name = settings.at("topic");
+std::string topic_problem(const ChannelValues& values) {
+  const std::optional<std::string>& known = values.at("topic");
+  if (!known) return "";
+  const std::string& name = *known;
   if (!is_record_name(name) || name == "." || name == "..")
     return "`topic` has to have 1 to 100 letters, digits, dots, dashes and underscores";
   return name.starts_with("__") ? "`topic` cannot begin with __: such topics are internal" : "";
@@ -297,23 +299,20 @@ Result<ChannelRequest> email(const Context& c) {
   return r;
 }
 
-std::string email_problem(const std::map<std::string, std::string>& settings) {
-  auto find = [&settings](const char* name) {
-    auto it = settings.find(name);
-    return it == settings.end() ? std::string() : it->second;
-  };
-  const std::string server = find("smarthost"), require_tls = find("require_tls");
+std::string email_problem(const ChannelValues& values) {
+  const auto &server = values.at("smarthost"), &from = values.at("from"), &to = values.at("to"),
+             &require_tls = values.at("require_tls"), &user = values.at("auth_username");
   static const RE2 kServer(R"((?:\[[0-9a-fA-F:.]+\]|[A-Za-z0-9._-]+):[0-9]{1,5})");
-  if (!RE2::FullMatch(server, kServer)) return "`smarthost` has to have the form HOST:PORT";
-  const auto from = mail_addresses(find("from"));
-  if (!from || from->size() != 1) return "`from` has to be an address: weir@example.org or Weir <weir@example.org>";
-  if (!mail_addresses(find("to"))) return "`to` has to be addresses with commas between them: ops@example.org";
-  if (!require_tls.empty() && require_tls != "true" && require_tls != "false")
+  if (server && !RE2::FullMatch(*server, kServer)) return "`smarthost` has to have the form HOST:PORT";
+  if (from && mail_addresses(*from).value_or(std::vector<std::string>()).size() != 1)
+    return "`from` has to be an address: weir@example.org or Weir <weir@example.org>";
+  if (to && !mail_addresses(*to)) return "`to` has to be addresses with commas between them: ops@example.org";
+  if (require_tls && require_tls != "" && require_tls != "true" && require_tls != "false")
     return "`require_tls` has to be true or false";
-  const bool password = settings.contains("auth_password_file") || settings.contains("auth_password_env");
-  if (password != !find("auth_username").empty())
+  const bool password = values.at("auth_password") != "";
+  if (user && password == user->empty())
     return "`auth_username` needs `auth_password_file` or `auth_password_env`, and the other way round";
-  if (password && require_tls == "false" && !server.ends_with(kImplicitTlsPort))
+  if (password && require_tls == "false" && server && !server->ends_with(kImplicitTlsPort))
     return "a password is sent only over TLS: remove `require_tls: false`, or `auth_username` and the password";
   return "";
 }
@@ -353,6 +352,16 @@ const std::vector<ChannelRow>& rows() {
   return kRows;
 }
 
+/// Values from files and variables obey the same rules as those in the configuration, but are known only now.
+Status check_values(const ChannelKind& kind, const SettingValue& setting) {
+  ChannelValues values;
+  for (const ChannelSetting& s : kind.settings) {
+    TRY_ASSIGN(values[s.name], setting(s.name));
+  }
+  std::string problem = kind.problem(values);
+  return problem.empty() ? Status() : Error(ErrorCode::invalid_argument, "channel", std::move(problem));
+}
+
 }  // namespace
 
 const std::vector<ChannelKind>& channel_kinds() {
@@ -372,8 +381,10 @@ Channel parse_channel(const ChannelKind& kind, const YAML::Node& node, Mistake& 
   channel.alerts_max = static_cast<int64_t>(fields.number("max_alerts", 0));
   if (channel.alerts_max != 0 && !kind.limits_alerts)
     fields.mistake("max_alerts", fmt::format("`max_alerts` has no effect in `{}_configs`: remove it", kind.name));
+  ChannelValues values;
   for (const ChannelSetting& setting : kind.settings) {
     const std::string name = setting.name;
+    values[name] = "";
     bool given = false;
     for (const std::string& form : {name, name + "_file", name + "_env"}) {
       if (!fields.has(form.c_str())) continue;
@@ -385,6 +396,7 @@ Channel parse_channel(const ChannelKind& kind, const YAML::Node& node, Mistake& 
                                    "that holds it, as `{0}_file` or `{0}_env`",
                                    name));
       channel.settings[form] = fields.text(form.c_str());
+      values[name] = form == name ? std::optional(channel.settings[form]) : std::nullopt;
       // Or else everybody who may configure receivers could read any file and variable of the nodes.
       if (form.ends_with("_env") && !channel.settings[form].starts_with("WEIR_SECRET_"))
         fields.mistake(form.c_str(), fmt::format("`{}` has to name a variable that begins with WEIR_SECRET_", form));
@@ -398,7 +410,7 @@ Channel parse_channel(const ChannelKind& kind, const YAML::Node& node, Mistake& 
       if (auto parsed = MessageTemplate::parse(text->second); !parsed) fields.mistake(name, parsed.error().detail);
   fields.done();
   if (kind.problem && !mistake.found())
-    if (std::string problem = kind.problem(channel.settings); !problem.empty()) mistake.add(node, std::move(problem));
+    if (std::string problem = kind.problem(values); !problem.empty()) mistake.add(node, std::move(problem));
   return channel;
 }
 
@@ -406,6 +418,7 @@ Result<ChannelRequest> channel_request(const Notification& n, const std::string&
                                        const SettingValue& setting, int64_t now_ms) {
   for (const ChannelRow& row : rows()) {
     if (row.kind.name != n.settings.kind) continue;
+    if (row.kind.problem) TRY(check_values(row.kind, setting));
     TRY_ASSIGN(ChannelRequest r, row.write({n, external_url, setting, now_ms}));
     r.headers.emplace_back("Content-Type", "application/json");
     r.headers.emplace_back("Idempotency-Key", n.id);

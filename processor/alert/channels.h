@@ -2,6 +2,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -17,12 +18,16 @@ struct ChannelSetting {
   bool secret = false;
 };
 
+/// Every setting of a kind of channel, by its plain name. "": not set. No value: it is in a file or variable that has
+/// not been read.
+using ChannelValues = std::map<std::string, std::optional<std::string>>;
+
 struct ChannelKind {
   const char* name;    // in files: `webhook_configs`
   bool send_resolved;  // by default, as in Alertmanager
   std::vector<ChannelSetting> settings;
   /// What is wrong with the values of the settings; "" if nothing.
-  std::string (*problem)(const std::map<std::string, std::string>& settings) = nullptr;
+  std::string (*problem)(const ChannelValues& values) = nullptr;
   bool limits_alerts = false;  // it has `max_alerts`
 };
 
@@ -55,7 +60,7 @@ struct ChannelRequest {
 using SettingValue = std::function<Result<std::string>(const std::string& name)>;
 
 /// `external_url` is where people see the alerts. Mails, Slack, DingTalk and others get the annotations `summary` and
-/// `description`. Errors: those of `setting`.
+/// `description`. Errors: those of `setting`; invalid_argument for a value that parse_channel() would refuse.
 Result<ChannelRequest> channel_request(const Notification& notification, const std::string& external_url,
                                        const SettingValue& setting, int64_t now_ms);
 

@@ -14,6 +14,7 @@ namespace weir::processor::alert {
 namespace {
 
 constexpr size_t kTextBytesMax = 64 << 10;  // of an alert's labels, and of its annotations
+constexpr size_t kFingerprintChars = 16;
 constexpr int64_t kCleanEveryMs = 60'000;
 constexpr size_t kEndedTextMax = 8 << 10;  // of an alert that has ended
 /// How long the end of an alert waits for receivers that cannot be reached, and how long people can see it.
@@ -85,11 +86,13 @@ void Notifier::replay(const AlertRecord& record) {
 }
 
 void Notifier::replay_alert(const std::string& id, const std::optional<std::string>& json) {
+  if (id.size() != kFingerprintChars) return;  // any client can write such a record
   auto known = alerts_.find(id);
   const int64_t ended_ms = known == alerts_.end() ? -1 : known->second.ends_ms;
   if (known != alerts_.end()) {
     for (const std::string& group : known->second.groups) {
       auto members = members_.find(group);
+      if (members == members_.end()) continue;  // the record named the group twice
       members->second.erase(id);
       if (members->second.empty()) members_.erase(members);
     }
@@ -418,7 +421,7 @@ Notifier::Notice Notifier::notice_of(const std::string& key, const Route& route,
 
 bool Notifier::all_acknowledged(const Notice& notice) const {
   return std::all_of(notice.firing.begin(), notice.firing.end(), [this](const std::string& entry) {
-    return !alerts_.at(entry.substr(0, 16)).acknowledged_by.empty();
+    return !alerts_.at(entry.substr(0, kFingerprintChars)).acknowledged_by.empty();
   });
 }
 
@@ -441,7 +444,8 @@ std::optional<Notification> Notifier::notification_of(const std::string& channel
   n.give_up_ms = now + std::max(route->group_interval_ms, kSendMsMin);
   auto add = [&](const std::vector<std::string>& entries, bool resolved) {
     for (const std::string& entry : entries)
-      if (auto it = alerts_.find(entry.substr(0, 16)); it != alerts_.end()) n.alerts.push_back({it->second, resolved});
+      if (auto it = alerts_.find(entry.substr(0, kFingerprintChars)); it != alerts_.end())
+        n.alerts.push_back({it->second, resolved});
   };
   add(notice.firing, false);
   if (n.settings.send_resolved) add(notice.resolved, true);

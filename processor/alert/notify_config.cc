@@ -88,9 +88,10 @@ class ConfigReader {
   void add_shared(YAML::Node mail) const {
     const YAML::Node& given = mail;  // looking up a field in `mail` would add it
     if (!given.IsMap()) return;
-    const bool password = given["auth_password_file"] || given["auth_password_env"];
-    for (const auto& [setting, value] : shared_by_mails_)
-      if (!given[setting] && !(password && setting.starts_with("auth_password"))) mail[setting] = value;
+    for (const auto& [setting, value] : shared_by_mails_) {
+      const std::string name = setting.starts_with("auth_password") ? "auth_password" : setting;
+      if (!given[name] && !given[name + "_file"] && !given[name + "_env"]) mail[setting] = value;
+    }
   }
 
   /// `matchers`, and the older `match` and `match_re`.

@@ -131,7 +131,7 @@ class Writer {
   void write_other(const Expr& e) {
     switch (e.op) {
       case Op::column:
-        out_ += names_.columns[static_cast<size_t>(e.column)];
+        out_ += names_.columns.at(static_cast<size_t>(e.column));
         return;
       case Op::literal:
         out_ += literal_text(e);

@@ -108,6 +108,7 @@ class Explainer {
       step.inputs = n.inputs;
       ExprNames names;
       std::visit([&](const auto& s) { names = take(s, n, step); }, n.step);
+      step.columns = names.columns.size();
       names_.push_back(std::move(names));
       steps_.push_back(std::move(step));
     }
@@ -134,12 +135,12 @@ class Explainer {
     const InputPlan& in = job_.inputs[static_cast<size_t>(scan.input)];
     ExprNames names = names_of(in.table);
     std::vector<std::string> read, skipped;
-    for (int c : in.columns) read.push_back(names.columns[static_cast<size_t>(c)]);
+    for (int c : in.columns) read.push_back(names.columns.at(static_cast<size_t>(c)));
     std::vector<int> values;
     for (const RecordField& f : in.table.value_fields()) add_values(*f.column, f.number, values);
     for (int v : values)
       if (std::find(in.columns.begin(), in.columns.end(), v) == in.columns.end())
-        skipped.push_back(names.columns[static_cast<size_t>(v)]);
+        skipped.push_back(names.columns.at(static_cast<size_t>(v)));
     out.title = "FROM " + in.table.name;
     if (in.table.topic == kValuesTopic) {
       out.details = "(one row, for those of the script)";
@@ -181,7 +182,7 @@ class Explainer {
   ExprNames take(const LatestNode& latest, const PlanNode& n, PlanStep& out) const {
     const ExprNames& names = input(n);
     std::vector<std::string> key;
-    for (int c : latest.key) key.push_back(names.columns[static_cast<size_t>(c)]);
+    for (int c : latest.key) key.push_back(names.columns.at(static_cast<size_t>(c)));
     out.title = "LAST ROW";
     out.details = "of each " + join(key);
     out.keeps = "these rows";
@@ -209,10 +210,10 @@ class Explainer {
     const ExprNames& names = input(n);
     std::vector<std::string> by = texts(group.keys, names), aggregates;
     add(group.aggregates, names, aggregates);
-    if (group.over_changes) aggregates.pop_back();  // it only tells when a group is empty
     ExprNames given{{"window_start", "window_end", "window_time"}};
     given.columns.insert(given.columns.end(), by.begin(), by.end());
     given.columns.insert(given.columns.end(), aggregates.begin(), aggregates.end());
+    if (group.over_changes) aggregates.pop_back();  // it only tells when a group is empty
     if (const std::string window = window_text(group.window, group.time_name); !window.empty())
       by.insert(by.begin(), window);
     out.title = "GROUP BY";

@@ -12,6 +12,7 @@ struct PlanStep {
   std::string details;      // "TUMBLE(et, 1 min): COUNT(*), AVG(duration_ms)"
   std::string keeps;        // what its state holds; empty: it has none
   std::vector<int> inputs;  // the steps whose rows it takes, each smaller than its own index
+  size_t columns = 0;       // how many of its columns have names: all, unless it is an output
 };
 
 /// One step for each node of the plan.

@@ -1,4 +1,5 @@
 #include "processor/sql/binder.h"
+#include "base/util/contain.h"
 
 #include <algorithm>
 
@@ -127,11 +128,13 @@ Status ScriptBinder::plan_early_rows() {
                    "without HAVING, that is written to a table with 'connector' = 'upsert-kafka'");
 }
 
-Result<CompiledJob> compile_any(std::string_view script) { return ScriptBinder().run(script); }
+Result<CompiledJob> compile_any(std::string_view script) {
+  return contain("sql", [&] { return ScriptBinder().run(script); });
+}
 
 Result<CompiledJob> compile(std::string_view script) {
   ScriptBinder binder;
-  TRY_ASSIGN(CompiledJob job, binder.run(script));
+  TRY_ASSIGN(CompiledJob job, contain("sql", [&] { return binder.run(script); }));
   if (job.purpose == ScriptPurpose::plan) return sql_error(binder.purpose_at(), "EXPLAIN has no job to run");
   if (job.purpose == ScriptPurpose::rows)
     return sql_error(binder.purpose_at(),

@@ -13,6 +13,7 @@
 #include "processor/expr/text.h"
 #include "processor/job/job_core.h"
 #include "processor/job/scan_stage.h"
+#include "processor/plan/explain.h"
 #include "processor/plan/values.h"
 #include "processor/sink.h"
 #include "processor/source.h"
@@ -224,6 +225,18 @@ std::vector<std::string> in_lanes(const CompiledJob& job, std::vector<OutputRow>
   return out;
 }
 
+/// Nodes explain every job. A step with too few or too many names would shift those of the steps behind a join.
+std::string check_explanation(const CompiledJob& job) {
+  const std::vector<PlanStep> steps = explain(job);
+  for (size_t n = 0; n < steps.size(); ++n) {
+    const PlanNode& node = job.nodes[n];
+    if (node.as<SinkNode>() || steps[n].columns == node.types.size()) continue;
+    return steps[n].title + " names " + std::to_string(steps[n].columns) + " of its " +
+           std::to_string(node.types.size()) + " columns in\n" + plan_text(steps);
+  }
+  return "";
+}
+
 /// What is wrong with the query, or nothing.
 std::string check(const CaseFile& file, Query& query, bool fill) {
   auto compiled = compile(file.tables + query.script);
@@ -232,6 +245,7 @@ std::string check(const CaseFile& file, Query& query, bool fill) {
     return query.error.empty() ? "does not compile: " + std::string(compiled.error().message()) : "";
   }
   auto job = std::make_shared<const CompiledJob>(std::move(*compiled));
+  if (std::string why = check_explanation(*job); !why.empty()) return why;
   std::vector<std::string> plain;
   for (const Schedule& schedule : kSchedules) {
     auto rows = run(file, job, schedule);

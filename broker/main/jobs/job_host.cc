@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/util/contain.h"
 #include "base/util/diag.h"
 #include "base/util/process_memory.h"
 #include "base/wire/record_batch.h"
@@ -337,13 +338,19 @@ void JobHost::pause_or_resume(Job& job) {
   });
 }
 
+/// Fails a job that has no runner to report it.
+void JobHost::fail(const JobDefinition& job, const Error& why) {
+  WEIR_WARN("job {} failed: {}", job.name, why.message());
+  status_changed(job.name, job.id,
+                 failed_status_json(job, why.message(), node_.services().node_id(), runtime_.wall_now()));
+}
+
 void JobHost::run(Job& job) {
   const JobDefinition& d = job.definition;
+  if (!job.plan) job.plan = plan_view(d.sql);  // what was missing, such as a time zone, may have been installed
+  if (!job.plan) return fail(d, job.plan.error());
   auto compiled = processor::compile(d.sql);
-  if (!compiled)
-    return status_changed(
-        d.name, d.id,
-        failed_status_json(d, compiled.error().message(), node_.services().node_id(), runtime_.wall_now()));
+  if (!compiled) return fail(d, compiled.error());
   processor::JobThread& thread = threads_.assign();
   if (!std::exchange(state_dir_cleared_, true) && !state_dir_.empty()) {
     // A killed process leaves its jobs' state behind, which no other can use.
@@ -395,16 +402,25 @@ void JobHost::run(Job& job) {
         options.core.skip.push_back({static_cast<int32_t>(i), s.partition, s.from, s.end});
   ScannedJob scanned;
   if (!job.running->calls_functions) scanned = {&leaders_, d.id, processor::scan_fingerprint(*shared), scan_bytes_min_};
-  thread.runtime().post(
-      [at = job.running->place, ends, shared, id = d.id, paused = d.paused, observer, options, scanned] {
-        if (at->ended) return;
-        at->parts = std::make_unique<Running::Parts>(ends, scanned, *shared);
-        Running::Parts& p = *at->parts;
-        p.runner = std::make_unique<processor::JobRunner>(ends.worker, id, shared, p.source, p.sink, p.store, options,
-                                                          observer);
-        p.runner->start();
-        if (paused) p.runner->pause();
-      });
+  thread.runtime().post([this, at = job.running->place, ends, shared, d, current, observer, options, scanned] {
+    if (at->ended) return;
+    const Status started = contain("job", [&] {
+      at->parts = std::make_unique<Running::Parts>(ends, scanned, *shared);
+      Running::Parts& p = *at->parts;
+      p.runner = std::make_unique<processor::JobRunner>(ends.worker, d.id, shared, p.source, p.sink, p.store, options,
+                                                        observer);
+      p.runner->start();
+      if (d.paused) p.runner->pause();
+      return Status();
+    });
+    if (started) return;
+    at->release();
+    runtime_.post([this, current, d, started] {
+      if (!current()) return;
+      fail(d, started.error());
+      end_soon(*jobs_.at(d.name).running);
+    });
+  });
 }
 
 /// A sink counts refused rows from its start on, people from the job's.
@@ -474,7 +490,7 @@ void JobHost::take_savepoints() {
 
 const std::string* JobHost::script_of(const std::string& id) const {
   for (const auto& [name, job] : jobs_)
-    if (job.definition.id == id) return &job.definition.sql;
+    if (job.definition.id == id && job.plan) return &job.definition.sql;
   return nullptr;
 }
 
@@ -519,7 +535,7 @@ web::JobsView JobHost::view() {
   for (auto& [name, job] : jobs_) {
     v.jobs.push_back(job_view(job.definition, job.status, v.time_ms));
     job.rates.look(v.jobs.back(), v.time_ms);
-    v.jobs.back().plan = job.plan;
+    if (job.plan) v.jobs.back().plan = *job.plan;
   }
   return v;
 }
@@ -529,11 +545,14 @@ void JobHost::set_series_sink(std::shared_ptr<web::SeriesSink> sink) { series_.s
 /// Tells the dashboard and the watcher about new jobs.
 void JobHost::announce_jobs() {
   for (auto& [name, job] : jobs_) {
-    if (!announced_.insert(name).second) continue;
-    const auto compiled = processor::compile(job.definition.sql);
-    if (!compiled) continue;
-    series_.follow(name, *compiled);
-    if (watcher_) watcher_->on_job(name, *compiled);
+    if (!announced_.insert(name).second || !job.plan) continue;
+    const Status announced = contain("job", [this, &d = job.definition]() -> Status {
+      TRY_ASSIGN(const processor::CompiledJob compiled, processor::compile(d.sql));
+      series_.follow(d.name, compiled);
+      if (watcher_) watcher_->on_job(d.name, compiled);
+      return {};
+    });
+    if (!announced) WEIR_WARN("job {}: its results are not shown: {}", name, announced.error().message());
   }
 }
 

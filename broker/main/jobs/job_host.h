@@ -75,7 +75,7 @@ class JobHost final : public CheckpointLog, public replication::PartitionWatcher
     std::string status;  // the newest, written or not
     std::string written_status;
     RowRates rates;
-    std::vector<web::JobStepView> plan;
+    Result<std::vector<web::JobStepView>> plan = ErrorCode::not_found;  // an error: no node may use the script
     std::unique_ptr<Running> running;
     std::vector<processor::RecordRange> left_out;   // records that failed it here and are skipped (ignore_errors)
     MonoTime not_before;                            // earliest start, after a restart
@@ -98,6 +98,7 @@ class JobHost final : public CheckpointLog, public replication::PartitionWatcher
   void forget_jobs();
   void reconcile();
   void run(Job& job);
+  void fail(const JobDefinition& job, const Error& why);
   std::string status_of(const Job& job, processor::JobInfo info, WallMillis now) const;
   void pause_or_resume(Job& job);
   void end(Job& job);

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/util/contain.h"
 #include "base/util/json_text.h"
 #include "processor/plan/explain.h"
 #include "processor/plan/scan_plan.h"
@@ -158,10 +159,12 @@ web::JobView job_view(const JobDefinition& job, std::string_view status, WallMil
   return v;
 }
 
-std::vector<web::JobStepView> plan_view(const std::string& sql) {
+namespace {
+
+Result<std::vector<web::JobStepView>> steps_of(const std::string& sql) {
   std::vector<web::JobStepView> out;
   auto job = processor::compile(sql);
-  if (!job) return out;
+  if (!job) return job.error();
   for (processor::PlanStep& s : processor::explain(*job))
     out.push_back({std::move(s.title), std::move(s.details), std::move(s.keeps), std::move(s.inputs)});
   for (size_t n = 0; n < job->nodes.size(); ++n) {
@@ -176,6 +179,12 @@ std::vector<web::JobStepView> plan_view(const std::string& sql) {
       out[static_cast<size_t>(plan->filter)].topic = out[n].topic;
   }
   return out;
+}
+
+}  // namespace
+
+Result<std::vector<web::JobStepView>> plan_view(const std::string& sql) {
+  return contain("job", [&] { return steps_of(sql); });
 }
 
 void RowRates::look(web::JobView& view, WallMillis now) {

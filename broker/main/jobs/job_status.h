@@ -19,8 +19,8 @@ std::map<std::string, int64_t> refused_rows(std::string_view status);
 /// The dashboard's view of a job. An empty `status` means that nothing is known yet.
 web::JobView job_view(const JobDefinition& job, std::string_view status, WallMillis now);
 
-/// The steps of a job's plan; none if its script has an error.
-std::vector<web::JobStepView> plan_view(const std::string& sql);
+/// The steps of a job's plan. Errors: those of its script, and whatever goes wrong in explaining it.
+Result<std::vector<web::JobStepView>> plan_view(const std::string& sql);
 
 /// Computes the rows per second of a job from the counters of its latest statuses.
 class RowRates {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/util/contain.h"
 #include "base/util/diag.h"
 #include "broker/main/monitor/faults.h"
 #include "broker/main/monitor/promql_expressions.h"
@@ -26,7 +27,11 @@ constexpr Duration kSeriesWait = std::chrono::seconds(60), kSeriesPoll = std::ch
 
 ApiReply unknown_outcome() {
   return {503, R"({"error":{"code":"unavailable","message":"no node has carried out the change in time; )"
-               R"(look whether it was made before you try again"}})"};
+               R"(check whether it took effect before you try again"}})"};
+}
+
+ApiReply internal_error(const Error& error) {
+  return {500, R"({"error":{"code":"internal","message":)" + json_text(error.detail) + "}}"};
 }
 
 bool is_forgotten(const std::string& key) {
@@ -56,7 +61,7 @@ class AlertHost::Desk : public std::enable_shared_from_this<Desk> {
   void take(std::vector<AlertRecord> records) {
     for (AlertRecord& r : records) {
       if (!r.key.starts_with("request/")) {
-        if (term_ == 0 && !is_forgotten(r.key)) desk_.replay(r);  // else this node wrote it, and has moved on since
+        if (term_ == 0 && !is_forgotten(r.key)) replay(r);  // else this node wrote it, and has moved on since
       } else if (r.value) {
         requests_[r.key] = *r.value;
         if (term_ != 0) carry_out(r.key);
@@ -79,7 +84,11 @@ class AlertHost::Desk : public std::enable_shared_from_this<Desk> {
   void call(const ApiCall& call, const processor::SeriesSource& source, std::function<void(ApiReply)> done) {
     if (tests_->take(call, done)) return;
     expressions_.read_from(source);
-    ApiReply reply = answer(call, desk_, PromqlExpressions::check, runtime_.wall_now(), &expressions_);
+    auto answered = contain("alerts", [&]() -> Result<ApiReply> {
+      return answer(call, desk_, PromqlExpressions::check, runtime_.wall_now(), &expressions_);
+    });
+    if (!answered) return done(internal_error(answered.error()));
+    ApiReply reply = std::move(*answered);
     if (!reply.request) return done(std::move(reply));
     const std::string key = "request/" + fingerprint_text(runtime_.random().next());
     const AlertRecord record{key, to_json(*reply.request)};
@@ -98,6 +107,14 @@ class AlertHost::Desk : public std::enable_shared_from_this<Desk> {
     std::function<void(ApiReply)> done;
     MonoTime until;
   };
+
+  void replay(const AlertRecord& record) {
+    const Status replayed = contain("alerts", [&] {
+      desk_.replay(record);
+      return Status();
+    });
+    if (!replayed) WEIR_ERROR("alerts: the record {} is skipped: {}", json_text(record.key), replayed.error().detail);
+  }
 
   /// Gives up on requests that nobody carried out in time.
   void lose_patience() {
@@ -123,8 +140,11 @@ class AlertHost::Desk : public std::enable_shared_from_this<Desk> {
     AlertRequest request;
     from_json(requests_.at(key), request);
     requests_.erase(key);
-    auto decision = desk_.request(request, runtime_.wall_now());
+    auto decision = contain("alerts", [&] { return desk_.request(request, runtime_.wall_now()); });
     if (!decision) WEIR_WARN("alerts: a request was refused: {}", decision.error().message());
+    if (const auto waiting = waiting_.find(key);
+        waiting != waiting_.end() && decision.code() == ErrorCode::unknown_server_error)
+      waiting->second.reply = internal_error(decision.error());
     AlertDesk::Decision out = decision ? std::move(*decision) : AlertDesk::Decision();
     out.records.push_back({key, std::nullopt});
     apply(std::move(out));

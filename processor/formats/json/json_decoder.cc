@@ -557,7 +557,7 @@ struct JsonDecoder::Impl {
   }
 
   Outcome decode_next(size_t row) {
-    if (stray_element) return broken("its array holds something else than objects");
+    if (stray_element) return broken("its array has an element that is not an object");
     Outcome outcome = read_exactly(record, row);
     if (outcome == Outcome::decoded) seek_object();
     return outcome;

@@ -207,5 +207,36 @@ TEST(Channels, SecretsDoNotStandInTheFile) {
   EXPECT_NE(mistake("slak_configs: []").find("did you mean `slack_configs`"), std::string::npos);
 }
 
+TEST(Channels, EverySettingMayComeFromAFileOrAVariable) {
+  for (const ChannelKind& kind : channel_kinds()) {
+    for (const char* form : {"_env: WEIR_SECRET_X", "_file: x"}) {
+      std::string fields;
+      for (const ChannelSetting& s : kind.settings) fields += std::string(fields.empty() ? "" : ", ") + s.name + form;
+      EXPECT_EQ(mistake(std::string(kind.name) + "_configs: [{" + fields + "}]"), "") << kind.name;
+    }
+  }
+  EXPECT_EQ(mistake("email_configs: [{to: a@b, from_env: WEIR_SECRET_FROM}]\n"
+                    "global: {smtp_smarthost: 'mail:587', smtp_from: weir@example.org}"),
+            "");
+}
+
+TEST(Channels, ValuesFromFilesAndVariablesAreCheckedBeforeTheyAreUsed) {
+  auto problem = [](const char* kind, std::map<std::string, std::string> values) {
+    const SettingValue value = [&](const std::string& name) -> Result<std::string> { return values[name]; };
+    const auto made = channel_request(example(kind), "", value, 0);
+    return made ? "" : made.error().detail;
+  };
+  EXPECT_EQ(problem("topic", {{"topic", "pages"}}), "");
+  EXPECT_EQ(problem("topic", {{"topic", "__weir_jobs"}}), "`topic` cannot begin with __: such topics are internal");
+  EXPECT_NE(problem("topic", {}), "");
+  std::map<std::string, std::string> mail = {
+      {"smarthost", "mail:25"}, {"from", "a@b"}, {"to", "c@d"}, {"auth_username", "weir"}, {"auth_password", "s"}};
+  EXPECT_EQ(problem("email", mail), "");
+  mail["require_tls"] = "false";
+  EXPECT_NE(problem("email", mail).find("only over TLS"), std::string::npos);
+  mail["smarthost"] = "mail:25/x";
+  EXPECT_EQ(problem("email", mail), "`smarthost` has to have the form HOST:PORT");
+}
+
 }  // namespace
 }  // namespace weir::processor::alert

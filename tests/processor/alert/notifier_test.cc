@@ -279,5 +279,15 @@ TEST_F(NotifierTest, LargeAlertsAreRefused) {
   EXPECT_EQ(until(100), "");
 }
 
+TEST_F(NotifierTest, SurvivesRecordsThatNoNodeWouldWrite) {
+  fire("a", 0);
+  ASSERT_EQ(until(10), "10: a; ");
+  const auto written = std::ranges::find_if(log_, [](const AlertRecord& r) { return r.key.starts_with("alert/"); });
+  notifier_.replay({"alert/0123456789abcdef-too-long", written->value});
+  notifier_.replay({"alert/0123456789abcdef", R"({"groups":["g","g"]})"});
+  notifier_.replay({"alert/0123456789abcdef", std::nullopt});
+  EXPECT_EQ(until(620), "610: a; ");
+}
+
 }  // namespace
 }  // namespace weir::processor::alert

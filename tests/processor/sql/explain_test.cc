@@ -117,5 +117,21 @@ TEST(Select, OfAGroupByWithoutAWindowIsKnownByItsKeysOrAllColumns) {
   EXPECT_EQ(job->outputs[0].table.key_columns, (std::vector<std::string>{"service", "x"}));
 }
 
+TEST(Explain, NamesTheColumnsOfSubqueriesBehindGroupsOfChangingRows) {
+  auto select = [](const std::string& query) {
+    return plan_of(
+        "CREATE TABLE stock (id INT, k INT, v INT, PRIMARY KEY (id) NOT ENFORCED) "
+        "WITH ('connector'='upsert-kafka','topic'='stock','key.format'='json','value.format'='json');" +
+        query);
+  };
+  const std::pair<const char*, const char*> cases[] = {
+      {"SELECT k FROM stock GROUP BY k HAVING SUM(v) > (SELECT MAX(v) FROM stock)", "SUM(v) > MAX(v)"},
+      {"SELECT k, SUM(v), (SELECT MIN(id) FROM stock) FROM stock GROUP BY k", "SELECT k, SUM(v), MIN(id)"},
+      {"SELECT k FROM stock GROUP BY k HAVING SUM(v) > (SELECT MAX(v) FROM stock) - (SELECT MIN(id) FROM stock)",
+       "SUM(v) > MAX(v) - MIN(id)"}};
+  for (const auto& [query, expected] : cases)
+    EXPECT_NE(select(query).find(expected), std::string::npos) << select(query);
+}
+
 }  // namespace
 }  // namespace weir::processor

@@ -40,7 +40,7 @@ TEST(JobStatus, ShowsWhichNodeReadsAPartition) {
 }
 
 TEST(JobStatus, PlanSaysWhichStepsAreDoneWhereTheRecordsAre) {
-  const auto plan = plan_view(
+  const auto plan = *plan_view(
       "CREATE TABLE i (k STRING, v INT) WITH ('connector'='kafka','topic'='in','format'='json');"
       "CREATE TABLE o (k STRING, v INT) WITH ('connector'='kafka','topic'='out','format'='json');"
       "INSERT INTO o SELECT * FROM i WHERE v > 1;");
