@@ -1,14 +1,32 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { byteRate, bytes, compact, duration, fill, int, moment, ms, num, pct, rate } from '../../../web/ui/src/fmt';
+import {
+  byteRate,
+  bytes,
+  compact,
+  duration,
+  fill,
+  int,
+  moment,
+  ms,
+  num,
+  pct,
+  plain,
+  rate,
+} from '../../../web/ui/src/fmt';
 
 test('unknown is a dash, never 0', () => {
-  for (const format of [int, num, compact, bytes, byteRate, rate, pct, ms, duration, moment]) {
+  for (const format of [int, num, plain, compact, bytes, byteRate, rate, pct, ms, duration, moment]) {
     assert.equal(format(null), '–');
     assert.equal(format(undefined), '–');
     assert.equal(format(NaN), '–');
   }
   assert.equal(num(0), '0');
+});
+
+test('a number of unknown meaning keeps its kind and size', () => {
+  const shown = [5, 21.5, 0.00004, -1234.56, 150_000, 2_384_000].map(plain);
+  assert.deepEqual(shown, ['5', '21.5', '0.00004', '-1,235', '150,000', '2.38 M']);
 });
 
 test('as many digits as matter', () => {

@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import {
   frameOf,
-  richness,
-  roleOf,
+  hasRequestLayout,
+  metricOf,
+  ownColumn,
   shownKeysMax,
   thin,
-  unitOf,
   withGaps,
   type Row,
   type TableSeries,
@@ -27,27 +28,50 @@ const row = (end: number, ...metrics: (number | null)[]): Row => ({
   metrics,
 });
 
-test('columns are known by their names', () => {
-  const roles = {
-    requests: 'requests',
-    n: 'requests',
-    errors: 'errors',
-    error_rate: 'error_rate',
-    p95_ms: 'p95',
-    avg_ms: 'avg',
-    success: 'success',
-    throughput: 'throughput',
-    amount: null,
-  };
-  for (const [name, role] of Object.entries(roles)) assert.equal(roleOf(name), role, name);
-  assert.deepEqual(['p95_ms', 'bytes_in', 'hit_ratio', 'amount'].map(unitOf), ['ms', 'bytes', 'ratio', 'none']);
+const demo = ['requests', 'errors', 'avg_ms', 'p95_ms', 'success', 'throughput', 'error_rate'];
+/** A row of `demo`. */
+const served = (end: number, requests: number, errors: number, avg: number, p95: number) =>
+  row(end, requests, errors, avg, p95, requests - errors, requests / 2, errors / requests);
+
+test('both request jobs of the project have the request layout', () => {
+  for (const script of ['examples/monitoring.sql', 'tools/cli/monitor/requests.sql']) {
+    const columns = /window_end TIMESTAMP\(3\),([^)]*)\)/.exec(readFileSync(`../../${script}`, 'utf8'))![1];
+    const metrics = [...columns.matchAll(/(\w+) (?:BIGINT|DOUBLE)/g)].map((found) => found[1]);
+    const frame = frameOf(tableOf([...metrics, 'avg'], { a: [row(2000, 10, 9, 1, 20, 50, 5, 0.1, 77)] }), 60_000);
+    const { throughput, successRate, errorRate, avg, p95 } = frame.totals;
+    assert.deepEqual([throughput, successRate, errorRate, avg, p95], [[5], [0.9], [0.1], [20], [50]], script);
+    assert.deepEqual([frame.extra, frame.columns.get(ownColumn('avg'))], [['avg'], [[77]]]);
+    assert.deepEqual([metricOf(frame, 'avg'), metricOf(frame, ownColumn('avg'))], [`t_${metrics[3]}`, 't_avg']);
+  }
+});
+
+test('other tables show their own columns, and nothing is derived from them', () => {
+  const tables = [
+    ['avg_temp', 'bytes_transferred', 'total_kwh'],
+    ['errors', 'throughput', 'p95'],
+    ['n'],
+    demo.slice(1),
+  ];
+  for (const metrics of tables) {
+    const frame = frameOf(tableOf(metrics, { a: [row(2000, ...metrics.map((_, i) => i + 1))] }), 60_000);
+    assert.equal(hasRequestLayout(frame.table), false);
+    assert.deepEqual(frame.extra, metrics);
+    assert.deepEqual(
+      [...frame.columns],
+      metrics.map((name, i) => [ownColumn(name), [[i + 1]]]),
+    );
+    assert.ok(Object.values(frame.totals).every((total) => total === null));
+  }
 });
 
 test('totals are over all keys, not only over those that are drawn', () => {
   const rows = Object.fromEntries(
-    Array.from({ length: 20 }, (_, i) => [`key-${i}`, [row(4000, 10 * (i + 1), i === 0 ? 10 : 0, 100 + i, 300 - i)]]),
+    Array.from({ length: 20 }, (_, i) => [
+      `key-${i}`,
+      [served(4000, 10 * (i + 1), i === 0 ? 10 : 0, 100 + i, 300 - i)],
+    ]),
   );
-  const frame = frameOf(tableOf(['requests', 'errors', 'avg_ms', 'p95_ms'], rows), 60_000);
+  const frame = frameOf(tableOf(demo, rows), 60_000);
   assert.equal(frame.labels.length, shownKeysMax);
   assert.equal(frame.keyCount, 20);
   assert.deepEqual(frame.totals.requests, [2100]);
@@ -57,34 +81,13 @@ test('totals are over all keys, not only over those that are drawn', () => {
   assert.deepEqual([frame.totals.p95, frame.totals.slowest], [[300], 'key-0']); // which is not drawn
 });
 
-test('what a table does not tell is unknown, not zero', () => {
-  const { totals, extra, columns } = frameOf(tableOf(['n', 'amount'], { a: [row(2000, 5, 7.5)] }), 60_000);
-  assert.deepEqual(totals.throughput, [2.5]);
-  assert.deepEqual([totals.errorRate, totals.successRate, totals.avg, totals.p95], [null, null, null, null]);
-  assert.deepEqual([extra, columns.get('amount')], [['amount'], [[7.5]]]);
-});
-
 test('keys are aligned on the ends of windows; a missing window is a gap', () => {
   const frame = frameOf(tableOf(['n'], { a: [row(2000, 1), row(6000, 3)], b: [row(4000, 2)] }), 60_000);
   assert.deepEqual(frame.xs, [2, 4, 6]);
-  assert.deepEqual(frame.columns.get('requests'), [
+  assert.deepEqual(frame.columns.get(ownColumn('n')), [
     [1, null, 3],
     [null, 2, null],
   ]);
-  assert.deepEqual(frame.totals.requests, [1, 2, 3]);
-});
-
-test('units are brought to milliseconds and ratios', () => {
-  const { columns } = frameOf(
-    tableOf(['avg_us', 'p95_seconds', 'error_pct'], {
-      a: [row(2000, 1500, 0.25, 4)],
-    }),
-    60_000,
-  );
-  assert.deepEqual(
-    ['avg', 'p95', 'error_rate'].map((c) => columns.get(c)![0][0]),
-    [1.5, 250, 0.04],
-  );
 });
 
 test('digits beyond a number are kept for the table', () => {
@@ -94,15 +97,15 @@ test('digits beyond a number are kept for the table', () => {
   };
   assert.equal(
     frameOf(tableOf(['ledger'], { a: [big] }), 60_000)
-      .exact.get('ledger')
+      .exact.get(ownColumn('ledger'))
       ?.get('0/0'),
     '9007199254740993',
   );
 });
 
 test('thinned, counts are means, the error rate is that of all requests, p95 the largest', () => {
-  const rows = Array.from({ length: 100 }, (_, i) => row((i + 1) * 2000, i % 2 ? 30 : 10, i % 2 ? 3 : 0, i));
-  const frame = thin(frameOf(tableOf(['requests', 'errors', 'p95_ms'], { a: rows }), 3_600_000), 10);
+  const rows = Array.from({ length: 100 }, (_, i) => served((i + 1) * 2000, i % 2 ? 30 : 10, i % 2 ? 3 : 0, 1, i));
+  const frame = thin(frameOf(tableOf(demo, { a: rows }), 3_600_000), 10);
   assert.ok(frame.xs.length <= 11);
   const at = 5;
   assert.deepEqual([frame.columns.get('requests')![0][at], frame.columns.get('error_rate')![0][at]], [20, 0.075]);
@@ -114,13 +117,8 @@ test('a line does not lead over windows that never came', () => {
   const rows = ends.map((end) => ({ ...row(end, end), exact: { 0: `${end}.` } }));
   const frame = withGaps(frameOf(tableOf(['ledger'], { a: rows }), 60_000));
   assert.deepEqual(frame.xs, [2, 4, 6, 8, 20, 22]);
-  assert.deepEqual(frame.columns.get('ledger'), [[2000, 4000, 6000, null, 20_000, 22_000]]);
-  assert.deepEqual([...frame.exact.get('ledger')!.keys()], ['0/0', '0/1', '0/2', '0/4', '0/5']);
+  assert.deepEqual(frame.columns.get(ownColumn('ledger')), [[2000, 4000, 6000, null, 20_000, 22_000]]);
+  assert.deepEqual([...frame.exact.get(ownColumn('ledger'))!.keys()], ['0/0', '0/1', '0/2', '0/4', '0/5']);
   const whole = frameOf(tableOf(['ledger'], { a: rows.slice(0, 3) }), 60_000);
   assert.equal(withGaps(whole), whole);
-});
-
-test('the richest table is that with most request figures', () => {
-  const of = (metrics: string[]) => richness(tableOf(metrics, { a: [row(1, 1)] }).schema);
-  assert.ok(of(['requests', 'errors', 'p95_ms']) > of(['n', 'amount', 'weight', 'height']));
 });

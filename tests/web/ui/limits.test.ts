@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { GroupedRule } from '../../../web/ui/src/alerts';
-import { metricOf } from '../../../web/ui/src/frame';
 import { hasLabels, rulesAbout, thresholdsOf } from '../../../web/ui/src/limits';
 
 const rule = (name: string, compares?: string, more: Partial<GroupedRule> = {}): GroupedRule => ({
@@ -32,12 +31,4 @@ test('only comparisons with a number are lines', () => {
 test('the metric of a series does not count among its labels', () => {
   assert.ok(hasLabels({ job: 'api', zone: 'a' }, { __name__: 'up', job: 'api' }));
   assert.ok(!hasLabels({ job: 'api' }, { job: 'web' }));
-});
-
-test('a figure that is shown in another unit has no metric', () => {
-  const table = { t: 0, job: '', table: 'm', topic: '', keys: [], metrics: ['error_rate', 'p95_us', 'queued'] };
-  assert.deepEqual(
-    ['error_rate', 'p95', 'queued', 'avg'].map((figure) => metricOf({ table }, figure)),
-    ['m_error_rate', '', 'm_queued', ''],
-  );
 });

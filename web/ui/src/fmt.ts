@@ -26,6 +26,12 @@ function si(n: number): string {
       return (n / size).toFixed(Math.abs(n) >= 100 * size ? 0 : Math.abs(n) >= 10 * size ? 1 : 2) + ' ' + unit;
   return whole.format(n);
 }
+/** A number of unknown meaning: a whole one has no decimals, and a small one does not become 0. */
+export function plain(n: N): string {
+  if (!known(n)) return unknown;
+  if (Math.abs(n) >= 1e6) return si(n);
+  return Number.isInteger(n) || Math.abs(n) >= 1000 ? whole.format(n) : String(+n.toPrecision(4));
+}
 export const compact = (n: N) => (known(n) ? (Math.abs(n) < 10_000 ? whole.format(n) : si(n)) : unknown);
 
 export function bytes(n: N): string {

@@ -19,85 +19,40 @@ export interface TableSeries {
   newestEnd: number;
 }
 
-export type Role = 'requests' | 'success' | 'errors' | 'error_rate' | 'throughput' | 'avg' | 'p95' | 'success_rate';
+const roles = ['requests', 'success', 'errors', 'avg', 'p95', 'throughput', 'error_rate'] as const;
+export type Role = (typeof roles)[number];
+type Figures = Record<Role, Value>;
 
-export function roleOf(metric: string): Role | null {
-  const name = metric.toLowerCase();
-  if (/(err|fail)\w*_?(rate|ratio|pct|percent)/.test(name)) return 'error_rate';
-  if (/succ\w*_?(rate|ratio|pct|percent)/.test(name)) return 'success_rate';
-  if (/(^|_)p_?95($|_)|p95|95th/.test(name)) return 'p95';
-  if (/(^|_)(avg|mean|average)($|_)|^avg|^mean/.test(name)) return 'avg';
-  if (/succ|(^|_)ok($|_|s$)/.test(name)) return 'success';
-  if (/err|fail/.test(name)) return 'errors';
-  if (/throughput|(^|_)(rps|qps|tps)($|_)|per_s(ec)?/.test(name)) return 'throughput';
-  if (/^(n|cnt|count|total|hits|calls|events)$|request|^reqs?$|_count$|^num_|^total_/.test(name)) return 'requests';
-  return null;
+/** The columns of the two request jobs, in the order of `roles`: examples/monitoring.sql and `weir monitor init`. */
+const requestLayouts = [
+  ['requests', 'success', 'errors', 'avg_ms', 'p95_ms', 'throughput', 'error_rate'],
+  [
+    'request_count',
+    'success_count',
+    'error_count',
+    'avg_response_time',
+    'p95_response_time',
+    'throughput',
+    'error_rate',
+  ],
+];
+
+/** A name alone says neither what a column means nor its unit, so a table has roles only with all columns of a layout. */
+const layoutOf = (schema: SeriesTable) =>
+  requestLayouts.find((names) => names.every((name) => schema.metrics.includes(name))) ?? [];
+
+export const hasRequestLayout = (schema: SeriesTable) => layoutOf(schema).length > 0;
+
+/** The id of a column without a role in `Frame.columns`: its name may be that of a role. */
+export const ownColumn = (name: string) => `column:${name}`;
+
+/** Reads the figures of one table's rows; all are null without a request layout. */
+function readerOf(schema: SeriesTable) {
+  const places = layoutOf(schema).map((name) => schema.metrics.indexOf(name));
+  const read = (row: Row) =>
+    Object.fromEntries(roles.map((role, i) => [role, row.metrics[places[i]] ?? null])) as Figures;
+  return { places, read };
 }
-
-/** What a column's numbers are counted in, judged by its name. */
-export function unitOf(metric: string): 'ms' | 'bytes' | 'ratio' | 'none' {
-  const name = metric.toLowerCase();
-  if (/_ms$|_millis|latency|duration|response|elapsed/.test(name) || ['p95', 'avg'].includes(roleOf(name) ?? ''))
-    return 'ms';
-  if (/bytes/.test(name)) return 'bytes';
-  if (/rate$|ratio$/.test(name)) return 'ratio';
-  return 'none';
-}
-function msFactor(metric: string) {
-  const name = metric.toLowerCase();
-  if (/_us$|micros/.test(name)) return 0.001;
-  if (/_ns$|nanos/.test(name)) return 1e-6;
-  return /(_s|_sec|_secs|_seconds)$/.test(name) ? 1000 : 1;
-}
-
-/** The figures of one row by role, missing ones derived where they can be. */
-type Figures = Record<'requests' | 'success' | 'errors' | 'throughput' | 'error_rate' | 'avg' | 'p95', Value>;
-
-/** Reads rows of one table: which column has which role is found out once. */
-export function readerOf(schema: SeriesTable) {
-  const roles = schema.metrics.map(roleOf);
-  const at = (role: Role) => roles.indexOf(role);
-  const places = {
-    requests: at('requests'),
-    success: at('success'),
-    errors: at('errors'),
-    throughput: at('throughput'),
-  };
-  const rateAt = at('error_rate'),
-    avgAt = at('avg'),
-    p95At = at('p95');
-  const inPercent = rateAt >= 0 && /pct|percent/.test(schema.metrics[rateAt].toLowerCase());
-  const scaled = (row: Row, i: number) => {
-    const v = i < 0 ? null : row.metrics[i];
-    return v === null ? null : v * msFactor(schema.metrics[i]);
-  };
-  const read = (row: Row): Figures => {
-    const value = (i: number) => (i < 0 ? null : row.metrics[i]);
-    const seconds = (row.end - row.start) / 1000;
-    let requests = value(places.requests),
-      success = value(places.success),
-      errors = value(places.errors);
-    if (requests === null && success !== null && errors !== null) requests = success + errors;
-    if (success === null && requests !== null && errors !== null) success = requests - errors;
-    if (errors === null && requests !== null && success !== null) errors = requests - success;
-    const given = value(rateAt);
-    let errorRate = given === null ? null : inPercent ? given / 100 : given;
-    if (requests !== null && errors !== null) errorRate = requests > 0 ? errors / requests : 0;
-    return {
-      requests,
-      success,
-      errors,
-      throughput: value(places.throughput) ?? (requests !== null && seconds > 0 ? requests / seconds : null),
-      error_rate: errorRate,
-      avg: scaled(row, avgAt),
-      p95: scaled(row, p95At),
-    };
-  };
-  return { roles, read, requestsAt: places.requests };
-}
-
-/** How many of the usual request figures a table has: the wall shows the richest by itself. */
-export const richness = (schema: SeriesTable) => new Set(schema.metrics.map(roleOf).filter(Boolean)).size;
 
 export interface Frame {
   table: SeriesTable;
@@ -107,19 +62,19 @@ export interface Frame {
   /** Ends of windows, seconds. */
   xs: number[];
   windowMs: number;
-  /** By role or by column name: one array per label, aligned with xs. */
+  /** By role or by `ownColumn`: one array per label, aligned with xs. */
   columns: Map<string, Value[][]>;
   /** Digits that a number cannot hold, as in `columns`: column → "label index/window index" → digits. */
   exact: Map<string, Map<string, string>>;
-  /** Metrics without a role, shown as charts of their own. */
+  /** Metrics without a role, shown under their own names and without a unit. */
   extra: string[];
   totals: Totals;
 }
 
-/** The metric that a figure shows as it is; empty if the figure is computed. */
-export function metricOf({ table }: Pick<Frame, 'table'>, figure: string): string {
-  const column = table.metrics.find((name) => (roleOf(name) ?? name) === figure);
-  return column && msFactor(column) === 1 && !/pct|percent/i.test(column) ? `${table.table}_${column}` : '';
+/** The metric that a chart shows, by its id in `Frame.columns`. */
+export function metricOf({ table }: Pick<Frame, 'table'>, id: string): string {
+  const column = table.metrics.find((name) => ownColumn(name) === id) ?? layoutOf(table)[roles.indexOf(id as Role)];
+  return `${table.table}_${column}`;
 }
 
 export const shownKeysMax = 8;
@@ -131,7 +86,7 @@ export function frameOf(table: TableSeries, rangeMs: number): Frame {
   const reader = readerOf(schema);
   const recent = [...table.keys.values()].filter((s) => s.rows.length && s.rows[s.rows.length - 1].end > from);
   // With many keys the largest are drawn: by the requests (or the first metric) of their newest window.
-  const weight = (s: KeySeries) => s.rows[s.rows.length - 1].metrics[Math.max(0, reader.requestsAt)] ?? 0;
+  const weight = (s: KeySeries) => s.rows[s.rows.length - 1].metrics[reader.places[0] ?? 0] ?? 0;
   const shown =
     recent.length > shownKeysMax ? [...recent].sort((a, b) => weight(b) - weight(a)).slice(0, shownKeysMax) : recent;
   shown.sort((a, b) => a.label.localeCompare(b.label));
@@ -160,12 +115,13 @@ export function frameOf(table: TableSeries, rangeMs: number): Frame {
       const i = position.get(row.end);
       if (i === undefined) continue;
       const figures = reader.read(row);
-      for (const role in figures) put(role, k, i, figures[role as keyof Figures]);
+      for (const role of roles) put(role, k, i, figures[role]);
       schema.metrics.forEach((name, m) => {
-        if (reader.roles[m]) return;
-        put(name, k, i, row.metrics[m]);
+        if (reader.places.includes(m)) return;
+        const id = ownColumn(name);
+        put(id, k, i, row.metrics[m]);
         const digits = row.exact?.[m];
-        if (digits) exact.set(name, (exact.get(name) ?? new Map()).set(`${k}/${i}`, digits));
+        if (digits) exact.set(id, (exact.get(id) ?? new Map()).set(`${k}/${i}`, digits));
       });
     }
   });
@@ -177,7 +133,7 @@ export function frameOf(table: TableSeries, rangeMs: number): Frame {
     windowMs,
     columns,
     exact,
-    extra: schema.metrics.filter((_, m) => !reader.roles[m]),
+    extra: schema.metrics.filter((_, m) => !reader.places.includes(m)),
     totals: totalsOf(recent, reader.read, position),
   };
 }

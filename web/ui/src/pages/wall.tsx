@@ -1,14 +1,14 @@
 import { useEffect, useMemo } from 'preact/hooks';
 import { FiringPanel } from '../parts/alerts';
 import { Empty, Events, Incomplete, Panel, newest } from '../parts/bits';
-import { ClusterCharts, JobCharts, wantsClusterCharts } from '../parts/charts';
+import { ClusterCharts, JobCharts } from '../parts/charts';
 import { KeyTable } from '../parts/keytable';
 import { Headline } from '../parts/status';
 import { IsrStrip } from '../parts/strip';
 import { Tiles } from '../parts/tiles';
 import { exampleCommands } from '../examples';
 import { duration, int, moment } from '../fmt';
-import { frameOf, richness, type TableSeries } from '../frame';
+import { frameOf, hasRequestLayout, type TableSeries } from '../frame';
 import { oldAge } from '../headline';
 import { clusterHistory } from '../history';
 import { route, setQuery } from '../router';
@@ -18,14 +18,14 @@ import { channel, paused, setPaused, useChannel } from '../store';
 import { t } from '../strings';
 import type { EventView, HealthView, JobView, TopicView } from '../types';
 
-/** Richest first, then the oldest job: one that is added later does not take the wall over. */
+/** Request figures first, then the oldest job: one that is added later does not take the wall over. */
 function ranked(): TableSeries[] {
   const created = (s: TableSeries) => channel('jobs').get<JobView>(`job/${s.schema.job}`)?.created_ms ?? Infinity;
   return [...tables.values()]
     .filter((s) => s.keys.size)
     .sort(
       (a, b) =>
-        richness(b.schema) - richness(a.schema) ||
+        Number(hasRequestLayout(b.schema)) - Number(hasRequestLayout(a.schema)) ||
         (created(a) === created(b) ? 0 : created(a) - created(b)) ||
         a.schema.job.localeCompare(b.schema.job) ||
         a.schema.table.localeCompare(b.schema.table),
@@ -114,7 +114,7 @@ export function Wall() {
             {frame && (
               <JobCharts frame={frame} range={ranges[range] / 1000} until={age === null ? null : nodeTime() / 1000} />
             )}
-            {wantsClusterCharts(frame) && <ClusterCharts history={history} range={ranges[range] / 1000} />}
+            <ClusterCharts frame={frame} history={history} range={ranges[range] / 1000} />
           </div>
           <aside>
             <FiringPanel />

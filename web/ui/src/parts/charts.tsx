@@ -1,8 +1,8 @@
 // The wall's trends: the figures of the job's table by key, then those of the cluster by node.
 import { useMemo } from 'preact/hooks';
-import { byteRate, bytes, compact, duration, ms, num, pct, rate } from '../fmt';
+import { byteRate, compact, duration, ms, num, pct, plain, rate } from '../fmt';
 import type { Labels } from '../alerts';
-import { metricOf, thin, unitOf, withGaps, type Frame } from '../frame';
+import { metricOf, ownColumn, thin, withGaps, type Frame } from '../frame';
 import type { Figure, History } from '../history';
 import { t } from '../strings';
 import { Chart, type ChartProps } from './chart';
@@ -40,21 +40,8 @@ function looks(frame: Frame): [string, Look][] {
     ['success', { title: t('successes'), unit, format: compact, whole: true }],
     ['errors', { title: t('errors'), unit, format: compact, whole: true }],
   ];
-  if (!frame.columns.has('success'))
-    known.push(['requests', { title: t('requests'), unit, format: compact, whole: true }]);
-  const formats = { ms, bytes, ratio: (v: number | null) => pct(v), none: num };
-  for (const name of frame.extra) {
-    const kind = unitOf(name);
-    known.push([
-      name,
-      {
-        title: name,
-        unit: { ms: 'ms', bytes: '', ratio: '%', none: '' }[kind],
-        format: formats[kind],
-        ...(kind === 'bytes' && { bytes: true, axis: (v: number) => round(bytes(v)) }),
-      },
-    ]);
-  }
+  for (const name of frame.extra)
+    known.push([ownColumn(name), { title: name, unit: '', format: plain, axis: (v) => round(plain(v)) }]);
   return known.filter(([id]) => frame.columns.has(id));
 }
 
@@ -84,19 +71,24 @@ export function JobCharts({ frame: all, range, until }: { frame: Frame; range: n
     </>
   );
 }
-export const wantsClusterCharts = (frame: Frame | null) => !frame || looks(frame).length < chartsMin;
 
-export function ClusterCharts({ history, range }: { history: History; range: number }) {
+/** How many of the cluster's charts follow those of the job: as many as complete the rows of two. */
+function clusterChartCount(frame: Frame | null) {
+  const own = frame ? looks(frame).length : 0;
+  return own < chartsMin ? chartsMin - (own % 2) : 0;
+}
+
+export function ClusterCharts({ frame, history, range }: { frame: Frame | null; history: History; range: number }) {
   const labels = history.ids.map((id) => `${t('node')} ${id}`);
   const figures: [Figure, string, (v: number | null) => string, Partial<ChartProps>][] = [
     ['bytes_in_rate', t('logWrites'), byteRate, { bytes: true, axis: (v) => round(byteRate(v)) }],
     ['bytes_out_rate', t('logReads'), byteRate, { bytes: true, axis: (v) => round(byteRate(v)) }],
-    ['requests_rate', t('requestRate'), rate, { whole: true, axis: compact }],
+    ['requests_rate', t('kafkaRequests'), rate, { whole: true, axis: compact }],
     ['cpu_ratio', t('cpu'), (v) => pct(v, 1), { axis: (v) => `${+(v * 100).toFixed(1)} %` }],
   ];
   return (
     <>
-      {figures.map(([figure, title, format, more]) => (
+      {figures.slice(0, clusterChartCount(frame)).map(([figure, title, format, more]) => (
         <Chart
           key={figure}
           {...more}

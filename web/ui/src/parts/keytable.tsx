@@ -1,12 +1,18 @@
 import { levelOf, nameOf, urgent, type Alert } from '../alerts';
-import { clock, compact, moment, num, pct } from '../fmt';
-import type { Frame } from '../frame';
+import { clock, compact, moment, num, pct, plain } from '../fmt';
+import { hasRequestLayout, ownColumn, type Frame } from '../frame';
 import { alertPoll } from '../poll';
 import { t } from '../strings';
 import { Icon, Panel } from './bits';
 import { Swatch, hidden } from './chart';
 
 type Format = (v: number | null) => string;
+interface KeyColumn {
+  id: string;
+  title: string;
+  format: Format;
+  total: (number | null)[] | null;
+}
 const percent: Format = (v) => pct(v).replace(' %', '');
 
 function toggle(label: string) {
@@ -31,35 +37,39 @@ export function Legend({ label, k, alert }: { label: string; k: number; alert?: 
 export function KeyTable({ frame }: { frame: Frame }) {
   const end = frame.xs.length - 1;
   const { totals } = frame;
-  const columns: { id: string; title: string; format: Format; total: (number | null)[] | null }[] = [
+  const requests = hasRequestLayout(frame.table);
+  const ofRequests: KeyColumn[] = [
     { id: 'throughput', title: '/s', format: num, total: totals.throughput },
     { id: 'errors', title: t('errors'), format: compact, total: totals.errors },
     { id: 'error_rate', title: '%', format: percent, total: totals.errorRate },
     { id: 'avg', title: 'avg', format: num, total: totals.avg },
     { id: 'p95', title: 'p95', format: num, total: totals.p95 },
-  ].filter(({ id }) => frame.columns.has(id));
+  ];
+  // Other columns have no total: a sum of averages or of maxima would mean nothing.
+  const own = frame.extra.map((name): KeyColumn => ({ id: ownColumn(name), title: name, format: plain, total: null }));
+  const columns = (requests ? ofRequests : own).filter(({ id }) => frame.columns.has(id));
   const alerts = alertPoll.answer.value ? urgent(alertPoll.answer.value) : [];
   const alertOf = (label: string) => alerts.find((a) => frame.table.keys.map((k) => a.labels[k]).join(' · ') === label);
   return (
     <Panel
-      title={frame.table.keys.join(' · ') || t('services')}
+      title={frame.table.keys.join(' · ') || frame.table.table}
       side={
         <span class="muted" title={moment(frame.xs[end] * 1000)}>
           {t('lastWindow', { t: clock(frame.xs[end] * 1000) })}
         </span>
       }
-      class="keys"
+      class={requests ? 'keys' : 'keys own'}
     >
-      <div class="scroll">
+      <div class="scroll" tabIndex={requests ? undefined : 0}>
         <table>
           <thead>
             <tr>
               <th>
-                <span class="sr">{t('service')}</span>
+                <span class="sr">{frame.table.keys.join(' · ') || frame.table.table}</span>
               </th>
               {columns.map(({ id, title }) => (
                 <th key={id} class="n">
-                  {title}
+                  {title.split(/(?<=_)/).flatMap((part) => [part, <wbr />])}
                 </th>
               ))}
             </tr>
@@ -77,7 +87,7 @@ export function KeyTable({ frame }: { frame: Frame }) {
                 ))}
               </tr>
             ))}
-            {frame.keyCount > 1 && (
+            {requests && frame.keyCount > 1 && (
               <tr class="total">
                 <td>{t('allKeys', { n: frame.keyCount })}</td>
                 {columns.map(({ id, format, total }) => (
@@ -90,6 +100,9 @@ export function KeyTable({ frame }: { frame: Frame }) {
           </tbody>
         </table>
       </div>
+      {!requests && frame.keyCount > frame.labels.length && (
+        <p class="muted">{t('largestOf', { n: frame.labels.length, all: frame.keyCount })}</p>
+      )}
     </Panel>
   );
 }

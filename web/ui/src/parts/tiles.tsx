@@ -1,6 +1,6 @@
 // The row of figures on the wall: what the job's table has, filled up with what is known of the cluster.
-import { byteRate, compact, ms, num, pct, rate } from '../fmt';
-import type { Frame } from '../frame';
+import { byteRate, compact, ms, pct, plain, rate } from '../fmt';
+import { ownColumn, type Frame } from '../frame';
 import type { History } from '../history';
 import { t } from '../strings';
 import type { HealthView } from '../types';
@@ -79,7 +79,7 @@ export function Tiles({ frame, health, history }: { frame: Frame | null; health?
     add(p95, ms, { label: t('p95Response'), good: 'down', note });
     // Sums over keys mean something for counts alone: other columns are told when there is one key.
     if (frame.keyCount === 1)
-      for (const name of frame.extra) add(frame.columns.get(name)?.[0] ?? null, num, { label: name });
+      for (const name of frame.extra) add(frame.columns.get(ownColumn(name))?.[0] ?? null, plain, { label: name });
   }
   const { xs } = history;
   const records = health?.records_in_rate ?? null;
@@ -94,7 +94,7 @@ export function Tiles({ frame, health, history }: { frame: Frame | null; health?
       xs,
     },
     {
-      label: t('requestRate'),
+      label: t('kafkaRequests'),
       text: perSecond(last(history.total('requests_rate'))),
       trend: history.total('requests_rate'),
       xs,
@@ -115,7 +115,7 @@ export function Tiles({ frame, health, history }: { frame: Frame | null; health?
   return (
     <div class="tiles">
       {[...tiles, ...cluster.map((tile) => ({ ...tile, live: true }))].slice(0, tilesMax).map((tile) => (
-        <Tile key={tile.label} {...tile} />
+        <Tile key={`${tile.live}/${tile.label}`} {...tile} />
       ))}
     </div>
   );
