@@ -9,6 +9,7 @@
 
 #include <atomic>
 #include <cstdio>
+#include <cstdlib>
 #include <fstream>
 #include <sstream>
 #include <thread>
@@ -321,6 +322,8 @@ int serve(ServeOptions options) {
   };
   const std::string log_dir = broker::log_dir_of(options.config);
   JobHost jobs(rt, node, make_job_thread, options.memory_only ? "" : log_dir + "/job-state");
+  const char* secrets_dir = std::getenv("WEIR_SECRETS_DIR");
+  jobs.set_file_access({secrets_dir ? secrets_dir : "", options.config.weir_sinks_dirs});
   SelectHost selects(node.services(), jobs, make_job_thread);
   WebBackend backend(rt, node, jobs);
   auto opened_monitoring = Monitoring::open(

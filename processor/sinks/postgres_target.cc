@@ -8,6 +8,7 @@
 
 #include "processor/expr/flat_json.h"
 #include "processor/sinks/target.h"
+#include "processor/sql/passwords.h"
 
 namespace weir::processor {
 namespace {
@@ -31,6 +32,8 @@ struct Libpq {
   }
 #define WEIR_PQ_FUNCTION(name) decltype(&::name) name = load<decltype(&::name)>(#name)
   WEIR_PQ_FUNCTION(PQconnectdbParams);
+  WEIR_PQ_FUNCTION(PQconninfoParse);
+  WEIR_PQ_FUNCTION(PQconninfoFree);
   WEIR_PQ_FUNCTION(PQstatus);
   WEIR_PQ_FUNCTION(PQerrorMessage);
   WEIR_PQ_FUNCTION(PQfinish);
@@ -53,8 +56,9 @@ constexpr const char* kOutputsTable = "weir_job_outputs";
 /// change in the same transaction.
 class PostgresTarget final : public Target {
  public:
-  PostgresTarget(const Table& table, std::string password)
-      : url_(table.outside->option("url")),
+  PostgresTarget(const Table& table, std::string password, FileAccess access)
+      : access_(std::move(access)),
+        url_(table.outside->option("url")),
         table_name_(table.outside->option("table-name")),
         user_(table.outside->option("username")),
         password_(std::move(password)),
@@ -105,6 +109,37 @@ class PostgresTarget final : public Target {
   }
   static Error fenced() { return {ErrorCode::invalid_producer_epoch, "PostgreSQL", "another node writes these rows"}; }
 
+  /// libpq's parameters can name files, which are subject to the same rule as 'password-file'. Returns the path of
+  /// the client's key; "" if the URL names none.
+  Result<std::string> check_files(const std::string& database) const {
+    const bool has_parameters = database.find('=') != std::string::npos || database.starts_with("postgresql://") ||
+                                database.starts_with("postgres://");
+    if (!has_parameters) return std::string();
+    char* message = nullptr;
+    const std::unique_ptr<PQconninfoOption, decltype(pq_->PQconninfoFree)> parameters(
+        pq_->PQconninfoParse(database.c_str(), &message), pq_->PQconninfoFree);
+    if (!parameters) {
+      // The message quotes the part that is wrong, which may be the password.
+      const std::string why = message && hide_url_passwords(database) == database ? ": " + trimmed(message) : "";
+      pq_->PQfreemem(message);
+      return Error(ErrorCode::invalid_argument, "PostgreSQL",
+                   "'url' does not have the form jdbc:postgresql://HOST:PORT/DATABASE" + why);
+    }
+    std::string key;
+    for (const PQconninfoOption* p = parameters.get(); p->keyword && !access_.any_secret; ++p) {
+      const std::string name = p->keyword;
+      if (!p->val || !*p->val) continue;
+      if (name == "passfile" || name == "service" || name == "sslkeylogfile")
+        return Error(ErrorCode::invalid_config, "PostgreSQL",
+                     "`" + name + "` in 'url' would use a file of the node; remove it, and give the password with " +
+                         "'password-file'");
+      if (name == "sslkey") {
+        TRY_ASSIGN(key, access_.secret_path(name, p->val));
+      }
+    }
+    return key;
+  }
+
   Status connect() {
     disconnect();
     pq_ = Libpq::get();
@@ -116,7 +151,13 @@ class PostgresTarget final : public Target {
       values.push_back(value.c_str());
     };
     const std::string database = url_.starts_with("jdbc:") ? url_.substr(5) : url_;
+    TRY_ASSIGN(const std::string key, check_files(database));
+    // Later values replace earlier ones. Without any password, libpq would send the node's own, from ~/.pgpass or
+    // PGPASSWORD, to a server that the job chooses.
+    static const std::string kNoPassword = "none";
+    if (!access_.any_secret) set("password", kNoPassword);
     set("dbname", database);
+    set("sslkey", key);
     set("user", user_);
     set("password", password_);
     static const std::string kName = "weir", kTimeout = "5", kLost = "10000";
@@ -128,7 +169,7 @@ class PostgresTarget final : public Target {
     connection_ = pq_->PQconnectdbParams(names.data(), values.data(), 1);
     if (connection_ && pq_->PQstatus(connection_) == CONNECTION_OK) return {};
     return Error(ErrorCode::connection_failed, "PostgreSQL",
-                 connection_ ? trimmed(pq_->PQerrorMessage(connection_)) : "");
+                 connection_ ? hide_url_passwords(trimmed(pq_->PQerrorMessage(connection_))) : "");
   }
   void disconnect() {
     if (connection_) pq_->PQfinish(connection_);
@@ -249,6 +290,7 @@ class PostgresTarget final : public Target {
     return {};
   }
 
+  const FileAccess access_;
   const std::string url_, table_name_, user_, password_;
   const std::vector<std::string> keys_;
   std::vector<std::string> columns_;
@@ -259,8 +301,8 @@ class PostgresTarget final : public Target {
 
 }  // namespace
 
-MadeTarget make_postgres_target(const Table& table, const std::string& secret) {
-  return std::unique_ptr<Target>(std::make_unique<PostgresTarget>(table, secret));
+MadeTarget make_postgres_target(const Table& table, const std::string& secret, const FileAccess& access) {
+  return std::unique_ptr<Target>(std::make_unique<PostgresTarget>(table, secret, access));
 }
 
 }  // namespace weir::processor

@@ -2,6 +2,8 @@
 
 #include <fstream>
 
+#include "processor/sql/passwords.h"
+
 namespace weir::processor {
 namespace {
 
@@ -11,31 +13,42 @@ class BlackholeTarget final : public Target {
   Status write(std::span<const OutputRow>) override { return {}; }
 };
 
+/// The first line of the file that the table names; "" if it names none.
+Result<std::string> read_secret(const OutsideTable& table, const FileAccess& access) {
+  std::string secret;
+  for (const auto& [option, file] : table.options) {
+    if (!option.ends_with("-file") || file.empty()) continue;
+    TRY_ASSIGN(const std::string path, access.secret_path(option, file));
+    std::ifstream in(path);
+    if (!in || !std::getline(in, secret))
+      return Error(ErrorCode::not_found, "job", "'" + option + "': " + path + " cannot be read on this node");
+  }
+  return secret;
+}
+
+MadeTarget make_for_connector(const Table& table, const std::string& secret, const FileAccess& access) {
+  const std::string& connector = table.outside->connector;
+  if (connector == "jdbc") return make_postgres_target(table, secret, access);
+  if (connector == "redis") return make_redis_target(table, secret);
+  if (connector == "http") return make_http_target(table, secret);
+  if (connector == "influxdb") return make_influx_target(table, secret);
+  if (connector == "prometheus") return make_prometheus_target(table, secret);
+  if (connector == "filesystem") return make_file_target(table, access);
+  if (connector == "blackhole") return std::unique_ptr<Target>(std::make_unique<BlackholeTarget>());
+  return Error(ErrorCode::unsupported, "job", "no connector '" + connector + "'");
+}
+
 }  // namespace
 
-Result<std::unique_ptr<Target>> make_target(const Table& table) {
-  std::string secret;
-  for (const char* name : {"password-file", "token-file"}) {
-    const std::string& file = table.outside->option(name);
-    if (file.empty()) continue;
-    std::ifstream in(file);
-    if (!in || !std::getline(in, secret))
-      return Error(ErrorCode::not_found, "job",
-                   "'" + std::string(name) + "': " + file + " cannot be read on this node");
-  }
-  const std::pair<const char*, MadeTarget (*)(const Table&, const std::string&)> kinds[] = {
-      {"jdbc", make_postgres_target},
-      {"redis", make_redis_target},
-      {"http", make_http_target},
-      {"influxdb", make_influx_target},
-      {"prometheus", make_prometheus_target},
-      {"filesystem", make_file_target},
-      {"blackhole", [](const Table&, const std::string&) -> MadeTarget {
-         return std::unique_ptr<Target>(std::make_unique<BlackholeTarget>());
-       }}};
-  for (const auto& [name, make] : kinds)
-    if (table.outside->connector == name) return make(table, secret);
-  return Error(ErrorCode::unsupported, "job", "no connector '" + table.outside->connector + "'");
+Result<std::unique_ptr<Target>> make_target(const Table& table, const FileAccess& access) {
+  // The system would end such a text at the NUL, and so use something other than what was checked.
+  for (const auto& [option, value] : table.outside->options)
+    if (value.find('\0') != std::string::npos)
+      return Error(ErrorCode::invalid_argument, "job", "'" + option + "' contains a NUL character; remove it");
+  TRY_ASSIGN(const std::string secret, read_secret(*table.outside, access));
+  MadeTarget made = make_for_connector(table, secret, access);
+  if (made) return made;
+  return Error(made.code(), made.error().where, hide_url_passwords(made.error().detail));
 }
 
 }  // namespace weir::processor

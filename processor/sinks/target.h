@@ -9,6 +9,7 @@
 #include "base/util/result.h"
 #include "processor/plan/table.h"
 #include "processor/sink.h"
+#include "processor/sinks/file_access.h"
 
 namespace weir::processor {
 
@@ -42,16 +43,16 @@ class Target {
   virtual Status write(std::span<const OutputRow> rows) = 0;
 };
 
-/// Errors: not_found, if a file with a secret cannot be read; invalid_argument.
-Result<std::unique_ptr<Target>> make_target(const Table& table);
+/// Errors: not_found, if a file with a secret cannot be read; invalid_config, if `access` forbids it; invalid_argument.
+Result<std::unique_ptr<Target>> make_target(const Table& table, const FileAccess& access);
 
 // One for each system. `secret` is the contents of the file that the table names; "" if it names none.
 using MadeTarget = Result<std::unique_ptr<Target>>;
-MadeTarget make_postgres_target(const Table& table, const std::string& secret);
+MadeTarget make_postgres_target(const Table& table, const std::string& secret, const FileAccess& access);
 MadeTarget make_redis_target(const Table& table, const std::string& secret);
 MadeTarget make_http_target(const Table& table, const std::string& secret);
 MadeTarget make_influx_target(const Table& table, const std::string& secret);
 MadeTarget make_prometheus_target(const Table& table, const std::string& secret);
-MadeTarget make_file_target(const Table& table, const std::string& secret);
+MadeTarget make_file_target(const Table& table, const FileAccess& access);
 
 }  // namespace weir::processor

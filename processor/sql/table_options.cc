@@ -411,8 +411,8 @@ Status apply_outside_options(const ast::Name& name, const OutsideConnector& conn
                                     [&](const OutsideOption& k) { return k.name == o.key; });
     const std::string of = "' of 'connector' = '" + std::string(connector.name) + "'";
     if (known == connector.options.end() && (o.key == "password" || o.key == "token"))
-      return sql_error(o.key_at, "everybody who may see the jobs could read the " + o.key + "; write it to a file on " +
-                                     "every node, and name that with '" + o.key + "-file'");
+      return sql_error(o.key_at, "everybody who may see the jobs could read the " + o.key + "; write it to a file in " +
+                                     "WEIR_SECRETS_DIR on every node, and name that with '" + o.key + "-file'");
     if (known == connector.options.end()) {
       const std::string near = nearest_name(o.key, names);
       return sql_error(o.key_at,

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "processor/sql/flink_script.h"
+#include "processor/sql/passwords.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/job_topic.h"
 #include "tools/cli/next_command.h"
@@ -54,7 +55,7 @@ void write_json(web::JsonWriter& w, const JobDefinition& job, const JobStatus* s
       .field("state", state_of(job, status))
       .field("wanted", job.paused ? "paused" : "running")
       .field("created_ms", job.created_ms);
-  if (with_sql) w.field("sql", job.sql);
+  if (with_sql) w.field("sql", processor::hide_passwords(job.sql));
   w.key("status");
   if (status)
     w.raw(status->json);
@@ -158,7 +159,7 @@ Status show(const JobArgs& args) {
       outputs.print();
     }
   }
-  fmt::print("\n{}{}", job.sql, job.sql.ends_with('\n') ? "" : "\n");
+  fmt::print("\n{}{}", processor::hide_passwords(job.sql), job.sql.ends_with('\n') ? "" : "\n");
   return {};
 }
 
@@ -168,13 +169,14 @@ Status export_script(const JobArgs& args) {
   JobTopic jobs(client);
   TRY(jobs.open(false));
   TRY_ASSIGN(JobDefinition job, find(jobs, args.name));
-  std::string script = job.sql;
+  std::string script = processor::hide_passwords(job.sql);
+  if (script != job.sql) fmt::print(stderr, "weir: the script's passwords are shown as ***; put them back to run it\n");
   if (args.flink) {
     TRY_ASSIGN(wire::MetadataResponse cluster, client.metadata(std::vector<std::string>()));
     std::string bootstrap;
     for (const auto& node : cluster.brokers)
       bootstrap += fmt::format("{}{}:{}", bootstrap.empty() ? "" : ",", node.host, node.port);
-    TRY_ASSIGN(script, processor::flink_script(job.sql, bootstrap));
+    TRY_ASSIGN(script, processor::flink_script(script, bootstrap));
   }
   if (args.cluster.json) {
     web::JsonWriter w;

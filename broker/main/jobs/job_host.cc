@@ -10,6 +10,7 @@
 #include "processor/functions/child_process.h"
 #include "processor/sql/binder.h"
 #include "processor/sql/parser.h"
+#include "processor/sql/passwords.h"
 
 namespace weir::main {
 namespace {
@@ -30,8 +31,8 @@ struct JobHost::Running {
     JobSink sink;
     BridgeStore store;
     std::unique_ptr<processor::JobRunner> runner;
-    Parts(BridgeEnds ends, ScannedJob job, const processor::CompiledJob& compiled)
-        : source(ends, std::move(job)), sink(ends, compiled), store(ends) {}
+    Parts(BridgeEnds ends, ScannedJob job, const processor::CompiledJob& compiled, const processor::FileAccess& access)
+        : source(ends, std::move(job)), sink(ends, compiled, access), store(ends) {}
   };
   /// The contents live on the worker's thread, too.
   struct Place {
@@ -181,6 +182,7 @@ void JobHost::end_leading() {
   }
   checkpoints_.clear();
   writers_.clear();
+  exempt_ = {};
 }
 
 void JobHost::restart_reader() {
@@ -212,6 +214,7 @@ void JobHost::read_on() {
     if (leading_ && !jobs_on_ && next_ >= lead_from_) {
       jobs_on_ = true;
       WEIR_INFO("jobs: {} to run here", jobs_.size());
+      update_exempt_jobs();
       for (const auto& [name, id] : outdated_) correct(name);
       forget_leftovers();
       reconcile();
@@ -303,7 +306,10 @@ void JobHost::define(const std::string& name, std::optional<JobDefinition> defin
     it->second.left_out.clear();
   }
   Job& job = jobs_[name];
-  if (job.definition.sql != definition->sql) job.plan = plan_view(definition->sql);
+  if (job.definition.sql != definition->sql) {
+    job.plan = plan_view(definition->sql);
+    job.shown_sql = processor::hide_passwords(definition->sql);
+  }
   job.definition = std::move(*definition);
 }
 
@@ -402,10 +408,12 @@ void JobHost::run(Job& job) {
         options.core.skip.push_back({static_cast<int32_t>(i), s.partition, s.from, s.end});
   ScannedJob scanned;
   if (!job.running->calls_functions) scanned = {&leaders_, d.id, processor::scan_fingerprint(*shared), scan_bytes_min_};
-  thread.runtime().post([this, at = job.running->place, ends, shared, d, current, observer, options, scanned] {
+  processor::FileAccess access = file_access_.value_or(processor::FileAccess());
+  access.any_secret = exempt_.contains(d);
+  thread.runtime().post([this, at = job.running->place, ends, shared, d, current, observer, options, scanned, access] {
     if (at->ended) return;
     const Status started = contain("job", [&] {
-      at->parts = std::make_unique<Running::Parts>(ends, scanned, *shared);
+      at->parts = std::make_unique<Running::Parts>(ends, scanned, *shared, access);
       Running::Parts& p = *at->parts;
       p.runner = std::make_unique<processor::JobRunner>(ends.worker, d.id, shared, p.source, p.sink, p.store, options,
                                                         observer);
@@ -500,6 +508,7 @@ void JobHost::tick() {
   read_on();
   scans_.clean_up();
   if (!jobs_on_) return;
+  update_exempt_jobs();
   for (const auto& [name, id] : outdated_) correct(name);
   for (auto& [name, job] : jobs_) {
     if (!job.running) continue;
@@ -535,6 +544,7 @@ web::JobsView JobHost::view() {
   for (auto& [name, job] : jobs_) {
     v.jobs.push_back(job_view(job.definition, job.status, v.time_ms));
     job.rates.look(v.jobs.back(), v.time_ms);
+    v.jobs.back().sql = job.shown_sql;
     if (job.plan) v.jobs.back().plan = *job.plan;
   }
   return v;

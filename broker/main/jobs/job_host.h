@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/io/runtime.h"
+#include "broker/main/jobs/exempt_jobs.h"
 #include "broker/main/jobs/job_bridge.h"
 #include "broker/main/jobs/job_checkpoints.h"
 #include "broker/main/jobs/job_definition.h"
@@ -17,6 +18,7 @@
 #include "broker/node.h"
 #include "processor/job/job_runner.h"
 #include "processor/job/job_threads.h"
+#include "processor/sinks/file_access.h"
 #include "web/backend.h"
 
 namespace weir::main {
@@ -31,7 +33,8 @@ class JobWatcher {
 };
 
 /// Runs the cluster's jobs. `__weir_jobs` holds their definitions, statuses, checkpoints with their parts, and writers
-/// ("job/NAME", "status/NAME", "checkpoint/ID", "part/ID/NUMBER", "savepoint/NAME", "writer/ID"). The node that leads
+/// ("job/NAME", "status/NAME", "checkpoint/ID", "part/ID/NUMBER", "savepoint/NAME", "writer/ID"), and the list of
+/// exempt_jobs.h. The node that leads
 /// it runs them, so they move with that leadership and continue from their last checkpoint. A node that was deposed
 /// without noticing (paused or cut off) cannot write more rows, because its successor raises the writer's epoch. Every
 /// node follows the topic, from its leader if there is no replica here, and so can show the jobs and take commands.
@@ -57,6 +60,8 @@ class JobHost final : public CheckpointLog, public replication::PartitionWatcher
   /// Both are called before start(). At the end, the sink becomes nullptr.
   void set_series_sink(std::shared_ptr<web::SeriesSink> sink);
   void set_watcher(JobWatcher& watcher) { watcher_ = &watcher; }
+  /// Called before start(). Without it, jobs get no secrets, and the host keeps no list of exempt jobs.
+  void set_file_access(processor::FileAccess access) { file_access_ = std::move(access); }
 
   void next_writer(const std::string& job_id, std::function<void(Result<WriterId>)> done) override;
   void write_checkpoint(const std::string& job_id, Buffer bytes, std::function<void(Status)> done) override;
@@ -72,7 +77,8 @@ class JobHost final : public CheckpointLog, public replication::PartitionWatcher
   struct Running;
   struct Job {
     JobDefinition definition;
-    std::string status;  // the newest, written or not
+    std::string shown_sql;  // without passwords
+    std::string status;     // the newest, written or not
     std::string written_status;
     RowRates rates;
     Result<std::vector<web::JobStepView>> plan = ErrorCode::not_found;  // an error: no node may use the script
@@ -110,6 +116,7 @@ class JobHost final : public CheckpointLog, public replication::PartitionWatcher
   void append(const std::string& key, std::optional<Buffer> value, bool compress, std::function<void(Status)> done,
               const std::string& dropped_id = {});
   void tick();
+  void update_exempt_jobs(std::function<void(Status)> done = [](const Status&) {});
   void shrink_log();
   void take_savepoints();
   const std::string* script_of(const std::string& id) const;
@@ -140,6 +147,8 @@ class JobHost final : public CheckpointLog, public replication::PartitionWatcher
   std::map<std::string, std::string> outdated_;  // names whose last record does not count, with the id in that record
   JobCheckpoints checkpoints_;                   // only while leading
   std::map<std::string, WriterId> writers_;      // likewise; the newest one handed out
+  ExemptJobs exempt_;                            // likewise
+  std::optional<processor::FileAccess> file_access_;
   bool savepoints_changed_ = false;
   bool shrinking_ = false;
   uint64_t shrink_at_ = 0;          // log size at which shrink_log() acts

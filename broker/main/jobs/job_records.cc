@@ -51,6 +51,8 @@ void JobHost::apply(const wire::RecordView& record) {
     JobOutcome outcome = read_outcome(as_string(*value));
     if (outcome.id == it->second.definition.id && outcome.attempt >= it->second.definition.attempt)
       it->second.status = std::string(as_string(*value));
+  } else if (key == ExemptJobs::kKey && leading_) {
+    exempt_.replay(value ? as_string(*value) : "");
   } else if (kind == "checkpoint" && leading_) {
     checkpoints_.apply(name, value);
   } else if (kind == "savepoint" && leading_) {
@@ -213,6 +215,20 @@ void JobHost::read_part(const std::string& job_id, uint64_t part, std::function<
   });
 }
 
+/// Writes the list of exempt jobs unless the last record of its key is right.
+void JobHost::update_exempt_jobs(std::function<void(Status)> done) {
+  if (!file_access_) return done({});
+  std::vector<const JobDefinition*> definitions;
+  for (const auto& [name, job] : jobs_) definitions.push_back(&job.definition);
+  const std::optional<std::string> value = exempt_.update(definitions);
+  if (!value) return done({});
+  append(ExemptJobs::kKey, Buffer::copy_of(as_bytes(*value)), false,
+         [this, alive = alive_, done = std::move(done)](Status written) {
+           if (!written && *alive) exempt_.rewrite();
+           done(written);
+         });
+}
+
 /// Shrinks the topic: appends everything current once more, then moves the log start there. That is done when the topic
 /// has become large, and soon after jobs were dropped whose state was larger than what is left to copy: the next node
 /// that runs the jobs need not read it.
@@ -237,6 +253,9 @@ void JobHost::shrink_log() {
     // failure, too, so that this is not retried every second.
     shrink_at_ = std::max(kShrinkBytes, 2 * partition_->log().size_bytes());
   };
+  ++*open;
+  exempt_.rewrite();
+  update_exempt_jobs(finish);
   for (const auto& [name, job] : jobs_) {
     ++*open;
     append("job/" + name, Buffer::copy_of(as_bytes(job.definition.to_json())), false, finish);

@@ -4,7 +4,8 @@ namespace weir::main {
 
 using processor::WrittenRows;
 
-JobSink::JobSink(BridgeEnds ends, const processor::CompiledJob& job) : worker_(ends.worker), topics_(ends) {
+JobSink::JobSink(BridgeEnds ends, const processor::CompiledJob& job, const processor::FileAccess& access)
+    : worker_(ends.worker), topics_(ends) {
   for (const processor::OutputPlan& o : job.outputs) {
     if (!o.table.outside) continue;
     const processor::RefusedRows refused = processor::refused_rows(*o.table.outside);
@@ -13,8 +14,8 @@ JobSink::JobSink(BridgeEnds ends, const processor::CompiledJob& job) : worker_(e
     out.updating = o.updating;
     out.error_topic = refused.topic;
     out.thread = std::make_unique<processor::TargetThread>(
-        "job " + job.name + ", table " + o.table.name, [table = o.table] { return processor::make_target(table); },
-        set_aside(out, refused));
+        "job " + job.name + ", table " + o.table.name,
+        [table = o.table, access] { return processor::make_target(table, access); }, set_aside(out, refused));
   }
 }
 

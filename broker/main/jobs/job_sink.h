@@ -18,7 +18,7 @@ namespace weir::main {
 /// again. They are written before later rows, so a row counts as dealt with if either place has a later one.
 class JobSink final : public processor::Sink {
  public:
-  JobSink(BridgeEnds ends, const processor::CompiledJob& job);
+  JobSink(BridgeEnds ends, const processor::CompiledJob& job, const processor::FileAccess& access);
   ~JobSink() override { close(); }
   void open(const std::string& topic, Opened done) override;
   void take_over(const std::string& job_id, std::vector<Output> outputs, TakenOver done) override;

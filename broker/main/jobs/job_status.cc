@@ -11,6 +11,7 @@
 #include "processor/plan/scan_plan.h"
 #include "processor/plan/values.h"
 #include "processor/sql/binder.h"
+#include "processor/sql/passwords.h"
 
 namespace weir::main {
 namespace {
@@ -97,7 +98,6 @@ std::map<std::string, int64_t> refused_rows(std::string_view status) {
 web::JobView job_view(const JobDefinition& job, std::string_view status, WallMillis now) {
   web::JobView v;
   v.name = job.name;
-  v.sql = job.sql;
   v.state = "starting";
   v.guarantee = "exactly_once";
   if (job.created_ms > 0) v.created_ms = job.created_ms;
@@ -114,7 +114,7 @@ web::JobView job_view(const JobDefinition& job, std::string_view status, WallMil
   v.waiting_for = text(e, "waiting_for");
   v.way_forward = way_forward(job, read_outcome(status));
   std::string error = text(e, "error");
-  if (!error.empty()) v.error = error;
+  if (!error.empty()) v.error = processor::hide_url_passwords(error);
   if (auto n = number(e, "node")) v.node = static_cast<BrokerId>(*n);
   v.workers = number(e, "workers");
   v.started_ms = number(e, "started_ms");

@@ -16,7 +16,7 @@ std::string status_json(const JobDefinition& job, const processor::JobInfo& info
 std::string failed_status_json(const JobDefinition& job, const std::string& why, BrokerId node, WallMillis now);
 /// How many rows outside systems have refused, by table, according to a status.
 std::map<std::string, int64_t> refused_rows(std::string_view status);
-/// The dashboard's view of a job. An empty `status` means that nothing is known yet.
+/// The dashboard's view of a job, without its script and plan. An empty `status` means that nothing is known yet.
 web::JobView job_view(const JobDefinition& job, std::string_view status, WallMillis now);
 
 /// The steps of a job's plan. Errors: those of its script, and whatever goes wrong in explaining it.

@@ -193,7 +193,8 @@ TEST(TableOptions, OfTablesOutsideTheCluster) {
   EXPECT_EQ(outside_error(keyed, redis + ", 'pasword-file' = 'f'"),
             "2:117: unknown option 'pasword-file' of 'connector' = 'redis'; did you mean 'password-file'?");
   EXPECT_EQ(outside_error(keyed, redis + ", 'password' = 'p'"),
-            "2:117: everybody who may see the jobs could read the password; write it to a file on every node, and name "
+            "2:117: everybody who may see the jobs could read the password; write it to a file in WEIR_SECRETS_DIR on "
+            "every node, and name "
             "that with 'password-file'");
   const std::string http = "'connector' = 'http', 'url' = 'http://h/'",
                     bad = ", 'errors.deadletterqueue.topic.name' = ";

@@ -201,6 +201,36 @@ TEST_F(JobHostTest, TopicOfTheJobsIsShrunkAt64MiBToWhatStillCounts) {
   EXPECT_TRUE(reaches("running"));
 }
 
+/// A host without file access keeps no list, like those of the releases before the rule about secret files.
+TEST_F(JobHostTest, OnlyJobsFromBeforeTheFirstListAreExempt) {
+  ASSERT_TRUE(reaches("running"));
+  ASSERT_EQ(newest(ExemptJobs::kKey), std::nullopt);
+  auto restart = [&] {
+    cluster_.kill(0);
+    ASSERT_TRUE(cluster_.start(0));
+    cluster_.jobs(0)->set_file_access({});
+    ASSERT_TRUE(reaches("running"));
+    world_.run_for(3s);
+  };
+  const JobDefinition stored{.id = "id-1", .name = "j", .sql = kScript};
+  const JobDefinition later{.id = "id-2", .name = "k", .sql = counting("in", "2")};
+  const std::optional<std::string> list = ExemptJobs().update({&stored});
+  restart();
+  EXPECT_EQ(newest(ExemptJobs::kKey), list);
+  define(later);
+  put(kJobsTopic, ExemptJobs::kKey, ExemptJobs().update({&stored, &later}));
+  restart();
+  EXPECT_EQ(newest(ExemptJobs::kKey), list);
+  const Offset before = led(kJobsTopic).log_end_offset();
+  for (int i = 0; i < 68; ++i) put(kJobsTopic, "filler", std::string(1'000'000, 'x'));
+  ASSERT_TRUE(world_.run_until([&] { return led(kJobsTopic).log_start_offset() > before; }, 5s));
+  restart();
+  EXPECT_EQ(newest(ExemptJobs::kKey), list);
+  drop("id-1");
+  world_.run_for(3s);
+  EXPECT_EQ(newest(ExemptJobs::kKey), "[]");
+}
+
 /// Another host has taken the output over. This one would otherwise fence it again at once, and so on.
 TEST_F(JobHostTest, JobThatLostItsOutputWaitsBeforeItStartsAgain) {
   ASSERT_TRUE(reaches("running"));

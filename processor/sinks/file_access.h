@@ -1,0 +1,23 @@
+#pragma once
+#include <string>
+#include <vector>
+
+#include "base/util/result.h"
+
+namespace weir::processor {
+
+/// The files of a node that a job may use. Every client can submit a job, so the node decides this, not the script.
+struct FileAccess {
+  std::string secrets_dir;               // WEIR_SECRETS_DIR; empty: the node has no secrets for jobs
+  std::vector<std::string> sink_dirs{};  // weir.sinks.dirs; empty: no limit
+  bool any_secret = false;               // the job is exempt from the rule about secrets_dir
+
+  /// The path of a secret file, which `option` gives as a name in secrets_dir or as the full path of such a file.
+  /// Errors: invalid_config, with the way to move the file.
+  Result<std::string> secret_path(const std::string& option, const std::string& file) const;
+  /// The folder that a file sink names as its `path`, without symbolic links. Errors: invalid_config if jobs may not
+  /// write there; connection_failed if it does not exist, which may change.
+  Result<std::string> sink_folder(const std::string& path) const;
+};
+
+}  // namespace weir::processor

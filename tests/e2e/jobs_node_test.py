@@ -1,0 +1,97 @@
+"""What a job may do to the node that runs it: which files it reaches, and which of its secrets are shown.
+
+  jobs_node_test.py [-k secrets|folders|passwords|broken_pipe]
+"""
+import json
+import os
+import subprocess
+import tempfile
+from pathlib import Path
+
+from confluent_kafka import Producer
+from harness import WEIR, Cluster, free_base, get, main, port_open, run, wait_for
+from outside_systems import Receiver
+
+
+def script(options):
+    return f"CREATE TABLE t (v INT) WITH ({options}); INSERT INTO t VALUES (1);"
+
+
+def weir(cluster, *args):
+    """Its exit code and all that it printed."""
+    done = subprocess.run([WEIR, *args, "-b", cluster.bootstrap], capture_output=True, text=True, timeout=60, check=False)
+    return done.returncode, done.stdout + done.stderr
+
+
+def secrets():
+    """Secret files come from WEIR_SECRETS_DIR, also for a job that a client writes as if it were an old one."""
+    with tempfile.TemporaryDirectory() as home, Receiver() as receiver:
+        os.environ["WEIR_SECRETS_DIR"] = f"{home}/secrets"
+        Path(home, "secrets").mkdir()
+        Path(home, "secrets/token").write_text("offered\n")
+        Path(home, "private").write_text("private\n")
+
+        def posting(file):
+            return script(f"'connector' = 'http', 'url' = '{receiver.url}', 'token-file' = '{file}'")
+
+        with Cluster(1) as cluster:
+            assert weir(cluster, "sql", "-e", posting("token"))[0] == 0
+            code, said = weir(cluster, "sql", "-e", posting(f"{home}/private"))
+            assert code == 1, said
+            assert "then write 'token-file' = 'private'" in said, said
+
+            forged = {"id": "AAAAAAAAAAAAAAAAAAAAAQ", "name": "old", "sql": posting(f"{home}/private"), "created_ms": 1}
+            producer = Producer({"bootstrap.servers": cluster.bootstrap})
+            producer.produce("__weir_jobs", key="exempt/secrets", value=None)
+            producer.produce("__weir_jobs", key="job/old", value=json.dumps(forged))
+            assert producer.flush(30) == 0
+            wait_for("the refusal", 30, lambda: "secrets folder" in weir(cluster, "job", "show", "old")[1])
+            cluster.kill(1)
+            cluster.start(1)
+            assert "secrets folder" in weir(cluster, "job", "resume", "old")[1]
+        assert [headers["Authorization"] for _, headers, _ in receiver.requests] == ["Bearer offered"]
+
+
+def folders():
+    """A file sink writes below weir.sinks.dirs only."""
+    with tempfile.TemporaryDirectory() as home, Cluster(1, settings={"weir.sinks.dirs": f"{home}/out"}) as cluster:
+        Path(home, "out").mkdir()
+        code, said = weir(cluster, "sql", "-e", script(f"'connector' = 'filesystem', 'path' = '{home}'"))
+        assert code == 1, said
+        assert "weir.sinks.dirs" in said, said
+        assert weir(cluster, "sql", "-e", script(f"'connector' = 'filesystem', 'path' = '{home}/out'"))[0] == 0
+        assert Path(home, "out/t.jsonl").read_text() == '{"v":1}\n'
+        assert not Path(home, "t.jsonl").exists()
+
+
+def passwords():
+    """Neither the script nor the error of a job shows the password of its URL."""
+    with Cluster(1) as cluster:
+        code, said = weir(cluster, "sql", "-e", script("'connector' = 'http', 'url' = 'http://weir:s3cret@127.0.0.1:1/'"))
+        assert code == 1, said
+        commands = (["show", "t"], ["show", "t", "--json"], ["export", "t"])
+        shown = [said, get(cluster, 1, "/v1/jobs/t"), *(weir(cluster, "job", *words)[1] for words in commands)]
+        for text in shown:
+            assert "s3cret" not in text, text
+            assert "weir:***@" in text, text
+
+
+def broken_pipe():
+    """A node outlives whoever reads its output."""
+    port = free_base()
+    reader, writer = os.pipe()
+    os.close(reader)
+    with tempfile.TemporaryDirectory() as home:
+        command = [WEIR, "dev", "--dir", home, "--kafka-port", str(port), "--http-port", str(port + 1)]
+        with subprocess.Popen([*command, "--set", "weir.log.level=info"], stdout=writer, stderr=writer) as node:
+            os.close(writer)
+            try:
+                wait_for("the node", 30, lambda: node.poll() is not None or port_open(port))
+                run([WEIR, "topic", "create", "logged", "-b", f"127.0.0.1:{port}"])
+            finally:
+                node.terminate()
+        assert node.returncode == 0, node.returncode
+
+
+if __name__ == "__main__":
+    main([secrets, folders, passwords, broken_pipe])

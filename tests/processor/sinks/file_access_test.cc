@@ -1,0 +1,106 @@
+#include "processor/sinks/file_access.h"
+
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+
+#include "processor/sinks/target.h"
+
+namespace weir::processor {
+namespace {
+
+class FilesOfANode : public testing::Test {
+ protected:
+  FilesOfANode() {
+    std::string name = "/tmp/weir-file-access-XXXXXX";
+    dir = std::filesystem::canonical(::mkdtemp(name.data())).string();
+    for (const char* folder : {"/secrets", "/out/deep", "/outer", "/out/log/topic-0"})
+      std::filesystem::create_directories(dir + folder);
+    for (const char* file : {"/secrets/token", "/private", "/out/log/meta.properties"})
+      std::ofstream(dir + file) << "line\n";
+    access = {dir + "/secrets/", {dir + "/absent", dir + "/out/"}};
+  }
+  ~FilesOfANode() override { std::filesystem::remove_all(dir); }
+
+  MadeTarget target_of(const std::string& connector, std::map<std::string, std::string> options) const {
+    Table table;
+    table.name = "t";
+    table.outside = std::make_shared<const OutsideTable>(OutsideTable{connector, std::move(options)});
+    return make_target(table, access);
+  }
+
+  std::string dir;
+  FileAccess access;
+};
+
+TEST_F(FilesOfANode, SecretsComeFromTheirFolderOnly) {
+  for (const std::string& file : {std::string("token"), dir + "/secrets/token"})
+    EXPECT_EQ(*access.secret_path("token-file", file), dir + "/secrets/token");
+  for (const std::string& file : {dir + "/private", dir + "/secrets/../private", dir + "/secrets/..",
+                                  std::string("../private"), std::string(".."), std::string("a/token")})
+    EXPECT_EQ(access.secret_path("token-file", file).code(), ErrorCode::invalid_config) << file;
+  EXPECT_EQ(
+      FileAccess().secret_path("token-file", "/etc/weir/token").error().detail,
+      "'token-file' has to name a file in the secrets folder: on every node, set the variable WEIR_SECRETS_DIR, "
+      "restart, and move the file into the folder that WEIR_SECRETS_DIR names, then write 'token-file' = 'token'");
+  EXPECT_FALSE(FileAccess().secret_path("token-file", "token").ok());
+  access.any_secret = true;
+  EXPECT_EQ(*access.secret_path("token-file", dir + "/private"), dir + "/private");
+}
+
+TEST_F(FilesOfANode, EveryConnectorObeysTheRuleAboutSecrets) {
+  int checked = 0;
+  for (const OutsideConnector& connector : outside_connectors()) {
+    for (const OutsideOption& option : connector.options) {
+      if (!std::string_view(option.name).ends_with("-file")) continue;
+      auto made = [&](const std::string& file) {
+        return target_of(connector.name, {{"url", "http://127.0.0.1:1"}, {option.name, file}}).code();
+      };
+      EXPECT_EQ(made(dir + "/private"), ErrorCode::invalid_config) << connector.name;
+      EXPECT_EQ(made("missing"), ErrorCode::not_found) << connector.name;
+      EXPECT_EQ(made("token"), ErrorCode::none) << connector.name;
+      ++checked;
+    }
+  }
+  EXPECT_GT(checked, 0);
+}
+
+TEST_F(FilesOfANode, AUrlOfPostgresNamesNoOtherFiles) {
+  for (const std::string parameter : {"passfile=", "pass%66ile=", "service=", "sslkey="}) {
+    auto target = target_of("jdbc", {{"url", "jdbc:postgresql://127.0.0.1:1/db?" + parameter + dir + "/private"}});
+    EXPECT_EQ((*target)->take_over({"job/0", 1}).code(), ErrorCode::invalid_config) << parameter;
+  }
+}
+
+TEST_F(FilesOfANode, ErrorsAboutUrlsShowNoPassword) {
+  EXPECT_EQ(target_of("http", {{"url", "http://a:s3cret@127.0.0.1/"}}).error().detail.find("s3cret"),
+            std::string::npos);
+  auto target = target_of("jdbc", {{"url", "jdbc:postgresql://127.0.0.1:1/db?password=s3cret%zz"}});
+  EXPECT_EQ((*target)->take_over({"job/0", 1}).error().detail,
+            "'url' does not have the form jdbc:postgresql://HOST:PORT/DATABASE");
+}
+
+TEST_F(FilesOfANode, SinksWriteBelowTheAllowedFolders) {
+  std::filesystem::create_directory_symlink(dir + "/outer", dir + "/out/exit");
+  std::filesystem::create_directory_symlink(dir + "/out/deep", dir + "/entrance");
+  EXPECT_EQ(*access.sink_folder(dir + "/out"), dir + "/out");
+  EXPECT_EQ(*access.sink_folder(dir + "/entrance"), dir + "/out/deep");
+  EXPECT_EQ(*access.sink_folder(std::filesystem::relative(dir + "/out/deep")), dir + "/out/deep");
+  for (const char* path : {"", "/outer", "/out/..", "/out/exit", "/out/exit/missing", "/missing"})
+    EXPECT_EQ(access.sink_folder(dir + path).code(), ErrorCode::invalid_config) << path;
+  EXPECT_EQ(access.sink_folder(dir + "/out/missing").code(), ErrorCode::connection_failed);
+  EXPECT_FALSE(access.sink_folder(dir + "/out/missing/../exit").ok());
+  EXPECT_TRUE(FileAccess().sink_folder(dir + "/outer").ok());
+}
+
+TEST_F(FilesOfANode, SinksNeverWriteInALogDirectory) {
+  std::filesystem::create_directory_symlink(dir + "/out/log/topic-0", dir + "/out/alias");
+  for (const FileAccess& rules : {access, FileAccess{.any_secret = true}})
+    for (const char* path : {"/out/log", "/out/log/topic-0", "/out/log/missing", "/out/alias"})
+      EXPECT_EQ(rules.sink_folder(dir + path).code(), ErrorCode::invalid_config) << path;
+}
+
+}  // namespace
+}  // namespace weir::processor
