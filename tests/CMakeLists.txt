@@ -1,6 +1,7 @@
 weir_test(weir_util_tests DIRS base/util DEPS weir_util)
 weir_test(weir_wire_tests DIRS base/wire DEPS weir_wire)
 weir_test(weir_config_tests DIRS base/config base/metrics DEPS weir_config weir_metrics)
+weir_test(weir_http_tests DIRS base/http DEPS weir_http)
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/sim/CMakeLists.txt)
   add_subdirectory(sim)
 endif()

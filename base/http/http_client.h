@@ -22,24 +22,25 @@ struct HttpUrl {
 
 struct HttpReply {
   unsigned status = 0;
-  std::string body;  // at most 64 KiB
+  std::string body;  // its first 64 KiB
 };
 
+class HttpPost;
+
 /// Sends requests to one server, one after the other, over one connection if the server keeps it. Calls block, for at
-/// most 15 s. Certificates are verified.
+/// most 15 s. Certificates are verified, and redirects are not followed.
 class HttpClient {
  public:
   using Headers = std::vector<std::pair<std::string, std::string>>;
   explicit HttpClient(HttpUrl server);
   ~HttpClient();
 
-  /// Errors: connection_failed.
+  /// Errors: connection_failed; invalid_config if libcurl is missing or a header has a line break.
   Result<HttpReply> post(const std::string& target, const Headers& headers, std::string body);
 
  private:
-  class Connection;
   const HttpUrl server_;
-  std::unique_ptr<Connection> connection_;
+  std::unique_ptr<HttpPost> post_;
 };
 
 }  // namespace weir

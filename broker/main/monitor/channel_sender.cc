@@ -1,11 +1,10 @@
 #include "broker/main/monitor/channel_sender.h"
 
-#include <boost/asio/ssl.hpp>
+#include <boost/asio/executor_work_guard.hpp>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/thread_pool.hpp>
-#include <boost/beast/core.hpp>
-#include <boost/beast/http.hpp>
-#include <boost/beast/ssl.hpp>
 #include <chrono>
 #include <cstdlib>
 #include <fstream>
@@ -16,9 +15,8 @@
 
 #include <fmt/format.h>
 
-#include "base/http/http_client.h"
+#include "base/http/http_pool.h"
 #include "base/util/types.h"
-#include "base/util/version.h"
 #include "broker/main/monitor/mail_sender.h"
 #include "broker/main/monitor/record_sender.h"
 #include "processor/alert/channels.h"
@@ -28,9 +26,6 @@ namespace weir::main {
 namespace {
 
 namespace asio = boost::asio;
-namespace beast = boost::beast;
-namespace http = beast::http;
-using asio::ip::tcp;
 using boost::system::error_code;
 using processor::alert::ChannelRequest;
 using processor::alert::Notification;
@@ -39,7 +34,6 @@ using processor::alert::Outcome;
 constexpr auto kAttemptTimeout = std::chrono::seconds(10);
 constexpr auto kPauseFirst = std::chrono::milliseconds(500), kPauseMax = std::chrono::milliseconds(60'000);
 constexpr size_t kInFlightMax = 1000;
-constexpr size_t kReplyBytesMax = 64 << 10;
 constexpr size_t kWorkers = 4;
 constexpr auto kCommandTimeout = std::chrono::seconds(30);
 
@@ -89,11 +83,11 @@ struct ChannelSender::Core {
   uint64_t withdrawn = 0;  // grows with each withdrawal; earlier deliveries end
   asio::io_context context{1};
   asio::executor_work_guard<asio::io_context::executor_type> work{context.get_executor()};
-  std::optional<asio::ssl::context> tls;  // with the thread
   std::string external_url;
   std::atomic<bool> stopped = false;
   std::thread thread;
-  std::optional<asio::thread_pool> workers;     // for attempts that block; from the first one on
+  std::optional<asio::thread_pool> workers;  // for attempts that block; from the first one on
+  HttpPool http;
   std::set<std::shared_ptr<Delivery>> writing;  // to topics: the node may drop their callbacks, even after our end
   RecordSender records;
 };
@@ -106,8 +100,7 @@ class ChannelSender::Delivery : public std::enable_shared_from_this<Delivery> {
         withdrawn_(core.withdrawn),
         notification_(std::move(n)),
         done_(std::move(done)),
-        timer_(core.context),
-        resolver_(core.context) {
+        timer_(core.context) {
     ++core_.in_flight;
   }
   ~Delivery() { --core_.in_flight; }
@@ -158,63 +151,18 @@ class ChannelSender::Delivery : public std::enable_shared_from_this<Delivery> {
   void attempt_http(ChannelRequest request) {
     const auto url = HttpUrl::parse(request.url);
     if (!url) return finish("its URL does not have the form http://HOST/… or https://HOST/…");
-    url_ = *url;
-    message_ = {http::verb::post, url_.target, 11};
-    message_.set(http::field::host, url_.authority());
-    message_.set(http::field::user_agent, fmt::format("Weir/{}", kVersion));
-    for (const auto& [name, value] : request.headers) message_.set(name, value);
-    message_.body() = std::move(request.body);
-    message_.prepare_payload();
-    resolver_.async_resolve(url_.host, url_.port,
-                            [self = shared_from_this()](error_code e, const tcp::resolver::results_type& r) {
-                              if (e) return self->retry(e.message());
-                              self->connect(r);
-                            });
+    core_.http.post(*url, request.headers, std::move(request.body), kAttemptTimeout,
+                    [self = shared_from_this()](const Result<HttpReply>& reply) { self->conclude(judge(reply)); });
   }
 
-  void connect(const tcp::resolver::results_type& addresses) {
-    stream_.emplace(core_.context, *core_.tls);
-    auto& tcp_stream = beast::get_lowest_layer(*stream_);
-    tcp_stream.expires_after(kAttemptTimeout);
-    tcp_stream.async_connect(addresses, [self = shared_from_this()](error_code e, const tcp::endpoint&) {
-      if (e) return self->retry(e.message());
-      if (!self->url_.tls) return self->exchange(self->stream_->next_layer());
-      self->shake_hands();
-    });
-  }
-
-  void shake_hands() {
-    if (!SSL_set_tlsext_host_name(stream_->native_handle(), url_.host.c_str()))
-      return finish("the host in its URL is invalid");
-    stream_->set_verify_mode(asio::ssl::verify_peer);
-    stream_->set_verify_callback(asio::ssl::host_name_verification(url_.host));
-    stream_->async_handshake(asio::ssl::stream_base::client, [self = shared_from_this()](error_code e) {
-      if (e) return self->retry(e.message());
-      self->exchange(*self->stream_);
-    });
-  }
-
-  template <class Stream>
-  void exchange(Stream& stream) {
-    http::async_write(stream, message_, [self = shared_from_this(), &stream](error_code e, size_t) {
-      if (e) return self->retry(e.message());
-      self->reply_.emplace();
-      self->reply_->body_limit(kReplyBytesMax);
-      self->buffer_.clear();
-      http::async_read(stream, self->buffer_, *self->reply_,
-                       [self](error_code failed, size_t) { failed ? self->retry(failed.message()) : self->judge(); });
-    });
-  }
-
-  void judge() {
-    const unsigned status = reply_->get().result_int();
-    if (status / 100 == 2) return finish("");
-    const std::string why = fmt::format("it answered {}", status);
-    status == 429 || status / 100 == 5 ? retry(why) : finish(why);
+  static Attempt judge(const Result<HttpReply>& reply) {
+    if (!reply) return {reply.error().detail, reply.code() == ErrorCode::connection_failed};
+    const unsigned status = reply->status;
+    if (status / 100 == 2) return {};
+    return {fmt::format("it answered {}", status), status == 429 || status / 100 == 5};
   }
 
   void retry(const std::string& why) {
-    stream_.reset();
     if (wall_now() + pause_.count() >= notification_.give_up_ms) return finish(why);
     timer_.expires_after(pause_);
     pause_ = std::min(pause_ * 3 / 2, kPauseMax);
@@ -224,7 +172,6 @@ class ChannelSender::Delivery : public std::enable_shared_from_this<Delivery> {
   }
 
   void finish(const std::string& problem) {
-    stream_.reset();
     if (withdrawn_ == core_.withdrawn) done_({notification_.channel, notification_.id, problem});
   }
 
@@ -233,13 +180,7 @@ class ChannelSender::Delivery : public std::enable_shared_from_this<Delivery> {
   Notification notification_;
   std::function<void(Outcome)> done_;
   asio::steady_timer timer_;
-  tcp::resolver resolver_;
   std::chrono::milliseconds pause_ = kPauseFirst;
-  HttpUrl url_;
-  http::request<http::string_body> message_;
-  std::optional<beast::ssl_stream<beast::tcp_stream>> stream_;  // plain HTTP uses only its lower layer
-  beast::flat_buffer buffer_;
-  std::optional<http::response_parser<http::string_body>> reply_;
 };
 
 ChannelSender::ChannelSender(broker::Services& node) : core_(std::make_unique<Core>(node)) {}
@@ -252,11 +193,8 @@ ChannelSender::~ChannelSender() {
   if (core_->thread.joinable()) core_->thread.join();
 }
 
-/// Most nodes never send, so they have neither the thread nor OpenSSL's tables.
+/// Most nodes never send, so they do not have the thread.
 void ChannelSender::start() {
-  core_->tls.emplace(asio::ssl::context::tls_client);
-  error_code ignored;
-  core_->tls->set_default_verify_paths(ignored);
   core_->thread = std::thread([core = core_.get()] { core->context.run(); });
 }
 

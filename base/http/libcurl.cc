@@ -1,0 +1,73 @@
+#include "base/http/libcurl.h"
+
+#include <dlfcn.h>
+
+#include <cstdlib>
+#include <optional>
+#include <system_error>
+
+namespace weir {
+namespace {
+
+std::optional<Libcurl> load_libcurl() {
+  void* library = ::dlopen("libcurl.so.4", RTLD_NOW | RTLD_LOCAL);
+  if (!library) return std::nullopt;
+  Libcurl out{};
+  bool complete = true;
+  const auto find = [&]<class Function>(const char* name, Function& function) {
+    function = reinterpret_cast<Function>(::dlsym(library, name));
+    complete = complete && function;
+  };
+#define WEIR_FIND(name) find("curl_" #name, out.name);
+  WEIR_LIBCURL_FUNCTIONS(WEIR_FIND)
+#undef WEIR_FIND
+  if (!complete || out.global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) return std::nullopt;
+  return out;
+}
+
+}  // namespace
+
+Result<const Libcurl*> Libcurl::get() {
+  static const std::optional<Libcurl> kLibrary = load_libcurl();
+  if (kLibrary) return &*kLibrary;
+  return Error(ErrorCode::invalid_config, "libcurl",
+               "libcurl.so.4 (7.68 or newer) is missing on this node: install libcurl4 and restart the node");
+}
+
+CurlHandle::CurlHandle(const Libcurl& curl) : curl_(curl), handle_(curl.easy_init()) {
+  CHECK(handle_ != nullptr, "libcurl has no memory");
+  set(CURLOPT_PROXY, "");
+  set(CURLOPT_NOSIGNAL, 1L);
+  set(CURLOPT_ERRORBUFFER, details_.data());
+  // OpenSSL's variables, which libcurl itself does not look at.
+  if (const char* file = std::getenv("SSL_CERT_FILE"); file && *file) set(CURLOPT_CAINFO, file);
+  if (const char* folder = std::getenv("SSL_CERT_DIR"); folder && *folder) set(CURLOPT_CAPATH, folder);
+}
+
+CurlHandle::~CurlHandle() {
+  curl_.easy_cleanup(handle_);
+  curl_.slist_free_all(list_);
+}
+
+void CurlHandle::set_list(CURLoption option, const std::vector<std::string>& items) {
+  curl_slist* list = nullptr;
+  for (const std::string& item : items) list = curl_.slist_append(list, item.c_str());
+  set(option, list);
+  curl_.slist_free_all(list_);
+  list_ = list;
+}
+
+long CurlHandle::status() const {
+  long status = 0;
+  curl_.easy_getinfo(handle_, CURLINFO_RESPONSE_CODE, &status);
+  return status;
+}
+
+std::string CurlHandle::explain(CURLcode code) const {
+  long number = 0;
+  curl_.easy_getinfo(handle_, CURLINFO_OS_ERRNO, &number);
+  if (code == CURLE_COULDNT_CONNECT && number != 0) return std::system_category().message(static_cast<int>(number));
+  return details_[0] != '\0' ? details_.data() : curl_.easy_strerror(code);
+}
+
+}  // namespace weir

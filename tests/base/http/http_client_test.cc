@@ -1,0 +1,127 @@
+#include "base/http/http_client.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <future>
+#include <thread>
+
+#include "base/http/http_pool.h"
+
+namespace weir {
+namespace {
+
+using ::testing::HasSubstr;
+using ::testing::Not;
+using ::testing::StartsWith;
+
+/// Listens on loopback. Connections wait in the backlog until answer() takes one.
+class OneShotServer {
+ public:
+  OneShotServer() : socket_(::socket(AF_INET, SOCK_STREAM, 0)) {
+    sockaddr_in address{.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
+    socklen_t size = sizeof address;
+    auto* generic = reinterpret_cast<sockaddr*>(&address);
+    CHECK(::bind(socket_, generic, size) == 0 && ::listen(socket_, 64) == 0, "cannot listen");
+    ::getsockname(socket_, generic, &size);
+    url_ = {.host = "127.0.0.1", .port = std::to_string(ntohs(address.sin_port)), .target = "/"};
+  }
+  ~OneShotServer() { ::close(socket_); }
+
+  const HttpUrl& url() const { return url_; }
+
+  /// Reads a request whose body ends in "END", sends `response` and hangs up. The future has the request.
+  std::future<std::string> answer(std::string response) const {
+    return std::async(std::launch::async, [this, response = std::move(response)] {
+      const int peer = ::accept(socket_, nullptr, nullptr);
+      std::string request, part(1 << 16, '\0');
+      for (ssize_t n = 0; !request.ends_with("END") && (n = ::read(peer, part.data(), part.size())) > 0;)
+        request.append(part, 0, static_cast<size_t>(n));
+      ::send(peer, response.data(), response.size(), MSG_NOSIGNAL);
+      ::close(peer);
+      return request;
+    });
+  }
+
+ private:
+  const int socket_;
+  HttpUrl url_;
+};
+
+std::string response_with(const std::string& status, const std::string& body) {
+  return "HTTP/1.1 " + status + "\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body;
+}
+
+TEST(HttpClient, SendsTheRequestAsGivenAndReconnects) {
+  OneShotServer server;
+  HttpClient client(server.url());
+  for (const std::string& body : {std::string("END"), std::string(2 << 20, 'x') + "END"}) {
+    auto seen = server.answer(response_with("429 Slow down", "later"));
+    const auto reply = client.post("/a/../b?c=%20", {{"Authorization", "Bearer t\r"}, {"X-Empty", ""}}, body);
+    ASSERT_TRUE(reply.ok()) << reply.error().message();
+    EXPECT_EQ(reply->status, 429u);
+    EXPECT_EQ(reply->body, "later");
+    const std::string request = seen.get(), head = request.substr(0, request.size() - body.size());
+    EXPECT_THAT(head, StartsWith("POST /a/../b?c=%20 HTTP/1.1\r\n"));
+    EXPECT_THAT(head, HasSubstr("\r\nAuthorization: Bearer t\r\nX-Empty:\r\n"));
+    EXPECT_THAT(head, Not(HasSubstr("Expect")));
+    EXPECT_TRUE(request.ends_with("\r\n\r\n" + body));
+  }
+}
+
+TEST(HttpClient, ALongReplyIsCutAndStillCounts) {
+  OneShotServer server;
+  auto seen = server.answer(response_with("200 OK", std::string(100'000, 'y')));
+  const auto reply = HttpClient(server.url()).post("/", {}, "END");
+  ASSERT_TRUE(reply.ok()) << reply.error().message();
+  EXPECT_EQ(reply->status, 200u);
+  EXPECT_EQ(reply->body.size(), 65'536u);
+}
+
+TEST(HttpClient, FollowsNoRedirect) {
+  OneShotServer server;
+  auto seen = server.answer(response_with("307 Elsewhere\r\nLocation: /other", ""));
+  const auto reply = HttpClient(server.url()).post("/", {}, "END");
+  ASSERT_TRUE(reply.ok()) << reply.error().message();
+  EXPECT_EQ(reply->status, 307u);
+}
+
+TEST(HttpClient, AReplyThatBreaksOffIsAFailedConnection) {
+  OneShotServer server;
+  auto seen = server.answer("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf");
+  EXPECT_EQ(HttpClient(server.url()).post("/", {}, "END").code(), ErrorCode::connection_failed);
+}
+
+TEST(HttpClient, RefusesALineBreakInsideAHeader) {
+  OneShotServer server;
+  EXPECT_EQ(HttpClient(server.url()).post("/", {{"A", "b\r\nC: d"}}, "END").code(), ErrorCode::invalid_config);
+}
+
+TEST(HttpPool, ASilentServerDelaysNoOther) {
+  OneShotServer silent, quick;
+  std::promise<unsigned> status;
+  HttpPool pool;
+  for (int i = 0; i < 20; ++i)
+    pool.post(silent.url(), {}, "END", std::chrono::hours(1), [](const auto&) { ADD_FAILURE() << "no reply came"; });
+  auto seen = quick.answer(response_with("202 Accepted", ""));
+  pool.post(quick.url(), {}, "END", std::chrono::hours(1),
+            [&](const Result<HttpReply>& reply) { status.set_value(reply ? reply->status : 0); });
+  EXPECT_EQ(status.get_future().get(), 202u);
+}
+
+TEST(HttpPool, GivesUpAtTheTimeoutWithoutNamingTheUrl) {
+  OneShotServer silent;
+  std::promise<Result<HttpReply>> outcome;
+  auto future = outcome.get_future();
+  HttpPool pool;
+  pool.post(silent.url(), {}, "END", std::chrono::milliseconds(20), [&](const auto& r) { outcome.set_value(r); });
+  const auto reply = future.get();
+  ASSERT_EQ(reply.code(), ErrorCode::connection_failed);
+  EXPECT_THAT(reply.error().detail, Not(HasSubstr("127.0.0.1")));
+}
+
+}  // namespace
+}  // namespace weir
