@@ -1,26 +1,34 @@
 """Which sources a unity build may compile as one: unity_groups.py PREFIX FILE… writes CMake that gives the files their UNITY_GROUP.
 
-Two files that define the same name in their unnamed namespaces never share a group, and a file that defines macros or opens a whole namespace stays alone, so
-no source has to know about the others. Definitions are found by the layout that clang-format gives them: at the first column, between `namespace {` and its closing line.
+Two files that define the same name in their unnamed namespaces never share a group, and a file that leaves macros defined or opens a whole namespace
+shares one only with files that do the same. So no source has to know about the others. Definitions are found by the layout that clang-format
+gives them: at the first column, between `namespace {` and its closing line.
 """
 import re
 import sys
 
-GROUP_SIZE = 12
+GROUP_SIZE = 30
 TYPE = re.compile(r"(?:struct|class|enum class|enum|using) (\w+)")
 TEMPLATE_ARGUMENTS = re.compile(r"<[^<>]*>")
 
 
+def leftovers(path):
+    """The macros and `using namespace` lines that would stay in force for the sources after this one."""
+    with open(path, encoding="utf-8") as source:
+        text = source.read()
+    undefined = set(re.findall(r"^#undef (\w+)", text, re.M))
+    macros = {line for line, name in re.findall(r"^(#define (\w+).*)", text, re.M) if name not in undefined}
+    return macros | set(re.findall(r"^using namespace .*(?<!_literals;)$", text, re.M))
+
+
 def local_names(path):
-    """{name: definition} for the first column of the file's unnamed namespaces; None when the file must stay alone.
+    """{name: definition} for the first column of the file's unnamed namespaces.
 
     An alias may be repeated, so its definition is its text. Any other definition is the file's own.
     """
     names, local = {}, False
     with open(path, encoding="utf-8") as source:
         for line in source:
-            if line.startswith(("#define", "using namespace")) and not line.endswith("_literals;\n"):
-                return None
             if line.startswith(("namespace {", "}  // namespace\n")):
                 local = line.startswith("namespace {")
             elif (local or line.startswith("static ")) and re.match(r"[A-Za-z\[]", line):
@@ -33,24 +41,27 @@ def local_names(path):
                 found = re.search(r"(\w+)(?:\(| =\s|\{|;|\[)", line)
                 if found and not re.match(r"TEST(_F|_P)?$|namespace$", found[1]):
                     names[found[1]] = path
-                if "(" not in line:
+                if "(" not in line.split(" = ")[0]:
                     names.update(dict.fromkeys(re.findall(r", (\w+) = ", line), path))
     return names
 
 
-def main():
-    prefix, *files = sys.argv[1:]
-    groups = []  # (files, names)
+def group(files):
+    """The files as lists that may each be compiled as one."""
+    groups = []  # (files, names, leftovers)
     for path in files:
-        names = local_names(path)
-        if names is None:
-            continue
-        home = next((g for g in groups if len(g[0]) < GROUP_SIZE and all(g[1].get(n, d) == d for n, d in names.items())), None)
+        names, left = local_names(path), leftovers(path)
+        home = next((g for g in groups if len(g[0]) < GROUP_SIZE and g[2] == left and all(g[1].get(n, d) == d for n, d in names.items())), None)
         if home is None:
-            groups.append(home := ([], {}))
+            groups.append(home := ([], {}, left))
         home[0].append(path)
         home[1].update(names)
-    for number, (members, _) in enumerate(groups):
+    return [members for members, _, _ in groups]
+
+
+def main():
+    prefix, *files = sys.argv[1:]
+    for number, members in enumerate(group(files)):
         quoted = " ".join(f'"{m}"' for m in members)
         print(f"set_source_files_properties({quoted} PROPERTIES UNITY_GROUP {prefix}_{number})")
 
