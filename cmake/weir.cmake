@@ -3,14 +3,14 @@ set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
-set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1")
+set(CMAKE_CXX_FLAGS_RELEASE "-O2")
 set(CMAKE_CXX_FLAGS_DEBUG "-O1 -g1 -DWEIR_DCHECK=1")
 
 find_package(Threads REQUIRED)
 find_program(WEIR_CCACHE ccache)
 if(WEIR_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   # Sources of two checkouts share results; the precompiled header needs the two sloppiness flags (ccache manual, "Precompiled headers").
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1
       CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime ${WEIR_CCACHE})
 endif()
 set(WEIR_PCH_FLAGS $<$<CXX_COMPILER_ID:GNU>:-fpch-preprocess> "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")  # so that ccache can cache them
@@ -21,12 +21,19 @@ endif()
 
 add_library(weir_flags INTERFACE)
 target_include_directories(weir_flags INTERFACE ${CMAKE_SOURCE_DIR})
-target_compile_options(weir_flags INTERFACE -Wall -Wextra -Werror -Wno-missing-field-initializers -fno-omit-frame-pointer
+target_compile_options(weir_flags INTERFACE -Wall -Wextra -Wno-missing-field-initializers -fno-omit-frame-pointer
   # GCC 12 takes the inside of an empty std::optional<std::vector> for read when it inlines a move.
   $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>
   # GCC 12 sees overlaps and overruns in its own std::string that are not there (GCC bugs 105329, 105651, 105762); which ones depends on what it inlines.
   $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict> $<$<CXX_COMPILER_ID:GNU>:-Wno-array-bounds> $<$<CXX_COMPILER_ID:GNU>:-Wno-stringop-overflow>
   $<$<CXX_COMPILER_ID:GNU>:-Wno-stringop-overread>)
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  target_compile_options(weir_flags INTERFACE --param=ggc-min-heapsize=786432)  # GCC collects no garbage below 768 MiB
+  # Another compiler has other warnings, which must not stop somebody who only wants to run Weir.
+  if(WEIR_WERROR AND CMAKE_CXX_COMPILER_VERSION MATCHES "^12\\.")
+    target_compile_options(weir_flags INTERFACE -Werror)
+  endif()
+endif()
 target_link_libraries(weir_flags INTERFACE Threads::Threads fmt)
 if(WEIR_SANITIZE)
   # A finding ends the program. Warnings are the release build's business: instrumented code gives false ones.
@@ -68,15 +75,14 @@ function(weir_pch target)
   target_precompile_headers(${target} REUSE_FROM ${pch})
 endfunction()
 
-# With CMAKE_UNITY_BUILD (the presets release, asan and tsan), up to a dozen of the target's sources are compiled as one: most of the time goes into templates they share.
+# With CMAKE_UNITY_BUILD (the default), many of the target's sources are compiled as one: most of the time goes into templates they share.
 function(weir_unity target)
   if(NOT CMAKE_UNITY_BUILD)
     return()
   endif()
   get_target_property(sources ${target} SOURCES)
   list(TRANSFORM sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/ REGEX "^[^/]")
-  list(FILTER sources EXCLUDE REGEX "/instantiate_")  # the codecs of the messages: large, and with little in common
-  find_program(WEIR_PYTHON NAMES python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
+  find_program(WEIR_PYTHON NAMES python3 HINTS /usr/bin REQUIRED)
   set(groups ${CMAKE_CURRENT_BINARY_DIR}/${target}_unity.cmake)
   execute_process(COMMAND ${WEIR_PYTHON} ${CMAKE_SOURCE_DIR}/cmake/unity_groups.py ${target} ${sources}
     OUTPUT_FILE ${groups} COMMAND_ERROR_IS_FATAL ANY)

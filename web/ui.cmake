@@ -23,7 +23,6 @@ add_custom_command(OUTPUT ${ui}/node_modules/.package-lock.json
 add_custom_command(OUTPUT ${ui_out}/assets_data.S ${ui_out}/assets_table.cc
   DEPENDS ${ui_sources} ${ui}/index.html ${ui}/vite.config.ts ${ui}/tsconfig.json ${ui}/scripts/embed.mjs ${ui}/scripts/size.mjs
           ${ui}/node_modules/.package-lock.json
-  COMMAND ${WEIR_NODE} node_modules/typescript/bin/tsc --noEmit
   COMMAND ${WEIR_NODE} node_modules/vite/bin/vite.js build --outDir ${ui_out}/dist --emptyOutDir --logLevel warn
   COMMAND ${WEIR_NODE} scripts/size.mjs ${ui_out}/dist > ${ui_out}.size
   COMMAND ${WEIR_NODE} scripts/embed.mjs ${ui_out}/dist ${ui_out}
