@@ -1,6 +1,7 @@
 find_library(WEIR_ISAL isal REQUIRED)
 find_library(WEIR_XXHASH xxhash REQUIRED)
 weir_library(weir_util DIRS util DEPS ${WEIR_ISAL} ${WEIR_XXHASH})
+set_source_files_properties(util/version.cc PROPERTIES COMPILE_DEFINITIONS WEIR_VERSION="${PROJECT_VERSION}" SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
 weir_library(weir_io DIRS io DEPS weir_util)
 weir_library(weir_wire DIRS wire wire/messages wire/records DEPS weir_util zstd lz4 snappy z)
 weir_library(weir_config DIRS config DEPS weir_util)

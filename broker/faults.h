@@ -1,4 +1,5 @@
 #pragma once
+#include "base/util/switches.h"
 
 namespace weir::broker {
 
@@ -19,9 +20,6 @@ struct Faults {
   bool acknowledgement_not_stored = false;
   bool release_acknowledges = false;
 };
-inline Faults& faults() {
-  static Faults the;
-  return the;
-}
+WEIR_SWITCHES(Faults, faults)
 
 }  // namespace weir::broker

@@ -1,9 +1,10 @@
 #pragma once
+#include "base/util/switches.h"
 
 namespace weir::log {
 
 /// Deliberate bugs ("mutations") for the simulator to catch. Each costs one predictable branch and is off unless a test
-/// turns it on. Process-wide; set before logs are opened, and only by tests, `weir sim` and drills.
+/// turns it on. Process-wide; set before logs are opened, and only by tests and `weir-lab`.
 struct Mutations {
   bool ack_before_sync = false;            // records are reported as durable before the journal write has ended
   bool replay_group_twice = false;         // recovery applies the records of each group twice, without checking what is
@@ -22,13 +23,6 @@ struct Mutations {
   bool forget_abandoned_end = false;       // the state does not say that a log has lost its files
   bool compact_aborted_keys = false;       // an aborted record counts as the last one of its key
 };
-
-#ifndef WEIR_NO_MUTATIONS
-inline Mutations g_mutations;
-inline Mutations& mutations() { return g_mutations; }
-#else
-inline constexpr Mutations kNoMutations;
-inline constexpr const Mutations& mutations() { return kNoMutations; }
-#endif
+WEIR_SWITCHES(Mutations, mutations)
 
 }  // namespace weir::log

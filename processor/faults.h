@@ -1,4 +1,5 @@
 #pragma once
+#include "base/util/switches.h"
 
 namespace weir::processor {
 
@@ -11,8 +12,6 @@ struct Faults {
   bool late_groups_counted = false;   // row_lane.cc: groups of a leader count in windows that had closed before
   bool seam_skipped = false;          // scan_stage.cc: the first record after those scanned before is left out
 };
-
-inline Faults g_faults;
-inline Faults& faults() { return g_faults; }
+WEIR_SWITCHES(Faults, faults)
 
 }  // namespace weir::processor

@@ -1,4 +1,5 @@
 #pragma once
+#include "base/util/switches.h"
 
 namespace weir::replication {
 
@@ -20,9 +21,6 @@ struct Faults {
   bool voters_changed_early = false;  // voter_changes.cc: a change of voters does not wait for what came before it
   bool count_old_epoch = false;       // leader_progress.cc: records of older epochs are committed by counting replicas
 };
-inline Faults& faults() {
-  static Faults the;
-  return the;
-}
+WEIR_SWITCHES(Faults, faults)
 
 }  // namespace weir::replication

@@ -1,4 +1,4 @@
-foreach(folder client cluster drill cli loadgen)
+foreach(folder command client cluster drill cli loadgen)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()

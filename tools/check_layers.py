@@ -25,6 +25,7 @@ MAY_USE = {
     "processor": ("base", "log"),
     "web": ("base",),
     "tools/client": ("base",),
+    "tools/command": (),
     "tools/cli": ("*",),
     "tools/cluster": ("base",),  # local processes, for the command line and the drills
     "tools/drill": ("base", "web", "tools/client", "tools/cluster"),  # of web the JSON writer

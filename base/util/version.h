@@ -3,7 +3,7 @@
 
 namespace weir {
 
-/// Shown by `weir --version` and the dashboard.
-inline constexpr std::string_view kVersion = "0.1";
+/// The version in CMakeLists.txt, such as "0.2.0".
+extern const std::string_view kVersion;
 
 }  // namespace weir

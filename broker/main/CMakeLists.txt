@@ -3,16 +3,22 @@ weir_library(weir_jobs DIRS jobs DEPS weir_broker weir_processor weir_sinks weir
 # The composition root: the one target that sees every folder.
 find_library(WEIR_SSL ssl REQUIRED)
 find_path(WEIR_LIBCURL_INCLUDE curl/curl.h REQUIRED)  # the library itself is loaded for the first mail
-weir_library(weir_main DIRS . dashboard events monitor DEPS weir_jobs weir_web weir_alert weir_io_backends ${WEIR_SSL} dl)
+weir_library(weir_main DIRS . dashboard events monitor EXCLUDE switches_off.cc DEPS weir_jobs weir_web weir_alert weir_io_backends ${WEIR_SSL} dl)
 target_include_directories(weir_main SYSTEM PRIVATE ${WEIR_LIBCURL_INCLUDE})
-weir_library(weir_cli DIRS ../../tools/cli DEPS weir_main weir_sim weir_drill ${WEIR_SIMDJSON} edit PCH <CLI/CLI.hpp> <fmt/format.h>)
+# Looks up the commit in every build; a new one recompiles only this source.
+set(commit_source ${CMAKE_CURRENT_BINARY_DIR}/commit.cc)
+add_custom_target(weir_find_commit COMMAND ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOURCE_DIR} -DOUTPUT=${commit_source} -P ${CMAKE_SOURCE_DIR}/cmake/commit.cmake
+  BYPRODUCTS ${commit_source} COMMENT "Looking up the commit" VERBATIM)
+add_library(weir_commit STATIC ${commit_source})
+add_dependencies(weir_commit weir_find_commit)
+weir_library(weir_cli DIRS ../../tools/cli DEPS weir_main weir_command weir_commit weir_drill ${WEIR_SIMDJSON} edit)
 # `weir monitor init` writes this script.
 set(requests_sql ${CMAKE_SOURCE_DIR}/tools/cli/monitor/requests.sql)
 file(READ ${requests_sql} WEIR_REQUESTS_SQL)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${requests_sql})
 configure_file(../../tools/cli/monitor/scripts.cc.in ${CMAKE_CURRENT_BINARY_DIR}/monitor_scripts.cc @ONLY)
 target_sources(weir_cli PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/monitor_scripts.cc)
-add_executable(weir ../main.cc)
+# `weir-lab` (tests/sim) is the same program with the simulator, and without switches_off.cc.
+add_executable(weir ../main.cc switches_off.cc)
 target_link_libraries(weir PRIVATE weir_cli)
-set_target_properties(weir PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
-weir_pch(weir)
+set_target_properties(weir PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR} UNITY_BUILD OFF)

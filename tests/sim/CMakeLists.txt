@@ -6,10 +6,14 @@ target_link_libraries(weir_sim_io PUBLIC weir_flags weir_io)
 weir_pch(weir_sim_io)
 weir_unity(weir_sim_io)
 # Whole clusters on that runtime, with clients, faults and checkers: for `weir sim` and the tests in workload/.
-weir_library(weir_sim DIRS . workload EXCLUDE "sim_(world|node|runtime|disk|fs|net|connection).cc" simulate_main.cc ".*_test.cc" DEPS weir_sim_io weir_jobs)
+weir_library(weir_sim DIRS . workload EXCLUDE "sim_(world|node|runtime|disk|fs|net|connection).cc" ".*_main.cc" ".*_test.cc" DEPS weir_sim_io weir_jobs)
 weir_test(weir_sim_tests DIRS . DEPS weir_sim_io)
 weir_test(weir_sim_cluster_tests DIRS workload DEPS weir_sim OPTIMIZE)
+# `weir` with the simulator and the deliberate bugs.
+add_executable(weir-lab lab_main.cc)
+target_link_libraries(weir-lab PRIVATE weir_cli weir_sim)
+set_target_properties(weir-lab PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 # `weir sim` without the rest of the binary.
 add_executable(weir_simulate simulate_main.cc ${CMAKE_SOURCE_DIR}/tools/cli/sim.cc)
-target_link_libraries(weir_simulate PRIVATE weir_sim)
+target_link_libraries(weir_simulate PRIVATE weir_sim weir_command)
 set_target_properties(weir_simulate PROPERTIES EXCLUDE_FROM_ALL ON)

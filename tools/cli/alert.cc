@@ -1,4 +1,3 @@
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
@@ -261,14 +260,13 @@ Status test(const AlertArgs& args) {
 
 }  // namespace
 
-void add_alert(CLI::App& app, int& exit_code) {
+void add_alert(Command& app) {
   auto* cmd = app.add_subcommand("alert", "Alerts: list them, apply rules, silence, test rules on past metrics");
-  cmd->require_subcommand(1);
   auto args = std::make_shared<AlertArgs>();
-  auto add = [&](CLI::App* to, const char* name, const char* help, std::function<Status()> run) {
+  auto add = [&](Command* to, const char* name, const char* help, std::function<Status()> run) {
     auto* sub = to->add_subcommand(name, help);
     add_cluster_options(*sub, args->cluster);
-    set_action(*sub, exit_code, std::move(run));
+    set_action(*sub, std::move(run));
     return sub;
   };
   add(cmd, "ls", "List the alerts, and why people were notified or not", [args] {
@@ -276,38 +274,37 @@ void add_alert(CLI::App& app, int& exit_code) {
   })->alias("list");
   auto* applied = add(cmd, "apply", "Put a file of rules, or the configuration of notifications, into force",
                       [args] { return apply(*args); });
-  applied->add_option("FILE", args->file, "A rule file, or a file with a `route`, as for Alertmanager")->required();
-  applied->add_option("--as", args->name, "Name of the rules; default: that of the file")->type_name("NAME");
+  applied->add_option("FILE", &args->file, "A rule file, or a file with a `route`, as for Alertmanager")->required();
+  applied->add_option("--as", &args->name, "Name of the rules; default: that of the file")->value_name("NAME");
   add(cmd, "drop", "Delete rules",
       [args] {
         return change(*args, {"DELETE", "/v1/alerts/rules", args->name, ""},
                       fmt::format("The rules `{}` are deleted.", args->name));
       })
-      ->add_option("NAME", args->name, "Name of the rules")
+      ->add_option("NAME", &args->name, "Name of the rules")
       ->required();
   auto* acknowledged = add(cmd, "ack", "Acknowledge an alert, so that it is not repeated", [args] {
     return change(*args, {"POST", "/v1/alerts/acknowledge/" + args->id, "", to_json(AlertRequest{.by = args->by})},
                   "The alert is acknowledged.");
   });
-  acknowledged->add_option("FINGERPRINT", args->id, "From `weir alert ls`")->required();
-  acknowledged->add_option("--by", args->by, "Who");
+  acknowledged->add_option("FINGERPRINT", &args->id, "From `weir alert ls`")->required();
+  acknowledged->add_option("--by", &args->by, "Who");
   auto* tested = add(cmd, "test", "Say when the rules of a file would have fired", [args] { return test(*args); });
-  tested->add_option("FILE", args->file, "A rule file")->required();
-  tested->add_option("--over", args->over, "How far back, such as 7d")->capture_default_str();
-  tested->add_option("--topic", args->topics, "Topics with metrics")->capture_default_str();
+  tested->add_option("FILE", &args->file, "A rule file")->required();
+  tested->add_option("--over", &args->over, "How far back, such as 7d")->show_default();
+  tested->add_option("--topic", &args->topics, "Topics with metrics")->show_default();
   auto* raised = add(cmd, "raise", "Raise an alert by hand, for example to try out a receiver",
                      [args] { return raise(*args); });
-  raised->add_option("LABELS", args->labels, "Such as 'alertname=Test, severity=critical'")->required();
-  raised->add_option("--summary", args->summary, "What the receivers read");
-  raised->add_option("--for", args->raised_for, "How long it fires")->capture_default_str();
+  raised->add_option("LABELS", &args->labels, "Such as 'alertname=Test, severity=critical'")->required();
+  raised->add_option("--summary", &args->summary, "What the receivers read");
+  raised->add_option("--for", &args->raised_for, "How long it fires")->show_default();
 
   auto* silence = cmd->add_subcommand("silence", "Mute alerts for a time");
-  silence->require_subcommand(1);
   auto* added = add(silence, "add", "Mute the alerts that match", [args] { return add_silence(*args); });
-  added->add_option("MATCHERS", args->matchers, "Such as 'alertname=\"Slow\", host=~\"db.*\"'")->required();
-  added->add_option("--for", args->duration, "How long")->capture_default_str();
-  added->add_option("--comment", args->comment, "Why");
-  added->add_option("--by", args->by, "Who");
+  added->add_option("MATCHERS", &args->matchers, "Such as 'alertname=\"Slow\", host=~\"db.*\"'")->required();
+  added->add_option("--for", &args->duration, "How long")->show_default();
+  added->add_option("--comment", &args->comment, "Why");
+  added->add_option("--by", &args->by, "Who");
   add(silence, "ls", "List the silences", [args] {
     return read(*args, "/v1/alerts/silences", show_silences);
   })->alias("list");
@@ -315,7 +312,7 @@ void add_alert(CLI::App& app, int& exit_code) {
       [args] {
         return change(*args, {"DELETE", "/v1/alerts/silences/" + args->id, "", ""}, "The silence has ended.");
       })
-      ->add_option("ID", args->id, "From `weir alert silence ls`")
+      ->add_option("ID", &args->id, "From `weir alert silence ls`")
       ->required();
 }
 

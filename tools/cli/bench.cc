@@ -1,4 +1,3 @@
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <atomic>
 #include <chrono>
@@ -228,45 +227,37 @@ Status bench_e2e(const BenchArgs& args) {
 
 }  // namespace
 
-void add_bench(CLI::App& app, int& exit_code) {
+void add_bench(Command& app) {
   auto* cmd = app.add_subcommand("bench", "Measure a cluster: rate and latency of writing and reading");
-  cmd->require_subcommand(1);
   auto args = std::make_shared<BenchArgs>();
   auto add = [&](const char* name, const char* help, std::function<Status()> run) {
     auto* sub = cmd->add_subcommand(name, help);
-    sub->add_option("-t,--topic", args->topic, "Topic; made when it is not there")->capture_default_str();
+    sub->add_option("-t,--topic", &args->topic, "Topic; made when it is not there")->show_default();
     add_cluster_options(*sub, args->cluster);
-    set_action(*sub, exit_code, std::move(run));
+    set_action(*sub, std::move(run));
     return sub;
   };
-  auto writes = [&](CLI::App* sub) {
-    sub->add_option("-s,--size", args->size, "Bytes of a value")
-        ->capture_default_str()
-        ->check(CLI::Range(8, 1'000'000));
-    sub->add_option("--acks", args->acks, "all, 1 or 0")->capture_default_str();
-    sub->add_option("-z,--compression", args->codec, "none, gzip, snappy, lz4 or zstd")->capture_default_str();
+  auto writes = [&](Command* sub) {
+    sub->add_option("-s,--size", &args->size, "Bytes of a value")->show_default()->range(8, 1'000'000);
+    sub->add_option("--acks", &args->acks, "all, 1 or 0")->show_default();
+    sub->add_option("-z,--compression", &args->codec, "none, gzip, snappy, lz4 or zstd")->show_default();
   };
   auto* p = add("produce", "Write records, one batch at a time for each producer",
                 [args] { return bench_produce(*args); });
   writes(p);
-  p->add_option("-n,--records", args->records, "How many")
-      ->capture_default_str()
-      ->check(CLI::Range(int64_t{1}, int64_t{1'000'000'000}));
-  p->add_option("--batch", args->batch, "Records of a batch")->capture_default_str()->check(CLI::Range(1, 100'000));
-  p->add_option("--producers", args->producers, "How many at a time, each with its own connections")
-      ->capture_default_str()
-      ->check(CLI::Range(1, 64));
-  p->add_option("--rate", args->rate, "Records a second of all together (default: as many as go)")
-      ->check(CLI::Range(int64_t{1}, int64_t{100'000'000}));
+  p->add_option("-n,--records", &args->records, "How many")->show_default()->range(1, 1'000'000'000);
+  p->add_option("--batch", &args->batch, "Records of a batch")->show_default()->range(1, 100'000);
+  p->add_option("--producers", &args->producers, "How many at a time, each with its own connections")
+      ->show_default()
+      ->range(1, 64);
+  p->add_option("--rate", &args->rate, "Records a second of all together (default: as many as go)")
+      ->range(1, 100'000'000);
   auto* c = add("consume", "Read a topic from its start", [args] { return bench_consume(*args); });
-  c->add_option("-n,--records", args->records, "At most so many")
-      ->capture_default_str()
-      ->check(CLI::Range(int64_t{1}, int64_t{1'000'000'000}));
+  c->add_option("-n,--records", &args->records, "At most so many")->show_default()->range(1, 1'000'000'000);
   auto* e = add("e2e", "Latency from a producer to a consumer, record by record", [args] { return bench_e2e(*args); });
   writes(e);
-  e->add_option("--rate", args->rate, "Records a second (default 200)")
-      ->check(CLI::Range(int64_t{1}, int64_t{100'000}));
-  e->add_option("--seconds", args->seconds, "How long")->capture_default_str()->check(CLI::Range(1, 86'400));
+  e->add_option("--rate", &args->rate, "Records a second (default 200)")->range(1, 100'000);
+  e->add_option("--seconds", &args->seconds, "How long")->show_default()->range(1, 86'400);
 }
 
 }  // namespace weir::cli

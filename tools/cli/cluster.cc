@@ -1,6 +1,5 @@
 #include <signal.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
@@ -294,41 +293,40 @@ Status down(const ClusterArgs& args) {
 
 }  // namespace
 
-void add_cluster(CLI::App& app, int& exit_code) {
+void add_cluster(Command& app) {
   auto* cmd = app.add_subcommand("cluster", "Run a cluster of local processes");
-  cmd->require_subcommand(1);
   auto args = std::make_shared<ClusterArgs>();
   auto add = [&](const char* name, const char* help, bool wants_node, std::function<Status()> run) {
     auto* sub = cmd->add_subcommand(name, help);
-    if (wants_node) sub->add_option("NODE", args->node, "Node id")->required();
-    sub->add_option("--dir", args->dir, "Directory of the cluster")->required();
-    set_action(*sub, exit_code, std::move(run));
+    if (wants_node) sub->add_option("NODE", &args->node, "Node id")->required();
+    sub->add_option("--dir", &args->dir, "Directory of the cluster")->required();
+    set_action(*sub, std::move(run));
     return sub;
   };
   auto* u = add("up", "Start all nodes and wait until they serve; existing nodes keep the settings in their files",
                 false, [args] { return up(*args); });
-  u->add_option("-n,--nodes", args->nodes, "How many nodes")->default_str(std::to_string(kNodes));
-  u->add_option("--kafka-port", args->kafka_port, "Kafka port of node 1; the others count up")
-      ->default_str(std::to_string(kKafkaPort))
-      ->check(CLI::Range(1, 65'535));
-  u->add_option("--http-port", args->http_port, "Dashboard port of node 1; the others count up")
-      ->default_str(std::to_string(kHttpPort))
-      ->check(CLI::Range(1, 65'535));
-  u->add_option("--controller-port", args->controller_port,
+  u->add_option("-n,--nodes", &args->nodes, "How many nodes")->show_default(std::to_string(kNodes));
+  u->add_option("--kafka-port", &args->kafka_port, "Kafka port of node 1; the others count up")
+      ->show_default(std::to_string(kKafkaPort))
+      ->range(1, 65'535);
+  u->add_option("--http-port", &args->http_port, "Dashboard port of node 1; the others count up")
+      ->show_default(std::to_string(kHttpPort))
+      ->range(1, 65'535);
+  u->add_option("--controller-port", &args->controller_port,
                 "Port of node 1 for the traffic between controllers; the others count up")
-      ->default_str("10 above --kafka-port, or the next free in steps of 10")
-      ->check(CLI::Range(1, 65'535));
-  u->add_option("--set", args->set,
+      ->show_default("10 above --kafka-port, or the next free in steps of 10")
+      ->range(1, 65'535);
+  u->add_option("--set", &args->set,
                 "key=value of server.properties for every node, kept for later starts; may be given several times");
-  u->add_flag("--no-wait", args->no_wait, "Return at once");
-  add("ps", "List the nodes", false, [args] { return ps(*args); })->add_flag("--json", args->json, "Print JSON");
+  u->add_flag("--no-wait", &args->no_wait, "Return at once");
+  add("ps", "List the nodes", false, [args] { return ps(*args); })->add_flag("--json", &args->json, "Print JSON");
   add("kill", "Kill a node (SIGKILL)", true, [args] { return kill(*args); });
   add("pause", "Freeze a node (SIGSTOP)", true, [args] { return pause(*args); });
   add("resume", "Let a frozen node continue (SIGCONT)", true, [args] { return resume(*args); });
   add("stop", "Stop a node in an orderly way", true, [args] { return stop(*args); });
   add("start", "Start a node again on its data", true, [args] {
     return start(*args);
-  })->add_flag("--no-wait", args->no_wait, "Return at once");
+  })->add_flag("--no-wait", &args->no_wait, "Return at once");
   add("down", "Stop all nodes", false, [args] { return down(*args); });
 }
 

@@ -1,32 +1,44 @@
 #pragma once
+#include <string>
 
-namespace CLI {
-class App;
-}
+#include "tools/cli/lab.h"
+#include "tools/command/command.h"
 
-/// One function per command of `weir`, each in its own file. It adds the subcommand, whose callback sets `exit_code`:
-/// 0 ok, 1 failed, 2 usage, 3 not reachable, 4 refused because it is unsafe without --yes.
+/// One function per command of `weir`, each in its own file. It adds the subcommand, whose action returns the exit
+/// code: 0 ok, 1 failed, 2 usage, 3 not reachable, 4 refused because it is unsafe without --yes.
 namespace weir::cli {
 
-void add_server(CLI::App& app, int& exit_code);
-void add_format(CLI::App& app, int& exit_code);
-void add_dev(CLI::App& app, int& exit_code);
-void add_cluster(CLI::App& app, int& exit_code);
-void add_sql(CLI::App& app, int& exit_code);
-void add_job(CLI::App& app, int& exit_code);
-void add_monitor(CLI::App& app, int& exit_code);
-void add_alert(CLI::App& app, int& exit_code);
-void add_topic(CLI::App& app, int& exit_code);
-void add_group(CLI::App& app, int& exit_code);
-void add_produce(CLI::App& app, int& exit_code);
-void add_consume(CLI::App& app, int& exit_code);
-void add_config(CLI::App& app, int& exit_code);
-void add_quorum(CLI::App& app, int& exit_code);
-void add_elect(CLI::App& app, int& exit_code);
-void add_info(CLI::App& app, int& exit_code);
-void add_dump(CLI::App& app, int& exit_code);
-void add_bench(CLI::App& app, int& exit_code);
-void add_drill(CLI::App& app, int& exit_code);
-void add_sim(CLI::App& app, int& exit_code);
+using command::Command;
+
+/// The commit that was built; empty if unknown. cmake/commit.cmake writes its definition.
+extern const char* const kCommit;
+/// "weir 0.2.0 (commit 0123456789ab)".
+std::string version_text();
+
+/// The declarations of all commands.
+Command all_commands(const Lab& lab);
+/// The `main` of `weir` and `weir-lab`.
+int run_weir(int argc, char** argv, const Lab& lab);
+
+void add_server(Command& app, const Lab& lab);
+void add_format(Command& app);
+void add_dev(Command& app);
+void add_cluster(Command& app);
+void add_sql(Command& app);
+void add_job(Command& app);
+void add_monitor(Command& app);
+void add_alert(Command& app);
+void add_topic(Command& app);
+void add_group(Command& app);
+void add_produce(Command& app);
+void add_consume(Command& app);
+void add_config(Command& app);
+void add_quorum(Command& app);
+void add_elect(Command& app);
+void add_info(Command& app);
+void add_dump(Command& app);
+void add_bench(Command& app);
+void add_drill(Command& app, const Lab& lab);
+void add_sim(Command& app, const Lab& lab);
 
 }  // namespace weir::cli

@@ -1,4 +1,3 @@
-#include <CLI/CLI.hpp>
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -172,24 +171,23 @@ Status alter_settings(client::Client& client, Resource type, const std::string& 
   });
 }
 
-void add_config(CLI::App& app, int& exit_code) {
+void add_config(Command& app) {
   auto* cmd = app.add_subcommand("config", "Settings of topics, brokers and groups");
-  cmd->require_subcommand(1);
   auto args = std::make_shared<ConfigArgs>();
   auto add = [&](const char* name, const char* help, const char* pairs, std::function<Status()> run) {
     auto* sub = cmd->add_subcommand(name, help);
-    sub->add_option("TYPE", args->type, "topic, broker or group")->required();
-    sub->add_option("NAME", args->name, "Name of the topic or group, id of the broker, or `default` for all brokers")
+    sub->add_option("TYPE", &args->type, "topic, broker or group")->required();
+    sub->add_option("NAME", &args->name, "Name of the topic or group, id of the broker, or `default` for all brokers")
         ->required();
-    if (pairs) sub->add_option(pairs, args->pairs, "One or more")->required();
+    if (pairs) sub->add_option(pairs, &args->pairs, "One or more")->required();
     add_cluster_options(*sub, args->cluster);
-    set_action(*sub, exit_code, std::move(run));
+    set_action(*sub, std::move(run));
     return sub;
   };
   auto* d = add("describe", "Show settings and where they come from", nullptr, [args] { return describe(*args); });
   d->alias("get");
-  d->add_flag("-a,--all", args->all, "Defaults too");
-  d->add_flag("--docs", args->docs, "What each means");
+  d->add_flag("-a,--all", &args->all, "Defaults too");
+  d->add_flag("--docs", &args->docs, "What each means");
   add("set", "Change settings", "KEY=VALUE", [args] { return alter(*args, true); });
   add("unset", "Take settings back to their defaults", "KEY", [args] { return alter(*args, false); });
 }

@@ -1,4 +1,3 @@
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <charconv>
 #include <cstdio>
@@ -91,21 +90,21 @@ Status run(const ConsumeArgs& args) {
 
 }  // namespace
 
-void add_consume(CLI::App& app, int& exit_code) {
+void add_consume(Command& app) {
   auto* cmd = app.add_subcommand("consume", "Print the records of a topic");
   auto args = std::make_shared<ConsumeArgs>();
-  cmd->add_option("TOPIC", args->topic, "What to read")->required();
-  cmd->add_option("-o,--offset", args->from, "start, end, an offset, -N (the last N of each partition), @TIME")
-      ->capture_default_str();
-  cmd->add_option("-n,--count", args->count, "Stop after so many records")->check(CLI::Range(int64_t{1}, INT64_MAX));
-  cmd->add_flag("-e,--exit", args->exit_at_end, "Stop at the end");
-  cmd->add_option("-f,--format", args->format,
+  cmd->add_option("TOPIC", &args->topic, "What to read")->required();
+  cmd->add_option("-o,--offset", &args->from, "start, end, an offset, -N (the last N of each partition), @TIME")
+      ->show_default();
+  cmd->add_option("-n,--count", &args->count, "Stop after so many records")->range(1, INT64_MAX);
+  cmd->add_flag("-e,--exit", &args->exit_at_end, "Stop at the end");
+  cmd->add_option("-f,--format", &args->format,
                   "%t topic, %p partition, %o offset, %k key, %s value, %T timestamp, %h headers, \\n")
-      ->capture_default_str();
-  cmd->add_option("-p,--partition", args->partitions, "Only these partitions")->delimiter(',')->allow_extra_args(false);
-  cmd->add_flag("--read-uncommitted", args->uncommitted, "Records of open and aborted transactions too");
+      ->show_default();
+  cmd->add_option("-p,--partition", &args->partitions, "Only these partitions")->separator(',')->one_value_each();
+  cmd->add_flag("--read-uncommitted", &args->uncommitted, "Records of open and aborted transactions too");
   add_cluster_options(*cmd, args->cluster);
-  set_action(*cmd, exit_code, [args] { return run(*args); });
+  set_action(*cmd, [args] { return run(*args); });
 }
 
 }  // namespace weir::cli

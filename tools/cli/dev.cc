@@ -1,7 +1,6 @@
 #include <unistd.h>
 
 #include <fmt/format.h>
-#include <CLI/CLI.hpp>
 
 #include "broker/main/serve.h"
 #include "broker/main/startup_error.h"
@@ -10,7 +9,7 @@
 namespace weir::cli {
 
 /// One node for development: an offsets topic with a single partition, and no delay before a group's first rebalance.
-void add_dev(CLI::App& app, int& exit_code) {
+void add_dev(Command& app) {
   auto* cmd = app.add_subcommand("dev", "Run one node for development");
   struct Args {
     int kafka_port = 9092, http_port = 8080;
@@ -19,18 +18,17 @@ void add_dev(CLI::App& app, int& exit_code) {
     bool ephemeral = false;
   };
   auto args = std::make_shared<Args>();
-  auto* kafka = cmd->add_option("--kafka-port", args->kafka_port, "Kafka port (0: any free one)")
-                    ->capture_default_str();
-  auto* http = cmd->add_option("--http-port", args->http_port, "Port of the dashboard (0: any free one)")
-                   ->capture_default_str();
-  cmd->add_option("--host", args->host, "Address to listen on")->capture_default_str();
-  cmd->add_option("--dir", args->dir, "Where to keep the data (default: ~/.weir/dev)");
-  cmd->add_option("--set", args->set, "key=value of server.properties; may be given several times");
-  cmd->add_flag("--ephemeral", args->ephemeral, "Memory only, free ports, ends with its parent");
-  cmd->callback([args, kafka, http, &exit_code] {
+  auto* kafka = cmd->add_option("--kafka-port", &args->kafka_port, "Kafka port (0: any free one)")->show_default();
+  auto* http = cmd->add_option("--http-port", &args->http_port, "Port of the dashboard (0: any free one)")
+                   ->show_default();
+  cmd->add_option("--host", &args->host, "Address to listen on")->show_default();
+  cmd->add_option("--dir", &args->dir, "Where to keep the data (default: ~/.weir/dev)");
+  cmd->add_option("--set", &args->set, "key=value of server.properties; may be given several times");
+  cmd->add_flag("--ephemeral", &args->ephemeral, "Memory only, free ports, ends with its parent");
+  cmd->on_run([args, kafka, http] {
     if (args->ephemeral) {
-      if (kafka->count() == 0) args->kafka_port = 0;
-      if (http->count() == 0) args->http_port = 0;
+      if (!kafka->given()) args->kafka_port = 0;
+      if (!http->given()) args->http_port = 0;
     }
     if (args->dir.empty()) {
       const char* home = std::getenv("HOME");
@@ -45,13 +43,11 @@ void add_dev(CLI::App& app, int& exit_code) {
                           {"group.initial.rebalance.delay.ms", "0"},
                           {"weir.log.level", "warn"}};
     if (args->ephemeral) values["weir.metrics.interval.ms"] = "0";
-    int exit = 0;
     for (const std::string& s : args->set) {
       size_t eq = s.find('=');
       if (eq == std::string::npos) {
         std::fprintf(stderr, "weir: --set %s is not key=value\n", s.c_str());
-        exit_code = 2;
-        return;
+        return 2;
       }
       values[s.substr(0, eq)] = s.substr(eq + 1);
     }
@@ -60,8 +56,7 @@ void add_dev(CLI::App& app, int& exit_code) {
     for (const std::string& w : warnings) std::fprintf(stderr, "weir: %s\n", w.c_str());
     if (!config) {
       std::fprintf(stderr, "weir: %s\n", main::startup_text(config.error()).c_str());
-      exit_code = 1;
-      return;
+      return 1;
     }
     main::ServeOptions options;
     options.config = std::move(*config);
@@ -69,8 +64,7 @@ void add_dev(CLI::App& app, int& exit_code) {
     options.memory_only = args->ephemeral;
     options.end_with_parent = args->ephemeral;
     options.human_banner = ::isatty(STDERR_FILENO) && !args->ephemeral;
-    exit = main::serve(std::move(options));
-    exit_code = exit;
+    return main::serve(std::move(options));
   });
 }
 

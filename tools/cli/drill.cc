@@ -1,6 +1,5 @@
 #include <signal.h>
 
-#include <CLI/CLI.hpp>
 #include <atomic>
 #include <chrono>
 #include <fstream>
@@ -109,32 +108,36 @@ Status run(DrillArgs& args, int& exit_code) {
 
 }  // namespace
 
-void add_drill(CLI::App& app, int& exit_code) {
+void add_drill(Command& app, const Lab& lab) {
   auto* cmd = app.add_subcommand("drill", "Break a real cluster under load and see what it does to the records");
-  cmd->require_subcommand(1);
   auto args = std::make_shared<DrillArgs>();
   auto* ls = cmd->add_subcommand("ls", "List the drills")->alias("list");
-  ls->add_flag("--json", args->json, "Print JSON");
-  set_action(*ls, exit_code, [args] { return list(*args); });
+  ls->add_flag("--json", &args->json, "Print JSON");
+  set_action(*ls, [args] { return list(*args); });
   auto* r = cmd->add_subcommand("run",
                                 "Run a drill and report; exit code 1 when an acknowledged record was lost, doubled, "
                                 "reordered or torn, or the drill "
                                 "could not be carried out");
-  r->add_option("NAME", args->run.name, "Which one; `weir drill ls` lists them")->required();
-  r->add_option("-t,--topic", args->run.topic, "Topic to write to; made when it is not there")->capture_default_str();
-  r->add_option("--duration", args->duration, "For how long faults are repeated; one is always made")
-      ->capture_default_str();
-  r->add_option("--report", args->report, "File for the report as JSON");
-  r->add_option("--dir", args->run.dir,
+  r->add_option("NAME", &args->run.name, "Which one; `weir drill ls` lists them")->required();
+  r->add_option("-t,--topic", &args->run.topic, "Topic to write to; made when it is not there")->show_default();
+  r->add_option("--duration", &args->duration, "For how long faults are repeated; one is always made")->show_default();
+  r->add_option("--report", &args->report, "File for the report as JSON");
+  r->add_option("--dir", &args->run.dir,
                 "Directory of a running local cluster (default: a cluster of the drill's own, gone afterwards)");
-  r->add_option("--partitions", args->run.partitions, "Of a topic that is not there yet")
-      ->capture_default_str()
-      ->check(CLI::Range(1, 100));
-  r->add_flag("--no-job", args->no_job, "Without the SQL job that counts the records");
-  r->add_option("--mutate", args->run.mutation,
+  r->add_option("--partitions", &args->run.partitions, "Of a topic that is not there yet")
+      ->show_default()
+      ->range(1, 100);
+  r->add_flag("--no-job", &args->no_job, "Without the SQL job that counts the records");
+  r->add_option("--mutate", &args->run.mutation,
                 "Start the nodes with a deliberate bug, to see that the drill finds it (names: `weir sim --list`)");
-  r->add_flag("--json", args->json, "Print JSON");
-  set_action(*r, exit_code, [args, &exit_code] { return run(*args, exit_code); });
+  r->add_flag("--json", &args->json, "Print JSON");
+  r->on_run([args, lab] {
+    if (Status s = args->run.mutation.empty() ? Status{} : lab.mutate(args->run.mutation); !s)
+      return report_status(failed(explain(s.error())));
+    int exit_code = 0;
+    const Status status = run(*args, exit_code);
+    return status ? exit_code : report_status(status);
+  });
 }
 
 }  // namespace weir::cli

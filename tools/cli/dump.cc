@@ -5,7 +5,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
@@ -179,7 +178,7 @@ Status dump_segment(ConstBytes file, const DumpOptions& options, void (*print)(s
   return {};
 }
 
-void add_dump(CLI::App& app, int& exit_code) {
+void add_dump(Command& app) {
   auto* cmd = app.add_subcommand(
       "dump", "Print the batches and records of a segment file (*.log) or a metadata snapshot (*.checkpoint)");
   struct Args {
@@ -188,12 +187,12 @@ void add_dump(CLI::App& app, int& exit_code) {
     bool batches_only = false, metadata = false;
   };
   auto args = std::make_shared<Args>();
-  cmd->add_option("FILE", args->files, "One or more LOGDIR/TOPIC-PARTITION/*.log")->required();
-  cmd->add_flag("--batches", args->batches_only, "Only the batches' headers");
-  cmd->add_flag("--metadata", args->metadata,
+  cmd->add_option("FILE", &args->files, "One or more LOGDIR/TOPIC-PARTITION/*.log")->required();
+  cmd->add_flag("--batches", &args->batches_only, "Only the batches' headers");
+  cmd->add_flag("--metadata", &args->metadata,
                 "Values are records of __cluster_metadata (known by the file's name too)");
-  cmd->add_flag("--json", args->options.json, "One JSON object for each batch and record");
-  set_action(*cmd, exit_code, [args]() -> Status {
+  cmd->add_flag("--json", &args->options.json, "One JSON object for each batch and record");
+  set_action(*cmd, [args]() -> Status {
     for (const std::string& path : args->files) {
       MappedFile file;
       TRY(file.open(path));

@@ -1,4 +1,3 @@
-#include <CLI/CLI.hpp>
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -85,17 +84,17 @@ Status run(const ElectArgs& args) {
 
 }  // namespace
 
-void add_elect(CLI::App& app, int& exit_code) {
+void add_elect(Command& app) {
   auto* cmd = app.add_subcommand("elect", "Give partitions their preferred leaders, or one where none is safe");
   auto args = std::make_shared<ElectArgs>();
-  cmd->add_option("TOPIC", args->topics, "One or more topics (default: all partitions)");
-  cmd->add_option("-p,--partition", args->partitions, "Only this one; may be given several times")
-      ->allow_extra_args(false)
-      ->check(CLI::Range(0, INT32_MAX));
-  cmd->add_flag("--unclean", args->unclean, "Where no replica in sync is left: take one that may lack records");
-  cmd->add_flag("-y,--yes", args->yes, "Do not ask");
+  cmd->add_option("TOPIC", &args->topics, "One or more topics (default: all partitions)");
+  cmd->add_option("-p,--partition", &args->partitions, "Only this one; may be given several times")
+      ->one_value_each()
+      ->range(0, INT32_MAX);
+  cmd->add_flag("--unclean", &args->unclean, "Where no replica in sync is left: take one that may lack records");
+  cmd->add_flag("-y,--yes", &args->yes, "Do not ask");
   add_cluster_options(*cmd, args->cluster);
-  set_action(*cmd, exit_code, [args] { return run(*args); });
+  set_action(*cmd, [args] { return run(*args); });
 }
 
 }  // namespace weir::cli

@@ -1,5 +1,4 @@
 #include <fmt/format.h>
-#include <CLI/CLI.hpp>
 
 #include "base/io/backends/make_runtime.h"
 #include "broker/listen_plan.h"
@@ -64,31 +63,34 @@ Status format(const FormatArgs& args) {
 
 }  // namespace
 
-void add_format(CLI::App& app, int& exit_code) {
+void add_format(Command& app) {
   auto* cmd = app.add_subcommand("format", "Format a node's log directory, once");
   auto args = std::make_shared<FormatArgs>();
-  cmd->add_option("-c,--config", args->file, "The node's server.properties")->required();
-  cmd->add_option("-t,--cluster-id", args->cluster_id, "Id of the cluster: 22 characters of base64 (`weir uuid`)");
-  auto* standalone = cmd->add_flag("-s,--standalone", args->standalone, "This node is the only controller, for now");
-  auto* initial = cmd->add_option("-I,--initial-controllers", args->controllers,
-                                  "The first controllers: ID@HOST:PORT:DIRECTORY-ID, several with commas")
-                      ->excludes(standalone);
-  cmd->add_flag("-N,--no-initial-controllers", args->none,
+  cmd->add_option("-c,--config", &args->file, "The node's server.properties")->required();
+  cmd->add_option("-t,--cluster-id", &args->cluster_id, "Id of the cluster: 22 characters of base64 (`weir uuid`)");
+  cmd->add_flag("-s,--standalone", &args->standalone, "This node is the only controller, for now");
+  cmd->add_option("-I,--initial-controllers", &args->controllers,
+                  "The first controllers: ID@HOST:PORT:DIRECTORY-ID, several with commas")
+      ->excludes("--standalone");
+  cmd->add_flag("-N,--no-initial-controllers", &args->none,
                 "Join the controllers of controller.quorum.bootstrap.servers or controller.quorum.voters")
-      ->excludes(standalone, initial);
-  cmd->add_flag("-g,--ignore-formatted", args->ignore_formatted, "A formatted directory is no error");
-  cmd->callback([args, &exit_code] {
+      ->excludes("--standalone")
+      ->excludes("--initial-controllers");
+  cmd->add_flag("-g,--ignore-formatted", &args->ignore_formatted, "A formatted directory is no error");
+  cmd->on_run([args] {
     if (Status s = format(*args); !s) {
       std::fprintf(stderr, "weir: %s\n", main::startup_text(s.error()).c_str());
-      exit_code = 1;
+      return 1;
     }
+    return 0;
   });
   auto* uuid = app.add_subcommand("uuid", "Print a new random id");
-  uuid->callback([] {
+  uuid->on_run([] {
     std::string why;
     auto runtime = io::make_runtime(io::IoChoice::posix, why);
     if (runtime)
       fmt::print("{}\n", Uuid::from_random((*runtime)->random().next(), (*runtime)->random().next()).to_string());
+    return runtime ? 0 : 1;
   });
 }
 

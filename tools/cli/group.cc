@@ -1,4 +1,3 @@
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <set>
 
@@ -383,35 +382,34 @@ Status seek(const GroupArgs& args) {
 
 }  // namespace
 
-void add_group(CLI::App& app, int& exit_code) {
+void add_group(Command& app) {
   auto* cmd = app.add_subcommand("group", "Consumer groups: list, describe, delete, seek");
-  cmd->require_subcommand(1);
   auto args = std::make_shared<GroupArgs>();
   auto add = [&](const char* name, const char* help, std::function<Status()> run) {
     auto* sub = cmd->add_subcommand(name, help);
     add_cluster_options(*sub, args->cluster);
-    set_action(*sub, exit_code, std::move(run));
+    set_action(*sub, std::move(run));
     return sub;
   };
   add("ls", "List the groups", [args] { return list(*args); })->alias("list");
   auto* d = add("describe", "Members, committed offsets, lag", [args] { return describe(*args); });
-  d->add_option("GROUP", args->name, "The group")->required();
+  d->add_option("GROUP", &args->name, "The group")->required();
   auto* r = add("delete", "Delete groups that have no members", [args] { return remove(*args); });
-  r->add_option("GROUP", args->names, "One or more groups")->required();
-  r->add_flag("-y,--yes", args->yes, "Do not ask");
+  r->add_option("GROUP", &args->names, "One or more groups")->required();
+  r->add_flag("-y,--yes", &args->yes, "Do not ask");
   auto* s = cmd->add_subcommand("seek", "Move the committed offsets of a group without members");
   add_cluster_options(*s, args->cluster);
-  s->add_option("GROUP", args->name, "The group")->required();
-  s->add_option("--topic", args->topic, "All partitions of this topic (default: those that are committed)");
-  s->add_flag("--to-earliest", args->to_earliest, "To the first record that is left");
-  s->add_flag("--to-latest", args->to_latest, "To the end");
-  s->add_option("--to-offset", args->to_offset, "To this offset")->check(CLI::Range(int64_t{0}, INT64_MAX));
-  auto* shift = s->add_option("--shift-by", args->shift_by, "By so many records, back when negative");
-  s->add_option("--to-time", args->to_time, "To the first record at or after a time (ms or 2026-01-31T12:00:00Z)");
-  s->add_flag("--dry-run", args->dry_run, "Only show what would be done");
-  s->add_flag("-y,--yes", args->yes, "Do not ask");
-  set_action(*s, exit_code, [args, shift] {
-    args->shift_given = shift->count() > 0;
+  s->add_option("GROUP", &args->name, "The group")->required();
+  s->add_option("--topic", &args->topic, "All partitions of this topic (default: those that are committed)");
+  s->add_flag("--to-earliest", &args->to_earliest, "To the first record that is left");
+  s->add_flag("--to-latest", &args->to_latest, "To the end");
+  s->add_option("--to-offset", &args->to_offset, "To this offset")->range(0, INT64_MAX);
+  auto* shift = s->add_option("--shift-by", &args->shift_by, "By so many records, back when negative");
+  s->add_option("--to-time", &args->to_time, "To the first record at or after a time (ms or 2026-01-31T12:00:00Z)");
+  s->add_flag("--dry-run", &args->dry_run, "Only show what would be done");
+  s->add_flag("-y,--yes", &args->yes, "Do not ask");
+  set_action(*s, [args, shift] {
+    args->shift_given = shift->given();
     return seek(*args);
   });
 }

@@ -1,4 +1,3 @@
-#include <CLI/CLI.hpp>
 #include <algorithm>
 
 #include <fmt/ranges.h>
@@ -114,11 +113,11 @@ Status run(const ClusterOptions& options) {
 
 }  // namespace
 
-void add_info(CLI::App& app, int& exit_code) {
+void add_info(Command& app) {
   auto* cmd = app.add_subcommand("info", "Nodes, topics and what is wrong with them, at a glance");
   auto options = std::make_shared<ClusterOptions>();
   add_cluster_options(*cmd, *options);
-  set_action(*cmd, exit_code, [options] { return run(*options); });
+  set_action(*cmd, [options] { return run(*options); });
 }
 
 }  // namespace weir::cli

@@ -1,4 +1,3 @@
-#include <CLI/CLI.hpp>
 #include <chrono>
 
 #include <fmt/format.h>
@@ -291,43 +290,43 @@ Status take_savepoint(const JobArgs& args) {
 
 }  // namespace
 
-void add_job(CLI::App& app, int& exit_code) {
+void add_job(Command& app) {
   auto* cmd = app.add_subcommand("job", "Jobs of the cluster: list, show, export, drop, pause, resume");
-  cmd->require_subcommand(1);
   auto args = std::make_shared<JobArgs>();
   auto add = [&](const char* name, const char* help, bool wants_name, std::function<Status()> run) {
     auto* sub = cmd->add_subcommand(name, help);
-    if (wants_name) sub->add_option("NAME", args->name, "Name of the job")->required();
+    if (wants_name) sub->add_option("NAME", &args->name, "Name of the job")->required();
     add_cluster_options(*sub, args->cluster);
-    set_action(*sub, exit_code, std::move(run));
+    set_action(*sub, std::move(run));
     return sub;
   };
   add("ls", "List the jobs", false, [args] { return list(*args); })->alias("list");
   add("show", "Show one job: progress, latencies, its SQL", true, [args] { return show(*args); })->alias("describe");
   add("export", "Print the script of a job", true, [args] {
     return export_script(*args);
-  })->add_flag("--flink", args->flink, "As Apache Flink runs it, with the same rows");
+  })->add_flag("--flink", &args->flink, "As Apache Flink runs it, with the same rows");
   add("drop", "End a job and forget it", true, [args] {
     return drop(*args);
-  })->add_flag("-y,--yes", args->yes, "Do not ask");
+  })->add_flag("-y,--yes", &args->yes, "Do not ask");
   auto* savepoint = add("savepoint", "Keep the state of a job, for other scripts to start from", true,
                         [args] { return take_savepoint(*args); });
-  savepoint->add_option("--as", args->savepoint, "Name of the savepoint; default: that of the job")->type_name("NAME");
-  savepoint->add_flag("--drop", args->drop_savepoint, "Forget the savepoint instead");
+  savepoint->add_option("--as", &args->savepoint, "Name of the savepoint; default: that of the job")
+      ->value_name("NAME");
+  savepoint->add_flag("--drop", &args->drop_savepoint, "Forget the savepoint instead");
   add("pause", "Checkpoint a job and hold it", true, [args] {
     return change_state(*args, true);
-  })->add_flag("--no-wait", args->no_wait, "Return at once");
+  })->add_flag("--no-wait", &args->no_wait, "Return at once");
   auto* resume = add("resume", "Run a paused or failed job again, from its last checkpoint", true,
                      [args] { return change_state(*args, false); });
-  resume->add_flag("--no-wait", args->no_wait, "Return at once");
-  resume->add_option("--skip", args->resume.skip, "Leave out N records, beginning with the one that ended the job")
-      ->type_name("N")
-      ->check(CLI::PositiveNumber);
-  resume->add_option("--offset", args->resume.continue_at, "Continue the partition of that record at this offset")
-      ->type_name("OFFSET");
-  resume->add_flag("--ignore-errors", args->resume.ignore_errors,
+  resume->add_flag("--no-wait", &args->no_wait, "Return at once");
+  resume->add_option("--skip", &args->resume.skip, "Leave out N records, beginning with the one that ended the job")
+      ->value_name("N")
+      ->positive();
+  resume->add_option("--offset", &args->resume.continue_at, "Continue the partition of that record at this offset")
+      ->value_name("OFFSET");
+  resume->add_flag("--ignore-errors", &args->resume.ignore_errors,
                    "Leave out every record that breaks the job, now and later");
-  resume->add_flag("--skip-lost", args->resume.skip_lost,
+  resume->add_flag("--skip-lost", &args->resume.skip_lost,
                    "Continue with what is left when records are gone (retention, a recreated topic); windows that "
                    "have no rows yet are computed without them");
 }

@@ -1,4 +1,3 @@
-#include <CLI/CLI.hpp>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -102,19 +101,18 @@ Status init(const MonitorArgs& args) {
 
 }  // namespace
 
-void add_monitor(CLI::App& app, int& exit_code) {
+void add_monitor(Command& app) {
   auto* monitor = app.add_subcommand("monitor", "Set up the usual figures of services");
-  monitor->require_subcommand(1);
   auto* cmd = monitor->add_subcommand(
       "init",
       "Write the job that counts and times requests to a file, and run it; again after you have edited the file");
   auto args = std::make_shared<MonitorArgs>();
-  cmd->add_option("--to", args->dir, "Directory of the file, requests.sql")->capture_default_str();
-  cmd->add_option("--topic", args->topic, "Topic with a record for each request")->capture_default_str();
+  cmd->add_option("--to", &args->dir, "Directory of the file, requests.sql")->show_default();
+  cmd->add_option("--topic", &args->topic, "Topic with a record for each request")->show_default();
   add_cluster_options(*cmd, args->submit.cluster);
-  set_action(*cmd, exit_code, [args, cmd] {
-    args->topic_given = cmd->count("--topic") > 0;
-    args->submit.timeout_given = cmd->count("--timeout") > 0;
+  set_action(*cmd, [args, cmd] {
+    args->topic_given = cmd->option("--topic")->given();
+    args->submit.timeout_given = cmd->option("--timeout")->given();
     return init(*args);
   });
 }

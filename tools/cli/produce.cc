@@ -1,7 +1,6 @@
 #include <poll.h>
 #include <unistd.h>
 
-#include <CLI/CLI.hpp>
 #include <cerrno>
 #include <cstring>
 
@@ -161,21 +160,21 @@ Status run(const ProduceArgs& args) {
 
 }  // namespace
 
-void add_produce(CLI::App& app, int& exit_code) {
+void add_produce(Command& app) {
   auto* cmd = app.add_subcommand("produce", "Write each line of standard input as a record");
   auto args = std::make_shared<ProduceArgs>();
-  cmd->add_option("TOPIC", args->topic, "Where to; made when it is not there")->required();
-  cmd->add_option("-k,--key-separator", args->key_separator, "What stands between key and value of a line");
-  cmd->add_option("-p,--partition", args->partition, "Partition (default: by the key, else in turn)")
-      ->check(CLI::Range(0, 1'000'000));
-  cmd->add_option("-H,--header", args->headers, "NAME=VALUE of every record; may be given several times")
-      ->allow_extra_args(false);
-  cmd->add_option("-z,--compression", args->codec, "none, gzip, snappy, lz4 or zstd")->capture_default_str();
-  cmd->add_option("--acks", args->acks, "all (idempotent), 1 or 0")->capture_default_str();
-  cmd->add_flag("-Z,--empty-is-null", args->empty_is_null, "An empty value is a null: a tombstone");
-  cmd->add_flag("--no-create", args->no_create, "Fail when the topic is not there");
+  cmd->add_option("TOPIC", &args->topic, "Where to; made when it is not there")->required();
+  cmd->add_option("-k,--key-separator", &args->key_separator, "What stands between key and value of a line");
+  cmd->add_option("-p,--partition", &args->partition, "Partition (default: by the key, else in turn)")
+      ->range(0, 1'000'000);
+  cmd->add_option("-H,--header", &args->headers, "NAME=VALUE of every record; may be given several times")
+      ->one_value_each();
+  cmd->add_option("-z,--compression", &args->codec, "none, gzip, snappy, lz4 or zstd")->show_default();
+  cmd->add_option("--acks", &args->acks, "all (idempotent), 1 or 0")->show_default();
+  cmd->add_flag("-Z,--empty-is-null", &args->empty_is_null, "An empty value is a null: a tombstone");
+  cmd->add_flag("--no-create", &args->no_create, "Fail when the topic is not there");
   add_cluster_options(*cmd, args->cluster);
-  set_action(*cmd, exit_code, [args] { return run(*args); });
+  set_action(*cmd, [args] { return run(*args); });
 }
 
 }  // namespace weir::cli

@@ -1,4 +1,3 @@
-#include <CLI/CLI.hpp>
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -179,30 +178,30 @@ Status admit(const std::string& file, bool yes) {
 
 }  // namespace
 
-void add_quorum(CLI::App& app, int& exit_code) {
+void add_quorum(Command& app) {
   auto* cmd = app.add_subcommand("quorum", "The controllers: show leader, epoch and lag; add or remove one");
   auto options = std::make_shared<ClusterOptions>();
   add_cluster_options(*cmd, *options);
-  set_action(*cmd, exit_code, [options, cmd] { return cmd->get_subcommands().empty() ? run(*options) : Status{}; });
+  set_action(*cmd, [options] { return run(*options); });
   auto file = std::make_shared<std::string>();
   auto* sub = cmd->add_subcommand("add", "Make a running controller a voter");
-  sub->add_option("-c,--config", *file, "That node's server.properties")->required();
+  sub->add_option("-c,--config", file.get(), "That node's server.properties")->required();
   add_cluster_options(*sub, *options);
-  set_action(*sub, exit_code, [options, file] { return add_controller(*options, *file); });
+  set_action(*sub, [options, file] { return add_controller(*options, *file); });
   sub = cmd->add_subcommand("remove", "Remove a voter; if it is running, it stays as an observer");
   auto node = std::make_shared<BrokerId>();
-  sub->add_option("node", *node, "Its node id")->required()->check(CLI::NonNegativeNumber);
+  sub->add_option("node", node.get(), "Its node id")->required()->non_negative();
   add_cluster_options(*sub, *options);
-  set_action(*sub, exit_code, [options, node] { return remove_controller(*options, *node); });
+  set_action(*sub, [options, node] { return remove_controller(*options, *node); });
   sub = cmd->add_subcommand("upgrade", "Turn static voters into ones that can be added and removed; cannot be undone");
   add_cluster_options(*sub, *options);
-  set_action(*sub, exit_code, [options] { return upgrade_quorum(*options); });
+  set_action(*sub, [options] { return upgrade_quorum(*options); });
   sub = cmd->add_subcommand(
       "admit", "Let a stopped controller vote despite lost metadata. Use only if no controller still has it");
-  sub->add_option("-c,--config", *file, "The node's server.properties")->required();
+  sub->add_option("-c,--config", file.get(), "The node's server.properties")->required();
   auto yes = std::make_shared<bool>();
-  sub->add_flag("-y,--yes", *yes, "Do not ask");
-  set_action(*sub, exit_code, [file, yes] { return admit(*file, *yes); });
+  sub->add_flag("-y,--yes", yes.get(), "Do not ask");
+  set_action(*sub, [file, yes] { return admit(*file, *yes); });
 }
 
 }  // namespace weir::cli

@@ -1,13 +1,11 @@
-#include <CLI/CLI.hpp>
-
 #include "broker/main/serve.h"
 #include "broker/main/startup_error.h"
-#include "tests/sim/mutations.h"
 #include "tools/cli/commands.h"
+#include "tools/cli/session.h"
 
 namespace weir::cli {
 
-void add_server(CLI::App& app, int& exit_code) {
+void add_server(Command& app, const Lab& lab) {
   auto* cmd = app.add_subcommand("server", "Run a node from a server.properties file");
   struct Args {
     std::string file, cluster_id, mutation;
@@ -15,30 +13,26 @@ void add_server(CLI::App& app, int& exit_code) {
     bool auto_format = false;
   };
   auto args = std::make_shared<Args>();
-  cmd->add_option("FILE", args->file, "An Apache Kafka 4.x server.properties")->required();
-  cmd->add_option("--override,--set", args->overrides, "key=value that wins over the file; may be given several times");
-  cmd->add_flag("--auto-format", args->auto_format, "Format the log directory if it is not");
-  cmd->add_option("-t,--cluster-id", args->cluster_id, "Cluster id for --auto-format");
-  cmd->add_option("--mutate", args->mutation,
+  cmd->add_option("FILE", &args->file, "An Apache Kafka 4.x server.properties")->required();
+  cmd->add_option("--override,--set", &args->overrides,
+                  "key=value that wins over the file; may be given several times");
+  cmd->add_flag("--auto-format", &args->auto_format, "Format the log directory if it is not");
+  cmd->add_option("-t,--cluster-id", &args->cluster_id, "Cluster id for --auto-format");
+  cmd->add_option("--mutate", &args->mutation,
                   "Run with a deliberate bug, to see that a drill finds it (names: `weir sim --list`)")
-      ->group("Tests only");
-  cmd->callback([args, &exit_code] {
-    if (Status s = sim::set_mutation(args->mutation); !s) {
-      std::fprintf(stderr, "weir: --mutate: %s\n", s.error().detail.c_str());
-      exit_code = 2;
-      return;
-    }
+      ->heading("Tests only");
+  cmd->on_run([args, lab] {
+    if (Status s = args->mutation.empty() ? Status{} : lab.mutate(args->mutation); !s) return report_status(s);
     auto config = main::load_config(args->file, args->overrides);
     if (!config) {
       std::fprintf(stderr, "weir: %s\n", main::startup_text(config.error()).c_str());
-      exit_code = 1;
-      return;
+      return 1;
     }
     main::ServeOptions options;
     options.config = std::move(*config);
     options.auto_format = args->auto_format;
     options.cluster_id = args->cluster_id;
-    exit_code = main::serve(std::move(options));
+    return main::serve(std::move(options));
   });
 }
 

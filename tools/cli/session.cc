@@ -2,7 +2,6 @@
 
 #include <unistd.h>
 
-#include <CLI/CLI.hpp>
 #include <charconv>
 #include <chrono>
 #include <cstdio>
@@ -89,14 +88,12 @@ std::string bootstrap_of_dir(const std::string& dir) {
 
 }  // namespace
 
-void add_cluster_options(CLI::App& command, ClusterOptions& options) {
-  command.add_option("-b,--bootstrap,--bootstrap-server", options.bootstrap,
+void add_cluster_options(Command& command, ClusterOptions& options) {
+  command.add_option("-b,--bootstrap,--bootstrap-server", &options.bootstrap,
                      "HOST:PORT,… of any of the nodes (default: $WEIR_BROKERS, else localhost:9092)");
-  command.add_option("--dir", options.dir, "Directory of a local cluster (`weir cluster`), instead of --bootstrap");
-  command.add_option("--timeout", options.timeout_s, "Seconds to try for")
-      ->capture_default_str()
-      ->check(CLI::Range(1, 86'400));
-  command.add_flag("--json", options.json, "Print JSON");
+  command.add_option("--dir", &options.dir, "Directory of a local cluster (`weir cluster`), instead of --bootstrap");
+  command.add_option("--timeout", &options.timeout_s, "Seconds to try for")->show_default()->range(1, 86'400);
+  command.add_flag("--json", &options.json, "Print JSON");
 }
 
 Result<client::Client> connect(const ClusterOptions& options) {
@@ -162,15 +159,16 @@ int exit_code_of(const Error& error) {
   }
 }
 
-void set_action(CLI::App& command, int& exit_code, std::function<Status()> run) {
-  command.callback([run = std::move(run), &exit_code] {
-    Status status = run();
-    show_progress("");
-    std::fflush(stdout);
-    if (status) return;
-    exit_code = exit_code_of(status.error());
-    fmt::print(stderr, "weir: {}\n", runnable(explain(status.error())));
-  });
+int report_status(const Status& status) {
+  show_progress("");
+  std::fflush(stdout);
+  if (status) return 0;
+  fmt::print(stderr, "weir: {}\n", runnable(explain(status.error())));
+  return exit_code_of(status.error());
+}
+
+void set_action(Command& command, std::function<Status()> run) {
+  command.on_run([run = std::move(run)] { return report_status(run()); });
 }
 
 Status confirm(const std::string& what, bool yes) {

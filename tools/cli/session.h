@@ -4,13 +4,12 @@
 
 #include "base/util/result.h"
 #include "tools/client/client.h"
-
-namespace CLI {
-class App;
-}
+#include "tools/command/command.h"
 
 /// Shared by the commands that talk to a cluster: connection options, errors and exit codes, confirmation, formatting.
 namespace weir::cli {
+
+using command::Command;
 
 struct ClusterOptions {
   std::string bootstrap, dir;
@@ -19,13 +18,15 @@ struct ClusterOptions {
 };
 
 /// -b/--bootstrap, --dir, --json and --timeout.
-void add_cluster_options(CLI::App& command, ClusterOptions& options);
+void add_cluster_options(Command& command, ClusterOptions& options);
 /// Connects to --bootstrap, else the nodes of --dir, else WEIR_BROKERS, else localhost:9092. Opens one connection right
 /// away, so that a wrong address is reported at once.
 Result<client::Client> connect(const ClusterOptions& options);
 
-/// Makes `run` the command's callback: an error is printed to stderr and sets the exit code.
-void set_action(CLI::App& command, int& exit_code, std::function<Status()> run);
+/// Prints an error to stderr. Returns the exit code.
+int report_status(const Status& status);
+/// Makes `run` the command's action, and reports its result.
+void set_action(Command& command, std::function<Status()> run);
 /// "NOT_ENOUGH_REPLICAS (19): phrase: detail; next step", as shown to the user.
 std::string explain(const Error& error);
 /// 0 ok, 1 failed, 2 usage, 3 not reachable, 4 refused as unsafe.

@@ -1,6 +1,5 @@
 #include <unistd.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <atomic>
 #include <fstream>
@@ -132,27 +131,26 @@ Status run(const SqlArgs& args) {
 
 }  // namespace
 
-void add_sql(CLI::App& app, int& exit_code) {
+void add_sql(Command& app) {
   auto* cmd = app.add_subcommand(
       "sql", "Run Flink SQL: INSERT as a job of the cluster, SELECT right here; without a script, a shell");
   auto args = std::make_shared<SqlArgs>();
-  cmd->add_option("-e,--execute", args->text, "The script itself");
-  cmd->add_option("-f,--file", args->file, "File of the script; - is standard input");
-  cmd->add_option("--var", args->variables, "KEY=VALUE: replaces ${KEY} in the script; may be given several times");
-  cmd->add_option("--name", args->name, "Name of the job (default: SET 'pipeline.name', else the table it writes to)");
-  cmd->add_flag("--detach", args->detach, "Do not wait until the job runs or has finished");
-  cmd->add_flag("--check", args->check, "Only compile the script");
-  cmd->add_flag("--explain", args->explain, "Print the steps of the job instead of running it");
-  cmd->add_option("--docs", args->docs, "Write the tables of functions and settings into this page (docs/sql.md)");
+  cmd->add_option("-e,--execute", &args->text, "The script itself");
+  cmd->add_option("-f,--file", &args->file, "File of the script; - is standard input");
+  cmd->add_option("--var", &args->variables, "KEY=VALUE: replaces ${KEY} in the script; may be given several times");
+  cmd->add_option("--name", &args->name, "Name of the job (default: SET 'pipeline.name', else the table it writes to)");
+  cmd->add_flag("--detach", &args->detach, "Do not wait until the job runs or has finished");
+  cmd->add_flag("--check", &args->check, "Only compile the script");
+  cmd->add_flag("--explain", &args->explain, "Print the steps of the job instead of running it");
+  cmd->add_option("--docs", &args->docs, "Write the tables of functions and settings into this page (docs/sql.md)");
   add_cluster_options(*cmd, args->cluster);
-  cmd->get_option("--timeout")
-      ->description(
-          fmt::format("Seconds to wait: for the end of a bounded job, else for the start (default: {} for the "
-                      "start, and no limit for the end)",
-                      kStartSeconds))
-      ->default_str("");
-  set_action(*cmd, exit_code, [args, cmd] {
-    args->timeout_given = cmd->count("--timeout") > 0;
+  cmd->option("--timeout")
+      ->help(fmt::format("Seconds to wait: for the end of a bounded job, else for the start (default: {} for the "
+                         "start, and no limit for the end)",
+                         kStartSeconds))
+      ->show_default("");
+  set_action(*cmd, [args, cmd] {
+    args->timeout_given = cmd->option("--timeout")->given();
     return run(*args);
   });
 }

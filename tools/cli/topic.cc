@@ -1,4 +1,3 @@
-#include <CLI/CLI.hpp>
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -264,36 +263,35 @@ Status alter(const TopicArgs& args) {
 
 }  // namespace
 
-void add_topic(CLI::App& app, int& exit_code) {
+void add_topic(Command& app) {
   auto* cmd = app.add_subcommand("topic", "Topics: list, create, describe, delete, add-partitions, alter");
-  cmd->require_subcommand(1);
   auto args = std::make_shared<TopicArgs>();
   auto add = [&](const char* name, const char* help, bool wants_names, std::function<Status()> run) {
     auto* sub = cmd->add_subcommand(name, help);
-    if (wants_names) sub->add_option("NAME", args->names, "One or more topics")->required();
+    if (wants_names) sub->add_option("NAME", &args->names, "One or more topics")->required();
     add_cluster_options(*sub, args->cluster);
-    set_action(*sub, exit_code, std::move(run));
+    set_action(*sub, std::move(run));
     return sub;
   };
   auto* ls = add("ls", "List topics", false, [args] { return list(*args); });
-  ls->alias("list")->add_flag("-a,--all", args->all, "Internal ones too");
+  ls->alias("list")->add_flag("-a,--all", &args->all, "Internal ones too");
   auto* c = add("create", "Create topics", true, [args] { return create(*args); });
-  c->add_option("-p,--partitions", args->partitions, "How many (default: the cluster's num.partitions)")
-      ->check(CLI::Range(1, 100'000));
-  c->add_option("-r,--replication-factor", args->replication, "Replicas of each (default: the cluster's)")
-      ->check(CLI::Range(1, 32'000));
-  c->add_option("-c,--config", args->configs, "KEY=VALUE; may be given several times")->allow_extra_args(false);
-  c->add_flag("--if-not-exists", args->if_not_exists, "A topic that exists is no error");
+  c->add_option("-p,--partitions", &args->partitions, "How many (default: the cluster's num.partitions)")
+      ->range(1, 100'000);
+  c->add_option("-r,--replication-factor", &args->replication, "Replicas of each (default: the cluster's)")
+      ->range(1, 32'000);
+  c->add_option("-c,--config", &args->configs, "KEY=VALUE; may be given several times")->one_value_each();
+  c->add_flag("--if-not-exists", &args->if_not_exists, "A topic that exists is no error");
   add("describe", "Partitions, leaders, replicas, offsets, settings", true, [args] { return describe(*args); });
   auto* d = add("delete", "Delete topics with their records", true, [args] { return remove(*args); });
-  d->add_flag("-y,--yes", args->yes, "Do not ask");
-  d->add_flag("--if-exists", args->if_exists, "A topic that is not there is no error");
+  d->add_flag("-y,--yes", &args->yes, "Do not ask");
+  d->add_flag("--if-exists", &args->if_exists, "A topic that is not there is no error");
   auto* p = add("add-partitions", "Raise the number of partitions", true, [args] { return add_partitions(*args); });
-  p->add_option("--to", args->to, "How many there shall be")->check(CLI::Range(1, 100'000));
-  p->add_option("--add", args->add, "How many more")->check(CLI::Range(1, 100'000));
+  p->add_option("--to", &args->to, "How many there shall be")->range(1, 100'000);
+  p->add_option("--add", &args->add, "How many more")->range(1, 100'000);
   auto* a = add("alter", "Change settings of topics", true, [args] { return alter(*args); });
-  a->add_option("-c,--set,--config", args->configs, "KEY=VALUE; may be given several times")->allow_extra_args(false);
-  a->add_option("--unset", args->unset, "KEY back to its default; may be given several times")->allow_extra_args(false);
+  a->add_option("-c,--set,--config", &args->configs, "KEY=VALUE; may be given several times")->one_value_each();
+  a->add_option("--unset", &args->unset, "KEY back to its default; may be given several times")->one_value_each();
 }
 
 }  // namespace weir::cli

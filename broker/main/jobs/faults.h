@@ -1,4 +1,5 @@
 #pragma once
+#include "base/util/switches.h"
 
 namespace weir::main {
 
@@ -7,8 +8,6 @@ struct Faults {
   bool deposed_host_writes = false;      // a job's new host does not fence the previous one
   bool rows_lost_at_new_leader = false;  // job_bridge.cc: rows are not sent again after a failure
 };
-
-inline Faults g_faults;
-inline Faults& faults() { return g_faults; }
+WEIR_SWITCHES(Faults, faults)
 
 }  // namespace weir::main

@@ -1,4 +1,5 @@
 #pragma once
+#include "base/util/switches.h"
 
 namespace weir::main {
 
@@ -8,8 +9,6 @@ struct AlertFaults {
   bool silences_forgotten = false;      // a new leader does not know the silences
   bool alerts_forgotten = false;        // a new leader does not know which alerts of the rules are firing
 };
-
-inline AlertFaults g_alert_faults;
-inline AlertFaults& alert_faults() { return g_alert_faults; }
+WEIR_SWITCHES(AlertFaults, alert_faults)
 
 }  // namespace weir::main

@@ -1,0 +1,34 @@
+#include "tools/cli/commands.h"
+
+#include <fmt/format.h>
+
+#include "base/util/version.h"
+
+namespace weir::cli {
+
+std::string version_text() {
+  const std::string_view commit = kCommit;
+  return commit.empty() ? fmt::format("weir {}", kVersion) : fmt::format("weir {} (commit {})", kVersion, commit);
+}
+
+Command all_commands(const Lab& lab) {
+  Command app("weir", "Weir: a Kafka-compatible log with stream processing and a live dashboard, in one binary.");
+  add_server(app, lab);
+  for (auto* add : {add_format, add_dev, add_cluster, add_sql, add_job, add_monitor, add_alert, add_topic, add_group,
+                    add_produce, add_consume, add_config, add_quorum, add_elect, add_info, add_dump, add_bench})
+    add(app);
+  add_drill(app, lab);
+  add_sim(app, lab);
+  app.add_subcommand("version", "Print the version and the commit")->on_run([] {
+    fmt::print("{}\n", version_text());
+    return 0;
+  });
+  return app;
+}
+
+int run_weir(int argc, char** argv, const Lab& lab) {
+  Command app = all_commands(lab);
+  return command::run(app, argc, argv, version_text());
+}
+
+}  // namespace weir::cli

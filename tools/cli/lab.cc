@@ -1,0 +1,53 @@
+#include "tools/cli/lab.h"
+
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdlib>
+#include <filesystem>
+#include <system_error>
+
+#include <fmt/format.h>
+
+#include "tools/cli/commands.h"
+#include "tools/cli/session.h"
+
+namespace weir::cli {
+namespace {
+
+/// Holds the version of the `weir` that has handed over.
+constexpr const char* kHandedOverBy = "WEIR_HANDED_OVER_BY";
+
+Error exec_lab(char** argv, std::string_view feature) {
+  std::error_code code;
+  const std::filesystem::path self = std::filesystem::read_symlink("/proc/self/exe", code);
+  if (code)
+    return failed(fmt::format("{} needs weir-lab, which cannot be found without /proc; run it directly", feature));
+  const std::string lab = (self.parent_path() / "weir-lab").string();
+  std::string problem = "it is a copy of weir";
+  if (std::getenv(kHandedOverBy) == nullptr) {
+    ::setenv(kHandedOverBy, version_text().c_str(), 1);
+    ::execv(lab.c_str(), argv);
+    problem = std::generic_category().message(errno);
+  }
+  return failed(
+      fmt::format("{} needs the program {} ({}); build it in a checkout with `tools/build release weir-lab` and put "
+                  "it there",
+                  feature, lab, problem));
+}
+
+}  // namespace
+
+Lab hand_over_to_lab(char** argv) {
+  return {.simulate = [argv](const SimArgs&) { return report_status(exec_lab(argv, "the simulator")); },
+          .mutate = [argv](const std::string&) -> Status { return exec_lab(argv, "--mutate"); }};
+}
+
+void take_over_from_weir() {
+  const char* from = std::getenv(kHandedOverBy);
+  if (from != nullptr && from != version_text())
+    fmt::print(stderr, "weir: weir-lab is {}, not {}; rebuild or reinstall both\n", version_text(), from);
+  ::unsetenv(kHandedOverBy);
+}
+
+}  // namespace weir::cli

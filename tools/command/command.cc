@@ -1,0 +1,132 @@
+#include "tools/command/command.h"
+
+#include <stdexcept>
+
+#include <fmt/format.h>
+
+namespace weir::command {
+namespace {
+
+template <class T>
+std::string value_text(const T& value) {
+  return fmt::format("{}", value);
+}
+template <class T>
+std::string value_text(const std::optional<T>& value) {
+  return value ? value_text(*value) : "";
+}
+template <class T>
+std::string value_text(const std::vector<T>& values) {
+  std::string out;
+  for (const T& value : values) out += (out.empty() ? "" : ",") + value_text(value);
+  return "[" + out + "]";
+}
+
+}  // namespace
+
+Option* Option::show_default() {
+  return show_default(std::visit([](const auto* value) { return value_text(*value); }, declared_.target));
+}
+
+Option* Option::required() {
+  declared_.required = true;
+  return this;
+}
+
+Option* Option::help(std::string text) {
+  declared_.help = std::move(text);
+  return this;
+}
+
+Option* Option::show_default(std::string text) {
+  declared_.default_text = std::move(text);
+  return this;
+}
+
+Option* Option::value_name(std::string name) {
+  declared_.value_name = std::move(name);
+  return this;
+}
+
+Option* Option::heading(std::string text) {
+  declared_.heading = std::move(text);
+  return this;
+}
+
+Option* Option::one_value_each() {
+  declared_.one_value_each = true;
+  return this;
+}
+
+Option* Option::separator(char between_values) {
+  declared_.separator = between_values;
+  return this;
+}
+
+Option* Option::range(int64_t min, int64_t max) {
+  declared_.range = {min, max};
+  return this;
+}
+
+Option* Option::real_range(double min, double max) {
+  declared_.real_range = {min, max};
+  return this;
+}
+
+Option* Option::positive() {
+  declared_.positive = true;
+  return this;
+}
+
+Option* Option::non_negative() {
+  declared_.non_negative = true;
+  return this;
+}
+
+Option* Option::choices(std::vector<std::string> values) {
+  declared_.choices = std::move(values);
+  return this;
+}
+
+Option* Option::check(std::function<std::string(const std::string&)> problem) {
+  declared_.check = std::move(problem);
+  return this;
+}
+
+Option* Option::excludes(std::string name) {
+  declared_.excludes.push_back(std::move(name));
+  return this;
+}
+
+Option* Option::needs(std::string name) {
+  declared_.needs.push_back(std::move(name));
+  return this;
+}
+
+Command* Command::add_subcommand(std::string name, std::string help) {
+  return &subcommands_.emplace_back(std::move(name), std::move(help));
+}
+
+Option* Command::add_option(std::string names, Target target, std::string help) {
+  return &options_.emplace_back(
+      Option::Declaration{.names = std::move(names), .help = std::move(help), .target = target});
+}
+
+Option* Command::add_flag(std::string names, bool* target, std::string help) {
+  return add_option(std::move(names), target, std::move(help));
+}
+
+Command* Command::alias(std::string name) {
+  aliases_.push_back(std::move(name));
+  return this;
+}
+
+Option* Command::option(std::string_view name) {
+  for (Option& candidate : options_) {
+    if (("," + candidate.declared().names + ",").find(fmt::format(",{},", name)) != std::string::npos)
+      return &candidate;
+  }
+  throw std::out_of_range(fmt::format("the command {} has no option {}", name_, name));
+}
+
+}  // namespace weir::command

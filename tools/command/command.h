@@ -1,0 +1,106 @@
+#pragma once
+#include <cstdint>
+#include <functional>
+#include <list>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <variant>
+#include <vector>
+
+/// Declares a program's commands and options as plain data. parse.cc is the only source that sees the parser library.
+namespace weir::command {
+
+/// The variable that receives an option's value. It must outlive the Command.
+using Target = std::variant<bool*, int*, int64_t*, uint64_t*, double*, std::string*, std::optional<int>*,
+                            std::optional<int64_t>*, std::vector<int>*, std::vector<std::string>*>;
+
+/// An option ("-t,--topic"), a flag (its target is a bool) or a positional argument ("NAME").
+class Option {
+ public:
+  struct Declaration {
+    std::string names, help;
+    Target target;
+    std::string default_text, value_name, heading;
+    bool required = false, one_value_each = false, positive = false, non_negative = false;
+    char separator = '\0';
+    std::optional<std::pair<int64_t, int64_t>> range;
+    std::optional<std::pair<double, double>> real_range;
+    std::vector<std::string> choices, excludes, needs;
+    std::function<std::string(const std::string&)> check;
+  };
+  explicit Option(Declaration declaration) : declared_(std::move(declaration)) {}
+
+  Option* required();
+  Option* help(std::string text);
+  /// The help shows the target's current value as the default, or `text`.
+  Option* show_default();
+  Option* show_default(std::string text);
+  /// What the help calls the value, instead of its type.
+  Option* value_name(std::string name);
+  /// The heading under which the help lists the option.
+  Option* heading(std::string text);
+  /// For a list: each occurrence takes one word, so that a positional argument may follow it.
+  Option* one_value_each();
+  Option* separator(char between_values);
+  /// Both ends are included.
+  Option* range(int64_t min, int64_t max);
+  Option* real_range(double min, double max);
+  Option* positive();
+  Option* non_negative();
+  Option* choices(std::vector<std::string> values);
+  /// `problem` returns what is wrong with a value, or an empty string.
+  Option* check(std::function<std::string(const std::string&)> problem);
+  /// `name` is an option that was declared before this one.
+  Option* excludes(std::string name);
+  Option* needs(std::string name);
+
+  const Declaration& declared() const { return declared_; }
+  /// Whether the command line has this option.
+  bool given() const { return given_; }
+  void set_given(bool given) { given_ = given; }
+
+ private:
+  Declaration declared_;
+  bool given_ = false;
+};
+
+/// A program or one of its commands. A command without an action requires one of its subcommands.
+class Command {
+ public:
+  Command(std::string name, std::string help) : name_(std::move(name)), help_(std::move(help)) {}
+
+  /// The pointers that these return stay valid as long as this command.
+  Command* add_subcommand(std::string name, std::string help);
+  Option* add_option(std::string names, Target target, std::string help);
+  Option* add_flag(std::string names, bool* target, std::string help);
+  Command* alias(std::string name);
+  /// `action` returns the exit code. It does not run if the command line names a subcommand.
+  void on_run(std::function<int()> action) { action_ = std::move(action); }
+
+  /// Finds an option by one of its names. Throws std::out_of_range if it was not declared.
+  Option* option(std::string_view name);
+  const std::string& name() const { return name_; }
+  const std::string& help() const { return help_; }
+  const std::vector<std::string>& aliases() const { return aliases_; }
+  const std::function<int()>& action() const { return action_; }
+  const std::list<Option>& options() const { return options_; }
+  std::list<Option>& options() { return options_; }
+  const std::list<Command>& subcommands() const { return subcommands_; }
+  std::list<Command>& subcommands() { return subcommands_; }
+
+ private:
+  std::string name_, help_;
+  std::vector<std::string> aliases_;
+  std::function<int()> action_;
+  std::list<Option> options_;
+  std::list<Command> subcommands_;
+};
+
+/// Parses the command line into the options' targets and runs the command that it names. Returns that command's exit
+/// code; 0 after --help or --version, 2 after a usage error, 1 after an exception. Without a `version`, the program has
+/// no --version.
+int run(Command& program, int argc, const char* const* argv, const std::string& version = "");
+
+}  // namespace weir::command
