@@ -1,3 +1,5 @@
+#include "tools/cli/cluster.h"
+
 #include <signal.h>
 
 #include <algorithm>
@@ -10,7 +12,7 @@
 
 #include "tools/cli/commands.h"
 #include "tools/cli/session.h"
-#include "tools/cluster/local_cluster.h"
+#include "tools/cluster/known_clusters.h"
 #include "tools/cluster/node_settings.h"
 #include "tools/cluster/shell_word.h"
 
@@ -19,34 +21,27 @@ namespace weir::cli {
 namespace {
 
 namespace fs = std::filesystem;
+using cluster::KnownClusters;
 using cluster::LocalCluster;
 using cluster::NodeState;
 using cluster::Ports;
 using cluster::Settings;
 using cluster::shell_word;
 
-constexpr int kNodes = 3, kKafkaPort = 19092, kHttpPort = 8081;
-
-struct ClusterArgs {
-  int node = 0;
-  std::optional<int> nodes, kafka_port, http_port, controller_port;  // empty if not given
-  std::string dir;
-  std::vector<std::string> set;
-  bool json = false, no_wait = false;
-
-  LocalCluster cluster() const {
-    return LocalCluster(dir, {.notice = [](const std::string& text) { fmt::print(stderr, "weir: {}\n", text); }});
-  }
-  /// The command line of another subcommand for this cluster, ready to be typed.
-  std::string command(std::string_view what) const {
-    return fmt::format("`weir cluster {} --dir {}`", what, shell_word(dir));
-  }
-};
+/// Names the clusters that a user who left out --dir may have meant.
+std::string running_elsewhere(const ClusterArgs& args) {
+  std::string out;
+  if (!args.dir_option().empty()) return out;
+  for (const std::string& dir : KnownClusters::of_user().running())
+    out += "\nAnother cluster is running: --dir " + shell_word(dir);
+  return out;
+}
 
 Result<std::vector<int>> nodes_of(const ClusterArgs& args, const LocalCluster& cluster) {
   std::vector<int> ids = cluster.nodes();
-  if (ids.empty()) return usage(fmt::format("{} holds no cluster; {} starts one", args.dir, args.command("up -n 3")));
-  return ids;
+  if (!ids.empty()) return ids;
+  return usage(
+      fmt::format("{} holds no cluster; {} starts one{}", args.dir, args.command("up"), running_elsewhere(args)));
 }
 
 /// Ten above the Kafka port, or further up in steps of ten until the ports of all nodes are free.
@@ -81,7 +76,7 @@ int port_of(const std::string& address) { return std::atoi(address.substr(addres
 
 /// A controller port of 0 means that the listeners in the nodes' files stay as they are.
 Result<Ports> ports_of(const ClusterArgs& args, const LocalCluster& cluster, int nodes, bool fresh) {
-  Ports p{kKafkaPort, kHttpPort, 0};
+  Ports p{kLocalKafkaPort, kLocalHttpPort, 0};
   if (!fresh) {
     if (int port = port_of(cluster.kafka_address(1))) p.kafka = port;
     if (int port = port_of(cluster.properties(1)["weir.http.listeners"])) p.http = port;
@@ -144,7 +139,7 @@ Status check_none_runs(const ClusterArgs& args, const LocalCluster& cluster, con
 Result<std::vector<int>> nodes_to_start(const ClusterArgs& args, const LocalCluster& cluster) {
   std::vector<int> ids = cluster.nodes();
   if (ids.empty()) {
-    const int nodes = args.nodes.value_or(kNodes);
+    const int nodes = args.nodes.value_or(kLocalNodes);
     if (nodes < 1 || nodes > 9) return usage("-n must be between 1 and 9");
     for (int id = 1; id <= nodes; ++id) ids.push_back(id);
   } else if (args.nodes && static_cast<int>(ids.size()) != *args.nodes) {
@@ -159,40 +154,34 @@ std::string text_of(const fs::path& path) {
   return std::string(std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>());
 }
 
+/// The option that other commands need to reach this cluster; empty if they find it by themselves.
+std::string address_option(const ClusterArgs& args) {
+  const char* brokers = std::getenv("WEIR_BROKERS");
+  const bool found = args.dir_option().empty() && (brokers == nullptr || brokers[0] == '\0') && cluster::is_free(9092);
+  return found ? "" : " --dir " + shell_word(args.dir);
+}
+
 Status up(const ClusterArgs& args) {
   LocalCluster cluster = args.cluster();
-  const bool fresh = cluster.nodes().empty();
-  TRY_ASSIGN(const std::vector<int> ids, nodes_to_start(args, cluster));
-  const int count = static_cast<int>(ids.size());
-  TRY(check_none_runs(args, cluster, ids));
-  TRY_ASSIGN(const Ports ports, ports_of(args, cluster, count, fresh));
-  // Check everything before anything is written.
-  std::vector<std::string> texts;
-  for (int id : ids) {
-    const fs::path path = cluster.file(id, ".properties");
-    TRY_ASSIGN(const Settings settings, settings_of(args, ports, id, count, fresh));
-    texts.push_back(settings.empty() ? text_of(path) : cluster::with_settings(text_of(path), settings));
-    TRY(cluster::check_properties(path.string(), texts.back()));
-    TRY(check_ports_are_free(id, texts.back()));
-  }
-  std::error_code code;
-  fs::create_directories(args.dir, code);
-  if (code) return failed(fmt::format("{} cannot be made: {}", args.dir, code.message()));
-  for (size_t i = 0; i < ids.size(); ++i) std::ofstream(cluster.file(ids[i], ".properties")) << texts[i];
-  for (int id : ids) TRY(cluster.start(id));
+  TRY(launch_nodes(args, cluster));
   if (args.no_wait) return {};
+  const std::vector<int> ids = cluster.nodes();
   for (int id : ids) {
     if (Status ready = cluster.await_ready(id); !ready) {
       cluster.stop(ids);
       return ready;
     }
   }
-  std::string bootstrap;
-  for (int id : ids) bootstrap.append(bootstrap.empty() ? "" : ",").append(cluster.kafka_address(id));
   const std::string http = cluster.properties(1)["weir.http.listeners"];
-  fmt::print("{} ready.\n  Kafka      {}\n  Dashboard  {}\n",
-             count == 1 ? "1 node is" : fmt::format("{} nodes are", count), bootstrap,
-             http.empty() ? "off" : "http://" + http);
+  fmt::print("{} ready.\n  Kafka      {}\n  Dashboard  {}\n  Directory  {}\n",
+             ids.size() == 1 ? "1 node is" : fmt::format("{} nodes are", ids.size()), cluster.bootstrap(ids),
+             http.empty() ? "off" : "http://" + http, args.dir);
+  fmt::print(
+      "Next:\n"
+      "  Write      echo hello | weir produce greetings{0}\n"
+      "  Read       weir consume greetings -e{0}\n"
+      "  Stop       weir cluster down{1}\n",
+      address_option(args), args.dir_option());
   return {};
 }
 
@@ -273,6 +262,7 @@ Status start(const ClusterArgs& args) {
   LocalCluster cluster = args.cluster();
   TRY(check_node(args, cluster));
   TRY(cluster.start(args.node));
+  KnownClusters::of_user().remember(args.dir);
   if (!args.no_wait) TRY(cluster.await_ready(args.node));
   fmt::print("Node {} {}.\n", args.node, args.no_wait ? "is starting" : "serves");
   return {};
@@ -283,8 +273,9 @@ Status down(const ClusterArgs& args) {
   TRY_ASSIGN(const std::vector<int> ids, nodes_of(args, cluster));
   const auto running = std::ranges::count_if(ids, [&](int id) { return cluster.pid(id) != 0; });
   cluster.stop(ids);
+  KnownClusters::of_user().forget_stopped();
   if (running == 0)
-    fmt::print("No node of {} runs.\n", args.dir);
+    fmt::print("No node of {} runs.{}\n", args.dir, running_elsewhere(args));
   else
     fmt::print("{} stopped; {} starts the cluster again on its data.\n",
                running == 1 ? "1 node is" : fmt::format("{} nodes are", running), args.command("up"));
@@ -293,24 +284,68 @@ Status down(const ClusterArgs& args) {
 
 }  // namespace
 
+LocalCluster ClusterArgs::cluster() const {
+  return LocalCluster(dir, {.notice = [](const std::string& text) { fmt::print(stderr, "weir: {}\n", text); }});
+}
+
+std::string ClusterArgs::dir_option() const {
+  return KnownClusters::of_user().is_default(dir) ? "" : " --dir " + shell_word(dir);
+}
+
+std::string ClusterArgs::command(std::string_view what) const {
+  return fmt::format("`weir cluster {}{}`", what, dir_option());
+}
+
+Status launch_nodes(const ClusterArgs& args, LocalCluster& cluster) {
+  const bool fresh = cluster.nodes().empty();
+  TRY_ASSIGN(const std::vector<int> ids, nodes_to_start(args, cluster));
+  const int count = static_cast<int>(ids.size());
+  TRY(check_none_runs(args, cluster, ids));
+  TRY_ASSIGN(const Ports ports, ports_of(args, cluster, count, fresh));
+  // Check everything before anything is written.
+  std::vector<std::string> texts;
+  for (int id : ids) {
+    const fs::path path = cluster.file(id, ".properties");
+    TRY_ASSIGN(const Settings settings, settings_of(args, ports, id, count, fresh));
+    texts.push_back(settings.empty() ? text_of(path) : cluster::with_settings(text_of(path), settings));
+    TRY(cluster::check_properties(path.string(), texts.back()));
+    TRY(check_ports_are_free(id, texts.back()));
+  }
+  std::error_code code;
+  fs::create_directories(args.dir, code);
+  if (code) return failed(fmt::format("{} cannot be made: {}", args.dir, code.message()));
+  for (size_t i = 0; i < ids.size(); ++i) std::ofstream(cluster.file(ids[i], ".properties")) << texts[i];
+  for (int id : ids) TRY(cluster.start(id));
+  KnownClusters::of_user().remember(args.dir);
+  return {};
+}
+
 void add_cluster(Command& app) {
   auto* cmd = app.add_subcommand("cluster", "Run a cluster of local processes");
   auto args = std::make_shared<ClusterArgs>();
   auto add = [&](const char* name, const char* help, bool wants_node, std::function<Status()> run) {
     auto* sub = cmd->add_subcommand(name, help);
     if (wants_node) sub->add_option("NODE", &args->node, "Node id")->required();
-    sub->add_option("--dir", &args->dir, "Directory of the cluster")->required();
-    set_action(*sub, std::move(run));
+    // An unset variable in `--dir "$DIR"` must not select the default cluster.
+    sub->add_option(
+           "--dir", &args->dir,
+           "Directory of the cluster (default: $XDG_STATE_HOME/weir/cluster, else ~/.local/state/weir/cluster)")
+        ->check([](const std::string& dir) { return dir.empty() ? "the directory must not be empty" : ""; });
+    set_action(*sub, [args, run = std::move(run)]() -> Status {
+      if (args->dir.empty()) args->dir = KnownClusters::of_user().default_dir();
+      if (args->dir.empty()) return usage("there is no home for the default directory; set HOME or give --dir");
+      return run();
+    });
     return sub;
   };
   auto* u = add("up", "Start all nodes and wait until they serve; existing nodes keep the settings in their files",
                 false, [args] { return up(*args); });
-  u->add_option("-n,--nodes", &args->nodes, "How many nodes")->show_default(std::to_string(kNodes));
+  u->add_option("-n,--nodes", &args->nodes, "How many nodes")->show_default(std::to_string(kLocalNodes));
   u->add_option("--kafka-port", &args->kafka_port, "Kafka port of node 1; the others count up")
-      ->show_default(std::to_string(kKafkaPort))
+      ->show_default(std::to_string(kLocalKafkaPort))
       ->range(1, 65'535);
   u->add_option("--http-port", &args->http_port, "Dashboard port of node 1; the others count up")
-      ->show_default(std::to_string(kHttpPort))
+      ->show_default(std::to_string(kLocalHttpPort))
       ->range(1, 65'535);
   u->add_option("--controller-port", &args->controller_port,
                 "Port of node 1 for the traffic between controllers; the others count up")

@@ -6,7 +6,7 @@
 namespace weir::cli {
 namespace {
 
-constexpr std::string_view kStart = "`weir ", kPlaceholder = " --dir DIR";
+constexpr std::string_view kStart = "`weir ";
 
 /// The commands that take -b and --dir.
 bool talks_to_cluster(std::string_view command) {
@@ -31,10 +31,7 @@ std::string with_address(std::string_view text, std::string_view address) {
     if (end == std::string_view::npos) break;
     const std::string_view command = text.substr(start + kStart.size(), end - start - kStart.size());
     out += text.substr(0, end);
-    if (talks_to_cluster(command))
-      out += address;
-    else if (command.ends_with(kPlaceholder) && address.starts_with(" --dir "))
-      out.replace(out.size() - kPlaceholder.size(), kPlaceholder.size(), address);
+    if (talks_to_cluster(command) || (command == "cluster ps" && address.starts_with(" --dir "))) out += address;
     out += '`';
     text.remove_prefix(end + 1);
   }

@@ -5,8 +5,8 @@
 /// Messages name the next command between backticks. It must work as it stands, so it talks to the same cluster.
 namespace weir::cli {
 
-/// `text` with `address` (" -b HOST:PORT" or " --dir DIR") added to every command in it that talks to a cluster. Where
-/// the text has the placeholder "--dir DIR", a --dir replaces it.
+/// `text` with `address` (" -b HOST:PORT" or " --dir DIR") added to every command in it that talks to a cluster.
+/// A --dir is also added to `weir cluster ps`.
 std::string with_address(std::string_view text, std::string_view address);
 
 /// The address that this process was started with; empty if it was not given on the command line.

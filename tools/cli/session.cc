@@ -13,7 +13,6 @@
 
 #include "tools/cli/next_command.h"
 #include "tools/cluster/local_cluster.h"
-#include "tools/cluster/shell_word.h"
 
 namespace weir::cli {
 namespace {
@@ -22,10 +21,10 @@ namespace {
 std::string_view next_step(ErrorCode code) {
   switch (code) {
     case ErrorCode::connection_failed:
-      return "is it up, and is this its address? `-b HOST:PORT` gives another, `weir cluster ps --dir DIR` lists the "
+      return "is it up, and is this its address? `-b HOST:PORT` gives another, `weir cluster ps` lists the "
              "nodes of a local cluster";
     case ErrorCode::request_timed_out:
-      return "the node is frozen or busy, or the controllers lack a majority; `weir cluster ps --dir DIR` lists "
+      return "the node is frozen or busy, or the controllers lack a majority; `weir cluster ps` lists "
              "the nodes of a local cluster";
     case ErrorCode::unknown_topic_or_partition:
       return "`weir topic ls` lists the topics, `weir topic create NAME` makes one";
@@ -33,7 +32,7 @@ std::string_view next_step(ErrorCode code) {
       return "`weir topic describe NAME` shows it";
     case ErrorCode::not_enough_replicas:
     case ErrorCode::not_enough_replicas_after_append:
-      return "start more nodes (`weir cluster ps --dir DIR`) or lower min.insync.replicas (`weir topic alter`)";
+      return "start more nodes (`weir cluster ps`) or lower min.insync.replicas (`weir topic alter`)";
     case ErrorCode::leader_not_available:
       return "`weir topic describe NAME` shows the replicas; start a node that holds one";
     case ErrorCode::invalid_replication_factor:
@@ -76,51 +75,15 @@ bool is_sentence(const Error& error) {
          (where == client::kSaysAll && error.code == ErrorCode::connection_failed);
 }
 
-std::string bootstrap_of_dir(const std::string& dir) {
-  const cluster::LocalCluster cluster(dir);
-  std::string out;
-  for (int id : cluster.nodes()) {
-    const std::string address = cluster.kafka_address(id);
-    if (!address.empty()) out += (out.empty() ? "" : ",") + address;
-  }
-  return out;
-}
-
 }  // namespace
 
 void add_cluster_options(Command& command, ClusterOptions& options) {
   command.add_option("-b,--bootstrap,--bootstrap-server", &options.bootstrap,
-                     "HOST:PORT,… of any of the nodes (default: $WEIR_BROKERS, else localhost:9092)");
+                     "HOST:PORT,… of any nodes (default: $WEIR_BROKERS, else localhost:9092 if a broker is there, else "
+                     "the running local cluster)");
   command.add_option("--dir", &options.dir, "Directory of a local cluster (`weir cluster`), instead of --bootstrap");
   command.add_option("--timeout", &options.timeout_s, "Seconds to try for")->show_default()->range(1, 86'400);
   command.add_flag("--json", &options.json, "Print JSON");
-}
-
-Result<client::Client> connect(const ClusterOptions& options) {
-  std::string text = options.bootstrap;
-  if (!text.empty())
-    set_address(" -b " + cluster::shell_word(text));
-  else if (!options.dir.empty())
-    set_address(" --dir " + cluster::shell_word(options.dir));
-  if (text.empty() && !options.dir.empty()) {
-    text = bootstrap_of_dir(options.dir);
-    if (text.empty())
-      return usage(fmt::format("{} holds no cluster; `weir cluster up --dir {}` starts one", options.dir,
-                               cluster::shell_word(options.dir)));
-  }
-  const char* env = std::getenv("WEIR_BROKERS");
-  if (text.empty() && env) text = env;
-  if (text.empty()) text = "localhost:9092";
-  client::ClientOptions client_options;
-  TRY_ASSIGN(client_options.bootstrap, client::parse_bootstrap(text));
-  client_options.retry_ms = options.timeout_s * 1000;
-  // A single request gets only part of the time, so that some is left to try another node when one freezes.
-  client_options.connection.request_timeout_ms = std::min(8'000, options.timeout_s * 1000);
-  client_options.connection.connect_timeout_ms = std::min(5000, options.timeout_s * 1000);
-  client_options.connection.client_id = "weir-cli";
-  client::Client client(std::move(client_options));
-  TRY(client.any());
-  return client;
 }
 
 Error failed(std::string text, ErrorCode code) { return Error(code, "cli", std::move(text)); }

@@ -19,8 +19,8 @@ struct ClusterOptions {
 
 /// -b/--bootstrap, --dir, --json and --timeout.
 void add_cluster_options(Command& command, ClusterOptions& options);
-/// Connects to --bootstrap, else the nodes of --dir, else WEIR_BROKERS, else localhost:9092. Opens one connection right
-/// away, so that a wrong address is reported at once.
+/// Connects to --bootstrap, else the nodes of --dir, else WEIR_BROKERS, else localhost:9092, else the running local
+/// cluster. Opens one connection right away, so that a wrong address is reported at once.
 Result<client::Client> connect(const ClusterOptions& options);
 
 /// Prints an error to stderr. Returns the exit code.

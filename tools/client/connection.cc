@@ -91,7 +91,7 @@ Error Connection::not_kafka(ConstBytes prefix) {
   else if (prefix[0] == 0x15 && prefix[1] == 3)  // RFC 8446 §5.1: an alert
     what = " expects TLS, which this command line does not speak";
   return Error(ErrorCode::connection_failed, kSaysAll,
-               peer_.to_string() + what + "; `-b HOST:PORT` names another address, `weir cluster ps --dir DIR` lists " +
+               peer_.to_string() + what + "; `-b HOST:PORT` names another address, `weir cluster ps` lists " +
                    "those of a local cluster");
 }
 

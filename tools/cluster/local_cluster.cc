@@ -70,7 +70,8 @@ fs::path LocalCluster::file(int node, std::string_view suffix) const {
 
 std::vector<int> LocalCluster::nodes() const {
   std::vector<int> ids;
-  for (int id = 1; fs::exists(file(id, ".properties")); ++id) ids.push_back(id);
+  std::error_code unreadable;
+  for (int id = 1; fs::exists(file(id, ".properties"), unreadable); ++id) ids.push_back(id);
   return ids;
 }
 
@@ -84,6 +85,27 @@ std::string LocalCluster::kafka_address(int node) const {
   kafka.resize(std::min(kafka.size(), kafka.find(',')));
   size_t scheme = kafka.find("://");
   return scheme == std::string::npos ? kafka : kafka.substr(scheme + 3);
+}
+
+std::string LocalCluster::bootstrap(const std::vector<int>& nodes) const {
+  std::string out;
+  for (int id : nodes) {
+    const std::string address = kafka_address(id);
+    if (!address.empty()) out += (out.empty() ? "" : ",") + address;
+  }
+  return out;
+}
+
+std::string LocalCluster::stored_cluster_id() const {
+  std::string id;
+  std::ifstream(fs::path(dir_) / "cluster.id") >> id;
+  return id;
+}
+
+std::vector<int> LocalCluster::running_nodes() const {
+  std::vector<int> ids = nodes();
+  std::erase_if(ids, [&](int id) { return pid(id) == 0; });
+  return ids;
 }
 
 LocalCluster::Process LocalCluster::process(int node) const {
@@ -106,13 +128,12 @@ NodeState LocalCluster::state(int node) const {
 }
 
 std::string LocalCluster::cluster_id() const {
-  const fs::path path = fs::path(dir_) / "cluster.id";
-  std::string id = read_text(path);
+  std::string id = stored_cluster_id();
   if (id.empty()) {
     uint64_t r[2];
     std::ifstream("/dev/urandom").read(reinterpret_cast<char*>(r), sizeof r);
     id = Uuid::from_random(r[0], r[1]).to_string();
-    std::ofstream(path) << id;
+    std::ofstream(fs::path(dir_) / "cluster.id") << id;
   }
   return id;
 }

@@ -44,6 +44,12 @@ class LocalCluster {
   config::Values properties(int node) const;
   /// HOST:PORT of the listener for clients, which is the first one.
   std::string kafka_address(int node) const;
+  /// The Kafka addresses of these nodes, separated by commas.
+  std::string bootstrap(const std::vector<int>& nodes) const;
+  /// Empty until the first node has been started.
+  std::string stored_cluster_id() const;
+  /// The nodes that have a process, frozen ones included.
+  std::vector<int> running_nodes() const;
   /// 0 when the node does not run.
   pid_t pid(int node) const;
   NodeState state(int node) const;

@@ -12,14 +12,13 @@ TEST(NextCommand, TalksToTheSameCluster) {
 }
 
 TEST(NextCommand, LeavesOtherWordsAlone) {
-  for (const char* text :
-       {"`weir drill ls` lists them", "did you mean `name`?", "`weir topic", "`weir cluster ps --dir DIR`"})
+  for (const char* text : {"`weir drill ls` lists them", "did you mean `name`?", "`weir topic", "`weir cluster ps`"})
     EXPECT_EQ(with_address(text, " -b host:19092"), text);
   EXPECT_EQ(with_address("`weir info`", ""), "`weir info`");
 }
 
 TEST(NextCommand, FillsInTheDirectory) {
-  EXPECT_EQ(with_address("`weir cluster ps --dir DIR` lists the nodes", " --dir /tmp/river"),
+  EXPECT_EQ(with_address("`weir cluster ps` lists the nodes", " --dir /tmp/river"),
             "`weir cluster ps --dir /tmp/river` lists the nodes");
 }
 
