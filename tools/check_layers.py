@@ -29,7 +29,7 @@ MAY_USE = {
     "tools/cli": ("*",),
     "tools/cluster": ("base",),  # local processes, for the command line and the drills
     "tools/drill": ("base", "web", "tools/client", "tools/cluster"),  # of web the JSON writer
-    "tools/loadgen": (),  # a stock client: nothing of ours
+    "tools/loadgen": ("base", "tools/client", "tools/command"),
     "broker/main.cc": ("*",),  # the composition root
     "broker/main": ("*",),
     "bench": ("*",),

@@ -11,13 +11,15 @@ add_custom_target(weir_find_commit COMMAND ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOU
   BYPRODUCTS ${commit_source} COMMENT "Looking up the commit" VERBATIM)
 add_library(weir_commit STATIC ${commit_source})
 add_dependencies(weir_commit weir_find_commit)
-weir_library(weir_cli DIRS ../../tools/cli DEPS weir_main weir_command weir_commit weir_drill ${WEIR_SIMDJSON} edit)
-# `weir monitor init` writes this script.
-set(requests_sql ${CMAKE_SOURCE_DIR}/tools/cli/monitor/requests.sql)
-file(READ ${requests_sql} WEIR_REQUESTS_SQL)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${requests_sql})
-configure_file(../../tools/cli/monitor/scripts.cc.in ${CMAKE_CURRENT_BINARY_DIR}/monitor_scripts.cc @ONLY)
-target_sources(weir_cli PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/monitor_scripts.cc)
+weir_library(weir_cli DIRS ../../tools/cli ../../tools/cli/demo DEPS weir_main weir_command weir_commit weir_drill weir_loadgen ${WEIR_SIMDJSON} edit)
+# The files that `weir monitor init` and `weir demo` write.
+foreach(file tools/cli/monitor/requests.sql examples/monitoring.sql examples/alerts/rules.yml examples/alerts/notify.yml)
+  get_filename_component(name ${file} NAME_WE)
+  file(READ ${CMAKE_SOURCE_DIR}/${file} embedded_${name})
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/${file})
+endforeach()
+configure_file(../../tools/cli/embedded.cc.in ${CMAKE_CURRENT_BINARY_DIR}/embedded.cc @ONLY)
+target_sources(weir_cli PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/embedded.cc)
 # `weir-lab` (tests/sim) is the same program with the simulator, and without switches_off.cc.
 add_executable(weir ../main.cc switches_off.cc)
 target_link_libraries(weir PRIVATE weir_cli)

@@ -11,7 +11,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
         for alert in body["alerts"]:
             severity = alert["labels"].get("severity", "alert").upper()
             time = datetime.datetime.now().strftime("%H:%M:%S")
-            print(f"  {time}  {severity} {alert['status']}: {alert['annotations'].get('summary', alert['labels']['alertname'])}", flush=True)
+            what = " for ".join(alert["labels"][name] for name in ("alertname", "service") if name in alert["labels"])
+            if alert["status"] != "resolved":  # the summary describes the failure
+                what = alert["annotations"].get("summary", what)
+            print(f"  {time}  {severity} {alert['status']}: {what}", flush=True)
         self.send_response(204)
         self.end_headers()
 

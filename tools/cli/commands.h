@@ -22,6 +22,7 @@ int run_weir(int argc, char** argv, const Lab& lab);
 
 void add_server(Command& app, const Lab& lab);
 void add_format(Command& app);
+void add_demo(Command& app);
 void add_dev(Command& app);
 void add_cluster(Command& app);
 void add_sql(Command& app);

@@ -76,6 +76,8 @@ class Command {
   Option* add_option(std::string names, Target target, std::string help);
   Option* add_flag(std::string names, bool* target, std::string help);
   Command* alias(std::string name);
+  /// Lines that the help prints after the options.
+  void details(std::string text) { details_ = std::move(text); }
   /// `action` returns the exit code. It does not run if the command line names a subcommand.
   void on_run(std::function<int()> action) { action_ = std::move(action); }
 
@@ -83,6 +85,7 @@ class Command {
   Option* option(std::string_view name);
   const std::string& name() const { return name_; }
   const std::string& help() const { return help_; }
+  const std::string& details() const { return details_; }
   const std::vector<std::string>& aliases() const { return aliases_; }
   const std::function<int()>& action() const { return action_; }
   const std::list<Option>& options() const { return options_; }
@@ -91,7 +94,7 @@ class Command {
   std::list<Command>& subcommands() { return subcommands_; }
 
  private:
-  std::string name_, help_;
+  std::string name_, help_, details_;
   std::vector<std::string> aliases_;
   std::function<int()> action_;
   std::list<Option> options_;

@@ -52,6 +52,7 @@ void declare_command(CLI::App& app, Command& command, Bindings& bindings) {
     for (const std::string& alias : subcommand.aliases()) sub->alias(alias);
     declare_command(*sub, subcommand, bindings);
   }
+  app.footer(command.details());
   if (!command.subcommands().empty()) app.require_subcommand(command.action() ? 0 : 1, 1);
 }
 

@@ -1,0 +1,11 @@
+#pragma once
+
+/// Files of the source tree, compiled into the program (broker/main/CMakeLists.txt).
+namespace weir::cli {
+
+extern const char* const kRequestsSql;  // monitor/requests.sql
+extern const char* const kDemoSql;      // examples/monitoring.sql
+extern const char* const kDemoRules;    // examples/alerts/rules.yml
+extern const char* const kDemoNotify;   // examples/alerts/notify.yml
+
+}  // namespace weir::cli
