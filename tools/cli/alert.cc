@@ -225,7 +225,7 @@ Result<int64_t> load_samples(const AlertArgs& args, int64_t from_ms, processor::
       }));
     }
   }
-  if (first == INT64_MAX) return failed("There are no metrics of that time.", ErrorCode::not_found);
+  if (first == INT64_MAX) return failed("There are no metrics for that period.", ErrorCode::not_found);
   return first;
 }
 
@@ -261,7 +261,7 @@ Status test(const AlertArgs& args) {
 }  // namespace
 
 void add_alert(Command& app) {
-  auto* cmd = app.add_subcommand("alert", "Alerts: list them, apply rules, silence, test rules on past metrics");
+  auto* cmd = app.add_subcommand("alert", "List and silence alerts; apply rules and test them on past metrics");
   auto args = std::make_shared<AlertArgs>();
   auto add = [&](Command* to, const char* name, const char* help, std::function<Status()> run) {
     auto* sub = to->add_subcommand(name, help);
@@ -269,42 +269,44 @@ void add_alert(Command& app) {
     set_action(*sub, std::move(run));
     return sub;
   };
-  add(cmd, "ls", "List the alerts, and why people were notified or not", [args] {
+  add(cmd, "ls", "List the alerts, and why notifications were or were not sent", [args] {
     return read(*args, "/v1/alerts", show_alerts);
   })->alias("list");
-  auto* applied = add(cmd, "apply", "Put a file of rules, or the configuration of notifications, into force",
+  auto* applied = add(cmd, "apply", "Apply a rule file or a notification configuration",
                       [args] { return apply(*args); });
-  applied->add_option("FILE", &args->file, "A rule file, or a file with a `route`, as for Alertmanager")->required();
-  applied->add_option("--as", &args->name, "Name of the rules; default: that of the file")->value_name("NAME");
-  add(cmd, "drop", "Delete rules",
+  applied->add_option("FILE", &args->file, "A Prometheus rule file, or an Alertmanager file with a `route`")
+      ->required();
+  applied->add_option("--as", &args->name, "Name of the rule set (default: the file's name)")->value_name("NAME");
+  add(cmd, "drop", "Delete a rule set",
       [args] {
         return change(*args, {"DELETE", "/v1/alerts/rules", args->name, ""},
                       fmt::format("The rules `{}` are deleted.", args->name));
       })
-      ->add_option("NAME", &args->name, "Name of the rules")
+      ->add_option("NAME", &args->name, "Name of the rule set")
       ->required();
   auto* acknowledged = add(cmd, "ack", "Acknowledge an alert, so that it is not repeated", [args] {
     return change(*args, {"POST", "/v1/alerts/acknowledge/" + args->id, "", to_json(AlertRequest{.by = args->by})},
                   "The alert is acknowledged.");
   });
-  acknowledged->add_option("FINGERPRINT", &args->id, "From `weir alert ls`")->required();
-  acknowledged->add_option("--by", &args->by, "Who");
-  auto* tested = add(cmd, "test", "Say when the rules of a file would have fired", [args] { return test(*args); });
+  acknowledged->add_option("FINGERPRINT", &args->id, "The alert's fingerprint, from `weir alert ls`")->required();
+  acknowledged->add_option("--by", &args->by, "Author to record");
+  auto* tested = add(cmd, "test", "Show when the rules of a file would have fired", [args] { return test(*args); });
   tested->add_option("FILE", &args->file, "A rule file")->required();
-  tested->add_option("--over", &args->over, "How far back, such as 7d")->show_default();
-  tested->add_option("--topic", &args->topics, "Topics with metrics")->show_default();
+  tested->add_option("--over", &args->over, "How far back to look, such as 7d")->show_default();
+  tested->add_option("--topic", &args->topics, "Topics that hold the metrics")->show_default();
   auto* raised = add(cmd, "raise", "Raise an alert by hand, for example to try out a receiver",
                      [args] { return raise(*args); });
-  raised->add_option("LABELS", &args->labels, "Such as 'alertname=Test, severity=critical'")->required();
-  raised->add_option("--summary", &args->summary, "What the receivers read");
+  raised->add_option("LABELS", &args->labels, "Labels, such as 'alertname=Test, severity=critical'")->required();
+  raised->add_option("--summary", &args->summary, "Summary that the receivers get");
   raised->add_option("--for", &args->raised_for, "How long it fires")->show_default();
 
   auto* silence = cmd->add_subcommand("silence", "Mute alerts for a time");
   auto* added = add(silence, "add", "Mute the alerts that match", [args] { return add_silence(*args); });
-  added->add_option("MATCHERS", &args->matchers, "Such as 'alertname=\"Slow\", host=~\"db.*\"'")->required();
-  added->add_option("--for", &args->duration, "How long")->show_default();
-  added->add_option("--comment", &args->comment, "Why");
-  added->add_option("--by", &args->by, "Who");
+  added->add_option("MATCHERS", &args->matchers, "Label matchers, such as 'alertname=\"Slow\", host=~\"db.*\"'")
+      ->required();
+  added->add_option("--for", &args->duration, "How long the silence lasts")->show_default();
+  added->add_option("--comment", &args->comment, "Reason for the silence");
+  added->add_option("--by", &args->by, "Author to record");
   add(silence, "ls", "List the silences", [args] {
     return read(*args, "/v1/alerts/silences", show_silences);
   })->alias("list");
@@ -312,7 +314,7 @@ void add_alert(Command& app) {
       [args] {
         return change(*args, {"DELETE", "/v1/alerts/silences/" + args->id, "", ""}, "The silence has ended.");
       })
-      ->add_option("ID", &args->id, "From `weir alert silence ls`")
+      ->add_option("ID", &args->id, "The silence's id, from `weir alert silence ls`")
       ->required();
 }
 

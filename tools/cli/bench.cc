@@ -228,36 +228,35 @@ Status bench_e2e(const BenchArgs& args) {
 }  // namespace
 
 void add_bench(Command& app) {
-  auto* cmd = app.add_subcommand("bench", "Measure a cluster: rate and latency of writing and reading");
+  auto* cmd = app.add_subcommand("bench", "Measure a cluster's throughput and latency");
   auto args = std::make_shared<BenchArgs>();
   auto add = [&](const char* name, const char* help, std::function<Status()> run) {
     auto* sub = cmd->add_subcommand(name, help);
-    sub->add_option("-t,--topic", &args->topic, "Topic; made when it is not there")->show_default();
+    sub->add_option("-t,--topic", &args->topic, "Topic to use; created if it does not exist")->show_default();
     add_cluster_options(*sub, args->cluster);
     set_action(*sub, std::move(run));
     return sub;
   };
   auto writes = [&](Command* sub) {
-    sub->add_option("-s,--size", &args->size, "Bytes of a value")->show_default()->range(8, 1'000'000);
-    sub->add_option("--acks", &args->acks, "all, 1 or 0")->show_default();
-    sub->add_option("-z,--compression", &args->codec, "none, gzip, snappy, lz4 or zstd")->show_default();
+    sub->add_option("-s,--size", &args->size, "Size of each value in bytes")->show_default()->range(8, 1'000'000);
+    sub->add_option("--acks", &args->acks, "Acknowledgements to wait for: all, 1 or 0")->show_default();
+    sub->add_option("-z,--compression", &args->codec, "Codec: none, gzip, snappy, lz4 or zstd")->show_default();
   };
   auto* p = add("produce", "Write records, one batch at a time for each producer",
                 [args] { return bench_produce(*args); });
   writes(p);
-  p->add_option("-n,--records", &args->records, "How many")->show_default()->range(1, 1'000'000'000);
-  p->add_option("--batch", &args->batch, "Records of a batch")->show_default()->range(1, 100'000);
-  p->add_option("--producers", &args->producers, "How many at a time, each with its own connections")
+  p->add_option("-n,--records", &args->records, "Number of records")->show_default()->range(1, 1'000'000'000);
+  p->add_option("--batch", &args->batch, "Records per batch")->show_default()->range(1, 100'000);
+  p->add_option("--producers", &args->producers, "Number of concurrent producers, each with its own connections")
       ->show_default()
       ->range(1, 64);
-  p->add_option("--rate", &args->rate, "Records a second of all together (default: as many as go)")
-      ->range(1, 100'000'000);
+  p->add_option("--rate", &args->rate, "Total records per second (default: unlimited)")->range(1, 100'000'000);
   auto* c = add("consume", "Read a topic from its start", [args] { return bench_consume(*args); });
-  c->add_option("-n,--records", &args->records, "At most so many")->show_default()->range(1, 1'000'000'000);
-  auto* e = add("e2e", "Latency from a producer to a consumer, record by record", [args] { return bench_e2e(*args); });
+  c->add_option("-n,--records", &args->records, "Maximum number of records")->show_default()->range(1, 1'000'000'000);
+  auto* e = add("e2e", "Measure each record's latency from producer to consumer", [args] { return bench_e2e(*args); });
   writes(e);
-  e->add_option("--rate", &args->rate, "Records a second (default 200)")->range(1, 100'000);
-  e->add_option("--seconds", &args->seconds, "How long")->show_default()->range(1, 86'400);
+  e->add_option("--rate", &args->rate, "Records per second (default: 200)")->range(1, 100'000);
+  e->add_option("--seconds", &args->seconds, "How long to run")->show_default()->range(1, 86'400);
 }
 
 }  // namespace weir::cli

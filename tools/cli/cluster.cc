@@ -325,7 +325,7 @@ void add_cluster(Command& app) {
   auto args = std::make_shared<ClusterArgs>();
   auto add = [&](const char* name, const char* help, bool wants_node, std::function<Status()> run) {
     auto* sub = cmd->add_subcommand(name, help);
-    if (wants_node) sub->add_option("NODE", &args->node, "Node id")->required();
+    if (wants_node) sub->add_option("NODE", &args->node, "Id of the node")->required();
     // An unset variable in `--dir "$DIR"` must not select the default cluster.
     sub->add_option(
            "--dir", &args->dir,
@@ -340,29 +340,27 @@ void add_cluster(Command& app) {
   };
   auto* u = add("up", "Start all nodes and wait until they serve; existing nodes keep the settings in their files",
                 false, [args] { return up(*args); });
-  u->add_option("-n,--nodes", &args->nodes, "How many nodes")->show_default(std::to_string(kLocalNodes));
+  u->add_option("-n,--nodes", &args->nodes, "Number of nodes, from 1 to 9")->show_default(std::to_string(kLocalNodes));
   u->add_option("--kafka-port", &args->kafka_port, "Kafka port of node 1; the others count up")
       ->show_default(std::to_string(kLocalKafkaPort))
       ->range(1, 65'535);
   u->add_option("--http-port", &args->http_port, "Dashboard port of node 1; the others count up")
       ->show_default(std::to_string(kLocalHttpPort))
       ->range(1, 65'535);
-  u->add_option("--controller-port", &args->controller_port,
-                "Port of node 1 for the traffic between controllers; the others count up")
-      ->show_default("10 above --kafka-port, or the next free in steps of 10")
+  u->add_option("--controller-port", &args->controller_port, "Controller port of node 1; the others count up")
+      ->show_default("10 above --kafka-port, or the next free port in steps of 10")
       ->range(1, 65'535);
-  u->add_option("--set", &args->set,
-                "key=value of server.properties for every node, kept for later starts; may be given several times");
-  u->add_flag("--no-wait", &args->no_wait, "Return at once");
+  u->add_option("--set", &args->set, "KEY=VALUE for every node's server.properties, kept for later starts; repeatable");
+  u->add_flag("--no-wait", &args->no_wait, "Return without waiting");
   add("ps", "List the nodes", false, [args] { return ps(*args); })->add_flag("--json", &args->json, "Print JSON");
   add("kill", "Kill a node (SIGKILL)", true, [args] { return kill(*args); });
   add("pause", "Freeze a node (SIGSTOP)", true, [args] { return pause(*args); });
   add("resume", "Let a frozen node continue (SIGCONT)", true, [args] { return resume(*args); });
-  add("stop", "Stop a node in an orderly way", true, [args] { return stop(*args); });
-  add("start", "Start a node again on its data", true, [args] {
+  add("stop", "Stop a node gracefully (SIGTERM)", true, [args] { return stop(*args); });
+  add("start", "Restart a stopped node with its data", true, [args] {
     return start(*args);
-  })->add_flag("--no-wait", &args->no_wait, "Return at once");
-  add("down", "Stop all nodes", false, [args] { return down(*args); });
+  })->add_flag("--no-wait", &args->no_wait, "Return without waiting");
+  add("down", "Stop all nodes; their data is kept", false, [args] { return down(*args); });
 }
 
 }  // namespace weir::cli

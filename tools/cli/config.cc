@@ -120,13 +120,13 @@ Result<std::vector<Setting>> describe_settings(client::Client& client, Resource 
   Result<wire::DescribeConfigsResponse> response{ErrorCode::unknown_server_error};
   if (own) {
     if (name.find_first_not_of("0123456789") != std::string::npos || name.size() > 9)
-      return usage(fmt::format("`{}` is no broker id; expected a number or `default`", name));
+      return usage(fmt::format("`{}` is not a broker id; expected a number or `default`", name));
     response = client.call_node<wire::DescribeConfigsRequest, wire::DescribeConfigsResponse>(std::stoi(name), request);
   } else {
     response = client.call_any<wire::DescribeConfigsRequest, wire::DescribeConfigsResponse>(request);
   }
   if (!response) return response.error();
-  if (response->results.size() != 1) return failed("the answer names no resource", ErrorCode::malformed);
+  if (response->results.size() != 1) return failed("the response names no resource", ErrorCode::malformed);
   const auto& result = response->results[0];
   TRY(client::answered(result.error_code, name, result.error_message));
   std::vector<Setting> out;
@@ -162,7 +162,7 @@ Status alter_settings(client::Client& client, Resource type, const std::string& 
     c.config_operation = 1;  // DELETE
     c.value.reset();
   }
-  if (resource.configs.empty()) return usage("nothing to change is given");
+  if (resource.configs.empty()) return usage("no settings to change were given");
   return admin(client, [&]() -> Status {
     TRY_ASSIGN(auto response,
                (client.call_any<wire::IncrementalAlterConfigsRequest, wire::IncrementalAlterConfigsResponse>(request)));
@@ -172,24 +172,24 @@ Status alter_settings(client::Client& client, Resource type, const std::string& 
 }
 
 void add_config(Command& app) {
-  auto* cmd = app.add_subcommand("config", "Settings of topics, brokers and groups");
+  auto* cmd = app.add_subcommand("config", "Show and change the settings of topics, brokers and groups");
   auto args = std::make_shared<ConfigArgs>();
   auto add = [&](const char* name, const char* help, const char* pairs, std::function<Status()> run) {
     auto* sub = cmd->add_subcommand(name, help);
     sub->add_option("TYPE", &args->type, "topic, broker or group")->required();
     sub->add_option("NAME", &args->name, "Name of the topic or group, id of the broker, or `default` for all brokers")
         ->required();
-    if (pairs) sub->add_option(pairs, &args->pairs, "One or more")->required();
+    if (pairs) sub->add_option(pairs, &args->pairs, "One or more settings")->required();
     add_cluster_options(*sub, args->cluster);
     set_action(*sub, std::move(run));
     return sub;
   };
   auto* d = add("describe", "Show settings and where they come from", nullptr, [args] { return describe(*args); });
   d->alias("get");
-  d->add_flag("-a,--all", &args->all, "Defaults too");
-  d->add_flag("--docs", &args->docs, "What each means");
+  d->add_flag("-a,--all", &args->all, "Include default values");
+  d->add_flag("--docs", &args->docs, "Explain each setting");
   add("set", "Change settings", "KEY=VALUE", [args] { return alter(*args, true); });
-  add("unset", "Take settings back to their defaults", "KEY", [args] { return alter(*args, false); });
+  add("unset", "Reset settings to their defaults", "KEY", [args] { return alter(*args, false); });
 }
 
 }  // namespace weir::cli

@@ -93,16 +93,19 @@ Status run(const ConsumeArgs& args) {
 void add_consume(Command& app) {
   auto* cmd = app.add_subcommand("consume", "Print the records of a topic");
   auto args = std::make_shared<ConsumeArgs>();
-  cmd->add_option("TOPIC", &args->topic, "What to read")->required();
-  cmd->add_option("-o,--offset", &args->from, "start, end, an offset, -N (the last N of each partition), @TIME")
+  cmd->add_option("TOPIC", &args->topic, "Topic to read")->required();
+  cmd->add_option("-o,--offset", &args->from,
+                  "Where to begin: start, end, an offset, -N (the last N of each partition) or @TIME")
       ->show_default();
-  cmd->add_option("-n,--count", &args->count, "Stop after so many records")->range(1, INT64_MAX);
-  cmd->add_flag("-e,--exit", &args->exit_at_end, "Stop at the end");
+  cmd->add_option("-n,--count", &args->count, "Stop after this many records")->range(1, INT64_MAX);
+  cmd->add_flag("-e,--exit", &args->exit_at_end, "Stop at the end of the topic");
   cmd->add_option("-f,--format", &args->format,
-                  "%t topic, %p partition, %o offset, %k key, %s value, %T timestamp, %h headers, \\n")
+                  "Output format: %t topic, %p partition, %o offset, %k key, %s value, %T timestamp, %h headers, \\n")
       ->show_default();
-  cmd->add_option("-p,--partition", &args->partitions, "Only these partitions")->separator(',')->one_value_each();
-  cmd->add_flag("--read-uncommitted", &args->uncommitted, "Records of open and aborted transactions too");
+  cmd->add_option("-p,--partition", &args->partitions, "Read only these partitions, separated by commas")
+      ->separator(',')
+      ->one_value_each();
+  cmd->add_flag("--read-uncommitted", &args->uncommitted, "Include records of open and aborted transactions");
   add_cluster_options(*cmd, args->cluster);
   set_action(*cmd, [args] { return run(*args); });
 }

@@ -18,13 +18,13 @@ void add_dev(Command& app) {
     bool ephemeral = false;
   };
   auto args = std::make_shared<Args>();
-  auto* kafka = cmd->add_option("--kafka-port", &args->kafka_port, "Kafka port (0: any free one)")->show_default();
-  auto* http = cmd->add_option("--http-port", &args->http_port, "Port of the dashboard (0: any free one)")
-                   ->show_default();
+  auto* kafka = cmd->add_option("--kafka-port", &args->kafka_port, "Kafka port (0: any free port)")->show_default();
+  auto* http = cmd->add_option("--http-port", &args->http_port, "Dashboard port (0: any free port)")->show_default();
   cmd->add_option("--host", &args->host, "Address to listen on")->show_default();
   cmd->add_option("--dir", &args->dir, "Where to keep the data (default: ~/.weir/dev)");
-  cmd->add_option("--set", &args->set, "key=value of server.properties; may be given several times");
-  cmd->add_flag("--ephemeral", &args->ephemeral, "Memory only, free ports, ends with its parent");
+  cmd->add_option("--set", &args->set, "KEY=VALUE as in server.properties; repeatable");
+  cmd->add_flag("--ephemeral", &args->ephemeral,
+                "Keep data in memory, use free ports, and exit with the parent process");
   cmd->on_run([args, kafka, http] {
     if (args->ephemeral) {
       if (!kafka->given()) args->kafka_port = 0;

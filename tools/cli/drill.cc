@@ -109,27 +109,27 @@ Status run(DrillArgs& args, int& exit_code) {
 }  // namespace
 
 void add_drill(Command& app, const Lab& lab) {
-  auto* cmd = app.add_subcommand("drill", "Break a real cluster under load and see what it does to the records");
+  auto* cmd = app.add_subcommand("drill", "Break a real cluster under load and check that no record is harmed");
   auto args = std::make_shared<DrillArgs>();
   auto* ls = cmd->add_subcommand("ls", "List the drills")->alias("list");
   ls->add_flag("--json", &args->json, "Print JSON");
   set_action(*ls, [args] { return list(*args); });
   auto* r = cmd->add_subcommand("run",
-                                "Run a drill and report; exit code 1 when an acknowledged record was lost, doubled, "
-                                "reordered or torn, or the drill "
-                                "could not be carried out");
-  r->add_option("NAME", &args->run.name, "Which one; `weir drill ls` lists them")->required();
-  r->add_option("-t,--topic", &args->run.topic, "Topic to write to; made when it is not there")->show_default();
-  r->add_option("--duration", &args->duration, "For how long faults are repeated; one is always made")->show_default();
-  r->add_option("--report", &args->report, "File for the report as JSON");
-  r->add_option("--dir", &args->run.dir,
-                "Directory of a running local cluster (default: a cluster of the drill's own, gone afterwards)");
-  r->add_option("--partitions", &args->run.partitions, "Of a topic that is not there yet")
+                                "Run a drill and report; exits with 1 if an acknowledged record was lost, duplicated, "
+                                "reordered or torn, or if the drill could not run");
+  r->add_option("NAME", &args->run.name, "Drill to run; `weir drill ls` lists them")->required();
+  r->add_option("-t,--topic", &args->run.topic, "Topic to write to; created if it does not exist")->show_default();
+  r->add_option("--duration", &args->duration, "How long to repeat the fault; it is injected at least once")
+      ->show_default();
+  r->add_option("--report", &args->report, "Also write the report to this file, as JSON");
+  r->add_option("--dir", &args->run.dir, "Directory of a running local cluster (default: start a temporary cluster)");
+  r->add_option("--partitions", &args->run.partitions, "Number of partitions if the topic has to be created")
       ->show_default()
       ->range(1, 100);
-  r->add_flag("--no-job", &args->no_job, "Without the SQL job that counts the records");
+  r->add_flag("--no-job", &args->no_job, "Do not run the SQL job that counts the records");
   r->add_option("--mutate", &args->run.mutation,
-                "Start the nodes with a deliberate bug, to see that the drill finds it (names: `weir sim --list`)");
+                "Start the nodes with a deliberate bug from `weir sim --list`; needs weir-lab. Each drill exposes only "
+                "some bugs; try `weir drill run cut --mutate ack-before-isr`");
   r->add_flag("--json", &args->json, "Print JSON");
   r->on_run([args, lab] {
     if (Status s = args->run.mutation.empty() ? Status{} : lab.mutate(args->run.mutation); !s)

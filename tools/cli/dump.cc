@@ -125,7 +125,7 @@ class MappedFile {
     struct stat info {};
     Status status;
     if (::fstat(fd, &info) != 0 || !S_ISREG(info.st_mode))
-      status = usage(fmt::format("{} is no file; segments are LOGDIR/TOPIC-PARTITION/*.log", path));
+      status = usage(fmt::format("{} is not a file; segments are LOGDIR/TOPIC-PARTITION/*.log", path));
     size_ = status ? static_cast<size_t>(info.st_size) : 0;
     if (size_ > 0) at_ = ::mmap(nullptr, size_, PROT_READ, MAP_PRIVATE, fd, 0);
     if (size_ > 0 && at_ == MAP_FAILED)
@@ -187,11 +187,11 @@ void add_dump(Command& app) {
     bool batches_only = false, metadata = false;
   };
   auto args = std::make_shared<Args>();
-  cmd->add_option("FILE", &args->files, "One or more LOGDIR/TOPIC-PARTITION/*.log")->required();
-  cmd->add_flag("--batches", &args->batches_only, "Only the batches' headers");
+  cmd->add_option("FILE", &args->files, "One or more files, such as LOGDIR/TOPIC-PARTITION/*.log")->required();
+  cmd->add_flag("--batches", &args->batches_only, "Print only the batch headers");
   cmd->add_flag("--metadata", &args->metadata,
-                "Values are records of __cluster_metadata (known by the file's name too)");
-  cmd->add_flag("--json", &args->options.json, "One JSON object for each batch and record");
+                "Decode values as __cluster_metadata records (default: decided by the file's path)");
+  cmd->add_flag("--json", &args->options.json, "Print one JSON object per batch and per record");
   set_action(*cmd, [args]() -> Status {
     for (const std::string& path : args->files) {
       MappedFile file;

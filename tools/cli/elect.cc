@@ -85,14 +85,14 @@ Status run(const ElectArgs& args) {
 }  // namespace
 
 void add_elect(Command& app) {
-  auto* cmd = app.add_subcommand("elect", "Give partitions their preferred leaders, or one where none is safe");
+  auto* cmd = app.add_subcommand("elect", "Elect preferred leaders, or unclean ones where no in-sync replica is left");
   auto args = std::make_shared<ElectArgs>();
-  cmd->add_option("TOPIC", &args->topics, "One or more topics (default: all partitions)");
-  cmd->add_option("-p,--partition", &args->partitions, "Only this one; may be given several times")
+  cmd->add_option("TOPIC", &args->topics, "One or more topics (default: all)");
+  cmd->add_option("-p,--partition", &args->partitions, "Only this partition; repeatable")
       ->one_value_each()
       ->range(0, INT32_MAX);
-  cmd->add_flag("--unclean", &args->unclean, "Where no replica in sync is left: take one that may lack records");
-  cmd->add_flag("-y,--yes", &args->yes, "Do not ask");
+  cmd->add_flag("--unclean", &args->unclean, "If no in-sync replica is left, elect one that may lack records");
+  cmd->add_flag("-y,--yes", &args->yes, "Do not ask for confirmation");
   add_cluster_options(*cmd, args->cluster);
   set_action(*cmd, [args] { return run(*args); });
 }

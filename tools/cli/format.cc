@@ -18,10 +18,10 @@ struct FormatArgs {
 Status format(const FormatArgs& args) {
   TRY_ASSIGN(auto config, main::load_config(args.file, {}));
   if (args.cluster_id.empty())
-    return Error(ErrorCode::invalid_argument, "format", "-t CLUSTER_ID is missing; `weir uuid` makes one");
+    return Error(ErrorCode::invalid_argument, "format", "-t CLUSTER_ID is missing; `weir uuid` creates one");
   if (!Uuid::parse(args.cluster_id)) {
     return Error(ErrorCode::invalid_argument, "format",
-                 fmt::format("-t {}: not a cluster id (22 characters of URL-safe base64); `weir uuid` makes one",
+                 fmt::format("-t {}: not a cluster id (22 characters of URL-safe base64); `weir uuid` creates one",
                              args.cluster_id));
   }
   std::string why;
@@ -64,19 +64,19 @@ Status format(const FormatArgs& args) {
 }  // namespace
 
 void add_format(Command& app) {
-  auto* cmd = app.add_subcommand("format", "Format a node's log directory, once");
+  auto* cmd = app.add_subcommand("format", "Format a node's log directory before its first start");
   auto args = std::make_shared<FormatArgs>();
   cmd->add_option("-c,--config", &args->file, "The node's server.properties")->required();
   cmd->add_option("-t,--cluster-id", &args->cluster_id, "Id of the cluster: 22 characters of base64 (`weir uuid`)");
-  cmd->add_flag("-s,--standalone", &args->standalone, "This node is the only controller, for now");
+  cmd->add_flag("-s,--standalone", &args->standalone, "Make this node the only initial controller");
   cmd->add_option("-I,--initial-controllers", &args->controllers,
-                  "The first controllers: ID@HOST:PORT:DIRECTORY-ID, several with commas")
+                  "The initial controllers as ID@HOST:PORT:DIRECTORY-ID, separated by commas")
       ->excludes("--standalone");
   cmd->add_flag("-N,--no-initial-controllers", &args->none,
                 "Join the controllers of controller.quorum.bootstrap.servers or controller.quorum.voters")
       ->excludes("--standalone")
       ->excludes("--initial-controllers");
-  cmd->add_flag("-g,--ignore-formatted", &args->ignore_formatted, "A formatted directory is no error");
+  cmd->add_flag("-g,--ignore-formatted", &args->ignore_formatted, "Succeed if the directory is already formatted");
   cmd->on_run([args] {
     if (Status s = format(*args); !s) {
       std::fprintf(stderr, "weir: %s\n", main::startup_text(s.error()).c_str());

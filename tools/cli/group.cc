@@ -63,7 +63,7 @@ wire::ConsumerProtocolAssignment assignment_of(const wire::StreamsGroupDescribeR
 template <class Request, class Response>
 Result<Group> describe_as(client::Client& client, const std::string& name, const char* protocol_type) {
   TRY_ASSIGN(auto response, (client.call_coordinator<Request, Response>(name, Request{{name}})));
-  if (response.groups.size() != 1) return failed("the answer names no group", ErrorCode::malformed);
+  if (response.groups.size() != 1) return failed("the response names no group", ErrorCode::malformed);
   const auto& found = response.groups[0];
   TRY(client::answered(found.error_code, "group " + name, found.error_message));
   Group group{.group_state = found.group_state, .protocol_type = protocol_type};
@@ -86,7 +86,7 @@ Result<Group> describe_group(client::Client& client, const std::string& name) {
     request.groups = {name};
     TRY_ASSIGN(auto response,
                (client.call_coordinator<wire::DescribeGroupsRequest, wire::DescribeGroupsResponse>(name, request)));
-    if (response.groups.size() != 1) return failed("the answer names no group", ErrorCode::malformed);
+    if (response.groups.size() != 1) return failed("the response names no group", ErrorCode::malformed);
     if (response.groups[0].error_code == static_cast<int16_t>(ErrorCode::group_id_not_found)) {
       auto other = describe_as<wire::ConsumerGroupDescribeRequest, wire::ConsumerGroupDescribeResponse>(client, name,
                                                                                                         "consumer");
@@ -383,7 +383,7 @@ Status seek(const GroupArgs& args) {
 }  // namespace
 
 void add_group(Command& app) {
-  auto* cmd = app.add_subcommand("group", "Consumer groups: list, describe, delete, seek");
+  auto* cmd = app.add_subcommand("group", "List, describe and delete consumer groups, and move their offsets");
   auto args = std::make_shared<GroupArgs>();
   auto add = [&](const char* name, const char* help, std::function<Status()> run) {
     auto* sub = cmd->add_subcommand(name, help);
@@ -392,22 +392,23 @@ void add_group(Command& app) {
     return sub;
   };
   add("ls", "List the groups", [args] { return list(*args); })->alias("list");
-  auto* d = add("describe", "Members, committed offsets, lag", [args] { return describe(*args); });
-  d->add_option("GROUP", &args->name, "The group")->required();
+  auto* d = add("describe", "Show a group's members, committed offsets and lag", [args] { return describe(*args); });
+  d->add_option("GROUP", &args->name, "Name of the group")->required();
   auto* r = add("delete", "Delete groups that have no members", [args] { return remove(*args); });
   r->add_option("GROUP", &args->names, "One or more groups")->required();
-  r->add_flag("-y,--yes", &args->yes, "Do not ask");
+  r->add_flag("-y,--yes", &args->yes, "Do not ask for confirmation");
   auto* s = cmd->add_subcommand("seek", "Move the committed offsets of a group without members");
   add_cluster_options(*s, args->cluster);
-  s->add_option("GROUP", &args->name, "The group")->required();
-  s->add_option("--topic", &args->topic, "All partitions of this topic (default: those that are committed)");
-  s->add_flag("--to-earliest", &args->to_earliest, "To the first record that is left");
-  s->add_flag("--to-latest", &args->to_latest, "To the end");
-  s->add_option("--to-offset", &args->to_offset, "To this offset")->range(0, INT64_MAX);
-  auto* shift = s->add_option("--shift-by", &args->shift_by, "By so many records, back when negative");
-  s->add_option("--to-time", &args->to_time, "To the first record at or after a time (ms or 2026-01-31T12:00:00Z)");
+  s->add_option("GROUP", &args->name, "Name of the group")->required();
+  s->add_option("--topic", &args->topic, "Move all partitions of this topic (default: those with a committed offset)");
+  s->add_flag("--to-earliest", &args->to_earliest, "Move to the log start offset");
+  s->add_flag("--to-latest", &args->to_latest, "Move to the end of the log");
+  s->add_option("--to-offset", &args->to_offset, "Move to this offset")->range(0, INT64_MAX);
+  auto* shift = s->add_option("--shift-by", &args->shift_by, "Move by this many records; backwards if negative");
+  s->add_option("--to-time", &args->to_time,
+                "Move to the first record at or after a time (ms since 1970, or 2026-01-31T12:00:00Z)");
   s->add_flag("--dry-run", &args->dry_run, "Only show what would be done");
-  s->add_flag("-y,--yes", &args->yes, "Do not ask");
+  s->add_flag("-y,--yes", &args->yes, "Do not ask for confirmation");
   set_action(*s, [args, shift] {
     args->shift_given = shift->given();
     return seek(*args);

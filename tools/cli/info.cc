@@ -114,7 +114,7 @@ Status run(const ClusterOptions& options) {
 }  // namespace
 
 void add_info(Command& app) {
-  auto* cmd = app.add_subcommand("info", "Nodes, topics and what is wrong with them, at a glance");
+  auto* cmd = app.add_subcommand("info", "Summarize the cluster's nodes, topics and problems");
   auto options = std::make_shared<ClusterOptions>();
   add_cluster_options(*cmd, *options);
   set_action(*cmd, [options] { return run(*options); });

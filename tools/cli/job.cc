@@ -224,7 +224,7 @@ Status change_state(const JobArgs& args, bool pause) {
     // Running is not yet past the failure: the job may end at the same record a moment later.
     if (outcome.ends(job) && outcome.broken && !args.resume.any()) {
       reads_again = runnable(fmt::format(
-          " and reads {}/{}/{} again, which ended it; `weir job show {}` tells how it goes", outcome.broken->topic,
+          " and reads {}/{}/{} again, which ended it; `weir job show {}` shows its progress", outcome.broken->topic,
           outcome.broken->partition, outcome.broken->from, cluster::shell_word(job.name)));
     }
   }
@@ -291,7 +291,7 @@ Status take_savepoint(const JobArgs& args) {
 }  // namespace
 
 void add_job(Command& app) {
-  auto* cmd = app.add_subcommand("job", "Jobs of the cluster: list, show, export, drop, pause, resume");
+  auto* cmd = app.add_subcommand("job", "Inspect and control the cluster's SQL jobs");
   auto args = std::make_shared<JobArgs>();
   auto add = [&](const char* name, const char* help, bool wants_name, std::function<Status()> run) {
     auto* sub = cmd->add_subcommand(name, help);
@@ -301,31 +301,31 @@ void add_job(Command& app) {
     return sub;
   };
   add("ls", "List the jobs", false, [args] { return list(*args); })->alias("list");
-  add("show", "Show one job: progress, latencies, its SQL", true, [args] { return show(*args); })->alias("describe");
+  add("show", "Show a job's progress, latencies and SQL", true, [args] { return show(*args); })->alias("describe");
   add("export", "Print the script of a job", true, [args] {
     return export_script(*args);
-  })->add_flag("--flink", &args->flink, "As Apache Flink runs it, with the same rows");
-  add("drop", "End a job and forget it", true, [args] {
+  })->add_flag("--flink", &args->flink, "Adapt the script so that Apache Flink produces the same rows");
+  add("drop", "Stop a job and delete its state", true, [args] {
     return drop(*args);
-  })->add_flag("-y,--yes", &args->yes, "Do not ask");
-  auto* savepoint = add("savepoint", "Keep the state of a job, for other scripts to start from", true,
+  })->add_flag("-y,--yes", &args->yes, "Do not ask for confirmation");
+  auto* savepoint = add("savepoint", "Save a job's state, so that other scripts can start from it", true,
                         [args] { return take_savepoint(*args); });
-  savepoint->add_option("--as", &args->savepoint, "Name of the savepoint; default: that of the job")
+  savepoint->add_option("--as", &args->savepoint, "Name of the savepoint (default: the job's name)")
       ->value_name("NAME");
-  savepoint->add_flag("--drop", &args->drop_savepoint, "Forget the savepoint instead");
-  add("pause", "Checkpoint a job and hold it", true, [args] {
+  savepoint->add_flag("--drop", &args->drop_savepoint, "Delete the savepoint instead");
+  add("pause", "Checkpoint a job and pause it", true, [args] {
     return change_state(*args, true);
-  })->add_flag("--no-wait", &args->no_wait, "Return at once");
+  })->add_flag("--no-wait", &args->no_wait, "Return without waiting");
   auto* resume = add("resume", "Run a paused or failed job again, from its last checkpoint", true,
                      [args] { return change_state(*args, false); });
-  resume->add_flag("--no-wait", &args->no_wait, "Return at once");
-  resume->add_option("--skip", &args->resume.skip, "Leave out N records, beginning with the one that ended the job")
+  resume->add_flag("--no-wait", &args->no_wait, "Return without waiting");
+  resume->add_option("--skip", &args->resume.skip, "Skip N records, starting with the one that made the job fail")
       ->value_name("N")
       ->positive();
-  resume->add_option("--offset", &args->resume.continue_at, "Continue the partition of that record at this offset")
+  resume->add_option("--offset", &args->resume.continue_at, "Continue that record's partition at this offset")
       ->value_name("OFFSET");
   resume->add_flag("--ignore-errors", &args->resume.ignore_errors,
-                   "Leave out every record that breaks the job, now and later");
+                   "Skip every record that would make the job fail, from here on");
   resume->add_flag("--skip-lost", &args->resume.skip_lost,
                    "Continue with what is left when records are gone (retention, a recreated topic); windows that "
                    "have no rows yet are computed without them");

@@ -102,13 +102,13 @@ Status init(const MonitorArgs& args) {
 }  // namespace
 
 void add_monitor(Command& app) {
-  auto* monitor = app.add_subcommand("monitor", "Set up the usual figures of services");
+  auto* monitor = app.add_subcommand("monitor", "Set up request metrics for your services");
   auto* cmd = monitor->add_subcommand(
       "init",
-      "Write the job that counts and times requests to a file, and run it; again after you have edited the file");
+      "Write the SQL job for request rates, errors and latencies to a file and run it; repeat after editing the file");
   auto args = std::make_shared<MonitorArgs>();
-  cmd->add_option("--to", &args->dir, "Directory of the file, requests.sql")->show_default();
-  cmd->add_option("--topic", &args->topic, "Topic with a record for each request")->show_default();
+  cmd->add_option("--to", &args->dir, "Directory for the file requests.sql")->show_default();
+  cmd->add_option("--topic", &args->topic, "Topic that has one record per request")->show_default();
   add_cluster_options(*cmd, args->submit.cluster);
   set_action(*cmd, [args, cmd] {
     args->topic_given = cmd->option("--topic")->given();

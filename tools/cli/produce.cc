@@ -163,16 +163,15 @@ Status run(const ProduceArgs& args) {
 void add_produce(Command& app) {
   auto* cmd = app.add_subcommand("produce", "Write each line of standard input as a record");
   auto args = std::make_shared<ProduceArgs>();
-  cmd->add_option("TOPIC", &args->topic, "Where to; made when it is not there")->required();
-  cmd->add_option("-k,--key-separator", &args->key_separator, "What stands between key and value of a line");
-  cmd->add_option("-p,--partition", &args->partition, "Partition (default: by the key, else in turn)")
+  cmd->add_option("TOPIC", &args->topic, "Topic to write to; created if it does not exist")->required();
+  cmd->add_option("-k,--key-separator", &args->key_separator, "Text that separates a line's key from its value");
+  cmd->add_option("-p,--partition", &args->partition, "Partition to write to (default: by key, else round-robin)")
       ->range(0, 1'000'000);
-  cmd->add_option("-H,--header", &args->headers, "NAME=VALUE of every record; may be given several times")
-      ->one_value_each();
-  cmd->add_option("-z,--compression", &args->codec, "none, gzip, snappy, lz4 or zstd")->show_default();
-  cmd->add_option("--acks", &args->acks, "all (idempotent), 1 or 0")->show_default();
-  cmd->add_flag("-Z,--empty-is-null", &args->empty_is_null, "An empty value is a null: a tombstone");
-  cmd->add_flag("--no-create", &args->no_create, "Fail when the topic is not there");
+  cmd->add_option("-H,--header", &args->headers, "NAME=VALUE header for every record; repeatable")->one_value_each();
+  cmd->add_option("-z,--compression", &args->codec, "Codec: none, gzip, snappy, lz4 or zstd")->show_default();
+  cmd->add_option("--acks", &args->acks, "Acknowledgements to wait for: all (idempotent), 1 or 0")->show_default();
+  cmd->add_flag("-Z,--empty-is-null", &args->empty_is_null, "Write an empty value as null (a tombstone)");
+  cmd->add_flag("--no-create", &args->no_create, "Fail if the topic does not exist");
   add_cluster_options(*cmd, args->cluster);
   set_action(*cmd, [args] { return run(*args); });
 }

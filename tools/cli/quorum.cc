@@ -33,7 +33,7 @@ Result<Partition> ask(client::Client& client) {
     TRY_ASSIGN(auto response, (client.call_any<wire::DescribeQuorumRequest, wire::DescribeQuorumResponse>(request)));
     TRY(client::answered(response.error_code, "quorum", response.error_message));
     if (response.topics.size() != 1 || response.topics[0].partitions.size() != 1)
-      return failed("the answer names no quorum", ErrorCode::malformed);
+      return failed("the response names no quorum", ErrorCode::malformed);
     const Partition& p = response.topics[0].partitions[0];
     TRY(client::answered(p.error_code, "quorum", p.error_message));
     return p;
@@ -179,7 +179,7 @@ Status admit(const std::string& file, bool yes) {
 }  // namespace
 
 void add_quorum(Command& app) {
-  auto* cmd = app.add_subcommand("quorum", "The controllers: show leader, epoch and lag; add or remove one");
+  auto* cmd = app.add_subcommand("quorum", "Show the controllers' leader, epoch and lag; add or remove a controller");
   auto options = std::make_shared<ClusterOptions>();
   add_cluster_options(*cmd, *options);
   set_action(*cmd, [options] { return run(*options); });
@@ -190,7 +190,7 @@ void add_quorum(Command& app) {
   set_action(*sub, [options, file] { return add_controller(*options, *file); });
   sub = cmd->add_subcommand("remove", "Remove a voter; if it is running, it stays as an observer");
   auto node = std::make_shared<BrokerId>();
-  sub->add_option("node", node.get(), "Its node id")->required()->non_negative();
+  sub->add_option("node", node.get(), "The voter's node id")->required()->non_negative();
   add_cluster_options(*sub, *options);
   set_action(*sub, [options, node] { return remove_controller(*options, *node); });
   sub = cmd->add_subcommand("upgrade", "Turn static voters into ones that can be added and removed; cannot be undone");
@@ -200,7 +200,7 @@ void add_quorum(Command& app) {
       "admit", "Let a stopped controller vote despite lost metadata. Use only if no controller still has it");
   sub->add_option("-c,--config", file.get(), "The node's server.properties")->required();
   auto yes = std::make_shared<bool>();
-  sub->add_flag("-y,--yes", yes.get(), "Do not ask");
+  sub->add_flag("-y,--yes", yes.get(), "Do not ask for confirmation");
   set_action(*sub, [file, yes] { return admit(*file, *yes); });
 }
 

@@ -14,12 +14,10 @@ void add_server(Command& app, const Lab& lab) {
   };
   auto args = std::make_shared<Args>();
   cmd->add_option("FILE", &args->file, "An Apache Kafka 4.x server.properties")->required();
-  cmd->add_option("--override,--set", &args->overrides,
-                  "key=value that wins over the file; may be given several times");
-  cmd->add_flag("--auto-format", &args->auto_format, "Format the log directory if it is not");
+  cmd->add_option("--override,--set", &args->overrides, "KEY=VALUE that overrides the file; repeatable");
+  cmd->add_flag("--auto-format", &args->auto_format, "Format the log directory if it is not formatted yet");
   cmd->add_option("-t,--cluster-id", &args->cluster_id, "Cluster id for --auto-format");
-  cmd->add_option("--mutate", &args->mutation,
-                  "Run with a deliberate bug, to see that a drill finds it (names: `weir sim --list`)")
+  cmd->add_option("--mutate", &args->mutation, "Run with a deliberate bug from `weir sim --list`; needs weir-lab")
       ->heading("Tests only");
   cmd->on_run([args, lab] {
     if (Status s = args->mutation.empty() ? Status{} : lab.mutate(args->mutation); !s) return report_status(s);

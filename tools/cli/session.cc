@@ -27,7 +27,7 @@ std::string_view next_step(ErrorCode code) {
       return "the node is frozen or busy, or the controllers lack a majority; `weir cluster ps` lists "
              "the nodes of a local cluster";
     case ErrorCode::unknown_topic_or_partition:
-      return "`weir topic ls` lists the topics, `weir topic create NAME` makes one";
+      return "`weir topic ls` lists the topics, `weir topic create NAME` creates one";
     case ErrorCode::topic_already_exists:
       return "`weir topic describe NAME` shows it";
     case ErrorCode::not_enough_replicas:
@@ -82,7 +82,7 @@ void add_cluster_options(Command& command, ClusterOptions& options) {
                      "HOST:PORT,… of any nodes (default: $WEIR_BROKERS, else localhost:9092 if a broker is there, else "
                      "the running local cluster)");
   command.add_option("--dir", &options.dir, "Directory of a local cluster (`weir cluster`), instead of --bootstrap");
-  command.add_option("--timeout", &options.timeout_s, "Seconds to try for")->show_default()->range(1, 86'400);
+  command.add_option("--timeout", &options.timeout_s, "Seconds to keep trying")->show_default()->range(1, 86'400);
   command.add_flag("--json", &options.json, "Print JSON");
 }
 
@@ -138,7 +138,7 @@ Status confirm(const std::string& what, bool yes) {
   if (yes) return {};
   if (!::isatty(STDIN_FILENO) || !::isatty(STDERR_FILENO))
     return failed(fmt::format("this would {}; --yes allows it", what), ErrorCode::cancelled);
-  fmt::print(stderr, "This will {}. Go on? [y/N] ", what);
+  fmt::print(stderr, "This will {}. Continue? [y/N] ", what);
   std::fflush(stderr);
   char answer[16] = {};
   if (std::fgets(answer, sizeof answer, stdin) && (answer[0] == 'y' || answer[0] == 'Y')) return {};
@@ -185,7 +185,7 @@ Result<int64_t> parse_duration_ms(const std::string& text) {
                    : unit == "d"               ? 86'400'000
                                                : 0;
   if (code != std::errc() || factor == 0 || n < 0 || n > INT64_MAX / factor)
-    return usage(fmt::format("`{}` is no duration; expected 250ms, 90s, 5m, 2h or 7d", text));
+    return usage(fmt::format("`{}` is not a duration; expected 250ms, 90s, 5m, 2h or 7d", text));
   return n * factor;
 }
 
@@ -210,7 +210,7 @@ Result<int64_t> parse_time_ms(const std::string& text) {
   }
   if (p && *p == 'Z') ++p;
   if (!p || *p != '\0')
-    return usage(fmt::format("`{}` is no time; expected milliseconds since 1970 or 2026-01-31T12:00:00Z", text));
+    return usage(fmt::format("`{}` is not a time; expected milliseconds since 1970 or 2026-01-31T12:00:00Z", text));
   return static_cast<int64_t>(::timegm(&parts)) * 1000 + fraction;
 }
 

@@ -6,9 +6,9 @@ namespace weir::cli {
 
 void add_sim(Command& app, const Lab& lab) {
   auto* cmd = app.add_subcommand(
-      "sim", "Simulate a cluster with clients and faults on virtual time; a seed decides everything");
+      "sim", "Simulate a cluster with clients and faults, reproducibly from a seed; needs weir-lab");
   auto args = std::make_shared<SimArgs>();
-  cmd->add_option("--seed", &args->seed, "First seed; now: the time, so that nobody has run it")
+  cmd->add_option("--seed", &args->seed, "First seed; `now` derives a new one from the clock")
       ->show_default()
       ->check([](const std::string& text) {
         return text == "now" ||
@@ -16,21 +16,22 @@ void add_sim(Command& app, const Lab& lab) {
                    ? ""
                    : "a number, or 'now'";
       });
-  cmd->add_option("--runs", &args->runs, "How many seeds, counting up")->show_default();
-  cmd->add_option("--jobs", &args->jobs, "How many run at the same time")->show_default("one per core")->range(1, 1024);
-  cmd->add_option("--nodes", &args->nodes, "Nodes of the cluster")->show_default();
+  cmd->add_option("--runs", &args->runs, "Number of consecutive seeds")->show_default();
+  cmd->add_option("--jobs", &args->jobs, "Number of runs in parallel")->show_default("one per core")->range(1, 1024);
+  cmd->add_option("--nodes", &args->nodes, "Number of nodes")->show_default();
   cmd->add_option("--minutes", &args->minutes, "Virtual minutes with faults; then everything heals and must converge")
       ->show_default();
-  cmd->add_option("--faults", &args->faults, "all, none or names with commas (see --list)")->show_default();
-  cmd->add_flag("--job", &args->job, "The nodes run a SQL job as well; its rows must follow from its input");
-  cmd->add_flag("--voters", &args->voters, "Voters of the metadata quorum are added and removed, too");
+  cmd->add_option("--faults", &args->faults, "Faults to inject: all, none, or names separated by commas (see --list)")
+      ->show_default();
+  cmd->add_flag("--job", &args->job, "Also run a SQL job and check its rows against its input");
+  cmd->add_flag("--voters", &args->voters, "Also add and remove voters of the metadata quorum");
   cmd->add_flag("--coordinators", &args->coordinators,
                 "Clients also use transactions, and consumer, share and streams groups; with more than 3 nodes, "
                 "partitions are reassigned");
   cmd->add_option("--mutate", &args->mutation, "Turn a deliberate bug on (see --list)");
   cmd->add_flag("--list", &args->list, "List faults and mutations");
   cmd->add_flag("--in-process", &args->in_process, "Run in this process (for a debugger)");
-  cmd->add_flag("-q,--quiet", &args->quiet, "Print seeds that fail, and a sum after every 50");
+  cmd->add_flag("-q,--quiet", &args->quiet, "Print only failing seeds, and totals after every 50 runs");
   cmd->add_flag("-v,--verbose", &args->verbose, "Print the nodes' log lines");
   cmd->on_run([args, lab] { return lab.simulate(*args); });
 }

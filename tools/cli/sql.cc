@@ -84,12 +84,12 @@ Status update_docs(const std::string& path) {
 
 void print_check(const SqlArgs& args, const processor::CompiledJob& plan) {
   if (plan.purpose == processor::ScriptPurpose::rows) {
-    fmt::print("The script is right: its SELECT {}.\n", plan.bounded() ? "ends by itself" : "runs until Ctrl-C");
+    fmt::print("The script is valid: its SELECT {}.\n", plan.bounded() ? "ends by itself" : "runs until Ctrl-C");
     return;
   }
   const auto inserts = std::count_if(plan.outputs.begin(), plan.outputs.end(),
                                      [](const auto& o) { return o.is_insert(); });
-  fmt::print("The script is right: job {}, {} statement{} to run, {}.\n", args.name.empty() ? plan.name : args.name,
+  fmt::print("The script is valid: job {}, {} statement{} to run, {}.\n", args.name.empty() ? plan.name : args.name,
              inserts, inserts == 1 ? "" : "s", plan.bounded() ? "ends by itself" : "runs until it is dropped");
 }
 
@@ -99,7 +99,7 @@ Status run_script(const SqlArgs& args, const std::string& script, const std::ato
   if (!compiled) return usage(sql_report(compiled.error(), script, args.file));
   if (!*compiled) {
     fmt::print(
-        "The script is right, but only declares tables or settings: there is no INSERT INTO … SELECT to run, and "
+        "The script is valid, but only declares tables or settings: there is no INSERT INTO … SELECT to run, and "
         "nothing was stored.\n");
     return {};
   }
@@ -133,11 +133,11 @@ Status run(const SqlArgs& args) {
 
 void add_sql(Command& app) {
   auto* cmd = app.add_subcommand(
-      "sql", "Run Flink SQL: INSERT as a job of the cluster, SELECT right here; without a script, a shell");
+      "sql", "Run Flink SQL: an INSERT as a cluster job, a SELECT locally; without a script, open a shell");
   auto args = std::make_shared<SqlArgs>();
-  cmd->add_option("-e,--execute", &args->text, "The script itself");
-  cmd->add_option("-f,--file", &args->file, "File of the script; - is standard input");
-  cmd->add_option("--var", &args->variables, "KEY=VALUE: replaces ${KEY} in the script; may be given several times");
+  cmd->add_option("-e,--execute", &args->text, "Text of the script");
+  cmd->add_option("-f,--file", &args->file, "File with the script; - is standard input");
+  cmd->add_option("--var", &args->variables, "KEY=VALUE: replaces ${KEY} in the script; repeatable");
   cmd->add_option("--name", &args->name, "Name of the job (default: SET 'pipeline.name', else the table it writes to)");
   cmd->add_flag("--detach", &args->detach, "Do not wait until the job runs or has finished");
   cmd->add_flag("--check", &args->check, "Only compile the script");

@@ -141,7 +141,7 @@ Status run_sql_shell(const RunScript& run) {
   rl_completion_entry_function = next_completion;
   const std::string history = history_file();
   if (!history.empty()) ::read_history(history.c_str());
-  fmt::print("HELP; tells what there is, Ctrl-D ends.\n");
+  fmt::print("Type HELP; for a list of statements, or Ctrl-D to quit.\n");
   std::string typed;
   for (;;) {
     interrupted = false;

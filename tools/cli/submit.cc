@@ -27,7 +27,7 @@ Result<Uuid> random_id() {
 /// Shows the job's progress on a terminal.
 void show_job_progress(const JobDefinition& job, const JobStatus* status, bool bounded) {
   if (!shows_progress()) return;
-  if (!status) return show_progress(fmt::format("{}: waiting for a node to take it up …", job.name));
+  if (!status) return show_progress(fmt::format("{}: waiting for a node to start it …", job.name));
   std::string rows = fmt::format("{} rows read, {} written", grouped(status->rows_in.value_or(0)),
                                  grouped(status->rows_out.value_or(0)));
   std::string lag = bounded && status->lag() ? fmt::format(", {} to go", grouped(*status->lag())) : "";
@@ -42,7 +42,7 @@ std::string outputs_text(const JobStatus& status) {
 }
 
 std::string where_to_look(const JobDefinition& job) {
-  return runnable(fmt::format("`weir job show {}` tells how it goes.", cluster::shell_word(job.name)));
+  return runnable(fmt::format("`weir job show {}` shows its progress.", cluster::shell_word(job.name)));
 }
 
 void print_result(const SubmitOptions& options, const JobDefinition& job, const JobStatus& status) {
@@ -89,7 +89,7 @@ Status await(const SubmitOptions& options, JobTopic& jobs, const JobDefinition& 
     if (Clock::now() > until && !(started && bounded && !options.timeout_given)) {
       const std::string why = status && !status->waiting_for.empty() ? ": it waits for " + status->waiting_for : "";
       return failed(
-          fmt::format("job {} {} within {} s{}; it stays defined: `weir job show {}` tells how it goes, `weir "
+          fmt::format("job {} {} within {} s{}; it stays defined: `weir job show {}` shows its progress, `weir "
                       "job drop {}` removes it",
                       job.name,
                       !status   ? "was not taken up by any node"

@@ -58,7 +58,7 @@ Status list(const TopicArgs& args) {
     return {};
   }
   if (topics.empty()) {
-    fmt::print("{}{}.\n", runnable("There are no topics; `weir topic create NAME` makes one"),
+    fmt::print("{}{}.\n", runnable("There are no topics; `weir topic create NAME` creates one"),
                args.all ? "" : ", --all shows internal ones");
     return {};
   }
@@ -264,7 +264,7 @@ Status alter(const TopicArgs& args) {
 }  // namespace
 
 void add_topic(Command& app) {
-  auto* cmd = app.add_subcommand("topic", "Topics: list, create, describe, delete, add-partitions, alter");
+  auto* cmd = app.add_subcommand("topic", "List, create, describe, change and delete topics");
   auto args = std::make_shared<TopicArgs>();
   auto add = [&](const char* name, const char* help, bool wants_names, std::function<Status()> run) {
     auto* sub = cmd->add_subcommand(name, help);
@@ -274,24 +274,25 @@ void add_topic(Command& app) {
     return sub;
   };
   auto* ls = add("ls", "List topics", false, [args] { return list(*args); });
-  ls->alias("list")->add_flag("-a,--all", &args->all, "Internal ones too");
+  ls->alias("list")->add_flag("-a,--all", &args->all, "Include internal topics");
   auto* c = add("create", "Create topics", true, [args] { return create(*args); });
-  c->add_option("-p,--partitions", &args->partitions, "How many (default: the cluster's num.partitions)")
+  c->add_option("-p,--partitions", &args->partitions, "Number of partitions (default: the cluster's num.partitions)")
       ->range(1, 100'000);
-  c->add_option("-r,--replication-factor", &args->replication, "Replicas of each (default: the cluster's)")
+  c->add_option("-r,--replication-factor", &args->replication,
+                "Replicas per partition (default: the cluster's default.replication.factor)")
       ->range(1, 32'000);
-  c->add_option("-c,--config", &args->configs, "KEY=VALUE; may be given several times")->one_value_each();
-  c->add_flag("--if-not-exists", &args->if_not_exists, "A topic that exists is no error");
-  add("describe", "Partitions, leaders, replicas, offsets, settings", true, [args] { return describe(*args); });
+  c->add_option("-c,--config", &args->configs, "Topic setting as KEY=VALUE; repeatable")->one_value_each();
+  c->add_flag("--if-not-exists", &args->if_not_exists, "Succeed if the topic already exists");
+  add("describe", "Show partitions, leaders, replicas, offsets and settings", true, [args] { return describe(*args); });
   auto* d = add("delete", "Delete topics with their records", true, [args] { return remove(*args); });
-  d->add_flag("-y,--yes", &args->yes, "Do not ask");
-  d->add_flag("--if-exists", &args->if_exists, "A topic that is not there is no error");
+  d->add_flag("-y,--yes", &args->yes, "Do not ask for confirmation");
+  d->add_flag("--if-exists", &args->if_exists, "Succeed if the topic does not exist");
   auto* p = add("add-partitions", "Raise the number of partitions", true, [args] { return add_partitions(*args); });
-  p->add_option("--to", &args->to, "How many there shall be")->range(1, 100'000);
-  p->add_option("--add", &args->add, "How many more")->range(1, 100'000);
+  p->add_option("--to", &args->to, "New total number of partitions")->range(1, 100'000);
+  p->add_option("--add", &args->add, "Number of partitions to add")->range(1, 100'000);
   auto* a = add("alter", "Change settings of topics", true, [args] { return alter(*args); });
-  a->add_option("-c,--set,--config", &args->configs, "KEY=VALUE; may be given several times")->one_value_each();
-  a->add_option("--unset", &args->unset, "KEY back to its default; may be given several times")->one_value_each();
+  a->add_option("-c,--set,--config", &args->configs, "Topic setting as KEY=VALUE; repeatable")->one_value_each();
+  a->add_option("--unset", &args->unset, "Reset KEY to its default; repeatable")->one_value_each();
 }
 
 }  // namespace weir::cli

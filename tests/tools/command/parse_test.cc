@@ -1,0 +1,56 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "tools/command/command.h"
+
+namespace weir::command {
+namespace {
+
+class CommandLine : public testing::Test {
+ protected:
+  CommandLine() {
+    Command* top = app.add_subcommand("top", "");
+    top->on_run([] { return 10; });
+    sub = top->add_subcommand("sub", "")->alias("other");
+    sub->on_run([] { return 11; });
+    sub->add_option("NAME", &name, "")->required();
+    sub->add_option("-n,--count", &count, "")->range(1, 9);
+    sub->add_option("-p", &list, "")->separator(',')->one_value_each();
+    sub->add_flag("--all", &all, "")->excludes("--count");
+  }
+  int run_words(std::vector<const char*> words) {
+    words.insert(words.begin(), "program");
+    return run(app, static_cast<int>(words.size()), words.data());
+  }
+
+  Command app{"program", ""};
+  Command* sub = nullptr;
+  std::string name;
+  int count = 3;
+  std::vector<int> list;
+  bool all = false;
+};
+
+TEST_F(CommandLine, RunsOnlyTheCommandThatIsNamedLast) {
+  EXPECT_EQ(run_words({"top"}), 10);
+  EXPECT_EQ(run_words({"top", "other", "x"}), 11);
+}
+
+TEST_F(CommandLine, FillsTheTargets) {
+  ASSERT_EQ(run_words({"top", "sub", "-n", "3", "-p", "1,2", "-p", "5", "x"}), 11);
+  EXPECT_EQ(name, "x");
+  EXPECT_THAT(list, testing::ElementsAre(1, 2, 5));
+  EXPECT_TRUE(sub->option("--count")->given());
+  EXPECT_FALSE(sub->option("--all")->given());
+}
+
+TEST_F(CommandLine, UsageErrorsRunNothing) {
+  EXPECT_EQ(run_words({}), 2);
+  EXPECT_EQ(run_words({"top", "sup"}), 2);
+  EXPECT_EQ(run_words({"top", "sub"}), 2);
+  EXPECT_EQ(run_words({"top", "sub", "x", "-n", "10"}), 2);
+  EXPECT_EQ(run_words({"top", "sub", "x", "-n", "1", "--all"}), 2);
+}
+
+}  // namespace
+}  // namespace weir::command
