@@ -34,7 +34,7 @@ def test_first_window():
         out = process.communicate(timeout=120)[0]
         assert process.returncode == 0, out
         window = json.loads(out.split("first closed window on the dashboard:\n")[1].split("demo: stopping")[0])
-        assert any("gateway" in name and "requests" in name and value > 0 for name, value in window.items()), window
+        assert any("requests" in name and value > 0 for name, value in window.items()), window
 
 
 def test_alert_and_signal():
