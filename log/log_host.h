@@ -66,8 +66,9 @@ class LogHost {
   virtual void note_cut(const TopicPartition& tp, Offset end) = 0;
   /// Something about the log's files or bounds has changed that the next checkpoint must store.
   virtual void note_state_changed() = 0;
-  /// Call before creating a directory in the log directory, so that the next checkpoint syncs the latter.
-  virtual Status before_directory_made() = 0;
+  /// Call before creating a log's directory, so that the next checkpoint syncs the log directory. Records that someone
+  /// has put in its place are set aside.
+  virtual Status before_directory_made(const TopicPartition& tp) = 0;
   /// Writes the state soon, once for all callers: file changes of the log are waiting until the stored recovery points
   /// allow them.
   virtual void store_points_soon() = 0;
@@ -81,8 +82,8 @@ class LogHost {
   virtual void out_of_files(PartitionLogImpl& log, const Error& error) = 0;
   /// The log's directory, or a segment that it writes to, was removed or cut short.
   virtual void on_files_removed(PartitionLogImpl& log, const Error& error) = 0;
-  /// Deletes the log's directory, if there is one. The name is free at once.
-  virtual Status delete_log_files(const TopicPartition& tp) = 0;
+  /// Deletes the log's directory, if there is one. The name is free at once. Another topic's is set aside.
+  virtual Status delete_log_files(const TopicPartition& tp, const Uuid& topic_id) = 0;
   /// A write or sync failed: the directory goes offline.
   virtual void storage_failed(const Error& error) = 0;
 };

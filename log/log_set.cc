@@ -10,6 +10,7 @@
 #include "log/le_fields.h"
 #include "log/log_set_impl.h"
 #include "log/recovery.h"
+#include "log/strays.h"
 #include "log/validator.h"
 
 namespace weir::log {
@@ -19,6 +20,7 @@ constexpr uint64_t kSpaceCheckEvery = 16ull << 20;
 constexpr uint64_t kGroupBytes = (1ull << 20) - CommitJournal::kBlock;  // a group with its header fits in 1 MiB
 constexpr Duration kFirstRetention = std::chrono::seconds(30);  // as in Kafka: a starting node has more urgent work
 constexpr Duration kGrowWithin = std::chrono::seconds(5);
+constexpr Duration kCountStraysEvery = std::chrono::minutes(1);
 constexpr Duration kCheckpointEvery = std::chrono::seconds(5);
 
 JournalOptions journal_options(const LogSetOptions& o) {
@@ -97,6 +99,9 @@ Status LogSetImpl::start(RecoveryReport& report) {
     compactor_.cut(tp, log->log_end_offset());  // the disk may have lost records
     log->restore_damage(read_cell(damage_cell(tp)));
   }
+  count_strays();
+  if (strays_ > 0)
+    WEIR_WARN("{}: directories that were set aside (*-stray): {}. {}", options_.dir, strays_, kStrayAdvice);
   check_free_space();
   check_invariants();
   return {};
@@ -139,14 +144,13 @@ Result<PartitionLog*> LogSetImpl::create(const TopicPartition& tp, const Uuid& t
     return Error(same ? ErrorCode::already_exists : ErrorCode::inconsistent_topic_id, "create log", tp.to_string());
   }
   if (!memory_only() && !removals_pending_.contains(tp)) {
-    // Files left over from a removed log would mix with those of the new one.
     TRY_ASSIGN(bool there, runtime_.disk().exists(path(tp.to_string())));
     if (there) {
       TRY_ASSIGN(bool log, holds_log(path(tp.to_string())));
       if (!log)
         return Error(ErrorCode::kafka_storage_error, "create log",
                      path(tp.to_string()) + " is in the way and is no log of this node; move it elsewhere");
-      TRY(delete_log_files(tp));
+      TRY(set_files_aside(tp.to_string(), "a new log has its name"));
     }
   }
   LogPtr log = make_log(tp, topic_id, config);
@@ -165,23 +169,39 @@ Result<PartitionLog*> LogSetImpl::create(const TopicPartition& tp, const Uuid& t
   return static_cast<PartitionLog*>(log.get());
 }
 
-Status LogSetImpl::remove(const TopicPartition& tp) {
+Status LogSetImpl::set_aside(const TopicPartition& tp) {
+  const auto it = logs_.find(tp);
+  if (it != logs_.end() && !memory_only() && !offline_ && !it->second->files_removed() &&
+      it->second->store().recovery_point().offset < it->second->log_end_offset()) {
+    flush_.dirty(*it->second);
+    if (!flush_.checkpointing()) flush_.checkpoint(nullptr);
+    return Error(ErrorCode::operation_not_attempted, "set log aside", "its records are still being written");
+  }
+  return end_log(tp, true);
+}
+
+Status LogSetImpl::end_log(const TopicPartition& tp, bool keep_files) {
   auto it = logs_.find(tp);
   if (it == logs_.end()) return Error(ErrorCode::unknown_topic_or_partition, "remove log", tp.to_string());
   if (offline_) return Error(ErrorCode::kafka_storage_error, "remove log");
   LogPtr log = it->second;
   JournalEntry e;
   e.kind = EntryKind::remove;
+  e.offset = keep_files ? kKeepFiles : 0;
   e.key = log->identity().key;
   if (!memory_only()) {
     // Delete the files only when the removal is durable: until then a crash would bring the log back without them. A
     // new log of the same name creates its files even later.
     removals_pending_.insert(tp);
-    e.done = [this, tp](Status journaled) {
+    e.done = [this, tp, keep_files, id = log->topic_id()](Status journaled) {
       removals_pending_.erase(removals_pending_.find(tp));
       if (!journaled) return;
-      if (Status renamed = delete_log_files(tp); !renamed)
-        WEIR_WARN("removing {}: {}", tp.to_string(), renamed.error().message());
+      const Status renamed = keep_files
+                                 ? set_files_aside(tp.to_string(), "the cluster's metadata does not account for it")
+                                 : delete_log_files(tp, id);
+      if (renamed) return;
+      WEIR_WARN("removing {}: {}", tp.to_string(), renamed.error().message());
+      if (keep_files && logs_.contains(tp)) storage_failed(renamed.error());  // the new log would overwrite the files
     };
   }
   journal_.add(std::move(e));
@@ -252,11 +272,30 @@ Result<bool> LogSetImpl::holds_log(const std::string& dir) {
   return false;
 }
 
-Status LogSetImpl::delete_log_files(const TopicPartition& tp) {
+Status LogSetImpl::set_files_aside(const std::string& name, std::string_view why) {
+  io::Disk& disk = runtime_.disk();
+  TRY_ASSIGN(const bool there, disk.exists(path(name)));
+  if (!there) return {};
+  dirs_changed_ = dirs_removed_ = true;
+  if (const auto entries = disk.list(path(name)); entries && entries->empty()) return disk.remove(path(name));
+  TRY(set_directory_aside(disk, path(name), why));
+  ++strays_;
+  return {};
+}
+
+void LogSetImpl::count_strays() {
+  next_stray_count_ = runtime_.now() + kCountStraysEvery;
+  if (const auto entries = runtime_.disk().list(options_.dir))
+    strays_ = static_cast<uint64_t>(std::ranges::count_if(*entries, is_stray, &io::DirEntry::name));
+}
+
+Status LogSetImpl::delete_log_files(const TopicPartition& tp, const Uuid& topic_id) {
   // As in Kafka: renamed at once, so that the name is free, and deleted later.
   io::Disk& disk = runtime_.disk();
   TRY_ASSIGN(bool there, disk.exists(path(tp.to_string())));
   if (!there) return {};
+  if (const auto named = topic_of_directory(disk, path(tp.to_string())); named && is_other_topic(*named, topic_id))
+    return set_files_aside(tp.to_string(), "it belongs to another topic");
   char unique[24];
   std::snprintf(unique, sizeof unique, ".%016llx", static_cast<unsigned long long>(runtime_.random().next()));
   // Cut the name: with the longest topic name it would be too long for a file system.
@@ -267,7 +306,10 @@ Status LogSetImpl::delete_log_files(const TopicPartition& tp) {
   return {};
 }
 
-Status LogSetImpl::before_directory_made() {
+Status LogSetImpl::before_directory_made(const TopicPartition& tp) {
+  const auto has_records = [](const io::DirEntry& e) { return e.name.ends_with(".log") && e.size > 0; };
+  if (const auto found = runtime_.disk().list(path(tp.to_string())); found && std::ranges::any_of(*found, has_records))
+    TRY(set_files_aside(tp.to_string(), "a new log has its name"));
   // The removal of an old directory must be durable before a new one of the same name is created.
   if (dirs_removed_) TRY(sync_dir_now());
   dirs_removed_ = false;
@@ -515,6 +557,7 @@ void LogSetImpl::tick() {
   scrubber_.tick();
   check_free_space();
   delete_next_directory();
+  if (strays_ > 0 && runtime_.now() >= next_stray_count_) count_strays();
   if (flush_.anything_dirty()) flush_.write_all();
   if ((state_changed_ || flush_.anything_dirty()) && runtime_.now() - last_timed_checkpoint_ > kCheckpointEvery) {
     last_timed_checkpoint_ = runtime_.now();

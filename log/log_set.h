@@ -105,6 +105,9 @@ class LogSet {
   virtual Result<PartitionLog*> create(const TopicPartition& tp, const Uuid& topic_id, const LogConfig& config) = 0;
   /// Removes the log at once. Journaled, so it stays removed after a crash. Its files are deleted in the background.
   virtual Status remove(const TopicPartition& tp) = 0;
+  /// The same, but its directory is renamed and kept (strays.h). Errors: operation_not_attempted while records of it
+  /// are only in the journal: try again later.
+  virtual Status set_aside(const TopicPartition& tp) = 0;
 
   /// Rewrites the first damaged segment of the log, with batches from `fetch` where its own cannot be read. Calls
   /// `done` once, later, unless the set is closed or goes offline first. Precondition: the log exists, and no other
@@ -138,6 +141,8 @@ class LogSet {
   /// None unless the log is compacted.
   virtual std::optional<CompactionProgress> compaction_progress(const TopicPartition&) { return std::nullopt; }
   virtual ScrubCounts scrubbed() const { return {}; }
+  /// Directories that were set aside. One that an operator removes counts for up to a minute longer.
+  virtual uint64_t strays() const { return 0; }
   virtual uint64_t tail_cache_used() const = 0;
   virtual uint64_t journal_bytes_written() const = 0;
   virtual bool direct_io() const = 0;

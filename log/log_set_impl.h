@@ -32,6 +32,8 @@ std::optional<EpochEnd> decode_end(ConstBytes cell);
 inline constexpr const char* kStateNames[2] = {"weir-state.0", "weir-state.1"};
 inline constexpr const char* kJournalName = "commit.journal";
 inline constexpr const char* kAcceptLossName = "accept-journal-loss";
+/// The offset of a `remove` entry whose log is set aside, not deleted.
+inline constexpr Offset kKeepFiles = 1;
 
 /// See LogSet. Connects the logs, their journal, the tail cache's budget and the flush scheduler.
 class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
@@ -44,7 +46,8 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   PartitionLog* find(const TopicPartition& tp) override;
   std::vector<PartitionLog*> all() override;
   Result<PartitionLog*> create(const TopicPartition& tp, const Uuid& topic_id, const LogConfig& config) override;
-  Status remove(const TopicPartition& tp) override;
+  Status remove(const TopicPartition& tp) override { return end_log(tp, false); }
+  Status set_aside(const TopicPartition& tp) override;
   void repair(const TopicPartition& tp, std::span<const Offset> skip, FetchBatches fetch, RepairDone done) override;
   void write_cell(const std::string& name, ConstBytes value, std::function<void(Status)> done) override;
   std::vector<uint8_t> read_cell(const std::string& name) const override;
@@ -59,6 +62,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   CompactionCounts compacted() const override { return compactor_.counts(); }
   std::optional<CompactionProgress> compaction_progress(const TopicPartition& tp) override;
   ScrubCounts scrubbed() const override { return scrubber_.counts(); }
+  uint64_t strays() const override { return strays_; }
   uint64_t tail_cache_used() const override { return cache_.used(); }
   uint64_t journal_bytes_written() const override { return journal_.bytes_written(); }
   uint64_t journal_groups_written() const override { return journal_.groups_written(); }
@@ -87,13 +91,13 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   void note_compactable(size_t bytes) override { compactor_.appended(bytes); }
   void note_cut(const TopicPartition& tp, Offset end) override { compactor_.cut(tp, end); }
   void note_state_changed() override { state_changed_ = true; }
-  Status before_directory_made() override;
+  Status before_directory_made(const TopicPartition& tp) override;
   void store_points_soon() override;
   void disk_full(PartitionLogImpl& log, const Error& error) override;
   bool close_unused_files() override;
   void out_of_files(PartitionLogImpl& log, const Error& error) override;
   void on_files_removed(PartitionLogImpl& log, const Error& error) override;
-  Status delete_log_files(const TopicPartition& tp) override;
+  Status delete_log_files(const TopicPartition& tp, const Uuid& topic_id) override;
   void storage_failed(const Error& error) override;
   // JournalOwner
   void on_journal_progress() override;
@@ -133,6 +137,10 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   Status sync_dir_now();
   void give_up_closing(const Error& error);
   void finish_close();
+  Status end_log(const TopicPartition& tp, bool keep_files);
+  /// Sets the directory `name` aside, if there is one. An empty one is removed.
+  Status set_files_aside(const std::string& name, std::string_view why);
+  void count_strays();
   /// Deletes the files of one removed log in the background, then its directory.
   struct Deletion;
   void delete_next_directory();
@@ -184,6 +192,8 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   bool dirs_changed_ = false;
   bool dirs_removed_ = false;
   uint64_t bytes_since_space_check_ = 0;
+  uint64_t strays_ = 0;
+  MonoTime next_stray_count_{0};
   size_t expansion_left_ = 0;
   MonoTime expansion_turn_{INT64_MIN};
   MonoTime last_checkpoint_{INT64_MIN / 2};

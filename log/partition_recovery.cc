@@ -8,6 +8,7 @@
 #include "log/checkpoint_text.h"
 #include "log/faults.h"
 #include "log/segment_check.h"
+#include "log/strays.h"
 #include "log/txn_index.h"
 
 namespace weir::log {
@@ -115,12 +116,14 @@ Result<std::vector<Offset>> PartitionRecovery::find_segments(const StoredLog& st
     for (const char* suffix : kSegmentFiles) {
       Offset base = offset_of_file(e.name, suffix);
       if (base < 0) continue;
-      if (base > stored.recovery.segment_base)
-        TRY(remove(e));
-      else if (suffix == std::string_view(".log"))
-        bases.push_back(base), modified_[base] = e.modified;
-      else if (suffix == std::string_view(".index"))
-        indexed.insert(base);
+      const bool records = suffix == std::string_view(".log");
+      if (base <= stored.recovery.segment_base) {
+        if (records) bases.push_back(base), modified_[base] = e.modified;
+        if (suffix == std::string_view(".index")) indexed.insert(base);
+        continue;
+      }
+      if (records && keeps_later_) TRY(keep_records(base, 0));
+      TRY(remove(e));
     }
     for (const char* unfinished : {kCompactedSuffix, kRepairedSuffix})
       if (offset_of_file(e.name, unfinished) >= 0) TRY(remove(e));
@@ -273,6 +276,7 @@ Result<PartitionRecovery::SealedEnd> PartitionRecovery::sealed_end(Segment& s, u
 Status PartitionRecovery::cut_sealed(Segment& s, SealedEnd end) {
   io::Disk& disk = host_.runtime().disk();
   TRY(files_.open(s));
+  TRY(keep_records(s.base, end.size));
   TRY(disk.truncate(s.file->id, end.size));
   TRY(disk.sync_now(s.file->id));
   TRY(rebuild_indexes(s, end.size));  // the index files extend past the cut
@@ -301,12 +305,40 @@ Status PartitionRecovery::end_at_hole(const std::vector<Offset>& bases, Offset h
   for (Offset base : bases) {
     bool kept = std::any_of(contents_.segments.begin(), contents_.segments.end(),
                             [&](const SegmentPtr& s) { return s->base == base; });
-    if (!kept) TRY(files_.remove(base));
+    if (kept) continue;
+    TRY(keep_records(base, 0));
+    TRY(files_.remove(base));
   }
   contents_.segments.push_back(std::make_shared<Segment>(hole));
   contents_.segments.back()->created = host_.runtime().wall_now();
   if (hole == stored.recovery.segment_base) contents_.segments.back()->producers = stored.recovery.producers;
   return {};
+}
+
+Status PartitionRecovery::keep_records(Offset base, FilePos from) {
+  if (cut_follows_) return {};  // the journal says that they are to go
+  io::Disk& disk = host_.runtime().disk();
+  const std::string name = segment_file_name(base, ".log");
+  const auto file = with_descriptors(host_, [&] { return disk.open(files_.path(name), io::OpenMode::read_only); });
+  if (!file) return file.code() == ErrorCode::not_found ? Status() : Status(file.error());
+  const OpenFile closing(disk, *file, false);
+  TRY_ASSIGN(const uint64_t size, disk.size(*file));
+  if (size <= from) return {};
+  if (size - from < OpenFile::kBlock) {
+    std::vector<uint8_t> rest(size - from);
+    TRY(disk.read_now(*file, from, rest));
+    if (std::ranges::all_of(rest, [](uint8_t b) { return b == 0; })) return {};  // the padding of a direct write
+  }
+  if (stray_dir_.empty()) {
+    TRY_ASSIGN(stray_dir_, stray_path(disk, log_.id_.dir));
+    TRY(disk.make_dirs(stray_dir_));
+    TRY(disk.sync_dir_now(stray_dir_.substr(0, stray_dir_.rfind('/'))));
+    WEIR_WARN("{}: records that the log cannot hold are set aside in {}. {}", log_.id_.tp.to_string(), stray_dir_,
+              kStrayAdvice);
+  }
+  // A second attempt to load the log may cut the same segment further.
+  TRY(copy_aside(disk, *file, from, size, stray_dir_ + "/" + (from > 0 ? std::to_string(from) + "+" : "") + name));
+  return disk.sync_dir_now(stray_dir_);
 }
 
 Status PartitionRecovery::restore_first_timestamp(Segment& s) {
@@ -426,6 +458,7 @@ Status PartitionRecovery::read_active(Segment& s, FilePos limit, Offset end) {
   if (s.size == limit) return {};
   WEIR_ERROR("{}: segment {} is damaged at byte {}; cut there", log_.id_.tp.to_string(), s.base, s.size);
   s.padded = false;
+  TRY(keep_records(s.base, s.size));
   return host_.runtime().disk().truncate(s.file->id, s.size);
 }
 
@@ -460,6 +493,7 @@ Status PartitionRecovery::load_active(Segment& s, const StoredLog& stored) {
   } else {
     TRY(read_active(s, limit, point.offset));
   }
+  if (keeps_later_ && s.padded) TRY(keep_records(s.base, point.position));
   s.written = s.synced = s.size;
   if (s.size == point.position) s.end = point.offset;
   if (!summary || s.size < limit) return restore_first_timestamp(s);

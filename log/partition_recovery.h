@@ -26,6 +26,8 @@ class PartitionRecovery {
   /// start there. The newest batches are read whole, for their CRCs, unless they are larger than `verify_bytes_max`.
   /// `cut_follows`: lower_to_cut() will be called.
   Status load(const StoredLog& stored, Offset needed_from, uint64_t verify_bytes_max, bool cut_follows);
+  /// Call before load() if the journal does not have what follows the recovery point: it is then set aside.
+  void keep_later_records() { keeps_later_ = true; }
   /// Brings the log to its state after entry `number`, a truncation or restart below the stored recovery point. Only in
   /// memory. `log_start`: after that entry; `producers`: what a restart was given.
   Status lower_to_cut(uint64_t number, Offset to, bool restart, Offset log_start, ConstBytes producers);
@@ -76,6 +78,8 @@ class PartitionRecovery {
   Status rebuild_indexes(Segment& segment, uint64_t size);
   /// Removes what was not loaded and begins an empty segment at the hole, or at the log start if that is higher.
   Status end_at_hole(const std::vector<Offset>& bases, Offset hole, const StoredLog& stored);
+  /// Sets the segment's bytes from `from` on aside, before the caller cuts or removes them.
+  Status keep_records(Offset base, FilePos from);
   /// Truncates the file after its records, unless only the zeros of a direct write follow: nearly every log has those
   /// after a crash, and a truncation waits for the disk.
   Status cut_leftovers(Segment& s);
@@ -111,6 +115,8 @@ class PartitionRecovery {
   std::map<Offset, WallMillis> modified_;  // when the segments' files were last written
   bool read_all_ = false;                  // while loading without trusting the indexes
   bool cut_follows_ = false;
+  bool keeps_later_ = false;
+  std::string stray_dir_;  // of keep_records(), once there is one
   bool replayed_ = false;  // the journal had records for this log
   uint64_t verify_bytes_max_ = 0;
   std::optional<EpochEnd> lost_;  // the journal may not continue what is left

@@ -6,6 +6,7 @@
 #include "log/faults.h"
 #include "log/journal_identity.h"
 #include "log/reread.h"
+#include "log/strays.h"
 
 namespace weir::log {
 namespace {
@@ -35,6 +36,14 @@ bool is_doomed(const std::string& name) {
   return unique[0] == '.' && unique.find_first_not_of("0123456789abcdef", 1) == unique.npos;
 }
 
+/// The log that a `create` entry makes, and its topic's id.
+Result<std::pair<TopicPartition, Uuid>> created_log(const StoredEntry& entry) {
+  if (entry.bytes.size() <= 16) return Error(ErrorCode::malformed, "journal", "a create entry without a topic");
+  Uuid id;
+  std::copy_n(entry.bytes.begin(), 16, id.bytes.begin());
+  return std::pair(TopicPartition{std::string(as_string(entry.bytes.subspan(16))), entry.key.partition}, id);
+}
+
 }  // namespace
 
 Status Recovery::run() {
@@ -44,7 +53,13 @@ Status Recovery::run() {
   TRY(disk.make_dirs(set_.options_.dir));
   TRY_ASSIGN(set_.lock_, disk.lock(set_.path(kLockName)));
   TRY_ASSIGN(const bool known, load_state());
-  TRY(remove_strays(!known));
+  TRY_ASSIGN(log_dirs_, find_log_dirs());
+  if (!known && !log_dirs_.empty()) {
+    return Error(ErrorCode::malformed, "log directory",
+                 set_.path(log_dirs_[0]) + " holds a log, but there is no weir-state.0 or .1 in " + set_.options_.dir +
+                     " that lists it. Put them back, or choose another directory; an empty one is filled from the "
+                     "other replicas");
+  }
   TRY(open_journal(!known));
   JournalMark end = set_.state_.journal;
   if (known) {
@@ -82,7 +97,8 @@ Result<JournalMark> Recovery::replay() {
   // If the process was killed while it wrote a group, only the page cache may hold it. It must still be there for the
   // next attempt, in case this one is interrupted.
   TRY(disk.sync_now(set_.journal_file_));
-  TRY(load_logs());
+  TRY(set_strays_aside());
+  TRY(load_logs(!accepted_loss_ && !(set_.state_.clean && plan_scan.groups() == 0)));
   JournalScan scan(disk, set_.journal_file_, ring_size(journal_bytes));
   TRY(scan.run(set_.state_.journal, [&](const StoredEntry& e) { return apply_entry(e); }));
   CHECK(scan.groups() == plan_scan.groups(), "two passes over the journal differ", scan.groups(), plan_scan.groups());
@@ -153,35 +169,40 @@ Result<bool> Recovery::load_state() {
   return found;
 }
 
-Status Recovery::remove_strays(bool fresh) {
+Result<std::vector<std::string>> Recovery::find_log_dirs() {
   TRY_ASSIGN(auto entries, set_.runtime_.disk().list(set_.options_.dir));
-  std::vector<std::string> known;
-  for (const LogState::Log& log : set_.state_.logs) known.push_back(log.tp.to_string());
-  std::sort(known.begin(), known.end());
+  std::set<std::string> listed;
+  for (const LogState::Log& log : set_.state_.logs) listed.insert(log.tp.to_string());
+  std::vector<std::string> found;
   for (const io::DirEntry& e : entries) {
     if (!e.is_directory) continue;
-    if (is_doomed(e.name)) {
-      TRY(set_.runtime_.disk().remove_tree(set_.path(e.name)));
-      continue;
-    }
-    if (!is_log_dir(e.name) || std::binary_search(known.begin(), known.end(), e.name)) continue;
-    TRY_ASSIGN(bool log, set_.holds_log(set_.path(e.name)));
-    if (!log) {
+    if (is_doomed(e.name)) TRY(set_.runtime_.disk().remove_tree(set_.path(e.name)));
+    if (!is_log_dir(e.name)) continue;
+    TRY_ASSIGN(const bool log, listed.contains(e.name) ? Result<bool>(true) : set_.holds_log(set_.path(e.name)));
+    if (log)
+      found.push_back(e.name);
+    else
       WEIR_WARN("{} is named like a log but holds none: left alone", set_.path(e.name));
-      continue;
-    }
-    if (fresh) {
-      return Error(ErrorCode::malformed, "log directory",
-                   set_.path(e.name) + " holds a log, but there is no weir-state.0 or .1 in " + set_.options_.dir +
-                       " that lists it. Put them back, or choose another directory; an empty one is filled from the "
-                       "other replicas");
-    }
-    // Created just before a crash and never journaled, or removed, and the crash undid the rename: nobody relies on it.
-    WEIR_WARN("removing {}: no log of this node", set_.path(e.name));
-    TRY(set_.runtime_.disk().remove_tree(set_.path(e.name)));
-    set_.dirs_removed_ = true;
   }
-  return {};
+  return found;
+}
+
+Status Recovery::set_strays_aside() {
+  // The directory of a log that the journal creates or removes is deleted later: the journal holds all that is needed.
+  auto owners = accepted_loss_ ? decltype(created_)() : std::move(created_);
+  for (const LogState::Log& log : set_.state_.logs)
+    owners.insert({log.tp.to_string(), {log.topic_id, LogSetImpl::key_of(log.tp, log.topic_id)}});
+  for (const std::string& name : log_dirs_) {
+    const auto named = topic_of_directory(set_.runtime_.disk(), set_.path(name));
+    const auto [first, last] = owners.equal_range(name);
+    const bool owned = std::any_of(first, last, [&](const auto& owner) {
+      const auto& [id, key] = owner.second;
+      return !set_aside_.contains(key) && !(named && is_other_topic(*named, id));
+    });
+    if (!owned) TRY(set_.set_files_aside(name, "this node has no such log"));
+  }
+  // The state that this start writes must not find them in the place of its logs.
+  return set_.dirs_removed_ ? set_.sync_dir_now() : Status();
 }
 
 Status Recovery::open_journal(bool fresh) {
@@ -223,7 +244,14 @@ Status Recovery::plan_entry(const StoredEntry& entry) {
     set_.set_cell(std::string(name), value);
     return {};
   }
+  if (entry.kind == EntryKind::create) {
+    TRY_ASSIGN(const auto log, created_log(entry));
+    created_.insert({log.first.to_string(), {log.second, entry.key}});
+  }
   auto it = plan_.find(entry.key);
+  if (entry.kind == EntryKind::remove && entry.offset == kKeepFiles &&
+      (it == plan_.end() || entry.number >= it->second.next))
+    set_aside_.insert(entry.key);
   if (it == plan_.end()) return {};
   LogPlan& plan = it->second;
   if (entry.number < plan.next || plan.removed) return {};
@@ -242,7 +270,7 @@ Status Recovery::plan_entry(const StoredEntry& entry) {
   return {};
 }
 
-Status Recovery::load_logs() {
+Status Recovery::load_logs(bool journal_has_rest) {
   bool lowered = false, lost = false;
   std::vector<LogState::Log> stored = set_.state_.logs;
   for (const LogState::Log& s : stored) {
@@ -258,6 +286,7 @@ Status Recovery::load_logs() {
     }
     const LogPtr made = set_.make_log(s.tp, s.topic_id, set_.options_.until_configured);
     PartitionRecovery& log = logs_.try_emplace(s.tp, *made, s.stored.recovery.entry).first->second;
+    if (!journal_has_rest) log.keep_later_records();
     auto from = s.stored;
     if (!set_.read_cell(reread_cell(s.tp)).empty()) {
       from.recovery.index_entries = from.recovery.time_entries = 0;  // the scan begins after the last trusted entry
@@ -301,10 +330,8 @@ void Recovery::note_losses(bool news) {
 }
 
 Status Recovery::replay_create(const StoredEntry& entry) {
-  if (entry.bytes.size() <= 16) return Error(ErrorCode::malformed, "journal", "a create entry without a topic");
-  TopicPartition tp{std::string(as_string(entry.bytes.subspan(16))), entry.key.partition};
-  Uuid id;
-  std::copy_n(entry.bytes.begin(), 16, id.bytes.begin());
+  TRY_ASSIGN(const auto created, created_log(entry));
+  const auto& [tp, id] = created;
   if (set_.by_key(entry.key)) return {};
   if (auto plan = plan_.find(entry.key); plan != plan_.end() && entry.number < plan->second.next) return {};
   if (auto named = set_.logs_.find(tp); named != set_.logs_.end()) {

@@ -1,5 +1,6 @@
 #pragma once
 #include <map>
+#include <set>
 #include <vector>
 
 #include "log/log_set_impl.h"
@@ -29,14 +30,18 @@ class Recovery {
   };
 
   Result<bool> load_state();
-  Status remove_strays(bool fresh);
+  /// The directories that hold a log, by their names. Deletes those of removed logs.
+  Result<std::vector<std::string>> find_log_dirs();
+  /// Sets aside the directories that neither the state nor the journal accounts for. Follows the first pass.
+  Status set_strays_aside();
   Status open_journal(bool fresh);
   Result<JournalMark> replay();
   Status check_end(JournalScan& scan);
   /// The journal lacks acknowledged records, for the reason `what`. Errors: malformed, unless an operator accepts that.
   Status journal_lost(const std::string& what);
   Status plan_entry(const StoredEntry& entry);
-  Status load_logs();
+  /// `journal_has_rest`: what follows a recovery point in a log's files may be erased.
+  Status load_logs(bool journal_has_rest);
   /// Writes the losses of logs to their cells, so that the state that accepts a loss also contains it. `news`: this
   /// start found a loss, even if the cells already record a larger one.
   void note_losses(bool news);
@@ -50,7 +55,10 @@ class Recovery {
   RecoveryReport& report_;
   bool accepted_loss_ = false;
   bool earlier_format_ = false;  // in one of the state files
+  std::vector<std::string> log_dirs_;
   std::map<LogKey, LogPlan> plan_;
+  std::multimap<std::string, std::pair<Uuid, LogKey>> created_;  // by the journal: directory, topic id
+  std::set<LogKey> set_aside_;                                   // by the journal
   std::map<TopicPartition, PartitionRecovery> logs_;
 };
 

@@ -23,7 +23,7 @@ Status SegmentFiles::look() {
 }
 
 Status SegmentFiles::discard() {
-  TRY(host_.delete_log_files(id_.tp));
+  TRY(host_.delete_log_files(id_.tp, id_.topic_id));
   made_ = names_changed_ = names_unsure_ = metadata_unsynced_ = false;
   return {};
 }
@@ -47,7 +47,7 @@ Status SegmentFiles::open(Segment& segment) {
   CHECK(!host_.memory_only(), "a file of a memory-only log");
   io::Disk& disk = host_.runtime().disk();
   if (!made_) {
-    TRY(host_.before_directory_made());
+    TRY(host_.before_directory_made(id_.tp));
     TRY(disk.make_dirs(id_.dir));
     TRY(write_metadata());
     made_ = true;

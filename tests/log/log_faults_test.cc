@@ -366,7 +366,7 @@ TEST_F(DamagedLog, AnOrderlyStartIsTheSameDirectory) {
   EXPECT_EQ(s_.set->directory_id(), directory_);
 }
 
-TEST(LogDirectory, OnlyLeftOverLogsAreRemovedAtTheStart) {
+TEST(LogDirectory, OnlyUnknownLogsAreSetAsideAtTheStart) {
   SimLogs s("/data/log", 5);
   auto put = [&](const std::string& dir, const std::string& file) {
     ASSERT_TRUE(s.runtime->disk().make_dirs("/data/log/" + dir).ok());
@@ -392,6 +392,8 @@ TEST(LogDirectory, OnlyLeftOverLogsAreRemovedAtTheStart) {
   put("notes-", "partition.metadata");
   ASSERT_TRUE(s.crash(false).ok());
   for (const char* dir : {"gone-0", "gone-1", "gone-2", "gone-3"}) EXPECT_FALSE(there(dir)) << dir;
+  EXPECT_TRUE(there("gone-1.1-stray/00000000000000000042.log"));
+  EXPECT_EQ(s.set->strays(), 3u) << "all but the empty one";
   EXPECT_TRUE(there("backup-2024/photo.jpg"));
   EXPECT_TRUE(there("notes-1/123.log"));
   EXPECT_TRUE(there("-5")) << "no topic";

@@ -46,6 +46,7 @@ void add_storage(Exposition& out, broker::Node& node) {
   out.add(Metric::scrub_rounds, static_cast<int64_t>(scrubbed.rounds));
   out.add(Metric::scrub_damaged_segments, static_cast<int64_t>(scrubbed.damaged));
   out.add(Metric::scrub_renewed_indexes, static_cast<int64_t>(scrubbed.indexes));
+  out.add(Metric::stray_logs, static_cast<int64_t>(s.logs.strays()));
   out.add(Metric::storage_writable, int64_t{node.storage_problem() == broker::StorageProblem::none});
 }
 

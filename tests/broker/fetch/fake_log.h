@@ -204,6 +204,7 @@ class FakeLogSet final : public log::LogSet {
     disk_.logs.erase(tp);
     return {};
   }
+  Status set_aside(const TopicPartition& tp) override { return remove(tp); }
   void repair(const TopicPartition&, std::span<const Offset>, log::FetchBatches, log::RepairDone done) override {
     runtime_.defer([done] { done({.kind = log::RepairResult::Kind::impossible, .why = "it has no segments"}); });
   }
