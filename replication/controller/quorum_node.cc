@@ -12,6 +12,7 @@
 #include "replication/metadata/image_records.h"
 #include "replication/metadata/publisher.h"
 #include "replication/quorum/quorum_driver.h"
+#include "replication/quorum/snapshot_file.h"
 
 namespace weir::replication {
 
@@ -55,7 +56,7 @@ class Node final : public QuorumNode, private QuorumListener {
                     {.append = [this](const MetadataRecords& records) { return append(records); },
                      .log_end = [this] { return driver_.log_end(); }}),
         channel_(runtime, transport, options_.node_id,
-                 [this] { return started_ ? driver_.state().leader() : kNoBroker; }),
+                 [this] { return started_ && driver_.trusts_leaders() ? driver_.state().leader() : kNoBroker; }),
         lifecycle_(runtime, lifecycle_options(), lifecycle_channel()),
         stop_timer_([this] { leave_quorum(); }),
         last_out_timer_([this] { last_out(); }) {}
@@ -299,6 +300,13 @@ class Node final : public QuorumNode, private QuorumListener {
   void on_snapshot() override {
     publisher_.start_over();
     loss_.on_snapshot();
+  }
+  bool may_continue_with(ConstBytes snapshot) override {
+    ImageBuilder theirs(options_.cluster_id);
+    const Status read = read_snapshot(snapshot, [&](const MetadataRecords& records) {
+      for (const auto& record : records) theirs.replay(record);
+    });
+    return !read || may_continue(*image(), theirs.state());  // its delivery reports one that cannot be read
   }
   std::function<MetadataRecords()> snapshot_records() override {
     auto records = std::make_shared<ImageRecords>(image());

@@ -55,6 +55,20 @@ MetadataDelta difference(const MetadataImage& from, const MetadataImage& to) {
   return out;
 }
 
+bool may_continue(const MetadataImage& earlier, const MetadataImage& later) {
+  const auto topic_known = [&](const auto& t) { return later.topic(t.second->id) || later.was_deleted(t.second->id); };
+  const auto broker_known = [&](const auto& b) {
+    const BrokerImage* same = later.broker(b.first);
+    return same && same->epoch == b.second->epoch && same->incarnation_id == b.second->incarnation_id;
+  };
+  return earlier.topics.empty() || std::ranges::any_of(earlier.topics, topic_known) ||
+         std::ranges::any_of(earlier.brokers, broker_known);
+}
+
+bool MetadataImage::was_deleted(const Uuid& topic_id) const {
+  return std::find(deleted_ids->rbegin(), deleted_ids->rend(), topic_id) != deleted_ids->rend();
+}
+
 std::string MetadataImage::check_invariants() const {
   if (topics.size() != topics_by_id.size()) return "topics by name and by id differ in number";
   for (const auto& [name, t] : topics) {

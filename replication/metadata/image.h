@@ -1,5 +1,6 @@
 #pragma once
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -60,6 +61,9 @@ struct BrokerImage {
 enum class ConfigType : int8_t { topic = 2, broker = 4, client_metrics = 16, group = 32 };
 using ConfigMap = std::map<std::string, std::string>;
 
+/// How many deleted topics the metadata remembers.
+inline constexpr size_t kDeletedTopicsMax = 10'000;
+
 /// All cluster metadata as of one offset of `__cluster_metadata`. Immutable once published; unchanged parts are shared
 /// with the previous image. Built by replaying records (image_builder.h, publisher.h). Any thread may hold one.
 struct MetadataImage {
@@ -73,11 +77,14 @@ struct MetadataImage {
   std::map<std::pair<ConfigType, std::string>, std::shared_ptr<const ConfigMap>> configs;  // broker default: name ""
   std::map<std::string, int16_t> features;                                                 // finalized levels
   ProducerId next_producer_id = 0;
+  /// The ids of the topics that were deleted last, oldest first: the proof that their logs may be erased. Never null.
+  std::shared_ptr<const std::deque<Uuid>> deleted_ids = std::make_shared<const std::deque<Uuid>>();
 
   const TopicImage* topic(const std::string& name) const;
   const TopicImage* topic(const Uuid& id) const;
   const PartitionImage* partition(const TopicPartition& tp) const;
   const BrokerImage* broker(BrokerId id) const;
+  bool was_deleted(const Uuid& topic_id) const;
   /// Registered, not fenced.
   bool alive(BrokerId id) const;
   /// Explicitly set configs; empty when none.
@@ -96,6 +103,9 @@ struct MetadataDelta {
   bool controller_changed = false;
 };
 MetadataDelta difference(const MetadataImage& from, const MetadataImage& to);
+/// Whether `later` may continue `earlier`: both know one topic id or one broker incarnation, or `earlier` has no
+/// topics. These ids are random, so a cluster that was founded again has none of them.
+bool may_continue(const MetadataImage& earlier, const MetadataImage& later);
 
 /// Receives each new image in order, on shard 0's thread.
 class MetadataListener {

@@ -19,6 +19,8 @@ void ImageBuilder::become(const MetadataImage& loaded) {
   changed_brokers_.insert(delta.changed_brokers.begin(), delta.changed_brokers.end());
   changed_configs_.insert(delta.changed_configs.begin(), delta.changed_configs.end());
   fresh_topics_.clear();
+  fresh_deleted_ids_.reset();
+  image_.deleted_ids = loaded.deleted_ids;
   image_.topics = loaded.topics;
   image_.topics_by_id = loaded.topics_by_id;
   image_.brokers = loaded.brokers;
@@ -45,6 +47,7 @@ ImagePtr ImageBuilder::take(Offset offset, MetadataDelta& delta) {
   delta.changed_configs.assign(changed_configs_.begin(), changed_configs_.end());
   delta.controller_changed = controller_changed_;
   fresh_topics_.clear();
+  fresh_deleted_ids_.reset();
   changed_topics_.clear();
   deleted_topics_.clear();
   changed_brokers_.clear();
@@ -84,6 +87,10 @@ void ImageBuilder::apply(const wire::RemoveTopicRecord& r) {
   fresh_topics_.erase(r.topic_id);
   changed_topics_.erase(name);
   deleted_topics_[r.topic_id] = name;
+  if (!fresh_deleted_ids_)
+    image_.deleted_ids = fresh_deleted_ids_ = std::make_shared<std::deque<Uuid>>(*image_.deleted_ids);
+  fresh_deleted_ids_->push_back(r.topic_id);
+  if (fresh_deleted_ids_->size() > kDeletedTopicsMax) fresh_deleted_ids_->pop_front();
   // A topic's configs are removed with it (Kafka: ReplicationControlManager.replay(RemoveTopicRecord)).
   if (image_.configs.erase({ConfigType::topic, name})) changed_configs_.insert({ConfigType::topic, name});
 }

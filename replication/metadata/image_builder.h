@@ -62,6 +62,7 @@ class ImageBuilder {
 
   MetadataImage image_;
   std::unordered_map<Uuid, std::shared_ptr<TopicImage>> fresh_topics_;  // copied or created since the last image
+  std::shared_ptr<std::deque<Uuid>> fresh_deleted_ids_;                 // likewise
   std::set<std::string> changed_topics_;
   std::map<Uuid, std::string> deleted_topics_;
   std::set<BrokerId> changed_brokers_;

@@ -33,6 +33,14 @@ void add(const TopicImage& topic, MetadataRecords& out) {
   for (size_t i = 0; i < topic.partitions.size(); ++i) out.emplace_back(partition_record(topic, i));
 }
 
+/// A deleted topic is created and removed again, which every reader of Kafka's format understands.
+void add_deleted(const Uuid& id, MetadataRecords& out) {
+  add(TopicImage{"__weir_deleted", id, {}}, out);
+  wire::RemoveTopicRecord r;
+  r.topic_id = id;
+  out.emplace_back(r);
+}
+
 }  // namespace
 
 wire::PartitionRecord partition_record(const TopicImage& topic, size_t i) {
@@ -74,6 +82,9 @@ MetadataRecords ImageRecords::brokers_and_features() const {
 MetadataRecords ImageRecords::next(size_t least) {
   MetadataRecords out;
   if (!std::exchange(begun_, true)) out = brokers_and_features();
+  // Before the topics, one of which may have the name that stands in for theirs.
+  const auto& deleted = *image_->deleted_ids;
+  for (; out.size() < least && deleted_ < deleted.size(); ++deleted_) add_deleted(deleted[deleted_], out);
   for (; out.size() < least && topic_ != image_->topics.end(); ++topic_) add(*topic_->second, out);
   for (; out.size() < least && config_ != image_->configs.end(); ++config_) {
     for (const auto& [name, value] : *config_->second) {

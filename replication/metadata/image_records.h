@@ -21,6 +21,7 @@ class ImageRecords {
   const ImagePtr image_;
   decltype(MetadataImage::topics)::const_iterator topic_;
   decltype(MetadataImage::configs)::const_iterator config_;
+  size_t deleted_ = 0;
   bool begun_ = false;
 };
 

@@ -12,4 +12,8 @@ inline bool is_internal_topic(std::string_view name) {
   return name == kOffsetsTopic || name == kTransactionsTopic || name == kShareStateTopic;
 }
 
+/// The topics that hold the jobs, and the alert rules with their state. Unlike the internal topics, they take records
+/// from clients, because the commands of `weir` write to them.
+inline bool is_state_topic(std::string_view name) { return name == "__weir_jobs" || name == "__weir_alerts"; }
+
 }  // namespace weir::replication

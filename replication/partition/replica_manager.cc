@@ -99,6 +99,7 @@ class ShardReplicas final : public ReplicaManager {
     return options_.settings ? options_.settings(*image_, topic) : TopicSettings{};
   }
   bool takes_part() const;
+  bool lost_metadata() const { return logs_.lost_end({"__cluster_metadata", 0}).has_value(); }
   void tick();
   void arm_watch();
   void look_for_silent();
@@ -107,7 +108,7 @@ class ShardReplicas final : public ReplicaManager {
   void apply_topic(const TopicImage& topic);
   void apply_partition(const TopicImage& topic, PartitionId partition, const TopicSettings& settings);
   Replica* ensure(const TopicPartition& tp, const Uuid& id, const TopicSettings& settings);
-  void remove(const TopicPartition& tp, bool deleted);
+  void remove(const TopicPartition& tp);
   void remove_strays();
   void apply_settings(const std::string& topic);
   void follow(Replica& replica, const PartitionImage& partition);
@@ -122,7 +123,7 @@ class ShardReplicas final : public ReplicaManager {
   ReplicaEnv env_;
   ImagePtr image_ = std::make_shared<const MetadataImage>();  // never null
   bool took_part_ = false;
-  bool incomplete_ = false;  // a log could not be created: retried on the next tick
+  bool incomplete_ = false;  // a log could not be created or set aside: retried on the next tick
   std::unordered_map<TopicPartition, std::shared_ptr<Replica>> replicas_;
   std::unordered_map<Uuid, std::unordered_map<PartitionId, Replica*>> by_id_;
   std::map<BrokerId, std::unique_ptr<Fetcher>> fetchers_;
@@ -156,7 +157,7 @@ void ShardReplicas::on_metadata(const ImagePtr& image, const MetadataDelta& delt
     std::vector<TopicPartition> gone;
     if (auto topic = by_id_.find(id); topic != by_id_.end())
       for (auto& [partition, r] : topic->second) gone.push_back(r->tp());
-    for (const TopicPartition& tp : gone) remove(tp, true);
+    for (const TopicPartition& tp : gone) remove(tp);
   }
   for (const std::string& name : delta.changed_topics)
     if (const TopicImage* topic = image_->topic(name)) apply_topic(*topic);
@@ -197,22 +198,19 @@ void ShardReplicas::apply_all() {
   repairs_.step();
 }
 
-/// Removes the logs of topics that were deleted while this node was down.
+/// Removes the logs of partitions that the metadata does not have.
 void ShardReplicas::remove_strays() {
   // If this node lost metadata records, a topic that it does not know may still exist.
-  if (logs_.lost_end({"__cluster_metadata", 0})) return;
+  if (lost_metadata()) return;
   std::vector<TopicPartition> gone;
   for (log::PartitionLog* log : logs_.all()) {
     const TopicPartition& tp = log->topic_partition();
     if (log->topic_id() == kMetadataTopicId || tp.topic == "__cluster_metadata") continue;
     const TopicImage* topic = image_->topic(tp.topic);
-    if (topic != nullptr && topic->id == log->topic_id()) continue;
+    if (topic != nullptr && topic->id == log->topic_id() && image_->partition(tp) != nullptr) continue;
     gone.push_back(tp);
   }
-  for (const TopicPartition& tp : gone) {
-    WEIR_WARN("{}: its topic does not exist any more, the log is removed", tp.to_string());
-    remove(tp, true);
-  }
+  for (const TopicPartition& tp : gone) remove(tp);
 }
 
 void ShardReplicas::apply_topic(const TopicImage& topic) {
@@ -224,7 +222,7 @@ void ShardReplicas::apply_partition(const TopicImage& topic, PartitionId partiti
   const TopicPartition tp{topic.name, partition};
   const PartitionImage& wanted = topic.partitions[static_cast<size_t>(partition)];
   if (!contains(wanted.replicas, options_.node_id)) {
-    remove(tp, false);  // also a log that was reassigned while this node was down
+    remove(tp);  // also a log that was reassigned while this node was down
     return;
   }
   Replica* replica = ensure(tp, topic.id, settings);
@@ -250,11 +248,12 @@ void ShardReplicas::apply_partition(const TopicImage& topic, PartitionId partiti
 Replica* ShardReplicas::ensure(const TopicPartition& tp, const Uuid& id, const TopicSettings& settings) {
   if (auto it = replicas_.find(tp); it != replicas_.end()) {
     if (it->second->topic_id() == id) return it->second.get();
-    remove(tp, true);  // deleted and created again between two images
+    remove(tp);  // deleted and created again between two images
   }
   log::PartitionLog* log = logs_.find(tp);
   if (log != nullptr && log->topic_id() != id) {
-    remove(tp, true);
+    remove(tp);
+    if (logs_.find(tp) != nullptr) return nullptr;
     log = nullptr;
   }
   if (log == nullptr) {
@@ -276,25 +275,32 @@ Replica* ShardReplicas::ensure(const TopicPartition& tp, const Uuid& id, const T
   return raw;
 }
 
-void ShardReplicas::remove(const TopicPartition& tp, bool deleted) {
-  Uuid id;
+/// Erases the log only if the metadata proves that its topic was deleted or its partition moved. Otherwise the metadata
+/// may be what was lost, and the log is set aside.
+void ShardReplicas::remove(const TopicPartition& tp) {
   if (auto it = replicas_.find(tp); it != replicas_.end()) {
     std::shared_ptr<Replica> replica = it->second;
-    id = replica->topic_id();
     const bool led = replica->leads();
     unfollow(*replica);
     replicas_.erase(it);
-    auto topic = by_id_.find(id);
+    auto topic = by_id_.find(replica->topic_id());
     topic->second.erase(tp.partition);
     if (topic->second.empty()) by_id_.erase(topic);
     replica->retire();
     if (led) leadership_changes_.emplace_back(replica, false);
-  } else if (log::PartitionLog* log = logs_.find(tp)) {
-    id = log->topic_id();
   }
-  if (logs_.find(tp) == nullptr) return;
-  if (Status s = logs_.remove(tp); !s)
-    WEIR_ERROR("{}: its log cannot be removed: {}", tp.to_string(), s.error().message());
+  const log::PartitionLog* log = logs_.find(tp);
+  if (log == nullptr) return;
+  const Uuid id = log->topic_id();
+  const TopicImage* topic = image_->topic(id);
+  const bool deleted = topic == nullptr && image_->was_deleted(id);
+  const bool moved = topic != nullptr && image_->partition(tp) != nullptr && !lost_metadata();
+  const bool empty = log->log_start_offset() == log->log_end_offset();
+  const Status removed = deleted || moved || empty ? logs_.remove(tp) : logs_.set_aside(tp);
+  if (removed.code() == ErrorCode::operation_not_attempted)
+    incomplete_ = true;
+  else if (!removed)
+    WEIR_ERROR("{}: its log cannot be removed: {}", tp.to_string(), removed.error().message());
   if (deleted)
     for (auto& heard : deleted_heard_) heard(tp, id);
 }

@@ -22,7 +22,6 @@ constexpr const char* kCellName = "quorum-state";
 constexpr const char* kCommittedCell = "quorum-committed";  // high watermark (i64, little-endian)
 constexpr size_t kDeliverBytes = 1 << 20;
 constexpr uint64_t kSegmentBytesMin = 64 << 10;
-constexpr Duration kFetchBackoff{30'000'000};
 constexpr Duration kProbeTimeout{200'000'000};
 constexpr Duration kStopPatience{300'000'000};
 
@@ -262,6 +261,7 @@ void QuorumDriver::tick() {
 
 void QuorumDriver::begin_leading(QuorumEffects& out) {
   const ElectionCell& cell = state_->cell();
+  trusts_leaders_ = true;
   log_->begin_epoch(cell.epoch);
   // Version 0, as Kafka writes it with static voters: its tools decode every version as 0 (ControlRecordUtils).
   wire::LeaderChangeMessage m;
@@ -329,24 +329,6 @@ void QuorumDriver::on_damaged(const Error& why) {
   });
 }
 
-/// The leader's log diverges from ours at `agreed`, below the high watermark here. That can only happen if a majority
-/// lost records, so this node may hold the last copy.
-void QuorumDriver::refuse_to_forget(Offset agreed) {
-  if (storage_failed_) return;
-  Error error(
-      ErrorCode::inconsistent_voter_set, "quorum",
-      fmt::format("node {}, which leads the metadata quorum in epoch {}, lacks metadata that is committed on this "
-                  "node (offsets {} to {}). Directories of other controllers were emptied or replaced by older "
-                  "ones. This node keeps its metadata and ends. To go on with this node's metadata: stop all "
-                  "controllers, put back what was lost of their directories, or move their directories away and "
-                  "re-admit one of them with `weir quorum admit`; then start all. To go on with that of node {}: "
-                  "move this node's log directory away and start the node with an empty one",
-                  state_->leader(), state_->cell().epoch, agreed, state_->high_watermark(), state_->leader()));
-  WEIR_ERROR("quorum: {}", error.detail);
-  take_no_part();
-  if (options_.on_foreign_metadata) options_.on_foreign_metadata(error);
-}
-
 /// Logs a refusal that retrying will not change, once per peer and reason.
 void QuorumDriver::note_refusal(BrokerId from, ErrorCode why) {
   if (!refusals_said_.insert({from, why}).second) return;
@@ -385,6 +367,8 @@ void QuorumDriver::fetch() {
   const ElectionCell& cell = state_->cell();
   if (download_ && download_->whole) return;  // installed() goes on
   if (download_ && (download_->from != to || download_->epoch != cell.epoch)) download_.reset();
+  const bool compares = !download_ && must_compare();
+  if (compares && !know_last_batch()) return;
   fetch_in_flight_ = true;
   fetch_to_ = to;
   fetch_epoch_ = cell.epoch;
@@ -394,7 +378,7 @@ void QuorumDriver::fetch() {
   r.cluster_id = options_.cluster_id;
   r.replica_id = r.replica_state.replica_id = options_.node_id;
   // Several responses must fit into the time after which a silent leader is challenged.
-  const Duration wait = state_->seeks_end()
+  const Duration wait = state_->seeks_end() || compares
                             ? Duration{0}
                             : std::min(options_.timing.fetch_wait_max, options_.timing.fetch_timeout / 4);
   r.max_wait_ms = static_cast<int32_t>(wait.count() / 1'000'000);
@@ -403,14 +387,14 @@ void QuorumDriver::fetch() {
   r.max_bytes = options_.timing.fetch_bytes;
   wire::FetchRequest::FetchPartition p;
   p.current_leader_epoch = cell.epoch;
-  p.fetch_offset = log_->durable_offset();
+  p.fetch_offset = log_->durable_offset() - (compares ? 1 : 0);
   p.last_fetched_epoch = log_view_->last_epoch();
   p.log_start_offset = log_->log_start_offset();
-  p.partition_max_bytes = options_.timing.fetch_bytes;
+  p.partition_max_bytes = compares ? 1 : options_.timing.fetch_bytes;
   p.replica_directory_id = options_.directory_id;
   p.high_watermark = state_->high_watermark();
   r.topics.push_back({.topic = kMetadataTopic, .topic_id = kMetadataTopicId, .partitions = {p}});
-  Offset offset = p.fetch_offset;
+  const Offset offset = compares ? kNoOffset : p.fetch_offset;
   leave([this, to, r = std::move(r), epoch = cell.epoch, offset, number] {
     if (number != fetch_number_) return;
     call<wire::FetchResponse>(transport_, to, Lane::quorum_fetch, r, wire::FetchRequest::kMaxVersion,
@@ -421,10 +405,12 @@ void QuorumDriver::fetch() {
   });
 }
 
+/// `offset`: where the fetch began; kNoOffset if it asked for this log's last batch.
 void QuorumDriver::fetched(BrokerId from, LeaderEpoch epoch, Offset offset, Result<wire::FetchResponse> answer) {
   fetch_in_flight_ = false;
   if (!answer || answer->error_code != 0 || answer->responses.empty() || answer->responses[0].partitions.empty()) {
     state_->fetch_failed();
+    compared_in_ = kNoLeaderEpoch;
     if (answer) note_refusal(from, static_cast<ErrorCode>(answer->error_code));
     if (const auto moved = std::exchange(moved_leader_, std::nullopt); moved && moved->id == from)
       note_leader_endpoint(from, moved->endpoint.host, moved->endpoint.port);
@@ -445,10 +431,13 @@ void QuorumDriver::fetched(BrokerId from, LeaderEpoch epoch, Offset offset, Resu
   if (reached) keep_leader_endpoint(from);
   for (const auto& at : answer->node_endpoints)
     if (!reached) note_leader_endpoint(at.node_id, at.host, at.port);
-  if (from_leader) {
+  if (from_leader && offset != kNoOffset) {
     apply_fetch(p, offset, out);
+  } else if (from_leader) {
+    compare_last_batch(p, out);
   } else {
     state_->fetch_failed();
+    compared_in_ = kNoLeaderEpoch;
     const bool found = state_->leader() != kNoBroker && state_->leader() != asked;
     if (!found) runtime_.arm_in(fetch_backoff_, kFetchBackoff);
   }
@@ -461,14 +450,10 @@ void QuorumDriver::fetched(BrokerId from, LeaderEpoch epoch, Offset offset, Resu
 void QuorumDriver::apply_fetch(const wire::FetchResponse::PartitionData& p, Offset offset, QuorumEffects& out) {
   if (p.diverging_epoch.epoch >= 0) {
     if (faults().no_truncation_by_epoch) return;
-    Offset to = state_->truncation_point({p.diverging_epoch.epoch, p.diverging_epoch.end_offset});
-    if (to < state_->high_watermark()) return refuse_to_forget(to);
-    WEIR_INFO("quorum: log cut from {} to {}: epoch {} of the leader ended there", log_->log_end_offset(), to,
-              p.diverging_epoch.epoch);
-    if (Status s = log_->truncate_to(to); !s) return on_storage_failed(s.error());
-    return state_->on_truncated(out);
+    return truncate_log(state_->truncation_point({p.diverging_epoch.epoch, p.diverging_epoch.end_offset}), out);
   }
   if (p.snapshot_id.end_offset >= 0) return begin_download({p.snapshot_id.epoch, p.snapshot_id.end_offset});
+  trust_leader();
   if (p.records && chain_size(*p.records) > 0 && log_->log_end_offset() == offset) {
     const Buffer batches = flatten(*p.records);
     const Result<RecordedVoters> recorded = read_voter_records(batches);
@@ -486,6 +471,7 @@ void QuorumDriver::apply_fetch(const wire::FetchResponse::PartitionData& p, Offs
 }
 
 void QuorumDriver::on_disconnect(BrokerId node) {
+  if (node == fetch_to_) compared_in_ = kNoLeaderEpoch;
   if (state_->role() != QuorumRole::follower || state_->leader() != node) return;
   probe_leader();
 }

@@ -40,6 +40,8 @@ class QuorumListener {
   virtual void on_committed(const MetadataRecords& records, LeaderEpoch epoch, Offset end_offset) = 0;
   /// A snapshot follows, delivered like committed batches: it replaces everything that came before.
   virtual void on_snapshot() = 0;
+  /// Whether a leader's snapshot may belong to the same history as everything delivered so far.
+  virtual bool may_continue_with(ConstBytes snapshot) = 0;
   /// For a snapshot: returns the records that rebuild everything delivered so far, some at each call, none at the end.
   virtual std::function<MetadataRecords()> snapshot_records() = 0;
   /// All committed records below `offset` have been delivered; there are no more for now.
@@ -99,6 +101,9 @@ class QuorumDriver : private log::LogListener {
   /// campaigns without waiting for a timeout.
   void on_disconnect(BrokerId node);
 
+  /// Whether this node has led since its start, or has found that a leader continues its log. Until then, a leader may
+  /// belong to another history, and must not get this node's requests. The listener's on_leader() follows a change.
+  bool trusts_leaders() const { return trusts_leaders_; }
   const QuorumState& state() const { return *state_; }
   Offset log_end() const { return log_ ? log_->log_end_offset() : 0; }
   Offset durable() const { return log_ ? log_->durable_offset() : 0; }
@@ -107,6 +112,8 @@ class QuorumDriver : private log::LogListener {
   const io::Endpoint* endpoint_of(BrokerId node) const;
 
  private:
+  static constexpr Duration kFetchBackoff{30'000'000};
+
   class LogView;
   struct Parked {
     FetchAsk ask;
@@ -135,12 +142,17 @@ class QuorumDriver : private log::LogListener {
     Buffer file;
   };
 
+  struct LastBatch {
+    LogEnd end;
+    Offset base = 0;
+    uint32_t crc = 0;
+  };
+
   void on_durable(Offset durable) override;
   void on_log_start_durable() override;
   void on_storage_failed(const Error& error) override;
   void on_damaged(const Error& error) override;
   void take_no_part();
-  void refuse_to_forget(Offset agreed);
   void note_refusal(BrokerId from, ErrorCode why);
 
   bool is_addressed(BrokerId voter, const Uuid& directory_id) const;
@@ -167,6 +179,14 @@ class QuorumDriver : private log::LogListener {
   void wake_parked();
   void schedule_wake();
   wire::FetchResponse fetch_response(ErrorCode error) const;
+
+  // quorum_history.cc
+  bool must_compare() const;
+  bool know_last_batch();
+  void compare_last_batch(const wire::FetchResponse::PartitionData& p, QuorumEffects& out);
+  void trust_leader();
+  void truncate_log(Offset to, QuorumEffects& out);
+  void refuse_to_forget(Offset agreed);
 
   // quorum_snapshots.cc
   Status load_snapshot(bool new_log);
@@ -231,6 +251,12 @@ class QuorumDriver : private log::LogListener {
   BrokerId fetch_to_ = kNoBroker;
   LeaderEpoch fetch_epoch_ = 0;
   uint64_t fetch_number_ = 0;  // responses to older fetches are ignored
+  /// The epoch in which this log was found to be a part of the leader's. Forgotten when contact is lost, as the process
+  /// that responds next may have another log.
+  LeaderEpoch compared_in_ = kNoLeaderEpoch;
+  LastBatch last_batch_;
+  bool reading_last_batch_ = false;
+  bool trusts_leaders_ = false;
   bool probing_ = false;
   bool reading_ = false;  // a read for deliver()
   bool wake_scheduled_ = false;

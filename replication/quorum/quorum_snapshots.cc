@@ -15,7 +15,6 @@ namespace weir::replication {
 namespace {
 
 constexpr uint64_t kSnapshotBytesMax = 2ull << 30;
-constexpr Offset kEveryOffset = INT64_MAX;
 constexpr Duration kRetry{30'000'000};
 constexpr Duration kCheckEvery = std::chrono::seconds(1);  // at most: the check blocks
 
@@ -30,7 +29,7 @@ Status QuorumDriver::load_snapshot(bool new_log) {
   snapshot_at_ = runtime_.now();
   TRY(snapshots_.open());
   // They belong to an earlier log, of which nothing else is left. What this node promised then is unknown.
-  if (new_log) snapshots_.remove_below(kEveryOffset);
+  if (new_log) TRY(snapshots_.set_aside());
   const Offset log_start = log_->log_start_offset();
   while (!loaded_ && !snapshots_.ids().empty() && snapshots_.ids().back().offset >= log_start) {
     const LogEnd id = snapshots_.ids().back();
@@ -187,6 +186,8 @@ void QuorumDriver::begin_download(const LogEnd& id) {
                id.offset);
     return take_no_part();
   }
+  // The snapshot is compared with what is committed here, so the listener must have all of that.
+  if (told_ < state_->high_watermark()) return runtime_.arm_in(fetch_backoff_, kRetry);
   WEIR_INFO("quorum: the leader's log no longer has offset {}: fetching its snapshot at {}", log_->log_end_offset(),
             id.offset);
   download_ = Download{.id = id, .from = state_->leader(), .epoch = state_->cell().epoch};
@@ -256,6 +257,7 @@ void QuorumDriver::install() {
     download_.reset();
     return runtime_.arm_in(fetch_backoff_, kRetry);
   }
+  if (!listener_.may_continue_with(snapshot.file)) return refuse_to_forget(0);
   download_->whole = true;
   snapshots_.write(
       snapshot.id, [left = snapshot.file]() mutable { return std::exchange(left, Buffer()); },

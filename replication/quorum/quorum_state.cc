@@ -544,7 +544,8 @@ void QuorumState::fetch_failed() {
   if (++failed_fetches_ == kFetchesExplained && !may_lead())
     WEIR_WARN(
         "quorum: this node is not a voter and reaches no leader. Start the controllers, and check their addresses. "
-        "The first controllers of a new cluster are formatted with --standalone or --initial-controllers");
+        "The first controllers of a new cluster are formatted with --standalone or --initial-controllers. If the "
+        "controllers run and were given new directories, they have lost this node's metadata: see docs/operations.md");
 }
 
 const char* QuorumState::role_name() const {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/util/check.h"
+#include "log/strays.h"
 
 namespace weir::replication {
 
@@ -22,6 +23,12 @@ Status SnapshotStore::open() {
   }
   std::sort(ids_.begin(), ids_.end(), by_offset);
   return {};
+}
+
+Status SnapshotStore::set_aside() {
+  if (std::exchange(ids_, {}).empty()) return {};
+  TRY(log::set_directory_aside(runtime_.disk(), dir_, "the metadata log that its snapshots belong to is gone"));
+  return runtime_.disk().sync_dir_now(log_dir_);
 }
 
 Result<Buffer> SnapshotStore::load(const LogEnd& id) {

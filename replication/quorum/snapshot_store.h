@@ -27,6 +27,8 @@ class SnapshotStore {
   const std::string& dir() const { return dir_; }
   /// Finds the snapshots and removes unfinished files. Blocks. Errors: the disk's.
   Status open();
+  /// Sets all snapshots aside (log/strays.h): they may be the last copy of a cluster's metadata. Blocks.
+  Status set_aside();
   /// Oldest first.
   const std::vector<LogEnd>& ids() const { return ids_; }
   /// Blocks. Errors: corrupt_message (check_snapshot); the disk's.

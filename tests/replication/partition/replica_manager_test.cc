@@ -39,12 +39,15 @@ struct Node {
   std::vector<Uuid> deleted;
   TopicSettings settings;  // of all topics
 
-  Node() {
+  explicit Node(std::string dir = "") {
     log::RecoveryReport report;
-    logs = std::move(*log::LogSet::open(world->runtime(), {.dir = ""}, report));
+    logs = std::move(*log::LogSet::open(world->runtime(), {.dir = std::move(dir), .free_bytes_floor = 0}, report));
     start();
   }
-  ~Node() { replicas.reset(); }
+  ~Node() {
+    replicas.reset();
+    world->node(0).kill();
+  }
   /// The process as it begins, with the logs there are.
   void start() {
     replicas.reset();
@@ -189,6 +192,34 @@ TEST(ReplicaManager, ADeletedTopicsLogIsRemoved) {
   EXPECT_EQ(n.t(), nullptr);
   EXPECT_EQ(n.logs->find({"t", 0}), nullptr);
   EXPECT_EQ(n.deleted, (std::vector<Uuid>{kOld}));
+}
+
+TEST(ReplicaManager, ALogIsErasedOnlyIfTheMetadataSaysSo) {
+  enum class Fate { deleted, moved, forgotten, replaced, replaced_elsewhere };
+  for (const Fate fate : {Fate::deleted, Fate::moved, Fate::forgotten, Fate::replaced, Fate::replaced_elsewhere}) {
+    SCOPED_TRACE(static_cast<int>(fate));
+    Node n("/data");
+    n.replicas->set_broker_epoch(5);
+    n.enlist(5);
+    n.create("t", kOld);
+    n.publish();
+    n.produce(3);
+    n.start();
+    if (fate == Fate::deleted)
+      n.remove(kOld);
+    else
+      n.metadata = ImageBuilder("c");
+    if (fate == Fate::moved) n.create("t", kOld, {2});
+    if (fate == Fate::replaced) n.create("t", kNew);
+    if (fate == Fate::replaced_elsewhere) n.create("t", kNew, {2});
+    n.enlist(9);
+    n.replicas->set_broker_epoch(9);
+    n.publish();
+    n.world->run_for(20s);
+    EXPECT_EQ(n.logs->strays(), fate == Fate::deleted || fate == Fate::moved ? 0u : 1u);
+    EXPECT_EQ(n.logs->find({"t", 0}) != nullptr, fate == Fate::replaced);
+    EXPECT_EQ(n.t() && n.t()->topic_id() == kNew, fate == Fate::replaced);
+  }
 }
 
 /// This node leads `t`; node 2 is in sync and fetches when the test says so.
