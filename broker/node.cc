@@ -280,6 +280,7 @@ replication::QuorumNodeOptions NodeImpl::quorum_options(std::vector<replication:
   o.controller.leader_imbalance_check_interval = std::chrono::seconds(c.leader_imbalance_check_interval_seconds);
   o.controller.auto_leader_rebalance = c.auto_leader_rebalance_enable;
   o.controller.delete_topics = c.delete_topic_enable;
+  o.controller.delete_state_topics = c.weir_delete_state_topics_enable;
   o.controller.configs = config_rules(c);
   return o;
 }

@@ -8,6 +8,7 @@
 
 #include "broker/name_pattern.h"
 #include "broker/share/offset_reset.h"
+#include "replication/metadata/internal_topics.h"
 
 namespace weir::broker {
 
@@ -71,7 +72,8 @@ replication::TopicSettings topic_settings(const MetadataImage& image, const conf
   auto has = [&](const char* policy) {
     return std::find(t.cleanup_policy.begin(), t.cleanup_policy.end(), policy) != t.cleanup_policy.end();
   };
-  s.log.cleanup_delete = has("delete");
+  // The controller refuses this policy for a state topic, but the metadata may have it from an earlier version.
+  s.log.cleanup_delete = has("delete") && !replication::is_state_topic(topic);
   s.log.cleanup_compact = has("compact");
   s.log.min_cleanable_dirty_ratio = t.min_cleanable_dirty_ratio;
   s.log.min_compaction_lag_ms = t.min_compaction_lag_ms;
@@ -124,7 +126,9 @@ Status check_broker_value(const std::string& name, const std::string& value) {
     return Error(
         ErrorCode::invalid_config, "config",
         "Cannot update these configs dynamically: " + name + "; set it in the properties file and restart the node");
-  return config::validate(*key, value);
+  TRY(config::validate(*key, value));
+  const config::Values values{{name, value}};
+  return config::check_default_retention({.dynamic_broker = &values});
 }
 
 /// The broker's keys group.KIND.min.NAME and group.KIND.max.NAME bound a group's KIND.NAME.

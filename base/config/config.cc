@@ -341,6 +341,7 @@ Result<BrokerConfig> make_broker_config(const Values& values, std::vector<std::s
       }
       TRY(validate(*key, value));
       config.set[name] = value;
+      if (is_accepted_key(name)) ignored.append(ignored.empty() ? "" : ", ").append(name);
     } else if (is_accepted_key(name)) {
       TRY(refuse_unprotected(name, value));
       ignored.append(ignored.empty() ? "" : ", ").append(name);
@@ -357,6 +358,7 @@ Result<BrokerConfig> make_broker_config(const Values& values, std::vector<std::s
   if (!ignored.empty()) warnings.push_back(fmt::format("keys of Kafka without a meaning here, ignored: {}", ignored));
   Layers layers;
   layers.file = &config.set;
+  TRY(check_default_retention(layers));
 #define BROKER(identifier, ...) \
   assign(config.identifier, effective_broker_value(*find_broker_key(dotted(#identifier)), layers).value);
 #include "base/config/keys.def"
@@ -385,10 +387,18 @@ Effective effective_broker_value(const KeyInfo& key, const Layers& layers) {
 Effective effective_topic_value(const KeyInfo& key, const Layers& layers) {
   if (auto* v = lookup(layers.topic, key.name)) return {*v, Source::topic};
   if (key.synonym[0] != '\0') {
-    if (auto v = set_broker_value(key.synonym, layers); v && !v->value.empty()) return *v;
+    if (auto v = set_broker_value(key.synonym, layers); v && (key.is_text() || !v->value.empty())) return *v;
   }
   // retention.ms and segment.ms also follow the broker's older keys, which are found through their synonyms.
   return {key.default_text, Source::default_config};
+}
+
+Status check_default_retention(const Layers& layers) {
+  const auto retention = set_broker_value("log.retention.ms", layers);
+  if (!retention || to_integer(retention->value) != 0) return {};
+  return Error(ErrorCode::invalid_config, "config",
+               "log.retention.ms, log.retention.minutes or log.retention.hours is 0, which would delete all records at "
+               "once; use -1 to keep them forever, or a time above 0");
 }
 
 TopicConfig make_topic_config(const Layers& layers) {

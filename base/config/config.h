@@ -121,6 +121,8 @@ struct Layers {
 };
 Effective effective_topic_value(const KeyInfo& key, const Layers& layers);
 Effective effective_broker_value(const KeyInfo& key, const Layers& layers);
+/// Refuses a default retention time of 0, as Kafka does: it is easily taken for "no limit". Errors: invalid_config.
+Status check_default_retention(const Layers& layers);
 TopicConfig make_topic_config(const Layers& layers);
 GroupConfig make_group_config(const Layers& layers);
 

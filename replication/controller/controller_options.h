@@ -41,6 +41,7 @@ struct ControllerOptions {
   Duration leader_imbalance_check_interval{300'000'000'000};  // leader.imbalance.check.interval.seconds
   bool auto_leader_rebalance = true;                          // auto.leader.rebalance.enable
   bool delete_topics = true;                                  // delete.topic.enable
+  bool delete_state_topics = false;                           // weir.delete.state.topics.enable
   ConfigRules configs;
 };
 

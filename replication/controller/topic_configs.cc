@@ -5,6 +5,7 @@
 #include <set>
 
 #include "replication/controller/topics.h"
+#include "replication/metadata/internal_topics.h"
 
 namespace weir::replication {
 
@@ -74,8 +75,9 @@ PartError change(const ControllerContext& c, ConfigType type,
   std::string base;
   if (auto it = overrides.find(op.name); it != overrides.end())
     base = it->second;
-  else if (type == ConfigType::topic && c.options.configs.topic_default)
-    base = c.options.configs.topic_default(c.image, op.name).value_or("");
+  else if ((type == ConfigType::topic || op.name == "log.cleanup.policy") && c.options.configs.topic_default)
+    base = c.options.configs.topic_default(c.image, type == ConfigType::topic ? op.name : "cleanup.policy")
+               .value_or("");
   std::vector<std::string> items = split_list(base);
   const std::vector<std::string> operands = split_list(*op.value);
   if (op.config_operation == kAppend) {
@@ -119,6 +121,8 @@ ControllerDecision<Response> alter(const ControllerContext& c, const Request& r,
     ConfigMap after = before;
     if (e.code == ErrorCode::none) e = edit(type, resource, after);
     if (e.code == ErrorCode::none) e = validate_configs(c, type, resource.resource_name, after);
+    if (e.code == ErrorCode::none && type == ConfigType::topic)
+      e = check_state_topic(resource.resource_name, before, after);
     typename Response::AlterConfigsResourceResponse a;
     a.error_code = static_cast<int16_t>(e.code);
     if (e.code == ErrorCode::none)
@@ -152,6 +156,24 @@ PartError validate_configs(const ControllerContext& c, ConfigType type, const st
   Status s = c.options.configs.validate(type, resource, overrides);
   if (s) return {};
   return {s.code(), s.error().detail.empty() ? s.error().message() : s.error().detail};
+}
+
+PartError check_state_topic(const std::string& topic, const ConfigMap& before, const ConfigMap& after) {
+  if (!is_state_topic(topic)) return {};
+  const auto value = [](const ConfigMap& configs, const std::string& key) {
+    const auto it = configs.find(key);
+    return it == configs.end() ? std::nullopt : std::optional(it->second);
+  };
+  for (const std::string key : {"cleanup.policy", "retention.ms", "retention.bytes"}) {
+    const auto wanted = value(after, key);
+    const bool keeps = key == "cleanup.policy" ? wanted == "compact" : wanted.value_or("-1") == "-1";
+    if (keeps || wanted == value(before, key)) continue;
+    return {ErrorCode::policy_violation,
+            key + " of " + topic +
+                " cannot be changed: the topic holds Weir's own state, and Weir trims it itself. Keep "
+                "cleanup.policy=compact, and set no retention."};
+  }
+  return {};
 }
 
 Result<ControllerDecision<wire::IncrementalAlterConfigsResponse>> decide(

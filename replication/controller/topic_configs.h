@@ -19,5 +19,7 @@ wire::ConfigRecord config_record(ConfigType type, const std::string& resource, c
                                  std::optional<std::string> value);
 PartError validate_configs(const ControllerContext& c, ConfigType type, const std::string& resource,
                            const ConfigMap& overrides);
+/// Refuses changes that would let records of a state topic (internal_topics.h) expire.
+PartError check_state_topic(const std::string& topic, const ConfigMap& before, const ConfigMap& after);
 
 }  // namespace weir::replication

@@ -116,6 +116,8 @@ PartError plan_topic(const ControllerContext& c, const wire::CreateTopicsRequest
     out.configs[config.name] = *config.value;
   }
   if (PartError e = validate_configs(c, ConfigType::topic, t.name, out.configs); e.code != ErrorCode::none) return e;
+  if (is_state_topic(t.name)) out.configs.try_emplace("cleanup.policy", "compact");
+  if (PartError e = check_state_topic(t.name, {}, out.configs); e.code != ErrorCode::none) return e;
   const PartError too_many{ErrorCode::policy_violation, "Excessively large number of partitions per request."};
   if (!t.assignments.empty())
     return t.assignments.size() > static_cast<size_t>(room) ? too_many : manual_assignment(c, t, out);
@@ -299,6 +301,12 @@ Result<ControllerDecision<wire::DeleteTopicsResponse>> decide(const ControllerCo
       e = {ErrorCode::unknown_topic_or_partition, "This server does not host this topic-partition."};
     else if (!topic)
       e = {ErrorCode::unknown_topic_id, "This server does not host this topic ID."};
+    else if (is_state_topic(topic->name) && !c.options.delete_state_topics)
+      e = {ErrorCode::policy_violation,
+           topic->name +
+               " holds Weir's own state, which would be lost with it. Remove jobs with `weir job` and alert "
+               "rules with `weir alert`. To delete the topic nevertheless, start the controllers with "
+               "weir.delete.state.topics.enable=true."};
     else if (!removed.insert(topic->id).second)
       e = {ErrorCode::invalid_request, "The provided topic name maps to an ID that was already supplied."};
     if (e.code != ErrorCode::none) {
@@ -327,6 +335,9 @@ PartError grow_topic(const ControllerContext& c, const wire::CreatePartitionsReq
         ErrorCode::invalid_partitions,
         "The number of partitions of " + t.name +
             " is fixed: it decides where a coordinator keeps its state, which would not be found with another number."};
+  if (is_state_topic(t.name))
+    return {ErrorCode::invalid_partitions,
+            "The number of partitions of " + t.name + " is fixed: Weir keeps its state in the first one only."};
   auto now = static_cast<int32_t>(topic->partitions.size());
   if (t.count == now)
     return {ErrorCode::invalid_partitions, "Topic already has " + std::to_string(now) + " partition(s)."};

@@ -29,6 +29,32 @@ TEST(BrokerConfig, DefaultsAndTypes) {
   EXPECT_NE(warnings[0].find("background.threads, num.io.threads"), std::string::npos);
 }
 
+TEST(BrokerConfig, RequestTimeoutIsDescribedAndSaidToHaveNoEffect) {
+  ASSERT_NE(find_broker_key("request.timeout.ms"), nullptr);
+  EXPECT_EQ(effective_broker_value(*find_broker_key("request.timeout.ms"), {}).value, "30000");
+  std::vector<std::string> warnings;
+  ASSERT_TRUE(make_broker_config({{"request.timeout.ms", "5"}}, warnings).ok());
+  EXPECT_EQ(warnings.size(), 1u);
+}
+
+TEST(BrokerConfig, ADefaultRetentionOfZeroIsRefused) {
+  std::vector<std::string> warnings;
+  for (const char* key : {"log.retention.ms", "log.retention.minutes", "log.retention.hours"}) {
+    for (const char* value : {"0", "-0", ""}) EXPECT_FALSE(make_broker_config({{key, value}}, warnings).ok()) << key;
+    const Values forever{{key, "-1"}}, longest{{key, "2147483647"}};
+    EXPECT_EQ(make_topic_config({.file = &forever}).retention_ms, -1);
+    EXPECT_GE(make_topic_config({.file = &longest}).retention_ms, INT32_MAX);
+  }
+  EXPECT_TRUE(make_broker_config({{"log.retention.ms", "1"}, {"log.retention.hours", "0"}}, warnings).ok());
+}
+
+TEST(TopicConfig, AnEmptyCleanupPolicyIsNotTheDefault) {
+  const Values broker{{"log.cleanup.policy", ""}}, topic{{"cleanup.policy", ""}};
+  for (const Layers& layers : {Layers{.topic = &topic}, Layers{.dynamic_broker = &broker},
+                               Layers{.dynamic_default = &broker}, Layers{.file = &broker}})
+    EXPECT_TRUE(make_topic_config(layers).cleanup_policy.empty());
+}
+
 TEST(TopicConfig, AMisspeltKeyNamesTheNearestOfTopics) {
   EXPECT_EQ(nearest_topic_key("retention.mss"), "retention.ms");
   EXPECT_EQ(nearest_topic_key("log.retention.hours"), std::nullopt) << "a key of brokers";

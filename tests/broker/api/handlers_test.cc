@@ -95,6 +95,15 @@ TEST(DeleteRecords, OnlyWhereRecordsAreDeletedAnyway) {
   EXPECT_EQ(delete_records(w, "both", 0, 7), number(ErrorCode::unknown_topic_or_partition));
 }
 
+TEST(DeleteRecords, JobsAndAlertsAreNotForClientsToDelete) {
+  NodeWorld w;
+  for (const char* topic : {"__weir_jobs", "__weir_alerts"}) {
+    ASSERT_EQ(w.create(topic), 0);
+    ASSERT_EQ(w.produce(topic, 5), 0);
+    EXPECT_EQ(delete_records(w, topic, -1), number(ErrorCode::policy_violation));
+  }
+}
+
 TEST(DeleteRecords, CommittedOffsetsAreNotForClientsToDelete) {
   NodeWorld w;
   wire::FindCoordinatorRequest find;

@@ -30,6 +30,25 @@ TEST(TopicConfigs, IncrementalAndOldForm) {
   EXPECT_EQ(w.did(decide(w.context(), r)).responses[0].error_code, number(ErrorCode::unknown_topic_or_partition));
 }
 
+TEST(TopicConfigs, RecordsOfAStateTopicCannotBeMadeToExpire) {
+  ControllerWorld w;
+  w.create("__weir_jobs", 1, 1);
+  auto code = [&](wire::IncrementalAlterConfigsRequest::AlterableConfig change) {
+    wire::IncrementalAlterConfigsRequest r;
+    r.resources.push_back({2, "__weir_jobs", {std::move(change)}});
+    return static_cast<ErrorCode>(w.did(decide(w.context(), r)).responses[0].error_code);
+  };
+  EXPECT_EQ(code({"cleanup.policy", 0, "delete"}), ErrorCode::policy_violation);
+  EXPECT_EQ(code({"cleanup.policy", 1, std::nullopt}), ErrorCode::policy_violation);
+  EXPECT_EQ(code({"cleanup.policy", 2, "delete"}), ErrorCode::policy_violation);
+  EXPECT_EQ(code({"retention.ms", 0, "1"}), ErrorCode::policy_violation);
+  EXPECT_EQ(code({"retention.bytes", 0, "0"}), ErrorCode::policy_violation);
+  EXPECT_EQ(code({"min.insync.replicas", 0, "2"}), ErrorCode::none);
+  wire::AlterConfigsRequest reset;
+  reset.resources.push_back({2, "__weir_jobs", {}});
+  EXPECT_EQ(w.did(decide(w.context(), reset)).responses[0].error_code, number(ErrorCode::policy_violation));
+}
+
 TEST(TopicConfigs, ATrialChangesNothingAndAListHoldsAnItemOnce) {
   ControllerWorld w;
   w.create("t", 1, 1);

@@ -215,6 +215,27 @@ TEST(Topics, DeletedByNameOrId) {
   EXPECT_TRUE(w.builder.state().topics.empty());
 }
 
+TEST(Topics, StateTopicsAreNeitherDeletedNorGrown) {
+  for (const std::string name : {"__weir_jobs", "__weir_alerts"}) {
+    ControllerWorld w;
+    const Uuid id = w.create(name, 1, 1).topic_id;
+    EXPECT_EQ(w.builder.state().config(ConfigType::topic, name), (ConfigMap{{"cleanup.policy", "compact"}}));
+    wire::DeleteTopicsRequest r;
+    r.topics = {{.name = name}, {.topic_id = id}};
+    for (const auto& a : w.did(decide(w.context(), r, 6)).responses)
+      EXPECT_EQ(a.error_code, number(ErrorCode::policy_violation));
+    wire::CreatePartitionsRequest grow;
+    grow.topics.push_back({.name = name, .count = 2});
+    EXPECT_EQ(w.did(decide(w.context(), grow)).results[0].error_code, number(ErrorCode::invalid_partitions));
+    w.options.delete_state_topics = true;
+    EXPECT_EQ(w.did(decide(w.context(), r, 6)).responses[0].error_code, 0);
+    wire::CreateTopicsRequest create;
+    create.topics.push_back({.name = name, .num_partitions = 1, .replication_factor = 1});
+    create.topics[0].configs = {{"cleanup.policy", "delete"}};
+    EXPECT_EQ(w.did(decide(w.context(), create)).topics[0].error_code, number(ErrorCode::policy_violation));
+  }
+}
+
 TEST(Topics, NoneIsDeletedWhereThatIsOff) {
   ControllerWorld w;
   w.create("a", 1, 1);
