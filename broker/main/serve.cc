@@ -182,6 +182,11 @@ Status identify(io::Runtime& runtime, const ServeOptions& options, broker::NodeO
                  fmt::format("{} belongs to node {}, this is node {} (node.id); give this node a directory of its own",
                              node.log_dir, meta->node_id, c.node_id));
   }
+  if (options.container && !options.cluster_id.empty() && meta->cluster_id != options.cluster_id) {
+    return Error(ErrorCode::inconsistent_cluster_id, "log directory",
+                 fmt::format("{0} belongs to cluster {1}, not to {2}; set CLUSTER_ID={1} or use another volume",
+                             node.log_dir, meta->cluster_id, options.cluster_id));
+  }
   node.cluster_id = meta->cluster_id;
   node.directory_id = meta->directory_id;
   TRY_ASSIGN(node.readmit_voter, runtime.disk().exists(broker::admission_file(node.log_dir)));
@@ -390,6 +395,8 @@ int serve(ServeOptions options) {
         options.config.node_id, json_text(cluster_id), json_text(kafka.to_string()),
         http_url.empty() ? "null" : json_text(http_url), json_text(rt.backend()), ms);
     std::fputs(line.c_str(), stdout);
+    // Testcontainers waits for these words of Kafka's.
+    if (options.container) std::fputs("Transitioning from RECOVERY to RUNNING: Weir is ready\n", stdout);
     if (options.human_banner)
       std::fprintf(stderr, "Weir is ready.\n  Kafka      %s\n  Dashboard  %s\nStop with Ctrl-C.\n",
                    kafka.to_string().c_str(), http_url.empty() ? "off" : http_url.c_str());

@@ -14,6 +14,7 @@ struct ServeOptions {
   std::string cluster_id;        // for auto_format and memory_only; empty: generated
   bool end_with_parent = false;  // weir dev --ephemeral
   bool human_banner = false;     // also print a banner for a person at a terminal
+  bool container = false;        // as in Kafka's image: refuse a directory of another cluster_id, and log readiness
 };
 
 /// Runs one node in this process until SIGTERM or SIGINT. Prints the ready line on stdout once it serves. Returns the

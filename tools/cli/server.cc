@@ -1,3 +1,4 @@
+#include "base/config/environment.h"
 #include "broker/main/serve.h"
 #include "broker/main/startup_error.h"
 #include "tools/cli/commands.h"
@@ -10,17 +11,19 @@ void add_server(Command& app, const Lab& lab) {
   struct Args {
     std::string file, cluster_id, mutation;
     std::vector<std::string> overrides;
-    bool auto_format = false;
+    bool auto_format = false, container = false;
   };
   auto args = std::make_shared<Args>();
   cmd->add_option("FILE", &args->file, "An Apache Kafka 4.x server.properties")->required();
   cmd->add_option("--override,--set", &args->overrides, "KEY=VALUE that overrides the file; repeatable");
   cmd->add_flag("--auto-format", &args->auto_format, "Format the log directory if it is not formatted yet");
   cmd->add_option("-t,--cluster-id", &args->cluster_id, "Cluster id for --auto-format");
+  cmd->add_flag("--container", &args->container, "Take settings from KAFKA_* variables, as the container image does");
   cmd->add_option("--mutate", &args->mutation, "Run with a deliberate bug from `weir sim --list`; needs weir-lab")
       ->heading("Tests only");
   cmd->on_run([args, lab] {
     if (Status s = args->mutation.empty() ? Status{} : lab.mutate(args->mutation); !s) return report_status(s);
+    if (args->container) config::prepend_environment(environ, args->overrides);
     auto config = main::load_config(args->file, args->overrides);
     if (!config) {
       std::fprintf(stderr, "weir: %s\n", main::startup_text(config.error()).c_str());
@@ -29,6 +32,7 @@ void add_server(Command& app, const Lab& lab) {
     main::ServeOptions options;
     options.config = std::move(*config);
     options.auto_format = args->auto_format;
+    options.container = args->container;
     options.cluster_id = args->cluster_id;
     return main::serve(std::move(options));
   });
