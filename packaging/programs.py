@@ -1,0 +1,46 @@
+"""The files that all packages share: what `cmake --install` installs, and the libraries that the programs load."""
+import re
+import shutil
+from dataclasses import dataclass
+from pathlib import Path
+
+import licences
+from host import PackageError, copy, library, loaded_with, owners, run
+
+LOADED_ON_DEMAND = ("libcurl.so.4", "libpq.so.5")
+# The second entry serves a chroot without /proc, where the loader cannot resolve $ORIGIN.
+RUN_PATH = "$ORIGIN/../lib/weir:/usr/lib/weir"
+
+
+@dataclass(frozen=True)
+class Programs:
+    installed: Path  # the prefix of the installation
+    version: str
+    dashboard: bool
+    libraries: set[Path]  # all that the programs load, at the start or later, except the C library
+
+    def copy_to(self, prefix: Path, libraries: set[Path], others: frozenset[Path] = frozenset()) -> None:
+        """Makes a prefix that carries `libraries` in lib/weir, and the licences of these and of the `others`."""
+        shutil.copytree(self.installed, prefix, dirs_exist_ok=True)
+        for original in libraries:
+            carried = prefix / "lib/weir" / original.name
+            copy(original, carried)
+            carried.chmod(0o644)
+            run("patchelf", "--set-rpath", "$ORIGIN", carried)  # a run path does not extend to a library's own needs
+        licences.add(prefix, libraries | others, self.dashboard)
+
+
+def install(build: Path, prefix: Path) -> Programs:
+    if not (build / "weir").is_file() or not (build / "CMakeCache.txt").is_file():
+        raise PackageError(f"{build} is not a build directory with weir in it: run tools/package without arguments")
+    version = re.match(r"weir (\d\S*)", run(build / "weir", "--version"))
+    if not version:
+        raise PackageError(f"{build}/weir --version does not print a version")
+    run("cmake", "--install", build, "--prefix", prefix, "--strip")
+    programs = list((prefix / "bin").iterdir())
+    on_demand = {library(soname) for soname in LOADED_ON_DEMAND}
+    needed = owners(on_demand | loaded_with([*programs, *on_demand]))
+    for program in programs:
+        run("patchelf", "--set-rpath", RUN_PATH, program)
+    without_dashboard = re.search(r"^WEIR_UI:BOOL=(OFF|FALSE|NO|0)$", (build / "CMakeCache.txt").read_text(), re.M | re.I)
+    return Programs(prefix, version[1], not without_dashboard, {file for file in needed if needed[file] != "libc6"})
