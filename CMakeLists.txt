@@ -22,5 +22,7 @@ if(WEIR_TESTS)
   enable_testing()
   add_subdirectory(tests)
   add_subdirectory(bench)
+else()
+  add_subdirectory(tests/sim)  # weir-lab
 endif()
 include(install)
