@@ -188,7 +188,7 @@ void add_config(Command& app) {
   d->alias("get");
   d->add_flag("-a,--all", &args->all, "Include default values");
   d->add_flag("--docs", &args->docs, "Explain each setting");
-  add("set", "Change settings", "KEY=VALUE", [args] { return alter(*args, true); });
+  add("set", "Change settings, each given as KEY=VALUE", "SETTING", [args] { return alter(*args, true); });
   add("unset", "Reset settings to their defaults", "KEY", [args] { return alter(*args, false); });
 }
 

@@ -90,6 +90,15 @@ std::string command_reference() {
   return out;
 }
 
+void expect_portable_names(const Command& command) {
+  for (const command::Option& option : command.options())
+    EXPECT_EQ(option.declared().names.find_first_of("=:{ "), std::string::npos) << option.declared().names;
+  for (const Command& sub : command.subcommands()) expect_portable_names(sub);
+}
+
+// CLI11 2.4 (Debian 13) refuses such a name even for a positional argument, and then no command starts.
+TEST(Commands, NamesHaveNoSeparators) { expect_portable_names(all_commands({})); }
+
 TEST(Commands, ThePageInTheDocsIsCurrent) {
   const std::string path = WEIR_SOURCE_DIR "/docs/cli.md";
   std::ifstream in(path);

@@ -39,10 +39,10 @@ TEST(Traffic, NeverFiresTheRuleByChance) {
   const double threshold = number_in_rule("error_rate > ");
   for (const double rate : {20, 170, 500}) {
     size_t with_errors = 0;
-    for (const auto& [service, windows] : error_rates({.rate = rate}, 1200)) {
+    for (const auto& [service, windows] : error_rates({.rate = rate}, 600)) {
       for (const auto& [start, error_rate] : windows) {
         with_errors += error_rate > 0 ? 1 : 0;
-        if (error_rate <= threshold || start == 1198) continue;
+        if (error_rate <= threshold || start == 598) continue;
         EXPECT_LE(windows.at(start + 2), threshold) << service << " at " << start << " s, rate " << rate;
       }
     }

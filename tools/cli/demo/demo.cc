@@ -147,6 +147,7 @@ class Demo {
     while (::waitpid(child, &status, WNOHANG) == 0) {
       if (!pause_for(milliseconds(10))) ::kill(child, SIGKILL);
     }
+    if (WIFSIGNALED(status) && WTERMSIG(status) == SIGPIPE) g_demo_signal = SIGPIPE;  // our stdout is closed
     return status == 0 ? Status{} : failed(fmt::format("`{}` failed", name));
   }
 
