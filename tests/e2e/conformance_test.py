@@ -400,8 +400,7 @@ class Fetch(Case):
         error, session, parts = wire.fetch(c, [(topic, 0, 0)], session=0, epoch=0)
         self.assertEqual(0, error)
         self.assertIn((topic, 0), parts)
-        if session == 0:
-            self.skipTest("the broker keeps no sessions, which is allowed")
+        self.assertNotEqual(0, session, "the broker opened no fetch session")
         error, again, parts = wire.fetch(c, [], session=session, epoch=1, max_wait=50)
         self.assertEqual((0, session, {}), (error, again, parts))
         wire.produce(c, topic, 0, batch([b"a", b"b"]), acks=1)
@@ -418,11 +417,10 @@ class Fetch(Case):
         topic = self.topic()
         c = self.leader(topic)
         _, session, _ = wire.fetch(c, [(topic, 0, 0)], session=0, epoch=0)
-        if session == 0:
-            self.skipTest("the broker keeps no sessions, which is allowed")
+        self.assertNotEqual(0, session, "the broker opened no fetch session")
         wire.produce(c, topic, 0, batch([b"a"]))
         error, _, parts = wire.fetch(c, [], session=session, epoch=1, max_wait=50, forget=[(topic, 0)])
-        self.assertIn((error, parts), ((0, {}), (0, {})))
+        self.assertEqual((0, {}), (error, parts))
 
     def test_first_batch_is_whole_even_beyond_the_limits(self):
         topic = self.topic()

@@ -1,8 +1,10 @@
 #include "base/io/thread_runtime.h"
 
 #include <arpa/inet.h>
+#include <linux/io_uring.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -16,6 +18,21 @@
 
 namespace weir::io {
 namespace {
+
+/// Asks the kernel itself for a ring with the flags of Linux 6.1.
+bool kernel_offers_uring() {
+  io_uring_params params{};
+  params.flags = IORING_SETUP_SINGLE_ISSUER | IORING_SETUP_DEFER_TASKRUN;
+  const long fd = ::syscall(SYS_io_uring_setup, 1, &params);
+  if (fd >= 0) ::close(static_cast<int>(fd));
+  return fd >= 0;
+}
+
+/// Tests of this backend are skipped if it cannot be made. That must be the kernel's doing.
+TEST(UringRuntime, ExistsIfTheKernelOffersIoUring) {
+  const auto made = make_uring_runtime();
+  EXPECT_EQ(made.ok(), kernel_offers_uring()) << (made.ok() ? "" : made.error().message());
+}
 
 struct ThreadRuntimeTest : ::testing::TestWithParam<std::string> {
   std::unique_ptr<ThreadRuntime> make() {
