@@ -78,23 +78,5 @@ TEST_F(Simulation, TransactionsAndGroupsKeepTheirPromisesWithAllFaults) {
     EXPECT_GT(run({.seed = seed, .faults = "all", .coordinators = true}).transactions, 10u);
 }
 
-/// With batches in flight to a node that did not lead the new partition yet, the first ones were refused and a later
-/// one was accepted as the first.
-TEST_F(Simulation, ANewPartitionTakesAProducersFirstBatchFirst) { run({.seed = 1, .faults = "pause,cut"}); }
-
-/// The first of several batches in flight timed out, and later ones were acknowledged. A retry of the first is
-/// recognized as a duplicate as long as no sixth batch was sent.
-TEST_F(Simulation, ABatchThatTimedOutIsKnownAgainBehindAcknowledgedOnes) { run({.seed = 500573, .faults = "all"}); }
-
-/// The producer used metadata from a node that was cut off and still believed that it led, with a higher epoch than the
-/// client knew.
-TEST_F(Simulation, AProducerOutlivesALeaderThatMissesItsSuccessor) { run({.seed = 47, .faults = "cut,pause"}); }
-
-/// The quorum's leader was paused until another took over. When it woke, it reported that a topic created meanwhile did
-/// not exist, and the client took the deletion for done.
-TEST_F(Simulation, ATopicIsNotGoneBecauseADeposedControllerSaysSo) {
-  run({.seed = 594, .minutes = 2, .faults = "pause,power"});
-}
-
 }  // namespace
 }  // namespace weir::sim

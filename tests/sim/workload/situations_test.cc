@@ -1,0 +1,211 @@
+// Situations that seeds have found, built step by step. A seed stops reaching its situation when any timing changes;
+// these tests assert each step on the way.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "base/util/diag.h"
+#include "base/wire/messages/create_topics.h"
+#include "base/wire/messages/delete_topics.h"
+#include "base/wire/messages/produce.h"
+#include "base/wire/record_batch.h"
+#include "tests/sim/sim_cluster.h"
+#include "tests/sim/sim_net.h"
+#include "tests/sim/workload/client.h"
+
+namespace weir::sim {
+namespace {
+
+struct Reply {
+  ErrorCode code = ErrorCode::none;
+  Offset base_offset = -1;
+};
+/// Empty until the response has arrived.
+using PendingReply = std::shared_ptr<std::optional<Reply>>;
+
+/// Sends single requests about the topic `t` to the machine that the test chooses, and never retries.
+class DirectClient final : public Client {
+ public:
+  using Client::Client;
+
+  PendingReply create(int machine, std::vector<BrokerId> replicas) {
+    wire::CreateTopicsRequest request;
+    auto& topic = request.topics.emplace_back();
+    topic.name = "t";
+    topic.num_partitions = -1;
+    topic.replication_factor = -1;
+    topic.assignments.emplace_back().broker_ids = std::move(replicas);
+    request.timeout_ms = 0;  // does not wait for the leader
+    return send<wire::CreateTopicsResponse>(machine, request, 7, [](const auto& response) {
+      return Reply{static_cast<ErrorCode>(response.topics.at(0).error_code)};
+    });
+  }
+
+  PendingReply remove(int machine) {
+    wire::DeleteTopicsRequest request;
+    request.topics.emplace_back().name = "t";
+    request.timeout_ms = 10'000;
+    return send<wire::DeleteTopicsResponse>(machine, request, 6, [](const auto& response) {
+      return Reply{static_cast<ErrorCode>(response.responses.at(0).error_code)};
+    });
+  }
+
+  /// A batch of one record from an idempotent producer.
+  PendingReply produce(int machine, int32_t sequence, int32_t timeout_ms = 5000) {
+    wire::RecordBatchBuilder batch({.producer_id = 1, .producer_epoch = 0, .base_sequence = sequence});
+    batch.append(runtime().wall_now(), std::nullopt, as_bytes(std::string_view("v")));
+    wire::ProduceRequest request;
+    request.acks = -1;
+    request.timeout_ms = timeout_ms;
+    auto& topic = request.topic_data.emplace_back();
+    topic.name = "t";
+    topic.partition_data.push_back({0, BufferChain{batch.build()}});
+    return send<wire::ProduceResponse>(machine, request, 12, [](const auto& response) {
+      const auto& partition = response.responses.at(0).partition_responses.at(0);
+      return Reply{static_cast<ErrorCode>(partition.error_code), partition.base_offset};
+    });
+  }
+
+ private:
+  template <class Response, class Request, class Read>
+  PendingReply send(int machine, const Request& request, int16_t version, Read read) {
+    auto reply = std::make_shared<std::optional<Reply>>();
+    runtime().post([=, this] {
+      call<Response>(machine + 1, Lane::append, request, version, 60s, [=](const Result<Response>& response) {
+        *reply = response ? read(*response) : Reply{response.code()};
+      });
+    });
+    return reply;
+  }
+};
+
+/// Three nodes. `controller` leads the quorum at first; `second` and `third` are the other machines.
+class Situation : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    diag::set_level(diag::Level::off);
+    cluster.start_all();
+    ASSERT_TRUE(world.run_until([&] { return sees_all(0) && sees_all(1) && sees_all(2); }));
+    while (!is_controller(controller)) ++controller;
+    second = (controller + 1) % 3;
+    third = (controller + 2) % 3;
+  }
+  void TearDown() override { client.shut(); }
+
+  broker::Services& node(int machine) { return cluster.node(machine)->services(); }
+  bool sees_all(int machine) {
+    return cluster.node(machine)->ready() &&
+           std::ranges::count_if(node(machine).image().brokers, [](const auto& b) { return !b.second->fenced; }) == 3;
+  }
+  bool is_controller(int machine) { return node(machine).quorum.is_leader(); }
+  bool knows_topic(int machine) { return node(machine).image().topic("t") != nullptr; }
+  bool leads(int machine) {
+    const replication::Partition* partition = node(machine).replicas.find({"t", 0});
+    return partition != nullptr && partition->leads();
+  }
+  Offset log_end(int machine) { return node(machine).replicas.find({"t", 0})->log_end_offset(); }
+
+  /// Cuts a machine off from the other nodes, but not from the client.
+  void cut_off(int machine) {
+    for (int other = 0; other < 3; ++other)
+      if (other != machine) world.network().cut_both(cluster.machine(machine).index(), cluster.machine(other).index());
+  }
+  Reply await(const PendingReply& reply) {
+    EXPECT_TRUE(world.run_until([&] { return reply->has_value(); }));
+    return reply->value_or(Reply{ErrorCode::request_timed_out});
+  }
+  /// Creates the topic on all nodes, with `second` as its leader.
+  void create_topic() {
+    ASSERT_EQ(await(client.create(controller, {second + 1, third + 1, controller + 1})).code, ErrorCode::none);
+    ASSERT_TRUE(world.run_until([&] { return leads(second) && knows_topic(third); }));
+  }
+  void expect_written(int machine, int32_t sequence) {
+    const Reply reply = await(client.produce(machine, sequence));
+    EXPECT_EQ(reply.code, ErrorCode::none) << "sequence " << sequence;
+    EXPECT_EQ(reply.base_offset, sequence);
+  }
+
+  SimWorld world{7};
+  SimCluster cluster{world, {}};
+  Ledger ledger{world};
+  DirectClient client{world, ledger, "client", 3};
+  int controller = 0, second = 0, third = 0;
+};
+
+/// A node refuses the first of two batches in flight because it does not lead the new partition yet, and leads it when
+/// the second one arrives.
+TEST_F(Situation, ANewPartitionTakesAProducersFirstBatchFirst) {
+  cut_off(second);
+  ASSERT_EQ(await(client.create(controller, {second + 1})).code, ErrorCode::none);
+  ASSERT_EQ(await(client.produce(second, 0)).code, ErrorCode::unknown_topic_or_partition);
+  world.network().heal_all();
+  ASSERT_TRUE(world.run_until([&] { return leads(second); }));
+
+  EXPECT_TRUE(error_is_retriable(await(client.produce(second, 1)).code));
+  EXPECT_EQ(log_end(second), 0);
+  expect_written(second, 0);
+  expect_written(second, 1);
+}
+
+/// The first of several batches in flight times out, and later ones are acknowledged. Its retry is recognized as a
+/// duplicate as long as no sixth batch was sent, which is why Producer stays within five.
+TEST_F(Situation, ABatchThatTimedOutIsKnownAgainBehindAcknowledgedOnes) {
+  ASSERT_NO_FATAL_FAILURE(create_topic());
+  cluster.machine(third).pause();
+  ASSERT_EQ(await(client.produce(second, 0, 100)).code, ErrorCode::request_timed_out);
+  ASSERT_EQ(log_end(second), 1);
+  cluster.machine(third).resume();
+  for (int32_t sequence = 1; sequence < 5; ++sequence) expect_written(second, sequence);
+
+  expect_written(second, 0);
+  EXPECT_EQ(log_end(second), 5);
+  expect_written(second, 5);
+  EXPECT_EQ(await(client.produce(second, 0)).code, ErrorCode::out_of_order_sequence_number);
+  EXPECT_EQ(log_end(second), 6);
+}
+
+/// A node that was cut off still believes that it leads, and lacks the batch that its successor has accepted. Its
+/// refusal of the next one is not final, which is why Producer tries again.
+TEST_F(Situation, AProducerOutlivesALeaderThatMissesItsSuccessor) {
+  ASSERT_NO_FATAL_FAILURE(create_topic());
+  expect_written(second, 0);
+  cut_off(second);
+  ASSERT_TRUE(world.run_until([&] { return leads(third) || leads(controller); }));
+  const int successor = leads(third) ? third : controller;
+  expect_written(successor, 1);
+  ASSERT_TRUE(leads(second));
+  ASSERT_EQ(await(client.produce(second, 2)).code, ErrorCode::out_of_order_sequence_number);
+
+  world.network().heal_all();
+  ASSERT_TRUE(world.run_until([&] { return !leads(second); }));
+  EXPECT_EQ(await(client.produce(second, 2)).code, ErrorCode::not_leader_or_follower);
+  expect_written(successor, 2);
+}
+
+/// The quorum's leader is paused until another takes over. When it wakes, it answers a waiting request from what it
+/// knows: a topic that was created meanwhile does not exist. That is why Admin asks again.
+TEST_F(Situation, ATopicIsNotGoneBecauseADeposedControllerSaysSo) {
+  ASSERT_EQ(await(client.remove(controller)).code, ErrorCode::unknown_topic_or_partition);  // opens the connection
+  cluster.machine(controller).pause();
+  cut_off(controller);
+  ASSERT_TRUE(world.run_until([&] { return is_controller(second) || is_controller(third); }));
+  const int successor = is_controller(second) ? second : third;
+  ASSERT_EQ(await(client.create(successor, {successor + 1})).code, ErrorCode::none);
+  const PendingReply waiting = client.remove(controller);
+  world.run_for(100ms);
+  cluster.machine(controller).resume();
+  ASSERT_EQ(await(waiting).code, ErrorCode::unknown_topic_or_partition);
+  EXPECT_TRUE(knows_topic(successor));
+
+  world.network().heal_all();
+  ASSERT_TRUE(world.run_until([&] { return knows_topic(controller); }));
+  EXPECT_EQ(await(client.remove(controller)).code, ErrorCode::none);
+  EXPECT_TRUE(world.run_until([&] { return !knows_topic(0) && !knows_topic(1) && !knows_topic(2); }));
+}
+
+}  // namespace
+}  // namespace weir::sim
