@@ -9,13 +9,13 @@
 #include "processor/ops/group_table.h"
 #include "processor/ops/operator_graph.h"
 #include "processor/source.h"
+#include "processor/state/checkpoint_version.h"
 #include "processor/state/codec.h"
 
 namespace weir::processor {
 
 namespace {
 
-constexpr uint8_t kFormatVersion = 2;
 constexpr size_t kLastPartBytes = 128 << 10;  // more becomes a part of its own, if the checkpoint has parts
 constexpr const char* kWorkersSetting = "parallelism.default";  // apply_setting() has checked that it is a number
 
@@ -247,7 +247,7 @@ Buffer JobCore::checkpoint(PartSink* parts) const {
   CHECK(ready_.rows.empty() && !graph_->busy(), "rows not taken would be lost");
   graph_->write_back();
   StateWriter out(parts);
-  out.u8(kFormatVersion);
+  out.u8(static_cast<uint8_t>(StateVersion::current));
   out.u64(plan_hash(job_->sql));
   out.i64(intake_->rows().rows_in);
   out.i64(intake_->rows().rows_skipped);
@@ -268,10 +268,9 @@ Buffer JobCore::checkpoint(PartSink* parts) const {
 
 Status JobCore::restore(ConstBytes bytes, PartSource* parts, const CompiledJob* writer) {
   TRY_ASSIGN(StateReader in, StateReader::open(bytes, parts));
-  uint8_t version = in.u8();
-  if (version != kFormatVersion)
-    return Error(ErrorCode::malformed, "checkpoint",
-                 "version " + std::to_string(version) + ", this program reads " + std::to_string(kFormatVersion));
+  const auto version = static_cast<StateVersion>(in.u8());
+  if (version < StateVersion::first || version > StateVersion::current)
+    return unknown_checkpoint_version(static_cast<int>(version));
   if (in.u64() != plan_hash(writer ? writer->sql : job_->sql))
     return Error(ErrorCode::invalid_argument, "checkpoint", "it belongs to another script");
   Error bad(ErrorCode::malformed, "checkpoint", "its contents do not fit the job");
@@ -292,7 +291,7 @@ Status JobCore::restore(ConstBytes bytes, PartSource* parts, const CompiledJob* 
       partitions.push_back(progress);
     }
   }
-  if (!graph_->restore(in, writer)) return bad;
+  if (!(version == StateVersion::first ? graph_->restore_first_version(in) : graph_->restore(in, writer))) return bad;
   if (!in.ok() || !in.at_end()) return bad;
   return {};
 }

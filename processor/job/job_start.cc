@@ -5,7 +5,8 @@
 #include "processor/job/first_progress.h"
 #include "processor/job/job_runner.h"
 #include "processor/job/state_match.h"
-#include "processor/sql/binder.h"
+#include "processor/sql/stored_script.h"
+#include "processor/state/checkpoint_version.h"
 #include "processor/state/codec.h"
 
 namespace weir::processor {
@@ -62,7 +63,7 @@ void JobRunner::begin_with_savepoint(const std::string& name) {
                           if (!found && retriable(found.error()))
                             return retry([this, name] { begin_with_savepoint(name); });
                           if (!found) return fail(Error(found.code(), "job", "there is no savepoint `" + name + "`"));
-                          auto writer = compile(found->sql);
+                          auto writer = compile_stored(found->sql);
                           std::string why = writer ? state_mismatch(*writer, *job_) : writer.error().message();
                           if (!why.empty())
                             return fail(Error(ErrorCode::invalid_argument, "job",
@@ -169,7 +170,7 @@ void JobRunner::take_snapshot() {
 Status JobRunner::restore(StoredCheckpoint& from) {
   StateReader in(from.bytes);
   uint8_t version = in.u8();
-  if (version < 1 || version > kCheckpointVersion) return Error(ErrorCode::malformed, "checkpoint", "unknown version");
+  if (version < 1 || version > kCheckpointVersion) return unknown_checkpoint_version(version);
   if (version == kCheckpointVersion) stored_parts_.load(in);
   const Error bad(ErrorCode::malformed, "checkpoint", "its contents do not fit the job");
   if (version >= 2) {

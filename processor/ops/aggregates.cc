@@ -61,9 +61,9 @@ void Aggregates::save(const uint64_t* state, StateWriter& out) const {
   }
 }
 
-bool Aggregates::load(uint64_t* state, StateReader& in) {
+bool Aggregates::load(uint64_t* state, StateReader& in, StateVersion version) {
   for (const Part& p : parts_) {
-    if (p.texts && texts_in_states_)
+    if (p.texts && texts_in_states_ && version != StateVersion::first)
       load_texts(p.context, state + p.word, in);
     else
       p.kernel->load(p.context, state + p.word, in);
@@ -82,11 +82,12 @@ void Aggregates::save_dictionary(StateWriter& out) const {
   for (auto [lane, rows] : arrived_) out.i64(lane), out.count(rows);
 }
 
-void Aggregates::load_dictionary(StateReader& in) {
+void Aggregates::load_dictionary(StateReader& in, StateVersion version) {
   uint64_t strings = in.count(1);
   for (uint64_t i = 0; i < strings && in.ok(); ++i)
     if (dictionary_.id_of(in.string()) != i) in.fail();
   swept_bytes_ = dictionary_.bytes();
+  if (version == StateVersion::first) return;
   for (uint64_t lanes = in.count(9); lanes > 0 && in.ok(); --lanes) {
     int64_t lane = in.i64();
     arrived_[lane] = in.count(0);

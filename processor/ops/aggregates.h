@@ -6,6 +6,7 @@
 
 #include "processor/aggregates/kernel.h"
 #include "processor/ops/value_set.h"
+#include "processor/state/checkpoint_version.h"
 
 namespace weir::processor {
 
@@ -39,12 +40,12 @@ class Aggregates {
 
   void save(const uint64_t* state, StateWriter& out) const;
   /// False if the bytes are not a valid state. As after update(), the state needs release().
-  bool load(uint64_t* state, StateReader& in);
+  bool load(uint64_t* state, StateReader& in, StateVersion version = StateVersion::current);
 
   /// What the states share is checkpointed before them: the strings of DISTINCT, each of which is stored once while the
   /// states hold its id, and the number of rows that have arrived in each lane.
   void save_dictionary(StateWriter& out) const;
-  void load_dictionary(StateReader& in);
+  void load_dictionary(StateReader& in, StateVersion version = StateVersion::current);
   /// Takes over the strings of `other`, whose first aggregates are these. `each`, as below, visits its states, which
   /// can then be merged here.
   using Visit = std::function<void(uint64_t*)>;

@@ -130,8 +130,8 @@ void GroupStates::save(const GroupTable& table, StateWriter& out) const {
   if (large) out.end_part();
 }
 
-bool GroupStates::load(GroupTable& table, StateReader& in) {
-  if (disk_) {
+bool GroupStates::load(GroupTable& table, StateReader& in, StateVersion version) {
+  if (disk_ && version != StateVersion::first) {
     table.on_disk.table = in.count(0);
     table.on_disk.groups = static_cast<int64_t>(in.count(0));
     disk_->know_table(table.on_disk.table);
@@ -147,7 +147,9 @@ bool GroupStates::load(GroupTable& table, StateReader& in) {
     if (table.find(k, key.size(), hash)) return in.fail(), false;
     table_bytes_ += static_cast<int64_t>(GroupTable::cost(aggregates_.words(), key.size()));
     ++groups_;
-    aggregates_.load(table.insert(k, key.size(), hash), in);
+    uint64_t* state = table.insert(k, key.size(), hash);
+    if (disk_) table.marks(state) |= GroupTable::kChanged;
+    aggregates_.load(state, in, version);
   }
   return in.ok();
 }

@@ -50,8 +50,9 @@ class GroupStates {
   void release(GroupTable& merged);
 
   void save(const GroupTable& table, StateWriter& out) const;
-  /// Needs an empty table. False if the bytes are invalid.
-  bool load(GroupTable& table, StateReader& in);
+  /// Needs an empty table. False if the bytes are invalid. The first version has all groups in these bytes, even if
+  /// there is a disk: they are loaded into memory, whatever the budget.
+  bool load(GroupTable& table, StateReader& in, StateVersion version = StateVersion::current);
 
  private:
   uint64_t* fetch_or_add(GroupTable& table, std::string_view key, uint64_t hash);

@@ -65,6 +65,8 @@ class OperatorGraph {
   /// `writer` is the job that the state is of, if it is another one. The sinks of its topics for unusable records are
   /// skipped: those of this job begin anew.
   bool restore(StateReader& in, const CompiledJob* writer = nullptr);
+  /// The same from a checkpoint of version 1, in which each INSERT has one GROUP BY over windows of its own.
+  bool restore_first_version(StateReader& in);
 
   SinkRows& sink(int output) const { return *sinks_[static_cast<size_t>(output)]; }
   OperatorStats stats() const;

@@ -248,16 +248,16 @@ void WindowAggregate::checkpoint(StateWriter& out) const {
   }
 }
 
-bool WindowAggregate::restore(StateReader& in) {
+bool WindowAggregate::load(StateReader& in, StateVersion version) {
   CHECK(panes_.empty(), "restore into an operator in use");
   progress_.load(in);
-  groups_.aggregates().load_dictionary(in);
+  groups_.aggregates().load_dictionary(in, version);
   uint64_t panes = in.count(24);
   for (uint64_t i = 0; i < panes && in.ok(); ++i) {
     int64_t slice = in.i64(), first_end = in.i64(), lane = in.i64();
     if (slices_.slice_of(slice) != slice || first_end <= slice || first_end > slices_.last_end(slice)) in.fail();
     if (!in.ok()) break;
-    if (!groups_.load(*pane_for(slice, first_end, lane)->groups, in)) return false;
+    if (!groups_.load(*pane_for(slice, first_end, lane)->groups, in, version)) return false;
   }
   plan_next_fire();
   return in.ok();

@@ -36,7 +36,8 @@ class WindowAggregate : public Operator {
     for (Pane& p : panes_) groups_.write_back(*p.groups);
   }
   void checkpoint(StateWriter& out) const override;
-  bool restore(StateReader& in) override;
+  bool restore(StateReader& in) override { return load(in, StateVersion::current); }
+  bool load(StateReader& in, StateVersion version);
   /// Adds the groups of another operator, which may change. That is of the same node with COUNT(*) as one more
   /// aggregate, and has some rows of one partition; before them, the partition had the watermark `watermark_before`.
   /// Only if the order of the rows does not matter.

@@ -22,6 +22,10 @@ auto on_topic(const std::string& topic) {
 
 Result<CompiledJob> ScriptBinder::run(std::string_view script) {
   TRY_ASSIGN(auto statements, parse_script(script));
+  return run(script, statements);
+}
+
+Result<CompiledJob> ScriptBinder::run(std::string_view script, const std::vector<ast::Statement>& statements) {
   job_.sql = script;
   for (const ast::Statement& s : statements) {
     if (auto* t = std::get_if<ast::CreateTable>(&s))

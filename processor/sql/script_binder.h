@@ -14,6 +14,7 @@ namespace weir::processor {
 class ScriptBinder : public Catalog {
  public:
   Result<CompiledJob> run(std::string_view script);
+  Result<CompiledJob> run(std::string_view script, const std::vector<ast::Statement>& statements);
   /// The statement that decided the script's purpose.
   Position purpose_at() const { return purpose_at_; }
   Result<Relation> relation(const ast::TableName& name) override;

@@ -13,7 +13,7 @@
 #include "processor/alert/json_fields.h"
 #include "processor/series/metric_record.h"
 #include "processor/series/series_store.h"
-#include "processor/sql/binder.h"
+#include "processor/sql/stored_script.h"
 #include "tools/cli/alert_topic.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/job_topic.h"
@@ -216,7 +216,7 @@ Result<int64_t> load_samples(const AlertArgs& args, int64_t from_ms, processor::
   JobTopic jobs(client);
   TRY(jobs.open(false));
   for (const auto& [name, job] : jobs.definitions()) {
-    const auto compiled = processor::compile(job.sql);
+    const auto compiled = processor::compile_stored(job.sql);
     if (!compiled) continue;  // a newer version wrote it
     for (const main::ResultTable& table : main::ResultTable::of(*compiled)) {
       if (std::find(args.topics.begin(), args.topics.end(), table.topic) != args.topics.end()) continue;

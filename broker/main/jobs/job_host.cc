@@ -8,9 +8,10 @@
 #include "base/wire/record_batch.h"
 #include "broker/main/jobs/job_sink.h"
 #include "processor/functions/child_process.h"
-#include "processor/sql/binder.h"
 #include "processor/sql/parser.h"
 #include "processor/sql/passwords.h"
+#include "processor/sql/stored_script.h"
+#include "processor/state/checkpoint_version.h"
 
 namespace weir::main {
 namespace {
@@ -317,8 +318,11 @@ void JobHost::define(const std::string& name, std::optional<JobDefinition> defin
 void JobHost::reconcile() {
   for (auto& [name, job] : jobs_) {
     if (!job.running) {
-      // A finished or failed job stays so until it is resumed or defined again.
-      if (runtime_.now() >= job.not_before && !read_outcome(job.status).ends(job.definition)) run(job);
+      // A finished or failed job stays so until it is resumed or defined again, unless the last host's release was
+      // the reason.
+      const JobOutcome outcome = read_outcome(job.status);
+      const bool over = outcome.ends(job.definition) && !processor::is_unknown_checkpoint_version(outcome.error);
+      if (runtime_.now() >= job.not_before && !over) run(job);
       continue;
     }
     if (job.running->paused != job.definition.paused) pause_or_resume(job);
@@ -355,7 +359,7 @@ void JobHost::run(Job& job) {
   const JobDefinition& d = job.definition;
   if (!job.plan) job.plan = plan_view(d.sql);  // what was missing, such as a time zone, may have been installed
   if (!job.plan) return fail(d, job.plan.error());
-  auto compiled = processor::compile(d.sql);
+  auto compiled = processor::compile_stored(d.sql);
   if (!compiled) return fail(d, compiled.error());
   processor::JobThread& thread = threads_.assign();
   if (!std::exchange(state_dir_cleared_, true) && !state_dir_.empty()) {
@@ -557,7 +561,7 @@ void JobHost::announce_jobs() {
   for (auto& [name, job] : jobs_) {
     if (!announced_.insert(name).second || !job.plan) continue;
     const Status announced = contain("job", [this, &d = job.definition]() -> Status {
-      TRY_ASSIGN(const processor::CompiledJob compiled, processor::compile(d.sql));
+      TRY_ASSIGN(const processor::CompiledJob compiled, processor::compile_stored(d.sql));
       series_.follow(d.name, compiled);
       if (watcher_) watcher_->on_job(d.name, compiled);
       return {};

@@ -5,8 +5,8 @@
 
 #include "base/io/bulk_work.h"
 #include "broker/api/api.h"
-#include "processor/sql/binder.h"
 #include "processor/sql/parser.h"
+#include "processor/sql/stored_script.h"
 
 namespace weir::main {
 namespace {
@@ -108,7 +108,7 @@ JobScanServer::JobPtr JobScanServer::job(const std::string& id, uint64_t fingerp
   if (!known) {
     known = std::make_shared<Job>();
     known->script = *script;
-    auto compiled = processor::compile(*script);
+    auto compiled = processor::compile_stored(*script);
     if (compiled && !processor::declares_functions(*script)) {
       known->fingerprint = processor::scan_fingerprint(*compiled);
       for (size_t i = 0; i < compiled->inputs.size(); ++i) known->plans.push_back(processor::scan_plan(*compiled, i));

@@ -10,8 +10,8 @@
 #include "processor/plan/explain.h"
 #include "processor/plan/scan_plan.h"
 #include "processor/plan/values.h"
-#include "processor/sql/binder.h"
 #include "processor/sql/passwords.h"
+#include "processor/sql/stored_script.h"
 
 namespace weir::main {
 namespace {
@@ -163,7 +163,7 @@ namespace {
 
 Result<std::vector<web::JobStepView>> steps_of(const std::string& sql) {
   std::vector<web::JobStepView> out;
-  auto job = processor::compile(sql);
+  auto job = processor::compile_stored(sql);
   if (!job) return job.error();
   for (processor::PlanStep& s : processor::explain(*job))
     out.push_back({std::move(s.title), std::move(s.details), std::move(s.keeps), std::move(s.inputs)});

@@ -523,6 +523,7 @@ struct JsonDecoder::Impl {
       if (!text->accept('}')) return broken("an object needs `,` or `}`");
     }
     if (!format.fail_on_missing_field || found == o.fields.size()) return Outcome::decoded;
+    if (format.ignore_parse_errors) return Outcome::skipped;  // only jobs of release 6ccb596 have both options
     size_t f = 0;
     while (seen[f]) ++f;
     failure = "field `" + o.fields[f].path + "` is missing";

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "processor/job/job_runner.h"
+#include "processor/state/checkpoint_version.h"
 #include "tests/processor/job/job_world.h"
 
 namespace weir::processor {
@@ -16,6 +17,17 @@ TEST(JobRunner, CheckpointsOnlyWhenSomethingHappened) {
   for (int i = 0; i < 5; ++i) w.runtime.advance(10s);
   EXPECT_EQ(w.checkpoint_writes, 2);
   EXPECT_GT(w.info().last_checkpoint_bytes, 0);
+}
+
+TEST(JobRunner, CheckpointOfANewerReleaseFailsTheJobAndIsKept) {
+  World w({{record(1000)}});
+  w.start();
+  const std::string newer = "\x7F of any layout";
+  w.checkpoints.begin()->second = Buffer::copy_of(as_bytes(newer));
+  w.start();
+  EXPECT_EQ(w.info().state, JobState::failed);
+  EXPECT_TRUE(is_unknown_checkpoint_version(w.info().failure)) << w.info().failure;
+  EXPECT_EQ(as_string(w.checkpoints.begin()->second), newer);
 }
 
 /// Otherwise the next host would begin behind a row that is nowhere.

@@ -126,6 +126,21 @@ class JobHostTest : public ::testing::Test {
   sim::SimCluster cluster_;
 };
 
+/// In a rolling upgrade, the job may move to a node that cannot read its checkpoint yet.
+TEST_F(JobHostTest, JobThatAnotherReleaseCouldNotReadRunsAgain) {
+  ASSERT_TRUE(reaches("running"));
+  for (const auto& [error, state] : {std::pair("unknown version", "running"),
+                                     {"version 1, this program reads 2", "running"},
+                                     {"in/0/7: a broken record", "failed"}}) {
+    put(kJobsTopic, "status/j", R"({"id":"id-1","state":"failed","error":")" + std::string(error) + "\"}");
+    cluster_.kill(0);
+    ASSERT_TRUE(cluster_.start(0));
+    world_.run_for(10s);
+    ASSERT_TRUE(job());
+    EXPECT_EQ(job()->state, state) << error;
+  }
+}
+
 TEST_F(JobHostTest, FailedJobIsResumedBehindTheBrokenRecord) {
   ASSERT_TRUE(reaches("running"));
   put("in", {}, R"({"ts":100})");
