@@ -29,6 +29,7 @@ endif()
 add_subdirectory(e2e)
 add_subdirectory(tools)
 add_subdirectory(packaging)
+add_subdirectory(upgrade)
 add_subdirectory(tidy)
 
 # Whole clusters by seed: a fixed set that has to hold, and hundreds that no other state of the tree has seen. A seed that fails is told with the command that

@@ -1,0 +1,67 @@
+"""Opens the data directories that each release wrote (fixtures/) with the binary in WEIR_BIN."""
+
+import json
+import os
+import tarfile
+import tempfile
+import unittest
+from pathlib import Path
+
+from node import eventually, running
+
+HERE = Path(__file__).resolve().parent
+WEIR = Path(os.environ.get("WEIR_BIN", HERE.parents[1] / "build/release/weir"))
+
+
+class Upgrade(unittest.TestCase):
+    maxDiff = 4000
+
+    def assert_eventually(self, look, wanted):
+        self.assertEqual(wanted, eventually(look, wanted))
+
+    def check_topics(self, node, expected):
+        self.assertEqual(expected["records"], node.records(["kept"]))
+        self.assertEqual(expected["settings"], node.topic_settings("kept"))
+        self.assertEqual(expected["offsets"], node.offsets("kept", "kept"))
+
+    def check_jobs(self, node, expected):
+        self.assert_eventually(node.job_states, expected["states"])
+        node.weir("job", "resume", "paused")
+        node.produce(expected["next"])
+        topics = sorted({partition.split("/")[0] for partition in expected["rows"]})
+        rows = eventually(lambda: node.rows(topics), expected["rows"])
+        for partition, wanted in expected["rows"].items():
+            self.assertEqual(wanted, rows[partition], partition)
+        self.assert_eventually(node.job_states, {**expected["states"], "paused": "running"})
+
+    def check_transactions_and_alerts(self, node, expected):
+        node.transactions("transactions", {"new": True})
+        self.assert_eventually(
+            lambda: [value for _, _, value in node.records(["transactions"])["transactions/0"]],
+            [*expected["transactions"], "new"],
+        )
+        self.assert_eventually(node.rules, expected["rules"])
+        series = expected["series"]
+        self.assert_eventually(lambda: node.samples(series["query"], series["at"]), series["result"])
+
+    def check(self, fixture, directory):
+        with tempfile.TemporaryDirectory() as folder, tarfile.open(fixture) as archive:
+            archive.extractall(folder)
+            expected = json.loads(Path(folder, "expected.json").read_text())
+            with running(WEIR, Path(folder, directory)) as node:
+                self.check_topics(node, expected)
+                self.check_jobs(node, expected)
+                if "transactions" in expected:
+                    self.check_transactions_and_alerts(node, expected)
+
+    def test_what_a_release_stored_is_whole_and_its_jobs_continue(self):
+        fixtures = sorted(HERE.glob("fixtures/*.tar.xz"))
+        self.assertGreaterEqual(len(fixtures), 2)
+        for fixture in fixtures:
+            for directory in ("stopped", "killed"):
+                with self.subTest(fixture=fixture.name, directory=directory):
+                    self.check(fixture, directory)
+
+
+if __name__ == "__main__":
+    unittest.main()
