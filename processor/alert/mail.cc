@@ -38,7 +38,7 @@ std::optional<std::vector<std::string>> mail_addresses(std::string_view list) {
   while (true) {
     const size_t comma = list.find(',');
     std::string named, bare;
-    if (!RE2::FullMatch(list.substr(0, comma), kAddress, &named, &bare)) return std::nullopt;
+    if (!RE2::FullMatch(std::string(list.substr(0, comma)), kAddress, &named, &bare)) return std::nullopt;
     out.push_back(named.empty() ? bare : named);
     if (comma == std::string_view::npos) return out;
     list.remove_prefix(comma + 1);
