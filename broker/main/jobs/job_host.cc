@@ -350,9 +350,9 @@ void JobHost::pause_or_resume(Job& job) {
 
 /// Fails a job that has no runner to report it.
 void JobHost::fail(const JobDefinition& job, const Error& why) {
-  WEIR_WARN("job {} failed: {}", job.name, why.message());
-  status_changed(job.name, job.id,
-                 failed_status_json(job, why.message(), node_.services().node_id(), runtime_.wall_now()));
+  const std::string message = processor::hide_url_passwords(why.message());  // it may quote the script
+  WEIR_WARN("job {} failed: {}", job.name, message);
+  status_changed(job.name, job.id, failed_status_json(job, message, node_.services().node_id(), runtime_.wall_now()));
 }
 
 void JobHost::run(Job& job) {

@@ -148,6 +148,7 @@ class JobHost final : public CheckpointLog, public replication::PartitionWatcher
   JobCheckpoints checkpoints_;                   // only while leading
   std::map<std::string, WriterId> writers_;      // likewise; the newest one handed out
   ExemptJobs exempt_;                            // likewise
+  Offset exempt_log_start_ = 0;                  // when the list was last checked
   std::optional<processor::FileAccess> file_access_;
   bool savepoints_changed_ = false;
   bool shrinking_ = false;

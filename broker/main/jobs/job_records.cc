@@ -218,6 +218,9 @@ void JobHost::read_part(const std::string& job_id, uint64_t part, std::function<
 /// Writes the list of exempt jobs unless the last record of its key is right.
 void JobHost::update_exempt_jobs(std::function<void(Status)> done) {
   if (!file_access_) return done({});
+  // If its record was deleted, the next host would take every job for an exempt one.
+  const Offset log_start = partition_->log_start_offset();
+  if (std::exchange(exempt_log_start_, log_start) != log_start) exempt_.rewrite();
   std::vector<const JobDefinition*> definitions;
   for (const auto& [name, job] : jobs_) definitions.push_back(&job.definition);
   const std::optional<std::string> value = exempt_.update(definitions);

@@ -241,6 +241,9 @@ TEST_F(JobHostTest, OnlyJobsFromBeforeTheFirstListAreExempt) {
   ASSERT_TRUE(world_.run_until([&] { return led(kJobsTopic).log_start_offset() > before; }, 5s));
   restart();
   EXPECT_EQ(newest(ExemptJobs::kKey), list);
+  ASSERT_TRUE(led(kJobsTopic).log().advance_log_start(led(kJobsTopic).high_watermark()).ok());
+  world_.run_for(3s);
+  EXPECT_EQ(newest(ExemptJobs::kKey), list);
   drop("id-1");
   world_.run_for(3s);
   EXPECT_EQ(newest(ExemptJobs::kKey), "[]");
