@@ -1,4 +1,4 @@
-find_package(Boost 1.74 REQUIRED)
+find_package(Boost 1.74 CONFIG REQUIRED)
 find_library(WEIR_SIMDJSON simdjson REQUIRED)
 weir_library(weir_web DIRS . prom DEPS weir_util ${WEIR_SIMDJSON})
 # A copy of Boost newer than Debian's may lie in /usr/local; headers only, used in .cc files alone.
