@@ -1,17 +1,14 @@
 # The host of SQL jobs above its node, without threads, pages or sockets of its own: the simulator runs the same.
 weir_library(weir_jobs DIRS jobs DEPS weir_broker weir_processor weir_sinks weir_cluster ${WEIR_SIMDJSON})
 # The composition root: the one target that sees every folder.
-find_library(WEIR_SSL ssl REQUIRED)
-find_path(WEIR_LIBCURL_INCLUDE curl/curl.h REQUIRED)  # the library itself is loaded for the first mail
-weir_library(weir_main DIRS . dashboard events monitor EXCLUDE switches_off.cc DEPS weir_jobs weir_web weir_alert weir_io_backends ${WEIR_SSL} dl)
-target_include_directories(weir_main SYSTEM PRIVATE ${WEIR_LIBCURL_INCLUDE})
+weir_library(weir_main DIRS events monitor COLD . dashboard EXCLUDE switches_off.cc DEPS weir_jobs weir_web weir_alert weir_io_backends)
 # Looks up the commit in every build; a new one recompiles only this source.
 set(commit_source ${CMAKE_CURRENT_BINARY_DIR}/commit.cc)
 add_custom_target(weir_find_commit COMMAND ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOURCE_DIR} -DOUTPUT=${commit_source} -P ${CMAKE_SOURCE_DIR}/cmake/commit.cmake
   BYPRODUCTS ${commit_source} COMMENT "Looking up the commit" VERBATIM)
 add_library(weir_commit STATIC ${commit_source})
 add_dependencies(weir_commit weir_find_commit)
-weir_library(weir_cli DIRS ../../tools/cli ../../tools/cli/demo DEPS weir_main weir_command weir_commit weir_drill weir_loadgen ${WEIR_SIMDJSON} edit)
+weir_library(weir_cli COLD ../../tools/cli ../../tools/cli/demo DEPS weir_main weir_command weir_commit weir_drill weir_loadgen ${WEIR_SIMDJSON} edit)
 # The files that `weir monitor init` and `weir demo` write.
 foreach(file tools/cli/monitor/requests.sql examples/monitoring.sql examples/alerts/rules.yml examples/alerts/notify.yml)
   get_filename_component(name ${file} NAME_WE)

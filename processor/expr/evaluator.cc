@@ -36,7 +36,7 @@ Node::Node(const Expr& e) : expr(&e) {
 
 namespace {
 
-double real_of(const Vector& v, size_t i) { return v.type.is_float() ? v.reals[i] : static_cast<double>(v.ints[i]); }
+double real_at(const Vector& v, size_t i) { return v.type.is_float() ? v.reals[i] : static_cast<double>(v.ints[i]); }
 
 /// out = f(a, b) where neither is null.
 template <class F>
@@ -69,7 +69,7 @@ void arithmetic(Node& n, const Vector& a, const Vector& b, Selection rows, EvalC
     bool single = kind == TypeKind::float_;
     auto run = [&](auto f) {
       binary(out, a, b, rows, [&](size_t i) {
-        double v = f(real_of(a, i), real_of(b, i));
+        double v = f(real_at(a, i), real_at(b, i));
         out.reals[i] = single ? static_cast<double>(static_cast<float>(v)) : v;
       });
     };
@@ -137,7 +137,7 @@ bool compare_values(Op op, const T& x, const T& y) {
 
 bool compare_at(Op op, const Vector& a, const Vector& b, size_t i) {
   if (a.type.is_string()) return compare_values(op, a.strings[i], b.strings[i]);
-  if (a.type.is_float() || b.type.is_float()) return compare_values(op, real_of(a, i), real_of(b, i));
+  if (a.type.is_float() || b.type.is_float()) return compare_values(op, real_at(a, i), real_at(b, i));
   return compare_values(op, a.ints[i], b.ints[i]);
 }
 
@@ -167,7 +167,7 @@ void copy_value(Vector& out, const Vector& in, size_t i) {
   if (out.type.is_string())
     out.strings[i] = in.strings[i];
   else if (out.type.is_float())
-    out.reals[i] = real_of(in, i);
+    out.reals[i] = real_at(in, i);
   else
     out.ints[i] = in.ints[i];
 }

@@ -1,1 +1,1 @@
-weir_library(weir_command)
+weir_library(weir_command COLD .)

@@ -11,8 +11,9 @@
 namespace weir::processor {
 namespace {
 
-std::shared_ptr<const CompiledJob> job(const std::string& select, const std::string& columns, const std::string& tvf,
-                                       const std::string& where = "", const std::string& set = "") {
+std::shared_ptr<const CompiledJob> window_job(const std::string& select, const std::string& columns,
+                                              const std::string& tvf, const std::string& where = "",
+                                              const std::string& set = "") {
   auto r = compile(set +
                    "CREATE TABLE ev (ts BIGINT, k STRING, v BIGINT, d DOUBLE, et AS TO_TIMESTAMP_LTZ(ts, 3), WATERMARK "
                    "FOR et AS et - INTERVAL '5' SECOND) "
@@ -28,7 +29,7 @@ std::shared_ptr<const CompiledJob> job(const std::string& select, const std::str
 
 const std::string kTumble = "TUMBLE(TABLE ev, DESCRIPTOR(et), INTERVAL '10' SECOND)";
 std::shared_ptr<const CompiledJob> counting_job(const std::string& where = "", const std::string& set = "") {
-  return job("window_end, k, COUNT(*)", "e TIMESTAMP(3), k STRING, n BIGINT", kTumble, where, set);
+  return window_job("window_end, k, COUNT(*)", "e TIMESTAMP(3), k STRING, n BIGINT", kTumble, where, set);
 }
 
 struct Core {
@@ -119,8 +120,8 @@ TEST(Window, SilentPartitionHoldsUntilIdleOrEnded) {
 }
 
 TEST(Window, TimesBeforeTheEpochAndOffsets) {
-  Core c(job("window_start, k, COUNT(*)", "s TIMESTAMP(3), k STRING, n BIGINT",
-             "TUMBLE(TABLE ev, DESCRIPTOR(et), INTERVAL '10' SECOND, INTERVAL '3' SECOND)"));
+  Core c(window_job("window_start, k, COUNT(*)", "s TIMESTAMP(3), k STRING, n BIGINT",
+                    "TUMBLE(TABLE ev, DESCRIPTOR(et), INTERVAL '10' SECOND, INTERVAL '3' SECOND)"));
   c.add(-1);
   c.add(2999);
   c.add(3000);
@@ -129,8 +130,8 @@ TEST(Window, TimesBeforeTheEpochAndOffsets) {
 }
 
 TEST(Window, LateForSomeHopsCountsInTheOthers) {
-  Core c(job("window_end, k, COUNT(*)", "e TIMESTAMP(3), k STRING, n BIGINT",
-             "HOP(TABLE ev, DESCRIPTOR(et), INTERVAL '5' SECOND, INTERVAL '10' SECOND)"));
+  Core c(window_job("window_end, k, COUNT(*)", "e TIMESTAMP(3), k STRING, n BIGINT",
+                    "HOP(TABLE ev, DESCRIPTOR(et), INTERVAL '5' SECOND, INTERVAL '10' SECOND)"));
   c.add(1000);
   EXPECT_EQ(c.add(10'000), (Rows{R"({"e":"1970-01-01 00:00:05","k":"a","n":1})"}));  // W = 5000
   c.add(1001);                                                                       // late for :05, in time for :10
@@ -141,8 +142,8 @@ TEST(Window, LateForSomeHopsCountsInTheOthers) {
 }
 
 TEST(Window, CumulateRepeatsAKeyInEveryStep) {
-  Core c(job("window_start, window_end, k, COUNT(*)", "s TIMESTAMP(3), e TIMESTAMP(3), k STRING, n BIGINT",
-             "CUMULATE(TABLE ev, DESCRIPTOR(et), INTERVAL '10' SECOND, INTERVAL '30' SECOND)"));
+  Core c(window_job("window_start, window_end, k, COUNT(*)", "s TIMESTAMP(3), e TIMESTAMP(3), k STRING, n BIGINT",
+                    "CUMULATE(TABLE ev, DESCRIPTOR(et), INTERVAL '10' SECOND, INTERVAL '30' SECOND)"));
   c.add(11'000);
   Rows rows = c.add(31'000);
   for (std::string& r : c.end()) rows.push_back(r);
@@ -167,7 +168,7 @@ TEST(Window, RowsThatWhereLeavesOutMayLackTheEventTime) {
 
 TEST(Window, RecordsBeforeTheEpochLieInTheWindowThatHoldsThem) {
   auto rows = [](const std::string& tvf, std::vector<int64_t> times) {
-    Core c(job("window_start, COUNT(*)", "s TIMESTAMP(3), n BIGINT", tvf));
+    Core c(window_job("window_start, COUNT(*)", "s TIMESTAMP(3), n BIGINT", tvf));
     Rows out;
     for (int64_t t : times)
       for (std::string& r : c.add(t)) out.push_back(r);
@@ -220,10 +221,10 @@ TEST(Window, OverTheBudgetNewKeysAreRefusedAndCounted) {
 }
 
 TEST(Window, AggregatesOverHavingAndArithmetic) {
-  Core c(
-      job("k, COUNT(*) FILTER (WHERE v > 1) * 1.0 / COUNT(*), SUM(DISTINCT v), AVG(d), MIN(k), MAX(CAST(v AS STRING)), "
-          "SUM(v / (v - 1)) FILTER (WHERE v > 1)",
-          "k STRING, r DOUBLE, s BIGINT, d DOUBLE, m STRING, x STRING, g BIGINT", kTumble));
+  Core c(window_job(
+      "k, COUNT(*) FILTER (WHERE v > 1) * 1.0 / COUNT(*), SUM(DISTINCT v), AVG(d), MIN(k), MAX(CAST(v AS STRING)), "
+      "SUM(v / (v - 1)) FILTER (WHERE v > 1)",
+      "k STRING, r DOUBLE, s BIGINT, d DOUBLE, m STRING, x STRING, g BIGINT", kTumble));
   for (int v : {1, 2, 2, 10}) c.add(v, "a", 0, ",\"v\":" + std::to_string(v) + ",\"d\":0.5");
   EXPECT_EQ(c.end(), (Rows{R"({"k":"a","r":0.75,"s":13,"d":0.5,"m":"a","x":"2","g":5})"}));
 }
@@ -248,7 +249,7 @@ TEST(Checkpoint, RefusesDamageAndOtherScripts) {
 class Determinism : public testing::TestWithParam<const char*> {};
 
 TEST_P(Determinism, RowsDependOnTheLogsAlone) {
-  auto j = job(
+  auto j = window_job(
       "window_end, k, COUNT(*), SUM(v), AVG(d), SUM(d), MIN(k), MAX(d), PERCENTILE(d, 0.9), COUNT(DISTINCT v), "
       "COUNT(DISTINCT CAST(v AS STRING)), SUM(DISTINCT d)",
       "e TIMESTAMP(3), k STRING, n BIGINT, s BIGINT, a DOUBLE, sd DOUBLE, m STRING, x DOUBLE, p DOUBLE, u BIGINT, us "
@@ -361,8 +362,8 @@ TEST(StateBytes, AreTheSameAfterARestartAndZeroWhenAllHasFired) {
   for (const char* tvf : {"TUMBLE(TABLE ev, DESCRIPTOR(et), INTERVAL '10' SECOND)",
                           "HOP(TABLE ev, DESCRIPTOR(et), INTERVAL '5' SECOND, INTERVAL '20' SECOND)",
                           "SESSION(TABLE ev PARTITION BY k, DESCRIPTOR(et), INTERVAL '1' SECOND)"}) {
-    auto j = job("k, PERCENTILE(v, 0.9), COUNT(DISTINCT v), MAX(k), SUM(d)",
-                 "k STRING, p DOUBLE, u BIGINT, m STRING, s DOUBLE", tvf);
+    auto j = window_job("k, PERCENTILE(v, 0.9), COUNT(DISTINCT v), MAX(k), SUM(d)",
+                        "k STRING, p DOUBLE, u BIGINT, m STRING, s DOUBLE", tvf);
     Core c(j);
     SplitMix64 random(3);
     for (int i = 0; i < 3000; ++i) {
@@ -410,9 +411,9 @@ TEST(StringDictionary, TellsTextsApartThatDifferOnlyInTheirLength) {
 TEST(StringDictionary, SweepKeepsWhatIsInUse) {
   // More than a megabyte of strings through a window: the dictionary is swept when windows go.
   Core c(
-      job("k, COUNT(DISTINCT CAST(v AS STRING) || "
-          "'-a-long-text-that-fills-the-dictionary-a-long-text-that-fills-the-dictionary')",
-          "k STRING, n BIGINT", kTumble));
+      window_job("k, COUNT(DISTINCT CAST(v AS STRING) || "
+                 "'-a-long-text-that-fills-the-dictionary-a-long-text-that-fills-the-dictionary')",
+                 "k STRING, n BIGINT", kTumble));
   int64_t high = 0;
   for (int w = 0; w < 30; ++w) {
     for (int i = 0; i < 1000; ++i) c.add(w * 10'000 + i, "a", 0, ",\"v\":" + std::to_string(w * 1000 + i));
