@@ -1,7 +1,6 @@
 #include "processor/sinks/target.h"
 
-#include <fstream>
-
+#include "base/util/secret_file.h"
 #include "processor/sql/passwords.h"
 
 namespace weir::processor {
@@ -19,9 +18,9 @@ Result<std::string> read_secret(const OutsideTable& table, const FileAccess& acc
   for (const auto& [option, file] : table.options) {
     if (!option.ends_with("-file") || file.empty()) continue;
     TRY_ASSIGN(const std::string path, access.secret_path(option, file));
-    std::ifstream in(path);
-    if (!in || !std::getline(in, secret))
-      return Error(ErrorCode::not_found, "job", "'" + option + "': " + path + " cannot be read on this node");
+    const auto line = read_secret_file(path);
+    if (!line) return Error(line.code(), "job", "'" + option + "': " + path + " " + line.error().detail);
+    secret = *line;
   }
   return secret;
 }

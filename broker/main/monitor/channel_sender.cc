@@ -7,7 +7,6 @@
 #include <boost/asio/thread_pool.hpp>
 #include <chrono>
 #include <cstdlib>
-#include <fstream>
 #include <optional>
 #include <set>
 #include <sstream>
@@ -16,6 +15,7 @@
 #include <fmt/format.h>
 
 #include "base/http/http_pool.h"
+#include "base/util/secret_file.h"
 #include "base/util/types.h"
 #include "broker/main/monitor/mail_sender.h"
 #include "broker/main/monitor/record_sender.h"
@@ -50,12 +50,13 @@ Result<std::string> value_of(const processor::alert::Channel& channel, const std
   };
   if (const std::string file = find(name + "_file"); !file.empty()) {
     const char* folder = std::getenv("WEIR_SECRETS_DIR");
-    std::ifstream in(fmt::format("{}/{}", folder ? folder : "", file));
-    std::string line;
-    if (folder && in && std::getline(in, line)) return line;
+    if (!folder)
+      return Error(ErrorCode::not_found, "channel", fmt::format("`{}_file`: WEIR_SECRETS_DIR is not set", name));
+    auto line = read_secret_file(fmt::format("{}/{}", folder, file));
+    if (line) return line;
     return Error(
-        ErrorCode::not_found, "channel",
-        fmt::format("`{}_file`: there is no readable {} in the folder that WEIR_SECRETS_DIR names", name, file));
+        line.code(), "channel",
+        fmt::format("`{}_file`: {} in the folder that WEIR_SECRETS_DIR names {}", name, file, line.error().detail));
   }
   if (const std::string variable = find(name + "_env"); !variable.empty()) {
     if (const char* value = std::getenv(variable.c_str())) return std::string(value);

@@ -1,0 +1,12 @@
+#pragma once
+#include <string>
+
+#include "base/util/result.h"
+
+namespace weir {
+
+/// The first line of a file with a password, token or URL, without the byte order mark and the CR that editors on
+/// Windows add. Blocks. Errors: not_found, whose detail continues a sentence about the file ("… is empty").
+Result<std::string> read_secret_file(const std::string& path);
+
+}  // namespace weir
