@@ -173,6 +173,12 @@ PartError check_state_topic(const std::string& topic, const ConfigMap& before, c
                 " cannot be changed: the topic holds Weir's own state, and Weir trims it itself. Keep "
                 "cleanup.policy=compact, and set no retention."};
   }
+  const auto bytes_max = [&](const ConfigMap& configs) {
+    return std::strtoll(value(configs, "max.message.bytes").value_or("1048588").c_str(), nullptr, 10);
+  };
+  if (bytes_max(after) < bytes_max(before))
+    return {ErrorCode::policy_violation,
+            "max.message.bytes of " + topic + " can only be raised: Weir has to be able to write its own state."};
   return {};
 }
 

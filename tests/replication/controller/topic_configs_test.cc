@@ -44,6 +44,9 @@ TEST(TopicConfigs, RecordsOfAStateTopicCannotBeMadeToExpire) {
   EXPECT_EQ(code({"retention.ms", 0, "1"}), ErrorCode::policy_violation);
   EXPECT_EQ(code({"retention.bytes", 0, "0"}), ErrorCode::policy_violation);
   EXPECT_EQ(code({"min.insync.replicas", 0, "2"}), ErrorCode::none);
+  EXPECT_EQ(code({"max.message.bytes", 0, "1"}), ErrorCode::policy_violation);
+  EXPECT_EQ(code({"max.message.bytes", 0, "67108864"}), ErrorCode::none);
+  EXPECT_EQ(code({"max.message.bytes", 1, std::nullopt}), ErrorCode::policy_violation);
   wire::AlterConfigsRequest reset;
   reset.resources.push_back({2, "__weir_jobs", {}});
   EXPECT_EQ(w.did(decide(w.context(), reset)).responses[0].error_code, number(ErrorCode::policy_violation));
