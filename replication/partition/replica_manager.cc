@@ -200,8 +200,6 @@ void ShardReplicas::apply_all() {
 
 /// Removes the logs of partitions that the metadata does not have.
 void ShardReplicas::remove_strays() {
-  // If this node lost metadata records, a topic that it does not know may still exist.
-  if (lost_metadata()) return;
   std::vector<TopicPartition> gone;
   for (log::PartitionLog* log : logs_.all()) {
     const TopicPartition& tp = log->topic_partition();
@@ -210,7 +208,16 @@ void ShardReplicas::remove_strays() {
     if (topic != nullptr && topic->id == log->topic_id() && image_->partition(tp) != nullptr) continue;
     gone.push_back(tp);
   }
-  for (const TopicPartition& tp : gone) remove(tp);
+  for (const TopicPartition& tp : gone) {
+    // If this node lost metadata records, a topic that it does not know may still exist.
+    if (!lost_metadata())
+      remove(tp);
+    else
+      WEIR_WARN(
+          "{}: its log is kept but not served: the metadata does not know it, and this node has lost metadata. See "
+          "\"Lost disks\" in docs/operations.md",
+          tp.to_string());
+  }
 }
 
 void ShardReplicas::apply_topic(const TopicImage& topic) {
