@@ -66,7 +66,7 @@ const std::vector<Mutation>& mutations() {
       {"keep-quiet-about-rot", "the scrubber finds damaged records and says nothing",
        +[]() -> bool& { return log::mutations().keep_quiet_about_rot; }},
       {"emptied-in-isr", "a damaged replica is emptied while it still counts as in sync",
-       +[]() -> bool& { return faults().emptied_in_isr; }},
+       +[]() -> bool& { return faults().emptied_in_isr; }, "tests/sim/workload/bad_disk_test.cc"},
       {"watermark-of-emptied", "a damaged replica that was emptied keeps its high watermark",
        +[]() -> bool& { return faults().watermark_of_emptied; }},
       {"compact-with-old-indexes", "a segment that was rewritten keeps its old index files until the next sync",

@@ -1,10 +1,12 @@
 // Whole clusters whose disks run full, stall and rot: clients are still served, and the node recovers by itself.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "base/util/diag.h"
 #include "broker/services.h"
 #include "log/batch.h"
 #include "log/segment_files.h"
+#include "tests/sim/mutations.h"
 #include "tests/sim/sim_cluster.h"
 #include "tests/sim/workload/admin.h"
 #include "tests/sim/workload/fetch_loop.h"
@@ -82,6 +84,17 @@ class BadDisk : public ::testing::Test {
     std::string why;
     EXPECT_TRUE(until([&] { return ledger_.complete(why); }, 60s)) << why;
   }
+  /// Damages the replica that is next in line to lead, and kills the leader at the moment when that one is emptied.
+  void lose_leader_during_copy() {
+    ASSERT_TRUE(restart_all());
+    world_.run_for(1s);  // until the leaders are settled
+    const int leader = t(0, 0).leader - 1, rotten = t(0, 0).replicas[t(0, 0).replicas[0] == leader + 1 ? 1 : 0] - 1;
+    ASSERT_TRUE(fs(rotten).rot(std::string(SimCluster::kLogDir) + "/t-0/00000000000000000000.log", 100, 1).ok());
+    fs(rotten).refused_suffix = log::kRepairedSuffix;  // no room to rewrite the segment
+    const auto* replica = cluster_.node(rotten)->services().replicas.find({"t", 0});
+    ASSERT_TRUE(world_.run_until([&] { return replica->log_end_offset() == 0; }));
+    cluster_.kill(leader);
+  }
 
   SimWorld world_;
   SimCluster cluster_;
@@ -140,6 +153,20 @@ TEST_F(BadDisk, ARottenPartitionIsCopiedFromAnotherNode) {
   EXPECT_FALSE(copy->view(world_.now()).damaged);
   EXPECT_EQ(copy->log_start_offset(), 0);
   expect_complete();
+}
+
+TEST_F(BadDisk, NothingIsLostWithTheLeaderOfAReplicaThatWasJustEmptied) {
+  ASSERT_NO_FATAL_FAILURE(lose_leader_during_copy());
+  expect_complete();
+}
+
+TEST_F(BadDisk, TheCheckersCatchAReplicaThatIsEmptiedInTheIsr) {
+  ASSERT_TRUE(set_mutation("emptied-in-isr").ok());
+  lose_leader_during_copy();
+  consumer_.start();
+  world_.run_for(10s);
+  ASSERT_TRUE(set_mutation("").ok());
+  EXPECT_THAT(world_.failure(), ::testing::HasSubstr("a committed record was lost"));
 }
 
 TEST_F(BadDisk, ADeletedDirectoryIsCopiedAgainOnEachNodeInTurn) {
