@@ -5,7 +5,7 @@ Running the same test against Kafka proves the test; running it against Weir pro
   WEIR_E2E_PEER    weir (default) or kafka; kafka needs WEIR_PEERS, a folder that holds kafka/start, stop, kill-node, restart-node
   WEIR_E2E_SET     more `--set` pairs for our nodes, separated by spaces
   WEIR_E2E_NODES   1 or 3: the size of the cluster for Kafka Streams, Connect, MirrorMaker and Spark, instead of their default
-  WEIR_E2E_PORTS   LOW-HIGH, where the nodes' ports are taken from (21000-31900)
+  WEIR_E2E_PORTS   LOW-HIGH, where the nodes' ports are taken from (10000-18900)
   WEIR_E2E_KEEP    keep the cluster's folder (1)
   WEIR_E2E_BASE    use the cluster that listens on this port and the next ones, start none (for writing tests)
 """
@@ -70,13 +70,25 @@ def can_bind(port):
             return False
 
 
+def reserve(base):
+    """Claims a block of 30 ports against the tests that run beside this one, until this process ends."""
+    claim = socket.socket(socket.AF_UNIX)
+    try:
+        claim.bind(f"\0weir-e2e-ports-{base}")
+    except OSError:
+        claim.close()
+        return False
+    claim.detach()
+    return True
+
+
 def free_base(count=24):
-    """The first of `count` ports in a row that nobody uses. By default below the range that the kernel gives to outgoing connections
-    (32768 and up): there a client could take a killed node's port, or even connect to itself, before the node is back."""
-    low, high = map(int, os.environ.get("WEIR_E2E_PORTS", "21000-31900").split("-"))
+    """The first of `count` ports in a row that nobody uses. By default below those of the drills (21000 and up) and the range that the kernel gives
+    to outgoing connections (32768 and up): there a client could take a killed node's port, or even connect to itself, before the node is back."""
+    low, high = map(int, os.environ.get("WEIR_E2E_PORTS", "10000-18900").split("-"))
     for _ in range(200):
         base = random.randrange(low, high, 30)
-        if all(can_bind(base + i) for i in range(count)):
+        if reserve(base) and all(can_bind(base + i) for i in range(count)):
             return base
     raise RuntimeError("no free ports")
 
