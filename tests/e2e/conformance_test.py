@@ -206,6 +206,7 @@ class Metadata(Case):
         second = wire.metadata(c, [name], version=10)["topics"][name]["id"]
         self.assertNotIn(second, (first, bytes(16)))
         leader = self.leader(name)
+        wait_for("the leader knows it too", 15, lambda: wire.metadata(leader, [name], version=10)["topics"][name]["id"] == second)
 
         def old_id():
             error, _, parts = wire.fetch(leader, [(first, 0, 0)], version=13)

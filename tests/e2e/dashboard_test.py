@@ -84,7 +84,7 @@ def documents():
                 if line.startswith("# TYPE "):
                     declared.add(line.split()[2])
                 elif not line.startswith("#"):
-                    sample = re.fullmatch(r'([a-z0-9_]+)(\{([a-z_]+="(?:[^"\\]|\\.)*",?)*\})? (-?[0-9.e+]+|NaN)', line)
+                    sample = re.fullmatch(r'([a-z0-9_]+)(\{([a-z_]+="(?:[^"\\]|\\.)*",?)*\})? (-?[0-9.]+(?:e[-+]?[0-9]+)?|NaN)', line)
                     assert sample, f"not the Prometheus text format: {line}"
                     assert re.sub("_(bucket|sum|count)$", "", sample[1]) in declared, f"no TYPE before: {line}"
                     if sample[1] == "weir_partition_high_watermark" and 'topic="in"' in line:
