@@ -1,19 +1,16 @@
 #include "base/util/secret_file.h"
 
-#include <fstream>
+#include "base/util/saved_text.h"
 
 namespace weir {
 
 Result<std::string> read_secret_file(const std::string& path) {
   const auto unusable = [](const char* why) { return Error(ErrorCode::not_found, "secret", why); };
-  std::ifstream in(path);
-  std::string line;
-  if (!std::getline(in, line) && !in.eof()) return unusable("cannot be read on this node");
-  if (line.starts_with("\xff\xfe") || line.starts_with("\xfe\xff")) return unusable("is in UTF-16; save it as UTF-8");
-  if (in.eof() && line.empty()) return unusable("is empty; write the secret on its first line");
-  if (line.starts_with("\xef\xbb\xbf")) line.erase(0, 3);
-  if (line.ends_with('\r')) line.pop_back();
-  return line;
+  const Result<std::string> bytes = read_saved_bytes(path == "-" ? "./-" : path, 1 << 20);
+  if (!bytes) return unusable(bytes.code() == ErrorCode::not_found ? "cannot be read on this node" : "is over 1 MiB");
+  const std::string text = clean_text(*bytes);
+  if (text.empty()) return unusable("is empty; write the secret on its first line");
+  return text.substr(0, text.find('\n'));
 }
 
 }  // namespace weir

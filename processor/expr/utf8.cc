@@ -26,14 +26,6 @@ uint32_t take_character(std::string_view& s) {
 uint32_t upper_case(uint32_t c) { return unicode() ? static_cast<uint32_t>(towupper_l(c, unicode())) : c; }
 uint32_t lower_case(uint32_t c) { return unicode() ? static_cast<uint32_t>(towlower_l(c, unicode())) : c; }
 
-void append_utf8(std::string& out, uint32_t c) {
-  auto add = [&](uint32_t byte) { out += static_cast<char>(byte); };
-  if (c < 0x80) return add(c);
-  if (c < 0x800) return add(0xC0 | c >> 6), add(0x80 | (c & 63));
-  if (c < 0x10000) return add(0xE0 | c >> 12), add(0x80 | (c >> 6 & 63)), add(0x80 | (c & 63));
-  add(0xF0 | c >> 18), add(0x80 | (c >> 12 & 63)), add(0x80 | (c >> 6 & 63)), add(0x80 | (c & 63));
-}
-
 void append_decoded(std::string& out, std::string_view s) {
   for (size_t i = 0; i < s.size();) {
     auto byte = [&](size_t k) { return i + k < s.size() ? static_cast<unsigned char>(s[i + k]) : 0u; };

@@ -3,6 +3,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/util/utf8.h"
+
 /// Positions in UTF-8 text, counted in characters (code points).
 namespace weir::processor {
 
@@ -29,7 +31,6 @@ inline size_t byte_of_character(std::string_view s, int64_t n) {
 uint32_t take_character(std::string_view& text);
 uint32_t upper_case(uint32_t code_point);
 uint32_t lower_case(uint32_t code_point);
-void append_utf8(std::string& out, uint32_t code_point);
 /// Appends bytes that may not be UTF-8. Each sequence that is not becomes U+FFFD, as when Java decodes it.
 void append_decoded(std::string& out, std::string_view bytes);
 

@@ -20,23 +20,6 @@ bool digit(char c) { return c >= '0' && c <= '9'; }
 
 }  // namespace
 
-size_t utf8_length(std::string_view s) {
-  auto at = [&](size_t i) { return i < s.size() ? static_cast<uint8_t>(s[i]) : uint8_t{0}; };
-  uint8_t a = at(0), b = at(1);
-  auto tail = [&](size_t i) { return (at(i) & 0xC0) == 0x80; };
-  if (a < 0x80) return 1;
-  if (a >= 0xC2 && a < 0xE0) return tail(1) ? 2 : 0;
-  if ((a & 0xF0) == 0xE0) {
-    bool known = !(a == 0xE0 && b < 0xA0) && !(a == 0xED && b >= 0xA0);
-    return known && tail(1) && tail(2) ? 3 : 0;
-  }
-  if (a >= 0xF0 && a < 0xF5) {
-    bool known = !(a == 0xF0 && b < 0x90) && !(a == 0xF4 && b >= 0x90);
-    return known && tail(1) && tail(2) && tail(3) ? 4 : 0;
-  }
-  return 0;
-}
-
 bool JsonReader::fail(const char* why) {
   problem_ = why;
   return false;

@@ -3,6 +3,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/util/utf8.h"
+
 namespace weir::processor {
 
 /// Reads JSON text from left to right, by the rules of Jackson as Flink configures it: the grammar is strict, but
@@ -48,9 +50,6 @@ class JsonReader {
   size_t i_ = 0;
   const char* problem_ = "";
 };
-
-/// Length of the UTF-8 character at the start of `s`, 0 if it is invalid.
-size_t utf8_length(std::string_view s);
 
 /// False if the text needs no conversion. Otherwise `out` is the text in UTF-8 without its byte order mark: Jackson
 /// also accepts UTF-16 and UTF-32, which it detects by the mark or by the zeros around the first character.

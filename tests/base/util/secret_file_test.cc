@@ -25,7 +25,7 @@ TEST(SecretFile, IsTheSameHoweverItWasSaved) {
 
 TEST(SecretFile, NamesWhatIsWrongWithIt) {
   EXPECT_TRUE(secret_in("").starts_with("is empty"));
-  EXPECT_TRUE(secret_in(std::string("\xff\xfet\0", 4)).starts_with("is in UTF-16"));
+  EXPECT_EQ(secret_in(std::string("\xff\xfet\0", 4)), "t");
   EXPECT_EQ(read_secret_file("/no/such/file").error().detail, "cannot be read on this node");
   EXPECT_EQ(read_secret_file("/").error().detail, "cannot be read on this node");
 }
