@@ -14,7 +14,8 @@ constexpr size_t kRecordsAhead = 16;  // whose keys are prefetched
 bool marker_stays(BatchHeader b, const CompactionRules& rules) {
   const std::optional<TxnMarker> marker = read_txn_marker(b);
   if (!marker) return true;
-  const bool has_batches = rules.in_transaction.erase(b.producer_id()) > 0;
+  const bool has_batches = rules.in_transaction.erase(b.producer_id()) > 0 &&
+                           !mutations().compact_marker_before_records;
   return has_batches || !marker->commit || b.base_offset() >= std::min(rules.tombstones_below, rules.known_to);
 }
 

@@ -22,6 +22,8 @@ struct Mutations {
   bool log_start_not_journaled = false;    // the journal does not say that the log start has moved
   bool forget_abandoned_end = false;       // the state does not say that a log has lost its files
   bool compact_aborted_keys = false;       // an aborted record counts as the last one of its key
+  bool compact_ignores_replicas = false;   // tombstones and markers are removed by time alone
+  bool compact_marker_before_records = false;  // a commit marker is removed although records of its transaction stay
 };
 WEIR_SWITCHES(Mutations, mutations)
 
