@@ -22,6 +22,7 @@ constexpr int16_t kAlterPartitionVersion = 3;
 constexpr Duration kAlterPartitionTimeout{2'000'000'000};
 constexpr Duration kGiveUpTimeout{10'000'000'000};
 constexpr Duration kLastOut{20'000'000};
+constexpr Duration kReadyCheck{20'000'000};
 constexpr size_t kSnapshotBatch = 1000;  // records: a fraction of a millisecond
 
 wire::UpdateFeaturesResponse kraft_version_refusal(int16_t level, const Error& why) {
@@ -59,7 +60,8 @@ class Node final : public QuorumNode, private QuorumListener {
                  [this] { return started_ && driver_.trusts_leaders() ? driver_.state().leader() : kNoBroker; }),
         lifecycle_(runtime, lifecycle_options(), lifecycle_channel()),
         stop_timer_([this] { leave_quorum(); }),
-        last_out_timer_([this] { last_out(); }) {}
+        last_out_timer_([this] { last_out(); }),
+        ready_timer_([this] { check_ready(); }) {}
 
   ~Node() override { *alive_ = false; }
 
@@ -71,7 +73,10 @@ class Node final : public QuorumNode, private QuorumListener {
     });
     TRY(driver_.start());
     started_ = true;
-    if (options_.is_broker) lifecycle_.start();
+    if (options_.is_broker)
+      lifecycle_.start();
+    else
+      runtime_.arm_in(ready_timer_, kReadyCheck);
     return {};
   }
 
@@ -79,6 +84,7 @@ class Node final : public QuorumNode, private QuorumListener {
     CHECK(!stopped_, "a node stops once", options_.node_id);
     stopped_ = std::move(done);
     runtime_.arm_in(stop_timer_, timeout);
+    runtime_.disarm(ready_timer_);
     if (!options_.is_broker) return leave_quorum();
     lifecycle_.shut_down([this] { last_out(); });
   }
@@ -87,7 +93,10 @@ class Node final : public QuorumNode, private QuorumListener {
   const ImagePtr& image() const override { return publisher_.image(); }
   bool is_leader() const override { return controller_.active() && driver_.state().leads(); }
   void on_broker_epoch(std::function<void(BrokerEpoch)> heard) override { lifecycle_.on_epoch(std::move(heard)); }
-  void on_unfenced(std::function<void()> heard) override { lifecycle_.on_unfenced(std::move(heard)); }
+  void on_unfenced(std::function<void()> heard) override {
+    on_ready_ = heard;
+    lifecycle_.on_unfenced(std::move(heard));
+  }
 
   void report_storage(bool can_write) override { lifecycle_.set_can_write(can_write); }
 
@@ -295,6 +304,7 @@ class Node final : public QuorumNode, private QuorumListener {
     loss_.on_committed(records, epoch);
     publisher_.replay(records);
     applied_ = end_offset;
+    applied_epoch_ = epoch;
   }
 
   void on_snapshot() override {
@@ -339,6 +349,15 @@ class Node final : public QuorumNode, private QuorumListener {
     complete_at_ = kNoOffset;
     controller_.activate(*publisher_.image(), former_leader_, loss_.pending(term_epoch_));
     channel_.leader_changed();
+  }
+
+  /// A node without the broker role is ready once it has the metadata of the current leader's term, and may vote.
+  void check_ready() {
+    const QuorumState& quorum = driver_.state();
+    const bool current = quorum.leader() != kNoBroker && driver_.trusts_leaders() && !quorum.joining() &&
+                         applied_epoch_ == quorum.cell().epoch && applied_ >= quorum.high_watermark();
+    if (!current) return runtime_.arm_in(ready_timer_, kReadyCheck);
+    if (on_ready_) on_ready_();
   }
 
   void publish() {
@@ -427,7 +446,10 @@ class Node final : public QuorumNode, private QuorumListener {
   BrokerLifecycle lifecycle_;
   io::Timer stop_timer_;
   io::Timer last_out_timer_;
+  io::Timer ready_timer_;
+  std::function<void()> on_ready_;
   Offset applied_ = 0;
+  LeaderEpoch applied_epoch_ = kNoLeaderEpoch;
   Offset complete_at_ = kNoOffset;
   LeaderEpoch term_epoch_ = -1;
   BrokerId former_leader_ = kNoBroker;
