@@ -103,6 +103,8 @@ struct OverNode {
   bool rows = false;       // ROWS, not RANGE
   int64_t preceding = -1;  // rows, or milliseconds; -1: UNBOUNDED
   std::vector<AggregateCall> aggregates;
+  // ORDER BY, which has no aggregates: `partition_by` with the direction of each value. Empty: all are ascending.
+  std::vector<WindowRankNode::SortKey> then_by{};
 };
 /// `semi` gives each row on the left that has a match, `anti` each that has none; the columns on the right are NULL.
 enum class JoinKind { inner, left, right, full, semi, anti };
@@ -211,6 +213,9 @@ struct CompiledJob {
   int64_t state_bytes_max = 0;           // SET 'weir.job.state.bytes.max'; 0: the default
   int64_t early_fire_ms = 0;             // SET 'table.exec.emit.early-fire.delay'; 0: no early rows
   std::optional<int64_t> rows_max{};     // LIMIT of a SELECT by itself, after which it ends
+  int64_t state_ttl_ms = 0;              // SET 'table.exec.state.ttl'; 0: the state is kept for ever
+  bool released = false;                 // the script was stored by release 5c46bfa or 6ccb596 (sql/stored_script.h)
+  std::vector<std::string> warnings{};   // for the job's user, as sentences
 
   /// True if every source ends, so that the job finishes.
   bool bounded() const {
