@@ -4,6 +4,8 @@
 #include <charconv>
 
 #include "processor/expr/time_zone.h"
+#include "processor/sql/flink_settings.h"
+#include "processor/sql/released_script.h"
 #include "processor/sql/table_options.h"
 
 namespace weir::processor {
@@ -17,6 +19,7 @@ struct Setting {
   const char* takes;  // completes "it takes"
   bool (*apply)(const std::string& value, CompiledJob& job, int64_t& idle_timeout_ms);
   const char* text;
+  const char* otherwise = nullptr;  // the values that mean the same as not to set it, see is_one_of()
 };
 
 bool set_duration(const std::string& value, int64_t& into) {
@@ -26,6 +29,7 @@ bool set_duration(const std::string& value, int64_t& into) {
 }
 
 constexpr const char* kEarlyRows = "table.exec.emit.early-fire.enabled";
+constexpr const char* kMaterialize = "table.exec.sink.upsert-materialize";
 bool is_name(const std::string& value, CompiledJob&, int64_t&) { return !value.empty(); }
 
 constexpr Setting kSettings[] = {
@@ -37,6 +41,26 @@ constexpr Setting kSettings[] = {
     {"table.exec.source.idle-timeout", "a duration such as '10 s'",
      [](const std::string& v, CompiledJob&, int64_t& idle_timeout_ms) { return set_duration(v, idle_timeout_ms); },
      "After this time, a silent partition no longer holds back the watermark. Default: never."},
+    {"table.exec.state.ttl", "a duration such as '36 h'",
+     [](const std::string& v, CompiledJob& job, int64_t&) { return set_duration(v, job.state_ttl_ms); },
+     "State that has not been written for this long is forgotten, see [State](#state). Default: 0, never.", "0"},
+    {"table.exec.sink.not-null-enforcer", "'ERROR' or 'DROP'",
+     [](const std::string& v, CompiledJob&, int64_t&) { return is_one_of(v, "error drop"); },
+     "What a NULL for a column with NOT NULL or in the PRIMARY KEY does. `ERROR`, the default, fails the job; `DROP` "
+     "leaves the row out."},
+    {"table.exec.sink.type-length-enforcer", "'IGNORE', 'TRIM_PAD' or 'ERROR'",
+     [](const std::string& v, CompiledJob&, int64_t&) { return is_one_of(v, "ignore trim_pad error"); },
+     "What happens to a value that does not have the length of its column. `IGNORE`, the default, writes it as it is; "
+     "`TRIM_PAD` cuts or pads it; `ERROR` fails the job.",
+     "ignore"},
+    {"table.exec.sink.nested-constraint-enforcer", "'IGNORE', 'ROWS' or 'ROWS_AND_COLLECTIONS'",
+     [](const std::string& v, CompiledJob&, int64_t&) { return is_one_of(v, "ignore rows rows_and_collections"); },
+     "Whether those two settings hold for nested values, too. Default: `IGNORE`.", "ignore"},
+    {kMaterialize, "'AUTO', 'FORCE' or 'NONE'",
+     [](const std::string& v, CompiledJob&, int64_t&) { return is_one_of(v, "auto force none"); },
+     "`AUTO` and `FORCE` give the same table. `NONE` is refused unless the PRIMARY KEY identifies the rows of the "
+     "query.",
+     "auto force"},
     {kEarlyRows, "'true' or 'false'",
      [](const std::string& v, CompiledJob&, int64_t&) { return v == "true" || v == "false"; },
      "Windows give rows before they close, too, to a table with `'connector' = 'upsert-kafka'`. Flink has this only "
@@ -81,33 +105,59 @@ constexpr Setting kSettings[] = {
        if (bytes && *bytes > 0) job.state_bytes_max = *bytes;
        return bytes && *bytes > 0;
      },
-     "Memory for the state of each operator. When it is used up, new keys are refused and counted, unless they can go "
-     "to "
-     "disk (`state.backend.type`). Default: 1 GiB, or 32 MiB for groups that can go to disk. Not in Flink."},
+     "Memory for the state of each operator. When it is used up, the job fails, see [State](#state). "
+     "Default: 1 GiB, or 32 MiB for groups that can go to disk. Not in Flink."},
 };
 
-/// Settings that tune Flink's runtime: accepted without effect, so that a script runs on both.
-bool is_flinks(std::string_view key) {
-  constexpr std::string_view kPrefixes[] = {"table.",           "execution.",   "pipeline.",
-                                            "state.",           "parallelism.", "sql-client.",
-                                            "restart-strategy", "taskmanager.", "jobmanager."};
-  return std::any_of(std::begin(kPrefixes), std::end(kPrefixes), [&](auto prefix) { return key.starts_with(prefix); });
+const Setting* find_setting(const std::string& key) {
+  const Setting* found = std::ranges::find(kSettings, key, &Setting::key);
+  return found == std::end(kSettings) ? nullptr : found;
+}
+
+/// In Flink a setting holds for the statements behind it, but a job has one value.
+bool comes_too_late(const ast::Option& o, const Setting& setting, const CompiledJob& job) {
+  if (job.outputs.empty() || !o.key.starts_with("table.") || compiles_released_script()) return false;
+  const auto before = job.settings.find(o.key);
+  if (before != job.settings.end()) return before->second != o.value;
+  return setting.otherwise == nullptr || !is_one_of(o.value, setting.otherwise);
 }
 
 }  // namespace
 
 Status apply_setting(const ast::Option& o, CompiledJob& job, int64_t& idle_timeout_ms) {
-  std::vector<std::string> keys;
-  for (const Setting& s : kSettings) {
-    keys.push_back(s.key);
-    if (o.key != s.key) continue;
-    if (!s.apply(o.value, job, idle_timeout_ms))
-      return sql_error(o.value_at, "'" + o.value + "' is no value of '" + o.key + "'; it takes " + s.takes);
-    job.settings[o.key] = o.value;
-    return {};
+  const Setting* setting = find_setting(o.key);
+  if (!setting) {
+    std::vector<std::string> keys;
+    for (const Setting& s : kSettings) keys.emplace_back(s.key);
+    TRY(check_flink_setting(o, std::move(keys)));
+  } else if (!setting->apply(o.value, job, idle_timeout_ms)) {
+    return sql_error(o.value_at, "'" + o.value + "' is no value of '" + o.key + "'; it takes " + setting->takes);
+  } else if (comes_too_late(o, *setting, job)) {
+    return sql_error(o.key_at, "'" + o.key +
+                                   "' holds for the whole job; set it before the first query, or run the statements "
+                                   "behind it as another job");
   }
-  if (!is_flinks(o.key)) return sql_error(o.key_at, "unknown setting '" + o.key + "'" + name_hint(o.key, keys));
   job.settings[o.key] = o.value;
+  return {};
+}
+
+bool leaves_rows_alone(const ast::Option& o) {
+  const Setting* setting = find_setting(o.key);
+  if (!setting) return check_flink_setting(o, {}).ok();
+  return setting->otherwise != nullptr && is_one_of(o.value, setting->otherwise);
+}
+
+Status check_settings(const CompiledJob& job) {
+  const auto materialize = job.settings.find(kMaterialize);
+  if (materialize == job.settings.end() || !is_one_of(materialize->second, "none")) return {};
+  for (const PlanNode& node : job.nodes) {
+    const auto* sink = node.as<SinkNode>();
+    if (!sink || !sink->merges || sink->keeps_equal) continue;
+    return sql_error({},
+                     "'" + materialize->first + "' = 'NONE' is not supported here: the PRIMARY KEY of `" +
+                         job.outputs[static_cast<size_t>(sink->output)].table.name +
+                         "` does not identify the rows of its query, so that rows could get lost; remove the setting");
+  }
   return {};
 }
 

@@ -10,6 +10,10 @@ namespace weir::processor {
 
 /// Applies SET 'key' = 'value' to the job. `idle_timeout_ms` is the default of the job's sources.
 Status apply_setting(const ast::Option& setting, CompiledJob& job, int64_t& idle_timeout_ms);
+/// Whether the rows are the same with and without the setting, in Flink as here.
+bool leaves_rows_alone(const ast::Option& setting);
+/// Refuses settings that the finished plan cannot follow.
+Status check_settings(const CompiledJob& job);
 /// Whether the script asks for rows of windows that are still open.
 bool wants_early_rows(const CompiledJob& job);
 std::vector<DocRow> setting_docs();

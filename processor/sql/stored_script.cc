@@ -11,12 +11,17 @@
 #include "processor/expr/text.h"
 #include "processor/sql/binder.h"
 #include "processor/sql/parser_impl.h"
+#include "processor/sql/released_script.h"
 #include "processor/sql/script_binder.h"
 #include "processor/sql/settings.h"
 
 namespace weir::processor {
 
 namespace {
+
+constexpr std::string_view kDialectMark = "\n-- weir dialect 2\n";
+
+thread_local bool in_released_script = false;
 
 /// Whether release 6ccb596 accepted this option of a table with any value, and ignored it.
 bool was_ignored(const ast::Option& option) {
@@ -74,9 +79,58 @@ bool has_only_windows(const CompiledJob& job) {
   return steps && job.purpose == ScriptPurpose::job;
 }
 
+/// Whether both releases accepted the setting with any value, and ignored it.
+bool releases_ignored(const std::string& key) {
+  constexpr auto kImplemented = std::to_array<std::string_view>(
+      {"table.exec.source.idle-timeout", "table.exec.emit.early-fire.enabled", "table.exec.emit.early-fire.delay",
+       "table.local-time-zone", "execution.checkpointing.interval", "execution.state-recovery.path",
+       "execution.savepoint.path"});
+  return (key.starts_with("table.") || key.starts_with("execution.")) && std::ranges::count(kImplemented, key) == 0;
+}
+
+std::string warning_about(const std::string& what) {
+  return what +
+         " has no effect on this job, because the release that started it ignored it. In Flink it can change the "
+         "rows; `weir sql --check` tells whether a new job can have it.";
+}
+
+/// Removes the settings that the releases ignored, and returns the warnings about these and about hints.
+std::vector<std::string> drop_ignored_settings(const std::vector<Token>& tokens,
+                                               std::vector<ast::Statement>& statements) {
+  std::vector<std::string> warnings;
+  std::erase_if(statements, [&](const ast::Statement& statement) {
+    const auto* set = std::get_if<ast::SetOption>(&statement);
+    if (set == nullptr || !releases_ignored(set->option.key)) return false;
+    if (!leaves_rows_alone(set->option)) warnings.push_back(warning_about("The setting '" + set->option.key + "'"));
+    return true;
+  });
+  bool in_hint = false;
+  for (const Token& token : tokens) {
+    in_hint = token.is("/*+") || (in_hint && !token.is("*/"));
+    if (in_hint && token.is("STATE_TTL")) warnings.push_back(warning_about("The hint STATE_TTL"));
+  }
+  std::ranges::sort(warnings);
+  warnings.erase(std::unique(warnings.begin(), warnings.end()), warnings.end());
+  return warnings;
+}
+
+Result<CompiledJob> compile_as_second_release(std::string_view script) {
+  TRY_ASSIGN(const std::vector<Token> tokens, tokenize(script));
+  TRY_ASSIGN(std::vector<ast::Statement> statements, Parser(tokens).script());
+  std::vector<std::string> warnings = drop_ignored_settings(tokens, statements);
+  TRY_ASSIGN(CompiledJob job, ScriptBinder().run(script, statements));
+  if (job.purpose != ScriptPurpose::job) return compile(script);  // for its error
+  job.warnings.insert(job.warnings.end(), warnings.begin(), warnings.end());
+  return job;
+}
+
 Result<CompiledJob> compile_as_first_release(std::string_view script) {
-  TRY_ASSIGN(std::vector<Token> tokens, tokenize(script));
-  TRY_ASSIGN(std::vector<ast::Statement> statements, Parser(without_hints(std::move(tokens))).script());
+  TRY_ASSIGN(const std::vector<Token> tokens, tokenize(script));
+  TRY_ASSIGN(std::vector<ast::Statement> statements, Parser(without_hints(tokens)).script());
+  std::vector<std::string> warnings = drop_ignored_settings(tokens, statements);
+  warnings.emplace_back(
+      "Some options, settings or hints of the script have no effect on this job, because the release that started it "
+      "ignored them; `weir sql --check` names them.");
   std::erase_if(statements, is_refused_setting);
   std::set<std::string> needs_all_fields;  // tables
   for (ast::Statement& statement : statements) {
@@ -91,16 +145,37 @@ Result<CompiledJob> compile_as_first_release(std::string_view script) {
   for (InputPlan& input : job.inputs)
     if (auto* json = std::get_if<JsonFormat>(&input.table.format))
       json->fail_on_missing_field = needs_all_fields.contains(input.table.name);
+  job.warnings.insert(job.warnings.end(), warnings.begin(), warnings.end());
   return job;
 }
 
-}  // namespace
-
-Result<CompiledJob> compile_stored(std::string_view script) {
-  Result<CompiledJob> job = compile(script);
+Result<CompiledJob> compile_released(std::string_view script) {
+  Result<CompiledJob> job = contain("sql", [&] { return compile_as_second_release(script); });
   if (job) return job;
   Result<CompiledJob> older = contain("sql", [&] { return compile_as_first_release(script); });
   return older && has_only_windows(*older) ? std::move(older) : std::move(job);
 }
+
+}  // namespace
+
+std::string script_to_store(std::string_view script) { return std::string(script).append(kDialectMark); }
+
+std::string_view script_as_written(std::string_view stored) {
+  if (stored.ends_with(kDialectMark)) stored.remove_suffix(kDialectMark.size());
+  return stored;
+}
+
+Result<CompiledJob> compile_stored(std::string_view stored) {
+  const bool released = !stored.ends_with(kDialectMark);
+  in_released_script = released;
+  Result<CompiledJob> job = released ? compile_released(stored) : compile(script_as_written(stored));
+  in_released_script = false;
+  if (!job) return job;
+  job->sql = stored;  // checkpoints have its hash, also those of a host of an older release
+  job->released = released;
+  return job;
+}
+
+bool compiles_released_script() { return in_released_script; }
 
 }  // namespace weir::processor

@@ -1,14 +1,22 @@
 #pragma once
+#include <string>
 #include <string_view>
 
 #include "base/util/result.h"
 #include "processor/plan/plan.h"
 
+/// The scripts of existing jobs and savepoints. Releases 6ccb596 and 5c46bfa ignored settings, hints and options that
+/// compile() implements or refuses, and a job that they stored has to go on as it began. Later scripts are stored with
+/// a mark, a comment in their last line, which nodes and commands of any release pass on with the text.
 namespace weir::processor {
 
-/// Compiles the script of an existing job, which any release may have accepted. Release 6ccb596 ignored hints and many
-/// of Flink's options and settings, which compile() refuses; they stay without effect for such a job.
-/// Errors: those of compile().
-Result<CompiledJob> compile_stored(std::string_view script);
+/// The text under which a script that compile() has accepted is stored.
+std::string script_to_store(std::string_view script);
+/// A stored script as its user wrote it.
+std::string_view script_as_written(std::string_view stored);
+
+/// Compiles a stored script. Without the mark, the job is `released`: what its release ignored stays without effect,
+/// and is named in its `warnings`. See also released_script.h. Errors: those of compile().
+Result<CompiledJob> compile_stored(std::string_view stored);
 
 }  // namespace weir::processor

@@ -4,6 +4,7 @@
 
 #include "processor/sql/flink_script.h"
 #include "processor/sql/passwords.h"
+#include "processor/sql/stored_script.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/job_topic.h"
 #include "tools/cli/next_command.h"
@@ -47,6 +48,10 @@ std::string shown_state(const JobDefinition& job, const JobStatus* status) {
   return state_of(job, status) + (status && status->catching_up && !job.paused ? ", catching up" : "");
 }
 
+std::string shown_script(const JobDefinition& job) {
+  return processor::hide_passwords(processor::script_as_written(job.sql));
+}
+
 void write_json(web::JsonWriter& w, const JobDefinition& job, const JobStatus* status, bool with_sql) {
   w.begin_object()
       .field("name", job.name)
@@ -54,7 +59,7 @@ void write_json(web::JsonWriter& w, const JobDefinition& job, const JobStatus* s
       .field("state", state_of(job, status))
       .field("wanted", job.paused ? "paused" : "running")
       .field("created_ms", job.created_ms);
-  if (with_sql) w.field("sql", processor::hide_passwords(job.sql));
+  if (with_sql) w.field("sql", shown_script(job));
   w.key("status");
   if (status)
     w.raw(status->json);
@@ -158,7 +163,8 @@ Status show(const JobArgs& args) {
       outputs.print();
     }
   }
-  fmt::print("\n{}{}", processor::hide_passwords(job.sql), job.sql.ends_with('\n') ? "" : "\n");
+  const std::string script = shown_script(job);
+  fmt::print("\n{}{}", script, script.ends_with('\n') ? "" : "\n");
   return {};
 }
 
@@ -168,8 +174,9 @@ Status export_script(const JobArgs& args) {
   JobTopic jobs(client);
   TRY(jobs.open(false));
   TRY_ASSIGN(JobDefinition job, find(jobs, args.name));
-  std::string script = processor::hide_passwords(job.sql);
-  if (script != job.sql) fmt::print(stderr, "weir: the script's passwords are shown as ***; put them back to run it\n");
+  std::string script = shown_script(job);
+  if (script != processor::script_as_written(job.sql))
+    fmt::print(stderr, "weir: the script's passwords are shown as ***; put them back to run it\n");
   if (args.flink) {
     TRY_ASSIGN(wire::MetadataResponse cluster, client.metadata(std::vector<std::string>()));
     std::string bootstrap;

@@ -8,6 +8,7 @@
 
 #include "base/util/uuid.h"
 #include "processor/plan/values.h"
+#include "processor/sql/stored_script.h"
 #include "tools/cli/job_topic.h"
 #include "tools/cli/next_command.h"
 #include "tools/cluster/shell_word.h"
@@ -119,7 +120,7 @@ Status read_back(JobTopic& jobs, const JobDefinition& job) {
 Status submit_job(const SubmitOptions& options, const std::string& script, const processor::CompiledJob& plan) {
   JobDefinition job;
   job.name = options.name.empty() ? plan.name : options.name;
-  job.sql = script;
+  job.sql = processor::script_to_store(script);
   job.created_ms = wall_now_ms();
   TRY_ASSIGN(Uuid id, random_id());
   job.id = id.to_string();
@@ -147,6 +148,7 @@ Status submit_job(const SubmitOptions& options, const std::string& script, const
   }
   TRY(jobs.put(job));
   if (options.detach) {
+    job.sql = script;
     if (options.cluster.json)
       fmt::print("{}\n", job.to_json());
     else
