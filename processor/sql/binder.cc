@@ -44,6 +44,7 @@ Result<CompiledJob> ScriptBinder::run(std::string_view script, const std::vector
   if (job_.outputs.empty()) return sql_error({}, "the script has no INSERT INTO … SELECT, so it has no job to run");
   TRY(finish());
   TRY(plan_early_rows());
+  TRY(check_settings(job_));
   return std::move(job_);
 }
 

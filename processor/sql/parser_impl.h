@@ -67,7 +67,7 @@ class Parser {
   Status order_and_limit(ast::Select& query);
   Result<std::vector<ast::SortKey>> sort_keys();
   Result<int64_t> row_count(std::string_view clause);
-  void skip_hints();
+  Status skip_hints();
   Result<ast::From> from();
   Result<ast::From> from_item();
   Status values(ast::From& item);

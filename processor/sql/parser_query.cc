@@ -5,6 +5,7 @@
 #include "processor/sql/other_dialects.h"
 #include "processor/sql/parser_impl.h"
 #include "processor/sql/qualify.h"
+#include "processor/sql/released_script.h"
 
 /// Queries: WITH, SELECT, FROM and its joins, set operations, ORDER BY and LIMIT.
 namespace weir::processor {
@@ -106,10 +107,17 @@ Result<int64_t> Parser::row_count(std::string_view clause) {
   return std::min(n, INT64_MAX / 2);  // so that LIMIT and OFFSET can be added
 }
 
-/// Hints tell Flink how to execute a query, and do not change its rows.
-void Parser::skip_hints() {
-  if (!accept("/*+")) return;
-  while (!accept("*/") && peek().kind != TokenKind::end) take();
+/// Hints tell Flink how to execute a query. Those that change its rows are refused.
+Status Parser::skip_hints() {
+  if (!accept("/*+")) return {};
+  for (; !accept("*/") && peek().kind != TokenKind::end; take()) {
+    if (!peek(1).is("(") || compiles_released_script()) continue;
+    if (at("STATE_TTL"))
+      return sql_error(peek().at,
+                       "the hint STATE_TTL is not supported; SET 'table.exec.state.ttl' holds for the whole job");
+    if (at("OPTIONS")) return sql_error(peek().at, "the hint OPTIONS stands behind the name of its table");
+  }
+  return {};
 }
 
 /// A query without ORDER BY, LIMIT and UNION, or one in parentheses.
@@ -127,7 +135,7 @@ Result<std::unique_ptr<Select>> Parser::simple_select() {
     return out;
   }
   TRY(expect("SELECT"));
-  skip_hints();
+  TRY(skip_hints());
   out->distinct = accept("DISTINCT");
   do {
     SelectItem item;

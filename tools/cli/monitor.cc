@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "processor/sql/binder.h"
+#include "processor/sql/stored_script.h"
 #include "processor/sql/variables.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/embedded.h"
@@ -62,7 +63,7 @@ Result<bool> make_way(client::Client& client, const std::string& name, const std
   const JobDefinition* job = jobs.definition(name);
   const JobStatus* status = job ? jobs.status(*job) : nullptr;
   if (!job || (status && status->state == "failed")) return false;
-  if (job->sql == script) return true;
+  if (processor::script_as_written(job->sql) == script) return true;
   if (!edited)
     return failed(fmt::format("job {0} runs another script; name its directory with --to, or end it with "
                               "`weir job drop {0}`",

@@ -309,7 +309,7 @@ void JobHost::define(const std::string& name, std::optional<JobDefinition> defin
   Job& job = jobs_[name];
   if (job.definition.sql != definition->sql) {
     job.plan = plan_view(definition->sql);
-    job.shown_sql = processor::hide_passwords(definition->sql);
+    job.shown_sql = processor::hide_passwords(processor::script_as_written(definition->sql));
   }
   job.definition = std::move(*definition);
 }
