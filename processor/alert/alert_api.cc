@@ -11,6 +11,7 @@
 #include "processor/alert/bands.h"
 #include "processor/alert/channels.h"
 #include "processor/alert/json_fields.h"
+#include "processor/alert/yaml_fields.h"
 #include "processor/expr/time_parser.h"
 #include "processor/expr/time_zone.h"
 
@@ -278,14 +279,16 @@ std::optional<std::string> rest_of(const std::string& text, std::string_view pre
 }
 
 ApiReply apply(const ApiCall& call, CheckExpression check) {
+  const Result<std::string> text = clean_yaml(call.body);
+  if (!text) return fail(text.error());
   if (call.name == "notifications") {
-    if (auto parsed = NotifyConfig::parse(call.body); !parsed) return fail(parsed.error());
-    return write({.notifications = call.body});
+    if (auto parsed = NotifyConfig::parse(*text); !parsed) return fail(parsed.error());
+    return write({.notifications = *text});
   }
   if (!is_record_name(call.name))
     return fail(400, "invalid_argument", "name the file with ?file=NAME: letters, digits, `-`, `_` and `.`");
-  if (auto parsed = parse_rules(call.body, check); !parsed) return fail(parsed.error());
-  return write({.apply = call.name, .text = call.body});
+  if (auto parsed = parse_rules(*text, check); !parsed) return fail(parsed.error());
+  return write({.apply = call.name, .text = *text});
 }
 
 ApiReply add_silence(const ApiCall& call, const AlertDesk& desk, int64_t now) {
@@ -305,6 +308,10 @@ ApiReply acknowledge(const ApiCall& call, const std::string& fingerprint, const 
 }
 
 }  // namespace
+
+ApiReply refusal(const Error& why) {
+  return why.code == ErrorCode::unknown_server_error ? fail(500, "internal", why.detail) : fail(why);
+}
 
 ApiReply answer(const ApiCall& call, const AlertDesk& desk, CheckExpression check, int64_t now,
                 Expressions* expressions) {

@@ -24,5 +24,7 @@ struct ApiReply {
 /// that, because all follow the topic. Without `expressions`, there are no bands.
 ApiReply answer(const ApiCall& call, const AlertDesk& desk, CheckExpression check, int64_t now,
                 Expressions* expressions = nullptr);
+/// The reply to a call that has failed, or whose request the leader has refused.
+ApiReply refusal(const Error& why);
 
 }  // namespace weir::processor::alert

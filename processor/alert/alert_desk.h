@@ -11,7 +11,8 @@
 namespace weir::processor::alert {
 
 /// One thing that people or other programs ask for. Any node writes it to the alerts' topic, as `request/ID`, and the
-/// leader of the topic carries it out. So a request survives a change of leader.
+/// leader of the topic carries it out. So a request survives a change of leader. If the leader refuses it, the record
+/// `refused/ID` comes before its deletion, with the HTTP status and JSON of the reply, and is itself deleted at once.
 struct AlertRequest {
   std::string notifications;    // the configuration of notifications
   std::string apply, text;      // a rule file and its name; without text, the file is deleted

@@ -4,11 +4,14 @@
 
 #include "processor/alert/json_fields.h"
 
+#include "processor/alert/yaml_fields.h"
+
 namespace weir::processor::alert {
 
 Result<Backtest> Backtest::start(const std::string& rules, CheckExpression check, int64_t from_ms, int64_t to_ms) {
   Backtest out(check, from_ms, to_ms);
-  TRY(out.desk_.request({.apply = "backtest", .text = rules}, from_ms));
+  TRY_ASSIGN(const std::string text, clean_yaml(rules));
+  TRY(out.desk_.request({.apply = "backtest", .text = text}, from_ms));
   return out;
 }
 

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/util/saved_text.h"
 #include "processor/series/duration.h"
 #include "processor/series/labels.h"
 #include "processor/sql/diagnostic.h"
@@ -33,9 +34,24 @@ Result<YAML::Node> parse_yaml(const std::string& text, const char* what) {
       return Error(ErrorCode::invalid_argument, what, "1:1: the file has to be a mapping: NAME: VALUE");
     return root;
   } catch (const YAML::Exception& e) {
+    const bool tabs = text.find("\n\t") != std::string::npos || text.find(" \t") != std::string::npos;
     return Error(ErrorCode::invalid_argument, what,
-                 fmt::format("{}:{}: {}", e.mark.line + 1, e.mark.column + 1, e.msg));
+                 fmt::format("{}:{}: {}{}", e.mark.line + 1, e.mark.column + 1, e.msg,
+                             tabs ? "; the file has tabs, and YAML is indented with spaces" : ""));
   }
+}
+
+Result<std::string> clean_yaml(std::string_view saved) {
+  const std::string text = clean_text(saved);
+  TRY(check_utf8(text));
+  std::string out;
+  bool indenting = true;
+  for (size_t i = 0; i < text.size(); ++i) {
+    const bool no_break = indenting && text.compare(i, 2, "\u00A0") == 0;
+    out += no_break ? (++i, ' ') : text[i];
+    indenting = out.back() == '\n' || (indenting && (out.back() == ' ' || out.back() == '-'));
+  }
+  return out;
 }
 
 YamlFields::YamlFields(const YAML::Node& map, const char* what, Mistake& mistake)

@@ -24,6 +24,8 @@ class Mistake {
 
 /// Parses YAML or JSON of at most a megabyte. Errors: invalid_argument with line and column.
 Result<YAML::Node> parse_yaml(const std::string& text, const char* what);
+/// A file however it was saved (saved_text.h), and with spaces where a web page indents with no-break spaces.
+Result<std::string> clean_yaml(std::string_view saved);
 
 /// Reads a mapping field by field. A missing field gives the default; a malformed one is a mistake. Call done() after
 /// the last field: it refuses those that were not read.

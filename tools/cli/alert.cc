@@ -1,10 +1,9 @@
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
-#include <sstream>
 
 #include <fmt/format.h>
 
+#include "base/util/saved_text.h"
 #include "broker/main/monitor/promql_expressions.h"
 #include "broker/main/monitor/result_series.h"
 #include "broker/main/monitor/telemetry.h"
@@ -35,11 +34,9 @@ struct AlertArgs {
 };
 
 Result<std::string> file_text(const std::string& path) {
-  std::ifstream in(path);
-  if (!in) return usage(fmt::format("{} cannot be read", path));
-  std::stringstream text;
-  text << in.rdbuf();
-  return text.str();
+  Result<std::string> text = read_saved_text(path, 1 << 20);
+  if (text) return text;
+  return text.code() == ErrorCode::not_found ? usage(text.error().detail) : failed(text.error().detail, text.code());
 }
 
 std::string age(int64_t ms) {

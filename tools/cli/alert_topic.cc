@@ -31,6 +31,12 @@ struct ApiError {
   }
 };
 
+Error refused_with(const std::string& json) {
+  ApiError refused;
+  from_json(json, refused);
+  return failed(refused.error.message, ErrorCode::invalid_argument);
+}
+
 }  // namespace
 
 AlertTopic::AlertTopic(client::Client& client)
@@ -44,7 +50,9 @@ void AlertTopic::clear() {
 void AlertTopic::take(const wire::RecordView& r) {
   if (!r.key) return;
   const std::string key(as_string(*r.key));
-  if (!key.starts_with("request/"))
+  if (key.starts_with("refused/")) {
+    if (r.value && r.value->size() > 4) refusals_["request" + key.substr(7)] = as_string(*r.value).substr(4);
+  } else if (!key.starts_with("request/"))
     desk_.replay({key, r.value ? std::optional(std::string(as_string(*r.value))) : std::nullopt});
   else if (r.value)
     open_requests_.insert(key);
@@ -54,11 +62,7 @@ void AlertTopic::take(const wire::RecordView& r) {
 
 Result<std::string> AlertTopic::call(const ApiCall& call, int timeout_s) {
   ApiReply reply = answer(call, desk_, PromqlExpressions::check, wall_now_ms());
-  if (reply.status != 200) {
-    ApiError refused;
-    from_json(reply.json, refused);
-    return failed(refused.error.message, ErrorCode::invalid_argument);
-  }
+  if (reply.status != 200) return refused_with(reply.json);
   if (!reply.request) return reply.json;
   const auto started = std::chrono::steady_clock::now();
   const std::string key = fmt::format("request/cli-{:x}", started.time_since_epoch().count());
@@ -71,6 +75,7 @@ Result<std::string> AlertTopic::call(const ApiCall& call, int timeout_s) {
       return failed(fmt::format("The request is in {}, but no node has carried it out yet.", main::kAlertsTopic),
                     ErrorCode::request_timed_out);
   }
+  if (refusals_.contains(key)) return refused_with(refusals_[key]);
   return reply.json;
 }
 

@@ -1,4 +1,5 @@
 #pragma once
+#include <map>
 #include <set>
 #include <string>
 
@@ -14,7 +15,7 @@ class AlertTopic final : public StateTopic {
   explicit AlertTopic(client::Client& client);
 
   /// Handles a request as the HTTP API does, and waits until a change is carried out. Returns the JSON of the reply.
-  /// Errors: what the API refuses; request_timed_out.
+  /// Errors: what the API or the node refuses; request_timed_out.
   Result<std::string> call(const processor::alert::ApiCall& call, int timeout_s);
 
   const processor::alert::AlertDesk& desk() const { return desk_; }
@@ -25,6 +26,7 @@ class AlertTopic final : public StateTopic {
 
   processor::alert::AlertDesk desk_;
   std::set<std::string> open_requests_;
+  std::map<std::string, std::string> refusals_;  // the JSON of the leader's reply, by the key of the request
 };
 
 }  // namespace weir::cli

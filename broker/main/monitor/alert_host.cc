@@ -30,10 +30,6 @@ ApiReply unknown_outcome() {
                R"(check whether it took effect before you try again"}})"};
 }
 
-ApiReply internal_error(const Error& error) {
-  return {500, R"({"error":{"code":"internal","message":)" + json_text(error.detail) + "}}"};
-}
-
 bool is_forgotten(const std::string& key) {
   return (alert_faults().silences_forgotten && key.starts_with("silence/")) ||
          (alert_faults().alerts_forgotten && key.starts_with("state/"));
@@ -60,7 +56,11 @@ class AlertHost::Desk : public std::enable_shared_from_this<Desk> {
 
   void take(std::vector<AlertRecord> records) {
     for (AlertRecord& r : records) {
-      if (!r.key.starts_with("request/")) {
+      if (r.key.starts_with("refused/")) {
+        const auto waiting = waiting_.find("request" + r.key.substr(7));
+        if (waiting != waiting_.end() && r.value && r.value->size() > 4)
+          waiting->second.reply = {std::atoi(r.value->c_str()), r.value->substr(4)};
+      } else if (!r.key.starts_with("request/")) {
         if (term_ == 0 && !is_forgotten(r.key)) replay(r);  // else this node wrote it, and has moved on since
       } else if (r.value) {
         requests_[r.key] = *r.value;
@@ -87,7 +87,7 @@ class AlertHost::Desk : public std::enable_shared_from_this<Desk> {
     auto answered = contain("alerts", [&]() -> Result<ApiReply> {
       return answer(call, desk_, PromqlExpressions::check, runtime_.wall_now(), &expressions_);
     });
-    if (!answered) return done(internal_error(answered.error()));
+    if (!answered) return done(refusal(answered.error()));
     ApiReply reply = std::move(*answered);
     if (!reply.request) return done(std::move(reply));
     const std::string key = "request/" + fingerprint_text(runtime_.random().next());
@@ -141,11 +141,13 @@ class AlertHost::Desk : public std::enable_shared_from_this<Desk> {
     from_json(requests_.at(key), request);
     requests_.erase(key);
     auto decision = contain("alerts", [&] { return desk_.request(request, runtime_.wall_now()); });
-    if (!decision) WEIR_WARN("alerts: a request was refused: {}", decision.error().message());
-    if (const auto waiting = waiting_.find(key);
-        waiting != waiting_.end() && decision.code() == ErrorCode::unknown_server_error)
-      waiting->second.reply = internal_error(decision.error());
     AlertDesk::Decision out = decision ? std::move(*decision) : AlertDesk::Decision();
+    if (!decision) {
+      WEIR_WARN("alerts: a request was refused: {}", decision.error().message());
+      const ApiReply reply = refusal(decision.error());
+      out.records.push_back({"refused" + key.substr(7), fmt::format("{} {}", reply.status, reply.json)});
+      out.records.push_back({"refused" + key.substr(7), std::nullopt});
+    }
     out.records.push_back({key, std::nullopt});
     apply(std::move(out));
     schedule();

@@ -228,6 +228,17 @@ TEST(AlertHost, RefusesWrongRules) {
   EXPECT_EQ(reply.status, 400) << reply.json;
 }
 
+TEST(AlertHost, EveryNodeRepliesWithTheVerdictOfTheLeader) {
+  AlertCluster c(3, 3);
+  for (size_t i = 1; i < AlertDesk::kFilesMax; ++i)
+    ASSERT_EQ(c.call("POST", "/v1/alerts/rules", "f" + std::to_string(i), "groups: []").status, 200);
+  for (int node = 0; node < 2; c.kill(node++)) {  // calls go to the first node that is up
+    const ApiReply reply = c.call("POST", "/v1/alerts/rules", "more", "groups: []");
+    EXPECT_EQ(reply.status, 429);
+    EXPECT_NE(reply.json.find("there are already 1000 rule files"), std::string::npos) << reply.json;
+  }
+}
+
 /// Kills the node that decides again and again while alerts start and end. Returns what went wrong, or "".
 std::string with_failovers(uint64_t seed) {
   AlertCluster c(seed, 3);
