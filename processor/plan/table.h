@@ -82,6 +82,9 @@ struct CsvFormat {
   // For reading.
   bool allow_comments = false;
   bool ignore_parse_errors = false;
+  bool header = false;  // a record with the names of the columns gives no row
+  bool trim_spaces = false, empty_is_null = false;
+  bool allow_trailing_delimiter = true, ignore_more_fields = false, needs_all_fields = false;
   // For writing.
   bool short_decimals = true;  // 1E+5 instead of 100000
 };

@@ -101,6 +101,9 @@ Result<std::string> flink_script(std::string_view script, const std::string& boo
       if (connector && (connector->value == "redis" || connector->value == "http" || connector->value == "influxdb" ||
                         connector->value == "prometheus"))
         return sql_error(connector->value_at, "Flink has no connector '" + connector->value + "' of its own");
+      for (const ast::Option& o : table->options)
+        if (o.key.ends_with("csv.header"))
+          return sql_error(o.key_at, "Flink has no option '" + o.key + "'; produce the lines without their header");
       complete(*table, script, bootstrap, edits);
       has_keys = has_keys || !table->primary_key.empty();
     }

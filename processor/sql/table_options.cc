@@ -83,6 +83,14 @@ constexpr Known kFormatOptions[] = {
     {"csv.null-literal", nullptr, "what stands for NULL"},
     {"csv.allow-comments", nullptr, "records that begin with `#` are skipped"},
     {"csv.ignore-parse-errors", nullptr, "as for JSON"},
+    {"csv.header", nullptr,
+     "records that list the names of the columns, in any case, are skipped (not in Flink). For other headers, there is "
+     "`weir produce --skip-lines 1`"},
+    {"csv.trim-spaces", nullptr, "blanks around fields are dropped"},
+    {"csv.empty-string-as-null", nullptr, "an empty field is NULL"},
+    {"csv.allow-trailing-comma", nullptr, "a record may end with one more delimiter (default: `true`)"},
+    {"csv.ignore-trailing-unmappable", nullptr, "fields beyond the columns are ignored"},
+    {"csv.fail-on-missing-columns", nullptr, "`csv.ignore-parse-errors` skips a record with too few fields"},
     {"csv.write-bigdecimal-in-scientific-notation", nullptr, "`1E+5` instead of `100000` (default: `true`)"},
     {"csv.array-element-delimiter", kNoArrays},
     {"avro.encoding", nullptr, "`binary`"},
@@ -225,12 +233,20 @@ Status apply_csv(const ast::Option& o, std::string_view key, CsvFormat& f) {
     if (disabled) f.quote.reset();
   } else if (key == "csv.null-literal") {
     f.null_literal = o.value;
-  } else if (key == "csv.allow-comments") {
-    TRY_ASSIGN(f.allow_comments, boolean(o));
-  } else if (key == "csv.ignore-parse-errors") {
-    TRY_ASSIGN(f.ignore_parse_errors, boolean(o));
-  } else {  // csv.write-bigdecimal-in-scientific-notation
-    TRY_ASSIGN(f.short_decimals, boolean(o));
+  }
+  const std::pair<std::string_view, bool*> flags[] = {
+      {"csv.allow-comments", &f.allow_comments},
+      {"csv.ignore-parse-errors", &f.ignore_parse_errors},
+      {"csv.header", &f.header},
+      {"csv.trim-spaces", &f.trim_spaces},
+      {"csv.empty-string-as-null", &f.empty_is_null},
+      {"csv.allow-trailing-comma", &f.allow_trailing_delimiter},
+      {"csv.ignore-trailing-unmappable", &f.ignore_more_fields},
+      {"csv.fail-on-missing-columns", &f.needs_all_fields},
+      {"csv.write-bigdecimal-in-scientific-notation", &f.short_decimals}};
+  for (const auto& [name, flag] : flags) {
+    if (key != name) continue;
+    TRY_ASSIGN(*flag, boolean(o));
   }
   return {};
 }

@@ -1,10 +1,31 @@
 #include "processor/formats/csv/csv_decoder.h"
 
+#include <algorithm>
+#include <cctype>
+
+#include "base/util/json_text.h"
+#include "base/util/utf8.h"
 #include "processor/expr/text.h"
 
 namespace weir::processor {
 
 using Outcome = RecordDecoder::Outcome;
+
+namespace {
+
+/// "Order ID" names the column order_id.
+bool is_column_name(std::string_view field, std::string_view column) {
+  auto take = [](std::string_view& s) {
+    while (!s.empty() && std::string_view(" _-").find(s[0]) != std::string_view::npos) s.remove_prefix(1);
+    if (s.empty()) return EOF;
+    return std::tolower(static_cast<unsigned char>(std::exchange(s, s.substr(1))[0]));
+  };
+  for (int c; (c = take(field)) == take(column);)
+    if (c == EOF) return true;
+  return false;
+}
+
+}  // namespace
 
 CsvDecoder::CsvDecoder(const CsvFormat& format, const std::vector<RecordField>& fields, size_t value_count,
                        const std::vector<int>& wanted)
@@ -30,6 +51,8 @@ Outcome CsvDecoder::broken(std::string why) {
 bool CsvDecoder::take_field(std::string_view& rest, std::string_view& field, bool& last) {
   std::string text;
   size_t i = 0;
+  auto is_space = [&](char c) { return format_.trim_spaces && (c == ' ' || c == '\t') && c != format_.delimiter; };
+  while (!rest.empty() && is_space(rest[0])) rest.remove_prefix(1);
   const bool quoted = format_.quote && !rest.empty() && rest[0] == *format_.quote;
   bool copied = false;
   auto unescaped = [&](char c) { return c == '0' ? '\0' : c == 'n' ? '\n' : c == 'r' ? '\r' : c == 't' ? '\t' : c; };
@@ -52,6 +75,7 @@ bool CsvDecoder::take_field(std::string_view& rest, std::string_view& field, boo
     if (i == rest.size()) return false;
     for (++i; i < rest.size() && rest[i] == ' ';) ++i;
   }
+  while (!quoted && !field.empty() && is_space(field.back())) field.remove_suffix(1);
   last = i >= rest.size() || rest[i] != format_.delimiter;
   if (last && i < rest.size() && rest[i] != '\n' && rest[i] != '\r') return false;
   rest.remove_prefix(std::min(rest.size(), i + 1));
@@ -59,31 +83,67 @@ bool CsvDecoder::take_field(std::string_view& rest, std::string_view& field, boo
 }
 
 bool CsvDecoder::store(std::string_view field, Vector& out, size_t row) {
-  if (format_.null_literal && field == *format_.null_literal) {
+  if ((format_.null_literal && field == *format_.null_literal) || (format_.empty_is_null && field.empty())) {
     out.null[row] = 1;
     return true;
   }
   return values_.store_string(out.type.is_any_timestamp() ? trim_blanks(field) : field, out, row);
 }
 
+std::optional<Outcome> CsvDecoder::take_header(std::string_view rest) {
+  std::optional<std::string> misplaced;
+  std::string_view field;
+  bool last = false;
+  for (const Field& f : fields_) {
+    if (last || !take_field(rest, field, last)) return std::nullopt;
+    auto named = [&](const Field& any) { return is_column_name(field, any.name); };
+    if (named(f)) continue;
+    if (std::none_of(fields_.begin(), fields_.end(), named)) return std::nullopt;
+    if (!misplaced) misplaced = "its header has `" + std::string(field) + "` where the table has `" + f.name + "`";
+  }
+  if (!misplaced) return Outcome::skipped;
+  failure_ = *misplaced + "; declare the columns in the order of the header";
+  return Outcome::failed;  // whatever errors are ignored: the rows that follow would look right
+}
+
+std::string CsvDecoder::hint(std::string_view record) const {
+  for (const auto& [other, written] : {std::pair(';', ";"), std::pair('\t', "\\t"), std::pair(',', ",")})
+    if (other != format_.delimiter &&
+        static_cast<size_t>(std::count(record.begin(), record.end(), other)) + 1 >= std::max<size_t>(fields_.size(), 2))
+      return std::string("; if `") + written + "` separates the fields, set 'csv.field-delimiter' = '" + written + "'";
+  return {};
+}
+
 Outcome CsvDecoder::decode(std::string_view value, size_t /*readable*/, size_t row) {
   for (const Field& f : fields_)
     if (f.out) f.out->null[row] = 1;
+  if (value.starts_with("\xEF\xBB\xBF")) value.remove_prefix(3);
   std::string_view rest = value, field;
-  if (trim_blanks(rest).empty() || (format_.allow_comments && rest[0] == '#')) return Outcome::skipped;
+  if (trim_blanks(rest).empty() && rest.find(format_.delimiter) == std::string_view::npos) return Outcome::skipped;
+  if (format_.allow_comments && rest[0] == '#') return Outcome::skipped;
+  if (const auto header = format_.header ? take_header(value) : std::nullopt) return *header;
   size_t count = 0;
   for (bool last = false; !last; ++count) {
-    if (!take_field(rest, field, last)) return broken("field " + std::to_string(count + 1) + " is not quoted properly");
-    if (count == fields_.size()) return broken("it has more fields than the " + std::to_string(count) + " columns");
+    if (count == fields_.size() && format_.ignore_more_fields) break;
+    if (!take_field(rest, field, last))
+      return broken("field " + std::to_string(count + 1) + " is not quoted properly" + hint(value));
+    if (count == fields_.size()) {
+      if (last && format_.allow_trailing_delimiter && trim_blanks(field).empty()) break;
+      return broken("it has more fields than the " + std::to_string(count) + " columns" + hint(value));
+    }
     const Field& f = fields_[count];
-    if (!f.out || store(field, *f.out, row)) continue;
+    if (!f.out) continue;
+    if (f.type.is_text() && find_invalid_utf8(field) != std::string_view::npos)
+      return broken("field `" + f.name + "` is not UTF-8; save the file with the encoding UTF-8");
+    if (store(field, *f.out, row)) continue;
     f.out->null[row] = 1;
     if (!format_.ignore_parse_errors)
-      return broken("field `" + f.name + "` is no " + type_name(f.type) + ": \"" + std::string(field.substr(0, 60)) +
-                    "\"");
+      return broken("field `" + f.name + "` is no " + type_name(f.type) + ": " + json_text(field.substr(0, 60)) +
+                    (is_column_name(field, f.name) ? "; if this is a header, set 'csv.header' = 'true'" : hint(value)));
   }
-  if (count < fields_.size() && !format_.ignore_parse_errors)
-    return broken("it has " + std::to_string(count) + " fields for " + std::to_string(fields_.size()) + " columns");
+  if (count < fields_.size() && (!format_.ignore_parse_errors || format_.needs_all_fields))
+    return broken("it has " + std::to_string(count) + " fields for " + std::to_string(fields_.size()) + " columns" +
+                  hint(value));
   return Outcome::decoded;
 }
 

@@ -81,5 +81,38 @@ TEST(Csv, BrokenRecordsAreErrorsOrSkipped) {
   EXPECT_EQ(again(table_of(kInt, f), "#Test,12,Test"), "none");
 }
 
+TEST(Csv, LinesOfASpreadsheetGiveTheRowsOfCleanOnes) {
+  CsvFormat f;
+  for (const char* saved : {"\uFEFFB,1,E", "\uFEFF\"B\",1,E", "B,1,E,", "B,1,E,\r"})
+    EXPECT_EQ(again(table_of(kInt, f), saved), "B,1,E");
+  EXPECT_EQ(again(table_of(kInt, f), "B,1,E,,"), "error: it has more fields than the 3 columns");
+  EXPECT_EQ(again(table_of(kInt, f), "K\xF6ln,1,E"),
+            "error: field `f0` is not UTF-8; save the file with the encoding UTF-8");
+  EXPECT_EQ(again(table_of(kInt, f), "B;1;E"),
+            "error: it has 1 fields for 3 columns; if `;` separates the fields, set 'csv.field-delimiter' = ';'");
+  f.delimiter = '\t';
+  EXPECT_EQ(again(table_of(kString, f), "\t\t"), "\t\t");
+}
+
+TEST(Csv, AHeaderIsSkippedByOptionIfItHasTheOrderOfTheColumns) {
+  CsvFormat f;
+  EXPECT_EQ(again(table_of(kInt, f), "f0,f1,f2"),
+            "error: field `f1` is no INT: \"f1\"; if this is a header, set 'csv.header' = 'true'");
+  f.header = f.ignore_parse_errors = true;
+  EXPECT_EQ(again(table_of(kString, f), "\uFEFFF 0,\"f1\",F_2,"), "none");
+  EXPECT_EQ(again(table_of(kString, f), "f0,f1,x"), "f0,f1,x");
+  EXPECT_EQ(again(table_of(kString, f), "f0,f2,f1"),
+            "error: its header has `f2` where the table has `f1`; declare the columns in the order of the header");
+}
+
+TEST(Csv, OptionsMakeReadingLooserOrStricter) {
+  EXPECT_EQ(again(table_of(kString, {.trim_spaces = true}), " B , \"a \" ,E "), "B,\"a \",E");
+  EXPECT_EQ(again(table_of(kInt, {.empty_is_null = true}), "B,,E"), "B,,E");
+  EXPECT_EQ(again(table_of(kInt, {.ignore_more_fields = true}), "B,1,E,x,\"y"), "B,1,E");
+  EXPECT_EQ(again(table_of(kInt, {.allow_trailing_delimiter = false}), "B,1,E,"),
+            "error: it has more fields than the 3 columns");
+  EXPECT_EQ(again(table_of(kInt, {.ignore_parse_errors = true, .needs_all_fields = true}), "B,1"), "none");
+}
+
 }  // namespace
 }  // namespace weir::processor
