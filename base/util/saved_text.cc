@@ -33,12 +33,13 @@ void TextDecoder::finish(std::string& out) { decode(true, out); }
 
 void TextDecoder::decode(bool at_end, std::string& out) {
   if (encoding_ == Encoding::unknown) {
-    if (bytes_.size() < 2 && !at_end) return;
+    if (bytes_.size() < (bytes_.starts_with("\xFF\xFE") ? 4U : 2U) && !at_end) return;
     // Without a mark, UTF-16 shows by the zero byte in its first character.
     const bool zero_first = bytes_.size() > 1 && bytes_[0] == 0, zero_second = bytes_.size() > 1 && bytes_[1] == 0;
-    encoding_ = bytes_.starts_with("\xFF\xFE") || (zero_second && !zero_first)   ? Encoding::utf16_le
-                : bytes_.starts_with("\xFE\xFF") || (zero_first && !zero_second) ? Encoding::utf16_be
-                                                                                 : Encoding::utf8;
+    const bool utf32 = bytes_.starts_with(std::string_view("\xFF\xFE\0\0", 4));
+    encoding_ = Encoding::utf8;
+    if ((bytes_.starts_with("\xFF\xFE") && !utf32) || (zero_second && !zero_first)) encoding_ = Encoding::utf16_le;
+    if (bytes_.starts_with("\xFE\xFF") || (zero_first && !zero_second)) encoding_ = Encoding::utf16_be;
   }
   if (encoding_ == Encoding::utf8) {
     utf8_ += bytes_;

@@ -102,6 +102,40 @@ def has(text, *parts):
         assert part in text, f"{part!r} is not in {text!r}"
 
 
+def test_files_as_saved():
+    """produce, sql and alert apply give the same result however a file was saved, or name the line that is no text."""
+    with Node() as weir, tempfile.TemporaryDirectory() as folder:
+        def run(*args, saved, code=0):
+            path = os.path.join(folder, "saved")
+            with open(path, "wb") as f:
+                f.write(saved)
+            with open(path, "rb") as f:
+                r = subprocess.run([WEIR, *(path if a == "FILE" else a for a in args), "-b", weir.bootstrap], stdin=f, capture_output=True, timeout=60)
+            assert r.returncode == code, (args, r.returncode, r.stderr)
+            return (r.stderr if code else r.stdout).decode()
+
+        script = ("CREATE TABLE t (city STRING, n INT) WITH ('connector' = 'kafka', 'topic' = 't', 'format' = 'csv', 'csv.header' = 'true',\n"
+                  "'csv.field-delimiter' = ';', 'scan.bounded.mode' = 'latest-offset');\nSELECT n FROM t -- was ${OLD}\n\xa0WHERE city = 'Köln';\n")
+        rules = "groups:\n- name: shop\n\xa0 rules:\n  - alert: Down\n    expr: up{city='Köln'} == 0\n"
+        weir.run("topic", "create", "t", "-p", 1)
+        ways = [("utf-8", "\r\n"), ("utf-8", "\r"), ("utf-8-sig", "\n"), ("utf-16", "\r\n"), ("utf-16-be", "\n")]
+        for n, (encoding, end) in enumerate(ways):
+            def saved(text, encoding=encoding, end=end):
+                return text.replace("\n", end).encode(encoding)
+            run("produce", "t", saved=saved(f"City;N;\nKöln;{n};\nBonn;9;\n"))
+            check(run("sql", "-f", "FILE", "--json", saved=saved(script)).split(), [f'{{"n":{i}}}' for i in range(n + 1)])
+            run("alert", "apply", "FILE", "--as", f"r{n}", saved=saved(rules))
+            has(run("alert", "apply", "FILE", saved=saved("route:\n  receiver: a\nreceivers:\n- name: a\n")), "notifications are configured")
+            run("alert", "drop", f"r{n}", saved=b"")  # fails unless the node has the rules
+        check(weir.run("consume", "t", "-e", "-o", "-3"), "City;N;\nKöln;4;\nBonn;9;\n")
+
+        has(run("sql", "-f", "FILE", saved=script.encode("cp1252"), code=2), "line 4 is not UTF-8")
+        has(run("alert", "apply", "FILE", saved=rules.encode("cp1252"), code=1), "line 3 is not UTF-8")
+        has(run("produce", "t", saved=b"Bonn;1\nK\xf6ln;2\n", code=1), "line 2 is not UTF-8", "--binary")
+        run("produce", "t", "--binary", "--skip-lines", "1", saved=b"header\nK\xf6ln\r\n")
+        check(subprocess.check_output([WEIR, "consume", "t", "-e", "-o", "-2", "-b", weir.bootstrap]), b"Bonn;9;\nK\xf6ln\r\n")
+
+
 def test_records():
     """produce and consume: keys, partitions, headers, nulls, offsets, codecs."""
     with Node() as weir:
@@ -521,5 +555,5 @@ def test_bench():
 
 
 if __name__ == "__main__":
-    main([test_sql_errors, test_records, test_produce_keeps_the_order_of_lines, test_wrong_ports, test_topics_and_settings, test_groups, test_select, test_monitor, test_jobs, test_jobs_topic_shrinks_under_a_command, test_dump, test_bench, test_cluster_keeps_its_files, test_cluster_refuses_what_no_node_takes,
+    main([test_sql_errors, test_files_as_saved, test_records, test_produce_keeps_the_order_of_lines, test_wrong_ports, test_topics_and_settings, test_groups, test_select, test_monitor, test_jobs, test_jobs_topic_shrinks_under_a_command, test_dump, test_bench, test_cluster_keeps_its_files, test_cluster_refuses_what_no_node_takes,
           test_mistyped_commands, test_leader_dies, test_leader_freezes, test_info_without_a_majority])

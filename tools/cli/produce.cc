@@ -1,11 +1,15 @@
 #include <poll.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstring>
+#include <functional>
 
 #include <fmt/format.h>
 
+#include "base/util/saved_text.h"
+#include "base/util/utf8.h"
 #include "tools/cli/admin.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/session.h"
@@ -20,7 +24,8 @@ struct ProduceArgs {
   std::string topic, key_separator, acks = "all", codec = "none";
   std::vector<std::string> headers;
   int partition = -1;
-  bool empty_is_null = false, no_create = false;
+  int skip_lines = 0;
+  bool empty_is_null = false, no_create = false, binary = false;
 };
 
 constexpr size_t kBatchBytes = 256 << 10, kBatchRecords = 5'000;
@@ -110,23 +115,48 @@ bool input_pauses() {
   return ::poll(&p, 1, 0) == 0;
 }
 
-Status read_lines(LineProducer& producer) {
+/// Calls `line` for each line of standard input, and `pause` before it waits for more.
+Status read_lines(const ProduceArgs& args, const std::function<Status(std::string_view)>& line,
+                  const std::function<Status()>& pause) {
+  TextDecoder decoder;
   std::string pending;
   std::vector<char> chunk(64 << 10);
-  for (;;) {
-    if (input_pauses()) TRY(producer.flush());
+  int64_t number = 0;
+  for (bool more = true; more;) {
+    if (input_pauses()) TRY(pause());
     ssize_t n = ::read(STDIN_FILENO, chunk.data(), chunk.size());
     if (n < 0 && errno == EINTR) continue;
     if (n < 0) return failed(fmt::format("standard input: {}", std::strerror(errno)), ErrorCode::io_error);
-    if (n == 0) break;
-    pending.append(chunk.data(), static_cast<size_t>(n));
-    size_t from = 0;
-    for (size_t end; (end = pending.find('\n', from)) != std::string::npos; from = end + 1)
-      TRY(producer.line(std::string_view(pending).substr(from, end - from)));
+    more = n > 0;
+    size_t from = 0, end = pending.size();
+    const std::string_view bytes(chunk.data(), static_cast<size_t>(n));
+    if (args.binary)
+      pending += bytes;
+    else
+      more ? decoder.feed(bytes, pending) : decoder.finish(pending);
+    if (!more && !pending.empty() && pending.back() != '\n') pending += '\n';
+    for (; (end = pending.find('\n', end)) != std::string::npos; from = ++end) {
+      const std::string_view text = std::string_view(pending).substr(from, end - from);
+      if (++number <= args.skip_lines) continue;
+      if (!args.binary && find_invalid_utf8(text) != std::string_view::npos)
+        return failed(check_utf8(text, number).error().detail + ", or pass --binary to write the bytes as they are",
+                      ErrorCode::invalid_argument);
+      TRY(line(text));
+    }
     pending.erase(0, from);
   }
-  if (!pending.empty()) TRY(producer.line(pending));
-  return producer.flush();
+  return {};
+}
+
+/// A file is read once before anything is written, so that it can be sent again when it is mended.
+Status check_file(const ProduceArgs& args) {
+  struct stat input {};
+  if (args.binary || ::fstat(STDIN_FILENO, &input) != 0 || !S_ISREG(input.st_mode)) return {};
+  const off_t start = ::lseek(STDIN_FILENO, 0, SEEK_CUR);
+  const auto nothing = [](auto...) { return Status(); };
+  TRY(read_lines(args, nothing, nothing));
+  ::lseek(STDIN_FILENO, start, SEEK_SET);
+  return {};
 }
 
 Status run(const ProduceArgs& args) {
@@ -140,6 +170,7 @@ Status run(const ProduceArgs& args) {
   auto codec = wire::parse_compression(args.codec);
   if (!codec) return usage(fmt::format("-z {}: expected none, gzip, snappy, lz4 or zstd", args.codec));
   options.compression = *codec;
+  TRY(check_file(args));
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   options.delivery_timeout_ms = args.cluster.timeout_s * 1000;
   TRY(client.topic(args.topic, !args.no_create));
@@ -147,7 +178,11 @@ Status run(const ProduceArgs& args) {
   TRY(producer.init());
   if (shows_progress() && ::isatty(STDIN_FILENO))
     fmt::print(stderr, "Each line becomes a record of {}; Ctrl-D ends.\n", args.topic);
-  Status status = read_lines(producer);
+  Status status = read_lines(
+      args, [&](std::string_view text) { return producer.line(text); }, [&] { return producer.flush(); });
+  // The lines before one that is no text are written, so that the count says where to go on.
+  if (status || status.code() == ErrorCode::invalid_argument)
+    if (Status flushed = producer.flush(); !flushed) status = flushed;
   show_progress("");
   if (args.cluster.json)
     fmt::print("{{\"records\":{}}}\n", producer.written());
@@ -171,6 +206,10 @@ void add_produce(Command& app) {
   cmd->add_option("-z,--compression", &args->codec, "Codec: none, gzip, snappy, lz4 or zstd")->show_default();
   cmd->add_option("--acks", &args->acks, "Acknowledgements to wait for: all (idempotent), 1 or 0")->show_default();
   cmd->add_flag("-Z,--empty-is-null", &args->empty_is_null, "Write an empty value as null (a tombstone)");
+  cmd->add_option("--skip-lines", &args->skip_lines,
+                  "Lines to leave out at the start, such as the header of a CSV file")
+      ->range(0, INT32_MAX);
+  cmd->add_flag("--binary", &args->binary, "Take the input as bytes instead of text: only LF ends a line");
   cmd->add_flag("--no-create", &args->no_create, "Fail if the topic does not exist");
   add_cluster_options(*cmd, args->cluster);
   set_action(*cmd, [args] { return run(*args); });
