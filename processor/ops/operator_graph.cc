@@ -10,6 +10,7 @@
 #include "processor/ops/given_window_aggregate.h"
 #include "processor/ops/interval_join.h"
 #include "processor/ops/latest_rows.h"
+#include "processor/ops/match_rows.h"
 #include "processor/ops/over_aggregate.h"
 #include "processor/ops/running_aggregate.h"
 #include "processor/ops/session_aggregate.h"
@@ -71,6 +72,7 @@ std::unique_ptr<Operator> make_operator(const PlanNode& node, int64_t state_byte
     Made operator()(const WindowAggregateNode&) const { return make_aggregate(node, bytes, disk); }
     Made operator()(const WindowRankNode&) const { return make_rank(node, bytes); }
     Made operator()(const OverNode&) const { return std::make_unique<OverAggregate>(node, bytes); }
+    Made operator()(const MatchNode&) const { return std::make_unique<MatchRows>(node, bytes); }
     Made operator()(const WindowJoinNode&) const { return std::make_unique<WindowJoin>(node, bytes); }
     Made operator()(const IntervalJoinNode&) const { return std::make_unique<IntervalJoin>(node, bytes); }
     Made operator()(const TemporalJoinNode&) const { return std::make_unique<TemporalJoin>(node, bytes); }

@@ -17,6 +17,8 @@ bool is_event_time(const CompiledJob& job, int node, const Expr& e) {
     return window_time || same_expr(e, *assign->time);
   }
   if (from.as<WindowAggregateNode>()) return e.op == Op::column && e.column == kWindowTimeColumn;
+  if (const auto* match = from.as<MatchNode>())
+    return e.op == Op::column && match->terms[static_cast<size_t>(e.column)].kind == MatchNode::Term::Kind::time;
   // These add columns behind those of their input.
   if (from.as<CalcNode>() || from.as<WindowRankNode>() || from.as<OverNode>() || from.as<FirstRowsNode>())
     return is_event_time(job, from.inputs[0], e);

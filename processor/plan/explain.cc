@@ -97,6 +97,25 @@ std::string aggregate_text(const AggregateCall& a, const ExprNames& names) {
   return out + ")";
 }
 
+std::string term_text(const MatchNode::Term& t, const MatchNode& match, ExprNames values) {
+  using Kind = MatchNode::Term::Kind;
+  if (t.kind == Kind::time) return "MATCH_ROWTIME()";
+  if (t.step != MatchNode::kAllSteps)
+    for (std::string& v : values.columns) v = match.steps[static_cast<size_t>(t.step)].name + "." + v;
+  if (t.kind == Kind::aggregate) return aggregate_text(t.aggregate, values);
+  const std::string& value = values.columns[static_cast<size_t>(t.value)];
+  if (t.kind == Kind::last && t.offset == 0) return value;
+  return (t.kind == Kind::first ? "FIRST(" : "LAST(") + value + (t.offset ? ", " + std::to_string(t.offset) : "") + ")";
+}
+
+std::string quantifier_text(const MatchNode::Step& s) {
+  if (s.min == s.max) return s.min == 1 ? "" : "{" + std::to_string(s.min) + "}";
+  if (s.max == 1) return "?";
+  const std::string most = s.max == INT64_MAX ? "" : std::to_string(s.max);
+  return (most.empty() && s.min < 2 ? (s.min ? "+" : "*") : "{" + std::to_string(s.min) + "," + most + "}") +
+         (s.greedy ? "" : "?");
+}
+
 /// Turns the nodes of a plan into words, in order.
 class Explainer {
  public:
@@ -262,6 +281,25 @@ class Explainer {
     out.keeps = over.preceding < 0 ? "the aggregates of every partition, for ever" : "the rows of each frame";
     ExprNames given{names.columns};
     given.columns.insert(given.columns.end(), aggregates.begin(), aggregates.end());
+    return given;
+  }
+
+  ExprNames take(const MatchNode& match, const PlanNode& n, PlanStep& out) const {
+    const ExprNames values{texts(match.values, input(n))};
+    ExprNames given;
+    for (const MatchNode::Term& t : match.terms) given.columns.push_back(term_text(t, match, values));
+    std::vector<std::string> steps, conditions;
+    for (const MatchNode::Step& s : match.steps) {
+      steps.push_back(s.name + quantifier_text(s));
+      if (s.condition) conditions.push_back(s.name + " AS " + expr_text(*s.condition, given));
+    }
+    out.title = "MATCH_RECOGNIZE";
+    out.details = "(" + join(steps, " ") + ")";
+    if (match.within_ms > 0) out.details += " WITHIN " + span_text(match.within_ms);
+    if (!match.partition_by.empty()) out.details += " PARTITION BY " + join(texts(match.partition_by, input(n)));
+    out.details += " ORDER BY " + expr_text(*match.time, input(n));
+    if (!conditions.empty()) out.details += " DEFINE " + join(conditions);
+    out.keeps = match.within_ms > 0 ? "the rows of open matches" : "the rows of open matches, however old";
     return given;
   }
 

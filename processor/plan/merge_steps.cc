@@ -1,5 +1,7 @@
 #include "processor/plan/merge_steps.h"
 
+#include <algorithm>
+
 #include "processor/plan/same.h"
 
 namespace weir::processor {
@@ -37,13 +39,15 @@ bool same_node(const PlanNode& a, const PlanNode& b) {
 }  // namespace
 
 void merge_equal_steps(CompiledJob& job) {
-  std::vector<int> replaced_by;  // by node: the first one that is equal
+  std::vector<int> replaced_by;                       // by node: the first one that is equal
+  std::map<std::vector<int>, std::vector<int>> kept;  // by their inputs
   for (size_t n = 0; n < job.nodes.size(); ++n) {
     PlanNode& node = job.nodes[n];
     for (int& input : node.inputs) input = replaced_by[static_cast<size_t>(input)];
-    size_t first = 0;
-    while (first < n && !(replaced_by[first] == static_cast<int>(first) && same_node(job.nodes[first], node))) ++first;
-    replaced_by.push_back(static_cast<int>(first));
+    std::vector<int>& others = kept[node.inputs];
+    auto first = std::ranges::find_if(others,
+                                      [&](int o) { return same_node(job.nodes[static_cast<size_t>(o)], node); });
+    replaced_by.push_back(first == others.end() ? others.emplace_back(static_cast<int>(n)) : *first);
   }
 }
 

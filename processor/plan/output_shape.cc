@@ -51,7 +51,8 @@ class Roles {
     if (node.as<WindowRankNode>()) inputs.push_back(ColumnRole::key);
     if (node.as<UnnestNode>()) inputs.insert(inputs.end(), 3, ColumnRole::key);
     if (const auto* over = node.as<OverNode>()) inputs.insert(inputs.end(), over->aggregates.size(), ColumnRole::value);
-    if (node.as<ScanNode>())
+    if (node.as<MatchNode>()) inputs.clear();
+    if (node.as<ScanNode>() || node.as<MatchNode>())
       for (Type t : node.types) inputs.push_back(t.is_numeric() ? ColumnRole::value : ColumnRole::key);
     inputs.resize(node.types.size());  // UNION ALL has the columns of its first input
     return inputs;

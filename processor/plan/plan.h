@@ -106,6 +106,38 @@ struct OverNode {
   // ORDER BY, which has no aggregates: `partition_by` with the direction of each value. Empty: all are ascending.
   std::vector<WindowRankNode::SortKey> then_by{};
 };
+/// MATCH_RECOGNIZE: finds runs of consecutive rows in each partition, and gives the terms of each as a row.
+struct MatchNode {
+  static constexpr int kAllSteps = -1;
+  /// A variable of the pattern, which takes `min` to `max` rows.
+  struct Step {
+    std::string name;
+    int64_t min = 1, max = 1;
+    bool greedy = false;  // the next step takes no first row that meets this one's condition
+    ExprPtr condition{};  // over the terms; none: every row meets it
+  };
+  /// What conditions and measures know about the rows that a step has taken.
+  struct Term {
+    enum class Kind : uint8_t { first, last, aggregate, time /* when the match is found */ };
+    Kind kind = Kind::last;
+    int step = kAllSteps;
+    int64_t offset = 0;         // first, last: rows from that end
+    int value = 0;              // first, last: in `values`
+    AggregateCall aggregate{};  // its argument is over `values`
+  };
+  /// Where the next match may begin.
+  enum class Skip : uint8_t { past_last_row, to_next_row, to_first, to_last };
+
+  ExprPtr time;
+  std::vector<ExprPtr> partition_by;
+  std::vector<WindowRankNode::SortKey> order_by;  // among rows of one time
+  std::vector<ExprPtr> values;                    // what is kept of each row
+  std::vector<Step> steps;
+  std::vector<Term> terms;
+  int64_t within_ms = 0;  // 0: no limit
+  Skip skip = Skip::to_next_row;
+  int skip_step = 0;  // of to_first and to_last
+};
 /// `semi` gives each row on the left that has a match, `anti` each that has none; the columns on the right are NULL.
 enum class JoinKind { inner, left, right, full, semi, anti };
 /// Whether the join gives rows of the input `port` that have no match.
@@ -168,7 +200,7 @@ struct PlanNode {
   std::vector<int> inputs;  // smaller than the node's own index
   std::variant<ScanNode, CalcNode, ClockNode, LatestNode, WindowAssignNode, UnnestNode, WindowAggregateNode,
                WindowRankNode, OverNode, WindowJoinNode, IntervalJoinNode, TemporalJoinNode, TableJoinNode,
-               FirstRowsNode, UnionNode, SinkNode>
+               FirstRowsNode, UnionNode, SinkNode, MatchNode>
       step;
   std::vector<Type> types;     // of the columns that it gives
   std::vector<bool> needed{};  // by column: whether anything reads it; set by prune()

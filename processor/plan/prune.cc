@@ -74,6 +74,12 @@ struct Reads {
     for (const ExprPtr& e : o.partition_by) read(e, *inputs[0]);
     for (const AggregateCall& a : o.aggregates) read(a.argument, *inputs[0]);
   }
+  void operator()(const MatchNode& m) const {
+    read(m.time, *inputs[0]);
+    for (const ExprPtr& e : m.partition_by) read(e, *inputs[0]);
+    for (const auto& k : m.order_by) read(k.expr, *inputs[0]);
+    for (const ExprPtr& e : m.values) read(e, *inputs[0]);
+  }
   void operator()(const WindowJoinNode& j) const {
     copy(0, j.left_columns, *inputs[0]);
     copy(j.left_columns, needed.size(), *inputs[1]);

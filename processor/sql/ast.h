@@ -141,6 +141,30 @@ struct WindowCall {
 
 enum class JoinKind { inner, left, right, full };
 
+/// MATCH_RECOGNIZE (…)
+struct Match {
+  struct Variable {
+    Name name;
+    int64_t min = 1, max = 1;  // rows; kAnyNumber: no limit
+    bool reluctant = false;
+  };
+  struct Named {
+    Name name;
+    ExprPtr expr;
+  };
+  static constexpr int64_t kAnyNumber = INT64_MAX;
+
+  Position at;
+  std::vector<ExprPtr> partition_by;
+  std::vector<SortKey> order_by;
+  std::vector<Named> measures, definitions;
+  bool past_last_row = false;   // AFTER MATCH SKIP; with neither this nor a variable: TO NEXT ROW
+  std::optional<Name> skip_to;  // TO [FIRST | LAST] variable
+  bool to_first = false;
+  std::vector<Variable> pattern;
+  ExprPtr within;
+};
+
 struct From;
 struct Join {
   Position at;
@@ -162,6 +186,7 @@ struct From {
   ExprPtr unnest;                            // UNNEST(collection)
   bool ordinality = false;                   // … WITH ORDINALITY
   std::vector<std::vector<ExprPtr>> values;  // VALUES (…), (…)
+  std::unique_ptr<Match> match;              // of the rows of any of these
   std::string alias;
   std::vector<Name> columns;  // AS alias(columns)
   std::vector<Join> joins;    // from left to right

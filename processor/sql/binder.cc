@@ -7,6 +7,7 @@
 #include "processor/plan/prune.h"
 #include "processor/sql/parser.h"
 #include "processor/sql/script_binder.h"
+#include "processor/sql/script_limits.h"
 #include "processor/sql/settings.h"
 #include "processor/sql/table_options.h"
 
@@ -134,6 +135,7 @@ Status ScriptBinder::plan_early_rows() {
 }
 
 Result<CompiledJob> compile_any(std::string_view script) {
+  TRY(check_script(script));
   return contain("sql", [&] { return ScriptBinder().run(script); });
 }
 

@@ -10,6 +10,7 @@ namespace weir::processor {
 /// Errors: invalid_argument, "LINE:COLUMN: what is wrong and what would be right". A script without INSERT is an error.
 Result<CompiledJob> compile(std::string_view script);
 /// The same for people: also takes EXPLAIN, and a SELECT by itself, whose rows go to an output table without a topic.
+/// Holds the script to the limits of script_limits.h.
 Result<CompiledJob> compile_any(std::string_view script);
 
 }  // namespace weir::processor

@@ -1,5 +1,6 @@
 #include "processor/sql/lexer.h"
 
+#include <algorithm>
 #include <cctype>
 
 #include "processor/sql/other_dialects.h"
@@ -30,9 +31,12 @@ class Lexer {
     while (true) {
       TRY(skip_blank());
       TRY_ASSIGN(Token t, next());
-      bool last = t.kind == TokenKind::end;
+      const bool last = t.kind == TokenKind::end, sets = t.is("SET") && (tokens.empty() || tokens.back().is(";"));
+      if (t.is("(") && (pattern_depth_ > 0 || (!tokens.empty() && tokens.back().is("PATTERN")))) ++pattern_depth_;
+      if (t.is(")") && pattern_depth_ > 0) --pattern_depth_;
       tokens.push_back(std::move(t));
       if (last) return tokens;
+      if (sets) TRY(setting(tokens));
     }
   }
 
@@ -50,12 +54,51 @@ class Lexer {
   static bool word_part(char c) { return word_start(c) || std::isdigit(static_cast<unsigned char>(c)) || c == '$'; }
   static bool digit(char c) { return c >= '0' && c <= '9'; }
 
+  bool at_line_end() const { return i_ >= s_.size() || peek() == '\n' || peek() == '\r'; }
+  bool at_word_start() const { return word_start(peek()) && blank_bytes() == 0; }
+
+  /// The length of the blank here, 0 if there is none. Text from a web page has other spaces than ASCII's.
+  size_t blank_bytes() const {
+    if (!(peek() & 0x80)) return std::isspace(peek()) ? 1 : 0;
+    for (std::string_view blank :
+         {"\u00A0", "\u2002", "\u2003", "\u2007", "\u2009", "\u200B", "\u202F", "\u3000", "\uFEFF"})
+      if (s_.substr(i_).starts_with(blank)) return blank.size();
+    return 0;
+  }
+
+  /// What follows SET. A key or value without quotes becomes a string, too; it ends with its line at the latest.
+  Status setting(std::vector<Token>& tokens) {
+    for (const std::string_view ends : {"=;", ";"}) {
+      TRY(skip_blank());
+      Token t{TokenKind::string, {}, {}, at_};
+      if (peek() == '\'') {
+        TRY_ASSIGN(t, quoted(std::move(t), '\''));
+      } else {
+        for (const size_t from = i_; !at_line_end() && ends.find(peek()) == std::string_view::npos;) {
+          const size_t blank = blank_bytes();
+          for (size_t n = std::max<size_t>(blank, 1); n > 0; --n) advance();
+          if (blank == 0) t.text += s_.substr(from + t.text.size(), i_ - from - t.text.size());
+          if (blank > 0 && (s_.substr(i_, 2) == "--" || s_.substr(i_, 2) == "/*")) break;
+        }
+        if (t.text.empty()) return {};
+        if (t.text.find_first_of("\"'`") != std::string::npos || t.text.find("‘") != std::string::npos)
+          return sql_error(t.at, "a setting is written SET 'key' = 'value', or without any quotes");
+      }
+      tokens.push_back(std::move(t));
+      TRY(skip_blank());
+      if (ends == ";" || peek() != '=') break;
+      tokens.push_back({TokenKind::symbol, "=", {}, at_});
+      advance();
+    }
+    return {};
+  }
+
   Status skip_blank() {
     while (i_ < s_.size()) {
-      if (std::isspace(static_cast<unsigned char>(peek()))) {
-        advance();
+      if (size_t blank = blank_bytes()) {
+        while (blank-- > 0) advance();
       } else if (peek() == '-' && peek(1) == '-') {
-        while (i_ < s_.size() && peek() != '\n') advance();
+        while (!at_line_end()) advance();
       } else if (peek() == '/' && peek(1) == '*' && peek(2) != '+') {
         Position start = at_;
         advance(), advance();
@@ -82,7 +125,7 @@ class Lexer {
     if ((c == 'x' || c == 'X') && peek(1) == '\'') return binary(std::move(t));
     if (word_start(c)) {
       t.kind = TokenKind::identifier;
-      while (i_ < s_.size() && word_part(peek())) t.text += peek(), advance();
+      while (i_ < s_.size() && word_part(peek()) && blank_bytes() == 0) t.text += peek(), advance();
       t.upper = to_upper(t.text);
       return t;
     }
@@ -101,7 +144,8 @@ class Lexer {
         return t;
       }
     }
-    if (std::string_view("(),;.=<>+-*/%[]").find(c) == std::string_view::npos) {
+    if (std::string_view("(),;.=<>+-*/%[]").find(c) == std::string_view::npos &&
+        (pattern_depth_ == 0 || std::string_view("?{}|^$").find(c) == std::string_view::npos)) {
       if (c == '"') return sql_error(at_, "unexpected `\"`; strings are in 'single quotes', names in `backticks`");
       if (c == '$' && peek(1) == '{')
         return sql_error(at_, "variable `${` was not replaced; set it with --var NAME=VALUE");
@@ -159,7 +203,7 @@ class Lexer {
       if (peek() == '-' || peek() == '+') t.text += peek(), advance();
       digits();
     }
-    if (word_start(peek())) return sql_error(t.at, "`" + t.text + peek() + "` is neither a number nor a name");
+    if (at_word_start()) return sql_error(t.at, "`" + t.text + peek() + "` is neither a number nor a name");
     return t;
   }
 
@@ -167,6 +211,7 @@ class Lexer {
   size_t i_ = 0;
   Position at_;
   bool in_hint_ = false;
+  int pattern_depth_ = 0;  // parentheses behind PATTERN, which has symbols of its own
 };
 
 }  // namespace

@@ -73,6 +73,12 @@ class Parser {
   Status values(ast::From& item);
   Status joins(ast::From& left);
   Result<ast::WindowCall> window_call();
+  // parser_match.cc
+  /// MATCH_RECOGNIZE (…), or nothing.
+  Status match_recognize(ast::From& item);
+  Status after_match(ast::Match& match);
+  Status pattern(ast::Match& match);
+  Status quantifier(ast::Match::Variable& variable);
 
   // Expressions, weakest binding first.
   Result<ast::ExprPtr> expression();

@@ -278,10 +278,7 @@ Result<From> Parser::from_item() {
       TRY_ASSIGN(out.as_of, expression());
     }
   }
-  if (at("MATCH_RECOGNIZE") && peek(1).is("("))
-    return sql_error(peek().at,
-                     "MATCH_RECOGNIZE is not supported; LAG(…) OVER (PARTITION BY … ORDER BY …) and joins of "
-                     "a table with itself find patterns, too");
+  TRY(match_recognize(out));
   bool as = accept("AS");
   if (as || peek().kind == TokenKind::quoted_identifier ||
       (peek().kind == TokenKind::identifier &&

@@ -55,7 +55,7 @@ std::string hide_passwords(std::string_view script) {
     if (shown == value.text) continue;
     const size_t from = offset_of(script, value.at);
     out.append(script.substr(copied, from - copied)).append(as_string_literal(shown));
-    copied = from + as_string_literal(value.text).size();
+    copied = from + (script[from] == '\'' ? as_string_literal(value.text) : value.text).size();
   }
   return out.append(script.substr(copied));
 }

@@ -5,6 +5,7 @@
 #include "processor/sql/expr_binder.h"
 #include "processor/sql/group_binder.h"
 #include "processor/sql/join_binder.h"
+#include "processor/sql/match_binder.h"
 #include "processor/sql/order_binder.h"
 #include "processor/sql/rank_binder.h"
 #include "processor/sql/set_binder.h"
@@ -202,6 +203,9 @@ bool is_processing_time(const ast::Expr& e) {
 Result<Relation> bind_from(const ast::From& from, const ast::Expr* where, Catalog& catalog) {
   auto bind = [&](const ast::From& item) -> Result<Relation> {
     TRY_ASSIGN(Relation r, bind_item(item, catalog));
+    if (item.match) {
+      TRY_ASSIGN(r, bind_match(*item.match, std::move(r), catalog));
+    }
     for (Relation::Column& c : r.columns)
       c.table = !item.alias.empty() ? item.alias : item.table ? item.table->text : "";
     TRY(rename_columns(item, r.columns));

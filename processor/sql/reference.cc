@@ -66,7 +66,7 @@ std::vector<DocRow> statement_docs() {
       {"EXPLAIN [PLAN FOR] {INSERT … | SELECT … | STATEMENT SET BEGIN … END}",
        "Prints the steps of the job: what is read, filtered, computed and kept in state. Runs nothing.",
        {}},
-      {"SET 'key' = 'value'", "See [Settings](#settings).", {}},
+      {"SET 'key' = 'value'", "Also `SET key = value`, on one line. See [Settings](#settings).", {}},
   };
 }
 

@@ -1,5 +1,6 @@
 #include "processor/sql/variables.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "processor/sql/diagnostic.h"
@@ -9,8 +10,15 @@ namespace weir::processor {
 Result<std::string> substitute_variables(std::string_view text, const std::map<std::string, std::string>& values) {
   std::string out;
   Position at;
+  size_t literal_end = 0, comment_end = 0;
   for (size_t i = 0; i < text.size();) {
-    if (text[i] == '$' && i + 1 < text.size() && text[i + 1] == '{') {
+    if (i >= std::max(literal_end, comment_end)) {
+      const std::string_view rest = text.substr(i);
+      if (text[i] == '\'' || text[i] == '`') literal_end = std::min(text.find(text[i], i + 1), text.size()) + 1;
+      if (rest.starts_with("--")) comment_end = text.find_first_of("\r\n", i);
+      if (rest.starts_with("/*") && !rest.starts_with("/*+")) comment_end = text.find("*/", i + 2);
+    }
+    if (i >= comment_end && text[i] == '$' && i + 1 < text.size() && text[i + 1] == '{') {
       size_t end = text.find('}', i);
       if (end == std::string_view::npos) return sql_error(at, "`${` without its `}`");
       std::string name(text.substr(i + 2, end - i - 2));

@@ -4,7 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "base/util/saved_text.h"
 #include "processor/sql/binder.h"
+#include "processor/sql/script_limits.h"
 #include "processor/sql/stored_script.h"
 #include "processor/sql/variables.h"
 #include "tools/cli/commands.h"
@@ -35,13 +37,13 @@ std::string bootstrap_text(const client::Client& client) {
 /// The script as it stands in the file; the usual one if there is no file.
 Result<std::string> script_of(const MonitorArgs& args, const client::Client& client,
                               const std::filesystem::path& file) {
-  std::ifstream in(file);
-  if (!in)
+  if (std::error_code ignored; !std::filesystem::exists(file, ignored))
     return processor::substitute_variables(kRequestsSql,
                                            {{"TOPIC", args.topic}, {"BOOTSTRAP", bootstrap_text(client)}});
   if (args.topic_given)
     return usage(fmt::format("{} exists already, and names the topic that it reads; change it there", file.string()));
-  return std::string(std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>());
+  Result<std::string> script = read_saved_text(file, processor::kScriptBytesMax);
+  return script ? script : usage(script.error().detail);
 }
 
 Status write_script(const std::string& script, const std::filesystem::path& file) {

@@ -2,6 +2,8 @@
 
 #include <map>
 
+#include "base/util/saved_text.h"
+
 namespace weir::main {
 
 struct SelectHost::Runs {
@@ -84,7 +86,7 @@ void SelectHost::begin(std::string sql, WallMillis since_ms, SelectRun::Done don
   thread().runtime().post([runs = runs_, ends, sql = std::move(sql), scripts = scripts(), since_ms, options,
                            finished = std::move(finished)] {
     if (runs->stopped) return finished(ErrorCode::broker_not_available);
-    auto query = compile_select(sql, scripts, since_ms);
+    auto query = compile_select(clean_text(sql), scripts, since_ms);
     if (!query) return finished(query.error());
     query->state_bytes_max = options.state_bytes_max;
     runs->start(ends, std::make_shared<const processor::CompiledJob>(std::move(*query)), options, finished);

@@ -1,0 +1,16 @@
+#pragma once
+#include <string_view>
+
+#include "base/util/result.h"
+
+/// How large a new script may be. Nodes compile scripts while their clients wait.
+namespace weir::processor {
+
+inline constexpr size_t kScriptBytesMax = 1 << 20;
+/// Each CREATE, INSERT, SELECT, JOIN and OVER is a part.
+inline constexpr int kScriptPartsMax = 2000;
+
+/// Errors: invalid_argument, with a position: the script is beyond a limit, or is no UTF-8 text.
+Status check_script(std::string_view script);
+
+}  // namespace weir::processor
