@@ -1,5 +1,7 @@
 #include "broker/api/dispatch.h"
 
+#include <strings.h>
+
 #include <algorithm>
 #include <unordered_map>
 
@@ -191,7 +193,7 @@ std::optional<io::Endpoint> endpoint_for(const ApiRequest& request, BrokerId id)
   if (!broker || broker->fenced || broker->listeners.empty()) return std::nullopt;
   const replication::ListenerImage* found = nullptr;
   for (const auto& l : broker->listeners) {
-    if (l.name == request.connection->listener()) found = &l;
+    if (::strcasecmp(l.name.c_str(), request.connection->listener().c_str()) == 0) found = &l;
   }
   if (!found) found = &broker->listeners.front();
   io::Endpoint e = found->endpoint;

@@ -1,5 +1,7 @@
 #include "broker/fetch/fetch_op.h"
 
+#include <strings.h>
+
 #include <algorithm>
 #include <unordered_map>
 
@@ -390,7 +392,7 @@ void FetchOp::add_endpoint(FetchResponse& response, BrokerId node) const {
   const replication::BrokerImage* broker = handler_->replicas_.image()->broker(node);
   if (broker == nullptr) return;
   for (const replication::ListenerImage& listener : broker->listeners) {
-    if (!context_.listener.empty() && listener.name != context_.listener) continue;
+    if (!context_.listener.empty() && ::strcasecmp(listener.name.c_str(), context_.listener.c_str()) != 0) continue;
     FetchResponse::NodeEndpoint endpoint;
     endpoint.node_id = node;
     endpoint.host = listener.endpoint.host;

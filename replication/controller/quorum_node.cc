@@ -1,5 +1,7 @@
 #include "replication/controller/quorum_node.h"
 
+#include <strings.h>
+
 #include <algorithm>
 #include <list>
 
@@ -366,8 +368,9 @@ class Node final : public QuorumNode, private QuorumListener {
     for (const auto& [id, b] : image()->brokers) {
       // Voters are reached through their controller listeners.
       if (id == options_.node_id || driver_.endpoint_of(id) || b->listeners.empty()) continue;
-      auto l = std::find_if(b->listeners.begin(), b->listeners.end(),
-                            [&](const ListenerImage& x) { return x.name == options_.peer_listener; });
+      auto l = std::find_if(b->listeners.begin(), b->listeners.end(), [&](const ListenerImage& x) {
+        return ::strcasecmp(x.name.c_str(), options_.peer_listener.c_str()) == 0;
+      });
       transport_.set_endpoint(id, (l == b->listeners.end() ? b->listeners.begin() : l)->endpoint);
     }
   }
