@@ -108,6 +108,9 @@ Result<int> open_listener(const Endpoint& at, Blocking blocking) {
   std::vector<SocketAddress> addresses = look_up(at, AI_PASSIVE, &gai_error);
   if (addresses.empty())
     return Error(ErrorCode::invalid_argument, "listen", at.to_string() + ": " + ::gai_strerror(gai_error));
+  // No host means all addresses: a socket for IPv6 takes IPv4, too. The other one is for machines without IPv6.
+  if (at.host.empty())
+    std::ranges::stable_partition(addresses, [](const SocketAddress& a) { return a.storage.ss_family == AF_INET6; });
   int error = EADDRNOTAVAIL;
   for (const SocketAddress& address : addresses) {
     const int fd = open_socket(address.storage.ss_family, blocking);
@@ -115,8 +118,10 @@ Result<int> open_listener(const Endpoint& at, Blocking blocking) {
       error = errno;
       continue;
     }
-    const int on = 1;
+    const int on = 1, off = 0;
     ::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    if (at.host.empty() && address.storage.ss_family == AF_INET6)
+      ::setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
     error = take_port(fd, address);
     if (error == 0) return fd;
     ::close(fd);

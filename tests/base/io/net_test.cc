@@ -230,6 +230,20 @@ TEST_P(NetTest, ABigSendWaitsForASlowReader) {
   EXPECT_TRUE(got == big);
 }
 
+TEST_P(NetTest, NoHostMeansEveryKindOfAddress) {
+  const auto all = net().listen({"", 0}, accepts_);
+  ASSERT_TRUE(all.ok()) << all.error().message();
+  for (const char* host : {"127.0.0.1", "::1"}) {
+    if (!net().listen({host, 0}, accepts_)) continue;  // this machine has no such address
+    accepts_.connections.clear();
+    Op connected;
+    net().connect({host, net().local_endpoint(*all).port}, connected);
+    ASSERT_GE(result_of(connected), 0) << host;
+    ASSERT_TRUE(run_until([&] { return !accepts_.connections.empty(); }));
+    EXPECT_EQ(accepts_.local.host, host);
+  }
+}
+
 TEST_P(NetTest, NobodyListensIsRefused) {
   auto listening = net().listen({"127.0.0.1", 0}, accepts_);
   ASSERT_TRUE(listening.ok());
