@@ -53,6 +53,7 @@ void CommitJournal::start(io::FileId file, uint64_t file_bytes, JournalMark mark
 
 uint64_t CommitJournal::add(JournalEntry entry) {
   CHECK(entry.bytes.size() < UINT32_MAX, "entry too large", entry.bytes.size());
+  options_.bytes_max = std::max<uint64_t>(options_.bytes_max, 4 * entry.bytes.size());  // the caller limits entries
   entry.number = head_.entry + pending_.size();
   pending_.push_back(std::move(entry));
   flush_later();

@@ -25,6 +25,7 @@ void LogSetImpl::check_free_space() {
   }
   if (!low && low_ && !full_) WEIR_WARN("{}: {} MiB free: produces are accepted again", options_.dir, free >> 20);
   low_ = low;
+  spare_bytes_ = low ? 0 : free - options_.free_bytes_floor;
   tell_storage();
 }
 

@@ -424,7 +424,9 @@ ErrorCode LogSetImpl::refusal(Need need) const {
 }
 
 uint64_t LogSetImpl::append_bytes_max() const {
-  return memory_only() ? UINT64_MAX : std::max(options_.journal_bytes_initial, options_.journal_bytes_max) / 4;
+  if (memory_only()) return UINT64_MAX;
+  const uint64_t grown = options_.journal_grows_for_batches ? spare_bytes_ / 2 : 0;
+  return std::max({options_.journal_bytes_initial, options_.journal_bytes_max, grown}) / 4;
 }
 
 void LogSetImpl::notify_later(PartitionLogImpl& log) {

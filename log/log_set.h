@@ -60,6 +60,9 @@ struct LogSetOptions {
   uint64_t tail_cache_bytes = 64ull << 20;        // for all partitions together
   uint64_t tail_cache_unread_bytes = 8ull << 20;  // beyond this, it keeps only what is unwritten or about to be read
   uint32_t journal_groups_in_flight = 4;
+  /// A batch may take a quarter of the journal. With this, the journal grows beyond `journal_bytes_max` for a larger
+  /// one, if the disk has room.
+  bool journal_grows_for_batches = false;
   /// Segments are written and read with O_DIRECT, past the page cache. A start reports whether the file system allows
   /// it.
   bool direct_segments = false;

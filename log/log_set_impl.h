@@ -192,6 +192,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   bool dirs_changed_ = false;
   bool dirs_removed_ = false;
   uint64_t bytes_since_space_check_ = 0;
+  uint64_t spare_bytes_ = 0;  // free space above the floor, at the last check
   uint64_t strays_ = 0;
   MonoTime next_stray_count_{0};
   size_t expansion_left_ = 0;

@@ -41,7 +41,9 @@ Status PartitionLogImpl::accepting(size_t bytes, Origin origin) const {
                                                                 : Need::data;
   if (ErrorCode code = host_.refusal(need); code != ErrorCode::none) return Error(code, "log");
   if (bytes > host_.append_bytes_max())
-    return Error(ErrorCode::record_list_too_large, "log", "larger than a quarter of weir.journal.bytes: raise that");
+    return Error(
+        ErrorCode::record_list_too_large, "log",
+        "too large for the commit journal: raise weir.journal.bytes to four times the batch, or free disk space");
   return {};
 }
 

@@ -10,8 +10,11 @@
 
 namespace weir::broker {
 namespace {
-constexpr FrameLimits kFrames{
-    .chunk_bytes = 64 << 10, .direct_bytes_max = 4 << 20, .frame_bytes_min = 4, .frame_bytes_max = 512u << 20};
+constexpr FrameLimits kFrames{.chunk_bytes = 64 << 10,
+                              .direct_bytes_max = 4 << 20,
+                              .begin_bytes_max = 512u << 20,
+                              .frame_bytes_min = 4,
+                              .frame_bytes_max = INT32_MAX};
 constexpr Duration kBackoffMin{5'000'000}, kBackoffMax{200'000'000};
 }  // namespace
 

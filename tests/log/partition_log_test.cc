@@ -540,6 +540,18 @@ TEST(PartitionLog, AnAppendMayTakeAQuarterOfTheJournal) {
   EXPECT_EQ(log.durable_offset(), 1);
 }
 
+TEST(PartitionLog, TheJournalMayGrowForALargerBatch) {
+  SimLogs s("/data/log", 5);
+  s.options.journal_bytes_initial = s.options.journal_bytes_max = 64 * CommitJournal::kBlock;
+  s.options.journal_grows_for_batches = true;
+  ASSERT_TRUE(s.open().ok());
+  ASSERT_TRUE(s.make().append_as_leader(make_batch({.value_size = 200 * CommitJournal::kBlock}), 0).ok());
+  s.run(std::chrono::seconds(1));
+  EXPECT_EQ(s.log().durable_offset(), 1);
+  ASSERT_TRUE(s.crash(/*power=*/true).ok());
+  EXPECT_EQ(s.log().log_end_offset(), 1);
+}
+
 /// How much a fetch returns depends on replica.fetch.max.bytes, not on the journal (simulator seed 32003569).
 TEST(PartitionLog, AFollowerAppendsMoreThanItsJournalHolds) {
   SimLogs s("/data/log", 5);
