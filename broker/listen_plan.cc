@@ -4,6 +4,7 @@
 #include <map>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 namespace weir::broker {
 namespace {
@@ -63,6 +64,76 @@ Status require_plain(const Protocols& protocols, std::string_view key, const std
                   key, name, it->second));
 }
 
+/// The listener with this name, in any letter case.
+const ListenerSpec* find_listener(const std::vector<ListenerSpec>& listeners, const std::string& name) {
+  const auto found = std::ranges::find(listeners, upper(name), [](const ListenerSpec& l) { return upper(l.name); });
+  return found == listeners.end() ? nullptr : &*found;
+}
+
+std::string spelled_as_in(const std::vector<ListenerSpec>& listeners, const std::string& name) {
+  const ListenerSpec* found = find_listener(listeners, name);
+  return found ? found->name : name;
+}
+
+Result<std::vector<ListenerSpec>> read_listeners(std::string_view key, const config::List& items,
+                                                 const Protocols& protocols, config::Warnings& warnings) {
+  std::vector<ListenerSpec> out;
+  for (const std::string& item : items) {
+    auto spec = parse_listener(item);
+    if (!spec) return refused(fmt::format("{}: {}", key, spec.error().detail));
+    if (spec->endpoint.host.find_first_of("${}[]<>/\"' ") != std::string::npos)
+      return refused(fmt::format("{}: '{}' is neither a host name nor an address", key, spec->endpoint.host));
+    TRY(require_plain(protocols, key, spec->name));
+    if (const ListenerSpec* same = find_listener(out, spec->name)) {
+      warnings.push_back(
+          fmt::format("{} has {} twice, but clients are told one address for each name; give each "
+                      "listener a name of its own",
+                      key, same->name));
+      spec->name = same->name;
+    }
+    out.push_back(*spec);
+  }
+  return out;
+}
+
+/// Checks the listeners for clients and other brokers, and chooses `peer_name`.
+Status plan_broker(const config::BrokerConfig& config, ListenPlan& plan) {
+  std::vector<std::string> names;
+  for (const ListenerSpec& listener : plan.open)
+    if (!plan.is_controller(listener.name)) names.push_back(listener.name);
+  if (names.empty()) {
+    return refused(
+        "listeners has only those of controller.listener.names, but process.roles has broker; add one for clients, "
+        "such as PLAINTEXT://:9092");
+  }
+  const auto is_listed = [&](const std::string& name) { return std::ranges::count(names, name) > 0; };
+  for (const ListenerSpec& told : plan.advertised) {
+    if (is_listed(told.name) || plan.is_controller(told.name)) continue;
+    return refused(fmt::format("advertised.listeners has {}, but listeners has only {}; use the same names in both",
+                               told.name, fmt::join(names, ", ")));
+  }
+  const std::string& chosen = config.inter_broker_listener_name;
+  plan.peer_name = spelled_as_in(plan.open, chosen.empty() ? "PLAINTEXT" : chosen);
+  if (is_listed(plan.peer_name)) return {};
+  plan.peer_name = names.front();
+  const size_t controllers = std::max(config.controller_quorum_voters.size(), plan.bootstrap_servers.size());
+  const bool has_peers = controllers > 1 || std::ranges::count(config.process_roles, "controller") == 0;
+  const bool matters = has_peers && names.size() > 1;
+  if (!chosen.empty()) {
+    const std::string problem = fmt::format(
+        "inter.broker.listener.name is {}, but the listeners for brokers are {}; "
+        "name one of them",
+        chosen, fmt::join(names, ", "));
+    if (matters) return refused(problem);
+    plan.warnings.push_back(fmt::format("{}. Until then brokers use {}", problem, plan.peer_name));
+  } else if (matters) {
+    plan.warnings.push_back(
+        fmt::format("brokers reach each other through {}, the first listener; set inter.broker.listener.name to choose",
+                    plan.peer_name));
+  }
+  return {};
+}
+
 }  // namespace
 
 bool is_open_host(const std::string& host) { return host.empty() || host == "0.0.0.0" || host == "::"; }
@@ -99,7 +170,7 @@ std::string host_for_others(const std::vector<replication::Voter>& voters, Broke
 }
 
 bool ListenPlan::is_controller(const std::string& name) const {
-  return std::find(controller_names.begin(), controller_names.end(), name) != controller_names.end();
+  return std::ranges::count(controller_names, upper(name), upper) > 0;
 }
 
 bool ListenPlan::controllers_apart(const std::vector<replication::Voter>& voters, BrokerId self) const {
@@ -113,20 +184,24 @@ bool ListenPlan::controllers_apart(const std::vector<replication::Voter>& voters
 Result<ListenPlan> plan_listeners(const config::BrokerConfig& config) {
   ListenPlan plan;
   TRY_ASSIGN(Protocols protocols, protocols_of(config));
-  plan.controller_names = config.controller_listener_names;
-  for (const std::string& text : config.listeners) {
-    TRY_ASSIGN(auto spec, parse_listener(text));
-    TRY(require_plain(protocols, "listeners", spec.name));
-    plan.open.push_back(spec);
+  TRY_ASSIGN(plan.open, read_listeners("listeners", config.listeners, protocols, plan.warnings));
+  if (plan.open.empty()) return refused("listeners is empty; name at least one, such as PLAINTEXT://:9092");
+  for (ListenerSpec& listener : plan.open) {
+    // Without a host it would take the port for IPv6, too, which another listener may have for itself.
+    const auto takes_its_port = [&](const ListenerSpec& other) {
+      return other.endpoint.port == listener.endpoint.port && other.endpoint.host.find(':') != std::string::npos;
+    };
+    if (listener.endpoint.host.empty() && std::ranges::any_of(plan.open, takes_its_port))
+      listener.endpoint.host = "0.0.0.0";
   }
+  for (const std::string& name : config.controller_listener_names)
+    plan.controller_names.push_back(spelled_as_in(plan.open, name));
   std::stable_sort(plan.open.begin(), plan.open.end(), [&](const auto& a, const auto& b) {
     return plan.is_controller(a.name) < plan.is_controller(b.name);
   });
-  for (const std::string& text : config.advertised_listeners) {
-    TRY_ASSIGN(auto spec, parse_listener(text));
-    TRY(require_plain(protocols, "advertised.listeners", spec.name));
-    plan.advertised.push_back(spec);
-  }
+  TRY_ASSIGN(plan.advertised,
+             read_listeners("advertised.listeners", config.advertised_listeners, protocols, plan.warnings));
+  for (ListenerSpec& told : plan.advertised) told.name = spelled_as_in(plan.open, told.name);
   for (const std::string& text : config.controller_quorum_bootstrap_servers) {
     const auto server = parse_host_port(text);
     if (!server)
@@ -138,6 +213,7 @@ Result<ListenPlan> plan_listeners(const config::BrokerConfig& config) {
     TRY(require_plain(protocols, "controller.listener.names", name));
   if (const std::string& name = config.inter_broker_listener_name; !name.empty())
     TRY(require_plain(protocols, "inter.broker.listener.name", name));
+  if (std::ranges::count(config.process_roles, "broker") > 0) TRY(plan_broker(config, plan));
   return plan;
 }
 

@@ -10,11 +10,14 @@
 namespace weir::broker {
 
 /// The result of listeners, advertised.listeners, controller.listener.names and listener.security.protocol.map.
+/// Names have no case. Here each is spelled as in `listeners`; other nodes may spell it differently.
 struct ListenPlan {
   std::vector<ListenerSpec> open;        // to bind, controllers last
   std::vector<ListenerSpec> advertised;  // as configured; a host may be missing
   std::vector<std::string> controller_names;
+  std::string peer_name;                        // the listener of other brokers that this one connects to
   std::vector<io::Endpoint> bootstrap_servers;  // controller.quorum.bootstrap.servers
+  config::Warnings warnings;
 
   bool is_controller(const std::string& name) const;
   /// Whether controllers reach each other through listeners of their own: there are some, and this node's address in
@@ -22,9 +25,9 @@ struct ListenPlan {
   bool controllers_apart(const std::vector<replication::Voter>& voters, BrokerId self) const;
 };
 
-/// Errors: invalid_config, naming the key, for malformed values and for every listener whose security protocol is not
-/// PLAINTEXT. TLS and SASL are not supported yet, and a port that is supposed to require credentials must not be open
-/// without them.
+/// Errors: invalid_config, naming the key, for malformed values, keys that contradict each other, and every listener
+/// whose security protocol is not PLAINTEXT. TLS and SASL are not supported yet, and a port that is supposed to require
+/// credentials must not be open without them.
 Result<ListenPlan> plan_listeners(const config::BrokerConfig& config);
 
 /// Empty, 0.0.0.0 or ::

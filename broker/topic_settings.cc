@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/config/relations.h"
+#include "base/util/diag.h"
 #include "broker/name_pattern.h"
 #include "broker/share/offset_reset.h"
 #include "replication/metadata/internal_topics.h"
@@ -78,7 +80,7 @@ replication::TopicSettings topic_settings(const MetadataImage& image, const conf
   s.log.min_cleanable_dirty_ratio = t.min_cleanable_dirty_ratio;
   s.log.min_compaction_lag_ms = t.min_compaction_lag_ms;
   s.log.max_compaction_lag_ms = t.max_compaction_lag_ms;
-  s.log.delete_retention_ms = t.delete_retention_ms;
+  s.log.delete_retention_ms = std::min(t.delete_retention_ms, config::kLongestMs);  // it is added to times
   s.log.system = topic.starts_with("__");
   s.log.producer_id_expiration_ms = broker.producer_id_expiration_ms;
   s.log.flush = flush_policy(t);
@@ -91,8 +93,9 @@ int64_t broker_number(const MetadataImage& image, const config::BrokerConfig& br
 }
 
 replication::ThrottleRates throttle_rates(const MetadataImage& image, const config::BrokerConfig& broker) {
-  return {broker_number(image, broker, "leader.replication.throttled.rate"),
-          broker_number(image, broker, "follower.replication.throttled.rate")};
+  // 0 stops the copying, as good as a byte per second does.
+  const auto rate = [&](const char* name) { return std::max<int64_t>(broker_number(image, broker, name), 1); };
+  return {rate("leader.replication.throttled.rate"), rate("follower.replication.throttled.rate")};
 }
 
 namespace {
@@ -126,9 +129,7 @@ Status check_broker_value(const std::string& name, const std::string& value) {
     return Error(
         ErrorCode::invalid_config, "config",
         "Cannot update these configs dynamically: " + name + "; set it in the properties file and restart the node");
-  TRY(config::validate(*key, value));
-  const config::Values values{{name, value}};
-  return config::check_default_retention({.dynamic_broker = &values});
+  return config::validate(*key, value);
 }
 
 /// The broker's keys group.KIND.min.NAME and group.KIND.max.NAME bound a group's KIND.NAME.
@@ -179,22 +180,48 @@ Status check_override(const config::BrokerConfig& broker, ConfigType type, const
   if (type == ConfigType::topic) return check_topic_value(name, value);
   if (type == ConfigType::group) return check_group_value(broker, name, value);
   if (type == ConfigType::client_metrics) return check_client_metrics_value(name, value);
-  // Kafka's error for an invalid broker config is INVALID_REQUEST (KAFKA-13609).
-  if (Status s = check_broker_value(name, value); !s)
-    return Error(ErrorCode::invalid_request, "config", s.error().detail);
-  return {};
+  return check_broker_value(name, value);
+}
+
+const config::KeyInfo* find_key_of(ConfigType type, const std::string& name) {
+  if (type == ConfigType::topic) return config::find_topic_key(name);
+  if (type == ConfigType::group) return config::find_group_key(name);
+  return type == ConfigType::broker ? config::find_broker_key(name) : nullptr;
+}
+
+Status check_overrides(const config::BrokerConfig& broker, ConfigType type, ConfigMap& overrides) {
+  for (auto& [name, value] : overrides) {
+    if (const config::KeyInfo* key = find_key_of(type, name)) value = config::canonical(*key, value);
+    TRY(check_override(broker, type, name, value));
+  }
+  if (type == ConfigType::topic) return config::check_topic_relations({.topic = &overrides, .file = &broker.set});
+  if (type == ConfigType::group) return config::check_group_relations({.topic = &overrides, .file = &broker.set});
+  if (type != ConfigType::broker) return {};
+  const config::Layers layers{.dynamic_broker = &overrides, .file = &broker.set};
+  TRY(config::check_default_retention(layers));
+  return config::check_topic_relations(layers);
+}
+
+/// The response has no place for a warning, and other nodes may have other limits, so this goes to the log.
+void warn_of_batch_limits(const config::BrokerConfig& broker, ConfigType type, const std::string& resource,
+                          const ConfigMap& overrides) {
+  const auto set = overrides.find(type == ConfigType::topic ? "max.message.bytes" : "message.max.bytes");
+  if (set == overrides.end() || resource.starts_with("__")) return;
+  config::Warnings warnings;
+  config::name_batch_limits(broker, set->first, std::stoll(set->second), warnings);
+  for (const std::string& w : warnings) WEIR_WARN("{}: {}", type == ConfigType::topic ? resource : "brokers", w);
 }
 
 }  // namespace
 
 replication::ConfigRules config_rules(const config::BrokerConfig& broker) {
   replication::ConfigRules rules;
-  rules.validate = [&broker](ConfigType type, const std::string& /*resource*/, const ConfigMap& overrides) -> Status {
-    for (const auto& [name, value] : overrides) TRY(check_override(broker, type, name, value));
-    if (type != ConfigType::topic) return {};
-    const config::TopicConfig topic = config::make_topic_config({.topic = &overrides, .file = &broker.set});
-    if (topic.min_compaction_lag_ms <= topic.max_compaction_lag_ms) return {};
-    return Error(ErrorCode::invalid_config, "config", "min.compaction.lag.ms must not exceed max.compaction.lag.ms");
+  rules.validate = [&broker](ConfigType type, const std::string& resource, ConfigMap& overrides) -> Status {
+    Status s = check_overrides(broker, type, overrides);
+    if (s) warn_of_batch_limits(broker, type, resource, overrides);
+    // Kafka's error for an invalid broker config is INVALID_REQUEST (KAFKA-13609).
+    if (!s && type == ConfigType::broker) return Error(ErrorCode::invalid_request, "config", s.error().detail);
+    return s;
   };
   rules.effective_topic = [&broker](const MetadataImage& image, const ConfigMap& overrides) {
     config::Layers layers = layers_of_broker(image, broker, broker.node_id);
@@ -212,8 +239,7 @@ replication::ConfigRules config_rules(const config::BrokerConfig& broker) {
     return config::effective_topic_value(*key, layers_of_broker(image, broker, broker.node_id)).value;
   };
   rules.is_list = [](ConfigType type, const std::string& name) {
-    const config::KeyInfo* key = type == ConfigType::topic ? config::find_topic_key(name)
-                                                           : config::find_broker_key(name);
+    const config::KeyInfo* key = find_key_of(type, name);
     return key && key->type == config::ValueType::List;
   };
   return rules;

@@ -3,8 +3,13 @@
 #include <algorithm>
 #include <charconv>
 #include <cstdlib>
+#include <type_traits>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/config/providers.h"
+#include "base/config/relations.h"
 
 namespace weir::config {
 namespace {
@@ -18,18 +23,17 @@ std::string dotted(std::string_view identifier) {
 const char* const kAcceptedKeys[] = {
 #define ACCEPTED(name) name,
 #include "base/config/accepted_keys.def"
-#undef ACCEPTED
 };
 
-std::string_view trim(std::string_view s) {
-  while (!s.empty() && std::isspace(static_cast<unsigned char>(s.front()))) s.remove_prefix(1);
-  while (!s.empty() && std::isspace(static_cast<unsigned char>(s.back()))) s.remove_suffix(1);
-  return s;
+std::string lower_case(std::string_view text) {
+  std::string out(text);
+  for (char& c : out) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  return out;
 }
 
 std::optional<int64_t> to_integer(std::string_view s) {
   s = trim(s);
-  if (!s.empty() && s.front() == '+') s.remove_prefix(1);
+  if (s.starts_with('+') && !s.starts_with("+-")) s.remove_prefix(1);
   int64_t v = 0;
   auto [end, error] = std::from_chars(s.data(), s.data() + s.size(), v);
   if (error != std::errc() || end != s.data() + s.size() || s.empty()) return std::nullopt;
@@ -40,7 +44,7 @@ std::optional<double> to_double(std::string_view s) {
   std::string text(trim(s));
   char* end = nullptr;
   double v = std::strtod(text.c_str(), &end);
-  if (text.empty() || *end != '\0') return std::nullopt;
+  if (text.empty() || *end != '\0' || text.find_first_of("xX") != std::string::npos) return std::nullopt;
   return v;
 }
 
@@ -142,26 +146,54 @@ Status refuse_unprotected(const std::string& name, std::string_view value) {
   return {};
 }
 
-}  // namespace
-
-std::vector<std::string> split_list(std::string_view text) {
-  std::vector<std::string> out;
-  while (!text.empty()) {
-    size_t comma = text.find(',');
-    std::string_view item = trim(text.substr(0, comma));
-    if (!item.empty()) out.emplace_back(item);
-    if (comma == std::string_view::npos) break;
-    text.remove_prefix(comma + 1);
+/// What a node's setting says once its placeholders are resolved. A properties file has no comments behind values, but
+/// tutorials show them: where '#' cannot be part of the value, it begins one.
+Result<std::string> value_as_meant(const KeyInfo& key, const Values& values, Warnings& warnings) {
+  std::string_view written = values.at(key.name);
+  const bool free_text = key.is_text() && key.check.kind == Check::Kind::any;
+  if (const size_t hash = written.find('#');
+      !free_text && hash != std::string_view::npos && !trim(written.substr(0, hash)).empty()) {
+    written = trim(written.substr(0, hash));
+    warnings.push_back(
+        fmt::format("{} is read as {}; Kafka would refuse the comment behind it, so move that to a line "
+                    "of its own",
+                    key.name, written));
+  } else if (!key.is_secret() && written.find(" #") != std::string_view::npos) {
+    warnings.push_back(
+        fmt::format("{}: '#' and what follows are part of the value; a comment needs a line of its own", key.name));
   }
-  return out;
+  const auto resolved = resolve_placeholders(written, values);
+  if (!resolved) return Error(resolved.code(), "config", fmt::format("{}: {}", key.name, resolved.error().detail));
+  if (!key.is_secret() && *resolved == written && written.find("${") != std::string_view::npos) {
+    warnings.push_back(fmt::format(
+        "{}: {} is taken literally; a variable is written ${{env:NAME}}, with config.providers", key.name, written));
+  }
+  std::string value = canonical(key, *resolved);
+  if (value.empty() && !key.is_text()) return bad_value(key, "''", "a value is missing");
+  TRY(validate(key, value));
+  return value;
 }
+
+template <class T>
+void assign_of_broker(T& out, const KeyInfo& key, const Layers& layers) {
+  assign(out, effective_broker_value(key, layers).value);
+  if constexpr (std::is_same_v<T, Long>) {
+    constexpr Long kLargest = Long{1} << 50;  // a pebibyte
+    out = std::min(out, key.name.ends_with(".ms")        ? kLongestMs
+                        : key.name.ends_with(".seconds") ? kLongestMs / 1000
+                                                         : kLargest);
+  }
+}
+
+}  // namespace
 
 bool is_accepted_key(std::string_view name) {
   for (const char* key : kAcceptedKeys) {
     if (name == key) return true;
   }
   // The names of per-listener, provider and plugin settings have variable parts.
-  for (std::string_view prefix : {"listener.name.", "config.providers.", "rsm.config.", "rlmm.config.", "confluent."}) {
+  for (std::string_view prefix :
+       {"listener.name.", "config.providers.", "rsm.config.", "rlmm.config.", "confluent.", "zookeeper."}) {
     if (name.substr(0, prefix.size()) == prefix) return true;
   }
   return false;
@@ -210,15 +242,70 @@ const KeyInfo* find_key(std::span<const KeyInfo> keys, std::string_view name) {
   return found == keys.end() ? nullptr : &*found;
 }
 
+#define WEIR_ACCEPTED_ROW(name, type, default_text, why) \
+  {name, ValueType::type, default_text, UpdateMode::cluster_wide, "", without_effect(why), "No effect: " why "."},
+
+const KeyInfo* find_accepted_topic_key(std::string_view name) {
+  static const std::vector<KeyInfo> keys = {
+#define ACCEPTED_TOPIC WEIR_ACCEPTED_ROW
+#include "base/config/accepted_keys.def"
+  };
+  return find_key(keys, name);
+}
+
+const KeyInfo* find_accepted_group_key(std::string_view name) {
+  static const std::vector<KeyInfo> keys = {
+#define ACCEPTED_GROUP WEIR_ACCEPTED_ROW
+#include "base/config/accepted_keys.def"
+  };
+  return find_key(keys, name);
+}
+
+#undef WEIR_ACCEPTED_ROW
+
 }  // namespace
 
 const KeyInfo* find_client_metrics_key(std::string_view name) { return find_key(client_metrics_keys(), name); }
-const KeyInfo* find_group_key(std::string_view name) { return find_key(group_keys(), name); }
 const KeyInfo* find_broker_key(std::string_view name) { return find_key(broker_keys(), name); }
-const KeyInfo* find_topic_key(std::string_view name) { return find_key(topic_keys(), name); }
 
-Status validate(const KeyInfo& key, std::string_view value) {
+const KeyInfo* find_group_key(std::string_view name) {
+  const KeyInfo* key = find_key(group_keys(), name);
+  return key ? key : find_accepted_group_key(name);
+}
+
+const KeyInfo* find_topic_key(std::string_view name) {
+  const KeyInfo* key = find_key(topic_keys(), name);
+  return key ? key : find_accepted_topic_key(name);
+}
+
+std::string canonical(const KeyInfo& key, std::string_view value) {
   value = trim(value);
+  const std::string lower = lower_case(value);
+  switch (key.type) {
+    case ValueType::Bool:
+      if (lower == "true" || lower == "false") return lower;
+      break;
+    case ValueType::Int:
+    case ValueType::Long:
+      if (const auto number = to_integer(value)) return std::to_string(*number);
+      break;
+    case ValueType::Double:  // Java allows the suffix of a literal
+      if ((lower.ends_with('d') || lower.ends_with('f')) && to_double(value.substr(0, value.size() - 1)))
+        value.remove_suffix(1);
+      break;
+    case ValueType::List:
+      return fmt::format("{}", fmt::join(split_list(value), ","));
+    case ValueType::String:
+      if (key.name == "group.consumer.migration.policy") return lower;  // the only choice whose case Kafka ignores
+      break;
+    case ValueType::Password:
+      break;
+  }
+  return std::string(value);
+}
+
+Status validate(const KeyInfo& key, std::string_view written) {
+  const std::string value = canonical(key, written);
   long double number = 0;  // exact for every Long
   switch (key.type) {
     case ValueType::Bool:
@@ -279,72 +366,16 @@ Status validate(const KeyInfo& key, std::string_view value) {
   return {};
 }
 
-Result<Values> parse_properties(std::string_view text) {
-  Values values;
-  std::string line;
-  auto take_line = [&]() -> bool {  // one logical line; false at the end
-    line.clear();
-    bool any_line = false;
-    while (!text.empty()) {
-      any_line = true;
-      size_t end = text.find('\n');
-      std::string_view raw = text.substr(0, end);
-      text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
-      if (!raw.empty() && raw.back() == '\r') raw.remove_suffix(1);
-      while (!raw.empty() && std::isspace(static_cast<unsigned char>(raw.front()))) raw.remove_prefix(1);
-      if (line.empty() && (raw.empty() || raw.front() == '#' || raw.front() == '!')) {
-        return true;
-      }
-      size_t slashes = 0;
-      while (slashes < raw.size() && raw[raw.size() - 1 - slashes] == '\\') ++slashes;
-      bool continued = slashes % 2 == 1;
-      line.append(raw.substr(0, raw.size() - (continued ? 1 : 0)));
-      if (!continued) return true;
-    }
-    return any_line;
-  };
-  auto unescape = [](std::string_view s) {
-    std::string out;
-    for (size_t i = 0; i < s.size(); ++i) {
-      if (s[i] != '\\' || i + 1 == s.size()) {
-        out.push_back(s[i]);
-        continue;
-      }
-      char c = s[++i];
-      out.push_back(c == 'n' ? '\n' : c == 't' ? '\t' : c == 'r' ? '\r' : c == 'f' ? '\f' : c);
-    }
-    return out;
-  };
-  while (take_line()) {
-    if (line.empty()) continue;
-    size_t at = 0;
-    while (at < line.size() && line[at] != '=' && line[at] != ':' &&
-           !std::isspace(static_cast<unsigned char>(line[at]))) {
-      at += line[at] == '\\' ? 2 : 1;
-    }
-    at = std::min(at, line.size());
-    std::string key = unescape(std::string_view(line).substr(0, at));
-    std::string_view rest = trim(std::string_view(line).substr(at));
-    if (!rest.empty() && (rest.front() == '=' || rest.front() == ':')) rest = trim(rest.substr(1));
-    values[key] = unescape(rest);
-  }
-  return values;
-}
-
-Result<BrokerConfig> make_broker_config(const Values& values, std::vector<std::string>& warnings) {
+Result<BrokerConfig> make_broker_config(const Values& values, Warnings& warnings) {
   BrokerConfig config;
   std::string ignored;
   for (const auto& [name, value] : values) {
     if (const KeyInfo* key = find_broker_key(name)) {
-      if (value.empty() && !key->is_text()) {
-        return bad_value(*key, "''", "a value is missing");
-      }
-      TRY(validate(*key, value));
-      config.set[name] = value;
+      TRY_ASSIGN(config.set[name], value_as_meant(*key, values, warnings));
       if (is_accepted_key(name)) ignored.append(ignored.empty() ? "" : ", ").append(name);
     } else if (is_accepted_key(name)) {
       TRY(refuse_unprotected(name, value));
-      ignored.append(ignored.empty() ? "" : ", ").append(name);
+      if (!name.starts_with("config.providers")) ignored.append(ignored.empty() ? "" : ", ").append(name);
     } else {
       auto near = nearest_key(name);
       return Error(
@@ -358,24 +389,9 @@ Result<BrokerConfig> make_broker_config(const Values& values, std::vector<std::s
   if (!ignored.empty()) warnings.push_back(fmt::format("keys of Kafka without a meaning here, ignored: {}", ignored));
   Layers layers;
   layers.file = &config.set;
-  TRY(check_default_retention(layers));
-#define BROKER(identifier, ...) \
-  assign(config.identifier, effective_broker_value(*find_broker_key(dotted(#identifier)), layers).value);
+#define BROKER(identifier, ...) assign_of_broker(config.identifier, *find_broker_key(dotted(#identifier)), layers);
 #include "base/config/keys.def"
-  if (config.node_id < 0) config.node_id = config.broker_id;
-  if (config.log_dirs.size() > 1) {
-    return Error(ErrorCode::invalid_config, "config",
-                 fmt::format("log.dirs: {} directories are given, but a node keeps everything in one; name one of them "
-                             "(to use several disks, run a node on each)",
-                             config.log_dirs.size()));
-  }
-  if (config.set.contains("weir.tail.cache.unread.bytes") &&
-      config.weir_tail_cache_unread_bytes > config.weir_tail_cache_bytes) {
-    return Error(ErrorCode::invalid_config, "config",
-                 fmt::format("weir.tail.cache.unread.bytes: {} is more than the whole cache; lower it, or raise "
-                             "weir.tail.cache.bytes from {}",
-                             config.weir_tail_cache_unread_bytes, config.weir_tail_cache_bytes));
-  }
+  TRY(reconcile(config, warnings));
   return config;
 }
 
@@ -393,19 +409,14 @@ Effective effective_topic_value(const KeyInfo& key, const Layers& layers) {
   return {key.default_text, Source::default_config};
 }
 
-Status check_default_retention(const Layers& layers) {
-  const auto retention = set_broker_value("log.retention.ms", layers);
-  if (!retention || to_integer(retention->value) != 0) return {};
-  return Error(ErrorCode::invalid_config, "config",
-               "log.retention.ms, log.retention.minutes or log.retention.hours is 0, which would delete all records at "
-               "once; use -1 to keep them forever, or a time above 0");
-}
-
 TopicConfig make_topic_config(const Layers& layers) {
   TopicConfig config;
 #define TOPIC(identifier, ...) \
   assign(config.identifier, effective_topic_value(*find_topic_key(dotted(#identifier)), layers).value);
 #include "base/config/keys.def"
+  // Any negative value means "no limit".
+  config.retention_ms = std::max<Long>(config.retention_ms, -1);
+  config.retention_bytes = std::max<Long>(config.retention_bytes, -1);
   return config;
 }
 

@@ -1,12 +1,12 @@
 #pragma once
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/config/properties.h"
 #include "base/util/result.h"
 
 /// Settings of nodes and topics. Each key is declared once, in keys.def.
@@ -70,6 +70,7 @@ std::span<const KeyInfo> broker_keys();
 std::span<const KeyInfo> topic_keys();
 std::span<const KeyInfo> group_keys();
 std::span<const KeyInfo> client_metrics_keys();
+/// These find the keys of topics and groups in accepted_keys.def, too, which the lists above leave out.
 const KeyInfo* find_client_metrics_key(std::string_view name);
 const KeyInfo* find_group_key(std::string_view name);
 const KeyInfo* find_broker_key(std::string_view name);
@@ -79,10 +80,14 @@ const KeyInfo* find_topic_key(std::string_view name);
 /// …").
 Status validate(const KeyInfo& key, std::string_view value);
 
-/// Values by wire name, as text.
-using Values = std::map<std::string, std::string>;
+/// The plain spelling of a value, in which it is stored and described: "true" for " True", "7" for "+07".
+std::string canonical(const KeyInfo& key, std::string_view value);
 
-/// Typed values of all broker keys; `set` has those given in the file, as text.
+/// Longer times act as this one, 30 years: some multiples of it still fit into a Duration, which counts nanoseconds.
+inline constexpr Long kLongestMs = Long{30} * 365 * 24 * 3600 * 1000;
+
+/// The values with which a node runs (relations.h). No Long is so large that arithmetic on it overflows. `set` has the
+/// values given in the file, as canonical text.
 struct BrokerConfig {
 #define BROKER(identifier, type, ...) type identifier{};
 #include "base/config/keys.def"
@@ -97,16 +102,10 @@ struct GroupConfig {
 #include "base/config/keys.def"
 };
 
-/// The items of a List value, trimmed, without empty ones.
-std::vector<std::string> split_list(std::string_view text);
-
-/// Parses a Java properties file: comments, '=', ':' or whitespace as separator, escapes, continued lines. The last
-/// value of a key wins.
-Result<Values> parse_properties(std::string_view text);
-
+/// Resolves placeholders (providers.h), checks each value, then the values against each other (relations.h).
 /// Errors: invalid_config with the key; if neither Weir nor Kafka has that key, also with the most similar one. Kafka
 /// keys without meaning here add a line to `warnings`.
-Result<BrokerConfig> make_broker_config(const Values& values, std::vector<std::string>& warnings);
+Result<BrokerConfig> make_broker_config(const Values& values, Warnings& warnings);
 
 /// A key's effective value: the topic's, else the dynamic broker value, else the one in the file, else the default.
 struct Effective {
@@ -121,8 +120,6 @@ struct Layers {
 };
 Effective effective_topic_value(const KeyInfo& key, const Layers& layers);
 Effective effective_broker_value(const KeyInfo& key, const Layers& layers);
-/// Refuses a default retention time of 0, as Kafka does: it is easily taken for "no limit". Errors: invalid_config.
-Status check_default_retention(const Layers& layers);
 TopicConfig make_topic_config(const Layers& layers);
 GroupConfig make_group_config(const Layers& layers);
 

@@ -51,13 +51,19 @@ std::vector<Response::DescribeConfigsResourceResult> describe_keys(std::span<con
                                                                    const wire::DescribeConfigsRequest& body) {
   auto rename = [own](config::Source& source) { source = source == config::Source::topic ? own : source; };
   std::vector<Response::DescribeConfigsResourceResult> configs;
-  for (const config::KeyInfo& key : keys) {
-    if (!asked_for(resource, key.name)) continue;
+  const auto add = [&](const config::KeyInfo& key) {
+    if (!asked_for(resource, key.name)) return;
     config::Effective value = config::effective_topic_value(key, layers);
     std::vector<config::Synonym> synonyms = config::synonyms_of_topic_key(key, layers);
     rename(value.source);
     for (config::Synonym& synonym : synonyms) rename(synonym.source);
     configs.push_back(describe(key, value, std::move(synonyms), false, body));
+  };
+  for (const config::KeyInfo& key : keys) add(key);
+  for (const auto& [name, value] : *layers.topic) {  // those of accepted_keys.def are described only where they are set
+    if (std::ranges::count(keys, name, &config::KeyInfo::name) > 0) continue;
+    const auto* key = own == config::Source::group ? config::find_group_key(name) : config::find_topic_key(name);
+    if (key) add(*key);
   }
   return configs;
 }

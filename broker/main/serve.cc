@@ -11,7 +11,6 @@
 #include <cstdio>
 #include <cstdlib>
 #include <fstream>
-#include <sstream>
 #include <thread>
 
 #include <fmt/format.h>
@@ -20,6 +19,8 @@
 #include "base/util/diag.h"
 #include "base/util/json_text.h"
 #include "base/util/process_memory.h"
+#include "base/util/saved_text.h"
+#include "broker/listen_plan.h"
 #include "broker/log_dir.h"
 #include "broker/main/dashboard/web_backend.h"
 #include "broker/main/events/event_api.h"
@@ -32,6 +33,7 @@
 #include "broker/main/monitor/query_api.h"
 #include "broker/main/startup_error.h"
 #include "broker/node.h"
+#include "broker/roles.h"
 #include "processor/functions/user_function.h"
 #include "web/server.h"
 
@@ -208,8 +210,9 @@ bool is_own_listener(const config::BrokerConfig& config, const std::string& addr
 Status find_voters(io::Disk& disk, broker::NodeOptions& node) {
   const config::BrokerConfig& c = node.config;
   for (const std::string& text : c.controller_quorum_voters) {
-    TRY_ASSIGN(auto voter, broker::parse_voter(text));
-    node.voters.push_back(voter);
+    const auto voter = broker::parse_voter(text);
+    if (!voter) return Error(ErrorCode::invalid_config, "config", "controller.quorum.voters: " + voter.error().detail);
+    node.voters.push_back(*voter);
   }
   if (!node.voters.empty()) return {};
   broker::InitialVoters formatted;
@@ -232,26 +235,43 @@ Status find_voters(io::Disk& disk, broker::NodeOptions& node) {
                "controller.quorum.bootstrap.servers=HOST:PORT,… to the controllers of that cluster");
 }
 
+/// Releases 6ccb596 and 5c46bfa took placeholders and escapes in the log directory's name literally. A node that has
+/// its data under that name must not start empty under the right one.
+void keep_literal_log_dir(config::Values literal, config::BrokerConfig& config) {
+  const auto is_formatted = [](const std::string& dir) {
+    return !dir.empty() && ::access((dir + "/meta.properties").c_str(), F_OK) == 0;
+  };
+  const std::string meant = broker::log_dir_of(config);
+  const std::string used = literal[config.log_dirs.empty() ? "log.dir" : "log.dirs"];
+  if (is_formatted(meant) || !is_formatted(used)) return;
+  WEIR_WARN(
+      "the log directory is set to {0}, but the data is in {1}, which stays in use; stop the node and move it to {0}",
+      meant, used);
+  config.log_dirs = {used};
+}
+
 }  // namespace
 
 Result<config::BrokerConfig> load_config(const std::string& path, const std::vector<std::string>& overrides) {
-  std::ifstream in(path);
-  if (!in) return Error(ErrorCode::not_found, "config", fmt::format("{} cannot be read", path));
-  std::stringstream text;
-  text << in.rdbuf();
-  TRY_ASSIGN(config::Values values, config::parse_properties(text.str()));
+  const auto in_file = [&](const Error& e) { return Error(e.code, "config", fmt::format("{}: {}", path, e.detail)); };
+  TRY_ASSIGN(const std::string bytes, read_saved_bytes(path, config::kFileBytesMax));
+  config::Warnings warnings;
+  auto values = config::parse_properties(bytes, &warnings);
+  if (!values) return in_file(values.error());
+  TRY_ASSIGN(config::Values literal, config::parse_undecoded_properties(bytes));
+  for (const std::string& w : std::exchange(warnings, {})) WEIR_WARN("{}: {}", path, w);
   for (const std::string& o : overrides) {
     size_t eq = o.find('=');
     if (eq == std::string::npos)
       return Error(ErrorCode::invalid_argument, "config", fmt::format("'{}' is not key=value", o));
-    values[o.substr(0, eq)] = o.substr(eq + 1);
+    literal[o.substr(0, eq)] = (*values)[o.substr(0, eq)] = o.substr(eq + 1);
   }
-  std::vector<std::string> warnings;
-  auto config = config::make_broker_config(values, warnings);
-  if (!config) return Error(config.code(), "config", fmt::format("{}: {}", path, config.error().detail));
+  auto config = config::make_broker_config(*values, warnings);
+  if (!config) return in_file(config.error());
   for (const std::string& w : warnings) WEIR_WARN("{}", w);
   if (config->node_id < 0)
     return Error(ErrorCode::invalid_config, "config", fmt::format("{}: node.id is missing", path));
+  keep_literal_log_dir(std::move(literal), *config);
   return config;
 }
 
@@ -273,6 +293,8 @@ int serve(ServeOptions options) {
                   : level == "error" ? diag::Level::error
                   : level == "off"   ? diag::Level::off
                                      : diag::Level::info);
+  auto plan = broker::plan_listeners(options.config);  // before anything is formatted
+  if (!plan) return fail(plan.error());
   raise_descriptor_limit();
   processor::set_user_function_host({options.config.weir_functions_dir, {}});
   std::string why;
@@ -303,6 +325,8 @@ int serve(ServeOptions options) {
   node_options.give_back_memory = give_back_memory;
   if (Status s = identify(rt, options, node_options); !s) return fail(s.error());
   if (Status s = find_voters(rt.disk(), node_options); !s) return fail(s.error());
+  if (Status s = broker::check_roles(options.config, node_options.voters, plan->warnings); !s) return fail(s.error());
+  for (const std::string& w : plan->warnings) WEIR_WARN("{}", w);
   std::string cluster_id = node_options.cluster_id;
   const std::string admitted = node_options.readmit_voter ? broker::admission_file(node_options.log_dir) : "";
   auto opened = broker::Node::open(rt, std::move(node_options));
@@ -386,7 +410,7 @@ int serve(ServeOptions options) {
   };
   auto ready = [&] {
     io::Endpoint kafka = node.listeners()[0].endpoint;
-    if (kafka.host == "0.0.0.0" || kafka.host.empty()) kafka.host = "127.0.0.1";
+    if (broker::is_open_host(kafka.host)) kafka.host = "127.0.0.1";
     int64_t ms = now_ms() - started;
     // Not with fmt::print, which throws if nobody reads the output any more.
     const std::string line = fmt::format(

@@ -23,9 +23,9 @@ struct EffectiveConfig {
 /// What the controller needs to know about config keys, injected by main from base/config. If a function is empty,
 /// everything is valid and nothing has a default.
 struct ConfigRules {
-  /// Checks all overrides of one resource (a broker named "" is the cluster default). The error's detail is shown to
-  /// the client. Errors: invalid_config.
-  std::function<Status(ConfigType, const std::string& resource, const ConfigMap& overrides)> validate;
+  /// Checks all overrides of one resource (a broker named "" is the cluster default) and rewrites them in their
+  /// plain spelling. The error's detail is shown to the client. Errors: invalid_config.
+  std::function<Status(ConfigType, const std::string& resource, ConfigMap& overrides)> validate;
   /// All configs of a topic with these overrides, as DescribeConfigs would show them.
   std::function<std::vector<EffectiveConfig>(const MetadataImage&, const ConfigMap& overrides)> effective_topic;
   /// Value of a topic config when the topic does not set it (from broker configs and defaults); nullopt: no such key.

@@ -17,7 +17,8 @@ std::vector<std::string> split_list(const std::string& text) {
   std::vector<std::string> out;
   for (size_t at = 0; at <= text.size();) {
     size_t comma = std::min(text.find(',', at), text.size());
-    if (comma > at) out.push_back(text.substr(at, comma - at));
+    const size_t first = text.find_first_not_of(' ', at);
+    if (first < comma) out.push_back(text.substr(first, text.find_last_not_of(' ', comma - 1) + 1 - first));
     at = comma + 1;
   }
   return out;
@@ -151,7 +152,7 @@ wire::ConfigRecord config_record(ConfigType type, const std::string& resource, c
 }
 
 PartError validate_configs(const ControllerContext& c, ConfigType type, const std::string& resource,
-                           const ConfigMap& overrides) {
+                           ConfigMap& overrides) {
   if (!c.options.configs.validate) return {};
   Status s = c.options.configs.validate(type, resource, overrides);
   if (s) return {};

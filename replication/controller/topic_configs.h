@@ -17,8 +17,9 @@ Result<ControllerDecision<wire::AlterConfigsResponse>> decide(const ControllerCo
 
 wire::ConfigRecord config_record(ConfigType type, const std::string& resource, const std::string& key,
                                  std::optional<std::string> value);
+/// ConfigRules::validate, which may respell the values.
 PartError validate_configs(const ControllerContext& c, ConfigType type, const std::string& resource,
-                           const ConfigMap& overrides);
+                           ConfigMap& overrides);
 /// Refuses changes that would let records of a state topic (internal_topics.h) expire.
 PartError check_state_topic(const std::string& topic, const ConfigMap& before, const ConfigMap& after);
 

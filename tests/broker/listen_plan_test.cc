@@ -105,5 +105,51 @@ TEST(ListenPlan, TheStandInIsReachableFromOtherMachines) {
   EXPECT_EQ(host_for_others({voter(1, "10.0.0.1")}, 4, nullptr), "127.0.0.1");
 }
 
+/// A broker with these listeners, beside a controller.
+config::Values broker_with(const char* listeners, config::Values more = {}) {
+  more.insert({{"process.roles", "broker"},
+               {"listeners", listeners},
+               {"listener.security.protocol.map",
+                "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,INSIDE:PLAINTEXT,OUTSIDE:PLAINTEXT"}});
+  return more;
+}
+
+TEST(ListenPlan, NamesHaveNoCase) {
+  auto p = plan(broker_with("Controller://:3,outside://:1,inside://:2",
+                            {{"advertised.listeners", "OUTSIDE://far:7"}, {"inter.broker.listener.name", "INSIDE"}}));
+  ASSERT_TRUE(p.ok()) << p.error().message();
+  EXPECT_EQ(advertise(*p, p->open[0], 1, "").endpoint.to_string(), "far:7");
+  EXPECT_EQ(p->peer_name, "inside");
+  EXPECT_EQ(p->controller_names, std::vector<std::string>{"Controller"});
+  EXPECT_EQ(p->open.back().name, "Controller");
+  EXPECT_TRUE(p->warnings.empty());
+}
+
+TEST(ListenPlan, BrokersMeetOnPlaintextUnlessToldOtherwise) {
+  EXPECT_EQ(plan(broker_with("OUTSIDE://:1,PLAINTEXT://:2"))->peer_name, "PLAINTEXT");
+  const auto guessed = plan(broker_with("OUTSIDE://:1,INSIDE://:2"));
+  EXPECT_EQ(guessed->peer_name, "OUTSIDE");
+  EXPECT_EQ(guessed->warnings.size(), 1u);
+  const config::Values inside{{"inter.broker.listener.name", "INSIDE"}};
+  EXPECT_TRUE(has(refusal(broker_with("OUTSIDE://:1,PLAINTEXT://:2", inside)), "inter.broker.listener.name is INSIDE"));
+  EXPECT_EQ(plan(broker_with("OUTSIDE://:1", inside))->warnings.size(), 1u) << "there is no other choice";
+}
+
+TEST(ListenPlan, ListenersThatCannotServeAreRefused) {
+  EXPECT_TRUE(has(refusal(broker_with("INSIDE://:1", {{"advertised.listeners", "OUTSIDE://far:7"}})),
+                  "advertised.listeners has OUTSIDE, but listeners has only INSIDE"));
+  EXPECT_TRUE(has(refusal(broker_with("INSIDE://:1", {{"advertised.listeners", "INSIDE://${HOST}:7"}})), "${HOST}"));
+  EXPECT_TRUE(has(refusal(broker_with("CONTROLLER://:1")), "add one for clients"));
+  EXPECT_TRUE(has(refusal(broker_with("")), "listeners is empty"));
+  EXPECT_EQ(refusal(broker_with("CONTROLLER://:1", {{"process.roles", "controller"}})), "accepted");
+}
+
+TEST(ListenPlan, IPv6MayHaveAListenerOfItsOwn) {
+  const auto p = plan(broker_with("PLAINTEXT://:1,INSIDE://[::1]:1,OUTSIDE://:2"));
+  EXPECT_EQ(p->open[0].endpoint.host, "0.0.0.0");
+  EXPECT_EQ(p->open[1].endpoint.host, "::1");
+  EXPECT_EQ(p->open[2].endpoint.host, "");
+}
+
 }  // namespace
 }  // namespace weir::broker

@@ -52,5 +52,73 @@ TEST(TopicSettings, AFlushLimitOverridesWeirFlush) {
   EXPECT_EQ(policy("ms"), log::FlushPolicy::ack);
 }
 
+TEST(TopicSettings, ValuesAreStoredAsEveryReaderUnderstandsThem) {
+  using replication::ConfigType;
+  NodeWorld w;
+  ASSERT_EQ(w.create("t", 1, {{"unclean.leader.election.enable", "True"}, {"remote.log.copy.disable", "False"}}), 0);
+  ASSERT_EQ(w.configure(ConfigType::topic, "t", {{"min.insync.replicas", " +1"}}), 0);
+  ASSERT_EQ(w.configure(ConfigType::broker, "", {{"unclean.leader.election.enable", "TRUE"}}), 0);
+  const replication::MetadataImage& image = w.node().services().image();
+  EXPECT_EQ(image.config(ConfigType::topic, "t"), (Settings{{"unclean.leader.election.enable", "true"},
+                                                            {"remote.log.copy.disable", "false"},
+                                                            {"min.insync.replicas", "1"}}));
+  EXPECT_EQ(image.config(ConfigType::broker, "").at("unclean.leader.election.enable"), "true");
+  EXPECT_NE(w.configure(ConfigType::topic, "t", {{"remote.log.copy.disable", "true"}}), 0);
+  EXPECT_NE(w.configure(ConfigType::broker, "", {{"log.retention.ms", "0"}}), 0);
+}
+
+TEST(TopicSettings, ALimitBelowATopicsLargestBatchIsNamed) {
+  config::Warnings warnings;
+  const auto broker = config::make_broker_config({{"weir.journal.bytes", "8388608"}}, warnings);
+  Settings overrides{{"max.message.bytes", "3000000"}};
+  diag::set_level(diag::Level::info);
+  testing::internal::CaptureStderr();
+  EXPECT_TRUE(config_rules(*broker).validate(replication::ConfigType::topic, "t", overrides).ok());
+  EXPECT_NE(testing::internal::GetCapturedStderr().find("raise weir.journal.bytes to 12000000"), std::string::npos);
+}
+
+/// Writes to three nodes with these settings, leaves them idle and writes again. Gives the events of the idle time.
+uint64_t idle_events_of_a_healthy_cluster(const Settings& settings) {
+  NodeWorld w(settings, 3);
+  EXPECT_EQ(w.create("t"), 0);
+  EXPECT_EQ(w.produce("t"), 0);
+  const uint64_t before = w.world.events();
+  w.world.run_for(5s);
+  const uint64_t events = w.world.events() - before;
+  EXPECT_EQ(w.produce("t"), 0);
+  replication::Partition& partition = *w.node().services().replicas.find({"t", 0});
+  EXPECT_EQ(partition.log().log_start_offset(), 0);
+  EXPECT_EQ(w.node().services().image().topic("t")->partitions[0].partition_epoch, 0) << "no new leader or ISR";
+  EXPECT_GT(w.node().connection_count(), 2u);
+  return events;
+}
+
+TEST(NodeSettings, KafkasHeartbeatIntervalFencesNobody) {
+  idle_events_of_a_healthy_cluster({{"broker.heartbeat.interval.ms", "2000"}});
+}
+
+TEST(NodeSettings, TheLargestValuesKeepAClusterHealthyAndIdle) {
+  Settings largest;
+  for (const config::KeyInfo& key : config::broker_keys()) {
+    if (key.type == config::ValueType::Long && key.name != "weir.free.bytes.floor")
+      largest[key.name] = "9223372036854775807";
+    if (key.type == config::ValueType::Int && key.name.ends_with(".bytes")) largest[key.name] = "2147483647";
+  }
+  EXPECT_LT(idle_events_of_a_healthy_cluster(largest), 2 * idle_events_of_a_healthy_cluster({}));
+}
+
+TEST(NodeSettings, ZeroAndMinusOneKeepAClusterHealthy) {
+  idle_events_of_a_healthy_cluster({{"connections.max.idle.ms", "-1"},
+                                    {"replica.fetch.max.bytes", "0"},
+                                    {"replica.fetch.response.max.bytes", "0"},
+                                    {"max.incremental.fetch.session.cache.slots", "0"},
+                                    {"leader.replication.throttled.rate", "0"},
+                                    {"metadata.log.max.snapshot.interval.ms", "0"},
+                                    {"log.index.interval.bytes", "0"},
+                                    {"log.index.size.max.bytes", "4"},
+                                    {"log.retention.check.interval.ms", "100"},
+                                    {"log.retention.hours", "-2"}});
+}
+
 }  // namespace
 }  // namespace weir::broker

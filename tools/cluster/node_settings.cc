@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "base/config/config.h"
+#include "base/util/saved_text.h"
 #include "tools/cluster/local_cluster.h"
 
 namespace weir::cluster {
@@ -42,11 +43,12 @@ Settings listeners_of(const Ports& ports, int node, int nodes) {
 
 std::string with_settings(const std::string& text, const Settings& settings) {
   std::vector<std::string> lines;
-  std::istringstream in(text);
+  std::istringstream in(clean_text(text));
   for (std::string line; std::getline(in, line);) lines.push_back(line);
   for (const auto& [key, value] : settings) {
     std::string wanted = key;
-    wanted.append("=").append(value);
+    wanted += '=';
+    for (const char c : value) wanted += c == '\\' ? "\\\\" : c == '\n' ? "\\n" : c == '\r' ? "\\r" : std::string(1, c);
     auto names_key = [&key = key](const std::string& line) {
       return line.size() > key.size() && line.starts_with(key) && line[key.size()] == '=';
     };

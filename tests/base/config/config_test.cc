@@ -29,6 +29,57 @@ TEST(BrokerConfig, DefaultsAndTypes) {
   EXPECT_NE(warnings[0].find("background.threads, num.io.threads"), std::string::npos);
 }
 
+TEST(BrokerConfig, ValuesAreKeptInTheirPlainSpelling) {
+  Warnings warnings;
+  const auto c = make_broker_config({{"auto.create.topics.enable", "FALSE"},
+                                     {"unclean.leader.election.enable", " True"},
+                                     {"num.partitions", "+03"},
+                                     {"log.cleaner.min.cleanable.ratio", "0.25d"},
+                                     {"log.cleanup.policy", "compact, delete"},
+                                     {"group.consumer.migration.policy", "UPGRADE"}},
+                                    warnings);
+  ASSERT_TRUE(c.ok()) << c.error().message();
+  EXPECT_EQ(c->set, (Values{{"auto.create.topics.enable", "false"},
+                            {"unclean.leader.election.enable", "true"},
+                            {"num.partitions", "3"},
+                            {"log.cleaner.min.cleanable.ratio", "0.25"},
+                            {"log.cleanup.policy", "compact,delete"},
+                            {"group.consumer.migration.policy", "upgrade"}}));
+  EXPECT_TRUE(c->unclean_leader_election_enable);
+}
+
+TEST(BrokerConfig, ACommentBehindAValueGetsAWarning) {
+  Warnings warnings;
+  const auto c = make_broker_config({{"log.segment.bytes", "1073741824 # 1GB"},
+                                     {"delete.topic.enable", "false#no"},
+                                     {"compression.type", "lz4 # fast"},
+                                     {"broker.rack", "a # b"},
+                                     {"weir.http.token", "a #b"}},
+                                    warnings);
+  ASSERT_TRUE(c.ok()) << c.error().message();
+  EXPECT_EQ(c->log_segment_bytes, 1 << 30);
+  EXPECT_FALSE(c->delete_topic_enable);
+  EXPECT_EQ(c->compression_type, "lz4");
+  EXPECT_EQ(c->broker_rack, "a # b") << "as in Kafka";
+  EXPECT_EQ(c->weir_http_token, "a #b");
+  EXPECT_EQ(warnings.size(), 4u);
+  EXPECT_FALSE(make_broker_config({{"log.cleanup.policy", "# none"}}, warnings).ok());
+}
+
+TEST(BrokerConfig, TheLargestValuesLeaveRoomForArithmetic) {
+  Values values;
+  for (const KeyInfo& key : broker_keys())
+    if (key.type == ValueType::Long) values[key.name] = "9223372036854775807";
+  Warnings warnings;
+  const auto c = make_broker_config(values, warnings);
+  ASSERT_TRUE(c.ok()) << c.error().message();
+  EXPECT_EQ(c->replica_lag_time_max_ms, kLongestMs);
+  EXPECT_EQ(c->leader_imbalance_check_interval_seconds, kLongestMs / 1000);
+  EXPECT_EQ(c->weir_series_memory_bytes, int64_t{1} << 50);
+  EXPECT_EQ(make_topic_config({.file = &c->set}).retention_ms, INT64_MAX);
+  static_assert(kLongestMs < INT64_MAX / 1'000'000 / 8);
+}
+
 TEST(BrokerConfig, RequestTimeoutIsDescribedAndSaidToHaveNoEffect) {
   ASSERT_NE(find_broker_key("request.timeout.ms"), nullptr);
   EXPECT_EQ(effective_broker_value(*find_broker_key("request.timeout.ms"), {}).value, "30000");

@@ -8,6 +8,10 @@ namespace {
 TEST(NodeSettings, WhatSomebodyWroteInTheFileStays) {
   EXPECT_EQ(with_settings("a=1\n# ours\nb=2\na=3\n", {{"a", "4"}, {"c", "5"}}), "a=4\n# ours\nb=2\nc=5\n");
   EXPECT_EQ(with_settings("", {{"a", "1"}, {"a", "2"}}), "a=2\n");
+  EXPECT_EQ(with_settings("\xEF\xBB\xBF"
+                          "a=1\r\n",
+                          {{"a", "x\\y\nb=2"}}),
+            "a=x\\\\y\\nb=2\n");
 }
 
 TEST(NodeSettings, ANewNodeHasAFileThatItStartsWith) {

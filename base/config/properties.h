@@ -1,0 +1,32 @@
+#pragma once
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/util/result.h"
+
+namespace weir::config {
+
+/// Values by wire name, as text.
+using Values = std::map<std::string, std::string>;
+/// Lines for the log about settings that are accepted, but do not do quite what they say.
+using Warnings = std::vector<std::string>;
+
+/// Largest properties file, and largest file that a placeholder refers to.
+inline constexpr size_t kFileBytesMax = 4 << 20;
+
+/// Parses a Java properties file, however it was saved (saved_text.h): comments, '=', ':' or whitespace as separator,
+/// escapes, continued lines. The last value of a key wins. A line that is not UTF-8 is read as Latin-1, as Kafka reads
+/// it, with a warning. Errors: invalid_config, with the line, if a key is not text.
+Result<Values> parse_properties(std::string_view bytes, Warnings* warnings = nullptr);
+
+/// The same without decoding \uXXXX and Latin-1. Releases 6ccb596 and 5c46bfa named their log directories that way.
+Result<Values> parse_undecoded_properties(std::string_view bytes);
+
+/// The items of a List value, trimmed, without empty ones.
+std::vector<std::string> split_list(std::string_view text);
+/// Without white space at either end.
+std::string_view trim(std::string_view text);
+
+}  // namespace weir::config
