@@ -218,8 +218,7 @@ Status NodeImpl::open_listeners(std::vector<replication::ListenerImage>& adverti
   for (const ListenerSpec& spec : plan_.open) {
     auto listener = std::make_unique<Listener>(runtime_, spec.name, *dispatcher_, memory_, limits_);
     listener->set_connections_max(static_cast<size_t>(options_.config.max_connections));
-    io::Endpoint at = spec.endpoint;
-    if (at.host.empty()) at.host = "0.0.0.0";
+    const io::Endpoint& at = spec.endpoint;
     if (Status s = listener->open(at); !s) {
       std::string hint = s.code() == ErrorCode::busy_address
                              ? "another process listens there; choose another port in listeners, or stop it"
@@ -262,7 +261,7 @@ replication::QuorumNodeOptions NodeImpl::quorum_options(std::vector<replication:
     o.voters.push_back({c.node_id, {}, self});
   }
   o.listeners = std::move(advertised);
-  o.peer_listener = c.inter_broker_listener_name;
+  o.peer_listener = plan_.peer_name;
   if (!c.broker_rack.empty()) o.rack = c.broker_rack;
   o.heartbeat_interval = milliseconds(c.broker_heartbeat_interval_ms);
   if (options_.quorum_fetch_bytes) o.quorum.fetch_bytes = options_.quorum_fetch_bytes;
@@ -291,6 +290,7 @@ Status NodeImpl::open() {
   log::LogSetOptions lo;
   lo.dir = options_.log_dir;
   lo.journal_bytes_max = static_cast<uint64_t>(c.weir_journal_bytes);
+  lo.journal_grows_for_batches = !c.set.contains("weir.journal.bytes");
   if (options_.journal_bytes) lo.journal_bytes_initial = options_.journal_bytes;
   lo.tail_cache_bytes = static_cast<uint64_t>(c.weir_tail_cache_bytes);
   lo.tail_cache_unread_bytes = static_cast<uint64_t>(c.weir_tail_cache_unread_bytes);

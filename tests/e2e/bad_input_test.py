@@ -13,7 +13,7 @@ import unittest
 import unittest.mock
 
 import wire
-from harness import PEER, WEIR, Cluster, free_base, memory_mib, wait_for
+from harness import PEER, WEIR, Cluster, free_base, memory_mib, run, wait_for
 from wire import Conn, W, batch
 
 
@@ -373,6 +373,19 @@ class AtStart(unittest.TestCase):
         for word in words:
             self.assertIn(word.lower(), text.lower())
         self.assertNotIn("terminate called", text)
+
+    def test_data_under_the_literal_name_of_the_log_directory_stays_in_use(self):
+        def format_dir(name):
+            return run([WEIR, "format", "-g", "-t", "MkU3OEVBNTcwNTJENDM2Qk", "-c", self.properties(log_dir=f"{self.dir}/{name}")])
+        self.assertIn(f"Formatting {self.dir}/\u00f6", format_dir(r"\u00f6").stdout)
+        format_dir("u00fc")
+        kept = format_dir(r"\u00fc")
+        self.assertIn(f"{self.dir}/u00fc is formatted already", kept.stdout)
+
+    def test_a_broker_without_a_controller_does_not_start(self):
+        code, output = self.start(["process.roles=broker", "controller.quorum.voters="])
+        self.assertEqual(code, 1)
+        self.assertIn("no controller is named", output)
 
     def test_misspelt_key_names_the_nearest(self):
         self.refused(self.start(["log.retention.hour=5"]), "log.retention.hour", "log.retention.hours")
