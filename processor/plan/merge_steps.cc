@@ -1,6 +1,10 @@
 #include "processor/plan/merge_steps.h"
 
 #include <algorithm>
+#include <boost/container_hash/hash.hpp>
+#include <numeric>
+#include <tuple>
+#include <unordered_map>
 
 #include "processor/plan/same.h"
 
@@ -36,18 +40,33 @@ bool same_node(const PlanNode& a, const PlanNode& b) {
              a.step, b.step);
 }
 
+size_t with_hash_of(size_t hash, const ExprPtr& e) {
+  if (!e) return hash;
+  boost::hash_combine(hash, std::tie(e->op, e->column, e->integer, e->text));
+  for (const ExprPtr& a : e->args) hash = with_hash_of(hash, a);
+  return hash;
+}
+
+/// Equal for nodes that are the same.
+size_t node_hash(const PlanNode& node) {
+  size_t hash = boost::hash_value(node.inputs);
+  if (const auto* scan = node.as<ScanNode>()) boost::hash_combine(hash, scan->input);
+  if (const auto* calc = node.as<CalcNode>())
+    hash = std::accumulate(calc->columns.begin(), calc->columns.end(), with_hash_of(hash, calc->where), with_hash_of);
+  return hash;
+}
+
 }  // namespace
 
 void merge_equal_steps(CompiledJob& job) {
-  std::vector<int> replaced_by;                       // by node: the first one that is equal
-  std::map<std::vector<int>, std::vector<int>> kept;  // by their inputs
-  for (size_t n = 0; n < job.nodes.size(); ++n) {
-    PlanNode& node = job.nodes[n];
+  std::vector<int> replaced_by;                         // by node: the first one that is equal
+  std::unordered_map<size_t, std::vector<int>> firsts;  // by node_hash(); only looked up
+  for (PlanNode& node : job.nodes) {
     for (int& input : node.inputs) input = replaced_by[static_cast<size_t>(input)];
-    std::vector<int>& others = kept[node.inputs];
-    auto first = std::ranges::find_if(others,
-                                      [&](int o) { return same_node(job.nodes[static_cast<size_t>(o)], node); });
-    replaced_by.push_back(first == others.end() ? others.emplace_back(static_cast<int>(n)) : *first);
+    std::vector<int>& alike = firsts[node_hash(node)];
+    auto first = std::ranges::find_if(alike, [&](int n) { return same_node(job.nodes[static_cast<size_t>(n)], node); });
+    if (first == alike.end()) first = alike.insert(first, static_cast<int>(replaced_by.size()));
+    replaced_by.push_back(*first);
   }
 }
 
