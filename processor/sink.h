@@ -122,6 +122,8 @@ class Sink {
   virtual std::string waiting_for() const { return {}; }
   /// How many rows of this output a system outside the cluster has refused for good since this host began.
   virtual int64_t refused_rows(const std::string& /*topic*/) const { return 0; }
+  /// The last rows that this host has printed, for people.
+  virtual std::vector<std::string> printed_rows() const { return {}; }
 
   virtual void close() = 0;
 };

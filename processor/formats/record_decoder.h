@@ -27,6 +27,10 @@ class RecordDecoder {
                             size_t /*row*/) {
     return 0;
   }
+  /// Decodes a record whose value or key is null, as opposed to empty.
+  virtual Outcome decode_null(size_t /*row*/) { return Outcome::skipped; }
+  /// Whether the row that was decoded last takes back an earlier one.
+  virtual bool takes_back() const { return false; }
   /// A record may give several rows: true while there are more. The value must stay valid; clear() may be called in
   /// between.
   virtual bool has_more() const { return false; }

@@ -6,12 +6,22 @@
 
 namespace weir::processor {
 
+/// What a row does to a table. An update is a row that is taken back, and the one that replaces it.
+enum class RowKind : uint8_t { insert, update_before, update_after, deletion };
+
 /// Writes rows as the bytes of records: one implementation for each format. Called once per row, never per field.
 class RowEncoder {
  public:
   virtual ~RowEncoder() = default;
   /// Appends row `row`. `values` has one vector per column of the sink.
   virtual void append(std::string& out, const std::vector<const Vector*>& values, size_t row) const = 0;
+  /// The same for a table that logs changes.
+  virtual void append_change(std::string& out, const std::vector<const Vector*>& values, size_t row,
+                             RowKind /*kind*/) const {
+    append(out, values, row);
+  }
+  /// Whether the row is written as null instead of bytes.
+  virtual bool is_null(const std::vector<const Vector*>& /*values*/, size_t /*row*/) const { return false; }
 };
 
 }  // namespace weir::processor

@@ -5,6 +5,7 @@
 #include "processor/expr/time_range.h"
 #include "processor/formats/avro/avro_format.h"
 #include "processor/formats/csv/csv_decoder.h"
+#include "processor/formats/json/change_events.h"
 #include "processor/formats/json/json_decoder.h"
 #include "processor/formats/raw/raw_format.h"
 
@@ -50,7 +51,8 @@ std::string headers_json(const wire::RecordView& record, bool text) {
 
 TableReader::TableReader(const Table& table, const std::vector<int>& wanted) : table_(table) {
   const std::vector<Type> types = table.value_types();
-  value_ = make_decoder(table.format, table.value_fields(), types.size(), wanted);
+  value_ = table.envelope() != Envelope::none ? std::make_unique<ChangeDecoder>(table, types.size(), wanted)
+                                              : make_decoder(table.format, table.value_fields(), types.size(), wanted);
   columns_ = value_->columns();
   if (table.key_format) {
     key_ = make_decoder(*table.key_format, table.key_fields(), types.size(), wanted);
@@ -60,7 +62,9 @@ TableReader::TableReader(const Table& table, const std::vector<int>& wanted) : t
   }
   for (int number : wanted) {
     auto n = static_cast<size_t>(number);
-    if (n >= table.columns.size() || table.columns[n].metadata == Metadata::none) continue;
+    if (n >= table.columns.size() || table.columns[n].metadata == Metadata::none ||
+        table.columns[n].metadata == Metadata::event)
+      continue;
     metadata_.push_back(std::make_unique<MetadataColumn>());
     metadata_.back()->source = table.columns[n].metadata;
     metadata_.back()->values.reset(types[n]);
@@ -74,7 +78,8 @@ void TableReader::clear() {
   arena_.clear();
 }
 
-TableReader::Outcome TableReader::decode_key(size_t row) {
+TableReader::Outcome TableReader::decode_null(size_t row) {
+  if (!table_.upsert && value_->decode_null(row) == Outcome::skipped) return Outcome::skipped;
   // The decoders own their columns and write each row again.
   for (const Vector* column : value_->columns())
     if (column) const_cast<Vector*>(column)->null[row] = 1;
@@ -85,7 +90,7 @@ TableReader::Outcome TableReader::read_parts(size_t row) {
   failure_.clear();
   for (auto& column : metadata_) read_metadata(*column, row);
   if (!key_) return Outcome::decoded;
-  if (!parts_.record.key) return Outcome::skipped;
+  if (!parts_.record.key) return key_->decode_null(row);
   std::string_view key = as_string(*parts_.record.key);
   Outcome outcome = key_->decode(key, key.size(), row);
   if (outcome == Outcome::failed) failure_ = "the key: " + key_->failure();
@@ -101,6 +106,7 @@ void TableReader::read_metadata(MetadataColumn& column, size_t row) {
   out.null[row] = 0;
   switch (column.source) {
     case Metadata::none:
+    case Metadata::event:
       break;
     case Metadata::topic:
       out.strings[row] = table_.topic;

@@ -41,8 +41,9 @@ class TableReader {
   size_t decode_run(std::span<const std::string_view> values, const char* readable_end, size_t row) {
     return needs_parts() ? 0 : value_->decode_run(values, readable_end, row);
   }
-  /// A record without a value: only the columns of its key and its metadata are not null.
-  Outcome decode_key(size_t row);
+  /// A record without a value. If it gives a row, only the columns of its key and its metadata are not null.
+  Outcome decode_null(size_t row);
+  bool takes_back() const { return value_->takes_back(); }
   bool has_more() const { return value_->has_more(); }
   Outcome decode_next(size_t row) {
     if (needs_parts()) read_parts(row);
@@ -57,7 +58,7 @@ class TableReader {
     Metadata source;
     Vector values;
   };
-  /// Reads the key and the metadata. skipped: the record has no key, so it gives no row.
+  /// Reads the key and the metadata. skipped: the key gives no row, and so the record gives none.
   Outcome read_parts(size_t row);
   void read_metadata(MetadataColumn& column, size_t row);
 

@@ -2,7 +2,9 @@
 
 #include "processor/formats/avro/avro_format.h"
 #include "processor/formats/csv/csv_writer.h"
+#include "processor/formats/json/change_events.h"
 #include "processor/formats/json/json_writer.h"
+#include "processor/formats/print_writer.h"
 #include "processor/formats/raw/raw_format.h"
 
 namespace weir::processor {
@@ -16,10 +18,44 @@ std::unique_ptr<RowEncoder> make_encoder(const Format& format, const std::vector
   return std::make_unique<RawWriter>(std::get<RawFormat>(format), fields);
 }
 
+std::unique_ptr<RowEncoder> make_value_encoder(const Table& sink) {
+  if (sink.has_connector("print")) return std::make_unique<PrintWriter>(sink);
+  if (sink.envelope() == Envelope::none) return make_encoder(sink.format, sink.value_fields());
+  return std::make_unique<ChangeWriter>(std::get<JsonFormat>(sink.format), sink.value_fields());
+}
+
 }  // namespace
 
 TableWriter::TableWriter(const Table& sink)
-    : value_(make_encoder(sink.format, sink.value_fields())),
-      key_(sink.key_format ? make_encoder(*sink.key_format, sink.key_fields()) : nullptr) {}
+    : value_(make_value_encoder(sink)),
+      key_(sink.key_format ? make_encoder(*sink.key_format, sink.key_fields()) : nullptr),
+      logs_changes_(sink.logs_changes()),
+      upsert_(sink.upsert),
+      raw_(std::holds_alternative<RawFormat>(sink.format)) {
+  add_required(sink.columns, {});
+}
+
+void TableWriter::add_required(const std::vector<TableColumn>& columns, const Required& outer) {
+  for (size_t c = 0; c < columns.size(); ++c) {
+    Required column{outer.name + (outer.path.empty() ? "" : ".") + columns[c].name, outer.path};
+    column.path.push_back(c);
+    if (columns[c].refuses_null) required_.push_back(column);
+    add_required(columns[c].fields, column);
+  }
+}
+
+void TableWriter::check(const std::vector<const Vector*>& values, Selection rows, EvalContext& context) const {
+  for (const Required& column : required_) {
+    rows.each([&](size_t i) {
+      const Vector* v = values[column.path[0]];
+      size_t depth = 1;
+      while (depth < column.path.size() && !v->null[i]) v = v->fields[column.path[depth++]];
+      if (depth < column.path.size() || !v->null[i]) return;
+      context.fail(i, "column `" + column.name +
+                          "` is NOT NULL or in the PRIMARY KEY, and the query gives NULL; SET "
+                          "'table.exec.sink.not-null-enforcer' = 'DROP' leaves such rows out");
+    });
+  }
+}
 
 }  // namespace weir::processor

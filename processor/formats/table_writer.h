@@ -1,6 +1,7 @@
 #pragma once
 #include <memory>
 
+#include "processor/expr/evaluator.h"
 #include "processor/formats/row_encoder.h"
 #include "processor/plan/table.h"
 
@@ -13,14 +14,35 @@ class TableWriter {
   void append(std::string& out, const std::vector<const Vector*>& values, size_t row) const {
     value_->append(out, values, row);
   }
-  /// Whether the records have keys.
-  bool has_key() const { return key_ != nullptr; }
+  /// See Table::logs_changes().
+  bool logs_changes() const { return logs_changes_; }
+  void append_change(std::string& out, const std::vector<const Vector*>& values, size_t row, RowKind kind) const {
+    value_->append_change(out, values, row, kind);
+  }
+  /// Whether the row's record has a value, and a key. Rows that replace each other always have a key.
+  bool has_value(const std::vector<const Vector*>& values, size_t row) const {
+    return !raw_ || !value_->is_null(values, row);
+  }
+  bool has_key(const std::vector<const Vector*>& values, size_t row) const {
+    return key_ && (upsert_ || !key_->is_null(values, row));
+  }
   void append_key(std::string& out, const std::vector<const Vector*>& values, size_t row) const {
     key_->append(out, values, row);
   }
+  /// Fails the first row with a NULL in a column that refuses it.
+  void check(const std::vector<const Vector*>& values, Selection rows, EvalContext& context) const;
 
  private:
+  /// A column or a field of a ROW that refuses NULL.
+  struct Required {
+    std::string name;
+    std::vector<size_t> path;  // the column, then the fields
+  };
+  void add_required(const std::vector<TableColumn>& columns, const Required& outer);
+
   std::unique_ptr<RowEncoder> value_, key_;
+  bool logs_changes_, upsert_, raw_;
+  std::vector<Required> required_;
 };
 
 }  // namespace weir::processor

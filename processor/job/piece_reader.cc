@@ -13,7 +13,7 @@ namespace weir::processor {
 DecodedRows::DecodedRows(const InputPlan& plan, const TimeZone* zone)
     : reader(plan.table, plan.columns), offsets(kBatchRows) {
   if (plan.table.watermark) watermark_expr.emplace(plan.table.watermark);
-  if (plan.table.upsert) deletes.resize(kBatchRows);
+  if (plan.table.gives_changes()) deletes.resize(kBatchRows);
   context.zone = zone;
 }
 
@@ -187,7 +187,7 @@ void PieceReader::decode_records(size_t batches_max) {
       if (run == room) continue;
     }
     const Offset offset = offsets_[at_];
-    if ((!values_[at_].data() && !plan_.table.upsert) || (some_skipped && skips(offset, offset + 1)))
+    if (some_skipped && skips(offset, offset + 1))
       ++rows->skipped;
     else if (!decode(*rows))
       return;
@@ -195,8 +195,8 @@ void PieceReader::decode_records(size_t batches_max) {
   }
 }
 
-/// Decodes the next record into no row, one row, or a row for each object of an array. One without a value deletes the
-/// row with its key. False: it failed, or there is no room for the rest.
+/// Decodes the next record into no row, one row, or a row for each object of an array. In an upsert table, one without
+/// a value deletes the row with its key. False: it failed, or there is no room for the rest.
 bool PieceReader::decode(DecodedRows& rows) {
   const std::string_view value = values_[at_];
   const Offset offset = offsets_[at_];
@@ -206,9 +206,8 @@ bool PieceReader::decode(DecodedRows& rows) {
     rows.reader.begin_record(parts_);
   }
   auto outcome = within_record_ ? rows.reader.decode_next(rows.count)
-                 : tombstone    ? rows.reader.decode_key(rows.count)
+                 : tombstone    ? rows.reader.decode_null(rows.count)
                              : rows.reader.decode(value, static_cast<size_t>(readable_end_ - value.data()), rows.count);
-  if (tombstone && outcome == TableReader::Outcome::decoded) rows.deletes[rows.count] = 1;
   while (true) {
     if (outcome == TableReader::Outcome::failed && on_error_ == OnError::fail) {
       failure_ = {offset, offset + 1, rows.reader.failure()};
@@ -216,10 +215,12 @@ bool PieceReader::decode(DecodedRows& rows) {
     }
     if (outcome == TableReader::Outcome::failed && on_error_ == OnError::set_aside)
       rows.unreadable.emplace_back(offset, rows.reader.failure());
-    if (outcome == TableReader::Outcome::decoded)
+    if (outcome == TableReader::Outcome::decoded) {
+      if (!rows.deletes.empty()) rows.deletes[rows.count] = tombstone || rows.reader.takes_back();
       rows.offsets[rows.count++] = offset;
-    else
+    } else {
       ++rows.skipped;
+    }
     within_record_ = rows.reader.has_more();
     if (!within_record_) return true;
     if (rows.count == kBatchRows) return false;

@@ -44,7 +44,7 @@ struct DecodedRows {
   int64_t skipped = 0;                                     // records before, between and after the rows
   const Vector* watermark = nullptr;                       // by row; null if the table has no event time
   std::vector<Offset> offsets;                             // by row: of its record
-  std::vector<uint8_t> deletes;                            // by row of an upsert table: the record has no value
+  std::vector<uint8_t> deletes;                            // by row of a table that changes: it is taken back
   Selection readable;                                      // the rows that count
   std::vector<std::pair<Offset, std::string>> unreadable;  // records that are set aside, and why
   std::vector<uint16_t> readable_rows;

@@ -1,7 +1,10 @@
 #pragma once
+#include <functional>
+#include <map>
 #include <memory>
 
 #include "base/io/runtime.h"
+#include "processor/plan/plan.h"
 #include "processor/source.h"
 
 namespace weir::processor {
@@ -9,11 +12,14 @@ namespace weir::processor {
 /// The only record of kValuesTopic.
 Buffer values_record();
 
-/// A Source that also has the topic kValuesTopic (plan/values.h). Everything else comes from the other one.
+/// A Source that also has the topic kValuesTopic (plan/values.h), and those of the job's generated tables
+/// (generated_records.h). Everything else comes from the other one.
 class ValuesSource final : public Source {
  public:
+  /// The id that the topic of an input has in the job's checkpoint; zero if there is none.
+  using KnownId = std::function<Uuid(size_t input)>;
   /// The arguments must outlive it.
-  ValuesSource(io::Runtime& runtime, Source& others) : runtime_(runtime), others_(others) {}
+  ValuesSource(io::Runtime& runtime, Source& others, const CompiledJob& job, KnownId known_id = nullptr);
   ~ValuesSource() override { *alive_ = false; }
 
   void describe(const std::string& topic, int64_t timestamp_ms, Described done) override;
@@ -25,10 +31,21 @@ class ValuesSource final : public Source {
   void close() override;
 
  private:
+  struct Generated {
+    size_t input = 0;
+    const Table* table = nullptr;
+    Uuid id{};  // zero until the topic is first described
+  };
   void later(std::function<void()> answer);
+  void describe_generated(Generated& topic, Described done);
+  void fetch_generated(const Generated& topic, const Uuid& id, Offset from, size_t bytes_max, FetchDone done);
 
   io::Runtime& runtime_;
   Source& others_;
+  KnownId known_id_;
+  std::map<std::string, Generated> generated_;  // by topic
+  std::vector<std::function<void()>> waiting_;  // fetches of records that do not exist yet
+  io::Timer wait_timer_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

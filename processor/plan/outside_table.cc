@@ -26,7 +26,7 @@ const std::vector<OutsideOption>& refusal_options() {
 }
 
 bool may_refuse_rows(std::string_view connector) {
-  return connector != "redis" && connector != "filesystem" && connector != "blackhole";
+  return connector != "redis" && connector != "filesystem" && connector != "blackhole" && connector != "print";
 }
 
 std::vector<OutsideConnector> all_connectors() {
@@ -81,7 +81,15 @@ std::vector<OutsideConnector> all_connectors() {
        "a file `TABLE.jsonl` on the node that runs the job, with a row on each line. Each row is written once",
        {{.name = "path", .text = "an existing folder in which [jobs may write](#files)", .required = true},
         {.name = "format", .text = "`json`", .otherwise = "json", .values = {"json"}}}},
-      {"blackhole", "nowhere, as in Flink: for measuring a query without its output", {}},
+      {"blackhole",
+       "nowhere, as in Flink: for measuring a query without its output. It takes rows that change, too",
+       {}},
+      {"print",
+       "the log of the node that runs the job, see [below](#printing-rows). It takes rows that change, too",
+       {{.name = "print-identifier", .text = "what each line begins with (default: the table's name)"},
+        {.name = "standard-error",
+         .text = "`true` or `false`: a node has one log, on its standard error",
+         .values = {"true", "false"}}}},
   };
   for (OutsideConnector& c : out)
     if (may_refuse_rows(c.name)) c.options.insert(c.options.end(), refusal_options().begin(), refusal_options().end());
@@ -105,7 +113,9 @@ std::string outside_key_refusal(const OutsideTable& table, bool has_key) {
   const std::string& command = table.option("command");
   const bool needs_key = command == "HSET" || command == "SET";
   if (needs_key && !has_key) return "'command' = '" + command + "' needs PRIMARY KEY (…) NOT ENFORCED";
-  if (!has_key || needs_key || table.connector == "jdbc" || table.connector == "blackhole") return {};
+  if (!has_key || needs_key || table.connector == "jdbc" || table.connector == "blackhole" ||
+      table.connector == "print")
+    return {};
   return "PRIMARY KEY has no effect: rows cannot be replaced with " +
          (command.empty() ? "'connector' = '" + table.connector : "'command' = '" + command) + "'";
 }

@@ -50,6 +50,15 @@ TableColumn TableColumn::element_column() const {
   return out;
 }
 
+Envelope Table::envelope() const {
+  const auto* json = std::get_if<JsonFormat>(&format);
+  return json ? json->envelope : Envelope::none;
+}
+
+bool Table::logs_changes() const {
+  return !upsert && (envelope() != Envelope::none || has_connector("print") || has_connector("blackhole"));
+}
+
 std::vector<RecordField> Table::value_fields() const {
   std::vector<RecordField> out;
   for (size_t c = 0; c < columns.size(); ++c)

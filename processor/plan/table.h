@@ -9,12 +9,23 @@
 
 #include "base/util/types.h"
 #include "processor/expr/expr.h"
+#include "processor/plan/generated_table.h"
 #include "processor/plan/outside_table.h"
 
 namespace weir::processor {
 
 /// What METADATA columns give: properties of a record besides its key and value.
-enum class Metadata : uint8_t { none, topic, partition, headers, leader_epoch, offset, timestamp, timestamp_type };
+enum class Metadata : uint8_t {
+  none,
+  topic,
+  partition,
+  headers,
+  leader_epoch,
+  offset,
+  timestamp,
+  timestamp_type,
+  event
+};
 
 /// A column, or a field of a ROW column. Expressions refer to the values of a record by number: to a column by its
 /// index in the table, to a field by `number`. So a query that reads `person.id` needs this one value only.
@@ -27,8 +38,10 @@ struct TableColumn {
   int number = -1;                             // of a field of a ROW
   Metadata metadata = Metadata::none;
   bool is_virtual = false;  // of METADATA: not written
-  bool not_null = false;    // as declared; only Avro knows the difference
+  bool not_null = false;    // as declared, or in the PRIMARY KEY
   bool elements_not_null = false;
+  bool refuses_null = false;  // of an output: a NULL fails the job
+  std::string event_key{};    // of Metadata::event: see formats/json/change_events.h
 
   bool is_written() const { return !computed && !is_virtual; }
   /// What the elements of a collection are, without a name.
@@ -62,7 +75,10 @@ struct SourceOptions {
 
 enum class TimestampFormat { sql, iso_8601 };
 
-/// 'format' = 'json' with its options.
+/// The change events around the rows of 'debezium-json' and 'canal-json'.
+enum class Envelope : uint8_t { none, debezium, canal };
+
+/// 'format' = 'json', 'debezium-json' or 'canal-json' with its options.
 struct JsonFormat {
   TimestampFormat timestamps = TimestampFormat::sql;
   // For reading.
@@ -71,6 +87,12 @@ struct JsonFormat {
   // For writing.
   bool ignore_null_fields = false;
   bool plain_decimals = false;  // 100000 instead of 1E+5
+  // Of change events.
+  Envelope envelope = Envelope::none;
+  bool schema_included = false;
+  std::optional<std::string> databases{}, tables{};  // regular expressions: events of others are skipped
+
+  bool operator==(const JsonFormat&) const = default;
 };
 
 /// 'format' = 'csv' with its options.
@@ -102,6 +124,9 @@ struct AvroFormat {
 /// How a record's bytes hold the columns.
 using Format = std::variant<JsonFormat, CsvFormat, RawFormat, AvroFormat>;
 
+/// 'sink.partitioner'
+enum class Partitioner : uint8_t { by_key, round_robin, fixed };
+
 /// A table of CREATE TABLE: a topic, the columns of its records, and how they are read and written.
 struct Table {
   std::string name;
@@ -119,6 +144,18 @@ struct Table {
   std::vector<std::string> key_columns;  // names, in the order of the key's fields
   std::string key_prefix;                // of these names, but not of the key's fields
   bool value_has_key = true;             // the value holds these columns too
+  std::vector<std::string> primary_key{};
+  Partitioner partitioner = Partitioner::by_key;
+  bool exactly_once = false;                          // 'sink.delivery-guarantee' demands it
+  std::shared_ptr<const GeneratedTable> generated{};  // 'connector' = 'datagen'; then `topic` is no topic's name,
+                                                      // either
+
+  Envelope envelope() const;
+  bool has_connector(std::string_view name) const { return outside && outside->connector == name; }
+  /// Whether the rows of its records change those before them.
+  bool gives_changes() const { return upsert || envelope() != Envelope::none; }
+  /// Whether it takes changing rows without a key: each change, also a row that is taken back, is written by itself.
+  bool logs_changes() const;
 
   /// The columns that a record's value and its key hold. They point into the table.
   std::vector<RecordField> value_fields() const;

@@ -1,5 +1,6 @@
 #include "processor/sinks/target.h"
 
+#include "base/util/diag.h"
 #include "base/util/secret_file.h"
 #include "processor/sql/passwords.h"
 
@@ -10,6 +11,16 @@ class BlackholeTarget final : public Target {
  public:
   Result<LastRows> take_over(const TargetWriter&) override { return LastRows(); }
   Status write(std::span<const OutputRow>) override { return {}; }
+};
+
+/// The rows are lines already (formats/print_writer.h). They are written whatever the level of the log.
+class PrintTarget final : public Target {
+ public:
+  Result<LastRows> take_over(const TargetWriter&) override { return LastRows(); }
+  Status write(std::span<const OutputRow> rows) override {
+    for (const OutputRow& row : rows) diag::write(diag::Level::info, row.value);
+    return {};
+  }
 };
 
 /// The first line of the file that the table names; "" if it names none.
@@ -34,6 +45,7 @@ MadeTarget make_for_connector(const Table& table, const std::string& secret, con
   if (connector == "prometheus") return make_prometheus_target(table, secret);
   if (connector == "filesystem") return make_file_target(table, access);
   if (connector == "blackhole") return std::unique_ptr<Target>(std::make_unique<BlackholeTarget>());
+  if (connector == "print") return std::unique_ptr<Target>(std::make_unique<PrintTarget>());
   return Error(ErrorCode::unsupported, "job", "no connector '" + connector + "'");
 }
 

@@ -70,11 +70,13 @@ void complete(const ast::CreateTable& table, std::string_view script, const std:
   const bool upsert = std::any_of(table.options.begin(), table.options.end(),
                                   [](const auto& o) { return o.key == "connector" && o.value == "upsert-kafka"; });
   const ast::Option* connector = connector_of(table);
-  const bool outside = connector && find_outside_connector(connector->value);
+  const bool outside = connector && (connector->value == "datagen" || find_outside_connector(connector->value));
+  const bool resets = std::ranges::count(table.options, "properties.auto.offset.reset", &ast::Option::key) > 0;
   std::string missing;
   for (const auto& [key, value] : wanted) {
     if (outside) break;
     if (upsert && std::string_view(key) == "scan.startup.mode") continue;  // it begins with the first record anyway
+    if (resets && std::string_view(key) == "scan.startup.mode") continue;
     auto has = std::find_if(table.options.begin(), table.options.end(), [&](const auto& o) { return o.key == key; });
     if (has == table.options.end()) {
       missing += quoted(key) + " = " + quoted(value) + ", ";

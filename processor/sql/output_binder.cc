@@ -3,11 +3,26 @@
 #include "processor/plan/values.h"
 #include "processor/sql/expr_binder.h"
 #include "processor/sql/not_null.h"
+#include "processor/sql/released_script.h"
 #include "processor/sql/script_binder.h"
+#include "processor/sql/sink_constraints.h"
 #include "processor/sql/table_options.h"
 #include "processor/sql/type_binder.h"
+#include "processor/sql/window_binder.h"
 
 namespace weir::processor {
+namespace {
+
+/// Why a table cannot take rows, whatever they are; otherwise "".
+std::string write_refusal(const Table& t) {
+  if (t.generated) return "`" + t.name + "` has 'connector' = 'datagen': a job can read it, but not write to it";
+  const auto* json = std::get_if<JsonFormat>(&t.format);
+  if (json && json->schema_included)
+    return "change events are written without a schema; remove 'debezium-json.schema-include'";
+  return {};
+}
+
+}  // namespace
 
 Result<std::vector<size_t>> ScriptBinder::inserted_columns(const ast::Insert& i, const Table& t) {
   std::vector<size_t> out;
@@ -46,7 +61,12 @@ Status ScriptBinder::insert(const ast::Insert& i) {
 Status ScriptBinder::write(const Destination& to, Relation query) {
   const Table& t = to.table;
   const std::vector<size_t>& given = to.given;
-  if (query.updating && !t.upsert)
+  if (const std::string why = write_refusal(t); !why.empty()) return sql_error(to.name.at, why);
+  if (query.updating && t.logs_changes() && t.exactly_once)
+    return sql_error(to.name.at,
+                     "the rows of this query change, and their change events may come again after a failure; set "
+                     "'sink.delivery-guarantee' = 'at-least-once', or use 'connector' = 'upsert-kafka'");
+  if (query.updating && !t.upsert && !t.logs_changes())
     return sql_error(
         to.select.grouped ? to.select.group_at : to.select.at,
         "the rows of this query change with each record (a GROUP BY without a window, for example), but `" + t.name +
@@ -66,7 +86,19 @@ Status ScriptBinder::write(const Destination& to, Relation query) {
   if (const Table* source = source_with_topic(query.node, t.topic))
     return sql_error(to.name.at,
                      "the job would read what it writes: `" + t.name + "` and `" + source->name + "` are one topic");
-  CalcNode row{query.filter, {}};
+  // Nobody compares what is printed or thrown away with the rows before a restart.
+  const bool takes_clock = t.has_connector("print") || t.has_connector("blackhole");
+  // Behind the clock, rows have no watermark for CURRENT_WATERMARK.
+  if (takes_clock && query.with(Relation::Role::processing_time)) materialize(query, *this);
+  OutputPlan out{t, query.updating, -1};
+  const SinkConstraints constraints(job_.settings);
+  auto declared_type = [this](const Table* table, size_t column) -> const ast::TypeName* {
+    const auto found = table ? declarations_.find(table->name) : declarations_.end();
+    if (found == declarations_.end() || column >= found->second.columns.size()) return nullptr;
+    return &found->second.columns[column]->type;
+  };
+  const bool enforced = !compiles_released_script();
+  CalcNode row;
   std::vector<Type> types;
   for (size_t c = 0; c < t.columns.size(); ++c) {
     if (!t.columns[c].is_written()) continue;
@@ -74,29 +106,45 @@ Status ScriptBinder::write(const Destination& to, Relation query) {
       return sql_error(to.name.at, "METADATA columns cannot be written; declare `" + t.columns[c].name +
                                        "` as VIRTUAL, and INSERT leaves it out");
     types.push_back(t.columns[c].type);
+    // CREATE TABLE … AS declares no NOT NULL, which would change the schema of Avro, but it may have a key.
+    TableColumn column = t.columns[c];
+    column.not_null = column.not_null || std::ranges::count(t.primary_key, column.name) > 0;
+    if (column.not_null && !enforced && !is_avro(t))
+      job_.warnings.push_back("NULL may be written to column `" + column.name + "` of `" + t.name +
+                              "`, because the release that started this job did not enforce NOT NULL and keys.");
     auto it = std::find(given.begin(), given.end(), c);
     if (it == given.end()) {
-      if (is_avro(t) && t.columns[c].not_null)
+      if (enforced ? column.not_null : is_avro(t) && t.columns[c].not_null)
         return sql_error(to.name.at, "column `" + t.columns[c].name + "` is NOT NULL, so the INSERT has to fill it");
       row.columns.push_back(make_null(t.columns[c].type));
       continue;
     }
     Relation::Column& from = query.columns[static_cast<size_t>(it - given.begin())];
-    if (from.role == Relation::Role::processing_time)
+    if (from.role == Relation::Role::processing_time && takes_clock)
+      from.expr = window_time(from, query, *this);
+    else if (from.role == Relation::Role::processing_time)
       return sql_error(from.at, "the processing time `" + from.name +
                                     "` cannot be written: it would differ after a restart; a window over it has "
                                     "window_start and window_end");
     TRY_ASSIGN(ExprPtr value, convert_to_column(std::move(from.expr), t.columns[c], false, from.at));
+    const ast::TypeName* declared = declared_type(&t, c);
+    if (declared && enforced) {
+      const SourceColumn source = source_column(*this, query.node, *value);
+      value = cut_to_length(std::move(value), declared_type(source.table, source.column), *declared);
+    }
+    TRY(constraints.apply(value, column, declared, query.filter));
+    column.not_null = t.columns[c].not_null;
+    out.table.columns[c] = std::move(column);
     if (is_avro(t)) {
       TRY_ASSIGN(value, require_values(std::move(value), t.columns[c], from.at));
     }
     row.columns.push_back(std::move(value));
   }
   TRY(check_limits(to.select.at, query.node));
-  OutputPlan out{t, query.updating, -1};
+  row.where = query.filter;
   std::erase_if(out.table.columns, [](const TableColumn& c) { return !c.is_written(); });
   SinkNode sink;
-  sink.merges = query.updating && !is_identified(t, given, query);
+  sink.merges = query.updating && t.upsert && !is_identified(t, given, query);
   TRY(resolve_conflicts(to, query, row, out, sink));
   for (OutputPlan& other : job_.outputs)
     if (other.table.topic == t.topic) return add_to_output(other, to.name.at, query.node, std::move(row), out, sink);
@@ -114,7 +162,7 @@ Status ScriptBinder::add_to_output(OutputPlan& out, Position at, int from, CalcN
   SinkNode sink = *before.as<SinkNode>();
   // Rows of both queries may have one key of the table.
   out.updating = out.updating || more.updating;
-  sink.merges = out.updating;
+  sink.merges = out.updating && out.table.upsert;
   sink.conflicts_fail = sink.conflicts_fail || its_sink.conflicts_fail;
   sink.unordered = !out.updating && (sink.unordered || comes_as_it_arrives(from));
   const int second = add({{from}, std::move(row), before.types});

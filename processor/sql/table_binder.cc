@@ -1,6 +1,8 @@
 #include <algorithm>
 
+#include "processor/formats/json/change_events.h"
 #include "processor/plan/values.h"
+#include "processor/sql/datagen_binder.h"
 #include "processor/sql/expr_binder.h"
 #include "processor/sql/script_binder.h"
 #include "processor/sql/table_options.h"
@@ -10,6 +12,20 @@ namespace weir::processor {
 namespace {
 
 constexpr size_t kStepsMax = 10'000;  // subqueries beside GROUP BY are bound twice, and so are those within them
+
+/// Makes `column` a METADATA column that gives a part of the change event, and returns its value in the declared type.
+Result<ExprPtr> bind_event_metadata(const ast::Name& key, Envelope envelope, TableColumn& column, int number) {
+  std::string keys;
+  for (const EventMetadata& m : event_metadata(envelope)) {
+    const std::string name = "value." + std::string(m.key);
+    keys += (keys.empty() ? "'" : ", '") + name + "'";
+    if (key.text != name) continue;
+    column.metadata = Metadata::event;
+    column.event_key = m.key;
+    return exact_cast(make_column(number, m.type), std::exchange(column.type, m.type), false, key.at);
+  }
+  return sql_error(key.at, "these change events have no metadata '" + key.text + "'; there are " + keys);
+}
 
 }  // namespace
 
@@ -80,6 +96,13 @@ Result<int> ScriptBinder::table_with(int table, const ast::TableName& name) {
   changed.time_column = tables_[t].time_column;
   changed.time = tables_[t].time;
   changed.watermark = tables_[t].watermark;
+  changed.primary_key = tables_[t].primary_key;
+  const auto declaration = declarations_.find(changed.name);
+  if (!changed.generated != !tables_[t].generated || changed.envelope() != tables_[t].envelope())
+    return sql_error(name.at,
+                     "OPTIONS cannot switch to or from 'datagen' or a format of change events; declare another table");
+  if (changed.generated) TRY(bind_datagen(name, declaration->second.columns, options, changed));
+  TRY(take_key(name, {}, changed));
   TRY(check_formats(name, changed));
   return add_table(std::move(changed), relations_[t], std::move(options));
 }
@@ -87,7 +110,10 @@ Result<int> ScriptBinder::table_with(int table, const ast::TableName& name) {
 int ScriptBinder::add_table(Table table, Relation relation, std::vector<ast::Option> options) {
   relation.table = static_cast<int>(tables_.size());
   relation.node = add({{}, ScanNode{relation.table}, table.value_types()});
-  if (table.upsert) follow_changes(table, relation);
+  relation.updating = false;  // it may come from the table with other options
+  relation.keys.clear();
+  for (Relation::Column& c : relation.columns) c.group_key = -1;
+  if (table.gives_changes()) follow_changes(table, relation);
   tables_.push_back(std::move(table));
   relations_.push_back(std::move(relation));
   options_.push_back(std::move(options));
@@ -96,7 +122,7 @@ int ScriptBinder::add_table(Table table, Relation relation, std::vector<ast::Opt
 
 void ScriptBinder::follow_changes(const Table& table, Relation& relation) {
   LatestNode latest;
-  for (const std::string& key : table.key_columns) {
+  for (const std::string& key : table.primary_key) {
     for (size_t c = 0; c < table.columns.size(); ++c) {
       if (table.columns[c].name != key) continue;
       relation.columns[c].group_key = static_cast<int>(latest.key.size());
@@ -104,7 +130,9 @@ void ScriptBinder::follow_changes(const Table& table, Relation& relation) {
     }
   }
   relation.updating = true;
-  relation.keys = {first_keys(latest.key.size())};
+  if (!latest.key.empty()) relation.keys = {first_keys(latest.key.size())};
+  for (size_t c = 0; latest.key.empty() && c < table.columns.size(); ++c)
+    if (table.columns[c].metadata != Metadata::none) latest.metadata.push_back(static_cast<int>(c));
   relation.node = add({{relation.node}, std::move(latest), table.value_types()});
 }
 
@@ -165,7 +193,7 @@ Status ScriptBinder::create_table(const ast::CreateTable& statement) {
   t.name = table_name.text;
   TRY(apply_table_options(table_name, from.options, t));
   Relation r;
-  int next_number = static_cast<int>(from.columns.size());
+  int next_number = static_cast<int>(from.columns.size()) + (t.generated ? 1 : 0);
   // Physical columns first: computed ones may refer to any of them.
   for (const ast::Column* declared : from.columns) {
     const ast::Column& c = *declared;
@@ -175,13 +203,23 @@ Status ScriptBinder::create_table(const ast::CreateTable& statement) {
     column.name = c.name.text;
     if (!c.computed) {
       TRY_ASSIGN(column, bind_column(c.name, c.type, next_number));
-      if (c.metadata) TRY(bind_metadata(*c.metadata, column));
       column.is_virtual = c.is_virtual;
-      r.columns.push_back({column.name, column_value(column, static_cast<int>(t.columns.size()))});
+      const int number = static_cast<int>(t.columns.size());
+      ExprPtr value;
+      if (c.metadata && t.envelope() != Envelope::none && c.metadata->text.starts_with("value.")) {
+        TRY_ASSIGN(value, bind_event_metadata(*c.metadata, t.envelope(), column, number));
+      } else {
+        if (c.metadata) TRY(bind_metadata(*c.metadata, column));
+        value = column_value(column, number);
+      }
+      r.columns.push_back({column.name, std::move(value)});
     }
     t.columns.push_back(std::move(column));
   }
-  Relation physical = r;
+  if (t.generated) t.columns.push_back(DatagenScope::hidden_column());
+  const Relation physical = r;
+  auto next_physical = physical.columns.begin();
+  DatagenScope generated(physical, t, next_number);
   r.columns.clear();
   for (size_t i = 0; i < from.columns.size(); ++i) {
     TableColumn& column = t.columns[i];
@@ -193,12 +231,13 @@ Status ScriptBinder::create_table(const ast::CreateTable& statement) {
       continue;
     }
     if (declared.computed) {
-      TRY_ASSIGN(column.computed, bind_over(*declared.computed, physical, t.name));
+      TRY_ASSIGN(column.computed, t.generated ? bind_expr(*declared.computed, generated)
+                                              : bind_over(*declared.computed, physical, t.name));
       column.type = column.computed->type;
       if (column.type.kind == TypeKind::null)
         return sql_error(declared.name.at, "column `" + column.name + "` has no type; CAST the NULL");
     }
-    r.columns.push_back({column.name, column.computed ? column.computed : column_value(column, static_cast<int>(i))});
+    r.columns.push_back({column.name, column.computed ? column.computed : next_physical++->expr});
   }
   for (const ast::Name& key : from.primary_key) {
     auto column = std::find_if(t.columns.begin(), t.columns.end(),
@@ -208,6 +247,7 @@ Status ScriptBinder::create_table(const ast::CreateTable& statement) {
     column->not_null = true;
   }
   TRY(take_key(table_name, from.primary_key, t));
+  if (t.generated) TRY(bind_datagen(table_name, from.columns, from.options, t));
   TRY(check_formats(table_name, t));
   if (from.watermark_column) TRY(watermark(from, t, r));
   add_table(std::move(t), std::move(r), from.options);
@@ -216,14 +256,15 @@ Status ScriptBinder::create_table(const ast::CreateTable& statement) {
 }
 
 Status ScriptBinder::take_key(const ast::Name& table, const std::vector<ast::Name>& primary_key, Table& t) {
+  for (const ast::Name& key : primary_key) t.primary_key.push_back(key.text);
   if (t.outside) {
-    const std::string refusal = outside_key_refusal(*t.outside, !primary_key.empty());
+    const std::string refusal = outside_key_refusal(*t.outside, !t.primary_key.empty());
     if (!refusal.empty()) return sql_error(table.at, refusal);
-    t.upsert = !primary_key.empty();
+    t.upsert = !t.primary_key.empty() && !t.has_connector("print");
     if (t.upsert) t.key_format = t.format;
   }
   if (!t.upsert) return {};
-  for (const ast::Name& key : primary_key) t.key_columns.push_back(key.text);
+  t.key_columns = t.primary_key;
   if (!t.key_columns.empty()) return {};
   return sql_error(table.at, "'connector' = 'upsert-kafka' needs PRIMARY KEY (…) NOT ENFORCED");
 }

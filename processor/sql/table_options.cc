@@ -3,9 +3,12 @@
 #include <algorithm>
 #include <charconv>
 
+#include <re2/re2.h>
+
 #include "processor/expr/text.h"
 #include "processor/formats/avro/avro_format.h"
 #include "processor/formats/raw/raw_format.h"
+#include "processor/sql/released_script.h"
 
 namespace weir::processor {
 
@@ -23,11 +26,11 @@ constexpr const char* kNoNullKeys = "the keys of a MAP are never null";
 constexpr const char* kNoArrays = "there are no ARRAY or ROW columns in CSV";
 constexpr Known kOptions[] = {
     {"connector", nullptr,
-     "`kafka`, or `upsert-kafka`, where a record replaces the one before it with the same PRIMARY KEY; those outside "
-     "the "
-     "cluster are below"},
+     "`kafka`, or `upsert-kafka`, where a record replaces the one before it with the same PRIMARY KEY; "
+     "[`datagen`](#generated-tables) and those outside the cluster are below"},
     {"topic", nullptr, "one topic"},
-    {"format", nullptr, "`json`, `csv`, `avro`, `raw`; of the records' values"},
+    {"format", nullptr,
+     "`json`, `csv`, `avro`, `raw`, [`debezium-json` or `canal-json`](#change-events); of the records' values"},
     {"value.format", nullptr, "the same as `format`"},
     {"scan.startup.mode", nullptr,
      "`earliest-offset` (the default; Flink's is `group-offsets`), `latest-offset`, `timestamp`, `specific-offsets`"},
@@ -47,8 +50,12 @@ constexpr Known kOptions[] = {
     {kUnreadableTopic, nullptr,
      "a topic for records that would make the job fail, with the reason and their origin in headers. Not in Flink"},
     {"value.fields-include", nullptr, "`ALL`, or `EXCEPT_KEY` if the value lacks the columns in the key"},
-    {"sink.partitioner", nullptr, "`default`: by the key, or else by the grouping key"},
-    {"sink.delivery-guarantee", nullptr, "each row is written exactly once, whatever the value"},
+    {"sink.partitioner", nullptr,
+     "`default`: by the key, or else by the grouping key; `round-robin`: the partitions take turns, except for rows "
+     "that change and those of joins of tables; `fixed`: all rows go to the first partition"},
+    {"sink.delivery-guarantee", nullptr,
+     "each row is written exactly once, whatever the value; `exactly-once` is refused for [change "
+     "events](#change-events) of rows that change"},
     {"sink.transactional-id-prefix", nullptr, "has no effect: a job writes without transactions"},
     {"topic-pattern", "a table reads one topic"},
     {"key.format", nullptr,
@@ -76,6 +83,10 @@ constexpr Known kFormatOptions[] = {
     {"json.decode.json-parser.enabled", nullptr, "`true`"},
     {"json.map-null-key.mode", kNoNullKeys},
     {"json.map-null-key.literal", kNoNullKeys},
+    {"debezium-json.schema-include", nullptr,
+     "`true`: the events lie in `payload`, beside their schema; only for reading"},
+    {"canal-json.database.include", nullptr, "a regular expression; events of other databases are skipped"},
+    {"canal-json.table.include", nullptr, "the same for tables"},
     {"csv.field-delimiter", nullptr, "one character (default: `,`)"},
     {"csv.quote-character", nullptr, "one character (default: `\"`)"},
     {"csv.disable-quote-character", nullptr, "quotes have no meaning"},
@@ -107,14 +118,21 @@ constexpr Known kFormatOptions[] = {
 std::string_view format_option(std::string_view key) {
   for (std::string_view part : {"key.", "value."})
     if (key.substr(0, part.size()) == part) key.remove_prefix(part.size());
-  for (std::string_view format : {"json.", "csv.", "avro.", "raw."})
+  for (std::string_view format : {"json.", "debezium-json.", "canal-json.", "csv.", "avro.", "raw."})
     if (key.substr(0, format.size()) == format) return key;
   return {};
 }
 
-/// properties.*: settings of Flink's Kafka client. A job has no such client: it reads and writes inside the cluster.
-/// Settings for connecting and authenticating are accepted, so that a script runs on both; any other would change what
-/// is read or written.
+/// The option of 'json' that this one of a format of change events stands for; otherwise the option itself.
+std::string_view as_json_option(std::string_view key) {
+  if (!key.starts_with("debezium-json.") && !key.starts_with("canal-json.")) return key;
+  const std::string_view json = key.substr(key.find("json."));
+  const bool shared = json == "json.ignore-parse-errors" || json == "json.timestamp-format.standard" ||
+                      json.starts_with("json.encode.") || json.starts_with("json.map-null-key.");
+  return shared ? json : key;
+}
+
+/// Settings of a Kafka client that scripts often have, also without `properties.`.
 bool is_connection_property(std::string_view key) {
   for (std::string_view name : {"bootstrap.servers", "group.id", "client.id", "client.id.prefix", "security.protocol",
                                 "transaction.timeout.ms"})
@@ -122,23 +140,33 @@ bool is_connection_property(std::string_view key) {
   return key.substr(0, 5) == "sasl." || key.substr(0, 4) == "ssl.";
 }
 
+/// properties.*: settings of Flink's Kafka client. A job has no such client: it reads and writes inside the cluster.
+/// They are accepted, so that a script runs on both, unless they would change what is read or written. Kafka's clients
+/// accept names that they do not know, too.
+Status check_property(const ast::Option& o, std::string_view property) {
+  // Only release 6ccb596 took the others, and compile_stored() knows that release by its script being refused.
+  if (compiles_released_script() && !is_connection_property(property) && property != "isolation.level")
+    return sql_error(o.key_at, "option '" + o.key + "' has no effect");
+  if (property == "isolation.level" && !equals_ignore_case(o.value, "read_committed"))
+    return sql_error(
+        o.key_at, "option '" + o.key +
+                      "' can only be 'read_committed': a job never reads the records of open or aborted transactions");
+  const bool converts = (property.ends_with(".serializer") || property.ends_with(".deserializer")) &&
+                        o.value.find(".ByteArray") == std::string::npos;
+  const bool partitions = property == "partitioner.class" ||
+                          (property == "partitioner.ignore.keys" && !equals_ignore_case(o.value, "false"));
+  if (!converts && !partitions && (property != "interceptor.classes" || o.value.empty())) return {};
+  return sql_error(o.key_at, "option '" + o.key +
+                                 "' is not supported: a job reads and writes the log itself, without " +
+                                 "a Kafka client; " +
+                                 (converts     ? "'format' says what the records hold"
+                                  : partitions ? "'sink.partitioner' says where rows go"
+                                               : "remove it"));
+}
+
 Status check_known(const ast::Option& o) {
   constexpr std::string_view kProperties = "properties.";
-  if (std::string_view(o.key).substr(0, kProperties.size()) == kProperties) {
-    std::string_view property = std::string_view(o.key).substr(kProperties.size());
-    if (is_connection_property(property)) return {};
-    if (property == "isolation.level") {
-      if (o.value == "read_committed") return {};
-      return sql_error(
-          o.key_at,
-          "option '" + o.key +
-              "' can only be 'read_committed': a job never reads the records of open or aborted transactions");
-    }
-    std::string hint = property == "auto.offset.reset" ? "; 'scan.startup.mode' says where to begin" : "";
-    return sql_error(o.key_at, "option '" + o.key +
-                                   "' has no effect: a job reads and writes the log itself, without a " +
-                                   "Kafka client" + hint);
-  }
+  if (o.key.starts_with(kProperties)) return check_property(o, std::string_view(o.key).substr(kProperties.size()));
   std::vector<std::string> names;
   const std::string_view format = format_option(o.key);
   const std::string part = o.key.substr(0, o.key.size() - format.size());
@@ -150,7 +178,7 @@ Status check_known(const ast::Option& o) {
   for (const Known& k : kOptions)
     if (const Known* found = find(k, o.key, "")) known = found;
   for (const Known& k : kFormatOptions)
-    if (const Known* found = find(k, format, format.empty() ? "" : part)) known = found;
+    if (const Known* found = find(k, as_json_option(format), format.empty() ? "" : part)) known = found;
   if (known && !known->refusal) return {};
   if (known) return sql_error(o.key_at, "option '" + o.key + "' is not supported: " + known->refusal);
   if (is_connection_property(o.key))
@@ -209,6 +237,12 @@ Status apply_json(const ast::Option& o, std::string_view key, JsonFormat& f) {
     TRY_ASSIGN(f.ignore_null_fields, boolean(o));
   } else if (key == "json.encode.decimal-as-plain-number") {
     TRY_ASSIGN(f.plain_decimals, boolean(o));
+  } else if (key == "debezium-json.schema-include") {
+    TRY_ASSIGN(f.schema_included, boolean(o));
+  } else if (key.ends_with(".include")) {
+    if (const RE2 pattern(o.value, RE2::Quiet); !pattern.ok())
+      return sql_error(o.value_at, "'" + o.key + "' takes a regular expression: " + pattern.error());
+    (key == "canal-json.table.include" ? f.tables : f.databases) = o.value;
   } else if (key == "json.decode.json-parser.enabled") {
     if (!equals_ignore_case(o.value, "true")) return bad_value(o, {"true"});
   } else if (o.value == "SQL") {  // json.timestamp-format.standard
@@ -286,8 +320,17 @@ Result<std::optional<Format>> bind_format(const std::vector<ast::Option>& option
       out = AvroFormat{};
     else if (name == "raw")
       out = RawFormat{};
-    else
+    else if (part == "key." && name != "avro-confluent")
       return bad_value(o, {"json", "csv", "avro", "raw"});
+    else if (name == "debezium-json" || name == "canal-json")
+      out = JsonFormat{.envelope = name == "canal-json" ? Envelope::canal : Envelope::debezium};
+    else if (name.ends_with("avro-confluent"))
+      return sql_error(
+          o.value_at,
+          "'" + name +
+              "' needs a schema registry, which is not supported yet; 'avro' reads records without its header");
+    else
+      return bad_value(o, {"json", "csv", "avro", "raw", "debezium-json", "canal-json"});
   }
   for (const ast::Option& o : options) {
     std::string_view key = format_option(o.key);
@@ -297,7 +340,7 @@ Result<std::optional<Format>> bind_format(const std::vector<ast::Option>& option
     if (key.substr(0, key.find('.')) != name)
       return sql_error(o.key_at, "option '" + o.key + "' has no effect: the format is " +
                                      (name.empty() ? "not set" : "'" + name + "'"));
-    if (auto* json = std::get_if<JsonFormat>(&*out)) TRY(apply_json(o, key, *json));
+    if (auto* json = std::get_if<JsonFormat>(&*out)) TRY(apply_json(o, as_json_option(key), *json));
     if (auto* csv = std::get_if<CsvFormat>(&*out)) TRY(apply_csv(o, key, *csv));
     if (auto* avro = std::get_if<AvroFormat>(&*out)) TRY(apply_avro(o, key, *avro));
     if (auto* raw = std::get_if<RawFormat>(&*out)) TRY(apply_raw(o, key, *raw));
@@ -337,7 +380,7 @@ Status apply(const ast::Option& o, Table& t, bool& connector) {
   if (key == "connector") {
     connector = true;
     t.upsert = o.value == "upsert-kafka";
-    std::vector<std::string> known{"kafka", "upsert-kafka"};
+    std::vector<std::string> known{"kafka", "upsert-kafka", "datagen"};
     for (const OutsideConnector& c : outside_connectors()) known.push_back(c.name);
     if (o.value != "kafka" && !t.upsert) return bad_value(o, known);
   } else if (key == "topic") {
@@ -354,6 +397,10 @@ Status apply(const ast::Option& o, Table& t, bool& connector) {
       t.source.startup = StartupMode::specific_offsets;
     else if (o.value == "timestamp")
       t.source.startup = StartupMode::timestamp;
+    else if (o.value == "group-offsets")
+      return sql_error(o.value_at,
+                       "'group-offsets' is not supported: a job has no consumer group; begin with 'earliest-offset', "
+                       "'latest-offset', 'timestamp' or 'specific-offsets'");
     else
       return bad_value(o, {"earliest-offset", "latest-offset", "timestamp", "specific-offsets"});
   } else if (key == "scan.startup.specific-offsets") {
@@ -403,12 +450,32 @@ Status apply(const ast::Option& o, Table& t, bool& connector) {
     t.value_has_key = equals_ignore_case(o.value, "ALL");
     if (!t.value_has_key && !equals_ignore_case(o.value, "EXCEPT_KEY")) return bad_value(o, {"ALL", "EXCEPT_KEY"});
   } else if (key == "sink.partitioner") {
-    if (o.value != "default") return bad_value(o, {"default"});  // by the grouping key
+    // Release 6ccb596 ignored it, and a job's rows have to stay in their partitions: see compile_stored().
+    if (o.value != "default" && compiles_released_script()) return bad_value(o, {"default"});
+    if (o.value == "round-robin")
+      t.partitioner = Partitioner::round_robin;
+    else if (o.value == "fixed")
+      t.partitioner = Partitioner::fixed;
+    else if (o.value != "default")
+      return bad_value(o, {"default", "round-robin", "fixed"});
   } else if (key == "sink.delivery-guarantee") {
     // Every row is written exactly once, whichever is requested.
+    t.exactly_once = o.value == "exactly-once";
     if (o.value != "exactly-once" && o.value != "at-least-once" && o.value != "none")
       return bad_value(o, {"exactly-once", "at-least-once", "none"});
   }
+  return {};
+}
+
+/// Without 'scan.startup.mode', Flink begins at the offsets of its consumer group, and where 'auto.offset.reset' says
+/// if the group has none. A job never has any.
+Status apply_offset_reset(const std::vector<ast::Option>& options, Table& t) {
+  const auto reset = std::ranges::find(options, "properties.auto.offset.reset", &ast::Option::key);
+  if (reset == options.end() || std::ranges::count(options, "scan.startup.mode", &ast::Option::key) > 0) return {};
+  if (equals_ignore_case(reset->value, "latest"))
+    t.source.startup = StartupMode::latest;
+  else if (!equals_ignore_case(reset->value, "earliest"))
+    return bad_value(*reset, {"earliest", "latest"});
   return {};
 }
 
@@ -520,6 +587,10 @@ Status apply_table_options(const ast::Name& name, const std::vector<ast::Option>
   for (const ast::Option& o : options)
     if (const OutsideConnector* outside = o.key == "connector" ? find_outside_connector(o.value) : nullptr)
       return apply_outside_options(name, *outside, options, table);
+  if (std::ranges::any_of(options, [](const ast::Option& o) { return o.key == "connector" && o.value == "datagen"; })) {
+    table.generated = std::make_shared<const GeneratedTable>();  // bind_datagen() needs the columns
+    return {};
+  }
   bool connector = false;
   for (const ast::Option& o : options) {
     TRY(check_known(o));
@@ -534,6 +605,11 @@ Status apply_table_options(const ast::Name& name, const std::vector<ast::Option>
   TRY_ASSIGN(table.key_format, bind_format(options, "key."));
   if (table.upsert) {
     if (!table.key_format) return incomplete("'connector' = 'upsert-kafka' needs 'key.format' = 'json'");
+    if (table.envelope() != Envelope::none)
+      return incomplete("change events belong to 'connector' = 'kafka'; the values of 'upsert-kafka' are rows");
+    if (table.partitioner != Partitioner::by_key)
+      return incomplete(
+          "'sink.partitioner' belongs to 'connector' = 'kafka'; 'upsert-kafka' is partitioned by its key");
     if (table.source.startup != StartupMode::earliest)
       return incomplete(
           "'scan.startup.mode' belongs to 'connector' = 'kafka'; 'upsert-kafka' is read from its beginning");
@@ -541,6 +617,9 @@ Status apply_table_options(const ast::Name& name, const std::vector<ast::Option>
       return incomplete("'key.fields' belongs to 'connector' = 'kafka'; the key of 'upsert-kafka' is the PRIMARY KEY");
     return {};
   }
+  TRY(apply_offset_reset(options, table));
+  if (table.partitioner == Partitioner::round_robin && !table.key_columns.empty())
+    return incomplete("'sink.partitioner' = 'round-robin' is for records without keys; remove it, or 'key.fields'");
   if (table.key_format && table.key_columns.empty())
     return incomplete("'key.format' needs 'key.fields', the columns in the key");
   if (!table.key_format && !table.key_columns.empty()) return incomplete("'key.fields' needs 'key.format'");

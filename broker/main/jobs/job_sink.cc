@@ -1,5 +1,7 @@
 #include "broker/main/jobs/job_sink.h"
 
+#include "processor/expr/utf8.h"
+
 namespace weir::main {
 
 using processor::WrittenRows;
@@ -12,6 +14,7 @@ JobSink::JobSink(BridgeEnds ends, const processor::CompiledJob& job, const proce
     Outside& out = targets_[o.table.topic];
     out.table = o.table.name;
     out.updating = o.updating;
+    out.prints = o.table.has_connector("print");
     out.error_topic = refused.topic;
     out.thread = std::make_unique<processor::TargetThread>(
         "job " + job.name + ", table " + o.table.name,
@@ -122,12 +125,24 @@ void JobSink::append(const std::string& topic, PartitionId partition, const std:
   const auto target = targets_.find(topic);
   if (target == targets_.end()) return topics_.append(topic, partition, job_header, rows, std::move(done));
   const Outside& out = target->second;
+  if (out.prints) remember_printed(rows);
   out.thread->append({rows.begin(), rows.end()},
                      [&out, &worker = worker_, alive = alive_, done = std::move(done)](Status s) {
                        worker.post([&out, alive, done, s = std::move(s)] {
                          if (*alive) done(s ? Result<Offset>(out.error_end) : Result<Offset>(s.error()));
                        });
                      });
+}
+
+/// They become part of the job's status, which is written every second.
+void JobSink::remember_printed(std::span<const processor::OutputRow> rows) {
+  constexpr size_t kRowsMax = 20;
+  constexpr int64_t kCharactersMax = 400;
+  for (const processor::OutputRow& row : rows.last(std::min(rows.size(), kRowsMax))) {
+    const size_t end = processor::byte_of_character(row.value, kCharactersMax);
+    printed_.push_back(row.value.substr(0, end) + (end < row.value.size() ? "…" : ""));
+    if (printed_.size() > kRowsMax) printed_.pop_front();
+  }
 }
 
 std::string JobSink::waiting_for() const {

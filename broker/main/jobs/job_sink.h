@@ -1,4 +1,5 @@
 #pragma once
+#include <deque>
 #include <map>
 #include <memory>
 #include <string>
@@ -26,24 +27,28 @@ class JobSink final : public processor::Sink {
               std::span<const processor::OutputRow> rows, Appended done) override;
   std::string waiting_for() const override;
   int64_t refused_rows(const std::string& topic) const override;
+  std::vector<std::string> printed_rows() const override { return {printed_.begin(), printed_.end()}; }
   void close() override;
 
  private:
   struct Claim;
   struct Outside {
     std::string table;
-    bool updating = false;    // its rows replace each other
+    bool updating = false;  // its rows replace each other
+    bool prints = false;
     std::string error_topic;  // for refused rows; empty: there is none
     std::string job_header;   // of this output
     Offset error_end = 0;     // all refused rows so far lie below
     std::unique_ptr<processor::TargetThread> thread;
   };
   processor::TargetThread::SetAside set_aside(Outside& from, const processor::RefusedRows& refused);
+  void remember_printed(std::span<const processor::OutputRow> rows);
   void take_over_targets(const std::shared_ptr<Claim>& claim);
 
   io::Runtime& worker_;
   BridgeSink topics_;
   std::map<std::string, Outside> targets_;  // by the "topic" of their tables
+  std::deque<std::string> printed_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

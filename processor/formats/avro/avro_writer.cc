@@ -3,6 +3,7 @@
 #include "base/util/bytes.h"
 #include "processor/expr/collection.h"
 #include "processor/expr/fine_time.h"
+#include "processor/expr/utf8.h"
 #include "processor/formats/avro/avro_format.h"
 
 namespace weir::processor {
@@ -49,6 +50,12 @@ void append_scalar(std::string& out, const Vector& v, size_t row) {
     append_number(out, type.precision > 6 ? static_cast<int64_t>(load_decimal(v.strings[row]))
                                           : load_fine_time(v.strings[row]).millis * 1000 +
                                                 load_fine_time(v.strings[row]).nanos / 1000);
+  else if (type.is_text() && find_invalid_utf8(v.strings[row]) != std::string_view::npos)
+    append_bytes(out, [&] {
+      std::string text;
+      append_decoded(text, v.strings[row]);
+      return text;
+    }());
   else if (type.is_string())
     append_bytes(out, v.strings[row]);
   else if (type.kind == TypeKind::float_)

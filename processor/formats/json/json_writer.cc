@@ -1,9 +1,12 @@
 #include "processor/formats/json/json_writer.h"
 
+#include <algorithm>
 #include <charconv>
 #include <utility>
 
+#include "base/util/check.h"
 #include "base/util/short_bytes.h"
+#include "processor/expr/decimal.h"
 #include "processor/expr/text.h"
 
 namespace weir::processor {
@@ -25,7 +28,8 @@ char* put_short_value(char* out, const Vector& v, size_t row, const JsonStyle& s
       if (v.strings[row].size() > kShortValueBytes - 2) return nullptr;
       *out++ = '"';
       for (char c : v.strings[row]) {
-        if (static_cast<unsigned char>(c) < 0x20 || c == '"' || c == '\\') return nullptr;
+        // Bytes beyond ASCII are negative here: they have to be checked for UTF-8.
+        if (static_cast<signed char>(c) < 0x20 || c == '"' || c == '\\') return nullptr;
         *out++ = c;
       }
       break;
@@ -44,8 +48,10 @@ JsonWriter::JsonWriter(const JsonFormat& format, const std::vector<RecordField>&
   for (const RecordField& f : fields) fields_.push_back(field_of(f.name, *f.column, static_cast<size_t>(f.number)));
 }
 
-JsonWriter::Field JsonWriter::field_of(const std::string& name, const TableColumn& column, size_t index) {
+JsonWriter::Field JsonWriter::field_of(const std::string& name, const TableColumn& column, size_t index) const {
   Field f{{}, index, {}};
+  if (column.type.is_collection() && (style_.separator != ' ' || style_.plain_decimals || leave_out_nulls_))
+    f.restyled = std::make_shared<const TableColumn>(column);
   append_json_string(f.name, name);
   f.name += ':';
   for (size_t i = 0; i < column.fields.size(); ++i)
@@ -78,15 +84,53 @@ void JsonWriter::append_object(std::string& out, const std::vector<Field>& field
     }
     flush();
     out += f.name;
-    if (v.null[row])
+    if (v.null[row]) {
       out += "null";
-    else if (v.type.kind == TypeKind::row)
+    } else if (v.type.kind == TypeKind::row) {
       append_object(out, f.fields, v.fields, row);
-    else
+    } else if (f.restyled) {
+      JsonReader in(v.strings[row]);
+      append_restyled(out, in, *f.restyled);
+    } else {
       append_json_value(out, v, row, style_);
+    }
   }
   *end++ = '}';
   flush();
+}
+
+/// Copies the next value of a collection, which holds its values as the format writes them by default.
+void JsonWriter::append_restyled(std::string& out, JsonReader& in, const TableColumn& column) const {
+  const bool array = column.type.kind == TypeKind::array, is_row = column.type.kind == TypeKind::row;
+  if ((is_row || column.type.is_collection()) && in.accept(array ? '[' : '{')) {
+    const TableColumn element = column.element_column();
+    out += array ? '[' : '{';
+    const size_t begin = out.size();
+    std::string name;
+    for (size_t f = 0; !in.accept(array ? ']' : '}') && !in.at_end(); ++f) {
+      const size_t before = out.size();
+      in.accept(',');
+      if (before > begin) out += ',';
+      if (!array && in.name(name)) append_json_string(out, name), out += ':';
+      append_restyled(out, in, is_row && f < column.fields.size() ? column.fields[f] : element);
+      if (is_row && leave_out_nulls_ && out.ends_with(":null")) out.resize(before);
+    }
+    out += array ? ']' : '}';
+    return;
+  }
+  JsonReader::Value value;
+  const bool read = in.value(value);
+  CHECK(read, "a collection is JSON", in.problem());
+  std::optional<Int128> decimal;
+  if (value.kind == JsonReader::Kind::string) {
+    if (column.type.is_any_timestamp()) std::ranges::replace(value.text, ' ', style_.separator);
+    append_json_string(out, value.text);
+  } else if (style_.plain_decimals && column.type.is_decimal() && parse_decimal(value.text, column.type, decimal) &&
+             decimal) {
+    append_decimal(out, *decimal, column.type.scale);
+  } else {
+    out += value.text;
+  }
 }
 
 }  // namespace weir::processor

@@ -19,9 +19,11 @@ class JsonWriter final : public RowEncoder {
   struct Field {
     std::string name;  // "name": with quotes and colon
     size_t index;
-    std::vector<Field> fields;  // of a ROW
+    std::vector<Field> fields;                      // of a ROW
+    std::shared_ptr<const TableColumn> restyled{};  // a collection that the format's options may write in another way
   };
-  static Field field_of(const std::string& name, const TableColumn& column, size_t index);
+  Field field_of(const std::string& name, const TableColumn& column, size_t index) const;
+  void append_restyled(std::string& out, JsonReader& in, const TableColumn& column) const;
   void append_object(std::string& out, const std::vector<Field>& fields, const std::vector<const Vector*>& values,
                      size_t row) const;
 

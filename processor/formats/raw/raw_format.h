@@ -10,7 +10,7 @@
 namespace weir::processor {
 
 /// Flink's raw format: the bytes of the record are the value of the table's only column, a text in UTF-8, BYTES, or a
-/// number of the type's size.
+/// number of the type's size. A null in place of the bytes is NULL.
 class RawDecoder final : public RecordDecoder {
  public:
   /// As JsonDecoder's, with one field.
@@ -18,6 +18,7 @@ class RawDecoder final : public RecordDecoder {
              const std::vector<int>& wanted);
 
   Outcome decode(std::string_view value, size_t readable, size_t row) override;
+  Outcome decode_null(size_t row) override { return storage_.null[row] = 1, Outcome::decoded; }
   void clear() override {}
   const std::vector<const Vector*>& columns() const override { return columns_; }
   const std::string& failure() const override { return failure_; }
@@ -33,8 +34,10 @@ class RawWriter final : public RowEncoder {
  public:
   RawWriter(const RawFormat& format, const std::vector<RecordField>& fields)
       : format_(format), column_(static_cast<size_t>(fields[0].number)) {}
-  /// A null gives no bytes.
   void append(std::string& out, const std::vector<const Vector*>& values, size_t row) const override;
+  bool is_null(const std::vector<const Vector*>& values, size_t row) const override {
+    return values[column_]->null[row];
+  }
 
  private:
   const RawFormat format_;

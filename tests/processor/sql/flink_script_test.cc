@@ -47,6 +47,12 @@ TEST(FlinkScript, ATableThatChangesHasNoStartupMode) {
             std::string::npos);
 }
 
+TEST(FlinkScript, AddsNothingThatWouldChangeWhereATableBegins) {
+  for (const std::string options :
+       {"'connector'='datagen'", "'connector'='kafka','properties.auto.offset.reset'='latest'"})
+    EXPECT_EQ(exported("CREATE TABLE t (a INT) WITH (" + options + ");").find("scan.startup.mode"), std::string::npos);
+}
+
 TEST(FlinkScript, ATableWithAKeyNeedsNoOnConflict) {
   const std::string script = exported(
       "CREATE TABLE t (a INT, PRIMARY KEY (a) NOT ENFORCED) WITH ('connector'='upsert-kafka');");

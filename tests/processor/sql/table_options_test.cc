@@ -50,6 +50,8 @@ TEST(TableOptions, OfTheConnectionAndOfDeliveryAreTaken) {
   for (auto [key, value] :
        std::vector<std::pair<const char*, const char*>>{{"properties.bootstrap.servers", "kafka:9092"},
                                                         {"properties.group.id", "g"},
+                                                        {"properties.max.poll.records", "1"},
+                                                        {"properties.zookeeper.connect", "z:2181"},
                                                         {"properties.sasl.mechanism", "PLAIN"},
                                                         {"properties.transaction.timeout.ms", "900000"},
                                                         {"sink.delivery-guarantee", "exactly-once"},
@@ -65,16 +67,23 @@ TEST(TableOptions, WithoutEffectAreRefusedWithTheReason) {
             "option 'json.map-null-key.mode' is not supported: the keys of a MAP are never null");
   EXPECT_EQ(error_of("sink.parallelism", "4"),
             "option 'sink.parallelism' is not supported: SET 'parallelism.default' is about the whole job");
-  EXPECT_EQ(
-      error_of("properties.auto.offset.reset", "latest"),
-      "option 'properties.auto.offset.reset' has no effect: a job reads and writes the log itself, without a Kafka "
-      "client; 'scan.startup.mode' says where to begin");
-  for (const char* key : {"topic-pattern", "scan.bounded.timestamp-millis", "scan.watermark.alignment.group",
-                          "scan.watermark.emit.on-event.gap", "scan.parallelism", "sink.semantic",
-                          "json.map-null-key.literal", "csv.array-element-delimiter", "properties.max.poll.records"})
+  EXPECT_EQ(error_of("properties.partitioner.class", "x.Y"),
+            "option 'properties.partitioner.class' is not supported: a job reads and writes the log itself, without a "
+            "Kafka client; 'sink.partitioner' says where rows go");
+  for (const char* key :
+       {"topic-pattern", "scan.bounded.timestamp-millis", "scan.watermark.alignment.group",
+        "scan.watermark.emit.on-event.gap", "scan.parallelism", "sink.semantic", "json.map-null-key.literal",
+        "csv.array-element-delimiter", "properties.isolation.level", "properties.interceptor.classes",
+        "properties.value.deserializer", "properties.auto.offset.reset"})
     EXPECT_NE(error_of(key, "1"), "no error") << key;
-  EXPECT_EQ(error_of("sink.partitioner", "round-robin"),
-            "'round-robin' is no value of 'sink.partitioner'; it takes 'default'");
+  EXPECT_EQ(error_of("sink.partitioner", "x.Y"),
+            "'x.Y' is no value of 'sink.partitioner'; it takes 'default', 'round-robin', 'fixed'");
+}
+
+TEST(TableOptions, AutoOffsetResetCountsWithoutAStartupMode) {
+  const std::pair<std::string, std::string> latest{"properties.auto.offset.reset", "latest"};
+  EXPECT_EQ(table_with({latest})->source.startup, StartupMode::latest);
+  EXPECT_EQ(table_with({latest, {"scan.startup.mode", "earliest-offset"}})->source.startup, StartupMode::earliest);
 }
 
 TEST(TableOptions, FormatsOfKeyAndValueAreSeparate) {

@@ -134,7 +134,7 @@ public class FlinkCases {
         WatermarkStrategy<RowData> strategy;
         List<String> metadata = List.of();
 
-        @Override public ChangelogMode getChangelogMode() { return ChangelogMode.insertOnly(); }
+        @Override public ChangelogMode getChangelogMode() { return format.getChangelogMode(); }
         @Override public void applyWatermark(WatermarkStrategy<RowData> s) { strategy = s; }
         @Override public Map<String, DataType> listReadableMetadata() {
             Map<String, DataType> m = new LinkedHashMap<>();
@@ -181,7 +181,7 @@ public class FlinkCases {
 
         @Override public void invoke(RowData row, SinkFunction.Context c) {
             RowKind kind = row.getRowKind();
-            row.setRowKind(RowKind.INSERT);
+            if (key != null) row.setRowKind(RowKind.INSERT);
             String text = withoutEscapes(new String(value.serialize(row), StandardCharsets.UTF_8));
             Topics topics = running.get(query);
             if (key == null) {
@@ -243,7 +243,7 @@ public class FlinkCases {
 
     record Sink(String topic, EncodingFormat<SerializationSchema<RowData>> format, DataType type, int[] key) implements DynamicTableSink {
         @Override public ChangelogMode getChangelogMode(ChangelogMode requested) {
-            return key == null ? ChangelogMode.insertOnly() : ChangelogMode.upsert();
+            return key == null ? format.getChangelogMode() : ChangelogMode.upsert();
         }
         @Override public DynamicTableSink copy() { return this; }
         @Override public String asSummaryString() { return "keep"; }

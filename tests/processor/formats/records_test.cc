@@ -1,0 +1,202 @@
+// What tests/sql cannot state: null keys and values, bytes that are not UTF-8, metadata of change events, printed rows.
+#include <gtest/gtest.h>
+
+#include "base/util/rng.h"
+#include "base/util/utf8.h"
+#include "processor/sql/stored_script.h"
+#include "tests/processor/query_run.h"
+
+namespace weir::processor {
+namespace {
+
+using RecordTexts = std::vector<std::string>;
+using MaybeBytes = std::optional<std::string>;
+
+/// Gives a job one key and value after the other. The result has "KEY VALUE" for each record that it writes, or its
+/// error.
+RecordTexts written_by(Result<CompiledJob> job, const std::vector<std::pair<MaybeBytes, MaybeBytes>>& records) {
+  if (!job) return {job.error().detail.substr(job.error().detail.find(' ') + 1)};
+  JobCore core(std::make_shared<const CompiledJob>(std::move(*job)));
+  core.set_partitions(0, {PartitionProgress{}});
+  RecordTexts out;
+  Offset offset = 0;
+  for (const auto& [key, value] : records) {
+    const std::string bytes = value.value_or("");
+    if (const Status s = core.add_records(0, 0, {{offset++, bytes, !value, key}}); !s) return {s.error().detail};
+    for (const OutputRow& row : core.take_output())
+      out.push_back((row.key ? *row.key + " " : "") + (row.deletes ? "(null)" : row.value));
+  }
+  return out;
+}
+
+RecordTexts written_for(const std::string& script, const RecordTexts& values) {
+  std::vector<std::pair<MaybeBytes, MaybeBytes>> records;
+  for (const std::string& value : values) records.emplace_back(std::nullopt, value);
+  return written_by(compile(script), records);
+}
+
+std::string topic_table(const std::string& name, const std::string& columns, const std::string& format,
+                        const std::string& more = "", const std::string& connector = "kafka") {
+  return "CREATE TABLE " + name + " (" + columns + ") WITH ('connector'='" + connector + "','topic'='" + name +
+         "','value.format'='" + format + "'" + more + ");\n";
+}
+
+constexpr const char* kKeyAndValue = "k STRING, v STRING";
+constexpr const char* kRawKey = ",'key.format'='raw','key.fields'='k','value.fields-include'='EXCEPT_KEY'";
+constexpr const char* kCopyAll = "INSERT INTO o SELECT * FROM t";
+
+TEST(NullRecords, AreRowsOnlyInTheRawFormat) {
+  auto read = [](const std::string& format) {
+    return written_by(compile(topic_table("t", kKeyAndValue, format, kRawKey) + sink_table(kKeyAndValue) + kCopyAll),
+                      {{"a", std::nullopt}, {std::nullopt, std::nullopt}});
+  };
+  EXPECT_EQ(read("raw"), (RecordTexts{R"({"k":"a","v":null})", R"({"k":null,"v":null})"}));
+  EXPECT_EQ(written_by(compile(topic_table("t", kKeyAndValue, "debezium-json") +
+                               topic_table("o", kKeyAndValue, "canal-json") + kCopyAll),
+                       {{"a", std::nullopt}}),
+            RecordTexts{});
+  for (const char* format : {"json", "csv", "avro"}) EXPECT_EQ(read(format), RecordTexts{}) << format;
+}
+
+TEST(NullRecords, AreWrittenForNullInTheRawFormat) {
+  EXPECT_EQ(
+      written_for(topic_table("t", kKeyAndValue, "json") + topic_table("o", kKeyAndValue, "raw", kRawKey) + kCopyAll,
+                  {R"({"v":"1"})", R"({"k":"a"})", R"({"k":"","v":""})"}),
+      (RecordTexts{"1", "a (null)", " "}));
+}
+
+TEST(NullRecords, DeleteInAnUpsertTable) {
+  const std::string tables = topic_table("t", "id INT, k STRING, v STRING", "json") +
+                             topic_table("o", "k STRING, v STRING, PRIMARY KEY (k) NOT ENFORCED", "raw",
+                                         ",'key.format'='raw','value.fields-include'='EXCEPT_KEY'", "upsert-kafka");
+  EXPECT_EQ(written_for(tables + "INSERT INTO o SELECT k, v FROM t", {R"({"k":"a","v":"1"})", R"({"k":"a"})"}),
+            (RecordTexts{"a 1", "a (null)"}));
+  // The row that is left of several with one key has a NULL.
+  EXPECT_EQ(written_for(tables + "INSERT INTO o SELECT MAX(k), MAX(v) FROM t GROUP BY id",
+                        {R"({"id":1,"k":"a"})", R"({"id":2,"k":"a","v":""})", R"({"id":2,"k":"b"})"}),
+            (RecordTexts{"a (null)", "a ", "a (null)", "b "}));
+}
+
+TEST(BytesThatAreNoUtf8, BecomeReplacementCharactersInJson) {
+  EXPECT_EQ(written_for(topic_table("t", "v STRING", "raw") + sink_table("v STRING, a ARRAY<STRING>") +
+                            "INSERT INTO o SELECT v, ARRAY[v] FROM t",
+                        {"K\xF6ln \"ö\" \xE2\x82"}),
+            RecordTexts{R"({"v":"K�ln \"ö\" �","a":["K�ln \"ö\" �"]})"});
+}
+
+TEST(BytesThatAreNoUtf8, NeverReachJsonThroughFunctions) {
+  SplitMix64 random(1);
+  RecordTexts records(200);
+  for (std::string& record : records)
+    for (uint64_t n = random.below(8); n > 0; --n) record += "a\"\x80\xBF\xC3\xE2\xED\xF0\xFF"[random.below(9)];
+  const RecordTexts rows = written_for(
+      topic_table("t", "b BYTES", "raw") + sink_table("s STRING, r STRING, m MAP<STRING, STRING>, j STRING") +
+          "INSERT INTO o SELECT s, REVERSE(s), MAP[s, s], JSON_STRING(s) FROM (SELECT CAST(b AS STRING) AS s FROM t)",
+      records);
+  ASSERT_EQ(rows.size(), records.size()) << rows[0];
+  for (const std::string& row : rows) EXPECT_EQ(find_invalid_utf8(row), std::string::npos) << row;
+}
+
+const std::string kPrinted = "CREATE TABLE o (k STRING, n BIGINT) WITH ('connector'='print');\n";
+
+TEST(PrintedRows, TellWhatChanges) {
+  EXPECT_EQ(written_for(topic_table("t", "k STRING", "raw") + kPrinted +
+                            "INSERT INTO o SELECT k, COUNT(*) FROM t GROUP BY k HAVING COUNT(*) < 9",
+                        {"a", "a"}),
+            (RecordTexts{"o> +I[a, 1]", "o> -U[a, 1]", "o> +U[a, 2]"}));
+  EXPECT_EQ(written_for(topic_table("t", "k STRING, n BIGINT", "debezium-json") + kPrinted + kCopyAll,
+                        {R"({"op":"c","after":{"k":"a"}})", R"({"op":"d","before":{"k":"a"}})"}),
+            (RecordTexts{"o> +I[a, null]", "o> -D[a, null]"}));
+}
+
+TEST(PrintedRows, AreOneLineWithoutControlCharacters) {
+  EXPECT_EQ(
+      written_for(
+          topic_table("t", "k STRING", "raw") +
+              "CREATE TABLE o (k STRING, r ROW<t TIMESTAMP(3), d DECIMAL(5, 1)>) WITH ('connector'='print',"
+              "'print-identifier'='a\nb'); INSERT INTO o SELECT k, ROW(TIMESTAMP '2024-05-06 07:08:09', 100) FROM t",
+          {"ö\x1B[2J\r\n\xC2\x9B\xFF"}),
+      RecordTexts{R"(a\nb> +I[ö\u001B[2J\u000D\n\u009B�, +I[2024-05-06T07:08:09, 100.0]])"});
+}
+
+TEST(Blackhole, TakesRowsThatChangeAndTheProcessingTime) {
+  const std::string tables = topic_table("t", "k STRING, pt AS PROCTIME()", "raw") +
+                             "CREATE TABLE o (k STRING, n BIGINT) WITH ('connector'='blackhole');"
+                             "CREATE TABLE p (k STRING, pt TIMESTAMP_LTZ(3)) WITH ('connector'='blackhole');";
+  EXPECT_EQ(written_for(tables + "INSERT INTO o SELECT k, COUNT(*) FROM t GROUP BY k", {"a", "a"}),
+            (RecordTexts{R"({"k":"a","n":1})", R"({"k":"a","n":2})"}));
+  EXPECT_EQ(written_for(tables + "INSERT INTO p SELECT * FROM t", {"a"}),
+            RecordTexts{R"({"k":"a","pt":"1970-01-01 00:00:00Z"})"});
+}
+
+TEST(ChangeEvents, GiveTheirMetadataAndTakeBackTheRowThatCame) {
+  const std::string script = topic_table("t",
+                                         "k STRING, t TIMESTAMP(3) METADATA FROM 'value.source.timestamp', db STRING "
+                                         "METADATA FROM 'value.source.database'",
+                                         "debezium-json") +
+                             "CREATE TABLE o (k STRING, t TIMESTAMP(3), db STRING) WITH ('connector'='print');" +
+                             kCopyAll;
+  EXPECT_EQ(written_for(script, {R"({"op":"c","after":{"k":"a"},"source":{"db":"shop","ts_ms":1000}})",
+                                 R"({"op":"u","before":{"k":"a"},"after":{"k":"b"}})"}),
+            (RecordTexts{"o> +I[a, 1970-01-01T00:00:01, shop]", "o> -U[a, 1970-01-01T00:00:01, shop]",
+                         "o> +U[b, null, null]"}));
+}
+
+TEST(ChangeEvents, WithAKeyMayRepeatAndMayChangeIt) {
+  const std::string insert = R"({"op":"c","after":{"k":"a","n":1}})";
+  EXPECT_EQ(written_for(topic_table("t", "k STRING, n BIGINT, PRIMARY KEY (k) NOT ENFORCED", "debezium-json") +
+                            kPrinted + kCopyAll,
+                        {insert, insert, R"({"op":"u","before":{"k":"a","n":1},"after":{"k":"b","n":1}})"}),
+            (RecordTexts{"o> +I[a, 1]", "o> -D[a, 1]", "o> +I[b, 1]"}));
+}
+
+TEST(ChangeEvents, ErrorsSayWhatToDo) {
+  const std::string source = topic_table("t", "k STRING, n BIGINT", "debezium-json");
+  auto error = [&](const std::string& record) { return written_for(source + kPrinted + kCopyAll, {record})[0]; };
+  EXPECT_EQ(error(R"({"schema":{},"payload":{}})"),
+            "t/0/0: the change event comes with its schema; set 'debezium-json.schema-include' = 'true'");
+  EXPECT_EQ(error(R"({"op":"u","before":null,"after":{}})"),
+            "t/0/0: the change event has no row in `before`; a table of PostgreSQL needs REPLICA IDENTITY FULL");
+  EXPECT_EQ(error(R"({"op":"u","before":{},"after":{"n":"x"}})"), "t/0/0: field `n` is no BIGINT: \"x\"");
+  auto refusal = [&](const std::string& option) {
+    return written_for(source + topic_table("o", "k STRING, n BIGINT", "debezium-json", option) + kCopyAll, {}).at(0);
+  };
+  EXPECT_EQ(refusal(",'debezium-json.schema-include'='true'"),
+            "change events are written without a schema; remove 'debezium-json.schema-include'");
+  EXPECT_NE(refusal(",'sink.delivery-guarantee'='exactly-once'").find("may come again"), std::string::npos);
+}
+
+TEST(ChangeEvents, ADamagedOneGivesAllOfItsRowsOrNone) {
+  const std::string event = R"({"type":"UPDATE","data":[{"k":"a","n":"2"},{"k":"b"}],"old":[{"n":1},{"k":null}]})";
+  const auto job = compile(topic_table("t", "k STRING, n BIGINT", "canal-json") + kPrinted + kCopyAll);
+  ASSERT_TRUE(job.ok());
+  SplitMix64 random(2);
+  for (int round = 0; round < 150; ++round) {
+    std::string damaged = event;
+    damaged.replace(random.below(damaged.size()), random.below(3), random.below(2), "{}[],:\"x"[random.below(8)]);
+    const RecordTexts rows = written_by(*job, {{std::nullopt, damaged}});
+    EXPECT_TRUE(rows.size() == 2 || rows.at(0).starts_with("t/0/0: ")) << damaged;
+  }
+}
+
+TEST(NotNull, FailsANewJobButNotOneThatAReleaseStored) {
+  const std::string script = topic_table("t", "k STRING", "json") + sink_table("k STRING NOT NULL") + kCopyAll;
+  EXPECT_EQ(written_for(script, {"{}"})[0],
+            "t/0/0: column `k` is NOT NULL or in the PRIMARY KEY, and the query gives NULL; SET "
+            "'table.exec.sink.not-null-enforcer' = 'DROP' leaves such rows out");
+  EXPECT_EQ(written_by(compile_stored(script), {{std::nullopt, "{}"}}), RecordTexts{R"({"k":null})"});
+  EXPECT_EQ(compile_stored(script)->warnings.size(), 1U);
+}
+
+TEST(TableHints, KeepThePrimaryKey) {
+  const std::string columns = "k STRING, v STRING, PRIMARY KEY (k) NOT ENFORCED", key = ",'key.format'='raw'";
+  const std::string hint = " /*+ OPTIONS('json.ignore-parse-errors'='true') */ ";
+  EXPECT_EQ(written_by(compile(topic_table("t", columns, "json", key, "upsert-kafka") +
+                               topic_table("o", columns, "json", key, "upsert-kafka") + "INSERT INTO o" + hint +
+                               "SELECT * FROM t" + hint),
+                       {{"a", "{}"}, {"b", "{}"}, {"a", std::nullopt}}),
+            (RecordTexts{R"(a {"k":"a","v":null})", R"(b {"k":"b","v":null})", "a (null)"}));
+}
+
+}  // namespace
+}  // namespace weir::processor
