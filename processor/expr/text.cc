@@ -6,6 +6,7 @@
 #include <cstring>
 
 #include "processor/expr/calendar.h"
+#include "processor/expr/utf8.h"
 
 namespace weir::processor {
 
@@ -161,10 +162,21 @@ std::string_view trim_blanks(std::string_view s) {
 }
 
 void append_json_string(std::string& out, std::string_view s) {
+  const size_t begin = out.size();
   out += '"';
   size_t from = 0;
   for (size_t i = 0; i < s.size(); ++i) {
     unsigned char c = static_cast<unsigned char>(s[i]);
+    if (c >= 0x80) {
+      const size_t length = utf8_length(s.substr(i));
+      if (length == 0) {
+        std::string decoded;
+        append_decoded(decoded, s);
+        out.resize(begin);
+        return append_json_string(out, decoded);
+      }
+      i += length - 1;
+    }
     if (c >= 0x20 && c != '"' && c != '\\') continue;
     out.append(s, from, i - from);
     from = i + 1;

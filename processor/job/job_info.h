@@ -52,6 +52,7 @@ struct JobInfo {
   std::string waiting_for;  // what the job is waiting for, if known: "topic `in`, which does not exist"
   std::vector<JobInputInfo> inputs;
   std::vector<JobOutputInfo> outputs;
+  std::vector<std::string> printed;  // the last rows of tables with 'connector' = 'print'
   JobStats stats;
   int workers = 1;  // that share its records
   WallMillis started_ms = 0;

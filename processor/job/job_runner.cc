@@ -5,9 +5,9 @@
 #include "base/io/bulk_work.h"
 #include "base/util/check.h"
 #include "base/util/diag.h"
-#include "base/util/murmur2.h"
 #include "base/wire/record_batch.h"
 #include "processor/faults.h"
+#include "processor/job/row_partition.h"
 #include "processor/job/scanned_rows.h"
 
 namespace weir::processor {
@@ -35,7 +35,7 @@ JobRunner::JobRunner(io::Runtime& runtime, std::string id, std::shared_ptr<const
     : runtime_(runtime),
       id_(std::move(id)),
       job_(std::move(job)),
-      source_(runtime, source),
+      source_(runtime, source, *job_, [this](size_t input) { return inputs_[input].id; }),
       sink_(sink),
       store_(store),
       options_(std::move(options)),
@@ -394,8 +394,7 @@ void JobRunner::emit(MonoTime arrived) {
   for (OutputRow& r : rows) {
     auto o = static_cast<size_t>(r.output);
     OutputTopic& out = outputs_[o];
-    // Records with keys lie where Kafka's clients look for them.
-    size_t p = r.key ? partition_of_key(as_bytes(*r.key), out.positions.size()) : r.key_hash % out.positions.size();
+    const size_t p = partition_of_row(job_->outputs[o], r, out.positions.size());
     ++out.emitted_rows;
     if (is_written(out, p, r)) {
       ++out.acknowledged_rows;
@@ -609,6 +608,7 @@ JobInfo JobRunner::info() const {
   for (size_t o = 0; o < outputs_.size(); ++o)
     out.outputs.push_back({job_->outputs[o].table.name, job_->outputs[o].table.topic, core_->rows(static_cast<int>(o)),
                            outputs_[o].acknowledged_rows, sink_.refused_rows(job_->outputs[o].table.topic)});
+  out.printed = sink_.printed_rows();
   out.stats = core_->stats();
   out.workers = core_->workers();
   out.started_ms = started_ms_;

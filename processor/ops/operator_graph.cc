@@ -9,6 +9,7 @@
 #include "processor/ops/first_rows.h"
 #include "processor/ops/given_window_aggregate.h"
 #include "processor/ops/interval_join.h"
+#include "processor/ops/known_rows.h"
 #include "processor/ops/latest_rows.h"
 #include "processor/ops/match_rows.h"
 #include "processor/ops/over_aggregate.h"
@@ -66,7 +67,10 @@ std::unique_ptr<Operator> make_operator(const PlanNode& node, int64_t state_byte
     Made operator()(const ScanNode&) const { return std::make_unique<Calc>(CalcNode{}); }
     Made operator()(const CalcNode& calc) const { return std::make_unique<Calc>(calc); }
     Made operator()(const ClockNode&) const { return std::make_unique<Clock>(); }
-    Made operator()(const LatestNode&) const { return std::make_unique<LatestRows>(node, bytes); }
+    Made operator()(const LatestNode& latest) const {
+      if (latest.key.empty()) return std::make_unique<KnownRows>(node, bytes);
+      return std::make_unique<LatestRows>(node, bytes);
+    }
     Made operator()(const WindowAssignNode&) const { return std::make_unique<WindowAssign>(node); }
     Made operator()(const UnnestNode&) const { return std::make_unique<Unnest>(node); }
     Made operator()(const WindowAggregateNode&) const { return make_aggregate(node, bytes, disk); }
@@ -179,6 +183,7 @@ OperatorGraph::OperatorGraph(const CompiledJob& job, int64_t state_bytes_max, Re
     if (const auto* end = node.as<SinkNode>()) {
       auto output = static_cast<size_t>(end->output);
       auto sink = std::make_unique<SinkRows>(*end, job.outputs[output].table, state_bytes_max, ready);
+      if (job.released) sink->accept_nulls();
       sinks_[output] = sink.get();
       op = std::move(sink);
     }

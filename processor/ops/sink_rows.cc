@@ -14,11 +14,25 @@ int64_t cost(const std::string& key, const std::string& value) {
   return static_cast<int64_t>(key.size() + value.size()) + 80;
 }
 
+/// Stands for a null value among those that are kept.
+constexpr std::string_view kKeptNullValue = "\xFF\xC0\x8E\x5B\xF7null\x91\xFE\x2D\xA4\xC1\x7F\xFF";
+
+/// A row that is taken back, directly before another one of its group, is half of an update.
+RowKind kind_of_change(const RowBatch& rows, size_t i) {
+  auto updates = [&](size_t old_row) {
+    return old_row + 1 < rows.size && rows.taken_back[old_row] && !rows.taken_back[old_row + 1] && rows.key_hash &&
+           rows.key_hash[old_row] == rows.key_hash[old_row + 1];
+  };
+  if (!rows.taken_back) return RowKind::insert;
+  if (rows.taken_back[i]) return updates(i) ? RowKind::update_before : RowKind::deletion;
+  return i > 0 && updates(i - 1) ? RowKind::update_after : RowKind::insert;
+}
+
 }  // namespace
 
 void SinkRows::batch(int /*port*/, const RowBatch& rows) {
   if (rows.rows.count == 0) return;
-  if (rows.taken_back || node_.merges || !changes_.empty())
+  if ((rows.taken_back && !writer_.logs_changes()) || node_.merges || !changes_.empty())
     return rows.rows.each([&](size_t i) { encode(rows, i, changes_.emplace_back()); });
   int64_t& sequence = sequences_[node_.unordered ? kUnorderedLane : rows.lane];
   rows.rows.each([&](size_t i) {
@@ -32,19 +46,27 @@ void SinkRows::batch(int /*port*/, const RowBatch& rows) {
 void SinkRows::encode(const RowBatch& rows, size_t i, OutputRow& row) {
   row.output = node_.output;
   row.lane = rows.lane;
-  row.deletes = rows.taken_back && rows.taken_back[i];
-  if (!row.deletes || node_.merges) {
+  row.deletes = rows.taken_back && rows.taken_back[i] && !writer_.logs_changes();
+  if (!writer_.has_value(rows.columns.at, i)) {
+    if (node_.merges)
+      row.value = kKeptNullValue;
+    else
+      row.deletes = true;
+  } else if (!row.deletes || node_.merges) {
     if (!ready_.spare_values.empty()) {
       row.value.swap(ready_.spare_values.back());
       ready_.spare_values.pop_back();
       row.value.clear();
     }
     row.value.reserve(value_size_);
-    writer_.append(row.value, rows.columns.at, i);
+    if (writer_.logs_changes())
+      writer_.append_change(row.value, rows.columns.at, i, kind_of_change(rows, i));
+    else
+      writer_.append(row.value, rows.columns.at, i);
     value_size_ = row.value.size() + 8;
   }
   row.key_hash = rows.key_hash ? rows.key_hash[i] : static_cast<uint32_t>(rows.lane);
-  if (writer_.has_key()) writer_.append_key(row.key.emplace(), rows.columns.at, i);
+  if (writer_.has_key(rows.columns.at, i)) writer_.append_key(row.key.emplace(), rows.columns.at, i);
   row.window_end_ms = rows.time_ms ? rows.time_ms[i] : 0;
   if (!node_.unordered) return;
   row.lane = kUnorderedLane;
@@ -64,8 +86,12 @@ void SinkRows::flush(EvalContext& context) {
     last[*changes_[i].key] = i;
   }
   int64_t& sequence = sequences_[kReleasedLane];
-  for (size_t i = 0; i < changes_.size(); ++i)
-    if (last.at(*changes_[i].key) == i) ready_.rows.emplace_back(changes_[i]).sequence = ++sequence;
+  for (size_t i = 0; i < changes_.size(); ++i) {
+    if (last.at(*changes_[i].key) != i) continue;
+    OutputRow& row = ready_.rows.emplace_back(changes_[i]);
+    row.sequence = ++sequence;
+    if (node_.merges && row.value == kKeptNullValue) row.deletes = true, row.value.clear();
+  }
   changes_.clear();
 }
 

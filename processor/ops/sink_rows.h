@@ -27,7 +27,7 @@ struct ReadyRows {
 ///
 /// Rows that take others back delete by key. They wait for flush(), as the row that replaces them often follows at
 /// once: only the last change of a key is written. If several rows of the query may have one key (`merges`), all rows
-/// are kept, and the last one that is left is written.
+/// are kept, and the last one that is left is written. A table that logs changes gets each as a row.
 ///
 /// Rows whose order depends on how records arrived have a lane of their own, and the hash of their contents as that of
 /// their key (sink.h).
@@ -36,7 +36,11 @@ class SinkRows : public Operator {
   SinkRows(const SinkNode& node, const Table& table, int64_t state_bytes_max, ReadyRows& ready)
       : node_(node), bytes_max_(state_bytes_max), writer_(table), ready_(ready) {}
 
-  void prepare(int /*port*/, const RowBatch& /*rows*/, EvalContext& /*context*/) override {}  // encoding cannot fail
+  /// For a job whose release did not enforce NOT NULL.
+  void accept_nulls() { accepts_nulls_ = true; }
+  void prepare(int /*port*/, const RowBatch& rows, EvalContext& context) override {
+    if (!accepts_nulls_) writer_.check(rows.columns.at, rows.rows, context);
+  }
   void batch(int port, const RowBatch& rows) override;
   void flush(EvalContext& context) override;
   void checkpoint(StateWriter& out) const override;
@@ -61,6 +65,7 @@ class SinkRows : public Operator {
   const SinkNode node_;
   int64_t bytes_max_;
   TableWriter writer_;
+  bool accepts_nulls_ = false;
   ReadyRows& ready_;
   size_t value_size_ = 0;                 // room for the next value: most are about as long as the last one
   std::map<int64_t, int64_t> sequences_;  // by lane

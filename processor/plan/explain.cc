@@ -21,6 +21,9 @@ std::string join(const std::vector<std::string>& parts, const char* separator = 
 
 std::string topic_text(const Table& t) {
   if (t.outside) return "(" + t.outside->connector + ")";
+  if (t.generated) return "(datagen, " + std::to_string(t.generated->rows_per_second) + " rows a second)";
+  if (t.envelope() != Envelope::none)
+    return "(topic " + t.topic + (t.envelope() == Envelope::canal ? ", canal-json)" : ", debezium-json)");
   constexpr const char* kFormats[] = {"json", "csv", "raw", "avro"};
   static_assert(std::size(kFormats) == std::variant_size_v<Format>);
   return "(topic " + t.topic + ", " + kFormats[t.format.index()] + ")";
@@ -167,7 +170,7 @@ class Explainer {
     }
     out.details = topic_text(in.table);
     if (!read.empty()) out.details += " reads " + join(read);
-    if (!skipped.empty()) out.details += ", skips " + join(skipped);
+    if (!skipped.empty() && !in.table.generated) out.details += ", skips " + join(skipped);
     if (in.table.source.delay_ms > 0)
       out.details += "; records are read when they are " + span_text(in.table.source.delay_ms) + " old (not in Flink)";
     if (!in.unreadable_topic.empty()) out.details += "; records that cannot be read go to " + in.unreadable_topic;
@@ -202,8 +205,8 @@ class Explainer {
     const ExprNames& names = input(n);
     std::vector<std::string> key;
     for (int c : latest.key) key.push_back(names.columns.at(static_cast<size_t>(c)));
-    out.title = "LAST ROW";
-    out.details = "of each " + join(key);
+    out.title = key.empty() ? "PRESENT ROWS" : "LAST ROW";
+    out.details = key.empty() ? "of the change events" : "of each " + join(key);
     out.keeps = "these rows";
     return names;
   }
@@ -379,7 +382,8 @@ class Explainer {
     out.title = "INSERT INTO " + output.table.name;
     out.details = topic_text(output.table);
     if (output.table.outside) out.details += refusal_text(refused_rows(*output.table.outside));
-    if (output.updating) out.details += ", a row replaces the one before it with the same key";
+    if (output.updating)
+      out.details += output.table.upsert ? ", a row replaces the one before it with the same key" : ", each change";
     return {};
   }
 

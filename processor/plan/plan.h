@@ -47,7 +47,8 @@ struct CalcNode {
 struct ClockNode {};
 /// Turns records that replace each other into changes: gives the last row of each key, and takes back the one before.
 struct LatestNode {
-  std::vector<int> key;  // columns
+  std::vector<int> key;         // columns; none: change events take rows back by their values (ops/known_rows.h)
+  std::vector<int> metadata{};  // without a key: the columns that are not compared
 };
 /// Two columns of a row that carries its window.
 struct WindowColumns {

@@ -114,8 +114,11 @@ struct Reads {
 };
 
 /// Whether a node needs to know the rows that changed ones replace. Behind a filter, a new row may be missing.
-bool needs_replaced(const PlanNode& node) {
-  if (const auto* sink = node.as<SinkNode>()) return sink->merges;
+bool needs_replaced(const CompiledJob& job, const PlanNode& node) {
+  if (const auto* sink = node.as<SinkNode>()) {
+    const OutputPlan& out = job.outputs[static_cast<size_t>(sink->output)];
+    return sink->merges || (out.updating && out.table.logs_changes() && !out.table.has_connector("blackhole"));
+  }
   if (const auto* calc = node.as<CalcNode>()) return calc->where || node.takes_back;
   return true;
 }
@@ -164,7 +167,7 @@ void prune(CompiledJob& job) {
     node.needed = needed[n];
     for (int input : node.inputs) {
       PlanNode& from = job.nodes[static_cast<size_t>(input)];
-      from.takes_back = from.takes_back || needs_replaced(node);
+      from.takes_back = from.takes_back || needs_replaced(job, node);
     }
     const auto* scan = node.as<ScanNode>();
     if (!scan) continue;

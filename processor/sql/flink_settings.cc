@@ -65,6 +65,7 @@ constexpr auto kTuningPrefixes = std::to_array<std::string_view>({
     "table.exec.sink.upsert-materialize-strategy.",
     "table.exec.sort.async-merge-enabled",
     "table.exec.sort.max-num-file-handles",
+    "table.exec.source.cdc-events-duplicate",  // it needs a PRIMARY KEY, with which duplicates never count
     "table.exec.spill-compression.",
     "table.exec.uid.",
     "table.exec.unbounded-over.version",
@@ -99,8 +100,6 @@ constexpr auto kFixedSettings = std::to_array<FixedSetting>({
     {"table.exec.legacy-cast-behaviour", "disabled", "TRY_CAST gives NULL where CAST fails"},
     {"table.exec.sort.default-limit", "-1", "write the LIMIT in the query"},
     {"table.exec.sort.non-temporal.enabled", "false", "ORDER BY takes any values if it has a LIMIT"},
-    {"table.exec.source.cdc-events-duplicate", "false",
-     "a table with 'connector' = 'upsert-kafka' tolerates duplicates"},
     {"table.legacy-nested-row-nullability", "false", "leave out NOT NULL in the fields of a ROW"},
     {"table.sql-dialect", "default", "the dialect is Flink's own"},
 });

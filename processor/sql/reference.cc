@@ -5,6 +5,7 @@
 #include "processor/aggregates/function.h"
 #include "processor/doc_row.h"
 #include "processor/functions/registry.h"
+#include "processor/sql/datagen_binder.h"
 #include "processor/sql/settings.h"
 #include "processor/sql/table_options.h"
 
@@ -144,7 +145,8 @@ Result<std::string> update_reference(std::string_view page) {
       {"statements", table("statement", statement_docs())}, {"settings", table("setting", setting_docs())},
       {"windows", table("function", window_docs())},        {"aggregates", table("function", aggregate_docs())},
       {"operators", table("operator", operator_docs())},    {"functions", function_tables()},
-      {"options", table("option", table_option_docs())},    {"outside", table("option", outside_option_docs())}};
+      {"options", table("option", table_option_docs())},    {"outside", table("option", outside_option_docs())},
+      {"datagen", table("option", datagen_option_docs())}};
   std::string out(page);
   for (const auto& [name, text] : parts) {
     std::string begin = "<!-- " + name + " -->\n", end = "<!-- /" + name + " -->";

@@ -1,6 +1,6 @@
 """What a job may do to the node that runs it: which files it reaches, and which of its secrets are shown.
 
-  jobs_node_test.py [-k secrets|folders|passwords|broken_pipe]
+  jobs_node_test.py [-k secrets|folders|passwords|printing|broken_pipe]
 """
 import json
 import os
@@ -76,6 +76,22 @@ def passwords():
             assert "weir:***@" in text, text
 
 
+def printing():
+    """Generated rows reach the node's log and the user's terminal as text."""
+    numbers = ("CREATE TABLE g (n INT) WITH ('connector' = 'datagen', 'fields.n.kind' = 'sequence', "
+               "'fields.n.start' = '1', 'fields.n.end' = '30');")
+    with Cluster(1) as cluster:
+        code, said = weir(cluster, "sql", "-e", numbers + "CREATE TABLE p (n INT, s STRING) WITH ('connector' = 'print');"
+                          "INSERT INTO p SELECT n, CHR(27) FROM g;")
+        lines = [f"p> +I[{n}, \\u001B]\n" for n in range(1, 31)]
+        assert code == 0, said
+        assert said.endswith("".join(lines[-20:])), said
+        assert "".join(lines[-20:]) in weir(cluster, "job", "show", "p")[1]
+        assert [cluster.log_of(1).count(line) for line in lines] == [1] * 30
+        code, said = weir(cluster, "sql", "--json", "-e", numbers + "SELECT n FROM g WHERE n > 28;")
+        assert (code, said) == (0, '{"n":29}\n{"n":30}\n'), said
+
+
 def broken_pipe():
     """A node outlives whoever reads its output."""
     port = free_base()
@@ -94,4 +110,4 @@ def broken_pipe():
 
 
 if __name__ == "__main__":
-    main([secrets, folders, passwords, broken_pipe])
+    main([secrets, folders, passwords, printing, broken_pipe])

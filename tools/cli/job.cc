@@ -162,6 +162,8 @@ Status show(const JobArgs& args) {
       fmt::print("\n");
       outputs.print();
     }
+    if (!s->printed.empty()) fmt::print("\nThe last rows that it has printed:\n");
+    for (const std::string& row : s->printed) fmt::print("{}\n", row);
   }
   const std::string script = shown_script(job);
   fmt::print("\n{}{}", script, script.ends_with('\n') ? "" : "\n");

@@ -74,6 +74,9 @@ std::optional<JobStatus> JobStatus::parse(std::string_view json) {
             {text_of(i, "topic"), number_of(i, "rows"), number_of(i, "acknowledged"), number_of(i, "refused")});
     }
   }
+  if (dom::array printed; o["printed"].get(printed) == simdjson::SUCCESS)
+    for (dom::element e : printed)
+      if (std::string_view row; e.get(row) == simdjson::SUCCESS) s.printed.emplace_back(row);
   if (s.id.empty() || s.state.empty()) return std::nullopt;
   return s;
 }

@@ -31,6 +31,7 @@ struct JobStatus {
       workers, watermark_ms, checkpoints, last_checkpoint_ms, last_checkpoint_bytes, emit_p50_us, emit_p99_us;
   std::vector<Input> inputs;
   std::vector<Output> outputs;
+  std::vector<std::string> printed;  // the last rows of tables with 'connector' = 'print'
   std::string json;
 
   static std::optional<JobStatus> parse(std::string_view json);

@@ -1,10 +1,13 @@
 #include "tools/cli/live_query.h"
 
 #include <chrono>
+#include <thread>
 
 #include "processor/job/first_progress.h"
+#include "processor/job/generated_records.h"
 #include "processor/job/values_source.h"
 #include "processor/plan/values.h"
+#include "tools/cli/session.h"
 
 namespace weir::cli {
 
@@ -14,6 +17,8 @@ using processor::PartitionStatus;
 namespace {
 
 constexpr int kWaitMs = 500;
+constexpr size_t kGeneratedBytes = 1 << 20;
+constexpr auto kGeneratedPause = std::chrono::milliseconds(20);
 
 std::chrono::steady_clock::time_point now() { return std::chrono::steady_clock::now(); }
 
@@ -37,12 +42,13 @@ bool LiveQuery::is_values(size_t input) const { return job_->inputs[input].table
 
 Status LiveQuery::begin(size_t input) {
   const processor::Table& table = job_->inputs[input].table;
-  if (is_values(input)) {
+  if (is_values(input) || table.generated) {
     processor::TopicBounds bounds;
     bounds.partitions.push_back({0, 1, -1});
     TRY_ASSIGN(std::vector<PartitionProgress> progress, processor::first_progress(table.source, bounds));
     core_.set_partitions(static_cast<int>(input), progress);
-    return {};
+    start_ms_ = wall_now_ms();
+    return progress[0].end_offset == 0 ? core_.end_partition(static_cast<int>(input), 0) : Status();
   }
   TRY_ASSIGN(auto partitions, client_.partitions_of(table.topic));
   TRY_ASSIGN(auto starts, client_.list_offsets(partitions, -2));
@@ -68,6 +74,22 @@ Status LiveQuery::begin(size_t input) {
   return {};
 }
 
+/// Adds the records of generated tables that exist by now, and waits a moment if no more do.
+Status LiveQuery::generate() {
+  bool any = false, behind = false;
+  for (size_t i = 0; i < inputs_.size(); ++i) {
+    if (!job_->inputs[i].table.generated) continue;
+    const processor::GeneratedRecords records(job_->inputs[i].table, start_ms_);
+    const auto input = static_cast<int>(i);
+    const Offset from = core_.partitions(input)[0].next_offset, end = records.end_at(wall_now_ms());
+    if (from < end) TRY(core_.add_batches(input, 0, records.read(from, end, kGeneratedBytes)));
+    any = true;
+    behind = behind || core_.partitions(input)[0].next_offset < end;
+  }
+  if (any && !behind) std::this_thread::sleep_for(kGeneratedPause);
+  return {};
+}
+
 Result<std::vector<processor::OutputRow>> LiveQuery::poll() {
   for (size_t i = 0; i < inputs_.size(); ++i) {
     Input& input = inputs_[i];
@@ -82,6 +104,7 @@ Result<std::vector<processor::OutputRow>> LiveQuery::poll() {
         input.consumer.unassign({job_->inputs[i].table.topic, static_cast<PartitionId>(p)});
     TRY(set_idle(i));
   }
+  TRY(generate());
   if (core_.has_clock()) {
     using namespace std::chrono;
     const auto time = duration_cast<milliseconds>(system_clock::now().time_since_epoch());

@@ -33,11 +33,13 @@ class LiveQuery {
   bool is_values(size_t input) const;
   Status begin(size_t input);
   Status set_idle(size_t input);
+  Status generate();
 
   client::Client& client_;
   std::shared_ptr<const processor::CompiledJob> job_;
   processor::JobCore core_;
   std::vector<Input> inputs_;
+  WallMillis start_ms_ = 0;  // of generated tables
 };
 
 }  // namespace weir::cli

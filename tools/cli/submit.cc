@@ -39,6 +39,8 @@ std::string outputs_text(const JobStatus& status) {
   std::string out;
   for (const auto& o : status.outputs)
     out += fmt::format("  {} rows in {}\n", grouped(o.acknowledged.value_or(o.rows.value_or(0))), o.topic);
+  if (!status.printed.empty()) out += "The last rows that it has printed; the node's log has all of them:\n";
+  for (const std::string& row : status.printed) out += row + '\n';
   return out;
 }
 
@@ -138,8 +140,11 @@ Status submit_job(const SubmitOptions& options, const std::string& script, const
           ErrorCode::already_exists);
     }
   }
+  if (!plan.bounded() && std::ranges::any_of(plan.outputs, [](auto& o) { return o.table.has_connector("print"); }))
+    fmt::print(stderr, "weir: printed rows go to the log of the job's node; {}\n",
+               runnable(fmt::format("`weir job show {}` has the last ones", cluster::shell_word(job.name))));
   for (const auto& input : plan.inputs) {
-    if (input.table.topic == processor::kValuesTopic) continue;
+    if (input.table.topic == processor::kValuesTopic || input.table.generated) continue;
     auto topic = client.topic(input.table.topic);
     if (topic || topic.code() != ErrorCode::unknown_topic_or_partition) continue;
     fmt::print(stderr, "weir: there is no topic {} yet; the job waits for it ({}){}\n", input.table.topic,

@@ -56,6 +56,8 @@ std::string status_json(const JobDefinition& job, const processor::JobInfo& info
                            outputs.empty() ? "" : ",", json_text(o.table), json_text(o.topic), o.rows, o.acknowledged,
                            o.refused);
   }
+  std::string printed;
+  for (const std::string& row : info.printed) printed += (printed.empty() ? "" : ",") + json_text(row);
   bool known = watermark != INT64_MIN && watermark != INT64_MAX;
   bool emitted = info.emit_p50_us >= 0;
   return fmt::format(
@@ -63,7 +65,7 @@ std::string status_json(const JobDefinition& job, const processor::JobInfo& info
       "\"broken_record\":{},\"state_lost\":{},\"waiting_for\":{},\"node\":{},\"updated_ms\":{},\"started_ms\":{},"
       "\"rows_in\":{},\"rows_out\":{},\"late\":{},\"skipped\":{},"
       "\"refused\":{},\"state_bytes\":{},\"keys\":{},\"workers\":{},\"watermark_ms\":{},\"inputs\":[{}],\"outputs\":[{}"
-      "],"
+      "],\"printed\":[{}],"
       "\"checkpoints\":{},\"last_checkpoint_ms\":{},"
       "\"last_checkpoint_bytes\":{},\"checkpoint_us\":{},\"emit_p50_us\":{},\"emit_p99_us\":{}}}",
       json_text(info.name), json_text(info.id), job.attempt, processor::job_state_name(info.state), info.since_ms,
@@ -71,7 +73,7 @@ std::string status_json(const JobDefinition& job, const processor::JobInfo& info
       info.waiting_for.empty() ? "null" : json_text(info.waiting_for), node, now, info.started_ms, info.stats.rows_in,
       info.stats.rows_out, info.stats.rows_late, info.stats.rows_skipped, info.stats.rows_refused,
       info.stats.state_bytes, info.stats.groups, info.workers, optional_number(watermark, known), inputs, outputs,
-      info.checkpoints, optional_number(info.last_checkpoint_ms, info.last_checkpoint_ms > 0),
+      printed, info.checkpoints, optional_number(info.last_checkpoint_ms, info.last_checkpoint_ms > 0),
       info.last_checkpoint_bytes, info.last_checkpoint_duration.count() / 1000,
       optional_number(info.emit_p50_us, emitted), optional_number(info.emit_p99_us, emitted));
 }

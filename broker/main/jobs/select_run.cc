@@ -24,7 +24,7 @@ constexpr size_t kFetchBytes = 1 << 20;
 
 /// What the log holds now, instead of what is to come.
 void read_history(processor::Table& table, WallMillis since_ms) {
-  if (table.topic == processor::kValuesTopic) return;
+  if (table.topic == processor::kValuesTopic || table.generated) return;
   processor::SourceOptions& source = table.source;
   if (source.bounded == BoundedMode::unbounded) source.bounded = BoundedMode::latest;
   if (source.startup == StartupMode::latest) source.startup = StartupMode::earliest;
@@ -86,6 +86,9 @@ Result<processor::CompiledJob> compile_select(const std::string& sql, const std:
   if (std::any_of(query->nodes.begin(), query->nodes.end(), multiplies))
     return Error(ErrorCode::unsupported, "sql", "joins can take long; run them with `weir sql`");
   for (processor::InputPlan& input : query->inputs) read_history(input.table, since_ms);
+  if (!query->bounded())
+    return Error(ErrorCode::unsupported, "sql",
+                 "a generated table needs an end here; set 'number-of-rows', or use `weir sql`");
   return query;
 }
 
@@ -96,7 +99,7 @@ SelectRun::SelectRun(BridgeEnds ends, std::shared_ptr<const processor::CompiledJ
       limits_(limits),
       done_(std::move(done)),
       topics_source_(ends),
-      source_(ends.worker, topics_source_),
+      source_(ends.worker, topics_source_, *query_),
       core_(query_, std::move(options)),
       topics_(query_->inputs.size()),
       timeout_([this] {

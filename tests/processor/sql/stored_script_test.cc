@@ -64,7 +64,10 @@ TEST(StoredScript, SoHaveSettingsAndHints) {
   expect_only_stored_job_runs({.settings = "SET 'state.backend.type'='forst';"});
   expect_only_stored_job_runs({.settings = "SET 'parallelism.default'='128';"});
   expect_only_stored_job_runs({.settings = "SET 'table.exec.emit.early-fire.enabled'='true';"});
-  expect_only_stored_job_runs({.hint = "/*+ OPTIONS('sink.partitioner'='round-robin') */"});
+  expect_only_stored_job_runs({.hint = "/*+ OPTIONS('sink.parallelism'='2') */"});
+  const auto job = compile_stored(StoredScriptParts{.hint = "/*+ OPTIONS('sink.partitioner'='round-robin') */"}.text());
+  ASSERT_TRUE(job.ok());
+  EXPECT_EQ(job->outputs[0].table.partitioner, Partitioner::by_key);
 }
 
 TEST(StoredScript, EverythingElseKeepsItsEffect) {
