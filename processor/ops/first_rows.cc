@@ -1,6 +1,7 @@
 #include "processor/ops/first_rows.h"
 
 #include "processor/ops/group_table.h"
+#include "processor/ops/key_ages.h"
 
 namespace weir::processor {
 
@@ -30,6 +31,7 @@ void FirstRows::batch(int /*port*/, const RowBatch& rows) {
     const std::string& key = partition_.encode(i);
     Seen* known = seen(key);
     if (!known || known->rows == node_.skipped + node_.count) return;
+    if (ages_) ages_->touch(key);  // as in Flink, a row that is left out does not keep the key alive
     if (++known->rows > node_.skipped) ready_.emplace_back(key, codec_.encode(columns, i, scratch_));
   });
 }
@@ -80,6 +82,7 @@ void FirstRows::watermark(int64_t w, EvalContext& context) {
   while (!waiting_.empty() && waiting_.begin()->first.first < w && !context.failed) {
     const auto first = waiting_.begin();
     give(first->first.second, first->second.values, context);
+    if (ages_) ages_->touch(first->first.second);
     bytes_ -= static_cast<int64_t>(first->second.values.size());
     waiting_.erase(first);
   }
@@ -89,6 +92,15 @@ void FirstRows::watermark(int64_t w, EvalContext& context) {
 void FirstRows::give(const std::string& key, const std::string& values, EvalContext& context) {
   codec_.decode(out_.arena().copy(values), out_.columns(), 0, out_.size());
   if (out_.end_row(GroupTable::hash_of(key), false)) out_.take([&](const RowBatch& rows) { emit(rows, context); });
+}
+
+void FirstRows::expire() {
+  std::erase_if(keys_, [&](const auto& entry) {
+    const auto& [key, known] = entry;
+    if (waiting_.contains({known.time, key}) || !ages_->expired(key)) return false;
+    bytes_ -= cost(key);
+    return true;
+  });
 }
 
 void FirstRows::checkpoint(StateWriter& out) const {

@@ -25,6 +25,8 @@ class FirstRows : public Operator {
   void flush(EvalContext& context) override;
   int64_t due() const override { return waiting_.empty() ? kEndOfInput : waiting_.begin()->first.first + 1; }
   void watermark(int64_t w, EvalContext& context) override;
+  bool can_expire() const override { return true; }
+  void expire() override;
   void checkpoint(StateWriter& out) const override;
   bool restore(StateReader& in) override;
   OperatorStats stats() const override {

@@ -58,6 +58,10 @@ void FrameTimers::forget(int64_t w) {
   }
 }
 
+void FrameTimers::drop(std::string_view prefix) {
+  for (auto at = keys_.lower_bound(prefix); at != keys_.end() && at->first.starts_with(prefix);) at = keys_.erase(at);
+}
+
 void FrameTimers::save(StateWriter& out) const {
   out.count(keys_.size());
   for (const auto& [name, key] : keys_) {

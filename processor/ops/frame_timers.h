@@ -25,6 +25,8 @@ class FrameTimers {
   std::optional<int64_t> take(std::string_view key, int64_t time, int64_t w);
   /// Drops the keys whose state the watermark has cleared.
   void forget(int64_t w);
+  /// Drops the keys that begin with `prefix`.
+  void drop(std::string_view prefix);
 
   void save(StateWriter& out) const;
   bool load(StateReader& in);

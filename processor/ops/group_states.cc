@@ -83,6 +83,27 @@ int64_t GroupStates::release_all(GroupTable& table) {
   return only_here;
 }
 
+void GroupStates::remove_if(GroupTable& table, const std::function<bool(const uint64_t*)>& gone) {
+  GroupTable kept(aggregates_.words());
+  for (size_t g = 0; g < table.size(); ++g) {
+    uint64_t* state = table.state(g);
+    const std::string_view key = table.key(state);
+    if (gone(state)) {
+      table_bytes_ -= static_cast<int64_t>(GroupTable::cost(aggregates_.words(), key.size()));
+      --groups_;
+      aggregates_.release(state);
+      continue;
+    }
+    uint64_t* moved = kept.insert(reinterpret_cast<const uint8_t*>(key.data()), key.size(), GroupTable::hash_of(key));
+    std::copy_n(state, aggregates_.words(), moved);
+  }
+  table = std::move(kept);
+  if (table.size() == 0) return aggregates_.clear_dictionary();
+  aggregates_.sweep_dictionary([&](const Aggregates::Visit& visit) {
+    for (size_t g = 0; g < table.size(); ++g) visit(table.state(g));
+  });
+}
+
 void GroupStates::drop(GroupTable& table) {
   groups_ -= release_all(table) + table.on_disk.groups;
   if (table.on_disk.table != 0) disk_->drop_table(table.on_disk.table);

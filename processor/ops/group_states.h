@@ -42,6 +42,8 @@ class GroupStates {
   /// Writes the changed groups of a table to disk, if there is one, and keeps them in memory, too. save() needs that.
   void write_back(GroupTable& table);
 
+  /// Removes the groups for which `gone` is true, and moves the others. `table` is the only one, and not on a disk.
+  void remove_if(GroupTable& table, const std::function<bool(const uint64_t*)>& gone);
   /// Frees what the states of a table hold, and what they cost.
   void drop(GroupTable& table);
 

@@ -1,6 +1,7 @@
 #include "processor/ops/latest_rows.h"
 
 #include "processor/ops/group_table.h"
+#include "processor/ops/key_ages.h"
 
 namespace weir::processor {
 
@@ -44,9 +45,11 @@ void LatestRows::batch(int /*port*/, const RowBatch& rows) {
     if (first && !is_new) change->second = known->second;
     if (!is_new) bytes_ -= cost(key, known->second);
     if (deletes) {
+      if (ages_) ages_->forget(key);
       rows_.erase(known);
       return;
     }
+    if (ages_) ages_->touch(key);
     bytes_ += cost(key, next);
     if (is_new)
       rows_.emplace(key, next);
@@ -60,7 +63,8 @@ void LatestRows::flush(EvalContext& context) {
   for (const auto& [key, before] : changed_) {
     auto now = rows_.find(key);
     const bool gone = now == rows_.end();
-    if (gone ? !before : before == now->second) continue;
+    // With a TTL, an equal row is given again, so that it stays alive in the operators behind this one.
+    if (gone ? !before : before == now->second && !ages_) continue;
     if (before && (gone || takes_back_)) give(key, *before, true, context);
     if (!gone) give(key, now->second, false, context);
   }
@@ -71,6 +75,14 @@ void LatestRows::flush(EvalContext& context) {
 void LatestRows::give(const std::string& key, const std::string& values, bool taken_back, EvalContext& context) {
   codec_.decode(values, out_.columns(), 0, out_.size());
   if (out_.end_row(GroupTable::hash_of(key), taken_back)) out_.take([&](const RowBatch& rows) { emit(rows, context); });
+}
+
+void LatestRows::expire() {
+  std::erase_if(rows_, [&](const auto& row) {
+    if (!ages_->expired(row.first)) return false;
+    bytes_ -= cost(row.first, row.second);
+    return true;
+  });
 }
 
 void LatestRows::checkpoint(StateWriter& out) const {

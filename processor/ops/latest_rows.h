@@ -22,6 +22,8 @@ class LatestRows : public Operator {
   void prepare(int /*port*/, const RowBatch& /*rows*/, EvalContext& /*context*/) override {}
   void batch(int port, const RowBatch& rows) override;
   void flush(EvalContext& context) override;
+  bool can_expire() const override { return true; }
+  void expire() override;
   void checkpoint(StateWriter& out) const override;
   bool restore(StateReader& in) override;
   OperatorStats stats() const override { return {0, refused_rows_, static_cast<int64_t>(rows_.size()), bytes_}; }

@@ -9,6 +9,8 @@
 
 namespace weir::processor {
 
+class KeyAges;
+
 inline constexpr int64_t kNoWatermark = INT64_MIN;
 inline constexpr int64_t kEndOfInput = INT64_MAX;
 
@@ -45,7 +47,7 @@ struct EventTimeProgress {
 
 struct OperatorStats {
   int64_t late_rows = 0;
-  int64_t refused_rows = 0;  // in new groups beyond the memory budget
+  int64_t refused_rows = 0;  // beyond the memory budget; the first one fails the job
   int64_t groups = 0, state_bytes = 0;
 };
 
@@ -85,6 +87,13 @@ class Operator {
   /// Sends the present results of windows that are still open, if the plan asks for early rows.
   virtual void early(EvalContext& /*context*/) {}
 
+  /// Whether 'table.exec.state.ttl' holds for its state, as it does for that of Flink's operator.
+  virtual bool can_expire() const { return false; }
+  /// From here on, the operator notes in `ages` when it writes a key.
+  void age_by(KeyAges& ages) { ages_ = &ages; }
+  /// Removes the keys that have expired, without giving or taking back rows. Called only after flush().
+  virtual void expire() {}
+
   virtual void checkpoint(StateWriter& /*out*/) const {}
   /// Called when the checkpoint is durable.
   virtual void commit() {}
@@ -108,6 +117,8 @@ class Operator {
     prepare_next(rows, context);
     if (!context.failed) batch_next(rows);
   }
+
+  KeyAges* ages_ = nullptr;  // null: the state is kept for ever
 
  private:
   struct Edge {

@@ -2,9 +2,14 @@
 
 #include <algorithm>
 
+#include "processor/ops/key_ages.h"
+
 namespace weir::processor {
 
 namespace {
+
+// Freeing groups moves all others, so it waits until one in so many has been emptied.
+constexpr size_t kGroupsPerEmptied = 16;
 
 std::vector<Type> result_types(const WindowAggregateNode& node) {
   std::vector<Type> out;
@@ -36,11 +41,15 @@ RunningAggregate::RunningAggregate(const PlanNode& node, int64_t state_bytes_max
 void RunningAggregate::batch(int /*port*/, const RowBatch& rows) {
   std::fill(states_.begin(), states_.begin() + static_cast<ptrdiff_t>(rows.size), nullptr);
   groups_.aggregates().arrive(rows.lane, rows.size);
+  leaving_.clear();
   rows.rows.each([&](size_t i) {
-    if (!rows.taken_back || !rows.taken_back[i]) states_[i] = group_of(i);
+    if (!rows.taken_back || !rows.taken_back[i])
+      states_[i] = group_of(i);
+    else if (!ages_ || ages_->has(input_.key(i)))  // otherwise the row has expired with its group
+      leaving_.push_back(i);
   });
   input_.update(groups_.aggregates(), states_.data());
-  if (rows.taken_back) take_back(rows);
+  if (!leaving_.empty()) take_back(rows);
 }
 
 uint64_t* RunningAggregate::group_of(size_t row) {
@@ -51,6 +60,7 @@ uint64_t* RunningAggregate::group_of(size_t row) {
     return nullptr;
   }
   const bool is_new = table_.size() > known;
+  if (ages_) ages_->touch(input_.key(row));
   if (takes_back_ || over_changes_)
     remember(state, is_new);
   else if (is_new || groups_.aggregates().size() > 0)  // SELECT DISTINCT gives each row once
@@ -64,19 +74,19 @@ void RunningAggregate::take_back(const RowBatch& rows) {
   GroupTable taken(aggregates.words());
   std::vector<uint64_t*> groups;  // parallel to `taken`
   std::fill(states_.begin(), states_.begin() + static_cast<ptrdiff_t>(rows.size), nullptr);
-  rows.rows.each([&](size_t i) {
-    if (!rows.taken_back[i]) return;
+  for (const size_t i : leaving_) {
     const std::string_view key = input_.key(i);
     const auto* k = reinterpret_cast<const uint8_t*>(key.data());
     const uint64_t hash = input_.hash(i);
     uint64_t* group = table_.find(k, key.size(), hash);
-    if (!group) return;  // it was refused
+    if (!group) continue;  // it was refused
+    if (ages_) ages_->touch(key);
     remember(group, false);
     states_[i] = taken.find(k, key.size(), hash);
-    if (states_[i]) return;
+    if (states_[i]) continue;
     states_[i] = taken.insert(k, key.size(), hash);
     groups.push_back(group);
-  });
+  }
   input_.update(aggregates, states_.data());
   for (size_t g = 0; g < groups.size(); ++g) {
     aggregates.take_back(groups[g], taken.state(g));
@@ -84,19 +94,35 @@ void RunningAggregate::take_back(const RowBatch& rows) {
   }
 }
 
-void RunningAggregate::remember(const uint64_t* state, bool is_new) {
+/// COUNT(*) is the last aggregate, and its word the last one. It falls below 0 if rows are taken back that had expired.
+bool RunningAggregate::is_empty(const uint64_t* state) const {
+  return over_changes_ && static_cast<int64_t>(state[groups_.aggregates().words() - 1]) <= 0;
+}
+
+void RunningAggregate::free_emptied() {
+  groups_.remove_if(table_, [&](const uint64_t* state) { return is_empty(state); });
+  emptied_ = 0;
+}
+
+void RunningAggregate::expire() {
+  groups_.remove_if(table_,
+                    [&](const uint64_t* state) { return is_empty(state) || ages_->expired(table_.key(state)); });
+  emptied_ = 0;
+}
+
+void RunningAggregate::remember(uint64_t* state, bool is_new) {
   auto [before, first] = before_.try_emplace(state);
   if (!first || is_new) return;
   if (Results results = results_of(state)) before->second = before_bytes_.copy(*results);
 }
 
 RunningAggregate::Results RunningAggregate::results_of(const uint64_t* state) {
+  if (is_empty(state)) return std::nullopt;
   std::vector<const Vector*> columns;
   for (size_t a = 0; a < result_.size(); ++a) {
     groups_.aggregates().finish(a, state, result_[a], 0);
     columns.push_back(&result_[a]);
   }
-  if (over_changes_ && result_.back().ints[0] == 0) return std::nullopt;
   return result_codec_.encode(columns, 0, scratch_);
 }
 
@@ -113,18 +139,26 @@ void RunningAggregate::flush(EvalContext& context) {
 }
 
 void RunningAggregate::flush_changes(EvalContext& context) {
-  std::vector<std::pair<const uint64_t*, Results>> changes(before_.begin(), before_.end());
+  std::vector<std::pair<uint64_t*, Results>> changes(before_.begin(), before_.end());
   std::sort(changes.begin(), changes.end(),
             [&](const auto& a, const auto& b) { return input_.keys().less(table_.key(a.first), table_.key(b.first)); });
   for (const auto& [state, before] : changes) {
     Results now = results_of(state);
-    if (now == before) continue;
+    if (!now) {
+      groups_.aggregates().release(state);
+      std::fill_n(state, groups_.aggregates().words(), 0);
+      if (ages_) ages_->forget(table_.key(state));
+      ++emptied_;
+    }
+    // With a TTL, an equal row is given again, so that it stays alive in the operators behind this one.
+    if (now == before && !ages_) continue;
     if (before && (takes_back_ || !now)) give(state, *before, true, context);
     if (now) give(state, *now, false, context);
   }
   out_.take([&](const RowBatch& rows) { emit(rows, context); });
   before_.clear();
   before_bytes_.clear();
+  if (emptied_ * kGroupsPerEmptied > table_.size()) free_emptied();
 }
 
 void RunningAggregate::give(const uint64_t* state, std::string_view results, bool taken_back, EvalContext& context) {
@@ -144,7 +178,9 @@ void RunningAggregate::checkpoint(StateWriter& out) const {
 bool RunningAggregate::restore(StateReader& in) {
   refused_rows_ = in.i64();
   groups_.aggregates().load_dictionary(in);
-  return groups_.load(table_, in);
+  if (!groups_.load(table_, in)) return false;
+  if (over_changes_) free_emptied();
+  return true;
 }
 
 }  // namespace weir::processor

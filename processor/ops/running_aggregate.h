@@ -16,7 +16,7 @@ namespace weir::processor {
 /// how the records arrive, so the rows only suit a table with a primary key, where the last one counts.
 ///
 /// If rows can be taken back, or somebody needs to know the row that a changed one replaces, the results that a group
-/// had at the last flush() are kept until the next one.
+/// had at the last flush() are kept until the next one. A group that has lost its last row is freed.
 class RunningAggregate : public Operator {
  public:
   RunningAggregate(const PlanNode& node, int64_t state_bytes_max, DiskState* disk = nullptr);
@@ -28,6 +28,8 @@ class RunningAggregate : public Operator {
   void batch(int port, const RowBatch& rows) override;
   void flush(EvalContext& context) override;
   void write_back() override { groups_.write_back(table_); }
+  bool can_expire() const override { return true; }
+  void expire() override;
   void checkpoint(StateWriter& out) const override;
   bool restore(StateReader& in) override;
   OperatorStats stats() const override { return {0, refused_rows_, groups_.groups(), groups_.bytes()}; }
@@ -38,7 +40,9 @@ class RunningAggregate : public Operator {
 
   uint64_t* group_of(size_t row);
   void take_back(const RowBatch& rows);
-  void remember(const uint64_t* state, bool is_new);
+  bool is_empty(const uint64_t* state) const;
+  void free_emptied();
+  void remember(uint64_t* state, bool is_new);
   Results results_of(const uint64_t* state);
   void flush_changes(EvalContext& context);
   void give(const uint64_t* state, std::string_view results, bool taken_back, EvalContext& context);
@@ -53,8 +57,10 @@ class RunningAggregate : public Operator {
   std::vector<uint64_t*> states_;  // one for each row of a batch
 
   // Only if changes are followed.
-  std::unordered_map<const uint64_t*, Results> before_;  // at the last flush(), of groups that changed since
+  std::unordered_map<uint64_t*, Results> before_;  // at the last flush(), of groups that changed since
   Arena before_bytes_;
+  std::vector<size_t> leaving_;  // the rows of the batch that are taken out of their groups
+  size_t emptied_ = 0;           // groups, since free_emptied()
   GroupKeyCodec result_codec_;
   std::vector<Vector> result_;  // of one row
   std::vector<uint8_t> scratch_;

@@ -4,6 +4,7 @@
 #include <bit>
 
 #include "processor/ops/group_table.h"
+#include "processor/ops/key_ages.h"
 
 namespace weir::processor {
 
@@ -82,9 +83,12 @@ void SinkRows::flush(EvalContext& context) {
     if (node_.keeps_equal)
       number_equal(changes_[i]);
     else if (node_.merges)
-      merge(changes_[i], context);
+      merge(changes_[i]);
     last[*changes_[i].key] = i;
   }
+  if (node_.conflicts_fail)
+    for (const OutputRow& row : changes_) check_conflict(*row.key, context);
+  if (context.failed) return;
   int64_t& sequence = sequences_[kReleasedLane];
   for (size_t i = 0; i < changes_.size(); ++i) {
     if (last.at(*changes_[i].key) != i) continue;
@@ -111,7 +115,7 @@ void SinkRows::number_equal(OutputRow& row) {
 }
 
 /// Adds or removes the row, and makes it what the table then has for its key.
-void SinkRows::merge(OutputRow& row, EvalContext& context) {
+void SinkRows::merge(OutputRow& row) {
   std::vector<std::string>& values = kept_[*row.key];
   if (row.deletes) {
     auto same = std::find(values.rbegin(), values.rend(), row.value);
@@ -122,14 +126,28 @@ void SinkRows::merge(OutputRow& row, EvalContext& context) {
   } else if (bytes_ + cost(*row.key, row.value) > bytes_max_) {
     ++refused_rows_;
   } else {
-    if (node_.conflicts_fail && !values.empty())
-      context.fail(0, "two rows have the key " + *row.key + " (ON CONFLICT DO ERROR)");
     bytes_ += cost(*row.key, row.value);
     values.push_back(row.value);
   }
   row.deletes = values.empty();
   row.value = row.deletes ? std::string() : values.back();
   if (row.deletes) kept_.erase(*row.key);
+  if (ages_) row.deletes ? ages_->forget(*row.key) : ages_->touch(*row.key);
+}
+
+/// Comes behind all changes that belong together: between them, two rows may pass each other at one key.
+void SinkRows::check_conflict(const std::string& key, EvalContext& context) const {
+  const auto known = kept_.find(key);
+  if (known != kept_.end() && known->second.size() > 1 && !context.failed)
+    context.fail(0, "two rows have the key " + key + " (ON CONFLICT DO ERROR)");
+}
+
+void SinkRows::expire() {
+  std::erase_if(kept_, [&](const auto& entry) {
+    if (!ages_->expired(entry.first)) return false;
+    for (const std::string& value : entry.second) bytes_ -= cost(entry.first, value);
+    return true;
+  });
 }
 
 void SinkRows::put(OutputRow row) {

@@ -43,6 +43,8 @@ class SinkRows : public Operator {
   }
   void batch(int port, const RowBatch& rows) override;
   void flush(EvalContext& context) override;
+  bool can_expire() const override { return node_.merges && !node_.keeps_equal; }
+  void expire() override;
   void checkpoint(StateWriter& out) const override;
   bool restore(StateReader& in) override;
   OperatorStats stats() const override { return {0, refused_rows_, static_cast<int64_t>(kept_.size()), bytes_}; }
@@ -59,7 +61,8 @@ class SinkRows : public Operator {
 
  private:
   void encode(const RowBatch& rows, size_t i, OutputRow& row);
-  void merge(OutputRow& row, EvalContext& context);
+  void merge(OutputRow& row);
+  void check_conflict(const std::string& key, EvalContext& context) const;
   void number_equal(OutputRow& row);
 
   const SinkNode node_;

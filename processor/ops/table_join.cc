@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "processor/ops/group_table.h"
+#include "processor/ops/key_ages.h"
 
 namespace weir::processor {
 
@@ -86,6 +87,13 @@ void TableJoin::apply(const Change& change, EvalContext& context) {
   if (matches > 0 ? side.semi : side.outer) give(hash, alone, 1, change.taken_back, context);
   if (condition_)
     if (auto own = group->rows.find(change.values); own != group->rows.end()) own->second.matches = matches;
+  if (ages_) {
+    const std::string aging = age_key(port, change.key, change.values);
+    if (!group->rows.contains(change.values))
+      ages_->forget(aging);
+    else if (!change.taken_back)
+      ages_->touch(aging);
+  }
   if (group->rows.empty()) side.groups.erase(change.key);
 }
 
@@ -94,6 +102,7 @@ void TableJoin::count_matches(const Change& change, const Rows::value_type& part
                               EvalContext& context) {
   const Side& side = sides_[1 - change.port];
   if ((before == 0) == (now == 0) || (!side.outer && !side.semi)) return;
+  if (ages_ && ages_->is_marked(age_key(1 - change.port, change.key, partner.first))) return;
   const std::string* alone[2] = {};
   alone[1 - change.port] = &partner.first;
   give(GroupTable::hash_of(change.key), alone, partner.second.times, side.outer == (before == 0), context);
@@ -137,7 +146,7 @@ TableJoin::Group* TableJoin::keep(Side& side, const Change& change) {
   }
   if (group == side.groups.end()) return nullptr;
   auto row = group->second.rows.find(change.values);
-  if (row == group->second.rows.end()) return nullptr;  // it was refused
+  if (row == group->second.rows.end()) return nullptr;  // it has expired
   --held_rows_;
   --group->second.size;
   if (--row->second.times > 0) return &group->second;
@@ -164,6 +173,32 @@ void TableJoin::give(uint64_t hash, const std::string* (&rows)[2], int64_t times
     fill(rows, out_.columns(), out_.size(), &out_.arena());
     if (out_.end_row(hash, taken_back)) out_.take([&](const RowBatch& batch) { emit(batch, context); });
   }
+}
+
+void TableJoin::expire() {
+  for (int port : {0, 1}) {
+    auto& groups = sides_[port].groups;
+    for (auto at = groups.begin(); at != groups.end();) {
+      const std::string& key = at->first;
+      Group& group = at->second;
+      const size_t gone = std::erase_if(group.rows, [&](const Rows::value_type& row) {
+        if (!ages_->expired(age_key(port, key, row.first))) return false;
+        bytes_ -= cost(key, row.first);
+        held_rows_ -= row.second.times;
+        group.size -= row.second.times;
+        return true;
+      });
+      if (gone > 0 && !condition_) mark_partners(1 - port, key);  // with a condition, each row counts its matches
+      at = group.rows.empty() ? groups.erase(at) : std::next(at);
+    }
+  }
+}
+
+void TableJoin::mark_partners(int port, const std::string& key) {
+  const Side& side = sides_[port];
+  const auto partners = side.groups.find(key);
+  if (partners == side.groups.end() || (!side.outer && !side.semi)) return;
+  for (const Rows::value_type& row : partners->second.rows) ages_->mark(age_key(port, key, row.first));
 }
 
 void TableJoin::checkpoint(StateWriter& out) const {

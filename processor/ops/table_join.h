@@ -24,6 +24,8 @@ class TableJoin : public Operator {
   void prepare(int port, const RowBatch& rows, EvalContext& context) override;
   void batch(int port, const RowBatch& rows) override;
   void flush(EvalContext& context) override;
+  bool can_expire() const override { return true; }
+  void expire() override;
   void checkpoint(StateWriter& out) const override;
   bool restore(StateReader& in) override;
   OperatorStats stats() const override { return {0, refused_rows_, held_rows_, bytes_}; }
@@ -55,6 +57,12 @@ class TableJoin : public Operator {
   static int64_t cost(const std::string& key, const std::string& values) {
     return static_cast<int64_t>(key.size() + values.size()) + 160;
   }
+  /// The key under which a row ages. Its mark says that a match of the row has expired: as in Flink, the row then still
+  /// counts as one that has a match.
+  static std::string age_key(int port, const std::string& key, const std::string& values) {
+    return static_cast<char>(port) + key + values;
+  }
+  void mark_partners(int port, const std::string& key);
   void apply(const Change& change, EvalContext& context);
   Group* keep(Side& side, const Change& change);
   std::vector<Rows::value_type*> matches_of(const Change& change, Rows& partners, EvalContext& context);

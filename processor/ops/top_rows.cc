@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "processor/ops/group_table.h"
+#include "processor/ops/key_ages.h"
 #include "processor/ops/ordered_bytes.h"
 
 namespace weir::processor {
@@ -13,6 +14,8 @@ TopRows::TopRows(const PlanNode& node, int64_t state_bytes_max)
       newest_first_(node.as<WindowRankNode>()->newest_first),
       takes_back_(node.takes_back),
       number_needed_(node.needed.back()),
+      may_drop_keys_(limit_ == 1 && newest_first_ && node.as<WindowRankNode>()->order_by.empty() && !over_changes_ &&
+                     !takes_back_),
       bytes_max_(state_bytes_max),
       partition_(node.as<WindowRankNode>()->partition_by),
       order_(node.as<WindowRankNode>()->order_by),
@@ -39,9 +42,10 @@ void TopRows::batch(int /*port*/, const RowBatch& rows) {
   });
 }
 
-std::vector<std::string> TopRows::first_of(const Rows& rows) const {
-  std::vector<std::string> out;
-  for (auto it = rows.begin(); it != rows.end() && out.size() < limit_; ++it) out.push_back(it->second);
+std::vector<TopRows::First> TopRows::first_of(const Rows& rows) const {
+  std::vector<First> out;
+  for (auto it = rows.begin(); it != rows.end() && out.size() < limit_; ++it)
+    out.emplace_back(it->second, ages_ ? it->first : std::string());
   return out;
 }
 
@@ -49,16 +53,20 @@ void TopRows::add(Rows& rows, std::string place, int64_t lane, std::string_view 
   const uint64_t turn = newest_first_ ? ~uint64_t{0} : 0;
   append_ordered_bits(place, ordered_bits(lane) ^ turn);
   append_ordered_bits(place, ++arrivals_ ^ turn);
+  // Without rows taken back, those beyond the limit never come forward again.
+  if (!over_changes_ && rows.size() >= limit_) {
+    if (rows.empty() || rows.rbegin()->first < place) return;
+    erase(rows, std::prev(rows.end()));
+  }
   Rows::value_type row(std::move(place), values);
-  if (bytes_ + cost(row) > bytes_max_) {
+  if (bytes_ + cost(row) > bytes_max_ && !may_drop_keys_) {
     ++refused_rows_;
     return;
   }
   bytes_ += cost(row);
   ++held_rows_;
+  if (ages_) ages_->touch(row.first);
   rows.insert(std::move(row));
-  // Without rows taken back, those beyond the limit never come forward again.
-  if (!over_changes_ && rows.size() > limit_) erase(rows, std::prev(rows.end()));
 }
 
 void TopRows::take_back(Rows& rows, const std::string& order, std::string_view values) {
@@ -67,6 +75,7 @@ void TopRows::take_back(Rows& rows, const std::string& order, std::string_view v
 }
 
 void TopRows::erase(Rows& rows, Rows::iterator row) {
+  if (ages_) ages_->forget(row->first);
   bytes_ -= cost(*row);
   --held_rows_;
   rows.erase(row);
@@ -74,29 +83,50 @@ void TopRows::erase(Rows& rows, Rows::iterator row) {
 
 void TopRows::flush(EvalContext& context) {
   if (changed_.empty()) return;
+  std::vector<Coming> coming;
   for (const auto& [key, before] : changed_) {
-    auto group = groups_.find(key);
-    std::vector<std::string> now = first_of(group->second);
-    if (group->second.empty()) groups_.erase(group);
-    if (number_needed_) {
-      for (size_t n = 0; n < std::max(before.size(), now.size()); ++n) {
-        const bool had = n < before.size(), has = n < now.size();
-        if (had && has && before[n] == now[n]) continue;
-        if (had && (takes_back_ || !has)) give(key, before[n], n + 1, true, context);
-        if (has) give(key, now[n], n + 1, false, context);
-      }
-      continue;
-    }
-    std::map<std::string_view, int64_t> more;  // how many such rows have come, or gone
-    for (const std::string& row : now) ++more[row];
-    for (const std::string& row : before) --more[row];
-    for (const std::string& row : before)
-      if (int64_t& n = more[row]; n < 0) ++n, give(key, row, 0, true, context);
-    for (const std::string& row : now)
-      if (int64_t& n = more[row]; n > 0) --n, give(key, row, 0, false, context);
+    const auto group = groups_.find(key);
+    Rows& rows = group->second;
+    compare(key, before, first_of(rows), coming, context);
+    if (may_drop_keys_ && bytes_ > bytes_max_) erase(rows, rows.begin());
+    if (rows.empty()) groups_.erase(group);
   }
+  for (const Coming& row : coming) give(*row.key, row.values, row.number, false, context);
   out_.take([&](const RowBatch& rows) { emit(rows, context); });
   changed_.clear();
+}
+
+void TopRows::compare(const std::string& key, const std::vector<First>& before, const std::vector<First>& now,
+                      std::vector<Coming>& coming, EvalContext& context) {
+  if (number_needed_) {
+    // A row replaces the one at its place only in a table that is keyed by the place. Rows that change may have a key
+    // of their own.
+    const bool replaces = !takes_back_ && !over_changes_;
+    for (size_t n = 0; n < std::max(before.size(), now.size()); ++n) {
+      const bool had = n < before.size(), has = n < now.size();
+      if (had && has && before[n] == now[n]) continue;
+      if (had && !(has && replaces)) give(key, before[n].first, n + 1, true, context);
+      if (has) coming.push_back({&key, now[n].first, n + 1});
+    }
+    return;
+  }
+  std::map<std::pair<std::string_view, std::string_view>, int64_t> more;  // how many such rows have come, or gone
+  for (const First& row : now) ++more[row];
+  for (const First& row : before) --more[row];
+  for (const First& row : before)
+    if (int64_t& n = more[row]; n < 0) ++n, give(key, row.first, 0, true, context);
+  for (const First& row : now)
+    if (int64_t& n = more[row]; n > 0) --n, coming.push_back({&key, row.first, 0});
+}
+
+/// Each row ages by itself, under its place, which no other row has.
+void TopRows::expire() {
+  for (auto group = groups_.begin(); group != groups_.end();) {
+    Rows& rows = group->second;
+    for (auto row = rows.begin(); row != rows.end();)
+      if (const auto at = row++; ages_->expired(at->first)) erase(rows, at);
+    group = rows.empty() ? groups_.erase(group) : std::next(group);
+  }
 }
 
 void TopRows::give(const std::string& key, const std::string& values, size_t number, bool taken_back,

@@ -2,6 +2,8 @@
 #include <map>
 #include <string>
 #include <unordered_map>
+#include <utility>
+#include <vector>
 
 #include "processor/ops/change_builder.h"
 #include "processor/ops/group_key.h"
@@ -13,7 +15,8 @@
 namespace weir::processor {
 
 /// ROW_NUMBER() up to a limit without a window: the first rows of each PARTITION BY key, which change as records come.
-/// Changes are given once for all records that arrive together.
+/// Changes are given once for all records that arrive together: first all rows that go, then all that come. A row that
+/// moves to another place or partition is then never there twice, so that the keys of the input still identify it.
 class TopRows : public Operator {
  public:
   TopRows(const PlanNode& node, int64_t state_bytes_max);
@@ -21,6 +24,8 @@ class TopRows : public Operator {
   void prepare(int port, const RowBatch& rows, EvalContext& context) override;
   void batch(int port, const RowBatch& rows) override;
   void flush(EvalContext& context) override;
+  bool can_expire() const override { return true; }
+  void expire() override;
   void checkpoint(StateWriter& out) const override;
   bool restore(StateReader& in) override;
   OperatorStats stats() const override { return {0, refused_rows_, held_rows_, bytes_}; }
@@ -31,20 +36,34 @@ class TopRows : public Operator {
   static int64_t cost(const Rows::value_type& row) {
     return static_cast<int64_t>(row.first.size() + row.second.size()) + 100;
   }
-  std::vector<std::string> first_of(const Rows& rows) const;
+  /// One of the first rows: its values and, only with a TTL, its place. A row that is written again then counts as
+  /// changed, and so stays alive in the operators behind this one.
+  using First = std::pair<std::string, std::string>;
+  struct Coming {
+    const std::string* key;
+    std::string values;
+    size_t number;
+  };
+  std::vector<First> first_of(const Rows& rows) const;
   void add(Rows& rows, std::string order, int64_t lane, std::string_view values);
+  /// Takes back the rows of a partition that have gone, and appends those that have come.
+  void compare(const std::string& key, const std::vector<First>& before, const std::vector<First>& now,
+               std::vector<Coming>& coming, EvalContext& context);
   void take_back(Rows& rows, const std::string& order, std::string_view values);
   void erase(Rows& rows, Rows::iterator row);
   void give(const std::string& key, const std::string& values, size_t number, bool taken_back, EvalContext& context);
 
   size_t limit_;
   bool over_changes_, newest_first_, takes_back_, number_needed_;
+  // The last row to arrive replaces the one before it, which nobody needs to know. The state then only spares writing
+  // equal rows and settles the order of partitions of the input, so a full state drops keys and refuses no row.
+  bool may_drop_keys_;
   int64_t bytes_max_;
   RowKeys partition_, order_;
   KeptColumns kept_;
   GroupKeyCodec codec_;
-  std::unordered_map<std::string, Rows> groups_;             // by key; never iterated but for checkpoints
-  std::map<std::string, std::vector<std::string>> changed_;  // since the last flush(): the first rows before
+  std::unordered_map<std::string, Rows> groups_;       // by key; never iterated but for checkpoints
+  std::map<std::string, std::vector<First>> changed_;  // since the last flush(): the first rows before
   uint64_t arrivals_ = 0;
   int64_t held_rows_ = 0, bytes_ = 0, refused_rows_ = 0;
   ChangeBuilder out_;

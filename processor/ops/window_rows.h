@@ -51,6 +51,12 @@ class WindowRows {
     auto it = windows_.upper_bound({end, INT64_MAX});
     return it == windows_.end() ? nullptr : &it->first;
   }
+  /// Calls `f` with every row.
+  template <class F>
+  void each(F&& f) const {
+    for (const auto& [window, held] : windows_)
+      for (const Row& row : held.rows) f(row);
+  }
   /// Keeps the first `limit` rows of each key when a window has grown a lot since the last time. With `prefer_last`,
   /// equal rows count as one, which is the last of them.
   void trim(Window w, int64_t limit, bool prefer_last = false);

@@ -10,14 +10,23 @@ using Role = Relation::Role;
 
 namespace {
 
+/// Flink counts NULL as the lowest value.
+WindowRankNode::SortKey sort_key(const ast::SortKey& key, ExprPtr value) {
+  return {std::move(value), key.descending, key.nulls_first.value_or(!key.descending)};
+}
+
 /// Brings the rows into the order of their event times, and rows of one time into that of the other values.
 Result<Relation> order_by_time(const ast::Select& select, SortValues order, Relation in, Catalog& catalog) {
-  for (const ast::SortKey& key : select.order_by)
-    if (key.descending || !key.nulls_first.value_or(true))
-      return sql_error(key.expr->at, "rows that come one by one can only be in ascending order; add a LIMIT");
+  if (select.order_by[0].descending)
+    return sql_error(select.order_by[0].expr->at,
+                     "rows that come one by one can only be in ascending order of their time; add a LIMIT");
   OverNode sorted;
   sorted.time = order.values[0];
   sorted.partition_by.assign(order.values.begin() + 1, order.values.end());
+  for (size_t k = 1; k < order.values.size(); ++k)
+    sorted.then_by.push_back(sort_key(select.order_by[k], order.values[k]));
+  if (std::ranges::all_of(sorted.then_by, [](const auto& key) { return !key.descending && key.nulls_first; }))
+    sorted.then_by.clear();
   std::vector<Type> types = catalog.node(in.node).types;
   in.node = catalog.add({{in.node}, std::move(sorted), std::move(types)});
   in.table = -1;
@@ -31,11 +40,8 @@ Relation keep_first(const ast::Select& select, SortValues order, std::vector<Exp
   rank.windowed = false;
   rank.over_changes = in.updating;
   rank.partition_by = std::move(partition_by);
-  for (size_t k = 0; k < order.values.size(); ++k) {
-    const ast::SortKey& key = select.order_by[k];
-    // Flink counts NULL as the lowest value.
-    rank.order_by.push_back({std::move(order.values[k]), key.descending, key.nulls_first.value_or(!key.descending)});
-  }
+  for (size_t k = 0; k < order.values.size(); ++k)
+    rank.order_by.push_back(sort_key(select.order_by[k], order.values[k]));
   rank.limit = *select.limit + select.offset;
   std::vector<Type> types = catalog.node(in.node).types;
   types.push_back(kBigint);

@@ -60,9 +60,12 @@ Result<WindowRankNode> bind_rank(const ast::Expr& call, Relation& in, Scope& sco
     TRY_ASSIGN(ExprPtr key, bind_expr(*k.expr, scope));
     if (key->type.kind == TypeKind::row)
       return sql_error(k.expr->at, "ORDER BY takes the fields of a ROW, not the ROW");
-    // Deduplication: of several last rows, Flink keeps the one that came last.
-    for (const Relation::Column& c : in.columns)
-      node.newest_first = node.newest_first || (c.role == Role::time && k.descending && same_expr(*c.expr, *key));
+    // Of equal rows, Flink's deduplication keeps the last one, and its Top-N, which any further value makes it, the
+    // first.
+    node.newest_first = over.order_by.size() == 1 && k.descending &&
+                        std::ranges::any_of(in.columns, [&](const auto& c) {
+                          return c.role == Role::time && same_expr(*c.expr, *key);
+                        });
     // Flink counts NULL as the lowest value.
     node.order_by.push_back({std::move(key), k.descending, k.nulls_first.value_or(!k.descending)});
   }
@@ -144,31 +147,54 @@ bool is_by_time(const ast::Expr& call, const Relation& in, Scope& scope) {
   return column(*over.order_by[0].expr, [](Role r) { return r == Role::time; });
 }
 
-/// The N of `column <= N`, `column < N + 1` or `column = N`; INT64_MAX if the condition is another one.
-int64_t limit_of(const Expr& condition, int column) {
-  if (condition.op == Op::and_) {
-    int64_t limit = INT64_MAX;
-    for (const ExprPtr& part : condition.args) limit = std::min(limit, limit_of(*part, column));
-    return limit;
-  }
-  if (condition.args.size() != 2) return INT64_MAX;
-  const Expr *a = condition.args[0].get(), *b = condition.args[1].get();
-  while (b->op == Op::cast) b = b->args[0].get();
-  bool comparison = a->op == Op::column && a->column == column && b->op == Op::literal && !b->null;
-  if (!comparison || !b->type.is_integer()) return INT64_MAX;
-  if (condition.op == Op::le || condition.op == Op::eq) return b->integer;
-  return condition.op == Op::lt ? b->integer - 1 : INT64_MAX;
+/// The value of a whole number in the script; INT64_MAX for anything else.
+int64_t whole_number(const Expr& e) {
+  if (e.op == Op::cast) return whole_number(*e.args[0]);
+  return e.op == Op::literal && !e.null && e.type.is_integer() ? e.integer : INT64_MAX;
 }
 
-/// The condition without what the limit fulfils anyway: that the column is at most a number.
-ExprPtr without_limit(const ExprPtr& condition, int column) {
+/// What a condition says about the number of a row.
+struct RankLimit {
+  int64_t last = INT64_MAX;  // no larger number fulfils it
+  bool exact = false;        // all numbers up to that one do
+};
+
+/// Reads `n <= 2`, `n < 3`, `n = 2` and AND; with `any_form` also `2 >= n`, `n IN (1, 2)` and OR.
+RankLimit rank_limit(const Expr& condition, int column, bool any_form) {
+  const auto& args = condition.args;
+  auto is_number = [&](const ExprPtr& e) { return e->op == Op::column && e->column == column; };
+  if (condition.op == Op::and_ || (any_form && condition.op == Op::or_)) {
+    int64_t last = rank_limit(*args[0], column, any_form).last;
+    for (size_t a = 1; a < args.size(); ++a) {
+      const int64_t next = rank_limit(*args[a], column, any_form).last;
+      last = condition.op == Op::and_ ? std::min(last, next) : std::max(last, next);
+    }
+    return {last};
+  }
+  if (any_form && condition.op == Op::in && is_number(args[0])) {
+    int64_t last = 0;
+    for (size_t a = 1; a < args.size(); ++a) last = std::max(last, whole_number(*args[a]));
+    return {last};
+  }
+  if (args.size() != 2) return {};
+  const bool turned = any_form && is_number(args[1]);
+  const int64_t bound = whole_number(*args[turned ? 0 : 1]);
+  if (!is_number(args[turned ? 1 : 0]) || bound == INT64_MAX) return {};
+  if (condition.op == Op::eq) return {bound, bound == 1};
+  if (condition.op == (turned ? Op::ge : Op::le)) return {bound, true};
+  if (condition.op == (turned ? Op::gt : Op::lt)) return {std::max<int64_t>(bound, 1) - 1, true};
+  return {};
+}
+
+/// The condition without what holds anyway if the column is at most `limit`.
+ExprPtr without_limit(const ExprPtr& condition, int column, int64_t limit) {
   if (condition->op == Op::and_) {
     ExprPtr rest;
-    for (const ExprPtr& part : condition->args) rest = both(std::move(rest), without_limit(part, column));
+    for (const ExprPtr& part : condition->args) rest = both(std::move(rest), without_limit(part, column, limit));
     return rest;
   }
-  const int64_t limit = limit_of(*condition, column);
-  return limit == INT64_MAX || (condition->op == Op::eq && limit != 1) ? condition : nullptr;
+  const RankLimit own = rank_limit(*condition, column, true);
+  return own.exact && own.last >= limit ? nullptr : condition;
 }
 
 /// Keeps the first row of each partition, whose number is 1. It is never taken back, and its event time stays one.
@@ -181,7 +207,7 @@ void keep_first(Relation& in, std::vector<ExprPtr> partition_by, ExprPtr time, C
   CalcNode with_number;
   for (int c = 0; c < number; ++c) with_number.columns.push_back(make_column(c, types[static_cast<size_t>(c)]));
   with_number.columns.push_back(make_integer(1, kBigint));
-  in.filter = without_limit(in.filter, number);
+  in.filter = without_limit(in.filter, number, 1);
   in.updating = false;
   in.keys.clear();
   for (Relation::Column& c : in.columns) c.group_key = -1;
@@ -196,7 +222,7 @@ void number_at_once(Relation& in, Catalog& catalog) {
   const auto* over = node.as<OverNode>();
   const int number = static_cast<int>(node.types.size()) - 1;
   if (!over || over->aggregates.empty() || over->aggregates[0].function != "ROW_NUMBER") return;
-  const int64_t limit = limit_of(*in.filter, number);
+  const int64_t limit = rank_limit(*in.filter, number, false).last;
   if (limit == INT64_MAX) return;
   if (limit == 1) return keep_first(in, over->partition_by, over->time, catalog);
   WindowRankNode rank;
@@ -248,7 +274,10 @@ void limit_ranks(Relation& in, Catalog& catalog) {
   const auto* rank = node.as<WindowRankNode>();
   if (!rank) return;
   if (!in.filter) return;
-  int64_t limit = limit_of(*in.filter, static_cast<int>(node.types.size()) - 1);
+  const int column = static_cast<int>(node.types.size()) - 1;
+  int64_t limit = rank_limit(*in.filter, column, false).last;
+  // The other forms count only where there is no limit without them, so that the plans of stored jobs stay the same.
+  if (std::min(limit, rank->limit) == INT64_MAX) limit = rank_limit(*in.filter, column, true).last;
   if (limit >= rank->limit) return;
   const bool as_they_come = !rank->windowed && rank->order_by.empty() && !rank->newest_first && !rank->over_changes;
   if (as_they_come && limit == 1) return keep_first(in, rank->partition_by, nullptr, catalog);
@@ -256,9 +285,9 @@ void limit_ranks(Relation& in, Catalog& catalog) {
   auto& step = std::get<WindowRankNode>(limited.step);
   step.limit = limit;
   step.newest_first = step.newest_first && (limit == 1 || step.order_by.empty());
-  if (!step.windowed) in.filter = without_limit(in.filter, static_cast<int>(node.types.size()) - 1);
+  if (!step.windowed) in.filter = without_limit(in.filter, column, limit);
   // The number 1 alone identifies nothing.
-  const int number = in.key_number(*make_column(static_cast<int>(node.types.size()) - 1, kBigint));
+  const int number = in.key_number(*make_column(column, kBigint));
   for (size_t k = 0; !step.windowed && limit == 1 && k < in.keys.size(); ++k) {
     std::vector<int> key = in.keys[k];
     if (std::erase(key, number) > 0) in.keys.push_back(std::move(key));

@@ -1,0 +1,60 @@
+#include "processor/ops/state_ttl.h"
+
+#include <algorithm>
+
+namespace weir::processor {
+
+namespace {
+// Keys expire in steps of a tenth of the TTL, within these limits, since each step costs a checkpoint.
+constexpr int64_t kExpiryStepMsMin = 250, kExpiryStepMsMax = 60'000;
+}  // namespace
+
+void StateTtl::add(Operator& op) {
+  if (ttl_ms_ == 0 || !op.can_expire()) return;
+  operators_.push_back(&op);
+  op.age_by(ages_.emplace_back(times_));
+}
+
+void StateTtl::set_time(int64_t now) { times_.now = std::max(times_.now, now); }
+
+int64_t StateTtl::due() const {
+  int64_t oldest = INT64_MAX;
+  for (const KeyAges& ages : ages_) oldest = std::min(oldest, ages.oldest());
+  return oldest >= kEndOfInput - ttl_ms_ ? kEndOfInput : std::max(oldest + ttl_ms_, not_before_);
+}
+
+void StateTtl::expire() {
+  times_.expired = times_.now - ttl_ms_;
+  not_before_ = times_.now + std::clamp(ttl_ms_ / 10, kExpiryStepMsMin, kExpiryStepMsMax);
+  sweep();
+}
+
+void StateTtl::sweep() {
+  for (Operator* op : operators_) op->expire();
+  for (KeyAges& ages : ages_) ages.drop_expired();
+}
+
+int64_t StateTtl::bytes() const {
+  int64_t sum = 0;
+  for (const KeyAges& ages : ages_) sum += ages.bytes();
+  return sum;
+}
+
+void StateTtl::save(StateWriter& out) const {
+  if (!is_used()) return;
+  out.count(ages_.size());
+  for (const KeyAges& ages : ages_) ages.save(out);
+}
+
+void StateTtl::load(StateReader& in) {
+  const uint64_t saved = in.at_end() ? 0 : in.count(1);
+  if (saved == ages_.size()) {
+    for (KeyAges& ages : ages_) ages.load(in);
+    return;
+  }
+  // Only one of the two scripts has a TTL. Nothing has expired yet, so the sweep lets all keys begin to age.
+  for (uint64_t n = saved; n > 0 && in.ok(); --n) KeyAges(times_).load(in);
+  sweep();
+}
+
+}  // namespace weir::processor
