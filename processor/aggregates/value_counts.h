@@ -22,7 +22,7 @@ void add_counts(const AggregateContext& context, uint64_t* s, const T& value, in
   int64_t bytes = kObjectBytes;
   if constexpr (std::is_same_v<T, std::string>) bytes += static_cast<int64_t>(value.size());
   if (added) *context.external_bytes += bytes;
-  if ((at->second += times) != 0) return;
+  if ((at->second += times) > 0) return;  // a value that has expired may be taken back, too
   counts->erase(at);
   *context.external_bytes -= bytes;
 }

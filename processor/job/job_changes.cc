@@ -1,6 +1,6 @@
 // Job changes that depend on time: a partition becomes idle or active again, an input grows, is recreated or has lost
-// records, windows over processing time end. Each is made durable before a row that depends on it is written
-// (job_runner.h).
+// records, windows over processing time end, keys expire. Each is made durable before a row that depends on it is
+// written (job_runner.h).
 #include <algorithm>
 
 #include "base/util/check.h"
@@ -9,7 +9,9 @@
 namespace weir::processor {
 
 namespace {
+constexpr int64_t kExpiryWaitMsMax = 60'000;  // the wall clock may jump, and a TTL may be longer than any timer
 constexpr Duration kFollowEvery = std::chrono::seconds(2);
+constexpr int64_t kCheckpointsPerExpiry = 4;  // a job reads for the time of so many between two barriers for its TTL
 constexpr Duration kReadTakesAtMost = std::chrono::seconds(10);
 
 /// Whether a partition has had no new records for `timeout_ms`. Those that are known to be there may take longer to
@@ -144,16 +146,29 @@ void JobRunner::fail_lost(const Change& lost) {
 /// Brings the job's clock to the present for the records that follow, but not to a moment at which windows end: that
 /// takes a barrier. Until then no row depends on the clock, so that a restart may give records other times.
 void JobRunner::follow_clock() {
+  if (core_->has_ttl()) core_->set_state_time(runtime_.wall_now());
   if (core_->has_clock() && !core_->busy())
     core_->set_clock(std::min<int64_t>(runtime_.wall_now(), core_->clock_due() - 1));
 }
 
 /// Ends windows over processing time when their time has come, or when no record can follow.
 void JobRunner::watch_clock() {
+  watch_expiry();
   if (!core_->has_clock() || core_->busy() || core_->finished() || at_barrier_ || state_ != JobState::running) return;
   const int64_t due = core_->clock_due(), now = runtime_.wall_now();
   if (core_->ended() || due <= now) return request({Change::Kind::clock, 0, 0, {}});
   if (due != INT64_MAX) runtime_.arm_in(clock_timer_, std::chrono::milliseconds(due - now));
+}
+
+/// Lets keys expire when their time has come. Later rows depend on which ones did, so that takes a barrier.
+void JobRunner::watch_expiry() {
+  if (!core_->has_ttl() || core_->busy() || core_->ended() || at_barrier_ || state_ != JobState::running) return;
+  if (core_->expiry_due() == kEndOfInput) return;
+  const int64_t checkpoint_ms = last_checkpoint_duration_ / std::chrono::milliseconds(1);
+  const int64_t due = std::max(core_->expiry_due(), expired_ms_ + (kCheckpointsPerExpiry + 1) * checkpoint_ms);
+  const int64_t now = runtime_.wall_now();
+  if (due <= now) return request({Change::Kind::expiry, 0, 0, {}});
+  runtime_.arm_in(expiry_timer_, std::chrono::milliseconds(std::min(due - now, kExpiryWaitMsMax)));
 }
 
 /// Such rows replace each other, so that they may come twice or not at all.
@@ -255,6 +270,13 @@ void JobRunner::apply_changes() {
       any = true;
       continue;
     }
+    if (c.kind == Change::Kind::expiry) {
+      expired_ms_ = runtime_.wall_now();
+      core_->set_state_time(expired_ms_);
+      core_->expire_state();
+      any = true;
+      continue;
+    }
     PartitionProgress at = progress(c.input, c.partition);
     InputPartition& in = inputs_[c.input].parts[c.partition];
     if (at.status == PartitionStatus::ended) continue;
@@ -306,6 +328,7 @@ void JobRunner::end_barrier() {
   at_barrier_ = false;
   if (state_ != JobState::running) return;
   if (lost_) return fail_lost(*lost_);
+  if (core_->has_ttl()) core_->set_state_time(runtime_.wall_now());
   if (Status s = core_->advance(); !s) return fail(s.error());
   emit(runtime_.now());
   send_more();

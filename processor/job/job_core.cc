@@ -8,6 +8,7 @@
 #include "processor/job/intake.h"
 #include "processor/ops/group_table.h"
 #include "processor/ops/operator_graph.h"
+#include "processor/ops/state_ttl.h"
 #include "processor/source.h"
 #include "processor/state/checkpoint_version.h"
 #include "processor/state/codec.h"
@@ -32,6 +33,8 @@ JobCore::JobCore(std::shared_ptr<const CompiledJob> job, JobCoreOptions options)
     options_.workers = std::stoi(set->second);
   context_.zone = job_->zone.get();
   graph_ = std::make_unique<OperatorGraph>(*job_, options_.state_bytes_max, ready_, options_.disk.get());
+  ttl_ = std::make_unique<StateTtl>(job_->state_ttl_ms);
+  graph_->age_by(*ttl_);
   // With records to leave out, each has to be seen here.
   const bool may_scan = !options_.ignore_errors && options_.skip.empty();
   for (size_t i = 0; i < job_->inputs.size(); ++i)
@@ -71,12 +74,22 @@ Status JobCore::follow_clock() {
   if (graph_->busy() || !std::exchange(clock_moved_, false)) return {};  // resume() comes back
   TRY(graph_->follow_clock(context_));
   clock_ended_ = graph_->clock() == kEndOfInput;
-  return graph_->busy() ? Status() : flush_all();
+  return graph_->busy() ? state_status() : flush_all();
 }
 
 Status JobCore::flush_all() {
   for (size_t i = 0; i < partitions_.size(); ++i) TRY(graph_->flush(static_cast<int>(i), context_));
-  return {};
+  return state_status();
+}
+
+bool JobCore::has_ttl() const { return ttl_->is_used(); }
+void JobCore::set_state_time(int64_t ms) { ttl_->set_time(ms); }
+int64_t JobCore::expiry_due() const { return ttl_->due(); }
+void JobCore::expire_state() { ttl_->expire(); }
+
+void JobCore::follow_ttl(int64_t ms) {
+  set_state_time(ms);
+  if (!busy() && expiry_due() <= ms) expire_state();
 }
 
 bool JobCore::has_clock() const { return graph_->has_clock(); }
@@ -99,7 +112,8 @@ Status JobCore::add(const std::vector<FetchedBatches>& fetched, std::function<vo
   };
   const Status taken = take_all(fetched);
   ready_.on_batch = nullptr;
-  return taken;
+  if (is_full()) broken_.reset();  // what went wrong after that may follow from it
+  return is_full() ? state_status() : taken;
 }
 
 Status JobCore::take_all(const std::vector<FetchedBatches>& fetched) {
@@ -185,22 +199,30 @@ Status JobCore::resume() {
   }
   TRY(follow_clock());
   if (!graph_->busy()) TRY(flush_all());
-  return disk_status();
+  return state_status();
 }
 
-Status JobCore::disk_status() const { return options_.disk ? options_.disk->status() : Status(); }
+bool JobCore::is_full() const { return graph_->stats().refused_rows > refused_before_; }
+
+Status JobCore::state_status() const {
+  if (!is_full()) return options_.disk ? options_.disk->status() : Status();
+  return Error(ErrorCode::limit_reached, "job",
+               "the state of a step needs more memory than the " + std::to_string(options_.state_bytes_max) +
+                   " bytes of 'weir.job.state.bytes.max'; raise that, let old keys expire with 'table.exec.state.ttl', "
+                   "or keep groups on disk with 'state.backend.type' = 'rocksdb'");
+}
 
 Status JobCore::advance(int input) {
   if (graph_->busy()) return waiting_inputs_.push_back(input), Status();
-  TRY(disk_status());
+  TRY(state_status());
   TRY(graph_->flush(input, context_));
   int64_t w = kEndOfInput;
   for (int i : graph_->inputs_with(input)) w = std::min(w, event_time_watermark(i));
-  if (w == kNoWatermark) return {};
+  if (w == kNoWatermark) return state_status();
   TRY(graph_->watermark(input, w, context_));
   // Windows may have given rows to a GROUP BY without one.
   if (!graph_->busy()) TRY(graph_->flush(input, context_));
-  return disk_status();
+  return state_status();
 }
 
 Status JobCore::end_partition(int input, PartitionId partition) {
@@ -227,6 +249,7 @@ bool JobCore::ended() const {
 }
 
 std::vector<OutputRow> JobCore::take_output() {
+  if (!ready_.rows.empty() && is_full()) ready_.rows.clear();  // they may lack what was refused
   std::vector<OutputRow> rows = std::exchange(ready_.rows, {});
   ready_.rows.reserve(rows.size());  // growing would move the rows several times
   return rows;
@@ -262,6 +285,7 @@ Buffer JobCore::checkpoint(PartSink* parts) const {
     }
   }
   graph_->checkpoint(out);
+  ttl_->save(out);
   if (out.bytes().size() > kLastPartBytes) out.end_part();
   return out.sealed();
 }
@@ -292,7 +316,9 @@ Status JobCore::restore(ConstBytes bytes, PartSource* parts, const CompiledJob* 
     }
   }
   if (!(version == StateVersion::first ? graph_->restore_first_version(in) : graph_->restore(in, writer))) return bad;
+  ttl_->load(in);
   if (!in.ok() || !in.at_end()) return bad;
+  refused_before_ = graph_->stats().refused_rows;
   return {};
 }
 
@@ -309,7 +335,7 @@ JobStats JobCore::stats() const {
   s.rows_late = operators.late_rows;
   s.rows_refused = operators.refused_rows;
   s.groups = operators.groups;
-  s.state_bytes = operators.state_bytes;
+  s.state_bytes = operators.state_bytes + ttl_->bytes();
   return s;
 }
 

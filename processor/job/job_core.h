@@ -25,6 +25,7 @@ namespace weir::processor {
 class Intake;
 class OperatorGraph;
 class SharedRecords;
+class StateTtl;
 class StoredBatches;
 
 /// A record that came too late for all its windows.
@@ -74,8 +75,11 @@ struct JobCoreOptions {
 
 /// A job without a clock, and without I/O but for its state on disk: batches in, rows out. The same records of
 /// each partition in the same order give the same rows with the same sequences, no matter how partitions interleave,
-/// how records are batched, how many workers there are, and when checkpoints are restored. set_idle() and
-/// set_partition() depend on time: after a restart the caller must repeat them at the same point.
+/// how records are batched, how many workers there are, and when checkpoints are restored. set_idle(),
+/// set_partition() and expire_state() depend on time: after a restart the caller must repeat them at the same point.
+///
+/// When an operator has no memory for a row, the call fails with limit_reached, and no row that could be wrong is
+/// given.
 class JobCore {
  public:
   JobCore(std::shared_ptr<const CompiledJob> job, JobCoreOptions options = {});
@@ -100,6 +104,15 @@ class JobCore {
   void set_clock(int64_t ms);
   /// When the clock will next let a window fire; kEndOfInput if none waits for it.
   int64_t clock_due() const;
+  /// 'table.exec.state.ttl', if it holds for a part of the state. What is written to the state from here on has the
+  /// time of set_state_time(). Only expire_state() removes what is too old by then; it gives no rows.
+  bool has_ttl() const;
+  void set_state_time(int64_t ms);
+  /// When expire_state() should be called; kEndOfInput: never. Neither may be called while busy().
+  int64_t expiry_due() const;
+  void expire_state();
+  /// All of this, for a caller without checkpoints.
+  void follow_ttl(int64_t ms);
   /// Gives the present results of open windows, if the script asks for early rows.
   Status give_early_rows();
   /// True when a call has stopped because many rows are ready. Until resume() has made it false, only take_output() and
@@ -119,6 +132,8 @@ class JobCore {
   Status add_batches(int input, PartitionId partition, const Buffer& batches) {
     return add({{input, partition, batches}});
   }
+  /// Whether an operator had no memory for a row.
+  bool is_full() const;
   /// The record that broke the job, if the error was caused by a single record.
   const std::optional<RecordRange>& broken_record() const { return broken_; }
   struct Record {
@@ -168,7 +183,7 @@ class JobCore {
   Status take_all(const std::vector<FetchedBatches>& fetched);
   Status take(const std::vector<FetchedBatches>& fetched, bool share);
   Status advance(int input);
-  Status disk_status() const;
+  Status state_status() const;
   Status follow_clock();
   Status flush_all();
 
@@ -177,6 +192,8 @@ class JobCore {
   std::vector<std::vector<PartitionProgress>> partitions_;  // by input
   ReadyRows ready_;
   std::unique_ptr<OperatorGraph> graph_;
+  std::unique_ptr<StateTtl> ttl_;
+  int64_t refused_before_ = 0;  // rows, according to the checkpoint: releases went on without them
   SideRecords side_;
   std::vector<std::optional<ScanPlan>> scans_;  // by input
   std::unique_ptr<Intake> intake_;

@@ -49,6 +49,8 @@ struct JobInfo {
   std::string failure;       // for JobState::failed: "topic/partition/offset: why"
   std::optional<BrokenRecord> broken_record;
   bool state_lost = false;  // a part of the checkpoint is missing: the job cannot continue
+  bool state_full = false;  // it has failed because its state needs more memory
+  std::vector<std::string> warnings;
   std::string waiting_for;  // what the job is waiting for, if known: "topic `in`, which does not exist"
   std::vector<JobInputInfo> inputs;
   std::vector<JobOutputInfo> outputs;

@@ -48,6 +48,7 @@ JobRunner::JobRunner(io::Runtime& runtime, std::string id, std::shared_ptr<const
       idle_timer_([this] { check_idle(); }),
       look_timer_([this] { look_for_partitions(); }),
       clock_timer_([this] { watch_clock(); }),
+      expiry_timer_([this] { watch_expiry(); }),
       early_timer_([this] { give_early_rows(); }),
       delay_timer_([this] {
         for (size_t i = 0; i < inputs_.size(); ++i)
@@ -67,6 +68,8 @@ JobRunner::JobRunner(io::Runtime& runtime, std::string id, std::shared_ptr<const
     disk_ = make_rocks_state(options_.state_dir + "/" + id_ + "-" + std::to_string(next_part_));
   options_.core.disk = disk_;
   core_ = std::make_unique<JobCore>(job_, options_.core);
+  if (core_->has_ttl()) core_->set_state_time(runtime_.wall_now());
+  for (const std::string& warning : job_->warnings) WEIR_WARN("job {}: {}", job_->name, warning);
   inputs_.resize(job_->inputs.size());
   outputs_.resize(job_->outputs.size());
 }
@@ -92,6 +95,7 @@ void JobRunner::fail(const Error& e, std::optional<BrokenRecord> broken) {
   if (over_ || state_ == JobState::failed || state_ == JobState::dropped) return;
   failure_ = e.detail.empty() ? e.message() : e.detail;
   broken_record_ = std::move(broken);
+  state_full_ = e.code == ErrorCode::limit_reached && core_->is_full();
   source_.close();
   retries_.clear();
   for (auto& w : std::exchange(savepoint_waiters_, {})) w(e);
@@ -360,6 +364,7 @@ void JobRunner::send_more() {
 }
 
 void JobRunner::on_all_sent() {
+  watch_expiry();
   if (state_ == JobState::paused || !savepoint_waiters_next_.empty()) take_checkpoint();
   release_held();
   apply_changes();
@@ -585,6 +590,8 @@ JobInfo JobRunner::info() const {
   out.failure = failure_;
   out.broken_record = broken_record_;
   out.state_lost = state_lost_;
+  out.state_full = state_full_;
+  out.warnings = job_->warnings;
   for (size_t i = 0; i < inputs_.size(); ++i) {
     JobInputInfo in;
     in.table = job_->inputs[i].table.name;

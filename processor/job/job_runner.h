@@ -40,9 +40,9 @@ struct JobRunnerOptions {
 /// of tables give the same rows in another order: those are known by their contents.
 ///
 /// Changes that depend on time and affect the rows (a partition becomes idle or active again, an input gains partitions
-/// or is recreated, the clock lets windows over processing time fire) are applied at a barrier: no records enter the
-/// core, and no row that depends on the change is written, until a checkpoint with the change is durable. After a
-/// restart such changes wait until every row that an earlier host wrote has been produced again.
+/// or is recreated, the clock lets windows over processing time fire, keys expire) are applied at a barrier: no records
+/// enter the core, and no row that depends on the change is written, until a checkpoint with the change is durable.
+/// After a restart such changes wait until every row that an earlier host wrote has been produced again.
 class JobRunner {
  public:
   /// Why this runner stopped although the job has not failed: a new runner continues from the last checkpoint, if the
@@ -149,7 +149,7 @@ class JobRunner {
   };
   /// A change that depends on time and must become part of the job's state.
   struct Change {
-    enum class Kind { idle, active, topology, lost, clock } kind;
+    enum class Kind { idle, active, topology, lost, clock, expiry } kind;
     size_t input = 0, partition = 0;
     TopicBounds bounds;      // topology
     Offset next_offset = 0;  // lost
@@ -185,6 +185,7 @@ class JobRunner {
   void fail_lost(const Change& lost);
   void follow_clock();
   void watch_clock();
+  void watch_expiry();
   void give_early_rows();
   void request(Change change);
   void apply_changes();
@@ -253,7 +254,7 @@ class JobRunner {
   bool pause_wanted_ = false;
   std::string failure_;
   std::optional<BrokenRecord> broken_record_;
-  bool state_lost_ = false;
+  bool state_lost_ = false, state_full_ = false;
   std::shared_ptr<DiskState> disk_;  // if the script wants one
   std::unique_ptr<JobCore> core_;
   std::vector<InputTopic> inputs_;
@@ -266,7 +267,8 @@ class JobRunner {
   size_t awaited_ = 0;  // outstanding calls of the start
   int64_t unacknowledged_rows_ = 0;
   std::vector<Change> changes_;
-  bool at_barrier_ = false;  // changes are being made durable: nothing enters the core
+  bool at_barrier_ = false;    // changes are being made durable: nothing enters the core
+  WallMillis expired_ms_ = 0;  // when keys last expired
   // Records are missing, which fails the job once a checkpoint holds all that it has read. Resumed from an older one,
   // it would have to read again what may be missing by then, and number new rows after those it could not repeat.
   std::optional<Change> lost_;
@@ -283,8 +285,8 @@ class JobRunner {
   int64_t last_checkpoint_bytes_ = 0, checkpoints_ = 0;
   Duration last_checkpoint_duration_{};
   mutable metrics::RecentLatency emit_latency_;
-  io::Timer checkpoint_timer_, idle_timer_, look_timer_, clock_timer_, early_timer_, delay_timer_, retry_timer_,
-      checkpoint_wait_timer_;
+  io::Timer checkpoint_timer_, idle_timer_, look_timer_, clock_timer_, expiry_timer_, early_timer_, delay_timer_,
+      retry_timer_, checkpoint_wait_timer_;
   std::vector<std::function<void()>> retries_;
   std::shared_ptr<int> alive_ = std::make_shared<int>(0);
 };

@@ -16,6 +16,7 @@
 #include "processor/ops/running_aggregate.h"
 #include "processor/ops/session_aggregate.h"
 #include "processor/ops/session_clock.h"
+#include "processor/ops/state_ttl.h"
 #include "processor/ops/table_join.h"
 #include "processor/ops/temporal_join.h"
 #include "processor/ops/top_rows.h"
@@ -36,11 +37,12 @@ constexpr int kStepsMax = 64;             // batches of a busy operator in one c
 
 constexpr int64_t kBytesWithDisk = 32 << 20;  // default memory of an operator that has a disk for more
 
-bool can_use_disk(const PlanNode& node) {
+/// Groups that expire stay in memory.
+bool can_use_disk(const CompiledJob& job, const PlanNode& node) {
   const auto* aggregate = node.as<WindowAggregateNode>();
   if (!aggregate) return false;
   const WindowKind kind = aggregate->window.kind;
-  return kind == WindowKind::none ? RunningAggregate::can_use_disk(node) : is_aligned(kind);
+  return kind == WindowKind::none ? job.state_ttl_ms == 0 && RunningAggregate::can_use_disk(node) : is_aligned(kind);
 }
 
 std::unique_ptr<Operator> make_aggregate(const PlanNode& plan, int64_t state_bytes_max, DiskState* disk) {
@@ -175,8 +177,9 @@ OperatorGraph::OperatorGraph(const CompiledJob& job, int64_t state_bytes_max, Re
   std::vector<Operator*> exits;  // by node: where its rows come out
   for (const PlanNode& node : job.nodes) {
     const TimeZone* clock = clocks_[operators_.size()];
-    const int64_t bytes = disk && job.state_bytes_max == 0 && can_use_disk(node) ? kBytesWithDisk : state_bytes_max;
-    std::unique_ptr<Operator> op = make_operator(clock ? with_local_time(node) : node, bytes, disk);
+    DiskState* its_disk = can_use_disk(job, node) ? disk : nullptr;
+    const int64_t bytes = its_disk && job.state_bytes_max == 0 ? kBytesWithDisk : state_bytes_max;
+    std::unique_ptr<Operator> op = make_operator(clock ? with_local_time(node) : node, bytes, its_disk);
     if (auto* rank = dynamic_cast<WindowRank*>(op.get()); rank && keeps_newest(job, node)) rank->prefer_last();
     if (const auto* scan = node.as<ScanNode>()) scans_[static_cast<size_t>(scan->input)] = op.get();
     if (node.as<ClockNode>()) job_clocks_.push_back(static_cast<Clock*>(op.get()));
@@ -348,6 +351,15 @@ Error OperatorGraph::result_row_error(size_t node, const std::string& why) const
                    "a result row of `" + job_.outputs[static_cast<size_t>(sink->output)].table.name + "`: " + why);
   }
   return Error(ErrorCode::invalid_record, "job", "a result row: " + why);
+}
+
+void OperatorGraph::age_by(StateTtl& ttl) {
+  std::vector<bool> for_windows(job_.nodes.size());  // it numbers the rows of windows, which never expire
+  for (const PlanNode& node : job_.nodes)
+    if (const auto* windows = node.as<WindowAggregateNode>(); windows && windows->row_number)
+      for_windows[static_cast<size_t>(node.inputs[0])] = true;
+  for (size_t n = 0; n < job_.nodes.size(); ++n)
+    if (!for_windows[n]) ttl.add(*operators_[n]);
 }
 
 void OperatorGraph::checkpoint(StateWriter& out) const {

@@ -12,6 +12,7 @@
 
 namespace weir::processor {
 
+class StateTtl;
 class WindowAggregate;
 
 /// The operators of a job, connected as its plan says.
@@ -58,6 +59,9 @@ class OperatorGraph {
 
   /// The present results of open windows; see Operator.
   Status early(EvalContext& context);
+
+  /// Lets the state of the operators expire. `ttl` must not be used after the graph's end.
+  void age_by(StateTtl& ttl);
 
   void checkpoint(StateWriter& out) const;
   void commit();

@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include "processor/ops/group_table.h"
+#include "processor/ops/key_ages.h"
 
 namespace weir::processor {
 
@@ -28,7 +29,7 @@ std::vector<Type> held_types(std::vector<Type> kept, const OverNode& over) {
 OverAggregate::OverAggregate(const PlanNode& node, int64_t state_bytes_max)
     : over_(*node.as<OverNode>()),
       time_(over_.time),
-      partition_(over_.partition_by),
+      partition_(over_.then_by.empty() ? RowKeys(over_.partition_by) : RowKeys(over_.then_by)),
       kept_(node, 0, input_columns(node)),
       kept_values_(kept_.types),
       results_(KeptColumns(node, input_columns(node), node.types.size()).at),
@@ -69,6 +70,7 @@ void OverAggregate::batch(int /*port*/, const RowBatch& rows) {
       ++progress_.late_rows;
       return;
     }
+    if (ages_) ages_->touch(key);
     order_.clear();
     if (late) append_i64(order_, *cleared);
     const int64_t released = sorts() ? time + 1 : late ? w + 1 : time;
@@ -174,6 +176,15 @@ void OverAggregate::forget(int64_t w) {
     idle_at_.erase(idle_at_.begin());
   }
   timers_.forget(w);
+}
+
+void OverAggregate::expire() {
+  rows_.each([&](const Row& row) { ages_->touch(row.key); });  // rows that wait keep their partitions alive
+  std::erase_if(frames_, [&](const auto& frame) {
+    if (!ages_->expired(frame.first)) return false;
+    timers_.drop(frame.first);
+    return true;
+  });
 }
 
 OperatorStats OverAggregate::stats() const {

@@ -28,6 +28,9 @@ class OverAggregate : public Operator {
   void batch(int port, const RowBatch& rows) override;
   int64_t due() const override { return rows_.due(); }
   void watermark(int64_t w, EvalContext& context) override;
+  /// A RANGE of limited length clears its own state.
+  bool can_expire() const override { return !sorts() && (over_.rows || !bounded()); }
+  void expire() override;
   void checkpoint(StateWriter& out) const override;
   bool restore(StateReader& in) override;
   OperatorStats stats() const override;

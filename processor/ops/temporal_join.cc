@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "processor/ops/group_table.h"
+#include "processor/ops/key_ages.h"
 #include "processor/ops/ordered_bytes.h"
 
 namespace weir::processor {
@@ -55,6 +56,7 @@ void TemporalJoin::batch(int port, const RowBatch& rows) {
     if (null && (port == 1 || !outer_)) return;  // it equals nothing
     key.clear();
     if (!null) key = side.keys.encode(i);
+    if (ages_) ages_->touch(key);  // as in Flink, rows of both sides keep a version alive
     const int64_t w = progress_.watermark_of(rows, i);
     if (port == 1) return hold_version(rows, i, key, w);
     const int64_t time = side.times->ints[i], counts_at = std::max(time, w + 1);
@@ -156,6 +158,15 @@ void TemporalJoin::send(EvalContext& context) {
   if (out_.size() && !context.failed) emit(out_.take(), context);
   for (const WindowRows::Window& w : joined_) sides_[0].rows.drop(w);
   joined_.clear();
+}
+
+void TemporalJoin::expire() {
+  for (const Side& side : sides_) side.rows.each([&](const WindowRows::Row& row) { ages_->touch(row.key); });
+  std::erase_if(versions_, [&](const auto& version) {
+    if (!ages_->expired(version.first)) return false;
+    budget_.bytes -= cost(version.first, version.second);
+    return true;
+  });
 }
 
 void TemporalJoin::checkpoint(StateWriter& out) const {

@@ -25,6 +25,8 @@ class TemporalJoin : public Operator {
   void batch(int port, const RowBatch& rows) override;
   int64_t due() const override { return sides_[0].rows.due(); }
   void watermark(int64_t w, EvalContext& context) override;
+  bool can_expire() const override { return true; }
+  void expire() override;
   void checkpoint(StateWriter& out) const override;
   bool restore(StateReader& in) override;
   OperatorStats stats() const override {

@@ -266,6 +266,7 @@ class Explainer {
     const ExprNames& names = input(n);
     if (over.aggregates.empty()) {
       std::vector<std::string> order = texts(over.partition_by, names);
+      for (size_t k = 0; k < over.then_by.size(); ++k) order[k] += over.then_by[k].descending ? " DESC" : "";
       order.insert(order.begin(), expr_text(*over.time, names));
       out.title = "ORDER BY";
       out.details = join(order);
@@ -434,7 +435,15 @@ class Tree {
 
 }  // namespace
 
-std::vector<PlanStep> explain(const CompiledJob& job) { return Explainer(job).run(); }
+std::vector<PlanStep> explain(const CompiledJob& job) {
+  constexpr std::string_view kForEver = "for ever";
+  std::vector<PlanStep> steps = Explainer(job).run();
+  for (PlanStep& step : steps)
+    if (job.state_ttl_ms > 0 && step.keeps.ends_with(kForEver))
+      step.keeps.replace(step.keeps.size() - kForEver.size(), kForEver.size(),
+                         "with a TTL of " + span_text(job.state_ttl_ms));
+  return steps;
+}
 
 std::string plan_text(const std::vector<PlanStep>& steps) { return Tree(steps).run(); }
 

@@ -1,6 +1,6 @@
-"""What a job may do to the node that runs it: which files it reaches, and which of its secrets are shown.
+"""What a job may do to the node that runs it: which files it reaches, which of its secrets are shown, and how much memory it takes.
 
-  jobs_node_test.py [-k secrets|folders|passwords|printing|broken_pipe]
+  jobs_node_test.py [-k secrets|folders|passwords|printing|full_state|ignored_setting|broken_pipe]
 """
 import json
 import os
@@ -92,6 +92,42 @@ def printing():
         assert (code, said) == (0, '{"n":29}\n{"n":30}\n'), said
 
 
+def full_state():
+    """A SELECT and a job fail when their state is full, and the job continues with more memory."""
+    limit = "SET 'weir.job.state.bytes.max' = '1 kb';"
+    query = f"SELECT v FROM (VALUES {', '.join(f'({v})' for v in range(100))}) AS n (v) GROUP BY v"
+    table = ("CREATE TABLE t (v INT PRIMARY KEY NOT ENFORCED) WITH ('connector' = 'upsert-kafka', 'topic' = 't', "
+             "'key.format' = 'json', 'value.format' = 'json');")
+    with Cluster(1) as cluster:
+        for text, next_step in ((query, "weir.job.state.bytes.max"), (f"{table} INSERT INTO t {query}", "--state-bytes-max")):
+            code, said = weir(cluster, "sql", "-e", limit + text)
+            assert code == 1, said
+            assert next_step in said, said
+        assert weir(cluster, "job", "resume", "t", "--state-bytes-max", "1mb")[0] == 0
+
+        def shown():
+            return json.loads(weir(cluster, "job", "show", "t", "--json")[1])
+
+        wait_for("the job's end", 30, lambda: shown()["state"] == "finished")
+        assert shown()["status"]["rows_out"] == 100
+        assert shown()["sql"].strip() == f"{limit}{table} INSERT INTO t {query}"
+
+
+def ignored_setting():
+    """A setting that a new job cannot have gives a warning for the job of a release."""
+    text = "SET 'execution.runtime-mode' = 'batch';" + script("'connector' = 'kafka', 'topic' = 't', 'format' = 'json'")
+    with Cluster(1) as cluster:
+        code, said = weir(cluster, "sql", "-e", text)
+        assert code != 0, said
+        assert "execution.runtime-mode" in said, said
+        assert weir(cluster, "sql", "-e", text.replace("batch", "streaming"))[0] == 0
+        producer = Producer({"bootstrap.servers": cluster.bootstrap})
+        producer.produce("__weir_jobs", key="job/old", value=json.dumps({"id": "AAAAAAAAAAAAAAAAAAAAAQ", "name": "old", "sql": text}))
+        assert producer.flush(30) == 0
+        wait_for("the job's end", 30, lambda: "finished" in weir(cluster, "job", "show", "old")[1])
+        assert "The setting 'execution.runtime-mode' has no effect" in weir(cluster, "job", "show", "old")[1]
+
+
 def broken_pipe():
     """A node outlives whoever reads its output."""
     port = free_base()
@@ -110,4 +146,4 @@ def broken_pipe():
 
 
 if __name__ == "__main__":
-    main([secrets, folders, passwords, printing, broken_pipe])
+    main([secrets, folders, passwords, printing, full_state, ignored_setting, broken_pipe])

@@ -2,9 +2,11 @@
 
 #include <fmt/format.h>
 
+#include "broker/main/jobs/job_status.h"
 #include "processor/sql/flink_script.h"
 #include "processor/sql/passwords.h"
 #include "processor/sql/stored_script.h"
+#include "processor/sql/table_options.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/job_topic.h"
 #include "tools/cli/next_command.h"
@@ -24,6 +26,7 @@ struct JobArgs {
   std::string savepoint;
   bool drop_savepoint = false;
   main::ResumeOptions resume;
+  std::string state_bytes_max;
 };
 
 std::string shown(const std::optional<int64_t>& n) { return n ? grouped(*n) : "-"; }
@@ -126,17 +129,18 @@ Status show(const JobArgs& args) {
     if (!s->error.empty()) line("Error", s->error);
     if (std::string forward = main::way_forward(job, main::read_outcome(s->json)); !forward.empty())
       line("To continue", runnable(forward));
+    for (const std::string& warning : main::job_warnings(s->json)) line("Warning", warning);
     if (!s->waiting_for.empty()) line("Waits for", s->waiting_for);
     line("Node", s->node ? std::to_string(*s->node) : "-");
     line("Workers", shown(s->workers));
     line("Updated", shown_time(s->updated_ms));
     line("Rows", fmt::format("{} in, {} out, {} late, {} skipped", shown(s->rows_in), shown(s->rows_out),
                              shown(s->late), shown(s->skipped)));
-    if (s->refused.value_or(0) > 0)
+    if (s->refused.value_or(0) > 0 && !main::read_outcome(s->json).state_full)
       line("Refused", shown(s->refused) +
-                          " records of new keys, because the memory for the state is used up: see "
-                          "'state.backend.type' and 'weir.job.state.bytes.max'");
+                          " records are missing from the results: an older release went on when the state was full");
     line("State size", fmt::format("{} in {} keys", s->state_bytes ? size_text(*s->state_bytes) : "-", shown(s->keys)));
+    if (job.state_bytes_max > 0) line("State limit", size_text(job.state_bytes_max) + " for each step");
     line("Watermark", shown_time(s->watermark_ms));
     line("Checkpoints",
          s->last_checkpoint_ms && *s->last_checkpoint_ms > 0
@@ -211,7 +215,12 @@ Status drop(const JobArgs& args) {
 }
 
 /// Writes the definition with another state and waits until the job's node reports that state.
-Status change_state(const JobArgs& args, bool pause) {
+Status change_state(JobArgs args, bool pause) {
+  if (!args.state_bytes_max.empty()) {
+    args.resume.state_bytes_max = processor::parse_memory_bytes(args.state_bytes_max).value_or(0);
+    if (args.resume.state_bytes_max <= 0)
+      return failed("--state-bytes-max takes a size such as 4gb", ErrorCode::invalid_argument);
+  }
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   JobTopic jobs(client);
   TRY(jobs.open(false));
@@ -335,6 +344,10 @@ void add_job(Command& app) {
       ->value_name("OFFSET");
   resume->add_flag("--ignore-errors", &args->resume.ignore_errors,
                    "Skip every record that would make the job fail, from here on");
+  resume
+      ->add_option("--state-bytes-max", &args->state_bytes_max,
+                   "Memory for the state of each step, such as 4gb, in place of the script's weir.job.state.bytes.max")
+      ->value_name("SIZE");
   resume->add_flag("--skip-lost", &args->resume.skip_lost,
                    "Continue with what is left when records are gone (retention, a recreated topic); windows that "
                    "have no rows yet are computed without them");

@@ -32,6 +32,7 @@ LiveQuery::LiveQuery(client::Client& client, std::shared_ptr<const processor::Co
 }
 
 Status LiveQuery::start() {
+  core_.follow_ttl(wall_now_ms());
   for (size_t i = 0; i < inputs_.size(); ++i) TRY(begin(i));
   for (size_t i = 0; i < inputs_.size(); ++i)
     if (is_values(i)) TRY(core_.add_batches(static_cast<int>(i), 0, processor::values_record()));
@@ -95,6 +96,7 @@ Result<std::vector<processor::OutputRow>> LiveQuery::poll() {
     Input& input = inputs_[i];
     auto take = [&](const TopicPartition& tp, const Buffer& batches) {
       input.last_records[static_cast<size_t>(tp.partition)] = now();
+      core_.follow_ttl(wall_now_ms());
       return core_.add_batches(static_cast<int>(i), tp.partition, batches);
     };
     TRY(input.consumer.poll_batches(take));

@@ -73,6 +73,12 @@ Status await(const SubmitOptions& options, JobTopic& jobs, const JobDefinition& 
     }
     const JobStatus* status = jobs.status(job);
     show_job_progress(job, status, bounded);
+    if (status && status->state == "finished" && status->refused.value_or(0) > 0) {  // on a node of an older release
+      return failed(
+          fmt::format("job {} has left out {} records, because its state was full; run it again with a larger "
+                      "'weir.job.state.bytes.max'",
+                      job.name, grouped(*status->refused)));
+    }
     if (status) {
       bool over = status->state == "finished" || (status->state == "running" && !bounded) || status->state == "paused";
       if (over) {

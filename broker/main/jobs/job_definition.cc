@@ -48,6 +48,7 @@ std::string JobDefinition::to_json() const {
   if (!skip.empty()) out += ",\"skip\":[" + ranges + "]";
   if (ignore_errors) out += ",\"ignore_errors\":true";
   if (skip_lost) out += ",\"skip_lost\":true";
+  if (state_bytes_max > 0) out += fmt::format(",\"state_bytes_max\":{}", state_bytes_max);
   return out + "}";
 }
 
@@ -65,6 +66,7 @@ Result<JobDefinition> JobDefinition::parse(std::string_view json) {
     d.revision = number(e, "revision");
     d.ignore_errors = flag(e, "ignore_errors");
     d.skip_lost = flag(e, "skip_lost");
+    d.state_bytes_max = number(e, "state_bytes_max");
     dom::array ranges;
     if (e["skip"].get(ranges) == simdjson::SUCCESS)
       for (dom::element r : ranges) d.skip.push_back(range(r));
@@ -95,6 +97,7 @@ JobOutcome read_outcome(std::string_view status) {
   out.error = text(e, "error");
   out.attempt = number(e, "attempt");
   out.state_lost = flag(e, "state_lost");
+  out.state_full = flag(e, "state_full");
   if (e["broken_record"].get(broken) == simdjson::SUCCESS && broken.is_object()) {
     out.broken = range(broken);
     out.gone = flag(broken, "gone");
@@ -141,6 +144,7 @@ Result<JobDefinition> resumed(JobDefinition job, const JobOutcome& outcome, cons
   }
   job.ignore_errors |= options.ignore_errors;
   job.skip_lost |= options.skip_lost;
+  if (options.state_bytes_max > 0) job.state_bytes_max = options.state_bytes_max;
   job.attempt = outcome.attempt + 1;
   return job;
 }
@@ -151,6 +155,7 @@ std::string way_forward(const JobDefinition& job, const JobOutcome& outcome) {
   if (outcome.state_lost)
     return "`weir job drop " + cluster::shell_word(job.name) +
            "` removes it. Its script can then start again, also from another savepoint.";
+  if (outcome.state_full) return resume + " --state-bytes-max SIZE` continues with more memory; no record is lost.";
   if (outcome.gone) return resume + " --skip-lost` continues with what is left.";
   if (outcome.broken) {
     return fmt::format("{0} --skip 1` leaves that record out, {0} --ignore-errors` every one that breaks the job.",

@@ -32,8 +32,9 @@ struct JobDefinition {
   int64_t attempt = 0;   // grows each time a failed job is resumed; older statuses no longer count
   int64_t revision = 0;  // grows with every change
   std::vector<SkippedRecords> skip;
-  bool ignore_errors = false;  // skips every record that would fail the job
-  bool skip_lost = false;      // continues after records that no longer exist
+  bool ignore_errors = false;   // skips every record that would fail the job
+  bool skip_lost = false;       // continues after records that no longer exist
+  int64_t state_bytes_max = 0;  // replaces the script's 'weir.job.state.bytes.max'; 0: it does not
 
   std::string to_json() const;
   /// Errors: malformed.
@@ -53,6 +54,7 @@ struct JobOutcome {
   std::optional<SkippedRecords> broken;  // the record that ended it, and the end of what cannot be read
   bool gone = false;                     // that record no longer exists
   bool state_lost = false;               // the job cannot continue
+  bool state_full = false;               // its state needs more memory
   /// Finished or failed, and not resumed since.
   bool ends(const JobDefinition& job) const {
     return id == job.id && attempt >= job.attempt && (state == "finished" || state == "failed");
@@ -66,7 +68,8 @@ struct ResumeOptions {
   int64_t skip = 0;                   // number of records, beginning with the one that ended it
   std::optional<Offset> continue_at;  // in the partition of that record
   bool ignore_errors = false, skip_lost = false;
-  bool any() const { return skip > 0 || continue_at || ignore_errors || skip_lost; }
+  int64_t state_bytes_max = 0;
+  bool any() const { return skip > 0 || continue_at || ignore_errors || skip_lost || state_bytes_max > 0; }
 };
 /// The definition with which a job pauses.
 JobDefinition paused(JobDefinition job);

@@ -367,6 +367,7 @@ void JobHost::run(Job& job) {
     thread.runtime().post([left = processor::find_rocks_states(state_dir_)] { processor::remove_rocks_states(left); });
   }
   compiled->name = d.name;
+  if (d.state_bytes_max > 0) compiled->state_bytes_max = d.state_bytes_max;
   if (auto refused = refused_rows(job.status); !refused.empty()) job.refused_before = std::move(refused);
   auto shared = std::make_shared<const processor::CompiledJob>(std::move(*compiled));
   job.running = std::make_unique<Running>();

@@ -31,7 +31,8 @@ std::string text(const simdjson::dom::element& e, const char* name) {
 }  // namespace
 
 std::string status_json(const JobDefinition& job, const processor::JobInfo& info, BrokerId node, WallMillis now) {
-  std::string inputs, outputs, broken = "null";
+  std::string inputs, outputs, warnings, broken = "null";
+  for (const std::string& w : info.warnings) warnings += (warnings.empty() ? "" : ",") + json_text(w);
   if (const auto& r = info.broken_record)
     broken = fmt::format("{{\"topic\":{},\"partition\":{},\"from\":{},\"end\":{},\"gone\":{}}}", json_text(r->topic),
                          r->partition, r->offset, r->end_offset, r->gone);
@@ -67,7 +68,8 @@ std::string status_json(const JobDefinition& job, const processor::JobInfo& info
       "\"refused\":{},\"state_bytes\":{},\"keys\":{},\"workers\":{},\"watermark_ms\":{},\"inputs\":[{}],\"outputs\":[{}"
       "],\"printed\":[{}],"
       "\"checkpoints\":{},\"last_checkpoint_ms\":{},"
-      "\"last_checkpoint_bytes\":{},\"checkpoint_us\":{},\"emit_p50_us\":{},\"emit_p99_us\":{}}}",
+      "\"last_checkpoint_bytes\":{},\"checkpoint_us\":{},\"emit_p50_us\":{},\"emit_p99_us\":{},"
+      "\"state_full\":{},\"warnings\":[{}]}}",
       json_text(info.name), json_text(info.id), job.attempt, processor::job_state_name(info.state), info.since_ms,
       info.catching_up, info.failure.empty() ? "null" : json_text(info.failure), broken, info.state_lost,
       info.waiting_for.empty() ? "null" : json_text(info.waiting_for), node, now, info.started_ms, info.stats.rows_in,
@@ -75,7 +77,8 @@ std::string status_json(const JobDefinition& job, const processor::JobInfo& info
       info.stats.state_bytes, info.stats.groups, info.workers, optional_number(watermark, known), inputs, outputs,
       printed, info.checkpoints, optional_number(info.last_checkpoint_ms, info.last_checkpoint_ms > 0),
       info.last_checkpoint_bytes, info.last_checkpoint_duration.count() / 1000,
-      optional_number(info.emit_p50_us, emitted), optional_number(info.emit_p99_us, emitted));
+      optional_number(info.emit_p50_us, emitted), optional_number(info.emit_p99_us, emitted), info.state_full,
+      warnings);
 }
 
 std::string failed_status_json(const JobDefinition& job, const std::string& why, BrokerId node, WallMillis now) {
@@ -94,6 +97,17 @@ std::map<std::string, int64_t> refused_rows(std::string_view status) {
   if (status.empty() || parser.parse(status.data(), status.size()).get(e) || e["outputs"].get(outputs)) return out;
   for (auto o : outputs)
     if (const auto refused = number(o, "refused"); refused.value_or(0) > 0) out[text(o, "table")] = *refused;
+  return out;
+}
+
+std::vector<std::string> job_warnings(std::string_view status) {
+  std::vector<std::string> out;
+  simdjson::dom::parser parser;
+  simdjson::dom::element e;
+  simdjson::dom::array warnings;
+  if (status.empty() || parser.parse(status.data(), status.size()).get(e) || e["warnings"].get(warnings)) return out;
+  for (auto w : warnings)
+    if (std::string_view sentence; !w.get(sentence)) out.emplace_back(sentence);
   return out;
 }
 

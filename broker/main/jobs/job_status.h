@@ -16,6 +16,8 @@ std::string status_json(const JobDefinition& job, const processor::JobInfo& info
 std::string failed_status_json(const JobDefinition& job, const std::string& why, BrokerId node, WallMillis now);
 /// How many rows outside systems have refused, by table, according to a status.
 std::map<std::string, int64_t> refused_rows(std::string_view status);
+/// What the job's user should know although it has not failed, according to a status.
+std::vector<std::string> job_warnings(std::string_view status);
 /// The dashboard's view of a job, without its script and plan. An empty `status` means that nothing is known yet.
 web::JobView job_view(const JobDefinition& job, std::string_view status, WallMillis now);
 

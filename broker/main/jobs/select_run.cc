@@ -173,9 +173,9 @@ void SelectRun::take_next() {
 
 /// Takes the rows of the last step and decides on the next one.
 void SelectRun::go_on(const Status& last) {
-  if (!last) return finish(last.error());
-  if (!add(core_.take_output())) return finish(result());
-  if (core_.stats().rows_refused > 0 || bytes_ > static_cast<size_t>(limits_.state_bytes)) {
+  if (!last && !core_.is_full()) return finish(last.error());
+  if (last && !add(core_.take_output())) return finish(result());
+  if (core_.is_full() || bytes_ > static_cast<size_t>(limits_.state_bytes)) {
     return finish(Error(ErrorCode::limit_reached, "sql",
                         fmt::format("the query needs more than {} MiB of memory; group by fewer keys, take a shorter "
                                     "`range`, or let `weir sql` do it",

@@ -197,12 +197,11 @@ TEST(Workers, WindowsFireAndRowsLeaveDuringALongRound) {
   EXPECT_EQ(rows + core.take_output().size(), size_t{kRecords});
 }
 
-TEST(Workers, RefuseTheKeysThatOneRefuses) {
-  const std::string script = "SET 'weir.job.state.bytes.max' = '3 mb';" + counting_script();
-  const std::vector<Batch> input = batches(300, 150, 1'000'000);
-  const Outcome one = run(script, input, 1, 3);
-  EXPECT_GT(one.stats.rows_refused, 100);
-  for (int workers : {2, 4}) expect_same(run(script, input, workers, 3), one, std::to_string(workers));
+TEST(Workers, FailAtAFullState) {
+  const std::string script = "SET 'weir.job.state.bytes.max' = '300 kb';" + counting_script();
+  const std::vector<Batch> input = batches(100, 150, 1'000'000);
+  for (int workers : {1, 4})
+    EXPECT_NE(run(script, input, workers, 3).error.find("weir.job.state.bytes.max"), std::string::npos) << workers;
 }
 
 TEST(Workers, ReportTheFirstRecordThatBreaksTheJob) {

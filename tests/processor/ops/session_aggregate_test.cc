@@ -16,23 +16,22 @@ struct Setup {
   std::string delay = "0";  // of the watermark, in seconds
   std::string partition_by = " PARTITION BY k";
   std::string group_by = ", k";
-  std::string set;
 };
 
 /// Sessions with a gap of 10 s, whose rows are shown as "start-end key count", in seconds.
 class Sessions {
  public:
   explicit Sessions(const Setup& setup = {}) {
-    auto job = compile(setup.set +
-                       "CREATE TABLE ev (ts BIGINT, k STRING, et AS TO_TIMESTAMP_LTZ(ts, 0), WATERMARK FOR et AS et - "
-                       "INTERVAL '" +
-                       setup.delay +
-                       "' SECOND) WITH ('connector'='kafka','topic'='in','format'='json');"
-                       "CREATE TABLE o (s TIMESTAMP(3), e TIMESTAMP(3), k STRING, n BIGINT) WITH "
-                       "('connector'='kafka','topic'='out','format'='json');"
-                       "INSERT INTO o SELECT window_start, window_end, MAX(k), COUNT(*) FROM TABLE(SESSION(TABLE ev" +
-                       setup.partition_by +
-                       ", DESCRIPTOR(et), INTERVAL '10' SECOND)) GROUP BY window_start, window_end" + setup.group_by);
+    auto job = compile(
+        "CREATE TABLE ev (ts BIGINT, k STRING, et AS TO_TIMESTAMP_LTZ(ts, 0), WATERMARK FOR et AS et - "
+        "INTERVAL '" +
+        setup.delay +
+        "' SECOND) WITH ('connector'='kafka','topic'='in','format'='json');"
+        "CREATE TABLE o (s TIMESTAMP(3), e TIMESTAMP(3), k STRING, n BIGINT) WITH "
+        "('connector'='kafka','topic'='out','format'='json');"
+        "INSERT INTO o SELECT window_start, window_end, MAX(k), COUNT(*) FROM TABLE(SESSION(TABLE ev" +
+        setup.partition_by + ", DESCRIPTOR(et), INTERVAL '10' SECOND)) GROUP BY window_start, window_end" +
+        setup.group_by);
     CHECK(job.ok(), job.ok() ? "" : job.error().message().c_str());
     job_ = std::make_shared<const CompiledJob>(std::move(*job));
     core_ = std::make_unique<JobCore>(job_);
@@ -180,20 +179,6 @@ TEST(Session, FiresInTimeWhateverItExpected) {
     ASSERT_EQ(running.end(), restored.end()) << "round " << round;
   }
   EXPECT_GT(rows, 500u);
-}
-
-TEST(Session, MemoryBudgetRefusesNewSessionsAndOpenOnesGoOn) {
-  Sessions s({.set = "SET 'weir.job.state.bytes.max' = '2000';"});
-  for (int i = 0; i < 50; ++i) s.add(0, "k" + std::to_string(i));
-  s.add(1, "k0");
-  JobStats stats = s.core().stats();
-  EXPECT_GT(stats.rows_refused, 20);
-  EXPECT_LT(stats.state_bytes, 2200);  // what the last one's text takes is known behind it
-  EXPECT_EQ(stats.groups + stats.rows_refused, 50);
-  Rows rows = s.end();
-  EXPECT_EQ(static_cast<int64_t>(rows.size()), stats.groups);
-  EXPECT_EQ(rows.back(), "0-11 k0 2");
-  EXPECT_EQ(s.core().stats().state_bytes, 0);
 }
 
 TEST(Session, StringsOfDistinctGoWithTheSessionsThatUsedThem) {

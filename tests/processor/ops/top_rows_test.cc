@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/util/rng.h"
+#include "tests/processor/live_script.h"
 #include "tests/processor/query_run.h"
 
 namespace weir::processor {
@@ -52,6 +54,74 @@ TEST(TopRows, DeduplicationKeepsTheFirstOrTheLastRow) {
   // Of several last rows, the one that came last.
   EXPECT_EQ(QueryRun(tables + top("k, v", "PARTITION BY k ORDER BY et DESC", "n = 1")).rows(records),
             (Rows{R"({"k":"a","v":1})", R"({"k":"a","v":2})", R"({"k":"b","v":4})", R"({"k":"a","v":5})"}));
+}
+
+TEST(TopRows, ATableKeyedByWhatIsRankedHasExactlyTheFirstRows) {
+  LiveScript places("", "x",
+                    "SELECT k, n FROM (SELECT *, ROW_NUMBER() OVER (ORDER BY v DESC) AS n FROM u) WHERE n <= 2");
+  EXPECT_EQ(places.add("u", {{1, 5}, {2, 4}}).add("u", {{3, 9}}).rows(), (Rows{"1 2", "3 1"}));
+  LiveScript shelves(
+      "", "x", "SELECT k, v FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY v ORDER BY k) AS n FROM u) WHERE n <= 2");
+  EXPECT_EQ(shelves.add("u", {{1, 2}}).add("u", {{1, 1}}).rows(), Rows{"1 1"});
+  LiveScript page("", "x", "SELECT k, v FROM u ORDER BY v DESC LIMIT 2 OFFSET 1");
+  EXPECT_EQ(page.add("u", {{1, 40}, {2, 30}, {3, 20}}).add("u", {{3, 35}}).rows(), (Rows{"2 30", "3 35"}));
+}
+
+TEST(TopRows, KeysHoldThroughLaterStepsHoweverRecordsArrive) {
+  const std::string top =
+      "(SELECT * FROM (SELECT k, v, ROW_NUMBER() OVER (PARTITION BY MOD(v, 2) ORDER BY v, k) AS n FROM u) WHERE n <= "
+      "2)";
+  const Rows queries = {"SELECT k, n FROM " + top,
+                        "SELECT k, v FROM " + top,
+                        "SELECT k, n FROM " + top + " WHERE v > 1",
+                        "SELECT t.k, n + w.v FROM " + top + " t JOIN w ON t.k = w.k",
+                        "SELECT t.k, n + w.v FROM " + top + " t LEFT JOIN w ON t.v = w.k",
+                        "SELECT w.k, n FROM w LEFT JOIN " + top + " t ON t.k = w.k",
+                        "SELECT k, n FROM " + top + " WHERE k NOT IN (SELECT v FROM w)",
+                        "SELECT k, n FROM " + top + " ORDER BY n, k LIMIT 2 OFFSET 1",
+                        "SELECT n, k FROM (SELECT k, ROW_NUMBER() OVER (ORDER BY v, k) AS n FROM u) WHERE n <= 3"};
+  SplitMix64 random(1);
+  for (const std::string& query : queries) {
+    const Rows tables = query.find(" w") == std::string::npos ? Rows{"u"} : Rows{"u", "w"};
+    LiveScript stepwise("", "x", query);
+    std::map<std::string, std::vector<LiveScript::Record>> all;
+    for (int step = 1; step <= 60; ++step) {
+      const std::string& table = tables[random.below(tables.size())];
+      all[table].push_back({static_cast<int>(random.below(6)), static_cast<int>(random.below(6)), random.chance(1, 6)});
+      stepwise.add(table, {all[table].back()});
+      if (step % 10 != 0) continue;
+      LiveScript at_once("", "x", query);
+      for (const auto& [name, records] : all) at_once.add(name, records);
+      ASSERT_EQ(stepwise.rows(), at_once.rows()) << query << " after " << step;
+    }
+  }
+}
+
+TEST(TopRows, RowsMayPassEachOtherAtAKeyWithoutAConflict) {
+  LiveScript s("", "y", "SELECT k, v FROM u ON CONFLICT DO ERROR");
+  EXPECT_EQ(s.add("u", {{1, 1}, {2, 2}}).add("u", {{1, 2}, {2, 1}}).rows(), (Rows{"2 1", "1 2"}));
+  EXPECT_FALSE(s.try_add("u", {{3, 1}}).ok());
+}
+
+TEST(TopRows, TheLimitMayHaveOtherForms) {
+  auto first = [](const std::string& where) {
+    LiveScript s("", "x", "SELECT n, k FROM (SELECT *, ROW_NUMBER() OVER (ORDER BY v) AS n FROM a) WHERE " + where);
+    return s.add("a", {{7, 4}, {8, 3}, {9, 2}}).add("a", {{6, 1}}).rows();
+  };
+  for (const char* where : {"2 >= n", "3 > n", "n IN (1, 2)", "n = 1 OR n = 2", "n <= 3 AND 2 >= n"})
+    EXPECT_EQ(first(where), (Rows{"1 6", "2 9"})) << where;
+  EXPECT_EQ(first("n IN (3, 1)"), (Rows{"1 6", "3 8"}));
+  EXPECT_EQ(first("2 = n"), Rows{"2 9"});
+}
+
+TEST(TopRows, AFurtherValueBehindTheTimeKeepsTheFirstOfEqualRows) {
+  LiveScript s("", "x", "SELECT k, v FROM (SELECT *, ROW_NUMBER() OVER (ORDER BY et DESC, k) AS n FROM a) WHERE n = 1");
+  EXPECT_EQ(s.add("a", {{1, 1}, {1, 2}}).rows(), Rows{"1 1"});
+}
+
+TEST(TopRows, WithoutALimitRowsOfOneTimeMayDescend) {
+  LiveScript s("", "", "SELECT k, v FROM a ORDER BY et, v DESC, k");
+  EXPECT_EQ(s.add("a", {{2, 1}, {3, 5}, {1, 1}}).add("a", {{4, 9}}).end().rows(), (Rows{"3 5", "1 1", "2 1", "4 9"}));
 }
 
 TEST(TopRows, TheLastRowsAsTheyCome) {

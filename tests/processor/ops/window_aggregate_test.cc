@@ -12,24 +12,23 @@ namespace weir::processor {
 namespace {
 
 std::shared_ptr<const CompiledJob> window_job(const std::string& select, const std::string& columns,
-                                              const std::string& tvf, const std::string& where = "",
-                                              const std::string& set = "") {
-  auto r = compile(set +
-                   "CREATE TABLE ev (ts BIGINT, k STRING, v BIGINT, d DOUBLE, et AS TO_TIMESTAMP_LTZ(ts, 3), WATERMARK "
-                   "FOR et AS et - INTERVAL '5' SECOND) "
-                   "WITH ('connector'='kafka','topic'='in','format'='json');"
-                   "CREATE TABLE o (" +
-                   columns +
-                   ") WITH ('connector'='kafka','topic'='out','format'='json');"
-                   "INSERT INTO o SELECT " +
-                   select + " FROM TABLE(" + tvf + ") " + where + " GROUP BY window_start, window_end, k;");
+                                              const std::string& tvf, const std::string& where = "") {
+  auto r = compile(
+      "CREATE TABLE ev (ts BIGINT, k STRING, v BIGINT, d DOUBLE, et AS TO_TIMESTAMP_LTZ(ts, 3), WATERMARK "
+      "FOR et AS et - INTERVAL '5' SECOND) "
+      "WITH ('connector'='kafka','topic'='in','format'='json');"
+      "CREATE TABLE o (" +
+      columns +
+      ") WITH ('connector'='kafka','topic'='out','format'='json');"
+      "INSERT INTO o SELECT " +
+      select + " FROM TABLE(" + tvf + ") " + where + " GROUP BY window_start, window_end, k;");
   CHECK(r.ok(), r.ok() ? "" : r.error().message().c_str());
   return std::make_shared<const CompiledJob>(std::move(*r));
 }
 
 const std::string kTumble = "TUMBLE(TABLE ev, DESCRIPTOR(et), INTERVAL '10' SECOND)";
-std::shared_ptr<const CompiledJob> counting_job(const std::string& where = "", const std::string& set = "") {
-  return window_job("window_end, k, COUNT(*)", "e TIMESTAMP(3), k STRING, n BIGINT", kTumble, where, set);
+std::shared_ptr<const CompiledJob> counting_job(const std::string& where = "") {
+  return window_job("window_end, k, COUNT(*)", "e TIMESTAMP(3), k STRING, n BIGINT", kTumble, where);
 }
 
 struct Core {
@@ -206,18 +205,6 @@ TEST(Window, NullKeyIsAGroupAndOutputIsOrdered) {
   EXPECT_EQ(rows[0], R"({"e":"1970-01-01 00:00:10","k":null,"n":2})");
   EXPECT_EQ(rows[1].find("\"k\":\"a\"") != std::string::npos, true);
   EXPECT_EQ(rows[3].find("\"k\":\"b\"") != std::string::npos, true);
-}
-
-TEST(Window, OverTheBudgetNewKeysAreRefusedAndCounted) {
-  Core c(counting_job("", "SET 'weir.job.state.bytes.max' = '1000';"));
-  for (int i = 0; i < 100; ++i) c.add(i, "key-" + std::to_string(i));
-  c.add(200, "key-0");  // a known key goes on
-  EXPECT_GT(c.core.stats().rows_refused, 50);
-  EXPECT_LE(c.core.stats().state_bytes, 1000);
-  Rows rows = c.end();
-  EXPECT_EQ(static_cast<int64_t>(rows.size()), 100 - c.core.stats().rows_refused);
-  EXPECT_NE(rows[0].find("\"n\":2"), std::string::npos);
-  EXPECT_EQ(c.core.stats().state_bytes, 0);
 }
 
 TEST(Window, AggregatesOverHavingAndArithmetic) {

@@ -31,6 +31,24 @@ TEST(JobStatus, LagInRecordsAndInTime) {
   EXPECT_FALSE(v.emit_p50_ms);
 }
 
+TEST(JobStatus, CarriesWarnings) {
+  processor::JobInfo i = info();
+  EXPECT_TRUE(job_warnings(status_json(job(), i, 2, 5000)).empty());
+  i.warnings = {"A \"first\" one.", "Another."};
+  EXPECT_EQ(job_warnings(status_json(job(), i, 2, 5000)), i.warnings);
+}
+
+TEST(JobStatus, AJobWithAFullStateResumesWithMoreMemory) {
+  processor::JobInfo i = info();
+  i.state = processor::JobState::failed;
+  i.state_full = true;
+  const JobOutcome outcome = read_outcome(status_json(job(), i, 2, 5000));
+  EXPECT_TRUE(way_forward(job(), outcome).starts_with("`weir job resume j --state-bytes-max SIZE`"));
+  const auto again = resumed(job(), outcome, {.state_bytes_max = 4096});
+  ASSERT_TRUE(again.ok());
+  EXPECT_EQ(JobDefinition::parse(again->to_json())->state_bytes_max, 4096);
+}
+
 TEST(JobStatus, ShowsWhichNodeReadsAPartition) {
   processor::JobInfo i = info();
   i.inputs[0].partitions[1].scanned_by = 3;
