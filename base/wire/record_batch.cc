@@ -307,15 +307,17 @@ void RecordBatchBuilder::extend_to(Offset offset) {
 Buffer RecordBatchBuilder::build() const {
   ConstBytes records(records_);
   Buffer packed;
-  if (options_.compression != Compression::none) {
-    Result<Buffer> r = compress(options_.compression, records, options_.compression_level);
-    CHECK(r.ok(), "codec of the builder", static_cast<int>(options_.compression));
+  // As in Kafka, a batch without records is a bare header: kafka-go would read the codec's frame as a record.
+  const Compression compression = empty() ? Compression::none : options_.compression;
+  if (compression != Compression::none) {
+    Result<Buffer> r = compress(compression, records, options_.compression_level);
+    CHECK(r.ok(), "codec of the builder", static_cast<int>(compression));
     packed = std::move(r).value();
     records = packed.bytes();
   }
   Buffer out = Buffer::allocate(kBatchHeaderBytes + records.size());
   uint8_t* p = out.data();
-  int attributes = static_cast<int>(options_.compression) | (options_.log_append_time ? 1 << 3 : 0) |
+  int attributes = static_cast<int>(compression) | (options_.log_append_time ? 1 << 3 : 0) |
                    (options_.transactional ? 1 << 4 : 0) | (options_.control ? 1 << 5 : 0);
   store_be<int64_t>(p + L::kBaseOffset, options_.base_offset);
   store_be<int32_t>(p + L::kBatchLength, static_cast<int32_t>(out.size() - kBatchLengthOverhead));
