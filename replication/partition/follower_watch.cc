@@ -7,8 +7,6 @@ namespace {
 
 constexpr Duration kLeast = 700ms;  // a disk may take this long to write what was fetched
 constexpr Duration kMost = 1500ms;
-constexpr Duration kReturnsMemory = 60s;
-constexpr int kReturnsCounted = 4;
 
 }  // namespace
 
@@ -18,18 +16,12 @@ FollowerWatch::Contact& FollowerWatch::contact(BrokerId follower) {
   return it->second;
 }
 
-Duration FollowerWatch::limit(const Contact& c) const {
-  return std::min(c.pauses.limit() * (1 << std::min(c.returns, kReturnsCounted)), lag_max_);
-}
+Duration FollowerWatch::limit(const Contact& c) const { return std::min(c.pauses.limit(), lag_max_); }
 
 bool FollowerWatch::asked(BrokerId follower, MonoTime now) {
   Contact& c = contact(follower);
   if (c.open++ == 0) c.pauses.heard(now);
-  if (now - c.returned_at > kReturnsMemory) c.returns = 0;
-  if (silent_.erase(follower) == 0) return false;
-  ++c.returns;
-  c.returned_at = now;
-  return true;
+  return silent_.erase(follower) > 0;
 }
 
 void FollowerWatch::answered(BrokerId follower, MonoTime now) {

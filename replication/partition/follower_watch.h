@@ -10,7 +10,8 @@ namespace weir::replication {
 
 /// Detects follower nodes that have stopped fetching from this node. A follower always has a fetch pending here, or
 /// sends the next one soon after a response: silence counts from the last response, and its limit follows recent pauses
-/// (SilenceLimit). A node that keeps falling silent and returning gets more time. Pure.
+/// (SilenceLimit). It never exceeds 1.5 s: producers wait that long, and a follower that gets no responses sends a new
+/// fetch every 2 s, so that a higher limit would never be reached. Pure.
 class FollowerWatch {
  public:
   /// `lag_max` caps every limit: after that time a follower leaves the ISR because it lags.
@@ -35,8 +36,6 @@ class FollowerWatch {
     int open = 0;        // fetches without a response
     MonoTime idle_from;  // none open since
     SilenceLimit pauses;
-    int returns = 0;  // recent returns from silence
-    MonoTime returned_at;
   };
   Contact& contact(BrokerId follower);
   Duration limit(const Contact& c) const;

@@ -42,7 +42,7 @@ TEST(FollowerWatch, WhereNodesStallTheLimitIsLonger) {
   EXPECT_EQ(w.next_look(), at(1998 + 3 * 402));
 }
 
-TEST(FollowerWatch, WhoComesAndGoesIsGivenMoreTimeUpToTheLagTime) {
+TEST(FollowerWatch, TheLimitDoesNotGrowBeyondASecondAndAHalf) {
   FollowerWatch w(5s);
   int64_t ms = 0;
   std::vector<int64_t> limits;
@@ -53,7 +53,7 @@ TEST(FollowerWatch, WhoComesAndGoesIsGivenMoreTimeUpToTheLagTime) {
     ms += limits.back();
     EXPECT_EQ(w.fell_silent(at(ms)), (Ids{2}));
   }
-  EXPECT_EQ(limits, (std::vector<int64_t>{700, 3000, 5000, 5000}));
+  EXPECT_EQ(limits, (std::vector<int64_t>{700, 1500, 1500, 1500}));
   fetches(w, ms, ms + 200'000);
   EXPECT_EQ(w.next_look(), at(ms + 199'998 + 700)) << "forgotten after a while";
 }
