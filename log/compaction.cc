@@ -11,12 +11,19 @@ namespace {
 
 constexpr size_t kRecordsAhead = 16;  // whose keys are prefetched
 
-bool marker_stays(BatchHeader b, const CompactionRules& rules) {
-  const std::optional<TxnMarker> marker = read_txn_marker(b);
-  if (!marker) return true;
+/// Whether the tombstone or marker at `offset` goes now.
+bool purge(Offset offset, const CompactionRules& rules) {
+  if (offset >= std::min(rules.tombstones_below, rules.known_to)) return false;
+  if (!mutations().compact_ignores_replicas) rules.purged_offset = std::max(rules.purged_offset, offset + 1);
+  return true;
+}
+
+bool marker_stays(BatchHeader b, const CompactionRules& rules, bool ends_segment) {
+  if (!read_txn_marker(b)) return true;
   const bool has_batches = rules.in_transaction.erase(b.producer_id()) > 0 &&
                            !mutations().compact_marker_before_records;
-  return has_batches || !marker->commit || b.base_offset() >= std::min(rules.tombstones_below, rules.known_to);
+  // A consumer that is told of an aborted transaction drops its producer's batches until it finds the marker.
+  return has_batches || ends_segment || rules.aborted.contains(b) || !purge(b.base_offset(), rules);
 }
 
 bool is_last_of_producer(BatchHeader b, const ProducerState& producers) {
@@ -30,10 +37,10 @@ bool stays(const wire::RecordView& record, const CompactionRules& rules) {
   if (!record.key) return false;
   const Offset last = rules.last.last(*record.key);
   if (last > record.offset || (last == record.offset && mutations().compact_newest)) return false;
-  return record.value || record.offset >= rules.tombstones_below;
+  return record.value || !purge(record.offset, rules);
 }
 
-wire::RecordBatchBuilder::Options options_like(BatchHeader b) {
+wire::RecordBatchBuilder::Options options_like(BatchHeader b, bool aborted) {
   wire::RecordBatchBuilder::Options options;
   options.compression = static_cast<wire::Compression>(b.codec());
   options.base_offset = b.base_offset();
@@ -41,7 +48,8 @@ wire::RecordBatchBuilder::Options options_like(BatchHeader b) {
   options.producer_id = b.producer_id();
   options.producer_epoch = b.producer_epoch();
   options.base_sequence = b.base_sequence();
-  options.transactional = b.is_transactional();
+  // A header that stays must not begin a transaction that the log forgets (SegmentStore::Rewrite).
+  options.transactional = b.is_transactional() && !aborted;
   if (b.log_append_time()) options.log_append_time = b.max_timestamp();
   return options;
 }
@@ -89,8 +97,8 @@ Result<bool> BatchCompaction::note_keys(const AbortedBatches& aborted, KeyOffset
 Status BatchCompaction::filter(const CompactionRules& rules, size_t& budget) {
   done_ = batch_.is_control();
   if (done_) return {};
-  if (!left_) left_.emplace(options_like(batch_));
   const bool aborted = rules.aborted.contains(batch_);
+  if (!left_) left_.emplace(options_like(batch_, aborted));
   const auto keep = [&](const wire::RecordView& r) {
     if (!aborted && stays(r, rules)) left_->append_at(r.offset, r.timestamp, r.key, r.value, r.headers());
     return true;
@@ -101,10 +109,12 @@ Status BatchCompaction::filter(const CompactionRules& rules, size_t& budget) {
 
 std::optional<Buffer> BatchCompaction::finish(const CompactionRules& rules, bool ends_segment) {
   CHECK(done_, "a batch is finished before its last record", batch_.base_offset());
-  if (batch_.is_control()) return marker_stays(batch_, rules) || ends_segment ? std::nullopt : std::optional(Buffer());
+  if (batch_.is_control()) return marker_stays(batch_, rules, ends_segment) ? std::nullopt : std::optional(Buffer());
   if (batch_.is_transactional()) rules.in_transaction.insert(batch_.producer_id());
   if (left_->empty() && !ends_segment && !is_last_of_producer(batch_, rules.producers)) return Buffer();
-  if (left_->count() == batch_.record_count()) return std::nullopt;
+  // Release 5c46bfa has left empty batches that are compressed, or that belong to aborted transactions.
+  const bool outdated = left_->empty() && (batch_.size() > BatchHeader::kSize || rules.aborted.contains(batch_));
+  if (left_->count() == batch_.record_count() && !outdated) return std::nullopt;
   left_->extend_to(batch_.last_offset());
   return left_->build();
 }

@@ -16,6 +16,7 @@ namespace weir::log {
 class AbortedBatches {
  public:
   explicit AbortedBatches(std::span<const AbortedTxnEntry> aborted = {});
+  /// Whether it is a batch or the marker of one of them.
   bool contains(BatchHeader batch) const;
 
  private:
@@ -26,11 +27,13 @@ class AbortedBatches {
 struct CompactionRules {
   const KeyOffsets& last;
   Offset known_to = 0;             // `last` has the records below
-  Offset tombstones_below = 0;     // those below have been kept long enough
+  Offset tombstones_below = 0;     // those below have been kept long enough, and every replica has them
   const ProducerState& producers;  // of the whole log
   const AbortedBatches& aborted;
   /// Producers of whose current transaction the pass has seen a batch. BatchCompaction keeps it up to date.
   std::set<ProducerId>& in_transaction;
+  /// BatchCompaction raises it above each tombstone and marker that it removes for its age.
+  Offset& purged_offset;
 };
 
 /// The work of a pass on one batch: note_keys() or filter(), until it is done(). A batch may have tens of thousands of
@@ -47,8 +50,8 @@ class BatchCompaction {
   Status filter(const CompactionRules& rules, size_t& budget);
   /// What filter() has left; offsets stay. The result is empty if nothing is left; a batch that ends its segment
   /// (`ends_segment`) or that is the last one of an active producer stays as a header, since the log would otherwise
-  /// have a hole, or followers would not know the producer. A commit marker is removed like an old tombstone once an
-  /// earlier pass has removed all batches of its transaction. Abort markers stay, because `.txnindex` refers to them.
+  /// have a hole, or followers would not know the producer. A marker is removed like an old tombstone once an
+  /// earlier pass has removed all batches of its transaction, and the log no longer lists that as aborted.
   /// None: the batch stays as it is.
   std::optional<Buffer> finish(const CompactionRules& rules, bool ends_segment);
 

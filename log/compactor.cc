@@ -6,12 +6,11 @@
 
 #include "base/util/diag.h"
 #include "log/batch.h"
-#include "log/le_fields.h"
+#include "log/faults.h"
 
 namespace weir::log {
 namespace {
 
-constexpr size_t kPassesKept = 16;
 constexpr size_t kGrowthMax = 2;  // of a batch, relative to its old size or to max.message.bytes
 constexpr size_t kWriteAtOnce = 1u << 20;
 // A pass reads a new byte for its key and again to rewrite it, along with the clean bytes, usually no more than one.
@@ -22,62 +21,25 @@ constexpr Duration kRestAfterFailure = std::chrono::minutes(10);
 /// Whether a segment can become one with those before it: `first`, of `bytes` in all. Otherwise the segments of a log
 /// that is compacted again and again would be ever smaller and more.
 bool may_join(const Segment& first, uint64_t bytes, const Segment& next, const LogConfig& config) {
-  return bytes + next.size <= config.segment_bytes && next.end - first.base <= INT32_MAX && next.txns_on_disk == 0 &&
-         !next.producers;
+  return bytes + next.size <= config.segment_bytes && next.end - first.base <= INT32_MAX && !next.producers;
+}
+
+Offset purgeable_below(const PartitionLogImpl& log) {
+  return mutations().compact_ignores_replicas ? INT64_MAX : log.replicated_offset();
 }
 
 }  // namespace
 
-// --- history
-
-void CompactionHistory::limit_to(Offset log_end) {
-  while (!passes.empty() && passes.back().end > log_end) passes.pop_back();
-}
-
-void CompactionHistory::add(Pass pass, int64_t delete_retention_ms) {
-  while (!passes.empty() && passes.back().end >= pass.end) passes.pop_back();
-  passes.push_back(pass);
-  // Of the passes that are old enough, the newest says it all.
-  while (passes.size() > 1 && pass.at - passes[1].at >= delete_retention_ms) passes.erase(passes.begin());
-  if (passes.size() > kPassesKept) passes.erase(passes.begin() + 1);
-}
-
-Offset CompactionHistory::tombstones_below(WallMillis now, int64_t delete_retention_ms) const {
-  Offset below = 0;
-  for (const Pass& pass : passes) {
-    if (now - pass.at >= delete_retention_ms) below = pass.end;
-  }
-  return below;
-}
-
-std::vector<uint8_t> CompactionHistory::encode() const {
-  std::vector<uint8_t> out;
-  for (const Pass& pass : passes) {
-    put(out, pass.end);
-    put(out, pass.at);
-  }
-  return out;
-}
-
-CompactionHistory CompactionHistory::decode(ConstBytes bytes) {
-  CompactionHistory out;
-  FieldReader fields{bytes};
-  while (fields.left.size() >= 2 * sizeof(int64_t)) {
-    const auto end = fields.take<int64_t>();
-    out.passes.push_back({end, fields.take<int64_t>()});
-  }
-  return out;
-}
-
 // --- what can be compacted
 
-Cleanable find_cleanable(const LogContents& log, Offset needed, const LogConfig& config, Offset cleaned,
-                         WallMillis now) {
+Cleanable find_cleanable(const PartitionLogImpl& log, WallMillis now) {
+  const LogContents& contents = log.contents();
+  const LogConfig& config = log.config();
   Cleanable out;
-  out.from = out.end = std::max(cleaned, log.start);
+  out.from = out.end = std::max(contents.compaction.end(), contents.start);
   const Offset limit = std::min(
-      {log.high_watermark, needed, log.producers.first_unstable_offset().value_or(INT64_MAX)});
-  for (const SegmentPtr& s : log.segments) {
+      {contents.high_watermark, log.store().first_needed_segment(), log.first_unstable_offset().value_or(INT64_MAX)});
+  for (const SegmentPtr& s : contents.segments) {
     const WallMillis newest = s->max_timestamp >= 0 ? s->max_timestamp : s->last_append;
     if (!s->is_final() || s->end > limit) break;
     if (config.min_compaction_lag_ms > 0 && now - newest < config.min_compaction_lag_ms) break;
@@ -140,12 +102,13 @@ struct Compactor::Pass : io::Completion {
   std::string path;
   io::FileId file = -1;
   uint64_t written = 0;
+  Offset purged_offset = 0;  // see CompactionRules
   std::vector<uint8_t> out;  // not written yet
   bool changed = false, complete = false, syncing = false;
 };
 
-Compactor::Compactor(io::Runtime& runtime, CompactorOptions options, Hooks hooks)
-    : runtime_(runtime), options_(options), hooks_(std::move(hooks)), timer_([this] { step(); }) {}
+Compactor::Compactor(io::Runtime& runtime, CompactorOptions options)
+    : runtime_(runtime), options_(options), timer_([this] { step(); }) {}
 
 Compactor::~Compactor() { stop(); }
 
@@ -171,46 +134,24 @@ io::Completion& Compactor::completion() {
   return *pass_;
 }
 
-void Compactor::cut(const TopicPartition& tp, Offset end) {
-  CompactionHistory history = CompactionHistory::decode(hooks_.read_history(tp));
-  if (history.end() <= end) return;
-  history.limit_to(end);
-  hooks_.write_history(tp, history.encode());
-  histories_.erase(tp);
-}
-
-void Compactor::forget(const TopicPartition& tp) {
-  histories_.erase(tp);
-  failed_until_.erase(tp);
-  if (!hooks_.read_history(tp).empty()) hooks_.write_history(tp, {});
-}
-
-CompactionHistory& Compactor::history_of(const PartitionLogImpl& log) {
-  const auto [found, is_new] = histories_.try_emplace(log.topic_partition());
-  if (is_new) found->second = CompactionHistory::decode(hooks_.read_history(log.topic_partition()));
-  return found->second;
-}
-
-Cleanable Compactor::cleanable(const PartitionLogImpl& log, WallMillis now) {
-  return find_cleanable(log.contents(), log.store().first_needed_segment(), log.config(), history_of(log).end(), now);
-}
-
 void Compactor::tick(const std::map<TopicPartition, std::shared_ptr<PartitionLogImpl>>& logs, WallMillis now) {
   if (stopped_ || pass_ || in_flight_) return;
   if (found_nothing_at_ && (runtime_.now() - *found_nothing_at_) / 1ms < backoff_ms_) return;
   std::shared_ptr<PartitionLogImpl> next;
   Cleanable part;
+  bool configured = true;  // no backoff before then, which could outlast a short-lived process
   for (const auto& [tp, log] : logs) {
     const LogConfig& config = log->config();
+    configured = configured && log->configured();
     if (!config.cleanup_compact || log->contents().segments.size() < 2 || log->damaged()) continue;
     if (auto failed = failed_until_.find(tp); failed != failed_until_.end() && runtime_.now() < failed->second)
       continue;
-    const Cleanable here = cleanable(*log, now);
+    const Cleanable here = find_cleanable(*log, now);
     if (here.dirty_bytes == 0 || (here.ratio() < config.min_cleanable_dirty_ratio && !here.overdue)) continue;
     if (next && here.ratio() <= part.ratio()) continue;
     next = log, part = here;
   }
-  found_nothing_at_ = next ? std::nullopt : std::optional(runtime_.now());
+  found_nothing_at_ = next || !configured ? std::nullopt : std::optional(runtime_.now());
   if (next) begin(std::move(next), part);
 }
 
@@ -218,7 +159,8 @@ void Compactor::begin(std::shared_ptr<PartitionLogImpl> log, const Cleanable& pa
   pass_ = std::make_shared<Pass>(options_.key_bytes);
   pass_->compactor = this;
   pass_->generation = log->generation();
-  pass_->tombstones_below = history_of(*log).tombstones_below(runtime_.wall_now(), log->config().delete_retention_ms);
+  pass_->tombstones_below = log->contents().compaction.tombstones_below(runtime_.wall_now(),
+                                                                        log->config().delete_retention_ms);
   pass_->aborted = AbortedBatches(log->contents().aborted);
   pass_->from = pass_->cursor = part.from;
   pass_->end = part.end;
@@ -304,14 +246,17 @@ void Compactor::next_segment() {
   p.fresh = std::make_shared<Segment>(p.old.front()->base);
   p.cursor = p.old.front()->base;
   p.written = 0;
-  p.changed = p.old.size() > 1;
+  p.purged_offset = 0;
+  p.changed = p.old.size() > 1 || !p.log->contents().aborted_between(p.cursor, p.old.back()->end).empty();
   p.complete = p.syncing = false;
   step_later();
 }
 
 void Compactor::rewrite() {
   Pass& p = *pass_;
-  const CompactionRules rules{p.last, p.known_to, p.tombstones_below, p.log->producers(), p.aborted, p.in_transaction};
+  const Offset purgeable = std::min(p.tombstones_below, purgeable_below(*p.log));
+  const CompactionRules rules{p.last,    p.known_to,       purgeable,      p.log->producers(),
+                              p.aborted, p.in_transaction, p.purged_offset};
   for (size_t budget = pace().step_records; BatchCompaction* work = p.unfinished_batch();) {
     if (budget == 0) return runtime_.arm_in(timer_, pace().step_pause);
     if (Status filtered = work->filter(rules, budget); !filtered) return give_up(filtered.error());
@@ -350,25 +295,41 @@ Status Compactor::check_growth(BatchHeader old, BatchHeader now) const {
 void Compactor::written(int32_t result) {
   Pass& p = *pass_;
   if (result < 0) return give_up(io::error_of_errno(result, "compaction"));
-  if (!p.syncing) {
-    p.written += p.out.size();
-    step_bytes_ += p.out.size();
-    p.out.clear();
-    if (!p.complete) return step_later();
-    // If the log start has passed the end of the segment meanwhile, its last batch was not read.
-    if (!p.changed || p.log->log_start_offset() >= p.old.back()->records_end) return finish_segment(false);
-    p.syncing = true;
-    return runtime_.disk().sync(p.file, completion());
-  }
+  if (p.syncing) return synced();
+  p.written += p.out.size();
+  step_bytes_ += p.out.size();
+  p.out.clear();
+  if (!p.complete) return step_later();
+  // If the log start has passed the end of the segment meanwhile, its last batch was not read.
+  if (!p.changed || p.log->log_start_offset() >= p.old.back()->records_end) return finish_segment(false);
+  p.syncing = true;
+  runtime_.disk().sync(p.file, completion());
+}
+
+void Compactor::synced() {
+  Pass& p = *pass_;
+  // A replica may have been added or emptied since the batches were read.
+  if (p.stale() || p.purged_offset > purgeable_below(*p.log)) return abandon();
+  if (p.purged_offset == 0) return replace();
+  p.log->store_purged(p.purged_offset, [this, pass = std::weak_ptr<Pass>(pass_)](const Status& stored) {
+    const auto now = pass.lock();
+    if (!now || now != pass_) return;
+    stored && !now->stale() ? replace() : abandon();
+  });
+}
+
+void Compactor::replace() {
+  Pass& p = *pass_;
   p.fresh->seal();
-  p.log->store().replace(p.old, p.fresh, p.path, [this, pass = std::weak_ptr<Pass>(pass_)](bool replaced) {
+  const auto done = [this, pass = std::weak_ptr<Pass>(pass_)](bool replaced) {
     const auto now = pass.lock();
     if (!now || now != pass_) return;
     if (replaced) return finish_segment(true);
     // The old values are still there, so the pass must not count: later ones would remove their tombstones.
     if (!now->log->contents().has(now->old.front())) return abandon();
     give_up(Error(ErrorCode::io_error, "compaction", "cannot put " + now->path + " in place"));
-  });
+  };
+  p.log->store().replace(SegmentStore::Rewrite::compacted, p.old, p.fresh, p.path, done);
 }
 
 void Compactor::finish_segment(bool replaced) {
@@ -394,9 +355,7 @@ void Compactor::finish() {
   Pass& p = *pass_;
   if (p.stale()) return abandon();
   const TopicPartition& tp = p.log->topic_partition();
-  CompactionHistory& history = histories_[tp];
-  history.add({p.known_to, runtime_.wall_now()}, p.log->config().delete_retention_ms);
-  hooks_.write_history(tp, history.encode());
+  p.log->note_compacted(p.known_to);
   if (p.bytes_after < p.bytes_before)
     WEIR_INFO("{}: compacted up to offset {}, from {} to {} bytes", tp.to_string(), p.known_to, p.bytes_before,
               p.bytes_after);

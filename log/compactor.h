@@ -12,26 +12,6 @@
 
 namespace weir::log {
 
-/// How far a log was compacted, and when. Tombstones below a pass's end may go `delete.retention.ms` after it. Stored
-/// in the cell `compacted/TOPIC-N` (format.md §8).
-struct CompactionHistory {
-  struct Pass {
-    Offset end = 0;
-    WallMillis at = 0;
-  };
-  std::vector<Pass> passes;  // both increase
-
-  Offset end() const { return passes.empty() ? 0 : passes.back().end; }
-  /// Forgets the passes that ended above `log_end`.
-  void limit_to(Offset log_end);
-  /// Notes a pass, and forgets those that say nothing any more.
-  void add(Pass pass, int64_t delete_retention_ms);
-  /// End of the newest pass that is at least `delete_retention_ms` old; 0 if there is none.
-  Offset tombstones_below(WallMillis now, int64_t delete_retention_ms) const;
-  std::vector<uint8_t> encode() const;
-  static CompactionHistory decode(ConstBytes bytes);
-};
-
 /// The part of a log that a pass would read for its keys, and what it would rewrite.
 struct Cleanable {
   Offset from = 0, end = 0;  // [from, end) is new since the last pass; the segments below `end` are rewritten
@@ -42,9 +22,7 @@ struct Cleanable {
     return all ? static_cast<double>(dirty_bytes) / static_cast<double>(all) : 0;
   }
 };
-/// `needed`: the first segment that a start may need as it is.
-Cleanable find_cleanable(const LogContents& log, Offset needed, const LogConfig& config, Offset cleaned,
-                         WallMillis now);
+Cleanable find_cleanable(const PartitionLogImpl& log, WallMillis now);
 
 /// Compacts the logs of a set (KIP-58, KIP-280's default strategy), one after the other, in small steps on the set's
 /// thread. A pass reads the new records for their keys, then rewrites each sealed segment that loses something.
@@ -61,11 +39,7 @@ class Compactor {
   /// While appends outrun a pass. Otherwise the logs would grow until the disk is full.
   static constexpr Pace kHurried{2u << 20, 0ms, 20'000, 0ms};
 
-  struct Hooks {
-    std::function<std::vector<uint8_t>(const TopicPartition&)> read_history;
-    std::function<void(const TopicPartition&, ConstBytes)> write_history;
-  };
-  Compactor(io::Runtime& runtime, CompactorOptions options, Hooks hooks);
+  Compactor(io::Runtime& runtime, CompactorOptions options);
   ~Compactor();
 
   /// Begins a pass over the log that needs it most, unless one is under way.
@@ -75,13 +49,8 @@ class Compactor {
   void set_backoff_ms(int64_t ms) { backoff_ms_ = ms; }
   bool busy() const { return pass_ != nullptr; }
   const CompactionCounts& counts() const { return counts_; }
-  /// What a pass over the log would work on now.
-  Cleanable cleanable(const PartitionLogImpl& log, WallMillis now);
-  /// The log ends at `end` now. What follows may be copied from a replica that has not compacted it, so passes over it
-  /// no longer count: a tombstone there would be removed before the values that it deletes.
-  void cut(const TopicPartition& tp, Offset end);
   /// The log is removed.
-  void forget(const TopicPartition& tp);
+  void forget(const TopicPartition& tp) { failed_until_.erase(tp); }
   /// No further step. An operation may still be in flight.
   void stop();
   /// Call after stop().
@@ -100,6 +69,9 @@ class Compactor {
   void rewrite();
   void next_segment();
   void written(int32_t result);
+  /// The new file is synced. The log notes what it purges before the file is put in place.
+  void synced();
+  void replace();
   /// Errors: limit_reached if the batch has grown too much, or no longer fits into the new segment.
   Status check_growth(BatchHeader old, BatchHeader now) const;
   void finish_segment(bool replaced);
@@ -108,16 +80,13 @@ class Compactor {
   /// Ends the pass without a result; what it has replaced stays.
   void abandon();
   void give_up(const Error& error);
-  CompactionHistory& history_of(const PartitionLogImpl& log);
 
   io::Runtime& runtime_;
   const CompactorOptions options_;
-  Hooks hooks_;
   io::Timer timer_;
   std::shared_ptr<Pass> pass_;
   std::shared_ptr<Pass> in_flight_;  // has an operation of the disk
   std::function<void()> idle_;
-  std::map<TopicPartition, CompactionHistory> histories_;
   std::map<TopicPartition, MonoTime> failed_until_;  // logs that could not be read or written
   uint64_t step_bytes_ = 0;                          // read and written since the last pause
   std::optional<MonoTime> found_nothing_at_;

@@ -17,6 +17,15 @@ void take_over(Segment& fresh, const Segment& first, const Segment& last) {
   fresh.producers = first.producers;
   fresh.created = first.created;
   fresh.last_append = last.last_append;
+  fresh.indexes_rebuilt = true;
+}
+
+/// Call when its index files are deleted: the next checkpoint writes those in memory.
+void save_indexes_again(Segment& s) {
+  s.indexes_final = false;
+  s.indexes_rebuilt = true;
+  s.index_files_synced = 0;
+  s.index_on_disk = s.times_on_disk = 0;
 }
 
 }  // namespace
@@ -159,10 +168,10 @@ Offset SegmentStore::first_waiting_cut() const {
 
 bool SegmentStore::replaceable(const Segment& s) const { return s.is_final() && s.end <= first_needed_segment(); }
 
-void SegmentStore::replace(std::vector<SegmentPtr> old, SegmentPtr fresh, std::string path,
+void SegmentStore::replace(Rewrite rewrite, std::vector<SegmentPtr> old, SegmentPtr fresh, std::string path,
                            std::function<void(bool)> done) {
   if (replacement_ || stopped_) return done(false);
-  replacement_ = Replacement{std::move(old), std::move(fresh), std::move(path), std::move(done)};
+  replacement_ = Replacement{rewrite, std::move(old), std::move(fresh), std::move(path), std::move(done)};
   pump();
 }
 
@@ -190,9 +199,7 @@ bool SegmentStore::prepare_replacement() {
   if (find_replaced() == contents_.segments.end() || replacement_->old.back()->end > first_needed_segment() ||
       !files_.load_indexes(first))
     return false;
-  first.indexes_final = false;  // a checkpoint saves them again if the segment stays
-  first.index_files_synced = 0;
-  first.index_on_disk = first.times_on_disk = 0;
+  save_indexes_again(first);  // in case the segment stays
   for (const char* suffix : {".index", ".timeindex"}) {
     if (mutations().compact_with_old_indexes) break;
     if (!files_.remove_named(files_.path(segment_file_name(first.base, suffix)))) return false;
@@ -206,8 +213,12 @@ void SegmentStore::replacement_synced() {
   if (r.stage == Stage::begun) {
     if (!put_in_place()) return end_replacement(false);
     // The owner notes that the old records are gone, so the rename must be durable before it is told.
-    r.stage = r.old.size() == 1 ? Stage::removed : Stage::renamed;
+    const bool leaves_files = r.old.size() > 1 || r.old.front()->txns_on_disk > r.fresh->txns_on_disk;
+    r.stage = leaves_files ? Stage::renamed : Stage::removed;
   } else if (r.stage == Stage::renamed) {
+    for (const SegmentPtr& s : r.old)
+      if (r.rewrite == Rewrite::compacted && s->txns_on_disk > 0)
+        doomed_files_.push_back(segment_file_name(s->base, ".txnindex"));
     for (size_t i = 1; i < r.old.size(); ++i)
       for (const char* suffix : kSegmentFiles) doomed_files_.push_back(segment_file_name(r.old[i]->base, suffix));
     r.stage = Stage::removed;
@@ -225,12 +236,23 @@ bool SegmentStore::put_in_place() {
     take_over(*r.fresh, *r.old.front(), *r.old.back());
     *at = r.fresh;
     contents_.segments.erase(at + 1, at + static_cast<ptrdiff_t>(r.old.size()));
+    if (r.rewrite == Rewrite::compacted) forget_aborted(*r.fresh);
     // Otherwise readers would get the old records from memory.
     host_.cache().removed(contents_.tail.drop_below(r.fresh->end));
   }
   files_.names_changed();
   host_.note_dirty(log_);
   return replaced;
+}
+
+void SegmentStore::forget_aborted(Segment& compacted) {
+  compacted.txns_on_disk = 0;
+  compacted.txns_unsynced = false;
+  const size_t forgotten = std::erase_if(contents_.aborted, [&](const AbortedTxnEntry& e) {
+    return e.last_offset >= compacted.base && e.last_offset < compacted.end;
+  });
+  // Until the state has the new digest, a start has to read the whole log.
+  if (forgotten > 0) host_.store_points_soon();
 }
 
 void SegmentStore::renew_indexes(Segment& segment, Segment fresh) {
@@ -244,9 +266,7 @@ void SegmentStore::renew_indexes(Segment& segment, Segment fresh) {
   segment.max_timestamp = fresh.max_timestamp;
   segment.max_timestamp_offset = fresh.max_timestamp_offset;
   segment.indexes_loaded = true;
-  segment.indexes_final = false;
-  segment.index_files_synced = 0;
-  segment.index_on_disk = segment.times_on_disk = 0;
+  save_indexes_again(segment);
   host_.note_dirty(log_);
   host_.note_state_changed();
 }

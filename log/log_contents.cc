@@ -27,12 +27,15 @@ std::vector<AbortedTxn> LogContents::aborted_txns(Offset from, Offset up_to) con
   return out;
 }
 
+std::span<const AbortedTxnEntry> LogContents::aborted_between(Offset from, Offset end) const {
+  const auto first = std::ranges::lower_bound(aborted, from, {}, &AbortedTxnEntry::last_offset);
+  return {first, std::ranges::lower_bound(first, aborted.end(), end, {}, &AbortedTxnEntry::last_offset)};
+}
+
 std::optional<AbortedDigest> LogContents::aborted_digest(Offset from, Offset end) const {
   static_assert(std::has_unique_object_representations_v<AbortedTxnEntry>);
-  const auto first = std::ranges::lower_bound(aborted, from, {}, &AbortedTxnEntry::last_offset);
-  const auto last = std::ranges::lower_bound(first, aborted.end(), end, {}, &AbortedTxnEntry::last_offset);
-  if (first == last) return std::nullopt;
-  const std::span entries(first, last);
+  const auto entries = aborted_between(from, end);
+  if (entries.empty()) return std::nullopt;
   return AbortedDigest{from, end, xxh3({reinterpret_cast<const uint8_t*>(entries.data()), entries.size_bytes()})};
 }
 

@@ -1,7 +1,9 @@
 #pragma once
 #include <memory>
+#include <span>
 #include <vector>
 
+#include "log/compaction_history.h"
 #include "log/epoch_cache.h"
 #include "log/partition_log.h"
 #include "log/producer_state.h"
@@ -22,6 +24,7 @@ struct LogContents {
   std::vector<AbortedTxnEntry> aborted;  // sorted by last offset
   Offset start = 0;                      // the log start offset
   Offset high_watermark = 0;
+  CompactionHistory compaction;
 
   Segment& active() { return *segments.back(); }
   const Segment& active() const { return *segments.back(); }
@@ -34,6 +37,8 @@ struct LogContents {
   }
   bool is_segment_base(Offset at) const { return at >= segments.front()->base && segments[segment_of(at)]->base == at; }
   std::vector<AbortedTxn> aborted_txns(Offset from, Offset up_to) const;
+  /// The aborted transactions whose markers are in [from, end).
+  std::span<const AbortedTxnEntry> aborted_between(Offset from, Offset end) const;
   /// None if no aborted transaction ends in [from, end).
   std::optional<AbortedDigest> aborted_digest(Offset from, Offset end) const;
   uint64_t size_bytes() const;

@@ -1,5 +1,6 @@
 #pragma once
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "base/io/runtime.h"
@@ -62,8 +63,8 @@ class LogHost {
   virtual void note_dirty(PartitionLogImpl& log) = 0;
   /// That many bytes were appended to a compacted log.
   virtual void note_compactable(size_t bytes) = 0;
-  /// The log was truncated or emptied, and now ends at `end`. Call before that is journaled.
-  virtual void note_cut(const TopicPartition& tp, Offset end) = 0;
+  /// Journals the log's compaction history, and calls `done` when it is durable.
+  virtual void store_history(const PartitionLogImpl& log, std::function<void(Status)> done) = 0;
   /// Something about the log's files or bounds has changed that the next checkpoint must store.
   virtual void note_state_changed() = 0;
   /// Call before creating a log's directory, so that the next checkpoint syncs the log directory. Records that someone

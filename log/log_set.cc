@@ -63,11 +63,7 @@ LogSetImpl::LogSetImpl(io::Runtime& runtime, LogSetOptions options)
           {[this] { return journal_.durable_mark(); },
            [this](const JournalMark& m, std::function<void(Status)> done) { store_state(&m, false, std::move(done)); },
            [this](const Error& e) { storage_failed(e); }}),
-      compactor_(runtime, options_.compactor,
-                 {[this](const TopicPartition& tp) { return read_cell(compaction_cell(tp)); },
-                  [this](const TopicPartition& tp, ConstBytes value) {
-                    write_cell(compaction_cell(tp), value, [](Status) {});
-                  }}),
+      compactor_(runtime, options_.compactor),
       scrubber_(runtime, logs_, options_.scrub,
                 {[this] { return read_cell(kScrubCell); },
                  [this](ConstBytes value) { write_cell(kScrubCell, value, [](Status) {}); }}) {}
@@ -90,13 +86,23 @@ void LogSetImpl::stop_upkeep() {
   if (repair_) repair_->stop();
 }
 
+void LogSetImpl::plan_first_retention() {
+  const WallMillis now = runtime_.wall_now();
+  WallMillis due = now + std::min(kFirstRetention, options_.retention_check_interval) / 1ms;
+  std::vector<uint8_t> cell = read_cell(kRetentionCell);
+  if (cell.size() == sizeof due) due = std::clamp(load_le<WallMillis>(cell.data()), now, due);
+  next_retention_ = runtime_.now() + std::chrono::milliseconds(due - now);
+  cell.clear();
+  put(cell, due);
+  set_cell(kRetentionCell, cell);
+}
+
 Status LogSetImpl::start(RecoveryReport& report) {
-  next_retention_ = runtime_.now() + std::min(kFirstRetention, options_.retention_check_interval);
-  if (memory_only()) return {};
+  if (memory_only()) return plan_first_retention(), Status();
   TRY(Recovery(*this, report).run());
   started_ = true;
   for (const auto& [tp, log] : logs_) {
-    compactor_.cut(tp, log->log_end_offset());  // the disk may have lost records
+    log->restore_history(read_cell(compaction_cell(tp)));
     log->restore_damage(read_cell(damage_cell(tp)));
   }
   count_strays();
@@ -153,6 +159,7 @@ Result<PartitionLog*> LogSetImpl::create(const TopicPartition& tp, const Uuid& t
       TRY(set_files_aside(tp.to_string(), "a new log has its name"));
     }
   }
+  clear_cell(compaction_cell(tp));  // a crash may have kept the removal of an earlier log from clearing it
   LogPtr log = make_log(tp, topic_id, config);
   JournalEntry e;
   e.kind = EntryKind::create;
@@ -206,8 +213,7 @@ Status LogSetImpl::end_log(const TopicPartition& tp, bool keep_files) {
   }
   journal_.add(std::move(e));
   compactor_.forget(tp);
-  if (lost_end(tp)) write_cell(loss_cell(tp), {}, [](Status) {});  // a new log of this name has lost nothing
-  if (cells_.contains(damage_cell(tp))) write_cell(damage_cell(tp), {}, [](Status) {});
+  for (const std::string& cell : {compaction_cell(tp), loss_cell(tp), damage_cell(tp)}) clear_cell(cell);
   logs_.erase(it);
   by_number_.erase(log->identity().number);
   by_key_.erase(log->identity().key);
@@ -221,8 +227,12 @@ Status LogSetImpl::end_log(const TopicPartition& tp, bool keep_files) {
 std::optional<CompactionProgress> LogSetImpl::compaction_progress(const TopicPartition& tp) {
   const auto found = logs_.find(tp);
   if (found == logs_.end() || !found->second->config().cleanup_compact || memory_only()) return std::nullopt;
-  const Cleanable part = compactor_.cleanable(*found->second, runtime_.wall_now());
+  const Cleanable part = find_cleanable(*found->second, runtime_.wall_now());
   return CompactionProgress{part.from, part.dirty_bytes};
+}
+
+void LogSetImpl::store_history(const PartitionLogImpl& log, std::function<void(Status)> done) {
+  write_cell(compaction_cell(log.topic_partition()), log.contents().compaction.encode(), std::move(done));
 }
 
 void LogSetImpl::repair(const TopicPartition& tp, std::span<const Offset> skip, FetchBatches fetch, RepairDone done) {
@@ -364,6 +374,10 @@ void LogSetImpl::write_cell(const std::string& name, ConstBytes value, std::func
   e.done = std::move(done);
   journal_.add(std::move(e));
   state_changed_ = true;
+}
+
+void LogSetImpl::clear_cell(const std::string& name) {
+  if (cells_.contains(name)) write_cell(name, {}, [](const Status&) {});
 }
 
 std::vector<uint8_t> LogSetImpl::read_cell(const std::string& name) const {
@@ -538,11 +552,15 @@ void LogSetImpl::tick() {
   // On a full disk retention runs at once, as it may free space.
   const bool retention = low_ || full_ || runtime_.now() >= next_retention_;
   if (retention) next_retention_ = runtime_.now() + options_.retention_check_interval;
+  if (retention) cells_.erase(kRetentionCell);
   if (!memory_only()) check_files();
   if (offline_) return;
+  bool compaction_waits = false;  // for a recovery point to pass a sealed segment
   for (auto& [tp, log] : logs_) {
     log->tick(now, retention);
     store_damage(*log);
+    compaction_waits = compaction_waits || (log->config().cleanup_compact && !log->damaged() &&
+                                            log->store().first_needed_segment() < log->contents().active().base);
   }
   if (repair_ && !repair_->running()) repair_.reset();
   std::erase_if(retired_, [](const LogPtr& log) { return !log->store().busy() && log.use_count() == 1; });
@@ -561,7 +579,8 @@ void LogSetImpl::tick() {
   delete_next_directory();
   if (strays_ > 0 && runtime_.now() >= next_stray_count_) count_strays();
   if (flush_.anything_dirty()) flush_.write_all();
-  if ((state_changed_ || flush_.anything_dirty()) && runtime_.now() - last_timed_checkpoint_ > kCheckpointEvery) {
+  const bool checkpoint_due = compaction_waits || runtime_.now() - last_timed_checkpoint_ > kCheckpointEvery;
+  if (checkpoint_due && (state_changed_ || flush_.anything_dirty())) {
     last_timed_checkpoint_ = runtime_.now();
     if (!flush_.checkpointing()) flush_.checkpoint(nullptr);
   }

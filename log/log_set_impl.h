@@ -20,6 +20,7 @@ inline constexpr const char* kDirectoryCell = "directory-id";
 inline constexpr const char* kJournalCell = "journal-bytes";
 inline constexpr const char* kIdentityCell = "journal-identity";
 inline constexpr const char* kScrubCell = "scrub";
+inline constexpr const char* kRetentionCell = "first-retention";
 inline std::string compaction_cell(const TopicPartition& tp) { return "compacted/" + tp.to_string(); }
 inline std::string damage_cell(const TopicPartition& tp) { return "damaged/" + tp.to_string(); }
 inline std::string abandoned_cell(const TopicPartition& tp) { return "abandoned/" + tp.to_string(); }
@@ -89,7 +90,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   void check_soon(const TopicPartition& tp, Offset segment) override { scrubber_.check_soon(tp, segment); }
   void note_dirty(PartitionLogImpl& log) override;
   void note_compactable(size_t bytes) override { compactor_.appended(bytes); }
-  void note_cut(const TopicPartition& tp, Offset end) override { compactor_.cut(tp, end); }
+  void store_history(const PartitionLogImpl& log, std::function<void(Status)> done) override;
   void note_state_changed() override { state_changed_ = true; }
   Status before_directory_made(const TopicPartition& tp) override;
   void store_points_soon() override;
@@ -104,6 +105,8 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   void on_journal_pressure(bool blocked) override;
   void on_journal_failed(const Error& error) override { storage_failed(error); }
 
+  /// Retention waits a while after a start, but a restart in that time does not begin the wait again.
+  void plan_first_retention();
   /// Stops compaction, the scrubber and a repair.
   void stop_upkeep();
   /// Returns nullopt if the repair can start, else the result to report. May seal the segment and start a checkpoint.
@@ -150,6 +153,8 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   std::string path(const std::string& name) const { return options_.dir + "/" + name; }
 
   void set_cell(const std::string& name, ConstBytes value);
+  /// Journals the removal of the cell, if there is one.
+  void clear_cell(const std::string& name);
   /// Size of the journal file as recorded in the state; 0: not recorded.
   uint64_t noted_journal_bytes() const;
   void note_journal_bytes(uint64_t bytes);

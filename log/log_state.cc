@@ -12,6 +12,28 @@ constexpr uint32_t kMagic = 0x33545357, kEarlierMagic = 0x32545357;  // "WST3", 
 constexpr size_t kHead = 12;                                         // magic, length of all
 constexpr uint32_t kDigestFollows = 1u << 31;                        // added to the index of a log
 constexpr uint32_t kSummaryFollows = 1u << 30;                       // likewise
+// A cell, which release 5c46bfa can open. As it keeps cells that it does not know, this one names its state.
+constexpr const char* kTimesCell = "segment-times";
+
+std::vector<uint8_t> encode_times(const LogState& state) {
+  std::vector<uint8_t> out;
+  put(out, state.sequence);
+  for (const LogState::Log& log : state.logs) {
+    put(out, static_cast<uint32_t>(log.stored.times.size()));
+    for (const SegmentTimes& t : log.stored.times)
+      put(out, t.base), put(out, t.end), put(out, t.created), put(out, t.last_append);
+  }
+  return out;
+}
+
+void decode_times(ConstBytes cell, LogState& state) {
+  FieldReader r{cell};
+  if (r.take<uint64_t>() != state.sequence) return;
+  for (LogState::Log& log : state.logs) {
+    for (uint32_t n = r.take<uint32_t>(); n > 0 && !r.bad; --n)
+      log.stored.times.push_back({r.take<Offset>(), r.take<Offset>(), r.take<WallMillis>(), r.take<WallMillis>()});
+  }
+}
 
 }  // namespace
 
@@ -41,7 +63,8 @@ std::vector<uint8_t> LogState::encode() const {
     }
     put(out, log.stored.log_start), put(out, log.stored.high_watermark);
   }
-  put(out, static_cast<uint32_t>(cells.size()));
+  put(out, static_cast<uint32_t>(cells.size() + 1));
+  put_bytes(out, as_bytes(kTimesCell)), put_bytes(out, encode_times(*this));
   for (const auto& [name, value] : cells) put_bytes(out, as_bytes(name)), put_bytes(out, value);
   for (uint32_t i = 0; i < logs.size(); ++i) {
     if (const auto& producers = logs[i].stored.recovery.producers) put(out, i), put_bytes(out, *producers);
@@ -95,7 +118,10 @@ Result<LogState> LogState::decode(ConstBytes bytes) {
   for (uint32_t n = r.take<uint32_t>(); n > 0 && !r.bad; --n) {
     std::string name(as_string(r.take_bytes()));
     ConstBytes value = r.take_bytes();
-    s.cells[name].assign(value.begin(), value.end());
+    if (name == kTimesCell)
+      decode_times(value, s);
+    else
+      s.cells[name].assign(value.begin(), value.end());
   }
   while (!r.bad && !r.left.empty()) {
     const uint32_t tag = r.take<uint32_t>();

@@ -294,6 +294,7 @@ std::vector<uint8_t> PartitionLogImpl::producers_before(Offset offset) const {
 }
 
 void PartitionLogImpl::begin_epoch(LeaderEpoch epoch) {
+  limit_history(contents_.end());  // the append after note_purged() may have failed
   if (contents_.epochs.assign(epoch, contents_.end())) store_.epochs_changed();
 }
 
@@ -321,6 +322,31 @@ std::vector<SegmentInfo> PartitionLogImpl::segments() const {
   return out;
 }
 
+std::vector<SegmentTimes> PartitionLogImpl::segment_times() const {
+  // Other logs never rewrite a sealed segment, and need only the time of its file.
+  const bool sealed_too = config_.cleanup_compact || !configured_;
+  std::vector<SegmentTimes> out;
+  for (const SegmentPtr& s : std::span(contents_.segments).last(sealed_too ? contents_.segments.size() : 1)) {
+    if (s->size > 0 && !s->times_from_file) out.push_back({s->base, s->end, s->created, s->last_append});
+  }
+  return out;
+}
+
+void PartitionLogImpl::store_purged(Offset offset, std::function<void(Status)> done) {
+  contents_.compaction.purged_offset = std::max(purged_offset(), offset);
+  host_.store_history(*this, std::move(done));
+}
+
+void PartitionLogImpl::note_compacted(Offset end) {
+  contents_.compaction.add({end, host_.runtime().wall_now()}, config_.delete_retention_ms);
+  host_.store_history(*this, [](const Status&) {});
+}
+
+void PartitionLogImpl::restore_history(ConstBytes cell) {
+  contents_.compaction = CompactionHistory::decode(cell);
+  limit_history(contents_.end());  // the disk may have lost records
+}
+
 void PartitionLogImpl::seal_active(WallMillis now) {
   roll(contents_.active().records_end, now);
   host_.note_dirty(*this);  // there may be no append to cause a checkpoint
@@ -328,6 +354,7 @@ void PartitionLogImpl::seal_active(WallMillis now) {
 
 void PartitionLogImpl::tick(WallMillis now, bool retention) {
   if (retired_ || files_removed_) return;
+  retention_due_ = retention_due_ || retention;
   if (!configured_) return store_.close_idle_files();
   contents_.producers.expire(now, config_.producer_id_expiration_ms);
   Segment& s = contents_.active();
@@ -335,7 +362,7 @@ void PartitionLogImpl::tick(WallMillis now, bool retention) {
   int64_t roll_after = roll_after_ms(config_, roll_seed(s));
   if (config_.cleanup_compact) roll_after = std::min(roll_after, config_.max_compaction_lag_ms);
   if (s.size > 0 && now - s.created >= roll_after) seal_active(now);
-  if (retention && config_.cleanup_delete) {
+  if (std::exchange(retention_due_, false) && config_.cleanup_delete) {
     std::vector<SegmentInfo> infos = segments();
     for (size_t i = 0; i < infos.size(); ++i) {
       if (infos[i].max_timestamp < 0)

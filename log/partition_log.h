@@ -43,6 +43,9 @@ class LogListener {
   /// Whether no other node is known to have all committed records. If the files of such a log are removed, the
   /// directory goes offline, which keeps the journal as it is.
   virtual bool is_only_copy() const { return false; }
+  /// Every replica of the partition has the records below this offset. Compaction keeps the tombstones and transaction
+  /// markers from there on, and all of them if the log has no listener. It falls when a replica is added or emptied.
+  virtual Offset replicated_offset() const { return 0; }
 };
 
 struct ReadRequest {
@@ -127,6 +130,8 @@ class PartitionLog {
   virtual Status truncate_fully_and_start_at(Offset to, ConstBytes producers = {}) = 0;
   /// Raises the log start (DeleteRecords, or to follow the leader's) and deletes the segments below it.
   virtual Status advance_log_start(Offset to) = 0;
+  /// Raises purged_offset(). Call it before appending records that the leader has purged up to `offset`.
+  virtual void note_purged(Offset /*offset*/) {}
 
   // --- reading
   /// Calls `done` once: synchronously if the tail cache holds the range, otherwise when the disk read has ended.
@@ -157,6 +162,8 @@ class PartitionLog {
   virtual Offset durable_log_start_offset() const = 0;
   virtual Offset log_end_offset() const = 0;
   virtual Offset durable_offset() const = 0;
+  /// Below this offset, compaction has removed tombstones or transaction markers (format.md §10). Survives a restart.
+  virtual Offset purged_offset() const { return 0; }
   /// First offset of the oldest open transaction, if any (the last stable offset is the smaller of it and the high
   /// watermark).
   virtual std::optional<Offset> first_unstable_offset() const = 0;

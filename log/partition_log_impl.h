@@ -32,6 +32,9 @@ class PartitionLogImpl final : public PartitionLog,
   Status truncate_to(Offset to) override;
   Status truncate_fully_and_start_at(Offset to, ConstBytes producers = {}) override;
   Status advance_log_start(Offset to) override;
+  void note_purged(Offset offset) override {
+    store_purged(offset, [](const Status&) {});
+  }
   void read(const ReadRequest& request, std::function<void(Result<ReadResult>)> done) override;
   std::optional<StoredBatches> locate(const ReadRequest& request) override;
   void offset_for_timestamp(WallMillis timestamp, Offset up_to,
@@ -46,6 +49,7 @@ class PartitionLogImpl final : public PartitionLog,
   Offset durable_log_start_offset() const override { return std::min(journal_.log_start(), contents_.start); }
   Offset log_end_offset() const override { return contents_.end(); }
   Offset durable_offset() const override { return durable_; }
+  Offset purged_offset() const override { return contents_.compaction.purged_offset; }
   std::optional<Offset> first_unstable_offset() const override { return contents_.producers.first_unstable_offset(); }
   std::optional<ProducerInfo> producer(ProducerId id) const override { return contents_.producers.describe(id); }
   std::vector<ProducerInfo> active_producers() const override { return contents_.producers.describe_all(); }
@@ -92,6 +96,20 @@ class PartitionLogImpl final : public PartitionLog,
   /// Whether the create entry is durable, so that a state may list the log.
   bool created() const { return created_; }
   void on_created() { created_ = true; }
+
+  bool configured() const { return configured_; }
+  /// The times that a start cannot take from the segments' files.
+  std::vector<SegmentTimes> segment_times() const;
+
+  // --- compaction
+  /// See LogListener.
+  Offset replicated_offset() const { return listener_ != nullptr ? listener_->replicated_offset() : 0; }
+  /// Raises purged_offset() at once, and calls `done` when that is durable.
+  void store_purged(Offset offset, std::function<void(Status)> done);
+  /// A pass has compacted the log up to `end`.
+  void note_compacted(Offset end);
+  /// `cell`: as a start found it.
+  void restore_history(ConstBytes cell);
 
   // --- damage (damage.cc)
   /// Damage was found on the disk: marks the segment, notifies the listener and, once in a while, writes a log line.
@@ -149,10 +167,15 @@ class PartitionLogImpl final : public PartitionLog,
   void restart_memory(Offset to, ConstBytes producers);
   /// Lowers whatever reached above the cut, and passes the change to the files on.
   void after_cut(Cut cut, FileChange change);
+  /// What follows `end` may be copied from a replica that has not compacted it, so passes over it no longer count: a
+  /// tombstone there would be removed before the values that it deletes.
+  void limit_history(Offset end);
   void drop_below(Offset start, uint64_t number);
   Status refresh_max_timestamp(Segment& segment);
   /// Loads the newest intact snapshot at or below `end` and adds the batches between them.
   Status rebuild_producers(Offset end);
+  /// A snapshot may list a transaction as open whose batches and marker compaction has removed since: ends those.
+  void end_compacted_txns(Offset snapshot);
   /// Only loads that snapshot. Returns its offset, if there is one.
   std::optional<Offset> load_snapshot(Offset end);
 
@@ -183,6 +206,7 @@ class PartitionLogImpl final : public PartitionLog,
   bool durable_grew_ = false;  // since notified_
   bool created_ = false;
   bool configured_ = true;  // false from a start that found the log to the first set_config
+  bool retention_due_ = false;
   bool retired_ = false;
   bool had_damage_ = false;
   bool files_removed_ = false;

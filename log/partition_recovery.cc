@@ -65,6 +65,7 @@ Status PartitionRecovery::load(const StoredLog& stored, Offset needed_from, uint
 
 Status PartitionRecovery::load_files(const StoredLog& stored, Offset needed_from) {
   TRY(load_segments(stored, needed_from));
+  restore_times(stored.times);
   Offset end = contents_.end();
   contents_.start = std::min(std::max(stored.log_start, contents_.segments.front()->base), end);
   store_.set_log_start_to_store(contents_.start);
@@ -125,7 +126,7 @@ Result<std::vector<Offset>> PartitionRecovery::find_segments(const StoredLog& st
       if (records && keeps_later_) TRY(keep_records(base, 0));
       TRY(remove(e));
     }
-    for (const char* unfinished : {kCompactedSuffix, kRepairedSuffix})
+    for (const char* unfinished : {kCompactedSuffix, kRepairedSuffix, kNewIndexFiles[0], kNewIndexFiles[1]})
       if (offset_of_file(e.name, unfinished) >= 0) TRY(remove(e));
     Offset snapshot = offset_of_file(e.name, ".snapshot");
     if (snapshot > stored.recovery.offset)
@@ -195,7 +196,7 @@ Result<bool> PartitionRecovery::load_sealed_ones(const std::vector<Offset>& base
   for (size_t i = 0; i < bases.size(); ++i) {
     bool is_active = bases[i] == stored.recovery.segment_base;
     auto s = std::make_shared<Segment>(bases[i]);
-    s->created = s->last_append = host_.runtime().wall_now();
+    s->last_append = host_.runtime().wall_now();
     if (auto written = modified_.find(bases[i]); written != modified_.end())
       s->last_append = std::min(s->last_append, written->second);
     if (is_active) {
@@ -244,7 +245,7 @@ bool PartitionRecovery::keeps_past_holes() const {
 void PartitionRecovery::add_missing(Offset base, Offset end) {
   auto s = std::make_shared<Segment>(base);
   s->end = s->records_end = end;
-  s->created = s->last_append = modified_.at(end);  // retention deletes it no later than the next one
+  s->last_append = modified_.at(end);  // retention deletes it no later than the next one
   s->sealed = s->indexes_final = true;
   log_.note_damage(*s, 0, missing_offsets(base, end));
   contents_.segments.push_back(std::move(s));
@@ -293,6 +294,7 @@ Status PartitionRecovery::rebuild_indexes(Segment& s, uint64_t size) {
   }));
   s.written = s.synced = s.size;
   s.seal();
+  s.indexes_rebuilt = true;
   return {};
 }
 
@@ -310,7 +312,7 @@ Status PartitionRecovery::end_at_hole(const std::vector<Offset>& bases, Offset h
     TRY(files_.remove(base));
   }
   contents_.segments.push_back(std::make_shared<Segment>(hole));
-  contents_.segments.back()->created = host_.runtime().wall_now();
+  contents_.segments.back()->last_append = host_.runtime().wall_now();
   if (hole == stored.recovery.segment_base) contents_.segments.back()->producers = stored.recovery.producers;
   return {};
 }
@@ -501,6 +503,21 @@ Status PartitionRecovery::load_active(Segment& s, const StoredLog& stored) {
   return {};
 }
 
+void PartitionRecovery::restore_times(const std::vector<SegmentTimes>& times) {
+  const WallMillis now = host_.runtime().wall_now();
+  for (const SegmentPtr& s : contents_.segments) {
+    const auto stored = std::ranges::lower_bound(times, s->base, {}, &SegmentTimes::base);
+    if (stored != times.end() && stored->base == s->base) {
+      s->created = std::min(stored->created, now);
+      if (stored->end >= s->end) s->last_append = std::min(stored->last_append, now);
+      continue;
+    }
+    // Releases store no times. Kafka takes the age of the newest segment from its first batch, too.
+    s->created = s->first_timestamp < 0 ? s->last_append : std::min(s->first_timestamp, s->last_append);
+    s->times_from_file = s->sealed;
+  }
+}
+
 Status PartitionRecovery::load_txn_indexes() {
   for (const SegmentPtr& s : contents_.segments) {
     auto bytes = host_.runtime().disk().read_file(files_.name_of(*s, ".txnindex"));
@@ -537,7 +554,8 @@ Status PartitionRecovery::verify_txn_indexes(const AbortedDigest& digest) {
     return {};
   }
   WEIR_WARN(
-      "{}: a .txnindex file or records were lost or damaged; reading the whole log to find its aborted transactions",
+      "{}: a .txnindex file or records were lost or damaged, or a crash has interrupted compaction; reading the whole "
+      "log to find its aborted transactions",
       log_.id_.tp.to_string());
   auto aborted = replay_transactions();
   if (!aborted && !is_damage(aborted.code())) return aborted.error();

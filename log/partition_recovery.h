@@ -95,6 +95,8 @@ class PartitionRecovery {
   Result<std::vector<uint8_t>> read_headers(Segment& s, FilePos from, FilePos limit, Offset end);
   /// Reads the timestamp of the first batch, which decides when the segment rolls by time; loading skips that batch.
   Status restore_first_timestamp(Segment& segment);
+  /// Gives the segments their ages. Each has the time of its file's last write so far.
+  void restore_times(const std::vector<SegmentTimes>& times);
   Status load_txn_indexes();
   /// Rebuilds the list of aborted transactions from the records, unless it has this digest.
   Status verify_txn_indexes(const AbortedDigest& digest);

@@ -1,6 +1,7 @@
 #include "log/producer_state.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "log/checksum.h"
 #include "log/le_fields.h"
@@ -148,6 +149,10 @@ void ProducerState::expire(WallMillis now, int64_t expiration_ms) {
   std::erase_if(producers_, [&](const auto& p) {
     return !p.second.txn_first_offset && now - p.second.last_timestamp >= expiration_ms;
   });
+}
+
+void ProducerState::forget_txn(ProducerId id) {
+  open_txns_.erase(std::exchange(producers_.at(id).txn_first_offset, std::nullopt).value());
 }
 
 void ProducerState::clear() {

@@ -54,6 +54,8 @@ class ProducerState {
   void on_high_watermark(Offset hw);
   /// Forgets producers that have been silent for `expiration_ms` and have no open transaction.
   void expire(WallMillis now, int64_t expiration_ms);
+  /// Ends the producer's open transaction, of which the log has no batch left. Precondition: it has one.
+  void forget_txn(ProducerId id);
   void clear();
 
   /// Base offset of the last batch of any producer: a truncation above it changes nothing here.

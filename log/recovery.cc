@@ -423,6 +423,7 @@ Status Recovery::start_journal(const JournalMark& end, bool fresh) {
   // Other files that name the directory (meta.properties) may have outlived its contents, so it gets a new id.
   if (fresh) set_directory_id(Uuid::from_random(set_.state_.incarnation, set_.state_.journal.previous_checksum));
   set_.note_journal_bytes(ring_size(bytes));
+  set_.plan_first_retention();
   TRY(set_.write_state_now());
   if (earlier_format_) TRY(set_.write_state_now());  // an older version must not start from the other slot
   if (accepted_loss_) TRY(disk.remove(set_.path(kAcceptLossName)));

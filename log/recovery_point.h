@@ -38,12 +38,20 @@ struct AbortedDigest {
   bool operator==(const AbortedDigest&) const = default;
 };
 
+/// When the records [base, end) of a segment were appended.
+struct SegmentTimes {
+  Offset base = 0, end = 0;
+  WallMillis created = 0, last_append = 0;
+  bool operator==(const SegmentTimes&) const = default;
+};
+
 /// What the state (format.md §8) says about a log.
 struct StoredLog {
   RecoveryPoint recovery;
   Offset log_start = 0;
   Offset high_watermark = 0;
   std::optional<AbortedDigest> aborted{};  // none: the recovery point covers no aborted transaction
+  std::vector<SegmentTimes> times{};       // sorted by base
 };
 
 }  // namespace weir::log

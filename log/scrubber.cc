@@ -121,7 +121,8 @@ bool Scrubber::begin_next() {
 bool Scrubber::begin(const std::shared_ptr<PartitionLogImpl>& log, const SegmentPtr& segment, bool urgent) {
   SegmentFiles& files = log->store().files();
   auto file = files.open_past_cache(*segment);
-  if (file.code() == ErrorCode::not_found) {
+  // The removal of the whole directory is for the log set to report.
+  if (file.code() == ErrorCode::not_found && !files.was_removed()) {
     ++counts_.damaged;
     log->note_damage(*segment, 0, file.error());
     return false;

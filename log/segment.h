@@ -41,9 +41,9 @@ struct Segment {
   Offset end;
   Offset records_end;  // of its last batch; `end` is higher if the log was truncated to a skipped offset
   uint64_t size = 0, written = 0, synced = 0;
-  WallMillis created = 0;           // time of the first append, or when startup found the file
-  WallMillis last_append = 0;       // time of the last append or, after a start, of the last write to the file: the age
-                                    // of records without a timestamp
+  WallMillis created = 0;           // time of the first append
+  WallMillis last_append = 0;       // the age of records without a timestamp
+  bool times_from_file = false;     // the state had neither of the two: both are the time of the file's last write
   WallMillis first_timestamp = -1;  // max timestamp of the first batch, for rolling by time
   WallMillis max_timestamp = -1;
   Offset max_timestamp_offset = kNoOffset;  // last offset of the first batch that has it
@@ -52,6 +52,7 @@ struct Segment {
   bool damaged = false;            // some of its records cannot be read from the file
   bool indexes_final = false;      // sealed, and the index files are synced
   uint8_t index_files_synced = 0;  // how many of .index and .timeindex are synced in their final form
+  bool indexes_rebuilt = false;    // a start would trust its index files, so they get their names only after their sync
   bool indexes_loaded = true;
   bool cut_unsynced = false;  // the file was truncated, and a power failure could undo it
   /// The producer state before `base` (format.md §7), until it is synced in its .snapshot.

@@ -22,6 +22,12 @@ Status SegmentFiles::look() {
   return {};
 }
 
+bool SegmentFiles::was_removed() const {
+  if (!made_) return false;
+  const auto there = host_.runtime().disk().exists(id_.dir);
+  return there && !*there;
+}
+
 Status SegmentFiles::discard() {
   TRY(host_.delete_log_files(id_.tp, id_.topic_id));
   made_ = names_changed_ = names_unsure_ = metadata_unsynced_ = false;
@@ -125,8 +131,29 @@ Status SegmentFiles::save_indexes(Segment& s, Offset written) {
 Status SegmentFiles::save_final_indexes(Segment& s) {
   CHECK(s.indexes_loaded, "saving indexes that are not in memory", s.base);
   names_changed();  // unlike those of the newest segment, these files must not be missing after a crash
-  TRY(save_index(s.base, ".index", s.index, s.index.entries(), s.index_on_disk));
-  return save_index(s.base, ".timeindex", s.times, s.times.entries(), s.times_on_disk);
+  size_t offsets = 0, times = 0;
+  const auto suffixes = final_index_files(s);
+  TRY(save_index(s.base, suffixes[0], s.index, s.index.entries(), s.indexes_rebuilt ? offsets : s.index_on_disk));
+  return save_index(s.base, suffixes[1], s.times, s.times.entries(), s.indexes_rebuilt ? times : s.times_on_disk);
+}
+
+std::span<const char* const, 2> SegmentFiles::final_index_files(const Segment& s) {
+  return s.indexes_rebuilt ? kNewIndexFiles : kIndexFiles;
+}
+
+Status SegmentFiles::commit_final_indexes(Segment& s) {
+  CHECK(s.sealed, "final indexes of a segment that is not sealed", s.base);
+  s.index_files_synced = 0;  // after a failure they are saved again
+  if (s.indexes_rebuilt) {
+    names_changed();
+    for (size_t i = 0; i < std::size(kIndexFiles); ++i)
+      TRY(host_.runtime().disk().rename(name_of(s, kNewIndexFiles[i]), name_of(s, kIndexFiles[i])));
+    s.index_on_disk = s.index.entries();
+    s.times_on_disk = s.times.entries();
+  }
+  s.indexes_rebuilt = false;
+  s.indexes_final = true;
+  return {};
 }
 
 Status SegmentFiles::save_producers(const Segment& s) {

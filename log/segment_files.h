@@ -1,5 +1,6 @@
 #pragma once
 #include <functional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -24,6 +25,8 @@ class SegmentFiles {
   /// Finds out whether it exists, and checks `partition.metadata`. A start begins with this.
   Status look();
   bool made() const { return made_; }
+  /// Whether it was moved or deleted since it was made.
+  bool was_removed() const;
   /// Deletes it with all that it holds. The next segment that is opened makes a new one.
   Status discard();
   /// Call after creating or removing a file: names must be synced before a recovery point relies on them.
@@ -57,6 +60,10 @@ class SegmentFiles {
   Status save_indexes(Segment& segment, Offset written);
   /// Saves all entries of a sealed segment. Both files exist afterwards, even if they are empty.
   Status save_final_indexes(Segment& segment);
+  /// The suffixes of the two files that save_final_indexes() writes.
+  static std::span<const char* const, 2> final_index_files(const Segment& segment);
+  /// Call when those are synced.
+  Status commit_final_indexes(Segment& segment);
   /// Writes the producer state before the segment to its .snapshot.
   Status save_producers(const Segment& segment);
   Status sync_now(const Segment& segment, const char* suffix);
@@ -99,6 +106,9 @@ class SegmentFiles {
 /// A segment that compaction or a repair is rewriting.
 inline constexpr const char* kCompactedSuffix = ".compacted";
 inline constexpr const char* kRepairedSuffix = ".repaired";
+inline constexpr const char* kIndexFiles[] = {".index", ".timeindex"};
+/// Rebuilt indexes, until they are synced.
+inline constexpr const char* kNewIndexFiles[] = {".index.new", ".timeindex.new"};
 inline constexpr const char* kSegmentFiles[] = {".log", ".index", ".timeindex", ".txnindex"};
 
 }  // namespace weir::log

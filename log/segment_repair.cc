@@ -99,8 +99,8 @@ void SegmentRepair::copy(const BufferChain& batches) {
 void SegmentRepair::complete() {
   // Records from a replica that has compacted less could bring back a deleted key; one that has compacted more may lack
   // a tombstone that this log still needs.
-  if (ends_early(*segment_, cursor_) ||
-      (fetched_ && log_->config().cleanup_compact && check_.position() != segment_->size))
+  const bool compacted = log_->config().cleanup_compact || segment_->base < log_->contents().compaction.end();
+  if (ends_early(*segment_, cursor_) || (fetched_ && compacted && check_.position() != segment_->size))
     return give_up("the replicas have compacted the segment differently");
   runtime_.disk().sync(file_->id, completion());
 }
@@ -118,8 +118,8 @@ void SegmentRepair::written(int32_t result) {
   if (stale()) return finish({});
   if (result < 0) return give_up(io::error_of_errno(result, "repair", path_).message());
   if (!std::exchange(out_, {}).empty()) return runtime_.arm_in(timer_, kPause);
-  log_->store().replace({segment_}, std::make_shared<Segment>(check_.take_indexes()), path_,
-                        [weak = weak_from_this()](bool replaced) {
+  log_->store().replace(SegmentStore::Rewrite::repaired, {segment_}, std::make_shared<Segment>(check_.take_indexes()),
+                        path_, [weak = weak_from_this()](bool replaced) {
                           const auto self = weak.lock();
                           if (!self) return;
                           if (replaced) return self->finish({Kind::repaired, self->segment_->base, self->cursor_});

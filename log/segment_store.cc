@@ -296,7 +296,7 @@ void SegmentStore::check_files() {
   const Segment& newest = contents_.active();
   if (newest.file || newest.written > 0) {
     report_if_removed(newest);
-  } else if (const auto there = host_.runtime().disk().exists(id_.dir); there && !*there) {
+  } else if (files_.was_removed()) {
     host_.on_files_removed(log_, removed_error(id_.dir));
   }
 }

@@ -86,9 +86,12 @@ class SegmentStore {
   void recount_dirty();
   /// Whether the segment is completely in its files, and no start needs it as it is.
   bool replaceable(const Segment& segment) const;
+  /// A compacted segment has no aborted records, nor has any before it, so its aborted transactions are forgotten.
+  enum class Rewrite { compacted, repaired };
   /// Replaces the consecutive sealed segments `old` with `fresh`, stored in the synced file `path`. Calls `done(true)`
   /// once that is durable, and `done(false)` on failure, if the store is stopped, or if another is running.
-  void replace(std::vector<SegmentPtr> old, SegmentPtr fresh, std::string path, std::function<void(bool)> done);
+  void replace(Rewrite rewrite, std::vector<SegmentPtr> old, SegmentPtr fresh, std::string path,
+               std::function<void(bool)> done);
 
   /// The index files of a sealed segment were lost or damaged: the next checkpoint writes those of `fresh`.
   void renew_indexes(Segment& segment, Segment fresh);
@@ -163,6 +166,7 @@ class SegmentStore {
   bool prepare_replacement();
   void replacement_synced();
   bool put_in_place();
+  void forget_aborted(Segment& compacted);
   void end_replacement(bool replaced);
   void begin_io(IoKind kind, SegmentPtr segment);
   void io_done(int32_t result);
@@ -238,6 +242,7 @@ class SegmentStore {
   bool epochs_dirty_ = false;  // the recovery point lacks some of them
   std::deque<FileChange> file_changes_;
   struct Replacement {
+    Rewrite rewrite;
     std::vector<SegmentPtr> old;
     SegmentPtr fresh;
     std::string path;

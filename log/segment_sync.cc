@@ -21,12 +21,11 @@ Result<bool> SegmentStore::sync_final_indexes(const SegmentPtr& s) {
   if (s->indexes_final) return false;
   if (s->index_files_synced == 0) TRY(files_.save_final_indexes(*s));
   if (s->index_files_synced < 2) {
-    const char* suffix = s->index_files_synced == 0 ? ".index" : ".timeindex";
+    const char* suffix = SegmentFiles::final_index_files(*s)[s->index_files_synced];
     TRY(start_sync(IoKind::index_sync, s, files_.name_of(*s, suffix)));
     return true;
   }
-  CHECK(s->sealed, "final indexes of a segment that is not sealed", s->base);
-  s->indexes_final = true;
+  TRY(files_.commit_final_indexes(*s));
   return false;
 }
 
@@ -288,8 +287,13 @@ Status SegmentStore::complete_files(io::SyncList& unsynced) {
     }
     if (s->sealed && !s->indexes_final) {
       TRY(files_.save_final_indexes(*s));
-      for (const char* suffix : {".index", ".timeindex"}) unsynced.files.push_back(files_.name_of(*s, suffix));
-      s->indexes_final = true;
+      for (const char* suffix : SegmentFiles::final_index_files(*s)) {
+        if (s->indexes_rebuilt)
+          TRY(files_.sync_now(*s, suffix));
+        else
+          unsynced.files.push_back(files_.name_of(*s, suffix));
+      }
+      TRY(files_.commit_final_indexes(*s));
     }
     if (s->sealed) TRY(trim(*s));
     if (s->synced == s->written && !(s->cut_unsynced && s->sealed)) continue;

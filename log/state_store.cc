@@ -44,9 +44,10 @@ LogState LogSetImpl::gather_state() {
     // No list has this digest, so the next start reads the log for its aborted transactions.
     constexpr AbortedDigest kUnknown{INT64_MAX, INT64_MAX, 0};
     const auto aborted = log->aborted_list_suspect() ? kUnknown : store.aborted_digest();
-    s.logs.push_back({log->topic_partition(),
-                      log->topic_id(),
-                      {store.recovery_point(), store.log_start_to_store(), high_watermark, aborted}});
+    s.logs.push_back(
+        {log->topic_partition(),
+         log->topic_id(),
+         {store.recovery_point(), store.log_start_to_store(), high_watermark, aborted, log->segment_times()}});
   }
   return s;
 }

@@ -28,6 +28,7 @@ Status PartitionLogImpl::truncate_to(Offset to) {
 
 Status PartitionLogImpl::truncate_fully_and_start_at(Offset to, ConstBytes producers) {
   CHECK(!retired_, "truncation of a removed log");
+  store_.check_files();  // a removal that is noticed later would have the log emptied once more
   if (host_.offline()) return ErrorCode::kafka_storage_error;
   if (to < 0) return Error(ErrorCode::offset_out_of_range, "truncate");
   if (files_removed_) TRY(store_.start_over());
@@ -142,7 +143,7 @@ void PartitionLogImpl::after_cut(Cut cut, FileChange change) {
   const Offset end = cut.end;
   const bool restart = cut.restart;
   cut.log_start = contents_.start;
-  if (!store_.recovering()) host_.note_cut(id_.tp, end);
+  if (!store_.recovering()) limit_history(end);  // before the cut is journaled
   journal_.cut(std::move(cut), !store_.recovering());
   change.generation = journal_.generation();
   host_.cache().removed(contents_.tail.truncate_to(end));
@@ -153,6 +154,10 @@ void PartitionLogImpl::after_cut(Cut cut, FileChange change) {
   store_.cut(end, restart, change);
   store_.add(std::move(change));
   host_.note_dirty(*this);
+}
+
+void PartitionLogImpl::limit_history(Offset end) {
+  if (contents_.compaction.limit_to(end)) host_.store_history(*this, [](const Status&) {});
 }
 
 void PartitionLogImpl::drop_below(Offset start, uint64_t number) {
@@ -248,16 +253,31 @@ Status PartitionLogImpl::rebuild_producers(Offset end) {
   }
   const Offset from = std::max(first, loaded.value_or(0));
   // We do not know when a batch was appended: its records' timestamps may be far older. If a producer were forgotten
-  // too early, its duplicates would go unnoticed, so it counts as active now.
-  const WallMillis now = host_.runtime().wall_now();
-  return for_each_batch(from, end, [&](BatchHeader b, Segment&, FilePos) {
+  // too early, its duplicates would go unnoticed, so it counts as active until the last append to the segment.
+  TRY(for_each_batch(from, end, [&](BatchHeader b, Segment& segment, FilePos) {
     if (b.base_offset() >= from && b.has_producer()) {
-      auto aborted = contents_.producers.update(b, now);
+      auto aborted = contents_.producers.update(b, segment.last_append);
       if (aborted && (contents_.aborted.empty() || contents_.aborted.back().last_offset < aborted->last_offset))
         contents_.aborted.push_back(*aborted);
     }
     return true;
-  });
+  }));
+  end_compacted_txns(from);
+  return {};
+}
+
+void PartitionLogImpl::end_compacted_txns(Offset snapshot) {
+  if (contents_.producers.first_unstable_offset().value_or(snapshot) >= snapshot) return;
+  for (const ProducerInfo& producer : contents_.producers.describe_all()) {
+    const Offset first = producer.txn_first_offset.value_or(snapshot);
+    if (first >= snapshot || first < contents_.start) continue;
+    bool has_batch = false;
+    const Status scanned = for_each_batch(first, INT64_MAX, [&](BatchHeader b, Segment&, FilePos) {
+      has_batch = b.producer_id() == producer.id && b.is_transactional();
+      return !has_batch;
+    });
+    if (scanned && !has_batch && !first_damaged()) contents_.producers.forget_txn(producer.id);
+  }
 }
 
 }  // namespace weir::log

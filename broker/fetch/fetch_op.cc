@@ -114,6 +114,13 @@ void FetchOp::fail(Found& found, ErrorCode error) const {
     add_leader_hint(found.at->key, found.data);
 }
 
+void FetchOp::fail(Found& found, ErrorCode error, const Partition& partition) const {
+  fail(found, error);
+  if (replica_ < 0) return;
+  found.data.high_watermark = partition.high_watermark();
+  found.data.log_start_offset = partition.log_start_offset();
+}
+
 void FetchOp::check(SessionPartition& p, Partition* partition, Found& found) const {
   if (context_.may_read) {
     const std::string topic = topic_name(p.key);
@@ -127,7 +134,7 @@ void FetchOp::check(SessionPartition& p, Partition* partition, Found& found) con
                                                                  : ErrorCode::unknown_topic_or_partition;
     return fail(found, exists ? ErrorCode::not_leader_or_follower : unknown);
   }
-  if (p.refused != ErrorCode::none) return fail(found, p.refused);
+  if (p.refused != ErrorCode::none) return fail(found, p.refused, *partition);
   const bool any_replica = replica_ == replication::kDebuggingReplicaId;
   const bool follows = !partition->leads() && (any_replica || may_read_from_follower());
   if (ErrorCode error = partition->check_leader_epoch(p.current_leader_epoch, !follows); error != ErrorCode::none)
@@ -145,14 +152,7 @@ void FetchOp::check(SessionPartition& p, Partition* partition, Found& found) con
     return fail(found, ErrorCode::unsupported_compression_type);
   if (replica_ < 0 && p.last_fetched_epoch == kNoLeaderEpoch) return;  // the read checks its range
   auto diverging = replication::find_divergence(partition->log(), p.fetch_offset, p.last_fetched_epoch);
-  if (!diverging) {
-    fail(found, diverging.code());
-    if (replica_ >= 0) {  // the follower needs the range of this log to recover
-      found.data.high_watermark = partition->high_watermark();
-      found.data.log_start_offset = partition->log_start_offset();
-    }
-    return;
-  }
+  if (!diverging) return fail(found, diverging.code(), *partition);
   if (!*diverging) return;
   describe(*partition, found);
   found.data.diverging_epoch.epoch = (*diverging)->epoch;
@@ -180,11 +180,15 @@ BrokerId FetchOp::preferred_replica(const SessionPartition& p, const Partition& 
   return best ? best->broker : kNoBroker;
 }
 
-void FetchOp::describe(const Partition& partition, Found& found) const {
+void FetchOp::describe(Partition& partition, Found& found) const {
   found.data.high_watermark = partition.high_watermark();
   found.data.last_stable_offset = partition.last_stable_offset();
   found.data.log_start_offset = partition.log_start_offset();
   if (request_.isolation_level == 0) found.data.aborted_transactions.reset();
+  if (replica_ < 0) return;
+  const log::PartitionLog& log = partition.log();
+  if (log.config().cleanup_compact) found.data.replicated_offset = partition.replicated_offset();
+  if (log.purged_offset() > found.at->fetch_offset) found.data.purged_offset = log.purged_offset();
 }
 
 void FetchOp::add_producers(Partition* partition, Found& found) {
@@ -269,13 +273,7 @@ void FetchOp::read_ended(SessionPartition& p, Partition* partition, Result<log::
   Found found{.at = &p};
   found.data.partition_index = p.key.partition;
   check(p, partition, found);
-  if (!found.urgent && !result) {
-    fail(found, partition->read_error(result.code()));
-    if (replica_ >= 0) {
-      found.data.high_watermark = partition->high_watermark();
-      found.data.log_start_offset = partition->log_start_offset();
-    }
-  }
+  if (!found.urgent && !result) fail(found, partition->read_error(result.code()), *partition);
   if (found.urgent) add_producers(partition, found);
   if (!found.urgent) {
     describe(*partition, found);

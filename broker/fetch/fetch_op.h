@@ -51,7 +51,9 @@ class FetchOp : public std::enable_shared_from_this<FetchOp> {
   /// The follower that the consumer is to read from instead; kNoBroker if this node is as good.
   BrokerId preferred_replica(const SessionPartition& p, const replication::Partition& partition) const;
   void fail(Found& found, ErrorCode error) const;
-  void describe(const replication::Partition& partition, Found& found) const;
+  /// The same for an error of the partition. A follower needs the range of its log to recover.
+  void fail(Found& found, ErrorCode error, const replication::Partition& partition) const;
+  void describe(replication::Partition& partition, Found& found) const;
   /// A follower that has to start at this log's start gets the state of the producers whose records it missed.
   void add_producers(replication::Partition* partition, Found& found);
   void add_leader_hint(const FetchKey& key, wire::FetchResponse::PartitionData& data) const;

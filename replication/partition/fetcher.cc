@@ -241,6 +241,8 @@ void Fetcher::take(Followed& f, const Key& key, uint64_t number, const wire::Fet
   said.high_watermark = data.high_watermark;
   said.log_start = data.log_start_offset;
   said.producers = data.producers;
+  said.replicated_offset = data.replicated_offset;
+  said.purged_offset = data.purged_offset;
   if (data.diverging_epoch.epoch >= 0 || data.diverging_epoch.end_offset >= 0)
     said.diverging = log::EpochEnd{data.diverging_epoch.epoch, data.diverging_epoch.end_offset};
   said.has_records = data.records && chain_size(*data.records) > 0;

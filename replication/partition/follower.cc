@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/wire/record_batch.h"
 #include "replication/faults.h"
 
 namespace weir::replication {
@@ -11,6 +12,11 @@ constexpr Duration kBackOffMin = 10ms;
 constexpr Duration kBackOffMax = 500ms;
 
 }  // namespace
+
+Offset end_of_batches(ConstBytes batches, Offset from) {
+  for (wire::BatchIterator it(batches); const auto batch = it.next();) from = batch->last_offset() + 1;
+  return from;
+}
 
 Duration FollowerState::back_off() {
   backing_ = std::clamp(backing_ * 2, kBackOffMin, kBackOffMax);
@@ -33,6 +39,7 @@ void FollowerState::step(const LeaderSaid& e, const FollowerLog& log, const log:
       } else {
         // Our log ends before the leader's begins, or the leader does not know our last epoch. So none of our records
         // are in its log, and those below its log start are deleted: keeping them could end our log within a batch.
+        // Or the leader has purged tombstones and markers that we have missed.
         out.restart_at = e.log_start;
       }
       return;

@@ -25,6 +25,8 @@ struct LeaderSaid {
   bool has_records = false;
   Offset first_offset = kNoOffset;  // of the records: the base offset of the first batch
   ConstBytes producers;             // state of the producers before `log_start`, if our log ends below that
+  Offset replicated_offset = 0;     // see log::LogListener; releases do not send it
+  Offset purged_offset = 0;         // of the leader's log
 };
 
 /// What the follower has to do, in this order.
@@ -36,6 +38,9 @@ struct FollowerEffects {
   std::optional<Duration> back_off;         // before the next fetch of this partition
   bool wait_for_metadata = false;  // one side's metadata is outdated: fetch again only after back_off or a new image
 };
+
+/// The offset after the last whole batch; `from` if there is none.
+Offset end_of_batches(ConstBytes batches, Offset from);
 
 /// How one partition follows its leader in one leader epoch. Pure. Truncates by epoch as in KIP-101, KIP-279 and
 /// KIP-595: the leader names the end of the largest epoch that both may share, the follower truncates to the smaller of

@@ -56,6 +56,17 @@ size_t IsrState::isr_wanted() const {
 
 bool IsrState::under_min_isr() const { return isr_.size() < isr_wanted() || !elr_.empty(); }
 
+Offset IsrState::replicated_offset() const {
+  Offset least = high_watermark_;
+  for (const Follower& f : followers_) least = std::min(least, f.durable_end);
+  return std::max<Offset>(least, 0);
+}
+
+bool IsrState::continues(BrokerId follower, Offset from) const {
+  const Follower* f = find(follower);
+  return f != nullptr && f->durable_end != kNoOffset && f->durable_end <= from;
+}
+
 bool IsrState::lags(const Follower& f, MonoTime now) const {
   return f.durable_end < log_end_ && now - f.caught_up_at > options_.lag_max;
 }

@@ -106,6 +106,10 @@ class IsrState {
   bool change_pending() const { return proposed_.has_value(); }
   bool is_replica(BrokerId id) const { return find(id) != nullptr; }
   bool under_min_isr() const;
+  /// Every replica has the committed records below this offset, whether it is in sync or not. 0 until all have fetched.
+  Offset replicated_offset() const;
+  /// Whether a fetch at `from` continues the follower's earlier ones in this epoch, which replicated_offset() counted.
+  bool continues(BrokerId follower, Offset from) const;
   /// When the next Tick is due at the latest, in addition to the regular ones.
   std::optional<MonoTime> wake_at(MonoTime now) const;
 

@@ -80,6 +80,8 @@ class Partition {
   virtual Offset last_stable_offset() const = 0;
   virtual Offset log_start_offset() const = 0;
   virtual Offset log_end_offset() const = 0;
+  /// See log::LogListener. A follower has it from its leader.
+  virtual Offset replicated_offset() const = 0;
   virtual PartitionView view(MonoTime now) const = 0;
 
   /// Returns none, not_leader_or_follower, fenced_leader_epoch (the request's epoch is older), unknown_leader_epoch
@@ -107,7 +109,8 @@ class Partition {
 
   /// A follower fetched: `from` is its durable end, `log_start` its durable log start. May advance the high watermark
   /// and expand the ISR. `broker_epoch` is -1 if unknown. Errors: not_leader_or_follower, also for a non-replica or an
-  /// earlier broker epoch; offset_out_of_range above the log end.
+  /// earlier broker epoch; offset_out_of_range above the log end, or if the follower has to start again because it may
+  /// have missed tombstones or markers (log/format.md §10).
   virtual Status follower_fetched(BrokerId follower, BrokerEpoch broker_epoch, Offset from, Offset log_start) = 0;
   /// The throttle that applies to what this follower fetches now; null if none does.
   virtual Throttle* leader_throttle(BrokerId follower) const = 0;

@@ -5,7 +5,6 @@
 #include "base/util/diag.h"
 #include "base/util/flatten.h"
 #include "base/wire/messages/fetch.h"
-#include "base/wire/record_batch.h"
 #include "replication/call.h"
 
 namespace weir::replication {
@@ -23,12 +22,6 @@ std::vector<BrokerId> sources(const PartitionImage& partition, BrokerId self) {
   std::erase(nodes, self);
   std::ranges::stable_partition(nodes, [&](BrokerId id) { return partition.in_sync(id); });
   return nodes;
-}
-
-/// The offset after the last whole batch; `from` if there is none.
-Offset end_of(ConstBytes batches, Offset from) {
-  for (wire::BatchIterator it(batches); const auto batch = it.next();) from = batch->last_offset() + 1;
-  return from;
 }
 
 std::string advice_when_alone(const Replica& replica) {
@@ -163,7 +156,8 @@ void RepairDriver::check_leader(const RepairPtr& r, BrokerId leader, Offset from
     // Out of range: the leader has deleted these records since.
     const bool failed = !batches && batches.code() != ErrorCode::offset_out_of_range;
     if (failed || !r->replica->damaged()) return deliver(*r, Checked{Checked::Result::unknown, leader});
-    const Offset next = std::max(batches ? end_of(batches->bytes(), from) : from, r->replica->log_start_offset());
+    const Offset next = std::max(batches ? end_of_batches(batches->bytes(), from) : from,
+                                 r->replica->log_start_offset());
     if (next > from && next < end) return check_leader(r, leader, next, end);
     deliver(*r, Checked{Checked::Result::readable, leader});
   });

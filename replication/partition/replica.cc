@@ -39,6 +39,7 @@ void Replica::set_role(Role role, const PartitionImage& partition) {
     finish_deletions(deletions_.abandon(ErrorCode::not_leader_or_follower));
   }
   follower_log_starts_.clear();
+  leaders_replicated_offset_ = 0;
   following_ = FollowerState();
   notify();
 }
@@ -270,6 +271,14 @@ Status Replica::follower_fetched(BrokerId follower, BrokerEpoch broker_epoch, Of
     if (f.id == follower && broker_epoch != -1 && broker_epoch < f.broker_epoch)
       return Error(ErrorCode::not_leader_or_follower, "follower fetch of an earlier broker epoch");  // KIP-903
   }
+  if (from < log_->purged_offset() && from > std::max(log_start, log_->log_start_offset()) &&
+      !isr_->continues(follower, from)) {
+    WEIR_INFO(
+        "{}: node {} has to copy the partition again: its log ends at {}, and compaction has removed tombstones "
+        "or markers up to {}",
+        tp_.to_string(), follower, from, log_->purged_offset());
+    return Error(ErrorCode::offset_out_of_range, "follower fetch below the purged offset");
+  }
   follower_log_starts_[follower] = log_start;
   IsrEffects effects;
   isr_->step(IsrState::FollowerFetched{follower, broker_epoch, from, log_start < log_->log_start_offset()},
@@ -378,7 +387,10 @@ std::optional<Duration> Replica::leader_said(const LeaderSaid& said, Buffer reco
       return failed("truncation failed", s);
     set_high_watermark(*effects.restart_at);
   }
+  leaders_replicated_offset_ = said.replicated_offset;
   if (effects.append) {
+    if (const Offset end = log_->log_end_offset(); said.purged_offset > end)
+      log_->note_purged(std::min(said.purged_offset, end_of_batches(records, end)));
     auto appended = log_->append_as_follower(std::move(records));
     if (!appended) return failed("append of fetched batches failed", appended.error());
     notify();

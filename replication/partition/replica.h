@@ -94,6 +94,7 @@ class Replica final : public Partition, public std::enable_shared_from_this<Repl
   Offset last_stable_offset() const override;
   Offset log_start_offset() const override { return log_ ? log_->log_start_offset() : 0; }
   Offset log_end_offset() const override { return log_ ? log_->log_end_offset() : 0; }
+  Offset replicated_offset() const override { return isr_ ? isr_->replicated_offset() : leaders_replicated_offset_; }
   PartitionView view(MonoTime now) const override;
   ErrorCode check_leader_epoch(LeaderEpoch epoch, bool must_lead) const override;
   void produce(Buffer batches, int16_t acks, Duration timeout, log::PartitionLog::Origin origin,
@@ -149,6 +150,7 @@ class Replica final : public Partition, public std::enable_shared_from_this<Repl
   PartitionEpoch partition_epoch_ = -1;
   std::vector<BrokerId> isr_seen_;
   Offset high_watermark_;
+  Offset leaders_replicated_offset_ = 0;  // as last said in this epoch
   int32_t min_insync_replicas_ = 1;
   bool leader_throttled_ = false, follower_throttled_ = false;
   bool storage_failed_ = false;

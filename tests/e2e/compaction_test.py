@@ -1,5 +1,5 @@
 """A compacted topic under load while its leader is killed: each node's log shrinks to little more than the last record of each key, and
-a consumer from the beginning sees exactly those.
+a consumer from the beginning sees exactly those. A tombstone stays while a replica is away.
 
     compaction_test.py"""
 import re
@@ -7,7 +7,7 @@ import time
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Producer, TopicPartition
 
-from harness import Cluster, get, main, say, segment_bytes, wait_for
+from harness import WEIR, Cluster, get, main, run, say, segment_bytes, wait_for
 from load import create_topic, full_isr, partitions_of
 
 TOPIC, KEYS, UPDATES, DELETED = "keys", 10_000, 1_000_000, 500
@@ -87,5 +87,30 @@ def compaction_test():
             assert last[key] == (None if key in deleted else f"{n} ".encode() * 12), (key, last[key])
 
 
+def away_test():
+    """A replica is down for longer than delete.retention.ms while a key is deleted. It returns and leads."""
+    with Cluster(3) as cluster:
+        create_topic(cluster, TOPIC, 1, cleanup_policy="compact", segment_ms=300, delete_retention_ms=0, min_cleanable_dirty_ratio=0)
+        write(cluster, [0], set())
+        away = partitions_of(cluster, TOPIC)[0]["leader"]
+        cluster.kill(away)
+        write(cluster, [0], {0})
+        leader = partitions_of(cluster, TOPIC)[0]["leader"]
+
+        def stirred(done):
+            write(cluster, [1], set())
+            return done()
+
+        wait_for("several passes", 60, lambda: stirred(lambda: cluster.log_of(leader).count(f"{TOPIC}-0: compacted up to") >= 3), 0.3)
+        assert read_all(cluster)[0][0] is None, "the tombstone stays"
+        cluster.start(away)
+        full_isr(cluster, TOPIC, 1)
+        wait_for("the tombstone to go", 60, lambda: stirred(lambda: 0 not in read_all(cluster)[0]), 0.3)
+        run([WEIR, "elect", TOPIC, "--dir", cluster.dir])
+        wait_for("the first leader", 20, lambda: partitions_of(cluster, TOPIC)[0]["leader"] == away)
+        assert read_all(cluster)[0].get(0) is None, "the deleted key is back"
+        wait_for("the tombstone to go there, too", 60, lambda: stirred(lambda: 0 not in read_all(cluster)[0]), 0.3)
+
+
 if __name__ == "__main__":
-    main([compaction_test])
+    main([compaction_test, away_test])

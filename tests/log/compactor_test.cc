@@ -40,6 +40,25 @@ TEST(CompactionHistory, TombstonesGoOnceTheyWereKeptLongEnough) {
   EXPECT_EQ(history.end(), 100) << "the log was truncated";
 }
 
+TEST(CompactionHistory, FrequentPassesDelayATombstoneOnlyALittle) {
+  constexpr int64_t kRetention = 700;
+  CompactionHistory history;
+  for (WallMillis now = 1; now < 5 * kRetention; ++now) {
+    history.add({now, now}, kRetention);
+    ASSERT_LE(history.passes.size(), 16u);
+    ASSERT_LE(history.tombstones_below(now, kRetention), std::max<Offset>(now - kRetention, 0));
+    ASSERT_GE(history.tombstones_below(now, kRetention), now - kRetention - kRetention / 7);
+  }
+}
+
+TEST(CompactionHistory, AReleaseMayHavePurgedAllThatItHasCompacted) {
+  const CompactionHistory history{.passes = {{100, 1000}}, .purged_offset = 40};
+  std::vector<uint8_t> cell = history.encode();
+  EXPECT_EQ(CompactionHistory::decode(cell).purged_offset, 40);
+  cell.resize(16);
+  EXPECT_EQ(CompactionHistory::decode(cell).purged_offset, 100);
+}
+
 /// One record at a time.
 std::optional<Buffer> compact_batch(BatchHeader batch, const CompactionRules& rules, bool ends_segment) {
   BatchCompaction work(batch);
@@ -58,18 +77,27 @@ TEST(Compaction, AnEmptiedBatchStaysOnlyAsLongAsItIsNeeded) {
   ProducerState producers;
   const AbortedBatches aborted;
   std::set<ProducerId> in_transaction;
-  const CompactionRules rules{last, 10, 0, producers, aborted, in_transaction};
-  const Buffer batch = make_batch({.producer_id = 7, .sequence = 3});
+  Offset purged = 0;
+  const CompactionRules rules{last, 10, 0, producers, aborted, in_transaction, purged};
+  const Buffer batch = make_batch({.producer_id = 7, .sequence = 3, .compression = wire::Compression::gzip});
   auto emptied = compact_batch(BatchHeader(batch.data()), rules, true);
   ASSERT_TRUE(emptied.has_value());
   const BatchHeader header(emptied->data());
   EXPECT_EQ(header.record_count(), 0);
+  EXPECT_EQ(header.size(), 61u);
+  EXPECT_EQ(header.codec(), 0);
   EXPECT_EQ(header.last_offset(), 0);
   EXPECT_EQ(header.last_sequence(), 3);
   EXPECT_FALSE(compact_batch(header, rules, true).has_value()) << "it ends its segment";
   auto gone = compact_batch(header, rules, false);
   ASSERT_TRUE(gone.has_value());
   EXPECT_TRUE(gone->empty());
+
+  // As release 5c46bfa leaves it: with the codec's frame around nothing.
+  Buffer old = concat({*emptied, wire::compress(wire::Compression::gzip, {}, 0).value()});
+  store_be(old.data() + 8, static_cast<int32_t>(old.size() - BatchHeader::kLengthEnd));
+  store_be(old.data() + BatchHeader::kCrcFrom, static_cast<int16_t>(wire::Compression::gzip));
+  EXPECT_EQ(compact_batch(BatchHeader(old.data()), rules, true).value().size(), 61u);
 }
 
 /// Writes single records to a compacted log and knows what a reader must find.
@@ -93,6 +121,7 @@ class CompactedLogs {
   }
   /// Lets time pass, in which the log may be compacted.
   void pass(Duration time) {
+    s_.log().set_listener(&listener_);
     for (Duration gone{}; gone < time; gone += milliseconds(200)) {
       s_.log().set_high_watermark(s_.log().durable_offset());
       s_.set->tick();
@@ -142,6 +171,7 @@ class CompactedLogs {
     }
   }
 
+  RecordingListener listener_;
   SimLogs s_;
   std::map<Offset, Record> written_;
   int32_t sequence_ = 0;

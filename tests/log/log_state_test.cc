@@ -28,6 +28,7 @@ LogState example() {
   log.stored.log_start = 101;
   log.stored.high_watermark = 119;
   log.stored.aborted = {101, 120, 42};
+  log.stored.times = {{100, 120, 1000, 2000}};
   s.logs = {log, {{"empty", 0}, {}, {}}};
   s.cells["votes"] = {1, 2, 3};
   return s;
@@ -68,6 +69,8 @@ TEST(LogState, EveryFieldIsReadBack) {
   EXPECT_EQ(read->logs[1].stored.recovery.producers, nullptr);
   EXPECT_EQ(log.stored.aborted, (AbortedDigest{101, 120, 42}));
   EXPECT_FALSE(read->logs[1].stored.aborted);
+  EXPECT_EQ(log.stored.times, (std::vector<SegmentTimes>{{100, 120, 1000, 2000}}));
+  EXPECT_EQ(read->cells.size(), 1u);
   EXPECT_EQ(read->cells.at("votes"), (std::vector<uint8_t>{1, 2, 3}));
 }
 

@@ -98,6 +98,8 @@ inline bool fails_with(bool Mutations::*bug, const std::function<void()>& body) 
 struct RecordingListener : LogListener {
   void on_durable(Offset durable) override { calls.push_back(durable); }
   void on_storage_failed(const Error& error) override { failures.push_back(error.code); }
+  Offset replicated_offset() const override { return replicated; }
+  Offset replicated = INT64_MAX;
   std::vector<Offset> calls;
   std::vector<ErrorCode> failures;
 };

@@ -121,6 +121,27 @@ TEST_F(RemovedFiles, AnEmptiedLogGetsANewDirectory) {
   EXPECT_EQ(s_.set->directory_id(), directory_id_) << "the other replicas of this node stay in sync";
 }
 
+TEST_F(RemovedFiles, ALogThatIsEmptiedBeforeTheNextTickIsNotEmptiedTwice) {
+  ASSERT_TRUE(fs().remove_tree(kDir).ok());
+  ASSERT_TRUE(s_.log().truncate_fully_and_start_at(0).ok());
+  ASSERT_TRUE(append("t", 50).ok());
+  settle();
+  EXPECT_FALSE(s_.log().damaged());
+  ASSERT_TRUE(s_.crash(true).ok());
+  EXPECT_EQ(s_.log().log_end_offset(), 50);
+}
+
+TEST_F(RemovedFiles, TheScrubberDoesNotReportARemovedDirectoryAsDamage) {
+  s_.options.scrub = {100'000, 1s};
+  ASSERT_TRUE(s_.close_and_reopen().ok());
+  s_.set->tick();
+  ASSERT_TRUE(fs().remove_tree(kDir).ok());
+  s_.run(900ms);
+  EXPECT_EQ(s_.set->scrubbed().damaged, 0u);
+  s_.set->tick();
+  EXPECT_TRUE(s_.log().files_removed());
+}
+
 TEST_F(RemovedFiles, APowerFailureWhileItIsEmptiedLeavesALossOrTheNewLog) {
   for (uint64_t change = 1;; ++change) {
     SCOPED_TRACE(change);

@@ -283,6 +283,38 @@ TEST_F(ScrubbedLog, AReadOfASegmentWhoseFileIsGoneEnds) {
   EXPECT_EQ(damages_, 1);
 }
 
+TEST_F(ScrubbedLog, APowerFailureLeavesRebuiltIndexesWholeOrMissing) {
+  s_.options.until_configured = s_.config;
+  std::map<std::string, std::string> whole;
+  for (const char* suffix : kIndexFiles) whole[path(suffix)] = bytes(path(suffix));
+  sim::SimNode& node = s_.world->node(0);
+  for (const bool by_start : {false, true}) {
+    bool completed = false;
+    for (uint64_t change = 1; !completed && !HasFailure(); ++change) {
+      SCOPED_TRACE(change);
+      reopen();
+      const Offset offset = s_.log().segments()[1].base_offset;
+      if (by_start) s_.close();
+      for (const auto& [file, content] : whole) ASSERT_TRUE(fs().remove(file).ok());
+      node.power_off_at_disk_change(change);
+      if (by_start) {
+        (void)s_.open().ok();
+      } else {
+        s_.log().read({offset, INT64_MAX, 1, true}, [](const auto&) {});  // finds that they are missing
+        for (int second = 0; second < 8 && node.running(); ++second) pass(seconds(1));
+      }
+      completed = node.running() && !node.doomed();
+      node.cancel_power_off();
+      node.power_off();
+      s_.set.reset();
+      s_.runtime = &node.start_shard();
+      for (const auto& [file, content] : whole)
+        EXPECT_TRUE(bytes(file) == "missing" ? !completed : bytes(file) == content) << file;
+      ASSERT_TRUE(s_.open().ok());
+    }
+  }
+}
+
 /// Truncations, restarts, retention and compaction under a scrubber that never rests: it never takes them for damage.
 TEST(Scrubber, TakesNoChangeOfTheLogForDamage) {
   diag::set_level(diag::Level::off);

@@ -109,8 +109,8 @@ struct FetchRequest {
 };
 
 /// Whole batches of each partition; the first may begin below the requested offset. Tagged fields report a diverging
-/// log or a new leader (KIP-595, KIP-951). The last one is ours: a follower whose log ends below the leader's log start
-/// gets the state of the producers whose records it can no longer fetch.
+/// log or a new leader (KIP-595, KIP-951). Those from 10,000 on are ours, for followers: the state of the producers
+/// whose records one can no longer fetch, and what it must know to compact its log.
 struct FetchResponse {
   static constexpr int16_t kApiKey = 1;
   static constexpr int16_t kMinVersion = 4;
@@ -174,6 +174,8 @@ struct FetchResponse {
     int32_t preferred_read_replica = -1;
     std::optional<weir::BufferChain> records;
     std::vector<uint8_t> producers;  // log/format.md §7
+    int64_t replicated_offset = 0;   // log/format.md §10
+    int64_t purged_offset = 0;       // likewise
     template <class V>
     void fields(V& v) {
       v.field("PartitionIndex", partition_index);
@@ -188,6 +190,8 @@ struct FetchResponse {
       v.field("CurrentLeader", current_leader, since(12).tagged(1));
       v.field("SnapshotId", snapshot_id, since(12).tagged(2));
       v.field("Producers", producers, since(12).tagged(10'000));
+      v.field("ReplicatedOffset", replicated_offset, since(12).tagged(10'001));
+      v.field("PurgedOffset", purged_offset, since(12).tagged(10'002));
     }
   };
 

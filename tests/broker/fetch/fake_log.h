@@ -53,6 +53,7 @@ struct FakeDisk {
     std::vector<FakeBatch> batches;  // written; the first `durable` offsets survive for sure
     Offset durable = 0;
     Offset high_watermark = 0;
+    Offset purged = 0;
     Offset end() const { return batches.empty() ? std::max(start, empty_end) : batches.back().end(); }
     Offset empty_end = 0;
   };
@@ -91,9 +92,12 @@ class FakeLog final : public log::PartitionLog {
     s_.batches.clear();
     epochs_.clear();
     s_.start = s_.empty_end = s_.durable = durable_start_ = to;
+    s_.purged = std::min(s_.purged, to);
     damaged_at_.reset();
     return {};
   }
+  void note_purged(Offset offset) override { s_.purged = std::max(s_.purged, offset); }
+  Offset purged_offset() const override { return s_.purged; }
   Status advance_log_start(Offset to) override;
   void read(const log::ReadRequest& request, std::function<void(Result<log::ReadResult>)> done) override;
   void offset_for_timestamp(WallMillis, Offset, std::function<void(Result<log::TimestampOffset>)> done) override {

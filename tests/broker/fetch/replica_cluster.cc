@@ -388,7 +388,9 @@ void ReplicaCluster::check() {
         epoch = p->leader_epoch();
         continue;
       }
-      const bool emptied = p->log_end_offset() == p->log_start_offset() && p->view(world_->now()).damages > 0;
+      const bool emptied = p->log_end_offset() == p->log_start_offset() &&
+                           (p->view(world_->now()).damages > 0 ||
+                            !partitions_[i].in_sync(node.process->replicas->node_id()));
       if (p->high_watermark() < hw && epoch == p->leader_epoch() && !added && !emptied)
         return world_->fail("high watermark fell from " + std::to_string(hw) + " to " +
                             std::to_string(p->high_watermark()));

@@ -160,6 +160,48 @@ TEST(Replicas, AFollowerThatCannotReachItsLeaderLeavesLongBeforeTheLagTime) {
   }
 }
 
+TEST(Replicas, EarlierPausesDoNotProlongTheWaitForAFollowerThatIsCutOff) {
+  for (const bool requests_arrive : {false, true}) {
+    ReplicaCluster c(4, {.partitions = 1, .lag_max = 10s});
+    c.world().run_for(2s);
+    const BrokerId leader = c.image_of(0).leader, other = (leader + 1) % 3;
+    for (int pause = 0; pause < 4; ++pause) {
+      c.world().node(static_cast<size_t>(other)).pause();
+      c.world().run_for(8s);
+      c.world().node(static_cast<size_t>(other)).resume();
+      c.world().run_for(1s);
+    }
+    ASSERT_TRUE(c.settled());
+    requests_arrive ? c.cut(leader, other, true) : c.cut(other, leader, true);
+    c.produce(0);
+    EXPECT_TRUE(c.world().run_until([&] { return c.leader_of(0)->high_watermark() > 0; }, 2s));
+  }
+}
+
+TEST(Replicas, AFollowerThatMayHaveMissedTombstonesCopiesThePartitionAgain) {
+  ReplicaCluster c(6, {.partitions = 1});
+  c.world().run_for(1s);
+  const BrokerId leader = c.image_of(0).leader, away = (leader + 1) % 3, next = (leader + 2) % 3;
+  const auto log_of = [&](BrokerId node) -> FakeLog& {
+    return static_cast<FakeLog&>(c.replicas(node)->find(c.tp(0))->log());
+  };
+  c.produce(0), c.world().run_for(1s);
+  c.kill(away);
+  c.world().run_for(1s);
+  c.produce(0), c.world().run_for(1s);
+  const Offset end = log_of(next).log_end_offset();
+  log_of(next).note_purged(end);
+  log_of(next).producers_known = {42};  // only a follower that starts again is sent this
+  c.kill(leader);
+  c.world().run_for(1s);
+  c.start(away);
+  c.start(leader);
+  ASSERT_TRUE(c.world().run_until([&] { return c.settled(); }, 10s));
+  EXPECT_FALSE(log_of(away).producers_known.empty());
+  EXPECT_TRUE(log_of(leader).producers_known.empty()) << "it had everything";
+  EXPECT_EQ(c.check_acked(), "");
+}
+
 /// A whole node that stalls for a moment costs no ISR change.
 TEST(Replicas, AShortSilenceMovesNobody) {
   ReplicaCluster::Options options;

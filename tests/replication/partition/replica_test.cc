@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/wire/record_batch.h"
 #include "tests/broker/fetch/fake_log.h"
 #include "tests/sim/sim_runtime.h"
 #include "tests/sim/sim_world.h"
@@ -247,6 +248,50 @@ TEST_F(ReplicaTest, DeletedRecordsDoNotComeBackWithAReplicaThatJoins) {
   EXPECT_FALSE(*deletion) << "the new member may lead at any time";
   fetched(2, 3, 2);
   EXPECT_EQ(*deletion, ErrorCode::none);
+}
+
+TEST_F(ReplicaTest, TheReplicatedOffsetWaitsForReplicasOutsideTheIsr) {
+  lead({1});
+  for (int i = 0; i < 5; ++i) produce();
+  fetched(2, 4);
+  EXPECT_EQ(replica->replicated_offset(), 0) << "node 3 has not fetched";
+  fetched(3, 2);
+  EXPECT_EQ(replica->replicated_offset(), 2);
+  fetched(3, 0);
+  EXPECT_EQ(replica->replicated_offset(), 0) << "it was emptied";
+  fetched(3, 4);
+  EXPECT_EQ(replica->replicated_offset(), 4);
+  lead({1});
+  EXPECT_EQ(replica->replicated_offset(), 0) << "fetches of an earlier epoch do not count";
+}
+
+TEST_F(ReplicaTest, BelowThePurgedOffsetAFollowerOnlyContinuesWhatItBeganInThisEpoch) {
+  const auto accepts = [&](Offset from) { return replica->follower_fetched(2, 102, from, 0).ok(); };
+  lead({1});
+  for (int i = 0; i < 5; ++i) produce();
+  replica->log().note_purged(4);
+  EXPECT_EQ(replica->follower_fetched(2, 102, 2, 0).code(), ErrorCode::offset_out_of_range);
+  EXPECT_TRUE(accepts(0));
+  EXPECT_TRUE(accepts(2));
+  EXPECT_FALSE(accepts(1)) << "this is another copy of its log";
+  lead({1});
+  EXPECT_FALSE(accepts(3)) << "another leader may have sent it records since";
+  EXPECT_TRUE(accepts(4));
+}
+
+TEST_F(ReplicaTest, AFollowerTakesTheBoundsOfCompactionFromItsLeader) {
+  follow(2);
+  wire::RecordBatchBuilder batch({.base_offset = 3});  // the fake log does not take it
+  batch.extend_to(4);
+  LeaderSaid said;
+  said.has_records = true;
+  said.replicated_offset = 2;
+  said.purged_offset = 9;
+  replica->leader_said(said, batch.build());
+  EXPECT_EQ(replica->log().purged_offset(), 5) << "no further than the records";
+  EXPECT_EQ(replica->replicated_offset(), 2);
+  follow(3);
+  EXPECT_EQ(replica->replicated_offset(), 0);
 }
 
 TEST_F(ReplicaTest, AFetchWithoutABrokerEpochCounts) {
