@@ -25,6 +25,7 @@ enum class Lane : uint8_t {
   scan,
   txn_verify,
   txn_markers,
+  identity,
   share_state,
   repair
 };

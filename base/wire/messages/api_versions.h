@@ -74,6 +74,26 @@ struct ApiVersionsResponse {
     }
   };
 
+  /// Our own extension, sent only to other nodes (replication/quorum/identity.h).
+  struct NodeIdentity {
+    int32_t node_id = -1;
+    std::string cluster_id;
+    weir::Uuid incarnation_id;
+    weir::Uuid directory_id;
+    int32_t leader_id = -1;       // of the metadata quorum, if the node is in contact with one
+    bool lacks_metadata = false;  // so it may not vote
+    bool operator==(const NodeIdentity&) const = default;
+    template <class V>
+    void fields(V& v) {
+      v.field("NodeId", node_id);
+      v.field("ClusterId", cluster_id);
+      v.field("IncarnationId", incarnation_id);
+      v.field("DirectoryId", directory_id);
+      v.field("LeaderId", leader_id);
+      v.field("LacksMetadata", lacks_metadata);
+    }
+  };
+
   int16_t error_code = 0;
   std::vector<ApiVersion> api_keys;
   int32_t throttle_time_ms = 0;
@@ -81,6 +101,7 @@ struct ApiVersionsResponse {
   int64_t finalized_features_epoch = -1;
   std::vector<FinalizedFeatureKey> finalized_features;
   bool zk_migration_ready = false;
+  NodeIdentity identity;
   bool operator==(const ApiVersionsResponse&) const = default;
   template <class V>
   void fields(V& v) {
@@ -91,6 +112,7 @@ struct ApiVersionsResponse {
     v.field("FinalizedFeaturesEpoch", finalized_features_epoch, since(3).tagged(1));
     v.field("FinalizedFeatures", finalized_features, since(3).tagged(2));
     v.field("ZkMigrationReady", zk_migration_ready, since(3).tagged(3));
+    v.field("Identity", identity, since(3).tagged(10'000));
   }
 };
 

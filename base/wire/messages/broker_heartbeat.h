@@ -17,6 +17,20 @@ struct BrokerHeartbeatRequest {
   static constexpr int16_t kMaxVersion = 2;
   static constexpr int16_t kFlexibleSince = 0;
 
+  /// Our own extension: how this broker is configured to replicate an internal topic.
+  struct InternalTopic {
+    std::string name;
+    int32_t replication_factor = 1;
+    int32_t min_isr = 1;
+    bool operator==(const InternalTopic&) const = default;
+    template <class V>
+    void fields(V& v) {
+      v.field("Name", name);
+      v.field("ReplicationFactor", replication_factor);
+      v.field("MinIsr", min_isr);
+    }
+  };
+
   int32_t broker_id = 0;
   int64_t broker_epoch = -1;
   int64_t current_metadata_offset = 0;
@@ -24,6 +38,7 @@ struct BrokerHeartbeatRequest {
   bool want_shut_down = false;
   std::vector<weir::Uuid> offline_log_dirs;
   std::optional<std::vector<weir::Uuid>> cordoned_log_dirs;
+  std::vector<InternalTopic> internal_topics;
   bool operator==(const BrokerHeartbeatRequest&) const = default;
   template <class V>
   void fields(V& v) {
@@ -34,6 +49,7 @@ struct BrokerHeartbeatRequest {
     v.field("WantShutDown", want_shut_down);
     v.field("OfflineLogDirs", offline_log_dirs, since(1).tagged(0));
     v.field("CordonedLogDirs", cordoned_log_dirs, since(2).nullable().tagged(1));
+    v.field("InternalTopics", internal_topics, always().tagged(10'000));
   }
 };
 

@@ -21,11 +21,13 @@ struct FetchRequest {
   struct ReplicaState {
     int32_t replica_id = -1;
     int64_t replica_epoch = -1;
+    weir::Uuid incarnation_id;  // our own extension: the process that fetches the metadata log
     bool operator==(const ReplicaState&) const = default;
     template <class V>
     void fields(V& v) {
       v.field("ReplicaId", replica_id, since(15));
       v.field("ReplicaEpoch", replica_epoch, since(15));
+      v.field("IncarnationId", incarnation_id, since(15).tagged(10'000));
     }
   };
 

@@ -160,6 +160,19 @@ struct WeirNodeViewResponse {
     }
   };
 
+  struct VoterProblem {
+    int32_t id = 0;
+    std::string kind;
+    std::string text;  // why it cannot vote, and the next step
+    bool operator==(const VoterProblem&) const = default;
+    template <class V>
+    void fields(V& v) {
+      v.field("Id", id);
+      v.field("Kind", kind);
+      v.field("Text", text);
+    }
+  };
+
   int16_t error_code = 0;
   int32_t node_id = 0;
   int64_t rss_bytes = 0;
@@ -179,6 +192,9 @@ struct WeirNodeViewResponse {
   std::vector<PartitionState> partitions;
   std::vector<GroupState> groups;
   std::string storage_problem;  // why it cannot write; empty if it can
+  std::vector<VoterProblem> voter_problems;
+  bool starting = false;    // it is not ready yet
+  bool leaderless = false;  // it knows of no leader of the metadata quorum
   bool operator==(const WeirNodeViewResponse&) const = default;
   template <class V>
   void fields(V& v) {
@@ -201,6 +217,9 @@ struct WeirNodeViewResponse {
     v.field("Groups", groups);
     v.field("StorageProblem", storage_problem, always().tagged(0));
     v.field("DiskTotalBytes", disk_total_bytes, always().tagged(1));
+    v.field("VoterProblems", voter_problems, always().tagged(2));
+    v.field("Starting", starting, always().tagged(3));
+    v.field("Leaderless", leaderless, always().tagged(4));
   }
 };
 
