@@ -11,18 +11,26 @@ IntervalJoin::Side::Side(const PlanNode& node, int port, WindowRows::Budget& bud
       time(node.as<IntervalJoinNode>()->time[port]),
       rows(budget) {
   const auto& join = *node.as<IntervalJoinNode>();
-  wait_ms = std::max<int64_t>(0, port == 0 ? -join.lower_ms : join.upper_ms);
+  reach_ms = port == 0 ? -join.lower_ms : join.upper_ms;
+  wait_ms = std::max<int64_t>(0, reach_ms) + (join.takes_late ? 1 : 0);
 }
 
-int64_t IntervalJoin::Side::next_end() const {
-  if (!input.outer()) return kEndOfInput;
-  const int64_t first = rows.first() < rows.end() ? rows.at(rows.first()).time : rows.next_ahead();
-  return first == kEndOfInput ? first : first + wait_ms;
+void IntervalJoin::Side::watch(uint64_t place) {
+  const Row& row = rows.at(place);
+  if (row.late && row.state != State::ended) late_ends.emplace(std::max(row.time, row.event_time() + wait_ms), place);
 }
+
+int64_t IntervalJoin::Side::first_end() const {
+  if (rows.first() == taken) return kEndOfInput;
+  return std::min(rows.at(rows.first()).time + wait_ms, late_ends.empty() ? kEndOfInput : late_ends.begin()->first);
+}
+
+int64_t IntervalJoin::Side::next_end() const { return input.outer() ? first_end() : kEndOfInput; }
 
 IntervalJoin::IntervalJoin(const PlanNode& node, int64_t state_bytes_max)
     : lower_ms_(node.as<IntervalJoinNode>()->lower_ms),
       upper_ms_(node.as<IntervalJoinNode>()->upper_ms),
+      takes_late_(node.as<IntervalJoinNode>()->takes_late),
       budget_{0, state_bytes_max, 0},
       sides_{Side(node, 0, budget_), Side(node, 1, budget_)},
       out_(node, sides_[0].input, sides_[1].input) {}
@@ -41,14 +49,17 @@ void IntervalJoin::batch(int port, const RowBatch& rows) {
   side.values.encode(side.input.codec(), side.input.kept(), rows.rows);
   rows.rows.each([&](size_t i) {
     const int64_t time = side.times->ints[i];
-    if (time <= progress_.watermark_of(rows, i)) {
+    const int64_t w = progress_.watermark_of(rows, i);
+    const bool partners_gone = time + side.reach_ms + sides_[1 - port].wait_ms <= w;
+    if (time <= w && (!takes_late_ || w == kEndOfInput || (partners_gone && !side.input.outer()))) {
       if (rows.late) rows.late->push_back(static_cast<uint16_t>(i));
       ++progress_.late_rows;
       return;
     }
     const bool null = side.input.has_null(i);
     if (null && !side.input.outer()) return;
-    if (!side.rows.add(time, rows.lane, null ? State::no_match : State::open, side.input.key(i), side.values.of(i)))
+    if (!side.rows.add({.event = time, .counts = std::max(time, w + 1)}, rows.lane,
+                       null ? State::no_match : State::open, side.input.key(i), side.values.of(i)))
       ++progress_.refused_rows;
   });
 }
@@ -75,19 +86,21 @@ void IntervalJoin::watermark(int64_t w, EvalContext& context) {
     take(left <= right ? 0 : 1, context);
   }
   end_rows(w, context);
-  if (!out_.empty() && !context.failed) emit(out_.take(), context);
+  if (!out_.empty()) send(context);
   for (Side& side : sides_) side.rows.free_bytes();
 }
 
 /// Joins the next row of one side with those of the other side that came before it.
 void IntervalJoin::take(int port, EvalContext& context) {
   Side &side = sides_[port], &other = sides_[1 - port];
+  side.watch(side.taken);
   Row& row = side.rows.at(side.taken++);
   if (row.state == State::no_match) return;
-  const int64_t low = port == 0 ? row.time - upper_ms_ : row.time + lower_ms_;
-  const int64_t high = port == 0 ? row.time - lower_ms_ : row.time + upper_ms_;
+  const int64_t time = row.event_time();
+  const int64_t low = port == 0 ? time - upper_ms_ : time + lower_ms_;
+  const int64_t high = port == 0 ? time - lower_ms_ : time + upper_ms_;
   other.rows.find(row.hash, row.key(), other.taken, [&](Row& partner) {
-    if (partner.time < low || partner.time > high) return;
+    if (partner.state == State::ended || partner.event_time() < low || partner.event_time() > high) return;
     row.state = partner.state = State::matched;
     port == 0 ? give(&row, &partner, row.time, context) : give(&partner, &row, row.time, context);
   });
@@ -95,27 +108,36 @@ void IntervalJoin::take(int port, EvalContext& context) {
 
 /// Ends the rows that nothing after the watermark `w` can match, in the order of their ends.
 void IntervalJoin::end_rows(int64_t w, EvalContext& context) {
-  auto end_of = [&](const Side& side) {
-    return side.rows.first() < side.taken ? side.rows.at(side.rows.first()).time + side.wait_ms : kEndOfInput;
-  };
   while (!context.failed) {
-    const int64_t left = end_of(sides_[0]), right = end_of(sides_[1]), end = std::min(left, right);
+    const int64_t left = sides_[0].first_end(), right = sides_[1].first_end(), end = std::min(left, right);
     if (end > w || end == kEndOfInput) return;
     const int port = left <= right ? 0 : 1;
-    TimedRows& rows = sides_[port].rows;
-    const Row& row = rows.at(rows.first());
-    if (sides_[port].input.outer() && row.state != State::matched)
+    Side& side = sides_[port];
+    const bool late = !side.late_ends.empty() && side.late_ends.begin()->first == end;
+    Row& row = side.rows.at(late ? side.late_ends.begin()->second : side.rows.first());
+    if (side.input.outer() && row.state != State::matched && row.state != State::ended)
       port == 0 ? give(&row, nullptr, end, context) : give(nullptr, &row, end, context);
-    rows.drop_first();
+    row.state = State::ended;
+    if (late)
+      side.late_ends.erase(side.late_ends.begin());
+    else
+      side.rows.drop_first();
   }
 }
 
 void IntervalJoin::give(const Row* left, const Row* right, int64_t time, EvalContext& context) {
   const std::string_view values[] = {left ? left->values() : std::string_view(),
                                      right ? right->values() : std::string_view()};
+  // The watermark behind this operator is held back by the longer wait.
+  if ((left && left->late) || (right && right->late))
+    late_.set(out_.size(), time - 1 - std::max(sides_[0].wait_ms, sides_[1].wait_ms));
   const bool full = out_.add((left ? left : right)->hash, left ? &values[0] : nullptr, right ? &values[1] : nullptr,
                              time);
-  if (full && !context.failed) emit(out_.take(), context);
+  if (full) send(context);
+}
+
+void IntervalJoin::send(EvalContext& context) {
+  if (!context.failed) emit(late_.take(out_.take()), context);
 }
 
 void IntervalJoin::checkpoint(StateWriter& out) const {
@@ -129,6 +151,7 @@ bool IntervalJoin::restore(StateReader& in) {
     if (!side.rows.restore(in, progress_.fired, [&](std::string_view v) { return side.input.codec().valid(v); }))
       return false;
     side.taken = side.rows.end();
+    for (uint64_t place = side.rows.first(); place < side.taken; ++place) side.watch(place);
   }
   return in.ok();
 }

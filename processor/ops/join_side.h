@@ -52,6 +52,7 @@ class JoinOutput {
   /// full and has to be taken.
   bool add(uint64_t key_hash, const std::string_view* left, const std::string_view* right, int64_t time_ms);
   bool empty() const { return out_.size() == 0; }
+  size_t size() const { return out_.size(); }
   RowBatch take() { return out_.take(); }
 
  private:

@@ -138,7 +138,7 @@ std::vector<int64_t> delays_of(const std::vector<PlanNode>& nodes) {
     for (int input : node.inputs) delay = std::max(delay, behind[static_cast<size_t>(input)]);
     before.push_back(delay);
     if (const auto* join = node.as<IntervalJoinNode>())
-      delay += std::max({int64_t{0}, -join->lower_ms, join->upper_ms});
+      delay += std::max({int64_t{0}, -join->lower_ms, join->upper_ms}) + (join->takes_late ? 1 : 0);
     const auto* first = node.as<FirstRowsNode>();
     const auto* over = node.as<OverNode>();
     if ((first && first->time) || (over && over->aggregates.empty())) ++delay;

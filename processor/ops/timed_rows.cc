@@ -12,13 +12,15 @@
 
 namespace weir::processor {
 
-bool TimedRows::add(int64_t time, int64_t lane, State state, std::string_view key, std::string_view values) {
+bool TimedRows::add(Times times, int64_t lane, State state, std::string_view key, std::string_view values) {
   if (budget_.bytes + cost(key.size(), values.size()) > budget_.max) return false;
-  keep(time, lane, state, key, values);
+  keep(times, lane, state, key, values);
   return true;
 }
 
-void TimedRows::keep(int64_t time, int64_t lane, State state, std::string_view key, std::string_view values) {
+void TimedRows::keep(Times times, int64_t lane, State state, std::string_view key, std::string_view values) {
+  const int64_t time = times.counts;
+  const bool late = times.event != time;
   budget_.bytes += cost(key.size(), values.size());
   ++budget_.rows;
   const int64_t span = time >> kSpanBits;
@@ -27,16 +29,17 @@ void TimedRows::keep(int64_t time, int64_t lane, State state, std::string_view k
     to = {span, &ahead_[span], &bytes_.try_emplace(span, 4 * 1024).first->second};
     if (to.rows->rows.empty()) to.rows->rows.reserve(span_rows_ + span_rows_ / 8);
   }
-  uint8_t* bytes = to.bytes->allocate(key.size() + values.size());
+  uint8_t* bytes = to.bytes->allocate(key.size() + values.size() + (late ? sizeof(int64_t) : 0));
   std::vector<Row>& rows = to.rows->rows;
   // Rows are spread over more spans than the hardware prefetcher can track.
   prefetch(bytes + 128), prefetch(bytes + 192);
   if (!rows.empty()) prefetch(rows.data() + rows.size() + 3);
   copy_bytes(bytes, key.data(), key.size());
   copy_bytes(bytes + key.size(), values.data(), values.size());
+  if (late) store_be(bytes + key.size() + values.size(), times.event);
   rows.push_back({time, lane, GroupTable::hash_of(key), reinterpret_cast<const char*>(bytes),
                   static_cast<uint32_t>(key.size()), static_cast<uint32_t>(values.size()),
-                  static_cast<uint32_t>(rows.size()), state, kNone});
+                  static_cast<uint32_t>(rows.size()), state, late, kNone});
   next_ahead_ = std::min(next_ahead_, time);
 }
 
@@ -143,6 +146,23 @@ void TimedRows::free_bytes() {
   bytes_.erase(bytes_.begin(), bytes_.lower_bound(time >> kSpanBits));  // none of a span that is ahead
 }
 
+std::string TimedRows::state_text(const Row& row) {
+  if (row.state == State::open && !row.late) return {};
+  std::string out(1, kStateLetters[static_cast<size_t>(row.state)]);
+  if (row.late) out.append(row.bytes + row.key_size + row.values_size, sizeof(int64_t));
+  return out;
+}
+
+bool TimedRows::keep_stored(int64_t time, int64_t lane, std::string_view state, std::string_view key,
+                            std::string_view values) {
+  const size_t letter = state.empty() ? 0 : kStateLetters.find(state[0]);
+  const bool late = state.size() == 1 + sizeof(int64_t);
+  if (letter == std::string_view::npos || (state.size() > 1 && !late)) return false;
+  const int64_t event = late ? load_be<int64_t>(reinterpret_cast<const uint8_t*>(state.data()) + 1) : time;
+  keep({.event = event, .counts = time}, lane, static_cast<State>(letter), key, values);
+  return event <= time;
+}
+
 void TimedRows::checkpoint(StateWriter& out) const {
   std::vector<const Row*> rows;
   for (uint64_t p = first_; p < end_; ++p) rows.push_back(&at(p));
@@ -166,7 +186,7 @@ void TimedRows::checkpoint(StateWriter& out) const {
       const Row& r = *rows[i];
       out.may_end_part();
       out.string(r.key());
-      out.string(r.state == State::no_match ? "n" : r.state == State::matched ? "m" : "");
+      out.string(state_text(r));
       out.i64(r.lane);
       out.string(r.values());
     }

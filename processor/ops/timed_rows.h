@@ -2,9 +2,11 @@
 #include <array>
 #include <cstdint>
 #include <map>
+#include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/util/bytes.h"
 #include "base/util/huge_pages.h"
 #include "processor/expr/arena.h"
 #include "processor/ops/window_rows.h"
@@ -16,24 +18,33 @@ namespace weir::processor {
 /// in the order of their times, where the rows of the other input find them by their keys.
 class TimedRows {
  public:
-  enum class State : uint8_t { open, matched, no_match /* a null in its key equals nothing */ };
+  /// `no_match`: a null in its key equals nothing. `ended`: a late row that only waits for its place to be dropped.
+  enum class State : uint8_t { open, matched, no_match, ended };
   struct Row {
-    int64_t time, lane;
-    uint64_t hash;      // of the key
-    const char* bytes;  // the key, then the values
+    int64_t time, lane;  // a late row has the time at which it counts
+    uint64_t hash;       // of the key
+    const char* bytes;   // the key, then the values
     uint32_t key_size, values_size;
     uint32_t arrival;  // the number of the row in its span
     State state;
+    bool late;      // its own time stands behind the values
     uint64_t next;  // the place of the next row in the same slot of the index
 
     std::string_view key() const { return {bytes, key_size}; }
     std::string_view values() const { return {bytes + key_size, values_size}; }
+    int64_t event_time() const {
+      return late ? load_be<int64_t>(reinterpret_cast<const uint8_t*>(bytes) + key_size + values_size) : time;
+    }
+  };
+  /// When a row happened, and when it counts: later, if it is late.
+  struct Times {
+    int64_t event, counts;
   };
 
   explicit TimedRows(WindowRows::Budget& budget) : budget_(budget), ring_(16), slots_(32) {}
 
   /// False if the budget is exhausted.
-  bool add(int64_t time, int64_t lane, State state, std::string_view key, std::string_view values);
+  bool add(Times times, int64_t lane, State state, std::string_view key, std::string_view values);
   /// The time of the first row ahead; kEndOfInput if there is none.
   int64_t next_ahead() const { return next_ahead_; }
   /// Gives places to the rows ahead whose time is at most `w`: by time, lane and arrival.
@@ -68,6 +79,7 @@ class TimedRows {
   static constexpr int kSpanBits = 6;  // of milliseconds
   static constexpr uint64_t kNone = UINT64_MAX, kFewRows = 8;
   static constexpr int kScans = 16;
+  static constexpr std::string_view kStateLetters = "omne";  // by State
   struct Span {
     std::vector<Row> rows;
     std::vector<uint32_t> order;  // of the first `sorted` rows without those that have places
@@ -78,7 +90,11 @@ class TimedRows {
     uint64_t first = kNone, last = kNone;
   };
 
-  void keep(int64_t time, int64_t lane, State state, std::string_view key, std::string_view values);
+  void keep(Times times, int64_t lane, State state, std::string_view key, std::string_view values);
+  /// The state of a row in a checkpoint: a letter, and for a late row its own time.
+  static std::string state_text(const Row& row);
+  /// Keeps a row of a checkpoint; false if `state` is not such a text.
+  bool keep_stored(int64_t time, int64_t lane, std::string_view state, std::string_view key, std::string_view values);
   static bool before(const Row& a, const Row& b);
   void sort(Span& span);
   Slot& slot(uint64_t hash) { return slots_[hash & (slots_.size() - 1)]; }
@@ -118,8 +134,7 @@ bool TimedRows::restore(StateReader& in, int64_t w, Valid&& valid) {
       const std::string_view key = in.string(), state = in.string();
       const int64_t lane = in.i64();
       const std::string_view values = in.string();
-      if (!in.ok() || !valid(values)) return in.fail(), false;
-      keep(time, lane, state == "n" ? State::no_match : state == "m" ? State::matched : State::open, key, values);
+      if (!in.ok() || !valid(values) || !keep_stored(time, lane, state, key, values)) return in.fail(), false;
     }
   }
   pass(w);

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "tests/processor/query_run.h"
 
 namespace weir::processor {
@@ -95,6 +97,41 @@ TEST(IntervalJoin, JoinsRecordsWithAWindowTheyLieIn) {
     if (x.topic == "l") records.push_back(x);
   EXPECT_EQ(QueryRun(script).rows(records),
             (Rows{row("\"b\"", "2", "2"), row("\"a\"", "4", "4"), row("null", "5", "5"), row("\"c\"", "6", "6")}));
+}
+
+/// The same rows for either input first, for the order given, and with restarts.
+void expect_in_any_interleaving(const QueryRun& run, const Records& records, const Rows& want) {
+  for (const char* first : {"", "l", "r"}) {
+    Records order = records;
+    std::ranges::stable_partition(order, [first](const auto& record) { return record.topic == first; });
+    for (const size_t every : {0, 1}) EXPECT_EQ(run.rows(order, every), want) << first << " first, restarts: " << every;
+  }
+}
+
+TEST(IntervalJoin, RecordsAtTheWatermarkMeetThoseOfTheirMillisecond) {
+  expect_in_any_interleaving(QueryRun(join("FULL", "l.et = r.et")),
+                             {l(5, "\"a\"", 1), r(5, "\"b\"", 10), l(5, "\"b\"", 2), r(5, "\"a\"", 11)},
+                             {row("\"b\"", "2", "10"), row("\"a\"", "1", "11")});
+}
+
+TEST(IntervalJoin, ALateRecordIsKeptWhileAPartnerCanCome) {
+  const Records records = {l(5000, "\"a\"", 1), l(4000, "\"b\"", 2),  l(4100, "\"c\"", 3),  l(1000, "\"d\"", 4),
+                           r(1000, "\"d\"", 9), r(6000, "\"b\"", 10), r(6101, "\"c\"", 11), l(9000, "\"e\"", 5)};
+  expect_in_any_interleaving(QueryRun(join("INNER")), records, {row("\"b\"", "2", "10")});
+  expect_in_any_interleaving(QueryRun(join("LEFT")), records,
+                             {row("\"d\"", "4", "null"), row("\"b\"", "2", "10"), row("\"c\"", "3", "null"),
+                              row("\"a\"", "1", "null"), row("\"e\"", "5", "null")});
+}
+
+TEST(IntervalJoin, AWindowBehindItTakesALateRecordUnlessItHasClosed) {
+  const QueryRun run(kTables +
+                     "CREATE VIEW j AS SELECT l.k, l.v, l.et FROM l LEFT JOIN r ON l.k = r.k AND r.et BETWEEN l.et AND "
+                     "l.et + INTERVAL '2' SECOND; INSERT INTO o SELECT MIN(k), SUM(v), COUNT(*) FROM TABLE(TUMBLE("
+                     "TABLE j, DESCRIPTOR(et), INTERVAL '1' SECOND)) GROUP BY window_start, window_end;");
+  expect_in_any_interleaving(run,
+                             {r(0, "\"z\"", 0), l(9000, "\"a\"", 1), l(7999, "\"b\"", 2), l(1000, "\"c\"", 3),
+                              r(20000, "\"z\"", 0), l(20000, "\"d\"", 4)},
+                             {row("\"b\"", "2", "1"), row("\"a\"", "1", "1"), row("\"d\"", "4", "1")});
 }
 
 TEST(IntervalJoin, ForgetsRowsThatNothingCanMatch) {

@@ -38,7 +38,7 @@ TEST(TimedRows, FindsWhatAPlainListFinds) {
       for (uint64_t i = random.below(40); i > 0; --i) {
         const ModelRow row{w + 1 + static_cast<int64_t>(random.below(300)), static_cast<int64_t>(random.below(3)),
                            "k" + std::to_string(random.below(keys)), std::to_string(random.below(1'000'000))};
-        ASSERT_TRUE(rows.add(row.time, row.lane, TimedRows::State::open, row.key, row.values));
+        ASSERT_TRUE(rows.add({row.time, row.time}, row.lane, TimedRows::State::open, row.key, row.values));
         ahead.push_back(row);
       }
       w += static_cast<int64_t>(random.below(100));
@@ -71,8 +71,8 @@ TEST(TimedRows, FindsWhatAPlainListFinds) {
 TEST(TimedRows, RefusesWhatTheBudgetDoesNotHold) {
   WindowRows::Budget budget{0, 200, 0};
   TimedRows rows(budget);
-  EXPECT_TRUE(rows.add(1, 0, TimedRows::State::open, "key", "values"));
-  EXPECT_FALSE(rows.add(1, 0, TimedRows::State::open, "key", std::string(200, 'v')));
+  EXPECT_TRUE(rows.add({1, 1}, 0, TimedRows::State::open, "key", "values"));
+  EXPECT_FALSE(rows.add({1, 1}, 0, TimedRows::State::open, "key", std::string(200, 'v')));
   rows.pass(1);
   EXPECT_EQ(found(rows, "key", rows.end()).size(), 1u);
 }
