@@ -240,6 +240,9 @@ Status ScriptBinder::query(const ast::Query& q) {
   TRY(check_limits(q.select->at, r.node));
   OutputPlan out{{}, r.updating, -1};
   out.table.name = "result";
+  JsonFormat readable;
+  readable.plain_decimals = true;  // 100.0 * 1 is not to be shown as 1E+2
+  out.table.format = readable;
   out.table.upsert = r.updating;
   CalcNode row{r.filter, {}};
   std::vector<Type> types;

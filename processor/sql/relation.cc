@@ -1,5 +1,7 @@
 #include "processor/sql/relation.h"
 
+#include "processor/sql/released_script.h"
+
 #include <algorithm>
 #include <numeric>
 
@@ -33,19 +35,39 @@ const Relation::Column* Relation::with(Role role) const {
   return nullptr;
 }
 
+std::vector<const Relation::Column*> RelationScope::named(const ast::Expr& e) const {
+  constexpr size_t kLookupsWithoutIndex = 8;
+  const std::vector<Relation::Column>& columns = relation_.columns;
+  if (++lookups_ > kLookupsWithoutIndex)
+    for (; indexed_ < columns.size(); ++indexed_) {
+      const Relation::Column& c = columns[indexed_];
+      by_name_["." + c.name].push_back(indexed_);
+      if (!c.table.empty()) by_name_[c.table + "." + c.name].push_back(indexed_);
+    }
+  std::vector<const Relation::Column*> out;
+  auto look_at = [&](const Relation::Column& c) {
+    if (c.name == e.text && (e.qualifier.empty() ? !c.hidden : c.table == e.qualifier)) out.push_back(&c);
+  };
+  if (auto known = by_name_.find(e.qualifier + "." + e.text); known != by_name_.end())
+    for (const size_t c : known->second) look_at(columns.at(c));
+  for (size_t c = indexed_; c < columns.size(); ++c) look_at(columns[c]);
+  return out;
+}
+
 Result<const Relation::Column*> RelationScope::find(const ast::Expr& e) const {
-  bool table_known = e.qualifier.empty();
-  const Relation::Column* found = nullptr;
-  for (const Relation::Column& c : relation_.columns) {
-    bool in_table = e.qualifier.empty() || c.table == e.qualifier;
-    table_known = table_known || in_table;
-    if (!in_table || c.name != e.text || (c.hidden && e.qualifier.empty())) continue;
-    if (found && found->table != c.table)
-      return sql_error(e.at, "`" + e.text + "` is ambiguous; write `" + found->table + "." + e.text + "` or `" +
-                                 c.table + "." + e.text + "`");
-    if (!found) found = &c;
+  const std::vector<const Relation::Column*> found = named(e);
+  for (const Relation::Column* c : found) {
+    if (c->table == found[0]->table) continue;
+    if (c->table.empty() || found[0]->table.empty())
+      return sql_error(e.at, "`" + e.text + "` is ambiguous; write the name or alias of its table before it");
+    return sql_error(e.at, "`" + e.text + "` is ambiguous; write `" + found[0]->table + "." + e.text + "` or `" +
+                               c->table + "." + e.text + "`");
   }
-  if (found) return found;
+  if (!found.empty()) return found[0];
+  if (use_ == Use::try_names) return sql_error(e.at, "unknown column `" + e.text + "`");
+  const bool table_known = e.qualifier.empty() ||
+                           std::ranges::any_of(relation_.columns,
+                                               [&](const Relation::Column& c) { return c.table == e.qualifier; });
   if (!table_known) return sql_error(e.at, "unknown table `" + e.qualifier + "` before `." + e.text + "`");
   if (e.text == "window_start" || e.text == "window_end" || e.text == "window_time")
     return sql_error(e.at,
@@ -81,7 +103,7 @@ Result<ExprPtr> RelationScope::resolve(const ast::Expr& e) {
 
 Result<ExprPtr> SubqueryScope::resolve(const ast::Expr& e) {
   Result<ExprPtr> inner = inner_.resolve(e);
-  if (inner) return inner;
+  if (inner || (e.kind == ExprKind::column && inner_.has(e) && !compiles_released_script())) return inner;
   Result<ExprPtr> outer = outer_.resolve(e);
   return outer ? outer : inner;
 }
@@ -93,15 +115,25 @@ void conjuncts(const ast::Expr& e, std::vector<const ast::Expr*>& out) {
 
 std::vector<int> nodes_up_to(const Catalog& catalog, int node) {
   std::vector<int> out{node};
-  for (size_t i = 0; i < out.size(); ++i)
-    for (int input : catalog.node(out[i]).inputs)
-      if (std::find(out.begin(), out.end(), input) == out.end()) out.push_back(input);
+  std::vector<bool> seen(static_cast<size_t>(node));
+  for (size_t i = 0; i < out.size(); ++i) {
+    for (int input : catalog.node(out[i]).inputs) {
+      if (!seen[static_cast<size_t>(input)]) out.push_back(input);
+      seen[static_cast<size_t>(input)] = true;
+    }
+  }
   return out;
 }
 
 bool lives_by_clock(const Catalog& catalog, int node) {
-  const std::vector<int> nodes = nodes_up_to(catalog, node);
-  return std::any_of(nodes.begin(), nodes.end(), [&](int n) { return catalog.node(n).as<ClockNode>() != nullptr; });
+  std::vector<bool>& known = catalog.by_clock_;
+  while (known.size() <= static_cast<size_t>(node)) {
+    const PlanNode& next = catalog.node(static_cast<int>(known.size()));
+    known.push_back(next.as<ClockNode>() != nullptr || std::ranges::any_of(next.inputs, [&](int input) -> bool {
+                      return known[static_cast<size_t>(input)];
+                    }));
+  }
+  return known[static_cast<size_t>(node)];
 }
 
 std::vector<int> first_keys(size_t n) {

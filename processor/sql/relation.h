@@ -1,6 +1,7 @@
 #pragma once
 #include <map>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 #include "base/util/result.h"
@@ -58,22 +59,39 @@ class Catalog {
   /// Adds a node and returns its index.
   virtual int add(PlanNode node) = 0;
   virtual const PlanNode& node(int index) const = 0;
+  /// Whether the script has set a time zone other than UTC.
+  virtual bool has_zone() const = 0;
+
+ private:
+  friend bool lives_by_clock(const Catalog& catalog, int node);
+  mutable std::vector<bool> by_clock_;  // of the first nodes
 };
 
 /// Resolves the columns of a relation, and calls with OVER and subqueries that are columns already, but no aggregates.
 class RelationScope : public Scope {
  public:
-  explicit RelationScope(const Relation& r) : relation_(r) {}
+  /// A scope that only tries names does not spend time on suggestions for unknown ones.
+  enum class Use : uint8_t { bind, try_names };
+  explicit RelationScope(const Relation& r, Use use = Use::bind) : relation_(r), use_(use) {}
   Result<ExprPtr> resolve(const ast::Expr& e) override;
   /// The column that a name stands for. Errors: unknown or ambiguous.
   Result<const Relation::Column*> find(const ast::Expr& e) const;
+  /// Whether a name stands for one column or more.
+  bool has(const ast::Expr& e) const { return !named(e).empty(); }
   const Relation& relation() const { return relation_; }
   /// Lets a call with OVER or a subquery be the column with this index.
   void add_column(const ast::Expr& e, size_t column) { added_[&e] = column; }
 
  private:
-  const Relation& relation_;
+  std::vector<const Relation::Column*> named(const ast::Expr& e) const;
+
+  const Relation& relation_;  // may get more columns; those that it has keep their names
+  Use use_;
   std::map<const ast::Expr*, size_t> added_;  // only looked up
+  // The first `indexed_` columns as ".name" and "table.name", once the scope has been asked often enough.
+  mutable std::unordered_map<std::string, std::vector<size_t>> by_name_;
+  mutable size_t indexed_ = 0;
+  mutable size_t lookups_ = 0;
 };
 
 /// The names of a subquery, then those of the query around it.

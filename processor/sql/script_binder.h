@@ -22,6 +22,7 @@ class ScriptBinder : public Catalog {
   Status add_view(const ast::Name& name, Relation relation) override;
   void forget_views(size_t count) override { views_.resize(views_.size() - count); }
   const Table& table(int index) const override { return tables_[static_cast<size_t>(index)]; }
+  bool has_zone() const override { return job_.zone != nullptr; }
   int add(PlanNode node) override;
   const PlanNode& node(int index) const override { return job_.nodes[static_cast<size_t>(index)]; }
 
