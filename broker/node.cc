@@ -9,6 +9,7 @@
 #include "broker/api/dispatch.h"
 #include "broker/fetch/fetch_handler.h"
 #include "broker/group/group_coordinator.h"
+#include "broker/internal_topics.h"
 #include "broker/listen_plan.h"
 #include "broker/log_dir.h"
 #include "broker/net/listener.h"
@@ -58,7 +59,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
 
   Status start(std::function<void()> ready) override {
     on_ready_ = std::move(ready);
-    quorum_->on_unfenced([this] { become_ready(); });
+    quorum_->on_ready([this] { become_ready(); });
     quorum_->on_broker_epoch([this](BrokerEpoch epoch) { replicas_->set_broker_epoch(epoch); });
     quorum_->add_listener(*replicas_);
     quorum_->add_listener(*this);
@@ -106,6 +107,16 @@ class NodeImpl final : public Node, public replication::MetadataListener {
  private:
   Status open_listeners(std::vector<replication::ListenerImage>& advertised);
   replication::QuorumNodeOptions quorum_options(std::vector<replication::ListenerImage> advertised) const;
+
+  /// Only addresses that cannot lead anywhere else count.
+  bool is_own_listener(const io::Endpoint& at) const {
+    const bool loopback = at.host == "localhost" || at.host == "127.0.0.1";
+    return std::ranges::any_of(listeners_, [&](const auto& listener) {
+      const io::Endpoint bound = listener->endpoint();
+      return bound.port == at.port && (bound.host == at.host || is_open_host(at.host) ||
+                                       (loopback && (is_open_host(bound.host) || bound.host == "127.0.0.1")));
+    });
+  }
 
   static size_t answer_bytes(const NodeOptions& o) {
     const int64_t set = o.config.weir_answer_memory_bytes;
@@ -268,6 +279,11 @@ replication::QuorumNodeOptions NodeImpl::quorum_options(std::vector<replication:
   o.snapshots = {.log_dir = options_.log_dir,
                  .log_bytes = static_cast<uint64_t>(c.metadata_log_max_record_bytes_between_snapshots),
                  .interval = milliseconds(c.metadata_log_max_snapshot_interval_ms)};
+  o.internal_topics = {
+      {kOffsetsTopic, c.offsets_topic_replication_factor, 1},
+      {kTransactionsTopic, c.transaction_state_log_replication_factor, c.transaction_state_log_min_isr},
+      {kShareStateTopic, c.share_coordinator_state_topic_replication_factor, c.share_coordinator_state_topic_min_isr}};
+  o.is_own_listener = [this](const io::Endpoint& at) { return is_own_listener(at); };
   o.readmit_voter = options_.readmit_voter;
   o.on_foreign_metadata = options_.on_foreign_metadata;
   o.quorum.fetch_timeout = milliseconds(c.controller_quorum_fetch_timeout_ms);

@@ -26,7 +26,7 @@ struct NodeOptions {
   /// Called whenever another process holds the lock of the log directory: true tries again, false (or null) fails.
   std::function<bool()> retry_locked;
   std::function<void(const Error&)> on_storage_failed;  // the log directory has failed for good; may be null
-  /// The cluster's metadata leader lacks records that are committed here; may be null.
+  /// This node cannot take part in its cluster, and has logged why (QuorumDriverOptions); may be null.
   std::function<void(const Error&)> on_foreign_metadata;
   bool readmit_voter = false;              // `weir quorum admit`
   uint64_t machine_memory_bytes = 0;       // 0: unknown
@@ -43,7 +43,8 @@ class Node {
   static Result<std::unique_ptr<Node>> open(io::Runtime& runtime, NodeOptions options);
   virtual ~Node() = default;
 
-  /// Joins the cluster. `ready` is called once, when this node serves clients.
+  /// Joins the cluster. `ready` is called once, when this node serves clients or, without the broker role, has caught
+  /// up with the quorum.
   virtual Status start(std::function<void()> ready) = 0;
   /// Hands leadership over, closes the connections and the logs. `done` is called once.
   virtual void stop(std::function<void(Status)> done) = 0;

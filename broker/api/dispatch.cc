@@ -113,13 +113,27 @@ void Dispatcher::set_ready() {
   for (Held& h : held) on_frame(std::move(h.frame), std::move(h.ticket));
 }
 
-bool Dispatcher::may_run_early(int16_t key) const {
-  const wire::ApiRow* row = wire::find_api(key);
-  return row && (row->flags & wire::kOnController);
+bool is_offered(const Services& node, const Connection& connection, int16_t api_key) {
+  const wire::ApiRow* row = wire::find_api(api_key);
+  return !row || (row->flags & wire::kOnController) || std::ranges::count(node.config.process_roles, "broker") > 0 ||
+         connection.session.software_name == "weir";
+}
+
+/// What it takes to form the cluster, or to find out why it does not form, runs at once, and so does what is refused.
+bool Dispatcher::may_run_early(const Buffer& frame, const Connection& connection) const {
+  const wire::ApiRow* row = wire::find_api(load_be<int16_t>(frame.data()));
+  if (!row || !is_offered(*node_, connection, row->key)) return true;
+  if (!(row->flags & wire::kOnController)) return false;
+  const bool on_controller_listener = std::ranges::count(node_->controller_listeners, connection.listener()) > 0;
+  if (!(row->flags & wire::kOnBroker) || on_controller_listener || row->key == wire::ApiVersionsRequest::kApiKey ||
+      row->key == wire::FetchRequest::kApiKey || row->key == wire::DescribeQuorumRequest::kApiKey)
+    return true;
+  const auto parsed = wire::parse_request(frame);
+  return !parsed || parsed->header.client_id == replication::kPeerClientId;
 }
 
 void Dispatcher::on_frame(Buffer frame, ReplyTicket ticket) {
-  if (!ready_ && !may_run_early(load_be<int16_t>(frame.data()))) {
+  if (!ready_ && !may_run_early(frame, ticket.connection())) {
     // An early request waits until the node is ready, instead of showing the client a cluster without brokers.
     if (held_.size() >= kHeldMax) return ticket.close_connection("the node is starting");
     held_.push_back({std::move(frame), std::move(ticket)});
@@ -140,6 +154,11 @@ void Dispatcher::on_frame(Buffer frame, ReplyTicket ticket) {
     const wire::ApiRow* row = wire::find_api(key);
     return ticket.refuse(
         fmt::format("{} (key {}) version {} is not served here", row ? row->name : "unknown API", key, version));
+  }
+  if (!is_offered(*node_, ticket.connection(), key)) {
+    ++refused_;
+    return ticket.refuse(
+        fmt::format("{} is not served by a controller; clients connect to the brokers", wire::find_api(key)->name));
   }
   auto parsed = wire::parse_request(frame);
   if (!parsed) {

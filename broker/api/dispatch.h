@@ -27,13 +27,17 @@ class Dispatcher : public FrameHandler {
     Buffer frame;
     ReplyTicket ticket;
   };
-  bool may_run_early(int16_t key) const;
+  bool may_run_early(const Buffer& frame, const Connection& connection) const;
 
   Services* node_ = nullptr;
   bool ready_ = false;
   std::vector<Held> held_;
   uint64_t requests_ = 0, refused_ = 0;
 };
+
+/// Whether a client may use an API on this node. Like Kafka's, a node without the broker role serves only the APIs of
+/// controllers, except to the commands of `weir`.
+bool is_offered(const Services& node, const Connection& connection, int16_t api_key);
 
 /// Version range served for an API key; {0, -1} when it is not served.
 struct ServedRange {

@@ -52,12 +52,11 @@ void BrokerLifecycle::enlist() {
                     if (!*alive) return;
                     in_flight_ = false;
                     if (!r || r->error_code != 0) {
-                      if (r)
-                        WEIR_WARN("broker: registration refused: {}",
-                                  error_name(static_cast<ErrorCode>(r->error_code)));
+                      if (r) refused(*r);
                       return runtime_.arm_in(timer_, kRegisterAgain);
                     }
                     epoch_ = r->broker_epoch;
+                    refusal_ = ErrorCode::none;
                     fenced_ = true;
                     told_unfenced_ = false;
                     options_.registration.previous_broker_epoch = epoch_;
@@ -69,6 +68,20 @@ void BrokerLifecycle::enlist() {
                   });
 }
 
+void BrokerLifecycle::refused(const wire::BrokerRegistrationResponse& response) {
+  const auto code = static_cast<ErrorCode>(response.error_code);
+  const bool duplicate = code == ErrorCode::duplicate_broker_registration;
+  if (duplicate && response.broker_epoch >= 0 && options_.on_duplicate) return options_.on_duplicate();
+  if (std::exchange(refusal_, code) == code) return;
+  if (duplicate)
+    WEIR_WARN(
+        "broker: another process holds the id of node {}; this one waits until that has ended. If it is meant to keep "
+        "running, stop this one, and give it its own node.id and log directory",
+        options_.registration.broker_id);
+  else
+    WEIR_WARN("broker: registration refused: {}", error_name(code));
+}
+
 void BrokerLifecycle::beat() {
   in_flight_ = true;
   wire::BrokerHeartbeatRequest r;
@@ -76,6 +89,7 @@ void BrokerLifecycle::beat() {
   r.broker_epoch = epoch_;
   r.current_metadata_offset = applied_ - 1;
   r.want_shut_down = shut_down_ != nullptr;
+  r.internal_topics = options_.internal_topics;
   if (!can_write_) r.offline_log_dirs = options_.registration.log_dirs;
   if (!can_write_ && r.offline_log_dirs.empty()) r.offline_log_dirs = {kLostDirectory};
   // If this fails, the channel has retried for a whole session, and we may be fenced by now: the next one will tell.

@@ -27,6 +27,8 @@ class BrokerLifecycle {
     wire::BrokerRegistrationRequest registration;
     Duration heartbeat_interval;
     Duration session_timeout;
+    std::vector<wire::BrokerHeartbeatRequest::InternalTopic> internal_topics{};
+    std::function<void()> on_duplicate{};  // the controller has found another process running as this broker
   };
   BrokerLifecycle(io::Runtime& runtime, Options options, Channel channel);
   ~BrokerLifecycle();
@@ -47,6 +49,7 @@ class BrokerLifecycle {
  private:
   void next();
   void enlist();
+  void refused(const wire::BrokerRegistrationResponse& response);
   void beat();
 
   io::Runtime& runtime_;
@@ -62,6 +65,7 @@ class BrokerLifecycle {
   Offset applied_ = 0;  // the end of the records replayed
   std::function<void()> shut_down_;
   bool gone_ = false;
+  ErrorCode refusal_ = ErrorCode::none;  // the last one that was logged
   std::function<void(BrokerEpoch)> on_epoch_;
   std::function<void()> on_unfenced_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

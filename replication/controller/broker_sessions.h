@@ -5,6 +5,7 @@
 #include <set>
 #include <vector>
 
+#include "base/wire/messages/broker_heartbeat.h"
 #include "replication/metadata/image.h"
 #include "replication/silence.h"
 
@@ -31,6 +32,7 @@ class BrokerSessions {
     Offset shutdown_offset = kNoOffset;  // last record of its controlled shutdown; -1: it is not shutting down
     bool let_go = false;                 // it was told that it may stop
     bool heard = false;                  // it sent a heartbeat or registered since reset()
+    std::vector<wire::BrokerHeartbeatRequest::InternalTopic> internal_topics{};  // of its last heartbeat
   };
 
   explicit BrokerSessions(Duration timeout) : timeout_(timeout) {}

@@ -243,7 +243,7 @@ bool lost_records(const BrokerImage& known, const wire::BrokerRegistrationReques
 
 Result<ControllerDecision<wire::BrokerRegistrationResponse>> decide(const ControllerContext& c,
                                                                     const wire::BrokerRegistrationRequest& r,
-                                                                    bool session_alive) {
+                                                                    bool session_alive, const Uuid& at_address) {
   ControllerDecision<wire::BrokerRegistrationResponse> d;
   auto refuse = [&](ErrorCode code) {
     d.response.error_code = number(code);
@@ -256,13 +256,15 @@ Result<ControllerDecision<wire::BrokerRegistrationResponse>> decide(const Contro
     d.response.broker_epoch = known->epoch;  // the response to its first attempt was lost
     return d;
   }
+  if (known && known->incarnation_id == at_address) {
+    if (is_serving(c.image, r.broker_id)) d.response.broker_epoch = known->epoch;
+    return refuse(ErrorCode::duplicate_broker_registration);
+  }
   if (known && !known->fenced) {
-    // A live broker holds the id (KIP-631), unless the new one has the same listeners: a port has one owner, so the old
-    // broker is gone.
-    bool same_place = !r.listeners.empty() && known->listeners.size() == r.listeners.size();
-    for (size_t i = 0; same_place && i < r.listeners.size(); i++)
-      same_place = known->listeners[i].endpoint == io::Endpoint{r.listeners[i].host, r.listeners[i].port};
-    if (session_alive && !same_place) return refuse(ErrorCode::duplicate_broker_registration);
+    // A live session holds the id (KIP-631), unless the broker was restarted: the new process answers at its address.
+    // A name may also have moved to another machine, so a directory without the broker's records waits in any case.
+    const bool restarted = at_address == r.incarnation_id && !lost_records(*known, r);
+    if (session_alive && !restarted) return refuse(ErrorCode::duplicate_broker_registration);
     if (!lost_records(*known, r)) fence_moves(c, r.broker_id, d.records, true);
   }
   if (known && lost_records(*known, r)) loss_moves(c, r.broker_id, d.records);

@@ -43,9 +43,11 @@ bool unclean_election_enabled(const ControllerContext& c, const std::string& top
 /// records, or is empty, gets a new id.
 bool lost_records(const BrokerImage& known, const wire::BrokerRegistrationRequest& r);
 
+/// `at_address`: the incarnation that has just answered at the registered address; zero if unknown. If it is the
+/// registered one, the refusal is final, which it shows by carrying that one's broker epoch.
 Result<ControllerDecision<wire::BrokerRegistrationResponse>> decide(const ControllerContext& c,
                                                                     const wire::BrokerRegistrationRequest& r,
-                                                                    bool session_alive);
+                                                                    bool session_alive, const Uuid& at_address = {});
 /// Precondition: `sessions` knows the broker (contact()).
 Result<ControllerDecision<wire::BrokerHeartbeatResponse>> decide(const ControllerContext& c,
                                                                  const wire::BrokerHeartbeatRequest& r,

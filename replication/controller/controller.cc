@@ -6,17 +6,18 @@
 
 #include "base/util/check.h"
 #include "base/util/diag.h"
-#include "base/wire/messages/api_versions.h"
-#include "replication/call.h"
+#include "replication/controller/internal_topic_growth.h"
 #include "replication/controller/metadata_loss.h"
 #include "replication/controller/refusals.h"
 #include "replication/partition/replica_manager.h"
+#include "replication/quorum/identity.h"
 
 namespace weir::replication {
 
 namespace {
 constexpr Duration kProbeTimeout{200'000'000};
-constexpr Duration kSessionStep{50'000'000};  // sessions are checked at most this often
+constexpr Duration kSessionStep{50'000'000};     // sessions are checked at most this often
+constexpr Duration kGrowthDelay{1'000'000'000};  // brokers that start together are added together
 constexpr size_t kRebalanceMax = 1000;
 constexpr ptrdiff_t kSkippedPerBatch = 1000;  // partitions
 // A client whose connection was refused tries again after its back-off, up to 10 s in librdkafka: until then a broker
@@ -33,7 +34,8 @@ Controller::Controller(io::Runtime& runtime, Transport& transport, BrokerId self
       hooks_(std::move(hooks)),
       sessions_(options_.broker_session_timeout),
       session_timer_([this] { check_sessions(); }),
-      rebalance_timer_([this] { rebalance(); }) {}
+      rebalance_timer_([this] { rebalance(); }),
+      growth_timer_([this] { grow_topics(); }) {}
 
 Controller::~Controller() { *alive_ = false; }
 
@@ -67,6 +69,7 @@ void Controller::activate(const MetadataImage& committed, BrokerId former, bool 
   }
   if (former != self_) sessions_.suspect(former, runtime_.now());
   arm_sessions();
+  runtime_.arm_in(growth_timer_, kGrowthDelay);
   if (options_.auto_leader_rebalance) runtime_.arm_in(rebalance_timer_, options_.leader_imbalance_check_interval);
 }
 
@@ -76,6 +79,7 @@ void Controller::deactivate() {
   auto term = std::exchange(term_, nullptr);
   runtime_.disarm(session_timer_);
   runtime_.disarm(rebalance_timer_);
+  runtime_.disarm(growth_timer_);
   term->runtime.fail(ErrorCode::not_controller);
 }
 
@@ -111,11 +115,31 @@ void Controller::run(const Request& request, Reply<Response> reply, Decide decid
 
 void Controller::handle(const wire::BrokerRegistrationRequest& r, RequestContext,
                         Reply<wire::BrokerRegistrationResponse> reply) {
-  auto* session = active() ? sessions_.find(r.broker_id) : nullptr;
-  bool alive = session && runtime_.now() - session->last_contact < options_.broker_session_timeout;
+  if (!held_against(r.broker_id, r.incarnation_id)) return enlist(r, {}, std::move(reply));
+  if (r.broker_id == self_) return enlist(r, hooks_.incarnation_id, std::move(reply));
+  // On the lane that stays open to the registered process. A fenced one has hardly anything to lose by a late answer.
+  const bool fenced = term_->state.image().broker(r.broker_id)->fenced;
+  ask_identity(transport_, r.broker_id, Lane::probe, fenced ? kProbeTimeout : options_.broker_session_timeout / 2,
+               [this, alive = alive_, r, reply = std::move(reply)](Result<NodeIdentity> found) {
+                 if (*alive) enlist(r, found ? found->incarnation_id : Uuid(), reply);
+               });
+}
+
+bool Controller::held_against(BrokerId broker, const Uuid& claimant) {
+  const BrokerImage* known = active() ? term_->state.image().broker(broker) : nullptr;
+  const auto* session = sessions_.find(broker);
+  return known && known->incarnation_id != claimant && claimant != hooks_.incarnation_id && session &&
+         runtime_.now() - session->last_contact < options_.broker_session_timeout;
+}
+
+void Controller::enlist(const wire::BrokerRegistrationRequest& r, const Uuid& at_address,
+                        Reply<wire::BrokerRegistrationResponse> reply) {
+  const bool alive = held_against(r.broker_id, r.incarnation_id);
   std::string news;
   run<wire::BrokerRegistrationResponse>(r, std::move(reply), [&](const ControllerContext& c) {
-    auto d = decide(c, r, alive);
+    auto d = decide(c, r, alive, at_address);
+    if (d && d->response.error_code != 0 && d->response.broker_epoch >= 0)
+      WEIR_WARN("controller: a second process with the id of broker {} is refused", r.broker_id);
     if (d && d->response.error_code == 0) sessions_.registered(r.broker_id, runtime_.now());
     if (!d || d->response.error_code != 0 || d->records.empty()) return d;
     news = fmt::format("broker {} is registered with epoch {}", r.broker_id, d->response.broker_epoch);
@@ -135,10 +159,14 @@ void Controller::handle(const wire::BrokerHeartbeatRequest& r, RequestContext,
     const BrokerImage* b = c.image.broker(r.broker_id);
     bool was_fenced = b && b->fenced;
     bool was_read_only = b && b->read_only;
-    if (b && b->epoch == r.broker_epoch) sessions_.contact(r.broker_id, r.current_metadata_offset, runtime_.now());
+    if (b && b->epoch == r.broker_epoch) {
+      sessions_.contact(r.broker_id, r.current_metadata_offset, runtime_.now());
+      sessions_.find(r.broker_id)->internal_topics = r.internal_topics;
+    }
     auto d = decide(c, r, sessions_);
     if (d && was_fenced && !d->response.is_fenced && !d->records.empty()) {
       unfenced = true;
+      runtime_.arm_in(growth_timer_, kGrowthDelay);
       ask(r.broker_id);
     } else if (d && !d->records.empty() && !r.want_shut_down && !r.want_fence) {
       WEIR_INFO("controller: broker {} {}, {} partitions change", r.broker_id,
@@ -214,12 +242,13 @@ void Controller::probe(BrokerId broker) {
 
 void Controller::ask(BrokerId broker) {
   if (broker == self_) return sessions_.answered(broker, runtime_.now());
-  call<wire::ApiVersionsResponse>(
-      transport_, broker, Lane::probe, wire::ApiVersionsRequest{}, 0, options_.broker_session_timeout,
-      [this, alive = alive_, broker, term = std::weak_ptr<Term>(term_)](Result<wire::ApiVersionsResponse> answer) {
-        if (!*alive || term.expired() || term.lock() != term_ || !answer) return;
-        sessions_.answered(broker, runtime_.now());
-      });
+  ask_identity(transport_, broker, Lane::probe, options_.broker_session_timeout,
+               [this, alive = alive_, broker, term = std::weak_ptr<Term>(term_)](Result<NodeIdentity> found) {
+                 if (!*alive || term.expired() || term.lock() != term_ || !found) return;
+                 const BrokerImage* b = term_->state.image().broker(broker);
+                 if (found->incarnation_id.is_zero() || (b && b->incarnation_id == found->incarnation_id))
+                   sessions_.answered(broker, runtime_.now());
+               });
 }
 
 void Controller::check_sessions() {
@@ -264,9 +293,20 @@ void Controller::rebalance() {
   runtime_.arm_in(rebalance_timer_, options_.leader_imbalance_check_interval);
 }
 
+void Controller::grow_topics() {
+  if (!active()) return;
+  const TopicGrowth growth = grow_internal_topics(context(), sessions_);
+  if (growth.postponed) runtime_.arm_in(growth_timer_, kGrowthDelay);
+  if (!growth.records.empty()) change(growth.records, "internal topics with too few replicas get more");
+}
+
 // --- topics, configs, partitions
 
 void Controller::handle(const wire::CreateTopicsRequest& r, RequestContext, Reply<wire::CreateTopicsResponse> reply) {
+  // The broker that asks may not know yet of others that have just joined.
+  if (active() && std::ranges::any_of(r.topics, [](const auto& topic) { return topic.name.starts_with("__weir_"); }) &&
+      !growth_timer_.armed())
+    runtime_.arm_in(growth_timer_, kGrowthDelay);
   run<wire::CreateTopicsResponse>(r, std::move(reply), [&](const ControllerContext& c) { return decide(c, r); });
 }
 void Controller::handle(const wire::DeleteTopicsRequest& r, RequestContext x, Reply<wire::DeleteTopicsResponse> reply) {

@@ -29,6 +29,7 @@ class Controller {
   struct Hooks {
     std::function<Result<Offset>(const MetadataRecords&)> append;
     std::function<Offset()> log_end;
+    Uuid incarnation_id;  // of this process
   };
   Controller(io::Runtime& runtime, Transport& transport, BrokerId self, ControllerOptions options, Hooks hooks);
   ~Controller();
@@ -84,6 +85,10 @@ class Controller {
   ControllerContext context() const;
   template <class Response, class Request, class Decide>
   void run(const Request& request, Reply<Response> reply, Decide decide);
+  void enlist(const wire::BrokerRegistrationRequest& r, const Uuid& at_address,
+              Reply<wire::BrokerRegistrationResponse> reply);
+  /// Whether the broker's session lasts, and belongs to another process than `claimant`.
+  bool held_against(BrokerId broker, const Uuid& claimant);
   void fence(BrokerId broker, const char* why);
   void change(const MetadataRecords& records, std::string what);
   void log_at_commit(std::string what);
@@ -94,6 +99,8 @@ class Controller {
   void check_sessions();
   void arm_sessions();
   void rebalance();
+  /// Runs after a broker has joined, and after an election. An operator who drains a broker is not overruled before.
+  void grow_topics();
   /// Call this when settings may have changed: eligible leader replicas keep a partition from committing.
   void clear_elrs();
 
@@ -109,6 +116,7 @@ class Controller {
   std::map<BrokerId, MonoTime> gave_up_at_;   // IsrChanger::kGivenUpFor
   io::Timer session_timer_;
   io::Timer rebalance_timer_;
+  io::Timer growth_timer_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

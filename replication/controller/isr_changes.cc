@@ -155,8 +155,9 @@ Result<ControllerDecision<wire::AssignReplicasToDirsResponse>> decide(const Cont
 Result<ControllerDecision<wire::AllocateProducerIdsResponse>> decide(const ControllerContext& c,
                                                                      const wire::AllocateProducerIdsRequest& r) {
   ControllerDecision<wire::AllocateProducerIdsResponse> d;
+  // A node without the broker role has no epoch. It needs ids for the commands of `weir` that connect to it.
   const BrokerImage* broker = c.image.broker(r.broker_id);
-  if (!broker || broker->epoch != r.broker_epoch) {
+  if (r.broker_id < 0 || r.broker_epoch != (broker ? broker->epoch : -1)) {
     d.response.error_code = number(ErrorCode::stale_broker_epoch);
     return d;
   }

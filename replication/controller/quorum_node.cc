@@ -35,17 +35,23 @@ wire::UpdateFeaturesResponse kraft_version_refusal(int16_t level, const Error& w
   return r;
 }
 
+QuorumNodeOptions with_incarnation(QuorumNodeOptions options, Random& random) {
+  if (options.incarnation_id.is_zero()) options.incarnation_id = Uuid::from_random(random.next(), random.next());
+  return options;
+}
+
 class Node final : public QuorumNode, private QuorumListener {
  public:
   Node(io::Runtime& runtime, log::LogSet& logs, Transport& transport, QuorumNodeOptions options)
       : runtime_(runtime),
         transport_(transport),
-        options_(std::move(options)),
+        options_(with_incarnation(std::move(options), runtime.random())),
         publisher_(options_.cluster_id),
         driver_(runtime, logs, transport, *this,
                 {.node_id = options_.node_id,
                  .cluster_id = options_.cluster_id,
                  .directory_id = options_.directory_id,
+                 .incarnation_id = options_.incarnation_id,
                  .is_controller = options_.is_controller,
                  .voters = VoterSet(options_.voters),
                  .dynamic_voters = options_.dynamic_voters,
@@ -54,10 +60,12 @@ class Node final : public QuorumNode, private QuorumListener {
                  .timing = options_.quorum,
                  .snapshots = options_.snapshots,
                  .readmit = options_.readmit_voter,
+                 .is_own_listener = options_.is_own_listener,
                  .on_foreign_metadata = options_.on_foreign_metadata}),
         controller_(runtime, transport, options_.node_id, options_.controller,
                     {.append = [this](const MetadataRecords& records) { return append(records); },
-                     .log_end = [this] { return driver_.log_end(); }}),
+                     .log_end = [this] { return driver_.log_end(); },
+                     .incarnation_id = options_.incarnation_id}),
         channel_(runtime, transport, options_.node_id,
                  [this] { return started_ && driver_.trusts_leaders() ? driver_.state().leader() : kNoBroker; }),
         lifecycle_(runtime, lifecycle_options(), lifecycle_channel()),
@@ -95,7 +103,7 @@ class Node final : public QuorumNode, private QuorumListener {
   const ImagePtr& image() const override { return publisher_.image(); }
   bool is_leader() const override { return controller_.active() && driver_.state().leads(); }
   void on_broker_epoch(std::function<void(BrokerEpoch)> heard) override { lifecycle_.on_epoch(std::move(heard)); }
-  void on_unfenced(std::function<void()> heard) override {
+  void on_ready(std::function<void()> heard) override {
     on_ready_ = heard;
     lifecycle_.on_unfenced(std::move(heard));
   }
@@ -114,12 +122,14 @@ class Node final : public QuorumNode, private QuorumListener {
     v.log_end = driver_.log_end();
     v.durable = driver_.durable();
     v.replicas = driver_.replicas();
+    v.voter_problems = driver_.voter_problems();
     v.controller_active = is_leader();
     v.broker_epoch = lifecycle_.epoch();
     v.broker_fenced = lifecycle_.fenced();
     return v;
   }
 
+  NodeIdentity identity() const override { return driver_.identity(); }
   VoterSet voters() const override { return started_ ? driver_.state().voters() : VoterSet(); }
   int16_t kraft_version() const override {
     return started_ && driver_.state().history().recorded_below(driver_.state().high_watermark());
@@ -260,8 +270,6 @@ class Node final : public QuorumNode, private QuorumListener {
   }
 
   BrokerLifecycle::Options lifecycle_options() {
-    if (options_.incarnation_id.is_zero())
-      options_.incarnation_id = Uuid::from_random(runtime_.random().next(), runtime_.random().next());
     wire::BrokerRegistrationRequest r;
     r.broker_id = options_.node_id;
     r.cluster_id = options_.cluster_id;
@@ -271,7 +279,8 @@ class Node final : public QuorumNode, private QuorumListener {
     for (const FeatureRange& f : supported_features()) r.features.push_back({f.name, f.min, f.max});
     r.rack = options_.rack;
     r.log_dirs = options_.log_dirs;
-    return {std::move(r), options_.heartbeat_interval, options_.controller.broker_session_timeout};
+    return {std::move(r), options_.heartbeat_interval, options_.controller.broker_session_timeout,
+            options_.internal_topics, [this] { driver_.end_node(duplicate_node(options_.node_id)); }};
   }
   BrokerLifecycle::Channel lifecycle_channel() {
     return {

@@ -33,6 +33,7 @@
 #include "replication/controller/controller_options.h"
 #include "replication/metadata/image.h"
 #include "replication/partition/replica_manager.h"
+#include "replication/quorum/identity.h"
 #include "replication/quorum/quorum_options.h"
 #include "replication/quorum/voter_set.h"
 #include "replication/transport.h"
@@ -56,8 +57,10 @@ struct QuorumNodeOptions {
   std::string peer_listener;  // inter.broker.listener.name: which of a broker's listeners peers use; empty: the first
                               // one
   std::optional<std::string> rack;
-  Uuid incarnation_id;                       // zero: drawn at random
-  Duration heartbeat_interval{400'000'000};  // broker.heartbeat.interval.ms (ours)
+  std::vector<wire::BrokerHeartbeatRequest::InternalTopic> internal_topics;  // as this broker is configured
+  std::function<bool(const io::Endpoint&)> is_own_listener;                  // QuorumDriverOptions::is_own_listener
+  Uuid incarnation_id;                                                       // zero: drawn at random
+  Duration heartbeat_interval{400'000'000};                                  // broker.heartbeat.interval.ms (ours)
   QuorumOptions quorum;
   SnapshotOptions snapshots;
   ControllerOptions controller;
@@ -73,8 +76,9 @@ struct QuorumView {
   BrokerId voted_for = kNoBroker;  // in `epoch`
   Offset high_watermark = 0, log_end = 0, durable = 0;
   std::vector<QuorumReplicaView> replicas;  // on the leader all, with progress; elsewhere only the voters' ids
-  bool controller_active = false;           // leads, and its state is complete
-  BrokerEpoch broker_epoch = -1;            // this broker's registration
+  std::vector<VoterProblem> voter_problems;
+  bool controller_active = false;  // leads, and its state is complete
+  BrokerEpoch broker_epoch = -1;   // this broker's registration
   bool broker_fenced = true;
 };
 
@@ -107,14 +111,16 @@ class QuorumNode : public IsrChanger {
   /// Whether this node leads the quorum and its controller is active.
   virtual bool is_leader() const = 0;
   virtual QuorumView view() const = 0;
+  virtual NodeIdentity identity() const = 0;
   /// As far as this node's log tells.
   virtual VoterSet voters() const = 0;
   /// The committed level of the feature: 0 with static voters, otherwise 1.
   virtual int16_t kraft_version() const = 0;
   /// `heard` is called each time this broker is registered, with its epoch.
   virtual void on_broker_epoch(std::function<void(BrokerEpoch)> heard) = 0;
-  /// `heard` is called when this broker is first unfenced after a registration: the node is ready.
-  virtual void on_unfenced(std::function<void()> heard) = 0;
+  /// `heard` is called when this broker is first unfenced after a registration. Without the broker role, it is called
+  /// once the node has caught up with a leader.
+  virtual void on_ready(std::function<void()> heard) = 0;
 
   /// Reports whether this broker's log directory takes records. While it does not, other replicas lead if they can.
   virtual void report_storage(bool can_write) = 0;

@@ -24,6 +24,8 @@ constexpr size_t kDeliverBytes = 1 << 20;
 constexpr uint64_t kSegmentBytesMin = 64 << 10;
 constexpr Duration kProbeTimeout{200'000'000};
 constexpr Duration kStopPatience{300'000'000};
+constexpr Duration kFoundingPause{500'000'000};  // a leader's retry, and the back-off of its connection
+constexpr Duration kCommitPatience{5'000'000'000};
 
 // "quorum-state": version (u8), epoch, voted for, leader (i32 each), little-endian. Version 2 marks a joining voter,
 // version 1 any other.
@@ -85,7 +87,11 @@ QuorumDriver::QuorumDriver(io::Runtime& runtime, log::LogSet& logs, Transport& t
       park_timer_([this] { wake_parked(); }),
       stop_timer_([this] {
         if (auto done = std::exchange(stopped_, nullptr)) done();
-      }) {}
+      }),
+      watch_(
+          runtime, transport,
+          {.self = [this] { return identity(); }, .voters = [this]() -> const VoterSet& { return state_->voters(); }}) {
+}
 
 QuorumDriver::~QuorumDriver() {
   *alive_ = false;
@@ -93,6 +99,7 @@ QuorumDriver::~QuorumDriver() {
 }
 
 Status QuorumDriver::start() {
+  TRY(check_no_rival());
   const std::vector<uint8_t> written = logs_.read_cell(kCellName);
   TRY_ASSIGN(ElectionCell cell, decode_cell(written));
   TopicPartition tp{kMetadataTopic, 0};
@@ -120,9 +127,15 @@ Status QuorumDriver::start() {
                      "stop this node, empty the directory and let it catch up from a majority of healthy voters");
   }
   QuorumTiming timing{.fetch_timeout = options_.timing.fetch_timeout,
-                      .election_timeout = options_.timing.election_timeout};
+                      .election_timeout = options_.timing.election_timeout,
+                      .founding_pause = options_.dynamic_voters ? kFoundingPause : Duration{0}};
   TRY_ASSIGN(VoterHistory voters, load_voters());
-  const LocalReplica self{options_.node_id, options_.directory_id, options_.bootstrap_servers.size()};
+  std::optional<io::Endpoint> unchecked;
+  if (const Voter* own = voters.latest().find(options_.node_id);
+      own && options_.is_own_listener && !options_.is_own_listener(own->endpoint))
+    unchecked = own->endpoint;
+  const LocalReplica self{options_.node_id, options_.directory_id, options_.bootstrap_servers.size(),
+                          unchecked.has_value()};
   state_ = std::make_unique<QuorumState>(self, std::move(voters), timing, *log_view_, runtime_.random());
   for (size_t i = 0; i < self.bootstrap_servers; ++i)
     transport_.set_endpoint(bootstrap_server(i), options_.bootstrap_servers[i]);
@@ -134,7 +147,7 @@ Status QuorumDriver::start() {
     // It would forget topics, and then delete their records.
     if (lacks && state_->is_only_voter() && !had_other_voters() && !options_.readmit)
       return Error(
-          ErrorCode::corrupt_message, "quorum",
+          ErrorCode::not_found, "quorum",
           fmt::format("this node lost metadata records, and no other controller has them: its log ends at {} "
                       "and reached {} before. Put back a copy of its log directory. To go on with the metadata "
                       "that is left, and lose the topics that it lacks, run `weir quorum admit -c` with the "
@@ -165,11 +178,14 @@ Status QuorumDriver::start() {
   }
   out.high_watermark_moved = state_->high_watermark() > 0;
   carry_out(out);
+  watch_.start();
+  if (unchecked) check_own_address(*unchecked);
   return {};
 }
 
 void QuorumDriver::stop(std::function<void()> resigned) {
   auto done = [this, resigned = std::move(resigned)] { snapshots_.stop(resigned); };
+  watch_.stop();
   QuorumEffects out;
   state_->on_stop(runtime_.now(), out);
   bool wait = !out.end_epoch_to.empty();
@@ -257,9 +273,30 @@ void QuorumDriver::tick() {
   if (!state_->leads()) return;
   tell_voters();
   update_own_endpoint();
+  look_for_rivals();
+  watch_commits();
+}
+
+/// A leader that a majority fetches from stays in office, even if no disk takes its records.
+void QuorumDriver::watch_commits() {
+  const Offset committed = state_->high_watermark();
+  if (committed != stall_.at || committed == log_end()) {
+    if (stall_.told) WEIR_INFO("quorum: metadata is being committed again");
+    stall_ = {committed, runtime_.now()};
+  } else if (runtime_.now() - stall_.since >= kCommitPatience && !std::exchange(stall_.told, true)) {
+    std::string ends;
+    for (const QuorumReplicaView& v : replicas())
+      if (v.voter) ends += fmt::format(", {} on node {}", v.id == options_.node_id ? durable() : v.log_end, v.id);
+    WEIR_WARN(
+        "quorum: this node leads, but has committed nothing for {} s, so topics and leaders cannot change. Its log "
+        "ends at {}; on disk it reaches{}. Check the disks and logs of the voters that are behind",
+        kCommitPatience / std::chrono::seconds(1), log_end(), ends.substr(1));
+  }
 }
 
 void QuorumDriver::begin_leading(QuorumEffects& out) {
+  stall_ = {};
+  if (log_end() == 0) founded_at_ = runtime_.now();
   const ElectionCell& cell = state_->cell();
   trusts_leaders_ = true;
   log_->begin_epoch(cell.epoch);
@@ -337,12 +374,6 @@ void QuorumDriver::note_refusal(BrokerId from, ErrorCode why) {
         "quorum: {} belongs to another cluster than this node (cluster.id {}): compare meta.properties in the log "
         "directories of both, and format the wrong one again",
         peer_name(from), options_.cluster_id);
-  else if (const Voter* voter = state_->voters().find(from); voter && why == ErrorCode::invalid_voter_key)
-    WEIR_ERROR(
-        "quorum: node {0} does not vote, because it no longer has the log directory {1}. Run `weir quorum remove {0}` "
-        "and `weir quorum add`. Without a leader, format it again with --initial-controllers, naming all voters with "
-        "the directory ids that they had, and run `weir quorum admit`",
-        from, voter->directory_id.to_string());
 }
 
 void QuorumDriver::take_no_part() {
@@ -377,6 +408,7 @@ void QuorumDriver::fetch() {
   wire::FetchRequest r;
   r.cluster_id = options_.cluster_id;
   r.replica_id = r.replica_state.replica_id = options_.node_id;
+  r.replica_state.incarnation_id = options_.incarnation_id;
   // Several responses must fit into the time after which a silent leader is challenged.
   const Duration wait = state_->seeks_end() || compares
                             ? Duration{0}
@@ -408,6 +440,8 @@ void QuorumDriver::fetch() {
 /// `offset`: where the fetch began; kNoOffset if it asked for this log's last batch.
 void QuorumDriver::fetched(BrokerId from, LeaderEpoch epoch, Offset offset, Result<wire::FetchResponse> answer) {
   fetch_in_flight_ = false;
+  if (answer && answer->error_code == static_cast<int16_t>(ErrorCode::duplicate_broker_registration))
+    return end_node(duplicate_node(options_.node_id));
   if (!answer || answer->error_code != 0 || answer->responses.empty() || answer->responses[0].partitions.empty()) {
     state_->fetch_failed();
     compared_in_ = kNoLeaderEpoch;
@@ -442,7 +476,9 @@ void QuorumDriver::fetched(BrokerId from, LeaderEpoch epoch, Offset offset, Resu
     if (!found) runtime_.arm_in(fetch_backoff_, kFetchBackoff);
   }
   carry_out(out);
+  watch_leader_epoch(a);
   if (!from_leader || storage_failed_ || log_->log_end_offset() < p.high_watermark) return;
+  if (offset != kNoOffset && p.high_watermark > 0) check_voters_agree();
   tell_voters();
   update_own_endpoint();
 }

@@ -24,6 +24,7 @@
 #include "replication/quorum/quorum_state.h"
 #include "replication/quorum/snapshot_store.h"
 #include "replication/quorum/voter_records.h"
+#include "replication/quorum/voter_watch.h"
 #include "replication/transport.h"
 
 namespace weir::replication {
@@ -55,6 +56,7 @@ struct QuorumDriverOptions {
   BrokerId node_id = kNoBroker;
   std::string cluster_id;
   Uuid directory_id;
+  Uuid incarnation_id;
   bool is_controller = true;  // process.roles: this node may become a voter
   VoterSet voters;            // the initial ones (VoterHistory)
   bool dynamic_voters = false;
@@ -63,8 +65,11 @@ struct QuorumDriverOptions {
   QuorumOptions timing;
   SnapshotOptions snapshots;
   bool readmit = false;  // vote although this log is empty or has lost records
+  /// Whether this process certainly listens at an address. A voter asks who answers at any other address of its own
+  /// before it campaigns. Optional: without it, it does not ask.
+  std::function<bool(const io::Endpoint&)> is_own_listener;
   /// Called if this node can take no part as it is, after the reason was logged: the leader lacks records that are
-  /// committed here, or records here are damaged, which a restart mends. Optional.
+  /// committed here, the node or its cluster is running already, or records here are damaged. Optional.
   std::function<void(const Error&)> on_foreign_metadata;
 };
 
@@ -77,7 +82,8 @@ class QuorumDriver : private log::LogListener {
                QuorumDriverOptions options);
   ~QuorumDriver() override;
 
-  /// Opens or creates the metadata log. Errors: the log's; malformed if the stored election state is unusable.
+  /// Opens or creates the metadata log. Errors: the log's; others, with the next step, if the
+  /// log directory cannot be used as it is.
   Status start();
   /// Resigns with EndQuorumEpoch. Calls `done` when the others have responded, or after a short timeout.
   void stop(std::function<void()> done);
@@ -108,6 +114,10 @@ class QuorumDriver : private log::LogListener {
   Offset log_end() const { return log_ ? log_->log_end_offset() : 0; }
   Offset durable() const { return log_ ? log_->durable_offset() : 0; }
   std::vector<QuorumReplicaView> replicas() const;
+  std::vector<VoterProblem> voter_problems() const { return watch_.problems(); }
+  NodeIdentity identity() const;
+  /// Logs `why`, takes no further part, and calls on_foreign_metadata.
+  void end_node(const Error& why);
   /// The controller listener of a voter or of the leader, which the driver sets on the Transport; null for other nodes.
   const io::Endpoint* endpoint_of(BrokerId node) const;
 
@@ -148,6 +158,17 @@ class QuorumDriver : private log::LogListener {
     uint32_t crc = 0;
   };
 
+  /// The high watermark of a leader with uncommitted records, and since when it has been there.
+  struct Stall {
+    Offset at = kNoOffset;
+    MonoTime since;
+    bool told = false;
+  };
+  /// Responses in a row that name a leader of an epoch before that of this node's committed records.
+  struct OlderLeader {
+    MonoTime first, last;
+  };
+
   void on_durable(Offset durable) override;
   void on_log_start_durable() override;
   void on_storage_failed(const Error& error) override;
@@ -170,11 +191,13 @@ class QuorumDriver : private log::LogListener {
   void tell_leader();
   void arm();
   void tick();
+  void watch_commits();
 
   void fetch();
   void fetched(BrokerId from, LeaderEpoch epoch, Offset offset, Result<wire::FetchResponse> answer);
   void apply_fetch(const wire::FetchResponse::PartitionData& p, Offset offset, QuorumEffects& out);
   void probe_leader();
+  void serve_fetch(Parked parked, bool may_wait);
   void answer_fetch(Parked& p, ErrorCode error, const FetchVerdict& verdict);
   void wake_parked();
   void schedule_wake();
@@ -186,7 +209,17 @@ class QuorumDriver : private log::LogListener {
   void compare_last_batch(const wire::FetchResponse::PartitionData& p, QuorumEffects& out);
   void trust_leader();
   void truncate_log(Offset to, QuorumEffects& out);
-  void refuse_to_forget(Offset agreed);
+  void refuse_to_forget(Offset agreed) { refuse_to_forget(agreed, state_->leader(), state_->cell().epoch); }
+  void refuse_to_forget(Offset agreed, BrokerId leader, LeaderEpoch epoch);
+  void watch_leader_epoch(const FetchAnswer& answer);
+
+  // quorum_identity.cc
+  void check_own_address(const io::Endpoint& at);
+  bool leads_alone() const;
+  Status check_no_rival() const;
+  void look_for_rivals();
+  void on_rival(BrokerId leader);
+  void check_voters_agree();
 
   // quorum_snapshots.cc
   Status load_snapshot(bool new_log);
@@ -242,6 +275,7 @@ class QuorumDriver : private log::LogListener {
   io::Timer fetch_backoff_;
   io::Timer park_timer_;
   io::Timer stop_timer_;
+  VoterWatch watch_;
 
   int cells_in_flight_ = 0;
   Offset committed_on_disk_ = 0;
@@ -280,6 +314,11 @@ class QuorumDriver : private log::LogListener {
   bool checking_voter_ = false;  // its endpoint
   Offset voters_told_ = 0;       // VoterHistory::end() at the last log line about them
   MonoTime next_move_;           // when this voter may ask again for its endpoint to be recorded
+  MonoTime next_own_check_{INT64_MIN / 2};
+  MonoTime next_rival_check_{INT64_MIN / 2};
+  std::optional<MonoTime> founded_at_;  // if this process wrote the first record of the log
+  std::optional<OlderLeader> older_leader_;
+  Stall stall_;
   std::function<void()> stopped_;
   int end_epochs_ = 0;  // EndQuorumEpoch requests without a response yet
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

@@ -60,11 +60,23 @@ void QuorumDriver::truncate_log(Offset to, QuorumEffects& out) {
   state_->on_truncated(out);
 }
 
+/// A majority has been in the epoch of this node's last committed record, so the leader of an earlier one resigns
+/// within its timeout. One that stays in office has another history, and never accepts this node's fetches for a
+/// comparison.
+void QuorumDriver::watch_leader_epoch(const FetchAnswer& answer) {
+  if (answer.leader == kNoBroker) return;
+  if (answer.epoch >= told_epoch_) return older_leader_.reset();
+  const MonoTime now = runtime_.now();
+  if (!older_leader_ || now - older_leader_->last > options_.timing.request_timeout) older_leader_ = {now, now};
+  older_leader_->last = now;
+  if (now - older_leader_->first >= options_.timing.fetch_timeout * 3)
+    refuse_to_forget(told_ - 1, answer.leader, answer.epoch);
+}
+
 /// The leader lacks the records from `agreed` on, although they are committed here. That can only happen if a majority
 /// lost records, so this node may hold the last copy.
-void QuorumDriver::refuse_to_forget(Offset agreed) {
-  if (storage_failed_) return;
-  const Error error(
+void QuorumDriver::refuse_to_forget(Offset agreed, BrokerId leader, LeaderEpoch epoch) {
+  end_node(Error(
       ErrorCode::inconsistent_voter_set, "quorum",
       fmt::format("node {0}, which leads the metadata quorum in epoch {1}, lacks metadata that is committed on this "
                   "node (at least offsets {2} to {3}). Directories of controllers were emptied or replaced by older "
@@ -72,10 +84,7 @@ void QuorumDriver::refuse_to_forget(Offset agreed) {
                   "stop all controllers, restore their directories or re-admit one with `weir quorum admit`, as "
                   "docs/operations.md describes; then start all. To go on with that of node {0}: move this node's log "
                   "directory away and start the node with an empty one",
-                  state_->leader(), state_->cell().epoch, agreed, state_->high_watermark()));
-  WEIR_ERROR("quorum: {}", error.detail);
-  take_no_part();
-  if (options_.on_foreign_metadata) options_.on_foreign_metadata(error);
+                  leader, epoch, agreed, state_->high_watermark())));
 }
 
 }  // namespace weir::replication

@@ -40,4 +40,12 @@ struct QuorumReplicaView {
   Duration last_caught_up_ago{-1};
 };
 
+/// Why a voter cannot vote.
+struct VoterProblem {
+  BrokerId id = kNoBroker;
+  std::string kind;  // down, other_cluster, other_node, other_directory, lacks_metadata, apart
+  std::string text;  // follows "Node N cannot vote: ", and names the next step
+  bool operator==(const VoterProblem&) const = default;
+};
+
 }  // namespace weir::replication

@@ -60,8 +60,7 @@ void QuorumDriver::send_vote(const QuorumEffects::Vote& vote) {
           if (answer->error_code != 0) return note_refusal(vote.to, static_cast<ErrorCode>(answer->error_code));
           if (answer->topics.empty() || answer->topics[0].partitions.empty()) return;
           const auto& p = answer->topics[0].partitions[0];
-          if (p.error_code != 0 && p.error_code != number(ErrorCode::fenced_leader_epoch))
-            return note_refusal(vote.to, static_cast<ErrorCode>(p.error_code));
+          if (p.error_code != 0 && p.error_code != number(ErrorCode::fenced_leader_epoch)) return;
           QuorumEffects out;
           state_->on_vote_answer(vote.to, vote.ask,
                                  {.granted = p.vote_granted, .epoch = p.leader_epoch, .leader = p.leader_id},
@@ -92,12 +91,13 @@ void QuorumDriver::send_begin_epoch(BrokerId to) {
   leave([this, to, r = begin_epoch_request(*state_->voters().find(to))] {
     call<wire::BeginQuorumEpochResponse>(
         transport_, to, Lane::quorum, r, wire::BeginQuorumEpochRequest::kMaxVersion, options_.timing.request_timeout,
-        [this, alive = alive_, to](Result<wire::BeginQuorumEpochResponse> answer) {
+        [this, alive = alive_](Result<wire::BeginQuorumEpochResponse> answer) {
           if (!*alive || !answer || answer->topics.empty() || answer->topics[0].partitions.empty()) return;
           const auto& p = answer->topics[0].partitions[0];
-          if (p.error_code == 0) return;
-          if (p.error_code == number(ErrorCode::invalid_voter_key))
-            return note_refusal(to, ErrorCode::invalid_voter_key);
+          // A node that does not count as this voter, or this node as a voter, may know the leader of another cluster.
+          if (p.error_code == 0 || p.error_code == number(ErrorCode::invalid_voter_key) ||
+              p.error_code == number(ErrorCode::inconsistent_voter_set))
+            return;
           QuorumEffects out;
           state_->on_leader_heard(p.leader_id, p.leader_epoch, runtime_.now(), out);
           carry_out(out);
@@ -134,7 +134,7 @@ bool QuorumDriver::is_addressed(BrokerId voter, const Uuid& directory_id) const 
 /// Whether `sender` may campaign or lead. Only static voters are known for certain: otherwise this node's log may be
 /// behind, even behind the upgrade, which shows in a request that names this node's directory.
 bool QuorumDriver::may_be_voter(BrokerId sender, const Uuid& named_directory) const {
-  if (sender < 0 || sender == options_.node_id) return false;
+  if (sender < 0 || sender == options_.node_id || leads_alone()) return false;
   return state_->history().dynamic() || !named_directory.is_zero() || state_->voters().contains(sender);
 }
 
@@ -185,15 +185,17 @@ void QuorumDriver::handle(const wire::BeginQuorumEpochRequest& request, Reply<wi
   }
   QuorumEffects out;
   wire::BeginQuorumEpochResponse::PartitionData a;
-  if (!is_addressed(request.voter_id, p->voter_directory_id)) {
+  const bool addressed = is_addressed(request.voter_id, p->voter_directory_id);
+  // A leader of this cluster has a voter with this node's id, but this node believes that it is the only voter.
+  const bool claimed = request.cluster_id && request.voter_id == options_.node_id && state_->is_only_voter() &&
+                       p->leader_id >= 0 && p->leader_id != options_.node_id;
+  const bool joins = claimed && state_->joining() && state_->history().end() == 0;
+  if (claimed && !joins && (!addressed || leads_alone())) {
     a.error_code = number(ErrorCode::invalid_voter_key);
-    if (request.voter_id == options_.node_id && state_->is_only_voter() && !std::exchange(rival_told_, true))
-      WEIR_ERROR(
-          "quorum: node {} leads a cluster with this id, in which this node had another log directory. This directory "
-          "is a cluster of its own: stop the node, move the directory away, and format it with "
-          "--no-initial-controllers",
-          p->leader_id);
-  } else if (!may_be_voter(p->leader_id, p->voter_directory_id)) {
+    on_rival(p->leader_id);
+  } else if (!joins && !addressed) {
+    a.error_code = number(ErrorCode::invalid_voter_key);
+  } else if (!joins && !may_be_voter(p->leader_id, p->voter_directory_id)) {
     a.error_code = number(ErrorCode::inconsistent_voter_set);
   } else {
     a.error_code = number(state_->on_begin_epoch(p->leader_id, p->leader_epoch, runtime_.now(), out));
@@ -201,6 +203,7 @@ void QuorumDriver::handle(const wire::BeginQuorumEpochRequest& request, Reply<wi
       note_leader_endpoint(p->leader_id, at[0].host, at[0].port);
       if (at.size() > 1) moved_leader_ = Voter{p->leader_id, {}, {at[1].host, at[1].port}};
     }
+    if (!addressed) a.error_code = number(ErrorCode::invalid_voter_key);
   }
   a.leader_id = state_->leader();
   a.leader_epoch = state_->cell().epoch;
@@ -272,11 +275,24 @@ void QuorumDriver::handle(const wire::FetchRequest& request, int16_t version, Re
                 .deadline = runtime_.now() + Duration{std::max<int64_t>(0, request.max_wait_ms) * 1'000'000},
                 .reply = std::move(reply)};
   if (p.partition != 0) return answer_fetch(parked, ErrorCode::unknown_topic_or_partition, {});
+  const bool may_wait = request.max_wait_ms > 0;
+  if (!state_->leads() || replica == options_.node_id) return serve_fetch(std::move(parked), may_wait);
+  watch_.vouch(replica, request.replica_state.incarnation_id,
+               [this, parked = std::move(parked), may_wait](bool is_that_voter) mutable {
+                 if (is_that_voter) return serve_fetch(std::move(parked), may_wait);
+                 WEIR_WARN("quorum: a second process with the id of node {} is refused", parked.ask.replica);
+                 wire::FetchResponse r;
+                 r.error_code = number(ErrorCode::duplicate_broker_registration);
+                 parked.reply(std::move(r));
+               });
+}
+
+void QuorumDriver::serve_fetch(Parked parked, bool may_wait) {
   QuorumEffects out;
   FetchVerdict verdict = state_->on_fetch(parked.ask, runtime_.now(), out);
   carry_out(out);
   bool news = log_->log_end_offset() > parked.ask.offset || state_->high_watermark() > parked.known_high_watermark;
-  if (verdict.error != ErrorCode::none || verdict.diverging || verdict.snapshot || news || request.max_wait_ms <= 0 ||
+  if (verdict.error != ErrorCode::none || verdict.diverging || verdict.snapshot || news || !may_wait ||
       parked_.size() >= kParkedMax)
     return answer_fetch(parked, verdict.error, verdict);
   if (verdict.needs_record) {

@@ -45,7 +45,7 @@ Status QuorumDriver::load_snapshot(bool new_log) {
   if (!loaded_ && log_start == 0) return {};
   if (!loaded_)
     return Error(
-        ErrorCode::corrupt_message, "quorum",
+        ErrorCode::not_found, "quorum",
         fmt::format("this node's metadata log begins at offset {}, and no undamaged snapshot of what came before is "
                     "in {}. Put back a copy of the log directory, or move it away and start the node with an "
                     "empty one: it then fetches everything from the other nodes",

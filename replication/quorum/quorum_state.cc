@@ -45,9 +45,16 @@ void QuorumState::start(ElectionCell cell, Offset high_watermark, LogEnd had, Mo
   out.leader_changed = true;
   bootstrap_turn_ = random_.below(voters().size() + local_.bootstrap_servers);
   found_at_ = now + timing_.founding_wait;
+  listens_until_ = now + timing_.founding_pause;
+  address_unchecked_ = local_.address_unchecked;
   if (!may_lead()) return;
-  if (is_only_voter() && !incomplete() && !looks_for_cluster(now)) return become_prospective(now, out);
+  if (is_only_voter() && !incomplete() && !holds_back(now)) return become_prospective(now, out);
   wake_at_ = now + kStartDelay + draw(kStartDelay);
+}
+
+void QuorumState::on_address_checked(MonoTime now) {
+  if (std::exchange(address_unchecked_, false) && role_ == QuorumRole::unattached && is_only_voter())
+    wake_at_ = std::min(wake_at_, now);
 }
 
 // --- roles
@@ -338,6 +345,11 @@ bool QuorumState::displaces_voter(const FetchAsk& ask, MonoTime now) const {
 }
 
 FetchVerdict QuorumState::on_fetch(const FetchAsk& ask, MonoTime now, QuorumEffects& out) {
+  if (founding() && ask.replica >= 0 && ask.offset > 0 && !std::exchange(observer_has_records_, true))
+    WEIR_WARN(
+        "quorum: this node's metadata log is new, but node {} has records of the cluster's metadata, so no new cluster "
+        "is founded while a voter is missing. Start all controllers; if they are lost, see docs/operations.md",
+        ask.replica);
   if (ErrorCode error = check_fetch(ask.replica, ask.epoch); error != ErrorCode::none) return {.error = error};
   if (ask.offset < 0) return {.error = ErrorCode::invalid_request};
   const bool tracked = ask.replica != kNoBroker && !displaces_voter(ask, now);
@@ -478,7 +490,7 @@ void QuorumState::on_tick(MonoTime now, QuorumEffects& out) {
       break;
   }
   const bool campaigns = may_lead() && !stopping_;
-  if (campaigns && looks_for_cluster(now)) {
+  if (campaigns && holds_back(now)) {
     wake_at_ = now + kStartDelay;
     return;
   }
@@ -544,8 +556,7 @@ void QuorumState::fetch_failed() {
   if (++failed_fetches_ == kFetchesExplained && !may_lead())
     WEIR_WARN(
         "quorum: this node is not a voter and reaches no leader. Start the controllers, and check their addresses. "
-        "The first controllers of a new cluster are formatted with --standalone or --initial-controllers. If the "
-        "controllers run and were given new directories, they have lost this node's metadata: see docs/operations.md");
+        "The first controllers of a new cluster are formatted with --standalone or --initial-controllers");
 }
 
 const char* QuorumState::role_name() const {

@@ -34,7 +34,8 @@ class QuorumLog {
 struct LocalReplica {
   BrokerId id = kNoBroker;
   Uuid directory_id{};
-  size_t bootstrap_servers = 0;  // how many controller.quorum.bootstrap.servers it has
+  size_t bootstrap_servers = 0;    // how many controller.quorum.bootstrap.servers it has
+  bool address_unchecked = false;  // it does not campaign before on_address_checked()
 };
 /// Stands for the unknown node id of a bootstrap server.
 inline BrokerId bootstrap_server(size_t index) { return kNoBroker - 1 - static_cast<BrokerId>(index); }
@@ -93,6 +94,8 @@ struct QuorumTiming {
   /// How long the founder of a cluster waits for voters that do not answer: one of them may hold the cluster's metadata
   /// and still be starting.
   Duration founding_wait{3'000'000'000};
+  /// How long an only voter listens before it founds a cluster: a leader that has it as a voter calls within this time.
+  Duration founding_pause{0};
 };
 
 /// The rules of the metadata quorum: Raft as in KRaft, where followers fetch (KIP-595, KIP-853, KIP-996). Pure: events,
@@ -138,6 +141,8 @@ class QuorumState {
   /// The log was cut below `start`.
   void on_log_start(Offset start) { history_.forget_below(start); }
 
+  /// No other process with this node's id answers at its address.
+  void on_address_checked(MonoTime now);
   /// The durable offset of this node's log moved.
   void on_durable(QuorumEffects& out);
   /// The leader's process is certainly gone (its port refuses connections): campaign without waiting for a timeout.
@@ -174,6 +179,10 @@ class QuorumState {
   Offset high_watermark() const { return high_watermark_; }
   /// The leader as known here; -1 if unknown, and while this node campaigns.
   BrokerId leader() const { return role_ == QuorumRole::follower || leads() ? cell_.leader : kNoBroker; }
+  /// The same, but only if the leader has responded to this node.
+  BrokerId leader_in_contact() const { return leads() || heard_in_epoch_ ? leader() : kNoBroker; }
+  /// This node lacks records that it may have acknowledged, so it does not campaign.
+  bool incomplete() const { return log_end() < promised_end() || (joining() && !founding()); }
   /// The node to fetch from; -1: none. Without a leader, a node asks its bootstrap servers in turn, and an observer the
   /// voters, too.
   BrokerId fetch_from() const;
@@ -205,9 +214,11 @@ class QuorumState {
   void records_seen(BrokerId holder, LogEnd end);
   LeaderEpoch distant_epoch();
   void explain_rounds() const;
-  /// No voter that answered holds records, so electing a leader with an empty log loses none.
+  /// No voter that answered holds records, so electing a leader with an empty log loses none. If an observer holds
+  /// some, a silent voter presumably does, too.
   bool may_found(MonoTime now) const {
-    return tally_.granted().size() == voters().size() || (!tally_.any_rejected() && now >= found_at_);
+    return tally_.granted().size() == voters().size() ||
+           (!tally_.any_rejected() && !observer_has_records_ && now >= found_at_);
   }
   /// The log end that a candidate needs to get this node's vote. Raft relies on voters to keep what they acknowledged:
   /// one that lost records votes as if it still had them, and does not campaign until it has them again.
@@ -219,10 +230,10 @@ class QuorumState {
   }
   /// So it asks each of its bootstrap servers once before it founds a cluster.
   bool looks_for_cluster(MonoTime now) const {
-    return founding() && is_only_voter() && history_.dynamic() && failed_fetches_ < local_.bootstrap_servers &&
-           now < found_at_;
+    const bool unsure = failed_fetches_ < local_.bootstrap_servers || now < listens_until_;
+    return founding() && is_only_voter() && unsure && now < found_at_;
   }
-  bool incomplete() const { return log_end() < promised_end() || (joining() && !founding()); }
+  bool holds_back(MonoTime now) const { return address_unchecked_ || looks_for_cluster(now); }
   /// The leader has been silent for so long that another voter may consider it gone.
   bool leader_silent(MonoTime now) const { return now - heard_from_leader_ >= silence_.limit() / 2; }
   LogEnd log_end() const { return {log_.last_epoch(), log_.end_offset()}; }
@@ -252,9 +263,12 @@ class QuorumState {
   Offset leader_end_ = kNoOffset;             // joining follower: where the leader's log ended when we first reached it
   bool records_seen_ = false;                 // joining: another node has records
   MonoTime found_at_;                         // joining: when the wait for silent voters ends
-  bool heard_in_epoch_ = false;               // follower: the leader has responded in this epoch
-  bool leader_gone_ = false;                  // follower, prospective: the leader's process is known to be gone
-  bool round_over_ = false;                   // candidate, prospective: round over; the timer starts the next one
+  MonoTime listens_until_;                    // joining: see QuorumTiming::founding_pause
+  bool observer_has_records_ = false;         // joining: one fetched from the middle of a log
+  bool address_unchecked_ = false;
+  bool heard_in_epoch_ = false;  // follower: the leader has responded in this epoch
+  bool leader_gone_ = false;     // follower, prospective: the leader's process is known to be gone
+  bool round_over_ = false;      // candidate, prospective: round over; the timer starts the next one
   bool stopping_ = false;
   int rounds_ = 0;             // pre-vote rounds since the last leader; later ones take longer
   size_t bootstrap_turn_ = 0;  // which node is asked for the leader

@@ -155,8 +155,11 @@ void QuorumDriver::set_endpoints() {
 }
 
 void QuorumDriver::note_leader_endpoint(BrokerId node, const std::string& host, int32_t port) {
-  if (node != state_->cell().leader || node == options_.node_id || port <= 0 || port > UINT16_MAX) return;
+  if (port <= 0 || port > UINT16_MAX) return;
   const Voter reported{node, {}, {host, static_cast<uint16_t>(port)}};
+  // The leader with this node's id is either this node before its restart, or another process.
+  if (node == options_.node_id && !trusts_leaders_) check_own_address(reported.endpoint);
+  if (node != state_->cell().leader || node == options_.node_id) return;
   if (std::exchange(reported_leader_, reported) != reported) set_endpoints();
 }
 

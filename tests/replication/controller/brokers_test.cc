@@ -178,8 +178,7 @@ TEST(Brokers, ANewIncarnationNeedsTheOldOneGone) {
   EXPECT_EQ(w.did(decide(w.context(), stale, w.sessions)).error_code, number(ErrorCode::stale_broker_epoch));
 }
 
-/// A port has one owner: who listens where the live one did is its successor.
-TEST(Brokers, ANewIncarnationInTheSamePlaceNeedNotWait) {
+TEST(Brokers, OnlyTheProcessThatAnswersAtTheAddressNeedNotWait) {
   ControllerWorld w;
   wire::BrokerRegistrationRequest r;
   r.broker_id = 1;
@@ -188,7 +187,18 @@ TEST(Brokers, ANewIncarnationInTheSamePlaceNeedNotWait) {
   r.log_dirs = w.builder.state().broker(1)->log_dirs;
   r.listeners = {{"PLAINTEXT", "h1", 9093, 0}};
   ASSERT_EQ(w.builder.state().broker(1)->listeners.at(0).endpoint, (io::Endpoint{"h1", 9093}));
-  EXPECT_EQ(w.did(decide(w.context(), r, true)).error_code, 0);
+  const BrokerImage first = *w.builder.state().broker(1);
+  const auto refusal = [&](const Uuid& at_address) {
+    const auto a = w.did(decide(w.context(), r, true, at_address));
+    EXPECT_EQ(a.error_code, number(ErrorCode::duplicate_broker_registration));
+    return a.broker_epoch;
+  };
+  EXPECT_EQ(refusal({}), -1) << "an equal address and directory prove nothing";
+  EXPECT_EQ(refusal(first.incarnation_id), first.epoch) << "final";
+  r.log_dirs = {Uuid::from_random(7, 7)};
+  EXPECT_EQ(refusal(r.incarnation_id), -1) << "with an empty directory, it waits for the session";
+  r.log_dirs = first.log_dirs;
+  EXPECT_EQ(w.did(decide(w.context(), r, true, r.incarnation_id)).error_code, 0);
 }
 
 TEST(Brokers, AFencedBrokerThatLeavesIsLetGoAndStaysFenced) {

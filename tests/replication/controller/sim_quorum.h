@@ -21,7 +21,8 @@ class SimCluster;
 class SimTransport final : public Transport {
  public:
   SimTransport(SimCluster& cluster, BrokerId self) : cluster_(cluster), self_(self) {}
-  void set_endpoint(BrokerId node, const io::Endpoint&) override { known_.insert(node); }
+  /// The host "nodeN" is member N, whichever node id it runs with.
+  void set_endpoint(BrokerId node, const io::Endpoint& at) override { members_[node] = std::stoi(at.host.substr(4)); }
   void send(BrokerId to, Lane lane, int16_t api_key, int16_t version, std::function<BufferChain(int32_t)> encode,
             Duration timeout, std::function<void(Result<Buffer>)> done) override;
   void on_disconnect(std::function<void(BrokerId)> heard) override { heard_.push_back(std::move(heard)); }
@@ -37,7 +38,7 @@ class SimTransport final : public Transport {
  private:
   SimCluster& cluster_;
   const BrokerId self_;
-  std::set<BrokerId> known_;
+  std::map<BrokerId, BrokerId> members_;                            // by node id
   std::map<BrokerId, std::vector<std::function<void()>>> pending_;  // fail what a peer's death leaves unanswered
   std::vector<std::function<void(BrokerId)>> heard_;
 };

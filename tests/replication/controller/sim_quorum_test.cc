@@ -28,7 +28,7 @@ void SimCluster::serve(Member& m, const Buffer& frame, std::function<void(Buffer
   auto p = wire::parse_request(frame.slice(4));
   CHECK(p.ok(), "a peer's frame parses");
   if (p->header.api_key == wire::ApiVersionsRequest::kApiKey)
-    return reply(wire::encode_flat(wire::ApiVersionsResponse{}, p->header.api_version));
+    return reply(wire::encode_flat(wire::ApiVersionsResponse{.identity = m.node->identity()}, p->header.api_version));
 #define SERVE(Api) \
   if (serve_as<wire::Api##Request, wire::Api##Response>(m, *p, reply)) return;
   SERVE(Vote)
@@ -54,9 +54,10 @@ void SimCluster::serve(Member& m, const Buffer& frame, std::function<void(Buffer
   CHECK(false, "no handler", p->header.api_key);
 }
 
-void SimTransport::send(BrokerId to, Lane, int16_t, int16_t, std::function<BufferChain(int32_t)> encode,
+void SimTransport::send(BrokerId node, Lane, int16_t, int16_t, std::function<BufferChain(int32_t)> encode,
                         Duration timeout, std::function<void(Result<Buffer>)> done) {
-  CHECK(known_.count(to), "an endpoint was set", to);
+  CHECK(members_.count(node), "an endpoint was set", node);
+  const BrokerId to = members_[node];
   auto open = std::make_shared<bool>(true);
   auto finish = [open, done](Result<Buffer> r) {
     if (!std::exchange(*open, false)) return;
@@ -395,6 +396,7 @@ TEST(SimQuorum, ALoneControllerDoesNotGoOnWithoutMetadataThatItLost) {
     Status refused = c.try_start(1);
     ASSERT_FALSE(refused.ok());
     EXPECT_NE(refused.error().message().find("weir quorum admit"), std::string::npos) << refused.error().message();
+    EXPECT_EQ(refused.code(), ErrorCode::not_found) << "so that the sentence stands alone";
   }
   c.tweak = [&](QuorumNodeOptions& o) { o.readmit_voter = true; };
   c.start(1);

@@ -73,6 +73,20 @@ TEST_F(Histories, NorDoesOneThatWasOnlyCutOff) {
   expect_refusal();
 }
 
+TEST_F(Histories, ABrokerInALaterEpochSaysSoToo) {
+  begin(1U << 30U);
+  for (int election = 0; election < 2; ++election) {
+    cluster().kill(1);
+    cluster().start(1);
+    cluster().world().run_for(std::chrono::seconds(3));
+  }
+  ASSERT_EQ(cluster()[2].node->view().epoch, 3);
+  cluster().kill(2);
+  found_again();
+  cluster().start(2);
+  expect_refusal();
+}
+
 TEST_F(Histories, ABrokerDoesNotTakeTheSnapshotOfAnotherOne) {
   begin(2000);
   cluster().kill(2);

@@ -1,0 +1,28 @@
+#include "replication/quorum/identity.h"
+
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "replication/call.h"
+
+namespace weir::replication {
+
+void ask_identity(Transport& transport, BrokerId to, Lane lane, Duration timeout,
+                  std::function<void(Result<NodeIdentity>)> done) {
+  constexpr int16_t kFirstWithTags = 3;
+  call<wire::ApiVersionsResponse>(
+      transport, to, lane, wire::ApiVersionsRequest{"weir-node", "1"}, kFirstWithTags, timeout,
+      [done = std::move(done)](Result<wire::ApiVersionsResponse> answer) {
+        done(answer ? Result<NodeIdentity>(std::move(answer->identity)) : Result<NodeIdentity>(answer.error()));
+      });
+}
+
+Error duplicate_node(BrokerId id) {
+  return {ErrorCode::duplicate_broker_registration, "node",
+          fmt::format("another process is already running as node {} of this cluster, so this one ends. Give each node "
+                      "its own node.id and log directory; to replace the node, stop the other process first",
+                      id)};
+}
+
+}  // namespace weir::replication

@@ -1,0 +1,22 @@
+#pragma once
+#include <functional>
+#include <string>
+
+#include "base/wire/messages/api_versions.h"
+#include "replication/transport.h"
+
+namespace weir::replication {
+
+/// Which process answers at an address. An address, a node id and a log directory can all be copied; only the
+/// incarnation id, which each process draws at its start, tells two processes apart.
+using NodeIdentity = wire::ApiVersionsResponse::NodeIdentity;
+
+/// Asks the process at the address of `to`. A version that does not identify itself gives a default NodeIdentity.
+/// Errors: the transport's.
+void ask_identity(Transport& transport, BrokerId to, Lane lane, Duration timeout,
+                  std::function<void(Result<NodeIdentity>)> done);
+
+/// Why a second process with the id of a running node ends, with the next step.
+Error duplicate_node(BrokerId id);
+
+}  // namespace weir::replication

@@ -1,0 +1,114 @@
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/util/diag.h"
+#include "replication/quorum/quorum_driver.h"
+
+// The part of QuorumDriver that keeps this node from acting as a second process with a running node's id, or as a
+// second cluster with a running cluster's id.
+namespace weir::replication {
+namespace {
+
+constexpr const char* kRivalCell = "quorum-rival";
+constexpr BrokerId kOwnAddress = INT32_MIN + 1;  // the Transport's name for the address that others have for this node
+constexpr Duration kIdentityPatience = std::chrono::seconds(1);
+constexpr Duration kRivalsEvery = std::chrono::seconds(2);
+/// A cluster that has served for longer may be the one that counts, so a foreign request must not end it.
+constexpr Duration kNewCluster = std::chrono::seconds(60);
+constexpr Offset kFoundingRecords = 3;  // leader change, kraft.version and voters
+
+constexpr const char* kJoinInstead =
+    "To join that cluster, move this node's log directory away, and format a new one: with the cluster's "
+    "controller.quorum.voters, or with --no-initial-controllers and controller.quorum.bootstrap.servers";
+
+Error second_cluster() {
+  return {ErrorCode::invalid_config, "quorum",
+          fmt::format("this node is set up as the only controller of a cluster of its own, but another cluster with "
+                      "the same id is running. {}",
+                      kJoinInstead)};
+}
+
+}  // namespace
+
+NodeIdentity QuorumDriver::identity() const {
+  NodeIdentity self{.node_id = options_.node_id,
+                    .cluster_id = options_.cluster_id,
+                    .incarnation_id = options_.incarnation_id,
+                    .directory_id = options_.directory_id};
+  if (state_) {
+    self.leader_id = state_->leader_in_contact();
+    self.lacks_metadata = state_->incomplete();
+  }
+  return self;
+}
+
+void QuorumDriver::end_node(const Error& why) {
+  if (storage_failed_) return;
+  WEIR_ERROR("{}: {}", why.where, why.detail);
+  take_no_part();
+  if (options_.on_foreign_metadata) options_.on_foreign_metadata(why);
+}
+
+/// `at` is where the voters, or another node, expect this node. A process that has just been restarted finds itself.
+void QuorumDriver::check_own_address(const io::Endpoint& at) {
+  if (runtime_.now() < next_own_check_) return;
+  next_own_check_ = runtime_.now() + kIdentityPatience;
+  transport_.set_endpoint(kOwnAddress, at);
+  ask_identity(transport_, kOwnAddress, Lane::identity, kIdentityPatience,
+               [this, alive = alive_](Result<NodeIdentity> found) {
+                 if (!*alive) return;
+                 if (found && found->node_id == options_.node_id && found->cluster_id == options_.cluster_id &&
+                     found->incarnation_id != options_.incarnation_id)
+                   return end_node(duplicate_node(options_.node_id));
+                 state_->on_address_checked(runtime_.now());
+                 arm();
+               });
+}
+
+/// No other node has ever been a voter in this log, so none can lead or campaign in its history.
+bool QuorumDriver::leads_alone() const {
+  return state_->leads() && state_->is_only_voter() && state_->history().end() <= kFoundingRecords;
+}
+
+Status QuorumDriver::check_no_rival() const {
+  return logs_.read_cell(kRivalCell).empty() ? Status() : Status(second_cluster());
+}
+
+/// A cluster that was down when this one was founded, or that was founded at the same time, shows only later.
+void QuorumDriver::look_for_rivals() {
+  if (!leads_alone() || rival_told_ || runtime_.now() < next_rival_check_) return;
+  next_rival_check_ = runtime_.now() + kRivalsEvery;
+  for (size_t i = 0; i < options_.bootstrap_servers.size(); ++i) {
+    if (options_.is_own_listener && options_.is_own_listener(options_.bootstrap_servers[i])) continue;
+    ask_identity(transport_, bootstrap_server(i), Lane::identity, kIdentityPatience,
+                 [this, alive = alive_](Result<NodeIdentity> found) {
+                   if (!*alive || !found || !leads_alone() || found->cluster_id != options_.cluster_id) return;
+                   if (found->leader_id == kNoBroker || found->incarnation_id == options_.incarnation_id) return;
+                   if (found->leader_id != options_.node_id || found->node_id == options_.node_id)
+                     on_rival(found->leader_id);
+                 });
+  }
+}
+
+/// The cell keeps a supervisor's restart from serving the second cluster after all.
+void QuorumDriver::on_rival(BrokerId leader) {
+  if (std::exchange(rival_told_, true)) return;
+  WEIR_ERROR("quorum: node {} leads another cluster with this node's cluster id", leader);
+  if (!founded_at_ || runtime_.now() - *founded_at_ > kNewCluster) {
+    WEIR_ERROR("quorum: this node is a cluster of its own. {}", kJoinInstead);
+    return;
+  }
+  constexpr uint8_t kYes = 1;
+  logs_.write_cell(kRivalCell, ConstBytes(&kYes, 1), [this, alive = alive_](const Status&) {
+    if (*alive) end_node(second_cluster());
+  });
+}
+
+/// Call this when the log has all that the leader has committed. Static voters are not in the log, so this node would
+/// remain the only voter in its own view, and elect itself at the leader's next pause.
+void QuorumDriver::check_voters_agree() {
+  if (state_->is_only_voter() && state_->history().end() == 0) end_node(second_cluster());
+}
+
+}  // namespace weir::replication

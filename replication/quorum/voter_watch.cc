@@ -1,0 +1,120 @@
+#include "replication/quorum/voter_watch.h"
+
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/util/diag.h"
+
+namespace weir::replication {
+namespace {
+
+constexpr Duration kWatchRound = std::chrono::seconds(1);
+
+}  // namespace
+
+std::optional<VoterProblem> judge_voter(const Voter& voter, const NodeIdentity* found, const NodeIdentity& self) {
+  const std::string at = voter.endpoint.to_string();
+  const auto problem = [&](const char* kind, std::string text) {
+    return VoterProblem{voter.id, kind, std::move(text)};
+  };
+  if (found == nullptr)
+    return problem("down", fmt::format("it does not respond at {}. Start it, or correct that address", at));
+  if (found->incarnation_id.is_zero()) return std::nullopt;
+  if (found->cluster_id != self.cluster_id)
+    return problem("other_cluster",
+                   fmt::format("the node at {} has another cluster id. Correct that address, or format the node again "
+                               "with the id {}",
+                               at, self.cluster_id));
+  if (found->node_id != voter.id)
+    return problem("other_node", fmt::format("its address {} leads to node {}. Correct the address or its DNS entry",
+                                             at, found->node_id));
+  if (!voter.is(found->node_id, found->directory_id)) {
+    const std::string next =
+        self.leader_id == kNoBroker
+            ? "Start the other controllers. If they are no majority, format it again with --initial-controllers, "
+              "naming all voters with the directory ids that they had, and run `weir quorum admit`"
+            : fmt::format("Run `weir quorum remove {}`, then `weir quorum add -c` with its server.properties",
+                          voter.id);
+    return problem("other_directory",
+                   fmt::format("it no longer has the log directory {}. {}", voter.directory_id.to_string(), next));
+  }
+  if (found->lacks_metadata)
+    return problem("lacks_metadata",
+                   "its log directory is new or lost records, and it has not caught up with a leader. Start the other "
+                   "controllers; if no majority has the metadata any more, see `weir quorum admit --help`");
+  if (self.leader_id != kNoBroker && found->leader_id != self.leader_id)
+    return problem("apart", fmt::format("it does not follow the leader, node {}. Check that it reaches that node's "
+                                        "controller listener, and that both are configured with the same voters",
+                                        self.leader_id));
+  return std::nullopt;
+}
+
+VoterWatch::VoterWatch(io::Runtime& runtime, Transport& transport, Hooks hooks)
+    : runtime_(runtime), transport_(transport), hooks_(std::move(hooks)), timer_([this] { look(); }) {}
+
+void VoterWatch::start() { runtime_.arm_in(timer_, kWatchRound); }
+
+void VoterWatch::stop() {
+  runtime_.disarm(timer_);
+  watched_.clear();
+}
+
+std::vector<VoterProblem> VoterWatch::problems() const {
+  std::vector<VoterProblem> out;
+  for (const auto& [id, watched] : watched_)
+    if (watched.lasting && hooks_.voters().contains(id)) out.push_back(*watched.lasting);
+  return out;
+}
+
+void VoterWatch::vouch(BrokerId id, const Uuid& incarnation, std::function<void(bool)> done) {
+  if (incarnation.is_zero() || !hooks_.voters().contains(id)) return done(true);
+  const auto claim = [this, id, incarnation] {
+    Uuid& holder = watched_[id].incarnation;
+    if (holder.is_zero()) holder = incarnation;
+    return holder == incarnation;
+  };
+  if (claim()) return done(true);
+  ask(id, [claim, done = std::move(done)](const NodeIdentity*) { done(claim()); });
+}
+
+void VoterWatch::look() {
+  runtime_.arm_in(timer_, kWatchRound);
+  const NodeIdentity self = hooks_.self();
+  std::erase_if(watched_, [&](const auto& entry) { return !hooks_.voters().contains(entry.first); });
+  for (const Voter& voter : hooks_.voters().all()) {
+    if (voter.id == self.node_id) {
+      judge(voter.id, &self);
+    } else if (!std::exchange(watched_[voter.id].asked, true)) {
+      ask(voter.id, [this, id = voter.id](const NodeIdentity* found) {
+        watched_[id].asked = false;
+        if (timer_.armed()) judge(id, found);
+      });
+    }
+  }
+}
+
+void VoterWatch::ask(BrokerId id, std::function<void(const NodeIdentity*)> done) {
+  ask_identity(transport_, id, Lane::identity, kWatchRound,
+               [this, alive = std::weak_ptr(alive_), id, done = std::move(done)](Result<NodeIdentity> found) {
+                 if (alive.expired()) return;
+                 const bool same_node = found && found->node_id == id && found->cluster_id == hooks_.self().cluster_id;
+                 watched_[id].incarnation = same_node ? found->incarnation_id : Uuid();
+                 done(found ? &*found : nullptr);
+               });
+}
+
+void VoterWatch::judge(BrokerId id, const NodeIdentity* found) {
+  const Voter* voter = hooks_.voters().find(id);
+  if (voter == nullptr) return;
+  Watched& watched = watched_[id];
+  const std::optional<VoterProblem> problem = judge_voter(*voter, found, hooks_.self());
+  const std::optional<VoterProblem> before = std::exchange(watched.found, problem);
+  if (!problem) {
+    if (std::exchange(watched.lasting, std::nullopt)) WEIR_INFO("quorum: node {} can vote again", id);
+  } else if (problem == before && std::exchange(watched.lasting, problem) != problem) {
+    WEIR_WARN("quorum: node {} cannot vote: {}", id, problem->text);
+  }
+}
+
+}  // namespace weir::replication

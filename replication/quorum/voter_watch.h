@@ -1,0 +1,57 @@
+#pragma once
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "base/io/runtime.h"
+#include "replication/quorum/identity.h"
+#include "replication/quorum/quorum_options.h"
+#include "replication/quorum/voter_set.h"
+
+namespace weir::replication {
+
+/// Why `voter` cannot vote, judging by `found`, the answer at its address (null: none); nullopt if it can. `self` is
+/// the node that asked. Pure.
+std::optional<VoterProblem> judge_voter(const Voter& voter, const NodeIdentity* found, const NodeIdentity& self);
+
+/// Asks each voter once a second who it is and whether it may vote. Followers fetch, so a wrong address would otherwise
+/// go unnoticed until the next election. Every node does this for itself, which works without a leader, too.
+class VoterWatch {
+ public:
+  struct Hooks {
+    std::function<NodeIdentity()> self;
+    std::function<const VoterSet&()> voters;  // the transport knows their addresses
+  };
+  VoterWatch(io::Runtime& runtime, Transport& transport, Hooks hooks);
+
+  void start();
+  void stop();
+  /// The problems that have lasted for two rounds, by node id. Each is logged when it begins and when it ends.
+  std::vector<VoterProblem> problems() const;
+  /// Finds out whether the process `incarnation` may act as the voter `id`. It may not if another process with that id
+  /// answers at the voter's address. `done` is called from within, unless the process has changed.
+  void vouch(BrokerId id, const Uuid& incarnation, std::function<void(bool)> done);
+
+ private:
+  struct Watched {
+    Uuid incarnation;                   // of the process that counts as this voter; zero: unknown
+    std::optional<VoterProblem> found;  // in the last round
+    std::optional<VoterProblem> lasting;
+    bool asked = false;
+  };
+
+  void look();
+  void ask(BrokerId id, std::function<void(const NodeIdentity*)> done);
+  void judge(BrokerId id, const NodeIdentity* found);
+
+  io::Runtime& runtime_;
+  Transport& transport_;
+  Hooks hooks_;
+  io::Timer timer_;
+  std::map<BrokerId, Watched> watched_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>();  // callbacks hold it weakly
+};
+
+}  // namespace weir::replication
