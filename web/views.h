@@ -26,6 +26,7 @@ struct NodeView {
   bool fenced = false;      // registered, but may not lead
   bool controller = false;  // it is the active controller
   bool voter = false;       // it votes in the metadata quorum
+  bool broker = true;       // false: it is only a controller, and alive as long as it responds
   /// How long it has not responded to this node; nullopt while it responds. The metadata may still call it alive: a
   /// node that hangs is fenced only seconds later, and without a quorum no node can be fenced.
   std::optional<int64_t> silent_ms;
@@ -60,7 +61,7 @@ struct NodeView {
     v.field("bytes_out_rate", bytes_out_rate).field("requests_rate", requests_rate);
     v.field("produce_p99_ms", produce_p99_ms).field("sync_p99_ms", sync_p99_ms).field("connections", connections);
     v.field("leaders", leaders).field("replicas", replicas).field("storage_problem", storage_problem);
-    v.field("damaged_replicas", damaged_replicas).field("sole_damaged", sole_damaged);
+    v.field("damaged_replicas", damaged_replicas).field("sole_damaged", sole_damaged).field("broker", broker);
   }
 };
 
@@ -69,12 +70,13 @@ struct QuorumVoterView {
   std::optional<Offset> log_end_offset;
   std::optional<int64_t> lag;  // records behind the quorum leader
   std::optional<WallMillis> last_caught_up_ms;
-  bool observer = false;  // follows without a vote
+  bool observer = false;               // follows without a vote
+  std::optional<std::string> problem;  // why this voter cannot vote, and the next step
 
   template <class V>
   void fields(V& v) const {
     v.field("id", id).field("log_end_offset", log_end_offset).field("lag", lag);
-    v.field("last_caught_up_ms", last_caught_up_ms).field("observer", observer);
+    v.field("last_caught_up_ms", last_caught_up_ms).field("observer", observer).field("problem", problem);
   }
 };
 

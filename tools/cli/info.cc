@@ -7,6 +7,7 @@
 #include "tools/cli/node_storage.h"
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
+#include "tools/cli/voter_report.h"
 #include "web/json_writer.h"
 
 /// `weir info`: the cluster at a glance.
@@ -53,6 +54,7 @@ void print_faults(const NodeStorage& storage, int64_t under, const std::vector<s
 
 Status run(const ClusterOptions& options) {
   TRY_ASSIGN(client::Client client, connect(options));
+  TRY_ASSIGN(const VoterProblems voters, ask_for_voter_problems(client, Needs::ready_node));
   TRY_ASSIGN(auto metadata, client.metadata(std::nullopt));
   // A node that is cut off from the controllers shows the cluster as it last was.
   auto cluster = client.call_any<wire::DescribeClusterRequest, wire::DescribeClusterResponse>({});
@@ -84,6 +86,10 @@ Status run(const ClusterOptions& options) {
     w.field("under_replicated", under)
         .field("leaderless", uint64_t{leaderless.size()})
         .field("has_controller", current);
+    w.key("voter_problems").begin_array();
+    for (const auto& voter : voters)
+      w.begin_object().field("node", voter.id).field("kind", voter.kind).field("message", voter.text).end_object();
+    w.end_array();
     w.key("brokers").begin_array();
     for (const auto& b : metadata.brokers) {
       w.begin_object().field("node", b.node_id).field("host", b.host).field("port", b.port).field("rack", b.rack);
@@ -96,9 +102,9 @@ Status run(const ClusterOptions& options) {
     fmt::print("{}\n", w.end_array().end_object().text());
     return {};
   }
-  fmt::print("Cluster {}: {} up, {} ({} internal), {}\n", metadata.cluster_id.value_or("without id"),
+  fmt::print("Cluster {}: {} up, {} ({} internal), {}{}\n", metadata.cluster_id.value_or("without id"),
              counted(std::ssize(metadata.brokers) - std::ssize(storage.silent), "node"), counted(topics, "topic"),
-             internal, counted(partitions, "partition"));
+             internal, counted(partitions, "partition"), problem_lines(voters));
   if (!current) fmt::print("The node that reports this has lost the controller, so all of it may be out of date\n");
   print_faults(storage, under, leaderless);
   Table table({">NODE", "ADDRESS", "RACK", ">LEADERS", ">REPLICAS", "STORAGE"});

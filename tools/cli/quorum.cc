@@ -15,6 +15,7 @@
 #include "tools/cli/commands.h"
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
+#include "tools/cli/voter_report.h"
 #include "web/json_writer.h"
 
 /// `weir quorum`: shows the leader of the metadata log and how far the others are. Its subcommands change the
@@ -52,7 +53,12 @@ Result<broker::MetaProperties> read_meta(const config::BrokerConfig& config) {
 
 Status run(const ClusterOptions& options) {
   TRY_ASSIGN(client::Client client, connect(options));
+  TRY_ASSIGN(const VoterProblems problems, ask_for_voter_problems(client, Needs::quorum_leader));
   TRY_ASSIGN(Partition p, ask(client));
+  const auto problem_of = [&](BrokerId node, std::string_view role) -> const VoterProblems::value_type* {
+    const auto found = std::ranges::find(problems, node, &VoterProblems::value_type::id);
+    return role == "observer" || found == problems.end() ? nullptr : &*found;
+  };
   int64_t now = wall_now_ms(), leader_end = p.high_watermark;
   for (const auto& v : p.current_voters) {
     if (v.replica_id == p.leader_id) leader_end = v.log_end_offset;
@@ -74,20 +80,26 @@ Status run(const ClusterOptions& options) {
       w.field("directory_id", r.replica_directory_id.to_string()).field("log_end_offset", r.log_end_offset);
       w.field("lag",
               r.log_end_offset < 0 ? std::optional<int64_t>() : std::max<int64_t>(0, leader_end - r.log_end_offset));
-      w.field("last_caught_up_ms", r.last_caught_up_timestamp).end_object();
+      const auto* problem = problem_of(r.replica_id, role);
+      w.field("last_caught_up_ms", r.last_caught_up_timestamp);
+      w.field("can_vote", !problem && std::string_view(role) != "observer");
+      w.field("problem", problem ? std::optional(problem->kind) : std::nullopt);
+      w.field("message", problem ? std::optional(problem->text) : std::nullopt).end_object();
     });
     fmt::print("{}\n", w.end_array().end_object().text());
     return {};
   }
-  fmt::print("Node {} leads epoch {}; {} records are committed.\n", p.leader_id, p.leader_epoch,
-             grouped(p.high_watermark));
+  fmt::print("Node {} leads epoch {}; {} records are committed.{}\n", p.leader_id, p.leader_epoch,
+             grouped(p.high_watermark), problem_lines(problems));
   Table table({">NODE", "ROLE", ">LOG END", ">LAG", ">CAUGHT UP"});
   each([&](const auto& r, const char* role) {
     std::string ago = r.last_caught_up_timestamp < 0
                           ? "-"
                           : fmt::format("{} ms ago", std::max<int64_t>(0, now - r.last_caught_up_timestamp));
     bool known = r.log_end_offset >= 0;
-    table.add({std::to_string(r.replica_id), role, known ? std::to_string(r.log_end_offset) : "-",
+    table.add({std::to_string(r.replica_id),
+               problem_of(r.replica_id, role) ? fmt::format("{} (cannot vote)", role) : role,
+               known ? std::to_string(r.log_end_offset) : "-",
                known ? std::to_string(std::max<int64_t>(0, leader_end - r.log_end_offset)) : "-", ago});
   });
   table.print();

@@ -1,5 +1,7 @@
 #include "broker/main/dashboard/node_metrics.h"
 
+#include <algorithm>
+
 #include "base/metrics/exposition.h"
 #include "base/util/version.h"
 #include "broker/fetch/fetch_handler.h"
@@ -85,6 +87,10 @@ void add_quorum(Exposition& out, broker::Services& s) {
   out.add(Metric::controller_active, int64_t{quorum.controller_active});
   out.add(Metric::quorum_epoch, int64_t{quorum.epoch});
   out.add(Metric::quorum_high_watermark, quorum.high_watermark);
+  for (const replication::QuorumReplicaView& r : quorum.replicas) {
+    const bool can_vote = std::ranges::count(quorum.voter_problems, r.id, &replication::VoterProblem::id) == 0;
+    if (r.voter) out.add(Metric::quorum_voter_can_vote, int64_t{can_vote}, {std::to_string(r.id)});
+  }
   if (!quorum.controller_active) return;
   int64_t offline = 0, fenced = 0;
   for (const auto& [name, topic] : s.image().topics)

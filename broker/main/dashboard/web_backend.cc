@@ -290,6 +290,9 @@ WebBackend::NodeState WebBackend::local_state() {
       out.replicas.push_back({r.broker, r.durable_end, r.caught_up_ago.count() / 1'000'000});
   }
   replication::QuorumView q = s.quorum.view();
+  v.starting = !node_.ready();
+  v.leaderless = q.leader == kNoBroker;
+  for (const auto& problem : q.voter_problems) v.voter_problems.push_back({problem.id, problem.kind, problem.text});
   if (q.leader == v.node_id) {
     for (const auto& r : q.replicas) {
       int64_t ago = r.last_caught_up_ago >= Duration{0} ? r.last_caught_up_ago.count() / 1'000'000 : -1;
@@ -327,10 +330,11 @@ void WebBackend::gather(std::function<void()> then) {
   gathered_at_ = now;
   states_[s.node_id()] = {local_state(), now};
   note_damages(s.node_id(), states_[s.node_id()].state);
-  std::erase_if(contacts_, [&](const auto& e) { return !s.image().alive(e.first); });
+  const std::map<BrokerId, web::NodeView> nodes = known_nodes();
+  std::erase_if(contacts_, [&](const auto& e) { return !nodes.contains(e.first) || !nodes.at(e.first).alive; });
   answers_due_ = 1;
-  for (const auto& [id, broker] : s.image().brokers) {
-    if (id == s.node_id() || broker->fenced) continue;
+  for (const auto& [id, node] : nodes) {
+    if (id == s.node_id() || !node.alive) continue;
     const Contact& contact = contacts_[id];
     if (!contact.asked) ask(id, first || !contact.silent_since, first ? kFirstGatherTimeout : kGatherTimeout);
   }
@@ -344,7 +348,8 @@ void WebBackend::ask(BrokerId id, bool wait, Duration timeout) {
                                timeout, [this, id, wait, asked_at = runtime_.now(), timeout](Result<NodeState> state) {
                                  Contact& contact = contacts_[id];
                                  contact.asked = false;
-                                 if (state && state->error_code == 0) {
+                                 // An address may lead to another node.
+                                 if (state && state->error_code == 0 && state->node_id == id) {
                                    contact.silent_since.reset();
                                    note_damages(id, *state);
                                    states_[id] = {std::move(*state), runtime_.now()};
@@ -437,6 +442,33 @@ const std::vector<web::TopicView>& WebBackend::topics() {
   return topics_;
 }
 
+std::map<BrokerId, web::NodeView> WebBackend::known_nodes() {
+  broker::Services& s = node_.services();
+  std::map<BrokerId, web::NodeView> nodes;
+  for (const auto& [id, broker] : s.image().brokers) {
+    web::NodeView& n = nodes[id];
+    if (!broker->listeners.empty())
+      n.host = broker->listeners[0].endpoint.host, n.port = broker->listeners[0].endpoint.port;
+    n.rack = broker->rack;
+    n.alive = !broker->fenced;
+    n.fenced = broker->fenced;
+  }
+  const replication::VoterSet voters = s.quorum.voters();
+  const std::vector<replication::VoterProblem> problems = s.quorum.view().voter_problems;
+  for (const replication::Voter& voter : voters.all()) {
+    const auto [entry, only_controller] = nodes.try_emplace(voter.id);
+    web::NodeView& n = entry->second;
+    n.voter = true;
+    if (!only_controller) continue;
+    n.broker = false;
+    n.host = voter.endpoint.host;
+    n.port = voter.endpoint.port;
+    n.alive = std::ranges::none_of(problems, [&](const auto& p) { return p.id == voter.id && p.kind == "down"; });
+  }
+  for (auto& [id, n] : nodes) n.id = id;
+  return nodes;
+}
+
 web::ClusterView WebBackend::cluster_view() {
   broker::Services& s = node_.services();
   const replication::MetadataImage& image = s.image();
@@ -452,18 +484,9 @@ web::ClusterView WebBackend::cluster_view() {
       for (BrokerId id : p.replicas) ++placed[id].second;
     }
   }
-  for (const auto& [id, broker] : image.brokers) {
-    web::NodeView n;
-    n.id = id;
-    if (!broker->listeners.empty())
-      n.host = broker->listeners[0].endpoint.host, n.port = broker->listeners[0].endpoint.port;
-    n.rack = broker->rack;
-    n.alive = !broker->fenced;
-    n.fenced = broker->fenced;
+  for (auto& [id, n] : known_nodes()) {
     n.silent_ms = silent_ms(id);
     n.controller = image.controller == id;
-    n.voter = std::any_of(q.replicas.begin(), q.replicas.end(),
-                          [&, node = id](const auto& r) { return r.id == node && r.voter; });
     n.leaders = placed[id].first;
     n.replicas = placed[id].second;
     if (auto it = states_.find(id); it != states_.end() && n.alive) {
@@ -508,6 +531,10 @@ web::ClusterView WebBackend::cluster_view() {
       if (r.log_end != kNoOffset) voter.log_end_offset = r.log_end, voter.lag = r.lag;
       if (r.caught_up_ago_ms >= 0) voter.last_caught_up_ms = v.time_ms - r.caught_up_ago_ms;
     }
+  }
+  for (web::QuorumVoterView& voter : v.quorum.voters) {
+    const auto problem = std::ranges::find(q.voter_problems, voter.id, &replication::VoterProblem::id);
+    if (!voter.observer && problem != q.voter_problems.end()) voter.problem = problem->text;
   }
   AllSaid all;
   for (const auto& [id, heard] : states_) {

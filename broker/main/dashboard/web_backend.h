@@ -61,6 +61,8 @@ class WebBackend final : public web::Backend, public replication::MetadataListen
   void ask(BrokerId id, bool wait, Duration timeout);
   void gathered();
   std::optional<int64_t> silent_ms(BrokerId id);
+  /// The registered brokers, and the voters that are no brokers, by id; without what only the nodes themselves know.
+  std::map<BrokerId, web::NodeView> known_nodes();
   web::ClusterView cluster_view();
   web::GroupsView groups_view();
   using Said = std::vector<std::pair<BrokerId, const NodeState::PartitionState*>>;  // what the nodes said about one

@@ -43,8 +43,8 @@ const listedTwice = (voter: number | null, observer: number) => ({
   quorum: {
     ...quorum,
     voters: [
-      { id: 2, log_end_offset: 9, lag: 0, last_caught_up_ms: voter, observer: false },
-      { id: 2, log_end_offset: 9, lag: 0, last_caught_up_ms: observer, observer: true },
+      { id: 2, log_end_offset: 9, lag: 0, last_caught_up_ms: voter, observer: false, problem: null },
+      { id: 2, log_end_offset: 9, lag: 0, last_caught_up_ms: observer, observer: true, problem: null },
     ],
   },
 });
@@ -141,6 +141,13 @@ const table: [string, Partial<Facts>, string, string, string?][] = [
   ],
   ['the disk of a voter was replaced', listedTwice(now - 9000, now), 'warn', 'voterReplaced', '/cluster'],
   ['it was replaced before the last election', listedTwice(null, now), 'warn', 'voterReplaced', '/cluster'],
+  [
+    'a voter cannot vote',
+    { quorum: { ...quorum, voters: [{ ...listedTwice(now, now).quorum.voters[0], problem: 'its address is wrong' }] } },
+    'warn',
+    'cannotVote',
+    '/cluster',
+  ],
   ['the old disk of a voter is back', listedTwice(now, now - 9000), 'ok', 'healthy'],
   ['a replica is damaged', { nodes: [node(1, { damaged_replicas: 2 })] }, 'warn', 'damaged', '/cluster'],
   [

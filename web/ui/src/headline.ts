@@ -62,6 +62,10 @@ export function replacedVoters(quorum?: QuorumView): number[] {
   return replaced.map((v) => v.id);
 }
 
+/** Why a voter cannot vote, with the next step. */
+export const voteProblem = (quorum: QuorumView | undefined, node: number) =>
+  quorum?.voters.find((v) => v.id === node && v.problem)?.problem?.replaceAll('`', '');
+
 /** How old a result is, if older than a job at work would leave it; else null. */
 export function oldAge(result: Result, now: number): number | null {
   const age = now - result.newestEnd;
@@ -135,7 +139,11 @@ export function problemsOf(f: Facts): Problem[] {
   if (down.length)
     say('warn', down.length === 1 ? 'nodeDown' : 'nodesDown', { n: ids(down), of: f.nodes.length }, '/cluster');
   if (silent.length) say('warn', silent.length === 1 ? 'nodeSilent' : 'nodesSilent', { n: ids(silent) }, '/cluster');
-  for (const n of replacedVoters(quorum)) say('warn', 'voterReplaced', { n }, '/cluster');
+  for (const n of replacedVoters(quorum)) if (!voteProblem(quorum, n)) say('warn', 'voterReplaced', { n }, '/cluster');
+  for (const n of new Set(quorum?.voters.map((v) => v.id))) {
+    const why = voteProblem(quorum, n);
+    if (why && (lost || !down.some((d) => d.id === n))) say('warn', 'cannotVote', { n, why }, '/cluster');
+  }
   const under = health.under_replicated - health.leaderless - health.under_min_isr;
   if (under > 0) say('warn', 'degraded', { u: under, p: health.partitions }, troubled);
   if (lost && !out.some((p) => p.key === 'quorumLost')) say('warn', 'electing', {}, '/cluster');

@@ -126,6 +126,8 @@ const en = {
   behind: '{n} behind',
   caughtUp: 'caught up',
   directoryReplaced: 'directory replaced',
+  noVote: 'cannot vote',
+  onlyController: 'not a broker',
   out: 'out of ISR',
   scale:
     'Each bar is the end of one replica’s log, zoomed until the one furthest behind fits. The line is the high watermark: what lies left of it is committed.',
@@ -262,6 +264,7 @@ const en = {
   skipRecord: 'Skip this record',
   ignoreErrors: 'Skip every broken record',
   skipLost: 'Continue after the lost records',
+  cannotVote: 'Node {n} cannot vote: {why}.',
   voterReplaced:
     'Node {n} has a new log directory and no longer votes. Run weir quorum remove {n}, then weir quorum add on its machine.',
   damaged:
@@ -493,6 +496,8 @@ const zh: Partial<Record<Key, string>> = {
   behind: '落后 {n}',
   caughtUp: '已追上',
   directoryReplaced: '目录已更换',
+  noVote: '无法投票',
+  onlyController: '非代理节点',
   out: '不在 ISR',
   scale: '每条表示一个副本日志的末端，缩放到最落后的副本可见；竖线为高水位，其左侧已提交。',
   lastRecords: '最近 {n} 条记录',
@@ -626,6 +631,7 @@ const zh: Partial<Record<Key, string>> = {
   skipRecord: '跳过这条记录',
   ignoreErrors: '跳过所有损坏的记录',
   skipLost: '从丢失的记录之后继续',
+  cannotVote: '节点 {n} 无法投票：{why}。',
   voterReplaced:
     '节点 {n} 的日志目录已更换，不再参与投票。请先运行 weir quorum remove {n}，再在该节点所在的机器上运行 weir quorum add。',
   damaged: '节点 {n} 上有 {r} 个副本的记录无法读取；该节点正在向其他节点请求这些记录；若持续不恢复，请查看其日志。',

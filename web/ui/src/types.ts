@@ -51,6 +51,7 @@ export interface NodeView {
   storage_problem: Maybe<string>;
   damaged_replicas: Maybe<number>;
   sole_damaged: Maybe<number>;
+  broker: boolean;
 }
 export interface QuorumVoterView {
   id: number;
@@ -58,6 +59,7 @@ export interface QuorumVoterView {
   lag: Maybe<number>;
   last_caught_up_ms: Maybe<number>;
   observer: boolean;
+  problem: Maybe<string>;
 }
 export interface QuorumView {
   leader: Maybe<number>;

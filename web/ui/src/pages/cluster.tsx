@@ -1,13 +1,13 @@
 import { Events, Meter, Panel, Tag, Waiting, newest } from '../parts/bits';
 import { byteRate, bytes, duration, int, ms, pct, rate, unknown } from '../fmt';
-import { diskUsed, isSilent, replacedVoters } from '../headline';
+import { diskUsed, isSilent, replacedVoters, voteProblem } from '../headline';
 import { useChannel } from '../store';
 import { t } from '../strings';
 import type { EventView, HealthView, MetaView, NodeView, QuorumView } from '../types';
 
-function NodeCard({ node, local }: { node: NodeView; local: boolean }) {
+function NodeCard({ node, local, noVote }: { node: NodeView; local: boolean; noVote?: string }) {
   const silent = isSilent(node);
-  const state = !node.alive || node.storage_problem ? 'crit' : node.fenced || silent ? 'warn' : 'ok';
+  const state = !node.alive || node.storage_problem ? 'crit' : node.fenced || silent || noVote ? 'warn' : 'ok';
   const word = !node.alive
     ? 'down'
     : node.fenced
@@ -16,7 +16,9 @@ function NodeCard({ node, local }: { node: NodeView; local: boolean }) {
         ? 'silent'
         : node.storage_problem
           ? 'writesNothing'
-          : 'up';
+          : noVote
+            ? 'noVote'
+            : 'up';
   const facts: [string, string][] = [
     [t('cpu'), node.cpu_ratio === null ? unknown : pct(node.cpu_ratio, node.cpu_ratio < 0.1 ? 1 : 0)],
     [t('memory'), bytes(node.rss_bytes)],
@@ -45,6 +47,7 @@ function NodeCard({ node, local }: { node: NodeView; local: boolean }) {
         </h2>
         <Tag level={state}>{t(word)}</Tag>
         {node.controller && <span class="mark">{t('controller')}</span>}
+        {!node.broker && <span class="mark soft">{t('onlyController')}</span>}
         {local && <span class="mark soft">{t('thisNode')}</span>}
       </header>
       <p class="address">
@@ -59,6 +62,7 @@ function NodeCard({ node, local }: { node: NodeView; local: boolean }) {
       </p>
       {node.storage_problem && <p class="error">{t('cannotWrite', { n: node.id, why: node.storage_problem })}</p>}
       {!!node.sole_damaged && <p class="error">{t('damagedAlone', { n: node.id, r: node.sole_damaged })}</p>}
+      {noVote && <p class="notice">{t('cannotVote', { n: node.id, why: noVote })}</p>}
       {copied > 0 && <p class="notice">{t('damaged', { n: node.id, r: copied })}</p>}
       <dl class="facts">
         {facts.map(([name, value]) => (
@@ -122,7 +126,9 @@ function Quorum({ quorum }: { quorum: QuorumView }) {
                     {t('node')} {v.id} {v.observer && <span class="muted">{t('observer')}</span>}
                   </td>
                   <td>
-                    {!v.observer && replaced.includes(v.id) ? (
+                    {v.problem ? (
+                      <Tag level="warn">{t('noVote')}</Tag>
+                    ) : !v.observer && replaced.includes(v.id) ? (
                       <Tag level="warn">{t('directoryReplaced')}</Tag>
                     ) : v.id === quorum.leader && !(v.observer && hasVote(v.id)) ? (
                       <span class="mark">{t('quorumLeader')}</span>
@@ -161,7 +167,7 @@ export function Cluster() {
       </div>
       <div class="nodes">
         {nodes.map((n) => (
-          <NodeCard key={n.id} node={n} local={n.id === meta.local_node} />
+          <NodeCard key={n.id} node={n} local={n.id === meta.local_node} noVote={voteProblem(quorum, n.id)} />
         ))}
       </div>
       <div class="halves">
