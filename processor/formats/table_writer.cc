@@ -1,5 +1,9 @@
 #include "processor/formats/table_writer.h"
 
+#include <utility>
+
+#include "base/util/diag.h"
+#include "base/util/json_text.h"
 #include "processor/formats/avro/avro_format.h"
 #include "processor/formats/csv/csv_writer.h"
 #include "processor/formats/json/change_events.h"
@@ -27,7 +31,8 @@ std::unique_ptr<RowEncoder> make_value_encoder(const Table& sink) {
 }  // namespace
 
 TableWriter::TableWriter(const Table& sink)
-    : value_(make_value_encoder(sink)),
+    : name_(sink.name),
+      value_(make_value_encoder(sink)),
       key_(sink.key_format ? make_encoder(*sink.key_format, sink.key_fields()) : nullptr),
       logs_changes_(sink.logs_changes()),
       upsert_(sink.upsert),
@@ -44,18 +49,28 @@ void TableWriter::add_required(const std::vector<TableColumn>& columns, const Re
   }
 }
 
-void TableWriter::check(const std::vector<const Vector*>& values, Selection rows, EvalContext& context) const {
+void TableWriter::check(const std::vector<const Vector*>& values, Selection rows, EvalContext& context) {
+  bool warned = false;
   for (const Required& column : required_) {
     rows.each([&](size_t i) {
       const Vector* v = values[column.path[0]];
       size_t depth = 1;
       while (depth < column.path.size() && !v->null[i]) v = v->fields[column.path[depth++]];
       if (depth < column.path.size() || !v->null[i]) return;
+      if (accepts_nulls_) {
+        if (!std::exchange(warned, true))
+          WEIR_WARN(
+              "a job writes NULL to column {} of table {}, which is NOT NULL or in the PRIMARY KEY; its release "
+              "allowed that, but a new job would fail",
+              json_text(column.name), json_text(name_));
+        return;
+      }
       context.fail(i, "column `" + column.name +
                           "` is NOT NULL or in the PRIMARY KEY, and the query gives NULL; SET "
                           "'table.exec.sink.not-null-enforcer' = 'DROP' leaves such rows out");
     });
   }
+  if (warned) required_.clear();
 }
 
 }  // namespace weir::processor

@@ -30,7 +30,9 @@ class TableWriter {
     key_->append(out, values, row);
   }
   /// Fails the first row with a NULL in a column that refuses it.
-  void check(const std::vector<const Vector*>& values, Selection rows, EvalContext& context) const;
+  void check(const std::vector<const Vector*>& values, Selection rows, EvalContext& context);
+  /// Lets check() warn of the first such row instead.
+  void accept_nulls() { accepts_nulls_ = true; }
 
  private:
   /// A column or a field of a ROW that refuses NULL.
@@ -40,8 +42,9 @@ class TableWriter {
   };
   void add_required(const std::vector<TableColumn>& columns, const Required& outer);
 
+  std::string name_;
   std::unique_ptr<RowEncoder> value_, key_;
-  bool logs_changes_, upsert_, raw_;
+  bool logs_changes_, upsert_, raw_, accepts_nulls_ = false;
   std::vector<Required> required_;
 };
 

@@ -109,9 +109,11 @@ Status ScriptBinder::write(const Destination& to, Relation query) {
     // CREATE TABLE … AS declares no NOT NULL, which would change the schema of Avro, but it may have a key.
     TableColumn column = t.columns[c];
     column.not_null = column.not_null || std::ranges::count(t.primary_key, column.name) > 0;
-    if (column.not_null && !enforced && !is_avro(t))
-      job_.warnings.push_back("NULL may be written to column `" + column.name + "` of `" + t.name +
-                              "`, because the release that started this job did not enforce NOT NULL and keys.");
+    const ast::TypeName* declared = declared_type(&t, c);
+    if (declared && declared->not_null && !enforced && !is_avro(t))
+      job_.warnings.push_back(
+          "NULL may be written to column `" + column.name + "` of `" + t.name +
+          "`, because the release that started this job did not enforce NOT NULL; a new job fails at such a row.");
     auto it = std::find(given.begin(), given.end(), c);
     if (it == given.end()) {
       if (enforced ? column.not_null : is_avro(t) && t.columns[c].not_null)
@@ -127,7 +129,6 @@ Status ScriptBinder::write(const Destination& to, Relation query) {
                                     "` cannot be written: it would differ after a restart; a window over it has "
                                     "window_start and window_end");
     TRY_ASSIGN(ExprPtr value, convert_to_column(std::move(from.expr), t.columns[c], false, from.at));
-    const ast::TypeName* declared = declared_type(&t, c);
     if (declared && enforced) {
       const SourceColumn source = source_column(*this, query.node, *value);
       value = cut_to_length(std::move(value), declared_type(source.table, source.column), *declared);

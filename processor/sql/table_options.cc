@@ -57,6 +57,7 @@ constexpr Known kOptions[] = {
      "each row is written exactly once, whatever the value; `exactly-once` is refused for [change "
      "events](#change-events) of rows that change"},
     {"sink.transactional-id-prefix", nullptr, "has no effect: a job writes without transactions"},
+    {"connector.type", "it belongs to an old version of Flink; write 'connector' = '…' with today's options"},
     {"topic-pattern", "a table reads one topic"},
     {"key.format", nullptr,
      "`json`, `csv`, `avro`, `raw`. Without it, the keys of records are not read, and rows are written without keys"},
@@ -369,6 +370,7 @@ Status check_format(const ast::Name& name, const Format& format, const std::vect
 }
 
 constexpr int64_t kDelayMsMax = int64_t{365} * 86'400'000;
+constexpr int64_t kNeverIdleMs = 100 * kDelayMsMax;
 
 bool is_topic_name(const std::string& name) {
   constexpr const char* kAllowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
@@ -427,7 +429,8 @@ Status apply(const ast::Option& o, Table& t, bool& connector) {
   } else if (key == "scan.watermark.idle-timeout") {
     auto ms = parse_duration_ms(o.value);
     if (!ms) return bad_value(o, {"a duration such as '10 s'"});
-    t.source.idle_timeout_ms = *ms;
+    // 0 switches it off, also where the job has one.
+    t.source.idle_timeout_ms = *ms == 0 ? kNeverIdleMs : *ms;
   } else if (key == "scan.topic-partition-discovery.interval") {
     auto ms = parse_duration_ms(o.value);
     if (!ms) return bad_value(o, {"a duration such as '10 s'", "0"});

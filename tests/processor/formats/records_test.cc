@@ -119,6 +119,14 @@ TEST(PrintedRows, AreOneLineWithoutControlCharacters) {
       RecordTexts{R"(a\nb> +I[ö\u001B[2J\u000D\n\u009B�, +I[2024-05-06T07:08:09, 100.0]])"});
 }
 
+TEST(PrintedRows, KnowTheWatermarkBesideTheProcessingTime) {
+  EXPECT_EQ(written_for(topic_table("t", "et TIMESTAMP(3), pt AS PROCTIME(), WATERMARK FOR et AS et", "json") +
+                            "CREATE TABLE o (pt TIMESTAMP_LTZ(3), w TIMESTAMP(3)) WITH ('connector'='print'); INSERT "
+                            "INTO o SELECT pt, CURRENT_WATERMARK(et) FROM t WHERE et <= CURRENT_WATERMARK(et)",
+                        {R"({"et":"2024-01-02 00:00:00"})", R"({"et":"2024-01-01 00:00:00"})"}),
+            RecordTexts{"o> +I[1970-01-01T00:00:00Z, 2024-01-02T00:00:00]"});
+}
+
 TEST(Blackhole, TakesRowsThatChangeAndTheProcessingTime) {
   const std::string tables = topic_table("t", "k STRING, pt AS PROCTIME()", "raw") +
                              "CREATE TABLE o (k STRING, n BIGINT) WITH ('connector'='blackhole');"

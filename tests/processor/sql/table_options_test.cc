@@ -153,6 +153,13 @@ TEST(Hints, OverrideTheOptionsOfOneUse) {
   EXPECT_EQ(job->inputs[1].table.source.startup, StartupMode::earliest);
 }
 
+TEST(Hints, CanSwitchOffTheIdleTimeoutOfTheJob) {
+  auto job = compile("SET 'table.exec.source.idle-timeout' = '1 s';" + kScript +
+                     query("snk", "src /*+ OPTIONS('scan.watermark.idle-timeout'='0') */"));
+  ASSERT_TRUE(job.ok()) << job.error().message();
+  EXPECT_GT(job->inputs[0].table.source.idle_timeout_ms, int64_t{50} * 365 * 86'400'000);
+}
+
 TEST(Hints, AreCheckedAsOptionsAreAndSkippedBehindSelect) {
   EXPECT_EQ(script_error(query("snk /* a comment */", "src /* + another */")), "no error");
   EXPECT_EQ(script_error(query("snk", "src /*+ OPTIONS('scan.startup.mod'='x') */")),
