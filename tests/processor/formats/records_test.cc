@@ -31,6 +31,7 @@ RecordTexts written_by(Result<CompiledJob> job, const std::vector<std::pair<Mayb
 
 RecordTexts written_for(const std::string& script, const RecordTexts& values) {
   std::vector<std::pair<MaybeBytes, MaybeBytes>> records;
+  records.reserve(values.size());
   for (const std::string& value : values) records.emplace_back(std::nullopt, value);
   return written_by(compile(script), records);
 }
