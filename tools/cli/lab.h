@@ -12,9 +12,9 @@ struct SimArgs {
   std::string seed = "1", faults = "all", mutation;
   uint64_t runs = 1;
   int jobs = 0;  // 0: one per core
-  int nodes = 3;
+  int nodes = 3, controllers = 0;
   double minutes = 1;
-  bool job = false, voters = false, coordinators = false;
+  bool job = false, voters = false, coordinators = false, compaction = false, mix = false;
   bool verbose = false, list = false, in_process = false, quiet = false;
 };
 
