@@ -36,8 +36,10 @@ WEIR_API(ApiVersions, api_versions) {
     ServedRange range = served(row.key);
     if (range.max < range.min || !(row.advertised() || (own_tool && row.key == wire::WeirNodeViewRequest::kApiKey)))
       continue;
-    response.api_keys.push_back({row.key, row.min, row.max});
+    if (is_offered(request.node, *request.connection, row.key))
+      response.api_keys.push_back({row.key, row.min, row.max});
   }
+  if (request.from_peer) response.identity = request.node.quorum.identity();
   // The levels this build supports, as the controller enforces them; the finalized levels come from the metadata.
   auto supported = replication::supported_features();
   supported.push_back({replication::kKRaftVersion, 0, 1});  // belongs to the quorum, not to the controller
