@@ -37,9 +37,9 @@ class SinkRows : public Operator {
       : node_(node), bytes_max_(state_bytes_max), writer_(table), ready_(ready) {}
 
   /// For a job whose release did not enforce NOT NULL.
-  void accept_nulls() { accepts_nulls_ = true; }
+  void accept_nulls() { writer_.accept_nulls(); }
   void prepare(int /*port*/, const RowBatch& rows, EvalContext& context) override {
-    if (!accepts_nulls_) writer_.check(rows.columns.at, rows.rows, context);
+    writer_.check(rows.columns.at, rows.rows, context);
   }
   void batch(int port, const RowBatch& rows) override;
   void flush(EvalContext& context) override;
@@ -68,7 +68,6 @@ class SinkRows : public Operator {
   const SinkNode node_;
   int64_t bytes_max_;
   TableWriter writer_;
-  bool accepts_nulls_ = false;
   ReadyRows& ready_;
   size_t value_size_ = 0;                 // room for the next value: most are about as long as the last one
   std::map<int64_t, int64_t> sequences_;  // by lane

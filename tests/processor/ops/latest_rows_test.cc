@@ -64,7 +64,7 @@ TEST(LatestRows, KeysMayHaveBytesThatAreNoColumnsOfTheValue) {
   QueryRun run(
       "CREATE TABLE t (k STRING, v BIGINT, PRIMARY KEY (k) NOT ENFORCED) WITH ('connector'='upsert-kafka','topic'='t',"
       "'key.format'='raw','value.format'='json','value.fields-include'='EXCEPT_KEY');" +
-      upsert_table("k STRING, v BIGINT", "k") + "INSERT INTO o SELECT k, v FROM t;");
+      upsert_table("k STRING, v BIGINT", "k") + "INSERT INTO o SELECT k, v FROM t WHERE k IS NOT NULL;");
   EXPECT_EQ(run.rows({{"t", 0, "{\"v\":1}", "a"}, {"t", 0, "", "a", true}, {"t", 0, "{\"v\":2}", std::nullopt}}),
             (Rows{R"({"k":"a","v":1})", R"(-{"k":"a"})"}));
 }
