@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
+#include "base/util/diag.h"
 #include "broker/api/api.h"
 
 namespace weir::broker {
@@ -20,7 +23,8 @@ wire::CreateTopicsRequest::CreatableTopic describe(const std::string& name, cons
   topic.name = name;
   topic.num_partitions = -1;
   topic.replication_factor = -1;
-  // A node that is away counts: it gets its replicas when it comes back.
+  // A node that is away counts: it gets its replicas when it comes back. A default factor yields to a smaller
+  // cluster, and the controller adds the other replicas as brokers join.
   const auto registered = static_cast<int64_t>(node.image().brokers.size());
   auto factor = [&](int32_t wanted) {
     return static_cast<int16_t>(std::max<int64_t>(1, std::min<int64_t>(wanted, registered)));
@@ -69,9 +73,35 @@ wire::CreateTopicsRequest::CreatableTopic describe(const std::string& name, cons
 
 }  // namespace
 
+Status TopicCreator::check_brokers(const std::string& topic) const {
+  if (!is_internal_topic(topic) || node_->image().topic(topic)) return {};
+  const config::BrokerConfig& c = node_->config;
+  const auto [key, factor] = topic == kOffsetsTopic
+                                 ? std::pair<std::string, int32_t>("offsets.topic", c.offsets_topic_replication_factor)
+                             : topic == kTransactionsTopic
+                                 ? std::pair<std::string, int32_t>("transaction.state.log",
+                                                                   c.transaction_state_log_replication_factor)
+                                 : std::pair<std::string, int32_t>("share.coordinator.state.topic",
+                                                                   c.share_coordinator_state_topic_replication_factor);
+  const size_t brokers = node_->image().brokers.size();
+  if (!c.set.contains(key + ".replication.factor") || std::cmp_greater_equal(brokers, factor)) return {};
+  return Error(
+      ErrorCode::invalid_replication_factor, "internal topic",
+      fmt::format("{} cannot be created yet: {}.replication.factor is {}, but the cluster has {} {}. Start more "
+                  "brokers, or lower the setting and restart this node.",
+                  topic, key, factor, brokers, brokers == 1 ? "broker" : "brokers"));
+}
+
 void TopicCreator::ensure(const std::string& topic, std::function<void(ErrorCode)> done,
                           const replication::ConfigMap& configs) {
   if (has_leaders(node_->image(), topic)) return done(ErrorCode::none);
+  if (const Status enough = check_brokers(topic); !enough) {
+    if (const auto it = next_warning_.find(topic); it == next_warning_.end() || runtime_.now() >= it->second) {
+      next_warning_[topic] = runtime_.now() + std::chrono::minutes(1);
+      WEIR_WARN("{}", enough.error().detail);
+    }
+    return done(enough.code());
+  }
   wire::CreateTopicsRequest::CreatableTopic described = describe(topic, *node_);
   for (const auto& [name, value] : configs) described.configs.push_back({name, value});
   ensure(std::move(described), [done = std::move(done)](const Status& status) { done(status.code()); });

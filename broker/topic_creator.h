@@ -26,11 +26,16 @@ class TopicCreator {
   /// The same for a topic that the caller describes. An error has the controller's reason.
   void ensure(wire::CreateTopicsRequest::CreatableTopic topic, std::function<void(const Status&)> done);
 
+  /// A coordinator's topic is not created with fewer replicas than the node's settings ask for (KIP-115). Errors:
+  /// invalid_replication_factor, which names the setting, while too few brokers are registered.
+  Status check_brokers(const std::string& topic) const;
+
  private:
   void finish(const std::string& topic, const Status& status);
   io::Runtime& runtime_;
   Services* node_ = nullptr;
   std::map<std::string, std::vector<std::function<void(const Status&)>>> waiting_;
+  std::map<std::string, MonoTime> next_warning_;  // by topic
 };
 
 /// Hands out producer ids from blocks of 1000 that the controller allocates (KIP-730).

@@ -22,7 +22,8 @@ Coordinator find(const ApiRequest& request, const char* topic, const std::string
   if (const auto endpoint = endpoint_for(request, leader))
     return {key, leader, endpoint->host, endpoint->port, 0, std::nullopt};
   const ErrorCode code = topic ? ErrorCode::coordinator_not_available : ErrorCode::invalid_request;
-  return {key, kNoBroker, "", -1, wire_code(code), std::string(error_phrase(code))};
+  const Status enough = topic ? request.node.topics.check_brokers(topic) : Status();
+  return {key, kNoBroker, "", -1, wire_code(code), enough ? std::string(error_phrase(code)) : enough.error().detail};
 }
 
 }  // namespace
