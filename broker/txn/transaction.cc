@@ -141,7 +141,12 @@ TxnDecision end_transaction(const Transaction* txn, ProducerIdAndEpoch producer,
   if (version >= kTxnVersion2 && ended && producer.epoch == txn->last_epoch) {
     // The first request has bumped the epoch, or replaced the id.
     const bool replaced = producer.id == txn->previous_id && exhausted(producer.epoch) && txn->producer.epoch == 0;
-    if (replaced || producer.id == txn->producer.id) return {repeated_end(txn->state, commit)};
+    if (replaced || producer.id == txn->producer.id) {
+      // A producer repeats only what it has asked for, so it was the timeout that aborted its transaction. Applications
+      // recover from this error, but not from invalid_txn_state (KAFKA-20785).
+      const bool aborted = txn->state == TxnState::prepare_abort || txn->state == TxnState::complete_abort;
+      return {commit && aborted ? ErrorCode::producer_fenced : repeated_end(txn->state, commit)};
+    }
   }
   const ErrorCode error = check_producer(txn, producer);
   if (version < kTxnVersion2 && ended && producer == txn->producer) return {repeated_end(txn->state, commit)};
