@@ -9,6 +9,7 @@ struct Faults {
   bool respond_before_commit = false;
   bool load_to_high_watermark = false;
   bool complete_before_markers = false;
+  bool leaderless_without_marker = false;
   bool prepared_not_resumed = false;
   bool transaction_not_verified = false;
   bool transaction_never_expires = false;

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <unordered_set>
 
 #include "broker/api/handlers.h"
 #include "replication/controller/refusals.h"
@@ -55,7 +56,15 @@ WEIR_API(DeleteTopics, delete_topics) {
 WEIR_API(CreatePartitions, create_partitions) { forward(request, std::move(body), std::move(reply)); }
 WEIR_API(IncrementalAlterConfigs, incremental_alter_configs) { forward(request, std::move(body), std::move(reply)); }
 WEIR_API(AlterConfigs, alter_configs) { forward(request, std::move(body), std::move(reply)); }
-WEIR_API(ElectLeaders, elect_leaders) { forward(request, std::move(body), std::move(reply)); }
+WEIR_API(ElectLeaders, elect_leaders) {
+  // Each entry may become a metadata record, so a partition counts once.
+  std::unordered_set<TopicPartition> seen;
+  if (body.topic_partitions) {
+    for (auto& topic : *body.topic_partitions)
+      std::erase_if(topic.partitions, [&](PartitionId p) { return !seen.insert({topic.topic, p}).second; });
+  }
+  forward(request, std::move(body), std::move(reply));
+}
 WEIR_API(AlterPartitionReassignments, alter_partition_reassignments) {
   forward(request, std::move(body), std::move(reply));
 }

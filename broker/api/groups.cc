@@ -100,7 +100,9 @@ WEIR_API(DeleteGroups, delete_groups) { request.node.groups.remove(body, std::mo
 WEIR_API(InitializeShareGroupState, initialize_share_group_state) {
   request.node.share_states.handle(body, std::move(reply));
 }
-WEIR_API(ReadShareGroupState, read_share_group_state) { request.node.share_states.handle(body, std::move(reply)); }
+WEIR_API(ReadShareGroupState, read_share_group_state) {
+  request.node.share_states.handle(body, std::move(reply), request.from_peer);
+}
 WEIR_API(WriteShareGroupState, write_share_group_state) { request.node.share_states.handle(body, std::move(reply)); }
 WEIR_API(DeleteShareGroupState, delete_share_group_state) { request.node.share_states.handle(body, std::move(reply)); }
 WEIR_API(ReadShareGroupStateSummary, read_share_group_state_summary) {

@@ -1,8 +1,9 @@
 #include <algorithm>
+#include <ranges>
 #include <unordered_map>
+#include <unordered_set>
 
 #include "broker/api/handlers.h"
-#include "broker/topic_settings.h"
 
 namespace weir::broker {
 namespace {
@@ -157,7 +158,7 @@ void delete_records_of(Services& node, const TopicPartition& tp, Offset to, Dura
   if (is_internal_topic(tp.topic)) return done(ErrorCode::invalid_topic_exception);
   replication::Partition* partition = node.replicas.find(tp);
   if (!partition || !partition->leads()) return done(ErrorCode::not_leader_or_follower);
-  if (!topic_settings(node.image(), node.config, tp.topic).log.cleanup_delete) return done(ErrorCode::policy_violation);
+  if (!partition->log().config().cleanup_delete) return done(ErrorCode::policy_violation);
   if (!partition->high_watermark_known() && (to == -1 || to > partition->high_watermark()))
     return done(ErrorCode::offset_not_available);
   partition->delete_records(to == -1 ? partition->high_watermark() : to, timeout, std::move(done));
@@ -168,6 +169,15 @@ void delete_records_of(Services& node, const TopicPartition& tp, Offset to, Dura
 WEIR_API(DeleteRecords, delete_records) {
   auto p = std::make_shared<Deletion>();
   p->reply = std::move(reply);
+  // As in Kafka, the last entry for a partition counts.
+  std::unordered_set<TopicPartition> seen;
+  for (auto& topic : std::views::reverse(body.topics)) {
+    std::ranges::reverse(topic.partitions);
+    std::erase_if(topic.partitions, [&](const auto& asked) {
+      return !seen.insert({topic.name, asked.partition_index}).second;
+    });
+    std::ranges::reverse(topic.partitions);
+  }
   // Allocate all slots first: the callbacks below refer to them by index.
   for (const auto& topic : body.topics) {
     auto& out = p->response.topics.emplace_back();

@@ -22,6 +22,7 @@ class ShareRequest : public std::enable_shared_from_this<ShareRequest> {
 
   template <class Topics>
   void acknowledge(const Topics& topics, bool may_renew) {
+    Assignment seen;  // each acknowledgement takes a pass over the records in flight
     for (const auto& topic : topics) {
       for (const auto& p : topic.partitions) {
         std::vector<AcknowledgementBatch> batches;
@@ -30,7 +31,8 @@ class ShareRequest : public std::enable_shared_from_this<ShareRequest> {
           batches.push_back({b.first_offset, b.last_offset, b.acknowledge_types});
           renews = renews || std::ranges::count(b.acknowledge_types, static_cast<int8_t>(Acknowledgement::renew)) > 0;
         }
-        if (!batches.empty()) acknowledge({topic.topic_id, p.partition_index}, batches, renews && !may_renew);
+        const TopicIdPartition tp{topic.topic_id, p.partition_index};
+        if (!batches.empty()) acknowledge(tp, batches, (renews && !may_renew) || !seen.insert(tp).second);
       }
     }
   }
@@ -63,7 +65,7 @@ class ShareRequest : public std::enable_shared_from_this<ShareRequest> {
   void acknowledge(const TopicIdPartition& tp, const std::vector<AcknowledgementBatch>& batches, bool refused) {
     ++open_;
     auto acknowledged = [self = shared_from_this(), tp](ErrorCode code) {
-      self->result(tp).acknowledge_error_code = wire_code(code);
+      if (int16_t& error = self->result(tp).acknowledge_error_code; error == 0) error = wire_code(code);
       self->done();
     };
     const auto share = refused ? ErrorCode::invalid_request : request_.node.share_sessions.share_of(*session_, tp);

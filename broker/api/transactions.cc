@@ -97,7 +97,10 @@ WEIR_API(TxnOffsetCommit, txn_offset_commit) {
 
 WEIR_API(WriteTxnMarkers, write_txn_markers) { request.node.txn_participant.write_markers(body, std::move(reply)); }
 WEIR_API(DescribeTransactions, describe_transactions) { request.node.transactions.describe(body, std::move(reply)); }
-WEIR_API(ListTransactions, list_transactions) { reply(request.node.transactions.list(body)); }
+WEIR_API(ListTransactions, list_transactions) {
+  request.node.transactions.list(
+      body, [connection = request.connection] { return connection->closed(); }, std::move(reply));
+}
 
 WEIR_API(DescribeProducers, describe_producers) {
   wire::DescribeProducersResponse response;

@@ -3,13 +3,17 @@
 #include <algorithm>
 
 #include "base/util/check.h"
+#include "base/wire/messages/describe_topic_partitions.h"
 #include "base/wire/record_batch.h"
 #include "broker/faults.h"
+#include "broker/gather.h"
+#include "replication/call.h"
 
 namespace weir::broker {
 namespace {
 
 constexpr size_t kLoadBytes = 1 << 20;  // replayed in one turn
+constexpr Duration kConfirmTimeout = std::chrono::seconds(1);
 
 /// The error that a client gets when its records could not be written.
 ErrorCode coordinator_error(ErrorCode code) {
@@ -157,20 +161,45 @@ void CoordinatorRuntime::when_committed(std::function<void()> task) {
 }
 
 void CoordinatorRuntime::confirm(const CoordinatorRecord& no_op, Done done) {
-  // The calls of one turn share a record.
+  // The calls of one turn share a round of requests.
   if (to_confirm_.empty()) node_.runtime.defer(guard([this, no_op] { send_confirmation(no_op); }));
   to_confirm_.push_back(std::move(done));
 }
 
 void CoordinatorRuntime::send_confirmation(const CoordinatorRecord& no_op) {
-  auto done = [waiting = std::exchange(to_confirm_, {})](ErrorCode code) {
+  using Request = wire::DescribeTopicPartitionsRequest;
+  using Response = wire::DescribeTopicPartitionsResponse;
+  struct Witnesses {
+    bool agree = true;
+  };
+  const Done done = [waiting = std::exchange(to_confirm_, {})](ErrorCode code) {
     for (const Done& one : waiting) one(code);
   };
-  const ErrorCode code = write({no_op});
-  // If this node is alone in the ISR, nobody else can have been elected, and often nothing can be written.
-  if (code == ErrorCode::none || (partition_->leads() && partition_->view(node_.runtime.now()).isr.size() == 1))
-    return at_commit(std::move(done));
-  done(code);
+  const Gather<Witnesses> all([weak = weak_from_this(), no_op, done](Witnesses witnesses) {
+    const auto self = weak.lock();
+    if (!self || !self->loaded()) return done(ErrorCode::not_coordinator);
+    witnesses.agree ? done(ErrorCode::none) : self->commit({no_op}, done);
+  });
+  const TopicPartition& tp = partition_->tp();
+  const Request request{{{tp.topic}}, 1, Request::Cursor{tp.topic, tp.partition}};
+  for (const BrokerId replica : partition_->view(node_.runtime.now()).isr) {
+    if (replica == node_.node_id()) continue;
+    replication::call<Response>(
+        node_.peers, replica, replication::Lane::view, request, 0, kConfirmTimeout,
+        [part = all.part(), id = partition_->topic_id(), epoch = partition_->leader_epoch()](Result<Response> r) {
+          part->agree = part->agree && r && r->topics.size() == 1 && r->topics[0].topic_id == id &&
+                        r->topics[0].partitions.size() == 1 && r->topics[0].partitions[0].leader_epoch <= epoch;
+          part.done();
+        });
+  }
+  all.seal();
+}
+
+bool CoordinatorRuntime::stalled() const {
+  if (high_watermark() == log_end_offset()) return false;
+  return std::ranges::all_of(partition_->view(node_.runtime.now()).replicas, [this](const auto& replica) {
+    return !replica.in_sync || replica.durable_end == log_end_offset();
+  });
 }
 
 }  // namespace weir::broker

@@ -41,9 +41,17 @@ class CoordinatorRuntime : public std::enable_shared_from_this<CoordinatorRuntim
   void commit(const CoordinatorRecords& records, Done done);
   /// Runs `task` once everything written so far is committed, however long that takes; never if leadership ends first.
   void when_committed(std::function<void()> task);
-  /// Like at_commit(), but also proves that nobody else led the partition at the time of the call: a node that was
-  /// paused or cut off may have been replaced without noticing. `no_op` is a record that changes nothing.
+  /// Calls `done` with none once it is certain that nobody else led the partition at the time of the call: a node that
+  /// was paused or cut off may have been replaced without noticing. It asks the other in-sync replicas, since a
+  /// successor would be one of them. Only if one of them does not confirm it, it commits `no_op`, a record that changes
+  /// nothing: that either succeeds, or gets a silent replica out of the ISR. Errors: those of commit().
   void confirm(const CoordinatorRecord& no_op, Done done);
+  /// Whether records that all in-sync replicas have are not committed, because those are too few. at_commit() would
+  /// then wait until a replica returns. Precondition: loaded().
+  bool stalled() const;
+  /// Precondition of both: loaded().
+  Offset high_watermark() const { return partition_->high_watermark(); }
+  Offset log_end_offset() const { return partition_->log_end_offset(); }
 
   bool loaded() const { return phase_ == Phase::loaded; }
   Services& node() const { return node_; }

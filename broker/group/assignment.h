@@ -55,6 +55,25 @@ using SubscribedTopics = std::map<std::string, SubscribedTopic>;
 
 /// Notes a subscription, if the topic exists. Members must be added in ascending order.
 void subscribe(SubscribedTopics& topics, const replication::TopicImage* topic, size_t member);
+/// Does that for whole lists of names. The members of a large group usually have the same list, which is looked up
+/// once.
+class Subscriptions {
+ public:
+  explicit Subscriptions(const replication::MetadataImage& image) : image_(image) {}
+  /// `names` must outlive this object.
+  void add(const std::vector<std::string>& names, size_t member);
+  SubscribedTopics topics;
+
+ private:
+  struct ByNames {
+    bool operator()(const std::vector<std::string>* a, const std::vector<std::string>* b) const {
+      return a != b && *a < *b;
+    }
+  };
+  const replication::MetadataImage& image_;
+  std::map<const std::vector<std::string>*, std::vector<SubscribedTopic*>, ByNames> lists_;
+};
+
 /// FNV-1a, for hashes that are stored or sent, and so must not depend on the standard library.
 struct StableHash {
   uint64_t value = 0xcbf29ce484222325;

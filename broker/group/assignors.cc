@@ -10,17 +10,22 @@ class UniformAssignor {
  public:
   /// Starts with those of the current partitions that exist and that their members still subscribe to.
   UniformAssignor(const SubscribedTopics& topics, const std::vector<Assignment>& current) : load_(current.size()) {
+    std::map<Uuid, size_t> by_id;
     for (const auto& [name, subscribed] : topics) {
-      Topic& topic = topics_.emplace_back(Topic{&subscribed, std::vector<size_t>(subscribed.partitions, kNobody)});
-      for (size_t member : subscribed.members) {
-        const Assignment& has = current[member];
-        for (auto it = has.lower_bound({subscribed.id, 0}); it != has.end() && it->topic_id == subscribed.id; ++it) {
-          const auto partition = static_cast<size_t>(it->partition);
-          if (partition < topic.owners.size() && topic.owners[partition] == kNobody)
-            topic.owners[partition] = member, ++load_[member];
-        }
-      }
+      by_id[subscribed.id] = topics_.size();
+      topics_.push_back({&subscribed, std::vector<size_t>(subscribed.partitions, kNobody)});
       total_ += subscribed.partitions;
+    }
+    for (size_t member = 0; member < current.size(); ++member) {
+      for (const TopicIdPartition& tp : current[member]) {
+        const auto it = by_id.find(tp.topic_id);
+        if (it == by_id.end()) continue;
+        Topic& topic = topics_[it->second];
+        const auto partition = static_cast<size_t>(tp.partition);
+        if (partition < topic.owners.size() && topic.owners[partition] == kNobody &&
+            std::ranges::binary_search(topic.subscribed->members, member))
+          topic.owners[partition] = member, ++load_[member];
+      }
     }
   }
 
@@ -49,10 +54,14 @@ class UniformAssignor {
 
   using ByLoad = std::set<std::pair<size_t, size_t>>;  // load, member
 
-  ByLoad subscribers(const Topic& topic) const {
-    ByLoad by_load;
-    for (size_t member : topic.subscribed->members) by_load.emplace(load_[member], member);
-    return by_load;
+  /// Valid until the next call. It is built once for a run of topics that have the same subscribers.
+  ByLoad& subscribers(const Topic& topic) {
+    const std::vector<size_t>& members = topic.subscribed->members;
+    if (ranked_ && *ranked_ == members) return by_load_;
+    ranked_ = &members;
+    by_load_.clear();
+    for (size_t member : members) by_load_.emplace(load_[member], member);
+    return by_load_;
   }
 
   void set_load(ByLoad& by_load, size_t member, size_t load) {
@@ -62,7 +71,7 @@ class UniformAssignor {
 
   /// Gives each partition without an owner to the subscriber with the least load.
   void hand_out(Topic& topic) {
-    ByLoad by_load = subscribers(topic);
+    ByLoad& by_load = subscribers(topic);
     for (size_t& owner : topic.owners) {
       if (owner != kNobody) continue;
       owner = by_load.begin()->second;
@@ -73,7 +82,7 @@ class UniformAssignor {
   /// Moves partitions from owners with a load of more than `above` to the subscriber with the least load, while that
   /// is less than `below` and the balance improves. Returns whether anything moved.
   bool move(Topic& topic, size_t above, size_t below) {
-    ByLoad by_load = subscribers(topic);
+    ByLoad& by_load = subscribers(topic);
     bool moved = false;
     for (size_t& owner : std::views::reverse(topic.owners)) {  // as in Kafka, an owner gives up its last partitions
       const auto [least, taker] = *by_load.begin();
@@ -88,6 +97,8 @@ class UniformAssignor {
   std::vector<Topic> topics_;
   std::vector<size_t> load_;  // by member
   size_t total_ = 0;
+  const std::vector<size_t>* ranked_ = nullptr;  // the members in by_load_
+  ByLoad by_load_;
 };
 
 }  // namespace

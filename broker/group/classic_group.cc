@@ -20,6 +20,8 @@ wire::SyncGroupResponse sync_error(ErrorCode code) {
 
 // What a member costs in the maps, besides its strings.
 constexpr size_t kMemberBytes = 512;
+// Of the client id or instance id in a member id, which has to stay within kMemberIdBytesMax (heartbeat.h).
+constexpr size_t kIdPrefixMax = 1000;
 
 size_t bytes_of(const std::vector<wire::JoinGroupRequest::JoinGroupRequestProtocol>& protocols) {
   size_t n = 0;
@@ -146,8 +148,10 @@ size_t ClassicGroup::kept_bytes() const {
 /// member that brings too much is refused.
 ErrorCode ClassicGroup::check_room(const wire::JoinGroupRequest& request, const MemberContext& context) const {
   if (request.protocols.size() > options_.protocols_max) return ErrorCode::invalid_request;
+  // A consumer repeats its subscription for each assignor, but the group's record has only the chosen one.
+  for (const auto& p : request.protocols)
+    if (sizeof p + p.name.size() + p.metadata.size() > options_.member_bytes_max) return ErrorCode::message_too_large;
   const size_t brought = bytes_of(request.protocols);
-  if (brought > options_.member_bytes_max) return ErrorCode::message_too_large;
   auto it = members_.find(request.member_id);
   const bool known = it != members_.end() || pending_members_.contains(request.member_id);
   if (!known && members_.size() + pending_members_.size() >= options_.members_max)
@@ -200,9 +204,10 @@ void ClassicGroup::join_new(const wire::JoinGroupRequest& request, const MemberC
   if (request.group_instance_id) {
     auto it = static_members_.find(*request.group_instance_id);
     if (it != static_members_.end()) return join_static(request, context, it->second, now, std::move(reply));
-    return add_member(*request.group_instance_id + "-" + unique, request, context, now, std::move(reply));
+    return add_member(request.group_instance_id->substr(0, kIdPrefixMax) + "-" + unique, request, context, now,
+                      std::move(reply));
   }
-  std::string id = (context.client_id.empty() ? "member" : context.client_id) + "-" + unique;
+  std::string id = (context.client_id.empty() ? "member" : context.client_id.substr(0, kIdPrefixMax)) + "-" + unique;
   if (context.api_version >= 4) {
     // KIP-394: hand out the id first, so that a client that gives up leaves no member behind. Older clients cannot
     // handle this error.
@@ -216,7 +221,8 @@ void ClassicGroup::join_new(const wire::JoinGroupRequest& request, const MemberC
 /// without a rebalance.
 void ClassicGroup::join_static(const wire::JoinGroupRequest& request, const MemberContext& context, std::string old_id,
                                MonoTime now, JoinReply reply) {
-  std::string id = *request.group_instance_id + "-" + Uuid::from_random(random_.next(), random_.next()).to_string();
+  std::string id = request.group_instance_id->substr(0, kIdPrefixMax) + "-" +
+                   Uuid::from_random(random_.next(), random_.next()).to_string();
   Member m = std::move(members_.at(old_id));
   members_.erase(old_id);
   if (m.join_reply) std::exchange(m.join_reply, nullptr)(join_error(ErrorCode::fenced_instance_id, old_id));

@@ -1,4 +1,5 @@
 #pragma once
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <optional>
@@ -21,8 +22,15 @@ struct GroupOptions {
   Duration initial_rebalance_delay{3'000'000'000};
   size_t members_max = INT32_MAX;
   size_t protocols_max = 100;         // per member
-  size_t member_bytes_max = 1 << 20;  // metadata of one member's protocols, and likewise its assignment
+  size_t member_bytes_max = 1 << 20;  // metadata of one protocol of a member, and likewise its assignment
   size_t group_bytes_max = 16 << 20;  // all that a group stores about its members (kept_bytes)
+
+  /// Kafka limits a group only by the size of its records, so raising max.message.bytes of `__consumer_offsets` is how
+  /// operators make room for large members.
+  void allow_records_of(size_t bytes) {
+    member_bytes_max = std::max(bytes, GroupOptions{}.member_bytes_max);
+    group_bytes_max = 16 * member_bytes_max;
+  }
 };
 
 /// The client that sent a request.

@@ -15,6 +15,7 @@
 #include "base/wire/records/consumer_group_target_assignment_metadata_value.h"
 #include "broker/faults.h"
 #include "broker/group/assignors.h"
+#include "broker/group/topic_patterns.h"
 
 namespace weir::broker {
 namespace {
@@ -133,6 +134,9 @@ void ConsumerGroup::set_metadata(const std::string& member_id, const std::option
   Member& member = members_[member_id];
   if (const auto& instance = member.metadata.instance_id; instance && static_member(*instance) == member_id)
     static_members_.erase(*instance);
+  if (const auto it = patterns_.find(member.metadata.subscribed_topic_regex.value_or(""));
+      it != patterns_.end() && --it->second == 0)
+    patterns_.erase(it);
   kept_bytes_ -= std::exchange(member.bytes, value ? member_id.size() + bytes_of(*value) : 0);
   kept_bytes_ += member.bytes;
   if (!value) {
@@ -141,6 +145,7 @@ void ConsumerGroup::set_metadata(const std::string& member_id, const std::option
     return;
   }
   member.metadata = *value;
+  if (!value->subscribed_topic_regex.value_or("").empty()) ++patterns_[*value->subscribed_topic_regex];
   if (value->instance_id) static_members_[*value->instance_id] = member_id;
 }
 
@@ -210,7 +215,6 @@ Result<CoordinatorRecords> ConsumerGroup::admit(const MemberUpdate& update, size
   const MetadataValue& was = before ? before->metadata : kBlank;
   MetadataValue metadata = updated(was, update);
   const bool new_regex = metadata.subscribed_topic_regex != was.subscribed_topic_regex;
-  if (new_regex) TRY(NamePattern::parse(*metadata.subscribed_topic_regex));
   const bool rebalance = !before || new_regex || metadata.subscribed_topic_names != was.subscribed_topic_names ||
                          metadata.server_assignor != was.server_assignor;
   CoordinatorRecords records;
@@ -237,25 +241,21 @@ std::vector<const ConsumerGroup::MemberEntry*> ConsumerGroup::ordered_members() 
   return ordered;
 }
 
-SubscribedTopics ConsumerGroup::subscribed_topics(const replication::MetadataImage& image) const {
-  SubscribedTopics topics;
-  std::map<std::string, std::vector<const replication::TopicImage*>> matches{{"", {}}};  // by regular expression
+std::optional<SubscribedTopics> ConsumerGroup::subscribed_topics(const replication::MetadataImage& image,
+                                                                 const TopicPatterns& patterns) const {
+  Subscriptions subscriptions(image);
   size_t index = 0;
   for (const MemberEntry* entry : ordered_members()) {
     const MetadataValue& metadata = entry->second.metadata;
-    for (const std::string& name : metadata.subscribed_topic_names) subscribe(topics, image.topic(name), index);
-    const auto [found, is_new] = matches.try_emplace(metadata.subscribed_topic_regex.value_or(""));
-    if (is_new && !patterns_.contains(found->first))
-      if (auto pattern = NamePattern::parse(found->first)) patterns_.emplace(found->first, std::move(*pattern));
-    if (const auto pattern = patterns_.find(found->first); is_new && pattern != patterns_.end()) {
-      for (const auto& [name, topic] : image.topics)
-        if (pattern->second.matches(name)) found->second.push_back(topic.get());
+    subscriptions.add(metadata.subscribed_topic_names, index);
+    if (const auto& regex = metadata.subscribed_topic_regex; regex && !regex->empty()) {
+      const std::vector<std::string>* matched = patterns.topics(*regex);
+      if (!matched) return std::nullopt;
+      subscriptions.add(*matched, index);
     }
-    for (const replication::TopicImage* topic : found->second) subscribe(topics, topic, index);
     ++index;
   }
-  std::erase_if(patterns_, [&](const auto& entry) { return !matches.contains(entry.first); });
-  return topics;
+  return std::move(subscriptions.topics);
 }
 
 std::string ConsumerGroup::assignor(const std::string& default_assignor) const {
@@ -265,12 +265,15 @@ std::string ConsumerGroup::assignor(const std::string& default_assignor) const {
   return std::ranges::max_element(votes, {}, [](const auto& vote) { return vote.second; })->first;
 }
 
-CoordinatorRecords ConsumerGroup::retarget(const replication::MetadataImage& image,
+CoordinatorRecords ConsumerGroup::retarget(const replication::MetadataImage& image, const TopicPatterns& patterns,
                                            const std::string& default_assignor) const {
-  if (assignment_epoch_ == epoch_ && checked_image_ == image.offset) return {};
-  const SubscribedTopics topics = subscribed_topics(image);
+  const std::pair<Offset, uint64_t> versions{image.offset, patterns_.empty() ? 0 : patterns.version()};
+  if (assignment_epoch_ == epoch_ && checked_ == versions) return {};
+  const std::optional<SubscribedTopics> known = subscribed_topics(image, patterns);
+  if (!known) return {};
+  const SubscribedTopics& topics = *known;
   const int64_t hash = metadata_hash(topics);
-  if (assignment_epoch_ == epoch_ && hash == metadata_hash_) return checked_image_ = image.offset, CoordinatorRecords{};
+  if (assignment_epoch_ == epoch_ && hash == metadata_hash_) return checked_ = versions, CoordinatorRecords{};
   const int32_t epoch = std::max(epoch_, assignment_epoch_ + 1);
   CoordinatorRecords records;
   if (epoch != epoch_ || hash != metadata_hash_) records.push_back(epoch_record(epoch, hash));

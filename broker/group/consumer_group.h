@@ -7,9 +7,10 @@
 #include "base/wire/records/consumer_group_member_metadata_value.h"
 #include "broker/coordinator/coordinator_record.h"
 #include "broker/group/assignment.h"
-#include "broker/name_pattern.h"
 
 namespace weir::broker {
+
+class TopicPatterns;
 
 /// The member epochs with which a member joins, leaves, and (a static member) leaves for a while.
 inline constexpr int32_t kJoinEpoch = 0, kLeaveEpoch = -1, kStaticLeaveEpoch = -2;
@@ -64,10 +65,12 @@ class ConsumerGroup {
   bool replay(const CoordinatorRecord& record);
 
   /// Adds or updates the member. Errors: unknown_member_id, fenced_member_epoch, fenced_instance_id,
-  /// unreleased_instance_id, group_max_size_reached, invalid_regular_expression.
+  /// unreleased_instance_id, group_max_size_reached. Precondition: its regular expression is valid.
   Result<CoordinatorRecords> admit(const MemberUpdate& update, size_t members_max) const;
-  /// Computes a new target if the group epoch, or a subscribed topic, has changed.
-  CoordinatorRecords retarget(const replication::MetadataImage& image, const std::string& default_assignor) const;
+  /// Computes a new target if the group epoch, or a subscribed topic, has changed. The old one stays while the topics
+  /// of a regular expression are not known.
+  CoordinatorRecords retarget(const replication::MetadataImage& image, const TopicPatterns& patterns,
+                              const std::string& default_assignor) const;
   /// Moves the member one step towards its target. `owned`: what it says it has.
   CoordinatorRecords reconcile(const std::string& member_id, const std::optional<Assignment>& owned) const;
   CoordinatorRecords remove(const std::vector<std::string>& member_ids) const;
@@ -97,7 +100,11 @@ class ConsumerGroup {
   const std::map<std::string, Member>& members() const { return members_; }
   /// The assignor that most members ask for.
   std::string assignor(const std::string& default_assignor) const;
-  SubscribedTopics subscribed_topics(const replication::MetadataImage& image) const;
+  /// None while the topics of a regular expression are not known.
+  std::optional<SubscribedTopics> subscribed_topics(const replication::MetadataImage& image,
+                                                    const TopicPatterns& patterns) const;
+  /// The members' regular expressions, each with the number of members that have it.
+  const std::map<std::string, size_t>& patterns() const { return patterns_; }
   size_t kept_bytes() const { return kept_bytes_; }
   void check_invariants() const;
 
@@ -120,8 +127,9 @@ class ConsumerGroup {
   std::map<std::string, std::string> static_members_;  // instance id → member id
   std::multiset<TopicIdPartition> owned_;              // assigned to a member, or not revoked yet
   size_t kept_bytes_ = 0;
-  mutable std::map<std::string, NamePattern> patterns_;  // of the members, compiled
-  mutable Offset checked_image_ = kNoOffset;             // in which the subscribed topics were last found unchanged
+  std::map<std::string, size_t> patterns_;
+  /// The image and the version of the patterns with which the subscribed topics were last found unchanged.
+  mutable std::pair<Offset, uint64_t> checked_{kNoOffset, 0};
 };
 
 }  // namespace weir::broker

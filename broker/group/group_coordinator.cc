@@ -8,6 +8,7 @@
 #include "broker/gather.h"
 #include "broker/group/share_offset_requests.h"
 #include "broker/group/streams_requests.h"
+#include "broker/topic_settings.h"
 
 namespace weir::broker {
 namespace {
@@ -86,6 +87,9 @@ void GroupCoordinator::on_topic_deleted(const std::string& topic) {
 }
 
 Result<LedGroups*> GroupCoordinator::find(const std::string& group) const {
+  if (std::exchange(limits_read_at_, node_->image().offset) != node_->image().offset)
+    limits_.options.allow_records_of(
+        topic_settings(node_->image(), node_->config, kOffsetsTopic).log.max_message_bytes);
   return group.size() > kKeyBytesMax ? ErrorCode::invalid_group_id : led_.find(node_->image(), group);
 }
 

@@ -10,6 +10,7 @@
 #include "base/wire/messages/streams_group_describe.h"
 #include "broker/coordinator/led_partitions.h"
 #include "broker/group/led_groups.h"
+#include "broker/group/topic_patterns.h"
 
 namespace weir::broker {
 
@@ -35,12 +36,12 @@ std::string default_assignor(const config::BrokerConfig& config);
 class GroupCoordinator {
  public:
   explicit GroupCoordinator(const config::BrokerConfig& config);
-  void attach(Services& node) { node_ = &node; }
+  void attach(Services& node) { node_ = &node, patterns_.emplace(node); }
   void on_leadership(replication::Partition& partition, bool leads) {
     led_.on_leadership(*node_, partition, leads, limits_);
   }
   void on_topic_deleted(const std::string& topic);
-  void tick() { led_.tick(); }
+  void tick() { led_.tick(), patterns_->tick(); }
   void check_invariants() const { led_.check_invariants(); }
 
   /// The partition of a group. Errors: not_coordinator, coordinator_load_in_progress, invalid_group_id if the id is too
@@ -49,6 +50,7 @@ class GroupCoordinator {
   /// The same, but an empty id is invalid, too: such a group may have offsets, but no members.
   Result<LedGroups*> find_for_member(const std::string& group) const;
   Services& node() const { return *node_; }
+  TopicPatterns& patterns() { return *patterns_; }
 
   /// Writes a transaction's marker, which commits or drops its offsets.
   void end_transaction(PartitionId partition, ProducerIdAndEpoch producer, log::TxnMarker marker,
@@ -69,7 +71,9 @@ class GroupCoordinator {
   void remove_group(const std::string& id, CoordinatorRuntime::Done done);
 
   Services* node_ = nullptr;
-  GroupLimits limits_;
+  mutable GroupLimits limits_;  // follows the metadata
+  mutable Offset limits_read_at_ = kNoOffset;
+  std::optional<TopicPatterns> patterns_;
   LedPartitions<LedGroups> led_{kOffsetsTopic};
 };
 

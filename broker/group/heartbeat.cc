@@ -24,10 +24,19 @@ Status check_feature(const Services& node, const char* feature) {
 
 Status check_member_size(const LedGroups& led, const std::string& member_id, size_t member_bytes, size_t group_bytes) {
   const GroupLimits& limits = led.limits();
-  if (member_id.size() > kMemberIdBytesMax) return invalid_heartbeat("MemberId is too long.");
-  if (member_bytes > limits.options.member_bytes_max) return invalid_heartbeat("The subscription is too large.");
-  if (limits.admits(member_bytes) && group_bytes + member_bytes <= limits.options.group_bytes_max) return {};
-  return Error(ErrorCode::group_max_size_reached, "group", "The group has no room for this member's subscription.");
+  constexpr const char* kRemedy = "Raise max.message.bytes of the topic __consumer_offsets.";
+  if (member_id.size() > kMemberIdBytesMax)
+    return invalid_heartbeat(fmt::format("MemberId is longer than {} bytes.", kMemberIdBytesMax));
+  if (member_bytes > limits.options.member_bytes_max)
+    return invalid_heartbeat(fmt::format("The subscription has {} bytes, but at most {} are allowed. {}", member_bytes,
+                                         limits.options.member_bytes_max, kRemedy));
+  // Here each member has a record of its own, so groups are larger than classic ones.
+  if (const size_t most = 4 * limits.options.group_bytes_max; group_bytes + member_bytes > most)
+    return Error(ErrorCode::group_max_size_reached, "group",
+                 fmt::format("The members' subscriptions would exceed {} bytes. {}", most, kRemedy));
+  if (limits.admits(member_bytes)) return {};
+  return Error(ErrorCode::group_max_size_reached, "group",
+               fmt::format("The groups of this node have no room for another large subscription. {}", kRemedy));
 }
 
 }  // namespace weir::broker

@@ -7,6 +7,7 @@
 #include "base/wire/records/group_metadata_key.h"
 #include "base/wire/records/offset_commit_key.h"
 #include "broker/faults.h"
+#include "broker/group/group_coordinator.h"
 #include "broker/group/group_migration.h"
 #include "broker/group/offset_expiry.h"
 #include "broker/topic_settings.h"
@@ -111,8 +112,11 @@ void LedGroups::stepped(const std::string& id, std::string_view reason) {
 std::optional<std::set<std::string>> LedGroups::subscriptions(Group& group) const {
   if (const auto* classic = group.as<ClassicGroup>()) return classic->subscriptions();
   std::set<std::string> names;
-  if (const auto* consumer = group.as<ConsumerGroup>())
-    for (const auto& [name, topic] : consumer->subscribed_topics(node().image())) names.insert(name);
+  if (const auto* consumer = group.as<ConsumerGroup>()) {
+    const auto topics = consumer->subscribed_topics(node().image(), node().groups.patterns());
+    if (!topics) return std::nullopt;
+    for (const auto& [name, topic] : *topics) names.insert(name);
+  }
   if (const auto* streams = group.as<StreamsGroup>(); streams && !group.empty())
     for (const auto& subtopology : streams->topology().subtopologies) names.merge(input_topics(subtopology));
   return names;
@@ -158,6 +162,7 @@ void LedGroups::replay(const CoordinatorRecord& record) {
     return offsets_.end_transaction(record.producer.id, record.marker->commit || faults().aborted_offsets_applied);
   auto offset = [&](const wire::OffsetCommitKey& from, std::optional<wire::OffsetCommitValue> value) {
     const OffsetStore::Key key{from.group, {from.topic, from.partition}};
+    if (loaded() && record.producer.id == kNoProducerId) offsets_.remember(key, log_end_offset(), high_watermark());
     if (!value) return offsets_.erase(key);
     find_or_add(from.group);  // a group that only has offsets is an empty classic group
     if (record.producer.id == kNoProducerId)
@@ -319,9 +324,11 @@ void LedGroups::expire_offsets(const std::string& id) {
   if (const OffsetStore::Offsets* offsets = offsets_.of(id)) {
     const int64_t retention_ms = int64_t{node().config.offsets_retention_minutes} * 60'000;
     const WallMillis now = node().runtime.wall_now();
+    const auto subscribed = classic ? std::nullopt : subscriptions(group);
+    if (!classic && !subscribed) return;
     for (const TopicPartition& tp :
          classic ? expired_offsets(*classic, *offsets, now, retention_ms)
-                 : expired_offsets(*subscriptions(group), idle ? group.empty_since : 0, *offsets, now, retention_ms))
+                 : expired_offsets(*subscribed, idle ? group.empty_since : 0, *offsets, now, retention_ms))
       if (!offsets_.is_pending({id, tp})) keys.emplace_back(id, tp);
   }
   if (remove_offsets(keys) == ErrorCode::none && idle && !has_offsets(id)) remove_group(id);

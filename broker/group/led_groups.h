@@ -21,7 +21,9 @@ struct GroupLimits {
 
   /// Whether a member that brings this much has room. While all groups together use a lot, members with much metadata
   /// are refused. Those with little never are: nobody may be kept out of a group because other groups are large.
-  bool admits(size_t brought) const { return kept_bytes <= size_t{256} << 20 || brought <= size_t{16} << 10; }
+  bool admits(size_t brought) const {
+    return kept_bytes <= 16 * options.group_bytes_max || brought <= size_t{16} << 10;
+  }
 };
 
 /// A group of any kind.

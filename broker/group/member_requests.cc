@@ -7,6 +7,7 @@
 
 #include "broker/group/group_migration.h"
 #include "broker/group/heartbeat.h"
+#include "broker/group/share_offset_requests.h"
 
 namespace weir::broker {
 namespace {
@@ -23,9 +24,9 @@ Status check_size(const LedGroups& led, const MemberUpdate& update, size_t group
   size_t brought = update.client_id.size();
   for (const auto* text : {&update.instance_id, &update.rack_id, &update.regex}) brought += *text ? (*text)->size() : 0;
   if (update.topics)
-    for (const std::string& name : *update.topics) brought += sizeof name + name.size();
+    for (const std::string& name : *update.topics) brought += 2 + name.size();
   if (update.classic)
-    for (const auto& p : update.classic->supported_protocols) brought += sizeof p + p.name.size() + p.metadata.size();
+    for (const auto& p : update.classic->supported_protocols) brought += 4 + p.name.size() + p.metadata.size();
   return check_member_size(led, update.member_id, brought, group_bytes);
 }
 
@@ -33,7 +34,8 @@ Status check_size(const LedGroups& led, const MemberUpdate& update, size_t group
 
 Status retarget(LedGroups& led, const std::string& id) {
   const Services& node = led.node();
-  TRY(Status(led.write(led.find_as<ConsumerGroup>(id)->retarget(node.image(), default_assignor(node.config)))));
+  TRY(Status(led.write(
+      led.find_as<ConsumerGroup>(id)->retarget(node.image(), node.groups.patterns(), default_assignor(node.config)))));
   led.stepped(id, "a subscribed topic was created, deleted or enlarged");
   return {};
 }
@@ -139,6 +141,19 @@ Result<wire::ConsumerGroupHeartbeatResponse> decide(LedGroups& led, const wire::
       full || r.member_epoch != response.member_epoch || assigned != before)
     response.assignment = Response::Assignment{by_topic<Response::TopicPartitions>(assigned)};
   return response;
+}
+
+/// The regular expressions of the group and of the request that have to be matched against the topics first.
+std::vector<std::string> outdated_patterns(GroupCoordinator& groups, const wire::ConsumerGroupHeartbeatRequest& r) {
+  const auto led = groups.find_for_member(r.group_id);
+  std::vector<std::string> outdated;
+  if (!led || r.member_epoch < 0) return outdated;
+  const std::string brought = r.subscribed_topic_regex.value_or("");
+  if (!brought.empty() && !groups.patterns().up_to_date(brought)) outdated.push_back(brought);
+  if (const auto* group = (*led)->find_as<ConsumerGroup>(r.group_id))
+    for (const auto& [pattern, members] : group->patterns())
+      if (pattern != brought && !groups.patterns().up_to_date(pattern)) outdated.push_back(pattern);
+  return outdated;
 }
 
 // --- share groups
@@ -265,7 +280,7 @@ ErrorCode leave_one(LedGroups& led, const std::string& id, const wire::LeaveGrou
   auto* classic = led.find_as<ClassicGroup>(id);
   if (!classic) return ErrorCode::unknown_member_id;
   const ErrorCode code = classic->leave(member, led.node().runtime.now());
-  led.stepped(id, reason);
+  if (code == ErrorCode::none) led.stepped(id, reason);
   return code;
 }
 
@@ -353,16 +368,33 @@ wire::LeaveGroupResponse leave_group(GroupCoordinator& groups, const wire::Leave
 
 void heartbeat(GroupCoordinator& groups, const wire::ConsumerGroupHeartbeatRequest& request,
                const MemberContext& context, Reply<wire::ConsumerGroupHeartbeatResponse> reply) {
-  run_heartbeat(
-      groups, request.group_id, check_request(groups.node(), request, context.api_version),
-      [&](LedGroups& led) { return decide(led, request, context); }, std::move(reply));
+  auto run = [&groups, request, context, reply = std::move(reply)](const Status& valid) {
+    run_heartbeat(
+        groups, request.group_id, valid, [&](LedGroups& led) { return decide(led, request, context); }, reply);
+  };
+  const Status valid = check_request(groups.node(), request, context.api_version);
+  if (!valid) return run(valid);
+  groups.patterns().refresh(outdated_patterns(groups, request), request.subscribed_topic_regex.value_or(""),
+                            std::move(run));
 }
 
 void heartbeat(GroupCoordinator& groups, const wire::ShareGroupHeartbeatRequest& request, const MemberContext& context,
                Reply<wire::ShareGroupHeartbeatResponse> reply) {
-  run_heartbeat(
-      groups, request.group_id, check_request(groups.node(), request, context.api_version),
-      [&](LedGroups& led) { return decide(led, request, context); }, std::move(reply));
+  const Status valid = check_request(groups.node(), request, context.api_version);
+  const auto found = groups.find_for_member(request.group_id);
+  const ShareGroup* group = valid && found ? (*found)->find_as<ShareGroup>(request.group_id) : nullptr;
+  const bool stays = group && request.member_epoch != kLeaveEpoch;
+  const Assignment added = stays ? group->added_partitions(groups.node().image()) : Assignment{};
+  if (added.empty()) {
+    return run_heartbeat(
+        groups, request.group_id, valid, [&](LedGroups& led) { return decide(led, request, context); },
+        std::move(reply));
+  }
+  start_added_partitions(groups, request.group_id, added,
+                         [&groups, request, context, reply = std::move(reply)](ErrorCode code) {
+                           if (code == ErrorCode::none) return heartbeat(groups, request, context, reply);
+                           reply(error_response<wire::ShareGroupHeartbeatResponse>(code));
+                         });
 }
 
 }  // namespace weir::broker

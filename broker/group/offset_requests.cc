@@ -56,8 +56,10 @@ ErrorCode check_streams_member(const StreamsGroup& group, const Commit& commit) 
   const auto found = group.find(commit.member);
   if (!found) return found.code();
   if (!commit.knows_member_epochs) return ErrorCode::unsupported_version;
+  std::set<TopicIdPartition> checked;  // each takes a pass over the topology
   auto had = [&](const Commit::Partition& p) {
-    return p.error != ErrorCode::none || group.had_partition(**found, {p.topic->name, p.index}, commit.epoch);
+    return p.error != ErrorCode::none || !checked.insert({p.topic->id, p.index}).second ||
+           group.had_partition(**found, {p.topic->name, p.index}, commit.epoch);
   };
   const int32_t epoch = (*found)->current.epoch;
   if (commit.epoch == epoch || (commit.epoch < epoch && std::ranges::all_of(commit.partitions, had)))
@@ -166,17 +168,19 @@ ErrorCode check_reader(const LedGroups& led, const wire::OffsetFetchRequest::Off
 }
 
 FetchedGroup read_offsets(const LedGroups& led, const wire::OffsetFetchRequest::OffsetFetchRequestGroup& asked,
-                          bool by_id, bool require_stable) {
+                          bool by_id, bool require_stable, bool only_committed) {
   FetchedGroup out{asked.group_id, {}, error_number(check_reader(led, asked))};
   if (out.error_code != 0) return out;
   const replication::MetadataImage& image = led.node().image();
   std::set<const wire::OffsetCommitValue*> returned;  // an offset may have kilobytes of metadata
   auto add = [&](const TopicPartition& tp, ErrorCode error) {
     const OffsetStore::Key key{asked.group_id, tp};
+    const auto* earlier = only_committed ? led.offsets().committed_before(key, led.high_watermark()) : nullptr;
+    const bool pending = led.offsets().is_pending(key) || (earlier && earlier->pending);
     // KIP-447: the offset is about to change, and whoever started from it would process records a second time.
-    if (require_stable && led.offsets().is_pending(key) && !faults().unstable_offsets_served)
-      error = ErrorCode::unstable_offset_commit;
+    if (require_stable && pending && !faults().unstable_offsets_served) error = ErrorCode::unstable_offset_commit;
     const wire::OffsetCommitValue* value = error == ErrorCode::none ? led.offsets().find(key) : nullptr;
+    if (earlier && error == ErrorCode::none) value = earlier->value ? &*earlier->value : nullptr;
     if (value && !returned.insert(value).second) return;
     out.topics.back().partitions.push_back({tp.partition, value ? value->offset : -1, value ? value->leader_epoch : -1,
                                             value ? value->metadata : "", error_number(error)});
@@ -278,13 +282,19 @@ void fetch_offsets(GroupCoordinator& groups, const wire::OffsetFetchRequest& req
   for (const auto& asked : version < 8 ? single : request.groups) {
     if (!seen.insert(asked.group_id).second) continue;
     const auto led = groups.find(asked.group_id);
-    response->groups.push_back(led ? read_offsets(**led, asked, version >= 10, request.require_stable)
+    // A client reads its own commits, so the response waits for them, unless nothing can be committed.
+    const bool stalled = led && (*led)->stalled();
+    response->groups.push_back(led ? read_offsets(**led, asked, version >= 10, request.require_stable, stalled)
                                    : FetchedGroup{asked.group_id, {}, error_number(led.code())});
     if (!led) continue;
-    (*led)->confirm(no_op, [at = response->groups.size() - 1, part = response.part()](ErrorCode code) {
-      if (code != ErrorCode::none) part->groups[at].topics.clear(), part->groups[at].error_code = error_number(code);
-      part.done();
-    });
+    auto condition = [&] {
+      return [at = response->groups.size() - 1, part = response.part()](ErrorCode code) {
+        if (code != ErrorCode::none) part->groups[at].topics.clear(), part->groups[at].error_code = error_number(code);
+        part.done();
+      };
+    };
+    (*led)->confirm(no_op, condition());
+    if (!stalled) (*led)->at_commit(condition());
   }
   response.seal();
 }

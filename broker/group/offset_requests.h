@@ -14,7 +14,7 @@ void commit_offsets(GroupCoordinator& groups, const wire::OffsetCommitRequest& r
 void commit_offsets(GroupCoordinator& groups, const wire::TxnOffsetCommitRequest& request, int16_t version,
                     Reply<wire::TxnOffsetCommitResponse> reply);
 /// Replies once this node is known to still lead the groups' partitions, so that it returns no offsets that are out of
-/// date.
+/// date. It works while too few replicas are in sync, too.
 void fetch_offsets(GroupCoordinator& groups, const wire::OffsetFetchRequest& request, int16_t version,
                    Reply<wire::OffsetFetchResponse> reply);
 void delete_offsets(GroupCoordinator& groups, const wire::OffsetDeleteRequest& request,

@@ -54,6 +54,22 @@ void OffsetStore::drop(const std::function<bool(const std::string&, const wire::
       obsolete_.insert(key);
   }
   std::erase_if(pending_, [](const auto& entry) { return entry.second.empty(); });
+  for (auto& [key, earlier] : earlier_)
+    if (earlier.value && deleted(key.second.topic, *earlier.value)) earlier.value.reset();
+}
+
+void OffsetStore::remember(const Key& key, Offset log_end, Offset high_watermark) {
+  for (; !earlier_order_.empty() && earlier_order_.front()->second.until <= high_watermark; earlier_order_.pop_front())
+    earlier_.erase(earlier_order_.front());
+  const wire::OffsetCommitValue* value = find(key);
+  earlier_order_.push_back(
+      earlier_.emplace(key, Earlier{log_end, value ? std::optional(*value) : std::nullopt, is_pending(key)}));
+}
+
+const OffsetStore::Earlier* OffsetStore::committed_before(const Key& key, Offset high_watermark) const {
+  for (auto it = earlier_.lower_bound(key); it != earlier_.end() && it->first == key; ++it)
+    if (it->second.until > high_watermark) return &it->second;
+  return nullptr;
 }
 
 const OffsetStore::Offsets* OffsetStore::of(const std::string& group) const {

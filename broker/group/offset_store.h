@@ -1,6 +1,8 @@
 #pragma once
+#include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -28,6 +30,18 @@ class OffsetStore {
   /// the next record with their key.
   void drop(const std::function<bool(const std::string& topic, const wire::OffsetCommitValue&)>& deleted);
 
+  /// What a key had before a record that is not committed yet.
+  struct Earlier {
+    Offset until = 0;  // the end of that record's batch
+    std::optional<wire::OffsetCommitValue> value;
+    bool pending = false;
+  };
+  /// Call it before put() or erase() for a record that has just been appended and ends at `log_end`. Markers need no
+  /// such call, because their outcome is final.
+  void remember(const Key& key, Offset log_end, Offset high_watermark);
+  /// Null if the key's last record is committed.
+  const Earlier* committed_before(const Key& key, Offset high_watermark) const;
+
   /// Null if there are none.
   const Offsets* of(const std::string& group) const;
   const wire::OffsetCommitValue* find(const Key& key) const;
@@ -46,6 +60,8 @@ class OffsetStore {
   std::map<Key, std::vector<Pending>> pending_;  // in the order of the log
   std::map<ProducerId, std::set<Key>> transactions_;
   std::set<Key> obsolete_;
+  std::multimap<Key, Earlier> earlier_;
+  std::deque<std::multimap<Key, Earlier>::iterator> earlier_order_;  // of the log
 };
 
 }  // namespace weir::broker

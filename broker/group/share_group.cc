@@ -87,13 +87,22 @@ Result<CoordinatorRecords> ShareGroup::admit(const MemberUpdate& update, size_t 
 }
 
 SubscribedTopics ShareGroup::subscribed_topics(const replication::MetadataImage& image) const {
-  SubscribedTopics topics;
+  Subscriptions subscriptions(image);
   size_t index = 0;
-  for (const auto& [member_id, member] : members_) {
-    for (const std::string& name : member.metadata.subscribed_topic_names) subscribe(topics, image.topic(name), index);
-    ++index;
+  for (const auto& [member_id, member] : members_) subscriptions.add(member.metadata.subscribed_topic_names, index++);
+  return std::move(subscriptions.topics);
+}
+
+Assignment ShareGroup::added_partitions(const replication::MetadataImage& image) const {
+  Assignment added;
+  if (checked_ == std::pair(image.offset, epoch_)) return added;
+  for (auto it = partitions_.begin(); it != partitions_.end();
+       it = partitions_.upper_bound({it->topic_id, INT32_MAX})) {
+    const replication::TopicImage* topic = image.topic(it->topic_id);
+    for (PartitionId p = 0; topic && std::cmp_less(p, topic->partitions.size()); ++p)
+      if (!partitions_.contains({topic->id, p})) added.insert({topic->id, p});
   }
-  return topics;
+  return added;
 }
 
 CoordinatorRecords ShareGroup::retarget(const replication::MetadataImage& image) const {
@@ -158,7 +167,7 @@ size_t ShareGroup::kept_bytes() const {
   for (const auto& [member_id, member] : members_) {
     bytes += kMemberBytes + member_id.size() + member.metadata.client_id.size();
     if (member.metadata.rack_id) bytes += member.metadata.rack_id->size();
-    for (const std::string& name : member.metadata.subscribed_topic_names) bytes += sizeof name + name.size();
+    for (const std::string& name : member.metadata.subscribed_topic_names) bytes += 2 + name.size();
   }
   return bytes;
 }

@@ -31,6 +31,8 @@ class ShareGroup {
 
   /// Adds or updates the member. Errors: unknown_member_id, fenced_member_epoch, group_max_size_reached.
   Result<CoordinatorRecords> admit(const MemberUpdate& update, size_t members_max) const;
+  /// The partitions that topics in partitions() have gained. They need their start offset before retarget() sees them.
+  Assignment added_partitions(const replication::MetadataImage& image) const;
   /// Raises the group epoch if a subscribed topic has changed, and adds new partitions to partitions().
   CoordinatorRecords retarget(const replication::MetadataImage& image) const;
   CoordinatorRecords reconcile(const std::string& member_id, const replication::MetadataImage& image) const;

@@ -9,6 +9,11 @@ namespace {
 
 using Described = wire::DescribeShareGroupOffsetsResponse;
 
+/// The outcome of several requests to share coordinators.
+struct StateChanges {
+  ErrorCode error = ErrorCode::none;
+};
+
 /// Gets the high watermark from the partition's leader; -1 if that fails.
 void find_end(Services& node, const TopicPartition& tp, std::function<void(Offset)> done) {
   constexpr int64_t kLatest = -1;
@@ -30,7 +35,6 @@ void find_end(Services& node, const TopicPartition& tp, std::function<void(Offse
 void describe_partition(Services& node, const ShareKey& key, const TopicPartition& tp,
                         std::function<void(Described::DescribeShareGroupOffsetsResponsePartition)> done) {
   using Summary = wire::ReadShareGroupStateSummaryResponse;
-  if (!node.image().partition(tp)) return done({tp.partition, kNoOffset, kNoLeaderEpoch});
   node.share_state_client.call<Summary, wire::ReadShareGroupStateSummaryRequest>(
       key, {}, [&node, tp, done = std::move(done)](Result<Summary::PartitionResult> state) {
         if (!state || state->start_offset < 0)
@@ -94,23 +98,31 @@ void describe_share_offsets(GroupCoordinator& groups, const wire::DescribeShareG
     const auto led = groups.find_for_member(asked.group_id);
     response->groups.push_back({asked.group_id, {}, error_number(led.code())});
     if (!led) continue;
+    const auto* group = (*led)->find_as<ShareGroup>(asked.group_id);
     std::vector<Topic> topics;
     if (asked.topics) {
       for (const auto& t : *asked.topics) {
         const replication::TopicImage* known = node.image().topic(t.topic_name);
         topics.push_back({known ? known->id : Uuid{}, t.topic_name, t.partitions});
       }
-    } else if (const auto* group = (*led)->find_as<ShareGroup>(asked.group_id)) {
+    } else if (group) {
       topics = by_named_topic<Topic>(group->partitions(), node.image());
     }
-    for (size_t t = 0; t < topics.size(); ++t) {
-      response->groups[g].topics.push_back({topics[t].topic_name, topics[t].topic_id, {}});
-      response->groups[g].topics[t].partitions.resize(topics[t].partitions.size());
-      for (size_t p = 0; p < topics[t].partitions.size(); ++p) {
-        const PartitionId index = topics[t].partitions[p];
-        describe_partition(node, {asked.group_id, {topics[t].topic_id, index}}, {topics[t].topic_name, index},
-                           [g, t, p, part = response.part()](auto described) {
-                             part->groups[g].topics[t].partitions[p] = std::move(described);
+    // Other nodes are asked only about partitions that the group has, and once about each.
+    Assignment described;
+    for (const Topic& topic : topics) {
+      const size_t t = response->groups[g].topics.size();
+      response->groups[g].topics.push_back({topic.topic_name, topic.topic_id, {}});
+      for (const PartitionId index : topic.partitions) {
+        const TopicIdPartition tp{topic.topic_id, index};
+        const bool has_state = group && group->partitions().contains(tp);
+        if (has_state && !described.insert(tp).second) continue;
+        const size_t p = response->groups[g].topics[t].partitions.size();
+        response->groups[g].topics[t].partitions.push_back({index, kNoOffset, kNoLeaderEpoch});
+        if (!has_state) continue;
+        describe_partition(node, {asked.group_id, tp}, {topic.topic_name, index},
+                           [g, t, p, part = response.part()](auto partition) {
+                             part->groups[g].topics[t].partitions[p] = std::move(partition);
                              part.done();
                            });
       }
@@ -152,7 +164,7 @@ void delete_share_offsets(GroupCoordinator& groups, const wire::DeleteShareGroup
     const Uuid id = known ? known->id : Uuid{};
     const auto first = (*group)->partitions().lower_bound({id, 0}),
                last = (*group)->partitions().upper_bound({id, INT32_MAX});
-    partitions.insert(first, last);
+    if (first != last && !partitions.contains(*first)) partitions.insert(first, last);
     response.responses.push_back({topic.topic_name, id});
     if (first != last) continue;
     response.responses.back().error_code = error_number(ErrorCode::unknown_topic_or_partition);
@@ -164,13 +176,36 @@ void delete_share_offsets(GroupCoordinator& groups, const wire::DeleteShareGroup
                      });
 }
 
+void start_added_partitions(GroupCoordinator& groups, const std::string& id, const Assignment& partitions,
+                            CoordinatorRuntime::Done done) {
+  using Initialized = wire::InitializeShareGroupStateResponse;
+  const Gather<StateChanges> all([&groups, id, partitions, done = std::move(done)](StateChanges outcome) {
+    const auto led = groups.find(id);
+    if (!led || outcome.error != ErrorCode::none) return done(led ? outcome.error : led.code());
+    const auto* group = (*led)->find_as<ShareGroup>(id);
+    if (!group) return delete_share_state(groups, id, partitions, done);  // it was deleted meanwhile
+    Assignment known = group->partitions();
+    known.insert(partitions.begin(), partitions.end());
+    if (known.size() == group->partitions().size()) return done(ErrorCode::none);  // another heartbeat was faster
+    done((*led)->write({group->partitions_record(known, groups.node().image())}));
+  });
+  for (const TopicIdPartition& tp : partitions) {
+    // The lowest state epoch changes no state that exists, so this may be repeated at any time.
+    groups.node().share_state_client.call<Initialized, wire::InitializeShareGroupStateRequest>(
+        {id, tp}, {.state_epoch = 0, .start_offset = 0},
+        [part = all.part()](const Result<Initialized::PartitionResult>& result) {
+          if (!result && result.code() != ErrorCode::fenced_state_epoch && result.code() != ErrorCode::unknown_topic_id)
+            part->error = ErrorCode::coordinator_not_available;
+          part.done();
+        });
+  }
+  all.seal();
+}
+
 void delete_share_state(GroupCoordinator& groups, const std::string& id, const Assignment& partitions,
                         CoordinatorRuntime::Done done) {
   using Deleted = wire::DeleteShareGroupStateResponse;
-  struct Outcome {
-    ErrorCode error = ErrorCode::none;
-  };
-  const Gather<Outcome> all([&groups, id, partitions, done = std::move(done)](Outcome outcome) {
+  const Gather<StateChanges> all([&groups, id, partitions, done = std::move(done)](StateChanges outcome) {
     const auto led = groups.find(id);
     const auto group = find_empty(led, id);
     if (outcome.error != ErrorCode::none || !group || !*group) return done(group ? outcome.error : group.code());

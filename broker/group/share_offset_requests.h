@@ -15,6 +15,11 @@ void alter_share_offsets(GroupCoordinator& groups, const wire::AlterShareGroupOf
                          Reply<wire::AlterShareGroupOffsetsResponse> reply);
 void delete_share_offsets(GroupCoordinator& groups, const wire::DeleteShareGroupOffsetsRequest& request,
                           Reply<wire::DeleteShareGroupOffsetsResponse> reply);
+/// Lets the group begin at offset 0 in partitions that were added to its topics, whatever share.auto.offset.reset says,
+/// so that it misses no record that is written before its members hear of them (KAFKA-20742). Then adds them to the
+/// group. Errors: those of the group's coordinator.
+void start_added_partitions(GroupCoordinator& groups, const std::string& id, const Assignment& partitions,
+                            CoordinatorRuntime::Done done);
 /// Deletes the delivery state of the partitions, and then removes them from the group.
 void delete_share_state(GroupCoordinator& groups, const std::string& id, const Assignment& partitions,
                         CoordinatorRuntime::Done done);

@@ -4,6 +4,7 @@
 
 #include "base/wire/aborted_filter.h"
 #include "broker/faults.h"
+#include "broker/group/group_coordinator.h"
 #include "broker/share/offset_reset.h"
 #include "broker/share/share_state_client.h"
 #include "broker/topic_settings.h"
@@ -34,6 +35,40 @@ void LedShare::read_config() {
 // --- loading
 
 void LedShare::start() {
+  using Response = wire::ReadShareGroupStateSummaryResponse;
+  node_.share_state_client.call<Response, wire::ReadShareGroupStateSummaryRequest>(
+      key_, {}, [weak = weak_from_this()](Result<Response::PartitionResult> stored) {
+        const auto self = weak.lock();
+        if (!self) return;
+        if (!stored) return self->fail(stored.code());
+        stored->start_offset >= 0 ? self->load() : self->check_group();
+      });
+}
+
+void LedShare::check_group() {
+  using Response = wire::ShareGroupDescribeResponse;
+  auto described = [weak = weak_from_this()](const Result<Response>& response) {
+    const auto self = weak.lock();
+    if (!self) return;
+    const replication::TopicImage* topic = self->node_.image().topic(self->key_.tp.topic_id);
+    if (!topic) return self->fail(ErrorCode::unknown_topic_id);
+    auto subscribes = [&](const Response::Member& m) {
+      return std::ranges::count(m.subscribed_topic_names, topic->name);
+    };
+    if (response && response->groups.size() == 1 && std::ranges::any_of(response->groups[0].members, subscribes))
+      return self->load();
+    self->refused_ = true;
+    self->fail(ErrorCode::group_id_not_found);
+  };
+  const wire::ShareGroupDescribeRequest request{{key_.group}};
+  const BrokerId coordinator = coordinator_of(node_.image(), kOffsetsTopic, key_.group);
+  if (coordinator == kNoBroker) return described(ErrorCode::coordinator_not_available);
+  if (coordinator == node_.node_id()) return described(node_.groups.describe(request));
+  replication::call<Response>(node_.peers, coordinator, replication::Lane::share_state, request,
+                              wire::ShareGroupDescribeRequest::kMaxVersion, std::chrono::seconds(3), described);
+}
+
+void LedShare::load() {
   using Response = wire::ReadShareGroupStateResponse;
   node_.share_state_client.call<Response, wire::ReadShareGroupStateRequest>(
       key_, {.leader_epoch = leader_epoch_}, [weak = weak_from_this()](Result<Response::PartitionResult> stored) {

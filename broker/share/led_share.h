@@ -33,6 +33,8 @@ class LedShare : public std::enable_shared_from_this<LedShare>, private replicat
 
   /// Why it serves no more: unknown_topic_id, or not_leader_or_follower for every other reason.
   ErrorCode failure() const { return failure_; }
+  /// It has failed because no member of the group is known to subscribe to the topic.
+  bool refused() const { return refused_; }
   /// Whether acquire() is worth a try.
   bool has_records() const;
   /// Where acquire() would begin. Precondition: has_records().
@@ -55,6 +57,10 @@ class LedShare : public std::enable_shared_from_this<LedShare>, private replicat
  private:
   void on_partition_moved() override;
   replication::Partition* partition() const;
+  /// Goes on to load() if a member of the group subscribes to the topic. Otherwise any client could leave a start
+  /// offset behind, which a later group of that name would inherit.
+  void check_group();
+  void load();
   void find_start();
   void begin(RecordRanges records, bool is_new);
   Acquired take(const SharePartition::Claim& claim, Offset from, const log::ReadResult& read);
@@ -75,7 +81,7 @@ class LedShare : public std::enable_shared_from_this<LedShare>, private replicat
   config::GroupConfig config_;
   std::optional<Offset> config_read_at_;  // offset of the metadata
   ErrorCode failure_ = ErrorCode::none;
-  bool needs_start_ = false, writing_ = false, dirty_ = false;
+  bool needs_start_ = false, writing_ = false, dirty_ = false, refused_ = false;
   io::Timer lock_timer_{[this] { expire_locks(); }};  // due no later than the next lock
   std::vector<Done> to_store_;
   std::vector<std::pair<std::weak_ptr<void>, std::function<void()>>> waiting_;

@@ -86,23 +86,32 @@ void ShareCoordinator::run(const Request& request, Reply<Response> reply, const 
       if (!known || static_cast<size_t>(asked.partition) >= known->partitions.size())
         led = ErrorCode::unknown_topic_or_partition;
       const Records records = led ? decide(**led, key, asked, response->results[t].partitions[p]) : Records(led.code());
-      records ? (*led)->commit(*records, done) : done(records.code());
+      if (!records || !records->empty() || !std::is_same_v<Request, wire::ReadShareGroupStateRequest>) {
+        records ? (*led)->commit(*records, done) : done(records.code());
+        continue;
+      }
+      // A leader delivers by what it reads, so a coordinator that was replaced must not answer. No group has an empty
+      // id.
+      (*led)->confirm((*led)->record_of({}, std::nullopt), [coordinator = *led, done](ErrorCode code) {
+        code == ErrorCode::none ? coordinator->at_commit(done) : done(code);
+      });
     }
   }
   response.seal();
 }
 
 void ShareCoordinator::handle(const wire::ReadShareGroupStateRequest& request,
-                              Reply<wire::ReadShareGroupStateResponse> reply) {
+                              Reply<wire::ReadShareGroupStateResponse> reply, bool from_leader) {
   run(request, std::move(reply),
-      [](const LedShareStates& led, const ShareKey& key, const auto& asked, auto& out) -> Records {
+      [from_leader](const LedShareStates& led, const ShareKey& key, const auto& asked, auto& out) -> Records {
+        if (!led.find(key) && !from_leader) return ErrorCode::invalid_request;
         Snapshot state = led.find(key) ? *led.find(key) : fresh_snapshot(0, kNoOffset);
         if (asked.leader_epoch < state.leader_epoch) return ErrorCode::fenced_leader_epoch;
         out.state_epoch = state.state_epoch;
         out.start_offset = state.start_offset;
         for (const auto& b : state.state_batches)
           out.state_batches.push_back({b.first_offset, b.last_offset, b.delivery_state, b.delivery_count});
-        // Written even if the epoch is the same: the commit proves that this node is still the coordinator.
+        if (led.find(key) && asked.leader_epoch == state.leader_epoch) return CoordinatorRecords{};
         state.leader_epoch = asked.leader_epoch;
         return CoordinatorRecords{led.record_of(key, std::move(state))};
       });

@@ -49,8 +49,10 @@ class ShareCoordinator {
   void on_leadership(replication::Partition& partition, bool leads) { led_.on_leadership(*node_, partition, leads); }
   void tick() { led_.tick(); }
 
-  /// Creates the state, with the start offset -1, if there is none yet.
-  void handle(const wire::ReadShareGroupStateRequest& request, Reply<wire::ReadShareGroupStateResponse> reply);
+  /// Stores a new leader epoch. If there is no state yet, it is created with the start offset -1 for a partition's
+  /// leader; anybody else gets invalid_request, as in Kafka.
+  void handle(const wire::ReadShareGroupStateRequest& request, Reply<wire::ReadShareGroupStateResponse> reply,
+              bool from_leader = true);
   void handle(const wire::WriteShareGroupStateRequest& request, Reply<wire::WriteShareGroupStateResponse> reply);
   void handle(const wire::InitializeShareGroupStateRequest& request,
               Reply<wire::InitializeShareGroupStateResponse> reply);

@@ -40,11 +40,15 @@ Result<std::shared_ptr<LedShare>> ShareSessions::share_of(ShareSession& session,
   replication::Partition* partition = node_->replicas.find(tp.topic_id, tp.partition);
   if (!partition || partition->check_leader_epoch(kNoLeaderEpoch, true) != ErrorCode::none)
     return ErrorCode::not_leader_or_follower;
+  // The client learns of a refusal. Otherwise its request would try again and again while it waits.
+  if (const auto held = session.shares.find(tp); held != session.shares.end() && held->second->refused())
+    return session.shares.extract(held).mapped()->failure();
   const ShareKey key{session.group, tp};
   std::shared_ptr<LedShare> share = shares_[key].lock();
   if (!share || share->failure() != ErrorCode::none) {
     shares_[key] = share = std::make_shared<LedShare>(*node_, key, *partition);
     share->start();
+    if (share->refused()) return share->failure();
   } else if (!session.shares.contains(tp)) {
     share->verify();
   }

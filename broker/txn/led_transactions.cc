@@ -115,6 +115,8 @@ void LedTransactions::send_markers(const MarkersPtr& markers) {
   const Transaction& txn = transactions_.at(markers->id);
   const replication::MetadataImage& image = node().image();
   std::erase_if(markers->missing, [&](const TopicPartition& tp) { return !image.partition(tp); });  // deleted
+  if (faults().leaderless_without_marker)
+    std::erase_if(markers->missing, [&](const TopicPartition& tp) { return image.partition(tp)->leader == kNoBroker; });
   std::map<BrokerId, wire::WriteTxnMarkersRequest> requests;
   for (const TopicPartition& tp : markers->missing) {
     const BrokerId leader = image.partition(tp)->leader;

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "broker/api/api.h"
 #include "broker/gather.h"
-#include "broker/name_pattern.h"
 
 namespace weir::broker {
 namespace {
@@ -128,25 +128,33 @@ void TxnCoordinator::describe(const wire::DescribeTransactionsRequest& request,
   response.seal();
 }
 
-wire::ListTransactionsResponse TxnCoordinator::list(const wire::ListTransactionsRequest& request) const {
-  const std::string pattern_text = request.transactional_id_pattern.value_or("");
-  const auto pattern = NamePattern::parse(pattern_text.empty() ? ".*" : pattern_text);
-  if (!pattern) return {.error_code = error_number(pattern.code())};
+void TxnCoordinator::list(const wire::ListTransactionsRequest& request, std::function<bool()> abandoned,
+                          Reply<wire::ListTransactionsResponse> reply) {
   wire::ListTransactionsResponse response;
   const std::set<std::string> states(request.state_filters.begin(), request.state_filters.end());
   const std::set<ProducerId> producers(request.producer_id_filters.begin(), request.producer_id_filters.end());
   std::ranges::remove_copy_if(states, std::back_inserter(response.unknown_state_filters), is_state_name);
   const WallMillis now = node_->runtime.wall_now();
   for (const auto& [partition, led] : led_.all()) {
-    if (!led->loaded()) return {.error_code = error_number(ErrorCode::coordinator_load_in_progress)};
+    if (!led->loaded()) return reply({.error_code = error_number(ErrorCode::coordinator_load_in_progress)});
     for (const auto& [id, txn] : led->transactions()) {
       if (!states.empty() && !states.contains(txn_state_name(txn.state))) continue;
       if (!producers.empty() && !producers.contains(txn.producer.id)) continue;
       if (request.duration_filter >= 0 && now - txn.started_ms <= request.duration_filter) continue;
-      if (pattern->matches(id)) response.transaction_states.push_back({id, txn.producer.id, txn_state_name(txn.state)});
+      response.transaction_states.push_back({id, txn.producer.id, txn_state_name(txn.state)});
     }
   }
-  return response;
+  if (request.transactional_id_pattern.value_or("").empty()) return reply(std::move(response));
+  auto ids = std::make_shared<std::vector<std::string>>();
+  for (const auto& listed : response.transaction_states) ids->push_back(listed.transactional_id);
+  auto all = std::make_shared<wire::ListTransactionsResponse>(std::move(response));
+  auto found = [all, reply = std::move(reply)](const Result<std::vector<size_t>>& matches) {
+    if (!matches) return reply({.error_code = wire_code(matches.code())});
+    auto states = std::exchange(all->transaction_states, {});
+    for (const size_t index : *matches) all->transaction_states.push_back(std::move(states[index]));
+    reply(std::move(*all));
+  };
+  search_->find(*request.transactional_id_pattern, std::move(ids), std::move(found), std::move(abandoned));
 }
 
 }  // namespace weir::broker

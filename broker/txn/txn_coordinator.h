@@ -8,6 +8,7 @@
 #include "base/wire/messages/init_producer_id.h"
 #include "base/wire/messages/list_transactions.h"
 #include "broker/coordinator/led_partitions.h"
+#include "broker/name_pattern.h"
 #include "broker/txn/led_transactions.h"
 
 namespace weir::broker {
@@ -20,7 +21,7 @@ class TxnCoordinator {
   using Addition = wire::AddPartitionsToTxnRequest::AddPartitionsToTxnTransaction;
   using Added = wire::AddPartitionsToTxnResponse::AddPartitionsToTxnResult;
 
-  void attach(Services& node) { node_ = &node; }
+  void attach(Services& node) { node_ = &node, search_.emplace(node.runtime); }
   void on_leadership(replication::Partition& partition, bool leads) {
     led_.on_leadership(*node_, partition, leads, kept_bytes_);
   }
@@ -35,13 +36,16 @@ class TxnCoordinator {
   void add_offsets(const wire::AddOffsetsToTxnRequest& request, Reply<wire::AddOffsetsToTxnResponse> reply);
   void end(const wire::EndTxnRequest& request, int16_t version, Reply<wire::EndTxnResponse> reply);
   void describe(const wire::DescribeTransactionsRequest& request, Reply<wire::DescribeTransactionsResponse> reply);
-  wire::ListTransactionsResponse list(const wire::ListTransactionsRequest& request) const;
+  /// The search for a pattern ends early once `abandoned` says so.
+  void list(const wire::ListTransactionsRequest& request, std::function<bool()> abandoned,
+            Reply<wire::ListTransactionsResponse> reply);
 
  private:
   void run(const std::string& id, LedTransactions::Decide decide, LedTransactions::Decided done);
 
   Services* node_ = nullptr;
   size_t kept_bytes_ = 0;
+  std::optional<NameSearch> search_;
   LedPartitions<LedTransactions> led_{kTransactionsTopic};
 };
 

@@ -33,7 +33,7 @@ TEST(FindCoordinator, ByTypeAndVersion) {
 }
 
 TEST(FindCoordinator, CreatesTheOffsetsTopicAsConfigured) {
-  for (int nodes : {1, 3}) {
+  for (int nodes : {2, 3}) {
     NodeWorld w(Settings{{"offsets.topic.num.partitions", "7"}, {"offsets.topic.replication.factor", "2"}}, nodes);
     wire::FindCoordinatorRequest request;
     request.key = "g";
@@ -41,8 +41,40 @@ TEST(FindCoordinator, CreatesTheOffsetsTopicAsConfigured) {
     const auto* topic = w.node().services().image().topic("__consumer_offsets");
     ASSERT_TRUE(topic);
     EXPECT_EQ(topic->partitions.size(), 7u);
-    EXPECT_EQ(topic->partitions[0].replicas.size(), nodes == 1 ? 1u : 2u) << "no more than there are nodes";
+    EXPECT_EQ(topic->partitions[0].replicas.size(), 2u);
   }
+}
+
+TEST(FindCoordinator, AFactorThatIsSetIsNeverLowered) {
+  const std::pair<const char*, const char*> kinds[] = {
+      {"offsets.topic.replication.factor", "__consumer_offsets"},
+      {"transaction.state.log.replication.factor", "__transaction_state"},
+      {"share.coordinator.state.topic.replication.factor", "__share_group_state"}};
+  for (int8_t type = 0; type < 3; ++type) {
+    const auto [setting, topic] = kinds[type];
+    NodeWorld w(Settings{{setting, "3"}});
+    wire::FindCoordinatorRequest request{.key_type = type, .coordinator_keys = {"g:id:0"}};
+    const auto answer = w.call<wire::FindCoordinatorResponse>(request, 6).coordinators.at(0);
+    EXPECT_EQ(answer.error_code, number(ErrorCode::coordinator_not_available));
+    EXPECT_NE(answer.error_message->find(std::string(setting) + " is 3"), std::string::npos) << *answer.error_message;
+    EXPECT_FALSE(w.node().services().image().topic(topic));
+    request.key_type = type == 1 ? 2 : 1;
+    EXPECT_EQ(w.call<wire::FindCoordinatorResponse>(request, 6).coordinators.at(0).error_code, 0) << "a default yields";
+  }
+}
+
+TEST(JoinGroup, TheSizeOfAMemberFollowsTheLargestRecordOfTheOffsetsTopic) {
+  NodeWorld w;
+  GroupClient c(w);
+  auto join = [&](const char* group, size_t bytes) {
+    wire::JoinGroupRequest request{.group_id = group, .session_timeout_ms = 10'000, .protocol_type = "connect"};
+    for (const char* name : {"first", "second"}) request.protocols.push_back({name, std::vector<uint8_t>(bytes)});
+    return w.call<wire::JoinGroupResponse>(request, 3).error_code;
+  };
+  EXPECT_EQ(join("a", 900'000), 0) << "only one protocol is stored";
+  EXPECT_EQ(join("b", 1'500'000), number(ErrorCode::message_too_large));
+  ASSERT_EQ(w.configure(replication::ConfigType::topic, "__consumer_offsets", {{"max.message.bytes", "2000000"}}), 0);
+  EXPECT_EQ(join("b", 1'500'000), 0);
 }
 
 TEST(OffsetCommit, ErrorsOfGroupsAndTopics) {

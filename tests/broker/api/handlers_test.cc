@@ -73,6 +73,24 @@ TEST(DeleteRecords, NeedsNoTimeWithoutFollowers) {
   EXPECT_EQ(w.call<wire::DeleteRecordsResponse>(request, 2).topics.at(0).partitions.at(0).low_watermark, 3);
 }
 
+TEST(ElectLeaders, APartitionCountsOnce) {
+  NodeWorld w;
+  w.create("t");
+  wire::ElectLeadersRequest request;
+  request.topic_partitions.emplace().push_back({"t", std::vector<PartitionId>(1000, 0)});
+  EXPECT_EQ(w.call<wire::ElectLeadersResponse>(request, 2).replica_election_results.at(0).partition_result.size(), 1u);
+}
+
+TEST(DeleteRecords, TheLastEntryForAPartitionCounts) {
+  NodeWorld w;
+  w.create("t");
+  w.produce("t", 5);
+  const wire::DeleteRecordsRequest request{{{"t", {{0, 4}, {0, 2}}}}, 5000};
+  const auto partitions = w.call<wire::DeleteRecordsResponse>(request, 2).topics.at(0).partitions;
+  ASSERT_EQ(partitions.size(), 1u);
+  EXPECT_EQ(partitions[0].low_watermark, 2);
+}
+
 TEST(DeleteRecords, OnlyWhereRecordsAreDeletedAnyway) {
   NodeWorld w;
   for (auto [topic, policy] : {std::pair("deleted", "delete"), {"both", "compact,delete"}, {"compacted", "compact"}}) {

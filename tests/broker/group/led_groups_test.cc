@@ -275,6 +275,26 @@ TEST(GroupCoordinator, ReturnsNoOffsetsAndRemovesNothingWhileItIsCutOff) {
   EXPECT_EQ(c.committed("g", kT0), 5);
 }
 
+TEST(GroupCoordinator, ReadingOffsetsWritesNothingAndNeedsNoCommit) {
+  NodeWorld w(Settings{{"min.insync.replicas", "3"}}, 3);
+  w.create("t");
+  w.create("__consumer_offsets");
+  GroupClient c(w);
+  ASSERT_EQ(c.commit("g", kT0, 7), 0);
+  const replication::Partition& partition = *w.node().services().replicas.find({"__consumer_offsets", 0});
+  for (int i = 0; i < 5; ++i) EXPECT_EQ(c.committed("g", kT0), 7);
+  EXPECT_EQ(partition.log_end_offset(), 1);
+
+  w.cluster.machine(2).pause();
+  EXPECT_EQ(c.commit("g", kT0, 8), number(ErrorCode::coordinator_not_available));
+  ASSERT_TRUE(w.world.run_until([&] { return partition.view(w.world.now()).isr.size() == 2; }));
+  EXPECT_EQ(c.committed("g", kT0), 7) << "the later offset is in the log, but not committed";
+  EXPECT_EQ(partition.log_end_offset(), 2);
+  w.cluster.machine(2).resume();
+  ASSERT_TRUE(w.world.run_until([&] { return partition.high_watermark() == 2; }));
+  EXPECT_EQ(c.committed("g", kT0), 8);
+}
+
 /// A request that timed out may still change the log. The coordinator has to know, or its successor answers
 /// differently.
 TEST(GroupCoordinator, FollowsWhatIsCommittedAfterTheClientGotAnError) {

@@ -127,6 +127,37 @@ TEST_F(ConsumerGroups, ARegularExpressionFollowsTheTopics) {
   EXPECT_TRUE(a.owned.empty());
 }
 
+TEST_F(ConsumerGroups, ARegularExpressionMayListHundredsOfTopics) {
+  a.regex = "(^t)";
+  for (uint64_t i = 0; i < 600; ++i)
+    *a.regex += "|(^" + std::to_string(i * 0x9e3779b97f4a7c15) + "-payments-emea\\.events\\.v1)";
+  EXPECT_EQ(beat(a), 0);
+  EXPECT_EQ(a.owned.size(), 4u);
+}
+
+TEST_F(ConsumerGroups, ANewCoordinatorRevokesNothingBeforeItHasMatchedARegularExpression) {
+  a.regex = "t";
+  beat(a);
+  const GroupClient::Member classic = join_classic();
+  beat(a);
+  const int32_t epoch = view().generation;
+  restart();
+  c.heartbeat(classic);  // does not wait for the search
+  beat(a);
+  EXPECT_EQ(view().generation, epoch);
+  EXPECT_EQ(a.owned.size(), 2u);
+}
+
+TEST_F(ConsumerGroups, ASubscriptionMayBeAsLargeAsARecord) {
+  Request r{.group_id = "g", .member_id = "a", .rebalance_timeout_ms = 10'000};
+  r.topic_partitions.emplace();
+  r.subscribed_topic_names.emplace();
+  for (int i = 0; i < 40'000; ++i) r.subscribed_topic_names->push_back("topic-" + std::to_string(i));
+  EXPECT_EQ(w.call<Response>(r, 1).error_code, 0);
+  r.subscribed_topic_names->resize(45'000, std::string(200, 'x'));
+  EXPECT_NE(w.call<Response>(r, 1).error_message.value_or("").find("max.message.bytes"), std::string::npos);
+}
+
 TEST_F(ConsumerGroups, ADowngradedGroupRebalancesAlsoUnderTheNextCoordinator) {
   beat(a);
   const GroupClient::Member classic = join_classic();

@@ -1,8 +1,11 @@
 #include "broker/share/share_sessions.h"
 
 #include "base/wire/messages/alter_share_group_offsets.h"
+#include "base/wire/messages/create_partitions.h"
+#include "base/wire/messages/describe_share_group_offsets.h"
 #include "base/wire/messages/read_share_group_state.h"
 #include "base/wire/messages/share_fetch.h"
+#include "base/wire/messages/share_group_heartbeat.h"
 #include "base/wire/messages/write_share_group_state.h"
 #include "tests/broker/group_client.h"
 
@@ -21,10 +24,16 @@ struct ShareFetches : testing::Test {
     const wire::AlterShareGroupOffsetsRequest request{"g", {{"t", {{0, offset}}}}};
     EXPECT_EQ(w.call<wire::AlterShareGroupOffsetsResponse>(request, 0).responses.at(0).partitions.at(0).error_code, 0);
   }
+  void join(const std::string& member) {
+    const wire::ShareGroupHeartbeatRequest request{
+        .group_id = group, .member_id = member, .subscribed_topic_names = {{"t"}}};
+    EXPECT_EQ(w.call<wire::ShareGroupHeartbeatResponse>(request, 1).error_code, 0);
+  }
+  Offset state_records() { return w.node().services().replicas.find({"__share_group_state", 0})->log_end_offset(); }
   /// Accepts `accepted`, and fetches until there is no error.
   Ranges fetch(const std::string& member, int32_t records_max, const Ranges& accepted = {}, int32_t min_bytes = 1) {
     wire::ShareFetchRequest request{group, member, 0, 20'000, min_bytes, max_bytes, records_max};
-    request.topics.push_back({w.id_of("t"), {{0, {}}}});
+    request.topics.push_back({w.id_of("t"), {{partition_id, {}}}});
     for (auto [first, last] : accepted)
       request.topics[0].partitions[0].acknowledgement_batches.push_back({first, last, {1}});
     Ranges ranges;
@@ -44,6 +53,7 @@ struct ShareFetches : testing::Test {
   std::map<std::string, int32_t> epochs;
   std::string group = "g";
   int32_t max_bytes = INT32_MAX;
+  PartitionId partition_id = 0;
   int16_t error = 0;
 };
 
@@ -103,11 +113,59 @@ TEST_F(ShareFetches, ANewGroupStartsAtTheEndOrAtAnAge) {
   w.produce("t", 10);
   group = "recent";
   ASSERT_EQ(w.configure(replication::ConfigType::group, group, {{"share.auto.offset.reset", "by_duration:PT1M"}}), 0);
+  join("a");
   EXPECT_EQ(fetch("a", 100), (Ranges{{30, 39}}));
   group = "latest";
+  join("b");
   EXPECT_EQ(fetch("b", 100), Ranges{});
   w.produce("t", 10);
   EXPECT_EQ(fetch("b", 100), (Ranges{{40, 49}}));
+}
+
+TEST_F(ShareFetches, AnAddedPartitionIsDeliveredFromItsFirstRecord) {
+  join("a");
+  wire::CreatePartitionsRequest grow;
+  grow.topics.push_back({"t", 2, std::nullopt});
+  ASSERT_EQ(w.call<wire::CreatePartitionsResponse>(grow, 3).results.at(0).error_code, 0);
+  w.world.run_for(1s);
+  wire::RecordBatchBuilder batch;
+  batch.append(w.node_wall_now(), std::nullopt, as_bytes("early"));
+  wire::ProduceRequest produce{.acks = -1, .timeout_ms = 5000};
+  produce.topic_data.push_back({"t", {}, {{1, BufferChain{batch.build()}}}});
+  ASSERT_EQ(w.call<wire::ProduceResponse>(produce, 9).responses.at(0).partition_responses.at(0).error_code, 0);
+  join("a");
+  partition_id = 1;
+  EXPECT_EQ(fetch("a", 100), (Ranges{{0, 0}}));
+}
+
+TEST_F(ShareFetches, ReadsForAGroupWithoutMembersLeaveNothingBehind) {
+  const Offset before = state_records();
+  group = "ghost";
+  EXPECT_EQ(fetch("a", 100), Ranges{});
+  const wire::ReadShareGroupStateRequest read{group, {{w.id_of("t"), {{0, 0}}}}};
+  EXPECT_EQ(w.call<wire::ReadShareGroupStateResponse>(read, 0).results.at(0).partitions.at(0).error_code,
+            number(ErrorCode::invalid_request));
+  EXPECT_EQ(state_records(), before);
+  w.produce("t", 10);
+  join("b");
+  EXPECT_EQ(fetch("b", 100), Ranges{}) << "the group begins at the end";
+}
+
+TEST_F(ShareFetches, ReadingTheStateAgainWritesNothing) {
+  const wire::ReadShareGroupStateRequest read{"g", {{w.id_of("t"), {{0, 0}}}}};
+  w.call<wire::ReadShareGroupStateResponse>(read, 0);  // stores the leader epoch
+  const Offset before = state_records();
+  EXPECT_EQ(w.call<wire::ReadShareGroupStateResponse>(read, 0).results.at(0).partitions.at(0).error_code, 0);
+  EXPECT_EQ(state_records(), before);
+}
+
+TEST_F(ShareFetches, APartitionThatIsNamedManyTimesIsDescribedOnce) {
+  wire::DescribeShareGroupOffsetsRequest request;
+  request.groups.emplace_back().group_id = "g";
+  request.groups[0].topics->push_back({"t", std::vector<PartitionId>(1000, 0)});
+  const auto described = w.call<wire::DescribeShareGroupOffsetsResponse>(request, 1).groups.at(0).topics.at(0);
+  ASSERT_EQ(described.partitions.size(), 1u);
+  EXPECT_EQ(described.partitions[0].lag, 30);
 }
 
 TEST_F(ShareFetches, StateBatchesThatOverlapAreRefused) {
