@@ -165,7 +165,8 @@ bool Checkers::converged(std::string& why) {
     if (!cluster_.up(i)) return why = fmt::format("node {} does not run: {}", i + 1, cluster_.start_error()), false;
     broker::Services& s = cluster_.node(i)->services();
     const replication::QuorumView q = s.quorum.view();
-    if (q.broker_fenced) return why = fmt::format("node {} is fenced", i + 1), false;
+    if (!cluster_.node(i)->ready()) return why = fmt::format("node {} is not ready", i + 1), false;
+    if (i < cluster_.brokers() && q.broker_fenced) return why = fmt::format("node {} is fenced", i + 1), false;
     const auto& image = *s.quorum.image();
     if (offset >= 0 && image.offset != offset)
       return why = fmt::format("node {}'s image is at {}, node 1's at {}", i + 1, image.offset, offset), false;
@@ -186,6 +187,11 @@ bool Checkers::converged(std::string& why) {
         if (partition->high_watermark() != partition->log_end_offset()) {
           return why = fmt::format("{}-{} on node {}: high watermark {}, log end {}", name, p, i + 1,
                                    partition->high_watermark(), partition->log_end_offset()),
+                 false;
+        }
+        if (partition->last_stable_offset() != partition->high_watermark()) {
+          return why = fmt::format("{}-{} on node {}: the transaction at offset {} hangs", name, p, i + 1,
+                                   partition->last_stable_offset()),
                  false;
         }
         if (ledger_.has_retention(partition->tp()) && partition->log_start_offset() < partition->log_end_offset())
@@ -262,6 +268,20 @@ std::vector<std::vector<uint8_t>> last_records(const std::vector<std::vector<uin
 }
 
 }  // namespace
+
+void Checkers::check_table(const table::Rows& expected) {
+  for (int i = 0; i < cluster_.brokers(); ++i) {
+    replication::Partition* replica = cluster_.node(i)->services().replicas.find({table::kTopic, 0});
+    if (!replica) continue;
+    const Offset start = replica->log_start_offset(), end = replica->high_watermark();
+    const auto aborted = replica->log().aborted_txns(start, end);  // first, since compaction goes on during the read
+    bool ok = true;
+    const auto batches = read_all(*replica, start, end, ok);
+    if (!ok) return;
+    if (const std::string wrong = table::check_replica(batches, aborted, expected); !wrong.empty())
+      return world_.fail(fmt::format("the compacted topic on node {} {}", i + 1, wrong));
+  }
+}
 
 void Checkers::compare_logs() {
   // Offsets topics keep growing meanwhile, so this compares only what every replica has committed by now.

@@ -7,6 +7,7 @@
 
 #include "tests/sim/sim_cluster.h"
 #include "tests/sim/workload/ledger.h"
+#include "tests/sim/workload/table.h"
 
 namespace weir::sim {
 
@@ -19,11 +20,14 @@ class Checkers {
   /// watermarks never fall while a process lives; log start ≤ last stable ≤ high watermark ≤ log end; metadata images
   /// agree at equal offsets; the logs' own invariants.
   void check();
-  /// Whether all nodes serve, all replicas are in sync and all images are equal. `why`: what is not.
+  /// Whether all nodes serve, all replicas are in sync, no transaction is open and all images are equal. `why`: what is
+  /// not.
   bool converged(std::string& why);
   /// At the end: checks that the replicas' logs are equal below the high watermark and hold what the ledger knows. Runs
   /// the world for a while.
   void compare_logs();
+  /// Likewise: every replica of the compacted topic has these rows, however far it was compacted.
+  void check_table(const table::Rows& expected);
   uint64_t checks() const { return checks_; }
 
  private:

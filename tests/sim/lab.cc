@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 
 #include "base/util/diag.h"
+#include "tests/sim/mix.h"
 #include "tests/sim/mutations.h"
 #include "tests/sim/nemesis.h"
 #include "tests/sim/simulation.h"
@@ -41,11 +42,11 @@ double cpu_seconds() {
 int list_faults_and_mutations() {
   fmt::print("faults:\n");
   for (const auto& k : fault_kinds())
-    fmt::print("  {:<26} {}{}\n", k.name, k.what, k.by_name_only ? " (not in all)" : "");
+    fmt::print("  {:<30} {}{}\n", k.name, k.what, k.by_name_only ? " (not in all)" : "");
   fmt::print("mutations (deliberate bugs, each must be caught by some seeds or by the unit test named):\n");
   for (const auto& m : mutations()) {
-    fmt::print("  {:<26} {}\n", m.name, m.what);
-    if (m.unit_test) fmt::print("  {:<26} not by seeds: {}\n", "", m.unit_test);
+    fmt::print("  {:<30} {}\n", m.name, m.what);
+    if (m.unit_test) fmt::print("  {:<30} not by seeds: {}\n", "", m.unit_test);
   }
   return 0;
 }
@@ -63,6 +64,7 @@ class Account {
     if (!report.ok) ++failed_;
     if (!args_.quiet || !report.ok || report.blocked)
       fmt::print("seed={} {}: {}\n", run.seed, report.ok ? "ok" : "FAILED", report.summary());
+    if (args_.mix && report.ok && !args_.quiet) fmt::print("  {}\n", replay_command(run));
     if (!report.ok) fmt::print("  {}\n  replay: {}\n", report.failure, replay_command(run));
     if (args_.runs > 1 && (runs_ == args_.runs || (args_.quiet && runs_ % 50 == 0))) sum();
     std::fflush(stdout);
@@ -86,7 +88,10 @@ class Account {
 Status run_all(const SimArgs& args, const SimulationOptions& first, Account& account) {
   TRY(parse_faults(first.faults));
   std::vector<SimulationOptions> runs(args.runs, first);
-  for (uint64_t i = 0; i < args.runs; ++i) runs[i].seed += i;
+  for (uint64_t i = 0; i < args.runs; ++i) {
+    runs[i].seed += i;
+    if (args.mix) runs[i] = mixed(runs[i]);
+  }
   if (!args.in_process && !args.verbose) {
     const size_t jobs = args.jobs > 0 ? static_cast<size_t>(args.jobs)
                                       : std::max(1U, std::thread::hardware_concurrency());
@@ -107,7 +112,9 @@ int run_seeds(const SimArgs& args) {
                           .mutation = args.mutation,
                           .job = args.job,
                           .coordinators = args.coordinators,
-                          .voters = args.voters};
+                          .voters = args.voters,
+                          .compaction = args.compaction,
+                          .controllers = args.controllers};
   if (args.seed == "now") {
     first.seed = static_cast<uint64_t>(::time(nullptr)) * 1000;
     fmt::print("seeds from {}\n", first.seed);

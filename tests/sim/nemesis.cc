@@ -35,6 +35,7 @@ const std::vector<FaultKind>& fault_kinds() {
       {"again", "a power cut, and more of them at the first writes of the starts that follow", true},
       {"dwindle", "two nodes are killed in turn, and a third when the second returns: with 5 nodes, some ISRs run out",
        true},
+      {"away", "a broker is down for 8 to 20 s, longer than the delete.retention.ms of --compaction", true},
   };
   return kinds;
 }
@@ -42,17 +43,14 @@ const std::vector<FaultKind>& fault_kinds() {
 Result<uint32_t> parse_faults(const std::string& text) {
   const auto& kinds = fault_kinds();
   uint32_t bits = 0;
-  for (size_t k = 0; text == "all" && k < kinds.size(); ++k) bits |= kinds[k].by_name_only ? 0 : 1u << k;
-  if (text == "all") return bits;
   if (text == "none" || text.empty()) return bits;
   for (size_t from = 0; from <= text.size();) {
     const size_t comma = std::min(text.find(',', from), text.size());
     const std::string name = text.substr(from, comma - from);
-    size_t k = 0;
-    while (k < kinds.size() && name != kinds[k].name) ++k;
-    if (k == kinds.size())
+    for (const FaultKind& kind : kinds) bits |= name == "all" && !kind.by_name_only ? fault_bit(kind.name) : 0;
+    if (name != "all" && fault_bit(name) == 0)
       return Error(ErrorCode::invalid_argument, "faults", fmt::format("there is no fault '{}'", name));
-    bits |= 1u << k;
+    bits |= fault_bit(name);
     from = comma + 1;
   }
   return bits;
@@ -382,6 +380,11 @@ void Nemesis::strike() {
     kill(0, some(6s, 12s));
     later(2s, [kill] { kill(1, 2s); });
     later(some(3500ms, 4100ms), [this, kill] { kill(2, some(2s, 6s)); });
+  } else if (kind == "away") {
+    // One at a time, so that the others go on writing and compacting.
+    bool all_up = true;
+    for (int n = 0; n < cluster_.brokers(); ++n) all_up = all_up && cluster_.up(n);
+    if (all_up) crash(i % cluster_.brokers(), false, some(8s, 20s));
   } else if (kind == "clock") {
     const auto ppm = static_cast<int64_t>(world_.random().below(2001)) - 1000;
     const auto skew = static_cast<int64_t>(world_.random().below(20'000)) - 10'000;

@@ -18,8 +18,8 @@ struct FaultKind {
   bool by_name_only = false;  // not in "all": hunts for one kind of bug
 };
 const std::vector<FaultKind>& fault_kinds();
-/// Parses "all", "none" or names separated by commas into one bit for each row of fault_kinds(). Errors:
-/// invalid_argument for an unknown name.
+/// Parses "none", or names separated by commas, among which "all" may be, into one bit for each row of fault_kinds().
+/// Errors: invalid_argument for an unknown name.
 Result<uint32_t> parse_faults(const std::string& text);
 
 /// The bit of one of them.

@@ -24,7 +24,7 @@ class SameThread final : public processor::JobThread {
 }  // namespace
 
 SimCluster::SimCluster(SimWorld& world, ClusterOptions options) : world_(world), options_(std::move(options)) {
-  for (int i = 0; i < options_.nodes; ++i) {
+  for (int i = 0; i < options_.nodes + options_.controllers; ++i) {
     Member m;
     m.machine = &world_.add_node(host(i));
     members_.push_back(std::move(m));
@@ -51,8 +51,8 @@ config::BrokerConfig SimCluster::config_of(int i) const {
   const std::string rf = std::to_string(std::min(options_.nodes, 3));
   const bool dynamic = options_.initial_controllers > 0;
   std::string voters;
-  for (int v = 0; v < options_.nodes; ++v)
-    voters += (v ? "," : "") + (dynamic ? "" : std::to_string(v + 1) + "@") + host(v) + ":" +
+  for (int v = options_.controllers > 0 ? brokers() : 0; v < size(); ++v)
+    voters += (voters.empty() ? "" : ",") + (dynamic ? "" : std::to_string(v + 1) + "@") + host(v) + ":" +
               std::to_string(kControllerPort);
   const std::string listener = "PLAINTEXT://" + host(i) + ":" + std::to_string(kPort);
   const std::string controller = "CONTROLLER://" + host(i) + ":" + std::to_string(kControllerPort);
@@ -73,6 +73,11 @@ config::BrokerConfig SimCluster::config_of(int i) const {
                         {"group.initial.rebalance.delay.ms", "0"},
                         {"weir.free.bytes.floor", "0"},
                         {"weir.journal.bytes", "8388608"}};
+  if (options_.controllers > 0) {
+    values["process.roles"] = i < brokers() ? "broker" : "controller";
+    values["listeners"] = i < brokers() ? listener : controller;
+    if (i >= brokers()) values.erase("advertised.listeners");
+  }
   for (const auto& [key, value] : options_.config) values[key] = value;
   if (const auto own = options_.machine_config.find(i); own != options_.machine_config.end())
     for (const auto& [key, value] : own->second) values[key] = value;
@@ -113,7 +118,7 @@ Status SimCluster::open(Member& m, int i, SimRuntime& runtime) {
   options.cluster_id = meta->cluster_id;
   options.directory_id = meta->directory_id;
   TRY_ASSIGN(m.node, broker::Node::open(runtime, std::move(options)));
-  if (options_.jobs) {
+  if (options_.jobs && i < brokers()) {
     // Leaders read all records for the jobs, however few there are at a time.
     m.jobs = std::make_unique<main::JobHost>(
         runtime, *m.node, [&runtime] { return std::make_unique<SameThread>(runtime); }, "", 0);

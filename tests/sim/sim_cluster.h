@@ -25,6 +25,7 @@ struct ClusterOptions {
   uint64_t tail_cache_bytes = 0;     // 0: the configured size
   int32_t quorum_fetch_bytes = 0;    // broker::NodeOptions
   uint64_t journal_bytes = 1 << 20;  // small, so that the ring wraps often
+  int controllers = 0;               // separate ones, on the machines after `nodes`, which are then only brokers
   bool jobs = false;                 // nodes run SQL jobs, on their shard's runtime
   /// Makes what else runs in the process of machine i, when its node serves clients. It ends with the process.
   std::function<std::shared_ptr<void>(int i, broker::Services& node)> companion;
@@ -40,6 +41,8 @@ class SimCluster {
   SimCluster& operator=(const SimCluster&) = delete;
 
   int size() const { return static_cast<int>(members_.size()); }
+  /// The first machines; the others are only controllers.
+  int brokers() const { return options_.nodes; }
   SimWorld& world() { return world_; }
   SimNode& machine(int i) { return *members_[static_cast<size_t>(i)].machine; }
   /// Null while the process does not run.

@@ -77,6 +77,7 @@ class Simulation {
   ClusterOptions cluster_options() {
     ClusterOptions o;
     o.nodes = options_.nodes;
+    o.controllers = options_.controllers;
     const char* lags[] = {"2000", "10000", "10000"};
     o.config["replica.lag.time.max.ms"] = lags[world_.random().below(3)];
     const uint64_t caches[] = {0, 1 << 20, 16 << 10};
@@ -107,18 +108,31 @@ class Simulation {
     }
     o.config["group.share.record.lock.duration.ms"] = o.config["group.share.min.record.lock.duration.ms"] = "4000";
     o.config["group.share.delivery.count.limit"] = "10";
+    if (options_.compaction) draw_compaction(o);
     return o;
+  }
+  /// For all compacted topics, those of the coordinators included.
+  void draw_compaction(ClusterOptions& o) {
+    auto one_of = [this](std::vector<const char*> values) { return values[world_.random().below(values.size())]; };
+    o.config["log.cleaner.delete.retention.ms"] = one_of({"300", "1000", "3000"});
+    o.config["log.cleaner.min.cleanable.ratio"] = one_of({"0.001", "0.001", "0.2"});
+    o.config["log.cleaner.min.compaction.lag.ms"] = one_of({"0", "0", "1500"});
+    if (world_.random().chance(1, 3)) o.config["log.cleaner.max.compaction.lag.ms"] = "4000";
+    o.config["log.cleaner.dedupe.buffer.size"] = "1048576";
+    table_segment_ms_ = one_of({"300", "1000", "2000"});
   }
   void make_clients();
   void make_coordinator_clients();
   void keep_checking();
+  table::Rows expected_table() const;
   /// Runs until `pred` is true, checking it every 50 ms.
   bool until(Duration limit, const std::function<bool()>& pred);
   /// Whether damage has hit the last in-sync replica of a partition, which then rightly waits for an unclean election.
   bool waits_for_operator();
 
   const SimulationOptions options_;
-  const bool damages_files_;  // files, which the nodes must notice
+  const bool damages_files_;           // files, which the nodes must notice
+  const char* table_segment_ms_ = "";  // set by cluster_options()
   SimWorld world_;
   SimCluster cluster_;
   Ledger ledger_;
@@ -149,7 +163,9 @@ void Simulation::make_clients() {
     topics.push_back({JobLoad::kOutput, JobLoad::kOutputPartitions});
     topics.push_back({JobLoad::kJobs, 1});
   }
-  if (options_.coordinators) topics.push_back({Transactor::kTopic, Transactor::kPartitions});
+  if (options_.coordinators || options_.compaction) topics.push_back({Transactor::kTopic, Transactor::kPartitions});
+  if (options_.compaction)
+    topics.push_back({table::kTopic, 1, {{"cleanup.policy", "compact"}, {"segment.ms", table_segment_ms_}}});
   auto admin = std::make_unique<Admin>(world_, ledger_, "admin", options_.nodes, std::move(topics));
   admin_ = admin.get();
   clients_.push_back(std::move(admin));
@@ -177,7 +193,7 @@ void Simulation::make_clients() {
   trimmer_->start();
   admin_->start();
   for (Producer* p : producers_) p->start();
-  if (options_.coordinators) make_coordinator_clients();
+  if (options_.coordinators || options_.compaction) make_coordinator_clients();
   if (options_.voters) {
     auto changer = std::make_unique<VoterChanger>(world_, ledger_, "voters", options_.nodes);
     scripted_.push_back(changer.get());
@@ -198,17 +214,25 @@ void Simulation::make_coordinator_clients() {
     return added;
   };
   for (uint8_t i = 1; i <= 2; ++i)
-    transactors_.push_back(
-        add(std::make_unique<Transactor>(world_, ledger_, fmt::format("txn{}", i), options_.nodes, i, i == 2)));
+    transactors_.push_back(add(std::make_unique<Transactor>(world_, ledger_, fmt::format("txn{}", i), options_.nodes,
+                                                            Transactor::Options{i, i == 2, options_.compaction})));
+  if (!options_.coordinators) return;
   add(std::make_unique<ConsumerMembers>(world_, ledger_, "consumers", options_.nodes, "t0",
                                         ConsumerMembers::Protocol::consumer));
   add(std::make_unique<ConsumerMembers>(world_, ledger_, "threads", options_.nodes, "t0",
                                         ConsumerMembers::Protocol::streams));
   add(std::make_unique<ShareMembers>(world_, cluster_, ledger_, "sharers", TopicPartition{"t1", 0}));
   if (options_.nodes <= 3) return;
-  const std::vector<std::string> moved{
+  std::vector<std::string> moved{
       "t0", "t1", "t2", Transactor::kTopic, broker::kOffsetsTopic, broker::kTransactionsTopic};
+  if (options_.compaction) moved.emplace_back(table::kTopic);
   add(std::make_unique<Mover>(world_, ledger_, "mover", options_.nodes, moved));
+}
+
+table::Rows Simulation::expected_table() const {
+  table::Rows rows;
+  for (const Transactor* t : transactors_) table::apply_committed(t->id(), t->committed(), rows);
+  return rows;
 }
 
 void Simulation::keep_checking() {
@@ -255,8 +279,13 @@ SimulationReport Simulation::run() {
     if (job_) job_->finish();
     for (ScriptedClient* c : scripted_) c->finish();
     std::string why = "?";
+    MonoTime report_at = world_.now() + 10s;
     if (!until(kConvergeMax,
                [&] {
+                 if (world_.now() >= report_at) {
+                   WEIR_INFO("sim: not converged yet: {}", why);
+                   report_at = world_.now() + 10s;
+                 }
                  return ledger_.complete(why) && ledger_.group_caught_up("group", "t0", why) && admin_->settled(why) &&
                         trimmer_->settled(why) && (!job_ || job_->fed()) && nemesis_.repaired(why) &&
                         std::ranges::all_of(scripted_, [&](ScriptedClient* c) { return c->settled(why); }) &&
@@ -269,6 +298,7 @@ SimulationReport Simulation::run() {
             fmt::format("not converged {} s after all faults ended: {}", kConvergeMax.count() / 1'000'000'000, why));
     }
     if (!world_.failed() && !blocked && job_) job_->check();
+    if (!world_.failed() && !blocked && options_.compaction) checkers_.check_table(expected_table());
     if (!world_.failed() && !blocked) checkers_.compare_logs();
     if (!world_.failed() && ledger_.records_acknowledged() == 0)
       world_.fail("nothing was acknowledged in the whole run");
@@ -312,6 +342,11 @@ Result<SimulationReport> simulate(const SimulationOptions& options) {
   ::mallopt(M_TOP_PAD, 4 << 20);
   TRY_ASSIGN(uint32_t faults, parse_faults(options.faults));
   if (options.nodes < 1 || options.nodes > 9) return Error(ErrorCode::invalid_argument, "nodes", "between 1 and 9");
+  if (options.controllers < 0 || options.controllers > 5)
+    return Error(ErrorCode::invalid_argument, "controllers", "between 0 and 5");
+  if (options.controllers > 0 && options.voters)
+    return Error(ErrorCode::invalid_argument, "controllers", "--voters needs nodes with both roles; leave one out");
+  if (options.compaction && options.faults == "all") faults |= fault_bit("away");
   TRY(set_mutation(options.mutation));
   return Simulation(options, faults).run();
 }
@@ -319,10 +354,12 @@ Result<SimulationReport> simulate(const SimulationOptions& options) {
 std::string replay_command(const SimulationOptions& o) {
   std::string text = fmt::format("weir sim --seed {}", o.seed);
   if (o.nodes != 3) text += fmt::format(" --nodes {}", o.nodes);
+  if (o.controllers > 0) text += fmt::format(" --controllers {}", o.controllers);
   if (o.minutes != 1) text += fmt::format(" --minutes {}", o.minutes);
   if (o.faults != "all") text += " --faults " + o.faults;
   if (o.job) text += " --job";
   if (o.coordinators) text += " --coordinators";
+  if (o.compaction) text += " --compaction";
   if (o.voters) text += " --voters";
   if (!o.mutation.empty()) text += " --mutate " + o.mutation;
   return text;

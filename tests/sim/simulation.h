@@ -19,6 +19,8 @@ struct SimulationOptions {
   bool job = false;           // the nodes run a SQL job as well
   bool coordinators = false;  // clients also use transactions, a consumer group (KIP-848) and a share group
   bool voters = false;        // voters are added and removed (KIP-853)
+  bool compaction = false;    // transactions write to a compacted topic; the faults "all" include "away"
+  int controllers = 0;        // separate ones, besides `nodes`, which are then only brokers
 };
 
 struct SimulationReport {

@@ -19,6 +19,9 @@ void add_sim(Command& app, const Lab& lab) {
   cmd->add_option("--runs", &args->runs, "Number of consecutive seeds")->show_default();
   cmd->add_option("--jobs", &args->jobs, "Number of runs in parallel")->show_default("one per core")->range(1, 1024);
   cmd->add_option("--nodes", &args->nodes, "Number of nodes")->show_default();
+  cmd->add_option("--controllers", &args->controllers,
+                  "Number of separate controllers; with any, the nodes of --nodes are only brokers")
+      ->show_default();
   cmd->add_option("--minutes", &args->minutes, "Virtual minutes with faults; then everything heals and must converge")
       ->show_default();
   cmd->add_option("--faults", &args->faults, "Faults to inject: all, none, or names separated by commas (see --list)")
@@ -28,6 +31,10 @@ void add_sim(Command& app, const Lab& lab) {
   cmd->add_flag("--coordinators", &args->coordinators,
                 "Clients also use transactions, and consumer, share and streams groups; with more than 3 nodes, "
                 "partitions are reassigned");
+  cmd->add_flag("--compaction", &args->compaction,
+                "Also write a compacted topic in transactions, while brokers are away for longer than "
+                "delete.retention.ms");
+  cmd->add_flag("--mix", &args->mix, "Let each seed choose the workloads, faults and roles that no option sets");
   cmd->add_option("--mutate", &args->mutation, "Turn a deliberate bug on (see --list)");
   cmd->add_flag("--list", &args->list, "List faults and mutations");
   cmd->add_flag("--in-process", &args->in_process, "Run in this process (for a debugger)");

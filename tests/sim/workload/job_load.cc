@@ -57,7 +57,7 @@ std::vector<Offset> next_offsets(ConstBytes checkpoint) {
 }  // namespace
 
 JobLoad::JobLoad(SimWorld& world, SimCluster& cluster, Ledger& ledger, const std::string& name)
-    : Client(world, ledger, name, cluster.size()),
+    : Client(world, ledger, name, cluster.brokers()),
       world_(world),
       cluster_(cluster),
       kind_(job_kinds()[world.seed() % job_kinds().size()]) {
@@ -161,7 +161,7 @@ void JobLoad::produce(const TopicPartition& tp, Buffer batch, std::function<void
 /// Whether the job's last committed checkpoint covers everything that was written to the input. Its status does not
 /// tell that: a new host shows those of earlier ones while it reads them.
 bool JobLoad::saved_all() {
-  for (int i = 0; i < cluster_.size(); ++i) {
+  for (int i = 0; i < cluster_.brokers(); ++i) {
     replication::Partition* jobs = cluster_.up(i) ? cluster_.node(i)->services().replicas.find({kJobs, 0}) : nullptr;
     if (!jobs || !jobs->leads()) continue;
     const std::optional<Buffer> checkpoint = cluster_.jobs(i)->last_checkpoint(kJobId);
@@ -220,7 +220,7 @@ void JobLoad::create_input() {
 
 std::vector<Buffer> JobLoad::read(const TopicPartition& tp) {
   std::vector<Buffer> out;
-  for (int i = 0; i < cluster_.size(); ++i) {
+  for (int i = 0; i < cluster_.brokers(); ++i) {
     replication::Partition* p = cluster_.up(i) ? cluster_.node(i)->services().replicas.find(tp) : nullptr;
     if (!p || !p->leads()) continue;
     Offset next = p->log_start_offset();
@@ -290,7 +290,7 @@ void JobLoad::check() {
   std::set_difference(expected.begin(), expected.end(), rows.begin(), rows.end(), std::back_inserter(missing));
   std::set_difference(rows.begin(), rows.end(), expected.begin(), expected.end(), std::back_inserter(extra));
   std::string state;
-  for (int i = 0; i < cluster_.size(); ++i)
+  for (int i = 0; i < cluster_.brokers(); ++i)
     for (const web::JobView& job : cluster_.jobs(i)->view().jobs)
       state = fmt::format("; the job is {}{}", job.state, job.error ? ": " + *job.error : "");
   world_.fail(fmt::format(

@@ -15,9 +15,11 @@ struct Case {
   int runs;
   bool job = false;
   bool coordinators = false;
+  bool compaction = false;
 };
 
 Case of_coordinators(const char* mutation) { return {mutation, "all", 1, 20, false, true}; }
+Case of_compaction(const char* mutation) { return {mutation, "away", 1, 10, false, false, true}; }
 
 class Mutated : public ::testing::TestWithParam<Case> {};
 
@@ -29,7 +31,8 @@ TEST_P(Mutated, IsCaught) {
                               .faults = c.faults,
                               .mutation = c.mutation,
                               .job = c.job,
-                              .coordinators = c.coordinators};
+                              .coordinators = c.coordinators,
+                              .compaction = c.compaction};
     auto broken = simulate_isolated(options);
     ASSERT_TRUE(broken.ok()) << broken.error().message();
     if (broken->ok) continue;
@@ -67,7 +70,8 @@ INSTANTIATE_TEST_SUITE_P(
         of_coordinators("transaction-never-expires"), of_coordinators("fence-commits"),
         of_coordinators("aborted-offsets-applied"), of_coordinators("unstable-offsets-served"),
         of_coordinators("assign-before-revoked"), of_coordinators("member-never-expires"),
-        of_coordinators("acknowledgement-not-stored"), of_coordinators("release-acknowledges")),
+        of_coordinators("acknowledgement-not-stored"), of_coordinators("release-acknowledges"),
+        of_compaction("compact-ignores-replicas"), of_compaction("compact-marker-before-records")),
     [](const auto& info) {
       std::string name = info.param.mutation;
       for (char& c : name) {

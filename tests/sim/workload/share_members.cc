@@ -15,7 +15,7 @@ constexpr int8_t kGroupResource = 32, kAccept = 1, kRelease = 2;
 
 ShareMembers::ShareMembers(SimWorld& world, SimCluster& cluster, Ledger& ledger, const std::string& name,
                            TopicPartition tp)
-    : ScriptedClient(world, ledger, name, cluster.size()), cluster_(cluster), tp_(std::move(tp)) {
+    : ScriptedClient(world, ledger, name, cluster.brokers()), cluster_(cluster), tp_(std::move(tp)) {
   want(tp_.topic);
   spawn(run());
 }
@@ -39,7 +39,7 @@ Script ShareMembers::run() {
   request.resources.push_back({kGroupResource, name(), {{"share.auto.offset.reset", 0, "earliest"}}});
   wire::IncrementalAlterConfigsResponse response;
   auto known_to_all = [&] {
-    for (int i = 0; i < cluster_.size(); ++i) {
+    for (int i = 0; i < cluster_.brokers(); ++i) {
       if (!cluster_.up(i)) continue;
       const auto& configs = cluster_.node(i)->services().image().configs;
       if (std::ranges::none_of(configs, [&](const auto& c) { return c.first.second == name(); })) return false;

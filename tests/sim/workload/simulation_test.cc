@@ -3,9 +3,12 @@
 #include <gtest/gtest.h>
 
 #include <memory>
+#include <set>
 #include <vector>
 
 #include "base/util/diag.h"
+#include "tests/sim/mix.h"
+#include "tests/sim/nemesis.h"
 
 namespace weir::sim {
 namespace {
@@ -34,6 +37,22 @@ TEST_F(Simulation, AClusterWithoutFaultsServes) {
 
 TEST_F(Simulation, EligibleLeadersLoseNothing) {
   for (uint64_t seed = 1; seed <= 4; ++seed) run({.seed = seed, .nodes = 5, .minutes = 0.5, .faults = "dwindle,cut"});
+}
+
+TEST_F(Simulation, SeparateControllersServeAndReplicasThatWereAwayHaveTheSameTable) {
+  EXPECT_GT(run({.seed = 1, .minutes = 0.5, .faults = "away", .compaction = true, .controllers = 3}).transactions, 20u);
+}
+
+TEST_F(Simulation, SeedsDrawEveryCombinationOfWorkloadsAndRoles) {
+  std::set<std::tuple<bool, bool, bool, int, bool, int>> drawn;
+  for (uint64_t seed = 1; seed <= 3000; ++seed) {
+    const SimulationOptions o = mixed({.seed = seed});
+    ASSERT_TRUE(parse_faults(o.faults).ok()) << o.faults;
+    drawn.emplace(o.job, o.coordinators, o.compaction, o.nodes, o.voters, o.controllers);
+    const SimulationOptions given = mixed({.seed = seed, .faults = "cut", .compaction = true, .controllers = 3});
+    ASSERT_TRUE(given.faults == "cut" && given.compaction && given.controllers == 3 && !given.voters);
+  }
+  EXPECT_EQ(drawn.size(), 2u * 2 * 2 * 2 * 4) << "the quorum is static, changes, or has one or three nodes of its own";
 }
 
 TEST_F(Simulation, OneNodeAloneServes) {

@@ -35,5 +35,25 @@ TEST(TopicCreator, ANodeThatIsAwayGetsItsReplicasToo) {
     EXPECT_EQ(partition.replicas.size(), 3u);
 }
 
+TEST(TopicCreator, TheOffsetsTopicWaitsForItsBrokers) {
+  diag::set_level(diag::Level::off);
+  SimWorld world(7);
+  SimCluster cluster(world, {.controllers = 1});
+  auto create_with = [&](size_t brokers) {
+    broker::Services& node = cluster.node(0)->services();
+    EXPECT_TRUE(
+        world.run_until([&] { return cluster.node(0)->ready() && node.image().brokers.size() == brokers; }, 30s));
+    std::optional<ErrorCode> made;
+    node.topics.ensure("__consumer_offsets", [&](ErrorCode code) { made = code; });
+    EXPECT_TRUE(world.run_until([&] { return made.has_value(); }, 30s));
+    return made;
+  };
+  ASSERT_TRUE(cluster.start(3) && cluster.start(0));
+  EXPECT_EQ(create_with(1), ErrorCode::invalid_replication_factor);
+  cluster.start_all();
+  ASSERT_EQ(create_with(3), ErrorCode::none);
+  EXPECT_EQ(cluster.node(0)->services().image().partition({"__consumer_offsets", 0})->replicas.size(), 3u);
+}
+
 }  // namespace
 }  // namespace weir::sim

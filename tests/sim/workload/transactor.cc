@@ -12,6 +12,7 @@
 #include "base/wire/messages/produce.h"
 #include "base/wire/messages/txn_offset_commit.h"
 #include "base/wire/record_batch.h"
+#include "tests/sim/workload/table.h"
 
 namespace weir::sim {
 namespace {
@@ -19,9 +20,13 @@ constexpr std::chrono::milliseconds kTransactionTimeout{4000};
 constexpr int64_t kDoomed = -1;  // written instead of the count by a transaction that never asks to commit
 }  // namespace
 
-Transactor::Transactor(SimWorld& world, Ledger& ledger, const std::string& name, int brokers, uint8_t id, bool version2)
-    : ScriptedClient(world, ledger, name, brokers), id_(id), version2_(version2) {
+Transactor::Transactor(SimWorld& world, Ledger& ledger, const std::string& name, int brokers, Options options)
+    : ScriptedClient(world, ledger, name, brokers),
+      id_(options.id),
+      version2_(options.version2),
+      table_(options.table) {
   want(kTopic);
+  if (table_) want(table::kTopic);
   spawn(run());
   for (PartitionId p = 0; p < kPartitions; ++p) spawn(read(p));
 }
@@ -38,6 +43,13 @@ bool Transactor::settled(std::string& why) {
 }
 
 // --- the producer
+
+std::vector<TopicPartition> Transactor::partitions() const {
+  std::vector<TopicPartition> all;
+  for (PartitionId p = 0; p < kPartitions; ++p) all.push_back({kTopic, p});
+  if (table_) all.push_back({table::kTopic, 0});
+  return all;
+}
 
 Script Transactor::run() {
   while (!ended_) {
@@ -73,7 +85,8 @@ Script Transactor::live() {
       code = co_await retry(abort);
       if (code == Code::none && !version2_ && random().chance(1, 4)) {
         co_await pause(100ms);
-        co_await produce(0, true);  // as if the network had held it back
+        const TopicPartition first{kTopic, 0};
+        co_await produce(first, true);  // as if the network had held it back
         break;
       }
     }
@@ -85,7 +98,7 @@ Script Transactor::live() {
 Script Transactor::write_all(bool doomed) {
   std::vector<Step> steps;
   if (!version2_) steps.emplace_back([this] { return add_partitions(); });
-  for (PartitionId p = 0; p < kPartitions; ++p) steps.emplace_back([=, this] { return produce(p, doomed); });
+  for (const TopicPartition& tp : partitions()) steps.emplace_back([=, this] { return produce(tp, doomed); });
   if (!version2_) steps.emplace_back([this] { return add_offsets(); });
   steps.emplace_back([this] { return commit_offset(); });
   for (const Step& step : steps) {
@@ -154,15 +167,20 @@ Script Transactor::add_partitions() {
   request.v3_and_below_transactional_id = name();
   request.v3_and_below_producer_id = producer_;
   request.v3_and_below_producer_epoch = epoch_;
-  auto& topic = request.v3_and_below_topics.emplace_back();
-  topic.name = kTopic;
-  for (PartitionId p = 0; p < kPartitions; ++p) topic.partitions.push_back(p);
+  for (const TopicPartition& tp : partitions()) {
+    auto& topics = request.v3_and_below_topics;
+    if (topics.empty() || topics.back().name != tp.topic) topics.emplace_back().name = tp.topic;
+    topics.back().partitions.push_back(tp.partition);
+  }
   wire::AddPartitionsToTxnResponse response;
   co_await find(Coordinator::transaction, name(), coordinator_);
   const Code code = co_await ask(coordinator_, Lane::quorum, request, 3, response);
   if (code != Code::none) co_return code;
-  co_return static_cast<Code>(
-      response.results_by_topic_v3_and_below.at(0).results_by_partition.at(0).partition_error_code);
+  for (const auto& topic : response.results_by_topic_v3_and_below) {
+    const auto error = static_cast<Code>(topic.results_by_partition.at(0).partition_error_code);
+    if (error != Code::operation_not_attempted) co_return error;
+  }
+  co_return Code::unknown_server_error;
 }
 
 Script Transactor::add_offsets() {
@@ -171,25 +189,29 @@ Script Transactor::add_offsets() {
   co_return co_await ask_coordinator(request, 3, response);
 }
 
-Script Transactor::produce(PartitionId partition, bool doomed) {
-  wire::RecordBatchBuilder batch({.producer_id = producer_,
-                                  .producer_epoch = epoch_,
-                                  .base_sequence = sequences_[partition],
-                                  .transactional = true});
+Script Transactor::produce(TopicPartition tp, bool doomed) {
+  wire::RecordBatchBuilder batch(
+      {.producer_id = producer_, .producer_epoch = epoch_, .base_sequence = sequences_[tp], .transactional = true});
   uint8_t value[9] = {id_};
   store_be<int64_t>(value + 1, doomed ? kDoomed : count_);
-  batch.append(runtime().wall_now(), std::nullopt, ConstBytes(value));
+  if (tp.topic == kTopic) {
+    batch.append(runtime().wall_now(), std::nullopt, ConstBytes(value));
+  } else {
+    for (const auto& [key, text] : table::changes(id_, count_, doomed))
+      batch.append(runtime().wall_now(), as_bytes(key), text ? std::optional(as_bytes(*text)) : std::nullopt);
+  }
+  const int32_t records = batch.count();
   wire::ProduceRequest request;
   request.transactional_id = name();
   request.acks = -1;
   request.timeout_ms = 5000;
-  request.topic_data.emplace_back().name = kTopic;
-  request.topic_data[0].partition_data.push_back({partition, BufferChain{batch.build()}});
+  request.topic_data.emplace_back().name = tp.topic;
+  request.topic_data[0].partition_data.push_back({tp.partition, BufferChain{batch.build()}});
   wire::ProduceResponse response;
-  const BrokerId leader = leader_of({kTopic, partition});
+  const BrokerId leader = leader_of(tp);
   Code code = co_await ask(leader, Lane::append, request, version2_ ? 12 : 11, response);
   if (code == Code::none) code = static_cast<Code>(response.responses.at(0).partition_responses.at(0).error_code);
-  if (code == Code::none) ++sequences_[partition];
+  if (code == Code::none) sequences_[tp] += records;
   co_return code;
 }
 

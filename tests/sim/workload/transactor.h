@@ -11,8 +11,15 @@ class Transactor final : public ScriptedClient {
   static constexpr const char* kTopic = "transactions";
   static constexpr int kPartitions = 3;
 
-  /// `name` is also the transactional id and the group. `id` marks its records. `version2`: speaks KIP-890.
-  Transactor(SimWorld& world, Ledger& ledger, const std::string& name, int brokers, uint8_t id, bool version2);
+  struct Options {
+    uint8_t id = 0;         // marks its records
+    bool version2 = false;  // speaks KIP-890
+    bool table = false;     // each transaction also changes the compacted topic of table.h
+  };
+
+  /// `name` is also the transactional id and the group.
+  Transactor(SimWorld& world, Ledger& ledger, const std::string& name, int brokers, Options options);
+  uint8_t id() const { return id_; }
   bool settled(std::string& why) override;
   int64_t committed() const { return count_; }
 
@@ -24,6 +31,7 @@ class Transactor final : public ScriptedClient {
   };
   using Step = std::function<Script()>;
 
+  std::vector<TopicPartition> partitions() const;
   Script run();
   /// Runs transactions until one fails or is abandoned.
   Script live();
@@ -33,7 +41,7 @@ class Transactor final : public ScriptedClient {
   Script fetch_count();
   Script add_partitions();
   Script add_offsets();
-  Script produce(PartitionId partition, bool doomed);
+  Script produce(TopicPartition tp, bool doomed);
   Script commit_offset();
   Script end(bool commit);
   template <class Request, class Response>
@@ -43,11 +51,11 @@ class Transactor final : public ScriptedClient {
   void take(PartitionId partition, ConstBytes batches, std::multimap<Offset, ProducerId> aborted);
 
   const uint8_t id_;
-  const bool version2_;
+  const bool version2_, table_;
   BrokerId coordinator_ = kNoBroker, group_coordinator_ = kNoBroker;
   ProducerId producer_ = kNoProducerId;
   ProducerEpoch epoch_ = -1;
-  std::map<PartitionId, int32_t> sequences_;
+  std::map<TopicPartition, int32_t> sequences_;
   int64_t count_ = 0;      // of transactions known to be committed
   bool in_doubt_ = false;  // one more may be
   bool ended_ = false;
