@@ -6,6 +6,7 @@
 #include "processor/aggregates/kernel.h"
 #include "processor/formats/json/json_values.h"
 #include "processor/ops/value_set.h"
+#include "processor/sql/coercion.h"
 
 /// PERCENTILE and APPROX_PERCENTILE: a pointer to the multiset of the values.
 namespace weir::processor {
@@ -132,18 +133,19 @@ constexpr AggregateKernel kKernel{.words = 1,
 
 template <bool kApprox>
 Status bind(const AggregateArguments& args, AggregateCall& out) {
-  if (!args.type().is_numeric()) return args.mismatch(0, "needs a number");
+  if (!args.type().is_numeric() && !args.type().is_decimal()) return args.mismatch(0, "needs a number");
   const Expr& second = *args.values[1];
   const bool several = second.op == Op::call && second.type.kind == TypeKind::array;
   for (ExprPtr p : several ? second.args : std::vector{args.values[1]}) {
     while (p->op == Op::cast) p = p->args[0];
+    if (p->type.is_decimal()) p = coerce(p, kDouble);
     double fraction = p->type.is_float() ? p->real : static_cast<double>(p->integer);
     if (p->op != Op::literal || p->null || !p->type.is_numeric() || !(fraction >= 0 && fraction <= 1))
       return sql_error(args.positions[1],
                        "the second argument of " + args.function + " is a number between 0 and 1, such as 0.95");
     (several ? out.fractions.emplace_back() : out.fraction) = fraction;
   }
-  out.argument = args.values[0];
+  out.argument = args.type().is_decimal() ? coerce(args.values[0], kDouble) : args.values[0];
   out.kernel = several ? &kSeveral<kApprox> : &kKernel<kApprox>;
   out.type = several ? Type::collection_of(TypeKind::array, kDouble) : kDouble;
   return {};

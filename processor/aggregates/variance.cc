@@ -1,8 +1,11 @@
+#include <algorithm>
 #include <cmath>
 
 #include "processor/aggregates/functions.h"
 #include "processor/aggregates/kernel.h"
+#include "processor/expr/decimal.h"
 #include "processor/expr/text.h"
+#include "processor/sql/coercion.h"
 
 /// VAR_POP, VAR_SAMP, STDDEV_POP and STDDEV_SAMP: the number of values, their mean, and the sum of the squared
 /// distances from it (m2). Welford's algorithm, as in Flink: values far from zero lose no precision.
@@ -35,12 +38,22 @@ void merge(const AggregateContext&, uint64_t* into, const uint64_t* from) {
   into[2] = word_of(real_of(into[2]) + real_of(from[2]) + a * b / n * distance * distance);
 }
 
+/// Leaves the DECIMAL null if it cannot hold the value.
+void set_rounded(Vector& out, size_t row, double value) {
+  std::string text;
+  append_double(text, value);
+  std::optional<Int128> digits;
+  if (parse_decimal(text, out.type, digits) && digits) put_decimal(out, row, *digits);
+}
+
 template <bool kSample, bool kRoot>
 void finish(const AggregateContext&, const uint64_t* s, Vector& out, size_t row) {
   if (s[0] < (kSample ? 2 : 1)) return;
   double variance = real_of(s[2]) / static_cast<double>(s[0] - (kSample ? 1 : 0));
   double v = kRoot ? std::sqrt(variance) : variance;
-  if (out.type.is_float())
+  if (out.type.is_decimal())
+    set_rounded(out, row, v);
+  else if (out.type.is_float())
     set_real(out, row, v);
   else if (out.type.kind == TypeKind::bigint)
     set_integer(out, row, saturating_int(v));
@@ -69,8 +82,11 @@ constexpr AggregateKernel kKernel{.words = 3,
 
 template <bool kSample, bool kRoot>
 Status bind(const AggregateArguments& args, AggregateCall& out) {
-  if (!args.type().is_numeric()) return args.mismatch(0, "needs a number");
+  if (!args.type().is_numeric() && !args.type().is_decimal()) return args.mismatch(0, "needs a number");
   out.kernel = &kKernel<kSample, kRoot>, out.argument = args.values[0], out.type = args.type();
+  if (!out.type.is_decimal()) return {};
+  out.argument = coerce(out.argument, kDouble);
+  out.type = {TypeKind::decimal, kDecimalDigitsMax, std::max(out.type.scale, 6)};  // as AVG
   return {};
 }
 
@@ -80,7 +96,9 @@ const AggregateFunction kVarPopAggregate{
     .name = "VAR_POP",
     .bind = bind<false, false>,
     .usage = "VAR_POP([DISTINCT] number)",
-    .text = "Variance in the type of the argument: `VAR_POP(CAST(i AS DOUBLE))` keeps the fraction"};
+    .text =
+        "Variance in the type of the argument: `VAR_POP(CAST(i AS DOUBLE))` keeps the fraction. Of `DECIMAL`: with at "
+        "least 6 decimal places, computed as `DOUBLE`"};
 const AggregateFunction kVarSampAggregate{.name = "VAR_SAMP",
                                           .alias = "VARIANCE",
                                           .bind = bind<true, false>,

@@ -77,6 +77,7 @@ void eval_cast(Evaluator::Node& n, const Vector& in, Selection rows, EvalContext
   Vector& out = n.out;
   bool quiet = n.expr->op == Op::try_cast;
   Type from = in.type, to = out.type;
+  if (from.is_collection() && to.is_collection()) return eval_collection_cast(n, in, rows, context);
   if (std::max(from.kind, to.kind) > TypeKind::interval) return eval_exact_cast(n, in, rows, context);
   const TimeZone* zone = context.zone;
   std::string buffer;

@@ -20,12 +20,24 @@ constexpr size_t kDecimalBytes = 16;
 
 Unsigned magnitude(Int128 v) { return v < 0 ? -static_cast<Unsigned>(v) : static_cast<Unsigned>(v); }
 
-constexpr Unsigned power_of_ten(int n) {
-  Unsigned p = 1;
-  for (int i = 0; i < n; ++i) p *= 10;
-  return p;
+constexpr auto kPowersOfTen = [] {
+  std::array<Unsigned, kDecimalDigitsMax + 1> powers{1};
+  for (size_t n = 1; n < powers.size(); ++n) powers[n] = powers[n - 1] * 10;
+  return powers;
+}();
+constexpr Unsigned power_of_ten(int n) { return kPowersOfTen[static_cast<size_t>(n)]; }
+
+/// m / divisor, rounded half up.
+Unsigned rounded_quotient(Unsigned m, Unsigned divisor) {
+  const Unsigned quotient = m / divisor;
+  const Unsigned rest = m - quotient * divisor;
+  return quotient + (rest >= divisor - rest ? 1 : 0);
 }
-constexpr Unsigned kLimit = power_of_ten(kDecimalDigitsMax);
+
+std::optional<Int128> with_sign(Unsigned m, bool negative, int precision) {
+  if (m >= power_of_ten(precision)) return std::nullopt;
+  return negative ? -static_cast<Int128>(m) : static_cast<Int128>(m);
+}
 
 /// 10^n for n up to 114: 76 digits of scale and 38 of a divisor.
 const Wide& wide_power(int n) {
@@ -73,8 +85,10 @@ int digits_of(const Wide& v) {
 std::string digits_text(Unsigned v) {
   char b[40];
   size_t i = sizeof b;
-  do b[--i] = static_cast<char>('0' + static_cast<int>(v % 10)), v /= 10;
-  while (v);
+  for (; v > UINT64_MAX; v /= 10) b[--i] = static_cast<char>('0' + static_cast<int>(v % 10));
+  auto rest = static_cast<uint64_t>(v);  // which is divided much faster
+  do b[--i] = static_cast<char>('0' + rest % 10), rest /= 10;
+  while (rest);
   return std::string(b + i, sizeof b - i);
 }
 
@@ -111,8 +125,11 @@ Int128 load_decimal(std::string_view bytes) {
 }
 
 std::optional<Int128> rescale(Int128 v, int scale, Type to) {
-  if (scale == to.scale && magnitude(v) < power_of_ten(to.precision)) return v;
-  return fitting(with_scale(wide(v), scale, to.scale), to.precision);
+  const int more = to.scale - scale;
+  if (more < -kDecimalDigitsMax) return fitting(with_scale(wide(v), scale, to.scale), to.precision);
+  if (more < 0) return with_sign(rounded_quotient(magnitude(v), power_of_ten(-more)), v < 0, to.precision);
+  if (magnitude(v) >= power_of_ten(to.precision - more)) return std::nullopt;
+  return v * static_cast<Int128>(power_of_ten(more));
 }
 
 bool parse_decimal(std::string_view s, Type to, std::optional<Int128>& out) {
@@ -169,8 +186,10 @@ void append_decimal(std::string& out, Int128 v, int scale) {
 
 void append_short_decimal(std::string& out, Int128 v, int scale) {
   if (v == 0) return void(out += '0');
-  while (v % 10 == 0) v /= 10, --scale;
   std::string digits = digits_text(magnitude(v));
+  const size_t zeros = digits.size() - 1 - digits.find_last_not_of('0');
+  digits.resize(digits.size() - zeros);
+  if (zeros > 0) v /= static_cast<Int128>(power_of_ten(static_cast<int>(zeros))), scale -= static_cast<int>(zeros);
   int exponent = static_cast<int>(digits.size()) - 1 - scale;
   if (scale >= 0 && exponent >= -6) return append_decimal(out, v, scale);
   if (v < 0) out += '-';
@@ -181,8 +200,9 @@ void append_short_decimal(std::string& out, Int128 v, int scale) {
 }
 
 double decimal_to_double(Int128 v, Type type) {
-  // DecimalDataUtils.doubleValue: one division for what fits a long, else the nearest double.
-  if (type.precision <= 18)
+  // DecimalDataUtils.doubleValue: one division for what fits a long, else the nearest double. The division gives
+  // that, too, if a double holds both of its operands.
+  if (type.precision <= 18 || (magnitude(v) < Unsigned{1} << 53 && type.scale <= 22))
     return static_cast<double>(static_cast<int64_t>(v)) / static_cast<double>(power_of_ten(type.scale));
   std::string text;
   append_decimal(text, v, type.scale);
@@ -206,20 +226,30 @@ Type decimal_result(char op, Type a, Type b) {
 
 std::optional<Int128> decimal_compute(char op, Int128 a, int scale_a, Int128 b, int scale_b, Type to) {
   int scale = std::max(scale_a, scale_b);
+  // Most operands leave room for the exact result in 128 bits.
+  auto has_room = [](Int128 v, int digits) {
+    return digits >= 0 && digits < kDecimalDigitsMax && magnitude(v) < power_of_ten(kDecimalDigitsMax - 1 - digits);
+  };
   if (op == '+' || op == '-') {
-    if (scale_a == scale_b && scale == to.scale) {
-      Int128 v = op == '+' ? a + b : a - b;  // both below 10^38, so the sum fits
-      return magnitude(v) < std::min(kLimit, power_of_ten(to.precision)) ? std::optional(v) : std::nullopt;
+    if (has_room(a, scale - scale_a) && has_room(b, scale - scale_b)) {
+      const Int128 x = a * static_cast<Int128>(power_of_ten(scale - scale_a));
+      const Int128 y = b * static_cast<Int128>(power_of_ten(scale - scale_b));
+      return rescale(op == '+' ? x + y : x - y, scale, to);
     }
     Wide x = with_scale(wide(a), scale_a, scale), y = with_scale(wide(b), scale_b, scale);
     return fitting(with_scale(op == '+' ? Wide(x + y) : Wide(x - y), scale, to.scale), to.precision);
   }
+  if (op == '*' && magnitude(a) <= INT64_MAX && magnitude(b) <= INT64_MAX) return rescale(a * b, scale_a + scale_b, to);
   if (op == '*') return fitting(with_scale(wide(a) * wide(b), scale_a + scale_b, to.scale), to.precision);
   if (op == '%') {
     Wide x = with_scale(wide(a), scale_a, scale), y = with_scale(wide(b), scale_b, scale);
     return fitting(with_scale(Wide(x % y), scale, to.scale), to.precision);
   }
-  // A quotient has 38 significant digits before it gets its scale (MathContext of DecimalDataUtils.divide).
+  // A quotient has 38 significant digits before it gets its scale (MathContext of DecimalDataUtils.divide). With a
+  // dividend of at most 37 digits, that first rounding cannot change the second one.
+  if (const int more = to.scale + scale_b - scale_a; has_room(a, more))
+    return with_sign(rounded_quotient(magnitude(a) * power_of_ten(more), magnitude(b)), (a < 0) != (b < 0),
+                     to.precision);
   int shift = kDecimalDigitsMax - digits_of(wide(a)) + digits_of(wide(b));
   Wide dividend = wide(a) * wide_power(shift), quotient = divide_half_up(dividend, wide(b));
   int quotient_scale = scale_a - scale_b + shift;

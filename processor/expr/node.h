@@ -23,6 +23,8 @@ void eval_cast(Evaluator::Node& node, const Vector& in, Selection rows, EvalCont
 /// expr/cast_exact.cc: casts from and to the types that stand behind INTERVAL in TypeKind; arithmetic of DECIMAL; an
 /// element of an ARRAY or MAP.
 void eval_exact_cast(Evaluator::Node& node, const Vector& in, Selection rows, EvalContext& context);
+/// Converts each element of an ARRAY or each value of a MAP; functions/collection_cast.cc.
+void eval_collection_cast(Evaluator::Node& node, const Vector& in, Selection rows, EvalContext& context);
 void eval_decimal(Evaluator::Node& node, const Vector& a, const Vector& b, Selection rows, EvalContext& context);
 /// A TIMESTAMP with nanoseconds plus or minus an interval.
 void eval_fine_shift(Evaluator::Node& node, const Vector& time, const Vector& by, Selection rows, EvalContext& context);

@@ -1,12 +1,14 @@
 #include "processor/expr/collection.h"
 
 #include <algorithm>
+#include <numeric>
 
 #include "processor/expr/text.h"
 #include "processor/formats/json/json_values.h"
 #include "processor/functions/each_row.h"
 #include "processor/functions/registry.h"
 #include "processor/sql/coercion.h"
+#include "processor/sql/released_script.h"
 #include "processor/sql/row_array.h"
 
 /// Functions of ARRAY and MAP. Elements are compared and copied as JSON: equal values have equal texts.
@@ -88,25 +90,27 @@ void element(FunctionCall& c) {
   });
 }
 
-/// Converts the second argument to the type of the first one's elements.
+/// Gives the second argument and the first one's elements one type.
 Result<ExprPtr> bind_with_element(CallSite& site) {
-  const Type type = site.args[0]->type.element_type();
-  auto common = common_type(type, site.args[1]->type);
-  if (!common || (*common != type && !(common->is_numeric() && type.is_numeric())))
-    return type_mismatch(site.args_at[1], "look in " + type_name(site.args[0]->type) + " for", type,
-                         site.args[1]->type);
-  site.args[1] = coerce(site.args[1], type);
+  const Type element = site.args[0]->type.element_type();
+  const Type value = site.args[1]->type;
+  auto type = result_type(element, value);
+  if (!type) return type_mismatch(site.args_at[1], "look in " + type_name(site.args[0]->type) + " for", element, value);
+  // Literals are INT and DECIMAL, whatever the width of the elements.
+  if (element.is_float() || (element.is_integer() && (value.is_integer() || compiles_released_script())))
+    type = element;
+  site.args[0] = coerce(site.args[0], Type::collection_of(site.args[0]->type.kind, *type));
+  site.args[1] = coerce(site.args[1], *type);
   const Function& f = *find_function(site.name);
   const Type result = f.result.kind == TypeKind::null ? site.args[0]->type : f.result;
   return make_call(f, result, std::move(site.args));
 }
 
-/// Only takes collections of one type.
+/// Gives all collections one type.
 Result<ExprPtr> bind_alike(CallSite& site) {
-  for (size_t k = 1; k < site.args.size(); ++k)
-    if (site.args[k]->type != site.args[0]->type)
-      return type_mismatch(site.args_at[k], "put together", site.args[0]->type, site.args[k]->type);
-  const Type result = site.args[0]->type;
+  std::vector<size_t> all(site.args.size());
+  std::iota(all.begin(), all.end(), size_t{0});
+  TRY_ASSIGN(const Type result, unify(site.args, all, site.at));
   return make_call(*find_function(site.name), result, std::move(site.args));
 }
 

@@ -3,6 +3,7 @@
 #include "processor/expr/utf8.h"
 #include "processor/functions/registry.h"
 #include "processor/sql/coercion.h"
+#include "processor/sql/released_script.h"
 
 namespace weir::processor {
 
@@ -20,7 +21,10 @@ Result<ExprPtr> bind_unified(CallSite& site) {
 Result<ExprPtr> bind_null_if(CallSite& site) {
   ExprPtr a = site.args[0], b = site.args[1];
   if (!make_comparable(a, b)) return type_mismatch(site.at, "compare", a->type, b->type);
-  return make_call(Op::null_if, a->type, {a, b});
+  const ExprPtr& value = site.args[0];
+  if (a->type == value->type || value->type.kind == TypeKind::null || compiles_released_script())
+    return make_call(Op::null_if, a->type, {a, b});
+  return make_call(Op::case_, value->type, {make_call(Op::eq, kBoolean, {a, b}), make_null(value->type), value});
 }
 
 Result<ExprPtr> bind_type_of(CallSite& site) {

@@ -168,7 +168,7 @@ double of_library(double v) {
 Result<ExprPtr> bind_mod(CallSite& site) {
   ExprPtr a = site.args[0], b = site.args[1];
   if (ExprPtr exact = decimal_operation(Op::mod, a, b)) return exact;
-  auto common = common_type(a->type, b->type);
+  auto common = result_type(a->type, b->type);
   if (!common || !common->is_numeric()) return type_mismatch(site.at, "compute MOD of", a->type, b->type);
   Type result = b->type.is_integer() && common->is_integer() ? b->type : *common;
   return make_call(Op::mod, result, {coerce(a, *common), coerce(b, *common)});
@@ -204,13 +204,13 @@ const std::vector<Function>& math_functions() {
        .eval = each_number_or_decimal<of_library<std::floor>, same_integer, round_decimal<Rounding::floor>>,
        .bind = bind_whole,
        .text = "Rounds down to a whole number.",
-       .examples = {{"FLOOR(-2.5)", "-3.0"}}},
+       .examples = {{"FLOOR(-2.5)", "-3"}}},
       {.name = "CEIL",
        .parameters = "NUMBER",
        .eval = each_number_or_decimal<of_library<std::ceil>, same_integer, round_decimal<Rounding::ceiling>>,
        .bind = bind_whole,
        .text = "Rounds up to a whole number.",
-       .examples = {{"CEIL(-2.5)", "-2.0"}}},
+       .examples = {{"CEIL(-2.5)", "-2"}}},
       {.name = "CEILING",
        .parameters = "NUMBER",
        .eval = each_number_or_decimal<of_library<std::ceil>, same_integer, round_decimal<Rounding::ceiling>>,

@@ -338,6 +338,7 @@ Result<ExprPtr> bind_user_function(CallSite site) {
                      "a function RETURNS a STRING, BOOLEAN, integer, FLOAT or DOUBLE, or an ARRAY of these, not " +
                          type_name(result));
   for (size_t a = 1; a < site.args.size(); ++a) {
+    if (site.args[a]->type.is_decimal()) site.args[a] = coerce(site.args[a], kDouble);
     const Type type = site.args[a]->type;
     if (type.kind == TypeKind::null) site.args[a] = make_null(kString);
     if (type.kind == TypeKind::null || is_value(type) || type.kind == TypeKind::array || type.kind == TypeKind::map)

@@ -11,6 +11,7 @@
 #include "processor/functions/user_function.h"
 #include "processor/sql/coercion.h"
 #include "processor/sql/other_dialects.h"
+#include "processor/sql/released_script.h"
 #include "processor/sql/type_binder.h"
 
 namespace weir::processor {
@@ -237,7 +238,7 @@ class Binder {
     if (op == Op::sub && a->type.is_any_timestamp() && b->type.is_any_timestamp())
       return sql_error(e.at, "times cannot be subtracted; use TIMESTAMPDIFF(SECOND, from, to)");
     if (ExprPtr exact = decimal_operation(op, a, b)) return exact;
-    auto common = common_type(a->type, b->type);
+    auto common = result_type(a->type, b->type);
     if (common && common->kind == TypeKind::null) return make_null(kInt);
     if (op == Op::add && a->type.is_text() && b->type.is_text()) return sql_error(e.at, "texts are joined with `||`");
     if (!common || !common->is_numeric()) return type_mismatch(e.at, "compute `" + e.text + "` of", a->type, b->type);
@@ -265,6 +266,7 @@ class Binder {
             : e.text == "<=" ? Op::le
             : e.text == ">"  ? Op::gt
                              : Op::ge;
+    if (op != Op::eq && op != Op::ne) read_text_as_number(a, b);
     TRY(comparable(e, a, b));
     return make_call(op, kBoolean, {a, b});
   }
@@ -300,6 +302,7 @@ class Binder {
     TRY_ASSIGN(auto args, bind_args(e));
     for (size_t i = 1; i < args.size(); ++i) {
       Type before = args[0]->type;
+      read_text_as_number(args[0], args[i]);
       TRY(comparable(*e.args[i], args[0], args[i]));
       if (args[0]->type != before) i = 0;  // the value was widened: widen the list too
     }
@@ -309,6 +312,8 @@ class Binder {
   Result<ExprPtr> between(const ast::Expr& e) {
     TRY_ASSIGN(auto args, bind_args(e));
     ExprPtr a = args[0], low = args[1], b = args[0], high = args[2];
+    read_text_as_number(a, low);
+    read_text_as_number(b, high);
     TRY(comparable(e, a, low));
     TRY(comparable(e, b, high));
     auto within = [](const ExprPtr& x, const ExprPtr& from, const ExprPtr& y, const ExprPtr& to) {
@@ -374,10 +379,12 @@ class Binder {
       TRY_ASSIGN(TableColumn fields, bind_column({e.type.name, e.at}, e.type, number));
       return convert_to_column(b, fields, true, e.at);
     }
-    if (std::max(from.kind, to.kind) > TypeKind::interval) return exact_cast(b, to, e.text == "TRY_CAST", e.at);
     if (b->op == Op::literal && b->null) return make_null(to);
-    bool sized = (e.type.name == "VARCHAR" || e.type.name == "CHAR") && !e.type.arguments.empty();
-    if (from == to && !sized) return b;
+    if (std::max(from.kind, to.kind) > TypeKind::interval) {
+      TRY_ASSIGN(b, exact_cast(b, to, e.text == "TRY_CAST", e.at));
+      return compiles_released_script() ? b : with_length(b, e.type);
+    }
+    if (from == to) return with_length(b, e.type);
     bool ok = to.is_string() || from.is_string() || (from.is_numeric() && to.is_numeric()) ||
               (from.is_timestamp() && to.is_timestamp()) || (from.is_boolean() && to.is_numeric()) ||
               (from.is_numeric() && to.is_boolean());
@@ -386,12 +393,15 @@ class Binder {
                        : from.is_timestamp() && to.is_numeric() ? "; use UNIX_TIMESTAMP of its text"
                                                                 : "";
     if (!ok) return sql_error(e.at, "cannot cast " + type_name(from) + " to " + type_name(to) + hint);
-    if (from != to) b = make_call(e.text == "TRY_CAST" ? Op::try_cast : Op::cast, to, {b});
-    if (!sized) return b;
-    // CHAR(n) has exactly n characters, VARCHAR(n) at most that many.
-    ExprPtr length = make_integer(e.type.arguments[0], kInt);
-    if (e.type.name == "VARCHAR") return make_call(*find_function("LEFT"), kString, {b, length});
-    return make_call(*find_function("RPAD"), kString, {b, length, make_string(" ")});
+    return with_length(make_call(e.text == "TRY_CAST" ? Op::try_cast : Op::cast, to, {b}), e.type);
+  }
+
+  /// CHAR(n) has exactly n characters, VARCHAR(n) at most that many.
+  static ExprPtr with_length(const ExprPtr& value, const ast::TypeName& type) {
+    if ((type.name != "VARCHAR" && type.name != "CHAR") || type.arguments.empty()) return value;
+    ExprPtr length = make_integer(type.arguments[0], kInt);
+    if (type.name == "VARCHAR") return make_call(*find_function("LEFT"), kString, {value, length});
+    return make_call(*find_function("RPAD"), kString, {value, length, make_string(" ")});
   }
 
   Result<ExprPtr> call(const ast::Expr& e);
@@ -461,13 +471,7 @@ Result<ExprPtr> bind_expr(const ast::Expr& e, Scope& scope) { return Binder(scop
 
 Result<ExprPtr> assign_to(ExprPtr e, Type to, const std::string& column, Position at) {
   Type from = e->type;
-  if (from == to) return e;
-  bool exact = std::max(from.kind, to.kind) > TypeKind::interval;
-  bool ok = exact ? assigns_exactly(from, to)
-                  : from.kind == TypeKind::null || (from.is_integer() && to.is_integer() && from.kind < to.kind) ||
-                        (from.is_integer() && to.is_float()) || (from.is_float() && to.kind == TypeKind::double_) ||
-                        (from.is_timestamp() && to.is_timestamp());
-  if (!ok)
+  if (!is_assignable(from, to))
     return sql_error(at, "column `" + column + "` is " + type_name(to) + ", the query gives " + type_name(from) +
                              "; use CAST(… AS " + type_name(to) + ")");
   return coerce(std::move(e), to);

@@ -5,8 +5,10 @@
 
 #include "processor/expr/decimal.h"
 #include "processor/expr/text.h"
+#include "processor/sql/coercion.h"
 #include "processor/sql/expr_binder.h"
 #include "processor/sql/other_dialects.h"
+#include "processor/sql/released_script.h"
 #include "processor/sql/row_array.h"
 
 namespace weir::processor {
@@ -45,16 +47,6 @@ Result<Type> bind_collection(const ast::TypeName& t) {
   }
   TRY_ASSIGN(Type element, bind_type(t.parts.back()));
   return Type::collection_of(map ? TypeKind::map : TypeKind::array, is_nested(element) ? Type{element.kind} : element);
-}
-
-/// The DECIMAL that holds every value of an exact number's type.
-Type as_decimal(Type t) {
-  if (t.is_decimal()) return t;
-  int digits = t.kind == TypeKind::tinyint    ? 3
-               : t.kind == TypeKind::smallint ? 5
-               : t.kind == TypeKind::integer  ? 10
-                                              : 19;
-  return {TypeKind::decimal, digits, 0};
 }
 
 /// An expression that gives the same JSON as a value of whatever type is wanted.
@@ -281,10 +273,28 @@ Result<ExprPtr> convert_to_column(ExprPtr value, const TableColumn& column, bool
   return make_row(value->args[0], std::move(names), std::move(fields));
 }
 
+Type as_decimal(Type t) {
+  if (t.is_decimal()) return t;
+  int digits = t.kind == TypeKind::tinyint    ? 3
+               : t.kind == TypeKind::smallint ? 5
+               : t.kind == TypeKind::integer  ? 10
+                                              : 19;
+  return {TypeKind::decimal, digits, 0};
+}
+
 ExprPtr make_fraction(const std::string& text) {
-  auto e = std::make_shared<Expr>(*make_real(parse_double(text).value_or(0)));
-  e->text = text;
-  return e;
+  const ExprPtr real = make_real(parse_double(text).value_or(0));
+  if (compiles_released_script()) {
+    auto e = std::make_shared<Expr>(*real);
+    e->text = text;
+    return e;
+  }
+  const auto digits = std::ranges::count_if(text, [](char c) { return c >= '0' && c <= '9'; });
+  if (text.find_first_of("eE") != std::string::npos || digits > kDecimalDigitsMax) return real;
+  const size_t point = text.find('.');
+  const Type type{TypeKind::decimal, static_cast<int32_t>(digits), static_cast<int32_t>(text.size() - point - 1)};
+  std::optional<Int128> value;
+  return parse_decimal(text, type, value) && value ? make_decimal(*value, type) : real;
 }
 
 ExprPtr exact_number(const ExprPtr& e) {
@@ -305,6 +315,8 @@ ExprPtr exact_number(const ExprPtr& e) {
 
 ExprPtr decimal_operation(Op op, const ExprPtr& a, const ExprPtr& b) {
   if (!a->type.is_decimal() && !b->type.is_decimal()) return nullptr;
+  if (a->type.kind == TypeKind::null || b->type.kind == TypeKind::null)
+    return make_null(a->type.is_decimal() ? a->type : b->type);
   ExprPtr x = exact_number(a), y = exact_number(b);
   if (!x || !y) return nullptr;
   char sign = op == Op::add ? '+' : op == Op::sub ? '-' : op == Op::mul ? '*' : op == Op::div ? '/' : '%';
@@ -343,6 +355,10 @@ Result<ExprPtr> exact_cast(ExprPtr value, Type to, bool null_on_error, Position 
   Type from = value->type;
   if (value->op == Op::literal && value->null) return make_null(to);
   if (from == to && from.kind != TypeKind::row) return value;
+  if (value->op == Op::literal && from.is_decimal() && (to.is_decimal() || to.is_float())) return coerce(value, to);
+  if (from.is_collection() && from.kind == to.kind &&
+      exact_cast(make_column(0, from.element_type()), to.element_type(), false, at))
+    return make_call(Op::cast, to, {std::move(value)});
   auto zoned = [](Type t) { return t.kind == TypeKind::timestamp_ltz; };
   auto number = [](Type t) { return t.is_numeric() || t.is_boolean() || t.is_decimal(); };
   auto day = [](Type t) { return t.is_any_timestamp() || t.kind == TypeKind::date; };

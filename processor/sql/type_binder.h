@@ -30,8 +30,11 @@ Result<ExprPtr> item_of(const ExprPtr& value, ExprPtr key, Position at);
 /// if `cast` is false, else those of CAST.
 Result<ExprPtr> convert_to_column(ExprPtr value, const TableColumn& column, bool cast, Position at);
 
-/// A number with a fraction. It is a DOUBLE, but an exact number beside a DECIMAL.
+/// A number with a point or an exponent: a DECIMAL with the digits that are written, or with an exponent a DOUBLE. In a
+/// released script it is always a DOUBLE, which exact_number() turns into a DECIMAL beside another one.
 ExprPtr make_fraction(const std::string& text);
+/// The DECIMAL that holds every value of an exact number's type.
+Type as_decimal(Type t);
 /// An exact number as a DECIMAL; null for any other value.
 ExprPtr exact_number(const ExprPtr& e);
 /// a op b if at least one is a DECIMAL and both are exact numbers; otherwise null.
@@ -39,7 +42,7 @@ ExprPtr decimal_operation(Op op, const ExprPtr& a, const ExprPtr& b);
 
 /// The common type of two types, at least one of which stands behind INTERVAL in TypeKind.
 std::optional<Type> common_exact_type(Type a, Type b);
-/// Whether assign_to() converts implicitly; for the same types.
+/// is_assignable(), for the same types.
 bool assigns_exactly(Type from, Type to);
 /// CAST(value AS to), for the same types.
 Result<ExprPtr> exact_cast(ExprPtr value, Type to, bool null_on_error, Position at);

@@ -45,7 +45,7 @@ TEST(Collections, ErrorsNameTheTypes) {
   };
   EXPECT_EQ(error("ARRAY_CONTAINS(ARRAY[1], 'a')"), "cannot look in ARRAY<INT> for INT and STRING; use CAST(… AS …)");
   EXPECT_EQ(error("ARRAY_CONCAT(ARRAY[1], ARRAY['a'])"),
-            "cannot put together ARRAY<INT> and ARRAY<STRING>; use CAST(… AS …)");
+            "cannot bring to one type ARRAY<INT> and ARRAY<STRING>; use CAST(… AS …)");
   EXPECT_EQ(error("MAP['a']"), "MAP[…] takes pairs: MAP['a', 1, 'b', 2]");
   EXPECT_EQ(error("ARRAY_JOIN(ARRAY[1], ',')"), "ARRAY_JOIN needs an ARRAY<STRING>, found ARRAY<INT>");
 }
