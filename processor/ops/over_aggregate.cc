@@ -124,6 +124,7 @@ std::map<std::string, OverAggregate::Partition, std::less<>>::iterator OverAggre
 
 void OverAggregate::take(WindowRows::Window slot, EvalContext& context) {
   const int64_t time = slot.start;
+  released_ = slot.end - 1;
   const std::vector<Row>& rows = rows_.sorted(slot);
   if (sorts()) {
     const auto nothing = std::make_shared<OwnedState>(aggregates_);
@@ -134,7 +135,7 @@ void OverAggregate::take(WindowRows::Window slot, EvalContext& context) {
   size_t next = 0;
   for (size_t i = 0; i < rows.size() && !context.failed;) {
     auto partition = partition_of(rows[i]);
-    partition->second.released = slot.end - 1;
+    partition->second.released = released_;
     Frame& f = partition->second.frame;
     f.push(time, std::move(states[next++]), bounded());
     if (over_.rows) {
@@ -159,12 +160,13 @@ void OverAggregate::give(const Row& row, const std::shared_ptr<OwnedState>& resu
   for (size_t r = 0; r < results_.size(); ++r)
     aggregates_.finish(results_[r], result->words(), columns[kept_.at.size() + r], at_row);
   shown_.push_back(result);
+  if (!row.order.empty()) late_.set(at_row, released_ - 1);
   uint64_t hash = GroupTable::hash_of(row.key);
   if (out_.end_row(hash, time)) flush_rows(context);
 }
 
 void OverAggregate::flush_rows(EvalContext& context) {
-  if (out_.size() && !context.failed) emit(out_.take(), context);
+  if (out_.size() && !context.failed) emit(late_.take(out_.take()), context);
   shown_.clear();
 }
 

@@ -9,6 +9,7 @@
 #include "processor/ops/frame.h"
 #include "processor/ops/frame_timers.h"
 #include "processor/ops/kept_columns.h"
+#include "processor/ops/late_marks.h"
 #include "processor/ops/operator.h"
 #include "processor/ops/row_keys.h"
 #include "processor/ops/window_rows.h"
@@ -71,6 +72,8 @@ class OverAggregate : public Operator {
   std::map<std::string, Partition, std::less<>> frames_;
   std::multimap<int64_t, std::string> idle_at_;  // when a partition's frame may be empty
   BatchBuilder out_;
+  LateMarks late_;
+  int64_t released_ = kNoWatermark;                 // the watermark that releases the rows of take()
   std::vector<std::shared_ptr<OwnedState>> shown_;  // what the texts in out_ point into
   EventTimeProgress progress_;
 

@@ -150,12 +150,13 @@ void TemporalJoin::join(WindowRows::Window at, EvalContext& context) {
     } else {
       for (size_t c = left_columns; c < out_.columns().size(); ++c) out_.columns()[c].null[out_.size()] = 1;
     }
-    if (out_.end_row(GroupTable::hash_of(row.key), at.start) && !context.failed) emit(out_.take(), context);
+    if (time_of(row.order) < at.start) late_.set(out_.size(), at.start - 1);
+    if (out_.end_row(GroupTable::hash_of(row.key), at.start) && !context.failed) emit(late_.take(out_.take()), context);
   }
 }
 
 void TemporalJoin::send(EvalContext& context) {
-  if (out_.size() && !context.failed) emit(out_.take(), context);
+  if (out_.size() && !context.failed) emit(late_.take(out_.take()), context);
   for (const WindowRows::Window& w : joined_) sides_[0].rows.drop(w);
   joined_.clear();
 }

@@ -5,6 +5,7 @@
 
 #include "processor/ops/batch_builder.h"
 #include "processor/ops/kept_columns.h"
+#include "processor/ops/late_marks.h"
 #include "processor/ops/operator.h"
 #include "processor/ops/row_keys.h"
 #include "processor/ops/window_rows.h"
@@ -66,6 +67,7 @@ class TemporalJoin : public Operator {
   std::unordered_map<std::string, Version> versions_;  // by key; never iterated but for checkpoints
   std::vector<WindowRows::Window> joined_;             // to be dropped by send()
   BatchBuilder out_;
+  LateMarks late_;
   EventTimeProgress progress_;
 };
 
