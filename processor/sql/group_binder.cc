@@ -10,6 +10,7 @@
 #include "processor/sql/coercion.h"
 #include "processor/sql/expr_binder.h"
 #include "processor/sql/order_binder.h"
+#include "processor/sql/released_script.h"
 #include "processor/sql/subquery_binder.h"
 #include "processor/sql/window_binder.h"
 
@@ -28,6 +29,7 @@ struct GroupBy {
   const ast::Expr* window = nullptr;  // TUMBLE(time, size), HOP(…) or SESSION(…) among them
   std::vector<const ast::Expr*> columns;
   std::vector<GroupingSet> sets{1};
+  size_t of_subquery = 0;  // the last columns are values that the query around this one compares
 };
 
 Error too_many_sets(Position at) {
@@ -123,7 +125,7 @@ class GroupedScope : public Scope {
  public:
   /// `out` has the keys of one grouping set, `all` those of all of them.
   GroupedScope(const Relation& r, const GroupingKeys& all, WindowAggregateNode& out, Type time_type, Catalog* catalog)
-      : relation_(r), all_(all), out_(out), time_type_(time_type), catalog_(catalog) {}
+      : relation_(r), before_(r), all_(all), out_(out), time_type_(time_type), catalog_(catalog) {}
   const std::vector<const ast::Expr*>& subqueries() const { return subqueries_; }
 
   Result<ExprPtr> resolve(const ast::Expr& e) override {
@@ -138,8 +140,7 @@ class GroupedScope : public Scope {
       return window->column == kWindowTimeColumn ? window : coerce(std::move(window), kTimestamp3);
     bool leaf = e.kind != ExprKind::column && e.args.empty();
     if (leaf) return ExprPtr{};
-    RelationScope before(relation_);
-    Result<ExprPtr> whole = bind_expr(e, before);
+    Result<ExprPtr> whole = bind_expr(e, before_);
     if (whole)
       if (ExprPtr key = key_column(*whole)) return key;
     if (e.kind != ExprKind::column) return ExprPtr{};
@@ -147,9 +148,8 @@ class GroupedScope : public Scope {
     return sql_error(e.at, "column `" + e.text + "` is neither in GROUP BY nor inside an aggregate");
   }
   /// The key that an expression is, by number; -1 if it is none.
-  int key_of(const ast::Expr& e) const {
-    RelationScope before(relation_);
-    Result<ExprPtr> whole = bind_expr(e, before);
+  int key_of(const ast::Expr& e) {
+    Result<ExprPtr> whole = bind_expr(e, before_);
     const size_t k = whole ? all_.index_of(**whole) : all_.keys.size();
     return k < all_.keys.size() ? static_cast<int>(k) : -1;
   }
@@ -168,7 +168,7 @@ class GroupedScope : public Scope {
   Role role_in_window(const ast::Expr& e) const {
     if (e.kind != ExprKind::column) return Role::plain;
     if (out_.window.kind == WindowKind::given) {
-      auto column = RelationScope(relation_).find(e);
+      auto column = before_.find(e);
       return column ? (*column)->role : Role::plain;
     }
     return e.text == "window_start"  ? Role::window_start
@@ -192,18 +192,17 @@ class GroupedScope : public Scope {
   }
 
   Result<ExprPtr> subquery(const ast::Expr& e) {
-    Type type = kBoolean;  // of EXISTS
-    if (e.text.empty()) {
-      TRY_ASSIGN(const Relation rows, bind_select(*e.select, *catalog_));
-      type = rows.columns[0].expr->type;
-    }
+    Correlation correlation(relation_);
+    TRY_ASSIGN(const Relation rows, bind_select(*e.select, *catalog_, &correlation));
+    if (!correlation.keys.empty() || !correlation.others.empty())
+      return sql_error(e.at, "a subquery beside GROUP BY cannot name its columns; put it in a query around the groups");
+    const Type type = e.text.empty() ? rows.columns[0].expr->type : kBoolean;
     subqueries_.push_back(&e);
     return make_column(kFirstSubquery + static_cast<int>(subqueries_.size()) - 1, type);
   }
 
   Result<ExprPtr> aggregate(const ast::Expr& e) {
-    RelationScope before(relation_);
-    TRY_ASSIGN(AggregateCall call, bind_aggregate(e, before));
+    TRY_ASSIGN(AggregateCall call, bind_aggregate(e, before_));
     if (relation_.updating && !follow_changes(call))
       return sql_error(e.at, e.text + " depends on the order of the rows, and those of this query come and go");
     return add(std::move(call));
@@ -249,6 +248,7 @@ class GroupedScope : public Scope {
   }
 
   const Relation& relation_;
+  RelationScope before_;  // of its rows
   const GroupingKeys& all_;
   WindowAggregateNode& out_;
   Type time_type_;
@@ -284,6 +284,20 @@ Status add_subqueries(const std::vector<const ast::Expr*>& subqueries, Relation&
   return {};
 }
 
+/// An expression over the columns of a group, for a group without rows. Null if it has subqueries.
+ExprPtr of_no_rows(const ExprPtr& e, const WindowAggregateNode& node) {
+  if (e->op == Op::column) {
+    if (e->column >= kFirstSubquery) return nullptr;
+    const int aggregate = e->column - kFirstKeyColumn - static_cast<int>(node.keys.size());
+    const std::string function = aggregate < 0 ? "" : node.aggregates[static_cast<size_t>(aggregate)].function;
+    return function == "COUNT" || function == "APPROX_COUNT_DISTINCT" ? make_integer(0, kBigint) : make_null(e->type);
+  }
+  auto out = std::make_shared<Expr>(*e);
+  for (ExprPtr& a : out->args)
+    if (a = of_no_rows(a, node); !a) return nullptr;
+  return out;
+}
+
 /// An error if GROUP BY or HAVING uses a name that only this SELECT gives.
 Status check_names(const ast::Expr& e, const ast::Select& select, const Relation& in, const std::string& clause) {
   for (const ast::ExprPtr& a : e.args) TRY(check_names(*a, select, in, clause));
@@ -317,7 +331,8 @@ Result<GroupingKeys> bind_keys(const ast::Select& select, const GroupBy& group_b
     if (is_aggregate(*g)) return sql_error(g->at, "an aggregate in GROUP BY");
     TRY(check_names(*g, select, before.relation(), "GROUP BY"));
     TRY_ASSIGN(ExprPtr key, bind_expr(*g, before));
-    if (g->kind == ExprKind::integer) return sql_error(g->at, "GROUP BY takes columns, not positions");
+    if (g->kind == ExprKind::integer && out.parts.size() + group_by.of_subquery <= group_by.columns.size())
+      return sql_error(g->at, "GROUP BY takes columns, not positions");
     std::vector<ExprPtr> values;
     collect_values(key, values);
     for (ExprPtr& v : values) {
@@ -494,6 +509,8 @@ Result<Relation> bind_groups(const Selecting& q, const Relation& in, const Group
     for (const ast::SortKey& key : select.order_by) TRY(add_sort_value(*key.expr, out, {}, after, *q.order));
   if (q.correlation) {
     q.correlation->selected = out.columns.size();
+    q.correlation->always_has_row = !select.grouped && !select.having && select.limit != 0 && select.offset == 0;
+    q.correlation->of_no_rows = of_no_rows(out.columns[0].expr, node);
     for (const ast::Expr* key : q.correlation->keys) {
       Relation::Column c{"", {}};
       TRY_ASSIGN(c.expr, bind_expr(*key, after));
@@ -520,6 +537,7 @@ Status group_by_outer(const Correlation& correlation, GroupBy& group_by) {
   for (const ast::Expr* key : correlation.keys) {
     for (GroupingSet& set : group_by.sets) set.push_back(group_by.columns.size());
     group_by.columns.push_back(key);
+    ++group_by.of_subquery;
   }
   return {};
 }
@@ -593,6 +611,8 @@ Result<Relation> bind_aggregation(Selecting q) {
     inputs.push_back(rows.node);
   }
   Relation out = std::move(groups[0]);
+  // The NULL of a set that lacks a key looks like that of a group.
+  if (!compiles_released_script()) out.keys.clear();
   std::vector<Type> types = catalog.node(out.node).types;
   out.node = catalog.add({std::move(inputs), UnionNode{}, std::move(types)});
   return out;

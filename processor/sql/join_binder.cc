@@ -5,6 +5,8 @@
 
 #include "processor/sql/coercion.h"
 #include "processor/sql/join_conditions.h"
+#include "processor/sql/rank_binder.h"
+#include "processor/sql/released_script.h"
 
 namespace weir::processor {
 
@@ -51,6 +53,10 @@ class RelationJoin {
       push_down(*spec.where, left_, right_);
       push_down(*spec.where, right_, left_);
     }
+    if (!spec.subquery_names) {
+      limit_side(0, left_, right_);
+      limit_side(1, right_, left_);
+    }
     materialize(left_, catalog_);
     materialize(right_, catalog_);
     left_columns_ = catalog_.node(left_.node).types.size();
@@ -59,7 +65,7 @@ class RelationJoin {
 
   Result<Relation> run() {
     if (!left_.updating && !right_.updating && !spec_.nulls_equal) {
-      JoinConditions conditions(both_, left_columns_);
+      JoinConditions conditions(both_, left_columns_, catalog_.has_zone());
       TRY(read(both_, conditions));
       if (conditions.same_window() || (conditions.close_in_time() && gives_pairs(spec_.kind)))
         return join_in_time(conditions);
@@ -68,6 +74,7 @@ class RelationJoin {
   }
 
  private:
+  void limit_side(int port, Relation& side, const Relation& other);
   Status read(const Relation& of, JoinConditions& conditions);
   void add_rest(const ExprPtr& rest);
   void guard(JoinConditions& conditions) const;
@@ -84,6 +91,14 @@ class RelationJoin {
   ExprPtr alone_[2];   // of other joins: a row on this side has no match unless it fulfils this
   ExprPtr condition_;  // of other joins: the same for a pair of rows
 };
+
+/// Lets `n = 1` in ON, or in the WHERE of an inner join, limit a ROW_NUMBER that would otherwise be refused.
+void RelationJoin::limit_side(int port, Relation& side, const Relation& other) {
+  const auto* rank = catalog_.node(side.node).as<WindowRankNode>();
+  if (rank == nullptr || rank->windowed || rank->limit != INT64_MAX || is_outer(spec_.kind, port)) return;
+  for (const ast::Expr* part : spec_.on) push_down(*part, side, other);
+  if (side.filter) limit_ranks(side, catalog_);
+}
 
 /// Sorts the conditions by what an operator can use.
 Status RelationJoin::read(const Relation& of, JoinConditions& conditions) {
@@ -103,14 +118,14 @@ Status RelationJoin::read(const Relation& of, JoinConditions& conditions) {
     add_rest(conditions.take(condition));
   }
   for (auto [l, r] : spec_.equal)
-    add_rest(
-        conditions.take(make_call(Op::eq, kBoolean, {of.columns[l].expr, of.columns[left_.columns.size() + r].expr})));
+    add_rest(conditions.take(equality(of.columns[l].expr, of.columns[left_.columns.size() + r].expr)));
   if (!spec_.where || spec_.kind != JoinKind::inner) return {};
   // WHERE is applied later in any case, and may speak of tables that are joined later.
   std::vector<const ast::Expr*> elsewhere;
   conjuncts(*spec_.where, elsewhere);
+  RelationScope so_far(of, RelationScope::Use::try_names);
   for (const ast::Expr* part : elsewhere)
-    if (auto condition = bind_condition(*part, names, "WHERE")) conditions.take(*condition);
+    if (auto condition = bind_condition(*part, so_far, "WHERE")) conditions.take(*condition);
   return {};
 }
 
@@ -145,10 +160,12 @@ void RelationJoin::guard(JoinConditions& conditions) const {
 Result<Relation> RelationJoin::join_in_time(JoinConditions& conditions) {
   if (lives_by_clock(catalog_, left_.node) != lives_by_clock(catalog_, right_.node))
     return sql_error(spec_.at, "windows over processing time cannot be joined with rows of event time");
+  add_rest(conditions.give_up_unused());
   if (condition_)
     return sql_error(spec_.at,
-                     "an outer join compares columns of both sides with `=`, besides their windows or event times; "
-                     "other conditions may stand in an inner join, or concern one side alone");
+                     std::string(gives_pairs(spec_.kind) ? "an outer join" : "a subquery of the same window") +
+                         " compares columns of both sides with `=`, besides their windows or event times; "
+                         "other conditions may stand in an inner join, or concern one side alone");
   guard(conditions);
   PlanNode node{{left_.node, right_.node}, {}, std::move(types_)};
   if (conditions.same_window()) {
@@ -164,7 +181,8 @@ Result<Relation> RelationJoin::join_in_time(JoinConditions& conditions) {
                                  {std::move(conditions.keys[0]), std::move(conditions.keys[1])},
                                  {std::move(conditions.time[0]), std::move(conditions.time[1])},
                                  *conditions.lower_ms,
-                                 *conditions.upper_ms};
+                                 *conditions.upper_ms,
+                                 !compiles_released_script()};
   }
   Relation out = both_;
   out.windowed = true;
@@ -217,16 +235,6 @@ Result<Relation> RelationJoin::join_tables() {
   return out;
 }
 
-/// The columns of USING, or those that NATURAL JOIN compares.
-std::vector<ast::Name> common_columns(const ast::Join& join, const Relation& left, const Relation& right) {
-  if (!join.natural) return join.columns;
-  std::vector<ast::Name> out;
-  for (const Relation::Column& l : left.columns)
-    for (const Relation::Column& r : right.columns)
-      if (!l.hidden && !r.hidden && l.name == r.name) out.push_back({l.name, join.at});
-  return out;
-}
-
 }  // namespace
 
 Result<Relation> join_relations(const JoinSpec& spec, Relation left, Relation right, Catalog& catalog) {
@@ -238,33 +246,39 @@ Result<Relation> bind_join(const ast::Join& join, const ast::Expr* where, Relati
   JoinSpec spec{join.at, static_cast<JoinKind>(join.kind)};
   spec.where = where;
   if (join.on) conjuncts(*join.on, spec.on);
-  for (const ast::Name& name : common_columns(join, left, right)) {
-    ast::Expr column;
-    column.kind = ast::ExprKind::column, column.at = name.at, column.text = name.text;
-    TRY_ASSIGN(const Relation::Column* l, RelationScope(left).find(column));
-    TRY_ASSIGN(const Relation::Column* r, RelationScope(right).find(column));
-    spec.equal.emplace_back(static_cast<size_t>(l - left.columns.data()),
-                            static_cast<size_t>(r - right.columns.data()));
-    auto [a, b] = spec.equal.back();
-    if (!make_comparable(left.columns[a].expr, right.columns[b].expr))
-      return type_mismatch(name.at, "compare", l->expr->type, r->expr->type);
-  }
+  TRY_ASSIGN(spec.equal, common_columns(join, left, right));
+  if (compiles_released_script())  // its state has the converted values
+    for (auto [l, r] : spec.equal) make_comparable(left.columns[l].expr, right.columns[r].expr);
   const size_t left_size = left.columns.size();
   TRY_ASSIGN(Relation out, join_relations(spec, std::move(left), std::move(right), catalog));
-  // Two common columns are one, which stands before the others.
-  std::vector<Relation::Column> common;
-  for (auto [l, r] : spec.equal) {
-    Relation::Column &a = out.columns[l], &b = out.columns[left_size + r];
-    b.hidden = true;
-    if (spec.kind == JoinKind::full) a.expr = make_call(Op::coalesce, a.expr->type, {a.expr, b.expr}), a.group_key = -1;
-    if (spec.kind == JoinKind::right) a.expr = b.expr, a.group_key = b.group_key;
-    common.push_back(a);
-  }
-  std::vector<std::pair<size_t, size_t>> taken = std::move(spec.equal);
-  std::sort(taken.rbegin(), taken.rend());
-  for (auto [l, r] : taken) out.columns.erase(out.columns.begin() + static_cast<ptrdiff_t>(l));
-  out.columns.insert(out.columns.begin(), common.begin(), common.end());
+  merge_common_columns(join.kind, spec.equal, left_size, out);
   return out;
+}
+
+Status filter_pairs(const ast::Join& join, size_t left_size, Relation& pairs) {
+  const bool by_names = (join.natural || !join.columns.empty()) && !compiles_released_script();
+  const bool always = !join.on || (join.on->kind == ast::ExprKind::boolean && join.on->text == "TRUE");
+  if (always && !by_names) return {};
+  if (join.kind != ast::JoinKind::inner)
+    return sql_error(join.on ? join.on->at : join.at,
+                     join.with->lateral
+                         ? "a LEFT JOIN of a LATERAL subquery is ON TRUE; its own WHERE may name the tables before it"
+                         : "a LEFT JOIN of UNNEST is ON TRUE; filter with WHERE");
+  if (join.on) {
+    RelationScope scope(pairs);
+    TRY_ASSIGN(ExprPtr condition, bind_condition(*join.on, scope, "ON"));
+    pairs.filter = both(pairs.filter, std::move(condition));
+    return {};
+  }
+  Relation left;
+  Relation right;
+  const auto middle = pairs.columns.begin() + static_cast<ptrdiff_t>(left_size);
+  left.columns.assign(pairs.columns.begin(), middle);
+  right.columns.assign(middle, pairs.columns.end());
+  TRY_ASSIGN(const CommonColumns common, common_columns(join, left, right));
+  for (auto [l, r] : common) pairs.filter = both(pairs.filter, equality(left.columns[l].expr, right.columns[r].expr));
+  merge_common_columns(join.kind, common, left_size, pairs);
+  return {};
 }
 
 }  // namespace weir::processor

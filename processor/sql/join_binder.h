@@ -26,5 +26,8 @@ Result<Relation> join_relations(const JoinSpec& spec, Relation left, Relation ri
 /// JOIN of the tables in FROM.
 Result<Relation> bind_join(const ast::Join& join, const ast::Expr* where, Relation left, Relation right,
                            Catalog& catalog);
+/// Applies ON, USING or NATURAL to rows that were repeated for those of a LATERAL subquery, UNNEST or VALUES. The first
+/// `left_size` columns are their own. Errors: an outer join has a condition.
+Status filter_pairs(const ast::Join& join, size_t left_size, Relation& pairs);
 
 }  // namespace weir::processor

@@ -1,6 +1,8 @@
 #pragma once
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "processor/sql/relation.h"
@@ -18,12 +20,22 @@ Relation without_roles(Relation r);
 /// Applies the conditions of WHERE that concern one side alone before the join, so that it keeps fewer rows.
 void push_down(const ast::Expr& where, Relation& side, const Relation& other);
 
+/// The columns that USING or NATURAL JOIN compares, by their index in `left` and in `right`.
+using CommonColumns = std::vector<std::pair<size_t, size_t>>;
+/// Errors: a side lacks a column of USING or has it twice, or the two cannot be compared.
+Result<CommonColumns> common_columns(const ast::Join& join, const Relation& left, const Relation& right);
+/// `a = b`, for values that can be compared.
+ExprPtr equality(ExprPtr a, ExprPtr b);
+/// Puts one column for each pair of common ones before all columns of a join, of which `left_size` are those on the
+/// left. The two that it stands for are only found with the names of their tables.
+void merge_common_columns(ast::JoinKind kind, const CommonColumns& common, size_t left_size, Relation& joined);
+
 /// Finds in the conditions of a join what its operator can use.
 class JoinConditions {
  public:
   /// `both` has the columns of the left input, then those of the right one, whose node gives `left_columns`.
-  JoinConditions(const Relation& both, size_t left_columns)
-      : both_(both), left_columns_(static_cast<int>(left_columns)) {}
+  /// `zoned`: the session's time zone is not UTC, so that a cast between TIMESTAMP and TIMESTAMP_LTZ moves a time.
+  JoinConditions(const Relation& both, size_t left_columns, bool zoned = false);
 
   std::vector<ExprPtr> keys[2];
   WindowColumns window[2];
@@ -35,6 +47,9 @@ class JoinConditions {
   bool same_window() const { return starts_ && ends_; }
   /// Whether the conditions bound the distance between the event times on both sides.
   bool close_in_time() const { return lower_ms && upper_ms; }
+  /// An operator compares either windows or times. Makes keys of the windows' ends if it compares times; otherwise
+  /// returns the conditions on times, which have to be tested besides. Null if there are none.
+  ExprPtr give_up_unused();
 
  private:
   /// An event time plus a constant.
@@ -46,11 +61,13 @@ class JoinConditions {
   Relation::Role role_of(const Expr& e) const;
   bool take_equality(const Expr& condition);
   Moment moment_of(const ExprPtr& e) const;
-  bool take_times(const Expr& condition);
+  bool take_times(const ExprPtr& condition);
 
-  const Relation& both_;
+  std::map<int, Relation::Role> roles_;  // by column of the join
   int left_columns_;
+  bool zoned_;
   bool starts_ = false, ends_ = false;
+  ExprPtr on_times_;  // all that take_times() has taken
 };
 
 }  // namespace weir::processor

@@ -1,6 +1,7 @@
 #include "processor/sql/query_binder.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "processor/sql/expr_binder.h"
 #include "processor/sql/group_binder.h"
@@ -45,6 +46,15 @@ Status add_all(const ast::SelectItem& item, const Relation& in, size_t columns, 
   return sql_error(item.at, "unknown table `" + item.of + "` before `.*`" + name_hint(item.of, tables));
 }
 
+Result<ExprPtr> bind_selected(const ast::Expr& e, RelationScope& scope, const Correlation* correlation) {
+  Result<ExprPtr> value = bind_expr(e, scope);
+  if (value || correlation == nullptr) return value;
+  SubqueryScope with_outer(scope.relation(), correlation->outer);
+  if (!bind_expr(e, with_outer)) return value;
+  return sql_error(e.at,
+                   "a subquery names columns of the query around it only in its WHERE; compute this value outside");
+}
+
 /// SELECT columns FROM … [WHERE …].
 Result<Relation> bind_projection(const Selecting& q) {
   const ast::Select& select = q.select;
@@ -79,7 +89,7 @@ Result<Relation> bind_projection(const Selecting& q) {
     if (c.role == Role::processing_time) {
       c.expr = make_null(kTimestampLtz3);
     } else {
-      TRY_ASSIGN(c.expr, bind_expr(*item.expr, scope));
+      TRY_ASSIGN(c.expr, bind_selected(*item.expr, scope, q.correlation));
       c.group_key = in.key_number(*c.expr);
     }
     c.name = column_name(item, out.columns.size());
@@ -126,22 +136,22 @@ Result<Relation> bind_set_operations(const ast::Select& select, Relation first, 
     TRY_ASSIGN(rows, bind_difference(next, std::move(terms.back().rows), std::move(rows), catalog));
     TRY_ASSIGN(terms.back().rows, distinct_rows(std::move(rows), catalog));
   }
-  Relation out = std::move(terms[0].rows);
+  std::vector<SetPart> united{{std::move(terms[0].rows), select.at}};  // wait for one step that takes them all
   for (size_t t = 1; t < terms.size(); ++t) {
     const ast::SetOperand& operand = *terms[t].operand;
     const bool is_union = operand.operation == ast::SetOperation::union_;
-    if (is_union) {
-      TRY_ASSIGN(out, bind_union(std::move(out), std::move(terms[t].rows), operand.at, catalog));
-    } else {
-      TRY_ASSIGN(out, bind_difference(operand, std::move(out), std::move(terms[t].rows), catalog));
-    }
+    if (is_union) united.push_back({std::move(terms[t].rows), operand.at});
     // Of several UNIONs, the last one makes all rows distinct.
     const ast::SetOperand* next = t + 1 < terms.size() ? terms[t + 1].operand : nullptr;
-    const bool later = is_union && next && next->operation == ast::SetOperation::union_ && !next->all;
-    if (operand.all || later) continue;
-    TRY_ASSIGN(out, distinct_rows(std::move(out), catalog));
+    if (is_union && (operand.all || (next && next->operation == ast::SetOperation::union_ && !next->all))) continue;
+    TRY_ASSIGN(Relation rows, bind_union(std::exchange(united, {}), catalog));
+    if (!is_union) {
+      TRY_ASSIGN(rows, bind_difference(operand, std::move(rows), std::move(terms[t].rows), catalog));
+    }
+    TRY_ASSIGN(rows, distinct_rows(std::move(rows), catalog));
+    united.push_back({std::move(rows), operand.at});
   }
-  return out;
+  return bind_union(std::move(united), catalog);
 }
 
 /// A query without WITH.
@@ -217,16 +227,13 @@ Result<Relation> bind_from(const ast::From& from, const ast::Expr* where, Catalo
                      "JOIN rates FOR SYSTEM_TIME AS OF o.et AS r ON …");
   TRY_ASSIGN(Relation out, bind(from));
   for (const ast::Join& join : from.joins) {
-    if (join.with->lateral) {
-      TRY_ASSIGN(out, bind_lateral(join, std::move(out), catalog));
-      continue;
-    }
-    if (!join.with->values.empty()) {
-      TRY_ASSIGN(out, bind_values(join, std::move(out), catalog));
-      continue;
-    }
-    if (join.with->unnest) {
-      TRY_ASSIGN(out, bind_unnest(join, std::move(out), catalog));
+    const bool is_inner = join.kind == ast::JoinKind::inner;
+    if (join.with->lateral || join.with->unnest || (!join.with->values.empty() && is_inner)) {
+      const size_t left_size = out.columns.size();
+      TRY_ASSIGN(out, join.with->lateral  ? bind_lateral(join, std::move(out), catalog)
+                      : join.with->unnest ? bind_unnest(join, std::move(out), catalog)
+                                          : repeat_for_values(*join.with, std::move(out), catalog));
+      TRY(filter_pairs(join, left_size, out));
       continue;
     }
     TRY_ASSIGN(Relation right, bind(*join.with));

@@ -1,6 +1,10 @@
 #include "processor/sql/set_binder.h"
 
+#include <algorithm>
+
+#include "processor/sql/coercion.h"
 #include "processor/sql/join_binder.h"
+#include "processor/sql/released_script.h"
 #include "processor/sql/type_binder.h"
 
 namespace weir::processor {
@@ -9,68 +13,113 @@ using Role = Relation::Role;
 
 namespace {
 
-/// Brings two values to one type, that of `a` if possible; of ROWs, field by field.
-Status bring_together(ExprPtr& a, ExprPtr& b, const std::string& name, Position at) {
-  if (a->op == Op::row && b->op != Op::row && b->null) b = null_like(*a);
-  if (b->op == Op::row && a->op != Op::row && a->null) a = null_like(*b);
-  if (a->op == Op::row && b->op == Op::row) {
-    if (a->names.size() != b->names.size())
-      return sql_error(at, "`" + name + "` is a ROW with " + std::to_string(a->names.size()) + " fields and one with " +
-                               std::to_string(b->names.size()));
-    std::vector<ExprPtr> x(a->args.begin() + 1, a->args.end()), y(b->args.begin() + 1, b->args.end());
-    for (size_t f = 0; f < x.size(); ++f) TRY(bring_together(x[f], y[f], name + "." + a->names[f], at));
-    b = make_row(b->args[0], a->names, std::move(y));
-    a = make_row(a->args[0], a->names, std::move(x));
+/// The type of a column that has values of both types. A released script takes the first one if it can.
+std::optional<Type> set_type(Type a, Type b) {
+  if (compiles_released_script()) {
+    if (is_assignable(b, a)) return a;
+    return is_assignable(a, b) ? std::optional(b) : std::nullopt;
+  }
+  if (a.is_any_timestamp() && b.is_any_timestamp()) return a.precision >= b.precision ? a : b;
+  return result_type(a, b);
+}
+
+Error has_two_types(Position at, const std::string& name, Type a, Type b) {
+  return sql_error(at, "column `" + name + "` is " + type_name(a) + ", the query gives " + type_name(b) +
+                           "; use CAST(… AS " + type_name(a) + ")");
+}
+
+/// Gives the values of one column, one from each query, one type; of ROWs, field by field.
+Status bring_together(std::vector<ExprPtr>& values, const std::vector<Position>& at, const std::string& name) {
+  const auto row = std::ranges::find(values, Op::row, &Expr::op);
+  if (row == values.end()) {
+    Type type;
+    const TableColumn* element = nullptr;
+    for (size_t v = 0; v < values.size(); ++v) {
+      if (element == nullptr) element = values[v]->element.get();
+      if (values[v]->element && !same_shape(*element, *values[v]->element))
+        return sql_error(at[v], "the elements of `" + name + "` have different fields in the queries of the UNION");
+      const auto wider = set_type(type, values[v]->type);
+      if (!wider) return has_two_types(at[v], name, type, values[v]->type);
+      type = *wider;
+    }
+    for (ExprPtr& value : values) value = coerce(value, type);
     return {};
   }
-  if (a->element && b->element && !same_shape(*a->element, *b->element))
-    return sql_error(at, "the elements of `" + name + "` have different fields in the queries of the UNION");
-  if (auto same = assign_to(b, a->type, name, at)) {
-    b = *same;
-  } else {
-    TRY_ASSIGN(a, assign_to(a, b->type, name, at));
+  const ExprPtr first = *row;
+  for (size_t v = 0; v < values.size(); ++v) {
+    if (values[v]->type.kind == TypeKind::null) values[v] = null_like(*first);
+    if (values[v]->op != Op::row) return has_two_types(at[v], name, kRow, values[v]->type);
+    if (values[v]->names.size() != first->names.size())
+      return sql_error(at[v], "`" + name + "` is a ROW with " + std::to_string(first->names.size()) +
+                                  " fields and one with " + std::to_string(values[v]->names.size()));
   }
+  std::vector<std::vector<ExprPtr>> fields(values.size());
+  for (size_t f = 0; f < first->names.size(); ++f) {
+    std::vector<ExprPtr> of_field;
+    for (const ExprPtr& value : values) of_field.push_back(value->args[f + 1]);
+    TRY(bring_together(of_field, at, name + "." + first->names[f]));
+    for (size_t v = 0; v < values.size(); ++v) fields[v].push_back(std::move(of_field[v]));
+  }
+  for (size_t v = 0; v < values.size(); ++v)
+    values[v] = make_row(values[v]->args[0], first->names, std::move(fields[v]));
   return {};
 }
 
-/// Gives both queries the same types. `word` is UNION, INTERSECT or EXCEPT.
-Status bring_columns_together(Relation& first, Relation& second, const std::string& word, Position at) {
-  if (first.columns.size() != second.columns.size())
-    return sql_error(at, "the queries of " + word + " give " + std::to_string(first.columns.size()) + " and " +
-                             std::to_string(second.columns.size()) + " columns");
-  for (size_t c = 0; c < first.columns.size(); ++c) {
-    Relation::Column &a = first.columns[c], &b = second.columns[c];
-    if (a.role != b.role && (a.role == Role::processing_time || b.role == Role::processing_time))
-      return sql_error(at, "column `" + a.name + "` is the processing time in only one query of " + word);
-    if (a.role != b.role) a.role = Role::plain;
-    TRY(bring_together(a.expr, b.expr, a.name, b.at));
+/// Gives all queries the same types. `word` is UNION, INTERSECT or EXCEPT.
+Status bring_columns_together(std::vector<SetPart>& parts, const std::string& word) {
+  std::vector<Relation::Column>& first = parts[0].rows.columns;
+  for (const SetPart& part : parts)
+    if (part.rows.columns.size() != first.size())
+      return sql_error(part.at, "the queries of " + word + " give " + std::to_string(first.size()) + " and " +
+                                    std::to_string(part.rows.columns.size()) + " columns");
+  for (size_t c = 0; c < first.size(); ++c) {
+    Relation::Column& a = first[c];
+    std::vector<ExprPtr> values;
+    std::vector<Position> at;
+    for (const SetPart& part : parts) {
+      const Relation::Column& b = part.rows.columns[c];
+      if (a.role != b.role && (a.role == Role::processing_time || b.role == Role::processing_time))
+        return sql_error(part.at, "column `" + a.name + "` is the processing time in only one query of " + word);
+      if (a.role != b.role) a.role = Role::plain;
+      values.push_back(b.expr);
+      at.push_back(b.at);
+    }
+    TRY(bring_together(values, at, a.name));
+    for (size_t p = 0; p < parts.size(); ++p) parts[p].rows.columns[c].expr = std::move(values[p]);
   }
   return {};
 }
 
 }  // namespace
 
-Result<Relation> bind_union(Relation first, Relation second, Position at, Catalog& catalog) {
-  TRY(bring_columns_together(first, second, "UNION", at));
-  if (lives_by_clock(catalog, first.node) != lives_by_clock(catalog, second.node))
-    return sql_error(at, "a UNION cannot mix windows over processing time with rows of event time");
-  materialize(first, catalog);
-  materialize(second, catalog);
-  first.windowed = first.windowed && second.windowed;
-  first.updating = first.updating || second.updating;
-  first.keys.clear();  // both queries may have the same row
-  for (Relation::Column& c : first.columns) c.group_key = -1;
-  first.table = -1;
-  std::vector<Type> types = catalog.node(first.node).types;
-  first.node = catalog.add({{first.node, second.node}, UnionNode{}, std::move(types)});
-  return first;
+Result<Relation> bind_union(std::vector<SetPart> parts, Catalog& catalog) {
+  if (parts.size() == 1) return std::move(parts[0].rows);
+  TRY(bring_columns_together(parts, "UNION"));
+  Relation& out = parts[0].rows;
+  std::vector<int> inputs;
+  for (SetPart& part : parts) {
+    if (lives_by_clock(catalog, out.node) != lives_by_clock(catalog, part.rows.node))
+      return sql_error(part.at, "a UNION cannot mix windows over processing time with rows of event time");
+    materialize(part.rows, catalog);
+    inputs.push_back(part.rows.node);
+    out.windowed = out.windowed && part.rows.windowed;
+    out.updating = out.updating || part.rows.updating;
+  }
+  out.keys.clear();  // several queries may have the same row
+  for (Relation::Column& c : out.columns) c.group_key = -1;
+  out.table = -1;
+  std::vector<Type> types = catalog.node(out.node).types;
+  out.node = catalog.add({std::move(inputs), UnionNode{}, std::move(types)});
+  return std::move(out);
 }
 
 Result<Relation> bind_difference(const ast::SetOperand& operand, Relation first, Relation second, Catalog& catalog) {
   const bool common = operand.operation == ast::SetOperation::intersect;
   const std::string word = common ? "INTERSECT" : "EXCEPT";
   if (operand.all) return sql_error(operand.at, word + " ALL is not supported; " + word + " gives each row once");
-  TRY(bring_columns_together(first, second, word, operand.at));
+  std::vector<SetPart> parts{{std::move(first), operand.at}, {std::move(second), operand.at}};
+  TRY(bring_columns_together(parts, word));
+  first = std::move(parts[0].rows), second = std::move(parts[1].rows);
   JoinSpec spec{operand.at, common ? JoinKind::semi : JoinKind::anti};
   spec.nulls_equal = true;
   for (size_t c = 0; c < first.columns.size(); ++c) {

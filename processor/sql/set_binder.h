@@ -1,10 +1,18 @@
 #pragma once
+#include <vector>
+
 #include "processor/sql/relation.h"
 
 namespace weir::processor {
 
-/// The rows of two queries (UNION ALL); `at` is the second one.
-Result<Relation> bind_union(Relation first, Relation second, Position at, Catalog& catalog);
+/// A query of a set operation, and where it stands.
+struct SetPart {
+  Relation rows;
+  Position at;
+};
+
+/// The rows of all queries (UNION ALL), in the types that hold the values of each.
+Result<Relation> bind_union(std::vector<SetPart> parts, Catalog& catalog);
 /// The rows of the first query that the second one has (INTERSECT) or lacks (EXCEPT). Equal rows stay as often as they
 /// are there.
 Result<Relation> bind_difference(const ast::SetOperand& operand, Relation first, Relation second, Catalog& catalog);

@@ -7,6 +7,7 @@
 #include "processor/sql/join_binder.h"
 #include "processor/sql/query_binder.h"
 #include "processor/sql/rank_binder.h"
+#include "processor/sql/released_script.h"
 #include "processor/sql/unnest_binder.h"
 
 namespace weir::processor {
@@ -47,7 +48,7 @@ Result<Relation> join_subquery(JoinKind kind, Pairs equal, Relation in, const Su
     return {};
   };
   for (size_t k = 0; k < c.keys.size(); ++k) {
-    RelationScope scope(c.outer);
+    RelationScope scope(in);
     const ast::Expr& value = *c.outer_values[k];
     Relation::Column mine{"", {}};
     TRY_ASSIGN(mine.expr, bind_expr(value, scope));
@@ -97,31 +98,30 @@ Result<Pairs> pairs_of(const ast::Expr& e, const Relation& in, const Subquery& q
 
 ExprPtr is_null(const ExprPtr& e) { return make_call(Op::is_null, kBoolean, {e}); }
 
+Subquery only_nulls(Subquery query, const ExprPtr& item) {
+  query.rows.filter = both(query.rows.filter, is_null(item));
+  return query;
+}
+
+Error not_in_of_several(Position at) {
+  return sql_error(at, "NOT IN (SELECT …) compares one value; NOT EXISTS (SELECT …) can compare several");
+}
+
+/// Whether EXISTS is true without a look at any row.
+bool surely_exists(const Subquery& query) { return query.correlation.always_has_row && !compiles_released_script(); }
+
 /// x NOT IN (…) holds if x differs from every value: neither x nor a value may be NULL, unless there are none.
-Result<Relation> join_not_in(Pairs equal, Relation in, Subquery query, Catalog& catalog) {
-  if (equal.size() > 1)
-    return sql_error(query.at, "NOT IN (SELECT …) compares one value; NOT EXISTS (SELECT …) can compare several");
+Result<Relation> join_not_in(Pairs equal, Relation in, const Subquery& query, Catalog& catalog) {
+  if (equal.size() > 1) return not_in_of_several(query.at);
   const auto [value, item] = equal[0];
   // Columns that are added to a relation leave its others where they are.
   in.columns.push_back({"", make_call(Op::case_, kInt, {is_null(value), make_integer(1, kInt), make_null(kInt)})});
   const size_t unknown = in.columns.size() - 1;
   in.columns.back().hidden = true;
   TRY_ASSIGN(in, join_subquery(JoinKind::anti, std::move(equal), std::move(in), query, catalog));
-  // The conditions of the query around are those of its rows as they are now.
-  auto follow = [&](const Relation& now) {
-    Correlation next(now);
-    next.keys = query.correlation.keys, next.outer_values = query.correlation.outer_values;
-    next.others = query.correlation.others, next.selected = query.correlation.selected;
-    return next;
-  };
-  const Relation first = in;
-  Subquery with_null{query.at, query.rows, follow(first)};
-  with_null.rows.filter = both(with_null.rows.filter, is_null(item));
-  TRY_ASSIGN(in, join_subquery(JoinKind::anti, {}, std::move(in), with_null, catalog));
-  const Relation second = in;
-  const Subquery any{query.at, query.rows, follow(second)};
+  TRY_ASSIGN(in, join_subquery(JoinKind::anti, {}, std::move(in), only_nulls(query, item), catalog));
   const ExprPtr is_unknown = in.columns[unknown].expr;
-  TRY_ASSIGN(in, join_subquery(JoinKind::anti, {{is_unknown, make_integer(1, kInt)}}, std::move(in), any, catalog));
+  TRY_ASSIGN(in, join_subquery(JoinKind::anti, {{is_unknown, make_integer(1, kInt)}}, std::move(in), query, catalog));
   in.columns.erase(in.columns.begin() + static_cast<ptrdiff_t>(unknown));
   return in;
 }
@@ -129,26 +129,37 @@ Result<Relation> join_not_in(Pairs equal, Relation in, Subquery query, Catalog& 
 bool is_in_subquery(const ast::Expr& e) { return e.kind == ExprKind::in && e.args[1]->kind == ExprKind::subquery; }
 bool is_exists(const ast::Expr& e) { return e.kind == ExprKind::subquery && !e.text.empty(); }
 
+/// What an expression needs to know of a condition in it.
+enum class Asked : uint8_t {
+  whether_true,  // FALSE and NULL have the same effect
+  value,
+  negation
+};
+Status bind_subqueries_of(const ast::Expr& e, Asked asked, Relation& in, RelationScope& scope, Catalog& catalog);
+
 /// A condition of WHERE with a subquery.
 Status join_condition(const ast::Expr& part, Relation& in, Catalog& catalog) {
   const bool negation = part.kind == ExprKind::unary && part.text == "NOT";
   const ast::Expr& e = negation ? *part.args[0] : part;
   if (!is_in_subquery(e) && !is_exists(e)) {
     RelationScope scope(in);
-    TRY(bind_subqueries(part, in, scope, catalog));
+    TRY(bind_subqueries_of(part, Asked::whether_true, in, scope, catalog));
     TRY_ASSIGN(ExprPtr condition, bind_condition(part, scope, "WHERE"));
     in.filter = both(in.filter, std::move(condition));
     return {};
   }
   const bool negated = negation != e.negated;
-  const Relation around = in;
-  TRY_ASSIGN(Subquery query, bind_subquery(is_exists(e) ? e : *e.args[1], around, catalog));
+  TRY_ASSIGN(const Subquery query, bind_subquery(is_exists(e) ? e : *e.args[1], in, catalog));
+  if (is_exists(e) && surely_exists(query)) {
+    if (negated) in.filter = both(in.filter, make_integer(0, kBoolean));
+    return {};
+  }
   Pairs equal;
   if (!is_exists(e)) {
     TRY_ASSIGN(equal, pairs_of(e, in, query));
   }
   if (negated && !is_exists(e)) {
-    TRY_ASSIGN(in, join_not_in(std::move(equal), std::move(in), std::move(query), catalog));
+    TRY_ASSIGN(in, join_not_in(std::move(equal), std::move(in), query, catalog));
   } else {
     const JoinKind kind = negated ? JoinKind::anti : JoinKind::semi;
     TRY_ASSIGN(in, join_subquery(kind, std::move(equal), std::move(in), query, catalog));
@@ -187,62 +198,119 @@ void keep_one(Relation& rows, std::vector<ExprPtr> partition_by, Catalog& catalo
   rows.node = catalog.add(std::move(node));
 }
 
-bool has_in_subquery(const ast::Expr& e) {
-  return is_in_subquery(e) || std::any_of(e.args.begin(), e.args.end(), [](auto& a) { return has_in_subquery(*a); });
+/// Adds a column that no name finds, and returns its index. Further joins leave it in its place.
+size_t add_hidden(ExprPtr value, Relation& in) {
+  in.columns.push_back({"", std::move(value)});
+  in.columns.back().hidden = true;
+  return in.columns.size() - 1;
 }
 
-/// As a value, IN does not tell FALSE from NULL, whose negations differ.
-Error not_in_elsewhere(Position at) {
-  return sql_error(at,
-                   "NOT IN (SELECT …) stands in WHERE, alone or with AND; NOT EXISTS (SELECT …) may stand anywhere");
-}
-
-/// A subquery as a value: its column, or for IN and EXISTS whether it has a row.
-Status bind_value(const ast::Expr& e, Relation& in, RelationScope& scope, Catalog& catalog) {
-  const bool value = e.kind == ExprKind::subquery && e.text.empty();
-  const Relation around = in;
-  TRY_ASSIGN(Subquery query, bind_subquery(is_in_subquery(e) ? *e.args[1] : e, around, catalog));
-  Correlation& c = query.correlation;
+/// Joins each row with at most one of the subquery, whose selected columns it gets as hidden ones.
+Status join_one(Pairs equal, Subquery query, bool is_unique, Relation& in, Catalog& catalog) {
+  const Correlation& c = query.correlation;
   if (!c.others.empty())
     return sql_error(c.others[0]->at, "a subquery that is a value compares columns with the query around it by `=`");
-  if (value && c.selected != 1) return sql_error(e.at, "a subquery that is a value gives one column");
-  if (e.kind == ExprKind::in && e.negated) return not_in_elsewhere(e.at);
-  Pairs equal;
-  if (e.kind == ExprKind::in) {
-    TRY_ASSIGN(equal, pairs_of(e, in, query));
-  }
   std::vector<Relation::Column>& columns = query.rows.columns;
-  if (!value) {  // a mark, which is NULL for rows without a match
-    columns.erase(columns.begin(), columns.begin() + static_cast<ptrdiff_t>(c.selected));
-    columns.insert(columns.begin(), {"", make_integer(1, kBoolean)});
-    c.selected = 1;
-  }
-  if (!value || !is_single(query)) {
+  if (!is_unique) {
     std::vector<ExprPtr> partition_by;
-    for (size_t k = 0; k < c.keys.size(); ++k) partition_by.push_back(columns[1 + k].expr);
+    for (size_t k = 0; k < c.keys.size(); ++k) partition_by.push_back(columns[c.selected + k].expr);
     for (const auto& [mine, theirs] : equal) partition_by.push_back(theirs);
     keep_one(query.rows, std::move(partition_by), catalog);
   }
-  const ExprPtr left = equal.size() == 1 ? equal[0].first : nullptr;
-  if (left) in.columns.push_back({"", left}), in.columns.back().hidden = true;
+  for (size_t s = 0; s < c.selected; ++s) columns[s].name.clear(), columns[s].table.clear(), columns[s].hidden = true;
   TRY_ASSIGN(in, join_subquery(JoinKind::left, std::move(equal), std::move(in), query, catalog));
-  Relation::Column& result = in.columns.back();
-  result.hidden = true;
-  result.name.clear(), result.table.clear();
-  if (!value) {
-    result.expr = make_call(Op::is_not_null, kBoolean, {result.expr});
-    // NULL IN (…) is NULL.
-    if (left) {
-      const ExprPtr unknown = is_null(in.columns[in.columns.size() - 2].expr);
-      result.expr = make_call(Op::case_, kBoolean, {unknown, make_null(kBoolean), result.expr});
-    }
+  return {};
+}
+
+/// Adds a column that tells whether the subquery has a row with these values, and returns its index.
+Result<size_t> join_mark(Pairs equal, Subquery query, Relation& in, Catalog& catalog) {
+  std::vector<Relation::Column>& columns = query.rows.columns;
+  columns.erase(columns.begin(), columns.begin() + static_cast<ptrdiff_t>(query.correlation.selected));
+  columns.insert(columns.begin(), {"", make_integer(1, kBoolean)});
+  query.correlation.selected = 1;
+  TRY(join_one(std::move(equal), std::move(query), false, in, catalog));
+  ExprPtr& mark = in.columns.back().expr;
+  mark = make_call(Op::is_not_null, kBoolean, {mark});
+  return in.columns.size() - 1;
+}
+
+/// x IN (SELECT y …) as a value. Without a match it is NULL if x or a y is; as in Flink, also for a NULL x and no y.
+/// The join that looks for a NULL y is left out where nothing tells NULL from FALSE.
+Result<ExprPtr> in_value(const ast::Expr& e, Asked asked, const Subquery& query, Relation& in, Catalog& catalog) {
+  TRY_ASSIGN(const Pairs equal, pairs_of(e, in, query));
+  const bool negated = e.negated || asked == Asked::negation;
+  if (equal.size() > 1 && negated) return not_in_of_several(e.at);
+  const size_t x = equal.size() == 1 ? add_hidden(equal[0].first, in) : 0;
+  TRY_ASSIGN(const size_t match, join_mark(equal, query, in, catalog));
+  auto column = [&in](size_t c) { return in.columns[c].expr; };
+  if (equal.size() > 1) return column(match);
+  if (!negated && (asked == Asked::whether_true || compiles_released_script()))
+    return make_call(Op::case_, kBoolean, {is_null(column(x)), make_null(kBoolean), column(match)});
+  TRY_ASSIGN(const size_t any_null, join_mark({}, only_nulls(query, equal[0].second), in, catalog));
+  const ExprPtr unknown = make_call(Op::or_, kBoolean, {column(any_null), is_null(column(x))});
+  return make_call(Op::case_, kBoolean,
+                   {column(match), make_integer(e.negated ? 0 : 1, kBoolean), unknown, make_null(kBoolean),
+                    make_integer(e.negated ? 1 : 0, kBoolean)});
+}
+
+/// Whether a constant expression is NULL because an operand is.
+bool is_null_by_operand(const Expr& e) {
+  const bool strict = (e.op >= Op::add && e.op <= Op::ge) || e.op == Op::cast || e.op == Op::try_cast;
+  return e.null || (strict && std::ranges::any_of(e.args, [](const ExprPtr& a) { return is_null_by_operand(*a); }));
+}
+
+/// (SELECT y …) as a value.
+Result<ExprPtr> scalar_value(const ast::Expr& e, Subquery query, Relation& in, Catalog& catalog) {
+  Correlation& c = query.correlation;
+  if (c.selected != 1) return sql_error(e.at, "a subquery that is a value gives one column");
+  const bool is_unique = is_single(query);
+  const ast::Expr* item = e.select->items[0].expr.get();
+  const bool is_count = item != nullptr && item->kind == ExprKind::call && item->text == "COUNT";
+  // A row without partners has no group in the subquery, and gets what the aggregates make of no rows.
+  const bool mends = compiles_released_script() ? is_count && !e.select->grouped && !e.select->having
+                                                : c.always_has_row;
+  const ExprPtr otherwise = is_count ? make_integer(0, kBigint) : c.of_no_rows;
+  if (c.keys.empty() || !mends || (otherwise && is_null_by_operand(*otherwise))) {
+    TRY(join_one({}, std::move(query), is_unique, in, catalog));
+    return in.columns.back().expr;
   }
-  // Without GROUP BY, there is a row even if there is none to count.
-  const bool counts = value && !e.select->grouped && !e.select->having;
-  const ast::Expr* item = counts ? e.select->items[0].expr.get() : nullptr;
-  if (!c.keys.empty() && item && item->kind == ExprKind::call && item->text == "COUNT")
-    result.expr = make_call(Op::coalesce, kBigint, {result.expr, make_integer(0, kBigint)});
+  if (!otherwise || otherwise->op == Op::row)
+    return sql_error(e.at, "this subquery cannot be computed for a row without partners; select its aggregate alone");
+  if (!is_count) {
+    query.rows.columns.insert(query.rows.columns.begin(), {"", make_integer(1, kBoolean)});
+    ++c.selected;
+  }
+  TRY(join_one({}, std::move(query), is_unique, in, catalog));
+  const ExprPtr value = in.columns.back().expr;
+  if (is_count) return make_call(Op::coalesce, kBigint, {value, otherwise});
+  return make_call(Op::case_, value->type, {is_null(in.columns[in.columns.size() - 2].expr), otherwise, value});
+}
+
+/// A subquery as a value: its column, or for IN and EXISTS whether it has a row.
+Status bind_value(const ast::Expr& e, Asked asked, Relation& in, RelationScope& scope, Catalog& catalog) {
+  TRY_ASSIGN(const Subquery query, bind_subquery(is_in_subquery(e) ? *e.args[1] : e, in, catalog));
+  if (is_exists(e) && surely_exists(query)) {
+    add_hidden(make_integer(1, kBoolean), in);
+  } else if (is_exists(e)) {
+    TRY(join_mark({}, query, in, catalog));
+  } else {
+    TRY_ASSIGN(ExprPtr value,
+               is_in_subquery(e) ? in_value(e, asked, query, in, catalog) : scalar_value(e, query, in, catalog));
+    in.columns.back().expr = std::move(value);
+  }
   scope.add_column(e, in.columns.size() - 1);
+  return {};
+}
+
+Status bind_subqueries_of(const ast::Expr& e, Asked asked, Relation& in, RelationScope& scope, Catalog& catalog) {
+  if (is_in_subquery(e) || e.kind == ExprKind::subquery) return bind_value(e, asked, in, scope, catalog);
+  const bool connects = e.kind == ExprKind::binary && (e.text == "AND" || e.text == "OR");
+  const bool negates = asked == Asked::negation || (e.kind == ExprKind::unary && e.text == "NOT");
+  for (size_t a = 0; a < e.args.size(); ++a) {
+    const bool when = e.kind == ExprKind::case_ && !e.has_operand && a % 2 == 0 && a + 1 < e.args.size();
+    const Asked of_part = when ? Asked::whether_true : negates ? Asked::negation : connects ? asked : Asked::value;
+    TRY(bind_subqueries_of(*e.args[a], of_part, in, scope, catalog));
+  }
   return {};
 }
 
@@ -271,12 +339,12 @@ bool has_subquery(const ast::Expr& e) {
 Status bind_where(const ast::Expr& where, Relation& in, Correlation* correlation, Catalog& catalog) {
   std::vector<const ast::Expr*> parts, joined;
   conjuncts(where, parts);
+  RelationScope scope(in);
   for (const ast::Expr* part : parts) {
     if (has_subquery(*part)) {
       joined.push_back(part);
       continue;
     }
-    RelationScope scope(in);
     Result<ExprPtr> condition = bind_condition(*part, scope, "WHERE");
     if (condition) {
       in.filter = both(in.filter, std::move(*condition));
@@ -291,20 +359,14 @@ Status bind_where(const ast::Expr& where, Relation& in, Correlation* correlation
 }
 
 Status bind_subqueries(const ast::Expr& e, Relation& in, RelationScope& scope, Catalog& catalog) {
-  if (is_in_subquery(e) || e.kind == ExprKind::subquery) return bind_value(e, in, scope, catalog);
-  if (e.kind == ExprKind::unary && e.text == "NOT" && has_in_subquery(e)) return not_in_elsewhere(e.at);
-  for (const ast::ExprPtr& a : e.args) TRY(bind_subqueries(*a, in, scope, catalog));
-  return {};
+  return bind_subqueries_of(e, Asked::value, in, scope, catalog);
 }
 
 Result<Relation> bind_lateral(const ast::Join& join, Relation in, Catalog& catalog) {
   if (join.kind != ast::JoinKind::inner && join.kind != ast::JoinKind::left)
     return sql_error(join.at,
                      "a LATERAL subquery is joined with a comma, with CROSS JOIN, or with LEFT JOIN … ON TRUE");
-  if (join.on && (join.on->kind != ExprKind::boolean || join.on->text != "TRUE"))
-    return sql_error(join.on->at, "a LATERAL subquery is joined ON TRUE; its own WHERE may name the tables before it");
-  const Relation around = in;
-  Subquery query{join.at, {}, Correlation(around)};
+  Subquery query{join.at, {}, Correlation(in)};
   TRY_ASSIGN(query.rows, bind_select(*join.with->subquery, catalog, &query.correlation));
   const std::vector<const ast::Expr*>& others = query.correlation.others;
   if (!others.empty() && join.with->subquery->distinct)

@@ -17,6 +17,9 @@ struct Correlation {
   std::vector<const ast::Expr*> outer_values;  // what they equal: one for each
   std::vector<const ast::Expr*> others;        // conditions that are no such equalities
   size_t selected = 0;
+  // With aggregates but neither GROUP BY nor HAVING, a query has one row even of no rows, which its relation lacks.
+  bool always_has_row = false;
+  ExprPtr of_no_rows;  // the first column of that row; null if it takes further subqueries
 };
 
 /// Applies WHERE to a relation. [NOT] IN (SELECT …) and [NOT] EXISTS become joins, and so do subqueries that are

@@ -1,6 +1,7 @@
 #include "processor/sql/temporal_binder.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "processor/sql/join_conditions.h"
 
@@ -42,18 +43,24 @@ Status read_versions(const ast::Join& join, Relation& r, std::vector<bool>& is_k
   return {};
 }
 
-/// Takes the conditions `column = column` out of ON, and lets the join's filter have the rest.
-Status bind_on(const ast::Join& join, JoinConditions& binder, RelationScope& scope, Relation& out) {
+/// Takes the conditions `column = column` out of ON, and returns the rest; null if there is none.
+Result<ExprPtr> bind_on(const ast::Join& join, JoinConditions& binder, RelationScope& scope) {
   std::vector<const ast::Expr*> on;
   if (join.on) conjuncts(*join.on, on);
+  ExprPtr rest;
   for (const ast::Expr* part : on) {
     TRY_ASSIGN(ExprPtr condition, bind_condition(*part, scope, "ON"));
-    ExprPtr rest = binder.take(condition);
-    if (rest && join.kind != ast::JoinKind::inner)
-      return sql_error(part->at, "an outer join compares columns of both sides with `=`; filter a subquery instead");
-    out.filter = both(out.filter, std::move(rest));
+    rest = both(rest, binder.take(condition));
   }
-  return {};
+  return rest;
+}
+
+/// The value if the condition holds, otherwise NULL.
+ExprPtr null_unless(const ExprPtr& condition, const ExprPtr& value) {
+  if (value->op != Op::row) return make_call(Op::case_, value->type, {condition, value, make_null(value->type)});
+  std::vector<ExprPtr> parts;
+  for (const ExprPtr& part : value->args) parts.push_back(null_unless(condition, part));
+  return make_row(parts[0], value->names, {parts.begin() + 1, parts.end()});
 }
 
 }  // namespace
@@ -77,6 +84,7 @@ Result<Relation> bind_temporal_join(const ast::Join& join, const ast::Expr* wher
   const size_t time_column = static_cast<size_t>(time - left.columns.data());
   std::vector<bool> is_key;
   TRY(read_versions(join, right, is_key, catalog));
+  TRY_ASSIGN(const CommonColumns common, common_columns(join, left, right));
   if (where) push_down(*where, left, right);
   materialize(left, catalog);
   materialize(right, catalog);
@@ -87,7 +95,8 @@ Result<Relation> bind_temporal_join(const ast::Join& join, const ast::Expr* wher
   const Relation plain = without_roles(out);
   JoinConditions binder(plain, left_columns);
   RelationScope scope(plain);
-  TRY(bind_on(join, binder, scope, out));
+  TRY_ASSIGN(ExprPtr rest, bind_on(join, binder, scope));
+  for (auto [l, r] : common) binder.take(equality(out.columns[l].expr, out.columns[left.columns.size() + r].expr));
 
   TemporalJoinNode step{static_cast<JoinKind>(join.kind), left_columns, {}, {}};
   step.time[0] = out.columns[time_column].expr;
@@ -108,18 +117,17 @@ Result<Relation> bind_temporal_join(const ast::Join& join, const ast::Expr* wher
     binder.keys[1].erase(binder.keys[1].begin() + static_cast<ptrdiff_t>(k));
   }
   // Other columns are compared with those of the version that was found.
-  if (!binder.keys[0].empty() && join.kind == ast::JoinKind::left)
-    return sql_error(join.on->at, "a LEFT JOIN with FOR SYSTEM_TIME AS OF compares the key of the versions alone");
   for (size_t k = 0; k < binder.keys[0].size(); ++k)
-    out.filter = both(
-        out.filter,
-        make_call(Op::eq, kBoolean, {binder.keys[0][k], shifted(binder.keys[1][k], static_cast<int>(left_columns))}));
+    rest = both(rest, equality(binder.keys[0][k], shifted(binder.keys[1][k], static_cast<int>(left_columns))));
+  if (join.kind == ast::JoinKind::inner) out.filter = std::exchange(rest, nullptr);
   for (size_t c = 0; c < out.columns.size(); ++c) {
     Relation::Column& column = out.columns[c];
     column.group_key = -1;
+    if (rest && c >= left.columns.size()) column.expr = null_unless(rest, column.expr);
     if (column.role != Role::processing_time && (c >= left.columns.size() || column.role != Role::time))
       column.role = Role::plain;
   }
+  merge_common_columns(join.kind, common, left.columns.size(), out);
   out.windowed = true;
   PlanNode node{{left.node, right.node}, std::move(step), std::move(types)};
   out.node = catalog.add(std::move(node));

@@ -33,8 +33,6 @@ Result<Relation> bind_unnest(const ast::Join& join, Relation in, Catalog& catalo
   const ast::From& with = *join.with;
   if (join.kind != ast::JoinKind::inner && join.kind != ast::JoinKind::left)
     return sql_error(join.at, "UNNEST is joined with CROSS JOIN, or with LEFT JOIN … ON TRUE");
-  if (join.on && (join.on->kind != ast::ExprKind::boolean || join.on->text != "TRUE"))
-    return sql_error(join.on->at, "UNNEST is joined ON TRUE; filter with WHERE");
   materialize(in, catalog);
   RelationScope scope(in);
   UnnestNode node;
@@ -62,12 +60,8 @@ Result<Relation> bind_unnest(const ast::Join& join, Relation in, Catalog& catalo
   return in;
 }
 
-namespace {
-
-constexpr size_t kValuesMax = 1000;  // as ARRAY[…], which chooses the row
-
-/// Repeats each row of `in` for the rows of VALUES, which become columns behind its own.
 Result<Relation> repeat_for_values(const ast::From& with, Relation in, Catalog& catalog) {
+  constexpr size_t kValuesMax = 1000;  // as ARRAY[…], which chooses the row
   if (with.values.size() > kValuesMax)
     return sql_error(with.at, "VALUES takes up to " + std::to_string(kValuesMax) + " rows; `weir produce` writes more");
   materialize(in, catalog);
@@ -108,25 +102,12 @@ Result<Relation> repeat_for_values(const ast::From& with, Relation in, Catalog& 
   return in;
 }
 
-}  // namespace
-
 Result<Relation> bind_values(const ast::From& values, Catalog& catalog) {
   Relation row = catalog.single_row();
   const auto columns = static_cast<ptrdiff_t>(row.columns.size());
   TRY_ASSIGN(Relation out, repeat_for_values(values, std::move(row), catalog));
   out.columns.erase(out.columns.begin(), out.columns.begin() + columns);
   return out;
-}
-
-Result<Relation> bind_values(const ast::Join& join, Relation in, Catalog& catalog) {
-  if (join.kind != ast::JoinKind::inner || join.natural || !join.columns.empty())
-    return sql_error(join.at, "VALUES is joined with CROSS JOIN, or with JOIN … ON");
-  TRY_ASSIGN(in, repeat_for_values(*join.with, std::move(in), catalog));
-  if (!join.on) return in;
-  RelationScope scope(in);
-  TRY_ASSIGN(ExprPtr condition, bind_condition(*join.on, scope, "ON"));
-  in.filter = both(in.filter, std::move(condition));
-  return in;
 }
 
 }  // namespace weir::processor

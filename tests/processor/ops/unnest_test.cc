@@ -70,7 +70,8 @@ TEST(Unnest, Errors) {
   EXPECT_EQ(error("x FROM UNNEST(tags) AS x"),
             "UNNEST stands behind the table that it reads: FROM t CROSS JOIN UNNEST(t.a) AS x(v)");
   EXPECT_EQ(error("a FROM t, UNNEST(tags) AS x(a, b)"), "`x` has 1 columns, not 2");
-  EXPECT_EQ(error("x FROM t LEFT JOIN UNNEST(tags) AS x ON k = x"), "UNNEST is joined ON TRUE; filter with WHERE");
+  EXPECT_EQ(error("x FROM t LEFT JOIN UNNEST(tags) AS x ON k = x"),
+            "a LEFT JOIN of UNNEST is ON TRUE; filter with WHERE");
 }
 
 }  // namespace
