@@ -99,7 +99,9 @@ class NodeImpl final : public Node, public replication::MetadataListener {
 
   /// The replicas have already applied the image: they were added first.
   void on_metadata(const replication::ImagePtr& image, const replication::MetadataDelta& delta) override {
-    for (const auto& [name, id] : delta.deleted_topics) groups_.on_topic_deleted(name);
+    std::set<std::string> deleted;
+    for (const auto& [name, id] : delta.deleted_topics) deleted.insert(name);
+    if (!deleted.empty()) groups_.on_topics_deleted(deleted);
     waiter_.on_image(*image);
     suspects_.on_image(image);
   }

@@ -82,8 +82,8 @@ GroupCoordinator::GroupCoordinator(const config::BrokerConfig& config) {
   options.members_max = static_cast<size_t>(config.group_max_size);
 }
 
-void GroupCoordinator::on_topic_deleted(const std::string& topic) {
-  for (const auto& [partition, led] : led_.all()) led->on_topic_deleted(topic);
+void GroupCoordinator::on_topics_deleted(const std::set<std::string>& topics) {
+  for (const auto& [partition, led] : led_.all()) led->on_topics_deleted(topics);
 }
 
 Result<LedGroups*> GroupCoordinator::find(const std::string& group) const {

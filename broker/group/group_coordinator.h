@@ -40,7 +40,7 @@ class GroupCoordinator {
   void on_leadership(replication::Partition& partition, bool leads) {
     led_.on_leadership(*node_, partition, leads, limits_);
   }
-  void on_topic_deleted(const std::string& topic);
+  void on_topics_deleted(const std::set<std::string>& topics);
   void tick() { led_.tick(), patterns_->tick(); }
   void check_invariants() const { led_.check_invariants(); }
 

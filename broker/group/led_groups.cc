@@ -279,9 +279,9 @@ ErrorCode LedGroups::remove_group(const std::string& id) {
   return write({make_tombstone(wire::GroupMetadataKey{id})});
 }
 
-void LedGroups::on_topic_deleted(const std::string& topic) {
-  if (!loaded()) return void(deleted_topics_.insert(topic));
-  offsets_.drop([&](const std::string& name, const auto&) { return name == topic; });
+void LedGroups::on_topics_deleted(const std::set<std::string>& topics) {
+  if (!loaded()) return deleted_topics_.insert(topics.begin(), topics.end());
+  offsets_.drop([&](const std::string& name, const auto&) { return topics.contains(name); });
   remove_offsets({offsets_.obsolete().begin(), offsets_.obsolete().end()});  // if it fails, on_timer() tries again
 }
 

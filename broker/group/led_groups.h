@@ -93,8 +93,8 @@ class LedGroups final : public CoordinatorRuntime {
   ErrorCode remove_group(const std::string& id);
   /// The topics that the group subscribes to; none if that is unknown, in which case it may use any.
   std::optional<std::set<std::string>> subscriptions(Group& group) const;
-  /// Removes the topic's offsets, so that they do not apply to a new topic of the same name.
-  void on_topic_deleted(const std::string& topic);
+  /// Removes their offsets, so that those do not apply to a new topic of the same name. Takes a pass over all offsets.
+  void on_topics_deleted(const std::set<std::string>& topics);
 
   const std::map<std::string, std::shared_ptr<Group>>& groups() const { return groups_; }
   const OffsetStore& offsets() const { return offsets_; }

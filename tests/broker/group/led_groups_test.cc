@@ -425,7 +425,7 @@ TEST_F(GroupPartition, ATopicThatIsDeletedWhileItsOffsetsAreLoaded) {
   w.cluster.machine(0).shard(0).post([&] {
     groups.on_leadership(partition, false);
     groups.on_leadership(partition, true);
-    groups.on_topic_deleted("t");
+    groups.on_topics_deleted({"t"});
   });
   w.world.run_for(1s);
   EXPECT_EQ(c.committed("g", kT0), -1);
