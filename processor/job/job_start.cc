@@ -5,6 +5,8 @@
 #include "processor/job/first_progress.h"
 #include "processor/job/job_runner.h"
 #include "processor/job/state_match.h"
+#include "processor/job/state_meaning.h"
+#include "processor/sql/settings.h"
 #include "processor/sql/stored_script.h"
 #include "processor/state/checkpoint_version.h"
 #include "processor/state/codec.h"
@@ -31,8 +33,7 @@ void JobRunner::start() {
   CHECK(state_ == JobState::created, "start() once");
   started_ms_ = runtime_.wall_now();
   set_state(JobState::starting);
-  if (auto backend = job_->settings.find("state.backend.type");
-      backend != job_->settings.end() && backend->second == "rocksdb" && !disk_)
+  if (uses_rocksdb(*job_) && !disk_)
     return fail(Error(ErrorCode::unsupported, "job", "'state.backend.type' = 'rocksdb' needs a node with a disk"));
   store_.read_latest(id_,
                      guard<Result<std::optional<Buffer>>>([this](auto read) { on_checkpoint_read(std::move(read)); }));
@@ -47,8 +48,7 @@ void JobRunner::on_checkpoint_read(Result<std::optional<Buffer>> read) {
     });
   }
   if (!read->has_value()) {
-    for (const char* key : {"execution.state-recovery.path", "execution.savepoint.path"})
-      if (auto name = job_->settings.find(key); name != job_->settings.end()) return begin_with_savepoint(name->second);
+    if (const std::string name = savepoint_of(*job_); !name.empty()) return begin_with_savepoint(name);
     // The start and end offsets of a new job must be durable before it reads anything.
     save_first_ = true;
     if (Status opened = disk_ ? disk_->open() : Status(); !opened) return fail(opened.error());

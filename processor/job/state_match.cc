@@ -1,128 +1,172 @@
 #include "processor/job/state_match.h"
 
 #include <algorithm>
-#include <type_traits>
+#include <set>
 
-#include "processor/plan/same.h"
+#include "processor/job/state_meaning.h"
+#include "processor/plan/explain.h"
+#include "processor/sql/settings.h"
+#include "processor/sql/stored_script.h"
 
 namespace weir::processor {
 
 namespace {
 
-template <class Step>
-constexpr bool kKeepsState = !std::is_same_v<Step, ScanNode> && !std::is_same_v<Step, CalcNode> &&
-                             !std::is_same_v<Step, WindowAssignNode> && !std::is_same_v<Step, UnnestNode> &&
-                             !std::is_same_v<Step, UnionNode> && !std::is_same_v<Step, SinkNode>;
+/// A difference between two scripts.
+struct ScriptChange {
+  std::string what;
+  bool acceptable = false;  // the job can run, with old records counted the old way
+};
 
-bool keeps_state(const PlanNode& node) {
-  return std::visit([]<class Step>(const Step&) { return kKeepsState<Step>; }, node.step);
-}
+struct StateAspect {
+  Meaning StateMeaning::*meaning;
+  const char* complaint;
+  bool acceptable;
+};
+constexpr StateAspect kStateAspects[] = {
+    {&StateMeaning::definition, "has another definition", false},
+    {&StateMeaning::zone, "has its windows in another time zone", false},
+    {&StateMeaning::kept_types, "holds other columns", false},
+    {&StateMeaning::formats, "reads a table with another format or other options", true},
+    {&StateMeaning::watermarks, "reads a table with another WATERMARK", true},
+    {&StateMeaning::rows, "gets other rows, because a condition or another step before it differs", true},
+    {&StateMeaning::values, "takes its values from other fields or expressions", true},
+};
 
-/// What is different about two steps of a kind; null if nothing is. A kind that is not listed needs the same script.
-template <class Step>
-const char* difference(const Step&, const Step&) {
-  return "a state that only the same script can continue";
-}
-const char* difference(const WindowAggregateNode& a, const WindowAggregateNode& b) {
-  if (!same(a.window, b.window) || !same(a.given, b.given) || !same(a.time, b.time)) return "another window";
-  if (!same(a.keys, b.keys) || !same(a.partition_by, b.partition_by)) return "other keys";
-  return same(a.aggregates, b.aggregates) ? nullptr : "other aggregates";
-}
-const char* difference(const OverNode& a, const OverNode& b) {
-  if (!same(a.time, b.time) || a.rows != b.rows || a.preceding != b.preceding) return "another frame";
-  if (!same(a.partition_by, b.partition_by)) return "other keys";
-  return same(a.aggregates, b.aggregates) ? nullptr : "other aggregates";
-}
-const char* difference(const WindowRankNode& a, const WindowRankNode& b) {
-  if (!same(a.window, b.window) || !same(a.partition_by, b.partition_by)) return "other keys";
-  if (a.windowed != b.windowed || a.over_changes != b.over_changes || a.newest_first != b.newest_first)
-    return "another window";
-  return same(a.order_by, b.order_by) && a.kind == b.kind && a.limit == b.limit ? nullptr : "another order or limit";
-}
-const char* difference(const WindowJoinNode& a, const WindowJoinNode& b) {
-  for (int side : {0, 1})
-    if (!same(a.window[side], b.window[side]) || !same(a.keys[side], b.keys[side])) return "other keys";
-  return a.kind == b.kind ? nullptr : "another kind of join";
-}
-const char* difference(const IntervalJoinNode& a, const IntervalJoinNode& b) {
-  for (int side : {0, 1})
-    if (!same(a.time[side], b.time[side]) || !same(a.keys[side], b.keys[side])) return "other keys";
-  if (a.lower_ms != b.lower_ms || a.upper_ms != b.upper_ms) return "another interval";
-  return a.kind == b.kind ? nullptr : "another kind of join";
+std::string step_name(const PlanStep& step) {
+  return "`" + step.title + (step.details.empty() ? "" : " " + step.details) + "`";
 }
 
-const char* difference(const PlanNode& a, const PlanNode& b) {
-  return std::visit(
-      []<class A, class B>(const A& x, const B& y) -> const char* {
-        if constexpr (std::is_same_v<A, B>)
-          return difference(x, y);
-        else
-          return "another purpose";
-      },
-      a.step, b.step);
-}
-
-/// Steps other than GROUP BY keep rows, with the columns that later steps read.
-bool same_rows(const CompiledJob& from, const PlanNode& a, const CompiledJob& to, const PlanNode& b) {
-  if (a.as<WindowAggregateNode>()) return true;
-  auto alike = [&](int x, int y) {
-    const PlanNode &p = from.nodes[static_cast<size_t>(x)], &q = to.nodes[static_cast<size_t>(y)];
-    return p.types == q.types && p.needed == q.needed;
-  };
-  return std::equal(a.inputs.begin(), a.inputs.end(), b.inputs.begin(), b.inputs.end(), alike);
-}
-
-std::vector<const PlanNode*> steps_with_state(const CompiledJob& job) {
-  std::vector<const PlanNode*> out;
-  for (const PlanNode& n : job.nodes)
-    if (keeps_state(n)) out.push_back(&n);
-  return out;
-}
-
-/// Which outputs keep rows, because several may have one key.
-std::vector<bool> merging_outputs(const CompiledJob& job) {
-  std::vector<bool> out;
-  for (const PlanNode& n : job.nodes)
-    if (const auto* sink = n.as<SinkNode>()) out.push_back(sink->merges);
-  return out;
-}
-
-/// Steps with state and outputs, as they follow each other in a checkpoint.
-std::string order(const CompiledJob& job) {
-  std::string out;
-  for (const PlanNode& n : job.nodes)
-    if (keeps_state(n) || n.as<SinkNode>()) out += n.as<SinkNode>() ? 'o' : 's';
-  return out;
-}
-
-std::string backend(const CompiledJob& job) {
-  auto it = job.settings.find("state.backend.type");
-  return it == job.settings.end() || it->second != "rocksdb" ? "hashmap" : it->second;
-}
-
-}  // namespace
-
-std::string state_mismatch(const CompiledJob& from, const CompiledJob& to) {
+std::string other_inputs(const CompiledJob& from, const CompiledJob& to) {
   if (from.inputs.size() != to.inputs.size()) return "the script reads another number of tables";
   for (size_t i = 0; i < to.inputs.size(); ++i) {
     const Table &a = from.inputs[i].table, &b = to.inputs[i].table;
     if (a.topic != b.topic)
       return "table " + std::to_string(i + 1) + " that it reads is `" + b.topic + "`, not `" + a.topic + "`";
-    if (a.source.bounded != b.source.bounded) return "`" + b.topic + "` is read up to another end";
+    if (a.source.bounded != b.source.bounded || a.source.bounded_offsets != b.source.bounded_offsets)
+      return "`" + b.topic + "` is read up to another end";
   }
-  if (merging_outputs(from).size() != merging_outputs(to).size()) return "the script has another number of INSERTs";
-  if (backend(from) != backend(to)) return "the state was kept with 'state.backend.type' = '" + backend(from) + "'";
-  if (merging_outputs(from) != merging_outputs(to)) return "a PRIMARY KEY tells something else about the rows";
-  std::vector<const PlanNode*> a = steps_with_state(from), b = steps_with_state(to);
-  if (a.size() != b.size())
-    return "the script has " + std::to_string(b.size()) + " steps with state, not " + std::to_string(a.size());
-  for (size_t i = 0; i < a.size(); ++i) {
-    const char* why = difference(*a[i], *b[i]);
-    if (!why && !same_rows(from, *a[i], to, *b[i])) why = "rows with other columns";
-    if (why) return "step " + std::to_string(i + 1) + " with state has " + why;
-  }
-  if (order(from) != order(to)) return "the INSERTs use the steps with state in another order";
   return {};
+}
+
+/// A job that fails at an unreadable record has none in its state, so that state also suits a job that ignores them.
+CompiledJob as_lenient_as(CompiledJob from, const CompiledJob& to) {
+  for (size_t i = 0; i < from.inputs.size(); ++i) {
+    if (!from.inputs[i].unreadable_topic.empty()) continue;
+    auto follow = []<class A, class B>(A& a, const B& b) {
+      if constexpr (std::is_same_v<A, B> && requires { a.ignore_parse_errors; })
+        a.ignore_parse_errors = a.ignore_parse_errors || b.ignore_parse_errors;
+    };
+    Table& a = from.inputs[i].table;
+    const Table& b = to.inputs[i].table;
+    std::visit(follow, a.format, b.format);
+    if (a.key_format && b.key_format) std::visit(follow, *a.key_format, *b.key_format);
+  }
+  return from;
+}
+
+/// Compares two scripts with the same inputs.
+class ScriptComparison {
+ public:
+  ScriptComparison(const CompiledJob& from, const CompiledJob& to)
+      : from_(from),
+        to_(to),
+        old_(meaning_of(as_lenient_as(from, to), dictionary_)),
+        new_(meaning_of(to, dictionary_)),
+        old_steps_(explain(from)),
+        new_steps_(explain(to)) {}
+
+  /// All that stands in the way. Of a state, only the first difference is named.
+  std::vector<ScriptChange> changes() const {
+    if (std::string why = other_parts(); !why.empty()) return {{std::move(why)}};
+    std::vector<ScriptChange> out;
+    for (size_t s = 0; s < new_.states.size(); ++s) add_change_of_state(old_.states[s], new_.states[s], out);
+    if (something_moved()) out.push_back({"keys, aggregates or columns have changed places in the state"});
+    for (const OutputMeaning& before : old_.outputs)
+      for (const OutputMeaning& now : new_.outputs) add_change_of_table(before, now, out);
+    return out;
+  }
+
+ private:
+  std::string other_parts() const {
+    if (old_.outputs.size() != new_.outputs.size()) return "the script has another number of INSERTs";
+    if (uses_rocksdb(from_) != uses_rocksdb(to_))
+      return std::string("the state was kept with 'state.backend.type' = ") +
+             (uses_rocksdb(from_) ? "'rocksdb'" : "'hashmap'");
+    if (merging(from_, old_) != merging(to_, new_)) return "a PRIMARY KEY tells something else about the rows";
+    if (old_.states.size() != new_.states.size())
+      return "the script has " + std::to_string(new_.states.size()) + " steps with state, not " +
+             std::to_string(old_.states.size());
+    if (std::ranges::count(old_.order, 'c') != std::ranges::count(new_.order, 'c'))
+      return "the script uses the processing time in another way";
+    if (old_.order != new_.order) return "the INSERTs use the steps with state in another order";
+    if (!new_.states.empty() && old_.settings != new_.settings)
+      return "a setting that holds for the state, such as 'table.exec.state.ttl', has another value";
+    return {};
+  }
+
+  /// How many outputs hold rows, because several may have one key.
+  static ptrdiff_t merging(const CompiledJob& job, const JobMeaning& meaning) {
+    return std::ranges::count_if(meaning.states,
+                                 [&](const StateMeaning& s) { return job.nodes[s.node].as<SinkNode>() != nullptr; });
+  }
+
+  /// Whether a value has left its place for another, where it would continue with the state of a different value.
+  bool something_moved() const {
+    std::set<Meaning> left, came;
+    for (size_t s = 0; s < new_.states.size(); ++s) {
+      const std::vector<Meaning>&before = old_.states[s].places, &now = new_.states[s].places;
+      for (size_t p = 0; p < std::min(before.size(), now.size()); ++p)
+        if (before[p] != now[p]) left.insert(before[p]), came.insert(now[p]);
+    }
+    return std::ranges::any_of(came, [&](Meaning m) { return left.contains(m); });
+  }
+
+  void add_change_of_state(const StateMeaning& before, const StateMeaning& now, std::vector<ScriptChange>& out) const {
+    for (const StateAspect& aspect : kStateAspects) {
+      if (before.*aspect.meaning == now.*aspect.meaning) continue;
+      const std::string was = step_name(old_steps_[before.node]), is = step_name(new_steps_[now.node]);
+      out.push_back({"the step " + is + " " + aspect.complaint + (was == is ? "" : " (the savepoint has " + was + ")"),
+                     aspect.acceptable && !now.looks_rows_up});
+      return;
+    }
+  }
+
+  /// A table of changing rows is a state, too: the job has to be able to replace and delete the rows that are there.
+  void add_change_of_table(const OutputMeaning& before, const OutputMeaning& now,
+                           std::vector<ScriptChange>& out) const {
+    const OutputPlan &a = from_.outputs[before.output], &b = to_.outputs[now.output];
+    if (a.table.topic != b.table.topic || !(a.updating || b.updating)) return;
+    if (before.rows == now.rows && before.key == now.key) return;
+    out.push_back({"`" + b.table.name + "` would keep rows that the script does not give, because " +
+                       (before.rows == now.rows ? "their key differs" : "a condition or the query differs"),
+                   true});
+  }
+
+  const CompiledJob &from_, &to_;
+  MeaningDictionary dictionary_;
+  const JobMeaning old_, new_;
+  const std::vector<PlanStep> old_steps_, new_steps_;
+};
+
+}  // namespace
+
+std::string state_mismatch(const CompiledJob& from, const CompiledJob& to) {
+  const std::string undo = ". Undo that change, or start the script without the savepoint";
+  if (std::string why = other_inputs(from, to); !why.empty()) return why + undo;
+  const std::vector<ScriptChange> changes = ScriptComparison(from, to).changes();
+  if (const auto fatal = std::ranges::find(changes, false, &ScriptChange::acceptable); fatal != changes.end())
+    return fatal->what + undo;
+  const auto accepts = to.settings.find(kAcceptChanges);
+  if (changes.empty() || (accepts != to.settings.end() && accepts->second == "true")) return {};
+  return changes[0].what + ". To apply the change to new records only, add SET '" + kAcceptChanges + "' = 'true'";
+}
+
+std::optional<CompiledJob> as_released_job(const CompiledJob& from, const CompiledJob& to) {
+  if (!from.released || state_mismatch(from, to).empty()) return std::nullopt;
+  Result<CompiledJob> older = compile_stored(script_as_written(to.sql));
+  if (!older || older->warnings != from.warnings || !state_mismatch(from, *older).empty()) return std::nullopt;
+  return std::move(*older);
 }
 
 }  // namespace weir::processor

@@ -3,20 +3,22 @@
 #include <algorithm>
 #include <atomic>
 #include <fstream>
-#include <iostream>
 #include <iterator>
 
 #include <fmt/format.h>
 
+#include "base/util/saved_text.h"
 #include "processor/plan/explain.h"
 #include "processor/sql/binder.h"
 #include "processor/sql/parser.h"
 #include "processor/sql/reference.h"
+#include "processor/sql/script_limits.h"
 #include "processor/sql/variables.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/select.h"
 #include "tools/cli/session.h"
 #include "tools/cli/sql_report.h"
+#include "tools/cli/sql_savepoint.h"
 #include "tools/cli/sql_shell.h"
 #include "tools/cli/submit.h"
 
@@ -34,10 +36,8 @@ struct SqlArgs : SubmitOptions {
 Result<std::string> read_script(const SqlArgs& args) {
   if (args.text.empty() == args.file.empty()) return usage("give either -e \"SQL\" or -f FILE");
   if (!args.text.empty()) return args.text;
-  if (args.file == "-") return std::string(std::istreambuf_iterator<char>(std::cin), std::istreambuf_iterator<char>());
-  std::ifstream in(args.file);
-  if (!in) return usage(fmt::format("{} cannot be read", args.file));
-  return std::string(std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>());
+  auto text = read_saved_text(args.file, processor::kScriptBytesMax);
+  return text ? std::move(text) : usage(text.error().detail);
 }
 
 Result<std::map<std::string, std::string>> variables_of(const SqlArgs& args) {
@@ -109,8 +109,16 @@ Status run_script(const SqlArgs& args, const std::string& script, const std::ato
                processor::plan_text(processor::explain(plan)));
     return {};
   }
-  if (args.check) return print_check(args, plan), Status();
-  if (plan.purpose != processor::ScriptPurpose::rows) return submit_job(args, script, plan);
+  if (args.check) {
+    TRY_ASSIGN(const std::string verdict, check_savepoint(args, plan));
+    print_check(args, plan);
+    fmt::print("{}", verdict);
+    return {};
+  }
+  if (plan.purpose != processor::ScriptPurpose::rows) {
+    TRY(follow_savepoint(args, plan));
+    return submit_job(args, script, plan);
+  }
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   return run_select(client, std::make_shared<const processor::CompiledJob>(std::move(plan)), args.cluster.json, stop);
 }
@@ -140,7 +148,7 @@ void add_sql(Command& app) {
   cmd->add_option("--var", &args->variables, "KEY=VALUE: replaces ${KEY} in the script; repeatable");
   cmd->add_option("--name", &args->name, "Name of the job (default: SET 'pipeline.name', else the table it writes to)");
   cmd->add_flag("--detach", &args->detach, "Do not wait until the job runs or has finished");
-  cmd->add_flag("--check", &args->check, "Only compile the script");
+  cmd->add_flag("--check", &args->check, "Only compile the script, and compare it with its savepoint if it names one");
   cmd->add_flag("--explain", &args->explain, "Print the steps of the job instead of running it");
   cmd->add_option("--docs", &args->docs, "Write the tables of functions and settings into this page (docs/sql.md)");
   add_cluster_options(*cmd, args->cluster);

@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include "processor/job/state_match.h"
 #include "tests/processor/job/job_world.h"
 
 namespace weir::processor {
@@ -67,7 +68,9 @@ TEST(Savepoint, OtherStateIsRefused) {
   w.compiled = changed("INTERVAL '10' SECOND", "INTERVAL '20' SECOND");
   w.start();
   EXPECT_EQ(w.info().state, JobState::failed);
-  EXPECT_EQ(w.info().failure, "the script cannot start from savepoint `s`: step 1 with state has another window");
+  EXPECT_EQ(w.info().failure, "the script cannot start from savepoint `s`: " +
+                                  state_mismatch(*compile_job(counting("in", "out")), *w.compiled));
+  EXPECT_NE(w.info().failure.find("TUMBLE(et, 20 s)"), std::string::npos);
 }
 
 TEST(Savepoint, MustExist) {
