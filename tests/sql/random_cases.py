@@ -4,6 +4,8 @@
     random_cases.py --seeds 1-40 DIRECTORY                        # writes them
     random_cases.py --seeds 1-300 --run weir_sql_cases            # and runs them
     random_cases.py --shrink 17003 --run weir_sql_cases DIRECTORY # the smallest input for which a query is wrong
+    random_cases.py --shapes --fresh 10 --run weir_sql_cases      # queries without a model (random_shapes.py), from new seeds
+    random_cases.py --sift DIRECTORY                              # after flink/run: leaves the queries for which Flink is an oracle
 
 Every part of a query is made of its SQL and of a Python function that says what it means, straight from the definition: no state is
 carried from record to record, except for sessions. Numbers, texts and times behave as in Flink, which is checked by
@@ -17,8 +19,10 @@ import sys
 import tempfile
 from decimal import Decimal
 
+import random_shapes
 from random_expressions import NEVER, SUMMER, WINTER, Zone, time_text, to_float, to_json
 from random_queries import Relation, query
+from random_tables import Tables
 
 
 class Data:
@@ -111,14 +115,14 @@ def write(directory, name, text):
     return path
 
 
-def shrink(binary, directory, seed):
+def shrink(command, directory, seed, make_data, make_query):
     """Writes a file with the query of this seed and as few records as it takes to be wrong."""
-    data = Data(seed // 1000)
-    found = query(seed, data)
+    data = make_data(seed // 1000)
+    found = make_query(seed, data)
 
     def wrong():
         path = write(directory, f"small-{seed}", case(data, [found]))
-        return subprocess.run([binary, path], stdout=subprocess.DEVNULL, check=False).returncode != 0
+        return subprocess.run(command + [path], stdout=subprocess.DEVNULL, check=False).returncode != 0
 
     if not wrong():
         return f"{seed} is right"
@@ -138,26 +142,46 @@ def shrink(binary, directory, seed):
     return os.path.join(directory, f"small-{seed}.test")
 
 
+def sift(directory):
+    """Removes the queries that Flink refuses, or for which its rows are known to be wrong."""
+    for name in os.listdir(directory):
+        with open(os.path.join(directory, name), encoding="utf-8") as f:
+            parts = f.read().split("#query ")
+        write(directory, name.removesuffix(".test"), "#query ".join(p for p in parts if "\n#error" not in p and random_shapes.UNLIKE_FLINK not in p))
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--seeds", default="1-10", help="of the input: FIRST-LAST")
+    parser.add_argument("--fresh", type=int, metavar="COUNT", help="so many seeds from a random one on, instead of --seeds")
+    parser.add_argument("--shapes", action="store_true", help="the queries of random_shapes.py; --run checks the properties only")
     parser.add_argument("--queries", type=int, default=10, help="for each input")
     parser.add_argument("--run", metavar="BINARY", help="weir_sql_cases, to run the files")
     parser.add_argument("--shrink", type=int, metavar="SEED", help="of a query that --run found to be wrong")
+    parser.add_argument("--sift", metavar="DIRECTORY", help="of files with Flink's rows")
     parser.add_argument("directory", nargs="?", help="where the files stay")
     o = parser.parse_args()
+    if o.sift:
+        sift(o.sift)
+        return 0
+    make_data, make_query = (Tables, random_shapes.query) if o.shapes else (Data, query)
+    command = [o.run] + ["--properties"] * o.shapes
     with tempfile.TemporaryDirectory() as scratch:
         directory = o.directory or scratch
         if o.shrink:
-            print(shrink(o.run, directory, o.shrink))
+            print(shrink(command, directory, o.shrink, make_data, make_query))
             return 0
         first, last = (o.seeds + "-" + o.seeds).split("-")[:2]
+        if o.fresh:
+            first = random.randrange(10**4, 10**6)
+            last = first + o.fresh - 1
+        print(f"seeds {first}-{last}", flush=True)
         paths = []
         for seed in range(int(first), int(last) + 1):
-            data = Data(seed)
-            queries = [query(seed * 1000 + i, data) for i in range(o.queries)]
-            paths.append(write(directory, f"random-{seed}", case(data, queries)))
-        return subprocess.run([o.run] + paths, check=False).returncode if o.run else 0
+            data = make_data(seed)
+            queries = [make_query(seed * 1000 + i, data) for i in range(o.queries)]
+            paths.append(write(directory, f"{'shapes' if o.shapes else 'random'}-{seed}", case(data, queries)))
+        return subprocess.run(command + paths, check=False).returncode if o.run else 0
 
 
 if __name__ == "__main__":

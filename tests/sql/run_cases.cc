@@ -3,195 +3,23 @@
 #include <cstdio>
 #include <fstream>
 #include <map>
-#include <sstream>
 #include <string>
 #include <vector>
 
-#include "base/util/check.h"
-#include "base/util/rng.h"
-#include "base/wire/record_batch.h"
-#include "processor/expr/text.h"
-#include "processor/job/job_core.h"
-#include "processor/job/scan_stage.h"
+#include "processor/ops/operator.h"
 #include "processor/plan/explain.h"
-#include "processor/plan/values.h"
-#include "processor/sink.h"
-#include "processor/source.h"
 #include "processor/sql/binder.h"
+#include "tests/sql/case_file.h"
+#include "tests/sql/case_run.h"
 
 namespace weir::processor {
 namespace {
 
-using Lines = std::vector<std::string>;
-
-struct Query {
-  std::string name, script;
-  std::map<std::string, Lines> rows;  // by output topic, sorted
-  std::string error;                  // not empty: the job fails in Flink
+enum class Mode : uint8_t {
+  compare,    // with the rows in the file
+  fill,       // the file gets the rows of the first schedule
+  properties  // the file has no rows: the schedules must agree
 };
-
-struct CaseFile {
-  std::map<std::string, std::vector<Lines>> input;  // by topic: the records of each partition
-  std::string tables;
-  std::vector<Query> queries;
-  std::string head;  // everything before the first query
-};
-
-CaseFile parse(std::istream& in) {
-  CaseFile file;
-  Lines* lines = nullptr;
-  std::string* text = nullptr;
-  for (std::string line; std::getline(in, line);) {
-    if (line.starts_with("#")) {
-      lines = nullptr, text = nullptr;
-      std::istringstream words(line);
-      std::string word, name;
-      words >> word >> name;
-      if (word == "#input") {
-        lines = &file.input[name].emplace_back();
-      } else if (word == "#tables") {
-        text = &file.tables;
-      } else if (word == "#query") {
-        text = &file.queries.emplace_back().script;
-        file.queries.back().name = line.substr(std::min(line.size(), word.size() + 1));
-      } else if (word == "#rows") {
-        lines = &file.queries.back().rows[name];
-      } else if (word == "#error") {
-        file.queries.back().error = line;
-      }
-    } else if (lines) {
-      lines->push_back(line);
-    } else if (text) {
-      *text += line + '\n';
-    }
-    if (file.queries.empty()) file.head += line + '\n';
-  }
-  return file;
-}
-
-/// A row with its long floating-point numbers rounded to 12 digits: sums depend on the order of addition.
-std::string rounded(const std::string& row) {
-  std::string out;
-  for (size_t i = 0; i < row.size();) {
-    if (row[i] == '"') {
-      size_t from = i++;
-      while (i < row.size() && row[i] != '"') i += row[i] == '\\' ? 2 : 1;
-      out.append(row, from, ++i - from);
-      continue;
-    }
-    size_t end = std::min(row.find_first_not_of("+-.0123456789E", i), row.size());
-    std::string number = row.substr(i, end - i);
-    if (number.size() > 12 && number.find('.') != std::string::npos) {
-      char digits[40];
-      // Moved a little, so that a value that ends in 5 there is rounded the same way on both sides.
-      std::snprintf(digits, sizeof digits, "%.12g", std::strtod(number.c_str(), nullptr) * (1 + 3e-14));
-      append_double(out, std::strtod(digits, nullptr));
-      i = end;
-    } else {
-      size_t n = std::max<size_t>(1, number.size());
-      out.append(row, i, n);
-      i += n;
-    }
-  }
-  return out;
-}
-
-Lines comparable(Lines rows) {
-  for (std::string& row : rows) row = rounded(row);
-  std::sort(rows.begin(), rows.end());
-  return rows;
-}
-
-struct Schedule {
-  const char* name;
-  size_t batch_rows;     // or a fortieth of a long partition
-  bool restart;          // before every batch, from a checkpoint
-  uint64_t seed;         // 0: partitions in turn, whole batches
-  bool scanned = false;  // by the partitions' leaders, every other time
-};
-constexpr Schedule kSchedules[] = {{"plain", 1000, false, 0},
-                                   {"restarted before every batch", 9, true, 5},
-                                   {"partitions interleaved at random", 3, false, 11, true}};
-
-/// Batches that the job's workers read by themselves.
-class Stored final : public StoredBatches {
- public:
-  explicit Stored(Buffer bytes) : bytes_(std::move(bytes)) {}
-  size_t size() const override { return bytes_.size(); }
-  Status read(Bytes into) override {
-    std::copy_n(bytes_.data(), bytes_.size(), into.data());
-    return {};
-  }
-
- private:
-  const Buffer bytes_;
-};
-
-/// What the leader of a partition gives the job's host for these batches (rows or groups), or their place in a file.
-FetchedBatches scanned(const std::shared_ptr<const CompiledJob>& job, const JobCore& core, FetchedBatches batches,
-                       SplitMix64& random) {
-  if (!core.scan_plan(batches.input)) return batches;
-  ScanPlan plan = *core.scan_plan(batches.input);
-  if (random.chance(1, 3)) plan.to_windows.clear();
-  if (random.chance(1, 3))
-    return {batches.input, batches.partition, {}, nullptr, false, std::make_shared<Stored>(batches.bytes)};
-  const PartitionProgress& at = core.partitions(batches.input)[static_cast<size_t>(batches.partition)];
-  auto rows = ScanStage(job, static_cast<size_t>(batches.input), plan)
-                  .scan({batches.partition, at.next_offset, at.end_offset, {batches.bytes}});
-  if (!rows) return batches;
-  CHECK(check_scanned_rows(*rows, plan, at.next_offset).ok(), "rows that a leader has written");
-  return {batches.input, batches.partition, std::move(*rows), nullptr, true};
-}
-
-/// Feeds the input to a JobCore as the schedule says. Errors: of the job.
-Result<std::vector<OutputRow>> run(const CaseFile& file, const std::shared_ptr<const CompiledJob>& job,
-                                   const Schedule& schedule) {
-  auto core = std::make_unique<JobCore>(job);
-  std::vector<const std::vector<Lines>*> logs;
-  static const std::vector<Lines> kEmpty(1), kOneRecord{{"{}"}};
-  for (const InputPlan& input : job->inputs) {
-    auto at = file.input.find(input.table.topic);
-    const bool values = input.table.topic == kValuesTopic;
-    logs.push_back(values ? &kOneRecord : at == file.input.end() ? &kEmpty : &at->second);
-    std::vector<PartitionProgress> progress(logs.back()->size());
-    for (size_t p = 0; p < progress.size(); ++p) progress[p].end_offset = static_cast<Offset>((*logs.back())[p].size());
-    core->set_partitions(static_cast<int>(logs.size()) - 1, progress);
-  }
-  TRY(core->advance());
-  SplitMix64 random(schedule.seed);
-  std::vector<OutputRow> out;
-  auto take = [&] {
-    for (OutputRow& row : core->take_output()) out.push_back(std::move(row));
-  };
-  take();
-  while (!core->finished()) {
-    for (size_t i = 0; i < logs.size(); ++i) {
-      for (size_t k = 0; k < logs[i]->size(); ++k) {
-        size_t p = schedule.seed ? random.below(logs[i]->size()) : k;
-        if (schedule.seed && random.chance(1, 3)) continue;
-        const Lines& log = (*logs[i])[p];
-        PartitionProgress at = core->partitions(static_cast<int>(i))[p];
-        if (at.status == PartitionStatus::ended) continue;
-        if (schedule.restart) {
-          Buffer checkpoint = core->checkpoint();
-          core = std::make_unique<JobCore>(job);
-          TRY(core->restore(checkpoint));
-        }
-        auto from = static_cast<size_t>(at.next_offset);
-        const size_t most = std::max(schedule.batch_rows, log.size() / 40);
-        size_t rows = schedule.seed ? 1 + random.below(most) : most;
-        wire::RecordBatchBuilder builder({.base_offset = at.next_offset});
-        for (size_t r = from; r < std::min(log.size(), from + rows); ++r)
-          builder.append(0, std::nullopt, as_bytes(log[r]));
-        FetchedBatches batches{static_cast<int>(i), static_cast<PartitionId>(p), builder.build()};
-        if (schedule.scanned && random.chance(1, 2)) batches = scanned(job, *core, std::move(batches), random);
-        TRY(core->add({std::move(batches)}));
-        take();
-      }
-    }
-  }
-  return out;
-}
 
 /// By output topic; of an updating output only the last row of each key.
 std::map<std::string, Lines> by_topic(const CompiledJob& job, const std::vector<OutputRow>& rows) {
@@ -228,6 +56,7 @@ std::vector<std::string> in_lanes(const CompiledJob& job, std::vector<OutputRow>
 /// Nodes explain every job. A step with too few or too many names would shift those of the steps behind a join.
 std::string check_explanation(const CompiledJob& job) {
   const std::vector<PlanStep> steps = explain(job);
+  if (plan_text(steps).empty()) return "has no explanation";
   for (size_t n = 0; n < steps.size(); ++n) {
     const PlanNode& node = job.nodes[n];
     if (node.as<SinkNode>() || steps[n].columns == node.types.size()) continue;
@@ -237,78 +66,72 @@ std::string check_explanation(const CompiledJob& job) {
   return "";
 }
 
-/// What is wrong with the query, or nothing.
-std::string check(const CaseFile& file, Query& query, bool fill) {
-  auto compiled = compile(file.tables + query.script);
-  if (!compiled.ok()) {
-    if (fill) query.rows.clear(), query.error = "#error " + std::string(compiled.error().message());
-    return query.error.empty() ? "does not compile: " + std::string(compiled.error().message()) : "";
-  }
-  auto job = std::make_shared<const CompiledJob>(std::move(*compiled));
+/// What is wrong with the job of a query, or nothing.
+std::string check(const CaseFile& file, Query& query, const std::shared_ptr<const CompiledJob>& job, Mode mode) {
   if (std::string why = check_explanation(*job); !why.empty()) return why;
   std::vector<std::string> plain;
   for (const Schedule& schedule : kSchedules) {
-    auto rows = run(file, job, schedule);
+    const std::string name = schedule.name;
+    auto rows = run_case(file, job, schedule);
     if (!rows.ok()) {
-      if (fill) query.rows.clear(), query.error = "#error " + std::string(rows.error().message());
-      return query.error.empty() ? std::string(schedule.name) + ": fails: " + std::string(rows.error().message()) : "";
+      if (mode == Mode::fill) query.rows.clear(), query.error = "#error " + rows.error().message();
+      return query.error.empty() ? name + ": fails: " + rows.error().message() : "";
     }
-    if (!query.error.empty() && !fill) return "gives rows, but Flink's answer is " + query.error.substr(1);
-    auto got = by_topic(*job, *rows);
-    if (fill) {
-      query.rows = std::move(got), query.error.clear();
-      return "";
-    }
-    for (auto& [topic, lines] : got) {
-      Lines have = comparable(lines), want = comparable(query.rows[topic]), missing, surplus;
-      std::set_difference(want.begin(), want.end(), have.begin(), have.end(), std::back_inserter(missing));
-      std::set_difference(have.begin(), have.end(), want.begin(), want.end(), std::back_inserter(surplus));
-      if (missing.empty() && surplus.empty()) continue;
-      std::string why = std::string(schedule.name) + ": " + topic + " has " + std::to_string(have.size()) +
-                        " rows, expected " + std::to_string(want.size());
-      for (size_t i = 0; i < std::min<size_t>(missing.size(), 5); ++i) why += "\n  missing " + missing[i];
-      for (size_t i = 0; i < std::min<size_t>(surplus.size(), 5); ++i) why += "\n  surplus " + surplus[i];
-      return why;
-    }
+    const auto got = by_topic(*job, *rows);
+    if (mode != Mode::compare && &schedule == kSchedules) query.rows = got, query.error.clear();
+    if (mode == Mode::fill) return "";
+    if (!query.error.empty()) return "gives rows, but Flink's answer is " + query.error.substr(1);
+    for (const auto& [topic, lines] : got)
+      if (const std::string why = row_difference(lines, query.rows[topic]); !why.empty())
+        return name + ": " + topic + " has " + why;
     std::vector<std::string> lanes = in_lanes(*job, std::move(*rows));
     if (plain.empty())
       plain = std::move(lanes);
     else if (lanes != plain)
-      return std::string(schedule.name) + ": the rows have another order";
+      return name + ": the rows have another order";
   }
   return "";
 }
 
-int run_files(int count, char** arguments) {
-  bool fill = count > 1 && std::string_view(arguments[1]) == "--fill";
-  int queries = 0, wrong = 0;
-  for (int i = fill ? 2 : 1; i < count; ++i) {
-    std::ifstream in(arguments[i], std::ios::binary);
-    CaseFile file = parse(in);
-    if (file.queries.empty()) {
-      std::printf("%s: no queries\n", arguments[i]);
-      ++wrong;
-    }
-    std::string filled = file.head.substr(0, file.head.rfind("#query"));
-    for (Query& query : file.queries) {
-      ++queries;
-      std::string why = check(file, query, fill);
-      if (!why.empty()) ++wrong, std::printf("%s: %s: %s\n", arguments[i], query.name.c_str(), why.c_str());
-      filled += "#query " + query.name + '\n' + query.script;
-      if (!query.error.empty()) filled += query.error + '\n';
-      for (auto& [topic, rows] : query.rows) {
-        filled += "#rows " + topic + '\n';
-        for (const std::string& row : rows) filled += row + '\n';
-      }
-    }
-    if (fill) std::ofstream(arguments[i], std::ios::binary) << filled;
+struct Tally {
+  int queries = 0, wrong = 0, refused = 0;
+};
+
+void run_file(const std::string& path, Mode mode, Tally& tally) {
+  std::ifstream in(path, std::ios::binary);
+  CaseFile file = parse_case_file(in);
+  if (file.queries.empty()) ++tally.wrong, std::printf("%s: no queries\n", path.c_str());
+  for (Query& query : file.queries) {
+    ++tally.queries;
+    std::string why;
+    if (auto job = compile(file.tables + query.script))
+      why = check(file, query, std::make_shared<const CompiledJob>(std::move(*job)), mode);
+    else if (mode == Mode::fill)
+      query.rows.clear(), query.error = "#error " + job.error().message();
+    else if (mode == Mode::properties && job.code() == ErrorCode::invalid_argument)
+      ++tally.refused;
+    else if (query.error.empty())
+      why = "does not compile: " + job.error().message();
+    if (!why.empty()) ++tally.wrong, std::printf("%s: %s: %s\n", path.c_str(), query.name.c_str(), why.c_str());
   }
-  std::printf("%d queries, %d wrong\n", queries, wrong);
-  return wrong > 0 || queries == 0;
+  if (mode == Mode::fill) std::ofstream(path, std::ios::binary) << case_file_text(file);
+}
+
+int run_files(std::vector<std::string> arguments) {
+  Mode mode = Mode::compare;
+  if (std::erase(arguments, "--fill") > 0) mode = Mode::fill;
+  if (std::erase(arguments, "--properties") > 0) mode = Mode::properties;
+  Tally tally;
+  for (const std::string& path : arguments) run_file(path, mode, tally);
+  std::printf("%d queries, %d wrong", tally.queries, tally.wrong);
+  if (mode == Mode::properties) std::printf(", %d refused", tally.refused);
+  std::printf("\n");
+  // Properties of scripts that do not compile prove nothing.
+  return tally.wrong > 0 || tally.queries == 0 || tally.refused * 4 > tally.queries;
 }
 
 }  // namespace
 }  // namespace weir::processor
 
-/// run_cases FILE…: compares. run_cases --fill FILE…: writes Weir's rows into the files, to look at them.
-int main(int count, char** arguments) { return weir::processor::run_files(count, arguments); }
+/// run_cases [--fill | --properties] FILE…; see Mode.
+int main(int count, char** arguments) { return weir::processor::run_files({arguments + 1, arguments + count}); }
