@@ -85,12 +85,13 @@ constexpr Setting kSettings[] = {
      "over "
      "`TUMBLE`, `HOP` and `CUMULATE` windows, and without a window, go to disk when their memory is used up."},
     {"execution.state-recovery.path", "the name of a savepoint", is_name,
-     "The job starts with the state of this savepoint (`weir job savepoint`). The topics that it reads, and the steps "
-     "that keep state, must be those of the job that the savepoint is of: `GROUP BY` with its window, keys and "
-     "aggregates, joins, Top-N and `OVER`. Conditions, the expressions of the result, the tables that are written and "
-     "the topics for records that a job cannot use may differ. Otherwise the job fails and says what is different."},
+     "The job starts with the state of this savepoint, see [Changing a job](#changing-a-job)."},
     {"execution.savepoint.path", "the name of a savepoint", is_name,
      "The same under the name that it had before Flink 2."},
+    {kAcceptChanges, "'true' or 'false'",
+     [](const std::string& v, CompiledJob&, int64_t&) { return v == "true" || v == "false"; },
+     "The job starts from its savepoint even if the state was made under other conditions or from other values. "
+     "Default: `false`. Not in Flink."},
     {"parallelism.default", "a number from 1 to 64",
      [](const std::string& v, CompiledJob&, int64_t&) {  // JobCore reads it
        int n = 0;
@@ -148,6 +149,9 @@ bool leaves_rows_alone(const ast::Option& o) {
 }
 
 Status check_settings(const CompiledJob& job) {
+  if (job.settings.contains(kAcceptChanges) && savepoint_of(job).empty())
+    return sql_error(
+        {}, std::string("'") + kAcceptChanges + "' needs 'execution.state-recovery.path'; set both or neither");
   const auto materialize = job.settings.find(kMaterialize);
   if (materialize == job.settings.end() || !is_one_of(materialize->second, "none")) return {};
   for (const PlanNode& node : job.nodes) {
@@ -158,6 +162,12 @@ Status check_settings(const CompiledJob& job) {
                          job.outputs[static_cast<size_t>(sink->output)].table.name +
                          "` does not identify the rows of its query, so that rows could get lost; remove the setting");
   }
+  return {};
+}
+
+std::string savepoint_of(const CompiledJob& job) {
+  for (const char* key : {"execution.state-recovery.path", "execution.savepoint.path"})
+    if (auto name = job.settings.find(key); name != job.settings.end()) return name->second;
   return {};
 }
 

@@ -18,4 +18,8 @@ Status check_settings(const CompiledJob& job);
 bool wants_early_rows(const CompiledJob& job);
 std::vector<DocRow> setting_docs();
 
+inline constexpr const char* kAcceptChanges = "weir.state-recovery.accept-changes";
+/// The savepoint from which the script starts; empty if it names none.
+std::string savepoint_of(const CompiledJob& job);
+
 }  // namespace weir::processor

@@ -1,5 +1,5 @@
 # Queries with Flink's rows, and random ones with the rows of a model; see README.md.
-add_executable(weir_sql_cases run_cases.cc)
+add_executable(weir_sql_cases run_cases.cc case_file.cc case_run.cc)
 target_link_libraries(weir_sql_cases PRIVATE weir_processor)
 weir_pch(weir_sql_cases)
 file(GLOB cases CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.test ${CMAKE_CURRENT_SOURCE_DIR}/random/*.test)
@@ -8,4 +8,5 @@ find_program(WEIR_PYTHON NAMES python3 PATHS /usr/bin NO_DEFAULT_PATH)
 if(WEIR_PYTHON)
   add_test(NAME sql.random COMMAND ${WEIR_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/random_cases.py --seeds 1-300 --run $<TARGET_FILE:weir_sql_cases>)
   set_tests_properties(sql.random PROPERTIES TIMEOUT 900 LABELS long)
+  add_test(NAME sql.shapes COMMAND ${WEIR_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/random_cases.py --shapes --fresh 12 --queries 27 --run $<TARGET_FILE:weir_sql_cases>)
 endif()

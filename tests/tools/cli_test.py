@@ -302,6 +302,44 @@ def test_sql_errors():
     has(nowhere.run("sql", "-e", COUNT, "--var", "BOUND=", code=3), "127.0.0.1:1: connection refused", "weir cluster ps")
 
 
+def test_sql_file_as_saved():
+    """sql: a script means the same however it was saved; another encoding and too large a file are named."""
+    nowhere = Cli("127.0.0.1:1")
+    script = TABLES + "SELECT name FROM events -- one city\nWHERE name = 'Köln';\n"
+    with tempfile.NamedTemporaryFile(suffix=".sql") as file:
+        def explain(data, code=0):
+            pathlib.Path(file.name).write_bytes(data)
+            return nowhere.run("sql", "--explain", "-f", file.name, "--var", BOUNDED, code=code)
+        plan = explain(script.encode())
+        has(plan, "name = 'Köln'")
+        for data in (script.encode("utf-8-sig"), script.encode("utf-16"), script.replace("\n", "\r\n").encode(), script.replace("\n", "\r").encode()):
+            check(explain(data), plan)
+        has(explain(script.encode("cp1252"), code=2), f"line {script.count(chr(10))} is not UTF-8")
+        has(explain(b" " * (1 << 20) + script.encode(), code=2), "larger than the limit of 1024 KiB")
+    has(nowhere.run("sql", "--check", "-e", script.encode("cp1252").decode(errors="surrogateescape"), "--var", BOUNDED, code=2), "not UTF-8")
+
+
+def test_savepoint_check():
+    """sql: --check gives the verdict on a savepoint while the old job still exists, and the node gives the same."""
+    same = "SET 'execution.state-recovery.path' = 's';" + COUNT
+    other = same.replace("GROUP BY", "WHERE name <> 'a' GROUP BY")
+    has(Cli("127.0.0.1:1").run("sql", "--check", "-e", same, "--var", "BOUND=", code=3), "connection refused")
+    with Node() as weir:
+        def sql(script, *more, code=0):
+            return weir.run("sql", "-e", script, "--var", "BOUND=", *more, code=code, timeout=90)
+        weir.run("topic", "create", "events", "counts")
+        has(sql(same, "--check", code=1), "there is no savepoint `s`", "weir job savepoint JOB --as s")
+        sql(COUNT)
+        has(sql(same, "--check"), "can start from a savepoint of job counts (`s` is not taken yet)")
+        weir.run("job", "savepoint", "counts", "--as", "s")
+        has(sql(same, "--check"), "can start from savepoint `s`")
+        refusal = ("cannot start from savepoint `s`", "gets other rows", "weir.state-recovery.accept-changes")
+        has(sql(other, "--check", code=1), *refusal)
+        weir.run("job", "drop", "counts", "--yes")
+        has(sql(other, code=1), "job counts failed on node 1", *refusal)
+        has(sql("SET 'weir.state-recovery.accept-changes' = 'true';" + other), "Job counts is running")
+
+
 def test_select():
     """sql: a SELECT prints its rows, in a script and in the shell."""
     with Node() as weir:
@@ -555,5 +593,5 @@ def test_bench():
 
 
 if __name__ == "__main__":
-    main([test_sql_errors, test_files_as_saved, test_records, test_produce_keeps_the_order_of_lines, test_wrong_ports, test_topics_and_settings, test_groups, test_select, test_monitor, test_jobs, test_jobs_topic_shrinks_under_a_command, test_dump, test_bench, test_cluster_keeps_its_files, test_cluster_refuses_what_no_node_takes,
+    main([test_sql_errors, test_sql_file_as_saved, test_savepoint_check, test_files_as_saved, test_records, test_produce_keeps_the_order_of_lines, test_wrong_ports, test_topics_and_settings, test_groups, test_select, test_monitor, test_jobs, test_jobs_topic_shrinks_under_a_command, test_dump, test_bench, test_cluster_keeps_its_files, test_cluster_refuses_what_no_node_takes,
           test_mistyped_commands, test_leader_dies, test_leader_freezes, test_info_without_a_majority])

@@ -128,7 +128,7 @@ Status read_back(JobTopic& jobs, const JobDefinition& job) {
 Status submit_job(const SubmitOptions& options, const std::string& script, const processor::CompiledJob& plan) {
   JobDefinition job;
   job.name = options.name.empty() ? plan.name : options.name;
-  job.sql = processor::script_to_store(script);
+  job.sql = plan.released ? script : processor::script_to_store(script);
   job.created_ms = wall_now_ms();
   TRY_ASSIGN(Uuid id, random_id());
   job.id = id.to_string();
