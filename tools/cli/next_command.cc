@@ -13,6 +13,7 @@ bool talks_to_cluster(std::string_view command) {
   constexpr std::array<std::string_view, 13> kNames = {"topic", "group",   "config", "quorum",  "elect",
                                                        "info",  "sql",     "job",    "produce", "consume",
                                                        "bench", "monitor", "alert"};
+  if (command.starts_with("quorum admit")) return false;
   return std::find(kNames.begin(), kNames.end(), command.substr(0, command.find(' '))) != kNames.end();
 }
 
