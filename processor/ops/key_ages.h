@@ -22,7 +22,7 @@ class KeyAges {
   void touch(std::string_view key);
   void forget(std::string_view key);
   [[nodiscard]] bool has(std::string_view key) const { return ages_.contains(key); }
-  /// Whether the operator has to remove the key. One without an age, from a savepoint without TTL, begins to age.
+  /// Whether the operator has to remove the key. One without an age, from an older release, begins to age.
   bool expired(std::string_view key);
   /// Forgets the keys that have expired.
   void drop_expired();

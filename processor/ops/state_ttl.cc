@@ -47,14 +47,10 @@ void StateTtl::save(StateWriter& out) const {
 }
 
 void StateTtl::load(StateReader& in) {
-  const uint64_t saved = in.at_end() ? 0 : in.count(1);
-  if (saved == ages_.size()) {
-    for (KeyAges& ages : ages_) ages.load(in);
-    return;
-  }
-  // Only one of the two scripts has a TTL. Nothing has expired yet, so the sweep lets all keys begin to age.
-  for (uint64_t n = saved; n > 0 && in.ok(); --n) KeyAges(times_).load(in);
-  sweep();
+  // A host of an older release has written no ages. Nothing has expired yet, so the sweep lets all keys begin to age.
+  if (in.at_end()) return sweep();
+  if (in.count(1) != ages_.size()) return in.fail();
+  for (KeyAges& ages : ages_) ages.load(in);
 }
 
 }  // namespace weir::processor

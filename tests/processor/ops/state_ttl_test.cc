@@ -98,11 +98,10 @@ TEST(StateTtl, RowsThatATableKeepsForItsKeyExpire) {
   EXPECT_EQ(s.rows(), AgedRows{"2 5"});
 }
 
-TEST(StateTtl, AStateWithoutAgesBeginsToAgeAndOneWithThemCanStop) {
+TEST(StateTtl, AStateWithoutAgesBeginsToAge) {
   LiveScript s("", "", numbered_by("pt"));
   s.add("a", {{1, 1}}).wait(60'000).change_to(LiveScript::script(kTenSecondsToLive, "", numbered_by("pt")));
-  s.wait(9999).add("a", {{1, 2}}).wait(1).add("a", {{1, 3}}).change_to(LiveScript::script("", "", numbered_by("pt")));
-  EXPECT_EQ(s.wait(60'000).add("a", {{1, 4}}).rows(), (AgedRows{"1 1", "1 3"}));
+  EXPECT_EQ(s.wait(9999).add("a", {{1, 2}}).wait(1).add("a", {{1, 3}}).rows(), (AgedRows{"1 1", "1 3"}));
 }
 
 std::shared_ptr<const CompiledJob> first_of_each_key() {
