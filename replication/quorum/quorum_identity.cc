@@ -91,10 +91,11 @@ void QuorumDriver::look_for_rivals() {
   }
 }
 
-/// The cell keeps a supervisor's restart from serving the second cluster after all.
+/// `leader` leads or campaigns elsewhere. The cell keeps a supervisor's restart from serving the second cluster after
+/// all.
 void QuorumDriver::on_rival(BrokerId leader) {
   if (std::exchange(rival_told_, true)) return;
-  WEIR_ERROR("quorum: node {} leads another cluster with this node's cluster id", leader);
+  WEIR_ERROR("quorum: node {} is a controller of another cluster with this node's cluster id", leader);
   if (!founded_at_ || runtime_.now() - *founded_at_ > kNewCluster) {
     WEIR_ERROR("quorum: this node is a cluster of its own. {}", kJoinInstead);
     return;

@@ -150,6 +150,8 @@ void QuorumDriver::handle(const wire::VoteRequest& request, Reply<wire::VoteResp
   }
   wire::VoteResponse::PartitionData a;
   QuorumEffects out;
+  if (request.cluster_id && request.voter_id == options_.node_id && p->last_offset > 0 && leads_alone())
+    on_rival(p->replica_id);
   if (!is_addressed(request.voter_id, p->voter_directory_id)) {
     a.error_code = number(ErrorCode::invalid_voter_key);
   } else if (!may_be_voter(p->replica_id, p->voter_directory_id)) {

@@ -202,6 +202,16 @@ TEST_F(Identities, AClusterThatWasFoundedInTheOthersAbsenceEndsForGood) {
   EXPECT_EQ(c()[leader].node->view().epoch, epoch);
 }
 
+TEST_F(Identities, ACandidateRevealsAClusterWithoutALeader) {
+  begin();
+  for (BrokerId id : {2, 4}) c().kill(id);
+  c().replace_disk(3);
+  c().world().run_for(seconds(5));
+  change([](QuorumNodeOptions& o) { o.voters = {o.voters[2]}; });
+  c().start(3);
+  expect_end(3, "another cluster with the same id");
+}
+
 TEST_F(Identities, TwoEmptiedVotersFoundNoClusterWhileABrokerKnowsTheOldOne) {
   begin();
   c().kill(3);
