@@ -120,20 +120,23 @@ struct GroupingKeys {
 /// From here on, the columns of groups are subqueries, until add_subqueries().
 constexpr int kFirstSubquery = 1 << 20;
 
+struct GroupSubquery {
+  const ast::Expr* expr;
+  ExprPtr left{};  // of IN, over the columns of the groups
+};
+
 /// Resolves names after GROUP BY: window columns, grouping keys and aggregates. Collects the aggregates and subqueries.
 class GroupedScope : public Scope {
  public:
   /// `out` has the keys of one grouping set, `all` those of all of them.
   GroupedScope(const Relation& r, const GroupingKeys& all, WindowAggregateNode& out, Type time_type, Catalog* catalog)
       : relation_(r), before_(r), all_(all), out_(out), time_type_(time_type), catalog_(catalog) {}
-  const std::vector<const ast::Expr*>& subqueries() const { return subqueries_; }
+  const std::vector<GroupSubquery>& subqueries() const { return subqueries_; }
 
   Result<ExprPtr> resolve(const ast::Expr& e) override {
     if (e.over) return sql_error(e.over->at, "OVER beside GROUP BY is not supported; number the rows of a subquery");
-    if (e.kind == ExprKind::in && e.args[1]->kind == ExprKind::subquery)
-      return sql_error(e.at,
-                       "IN (SELECT …) stands in WHERE; for the results of a GROUP BY, in that of a query around it");
-    if (e.kind == ExprKind::subquery && catalog_) return subquery(e);
+    if (e.kind == ExprKind::in && e.args[1]->kind == ExprKind::subquery) return in_subquery(e);
+    if (e.kind == ExprKind::subquery && catalog_) return subquery(e, {&e});
     if (is_aggregate(e)) return aggregate(e);
     if (e.kind == ExprKind::call && (e.text == "GROUPING" || e.text == "GROUPING_ID")) return grouping_id(e);
     if (ExprPtr window = window_column(e))
@@ -191,13 +194,22 @@ class GroupedScope : public Scope {
                                                      : Role::plain;
   }
 
-  Result<ExprPtr> subquery(const ast::Expr& e) {
+  Result<ExprPtr> in_subquery(const ast::Expr& e) {
+    const ast::Expr& left = *e.args[0];
+    if (!catalog_ || has_subquery(left) || (left.kind == ExprKind::call && left.text == "ROW"))
+      return sql_error(e.at,
+                       "beside GROUP BY, IN (SELECT …) compares one value; put this in a query around the groups");
+    TRY_ASSIGN(ExprPtr value, bind_expr(left, *this));
+    return subquery(*e.args[1], {&e, std::move(value)});
+  }
+
+  Result<ExprPtr> subquery(const ast::Expr& e, GroupSubquery use) {
     Correlation correlation(relation_);
     TRY_ASSIGN(const Relation rows, bind_select(*e.select, *catalog_, &correlation));
     if (!correlation.keys.empty() || !correlation.others.empty())
       return sql_error(e.at, "a subquery beside GROUP BY cannot name its columns; put it in a query around the groups");
-    const Type type = e.text.empty() ? rows.columns[0].expr->type : kBoolean;
-    subqueries_.push_back(&e);
+    const Type type = e.text.empty() && !use.left ? rows.columns[0].expr->type : kBoolean;
+    subqueries_.push_back(std::move(use));
     return make_column(kFirstSubquery + static_cast<int>(subqueries_.size()) - 1, type);
   }
 
@@ -253,11 +265,11 @@ class GroupedScope : public Scope {
   WindowAggregateNode& out_;
   Type time_type_;
   Catalog* catalog_;  // null: there are no subqueries
-  std::vector<const ast::Expr*> subqueries_;
+  std::vector<GroupSubquery> subqueries_;
 };
 
 /// Joins groups with the values of the subqueries that stand beside them.
-Status add_subqueries(const std::vector<const ast::Expr*>& subqueries, Relation& out, SortValues* order,
+Status add_subqueries(const std::vector<GroupSubquery>& subqueries, Relation& out, SortValues* order,
                       Catalog& catalog) {
   if (subqueries.empty()) return {};
   Relation groups;
@@ -266,11 +278,16 @@ Status add_subqueries(const std::vector<const ast::Expr*>& subqueries, Relation&
   for (Type type : catalog.node(out.node).types)
     groups.columns.push_back({"", make_column(static_cast<int>(groups.columns.size()), type)});
   RelationScope scope(groups);
-  for (const ast::Expr* e : subqueries) TRY(bind_subqueries(*e, groups, scope, catalog));
+  for (const GroupSubquery& s : subqueries) {
+    if (!s.left) continue;
+    scope.add_column(*s.expr->args[0], groups.columns.size());
+    groups.columns.push_back({"", s.left});
+  }
+  for (const GroupSubquery& s : subqueries) TRY(bind_subqueries(*s.expr, groups, scope, catalog));
   std::function<ExprPtr(const ExprPtr&)> moved = [&](const ExprPtr& e) -> ExprPtr {
     if (!e) return e;
     if (e->op == Op::column && e->column >= kFirstSubquery)
-      return scope.resolve(*subqueries[static_cast<size_t>(e->column - kFirstSubquery)]).value();
+      return scope.resolve(*subqueries[static_cast<size_t>(e->column - kFirstSubquery)].expr).value();
     auto copy = std::make_shared<Expr>(*e);
     if (e->op == Op::column) copy->column = groups.columns[static_cast<size_t>(e->column)].expr->column;
     for (ExprPtr& a : copy->args) a = moved(a);

@@ -78,11 +78,8 @@ Result<const Relation::Column*> RelationScope::find(const ast::Expr& e) const {
 }
 
 Result<ExprPtr> RelationScope::resolve(const ast::Expr& e) {
-  if (e.over || e.kind == ExprKind::subquery || (e.kind == ExprKind::in && e.args[1]->kind == ExprKind::subquery)) {
-    auto known = added_.find(&e);
-    if (known != added_.end()) return relation_.columns[known->second].expr;
-    if (e.over) return sql_error(e.over->at, "OVER is only allowed in SELECT, outside of other calls with OVER");
-  }
+  if (auto known = added_.find(&e); known != added_.end()) return relation_.columns[known->second].expr;
+  if (e.over) return sql_error(e.over->at, "OVER is only allowed in SELECT, outside of other calls with OVER");
   if (e.kind == ExprKind::call && e.text == "CURRENT_WATERMARK") {
     const Relation::Column* time = nullptr;
     if (e.args.size() == 1 && e.args[0]->kind == ExprKind::column) {

@@ -81,14 +81,13 @@ std::vector<const ast::Expr*> values_of(const ast::Expr& in) {
 }
 
 /// What x IN (SELECT y …) compares.
-Result<Pairs> pairs_of(const ast::Expr& e, const Relation& in, const Subquery& query) {
+Result<Pairs> pairs_of(const ast::Expr& e, RelationScope& scope, const Subquery& query) {
   Pairs out;
   const std::vector<const ast::Expr*> values = values_of(e);
   if (values.size() != query.correlation.selected)
     return sql_error(query.at, "IN compares " + std::to_string(values.size()) + " value" +
                                    (values.size() == 1 ? "" : "s") + " with a subquery that gives " +
                                    std::to_string(query.correlation.selected) + " columns");
-  RelationScope scope(in);
   for (size_t v = 0; v < values.size(); ++v) {
     TRY_ASSIGN(ExprPtr value, bind_expr(*values[v], scope));
     out.emplace_back(std::move(value), query.rows.columns[v].expr);
@@ -156,7 +155,8 @@ Status join_condition(const ast::Expr& part, Relation& in, Catalog& catalog) {
   }
   Pairs equal;
   if (!is_exists(e)) {
-    TRY_ASSIGN(equal, pairs_of(e, in, query));
+    RelationScope scope(in);
+    TRY_ASSIGN(equal, pairs_of(e, scope, query));
   }
   if (negated && !is_exists(e)) {
     TRY_ASSIGN(in, join_not_in(std::move(equal), std::move(in), query, catalog));
@@ -236,8 +236,9 @@ Result<size_t> join_mark(Pairs equal, Subquery query, Relation& in, Catalog& cat
 
 /// x IN (SELECT y …) as a value. Without a match it is NULL if x or a y is; as in Flink, also for a NULL x and no y.
 /// The join that looks for a NULL y is left out where nothing tells NULL from FALSE.
-Result<ExprPtr> in_value(const ast::Expr& e, Asked asked, const Subquery& query, Relation& in, Catalog& catalog) {
-  TRY_ASSIGN(const Pairs equal, pairs_of(e, in, query));
+Result<ExprPtr> in_value(const ast::Expr& e, Asked asked, const Subquery& query, Relation& in, RelationScope& scope,
+                         Catalog& catalog) {
+  TRY_ASSIGN(const Pairs equal, pairs_of(e, scope, query));
   const bool negated = e.negated || asked == Asked::negation;
   if (equal.size() > 1 && negated) return not_in_of_several(e.at);
   const size_t x = equal.size() == 1 ? add_hidden(equal[0].first, in) : 0;
@@ -295,7 +296,7 @@ Status bind_value(const ast::Expr& e, Asked asked, Relation& in, RelationScope& 
     TRY(join_mark({}, query, in, catalog));
   } else {
     TRY_ASSIGN(ExprPtr value,
-               is_in_subquery(e) ? in_value(e, asked, query, in, catalog) : scalar_value(e, query, in, catalog));
+               is_in_subquery(e) ? in_value(e, asked, query, in, scope, catalog) : scalar_value(e, query, in, catalog));
     in.columns.back().expr = std::move(value);
   }
   scope.add_column(e, in.columns.size() - 1);

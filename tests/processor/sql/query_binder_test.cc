@@ -93,8 +93,8 @@ TEST(Subqueries, Errors) {
   EXPECT_EQ(error("t WHERE v = 1 OR v NOT IN (SELECT u.v FROM t AS u)"), not_in);
   EXPECT_EQ(error("t WHERE v = 1 OR NOT v IN (SELECT u.v FROM t AS u)"), not_in);
   EXPECT_EQ(error("t WHERE NOT (v = 1 AND v IN (SELECT u.v FROM t AS u))"), not_in);
-  EXPECT_EQ(error("t GROUP BY k HAVING COUNT(*) IN (SELECT u.v FROM t AS u)"),
-            "IN (SELECT …) stands in WHERE; for the results of a GROUP BY, in that of a query around it");
+  EXPECT_EQ(error("t GROUP BY k HAVING (k, COUNT(*)) IN (SELECT u.k, u.v FROM t AS u)"),
+            "beside GROUP BY, IN (SELECT …) compares one value; put this in a query around the groups");
   EXPECT_EQ(error("t WHERE EXISTS (SELECT 1 FROM t AS u WHERE u.v > t.v LIMIT 1)"),
             "a subquery with LIMIT compares columns with the query around it by `=`");
   EXPECT_EQ(error("t, LATERAL (SELECT DISTINCT u.v AS w FROM t AS u WHERE u.v > t.v) AS x"),
