@@ -11,12 +11,30 @@
 #include "processor/sql/stored_script.h"
 #include "tools/cli/job_topic.h"
 #include "tools/cli/next_command.h"
+#include "tools/cli/node_storage.h"
 #include "tools/cluster/shell_word.h"
 
 namespace weir::cli {
 namespace {
 
 using Clock = std::chrono::steady_clock;
+
+/// A job may move to any node with its state, so it has the types and rules of the oldest release among them.
+Result<std::string> text_to_store(const client::Client& client, const std::string& script,
+                                  const processor::CompiledJob& plan) {
+  if (plan.released) return script;
+  const std::vector<BrokerId> outdated = ask_for_storage(client.options()).outdated;
+  if (outdated.empty()) return processor::script_to_store(script);
+  const auto older = processor::compile_stored(script);
+  if (!older || !older->warnings.empty())
+    return failed(fmt::format("node {} runs an older release, which cannot run this script as it is written; upgrade "
+                              "all nodes first",
+                              outdated[0]),
+                  ErrorCode::unsupported_version);
+  fmt::print(stderr, "weir: node {} runs an older release, so the job keeps the types and rules of that release\n",
+             outdated[0]);
+  return script;
+}
 
 Result<Uuid> random_id() {
   std::random_device device;
@@ -128,7 +146,6 @@ Status read_back(JobTopic& jobs, const JobDefinition& job) {
 Status submit_job(const SubmitOptions& options, const std::string& script, const processor::CompiledJob& plan) {
   JobDefinition job;
   job.name = options.name.empty() ? plan.name : options.name;
-  job.sql = plan.released ? script : processor::script_to_store(script);
   job.created_ms = wall_now_ms();
   TRY_ASSIGN(Uuid id, random_id());
   job.id = id.to_string();
@@ -157,6 +174,7 @@ Status submit_job(const SubmitOptions& options, const std::string& script, const
                runnable(fmt::format("`weir topic create {}`", cluster::shell_word(input.table.topic))),
                options.detach ? "" : ", and this command for the job; --detach does not wait");
   }
+  TRY_ASSIGN(job.sql, text_to_store(client, script, plan));
   TRY(jobs.put(job));
   if (options.detach) {
     job.sql = script;
