@@ -9,6 +9,8 @@
 #include "processor/sql/match_binder.h"
 #include "processor/sql/order_binder.h"
 #include "processor/sql/rank_binder.h"
+#include "processor/sql/released_script.h"
+#include "processor/sql/script_limits.h"
 #include "processor/sql/set_binder.h"
 #include "processor/sql/subquery_binder.h"
 #include "processor/sql/temporal_binder.h"
@@ -42,6 +44,8 @@ Status add_all(const ast::SelectItem& item, const Relation& in, size_t columns, 
       out.columns.push_back({row->names[f], row->args[f + 1], Role::plain, item.at});
     found = true;
   }
+  if (out.columns.size() > kListItemsMax && !compiles_released_script())
+    return sql_error(item.at, "a query has at most " + std::to_string(kListItemsMax) + " columns; name those it needs");
   if (found) return {};
   return sql_error(item.at, "unknown table `" + item.of + "` before `.*`" + name_hint(item.of, tables));
 }
@@ -225,6 +229,9 @@ Result<Relation> bind_from(const ast::From& from, const ast::Expr* where, Catalo
     return sql_error(from.as_of->at,
                      "FOR SYSTEM_TIME AS OF belongs behind the table that is joined: FROM orders AS o "
                      "JOIN rates FOR SYSTEM_TIME AS OF o.et AS r ON …");
+  if (from.joins.size() > kJoinsMax && !compiles_released_script())
+    return sql_error(from.joins[kJoinsMax].at,
+                     "FROM has at most " + std::to_string(kJoinsMax) + " joins; split the query into several jobs");
   TRY_ASSIGN(Relation out, bind(from));
   for (const ast::Join& join : from.joins) {
     const bool is_inner = join.kind == ast::JoinKind::inner;

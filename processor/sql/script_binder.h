@@ -113,6 +113,7 @@ class ScriptBinder : public Catalog {
   std::set<std::string> written_before_drop_;        // topics
   std::vector<std::pair<std::string, Relation>> views_;
   int64_t idle_timeout_ms_ = 0;
+  size_t columns_read_ = 0;
   Position purpose_at_;
 };
 

@@ -4,7 +4,9 @@
 #include "processor/plan/values.h"
 #include "processor/sql/datagen_binder.h"
 #include "processor/sql/expr_binder.h"
+#include "processor/sql/released_script.h"
 #include "processor/sql/script_binder.h"
+#include "processor/sql/script_limits.h"
 #include "processor/sql/table_options.h"
 #include "processor/sql/type_binder.h"
 
@@ -32,8 +34,12 @@ Result<ExprPtr> bind_event_metadata(const ast::Name& key, Envelope envelope, Tab
 Result<Relation> ScriptBinder::relation(const ast::TableName& name) {
   if (job_.nodes.size() > kStepsMax)
     return sql_error(name.at, "the script needs more than " + std::to_string(kStepsMax) + " steps");
+  if (columns_read_ > kColumnsReadMax && !compiles_released_script())
+    return sql_error(name.at, "the queries of the script read more than " + std::to_string(kColumnsReadMax) +
+                                  " columns in all; split it into several jobs");
   for (const auto& [n, view] : views_) {
     if (n != name.text) continue;
+    columns_read_ += view.columns.size();
     if (!name.hints.empty())
       return sql_error(name.hints[0].key_at, "`" + n + "` is a view; OPTIONS belong behind the table that it reads");
     return view;
@@ -44,6 +50,7 @@ Result<Relation> ScriptBinder::relation(const ast::TableName& name) {
   if (!name.hints.empty()) {
     TRY_ASSIGN(t, table_with(t, name));
   }
+  columns_read_ += relations_[static_cast<size_t>(t)].columns.size();
   return relations_[static_cast<size_t>(t)];
 }
 

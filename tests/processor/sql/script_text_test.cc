@@ -56,6 +56,16 @@ TEST(ScriptText, AScriptBeyondItsLimitsIsRefused) {
   for (int i = 2; i < kScriptPartsMax; ++i) parts += " UNION ALL SELECT v FROM t";
   EXPECT_TRUE(compile_any(with_ticks_table(parts)));
   EXPECT_THAT(outcome_of(parts + " UNION ALL SELECT v FROM t"), testing::HasSubstr("more than 2000 parts"));
+  const auto times = [](size_t n, const std::string& text) {
+    std::string out;
+    while (n-- > 0) out += text;
+    return out;
+  };
+  EXPECT_THAT(outcome_of("SELECT v" + times(kListItemsMax, ", v") + " FROM t"),
+              testing::HasSubstr("at most 10000 items"));
+  EXPECT_THAT(outcome_of("SELECT 1 FROM t" + times(kJoinsMax + 1, ", t")), testing::HasSubstr("at most 250 joins"));
+  EXPECT_THAT(outcome_of(times(20, "SELECT *, * FROM (") + "SELECT * FROM t" + times(20, ")")),
+              testing::HasSubstr("at most 10000 columns"));
   EXPECT_THAT(outcome_of("SELECT v FROM t --" + std::string(kScriptBytesMax, '-')),
               testing::HasSubstr("the script has 1025 KiB, and the limit is 1024"));
 }
