@@ -72,14 +72,10 @@ void MatchRows::visit(std::string_view key, int64_t time, const WindowRows::Row*
     matcher_.take(partition->second, row->values, time, context);
   else
     matcher_.expire(partition->second, time, context);
-  if (partition->second.rows.empty())
-    partitions_.erase(partition);
-  else
-    enter(*partition);
-  if (budget_.bytes > budget_.max)
-    context.fail(0,
-                 "the open matches of MATCH_RECOGNIZE are larger than the job's state may be; add WITHIN to the "
-                 "pattern, or raise 'weir.job.state.bytes.max'");
+  const bool fits = budget_.bytes + matcher_.bytes(partition->second) <= budget_.max;
+  if (fits && !partition->second.rows.empty()) return enter(*partition);
+  if (!partition->second.rows.empty()) ++progress_.refused_rows;
+  partitions_.erase(partition);
 }
 
 void MatchRows::enter(const Partitions::value_type& partition) {

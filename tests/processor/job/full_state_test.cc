@@ -45,6 +45,17 @@ TEST(FullState, FailsEveryOperatorAndGivesNoRow) {
   }
 }
 
+TEST(FullState, CountsTheOpenRunsOfAPattern) {
+  LiveScript s(kLittleMemory, "",
+               "SELECT * FROM a MATCH_RECOGNIZE (PARTITION BY k ORDER BY et MEASURES B.v AS v PATTERN (A+ B) "
+               "DEFINE A AS v = 0)");
+  Status added;
+  int records = 0;
+  for (; records < 1000 && added; ++records) added = s.try_add("a", {{1, 0}});
+  EXPECT_EQ(added.code(), ErrorCode::limit_reached);
+  EXPECT_GT(records, 30);
+}
+
 TEST(FullState, EmptiedGroupsAreFreed) {
   LiveScript s(kLittleMemory, "x", "SELECT v, MAX(k) FROM u GROUP BY v");
   s.restarts = false;
