@@ -60,6 +60,7 @@ bool has_query(const std::vector<processor::ast::Statement>& statements) {
 
 /// Compiles a script whose variables are already replaced. nullopt if it is correct but has nothing to run.
 Result<std::optional<processor::CompiledJob>> compile_script(const std::string& script) {
+  TRY(processor::check_script(script));
   TRY_ASSIGN(auto statements, processor::parse_script(script));
   if (statements.empty()) return usage("the script is empty");
   bool runs = has_query(statements);

@@ -11,6 +11,7 @@
 #include "processor/plan/values.h"
 #include "processor/sql/binder.h"
 #include "processor/sql/parser.h"
+#include "processor/sql/script_limits.h"
 #include "processor/sql/session.h"
 
 namespace weir::main {
@@ -73,6 +74,7 @@ bool multiplies(const processor::PlanNode& node) {
 
 Result<processor::CompiledJob> compile_select(const std::string& sql, const std::vector<std::string>& scripts,
                                               WallMillis since_ms) {
+  TRY(processor::check_script(sql));
   processor::SqlSession session;
   for (const std::string& script : scripts) session.add_tables(script);
   session.drop_tables(sql);
