@@ -122,7 +122,7 @@ Result<std::string> read_saved_bytes(const std::string& path, size_t max_bytes) 
   if (fd >= 0) ::close(fd);
   if (failure != 0)
     return Error(ErrorCode::not_found, "text",
-                 fmt::format("{}: {}", name_of_file(path), std::generic_category().message(failure)));
+                 fmt::format("{} cannot be read: {}", name_of_file(path), std::generic_category().message(failure)));
   if (bytes.size() > max_bytes)
     return Error(ErrorCode::invalid_argument, "text",
                  fmt::format("{} is larger than the limit of {} KiB; split it, or check that it is the right file",

@@ -130,8 +130,8 @@ def test_files_as_saved():
         check(weir.run("consume", "t", "-e", "-o", "-3"), "City;N;\nKöln;4;\nBonn;9;\n")
 
         has(run("sql", "-f", "FILE", saved=script.encode("cp1252"), code=2), "line 4 is not UTF-8")
-        has(run("alert", "apply", "FILE", saved=rules.encode("cp1252"), code=1), "line 3 is not UTF-8")
-        has(run("produce", "t", saved=b"Bonn;1\nK\xf6ln;2\n", code=1), "line 2 is not UTF-8", "--binary")
+        has(run("alert", "apply", "FILE", saved=rules.encode("cp1252"), code=2), "line 3 is not UTF-8")
+        has(run("produce", "t", saved=b"Bonn;1\nK\xf6ln;2\n", code=2), "line 2 is not UTF-8", "--binary")
         run("produce", "t", "--binary", "--skip-lines", "1", saved=b"header\nK\xf6ln\r\n")
         check(subprocess.check_output([WEIR, "consume", "t", "-e", "-o", "-2", "-b", weir.bootstrap]), b"Bonn;9;\nK\xf6ln\r\n")
 

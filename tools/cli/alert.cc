@@ -35,8 +35,7 @@ struct AlertArgs {
 
 Result<std::string> file_text(const std::string& path) {
   Result<std::string> text = read_saved_text(path, 1 << 20);
-  if (text) return text;
-  return text.code() == ErrorCode::not_found ? usage(text.error().detail) : failed(text.error().detail, text.code());
+  return text ? text : usage(text.error().detail);
 }
 
 std::string age(int64_t ms) {

@@ -66,8 +66,8 @@ TEST(SavedText, AFileIsReadUpToItsLimit) {
   std::ofstream(path, std::ios::app) << 'b';
   EXPECT_THAT(read_saved_text(path, 1024).error().detail, testing::HasSubstr("larger than the limit of 1 KiB"));
   ::unlink(path.c_str());
-  EXPECT_EQ(read_saved_text(path, 1024).error().detail, path + ": No such file or directory");
-  EXPECT_EQ(read_saved_text("/", 1024).error().detail, "/: Is a directory");
+  EXPECT_EQ(read_saved_text(path, 1024).error().detail, path + " cannot be read: No such file or directory");
+  EXPECT_EQ(read_saved_text("/", 1024).error().detail, "/ cannot be read: Is a directory");
 }
 
 }  // namespace
