@@ -376,6 +376,12 @@ void PartitionLogImpl::tick(WallMillis now, bool retention) {
       if (start > contents_.active().base && contents_.active().size > 0) roll(contents_.active().records_end, now);
       Status advanced = advance_log_start(start);
       CHECK(advanced.ok(), "retention out of range", start, contents_.start);
+    } else if (const Segment& last = contents_.active();
+               last.size > 0 && last.records_end == start && !host_.offline()) {
+      // A crash has kept the log start and undone the roll, or DeleteRecords has taken all records.
+      roll(start, now);
+      drop_below(start, journal_entry(EntryKind::log_start, start, contents_.end(), {}));
+      host_.note_state_changed();
     }
   }
   store_.close_idle_files();

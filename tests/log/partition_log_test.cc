@@ -301,6 +301,24 @@ TEST(PartitionLog, AStartMakesRecordsWithoutATimestampNoYounger) {
   EXPECT_GE(s.log().log_start_offset(), 1);
 }
 
+TEST(PartitionLog, TheOnlySegmentGoesWhenItLiesBelowTheLogStart) {
+  SimLogs s("/data/log", 5);
+  s.config.file_delete_delay_ms = 1000;
+  ASSERT_TRUE(s.open().ok());
+  ASSERT_TRUE(s.make().append_as_leader(make_batch({}), 0).ok());
+  s.run(std::chrono::seconds(1));
+  s.log().set_high_watermark(1);
+  ASSERT_TRUE(s.log().advance_log_start(1).ok());
+  s.run(std::chrono::seconds(1));
+  ASSERT_TRUE(s.crash(/*power=*/false).ok());
+  s.log().set_config(s.config);
+  for (int i = 0; i < 400; ++i) s.set->tick(), s.run(std::chrono::seconds(1));
+  EXPECT_FALSE(*s.runtime->disk().exists("/data/log/t-0/00000000000000000000.log"));
+  ASSERT_TRUE(s.crash(/*power=*/true).ok());
+  EXPECT_EQ(s.log().log_start_offset(), 1);
+  EXPECT_EQ(s.log().log_end_offset(), 1);
+}
+
 TEST(PartitionLog, DeletedSegmentsStayOnTheDiskForTheirDelay) {
   SimLogs s("/data/log", 5);
   s.config.file_delete_delay_ms = 60'000;
