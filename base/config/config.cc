@@ -174,6 +174,16 @@ Result<std::string> value_as_meant(const KeyInfo& key, const Values& values, War
   return value;
 }
 
+/// Kafka also takes its assignors by the names of their classes.
+std::string assignor_names(std::string_view list) {
+  constexpr std::string_view kPackage = "org.apache.kafka.coordinator.group.assignor.", kSuffix = "Assignor";
+  std::vector<std::string> names = split_list(list);
+  for (std::string& name : names)
+    if (name.starts_with(kPackage) && name.ends_with(kSuffix))
+      name = lower_case(name.substr(kPackage.size(), name.size() - kPackage.size() - kSuffix.size()));
+  return fmt::format("{}", fmt::join(names, ","));
+}
+
 template <class T>
 void assign_of_broker(T& out, const KeyInfo& key, const Layers& layers) {
   assign(out, effective_broker_value(key, layers).value);
@@ -294,6 +304,7 @@ std::string canonical(const KeyInfo& key, std::string_view value) {
         value.remove_suffix(1);
       break;
     case ValueType::List:
+      if (key.name == "group.consumer.assignors") return assignor_names(value);
       return fmt::format("{}", fmt::join(split_list(value), ","));
     case ValueType::String:
       if (key.name == "group.consumer.migration.policy") return lower;  // the only choice whose case Kafka ignores

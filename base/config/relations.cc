@@ -42,6 +42,9 @@ class Reconciler {
 
   Status special_values() {
     if (c_.node_id < 0) c_.node_id = c_.broker_id;
+    if (c_.broker_id >= 0 && c_.broker_id != c_.node_id)
+      warnings_.push_back(
+          fmt::format("broker.id={} is ignored, because node.id={}; remove it", c_.broker_id, c_.node_id));
     if (c_.process_roles.empty()) return conflict("process.roles is empty; set it to broker, controller or both");
     if (c_.connections_max_idle_ms == 0)
       return conflict("connections.max.idle.ms is 0, which would close every connection; use -1 for no limit");

@@ -235,8 +235,8 @@ Status find_voters(io::Disk& disk, broker::NodeOptions& node) {
                "controller.quorum.bootstrap.servers=HOST:PORT,… to the controllers of that cluster");
 }
 
-/// Releases 6ccb596 and 5c46bfa took placeholders and escapes in the log directory's name literally. A node that has
-/// its data under that name must not start empty under the right one.
+/// Releases 6ccb596 and 5c46bfa took placeholders and escapes in the log directory's name literally, and ignored
+/// metadata.log.dir. A node that has its data under that name must not start empty under the right one.
 void keep_literal_log_dir(config::Values literal, config::BrokerConfig& config) {
   const auto is_formatted = [](const std::string& dir) {
     return !dir.empty() && ::access((dir + "/meta.properties").c_str(), F_OK) == 0;
@@ -265,6 +265,10 @@ Result<config::BrokerConfig> load_config(const std::string& path, const std::vec
     if (eq == std::string::npos)
       return Error(ErrorCode::invalid_argument, "config", fmt::format("'{}' is not key=value", o));
     literal[o.substr(0, eq)] = (*values)[o.substr(0, eq)] = o.substr(eq + 1);
+  }
+  if (!values->contains("log.dirs") && !values->contains("log.dir") && values->contains("metadata.log.dir")) {
+    (*values)["log.dirs"] = values->extract("metadata.log.dir").mapped();
+    literal["log.dirs"] = config::find_broker_key("log.dir")->default_text;
   }
   auto config = config::make_broker_config(*values, warnings);
   if (!config) return in_file(config.error());

@@ -382,6 +382,13 @@ class AtStart(unittest.TestCase):
         kept = format_dir(r"\u00fc")
         self.assertIn(f"{self.dir}/u00fc is formatted already", kept.stdout)
 
+    def test_the_metadata_directory_counts_if_it_is_the_only_one(self):
+        file = os.path.join(self.dir, "controller.properties")
+        with open(file, "w") as f:
+            f.write(f"node.id=1\nprocess.roles=controller\nmetadata.log.dir={self.dir}/meta\ncontroller.listener.names=CONTROLLER\n"
+                    "listeners=CONTROLLER://127.0.0.1:9093\ncontroller.quorum.voters=1@127.0.0.1:9093\n")
+        self.assertIn(f"Formatting {self.dir}/meta", run([WEIR, "format", "-t", "MkU3OEVBNTcwNTJENDM2Qk", "-c", file]).stdout)
+
     def test_a_broker_without_a_controller_does_not_start(self):
         code, output = self.start(["process.roles=broker", "controller.quorum.voters="])
         self.assertEqual(code, 1)

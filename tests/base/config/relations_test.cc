@@ -31,6 +31,17 @@ TEST(Relations, HeartbeatsFitIntoTheSessionOfAnyController) {
   EXPECT_EQ(short_session.said, "");
 }
 
+TEST(Relations, TwoIdsAreNamed) {
+  EXPECT_EQ(Reconciled({{"node.id", "1"}, {"broker.id", "2"}}).said,
+            "broker.id=2 is ignored, because node.id=1; remove it");
+}
+
+TEST(Relations, AnAssignorMayBeNamedByItsClass) {
+  const Reconciled r(
+      Values{{"group.consumer.assignors", "org.apache.kafka.coordinator.group.assignor.RangeAssignor, uniform"}});
+  EXPECT_EQ(r.config.group_consumer_assignors, (std::vector<std::string>{"range", "uniform"}));
+}
+
 TEST(Relations, AFollowerDoesNotWaitUntilItLags) {
   const Reconciled r({{"replica.fetch.wait.max.ms", "5000"}, {"replica.lag.time.max.ms", "2000"}});
   EXPECT_EQ(r.config.replica_fetch_wait_max_ms, 2000);
