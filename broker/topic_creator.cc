@@ -21,8 +21,11 @@ bool has_leaders(const replication::MetadataImage& image, const std::string& nam
 wire::CreateTopicsRequest::CreatableTopic describe(const std::string& name, const Services& node) {
   wire::CreateTopicsRequest::CreatableTopic topic;
   topic.name = name;
-  topic.num_partitions = -1;
-  topic.replication_factor = -1;
+  // As in Kafka, the controller's defaults count unless this broker has its own.
+  const config::BrokerConfig& c = node.config;
+  topic.num_partitions = c.set.contains("num.partitions") ? c.num_partitions : -1;
+  topic.replication_factor = static_cast<int16_t>(
+      c.set.contains("default.replication.factor") ? c.default_replication_factor : -1);
   // A node that is away counts: it gets its replicas when it comes back. A default factor yields to a smaller
   // cluster, and the controller adds the other replicas as brokers join.
   const auto registered = static_cast<int64_t>(node.image().brokers.size());
@@ -41,7 +44,6 @@ wire::CreateTopicsRequest::CreatableTopic describe(const std::string& name, cons
         {"min.insync.replicas", std::to_string(std::min<int32_t>(*min_isr, topic.replication_factor))});
     topic.configs.push_back({"unclean.leader.election.enable", "false"});
   };
-  const config::BrokerConfig& c = node.config;
   if (name == kOffsetsTopic) {
     coordinated(c.offsets_topic_num_partitions, c.offsets_topic_replication_factor, c.offsets_topic_segment_bytes, {});
   } else if (name == kTransactionsTopic) {

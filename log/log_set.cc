@@ -424,6 +424,11 @@ std::optional<EpochEnd> decode_end(ConstBytes cell) {
   return fields.bad ? std::nullopt : std::optional(end);
 }
 
+uint32_t LogSet::starts() const {
+  const std::vector<uint8_t> cell = read_cell(kStartsCell);
+  return cell.size() == sizeof(uint32_t) ? load_le<uint32_t>(cell.data()) : 0;
+}
+
 Uuid LogSet::directory_id() const {
   std::vector<uint8_t> cell = read_cell(kDirectoryCell);
   Uuid id;

@@ -127,6 +127,8 @@ class LogSet {
   /// Random id, drawn when the directory is created and again when partition records were lost, so that others notice
   /// the loss. Zero: memory only, or created by an older version and still complete.
   Uuid directory_id() const;
+  /// How often the directory has been opened, this time included. An older copy of it repeats numbers. 0: memory only.
+  uint32_t starts() const;
 
   /// Retention, rolling by time, producer expiry, high watermark checkpoints. Called by the node about every second;
   /// cheap when nothing is due.

@@ -18,6 +18,7 @@ namespace weir::log {
 /// Cells that record what a start found lost (format.md §9).
 inline constexpr const char* kDirectoryCell = "directory-id";
 inline constexpr const char* kJournalCell = "journal-bytes";
+inline constexpr const char* kStartsCell = "starts";
 inline constexpr const char* kIdentityCell = "journal-identity";
 inline constexpr const char* kScrubCell = "scrub";
 inline constexpr const char* kRetentionCell = "first-retention";

@@ -418,6 +418,9 @@ Status Recovery::start_journal(const JournalMark& end, bool fresh) {
   identity.now = set_.state_.incarnation;
   TRY(identity.write(disk, set_.journal_file_));
   set_.set_cell(kIdentityCell, as_bytes("1"));
+  std::array<uint8_t, sizeof(uint32_t)> starts{};
+  store_le<uint32_t>(starts.data(), set_.starts() + 1);
+  set_.set_cell(kStartsCell, starts);
   set_.state_.journal = {std::max<uint64_t>(end.sequence, 1), std::max<uint64_t>(end.entry, 1), CommitJournal::kBlock,
                          set_.runtime_.random().next() + set_.state_.incarnation};
   // Other files that name the directory (meta.properties) may have outlived its contents, so it gets a new id.

@@ -7,6 +7,7 @@
 #include "base/util/check.h"
 #include "base/util/diag.h"
 #include "replication/controller/partition_change.h"
+#include "replication/quorum/identity.h"
 
 namespace weir::replication {
 
@@ -236,6 +237,7 @@ MetadataRecords rebalance_leaders(const ControllerContext& c, size_t limit) {
 // --- requests
 
 bool lost_records(const BrokerImage& known, const wire::BrokerRegistrationRequest& r) {
+  if (has_older_directory(r.incarnation_id, known.incarnation_id)) return true;
   return !known.log_dirs.empty() && std::none_of(known.log_dirs.begin(), known.log_dirs.end(), [&](const Uuid& dir) {
     return std::find(r.log_dirs.begin(), r.log_dirs.end(), dir) != r.log_dirs.end();
   });

@@ -144,9 +144,13 @@ void Controller::enlist(const wire::BrokerRegistrationRequest& r, const Uuid& at
     if (!d || d->response.error_code != 0 || d->records.empty()) return d;
     news = fmt::format("broker {} is registered with epoch {}", r.broker_id, d->response.broker_epoch);
     if (const BrokerImage* known = c.image.broker(r.broker_id); known && lost_records(*known, r))
-      news += fmt::format(
-          "; its log directory {} is new or lost records (before: {}), so it copies its replicas from their leaders",
-          r.log_dirs.empty() ? "" : r.log_dirs[0].to_string(), known->log_dirs[0].to_string());
+      news += known->log_dirs == r.log_dirs
+                  ? "; its log directory is an older copy, so it copies its replicas from their leaders"
+                  : fmt::format(
+                        "; its log directory {} is new or lost records (before: {}), so it copies its replicas "
+                        "from their leaders",
+                        r.log_dirs.empty() ? "" : r.log_dirs[0].to_string(),
+                        known->log_dirs.empty() ? "" : known->log_dirs[0].to_string());
     return d;
   });
   if (!news.empty()) log_at_commit(std::move(news));

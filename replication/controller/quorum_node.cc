@@ -35,8 +35,8 @@ wire::UpdateFeaturesResponse kraft_version_refusal(int16_t level, const Error& w
   return r;
 }
 
-QuorumNodeOptions with_incarnation(QuorumNodeOptions options, Random& random) {
-  if (options.incarnation_id.is_zero()) options.incarnation_id = Uuid::from_random(random.next(), random.next());
+QuorumNodeOptions with_incarnation(QuorumNodeOptions options, Random& random, const log::LogSet& logs) {
+  if (options.incarnation_id.is_zero()) options.incarnation_id = draw_incarnation(random, logs.starts());
   return options;
 }
 
@@ -45,7 +45,7 @@ class Node final : public QuorumNode, private QuorumListener {
   Node(io::Runtime& runtime, log::LogSet& logs, Transport& transport, QuorumNodeOptions options)
       : runtime_(runtime),
         transport_(transport),
-        options_(with_incarnation(std::move(options), runtime.random())),
+        options_(with_incarnation(std::move(options), runtime.random(), logs)),
         publisher_(options_.cluster_id),
         driver_(runtime, logs, transport, *this,
                 {.node_id = options_.node_id,

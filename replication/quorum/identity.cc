@@ -8,6 +8,27 @@
 
 namespace weir::replication {
 
+namespace {
+
+constexpr uint32_t kCountsStarts = 0x57656972;  // the first four bytes of an id whose last four are the count
+
+uint32_t starts_in(const Uuid& id) {
+  return load_be<uint32_t>(id.bytes.data()) == kCountsStarts ? load_be<uint32_t>(&id.bytes[12]) : 0;
+}
+
+}  // namespace
+
+Uuid draw_incarnation(Random& random, uint32_t starts) {
+  Uuid id = Uuid::from_random(random.next(), random.next());
+  store_be<uint32_t>(id.bytes.data(), kCountsStarts);
+  store_be<uint32_t>(&id.bytes[12], starts);
+  return id;
+}
+
+bool has_older_directory(const Uuid& later, const Uuid& earlier) {
+  return starts_in(later) > 0 && starts_in(later) <= starts_in(earlier);
+}
+
 void ask_identity(Transport& transport, BrokerId to, Lane lane, Duration timeout,
                   std::function<void(Result<NodeIdentity>)> done) {
   constexpr int16_t kFirstWithTags = 3;

@@ -2,6 +2,7 @@
 #include <functional>
 #include <string>
 
+#include "base/util/rng.h"
 #include "base/wire/messages/api_versions.h"
 #include "replication/transport.h"
 
@@ -15,6 +16,12 @@ using NodeIdentity = wire::ApiVersionsResponse::NodeIdentity;
 /// Errors: the transport's.
 void ask_identity(Transport& transport, BrokerId to, Lane lane, Duration timeout,
                   std::function<void(Result<NodeIdentity>)> done);
+
+/// A new incarnation id, which includes LogSet::starts().
+Uuid draw_incarnation(Random& random, uint32_t starts);
+/// Whether the process `later` has a log directory from before the process `earlier` started. Releases 6ccb596 and
+/// 5c46bfa do not count their starts.
+bool has_older_directory(const Uuid& later, const Uuid& earlier);
 
 /// Why a second process with the id of a running node ends, with the next step.
 Error duplicate_node(BrokerId id);

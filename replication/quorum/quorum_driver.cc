@@ -137,6 +137,7 @@ Status QuorumDriver::start() {
   const LocalReplica self{options_.node_id, options_.directory_id, options_.bootstrap_servers.size(),
                           unchecked.has_value()};
   state_ = std::make_unique<QuorumState>(self, std::move(voters), timing, *log_view_, runtime_.random());
+  TRY_ASSIGN(const bool left_others, check_static_voters());
   for (size_t i = 0; i < self.bootstrap_servers; ++i)
     transport_.set_endpoint(bootstrap_server(i), options_.bootstrap_servers[i]);
   LogEnd had;
@@ -173,7 +174,7 @@ Status QuorumDriver::start() {
     WEIR_WARN("quorum: this node votes again although its metadata log ends at {}, as an operator decided",
               log_->log_end_offset());
     state_->readmit(out);
-  } else if (options_.readmit) {
+  } else if (options_.readmit && !left_others) {
     WEIR_WARN("quorum: `weir quorum admit` had no effect, because this node has lost no metadata");
   }
   out.high_watermark_moved = state_->high_watermark() > 0;

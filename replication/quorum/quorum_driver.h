@@ -217,6 +217,8 @@ class QuorumDriver : private log::LogListener {
   void check_own_address(const io::Endpoint& at);
   bool leads_alone() const;
   Status check_no_rival() const;
+  /// Whether the operator has let this node leave the other voters.
+  Result<bool> check_static_voters();
   void look_for_rivals();
   void on_rival(BrokerId leader);
   void check_voters_agree();

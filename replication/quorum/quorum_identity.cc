@@ -11,6 +11,7 @@ namespace weir::replication {
 namespace {
 
 constexpr const char* kRivalCell = "quorum-rival";
+constexpr const char* kOtherVotersCell = "quorum-others";  // as text: the ids of the other static voters
 constexpr BrokerId kOwnAddress = INT32_MIN + 1;  // the Transport's name for the address that others have for this node
 constexpr Duration kIdentityPatience = std::chrono::seconds(1);
 constexpr Duration kRivalsEvery = std::chrono::seconds(2);
@@ -73,6 +74,26 @@ bool QuorumDriver::leads_alone() const {
 
 Status QuorumDriver::check_no_rival() const {
   return logs_.read_cell(kRivalCell).empty() ? Status() : Status(second_cluster());
+}
+
+/// Static voters come from a file at each start. A node that became the only one would commit without the others.
+Result<bool> QuorumDriver::check_static_voters() {
+  if (state_->history().dynamic()) return false;
+  std::string others;
+  for (const Voter& v : options_.voters.all())
+    if (v.id != options_.node_id) others += fmt::format("{}{}", others.empty() ? "" : ", ", v.id);
+  const std::vector<uint8_t> before = logs_.read_cell(kOtherVotersCell);
+  if (as_string(before) == others || options_.voters.size() == 0) return false;
+  if (state_->is_only_voter() && log_->log_end_offset() > 0 && !options_.readmit)
+    return Error(
+        ErrorCode::invalid_config, "quorum",
+        fmt::format("this node's metadata comes from a cluster with other voters ({}), but its settings make it "
+                    "the only one, which would split the cluster. Name all voters in controller.quorum.voters. "
+                    "If the others are gone for good, run `weir quorum admit -c` with this node's "
+                    "server.properties",
+                    as_string(before)));
+  logs_.write_cell(kOtherVotersCell, as_bytes(others), [](const Status&) {});
+  return state_->is_only_voter();
 }
 
 /// A cluster that was down when this one was founded, or that was founded at the same time, shows only later.

@@ -23,6 +23,7 @@ class Separate(Cluster):
     def __init__(self):
         super().__init__(len(BROKERS), peer="weir")
         self.processes = {}
+        self.more = {}  # settings by node
 
     def up(self):
         pass
@@ -48,6 +49,7 @@ class Separate(Cluster):
             "advertised.listeners": f"{listener}://{self.address(me)}",
             "log.dirs": self.data(node),
             "weir.http.listeners": self.http(node).removeprefix("http://"),
+            **self.more.get(node, {}),
         }
         file = Path(f"{self.dir}/node-{node}.properties")
         file.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
@@ -143,5 +145,34 @@ def second_process_and_lost_voter():
         wait_for("all can vote", 30, lambda: not json.loads(c.weir(1, "info", "--json"))["voter_problems"])
 
 
+def old_copy_and_lone_voter():
+    """A broker's backup does not lead, and a voter does not go on alone. Automatic topics follow the broker's file."""
+    with Separate() as c:
+        c.more = {n: {"num.partitions": 1, "default.replication.factor": 2, "min.insync.replicas": 2} for n in (1, 2)}
+        c.start(*CONTROLLERS, 1, 2)
+        c.weir(1, "produce", "t", input="first\n")
+        wait_for("two replicas", 30, lambda: in_sync(c, "t") == [1, 2])
+        c.kill(1)
+        shutil.copytree(c.data(1), c.data(SPARE))
+        c.start(1)
+        wait_for("two replicas again", 30, lambda: in_sync(c, "t") == [1, 2])
+        c.weir(1, "produce", "t", input="second\n")
+        c.kill(2)
+        wait_for("one replica", 30, lambda: in_sync(c, "t") == [1])
+        c.kill(1)
+        shutil.rmtree(c.data(1))
+        shutil.move(c.data(SPARE), c.data(1))
+        c.start(1)
+        c.start(2)
+        wait_for("both replicas", 30, lambda: in_sync(c, "t") == [1, 2])
+        assert c.weir(1, "consume", "t", "-e") == "first\nsecond\n"
+
+        c.kill(4)
+        c.more[4] = {"controller.quorum.voters": f"4@{c.address(4)}"}
+        c.launch(4)
+        assert c.processes[4].wait(60) == 1
+        assert "other voters (5, 6)" in c.log_of(4)
+
+
 if __name__ == "__main__":
-    main([serve_and_grow, second_process_and_lost_voter])
+    main([serve_and_grow, second_process_and_lost_voter, old_copy_and_lone_voter])

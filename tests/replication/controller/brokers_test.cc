@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "replication/quorum/identity.h"
 #include "tests/replication/controller/controller_world.h"
 
 namespace weir::replication {
@@ -220,6 +221,24 @@ TEST(Brokers, ADirectoryIsLostWhenNoneOfTheKnownOnesComesBack) {
   EXPECT_TRUE(lost_records(known, r));
   r.log_dirs = {};
   EXPECT_TRUE(lost_records(known, r));
+}
+
+TEST(Brokers, AnOlderCopyOfADirectoryHasLostRecords) {
+  SplitMix64 random(1);
+  const auto lost = [&](const Uuid& registered, const Uuid& now) {
+    BrokerImage known;
+    wire::BrokerRegistrationRequest r;
+    known.log_dirs = r.log_dirs = {Uuid::from_random(1, 1)};
+    known.incarnation_id = registered;
+    r.incarnation_id = now;
+    return lost_records(known, r);
+  };
+  const Uuid fifth = draw_incarnation(random, 5), of_a_release = Uuid::from_random(~0ULL, ~0ULL);
+  EXPECT_FALSE(lost(fifth, draw_incarnation(random, 6)));
+  EXPECT_TRUE(lost(fifth, draw_incarnation(random, 5)));
+  EXPECT_TRUE(lost(fifth, draw_incarnation(random, 2)));
+  EXPECT_FALSE(lost(of_a_release, fifth));
+  EXPECT_FALSE(lost(fifth, of_a_release));
 }
 
 /// All nodes died at once. The first that are back must not leave the ISR to one that may never be, or without its
