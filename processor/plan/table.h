@@ -108,7 +108,8 @@ struct CsvFormat {
   bool trim_spaces = false, empty_is_null = false;
   bool allow_trailing_delimiter = true, ignore_more_fields = false, needs_all_fields = false;
   // For writing.
-  bool short_decimals = true;  // 1E+5 instead of 100000
+  bool short_decimals = false;   // 1E+5 instead of 100000.00
+  bool quotes_decimals = false;  // like texts, as in releases 6ccb596 and 5c46bfa
 };
 
 /// 'format' = 'raw' with its options.

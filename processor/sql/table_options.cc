@@ -103,7 +103,8 @@ constexpr Known kFormatOptions[] = {
     {"csv.allow-trailing-comma", nullptr, "a record may end with one more delimiter (default: `true`)"},
     {"csv.ignore-trailing-unmappable", nullptr, "fields beyond the columns are ignored"},
     {"csv.fail-on-missing-columns", nullptr, "`csv.ignore-parse-errors` skips a record with too few fields"},
-    {"csv.write-bigdecimal-in-scientific-notation", nullptr, "`1E+5` instead of `100000` (default: `true`)"},
+    {"csv.write-bigdecimal-in-scientific-notation", nullptr,
+     "`1E+5` instead of `100000.00` (default: `false`, which is what Flink does, whatever its manual says)"},
     {"csv.array-element-delimiter", kNoArrays},
     {"avro.encoding", nullptr, "`binary`"},
     {"avro.timestamp_mapping.legacy", nullptr,
@@ -316,7 +317,7 @@ Result<std::optional<Format>> bind_format(const std::vector<ast::Option>& option
     if (name == "json")
       out = JsonFormat{};
     else if (name == "csv")
-      out = CsvFormat{};
+      out = CsvFormat{.short_decimals = compiles_released_script(), .quotes_decimals = compiles_released_script()};
     else if (name == "avro")
       out = AvroFormat{};
     else if (name == "raw")

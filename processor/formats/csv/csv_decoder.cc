@@ -1,11 +1,10 @@
 #include "processor/formats/csv/csv_decoder.h"
 
 #include <algorithm>
-#include <cctype>
 
 #include "base/util/json_text.h"
-#include "base/util/utf8.h"
 #include "processor/expr/text.h"
+#include "processor/expr/utf8.h"
 
 namespace weir::processor {
 
@@ -18,7 +17,7 @@ bool is_column_name(std::string_view field, std::string_view column) {
   auto take = [](std::string_view& s) {
     while (!s.empty() && std::string_view(" _-").find(s[0]) != std::string_view::npos) s.remove_prefix(1);
     if (s.empty()) return EOF;
-    return std::tolower(static_cast<unsigned char>(std::exchange(s, s.substr(1))[0]));
+    return static_cast<int>(lower_case(take_character(s)));
   };
   for (int c; (c = take(field)) == take(column);)
     if (c == EOF) return true;
@@ -91,6 +90,7 @@ bool CsvDecoder::store(std::string_view field, Vector& out, size_t row) {
 }
 
 std::optional<Outcome> CsvDecoder::take_header(std::string_view rest) {
+  if (rest.size() == 5 && rest.starts_with("sep=") && rest[4] == format_.delimiter) return Outcome::skipped;  // Excel's
   std::optional<std::string> misplaced;
   std::string_view field;
   bool last = false;
@@ -126,7 +126,10 @@ Outcome CsvDecoder::decode(std::string_view value, size_t /*readable*/, size_t r
   for (bool last = false; !last; ++count) {
     if (count == fields_.size() && format_.ignore_more_fields) break;
     if (!take_field(rest, field, last))
-      return broken("field " + std::to_string(count + 1) + " is not quoted properly" + hint(value));
+      return broken("field " + std::to_string(count + 1) + " is not quoted properly" +
+                    (std::count(value.begin(), value.end(), *format_.quote) % 2 == 0
+                         ? hint(value)
+                         : "; `weir produce` ends a record at each line break, also inside a cell"));
     if (count == fields_.size()) {
       if (last && format_.allow_trailing_delimiter && trim_blanks(field).empty()) break;
       return broken("it has more fields than the " + std::to_string(count) + " columns" + hint(value));

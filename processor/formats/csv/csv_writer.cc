@@ -61,7 +61,7 @@ void CsvWriter::append(std::string& out, const std::vector<const Vector*>& value
       append_json_value(text, v, row, {});
       if (text[0] == '"') text = text.substr(1, text.size() - 2);
     }
-    if (v.type.is_numeric() || v.type.is_boolean())
+    if (v.type.is_numeric() || v.type.is_boolean() || (v.type.is_decimal() && !format_.quotes_decimals))
       out += text;
     else
       append_text(out, text);

@@ -547,7 +547,7 @@ struct JsonDecoder::Impl {
     if (to_utf8(value, converted)) value = converted;
     text.emplace(value);
     if (text->accept('{')) return read_exactly(record, row);
-    if (text->at_end()) return broken("it is blank");
+    if (text->at_end()) return Outcome::skipped;
     if (!text->accept('[')) return broken("it starts with neither { nor [");
     // An array gives rows only if all of it is well-formed.
     JsonReader whole(value);

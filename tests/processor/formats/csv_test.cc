@@ -41,8 +41,8 @@ TEST(Csv, ValuesAreReadAndWrittenAsFlink) {
                                                  {kBigint, "12345678910"},
                                                  {{TypeKind::float_}, "0.33333334"},
                                                  {kDouble, "0.33333333332"},
-                                                 {{TypeKind::decimal, 38, 25}, "\"1234.0000000000000000000000001\""},
-                                                 {{TypeKind::decimal, 38, 0}, "\"123400000000000000000000000001\""},
+                                                 {{TypeKind::decimal, 38, 25}, "1234.0000000000000000000000001"},
+                                                 {{TypeKind::decimal, 38, 0}, "123400000000000000000000000001"},
                                                  {kDate, "2018-10-12"},
                                                  {{TypeKind::time}, "12:12:12"},
                                                  {{TypeKind::time, 3}, "12:12:12.232"},
@@ -62,8 +62,8 @@ TEST(Csv, DelimitersQuotesAndEscapesCanBeChosen) {
   f = {};
   f.quote.reset();
   EXPECT_EQ(again(table_of(kString, f), "B,\"a b,E"), "B,\"a b,E");
-  f.short_decimals = false;
-  EXPECT_EQ(again(table_of({TypeKind::decimal, 8, 2}, f), "B,100,E"), "B,100.00,E");
+  EXPECT_EQ(again(table_of({TypeKind::decimal, 8, 2}, {.delimiter = ';'}), "B;100;E"), "B;100.00;E");
+  EXPECT_EQ(again(table_of({TypeKind::decimal, 8, 2}, {.short_decimals = true}), "B,100,E"), "B,1E+2,E");
 }
 
 TEST(Csv, BrokenRecordsAreErrorsOrSkipped) {
@@ -100,6 +100,7 @@ TEST(Csv, AHeaderIsSkippedByOptionIfItHasTheOrderOfTheColumns) {
             "error: field `f1` is no INT: \"f1\"; if this is a header, set 'csv.header' = 'true'");
   f.header = f.ignore_parse_errors = true;
   EXPECT_EQ(again(table_of(kString, f), "\uFEFFF 0,\"f1\",F_2,"), "none");
+  EXPECT_EQ(again(table_of(kString, f), "sep=,"), "none");
   EXPECT_EQ(again(table_of(kString, f), "f0,f1,x"), "f0,f1,x");
   EXPECT_EQ(again(table_of(kString, f), "f0,f2,f1"),
             "error: its header has `f2` where the table has `f1`; declare the columns in the order of the header");
