@@ -202,7 +202,7 @@ Status JobCore::resume() {
   return state_status();
 }
 
-bool JobCore::is_full() const { return graph_->stats().refused_rows > refused_before_; }
+bool JobCore::is_full() const { return graph_->stats().refused_rows > refused_before_ || graph_->has_outgrown(); }
 
 Status JobCore::state_status() const {
   if (!is_full()) return options_.disk ? options_.disk->status() : Status();

@@ -179,6 +179,7 @@ OperatorGraph::OperatorGraph(const CompiledJob& job, int64_t state_bytes_max, Re
     const TimeZone* clock = clocks_[operators_.size()];
     DiskState* its_disk = can_use_disk(job, node) ? disk : nullptr;
     const int64_t bytes = its_disk && job.state_bytes_max == 0 ? kBytesWithDisk : state_bytes_max;
+    bytes_max_.push_back(its_disk || job.released ? INT64_MAX : bytes);
     std::unique_ptr<Operator> op = make_operator(clock ? with_local_time(node) : node, bytes, its_disk);
     if (auto* rank = dynamic_cast<WindowRank*>(op.get()); rank && keeps_newest(job, node)) rank->prefer_last();
     if (const auto* scan = node.as<ScanNode>()) scans_[static_cast<size_t>(scan->input)] = op.get();
@@ -404,6 +405,12 @@ bool OperatorGraph::restore_first_version(StateReader& in) {
     if (!windows->load(in, StateVersion::first)) return false;
   }
   return true;
+}
+
+bool OperatorGraph::has_outgrown() const {
+  for (size_t n = 0; n < bytes_max_.size(); ++n)
+    if (operators_[n]->stats().state_bytes / 2 > bytes_max_[n]) return true;
+  return false;
 }
 
 OperatorStats OperatorGraph::stats() const {

@@ -74,6 +74,8 @@ class OperatorGraph {
 
   SinkRows& sink(int output) const { return *sinks_[static_cast<size_t>(output)]; }
   OperatorStats stats() const;
+  /// Whether an operator has twice its budget. They refuse only new keys, and the state of a key may grow, too.
+  bool has_outgrown() const;
 
  private:
   static constexpr int kJobClock = -1;  // in place of an input
@@ -104,6 +106,7 @@ class OperatorGraph {
   std::vector<size_t> clocked_;                       // nodes that live by the job's clock
   std::vector<Clock*> job_clocks_;
   std::vector<const TimeZone*> clocks_;                // by node; see session_clock.h
+  std::vector<int64_t> bytes_max_;                     // by node
   std::vector<int64_t> delays_;                        // by node: how far its watermark stays behind, see delays_of()
   std::vector<bool> at_ease_;                          // by node: nothing waits for its rows, see watermark()
   std::vector<std::unique_ptr<Operator>> converters_;  // of the clocks; without state

@@ -25,6 +25,7 @@ TEST(FullState, FailsEveryOperatorAndGivesNoRow) {
   };
   const std::vector<std::pair<std::string, std::string>> queries = {
       {"a", "SELECT k, COUNT(*) FROM a GROUP BY k"},
+      {"a", "SELECT 1, CHAR_LENGTH(LISTAGG(REPEAT(CAST(k AS STRING), 9))) FROM a"},
       {"a", "SELECT k, COUNT(*) FROM " + tumble + by_window},
       {"a",
        "SELECT k, COUNT(*) FROM TABLE(SESSION(TABLE a PARTITION BY k, DESCRIPTOR(et), INTERVAL '1' HOUR))" + by_window},
