@@ -256,6 +256,14 @@ class PlanDescriber {
     out_.order += 'o';
   }
 
+  /// Its conditions name its own columns; only these parts name those of its input.
+  void take(MatchNode match, const PlanNode& node, Flow& flow) {
+    const Meaning values = over(flow)(std::exchange(match.time, nullptr), std::exchange(match.partition_by, {}),
+                                      std::exchange(match.order_by, {}), std::exchange(match.values, {}));
+    keep(node, {.definition = of_(match), .values = values, .looks_rows_up = true}, flow);
+    for (size_t c = 0; c < node.types.size(); ++c) flow.columns.push_back(of_("kept", flow.rows, c));
+  }
+
   template <class Step>
   void take(Step step, const PlanNode& node, Flow& flow) {
     if constexpr (kIsAmong<Step, WindowAssignNode, UnnestNode>) {
@@ -263,11 +271,11 @@ class PlanDescriber {
       flow.rows = over(flow)(node.step.index(), flow.rows, step, zone_of_windows());
       for (size_t added = 0; flow.columns.size() < node.types.size(); ++added)
         flow.columns.push_back(of_("added", flow.rows, added));
-    } else if constexpr (kIsAmong<Step, LatestNode, WindowAggregateNode, WindowRankNode, OverNode, WindowJoinNode,
-                                  IntervalJoinNode, TemporalJoinNode, TableJoinNode, FirstRowsNode>) {
-      take_known(std::move(step), node, flow);
     } else {
-      take_unknown(of_(node.step.index(), step, node.takes_back), node, flow);
+      static_assert(kIsAmong<Step, LatestNode, WindowAggregateNode, WindowRankNode, OverNode, WindowJoinNode,
+                             IntervalJoinNode, TemporalJoinNode, TableJoinNode, FirstRowsNode>,
+                    "say what the state of this step means");
+      take_known(std::move(step), node, flow);
     }
   }
 
@@ -301,22 +309,6 @@ class PlanDescriber {
     size_t next = 0;
     for (size_t c = 0; c < node.types.size(); ++c)
       flow.columns.push_back(c >= passed || node.needed[c] ? of_("kept", flow.rows, next++) : 0);
-  }
-
-  void take_unknown(Meaning definition, const PlanNode& node, Flow& flow) {
-    std::vector<std::tuple<size_t, size_t, Meaning>> read;
-    for (size_t port = 0; port < node.inputs.size(); ++port) {
-      const std::vector<Meaning>& columns = flow_of(node.inputs[port]).columns;
-      for (size_t c = 0; c < columns.size(); ++c)
-        if (node_at(node.inputs[port]).needed[c]) read.emplace_back(port, c, columns[c]);
-    }
-    keep(node,
-         {.definition = definition,
-          .kept_types = of_(node.types, node.needed),
-          .values = of_(read),
-          .looks_rows_up = true},
-         flow);
-    for (size_t c = 0; c < node.types.size(); ++c) flow.columns.push_back(of_("kept", flow.rows, c));
   }
 
   /// Notes a state. Later steps refer to it by its number, since each state is compared by itself.

@@ -222,7 +222,7 @@ TEST(StateMatch, RanksAndFrames) {
       {{refused, "2 PRECEDING", "3 PRECEDING"}, {needs_consent, "SUM(w)", "SUM(v)"}});
 }
 
-TEST(StateMatch, StepWithoutRulesOfItsOwnNeedsTheSameFieldsAndColumns) {
+TEST(StateMatch, APatternNeedsTheSameDefinitionsOverTheSameFields) {
   const std::string script = std::string(kMatchTables) +
                              "INSERT INTO o SELECT a, b FROM i MATCH_RECOGNIZE (PARTITION BY k ORDER BY et MEASURES "
                              "A.v AS a, B.v AS b PATTERN (A B) DEFINE B AS B.v > A.v);";
@@ -234,7 +234,8 @@ TEST(StateMatch, StepWithoutRulesOfItsOwnNeedsTheSameFieldsAndColumns) {
   EXPECT_EQ(rows_after_savepoint(old, other_result), rows_after_savepoint(other_result, other_result));
   EXPECT_NE(state_mismatch(*old, *after("B.v > A.v", "B.v < A.v")), "");
   EXPECT_NE(state_mismatch(*old, *after("(A B)", "(A B{2})")), "");
-  EXPECT_NE(state_mismatch(*old, *after("v INT, w INT", "w INT, v INT")), "");
+  EXPECT_NE(state_mismatch(*old, *after("A.v AS a", "A.w AS a")), "");
+  EXPECT_EQ(state_mismatch(*old, *after("v INT, w INT", "w INT, v INT")), "");
 }
 
 TEST(StateMatch, ChangingRowsMustBeFoundAgain) {
