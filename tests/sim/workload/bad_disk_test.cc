@@ -75,6 +75,7 @@ class BadDisk : public ::testing::Test {
     world_.run_for(2s);
     for (int i = 0; i < 3; ++i) cluster_.kill(i);
     cluster_.start_all();
+    world_.run_for(3s);  // until all have registered again: the images on their disks have full ISRs, too
     return until([&] { return image(0).partition({"t", 0}) && t(0, 0).leader > 0 && all_in_sync(0); }, 30s);
   }
   /// Expects everything acknowledged to be read, in order and once.
@@ -87,7 +88,6 @@ class BadDisk : public ::testing::Test {
   /// Damages the replica that is next in line to lead, and kills the leader at the moment when that one is emptied.
   void lose_leader_during_copy() {
     ASSERT_TRUE(restart_all());
-    world_.run_for(1s);  // until the leaders are settled
     const int leader = t(0, 0).leader - 1, rotten = t(0, 0).replicas[t(0, 0).replicas[0] == leader + 1 ? 1 : 0] - 1;
     ASSERT_TRUE(fs(rotten).rot(std::string(SimCluster::kLogDir) + "/t-0/00000000000000000000.log", 100, 1).ok());
     fs(rotten).refused_suffix = log::kRepairedSuffix;  // no room to rewrite the segment
