@@ -250,6 +250,8 @@ Result<From> Parser::from_item() {
     take(), take();
     TRY_ASSIGN(out.window, window_call());
     TRY(expect(")", "after the window function"));
+  } else if (peek().kind == TokenKind::identifier && peek(1).is("(") && (peek(2).is("TABLE") || peek(3).is("=>"))) {
+    TRY_ASSIGN(out.window, window_call());
   } else if (at("(") && peek(1).is("VALUES")) {
     take(), take();
     TRY(values(out));

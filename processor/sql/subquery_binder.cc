@@ -378,8 +378,21 @@ Result<Relation> bind_lateral(const ast::Join& join, Relation in, Catalog& catal
   TRY(rename_columns(*join.with, selected));
   for (Relation::Column& c : selected) c.table = join.with->alias;
   std::move(selected.begin(), selected.end(), columns.begin());
-  return join_subquery(join.kind == ast::JoinKind::left ? JoinKind::left : JoinKind::inner, {}, std::move(in), query,
-                       catalog);
+  if (join.kind == ast::JoinKind::inner) return join_subquery(JoinKind::inner, {}, std::move(in), query, catalog);
+  // As in Flink, a single value is computed for a row without partners, too.
+  Correlation& c = query.correlation;
+  const ExprPtr otherwise = c.of_no_rows;
+  if (c.selected != 1 || c.keys.empty() || !c.always_has_row || !otherwise || otherwise->op == Op::row ||
+      is_null_by_operand(*otherwise) || compiles_released_script())
+    return join_subquery(JoinKind::left, {}, std::move(in), query, catalog);
+  columns.insert(columns.begin() + 1, {"", make_integer(1, kBoolean)});
+  ++c.selected;
+  TRY_ASSIGN(Relation out, join_subquery(JoinKind::left, {}, std::move(in), query, catalog));
+  const ExprPtr is_alone = is_null(out.columns.back().expr);
+  out.columns.pop_back();
+  ExprPtr& value = out.columns.back().expr;
+  value = make_call(Op::case_, value->type, {is_alone, otherwise, value});
+  return out;
 }
 
 }  // namespace weir::processor

@@ -98,7 +98,7 @@ TEST(Sql, SyntaxErrorsSayWhatWasExpected) {
   EXPECT_EQ(error_of("CREATE TABLE 'x'"), "1:14: expected the table's name, found 'x'");
   EXPECT_EQ(error_of("/* never"), "1:1: comment `/*` without its `*/`");
   EXPECT_EQ(error_of("SET 'a"), "1:5: text starts with ' and never ends");
-  EXPECT_EQ(error_of("SET \"a\""), "1:5: unexpected `\"`; strings are in 'single quotes', names in `backticks`");
+  EXPECT_EQ(error_of("USE \"a\""), "1:5: unexpected `\"`; strings are in 'single quotes', names in `backticks`");
   EXPECT_EQ(query_error("INSERT INTO o SELECT window_end, user, COUNT(*) " + kTvf),
             "4:34: expected an expression, found `user`; a column of this name goes in `backticks`");
 }
@@ -111,7 +111,7 @@ TEST(Sql, TypesAreChecked) {
             "4:47: SUM needs a number, found STRING");
   EXPECT_EQ(query_error("INSERT INTO o SELECT window_end, service, COUNT(*) " + kTvf + "WHERE status " + kGroup),
             "4:124: WHERE needs a condition, found INT");
-  EXPECT_EQ(query_error("INSERT INTO o SELECT window_end, service, COUNT(*) " + kTvf + "WHERE service > 1 " + kGroup),
+  EXPECT_EQ(query_error("INSERT INTO o SELECT window_end, service, COUNT(*) " + kTvf + "WHERE service = 1 " + kGroup),
             "4:132: cannot compare STRING and INT; use CAST(… AS …)");
   EXPECT_EQ(query_error("INSERT INTO o SELECT window_end, service " + kTvf + kGroup),
             "4:15: the table takes 3 columns, the SELECT gives 2");

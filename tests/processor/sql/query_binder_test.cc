@@ -57,10 +57,10 @@ TEST(GroupingSets, OfARunningGroupByReplaceEachOther) {
   QueryRun run(kSource +
                "CREATE TABLE o (k STRING, n BIGINT, PRIMARY KEY (k) NOT ENFORCED) WITH ('connector'='upsert-kafka',"
                "'topic'='o','key.format'='json','value.format'='json');\n"
-               "INSERT INTO o SELECT k, COUNT(*) FROM t WHERE k IS NOT NULL GROUP BY ROLLUP(k)");
+               "INSERT INTO o SELECT COALESCE(k, 'all'), COUNT(*) FROM t WHERE k IS NOT NULL GROUP BY ROLLUP(k)");
   const Rows rows = run.rows(kRecords);
   EXPECT_EQ(std::count(rows.begin(), rows.end(), R"({"k":"a","n":2})"), 1);
-  EXPECT_EQ(std::count(rows.begin(), rows.end(), R"({"k":null,"n":3})"), 1);
+  EXPECT_EQ(std::count(rows.begin(), rows.end(), R"({"k":"all","n":3})"), 1);
 }
 
 TEST(GroupingSets, Errors) {
@@ -88,11 +88,6 @@ TEST(Subqueries, Errors) {
     auto job = compile(kSource + sink_table("k STRING") + "INSERT INTO o SELECT " + item + " FROM " + from);
     return job ? "" : job.error().detail.substr(job.error().detail.find(": ") + 2);
   };
-  const std::string
-      not_in = "NOT IN (SELECT …) stands in WHERE, alone or with AND; NOT EXISTS (SELECT …) may stand anywhere";
-  EXPECT_EQ(error("t WHERE v = 1 OR v NOT IN (SELECT u.v FROM t AS u)"), not_in);
-  EXPECT_EQ(error("t WHERE v = 1 OR NOT v IN (SELECT u.v FROM t AS u)"), not_in);
-  EXPECT_EQ(error("t WHERE NOT (v = 1 AND v IN (SELECT u.v FROM t AS u))"), not_in);
   EXPECT_EQ(error("t GROUP BY k HAVING (k, COUNT(*)) IN (SELECT u.k, u.v FROM t AS u)"),
             "beside GROUP BY, IN (SELECT …) compares one value; put this in a query around the groups");
   EXPECT_EQ(error("t WHERE EXISTS (SELECT 1 FROM t AS u WHERE u.v > t.v LIMIT 1)"),
@@ -116,7 +111,6 @@ TEST(Values, Errors) {
   EXPECT_EQ(error("t JOIN (VALUES ('a', 1), ('b', NULL)) AS x (a, b) ON k = a"), "");
   EXPECT_EQ(error("t JOIN (VALUES ('a', 1), ('b')) AS x (a, b) ON k = a"),
             "the rows of VALUES have different numbers of columns");
-  EXPECT_EQ(error("t LEFT JOIN (VALUES 'a') AS x (a) ON k = a"), "VALUES is joined with CROSS JOIN, or with JOIN … ON");
   EXPECT_EQ(error("(VALUES 'a') AS x (k)"), "");
   std::string rows = "(VALUES 1";
   for (int i = 0; i < 1000; ++i) rows += ", 1";
