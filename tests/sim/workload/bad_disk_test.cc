@@ -88,10 +88,15 @@ class BadDisk : public ::testing::Test {
   /// Damages the replica that is next in line to lead, and kills the leader at the moment when that one is emptied.
   void lose_leader_during_copy() {
     ASSERT_TRUE(restart_all());
-    const int leader = t(0, 0).leader - 1, rotten = t(0, 0).replicas[t(0, 0).replicas[0] == leader + 1 ? 1 : 0] - 1;
-    ASSERT_TRUE(fs(rotten).rot(std::string(SimCluster::kLogDir) + "/t-0/00000000000000000000.log", 100, 1).ok());
+    // A new controller would prefer whichever replica it hears from first.
+    PartitionId p = 0;
+    while (p < kPartitions && cluster_.node(t(p, 0).leader - 1)->services().quorum.is_leader()) ++p;
+    ASSERT_LT(p, kPartitions);
+    const int leader = t(p, 0).leader - 1, rotten = t(p, 0).replicas[t(p, 0).replicas[0] == leader + 1 ? 1 : 0] - 1;
+    const std::string file = std::string(SimCluster::kLogDir) + "/t-" + std::to_string(p) + "/00000000000000000000.log";
+    ASSERT_TRUE(fs(rotten).rot(file, 100, 1).ok());
     fs(rotten).refused_suffix = log::kRepairedSuffix;  // no room to rewrite the segment
-    const auto* replica = cluster_.node(rotten)->services().replicas.find({"t", 0});
+    const auto* replica = cluster_.node(rotten)->services().replicas.find({"t", p});
     ASSERT_TRUE(world_.run_until([&] { return replica->log_end_offset() == 0; }));
     cluster_.kill(leader);
   }
