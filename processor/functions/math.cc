@@ -105,7 +105,7 @@ void round_decimal(FunctionCall& c) {
   c.rows.each([&](size_t i) {
     c.out.null[i] = in.null[i] || (c.in.size() > 1 && c.in[1]->null[i]);
     if (c.out.null[i]) return;
-    const int64_t places = c.in.size() > 1 ? c.in[1]->ints[i] : 0;
+    const int64_t places = c.in.size() > 1 ? std::max<int64_t>(c.in[1]->ints[i], -2 * kDecimalDigitsMax) : 0;
     Int128 v = load_decimal(in.strings[i]);
     int64_t have = in.type.scale;
     if (places < have) v = without_digits<kHow>(v, have - places), have = places;
