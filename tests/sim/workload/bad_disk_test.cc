@@ -88,7 +88,12 @@ class BadDisk : public ::testing::Test {
   /// Damages the replica that is next in line to lead, and kills the leader at the moment when that one is emptied.
   void lose_leader_during_copy() {
     ASSERT_TRUE(restart_all());
-    // A new controller would prefer whichever replica it hears from first.
+    // The leader must not be the controller, whose successor would prefer the replica that it hears from first.
+    const int first = t(0, 0).leader - 1;
+    cluster_.kill(first);
+    world_.run_for(3s);
+    cluster_.start(first);
+    world_.run_for(5s);
     PartitionId p = 0;
     while (p < kPartitions && cluster_.node(t(p, 0).leader - 1)->services().quorum.is_leader()) ++p;
     ASSERT_LT(p, kPartitions);
