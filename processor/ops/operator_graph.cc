@@ -179,7 +179,8 @@ OperatorGraph::OperatorGraph(const CompiledJob& job, int64_t state_bytes_max, Re
     const TimeZone* clock = clocks_[operators_.size()];
     DiskState* its_disk = can_use_disk(job, node) ? disk : nullptr;
     const int64_t bytes = its_disk && job.state_bytes_max == 0 ? kBytesWithDisk : state_bytes_max;
-    bytes_max_.push_back(its_disk || job.released ? INT64_MAX : bytes);
+    const bool aggregates = node.as<WindowAggregateNode>() || node.as<OverNode>();
+    bytes_max_.push_back(aggregates && !its_disk && !job.released ? bytes : INT64_MAX);
     std::unique_ptr<Operator> op = make_operator(clock ? with_local_time(node) : node, bytes, its_disk);
     if (auto* rank = dynamic_cast<WindowRank*>(op.get()); rank && keeps_newest(job, node)) rank->prefer_last();
     if (const auto* scan = node.as<ScanNode>()) scans_[static_cast<size_t>(scan->input)] = op.get();

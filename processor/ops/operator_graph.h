@@ -74,7 +74,7 @@ class OperatorGraph {
 
   SinkRows& sink(int output) const { return *sinks_[static_cast<size_t>(output)]; }
   OperatorStats stats() const;
-  /// Whether an operator has twice its budget. They refuse only new keys, and the state of a key may grow, too.
+  /// Whether aggregates take twice their budget. Only new keys are refused, and the state of a key may grow, too.
   bool has_outgrown() const;
 
  private:
