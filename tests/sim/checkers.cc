@@ -70,6 +70,7 @@ void Checkers::check() {
 
 void Checkers::check_node(int i) {
   broker::Services& s = cluster_.node(i)->services();
+  std::set<const Seen*> held;
   for (replication::Partition* p : s.replicas.all()) {
     const TopicPartition& tp = p->tp();
     const LeaderEpoch epoch = p->leader_epoch();
@@ -87,6 +88,7 @@ void Checkers::check_node(int i) {
                               tp.to_string(), i + 1, start, lso, hw, p->log().durable_offset(), end));
     }
     Seen& seen = watermarks_[{i, p->topic_id(), tp.partition}];
+    held.insert(&seen);
     if (start > seen.log_start && ledger_.has_retention(tp))
       ledger_.check_retention(tp, start, latest_wall_ + kSlackMs);
     // A follower that has nothing in common with its leader; it may have fetched records already.
@@ -107,6 +109,9 @@ void Checkers::check_node(int i) {
     }
     seen = {cluster_.life(i), hw, epoch, seen.life == cluster_.life(i) ? seen.damages : 0, start};
   }
+  // A replica that was reassigned away is deleted. If it returns, it is a new one, which may lead by the next check.
+  for (auto& [key, seen] : watermarks_)
+    if (std::get<0>(key) == i && !held.contains(&seen)) seen.high_watermark = 0;
   const replication::QuorumView q = s.quorum.view();
   if (std::string_view(q.role) == "leader") {
     auto [it, made] = quorum_leaders_.try_emplace(q.epoch, i);
