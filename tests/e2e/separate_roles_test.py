@@ -148,7 +148,8 @@ def second_process_and_lost_voter():
 def old_copy_and_lone_voter():
     """A broker's backup does not lead, and a voter does not go on alone. Automatic topics follow the broker's file."""
     with Separate() as c:
-        c.more = {n: {"num.partitions": 1, "default.replication.factor": 2, "min.insync.replicas": 2} for n in (1, 2)}
+        c.more = {n: {"min.insync.replicas": 2} for n in CONTROLLERS}
+        c.more |= {n: {"min.insync.replicas": 2, "default.replication.factor": 2} for n in (1, 2)}
         c.start(*CONTROLLERS, 1, 2)
         c.weir(1, "produce", "t", input="first\n")
         wait_for("two replicas", 30, lambda: in_sync(c, "t") == [1, 2])
