@@ -15,7 +15,7 @@ endif()
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(weir)
 
-foreach(folder base log replication broker processor web broker/main tools)
+foreach(folder base log replication broker processor web tools tools/weir)
   add_subdirectory(${folder})
 endforeach()
 if(WEIR_TESTS)

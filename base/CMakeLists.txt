@@ -1,6 +1,6 @@
 find_library(WEIR_ISAL isal REQUIRED)
 find_library(WEIR_XXHASH xxhash REQUIRED)
-weir_library(weir_util DIRS util DEPS ${WEIR_ISAL} ${WEIR_XXHASH})
+weir_library(weir_util DIRS util text DEPS ${WEIR_ISAL} ${WEIR_XXHASH})
 configure_file(util/version.cc.in version.cc @ONLY)
 target_sources(weir_util PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/version.cc)
 weir_library(weir_io DIRS io DEPS weir_util)
@@ -8,6 +8,7 @@ weir_library(weir_wire DIRS wire COLD wire/messages wire/records DEPS weir_util 
 find_library(WEIR_RE2 re2 REQUIRED)
 weir_library(weir_config COLD config DEPS weir_util ${WEIR_RE2})
 weir_library(weir_metrics DIRS metrics DEPS weir_util)
+weir_library(weir_service DIRS service DEPS weir_io weir_wire weir_config weir_metrics)
 find_path(WEIR_LIBCURL_INCLUDE curl/curl.h REQUIRED)  # the library itself is loaded at its first use
 weir_library(weir_http COLD http DEPS weir_util ${WEIR_RE2} dl)
 target_include_directories(weir_http SYSTEM PUBLIC ${WEIR_LIBCURL_INCLUDE})

@@ -23,8 +23,8 @@ target_link_libraries(weir_bench_uring PRIVATE weir_util uring)
 add_subdirectory(load)
 weir_bench(weir_bench_log SOURCES micro/log_bench.cc DEPS weir_log weir_io_backends)
 weir_bench(weir_bench_window SOURCES micro/window_bench.cc DEPS weir_processor)
-weir_bench(weir_bench_promql SOURCES micro/promql_bench.cc DEPS weir_processor)
-weir_bench(weir_bench_series SOURCES micro/series_bench.cc DEPS weir_processor)
+weir_bench(weir_bench_promql SOURCES micro/promql_bench.cc DEPS weir_series)
+weir_bench(weir_bench_series SOURCES micro/series_bench.cc DEPS weir_series)
 add_executable(weir_bench_state EXCLUDE_FROM_ALL micro/state_bench.cc)  # not Google Benchmark either
 target_link_libraries(weir_bench_state PRIVATE weir_processor)
 

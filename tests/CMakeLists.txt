@@ -1,4 +1,4 @@
-weir_test(weir_util_tests DIRS base/util DEPS weir_util)
+weir_test(weir_util_tests DIRS base/util base/text DEPS weir_util)
 weir_test(weir_wire_tests DIRS base/wire DEPS weir_wire)
 weir_test(weir_config_tests DIRS base/config base/metrics DEPS weir_config weir_metrics)
 weir_test(weir_http_tests DIRS base/http DEPS weir_http)
@@ -6,20 +6,21 @@ if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/sim/CMakeLists.txt)
   add_subdirectory(sim)
 endif()
 weir_test(weir_io_tests DIRS base/io SOURCES base/io/backend.cc DEPS weir_sim_io weir_io_backends weir_io)
-weir_test(weir_log_tests DIRS log SOURCES base/io/backend.cc log/log_life.cc DEPS weir_log weir_sim_io weir_io_backends
+weir_test(weir_log_tests DIRS log log/journal log/segment log/partition log/recovery log/upkeep SOURCES base/io/backend.cc log/log_life.cc DEPS weir_log weir_sim_io weir_io_backends
   LONG CompactedLog.Hurries* InterruptedCompaction.*)
 weir_test(weir_replication_tests DIRS replication/quorum replication/metadata replication/controller replication/decider replication/partition
   DEPS weir_replication weir_sim_io OPTIMIZE LONG QuorumRandom.* Replicas.NothingAcknowledgedIsLost*)
-weir_test(weir_processor_tests DIRS processor processor/sql processor/plan processor/expr processor/aggregates processor/functions processor/formats processor/formats/json processor/formats/avro processor/ops processor/state processor/job processor/series processor/promql sql DEPS weir_processor zstd ${WEIR_SIMDJSON})
+weir_test(weir_processor_tests DIRS processor processor/sql processor/plan processor/expr processor/aggregates processor/functions processor/formats processor/formats/json processor/formats/avro processor/ops processor/state processor/job sql DEPS weir_processor zstd ${WEIR_SIMDJSON})
 weir_test(weir_sinks_tests DIRS processor/sinks DEPS weir_sinks)
-weir_test(weir_alert_tests DIRS processor/alert DEPS weir_alert LONG Detectors.FindTheAnomalies*)
-add_subdirectory(processor/alert)
+weir_test(weir_series_tests DIRS processor/monitor/series processor/monitor/promql DEPS weir_series zstd ${WEIR_SIMDJSON})
+weir_test(weir_alert_tests DIRS processor/monitor/alert processor/monitor/notify DEPS weir_monitor LONG Detectors.FindTheAnomalies*)
+add_subdirectory(processor/monitor/alert)
 add_subdirectory(sql)
 add_subdirectory(promql)
 add_subdirectory(docs)
 weir_test(weir_broker_tests DIRS broker broker/net broker/api broker/group broker/share broker/txn DEPS weir_broker weir_sim)
-weir_test(weir_jobs_tests DIRS broker/main broker/main/jobs DEPS weir_jobs)
-weir_test(weir_monitor_tests DIRS broker/main/monitor broker/main/events DEPS weir_main weir_sim OPTIMIZE
+weir_test(weir_jobs_tests DIRS processor/host broker/local broker/status DEPS weir_jobs weir_sim)
+weir_test(weir_monitor_tests DIRS processor/monitor/ingest processor/monitor/host broker/events DEPS weir_monitor weir_sim OPTIMIZE
   LONG AlertFailover.* AlertHost.Failovers* EventStore.NoUpdateIsLost*)
 weir_test(weir_fetch_tests DIRS broker/fetch SOURCES broker/fetch/replica_cluster.cc DEPS weir_broker weir_sim_io)
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/web/CMakeLists.txt)

@@ -3,7 +3,7 @@
 #include <memory>
 #include <string_view>
 
-#include "web/routes.h"
+#include "web/http/routes.h"
 
 namespace weir::web {
 

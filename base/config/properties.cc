@@ -6,8 +6,8 @@
 
 #include <fmt/format.h>
 
-#include "base/util/saved_text.h"
-#include "base/util/utf8.h"
+#include "base/text/saved_text.h"
+#include "base/text/utf8.h"
 
 namespace weir::config {
 namespace {

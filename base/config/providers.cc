@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
-#include "base/util/saved_text.h"
+#include "base/text/saved_text.h"
 
 namespace weir::config {
 namespace {

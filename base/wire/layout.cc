@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
-#include "base/util/json_text.h"
+#include "base/text/json_text.h"
 
 namespace weir::wire {
 namespace {

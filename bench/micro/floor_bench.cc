@@ -12,7 +12,7 @@
 
 #include "base/util/crc32c.h"
 #include "bench/micro/bench_support.h"
-#include "log/staging_copy.h"
+#include "log/journal/staging_copy.h"
 
 namespace weir::bench {
 namespace {

@@ -10,10 +10,10 @@
 #include "base/io/backends/make_runtime.h"
 #include "base/io/thread_runtime.h"
 #include "base/wire/record_batch.h"
-#include "log/commit_journal.h"
+#include "log/journal/commit_journal.h"
 #include "log/log_set.h"
-#include "log/offset_index.h"
-#include "log/time_index.h"
+#include "log/segment/offset_index.h"
+#include "log/segment/time_index.h"
 
 namespace weir::log {
 namespace {

@@ -1,8 +1,8 @@
 // Queries over 24 hours of 100 series with a sample each 10 s, as a dashboard sends them: 1,440 steps of a minute.
 #include <benchmark/benchmark.h>
 
-#include "processor/promql/query.h"
-#include "processor/promql/value_text.h"
+#include "processor/monitor/promql/query.h"
+#include "processor/monitor/promql/value_text.h"
 #include "tests/promql/series_list.h"
 
 namespace weir::processor::promql {

@@ -6,8 +6,8 @@
 #include <fstream>
 
 #include "base/util/rng.h"
-#include "processor/series/metric_record.h"
-#include "processor/series/record_reader.h"
+#include "processor/monitor/series/metric_record.h"
+#include "processor/monitor/series/record_reader.h"
 
 namespace weir::processor {
 namespace {

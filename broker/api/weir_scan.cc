@@ -1,5 +1,5 @@
+#include "base/service/scan_service.h"
 #include "broker/api/handlers.h"
-#include "broker/scan_service.h"
 
 namespace weir::broker {
 

@@ -3,7 +3,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/util/utf8.h"
+#include "base/text/utf8.h"
 
 /// Positions in UTF-8 text, counted in characters (code points).
 namespace weir::processor {

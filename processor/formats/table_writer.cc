@@ -2,8 +2,8 @@
 
 #include <utility>
 
+#include "base/text/json_text.h"
 #include "base/util/diag.h"
-#include "base/util/json_text.h"
 #include "processor/formats/avro/avro_format.h"
 #include "processor/formats/csv/csv_writer.h"
 #include "processor/formats/json/change_events.h"

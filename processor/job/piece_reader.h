@@ -5,12 +5,12 @@
 #include <string_view>
 #include <vector>
 
+#include "base/service/shared_records.h"
 #include "base/util/types.h"
 #include "base/wire/record_batch.h"
 #include "processor/expr/evaluator.h"
 #include "processor/formats/table_reader.h"
 #include "processor/job/record_range.h"
-#include "processor/job/shared_records.h"
 #include "processor/plan/plan.h"
 
 namespace weir::processor {

@@ -1,6 +1,6 @@
 #include <fmt/format.h>
 
-#include "base/util/json_text.h"
+#include "base/text/json_text.h"
 #include "processor/sinks/http_status.h"
 #include "processor/sinks/target.h"
 

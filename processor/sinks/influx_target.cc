@@ -1,6 +1,6 @@
 #include <fmt/format.h>
 
-#include "base/util/url_text.h"
+#include "base/text/url_text.h"
 #include "processor/sinks/http_status.h"
 #include "processor/sinks/row_point.h"
 #include "processor/sinks/target.h"

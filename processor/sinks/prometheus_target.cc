@@ -2,8 +2,8 @@
 
 #include <cstdlib>
 
-#include "processor/series/metric_record.h"
-#include "processor/series/protobuf_message.h"
+#include "processor/monitor/ingest/protobuf_message.h"
+#include "processor/monitor/series/metric_record.h"
 #include "processor/sinks/http_status.h"
 #include "processor/sinks/row_point.h"
 #include "processor/sinks/target.h"

@@ -1,7 +1,7 @@
 #include "processor/sinks/target.h"
 
+#include "base/text/secret_file.h"
 #include "base/util/diag.h"
-#include "base/util/secret_file.h"
 #include "processor/sql/passwords.h"
 
 namespace weir::processor {

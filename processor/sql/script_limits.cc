@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "base/util/saved_text.h"
+#include "base/text/saved_text.h"
 #include "processor/sql/lexer.h"
 
 namespace weir::processor {

@@ -43,12 +43,12 @@ def source(*names):
 
 def page_lists_the_source():
     """Every path that the routing code names begins a route of the page."""
-    routing = source("web/routes.cc", "web/alert_routes.cc", "web/event_routes.cc", "web/prom/prom_api.cc", "processor/promql/api.h",
-                     "processor/alert/alert_api.cc", "broker/main/monitor/query_api.cc", "broker/main/monitor/rule_tests.cc")
+    routing = source("web/http/routes.cc", "web/alert_routes.cc", "web/event_routes.cc", "web/prom/prom_api.cc", "processor/monitor/promql/api.h",
+                     "processor/monitor/host/alert_api.cc", "processor/monitor/host/query_api.cc", "processor/monitor/host/rule_tests.cc")
     named = set(re.findall(r'"(/[a-z-][\w/-]+)"', routing)) - {"/snapshot"}
-    named |= {"/v1/" + name for name in re.findall(r'what == "(\w+)"', source("web/routes.cc"))}
-    named |= {"/api/v1/" + name for name in re.findall(r'path == "(\w[\w/]+)"', source("processor/promql/api.cc"))}
-    named |= set(re.findall(r'"((?:GET|POST|DELETE) /[\w/]+)"', source("processor/alert/alert_api.cc")))
+    named |= {"/v1/" + name for name in re.findall(r'what == "(\w+)"', source("web/http/routes.cc"))}
+    named |= {"/api/v1/" + name for name in re.findall(r'path == "(\w[\w/]+)"', source("processor/monitor/promql/api.cc"))}
+    named |= set(re.findall(r'"((?:GET|POST|DELETE) /[\w/]+)"', source("processor/monitor/host/alert_api.cc")))
     assert len(named) > 40, f"only {len(named)} paths were found: has the routing code moved?"
     listed = [text for method, path, _ in ROUTES for text in (path, f"{method} {path}")]
     missing = sorted(name for name in named if not any((text + "/").startswith(name.rstrip("/") + "/") for text in listed))

@@ -14,5 +14,5 @@ weir_fuzz(fuzz_coordinator_record SOURCES coordinator_record_fuzz.cc DEPS weir_w
 weir_fuzz(fuzz_wire_response SOURCES wire_response_fuzz.cc DEPS weir_wire)
 weir_fuzz(fuzz_record_batch SOURCES record_batch_fuzz.cc DEPS weir_wire)
 weir_fuzz(fuzz_metadata_record SOURCES metadata_record_fuzz.cc DEPS weir_wire)
-weir_fuzz(fuzz_metrics SOURCES metrics_fuzz.cc DEPS weir_processor)
-weir_fuzz(fuzz_promql SOURCES promql_fuzz.cc DEPS weir_processor)
+weir_fuzz(fuzz_metrics SOURCES metrics_fuzz.cc DEPS weir_monitor)
+weir_fuzz(fuzz_promql SOURCES promql_fuzz.cc DEPS weir_series)

@@ -3,9 +3,9 @@
 #include <cstdint>
 
 #include "base/util/check.h"
-#include "processor/series/exposition_reader.h"
-#include "processor/series/otlp.h"
-#include "processor/series/remote_write.h"
+#include "processor/monitor/ingest/exposition_reader.h"
+#include "processor/monitor/ingest/otlp.h"
+#include "processor/monitor/ingest/remote_write.h"
 
 using weir::Status;
 using namespace weir::processor;

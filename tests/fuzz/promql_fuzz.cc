@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "base/util/check.h"
-#include "processor/promql/query.h"
+#include "processor/monitor/promql/query.h"
 #include "tests/promql/series_list.h"
 
 using namespace weir::processor;

@@ -15,7 +15,7 @@
 #include "base/wire/record_batch.h"
 #include "log/faults.h"
 #include "log/log_set.h"
-#include "log/log_set_impl.h"
+#include "log/set/log_set_impl.h"
 #include "tests/sim/sim_node.h"
 #include "tests/sim/sim_runtime.h"
 #include "tests/sim/sim_world.h"

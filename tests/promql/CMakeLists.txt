@@ -1,6 +1,6 @@
-# The same queries on the same samples in Prometheus and in processor/promql; see README.md.
+# The same queries on the same samples in Prometheus and in processor/monitor/promql; see README.md.
 add_executable(weir_promql_run run_queries.cc)
-target_link_libraries(weir_promql_run PRIVATE weir_processor)
+target_link_libraries(weir_promql_run PRIVATE weir_series)
 weir_pch(weir_promql_run)
 find_program(WEIR_PYTHON NAMES python3 PATHS /usr/bin NO_DEFAULT_PATH)
 if(WEIR_PYTHON)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs generated queries on the same samples in Prometheus and in processor/promql, and compares the results.
+"""Runs generated queries on the same samples in Prometheus and in processor/monitor/promql, and compares the results.
 
     compare_test.py RUN_QUERIES [--seed N] [--count N] [--query TEXT]
 

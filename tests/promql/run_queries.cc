@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "base/util/json_text.h"
-#include "processor/promql/query.h"
-#include "processor/promql/value_text.h"
+#include "base/text/json_text.h"
+#include "processor/monitor/promql/query.h"
+#include "processor/monitor/promql/value_text.h"
 #include "tests/promql/series_list.h"
 
 namespace {

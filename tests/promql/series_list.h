@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "processor/series/series.h"
+#include "processor/monitor/series/series.h"
 
 namespace weir::processor::promql {
 

@@ -1,17 +1,17 @@
 #include "tests/sim/mutations.h"
 
 #include "broker/faults.h"
-#include "broker/main/jobs/faults.h"
-#include "broker/main/monitor/faults.h"
 #include "log/faults.h"
 #include "processor/faults.h"
+#include "processor/host/faults.h"
+#include "processor/monitor/host/faults.h"
 #include "replication/faults.h"
 
 namespace weir::sim {
 namespace {
 
-constexpr const char* kCompactionTest = "tests/log/compactor_test.cc";
-constexpr const char* kAlertTest = "tests/broker/main/monitor/alert_host_test.cc";
+constexpr const char* kCompactionTest = "tests/log/upkeep/compactor_test.cc";
+constexpr const char* kAlertTest = "tests/processor/monitor/host/alert_host_test.cc";
 
 }  // namespace
 
@@ -50,7 +50,7 @@ const std::vector<Mutation>& mutations() {
       {"skip-truncate-journal", "a truncation is not journaled",
        +[]() -> bool& { return log::mutations().skip_truncate_journal; }},
       {"ignore-group-chain", "recovery takes any group with a good checksum and the right sequence",
-       +[]() -> bool& { return log::mutations().ignore_group_chain; }, "tests/log/commit_journal_test.cc"},
+       +[]() -> bool& { return log::mutations().ignore_group_chain; }, "tests/log/journal/commit_journal_test.cc"},
       {"recycle-before-sync", "journal space is reused before the segments are synced",
        +[]() -> bool& { return log::mutations().recycle_before_sync; }},
       {"compact-newest", "compaction removes the last record of a key, too",

@@ -7,7 +7,7 @@
 #include "base/util/check.h"
 #include "base/util/diag.h"
 #include "broker/services.h"
-#include "log/segment_files.h"
+#include "log/segment/segment_files.h"
 #include "tests/sim/sim_net.h"
 
 namespace weir::sim {

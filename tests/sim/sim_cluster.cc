@@ -5,7 +5,7 @@
 #include "base/util/check.h"
 #include "base/util/diag.h"
 #include "broker/log_dir.h"
-#include "broker/main/jobs/job_host.h"
+#include "processor/host/job_host.h"
 #include "tests/sim/sim_runtime.h"
 
 namespace weir::sim {

@@ -63,7 +63,7 @@ def long_lines():
 
 
 def test_names():
-    """tests/log/offset_index_test.cc belongs to log/offset_index.{h,cc}."""
+    """tests/log/segment/offset_index_test.cc belongs to log/offset_index.{h,cc}."""
     for path in walk(("_test.cc",)):
         inside = path[len("tests/"):]
         if not path.startswith("tests/") or inside.split("/")[0] in ("sim", "golden", "sql", "e2e", "fuzz", "tidy"):

@@ -18,7 +18,7 @@ def output(*words, code=0):
 
 
 def test_weir_has_no_simulator_and_no_writable_switch():
-    """Every set of switches is read-only data. One that is missing from broker/main/switches_off.cc is not."""
+    """Every set of switches is read-only data. One that is missing from tools/weir/switches_off.cc is not."""
     symbols = output("nm", "--demangle", WEIR)
     assert "weir::sim::" not in symbols
     switches = re.findall(r" (\w) (weir::[\w:]+::g_(?:\w*faults|mutations))$", symbols, re.M)

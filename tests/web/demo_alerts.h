@@ -1,7 +1,7 @@
 #pragma once
 #include <string>
 
-#include "web/backend.h"
+#include "base/service/backend.h"
 
 namespace weir::web {
 

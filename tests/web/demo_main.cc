@@ -14,9 +14,9 @@
 #include <random>
 #include <thread>
 
+#include "broker/status/event_log.h"
 #include "tests/web/demo_alerts.h"
-#include "web/event_log.h"
-#include "web/server.h"
+#include "web/http/server.h"
 
 namespace weir::web {
 namespace {

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <functional>
 
-#include "web/loop.h"
+#include "web/live/loop.h"
 
 namespace weir::web {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "web/backend.h"
+#include "base/service/backend.h"
 
 namespace weir::web {
 

@@ -8,7 +8,7 @@
 #include <type_traits>
 #include <typeindex>
 
-#include "web/views.h"
+#include "base/service/views.h"
 
 namespace weir::web {
 namespace {
@@ -55,7 +55,7 @@ class TypeScript {
 
   std::map<std::type_index, std::string> names_;
   std::string out_ =
-      "// Generated from web/views.h: WEIR_WRITE_DOCS=1 weir_web_tests --gtest_filter='Types.*'\n"
+      "// Generated from base/service/views.h: WEIR_WRITE_DOCS=1 weir_web_tests --gtest_filter='Types.*'\n"
       "/** null: not known, shown as \"–\". */\n"
       "export type Maybe<T> = T | null;\n"
       "/** o in order, u under-replicated, m fewer in sync than min.insync.replicas, l without leader. */\n"

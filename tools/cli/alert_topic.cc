@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
-#include "broker/main/monitor/alert_log.h"
-#include "broker/main/monitor/promql_expressions.h"
-#include "processor/alert/json_fields.h"
+#include "processor/monitor/alert/json_fields.h"
+#include "processor/monitor/host/alert_log.h"
+#include "processor/monitor/host/promql_expressions.h"
 #include "tools/cli/session.h"
 
 namespace weir::cli {

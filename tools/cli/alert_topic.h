@@ -3,7 +3,7 @@
 #include <set>
 #include <string>
 
-#include "processor/alert/alert_api.h"
+#include "processor/monitor/host/alert_api.h"
 #include "tools/cli/state_topic.h"
 
 namespace weir::cli {

@@ -7,11 +7,11 @@
 
 #include <fmt/format.h>
 
+#include "base/text/json_writer.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/session.h"
 #include "tools/client/consumer.h"
 #include "tools/client/producer.h"
-#include "web/json_writer.h"
 
 /// `weir bench`: measures rates and latencies with our own client, one batch in flight per producer. To compare Weir
 /// with other brokers, see bench/.

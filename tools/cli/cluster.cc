@@ -10,11 +10,11 @@
 
 #include <fmt/format.h>
 
+#include "base/text/shell_word.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/session.h"
 #include "tools/cluster/known_clusters.h"
 #include "tools/cluster/node_settings.h"
-#include "tools/cluster/shell_word.h"
 
 /// `weir cluster`: runs nodes as processes on this machine. tools/cluster/README.md describes the files in DIR.
 namespace weir::cli {

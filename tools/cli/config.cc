@@ -2,13 +2,13 @@
 
 #include <fmt/format.h>
 
+#include "base/text/json_writer.h"
 #include "base/wire/messages/describe_configs.h"
 #include "base/wire/messages/incremental_alter_configs.h"
 #include "tools/cli/admin.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
-#include "web/json_writer.h"
 
 /// `weir config`: settings of topics, brokers and groups.
 namespace weir::cli {

@@ -4,11 +4,11 @@
 
 #include <fmt/format.h>
 
+#include "base/text/shell_word.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/session.h"
 #include "tools/cluster/known_clusters.h"
 #include "tools/cluster/local_cluster.h"
-#include "tools/cluster/shell_word.h"
 
 namespace weir::cli {
 namespace {

@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
-#include "broker/main/serve.h"
-#include "broker/main/startup_error.h"
 #include "tools/cli/commands.h"
+#include "tools/weir/serve.h"
+#include "tools/weir/startup_error.h"
 
 namespace weir::cli {
 

@@ -7,13 +7,13 @@
 
 #include <fmt/format.h>
 
+#include "base/text/json_writer.h"
 #include "base/util/uuid.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/job_topic.h"
 #include "tools/cli/session.h"
 #include "tools/drill/drill.h"
 #include "tools/drill/faults.h"
-#include "web/json_writer.h"
 
 /// `weir drill`: breaks a real cluster under load and reports what became of every acknowledged record.
 namespace weir::cli {

@@ -11,12 +11,12 @@
 
 #include <fmt/format.h>
 
+#include "base/text/json_writer.h"
 #include "base/wire/record_batch.h"
 #include "base/wire/records/metadata_record.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/record_format.h"
 #include "tools/cli/session.h"
-#include "web/json_writer.h"
 
 /// `weir dump`: what a segment file holds, without a server.
 namespace weir::cli {

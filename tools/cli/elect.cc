@@ -2,12 +2,12 @@
 
 #include <fmt/format.h>
 
+#include "base/text/json_writer.h"
 #include "base/wire/messages/elect_leaders.h"
 #include "tools/cli/admin.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
-#include "web/json_writer.h"
 
 /// `weir elect`: elects preferred leaders, or some leader where no replica is known to hold all records.
 namespace weir::cli {

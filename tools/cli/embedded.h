@@ -1,6 +1,6 @@
 #pragma once
 
-/// Files of the source tree, compiled into the program (broker/main/CMakeLists.txt).
+/// Files of the source tree, compiled into the program (tools/weir/CMakeLists.txt).
 namespace weir::cli {
 
 extern const char* const kRequestsSql;  // monitor/requests.sql

@@ -3,9 +3,9 @@
 #include "base/io/backends/make_runtime.h"
 #include "broker/listen_plan.h"
 #include "broker/log_dir.h"
-#include "broker/main/serve.h"
-#include "broker/main/startup_error.h"
 #include "tools/cli/commands.h"
+#include "tools/weir/serve.h"
+#include "tools/weir/startup_error.h"
 
 namespace weir::cli {
 namespace {

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/text/json_writer.h"
 #include "base/wire/messages/consumer_group_describe.h"
 #include "base/wire/messages/consumer_protocol_assignment.h"
 #include "base/wire/messages/delete_groups.h"
@@ -17,7 +18,6 @@
 #include "tools/cli/commands.h"
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
-#include "web/json_writer.h"
 
 /// `weir group`: consumer groups and their offsets.
 namespace weir::cli {

@@ -2,13 +2,13 @@
 
 #include <fmt/ranges.h>
 
+#include "base/text/json_writer.h"
 #include "base/wire/messages/describe_cluster.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/node_storage.h"
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
 #include "tools/cli/voter_report.h"
-#include "web/json_writer.h"
 
 /// `weir info`: the cluster at a glance.
 namespace weir::cli {

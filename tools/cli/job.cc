@@ -2,7 +2,9 @@
 
 #include <fmt/format.h>
 
-#include "broker/main/jobs/job_status.h"
+#include "base/text/json_writer.h"
+#include "base/text/shell_word.h"
+#include "processor/host/job_status.h"
 #include "processor/sql/flink_script.h"
 #include "processor/sql/passwords.h"
 #include "processor/sql/stored_script.h"
@@ -12,8 +14,6 @@
 #include "tools/cli/next_command.h"
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
-#include "tools/cluster/shell_word.h"
-#include "web/json_writer.h"
 
 /// `weir job`: lists, shows and changes jobs.
 namespace weir::cli {

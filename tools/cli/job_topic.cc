@@ -3,8 +3,8 @@
 #include <simdjson.h>
 #include <algorithm>
 
+#include "base/text/json_writer.h"
 #include "tools/cli/session.h"
-#include "web/json_writer.h"
 
 namespace weir::cli {
 namespace {

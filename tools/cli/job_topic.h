@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "broker/main/jobs/job_definition.h"
-#include "broker/main/jobs/job_savepoint.h"
+#include "processor/host/job_definition.h"
+#include "processor/host/job_savepoint.h"
 #include "tools/cli/state_topic.h"
 #include "tools/client/client.h"
 

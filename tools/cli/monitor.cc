@@ -4,7 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "base/util/saved_text.h"
+#include "base/text/saved_text.h"
+#include "base/text/shell_word.h"
 #include "processor/sql/binder.h"
 #include "processor/sql/script_limits.h"
 #include "processor/sql/stored_script.h"
@@ -16,7 +17,6 @@
 #include "tools/cli/session.h"
 #include "tools/cli/sql_report.h"
 #include "tools/cli/submit.h"
-#include "tools/cluster/shell_word.h"
 
 /// `weir monitor`: sets up the usual figures of services.
 namespace weir::cli {

@@ -8,8 +8,8 @@
 
 #include <fmt/format.h>
 
-#include "base/util/saved_text.h"
-#include "base/util/utf8.h"
+#include "base/text/saved_text.h"
+#include "base/text/utf8.h"
 #include "tools/cli/admin.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/session.h"

@@ -3,20 +3,20 @@
 #include <fmt/format.h>
 
 #include "base/io/backends/make_runtime.h"
+#include "base/text/json_writer.h"
 #include "base/wire/messages/add_raft_voter.h"
 #include "base/wire/messages/describe_quorum.h"
 #include "base/wire/messages/remove_raft_voter.h"
 #include "base/wire/messages/update_features.h"
 #include "broker/listen_plan.h"
 #include "broker/log_dir.h"
-#include "broker/main/serve.h"
 #include "log/log_set.h"
 #include "tools/cli/admin.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
 #include "tools/cli/voter_report.h"
-#include "web/json_writer.h"
+#include "tools/weir/serve.h"
 
 /// `weir quorum`: shows the leader of the metadata log and how far the others are. Its subcommands change the
 /// voters (KIP-853), and let one that lost metadata vote.

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "web/json_writer.h"
+#include "base/text/json_writer.h"
 
 namespace weir::cli {
 namespace {

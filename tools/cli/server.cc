@@ -1,8 +1,8 @@
 #include "base/config/environment.h"
-#include "broker/main/serve.h"
-#include "broker/main/startup_error.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/session.h"
+#include "tools/weir/serve.h"
+#include "tools/weir/startup_error.h"
 
 namespace weir::cli {
 

@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "base/util/saved_text.h"
+#include "base/text/saved_text.h"
 #include "processor/plan/explain.h"
 #include "processor/sql/binder.h"
 #include "processor/sql/parser.h"

@@ -4,12 +4,12 @@
 
 #include <fmt/format.h>
 
+#include "base/text/shell_word.h"
 #include "processor/job/state_match.h"
 #include "processor/sql/settings.h"
 #include "processor/sql/stored_script.h"
 #include "tools/cli/job_topic.h"
 #include "tools/cli/next_command.h"
-#include "tools/cluster/shell_word.h"
 
 namespace weir::cli {
 namespace {

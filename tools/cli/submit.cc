@@ -6,13 +6,13 @@
 
 #include <fmt/format.h>
 
+#include "base/text/shell_word.h"
 #include "base/util/uuid.h"
 #include "processor/plan/values.h"
 #include "processor/sql/stored_script.h"
 #include "tools/cli/job_topic.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/node_storage.h"
-#include "tools/cluster/shell_word.h"
 
 namespace weir::cli {
 namespace {

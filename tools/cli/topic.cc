@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/text/json_writer.h"
 #include "base/wire/messages/create_partitions.h"
 #include "base/wire/messages/create_topics.h"
 #include "base/wire/messages/delete_topics.h"
@@ -12,7 +13,6 @@
 #include "tools/cli/node_storage.h"
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
-#include "web/json_writer.h"
 
 /// `weir topic`: lists, creates, describes, alters and deletes topics.
 namespace weir::cli {

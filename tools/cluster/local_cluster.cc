@@ -11,8 +11,8 @@
 #include <sstream>
 #include <thread>
 
+#include "base/text/shell_word.h"
 #include "base/util/uuid.h"
-#include "tools/cluster/shell_word.h"
 
 namespace weir::cluster {
 namespace {

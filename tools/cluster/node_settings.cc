@@ -8,7 +8,7 @@
 #include <sstream>
 
 #include "base/config/config.h"
-#include "base/util/saved_text.h"
+#include "base/text/saved_text.h"
 #include "tools/cluster/local_cluster.h"
 
 namespace weir::cluster {

@@ -2,7 +2,7 @@
 
 #include <fmt/ranges.h>
 
-#include "web/json_writer.h"
+#include "base/text/json_writer.h"
 
 namespace weir::drill {
 namespace {

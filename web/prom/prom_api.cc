@@ -4,7 +4,7 @@
 #include <array>
 #include <string>
 
-#include "base/util/json_text.h"
+#include "base/text/json_text.h"
 
 namespace weir::web {
 namespace {

@@ -1,4 +1,4 @@
-#include "web/assets.h"
+#include "web/http/assets.h"
 
 namespace weir::web {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/util/json_text.h"
+#include "base/text/json_text.h"
 #include "processor/expr/text.h"
 #include "processor/expr/utf8.h"
 

@@ -3,7 +3,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/util/utf8.h"
+#include "base/text/utf8.h"
 
 namespace weir::processor {
 

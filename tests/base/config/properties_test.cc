@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "base/text/utf8.h"
 #include "base/util/rng.h"
-#include "base/util/utf8.h"
 
 namespace weir::config {
 namespace {

@@ -1,8 +1,8 @@
 // What tests/sql cannot state: null keys and values, bytes that are not UTF-8, metadata of change events, printed rows.
 #include <gtest/gtest.h>
 
+#include "base/text/utf8.h"
 #include "base/util/rng.h"
-#include "base/util/utf8.h"
 #include "processor/sql/stored_script.h"
 #include "tests/processor/query_run.h"
 

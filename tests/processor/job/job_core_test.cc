@@ -4,9 +4,9 @@
 #include <gtest/gtest.h>
 
 #include "base/io/worker_pool.h"
+#include "base/service/shared_records.h"
 #include "base/util/rng.h"
 #include "base/wire/record_batch.h"
-#include "processor/job/shared_records.h"
 #include "tests/processor/query_run.h"
 
 namespace weir::processor {

@@ -5,7 +5,7 @@
 #include "base/util/diag.h"
 #include "broker/services.h"
 #include "log/batch.h"
-#include "log/segment_files.h"
+#include "log/segment/segment_files.h"
 #include "tests/sim/mutations.h"
 #include "tests/sim/sim_cluster.h"
 #include "tests/sim/workload/admin.h"

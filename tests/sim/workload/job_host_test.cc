@@ -1,4 +1,4 @@
-#include "broker/main/jobs/job_host.h"
+#include "processor/host/job_host.h"
 
 #include <gtest/gtest.h>
 

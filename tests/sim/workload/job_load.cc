@@ -10,8 +10,8 @@
 #include "base/wire/messages/delete_topics.h"
 #include "base/wire/messages/produce.h"
 #include "base/wire/record_batch.h"
-#include "broker/main/jobs/job_definition.h"
-#include "broker/main/jobs/job_host.h"
+#include "processor/host/job_definition.h"
+#include "processor/host/job_host.h"
 #include "processor/sink.h"
 #include "processor/state/checkpoint_parts.h"
 

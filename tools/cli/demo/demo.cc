@@ -17,6 +17,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text/shell_word.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/demo/display.h"
 #include "tools/cli/demo/loopback_http.h"
@@ -24,7 +25,6 @@
 #include "tools/cli/embedded.h"
 #include "tools/cli/session.h"
 #include "tools/cluster/known_clusters.h"
-#include "tools/cluster/shell_word.h"
 #include "tools/loadgen/feed.h"
 
 namespace weir::cli::demo {

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "processor/alert/json_fields.h"
+#include "processor/monitor/alert/json_fields.h"
 
 namespace weir::cli::demo {
 namespace {

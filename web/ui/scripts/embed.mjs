@@ -44,7 +44,7 @@ writeFileSync(join(out, 'assets_data.S'), assembly);
 writeFileSync(
   join(out, 'assets_table.cc'),
   `// Made by web/ui/scripts/embed.mjs.
-#include "web/assets.h"
+#include "web/http/assets.h"
 
 ${externs}
 namespace weir::web {

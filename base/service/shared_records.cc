@@ -1,0 +1,74 @@
+#include "base/service/shared_records.h"
+
+#include <algorithm>
+#include <cstring>
+
+#include "base/util/bytes.h"
+#include "base/wire/compress.h"
+
+namespace weir::processor {
+
+namespace {
+
+constexpr size_t kSharedBytesMax = 64 << 20;
+constexpr size_t kRecordsBytesMax = 256 << 20;  // of one batch, as RecordIterator::open() allows
+
+std::atomic<size_t> shared_bytes;  // by all jobs of the process
+
+/// The same batch without compression. Its CRC is not valid.
+Result<Buffer> decompressed(const wire::RecordBatchView& batch) {
+  using namespace wire::batch_layout;
+  TRY_ASSIGN(Buffer records, wire::decompress(batch.compression(), batch.records(), kRecordsBytesMax));
+  Buffer out = Buffer::allocate(wire::kBatchHeaderBytes + records.size());
+  std::memcpy(out.data(), batch.bytes().data(), wire::kBatchHeaderBytes);
+  std::memcpy(out.data() + wire::kBatchHeaderBytes, records.data(), records.size());
+  store_be<int32_t>(out.data() + kBatchLength, static_cast<int32_t>(out.size() - wire::kBatchLengthOverhead));
+  store_be<int16_t>(out.data() + kAttributes, static_cast<int16_t>(batch.attributes() & ~7));
+  return out;
+}
+
+}  // namespace
+
+std::shared_ptr<SharedRecords> SharedRecords::of(ConstBytes bytes) {
+  size_t batches = 0;
+  bool compressed = false;
+  wire::BatchIterator all(bytes);
+  for (auto b = all.next(); b; b = all.next(), ++batches)
+    compressed = compressed || b->compression() != wire::Compression::none;
+  if (!compressed) return nullptr;
+  std::shared_ptr<SharedRecords> out(new SharedRecords(batches));
+  wire::BatchIterator again(bytes);
+  for (size_t i = 0; i < batches; ++i) out->batches_[i].at = again.next()->bytes().data();
+  return out;
+}
+
+SharedRecords::~SharedRecords() {
+  for (size_t i = 0; i < count_; ++i) shared_bytes -= batches_[i].plain.size();
+}
+
+const Buffer* SharedRecords::plain(const wire::RecordBatchView& batch) {
+  Batch* end = batches_.get() + count_;
+  Batch* found = std::lower_bound(batches_.get(), end, batch.bytes().data(),
+                                  [](const Batch& b, const uint8_t* at) { return b.at < at; });
+  if (found == end || found->at != batch.bytes().data()) return nullptr;
+  while (true) {
+    State now = found->state.load();
+    if (now == State::plain) return &found->plain;
+    if (now == State::damaged) return nullptr;
+    if (now == State::busy) {
+      found->state.wait(State::busy);
+      continue;
+    }
+    if (shared_bytes.load() > kSharedBytesMax) return nullptr;
+    if (!found->state.compare_exchange_strong(now, State::busy)) continue;
+    auto plain = decompressed(batch);
+    if (plain) {
+      found->plain = std::move(*plain);
+      shared_bytes += found->plain.size();
+    }
+    found->state.store(plain ? State::plain : State::damaged);
+    found->state.notify_all();
+  }
+}
+
+}  // namespace weir::processor

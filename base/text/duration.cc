@@ -1,0 +1,58 @@
+#include "base/text/duration.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <limits>
+
+namespace weir::processor {
+namespace {
+
+struct Unit {
+  std::string_view name;
+  int64_t ms;
+  bool whole;  // written only if nothing remains: 90d is easier to read than 12w6d
+};
+constexpr int64_t kDay = 86'400'000;
+/// A duration has them in this order, each at most once.
+constexpr std::array<Unit, 7> kUnits = {{{"y", 365 * kDay, true},
+                                         {"w", 7 * kDay, true},
+                                         {"d", kDay, false},
+                                         {"h", 3'600'000, false},
+                                         {"m", 60'000, false},
+                                         {"s", 1000, false},
+                                         {"ms", 1, false}}};
+constexpr int64_t kLongestMs = std::numeric_limits<int64_t>::max() / 1'000'000;  // Prometheus counts nanoseconds
+
+}  // namespace
+
+std::optional<int64_t> parse_prometheus_duration(std::string_view text) {
+  if (text == "0") return 0;
+  if (text.empty()) return std::nullopt;
+  int64_t total = 0;
+  for (auto unit = kUnits.begin(); !text.empty(); ++unit) {
+    int64_t count = 0;
+    const size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
+    if (digits == 0 || std::from_chars(text.data(), text.data() + digits, count).ec != std::errc()) return std::nullopt;
+    text.remove_prefix(digits);
+    const std::string_view name = text.substr(0, text.find_first_of("0123456789"));
+    unit = std::find_if(unit, kUnits.end(), [&](const Unit& u) { return u.name == name; });
+    if (unit == kUnits.end() || count > (kLongestMs - total) / unit->ms) return std::nullopt;
+    total += count * unit->ms;
+    text.remove_prefix(name.size());
+  }
+  return total;
+}
+
+std::string duration_text(int64_t ms) {
+  if (ms == 0) return "0s";
+  std::string out;
+  for (const Unit& unit : kUnits) {
+    if (ms < unit.ms || (unit.whole && ms % unit.ms != 0)) continue;
+    out += std::to_string(ms / unit.ms) + std::string(unit.name);
+    ms %= unit.ms;
+  }
+  return out;
+}
+
+}  // namespace weir::processor

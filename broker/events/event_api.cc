@@ -1,0 +1,281 @@
+#include "broker/events/event_api.h"
+
+#include <simdjson.h>
+
+#include <fmt/format.h>
+
+#include "base/text/json_text.h"
+#include "base/util/uuid.h"
+#include "broker/events/event_headers.h"
+#include "broker/topic_creator.h"
+
+namespace weir::main {
+namespace {
+
+constexpr size_t kEventsMax = 1000, kNameBytesMax = 256;
+constexpr int32_t kPageEvents = 100;
+constexpr const char* kSnapshotType = "snapshot";
+
+std::string snapshot_topic(const std::string& topic) { return topic + ".snapshots"; }
+/// An entity may have only one old snapshot, so none may expire.
+const replication::ConfigMap kSnapshotConfigs = {{"cleanup.policy", "compact"}};
+
+Error wrong(std::string what) { return {ErrorCode::invalid_request, "events", std::move(what)}; }
+
+int status_of(ErrorCode code) {
+  switch (code) {
+    case ErrorCode::invalid_request:
+    case ErrorCode::invalid_topic_exception:
+      return 400;
+    case ErrorCode::unknown_topic_or_partition:
+      return 404;
+    case ErrorCode::message_too_large:
+      return 413;
+    case ErrorCode::request_timed_out:
+      return 504;
+    default:
+      return error_is_retriable(code) ? 503 : 500;
+  }
+}
+
+std::string error_text(ErrorCode code, const std::string& message) {
+  return fmt::format(R"("error":{{"code":"{}","message":{}}})", error_name(code), json_text(message));
+}
+
+web::JsonReply error_reply(const Error& e) {
+  return {status_of(e.code), "{" + error_text(e.code, e.detail.empty() ? e.message() : e.detail) + "}\n"};
+}
+
+/// The value of an event: JSON as it is, anything else as a string.
+std::string data_text(const std::optional<ConstBytes>& value) {
+  static thread_local simdjson::dom::parser parser;
+  if (!value) return "null";
+  const std::string_view text = as_string(*value);
+  simdjson::dom::element ignored;
+  return parser.parse(text.data(), text.size()).get(ignored) ? json_text(text) : std::string(text);
+}
+
+std::string optional_text(std::optional<std::string_view> text) { return text ? json_text(*text) : "null"; }
+
+template <class F>
+void each_event(const wire::WeirEventsResponse& response, F take) {
+  if (!response.events) return;
+  for (const Buffer& b : *response.events) {
+    wire::BatchIterator batches(b.bytes());
+    while (auto batch = batches.next()) {
+      auto records = wire::RecordIterator::open(*batch);
+      if (!records) continue;
+      while (auto r = records->next()) take(*r);
+    }
+  }
+}
+
+/// `"version":…,"events":[…],"more":…`
+std::string page_text(const wire::WeirEventsResponse& response) {
+  std::string events;
+  each_event(response, [&](const wire::RecordView& r) {
+    events += fmt::format(R"({}{{"version":{},"id":{},"type":{},"time_ms":{},"data":{}}})", events.empty() ? "" : ",",
+                          r.offset, optional_text(header_of(r, kEventIdHeader)),
+                          optional_text(header_of(r, kEventTypeHeader)), r.timestamp, data_text(r.value));
+  });
+  return fmt::format(R"("version":{},"events":[{}],"more":{})", response.version, events, response.more);
+}
+
+wire::WeirEventsRequest request_for(const std::string& topic, const std::string& key) {
+  wire::WeirEventsRequest out;
+  out.topic = topic;
+  out.key = key;
+  return out;
+}
+
+Result<std::string> name_in(simdjson::dom::object event, const char* field, bool required) {
+  simdjson::dom::element value;
+  std::string_view text;
+  if (event[field].get(value)) {
+    if (required) return wrong(std::string("\"") + field + "\" is missing");
+    return std::string();
+  }
+  if (value.get(text) || text.empty() || text.size() > kNameBytesMax)
+    return wrong(fmt::format("\"{}\" must be a string of 1 to {} bytes", field, kNameBytesMax));
+  return std::string(text);
+}
+
+/// The text of "data" as it was written: numbers keep their digits. `json` has been checked.
+Result<std::string> data_in(std::string_view json) {
+  static thread_local simdjson::ondemand::parser parser;
+  const simdjson::padded_string padded(json);
+  simdjson::ondemand::document document;
+  simdjson::ondemand::value value;
+  std::string_view text;
+  if (parser.iterate(padded).get(document) || document["data"].get(value) || simdjson::to_json_string(value).get(text))
+    return wrong("\"data\" is missing");
+  return std::string(text);
+}
+
+}  // namespace
+
+/// What a client wants to write.
+struct EventApi::Append {
+  struct Event {
+    std::string id, type, data;
+  };
+  std::string topic, key;
+  int64_t expected_version = wire::WeirEventsRequest::kAnyVersion;
+  std::vector<Event> events;
+  int64_t snapshot_version = -1;
+
+  wire::WeirEventsRequest request(const std::string& to, Random& random, WallMillis now) const {
+    wire::WeirEventsRequest out = request_for(to, key);
+    out.expected_version = expected_version;
+    wire::RecordBatchBuilder batch;
+    const std::string source = "/topics/" + to;
+    for (const Event& e : events) {
+      // With an id, the leader recognizes what comes again after a lost connection.
+      const std::string id = e.id.empty() ? Uuid::from_random(random.next(), random.next()).to_string() : e.id;
+      const std::pair<const char*, std::string_view> headers[] = {{kEventSpecHeader, "1.0"},
+                                                                  {kEventIdHeader, id},
+                                                                  {kEventTypeHeader, e.type},
+                                                                  {kEventSourceHeader, source},
+                                                                  {kContentTypeHeader, "application/json"}};
+      std::vector<wire::RecordHeaderView> views;
+      for (const auto& [name, value] : headers) views.push_back({name, as_bytes(value)});
+      batch.append(now, as_bytes(key), as_bytes(e.data), views);
+    }
+    out.append = BufferChain{batch.build()};
+    return out;
+  }
+};
+
+/// {"expected_version":17,"events":[{"id":"…","type":"…","data":…},…]}
+Result<EventApi::Append> EventApi::parse_append(const web::EventCall& call) {
+  Append out{call.topic, call.key};
+  simdjson::dom::parser parser;
+  simdjson::dom::element body, expected;
+  simdjson::dom::array events;
+  if (auto error = parser.parse(call.body).get(body)) return wrong(simdjson::error_message(error));
+  if (!body["expected_version"].get(expected) && (expected.get(out.expected_version) || out.expected_version < -1))
+    return wrong("\"expected_version\" must be the version of the newest event, or -1 if there must be none yet");
+  if (body["events"].get(events) || events.size() == 0 || events.size() > kEventsMax)
+    return wrong(fmt::format("\"events\" must be an array of 1 to {} events", kEventsMax));
+  // The same once more for the texts of "data", which the parser above does not keep.
+  static thread_local simdjson::ondemand::parser texts;
+  const simdjson::padded_string padded(call.body);
+  simdjson::ondemand::document document;
+  simdjson::ondemand::array written;
+  if (texts.iterate(padded).get(document) || document["events"].get_array().get(written))
+    return wrong("\"events\" must be an array");
+  auto text = written.begin();
+  for (simdjson::dom::element e : events) {
+    const std::string place = fmt::format("events[{}]: ", out.events.size());
+    simdjson::dom::object event;
+    if (e.get(event)) return wrong(place + "must be an object");
+    auto id = name_in(event, "id", false), type = name_in(event, "type", true);
+    if (!id || !type) return wrong(place + (id ? type : id).error().detail);
+    std::string_view json;
+    if (simdjson::to_json_string((*text).value()).get(json)) return wrong(place + "is malformed");
+    auto data = data_in(json);
+    if (!data) return wrong(place + data.error().detail);
+    out.events.push_back({std::move(*id), std::move(*type), std::move(*data)});
+    ++text;
+  }
+  return out;
+}
+
+/// {"version":17,"data":…}
+Result<EventApi::Append> EventApi::parse_snapshot(const web::EventCall& call) {
+  Append out{call.topic, call.key};
+  simdjson::dom::parser parser;
+  simdjson::dom::element body;
+  if (auto error = parser.parse(call.body).get(body)) return wrong(simdjson::error_message(error));
+  if (body["version"].get(out.snapshot_version) || out.snapshot_version < 0)
+    return wrong("\"version\" must be that of the last event in the snapshot");
+  TRY_ASSIGN(const std::string data, data_in(call.body));
+  out.events.push_back({"", kSnapshotType, fmt::format(R"({{"version":{},"data":{}}})", out.snapshot_version, data)});
+  return out;
+}
+
+void EventApi::call(web::EventCall call, Done done) {
+  if (call.write) {
+    auto parsed = call.snapshot ? parse_snapshot(call) : parse_append(call);
+    if (!parsed) return done(error_reply(parsed.error()));
+    return node_.runtime.post([this, snapshot = call.snapshot, append = std::move(*parsed), done = std::move(done)] {
+      snapshot ? store_snapshot(append, done) : this->append(append, done);
+    });
+  }
+  if (call.limit && (*call.limit < 0 || *call.limit > static_cast<int64_t>(kEventsMax)))
+    return done(error_reply(wrong(fmt::format("'limit' must be between 0 and {}", kEventsMax))));
+  node_.runtime.post([this, call = std::move(call), done = std::move(done)] {
+    call.snapshot ? read_with_snapshot(call, done) : read(call, done);
+  });
+}
+
+void EventApi::append(Append append, const Done& done) {
+  auto request = append.request(append.topic, node_.runtime.random(), node_.runtime.wall_now());
+  client_.call(std::move(request), [done, expected = append.expected_version](Result<wire::WeirEventsResponse> r) {
+    if (!r) return done(error_reply(r.error()));
+    if (r->error_code == 0) return done({r->repeated ? 200 : 201, fmt::format("{{\"version\":{}}}\n", r->version)});
+    const std::string why = expected == wire::WeirEventsRequest::kAnyVersion
+                                ? "events with some of these ids are there already, but not all of them in this order"
+                                : fmt::format(
+                                      "the entity has version {}, not {}: read its new events, then decide again",
+                                      r->version, expected);
+    done({409, fmt::format("{{{},\"version\":{}}}\n", error_text(ErrorCode::invalid_update_version, why), r->version)});
+  });
+}
+
+void EventApi::store_snapshot(Append snapshot, const Done& done) {
+  // A snapshot of events that do not exist yet would hide them once they do.
+  client_.call(request_for(snapshot.topic, snapshot.key), [this, snapshot, done](Result<wire::WeirEventsResponse> r) {
+    if (!r) return done(error_reply(r.error()));
+    if (r->version < snapshot.snapshot_version)
+      return done(error_reply(wrong(fmt::format("the entity has version {}, so there is no snapshot of version {}",
+                                                r->version, snapshot.snapshot_version))));
+    const std::string topic = snapshot_topic(snapshot.topic);
+    auto store = [this, topic, snapshot, done](ErrorCode code) {
+      if (code != ErrorCode::none) return done(error_reply(Error(code, "events", "topic " + topic)));
+      client_.call(snapshot.request(topic, node_.runtime.random(), node_.runtime.wall_now()),
+                   [done, snapshot](Result<wire::WeirEventsResponse> written) {
+                     if (!written) return done(error_reply(written.error()));
+                     done({201, fmt::format("{{\"version\":{}}}\n", snapshot.snapshot_version)});
+                   });
+    };
+    node_.topics.ensure(topic, std::move(store), kSnapshotConfigs);
+  });
+}
+
+void EventApi::read(const web::EventCall& call, const Done& done) {
+  wire::WeirEventsRequest request = request_for(call.topic, call.key);
+  request.after = call.after.value_or(-1);
+  request.max_events = static_cast<int32_t>(call.limit.value_or(kPageEvents));
+  client_.call(std::move(request), [done](Result<wire::WeirEventsResponse> r) {
+    done(r ? web::JsonReply{200, "{" + page_text(*r) + "}\n"} : error_reply(r.error()));
+  });
+}
+
+void EventApi::read_with_snapshot(const web::EventCall& call, const Done& done) {
+  wire::WeirEventsRequest newest = request_for(snapshot_topic(call.topic), call.key);
+  newest.max_events = 1;
+  newest.newest = true;
+  client_.call(std::move(newest), [this, call, done](Result<wire::WeirEventsResponse> r) {
+    if (!r && r.code() != ErrorCode::unknown_topic_or_partition) return done(error_reply(r.error()));
+    std::string snapshot = "null";
+    int64_t version = -1;
+    if (r) {
+      each_event(*r, [&](const wire::RecordView& event) {
+        simdjson::dom::parser parser;
+        simdjson::dom::element of;
+        snapshot = data_text(event.value);
+        if (parser.parse(snapshot).get(of) || of["version"].get(version)) snapshot = "null";
+      });
+    }
+    wire::WeirEventsRequest since = request_for(call.topic, call.key);
+    since.after = version;
+    since.max_events = static_cast<int32_t>(call.limit.value_or(kPageEvents));
+    client_.call(std::move(since), [done, snapshot](Result<wire::WeirEventsResponse> events) {
+      if (!events) return done(error_reply(events.error()));
+      done({200, fmt::format("{{\"snapshot\":{},{}}}\n", snapshot, page_text(*events))});
+    });
+  });
+}
+
+}  // namespace weir::main

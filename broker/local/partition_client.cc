@@ -1,0 +1,390 @@
+#include "broker/local/partition_client.h"
+
+#include <algorithm>
+#include <list>
+#include <set>
+
+#include "base/util/check.h"
+#include "base/wire/aborted_filter.h"
+#include "base/wire/messages/fetch.h"
+#include "base/wire/messages/list_offsets.h"
+#include "base/wire/messages/produce.h"
+#include "replication/call.h"
+
+namespace weir::main {
+namespace {
+
+using replication::Lane;
+using std::chrono::milliseconds;
+
+constexpr int16_t kFetchVersion = 16, kListOffsetsVersion = 7, kProduceVersion = 13;
+constexpr Duration kRetry = milliseconds(50);
+constexpr Duration kCallTimeout = milliseconds(10'000);
+constexpr size_t kStoredBytes = 256 << 10;  // of a part: it fits into the cache of a processor
+
+/// Errors after which a request may be retried, with whichever node leads by then.
+bool may_retry(ErrorCode code) {
+  return error_is_retriable(code) || code == ErrorCode::request_timed_out || code == ErrorCode::connection_failed ||
+         code == ErrorCode::unknown_topic_id;
+}
+
+Offset readable_end(const replication::Partition& partition, const ReadTarget& target) {
+  return target.read_committed ? partition.last_stable_offset() : partition.high_watermark();
+}
+
+template <class Transactions>
+void empty_aborted(BufferChain& buffers, const Transactions& aborted) {
+  wire::AbortedFilter filter(aborted);
+  for (Buffer& buffer : buffers) buffer = filter.without_aborted(buffer);
+}
+
+}  // namespace
+
+/// One read in progress, on this node or a remote leader.
+struct PartitionClient::Read : replication::PartitionWatcher, std::enable_shared_from_this<Read> {
+  Read(PartitionClient& c, Target t, Offset f, size_t b, std::function<void(Result<Batches>)> d)
+      : client(c), target(std::move(t)), tp(target.tp), from(f), bytes_max(b), done(std::move(d)) {}
+  void on_partition_moved() override {
+    if (!waiting) return;
+    waiting = false;
+    auto self = shared_from_this();
+    partition->unwatch(*this);
+    client.waiting_.erase(self);
+    client.start_read(self);
+  }
+  void finish(Result<Batches> result) { std::exchange(done, nullptr)(std::move(result)); }
+
+  PartitionClient& client;
+  const Target target;
+  const TopicPartition& tp;
+  Offset from;
+  size_t bytes_max;
+  std::function<void(Result<Batches>)> done;
+  replication::Partition* partition = nullptr;  // while waiting
+  bool waiting = false;
+};
+
+struct PartitionClient::Append {
+  Target target;
+  Buffer batch;
+  MonoTime deadline;
+  std::function<void(Result<Offset>)> done;
+};
+
+/// Fetches from one other node for all reads with one isolation level of the partitions that it leads. There is one
+/// request in flight, so the long poll of one read never holds up another for longer than `poll_wait`.
+class PartitionClient::Poller : public std::enable_shared_from_this<Poller> {
+ public:
+  Poller(broker::Services& node, BrokerId leader, Duration poll_wait, std::shared_ptr<bool> alive)
+      : node_(node), leader_(leader), poll_wait_(poll_wait), alive_(std::move(alive)) {}
+
+  void add(std::shared_ptr<Read> read) {
+    reads_.push_back(std::move(read));
+    if (!in_flight_) send();
+  }
+
+ private:
+  void send() {
+    if (!*alive_ || reads_.empty()) return;
+    in_flight_ = true;
+    wire::FetchRequest request;
+    request.replica_id = -1;
+    request.max_wait_ms = static_cast<int32_t>(poll_wait_ / milliseconds(1));
+    request.min_bytes = 1;
+    request.max_bytes = 16 << 20;
+    request.session_id = 0;
+    request.session_epoch = -1;
+    request.isolation_level = reads_.front()->target.read_committed;
+    std::vector<std::shared_ptr<Read>> asked;
+    // A request may name a partition only once, so a second read of the same one waits for the next request.
+    std::set<TopicPartition> taken;
+    for (auto it = reads_.begin(); it != reads_.end();) {
+      if (taken.contains((*it)->tp)) {
+        ++it;
+        continue;
+      }
+      auto topic = (*it)->client.find((*it)->target);
+      if (!topic) {
+        auto gone = *it;
+        it = reads_.erase(it);
+        gone->finish(topic.error());
+        continue;
+      }
+      wire::FetchRequest::FetchTopic t;
+      t.topic_id = (*topic)->id;
+      wire::FetchRequest::FetchPartition p;
+      p.partition = (*it)->tp.partition;
+      p.fetch_offset = (*it)->from;
+      p.partition_max_bytes = static_cast<int32_t>((*it)->bytes_max);
+      t.partitions.push_back(p);
+      request.topics.push_back(std::move(t));
+      taken.insert((*it)->tp);
+      asked.push_back(*it);
+      it = reads_.erase(it);
+    }
+    if (asked.empty()) {
+      in_flight_ = false;
+      return send();
+    }
+    replication::call<wire::FetchResponse>(node_.peers, leader_, Lane::read, request, kFetchVersion, kCallTimeout,
+                                           [self = shared_from_this(), asked](Result<wire::FetchResponse> response) {
+                                             self->answered(asked, std::move(response));
+                                           });
+  }
+
+  void answered(const std::vector<std::shared_ptr<Read>>& asked, Result<wire::FetchResponse> response) {
+    in_flight_ = false;
+    if (!*alive_) return;
+    for (const auto& read : asked) {
+      const wire::FetchResponse::PartitionData* data = response ? find(*response, read->tp) : nullptr;
+      if (!data) {
+        read->client.retry_read(read);
+        continue;
+      }
+      auto code = static_cast<ErrorCode>(data->error_code);
+      if (code != ErrorCode::none) {
+        if (may_retry(code))
+          read->client.retry_read(read);
+        else
+          read->finish(code);
+      } else if (!data->records || chain_size(*data->records) == 0) {
+        reads_.push_back(read);
+      } else {
+        Batches out{*data->records, read->target.read_committed ? data->last_stable_offset : data->high_watermark,
+                    data->log_start_offset};
+        if (data->aborted_transactions) empty_aborted(out.buffers, *data->aborted_transactions);
+        read->finish(std::move(out));
+      }
+    }
+    if (!in_flight_) send();
+  }
+
+  const wire::FetchResponse::PartitionData* find(const wire::FetchResponse& response, const TopicPartition& tp) const {
+    const auto* topic = node_.image().topic(tp.topic);
+    for (const auto& t : response.responses) {
+      if (!topic || t.topic_id != topic->id) continue;
+      for (const auto& p : t.partitions) {
+        if (p.partition_index == tp.partition) return &p;
+      }
+    }
+    return nullptr;
+  }
+
+  broker::Services& node_;
+  BrokerId leader_;
+  const Duration poll_wait_;
+  std::shared_ptr<bool> alive_;
+  std::list<std::shared_ptr<Read>> reads_;
+  bool in_flight_ = false;
+};
+
+void PartitionClient::after(Duration delay, std::function<void()> task) {
+  timers_.push_back(nullptr);
+  auto slot = std::prev(timers_.end());
+  *slot = std::make_unique<io::Timer>([this, slot, task = std::move(task)] {
+    auto keep = std::move(task);
+    timers_.erase(slot);
+    keep();
+  });
+  node_.runtime.arm_in(**slot, delay);
+}
+
+PartitionClient::PartitionClient(broker::Services& node, PartitionClientOptions options)
+    : node_(node),
+      options_(options),
+      shared_(node.runtime, [this](const Target& target, Offset from, size_t bytes_max, auto done) {
+        start_read(std::make_shared<Read>(*this, target, from, bytes_max, std::move(done)));
+      }) {}
+PartitionClient::~PartitionClient() { close(); }
+void PartitionClient::close() {
+  *alive_ = false;
+  shared_.close();
+  timers_.clear();
+  waiting_.clear();  // removes them from the partitions' lists of watchers
+}
+
+void PartitionClient::bounds(const TopicPartition& tp, WallMillis timestamp, std::function<void(Result<Bounds>)> done) {
+  const auto* image = node_.image().partition(tp);
+  if (!image) return done(ErrorCode::unknown_topic_or_partition);
+  replication::Partition* partition = node_.replicas.find(tp);
+  if (partition && partition->leads()) {
+    if (!partition->high_watermark_known()) return done(ErrorCode::offset_not_available);
+    Bounds b{partition->log_start_offset(), partition->high_watermark(), kNoOffset};
+    if (timestamp < 0) return done(b);
+    return partition->log().offset_for_timestamp(timestamp, b.high_watermark,
+                                                 [b, done = std::move(done)](Result<log::TimestampOffset> at) mutable {
+                                                   if (!at) return done(at.error());
+                                                   b.timestamp_offset = at->offset;
+                                                   done(b);
+                                                 });
+  }
+  if (image->leader == kNoBroker || image->leader == node_.node_id()) return done(ErrorCode::leader_not_available);
+  // A request may name a partition only once, so up to three requests are needed.
+  struct Asked {
+    Bounds bounds;
+    ErrorCode failed = ErrorCode::none;
+    int open = 0;
+  };
+  auto asked = std::make_shared<Asked>();
+  auto ask = [this, tp, leader = image->leader, asked, done](int64_t what, Offset Bounds::*into) {
+    ++asked->open;
+    wire::ListOffsetsRequest request;
+    request.replica_id = -1;
+    request.topics.push_back({tp.topic, {{tp.partition, -1, what}}});
+    replication::call<wire::ListOffsetsResponse>(
+        node_.peers, leader, Lane::append, request, kListOffsetsVersion, kCallTimeout,
+        [alive = alive_, asked, into, done](Result<wire::ListOffsetsResponse> r) {
+          if (!*alive) return;
+          ErrorCode code = r.code();
+          if (r && (r->topics.size() != 1 || r->topics[0].partitions.size() != 1))
+            code = ErrorCode::unknown_server_error;
+          else if (r)
+            code = static_cast<ErrorCode>(r->topics[0].partitions[0].error_code);
+          if (code == ErrorCode::none)
+            asked->bounds.*into = r->topics[0].partitions[0].offset;
+          else
+            asked->failed = code;
+          if (--asked->open > 0) return;
+          if (asked->failed != ErrorCode::none)
+            done(asked->failed);
+          else
+            done(asked->bounds);
+        });
+  };
+  asked->open = 1;
+  ask(-2, &Bounds::log_start_offset);
+  if (timestamp >= 0) ask(timestamp, &Bounds::timestamp_offset);
+  --asked->open;
+  ask(-1, &Bounds::high_watermark);
+}
+
+Result<const replication::TopicImage*> PartitionClient::find(const Target& target) const {
+  const auto* topic = node_.image().topic(target.tp.topic);
+  if (!topic || static_cast<size_t>(target.tp.partition) >= topic->partitions.size())
+    return ErrorCode::unknown_topic_or_partition;
+  if (!target.topic_id.is_zero() && topic->id != target.topic_id) return ErrorCode::inconsistent_topic_id;
+  return topic;
+}
+
+void PartitionClient::start_read(const std::shared_ptr<Read>& r) {
+  if (!*alive_) return;
+  auto topic = find(r->target);
+  if (!topic) return r->finish(topic.error());
+  replication::Partition* partition = node_.replicas.find(r->tp);
+  const bool here = partition && partition->topic_id() == (*topic)->id;
+  if (here && (partition->leads() || options_.from_any_replica)) return read_local(r, *partition);
+  BrokerId leader = (*topic)->partitions[static_cast<size_t>(r->tp.partition)].leader;
+  if (leader == kNoBroker || leader == node_.node_id()) return retry_read(r);
+  auto& poller = pollers_[{leader, r->target.read_committed}];
+  if (!poller) poller = std::make_shared<Poller>(node_, leader, options_.poll_wait, alive_);
+  poller->add(r);
+}
+
+void PartitionClient::read_local(const std::shared_ptr<Read>& r, replication::Partition& partition) {
+  const Offset end = readable_end(partition, r->target);
+  if (r->from >= end) {
+    r->waiting = true;
+    r->partition = &partition;
+    waiting_.insert(r);
+    partition.watch(*r);
+    return;
+  }
+  Batches out{{}, end, partition.log_start_offset()};
+  auto on_read = [this, r, out, alive = alive_](Result<log::ReadResult> result) mutable {
+    if (!*alive) return;
+    if (!result) return may_retry(result.code()) ? retry_read(r) : r->finish(result.error());
+    if (result->batches.empty()) return retry_read(r);
+    out.buffers = std::move(result->batches);
+    if (r->target.read_committed) {
+      // The log may have changed during the read, and forgotten transactions that the read covers.
+      replication::Partition* now = node_.replicas.find(r->tp);
+      if (!now || !find(r->target) || now->log_start_offset() > r->from || now->log_end_offset() < result->next_offset)
+        return retry_read(r);
+      if (now->log().transactions_suspect()) return retry_read(r);
+      empty_aborted(out.buffers, now->log().aborted_txns(r->from, result->next_offset));
+    }
+    r->finish(std::move(out));
+  };
+  partition.log().read({.from = r->from, .up_to = end, .max_bytes = r->bytes_max, .sequential = !r->target.may_skip},
+                       std::move(on_read));
+}
+
+PartitionClient::Stored PartitionClient::locate(const Target& target, Offset from, Offset up_to,
+                                                size_t bytes_max) const {
+  Stored out;
+  auto topic = find(target);
+  replication::Partition* partition = topic ? node_.replicas.find(target.tp) : nullptr;
+  if (!partition || !partition->leads() || partition->topic_id() != (*topic)->id) return out;
+  out.high_watermark = readable_end(*partition, target);
+  out.log_start_offset = partition->log_start_offset();
+  up_to = std::min(up_to, out.high_watermark);
+  for (size_t bytes = 0; bytes < bytes_max && from < up_to;) {
+    auto part = partition->log().locate({from, up_to, kStoredBytes, false});
+    // Aborted batches cannot be emptied in a file.
+    if (!part || (target.read_committed && !partition->log().aborted_txns(from, part->next_offset).empty())) break;
+    bytes += part->size;
+    from = part->next_offset;
+    out.parts.push_back(std::move(*part));
+  }
+  return out;
+}
+
+void PartitionClient::retry_read(const std::shared_ptr<Read>& r) {
+  after(kRetry, [this, r] { start_read(r); });
+}
+
+void PartitionClient::append(const Target& target, Buffer batch, Duration timeout,
+                             std::function<void(Result<Offset>)> done) {
+  start_append(
+      std::make_shared<Append>(Append{target, std::move(batch), node_.runtime.now() + timeout, std::move(done)}));
+}
+
+void PartitionClient::start_append(const std::shared_ptr<Append>& a) {
+  if (!*alive_) return;
+  auto topic = find(a->target);
+  // A topic that is known by its id has existed, so it was deleted, and a retry would not change that.
+  if (!topic && !a->target.topic_id.is_zero())
+    return std::exchange(a->done, nullptr)(Error(ErrorCode::inconsistent_topic_id, "topic", "it was deleted"));
+  if (!topic) return finish_append(a, topic.error());
+  const TopicPartition& tp = a->target.tp;
+  replication::Partition* partition = node_.replicas.find(tp);
+  if (partition && partition->leads() && partition->topic_id() == (*topic)->id) {
+    // The log writes offsets into the bytes it keeps: a retry needs its own copy.
+    return partition->produce(
+        Buffer::copy_of(a->batch), -1, kCallTimeout, log::PartitionLog::Origin::client,
+        [this, a, alive = alive_](Result<replication::ProduceOutcome> outcome) {
+          if (*alive)
+            finish_append(a, outcome ? Result<Offset>(outcome->base_offset) : Result<Offset>(outcome.error()));
+        });
+  }
+  BrokerId leader = (*topic)->partitions[static_cast<size_t>(tp.partition)].leader;
+  if (leader == kNoBroker || leader == node_.node_id()) return finish_append(a, ErrorCode::leader_not_available);
+  wire::ProduceRequest request;
+  request.transactional_id = std::nullopt;
+  request.acks = -1;
+  request.timeout_ms = static_cast<int32_t>(kCallTimeout.count() / 1'000'000);
+  wire::ProduceRequest::TopicProduceData data;
+  data.topic_id = (*topic)->id;
+  data.partition_data.push_back({tp.partition, BufferChain{a->batch}});
+  request.topic_data.push_back(std::move(data));
+  replication::call<wire::ProduceResponse>(
+      node_.peers, leader, Lane::append, request, kProduceVersion, kCallTimeout,
+      [this, a, alive = alive_](Result<wire::ProduceResponse> r) {
+        if (!*alive) return;
+        if (!r) return finish_append(a, r.error());
+        if (r->responses.size() != 1 || r->responses[0].partition_responses.size() != 1) {
+          return finish_append(a, ErrorCode::unknown_server_error);
+        }
+        const auto& p = r->responses[0].partition_responses[0];
+        if (p.error_code != 0) return finish_append(a, static_cast<ErrorCode>(p.error_code));
+        finish_append(a, p.base_offset);
+      });
+}
+
+void PartitionClient::finish_append(const std::shared_ptr<Append>& a, Result<Offset> result) {
+  if (result || !may_retry(result.code()) || node_.runtime.now() >= a->deadline)
+    return std::exchange(a->done, nullptr)(std::move(result));
+  after(kRetry, [this, a] { start_append(a); });
+}
+
+}  // namespace weir::main

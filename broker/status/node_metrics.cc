@@ -1,0 +1,171 @@
+#include "broker/status/node_metrics.h"
+
+#include <algorithm>
+
+#include "base/metrics/exposition.h"
+#include "base/util/version.h"
+#include "broker/fetch/fetch_handler.h"
+#include "broker/log_dir.h"
+#include "broker/status/process_usage.h"
+
+namespace weir::main {
+namespace {
+
+using metrics::Exposition;
+using metrics::Metric;
+
+void add_process(Exposition& out, broker::Node& node, MonoTime started) {
+  broker::Services& s = node.services();
+  const Duration uptime = s.runtime.now() - started;
+  out.add(Metric::build_info, int64_t{1}, {kVersion, s.runtime.backend()});
+  out.add(Metric::process_resident_memory, resident_bytes());
+  out.add(Metric::process_cpu, cpu_seconds());
+  out.add(Metric::process_start_time, s.runtime.wall_now() / 1000 - uptime.count() / 1'000'000'000);
+}
+
+void add_clients(Exposition& out, broker::Node& node) {
+  broker::Services& s = node.services();
+  out.add(Metric::requests, static_cast<int64_t>(node.requests()));
+  out.add(Metric::connections, static_cast<int64_t>(node.connection_count()));
+  out.add(Metric::produce_latency, s.produce_latency.all());
+  out.add(Metric::fetch_latency, s.fetch.latency().all());
+}
+
+void add_storage(Exposition& out, broker::Node& node) {
+  broker::Services& s = node.services();
+  out.add(Metric::journal_written, static_cast<int64_t>(s.logs.journal_bytes_written()));
+  out.add(Metric::journal_write_latency, s.logs.journal_write_latency().all());
+  out.add(Metric::tail_cache, static_cast<int64_t>(s.logs.tail_cache_used()));
+  if (const std::string dir = broker::log_dir_of(s.config); !dir.empty())
+    if (auto space = s.runtime.disk().space(dir)) out.add(Metric::disk_free, static_cast<int64_t>(space->free_bytes));
+  const log::CompactionCounts compacted = s.logs.compacted();
+  out.add(Metric::compaction_read, static_cast<int64_t>(compacted.read_bytes));
+  out.add(Metric::compaction_freed, static_cast<int64_t>(compacted.freed_bytes));
+  out.add(Metric::compaction_passes, static_cast<int64_t>(compacted.passes));
+  out.add(Metric::compaction_failures, static_cast<int64_t>(compacted.failed));
+  const log::ScrubCounts scrubbed = s.logs.scrubbed();
+  out.add(Metric::scrubbed, static_cast<int64_t>(scrubbed.bytes));
+  out.add(Metric::scrub_rounds, static_cast<int64_t>(scrubbed.rounds));
+  out.add(Metric::scrub_damaged_segments, static_cast<int64_t>(scrubbed.damaged));
+  out.add(Metric::scrub_renewed_indexes, static_cast<int64_t>(scrubbed.indexes));
+  out.add(Metric::stray_logs, static_cast<int64_t>(s.logs.strays()));
+  out.add(Metric::storage_writable, int64_t{node.storage_problem() == broker::StorageProblem::none});
+}
+
+void add_partitions(Exposition& out, broker::Services& s) {
+  int64_t under = 0, damaged = 0;
+  for (replication::Partition* p : s.replicas.all()) {
+    const std::string number = std::to_string(p->tp().partition);
+    const Exposition::Labels labels = {p->tp().topic, number};
+    const replication::PartitionView view = p->view(s.runtime.now());
+    out.add(Metric::replica_size, static_cast<int64_t>(p->log().size_bytes()), labels);
+    if (const auto progress = s.logs.compaction_progress(p->tp())) {
+      out.add(Metric::replica_compacted_offset, progress->compacted_to, labels);
+      out.add(Metric::replica_dirty, static_cast<int64_t>(progress->dirty_bytes), labels);
+    }
+    damaged += view.damaged;
+    const replication::PartitionImage* image = s.image().partition(p->tp());
+    if (!p->leads() || !image) continue;
+    if (p->high_watermark_known()) out.add(Metric::partition_high_watermark, p->high_watermark(), labels);
+    out.add(Metric::partition_log_end_offset, p->log_end_offset(), labels);
+    out.add(Metric::partition_log_start_offset, view.log_start, labels);
+    out.add(Metric::partition_consumed, static_cast<int64_t>(p->bytes_out()), labels);
+    out.add(Metric::partition_isr_size, static_cast<int64_t>(image->isr.size()), labels);
+    under += image->isr.size() < image->replicas.size();
+    for (const auto& r : view.replicas) {
+      if (r.broker == s.node_id()) continue;
+      const int64_t lag = std::max<int64_t>(0, view.log_end - std::max(r.durable_end, view.log_start));
+      out.add(Metric::replica_lag, lag, {p->tp().topic, number, std::to_string(r.broker)});
+    }
+  }
+  out.add(Metric::under_replicated_partitions, under);
+  out.add(Metric::damaged_replicas, damaged);
+}
+
+void add_quorum(Exposition& out, broker::Services& s) {
+  const replication::QuorumView quorum = s.quorum.view();
+  out.add(Metric::controller_active, int64_t{quorum.controller_active});
+  out.add(Metric::quorum_epoch, int64_t{quorum.epoch});
+  out.add(Metric::quorum_high_watermark, quorum.high_watermark);
+  for (const replication::QuorumReplicaView& r : quorum.replicas) {
+    const bool can_vote = std::ranges::count(quorum.voter_problems, r.id, &replication::VoterProblem::id) == 0;
+    if (r.voter) out.add(Metric::quorum_voter_can_vote, int64_t{can_vote}, {std::to_string(r.id)});
+  }
+  if (!quorum.controller_active) return;
+  int64_t offline = 0, fenced = 0;
+  for (const auto& [name, topic] : s.image().topics)
+    for (const auto& p : topic->partitions) offline += p.leader == kNoBroker;
+  for (const auto& [id, broker] : s.image().brokers) fenced += broker->fenced;
+  out.add(Metric::offline_partitions, offline);
+  out.add(Metric::fenced_nodes, fenced);
+}
+
+void add_groups(Exposition& out, const web::GroupsView& groups, BrokerId self) {
+  for (const web::GroupView& g : groups.groups) {
+    if (g.coordinator != self) continue;
+    out.add(Metric::group_members, static_cast<int64_t>(g.members.size()), {g.group_id});
+    for (const web::GroupOffsetView& o : g.offsets) {
+      const std::string number = std::to_string(o.partition);
+      const Exposition::Labels labels = {g.group_id, o.topic, number};
+      if (o.lag) out.add(Metric::group_lag, *o.lag, labels);
+      if (o.lag_ms) out.add(Metric::group_lag_time, static_cast<double>(*o.lag_ms) / 1000, labels);
+    }
+  }
+}
+
+void add_jobs(Exposition& out, const web::JobsView& jobs, BrokerId self) {
+  for (const web::JobView& job : jobs.jobs) {
+    if (job.node != self) continue;
+    out.add(Metric::job_state, int64_t{1}, {job.name, job.state});
+    auto add = [&](Metric metric, const std::optional<int64_t>& value) {
+      if (value) out.add(metric, *value, {job.name});
+    };
+    add(Metric::job_rows_in, job.rows_in);
+    add(Metric::job_rows_out, job.rows_out);
+    add(Metric::job_late_rows, job.late_rows);
+    add(Metric::job_skipped, job.dropped_rows);
+    add(Metric::job_refused_rows, job.refused_rows);
+    add(Metric::job_lag, job.lag);
+    if (job.lag_ms) out.add(Metric::job_lag_time, static_cast<double>(*job.lag_ms) / 1000, {job.name});
+    add(Metric::job_state_size, job.state_bytes);
+    add(Metric::job_checkpoints, job.checkpoints);
+    if (job.emit_p99_ms) out.add(Metric::job_emit_p99, *job.emit_p99_ms / 1000, {job.name});
+  }
+}
+
+void add_series(Exposition& out, const processor::SeriesUsage& series) {
+  out.add(Metric::series, static_cast<int64_t>(series.series));
+  out.add(Metric::series_memory, static_cast<int64_t>(series.bytes));
+  for (size_t i = 0; i < series.samples.size(); ++i)
+    out.add(Metric::samples, static_cast<int64_t>(series.samples[i]), {processor::kSampleOutcomes[i]});
+}
+
+void add_alerts(Exposition& out, const AlertFigures& alerts) {
+  if (!alerts.evaluates) return;
+  out.add(Metric::alerts, alerts.pending, {"pending"});
+  out.add(Metric::alerts, alerts.firing, {"firing"});
+  out.add(Metric::broken_rules, alerts.broken_rules);
+  for (const auto& [receiver, count] : alerts.notifications) {
+    out.add(Metric::notifications, count.delivered, {receiver, "delivered"});
+    out.add(Metric::notifications, count.failed, {receiver, "failed"});
+  }
+}
+
+}  // namespace
+
+std::string node_metrics(broker::Node& node, const web::GroupsView& groups, const web::JobsView& jobs,
+                         const processor::SeriesUsage& series, const AlertFigures& alerts, MonoTime started) {
+  Exposition out;
+  add_process(out, node, started);
+  add_clients(out, node);
+  add_storage(out, node);
+  add_partitions(out, node.services());
+  add_quorum(out, node.services());
+  add_groups(out, groups, node.services().node_id());
+  add_jobs(out, jobs, node.services().node_id());
+  add_series(out, series);
+  add_alerts(out, alerts);
+  return out.text();
+}
+
+}  // namespace weir::main

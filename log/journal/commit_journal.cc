@@ -1,0 +1,380 @@
+#include "log/journal/commit_journal.h"
+
+#include <algorithm>
+#include <cstring>
+
+#include "log/faults.h"
+
+namespace weir::log {
+namespace {
+
+constexpr uint64_t kGrowChunk = 1ull << 20;
+constexpr uint64_t kReadAhead = 1ull << 20;
+constexpr uint64_t kGapMax = 64ull << 20;  // how far behind the last group later ones are looked for
+
+}  // namespace
+
+struct CommitJournal::Group : io::Completion {
+  CommitJournal* journal = nullptr;
+  JournalMark end;
+  EncodedGroup encoded;
+  std::vector<JournalEntry> entries;
+  MonoTime began;
+  bool ended = false;
+};
+
+struct CommitJournal::Growth : io::Completion {
+  CommitJournal* journal = nullptr;
+  Buffer zeros;
+  uint64_t at = 0, to = 0;
+  bool syncing = false;
+};
+
+CommitJournal::CommitJournal(io::Runtime& runtime, JournalOwner& owner, JournalOptions options)
+    : runtime_(runtime), owner_(owner), options_(options), alive_(std::make_shared<bool>(true)) {
+  CHECK(options_.groups_in_flight > 0, "the journal needs a group in flight");
+}
+
+CommitJournal::~CommitJournal() {
+  // If groups are still in flight, the runtime is dead and will not call back.
+  *alive_ = false;
+}
+
+void CommitJournal::start(io::FileId file, uint64_t file_bytes, JournalMark mark, uint64_t incarnation) {
+  CHECK(file_ < 0, "the journal was started before");
+  CHECK(file_bytes % kBlock == 0 && file_bytes >= 4 * kBlock, "a ring of whole blocks", file_bytes);
+  CHECK(mark.position % kBlock == 0 && mark.position >= kBlock && mark.position <= file_bytes,
+        "mark outside of the ring", mark.position);
+  file_ = file;
+  size_ = file_bytes;
+  incarnation_ = incarnation;
+  tail_ = durable_ = head_ = mark;
+}
+
+uint64_t CommitJournal::add(JournalEntry entry) {
+  CHECK(entry.bytes.size() < UINT32_MAX, "entry too large", entry.bytes.size());
+  options_.bytes_max = std::max<uint64_t>(options_.bytes_max, 4 * entry.bytes.size());  // the caller limits entries
+  entry.number = head_.entry + pending_.size();
+  pending_.push_back(std::move(entry));
+  flush_later();
+  return pending_.back().number;
+}
+
+void CommitJournal::flush_later() {
+  if (flush_scheduled_) return;
+  flush_scheduled_ = true;
+  runtime_.defer([this, alive = alive_] {
+    if (!*alive) return;
+    flush_scheduled_ = false;
+    flush();
+  });
+}
+
+void CommitJournal::flush() {
+  if (completing_) return;
+  if (failed_ || in_memory()) {
+    std::vector<JournalEntry> entries(std::make_move_iterator(pending_.begin()),
+                                      std::make_move_iterator(pending_.end()));
+    pending_.clear();
+    if (entries.empty()) return;
+    head_.entry += entries.size();
+    completing_ = true;
+    finish(entries, failed_ ? Status(*failed_) : Status());
+    completing_ = false;
+    if (!failed_) owner_.on_journal_progress();
+    if (!pending_.empty()) flush_later();
+    return;
+  }
+  while (!pending_.empty() && in_flight_.size() < options_.groups_in_flight) {
+    if (!write_group()) break;
+  }
+}
+
+uint64_t CommitJournal::live_bytes() const {
+  if (head_.sequence == tail_.sequence) return 0;
+  return head_.position > tail_.position ? head_.position - tail_.position
+                                         : (size_ - tail_.position) + (head_.position - kBlock);
+}
+
+bool CommitJournal::place(uint64_t bytes, FilePos& pos) const {
+  bool empty = head_.sequence == tail_.sequence;
+  // One block stays free between head and tail, so that equal positions mean empty.
+  if (empty || head_.position > tail_.position) {
+    if (head_.position + bytes <= size_) return pos = head_.position, true;
+    if (kBlock + bytes + kBlock <= (empty ? head_.position : tail_.position)) return pos = kBlock, true;
+    return false;
+  }
+  if (head_.position + bytes + kBlock <= tail_.position) return pos = head_.position, true;
+  return false;
+}
+
+uint64_t CommitJournal::largest_room() const {
+  bool empty = head_.sequence == tail_.sequence;
+  if (empty || head_.position > tail_.position) {
+    uint64_t limit = empty ? head_.position : tail_.position;
+    return std::max(size_ - head_.position, limit >= 2 * kBlock ? limit - 2 * kBlock : 0);
+  }
+  return tail_.position - head_.position >= kBlock ? tail_.position - head_.position - kBlock : 0;
+}
+
+std::unique_ptr<CommitJournal::Group> CommitJournal::gather(size_t budget) {
+  size_t content = 0;
+  size_t count = 0;
+  for (const JournalEntry& e : pending_) {
+    const size_t next = content_with(content, e);
+    if (count > 0 && (next > budget || next > options_.group_bytes_max)) break;
+    content = next;
+    ++count;
+  }
+  if (content > budget) return nullptr;
+  auto group = std::make_unique<Group>();
+  group->journal = this;
+  const auto taken = pending_.begin() + static_cast<ptrdiff_t>(count);
+  group->entries.assign(std::make_move_iterator(pending_.begin()), std::make_move_iterator(taken));
+  pending_.erase(pending_.begin(), taken);
+  group->encoded = encode_group({.sequence = head_.sequence,
+                                 .incarnation = incarnation_,
+                                 .previous_checksum = head_.previous_checksum,
+                                 .content_bytes = content,
+                                 .first_entry = head_.entry,
+                                 .durable_sequence = durable_.sequence},
+                                group->entries);
+  for (JournalEntry& e : group->entries) e.bytes = Buffer();
+  group->end = {head_.sequence + 1, head_.entry + count, round_up(kHeaderSize + content, kBlock),
+                group->encoded.checksum};
+  return group;
+}
+
+bool CommitJournal::write_group() {
+  uint64_t room = largest_room();
+  auto group = room <= kHeaderSize ? nullptr : gather(room / kBlock * kBlock - kHeaderSize);
+  if (!group) {
+    owner_.on_journal_pressure(true);
+    return false;
+  }
+  uint64_t bytes = group->end.position;
+  FilePos pos = 0;
+  bool placed = place(bytes, pos);
+  CHECK(placed, "no room for a group that was measured to fit", bytes, room);
+  group->end.position = pos + bytes;
+  head_ = group->end;
+  group->done = [](io::Completion& c, int32_t result) noexcept {
+    auto& g = static_cast<Group&>(c);
+    g.journal->group_done(g, result);
+  };
+  ++ios_;
+  ++groups_written_;
+  bytes_written_ += bytes;
+  Group& g = *group;
+  g.began = runtime_.now();
+  in_flight_.push_back(std::move(group));
+  if (mutations().ack_before_sync) {
+    runtime_.defer([this, alive = alive_, entries = g.entries]() mutable {
+      if (!*alive) return;
+      for (auto& e : entries) e.done = nullptr;
+      finish(entries, Status());
+      owner_.on_journal_progress();
+    });
+  }
+  runtime_.disk().writev_durable(file_, pos, {g.encoded.slices.begin(), g.encoded.slices.end()}, g);
+  if (live_bytes() * 2 > size_) owner_.on_journal_pressure(false);
+  return true;
+}
+
+std::optional<MonoTime> CommitJournal::oldest_write() const {
+  if (in_flight_.empty()) return std::nullopt;
+  return in_flight_.front()->began;
+}
+
+void CommitJournal::group_done(Group& group, int32_t result) {
+  --ios_;
+  group.ended = true;
+  CHECK(!in_flight_.empty(), "a group ended that was not in flight");
+  if (result < 0 && !failed_) fail(io::error_of_errno(result, "journal write"));
+  if (failed_) {
+    // Groups whose writes are still running keep their buffers until those end.
+    std::erase_if(in_flight_, [](const auto& g) { return g->ended; });
+    return;
+  }
+  MonoTime now = runtime_.now();
+  write_latency_.record(now - group.began, now);
+  complete_prefix();
+}
+
+void CommitJournal::complete_prefix() {
+  bool progress = false;
+  completing_ = true;
+  while (!in_flight_.empty() && in_flight_.front()->ended) {
+    std::unique_ptr<Group> group = std::move(in_flight_.front());
+    in_flight_.pop_front();
+    CHECK(group->end.sequence == durable_.sequence + 1, "groups end out of order", group->end.sequence,
+          durable_.sequence);
+    durable_ = group->end;
+    finish(group->entries, Status());
+    progress = true;
+  }
+  completing_ = false;
+  if (!progress) return;
+  owner_.on_journal_progress();
+  if (!pending_.empty()) flush_later();
+}
+
+void CommitJournal::finish(std::vector<JournalEntry>& entries, const Status& status) {
+  for (JournalEntry& e : entries) {
+    if (status && e.target) e.target->on_journaled(e);
+    if (e.done) e.done(status);
+  }
+}
+
+void CommitJournal::fail(const Error& error) {
+  if (failed_) return;
+  failed_ = error;
+  for (auto& group : in_flight_) finish(group->entries, Status(error)), group->entries.clear();
+  std::erase_if(in_flight_, [](const auto& g) { return g->ended; });
+  flush_later();
+  owner_.on_journal_failed(error);
+}
+
+JournalMark CommitJournal::durable_mark() const { return durable_; }
+
+void CommitJournal::recycled(const JournalMark& mark) {
+  if (mark.sequence < tail_.sequence && mutations().recycle_before_sync) return;
+  CHECK(mark.sequence >= tail_.sequence, "recycling goes back", mark.sequence, tail_.sequence);
+  CHECK(mark.sequence <= durable_.sequence, "recycling what is not durable", mark.sequence, durable_.sequence);
+  CHECK(mark.entry <= durable_.entry, "a mark inside of a group", mark.entry, durable_.entry);
+  tail_ = mark;
+  if (!pending_.empty()) flush_later();
+}
+
+void CommitJournal::grow() {
+  if (growth_ || failed_ || in_memory() || size_ >= options_.bytes_max) return;
+  growth_ = std::make_unique<Growth>();
+  growth_->journal = this;
+  growth_->zeros = Buffer::allocate(kGrowChunk, kBlock);
+  std::memset(growth_->zeros.data(), 0, kGrowChunk);
+  growth_->at = size_;
+  growth_->to = std::min(size_ * 2, std::max(options_.bytes_max / kBlock * kBlock, size_));
+  growth_->done = [](io::Completion& c, int32_t result) noexcept {
+    static_cast<Growth&>(c).journal->grow_step(result);
+  };
+  ++ios_;
+  runtime_.disk().write(file_, growth_->at,
+                        growth_->zeros.bytes().first(std::min(kGrowChunk, growth_->to - growth_->at)), *growth_);
+}
+
+void CommitJournal::grow_step(int32_t result) {
+  --ios_;
+  Growth& g = *growth_;
+  if (result < 0 || failed_) {
+    // On a full disk the ring stays small. A failed sync of the zeros after the ring lost no data either, but it shows
+    // that the disk cannot be trusted.
+    bool fatal = g.syncing && result < 0;
+    growth_.reset();
+    options_.bytes_max = size_;
+    if (fatal) fail(io::error_of_errno(result, "journal growth"));
+    return;
+  }
+  if (g.syncing) {
+    size_ = g.to;
+    growth_.reset();
+    if (!pending_.empty()) flush_later();
+    return;
+  }
+  g.at += std::min(kGrowChunk, g.to - g.at);
+  ++ios_;
+  if (g.at == g.to) {
+    g.syncing = true;
+    runtime_.disk().sync(file_, g);
+    return;
+  }
+  runtime_.disk().write(file_, g.at, g.zeros.bytes().first(std::min(kGrowChunk, g.to - g.at)), g);
+}
+
+void CommitJournal::check_invariants() const {
+  CHECK(tail_.sequence <= durable_.sequence, "tail above durable", tail_.sequence, durable_.sequence);
+  CHECK(durable_.sequence <= head_.sequence, "durable above head", durable_.sequence, head_.sequence);
+  CHECK(head_.sequence - durable_.sequence == in_flight_.size() || failed_, "groups in flight do not add up",
+        head_.sequence, durable_.sequence);
+  CHECK(in_memory() || live_bytes() <= size_, "more live than there is", live_bytes(), size_);
+}
+
+Result<const uint8_t*> JournalScan::bytes_at(FilePos pos, uint64_t bytes) {
+  if (pos >= window_at_ && pos + bytes <= window_at_ + window_bytes_) {
+    const uint8_t* inside = window_.data() + (pos - window_at_);
+    return inside;
+  }
+  uint64_t want = std::min(std::max(round_up(bytes, CommitJournal::kBlock), kReadAhead), size_ - pos);
+  const uint8_t* none = nullptr;
+  if (want < bytes) return none;
+  if (window_.size() < want) window_ = Buffer::allocate(want, CommitJournal::kBlock);
+  window_bytes_ = 0;
+  TRY_ASSIGN(window_bytes_, disk_.read_now(file_, pos, window_.mutable_bytes().first(want)));
+  window_at_ = pos;
+  const uint8_t* data = window_.data();
+  return window_bytes_ < bytes ? none : data;
+}
+
+Result<std::optional<GroupHeader>> JournalScan::header_at(FilePos pos) {
+  const std::optional<GroupHeader> none;
+  if (pos < CommitJournal::kBlock || pos + CommitJournal::kBlock > size_) return none;
+  TRY_ASSIGN(const uint8_t* p, bytes_at(pos, CommitJournal::kBlock));
+  const auto header = p ? GroupHeader::decode(p) : none;
+  return header && header->content_bytes <= size_ - pos - CommitJournal::kHeaderSize ? header : none;
+}
+
+Result<bool> JournalScan::is_whole(FilePos pos, const GroupHeader& header) {
+  const uint64_t bytes = CommitJournal::kHeaderSize + header.content_bytes;
+  TRY_ASSIGN(const uint8_t* p, bytes_at(pos, round_up(bytes, CommitJournal::kBlock)));
+  group_ = {p, p ? bytes : 0};
+  return p != nullptr && group_checksum(group_) == header.checksum;
+}
+
+Result<bool> JournalScan::load_group(FilePos pos) {
+  TRY_ASSIGN(const auto header, header_at(pos));
+  if (!header || header->sequence != mark_.sequence) return false;
+  const bool follows = header->previous_checksum == mark_.previous_checksum && header->first_entry == mark_.entry;
+  if (!follows && !mutations().ignore_group_chain) return false;
+  TRY_ASSIGN(const bool whole, is_whole(pos, *header));
+  if (!whole) return false;
+  const uint64_t bytes = round_up(group_.size(), CommitJournal::kBlock);
+  mark_ = {mark_.sequence + 1, header->first_entry + header->entries, pos + bytes, header->checksum};
+  ++groups_;
+  bytes_ += bytes;
+  return true;
+}
+
+Result<bool> JournalScan::begins_with(uint64_t incarnation) {
+  TRY_ASSIGN(const auto first, header_at(CommitJournal::kBlock));
+  if (!first || first->incarnation != incarnation) return false;
+  return is_whole(CommitJournal::kBlock, *first);
+}
+
+Result<bool> JournalScan::lacks_groups(uint64_t incarnation) {
+  const uint64_t block = CommitJournal::kBlock;
+  const uint64_t ring = size_ - block;
+  for (uint64_t passed = 0; passed < std::min(ring, kGapMax); passed += block) {
+    const FilePos pos = block + (mark_.position - block + passed) % ring;
+    TRY_ASSIGN(const auto later, header_at(pos));
+    if (!later || later->incarnation != incarnation || later->sequence <= mark_.sequence ||
+        later->durable_sequence <= mark_.sequence)
+      continue;
+    TRY_ASSIGN(const bool whole, is_whole(pos, *later));
+    if (whole) return true;
+  }
+  return false;
+}
+
+Status JournalScan::run(JournalMark mark, const OnEntry& on_entry) {
+  mark_ = mark;
+  while (true) {
+    // A group follows its predecessor directly, or is at the start of the ring if it did not fit there.
+    TRY_ASSIGN(bool found, load_group(mark_.position));
+    if (!found && mark_.position != CommitJournal::kBlock) {
+      TRY_ASSIGN(found, load_group(CommitJournal::kBlock));
+    }
+    if (!found) return {};
+    TRY(for_each_entry(group_, on_entry));
+  }
+}
+
+}  // namespace weir::log

@@ -1,0 +1,220 @@
+#pragma once
+#include <array>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "log/partition_log.h"
+#include "log/segment/segment_store.h"
+
+namespace weir::log {
+
+/// Most bytes of producer state that a follower is given when it starts at its leader's log start.
+inline constexpr size_t kProducersGivenMax = 1 << 20;
+
+class PartitionRecovery;
+
+/// See PartitionLog. Joins what the log holds (LogContents), what the journal has of it (JournalCursor) and what its
+/// files have (SegmentStore). Owned by its set and, while one is in flight, by its disk operation.
+class PartitionLogImpl final : public PartitionLog,
+                               public JournalTarget,
+                               public std::enable_shared_from_this<PartitionLogImpl> {
+ public:
+  PartitionLogImpl(LogHost& host, LogIdentity identity, const LogConfig& config);
+  ~PartitionLogImpl() override;
+
+  // --- PartitionLog
+  Result<AppendInfo> append_as_leader(Buffer batches, LeaderEpoch epoch, Origin origin) override;
+  Result<AppendInfo> append_as_follower(Buffer batches) override;
+  Status truncate_to(Offset to) override;
+  Status truncate_fully_and_start_at(Offset to, ConstBytes producers = {}) override;
+  Status advance_log_start(Offset to) override;
+  void note_purged(Offset offset) override {
+    store_purged(offset, [](const Status&) {});
+  }
+  void read(const ReadRequest& request, std::function<void(Result<ReadResult>)> done) override;
+  std::optional<StoredBatches> locate(const ReadRequest& request) override;
+  void offset_for_timestamp(WallMillis timestamp, Offset up_to,
+                            std::function<void(Result<TimestampOffset>)> done) override;
+  void offset_of_max_timestamp(std::function<void(Result<TimestampOffset>)> done) override;
+  EpochEnd epoch_end(LeaderEpoch epoch) const override { return contents_.epochs.end_of(epoch, contents_.end()); }
+  LeaderEpoch latest_epoch() const override { return contents_.epochs.latest(); }
+  std::optional<LeaderEpoch> epoch_of(Offset offset) const override;
+  std::vector<uint8_t> producers_before(Offset offset) const override;
+  void begin_epoch(LeaderEpoch epoch) override;
+  Offset log_start_offset() const override { return contents_.start; }
+  Offset durable_log_start_offset() const override { return std::min(journal_.log_start(), contents_.start); }
+  Offset log_end_offset() const override { return contents_.end(); }
+  Offset durable_offset() const override { return durable_; }
+  Offset purged_offset() const override { return contents_.compaction.purged_offset; }
+  std::optional<Offset> first_unstable_offset() const override { return contents_.producers.first_unstable_offset(); }
+  std::optional<ProducerInfo> producer(ProducerId id) const override { return contents_.producers.describe(id); }
+  std::vector<ProducerInfo> active_producers() const override { return contents_.producers.describe_all(); }
+  std::vector<AbortedTxn> aborted_txns(Offset from, Offset up_to) const override {
+    return contents_.aborted_txns(from, up_to);
+  }
+  Offset high_watermark_checkpoint() const override { return contents_.high_watermark; }
+  void set_high_watermark(Offset hw) override;
+  const TopicPartition& topic_partition() const override { return id_.tp; }
+  const Uuid& topic_id() const override { return id_.topic_id; }
+  const LogConfig& config() const override { return config_; }
+  void set_config(const LogConfig& config) override;
+  uint64_t size_bytes() const override { return contents_.size_bytes(); }
+  std::vector<SegmentInfo> segments() const override;
+  bool damaged() const override { return files_removed_ || transactions_suspect() || first_damaged() != nullptr; }
+  bool files_removed() const override { return files_removed_; }
+  bool transactions_suspect() const override { return producers_suspect_ || aborted_list_suspect_; }
+  void set_listener(LogListener* listener) override;
+
+  // --- for the set
+  void on_journaled(const JournalEntry& entry) override;
+  const LogIdentity& identity() const { return id_; }
+  SegmentStore& store() { return store_; }
+  const SegmentStore& store() const { return store_; }
+  const LogContents& contents() const { return contents_; }
+  /// See JournalCursor.
+  uint64_t generation() const { return journal_.generation(); }
+  /// Whether the log was removed or truncated, so that what was read from it at that generation may be wrong.
+  bool changed_since(uint64_t generation) const { return retired_ || journal_.generation() != generation; }
+  /// Reports the durable offset to the listener if it or the durable log start has grown.
+  void notify();
+  void notify_failed(const Error& error);
+  /// See TailCache::Evict.
+  std::optional<uint64_t> evict(uint64_t entry_id);
+  /// Rolls by age, expires producers and, if `retention` is set, deletes old segments.
+  void tick(WallMillis now, bool retention);
+  /// The log was removed from its set: from now on it notifies nobody and writes nothing.
+  void retire();
+  bool retired() const { return retired_; }
+  uint64_t tail_bytes() const { return contents_.tail.bytes(); }
+  const ProducerState& producers() const { return contents_.producers; }
+  const EpochCache& epochs() const { return contents_.epochs; }
+  void check_invariants() const;
+  /// Whether the create entry is durable, so that a state may list the log.
+  bool created() const { return created_; }
+  void on_created() { created_ = true; }
+
+  bool configured() const { return configured_; }
+  /// The times that a start cannot take from the segments' files.
+  std::vector<SegmentTimes> segment_times() const;
+
+  // --- compaction
+  /// See LogListener.
+  Offset replicated_offset() const { return listener_ != nullptr ? listener_->replicated_offset() : 0; }
+  /// Raises purged_offset() at once, and calls `done` when that is durable.
+  void store_purged(Offset offset, std::function<void(Status)> done);
+  /// A pass has compacted the log up to `end`.
+  void note_compacted(Offset end);
+  /// `cell`: as a start found it.
+  void restore_history(ConstBytes cell);
+
+  // --- damage (damage.cc)
+  /// Damage was found on the disk: marks the segment, notifies the listener and, once in a while, writes a log line.
+  void note_damage(Segment& segment, FilePos at, const Error& why);
+  /// Whether the segment is marked as damaged, and holds records of this log.
+  bool needs_repair(const SegmentPtr& segment) const;
+  /// The first such segment that holds none of the offsets `skip`; null if there is none.
+  SegmentPtr first_damaged(std::span<const Offset> skip = {}) const;
+  /// Whether the list of aborted transactions may be wrong, because damage kept a start from checking it. A later start
+  /// tries again.
+  bool aborted_list_suspect() const { return aborted_list_suspect_; }
+  /// Whether damage kept a truncation from rebuilding the producer state. Only a copy of the whole log mends that.
+  bool producers_suspect() const { return producers_suspect_; }
+  /// Whether any damage was noted or restored since the start.
+  bool had_damage() const { return had_damage_; }
+  /// The value of the cell `damaged/TOPIC-N` (format.md §9); empty if the log is sound.
+  std::vector<uint8_t> encode_damage() const;
+  void restore_damage(ConstBytes cell);
+  bool is_only_copy() const { return listener_ != nullptr && listener_->is_only_copy(); }
+  /// See files_removed(). Its recovery point stays where it is, and checkpoints skip it.
+  void note_files_removed(const Error& why);
+  /// Where the log ended when it lost its files, until the journal says that it was emptied. A start must know: the
+  /// journal does not keep the records after the recovery point.
+  const std::optional<EpochEnd>& abandoned_end() const { return abandoned_end_; }
+  /// Begins a new segment, so that the current one can be rewritten after the next checkpoint.
+  void seal_active(WallMillis now);
+
+ private:
+  friend class PartitionRecovery;  // builds the log at startup
+  void tell_of_damage(const Error& why);
+  void suspect_producers(const Error& why);
+  using ReadDone = std::function<void(Result<ReadResult>)>;
+  struct DiskRead;
+  struct TimestampSearch;
+
+  // append (partition_log.cc)
+  Status accepting(size_t bytes, Origin origin) const;
+  Result<std::optional<AppendInfo>> check_producers(ConstBytes batches, Origin origin) const;
+  AppendInfo append_checked(Buffer batches, WallMillis now);
+  void place_batches(Buffer batches, Offset before, WallMillis now);
+  void maybe_roll(ConstBytes batches, WallMillis now);
+  /// Begins a segment at `base`: where the records of the last one end, even if offsets are skipped there, because a
+  /// start takes anything else for a loss. It is only higher if the offsets would not fit.
+  void roll(Offset base, WallMillis now);
+  /// Of the segment's share of segment.jitter.ms.
+  uint64_t roll_seed(const Segment& s) const {
+    return load_le<uint64_t>(id_.key.id.bytes.data()) ^ static_cast<uint64_t>(s.base) ^
+           static_cast<uint64_t>(id_.key.partition) << 40;
+  }
+  uint64_t journal_entry(EntryKind kind, Offset offset, Offset before, Buffer bytes);
+  void raise_durable();
+
+  // truncation (truncation.cc)
+  Result<Offset> cut_memory(Offset to);
+  void restart_memory(Offset to, ConstBytes producers);
+  /// Lowers whatever reached above the cut, and passes the change to the files on.
+  void after_cut(Cut cut, FileChange change);
+  /// What follows `end` may be copied from a replica that has not compacted it, so passes over it no longer count: a
+  /// tombstone there would be removed before the values that it deletes.
+  void limit_history(Offset end);
+  void drop_below(Offset start, uint64_t number);
+  Status refresh_max_timestamp(Segment& segment);
+  /// Loads the newest intact snapshot at or below `end` and adds the batches between them.
+  Status rebuild_producers(Offset end);
+  /// A snapshot may list a transaction as open whose batches and marker compaction has removed since: ends those.
+  void end_compacted_txns(Offset snapshot);
+  /// Only loads that snapshot. Returns its offset, if there is one.
+  std::optional<Offset> load_snapshot(Offset end);
+
+  // reading (segment_reader.cc)
+  ReadResult read_tail(const ReadRequest& request) const;
+  void read_disk(const ReadRequest& request, ReadDone done, size_t bytes_wanted);
+  void disk_read_done(DiskRead& read, int32_t result);
+  void read_past_file(Segment& segment, Offset end, const ReadRequest& request, ReadDone done);
+  void read_on(ReadRequest request, ReadResult empty, ReadDone done);
+  static void on_disk_read(io::Completion& completion, int32_t result) noexcept;
+  /// Blocking scan of the batches that overlap [from, to), on disk and in the tail; for rare work.
+  Status for_each_batch(Offset from, Offset to, const SegmentFiles::OnBatch& fn);
+  bool doubt_index(Segment& segment, Offset target, FilePos at);
+  void search_step(const std::shared_ptr<TimestampSearch>& search);
+
+  LogHost& host_;
+  const LogIdentity id_;
+  LogConfig config_;
+  LogContents contents_;
+  JournalCursor journal_;
+  SegmentStore store_;
+  SegmentFiles& files_ = store_.files();
+
+  LogListener* listener_ = nullptr;
+  Offset durable_ = 0;
+  Offset notified_ = 0;
+  Offset notified_log_start_ = 0;
+  bool durable_grew_ = false;  // since notified_
+  bool created_ = false;
+  bool configured_ = true;  // false from a start that found the log to the first set_config
+  bool retention_due_ = false;
+  bool retired_ = false;
+  bool had_damage_ = false;
+  bool files_removed_ = false;
+  std::optional<EpochEnd> abandoned_end_;
+  bool aborted_list_suspect_ = false;
+  bool producers_suspect_ = false;
+  MonoTime corrupt_said_next_{INT64_MIN / 2};
+  mutable std::array<uint64_t, 11> checked_{};  // what check_invariants saw last
+};
+
+}  // namespace weir::log

@@ -1,0 +1,468 @@
+#include <algorithm>
+#include <iterator>
+
+#include "log/batch.h"
+#include "log/partition/partition_log_impl.h"
+#include "log/segment/record_search.h"
+#include "log/upkeep/segment_check.h"
+
+namespace weir::log {
+namespace {
+
+constexpr size_t kReadBytesMin = 64 * 1024, kReadBytesMax = 4 << 20;
+constexpr size_t kReadEndsMax = 16;
+constexpr size_t kSearchChunk = 512 * 1024;
+
+/// Looks for the largest timestamp in [cursor, end), then for its record.
+struct NewestSearch {
+  std::shared_ptr<PartitionLog> log;
+  Offset cursor = 0, end = 0;
+  WallMillis newest = -1;
+  std::function<void(Result<TimestampOffset>)> done;
+
+  void step(const std::shared_ptr<NewestSearch>& self) {
+    if (cursor >= end) {
+      if (newest < 0) return done(TimestampOffset{});
+      return log->offset_for_timestamp(newest, INT64_MAX, std::move(done));
+    }
+    log->read({cursor, end, kSearchChunk, true}, [self](Result<ReadResult> result) {
+      if (!result) return self->done(result.error());
+      for (const Buffer& chunk : result->batches) {
+        for (size_t at = 0; at < chunk.size(); at += BatchHeader(chunk.data() + at).size())
+          self->newest = std::max(self->newest, BatchHeader(chunk.data() + at).max_timestamp());
+      }
+      self->cursor = result->batches.empty() ? self->end : result->next_offset;
+      self->step(self);
+    });
+  }
+};
+
+/// Advances `request` past the file of segment `i`: to the next segment or the tail cache, whichever starts first. The
+/// tail cache holds what is not written yet.
+ReadRequest past_file(const LogContents& log, size_t i, ReadRequest request) {
+  const Offset next_segment = i + 1 < log.segments.size() ? log.segments[i + 1]->base : log.end();
+  request.from = std::max(request.from + 1, std::min(next_segment, log.tail.start()));
+  return request;
+}
+
+Error missing_records() { return {ErrorCode::corrupt_message, "read", "the file ends before its last batch"}; }
+
+/// Checks the batch that an index entry with the offset `indexed` points to.
+Status check_indexed(BatchHeader batch, Offset indexed) {
+  if (batch.base_offset() == indexed - batch.last_offset_delta()) return {};
+  return Error(ErrorCode::corrupt_message, "read", "a batch does not match its index entry");
+}
+
+}  // namespace
+
+struct PartitionLogImpl::DiskRead : io::Completion {
+  std::shared_ptr<PartitionLogImpl> log;
+  SegmentPtr segment;
+  std::shared_ptr<OpenFile> file;
+  ReadRequest request;
+  ReadDone done;
+  FilePos pos = 0;
+  uint64_t generation = 0;
+  std::optional<Offset> previous_end;  // of the batch before the current one; unknown at an index entry
+  Offset indexed_offset = 0;           // of that entry; the index may change or be unloaded during the read
+  Buffer buffer = {};
+  size_t lead = 0;  // bytes of the buffer before `pos`: direct reads begin with a whole block
+  size_t size = 0;
+  size_t ahead = 0;  // bytes that are read after `size`, for the base offset of the next batch
+
+  void start(io::Disk& disk, size_t bytes) {
+    size = bytes;
+    ahead = std::min<uint64_t>(sizeof(Offset), segment->written - pos - size);
+    if (!file->direct) {
+      buffer = Buffer::allocate(size + ahead);
+      return disk.read(file->id, pos, buffer.mutable_bytes(), *this);
+    }
+    constexpr size_t kBlock = OpenFile::kBlock;
+    lead = pos % kBlock;
+    buffer = Buffer::allocate((lead + size + ahead + kBlock - 1) / kBlock * kBlock, kBlock);
+    disk.read(file->id, pos - lead, buffer.mutable_bytes(), *this);
+  }
+  /// Leaves only what was asked for in the buffer.
+  void ended(size_t read) { buffer = buffer.slice(lead, std::min(size + ahead, read - std::min(read, lead))); }
+  ConstBytes bytes() const { return buffer.bytes().first(std::min(size, buffer.size())); }
+
+  /// Checks the batch that begins `at` bytes into the buffer. Call it for each batch in turn.
+  Status check(BatchHeader b, size_t at) {
+    if (!previous_end) {
+      TRY(check_indexed(b, indexed_offset));
+      previous_end = b.base_offset();
+    }
+    const size_t after = at + b.size();
+    const Offset next = after + sizeof(Offset) <= buffer.size() ? load_be<int64_t>(buffer.data() + after)
+                                                                : segment->end;
+    // Compaction leaves gaps, but so does a base offset that has rotted. That batch overlaps the next one.
+    const Offset end = b.base_offset() == *previous_end ? segment->end : std::min(next, segment->end);
+    TRY(check_place(b, *previous_end, end, log->epoch_of(b.base_offset())));
+    previous_end = b.end_offset();
+    // Damage to a batch that is skipped must not keep a reader from the later ones, as long as none is left out.
+    return b.end_offset() <= request.from && next <= request.from ? Status() : check_stored_batch(b);
+  }
+};
+
+void PartitionLogImpl::read(const ReadRequest& request, std::function<void(Result<ReadResult>)> done) {
+  CHECK(done != nullptr, "a read nobody waits for");
+  if (retired_ || host_.offline()) return done(Error(ErrorCode::kafka_storage_error, "read"));
+  if (request.from < contents_.start || request.from > contents_.end()) {
+    return done(Error(ErrorCode::offset_out_of_range, "read",
+                      std::to_string(request.from) + " outside of [" + std::to_string(contents_.start) + ", " +
+                          std::to_string(contents_.end()) + "]"));
+  }
+  if (request.from >= std::min(request.up_to, contents_.end())) {
+    ReadResult empty;
+    empty.next_offset = request.from;
+    return done(std::move(empty));
+  }
+  if (request.from < contents_.tail.start()) return read_disk(request, std::move(done), 0);
+  ReadResult read = read_tail(request);
+  if (request.sequential) contents_.tail.move_reader(request.from, read.next_offset);
+  done(std::move(read));
+}
+
+ReadResult PartitionLogImpl::read_tail(const ReadRequest& request) const {
+  ReadResult out;
+  out.next_offset = request.from;
+  size_t left = request.max_bytes;
+  for (size_t i = contents_.tail.find(request.from); i < contents_.tail.size(); ++i) {
+    const TailEntry& e = contents_.tail[i];
+    if (e.base_offset >= request.up_to) break;
+    bool whole = e.base_offset >= request.from && e.end_offset <= request.up_to && e.bytes.size() <= left;
+    if (whole) {
+      out.batches.push_back(e.bytes);
+      out.next_offset = e.end_offset;
+      left -= e.bytes.size();
+      continue;
+    }
+    size_t begin = 0, end = 0;
+    bool full = false;
+    while (end < e.bytes.size()) {
+      BatchHeader b(e.bytes.data() + end);
+      if (b.end_offset() <= request.from) {
+        begin = end = end + b.size();
+        continue;
+      }
+      bool first = out.batches.empty() && begin == end;
+      full = b.base_offset() >= request.up_to || (b.size() > left && !(first && request.at_least_one));
+      if (full) break;
+      left -= std::min(left, b.size());
+      out.next_offset = b.end_offset();
+      end += b.size();
+    }
+    if (end > begin) out.batches.push_back(e.bytes.slice(begin, end - begin));
+    if (full || left == 0) break;
+  }
+  return out;
+}
+
+void PartitionLogImpl::read_disk(const ReadRequest& request, ReadDone done, size_t bytes_wanted) {
+  size_t i = contents_.segment_of(request.from);
+  Segment& s = *contents_.segments[i];
+  auto fail = [&](const Error& error) { done(Error(ErrorCode::kafka_storage_error, "read", error.message())); };
+  if (Status st = files_.load_indexes(s); !st) return fail(st.error());
+  auto pos = s.index.lookup(request.from);
+  CHECK(pos.ok(), "index lookup below its segment", request.from, s.base);
+  if (*pos >= s.written) return read_past_file(s, s.base, request, std::move(done));
+  if (Status st = files_.open(s); !st) return fail(st.error());
+  std::optional<Offset> previous_end = *pos == 0 ? std::optional(s.base) : std::nullopt;
+  for (const OpenFile::ReadEnd& end : s.file->read_ends) {
+    if (end.offset == request.from && end.generation == journal_.generation() && end.pos < s.written)
+      *pos = end.pos, previous_end = end.offset;
+  }
+  size_t want = std::max(
+      {kReadBytesMin, std::min<size_t>(request.max_bytes, kReadBytesMax) + config_.index_interval_bytes, bytes_wanted});
+  // End the read at an index entry if possible: a batch that is cut off would be read twice.
+  if (const auto end = s.index.cut(*pos, *pos + want, INT64_MAX))
+    want = std::min<size_t>(std::max<size_t>(end->pos - *pos, bytes_wanted), std::max(want, kReadBytesMax));
+  auto* read = new DiskRead{{&PartitionLogImpl::on_disk_read},
+                            shared_from_this(),
+                            contents_.segments[i],
+                            s.file,
+                            request,
+                            std::move(done),
+                            *pos,
+                            journal_.generation(),
+                            previous_end,
+                            s.index.last_offset_below(*pos + 1)};
+  read->start(host_.runtime().disk(), std::min<uint64_t>(want, s.written - *pos));
+}
+
+std::optional<StoredBatches> PartitionLogImpl::locate(const ReadRequest& request) {
+  // Damage is for read() to deal with.
+  if (retired_ || damaged() || host_.offline() || host_.memory_only()) return std::nullopt;
+  if (request.from < contents_.start || request.from >= std::min(contents_.tail.start(), contents_.end()))
+    return std::nullopt;
+  const size_t i = contents_.segment_of(request.from);
+  Segment& s = *contents_.segments[i];
+  // A blocking read of a direct file would wait for the disk, with nothing read ahead.
+  if (!files_.open(s) || s.file->direct || !files_.load_indexes(s)) return std::nullopt;
+  const auto begin = s.index.lookup(request.from);
+  CHECK(begin.ok(), "index lookup below its segment", request.from, s.base);
+  StoredBatches out{.pos = *begin, .indexed_offset = s.index.last_offset_below(*begin + 1)};
+  const auto end = s.index.cut(*begin, *begin + request.max_bytes, request.up_to);
+  const bool whole = s.sealed && s.written == s.size && s.end <= request.up_to;
+  if (whole && (!end || s.size - *begin <= request.max_bytes)) {
+    out.size = s.size - *begin;
+    out.next_offset = i + 1 < contents_.segments.size() ? contents_.segments[i + 1]->base : s.end;
+  } else if (end && end->pos <= s.written) {
+    out.size = end->pos - *begin;
+    out.next_offset = end->offset;
+  } else {
+    return std::nullopt;
+  }
+  if (!s.file->reader) {
+    auto reader = host_.runtime().disk().reader(s.file->id);
+    if (!reader) return std::nullopt;
+    s.file->reader = std::move(*reader);
+  }
+  out.file = s.file->reader;
+  return out;
+}
+
+Status read_stored(const StoredBatches& batches, Bytes into) {
+  const Bytes bytes = into.first(batches.size);
+  TRY_ASSIGN(const size_t got, batches.file->read(batches.pos, bytes));
+  if (got < bytes.size()) return Error(ErrorCode::corrupt_message, "read", "the segment is too short");
+  Offset from = batches.pos == 0 ? batches.indexed_offset : 0;
+  for (size_t at = 0; at < bytes.size();) {
+    TRY_ASSIGN(const BatchHeader batch, frame_batch(bytes, at));
+    TRY(check_stored_batch(batch));
+    TRY(check_place(batch, from, batches.next_offset, std::nullopt));
+    if (at == 0 && batches.pos > 0) TRY(check_indexed(batch, batches.indexed_offset));
+    from = batch.end_offset();
+    at += batch.size();
+  }
+  return {};
+}
+
+void PartitionLogImpl::on_disk_read(io::Completion& completion, int32_t result) noexcept {
+  std::unique_ptr<DiskRead> read(static_cast<DiskRead*>(&completion));
+  std::shared_ptr<PartitionLogImpl> log = read->log;
+  log->disk_read_done(*read, result);
+}
+
+void PartitionLogImpl::disk_read_done(DiskRead& r, int32_t result) {
+  if (result < 0) {
+    const Error error = io::error_of_errno(result, "segment read");
+    if (error.code == ErrorCode::io_error && !retired_) note_damage(*r.segment, r.pos, error);  // a bad sector
+    return r.done(Error(ErrorCode::kafka_storage_error, "read", error.message()));
+  }
+  if (retired_) return r.done(Error(ErrorCode::kafka_storage_error, "read", "the log was removed"));
+  // A truncation or compaction during the read may have changed what these positions mean.
+  if (r.generation != journal_.generation() || r.request.from < contents_.start || !contents_.has(r.segment))
+    return read(r.request, std::move(r.done));
+  const bool cut_off = static_cast<size_t>(result) < r.lead + r.size;  // the file ends before its last batch
+  r.ended(static_cast<size_t>(result));
+  const ConstBytes bytes = r.bytes();
+  ReadResult out;
+  out.next_offset = r.request.from;
+  size_t at = 0, begin = 0, left = r.request.max_bytes;
+  bool full = false, records = false;
+  Result<BatchHeader> framed = ErrorCode::truncated;
+  while (at < bytes.size()) {
+    framed = frame_batch(bytes, at);
+    if (!framed) break;
+    BatchHeader b = *framed;
+    const auto too_much = [&] {
+      return b.base_offset() >= r.request.up_to || (b.size() > left && !(at == begin && r.request.at_least_one));
+    };
+    if (at > begin && too_much()) break;
+    if (Status sound = r.check(b, at); !sound) {
+      if (doubt_index(*r.segment, r.request.from, r.pos + at)) return read(r.request, std::move(r.done));
+      note_damage(*r.segment, r.pos + at, sound.error());
+      if (at == begin) return r.done(sound.error());
+      break;
+    }
+    if (b.end_offset() <= r.request.from) {
+      begin = at = at + b.size();
+      continue;
+    }
+    full = too_much();
+    if (full) break;
+    records = records || b.record_count() > 0;
+    left -= std::min(left, b.size());
+    out.next_offset = b.end_offset();
+    at += b.size();
+  }
+  if (at > begin) {
+    std::vector<OpenFile::ReadEnd>& ends = r.file->read_ends;
+    if (ends.size() == kReadEndsMax) ends.erase(ends.begin());
+    ends.push_back({out.next_offset, r.pos + at, r.generation});
+    // A slice keeps the whole buffer in memory until its reader takes it, and readers are charged for what they get.
+    const Buffer found = r.buffer.slice(begin, at - begin);
+    out.batches.push_back(2 * found.size() < found.block_size() ? Buffer::copy_of(found) : found);
+    return records ? r.done(std::move(out)) : read_on(r.request, std::move(out), std::move(r.done));
+  }
+  if (full) return r.done(std::move(out));
+  if (at < bytes.size() && framed.code() != ErrorCode::truncated) {
+    if (doubt_index(*r.segment, r.request.from, r.pos + at)) return read(r.request, std::move(r.done));
+    note_damage(*r.segment, r.pos + at, framed.error());
+    return r.done(framed.error());
+  }
+  uint64_t next_pos = r.pos + at;
+  if (next_pos < r.segment->written) {
+    // The batch with the requested offset begins in this chunk, or right after it, and does not end in it.
+    size_t left_bytes = bytes.size() - at;
+    size_t need = left_bytes >= BatchHeader::kLengthEnd
+                      ? BatchHeader::kLengthEnd + load_be<uint32_t>(bytes.data() + at + 8)
+                      : kReadBytesMin;
+    uint64_t room = r.segment->written - next_pos;
+    if (cut_off || (need > room && left_bytes >= BatchHeader::kLengthEnd)) {
+      if (doubt_index(*r.segment, r.request.from, next_pos)) return read(r.request, std::move(r.done));
+      const Error error = cut_off ? missing_records()
+                                  : Error(ErrorCode::corrupt_message, "read", "a batch reaches over its segment");
+      note_damage(*r.segment, next_pos, error);
+      return r.done(error);
+    }
+    auto* again = new DiskRead{{&PartitionLogImpl::on_disk_read},
+                               shared_from_this(),
+                               r.segment,
+                               r.file,
+                               r.request,
+                               std::move(r.done),
+                               next_pos,
+                               journal_.generation(),
+                               r.previous_end,
+                               r.indexed_offset};
+    again->start(host_.runtime().disk(), std::min<uint64_t>(std::max(need, kReadBytesMin), room));
+    return;
+  }
+  read_past_file(*r.segment, *r.previous_end, r.request, std::move(r.done));
+}
+
+/// The batches in the segment's file end at `end`, below the requested offset. Unless some were lost, only skipped
+/// offsets lie between here and the next segment or the tail.
+void PartitionLogImpl::read_past_file(Segment& s, Offset end, const ReadRequest& request, ReadDone done) {
+  if (s.sealed && s.written == s.size && ends_early(s, end)) {
+    note_damage(s, s.size, missing_records());
+    return done(missing_records());
+  }
+  read(past_file(contents_, contents_.segment_of(s.base), request), std::move(done));
+}
+
+/// Goes on behind batches that compaction has emptied: librdkafka takes an answer without any record for a sign that
+/// the next one is too large.
+void PartitionLogImpl::read_on(ReadRequest request, ReadResult empty, ReadDone done) {
+  request.from = empty.next_offset;
+  if (request.from >= std::min(request.up_to, contents_.end())) return done(std::move(empty));
+  read(request, [empty = std::move(empty), done = std::move(done)](Result<ReadResult> next) mutable {
+    if (next && !next->batches.empty()) {
+      std::move(next->batches.begin(), next->batches.end(), std::back_inserter(empty.batches));
+      empty.next_offset = next->next_offset;
+    }
+    done(std::move(empty));
+  });
+}
+
+/// No sound batch begins at `at`. If only the index leads there, the index may be wrong: then the next read begins at
+/// an earlier entry.
+bool PartitionLogImpl::doubt_index(Segment& segment, Offset target, FilePos at) {
+  // Readers of a damaged segment need its index to get past the damage.
+  if (segment.damaged || !segment.sealed || !segment.indexes_loaded || at == 0) return false;
+  const auto from = segment.index.lookup(target);
+  if (!from || *from != at) return false;
+  segment.index.truncate_to_position(at);
+  host_.check_soon(id_.tp, segment.base);
+  return true;
+}
+
+Status PartitionLogImpl::for_each_batch(Offset from, Offset to, const SegmentFiles::OnBatch& fn) {
+  Offset cursor = std::max(from, contents_.segments.front()->base);
+  to = std::min(to, contents_.end());
+  bool stopped = false;
+  auto visit = [&](BatchHeader b, Segment& s, FilePos pos) {
+    if (b.end_offset() <= cursor) return true;
+    if (b.base_offset() >= to || !fn(b, s, pos)) return stopped = true, false;
+    cursor = b.end_offset();
+    return true;
+  };
+  while (!stopped && cursor < to && cursor < contents_.tail.start()) {
+    size_t i = contents_.segment_of(cursor);
+    Segment& s = *contents_.segments[i];
+    TRY(files_.load_indexes(s));
+    TRY_ASSIGN(FilePos pos, s.index.lookup(cursor));
+    if (Status scanned = files_.scan(s, pos, std::min(s.written, s.size), visit); !scanned) {
+      if (is_damage(scanned.code()) && !store_.recovering()) note_damage(s, pos, scanned.error());
+      return scanned;
+    }
+    if (stopped) return {};
+    Offset next = i + 1 < contents_.segments.size() ? contents_.segments[i + 1]->base
+                                                    : std::min(contents_.tail.start(), to);
+    cursor = std::max({cursor, std::min(next, contents_.tail.start())});
+    if (cursor < next && cursor < to && s.written >= s.size) cursor = next;
+  }
+  for (size_t i = contents_.tail.find(cursor); i < contents_.tail.size() && !stopped && cursor < to; ++i) {
+    const TailEntry& e = contents_.tail[i];
+    Segment& s = *contents_.segments[contents_.segment_of(e.base_offset)];
+    for (size_t at = 0; at < e.bytes.size() && !stopped; at += BatchHeader(e.bytes.data() + at).size())
+      visit(BatchHeader(e.bytes.data() + at), s, e.pos + at);
+  }
+  return {};
+}
+
+// --- by timestamp
+
+struct PartitionLogImpl::TimestampSearch {
+  WallMillis target = 0;
+  Offset cursor = 0;
+  Offset up_to = 0;
+  std::function<void(Result<TimestampOffset>)> done;
+};
+
+void PartitionLogImpl::offset_for_timestamp(WallMillis timestamp, Offset up_to,
+                                            std::function<void(Result<TimestampOffset>)> done) {
+  auto search = std::make_shared<TimestampSearch>();
+  search->target = timestamp;
+  search->up_to = std::min(up_to, contents_.end());
+  search->done = std::move(done);
+  size_t i = 0;
+  while (i < contents_.segments.size() && contents_.segments[i]->max_timestamp < timestamp) ++i;
+  if (i == contents_.segments.size()) return search->done(TimestampOffset{});
+  if (Status loaded = files_.load_indexes(*contents_.segments[i]); !loaded)
+    return search->done(Error(ErrorCode::kafka_storage_error, "time index", loaded.error().message()));
+  search->cursor = std::max(contents_.start, contents_.segments[i]->times.lookup(timestamp));
+  search_step(search);
+}
+
+void PartitionLogImpl::offset_of_max_timestamp(std::function<void(Result<TimestampOffset>)> done) {
+  auto search = std::make_shared<NewestSearch>();
+  for (const auto& s : contents_.segments) {
+    if (s->max_timestamp_offset >= contents_.start) search->newest = std::max(search->newest, s->max_timestamp);
+  }
+  search->log = shared_from_this();
+  search->done = std::move(done);
+  // If the log start has passed the largest timestamp in its segment, another record there may now have the largest.
+  const Segment& first = *contents_.segments[contents_.segment_of(contents_.start)];
+  search->cursor = contents_.start;
+  search->end = first.max_timestamp_offset < contents_.start ? first.end : contents_.start;
+  search->step(search);
+}
+
+void PartitionLogImpl::search_step(const std::shared_ptr<TimestampSearch>& search) {
+  if (search->cursor >= search->up_to) return search->done(TimestampOffset{});
+  ReadRequest request{search->cursor, search->up_to, kSearchChunk, true};
+  read(request, [self = shared_from_this(), search](Result<ReadResult> result) {
+    if (!result) return search->done(result.error());
+    for (const Buffer& chunk : result->batches) {
+      for (size_t at = 0; at < chunk.size();) {
+        BatchHeader b(chunk.data() + at);
+        at += b.size();
+        if (b.max_timestamp() < search->target) continue;
+        auto found = first_record_at(b, search->target, std::max(self->contents_.start, search->cursor));
+        if (!found) return search->done(found.error());
+        if (found->offset == kNoOffset) continue;
+        if (found->offset >= search->up_to) return search->done(TimestampOffset{});
+        found->leader_epoch = self->contents_.epochs.epoch_of(found->offset).value_or(kNoLeaderEpoch);
+        return search->done(*found);
+      }
+    }
+    if (result->batches.empty()) return search->done(TimestampOffset{});
+    search->cursor = result->next_offset;
+    self->search_step(search);
+  });
+}
+
+}  // namespace weir::log

@@ -1,0 +1,141 @@
+#include "log/partition/tail_cache.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "log/batch.h"
+
+namespace weir::log {
+
+void TailEntries::push(TailEntry entry) {
+  CHECK(!entry.bytes.empty(), "an empty tail entry");
+  CHECK(entry.base_offset < entry.end_offset, "a tail entry without offsets", entry.base_offset, entry.end_offset);
+  CHECK(entries_.empty() || entry.base_offset >= entries_.back().end_offset, "tail entries overlap", entry.base_offset,
+        entries_.back().end_offset);
+  bytes_ += entry.bytes.size();
+  bytes_since_read_ += entry.bytes.size();
+  entry.readers = std::exchange(readers_at_end_, 0);
+  entries_.push_back(std::move(entry));
+}
+
+void TailEntries::pop_front() {
+  CHECK(!entries_.empty(), "nothing to drop");
+  bytes_ -= entries_.front().bytes.size();
+  entries_.pop_front();
+}
+
+size_t TailEntries::drop_below(Offset start) {
+  const uint64_t before = bytes_;
+  while (!entries_.empty() && entries_.front().end_offset <= start) pop_front();
+  return before - bytes_;
+}
+
+uint32_t& TailEntries::readers_at(Offset offset) {
+  const size_t i = find(offset);
+  return i == entries_.size() ? readers_at_end_ : entries_[i].readers;
+}
+
+void TailEntries::move_reader(Offset from, Offset next) {
+  if (uint32_t& readers = readers_at(from); readers > 0) --readers;  // a new reader has not been counted yet
+  ++readers_at(next);
+  bytes_since_read_ = 0;
+}
+
+size_t TailEntries::truncate_to(Offset end) {
+  size_t dropped = 0;
+  while (!entries_.empty() && entries_.back().end_offset > end) {
+    TailEntry& e = entries_.back();
+    size_t keep = 0;
+    Offset keep_end = e.base_offset;
+    while (keep < e.bytes.size()) {
+      BatchHeader b(e.bytes.data() + keep);
+      if (b.end_offset() > end) break;
+      keep_end = b.end_offset();
+      keep += b.size();
+    }
+    dropped += e.bytes.size() - keep;
+    if (keep == 0) {
+      entries_.pop_back();
+      continue;
+    }
+    e.bytes = e.bytes.slice(0, keep);
+    e.end_offset = keep_end;
+    break;
+  }
+  bytes_ -= dropped;
+  return dropped;
+}
+
+size_t TailEntries::find(Offset offset) const {
+  auto it = std::partition_point(entries_.begin(), entries_.end(),
+                                 [&](const TailEntry& e) { return e.end_offset <= offset; });
+  return static_cast<size_t>(it - entries_.begin());
+}
+
+void TailEntries::check_invariants() const {
+  uint64_t bytes = 0;
+  for (const TailEntry& e : entries_) bytes += e.bytes.size();
+  CHECK(bytes == bytes_, "the tail's account is wrong", bytes, bytes_);
+  for (size_t i = 1; i < entries_.size(); ++i) {
+    CHECK(entries_[i - 1].end_offset <= entries_[i].base_offset, "tail entries overlap", i);
+    CHECK(entries_[i - 1].id < entries_[i].id, "tail entry ids do not grow", i);
+  }
+}
+
+void TailCache::added(uint64_t log, uint64_t id, size_t bytes) {
+  CHECK(id == added_, "an id that was not the next one", id, added_);
+  added_ += bytes;
+  used_ += bytes;
+  peak_ = std::max(peak_, used_);
+  if (ordered_logs_.insert(log).second) order_.push({id, log});
+}
+
+void TailCache::removed(size_t bytes) {
+  CHECK(bytes <= used_, "more removed than is there", bytes, used_);
+  used_ -= bytes;
+}
+
+void TailCache::shed(TailEntries& tail, Offset written) {
+  const uint64_t bytes_without_read_max = budget_.bytes / 8;
+  const bool readers_gone = tail.bytes_since_read() > bytes_without_read_max;
+  while (used_ > budget_.unread_bytes && !tail.empty()) {
+    const TailEntry& oldest = tail.front();
+    if (oldest.end_offset > written || (oldest.readers > 0 && !readers_gone)) return;
+    removed(oldest.bytes.size());
+    tail.pop_front();
+  }
+}
+
+bool TailCache::evict_oldest(const Evict& evict) {
+  const Oldest oldest = order_.top();
+  const std::optional<uint64_t> left = evict(oldest.log, oldest.id);
+  if (left == oldest.id) return false;
+  order_.pop();
+  if (left)
+    order_.push({*left, oldest.log});
+  else
+    ordered_logs_.erase(oldest.log);
+  return true;
+}
+
+bool TailCache::trim(const Evict& evict) {
+  while (over_budget())
+    if (!evict_oldest(evict)) return true;
+  return false;
+}
+
+bool TailCache::expire(MonoTime now, const Evict& evict) {
+  // Under load, memory that is given back would be needed again at once.
+  const bool busy = !marks_.empty() && added_ - marks_.back().id > budget_.bytes / 64;
+  if (marks_.empty() || marks_.back().id < added_) marks_.push_back({now, added_});
+  while (marks_.size() > 1 && now - marks_[1].at >= kKeptFor) marks_.pop_front();
+  if (now - marks_.front().at >= kKeptFor) {
+    while (!order_.empty() && order_.top().id < marks_.front().id && evict_oldest(evict)) continue;
+  }
+  constexpr uint64_t kLarge = 16 << 20;
+  if (busy || peak_ < kLarge || used_ > peak_ / 4) return false;
+  peak_ = used_;
+  return true;
+}
+
+}  // namespace weir::log

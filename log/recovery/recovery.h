@@ -1,0 +1,65 @@
+#pragma once
+#include <map>
+#include <set>
+#include <vector>
+
+#include "log/recovery/partition_recovery.h"
+#include "log/set/log_set_impl.h"
+
+namespace weir::log {
+
+/// Builds a log set at startup from its state, its journal and the files of its logs (format.md §9). Everything blocks.
+class Recovery {
+ public:
+  Recovery(LogSetImpl& set, RecoveryReport& report) : set_(set), report_(report) {}
+  /// Locks the directory, recovers the logs and starts the journal. It may be interrupted anywhere and begun again.
+  Status run();
+
+ private:
+  using LogPtr = LogSetImpl::LogPtr;
+  /// What the first pass over the journal found out about a stored log (format.md §9).
+  struct LogPlan {
+    uint64_t next = 0;     // the stored recovery point covers the entries below this number
+    Offset end = 0;        // log end at that point, lowered by cuts
+    uint64_t cut_by = 0;   // number of the last entry that lowered it; 0: none
+    bool restart = false;  // that entry was a restart or came after one
+    bool removed = false;
+    Offset log_start = 0;            // segments below it may be gone
+    Offset log_start_at_cut = 0;     // log start after the entry `cut_by`
+    std::vector<uint8_t> producers;  // of the last restart
+  };
+
+  Result<bool> load_state();
+  /// The directories that hold a log, by their names. Deletes those of removed logs.
+  Result<std::vector<std::string>> find_log_dirs();
+  /// Sets aside the directories that neither the state nor the journal accounts for. Follows the first pass.
+  Status set_strays_aside();
+  Status open_journal(bool fresh);
+  Result<JournalMark> replay();
+  Status check_end(JournalScan& scan);
+  /// The journal lacks acknowledged records, for the reason `what`. Errors: malformed, unless an operator accepts that.
+  Status journal_lost(const std::string& what);
+  Status plan_entry(const StoredEntry& entry);
+  /// `journal_has_rest`: what follows a recovery point in a log's files may be erased.
+  Status load_logs(bool journal_has_rest);
+  /// Writes the losses of logs to their cells, so that the state that accepts a loss also contains it. `news`: this
+  /// start found a loss, even if the cells already record a larger one.
+  void note_losses(bool news);
+  Status apply_entry(const StoredEntry& entry);
+  Status replay_create(const StoredEntry& entry);
+  Status replay_remove(const LogPtr& log, const StoredEntry& entry);
+  Status start_journal(const JournalMark& end, bool fresh);
+  void set_directory_id(const Uuid& id) { set_.set_cell(kDirectoryCell, id.bytes); }
+
+  LogSetImpl& set_;
+  RecoveryReport& report_;
+  bool accepted_loss_ = false;
+  bool earlier_format_ = false;  // in one of the state files
+  std::vector<std::string> log_dirs_;
+  std::map<LogKey, LogPlan> plan_;
+  std::multimap<std::string, std::pair<Uuid, LogKey>> created_;  // by the journal: directory, topic id
+  std::set<LogKey> set_aside_;                                   // by the journal
+  std::map<TopicPartition, PartitionRecovery> logs_;
+};
+
+}  // namespace weir::log

@@ -1,0 +1,114 @@
+#pragma once
+#include <functional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "log/batch.h"
+#include "log/partition/log_host.h"
+#include "log/segment/segment.h"
+
+namespace weir::log {
+
+/// The directory of one log: its segments with their indexes, the producer snapshots and `partition.metadata`. What is
+/// done here blocks; the hot path reads and writes open segments through Disk (segment_reader.cc, segment_store.cc).
+class SegmentFiles {
+ public:
+  SegmentFiles(LogHost& host, const LogIdentity& id) : host_(host), id_(id) {}
+
+  std::string path(const std::string& name) const { return id_.dir + "/" + name; }
+  std::string name_of(const Segment& segment, const char* suffix = ".log") const {
+    return path(segment_file_name(segment.base, suffix));
+  }
+
+  // --- the directory
+  /// Finds out whether it exists, and checks `partition.metadata`. A start begins with this.
+  Status look();
+  bool made() const { return made_; }
+  /// Whether it was moved or deleted since it was made.
+  bool was_removed() const;
+  /// Deletes it with all that it holds. The next segment that is opened makes a new one.
+  Status discard();
+  /// Call after creating or removing a file: names must be synced before a recovery point relies on them.
+  void names_changed() { names_changed_ = true; }
+  /// Whether names may only be in the page cache, where an earlier process may have left them, too.
+  bool names_unsynced() const { return made_ && (names_changed_ || names_unsure_); }
+  void names_synced() { names_changed_ = names_unsure_ = false; }
+  /// Syncs what an earlier process may have left there with the next changes.
+  void distrust_names() { names_changed_ = names_changed_ || names_unsure_; }
+  /// Adds the names and the metadata to `unsynced` if they have changed. They count as synced from now on.
+  void hand_over_names(io::SyncList& unsynced);
+  /// Syncs the names, whether or not they have changed.
+  Status sync_names_now();
+  bool metadata_unsynced() const { return metadata_unsynced_; }
+  std::string metadata_path() const { return path(kMetadataName); }
+  void metadata_synced() { metadata_unsynced_ = false; }
+
+  // --- segments
+  /// Opens the segment's file if it is not open, and creates the directory if need be.
+  Status open(Segment& segment);
+  /// Opens the segment's file once more, to read what is on the disk instead of what is in the page cache, if the file
+  /// system allows it. Errors: not_found if it was deleted.
+  Result<std::shared_ptr<OpenFile>> open_past_cache(const Segment& segment);
+  /// Whether the segment had a file that was moved or deleted.
+  bool was_removed(const Segment& segment) const;
+  /// Whether both exist.
+  Result<bool> has_index_files(const Segment& segment) const;
+  Status load_indexes(Segment& segment);
+  /// Saves the index entries of the batches that are in the file, which end at offset `written`. Kafka's tools fail on
+  /// an entry that points past the end of the file.
+  Status save_indexes(Segment& segment, Offset written);
+  /// Saves all entries of a sealed segment. Both files exist afterwards, even if they are empty.
+  Status save_final_indexes(Segment& segment);
+  /// The suffixes of the two files that save_final_indexes() writes.
+  static std::span<const char* const, 2> final_index_files(const Segment& segment);
+  /// Call when those are synced.
+  Status commit_final_indexes(Segment& segment);
+  /// Writes the producer state before the segment to its .snapshot.
+  Status save_producers(const Segment& segment);
+  Status sync_now(const Segment& segment, const char* suffix);
+  Status remove(Offset base);
+  using OnBatch = std::function<bool(BatchHeader, Segment&, FilePos)>;  // false: stop
+  /// Scans the batches at [from, to) in the segment's file. Errors: io_error; corrupt_message if they are not batches.
+  Status scan(Segment& segment, FilePos from, FilePos to, const OnBatch& fn);
+
+  // --- any file of the directory, by its path
+  Result<io::FileId> open_named(const std::string& name, io::OpenMode mode = io::OpenMode::read_write);
+  Result<std::vector<uint8_t>> read_named(const std::string& name);
+  /// Writes `bytes` at `at` and truncates the file after them.
+  Status write_named(const std::string& name, FilePos at, ConstBytes bytes);
+  /// Reads the last whole entry of an index file into `entry`. False: there is none, or it cannot be read.
+  Result<bool> last_entry(const std::string& name, Bytes entry);
+  /// Removes the file if it exists.
+  Status remove_named(const std::string& name);
+
+  // --- producer snapshots
+  bool has_snapshot(Offset at) const;
+  std::vector<Offset> snapshots;  // their offsets, ascending
+
+ private:
+  /// Tells people and tools which topic the directory belongs to.
+  static constexpr const char* kMetadataName = "partition.metadata";
+  std::string metadata_text() const { return "version: 0\ntopic_id: " + id_.topic_id.to_string() + "\n"; }
+  Status write_metadata();
+  /// Extends the segment's file with this suffix from `on_disk` entries to `entries`, and updates `on_disk`.
+  template <class Index>
+  Status save_index(Offset base, const char* suffix, const Index& index, size_t entries, size_t& on_disk);
+
+  LogHost& host_;
+  const LogIdentity& id_;
+  bool made_ = false;
+  bool names_changed_ = false;
+  bool names_unsure_ = false;  // an earlier process may have left name changes in the page cache only
+  bool metadata_unsynced_ = false;
+};
+
+/// A segment that compaction or a repair is rewriting.
+inline constexpr const char* kCompactedSuffix = ".compacted";
+inline constexpr const char* kRepairedSuffix = ".repaired";
+inline constexpr const char* kIndexFiles[] = {".index", ".timeindex"};
+/// Rebuilt indexes, until they are synced.
+inline constexpr const char* kNewIndexFiles[] = {".index.new", ".timeindex.new"};
+inline constexpr const char* kSegmentFiles[] = {".log", ".index", ".timeindex", ".txnindex"};
+
+}  // namespace weir::log

@@ -1,0 +1,393 @@
+#include "log/segment/segment_store.h"
+
+#include <algorithm>
+#include <cerrno>
+
+#include "base/util/diag.h"
+#include "log/journal/staging_copy.h"
+#include "log/partition/partition_log_impl.h"
+
+namespace weir::log {
+namespace {
+
+constexpr size_t kWriteBytes = 1 << 20;
+constexpr size_t kWriteSlices = 256;
+constexpr size_t kSnapshotsKept = 2;  // besides those of segments
+
+}  // namespace
+
+SegmentStore::SegmentStore(PartitionLogImpl& log, LogHost& host, const LogIdentity& id, LogContents& contents,
+                           JournalCursor& journal)
+    : log_(log), host_(host), id_(id), contents_(contents), journal_(journal), files_(host, id) {
+  io_.store = this;
+}
+
+void SegmentStore::write_behind() {
+  write_goal_ = std::max(write_goal_, journal_.end());
+  pump();
+}
+
+void SegmentStore::checkpoint(std::function<void()> done) {
+  CHECK(!checkpoint_done_, "a second checkpoint of one log at once");
+  if (stopped_) return done();
+  checkpoint_done_ = std::move(done);
+  sync_wanted_ = true;
+  sync_goal_ = write_goal_ = journal_.end();
+  syncing_point_ = {-1, 0, 0, 0};
+  pump();
+}
+
+void SegmentStore::pump() {
+  if (pumping_ || busy_ || stopped_ || recovering_ || host_.memory_only() || host_.offline()) return;
+  pumping_ = true;
+  while (!busy_ && (pump_removals() || pump_file_changes() || pump_replacement() || pump_write() || pump_sync())) {
+  }
+  pumping_ = false;
+}
+
+bool SegmentStore::pump_removals() {
+  if (doomed_files_.empty()) return false;
+  begin_io(IoKind::remove, nullptr);
+  host_.runtime().disk().remove_files(id_.dir, doomed_files_, io_);
+  return true;
+}
+
+bool SegmentStore::pump_file_changes() {
+  const bool make_room = host_.refusal(LogHost::Need::data) == ErrorCode::no_space;
+  for (auto change = file_changes_.begin(); change != file_changes_.end(); ++change) {
+    if (change->due > host_.runtime().now() && !make_room) continue;
+    bool journaled = std::none_of(journal_.cuts().begin(), journal_.cuts().end(),
+                                  [&](const Cut& c) { return c.generation <= change->generation; });
+    if (!journaled) return false;
+    // The next state will contain the current point, even if none lists the log yet.
+    bool allowed = allowed_by(recovery_point_, *change) && (!stored_point_ || allowed_by(*stored_point_, *change)) &&
+                   (!storing_point_ || allowed_by(*storing_point_, *change));
+    if (allowed) {
+      doom_files(*change);
+      if (!doomed_files_.empty()) return true;  // the rest of the change comes after that
+      FileChange now = std::move(*change);
+      change = file_changes_.erase(change);
+      Status applied = apply_file_change(now);
+      if (applied) return true;
+      file_changes_.insert(change, std::move(now));
+      disk_refused(applied.error());
+      return false;
+    }
+    if (allowed_by(recovery_point_, *change)) host_.store_points_soon();
+    // Segments below the log start wait for a checkpoint; a cut must not wait behind them, since the checkpoint may
+    // wait for the cut.
+    if (change->kind != FileChange::Kind::below) return false;
+  }
+  return false;
+}
+
+bool SegmentStore::pump_write() {
+  if (written_ >= write_goal_ || contents_.tail.empty()) return false;
+  size_t i = contents_.tail.find(written_);
+  if (i == contents_.tail.size() || contents_.tail[i].end_offset > write_goal_) return false;
+  if (contents_.tail[i].base_offset >= first_waiting_cut()) return false;  // the files are cut first
+  SegmentPtr segment = contents_.segments[contents_.segment_of(contents_.tail[i].base_offset)];
+  // Changes to its files that still wait for the journal come first.
+  for (const FileChange& c : file_changes_) {
+    for (const SegmentPtr& dropped : c.dropped) {
+      if (dropped->base == segment->base) return false;
+    }
+  }
+  if (!segment->file && report_if_removed(*segment)) return false;  // opening it would create an empty file
+  Status opened = files_.open(*segment);
+  if (!opened) {
+    disk_refused(opened.error());
+    return false;
+  }
+  CHECK(contents_.tail[i].pos == segment->written, "write-behind leaves a hole", contents_.tail[i].pos,
+        segment->written);
+  if (segment->file->direct && segment->last_block.size() != segment->written % OpenFile::kBlock)
+    return read_last_block(segment), true;
+  const Offset cut = first_waiting_cut();
+  std::vector<ConstBytes> slices;
+  size_t bytes = 0;
+  io_buffers_.clear();
+  for (; i < contents_.tail.size() && slices.size() < kWriteSlices && bytes < kWriteBytes; ++i) {
+    const TailEntry& e = contents_.tail[i];
+    if (e.end_offset > write_goal_ || e.base_offset >= cut || e.pos != segment->written + bytes ||
+        e.base_offset >= segment->end)
+      break;
+    slices.push_back(e.bytes.bytes());
+    io_buffers_.push_back(e.bytes);
+    bytes += e.bytes.size();
+    io_end_offset_ = e.end_offset;
+  }
+  CHECK(!slices.empty(), "nothing to write where something is");
+  io_end_ = segment->written + bytes;
+  if (segment->file->direct) return write_blocks(segment, slices, bytes), true;
+  begin_io(IoKind::write, segment);
+  host_.runtime().disk().writev(segment->file->id, segment->written, slices, io_);
+  return true;
+}
+
+void SegmentStore::read_last_block(const SegmentPtr& segment) {
+  io_blocks_ = Buffer::allocate(OpenFile::kBlock, OpenFile::kBlock);
+  io_blocks_at_ = segment->written / OpenFile::kBlock * OpenFile::kBlock;
+  begin_io(IoKind::read, segment);
+  host_.runtime().disk().read(segment->file->id, io_blocks_at_, io_blocks_.mutable_bytes(), io_);
+}
+
+void SegmentStore::write_blocks(const SegmentPtr& segment, const std::vector<ConstBytes>& slices, size_t bytes) {
+  Segment& s = *segment;
+  constexpr size_t kBlock = OpenFile::kBlock;
+  const FilePos begin = s.written / kBlock * kBlock;
+  const size_t lead = s.written - begin, size = round_up(lead + bytes, kBlock);
+  Buffer blocks = Buffer::allocate(size, kBlock);
+  CHECK(s.last_block.size() == lead, "the last block is not known", s.last_block.size(), lead);
+  uint8_t* end = std::copy(s.last_block.begin(), s.last_block.end(), blocks.data());
+  for (ConstBytes slice : slices) end = staging_copy(slice, end);
+  std::fill(end, blocks.data() + size, uint8_t{0});
+  io_blocks_ = std::move(blocks);
+  io_blocks_at_ = begin;
+  io_buffers_.clear();  // copied
+  begin_io(IoKind::write, segment);
+  s.padded = true;
+  host_.runtime().disk().write(s.file->id, begin, io_blocks_, io_);
+}
+
+void SegmentStore::keep_last_block(Segment& s, const Buffer& blocks) {
+  s.last_block.clear();
+  const FilePos begin = s.written / OpenFile::kBlock * OpenFile::kBlock;
+  if (begin < io_blocks_at_) return;  // the segment was cut meanwhile
+  const uint8_t* block = blocks.data() + (begin - io_blocks_at_);
+  s.last_block.assign(block, block + (s.written - begin));
+}
+
+Status SegmentStore::trim(Segment& s) {
+  if (!s.padded) return {};
+  TRY(files_.open(s));
+  TRY(host_.runtime().disk().truncate(s.file->id, s.written));
+  s.padded = false;
+  s.last_block = {};
+  s.cut_unsynced = true;
+  return {};
+}
+
+void SegmentStore::trim_files() {
+  if (!busy_ && !stopped_) (void)trim(contents_.active()).ok();  // the padding does no harm
+}
+
+bool SegmentStore::pump_sync() {
+  if (!sync_wanted_) return false;
+  size_t i = contents_.tail.find(written_);
+  // Some bytes wait for a file change (which waits for the journal or the state, never for this) or for disk space.
+  if (i < contents_.tail.size() && contents_.tail[i].end_offset <= sync_goal_) return false;
+  if (syncing_point_.offset < 0) {
+    syncing_point_ = take_point();
+  }
+  auto started = sync_step();
+  if (!started) {
+    disk_refused(started.error());
+    return false;
+  }
+  if (*started) return true;
+  save_epochs();
+  if (syncing_point_.entry > recovery_point_.entry || syncing_point_.offset >= recovery_point_.offset) {
+    note_epochs(syncing_point_);
+    recovery_point_ = syncing_point_;
+    note_indexes(recovery_point_);
+    note_producers(recovery_point_);
+    for (const Cut& cut : journal_.cuts()) {
+      if (cut.number < recovery_point_.entry) log_start_to_store_ = cut.log_start;
+    }
+    // Segments that were dropped are not synced any more, so the point does not cover them.
+    log_start_to_store_ = std::max(log_start_to_store_, contents_.segments.front()->base);
+    journal_.forget_below(recovery_point_.entry);
+  }
+  sync_wanted_ = false;
+  std::exchange(checkpoint_done_, nullptr)();
+  return false;
+}
+
+void SegmentStore::begin_io(IoKind kind, SegmentPtr segment) {
+  CHECK(!busy_, "two operations of one log at once");
+  io_kind_ = kind;
+  io_segment_ = std::move(segment);
+  io_generation_ = journal_.generation();
+  busy_ = true;
+  log_in_io_ = log_.shared_from_this();
+  io_.done = [](io::Completion& c, int32_t result) noexcept { static_cast<Io&>(c).store->io_done(result); };
+}
+
+void SegmentStore::io_done(int32_t result) {
+  CHECK(busy_, "an operation ended that was not in flight");
+  std::shared_ptr<PartitionLogImpl> log = std::move(log_in_io_);
+  SegmentPtr segment = std::move(io_segment_);
+  busy_ = false;
+  IoKind kind = std::exchange(io_kind_, IoKind::none);
+  io_buffers_.clear();
+  Buffer blocks = std::exchange(io_blocks_, {});
+  if (kind == IoKind::remove && result == -ENOENT) result = 0;  // the whole directory is gone: check_files() tells
+  if (stopped_) {
+    if (checkpoint_done_) std::exchange(checkpoint_done_, nullptr)();
+    return;
+  }
+  if (result < 0) {
+    Error error = io::error_of_errno(result,
+                                     kind == IoKind::write    ? "segment write"
+                                     : kind == IoKind::read   ? "segment read"
+                                     : kind == IoKind::remove ? "segment removal"
+                                                              : "segment sync",
+                                     id_.tp.to_string());
+    if (kind == IoKind::remove || error.code == ErrorCode::not_found) return disk_refused(error);
+    if ((kind == IoKind::dir_sync || kind == IoKind::replace) && error.code == ErrorCode::limit_reached) {
+      files_.names_changed();  // the directory could not even be opened: nothing was synced, but nothing was lost
+      if (kind == IoKind::replace && replacement_->stage == Replacement::Stage::begun) end_replacement(false);
+      return disk_refused(error);
+    }
+    // What a failed sync lost is unknown, whatever the reason.
+    return kind == IoKind::write ? disk_refused(error) : host_.storage_failed(error);
+  }
+  if (kind == IoKind::write) {
+    segment->written = std::max(segment->written, std::min(io_end_, segment->size));
+    if (!blocks.empty()) keep_last_block(*segment, blocks);
+    blocks = {};  // the next write can have this memory
+    written_ = std::max(written_, io_end_offset_);
+    recount_dirty();
+    host_.cache().shed(contents_.tail, written_);
+  } else if (kind == IoKind::read) {
+    if (io_blocks_at_ + static_cast<FilePos>(result) < segment->written)
+      return host_.on_files_removed(log_,
+                                    {ErrorCode::io_error, "segment read", files_.name_of(*segment) + " is too short"});
+    keep_last_block(*segment, blocks);
+  } else if (kind == IoKind::sync) {
+    // Syncing a deleted file succeeds, too.
+    if (report_if_removed(*segment)) return;
+    segment->synced = std::max(segment->synced, std::min(io_end_, segment->written));
+  } else if (kind == IoKind::remove) {
+    doomed_files_.clear();
+    files_.names_changed();
+  } else if (kind == IoKind::replace) {
+    replacement_synced();
+  } else if (kind == IoKind::snapshot_sync) {
+    segment->producers.reset();
+  } else if (kind == IoKind::index_sync && io_generation_ == journal_.generation()) {
+    ++segment->index_files_synced;  // after a cut the segment is no longer sealed
+  }
+  pump();
+}
+
+/// A full disk and a lack of file descriptors are waited out: the bytes stay in memory and in the journal. Anything
+/// else is final.
+void SegmentStore::disk_refused(const Error& error) {
+  if (error.code == ErrorCode::no_space)
+    host_.disk_full(log_, error);
+  else if (error.code == ErrorCode::limit_reached)
+    host_.out_of_files(log_, error);
+  else if (error.code == ErrorCode::not_found)
+    host_.on_files_removed(log_, removed_error(id_.dir));
+  else
+    host_.storage_failed(error);
+}
+
+bool SegmentStore::report_if_removed(const Segment& segment) {
+  if (!files_.was_removed(segment)) return false;
+  host_.on_files_removed(log_, removed_error(files_.name_of(segment)));
+  return true;
+}
+
+void SegmentStore::check_files() {
+  if (stopped_ || !files_.made()) return;
+  const Segment& newest = contents_.active();
+  if (newest.file || newest.written > 0) {
+    report_if_removed(newest);
+  } else if (files_.was_removed()) {
+    host_.on_files_removed(log_, removed_error(id_.dir));
+  }
+}
+
+void SegmentStore::stop() {
+  stopped_ = true;
+  sync_wanted_ = false;
+  write_goal_ = 0;
+  dirty_bytes_ = 0;
+  file_changes_.clear();
+  doomed_files_.clear();
+  if (replacement_) end_replacement(false);
+  if (checkpoint_done_ && !busy_) std::exchange(checkpoint_done_, nullptr)();
+}
+
+Status SegmentStore::start_over() {
+  CHECK(stopped_, "start_over() on a store that is not stopped");
+  if (busy_) return Error(ErrorCode::kafka_storage_error, "log", "an operation on its old files has not ended yet");
+  TRY(files_.discard());
+  stopped_ = false;
+  return {};
+}
+
+size_t SegmentStore::close_files(Closing which) {
+  if (busy_ || stopped_) return 0;
+  size_t closed = 0;
+  for (const SegmentPtr& s : contents_.segments) {
+    const bool synced = s->synced == s->written && !s->cut_unsynced;
+    if (!s->file || (which == Closing::synced && !synced)) continue;
+    s->file.reset();
+    ++closed;
+  }
+  return closed;
+}
+
+void SegmentStore::close_idle_files() {
+  // Releases the descriptors and indexes of sealed segments; the next read loads them again.
+  for (const SegmentPtr& s : contents_.segments) {
+    if (!s->sealed || !s->indexes_final || s->synced < s->size || host_.memory_only() || s == io_segment_) continue;
+    s->file.reset();
+    if (s->indexes_loaded && s->index_on_disk == s->index.entries() && s->times_on_disk == s->times.entries()) {
+      s->index = OffsetIndex(s->base);
+      s->times = TimeIndex(s->base);
+      s->indexes_loaded = false;
+    }
+  }
+}
+
+void SegmentStore::write_snapshot() {
+  // No snapshot of a history that the journal does not have yet: a crash could bring the truncated records back.
+  Offset at = contents_.end();
+  bytes_since_snapshot_ = 0;
+  if (stopped_ || !files_.made() || !journal_.cuts().empty() || files_.has_snapshot(at)) return;
+  // Nor over one of the truncated records: without a sync, a power failure could bring that one back.
+  for (const FileChange& c : file_changes_) {
+    if (std::find(c.snapshots.begin(), c.snapshots.end(), at) != c.snapshots.end()) return;
+  }
+  const std::string name = segment_file_name(at, ".snapshot");
+  if (std::find(doomed_files_.begin(), doomed_files_.end(), name) != doomed_files_.end()) return;
+  retire_old_snapshots(files_.path(name));
+  Status written = files_.write_named(files_.path(name), 0, contents_.producers.encode(at));
+  if (!written) {
+    if (written.code() != ErrorCode::no_space)
+      WEIR_WARN("{}: no producer snapshot: {}", id_.tp.to_string(), written.error().message());
+    (void)files_.remove_named(files_.path(name)).ok();
+    return;
+  }
+  CHECK(files_.snapshots.empty() || files_.snapshots.back() < at, "snapshots do not grow", at);
+  files_.snapshots.push_back(at);
+  own_snapshots_from_ = std::min(own_snapshots_from_, at);
+}
+
+void SegmentStore::retire_old_snapshots(const std::string& next) {
+  size_t kept = 1;  // the next one
+  for (size_t i = files_.snapshots.size(); i-- > 0;) {
+    if (contents_.is_segment_base(files_.snapshots[i]) || ++kept <= kSnapshotsKept) continue;
+    // Creating a file costs far more than renaming one. Until it is overwritten, its offset shows that it is invalid.
+    const std::string old = files_.path(segment_file_name(files_.snapshots[i], ".snapshot"));
+    // One that a start found may hold a later offset than its name says, from records that were cut since.
+    if (files_.snapshots[i] < own_snapshots_from_ || !host_.runtime().disk().rename(old, next))
+      (void)files_.remove_named(old).ok();
+    files_.names_changed();  // a later truncation does not remove it again
+    files_.snapshots.erase(files_.snapshots.begin() + static_cast<ptrdiff_t>(i));
+  }
+}
+
+void SegmentStore::recount_dirty() {
+  dirty_bytes_ = 0;
+  if (host_.memory_only()) return;
+  for (size_t i = contents_.tail.find(written_); i < contents_.tail.size(); ++i)
+    dirty_bytes_ += contents_.tail[i].bytes.size();
+}
+
+}  // namespace weir::log

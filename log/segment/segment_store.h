@@ -1,0 +1,260 @@
+#pragma once
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "log/journal/journal_cursor.h"
+#include "log/partition/log_contents.h"
+#include "log/partition/log_host.h"
+#include "log/segment/recovery_point.h"
+#include "log/segment/segment_files.h"
+
+namespace weir::log {
+
+/// A change to files that waits until its cut is in the journal and no stored recovery point needs what it removes.
+struct FileChange {
+  uint64_t generation = 0;
+  enum class Kind { free, cut, restart, below } kind = Kind::free;
+  uint64_t number = 0;  // of the journal entry; for cut and restart only set once that is durable
+  Offset end = 0;       // cut: the log end; below: base of the first segment that stays
+  SegmentPtr cut;       // truncated to `cut_size`; may be null
+  uint64_t cut_size = 0;
+  std::vector<SegmentPtr> dropped;  // their files are deleted
+  std::vector<Offset> snapshots;    // these, too, unless they were written again
+  MonoTime due{INT64_MIN};          // below: not earlier, unless the disk is nearly full (file.delete.delay.ms)
+};
+
+/// Brings the contents of one log to its files: write-behind, truncations and removals, syncs, and the recovery point
+/// that results (format.md §9). At most one operation is in flight. While a log is recovered, nothing happens by
+/// itself.
+class SegmentStore {
+ public:
+  /// `log` is what the host calls the log; the rest belongs to it.
+  SegmentStore(PartitionLogImpl& log, LogHost& host, const LogIdentity& id, LogContents& contents,
+               JournalCursor& journal);
+
+  SegmentFiles& files() { return files_; }
+
+  // --- write-behind
+  /// Writes what is journaled to the segment files, in the background.
+  void write_behind();
+  /// Writes and syncs what is journaled now, then calls `done`. One checkpoint at a time.
+  void checkpoint(std::function<void()> done);
+  /// Does what can be done now. Call it again when there is room on the disk, or file descriptors.
+  void pump();
+  bool busy() const { return busy_; }
+  bool has_file_changes() const { return !file_changes_.empty() || !doomed_files_.empty(); }
+  uint64_t dirty_bytes() const { return dirty_bytes_; }
+  /// Everything below is in the files.
+  Offset written() const { return written_; }
+  /// Writes the producer state at the log end, which saves a start from reading the last segment.
+  void write_snapshot();
+  /// The log was removed or has lost its files: nothing is written any more, and checkpoints end at once.
+  void stop();
+  /// Deletes the remaining files and resumes writing. Call it after stop(), just before the log is emptied.
+  Status start_over();
+  /// Tells the host if the directory or the newest segment's file is gone.
+  void check_files();
+  /// Releases the log from an operation in flight whose runtime is dead and will not call back.
+  void abandon_io() { log_in_io_.reset(); }
+  /// Closes the files of the segments without unsynced data, or all of them. Returns how many.
+  enum class Closing { synced, all };
+  size_t close_files(Closing which);
+  /// Before the end of the process: takes away what direct writes have added to the newest segment's file.
+  void trim_files();
+  /// Releases the descriptors and indexes of sealed segments; the next read loads them again.
+  void close_idle_files();
+
+  // --- what the log tells
+  void appended(size_t bytes) { dirty_bytes_ += bytes, bytes_since_snapshot_ += bytes; }
+  void add(FileChange change);
+  /// The log was cut at `end`, or emptied and started there. `change` gets the snapshots that this invalidates.
+  void cut(Offset end, bool restart, FileChange& change);
+  /// A segment was cut to `size` bytes.
+  void cut_segment(const SegmentPtr& segment, uint64_t size);
+  /// Before a restart: hands over the removals that wait for recovery points, which may now never get that far.
+  void hand_over_removals(FileChange& change);
+  /// The segments below `base` were dropped.
+  void dropped_below(Offset base);
+  /// The entry is durable, and concludes the cut. Returns true if that lowered the recovery point.
+  bool journaled(const JournalEntry& entry, const Cut* cut);
+  /// Call after journaled(): goes on with what was waiting for the journal.
+  void journal_moved();
+  void recount_dirty();
+  /// Whether the segment is completely in its files, and no start needs it as it is.
+  bool replaceable(const Segment& segment) const;
+  /// A compacted segment has no aborted records, nor has any before it, so its aborted transactions are forgotten.
+  enum class Rewrite { compacted, repaired };
+  /// Replaces the consecutive sealed segments `old` with `fresh`, stored in the synced file `path`. Calls `done(true)`
+  /// once that is durable, and `done(false)` on failure, if the store is stopped, or if another is running.
+  void replace(Rewrite rewrite, std::vector<SegmentPtr> old, SegmentPtr fresh, std::string path,
+               std::function<void(bool)> done);
+
+  /// The index files of a sealed segment were lost or damaged: the next checkpoint writes those of `fresh`.
+  void renew_indexes(Segment& segment, Segment fresh);
+
+  // --- the recovery point
+  const RecoveryPoint& recovery_point() const { return recovery_point_; }
+  /// The recovery point of whatever state a start could find is in a segment at or above this one.
+  Offset first_needed_segment() const;
+  /// Covers the aborted transactions that are the same in memory and in the files of the recovery point.
+  std::optional<AbortedDigest> aborted_digest() const;
+  /// Replaces all `.txnindex` files by what is in memory. Blocks: for a start only.
+  Status rewrite_txn_indexes();
+  /// The log start that is stored together with the recovery point.
+  Offset log_start_to_store() const { return log_start_to_store_; }
+  /// `number`: that of the create entry.
+  void begin_life(uint64_t number) { recovery_point_.entry = number + 1; }
+  /// A state with the recovery point is being written; the write has ended (if it failed, either state may be on disk).
+  void point_storing() { storing_point_ = recovery_point_; }
+  void point_stored(bool written);
+
+  // --- while the log is recovered; all of this blocks
+  bool recovering() const { return recovering_; }
+  /// `next_entry`: number of the first journal entry that may concern the log.
+  void begin_recovery(uint64_t next_entry);
+  /// The recovery point is the log as it is now, with the journal's entries below `entry`. `indexes`: the index files
+  /// are those of this log.
+  void set_recovered(uint64_t entry, std::shared_ptr<const std::vector<EpochCache::Entry>> epochs, bool indexes);
+  void set_log_start_to_store(Offset start) { log_start_to_store_ = start; }
+  void epochs_changed() { epochs_dirty_ = true; }
+  void set_written(Offset end) { written_ = end; }
+  /// Applies the changes to the files, but for those that wait for a state with a later recovery point.
+  Status apply_cuts_now();
+  /// Writes what was replayed to the segments.
+  Status write_now();
+  /// Call after write_now(): writes everything else that a recovery point at the log end needs, and adds what must be
+  /// synced to `unsynced`.
+  Status complete_files(io::SyncList& unsynced);
+  /// Everything is synced: the recovery point is the log end, and the background work begins.
+  void end_recovery(uint64_t next_entry);
+
+ private:
+  enum class IoKind {
+    none,
+    read,
+    write,
+    sync,
+    remove,
+    index_sync,
+    snapshot_sync,
+    txns_sync,
+    metadata_sync,
+    dir_sync,
+    replace
+  };
+  struct Io : io::Completion {
+    SegmentStore* store = nullptr;
+  };
+
+  bool pump_removals();
+  bool pump_file_changes();
+  bool pump_write();
+  /// After a start or a cut, a direct write first needs what the last block holds.
+  void read_last_block(const SegmentPtr& segment);
+  /// Writes the slices at the end of the segment's file, in whole blocks that include what the last one has already.
+  void write_blocks(const SegmentPtr& segment, const std::vector<ConstBytes>& slices, size_t bytes);
+  /// Keeps the last block for the next write.
+  void keep_last_block(Segment& segment, const Buffer& blocks);
+  /// Ends the file where its records do. It then has to be synced before a recovery point passes it.
+  Status trim(Segment& segment);
+  bool pump_sync();
+  bool pump_replacement();
+  bool prepare_replacement();
+  void replacement_synced();
+  bool put_in_place();
+  void forget_aborted(Segment& compacted);
+  void end_replacement(bool replaced);
+  void begin_io(IoKind kind, SegmentPtr segment);
+  void io_done(int32_t result);
+  void disk_refused(const Error& error);
+  /// If the segment's file is gone, tells the host and returns true.
+  bool report_if_removed(const Segment& segment);
+
+  // file changes
+  bool allowed_by(const RecoveryPoint& point, const FileChange& change) const;
+  /// Notes the files that `change` deletes; pump_removals() deletes them in the background.
+  void doom_files(FileChange& change);
+  /// Errors: limit_reached if no file could be opened; the change can then be applied again. not_found if the directory
+  /// is gone. Any other failure has already been reported to the host.
+  Status apply_file_change(FileChange& change);
+  Offset first_waiting_cut() const;
+
+  // syncs
+  Result<bool> sync_step();
+  Result<bool> sync_final_indexes(const SegmentPtr& segment);
+  Result<bool> sync_txn_indexes();
+  Status start_sync(IoKind kind, const SegmentPtr& segment, const std::string& name);
+  Status save_txn_index(Segment& segment, Offset below);
+  Status save_txn_indexes(Offset below);
+  void save_epochs();
+  /// Snapshots inside a segment only save a start from reading it, so just the newest are kept. The file of an older
+  /// one becomes `next`.
+  void retire_old_snapshots(const std::string& next);
+
+  // the recovery point
+  /// End of the newest image of the log that is completely written: above `written_` if it ends with skipped offsets.
+  Offset written_end() const;
+  RecoveryPoint take_point();
+  /// The `entry` of an image that ends at `offset`: one above the last journal entry that it contains.
+  uint64_t entry_at(Offset offset) const { return std::max(recovery_point_.entry, journal_.entry_at(offset)); }
+  void note_epochs(RecoveryPoint& point);
+  void note_indexes(RecoveryPoint& point) const;
+  void note_producers(RecoveryPoint& point) const;
+
+  PartitionLogImpl& log_;
+  LogHost& host_;
+  const LogIdentity& id_;
+  LogContents& contents_;
+  JournalCursor& journal_;
+  SegmentFiles files_;
+
+  Io io_;
+  std::shared_ptr<PartitionLogImpl> log_in_io_;
+  bool busy_ = false;
+  bool pumping_ = false;
+  IoKind io_kind_ = IoKind::none;
+  SegmentPtr io_segment_;
+  uint64_t io_end_ = 0;
+  uint64_t io_generation_ = 0;  // of the journal's cursor when the operation began
+  std::vector<Buffer> io_buffers_;
+  Buffer io_blocks_;  // of a direct read or write
+  FilePos io_blocks_at_ = 0;
+  Offset io_end_offset_ = 0;
+
+  Offset write_goal_ = 0;  // write up to here
+  Offset written_ = 0;
+  uint64_t dirty_bytes_ = 0;  // in the tail but not yet in the files
+  uint64_t bytes_since_snapshot_ = 0;
+  Offset own_snapshots_from_ = INT64_MAX;  // those from here on were written since the start
+  bool sync_wanted_ = false;
+  Offset sync_goal_ = 0;
+  std::function<void()> checkpoint_done_;
+
+  RecoveryPoint recovery_point_;
+  RecoveryPoint syncing_point_;                                // offset -1: not taken yet
+  std::optional<RecoveryPoint> storing_point_, stored_point_;  // in the state being written, in the last one written
+  // After the last entry that is durable or that the recovery point contains: the point may be ahead of the journal.
+  Offset log_start_to_store_ = 0;
+  bool epochs_dirty_ = false;  // the recovery point lacks some of them
+  std::deque<FileChange> file_changes_;
+  struct Replacement {
+    Rewrite rewrite;
+    std::vector<SegmentPtr> old;
+    SegmentPtr fresh;
+    std::string path;
+    std::function<void(bool)> done;
+    enum class Stage { begun, renamed, removed } stage = Stage::begun;  // each is synced before the next begins
+  };
+  /// The first of the segments to be replaced; the end if they are not there as they were.
+  std::vector<SegmentPtr>::iterator find_replaced();
+  std::optional<Replacement> replacement_;
+  std::vector<std::string> doomed_files_;  // being deleted; nothing else happens to the files until they are
+  bool recovering_ = false;
+  bool stopped_ = false;
+};
+
+}  // namespace weir::log

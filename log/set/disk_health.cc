@@ -1,0 +1,137 @@
+#include <algorithm>
+
+#include "base/util/diag.h"
+#include "log/set/log_set_impl.h"
+
+namespace weir::log {
+namespace {
+
+constexpr size_t kLogsCheckedATick = 256;
+constexpr Duration kSayFilesEvery = std::chrono::minutes(1);
+
+}  // namespace
+
+void LogSetImpl::check_free_space() {
+  const auto space = runtime_.disk().space(options_.dir);
+  if (!space) return;
+  const uint64_t free = space->free_bytes;
+  bool low = free < options_.free_bytes_floor;
+  if (low && !low_) {
+    WEIR_ERROR(
+        "{}: {} MiB free, less than weir.free.bytes.floor ({} MiB): produces are refused (KAFKA_STORAGE_ERROR), reads "
+        "go on. Make room: delete topics or "
+        "lower retention.ms or retention.bytes, remove other files, or enlarge the disk; no restart is needed",
+        options_.dir, free >> 20, options_.free_bytes_floor >> 20);
+  }
+  if (!low && low_ && !full_) WEIR_WARN("{}: {} MiB free: produces are accepted again", options_.dir, free >> 20);
+  low_ = low;
+  spare_bytes_ = low ? 0 : free - options_.free_bytes_floor;
+  tell_storage();
+}
+
+void LogSetImpl::tell_storage() {
+  if (std::exchange(told_storage_, storage()) == storage() || !options_.on_storage_changed) return;
+  runtime_.defer([this, alive = alive_] {
+    if (*alive) options_.on_storage_changed();
+  });
+}
+
+Error removed_error(const std::string& path) {
+  return {ErrorCode::io_error, "storage", path + " was removed or moved away while this node runs"};
+}
+
+void LogSetImpl::check_files() {
+  io::Disk& disk = runtime_.disk();
+  for (auto [file, name] : {std::pair{lock_, kLockName},
+                            {journal_file_, kJournalName},
+                            {state_files_[0], kStateNames[0]},
+                            {state_files_[1], kStateNames[1]}}) {
+    auto there = disk.is_in_place(file);
+    if (there && !*there) return storage_failed(removed_error(path(name)));
+  }
+  for (size_t n = std::min(kLogsCheckedATick, by_number_.size()); n > 0; --n) {
+    auto next = by_number_.upper_bound(last_checked_);
+    if (next == by_number_.end()) next = by_number_.begin();
+    last_checked_ = next->first;
+    next->second->store().check_files();
+  }
+}
+
+void LogSetImpl::on_files_removed(PartitionLogImpl& log, const Error& error) {
+  // A voter must not continue without records that it has acknowledged. And an only copy may just have been moved: if
+  // it is put back, the next start needs the journal's records.
+  if (log.topic_id() == kMetadataTopicId || log.is_only_copy()) return storage_failed(error);
+  if (offline_) return;
+  WEIR_ERROR("{}: {}. This replica accepts no records until it has been copied from another node",
+             log.topic_partition().to_string(), error.message());
+  dirs_removed_ = true;  // whoever removed the directory did not sync that
+  log.note_files_removed(error);
+}
+
+void LogSetImpl::note_full(const Error& error) {
+  if (!full_) {
+    WEIR_ERROR(
+        "{}: the disk is full ({}): all but reads is refused (KAFKA_STORAGE_ERROR). Nothing acknowledged is lost: what "
+        "could not be written to its "
+        "segment is in the commit journal. Make room, for example by removing other files; no restart is needed",
+        options_.dir, error.message());
+  }
+  full_ = true;
+  tell_storage();
+}
+
+void LogSetImpl::disk_full(PartitionLogImpl& log, const Error& error) {
+  if (closing_) return give_up_closing(error);
+  note_full(error);
+  waiting_[log.identity().number] = std::static_pointer_cast<PartitionLogImpl>(log.shared_from_this());
+}
+
+Status LogSetImpl::sync_dir_now() {
+  return with_descriptors(static_cast<LogHost&>(*this), [&] { return runtime_.disk().sync_dir_now(options_.dir); });
+}
+
+bool LogSetImpl::close_unused_files() {
+  size_t closed = 0;
+  for (auto& [tp, log] : logs_) closed += log->store().close_files(SegmentStore::Closing::synced);
+  if (closed == 0) {
+    // The last resort. A later sync through another descriptor covers everything written; only a write-back error could
+    // go unnoticed, if the kernel dropped the file's inode in between.
+    for (auto& [tp, log] : logs_) closed += log->store().close_files(SegmentStore::Closing::all);
+  }
+  if (runtime_.now() >= files_said_next_) {
+    files_said_next_ = runtime_.now() + kSayFilesEvery;
+    WEIR_WARN(
+        "{}: this process may open no more files; {} of the logs' files were closed and will be opened again when they "
+        "are needed, which costs time. Raise the limit on open files (ulimit -n, LimitNOFILE in a systemd unit)",
+        options_.dir, closed);
+  }
+  return closed > 0;
+}
+
+void LogSetImpl::out_of_files(PartitionLogImpl& log, const Error& error) {
+  const bool closed = close_unused_files();
+  if (!closed && closing_) return give_up_closing(error);
+  waiting_[log.identity().number] = std::static_pointer_cast<PartitionLogImpl>(log.shared_from_this());
+  if (!closed) return;  // the next tick tries again
+  runtime_.defer([this, alive = alive_] {
+    if (*alive) try_again();
+  });
+}
+
+void LogSetImpl::give_up_closing(const Error& error) {
+  // Do not wait for someone to make room: the next start writes what is missing from the journal to the segments.
+  closed_ = true;
+  flush_.stop();
+  Error said(ErrorCode::no_space, "stop",
+             error.message() + ". Nothing is lost: the next start brings it from the commit journal to the segments");
+  runtime_.defer([this, alive = alive_, said] {
+    if (*alive && close_done_) std::exchange(close_done_, nullptr)(said);
+  });
+}
+
+void LogSetImpl::try_again() {
+  if (state_waits_ && !state_write_) store_state(nullptr, false, nullptr);
+  for (const auto& [number, log] : std::exchange(waiting_, {})) log->store().pump();
+}
+
+}  // namespace weir::log

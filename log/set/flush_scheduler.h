@@ -1,0 +1,72 @@
+#pragma once
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <set>
+#include <vector>
+
+#include "log/partition/partition_log_impl.h"
+
+namespace weir::log {
+
+/// Schedules the write-behind of segments and the checkpoints of a set. A checkpoint writes and syncs all dirty logs up
+/// to a journal mark, a few at a time, then persists the state and recycles the journal up to the mark. Only one
+/// checkpoint runs at a time.
+class FlushScheduler {
+ public:
+  static constexpr uint64_t kWriteAt = 256 * 1024;  // a log with this many journaled bytes is written at once
+  // Any other log after about this long. Each direct write is one of the disk, so small ones wait for more.
+  static constexpr Duration kWriteAfter = 250ms, kWriteDirectAfter = 2s;
+  static constexpr size_t kSyncsAtOnce = 8;
+  static constexpr size_t kWritesPerTurn = 16;  // the first write of a log creates its directory and files
+
+  struct Hooks {
+    std::function<JournalMark()> mark;  // up to where a checkpoint that begins now recycles the journal
+    std::function<void(const JournalMark&, std::function<void(Status)>)> persist;
+    std::function<void(const Error&)> failed;
+  };
+  FlushScheduler(io::Runtime& runtime, Duration write_after, Hooks hooks);
+  ~FlushScheduler() { *alive_ = false; }
+
+  void dirty(PartitionLogImpl& log);
+  /// Call after journal progress: writes the logs with many journaled bytes.
+  void write_large();
+  void write_all();
+  void forget(const PartitionLogImpl& log);
+  /// Begins a checkpoint. If one is running and `done` is given, another one follows it. `done` (may be null) is called
+  /// after a checkpoint that began after this call.
+  void checkpoint(std::function<void()> done);
+  bool checkpointing() const { return running_; }
+  bool anything_dirty() const { return !dirty_.empty(); }
+  void stop();
+
+ private:
+  using LogPtr = std::shared_ptr<PartitionLogImpl>;
+  struct ByNumber {
+    bool operator()(const LogPtr& a, const LogPtr& b) const { return a->identity().number < b->identity().number; }
+  };
+  void write_some();
+  void begin();
+  void advance();
+  void finish();
+  void persisted(const Status& status);
+
+  io::Runtime& runtime_;
+  Hooks hooks_;
+  io::Timer timer_;
+  const Duration write_after_;
+  std::set<LogPtr, ByNumber> dirty_;  // with bytes or file changes that no finished checkpoint covers
+  std::vector<LogPtr> writing_;       // of the running write_all()
+  std::vector<LogPtr> waiting_;       // of the running checkpoint
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  size_t syncing_ = 0;
+  bool running_ = false;
+  bool persisting_ = false;
+  bool advancing_ = false;
+  bool stopped_ = false;
+  JournalMark mark_;
+  std::vector<std::function<void()>> done_now_, done_next_;
+  bool again_ = false;
+};
+
+}  // namespace weir::log

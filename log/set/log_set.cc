@@ -1,0 +1,669 @@
+#include <algorithm>
+
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
+#include "base/util/diag.h"
+#include "base/util/process_memory.h"
+#include "log/faults.h"
+#include "log/le_fields.h"
+#include "log/recovery/checkpoint_text.h"
+#include "log/recovery/recovery.h"
+#include "log/set/log_set_impl.h"
+#include "log/strays.h"
+#include "log/validator.h"
+
+namespace weir::log {
+namespace {
+
+constexpr uint64_t kSpaceCheckEvery = 16ull << 20;
+constexpr uint64_t kGroupBytes = (1ull << 20) - CommitJournal::kBlock;  // a group with its header fits in 1 MiB
+constexpr Duration kFirstRetention = std::chrono::seconds(30);  // as in Kafka: a starting node has more urgent work
+constexpr Duration kGrowWithin = std::chrono::seconds(5);
+constexpr Duration kCountStraysEvery = std::chrono::minutes(1);
+constexpr Duration kCheckpointEvery = std::chrono::seconds(5);
+
+JournalOptions journal_options(const LogSetOptions& o) {
+  return {o.journal_bytes_initial, o.journal_bytes_max, o.journal_groups_in_flight,
+          std::min<uint64_t>(kGroupBytes, o.journal_bytes_initial / 4)};
+}
+
+}  // namespace
+
+LogKey LogSetImpl::key_of(const TopicPartition& tp, const Uuid& topic_id) {
+  LogKey key{topic_id, tp.partition};
+  if (topic_id.is_zero()) {
+    XXH128_hash_t hash = XXH3_128bits(tp.topic.data(), tp.topic.size());
+    XXH128_canonical_t bytes;
+    XXH128_canonicalFromHash(&bytes, hash);
+    std::copy(std::begin(bytes.digest), std::end(bytes.digest), key.id.bytes.begin());
+  }
+  return key;
+}
+
+Result<std::unique_ptr<LogSet>> LogSet::open(io::Runtime& runtime, LogSetOptions options, RecoveryReport& report) {
+  auto set = std::make_unique<LogSetImpl>(runtime, std::move(options));
+  Status started = set->start(report);
+  if (started.code() == ErrorCode::no_space) {
+    return Error(ErrorCode::no_space, "log directory",
+                 started.error().message() +
+                     ". Nothing is lost; make room, for example by removing other files, and start again");
+  }
+  TRY(std::move(started));
+  return std::unique_ptr<LogSet>(std::move(set));
+}
+
+LogSetImpl::LogSetImpl(io::Runtime& runtime, LogSetOptions options)
+    : runtime_(runtime),
+      options_(std::move(options)),
+      cache_({options_.tail_cache_bytes, options_.tail_cache_unread_bytes}),
+      journal_(runtime, *this, journal_options(options_)),
+      flush_(
+          runtime, options_.direct_segments ? FlushScheduler::kWriteDirectAfter : FlushScheduler::kWriteAfter,
+          {[this] { return journal_.durable_mark(); },
+           [this](const JournalMark& m, std::function<void(Status)> done) { store_state(&m, false, std::move(done)); },
+           [this](const Error& e) { storage_failed(e); }}),
+      compactor_(runtime, options_.compactor),
+      scrubber_(runtime, logs_, options_.scrub,
+                {[this] { return read_cell(kScrubCell); },
+                 [this](ConstBytes value) { write_cell(kScrubCell, value, [](Status) {}); }}) {}
+
+LogSetImpl::~LogSetImpl() {
+  *alive_ = false;
+  flush_.stop();
+  stop_upkeep();
+  for (auto& [tp, log] : logs_) log->store().abandon_io();
+  for (auto& log : retired_) log->store().abandon_io();
+  io::Disk& disk = runtime_.disk();
+  for (io::FileId file : {lock_, journal_file_, state_files_[0], state_files_[1]}) {
+    if (file >= 0) disk.close(file);
+  }
+}
+
+void LogSetImpl::stop_upkeep() {
+  compactor_.stop();
+  scrubber_.stop();
+  if (repair_) repair_->stop();
+}
+
+void LogSetImpl::plan_first_retention() {
+  const WallMillis now = runtime_.wall_now();
+  WallMillis due = now + std::min(kFirstRetention, options_.retention_check_interval) / 1ms;
+  std::vector<uint8_t> cell = read_cell(kRetentionCell);
+  if (cell.size() == sizeof due) due = std::clamp(load_le<WallMillis>(cell.data()), now, due);
+  next_retention_ = runtime_.now() + std::chrono::milliseconds(due - now);
+  cell.clear();
+  put(cell, due);
+  set_cell(kRetentionCell, cell);
+}
+
+Status LogSetImpl::start(RecoveryReport& report) {
+  if (memory_only()) return plan_first_retention(), Status();
+  TRY(Recovery(*this, report).run());
+  started_ = true;
+  for (const auto& [tp, log] : logs_) {
+    log->restore_history(read_cell(compaction_cell(tp)));
+    log->restore_damage(read_cell(damage_cell(tp)));
+  }
+  count_strays();
+  if (strays_ > 0)
+    WEIR_WARN("{}: directories that were set aside (*-stray): {}. {}", options_.dir, strays_, kStrayAdvice);
+  check_free_space();
+  check_invariants();
+  return {};
+}
+
+PartitionLog* LogSetImpl::find(const TopicPartition& tp) {
+  auto it = logs_.find(tp);
+  return it == logs_.end() ? nullptr : it->second.get();
+}
+
+std::vector<PartitionLog*> LogSetImpl::all() {
+  std::vector<PartitionLog*> out;
+  for (auto& [tp, log] : logs_) out.push_back(log.get());
+  return out;
+}
+
+LogSetImpl::LogPtr LogSetImpl::make_log(const TopicPartition& tp, const Uuid& topic_id, const LogConfig& config) {
+  LogIdentity id{tp, topic_id, key_of(tp, topic_id), ++last_number_, memory_only() ? "" : path(tp.to_string())};
+  auto log = std::make_shared<PartitionLogImpl>(static_cast<LogHost&>(*this), id, config);
+  CHECK(!logs_.contains(tp), "a log is made twice", tp.to_string());
+  logs_[tp] = log;
+  by_number_[id.number] = log.get();
+  by_key_[id.key] = log;
+  return log;
+}
+
+LogSetImpl::LogPtr LogSetImpl::by_key(const LogKey& key) {
+  auto it = by_key_.find(key);
+  return it == by_key_.end() ? nullptr : it->second;
+}
+
+Result<PartitionLog*> LogSetImpl::create(const TopicPartition& tp, const Uuid& topic_id, const LogConfig& config) {
+  if (offline_ || closing_) return Error(ErrorCode::kafka_storage_error, "create log");
+  if (tp.topic.empty() || tp.topic.size() > 249 || tp.topic.find('/') != std::string::npos || tp.topic == "." ||
+      tp.topic == ".." || tp.partition < 0) {
+    return Error(ErrorCode::invalid_argument, "create log", "not a topic-partition: " + tp.to_string());
+  }
+  if (auto it = logs_.find(tp); it != logs_.end()) {
+    bool same = it->second->topic_id() == topic_id;
+    return Error(same ? ErrorCode::already_exists : ErrorCode::inconsistent_topic_id, "create log", tp.to_string());
+  }
+  if (!memory_only() && !removals_pending_.contains(tp)) {
+    TRY_ASSIGN(bool there, runtime_.disk().exists(path(tp.to_string())));
+    if (there) {
+      TRY_ASSIGN(bool log, holds_log(path(tp.to_string())));
+      if (!log)
+        return Error(ErrorCode::kafka_storage_error, "create log",
+                     path(tp.to_string()) + " is in the way and is no log of this node; move it elsewhere");
+      TRY(set_files_aside(tp.to_string(), "a new log has its name"));
+    }
+  }
+  clear_cell(compaction_cell(tp));  // a crash may have kept the removal of an earlier log from clearing it
+  LogPtr log = make_log(tp, topic_id, config);
+  JournalEntry e;
+  e.kind = EntryKind::create;
+  e.key = log->identity().key;
+  std::vector<uint8_t> body(topic_id.bytes.begin(), topic_id.bytes.end());
+  body.insert(body.end(), tp.topic.begin(), tp.topic.end());
+  e.bytes = Buffer::copy_of(body);
+  e.done = [log](Status journaled) {
+    if (journaled) log->on_created();
+  };
+  log->store().begin_life(journal_.add(std::move(e)));
+  state_changed_ = true;
+  flush_.dirty(*log);
+  return static_cast<PartitionLog*>(log.get());
+}
+
+Status LogSetImpl::set_aside(const TopicPartition& tp) {
+  const auto it = logs_.find(tp);
+  if (it != logs_.end() && !memory_only() && !offline_ && !it->second->files_removed() &&
+      it->second->store().recovery_point().offset < it->second->log_end_offset()) {
+    flush_.dirty(*it->second);
+    if (!flush_.checkpointing()) flush_.checkpoint(nullptr);
+    return Error(ErrorCode::operation_not_attempted, "set log aside", "its records are still being written");
+  }
+  return end_log(tp, true);
+}
+
+Status LogSetImpl::end_log(const TopicPartition& tp, bool keep_files) {
+  auto it = logs_.find(tp);
+  if (it == logs_.end()) return Error(ErrorCode::unknown_topic_or_partition, "remove log", tp.to_string());
+  if (offline_) return Error(ErrorCode::kafka_storage_error, "remove log");
+  LogPtr log = it->second;
+  JournalEntry e;
+  e.kind = EntryKind::remove;
+  e.offset = keep_files ? kKeepFiles : 0;
+  e.key = log->identity().key;
+  if (!memory_only()) {
+    // Delete the files only when the removal is durable: until then a crash would bring the log back without them. A
+    // new log of the same name creates its files even later.
+    removals_pending_.insert(tp);
+    e.done = [this, tp, keep_files, id = log->topic_id()](Status journaled) {
+      removals_pending_.erase(removals_pending_.find(tp));
+      if (!journaled) return;
+      const Status renamed = keep_files
+                                 ? set_files_aside(tp.to_string(), "the cluster's metadata does not account for it")
+                                 : delete_log_files(tp, id);
+      if (renamed) return;
+      WEIR_WARN("removing {}: {}", tp.to_string(), renamed.error().message());
+      if (keep_files && logs_.contains(tp)) storage_failed(renamed.error());  // the new log would overwrite the files
+    };
+  }
+  journal_.add(std::move(e));
+  compactor_.forget(tp);
+  for (const std::string& cell : {compaction_cell(tp), loss_cell(tp), damage_cell(tp)}) clear_cell(cell);
+  logs_.erase(it);
+  by_number_.erase(log->identity().number);
+  by_key_.erase(log->identity().key);
+  flush_.forget(*log);
+  retired_.push_back(log);
+  log->retire();
+  state_changed_ = true;
+  return {};
+}
+
+std::optional<CompactionProgress> LogSetImpl::compaction_progress(const TopicPartition& tp) {
+  const auto found = logs_.find(tp);
+  if (found == logs_.end() || !found->second->config().cleanup_compact || memory_only()) return std::nullopt;
+  const Cleanable part = find_cleanable(*found->second, runtime_.wall_now());
+  return CompactionProgress{part.from, part.dirty_bytes};
+}
+
+void LogSetImpl::store_history(const PartitionLogImpl& log, std::function<void(Status)> done) {
+  write_cell(compaction_cell(log.topic_partition()), log.contents().compaction.encode(), std::move(done));
+}
+
+void LogSetImpl::repair(const TopicPartition& tp, std::span<const Offset> skip, FetchBatches fetch, RepairDone done) {
+  CHECK(!repair_ || !repair_->running(), "two repairs at once", tp.to_string());
+  const LogPtr& log = logs_.at(tp);
+  const SegmentPtr segment = log->first_damaged(skip);
+  if (const auto refusal = prepare_repair(*log, segment.get()))
+    return runtime_.defer([done = std::move(done), refusal] { done(*refusal); });
+  repair_ = std::make_shared<SegmentRepair>(runtime_, log, segment, std::move(fetch), std::move(done));
+  repair_->start();
+}
+
+std::optional<RepairResult> LogSetImpl::prepare_repair(PartitionLogImpl& log, Segment* segment) {
+  const auto impossible = [](const char* why) {
+    return RepairResult{.kind = RepairResult::Kind::impossible, .why = why};
+  };
+  if (log.files_removed()) return impossible("its files were removed");
+  if (log.producers_suspect()) return impossible("the state of its producers is incomplete");
+  if (log.aborted_list_suspect() && !log.first_damaged())
+    return impossible("its list of aborted transactions is incomplete, unless the node is restarted");
+  if (!segment || offline_ || closing_ || full_) return RepairResult{};
+  const auto space = runtime_.disk().space(options_.dir);
+  if (space && space->free_bytes < options_.free_bytes_floor + segment->size)
+    return impossible("the disk has no room for a copy of it");
+  if (log.store().replaceable(*segment)) return std::nullopt;
+  if (!segment->sealed) log.seal_active(runtime_.wall_now());
+  flush_.dirty(log);
+  if (!flush_.checkpointing()) flush_.checkpoint(nullptr);
+  return RepairResult{};
+}
+
+void LogSetImpl::store_damage(const PartitionLogImpl& log) {
+  // Damage to the metadata log ends the node, and the next start reads all of that log anyway.
+  if (!log.had_damage() || log.topic_id() == kMetadataTopicId) return;
+  const std::string name = damage_cell(log.topic_partition());
+  if (const auto value = log.encode_damage(); value != read_cell(name)) write_cell(name, value, [](Status) {});
+}
+
+Result<bool> LogSetImpl::holds_log(const std::string& dir) {
+  TRY_ASSIGN(auto entries, runtime_.disk().list(dir));
+  if (entries.empty()) return true;  // as a log's directory is just before its first segment
+  for (const io::DirEntry& e : entries) {
+    if (e.is_directory) continue;
+    if (e.name == "partition.metadata" || e.name == "leader-epoch-checkpoint") return true;
+    if (e.name.find_first_not_of("0123456789") == 20 && e.name[20] == '.') return true;
+  }
+  return false;
+}
+
+Status LogSetImpl::set_files_aside(const std::string& name, std::string_view why) {
+  io::Disk& disk = runtime_.disk();
+  TRY_ASSIGN(const bool there, disk.exists(path(name)));
+  if (!there) return {};
+  dirs_changed_ = dirs_removed_ = true;
+  if (const auto entries = disk.list(path(name)); entries && entries->empty()) return disk.remove(path(name));
+  TRY(set_directory_aside(disk, path(name), why));
+  ++strays_;
+  return {};
+}
+
+void LogSetImpl::count_strays() {
+  next_stray_count_ = runtime_.now() + kCountStraysEvery;
+  if (const auto entries = runtime_.disk().list(options_.dir))
+    strays_ = static_cast<uint64_t>(std::ranges::count_if(*entries, is_stray, &io::DirEntry::name));
+}
+
+Status LogSetImpl::delete_log_files(const TopicPartition& tp, const Uuid& topic_id) {
+  // As in Kafka: renamed at once, so that the name is free, and deleted later.
+  io::Disk& disk = runtime_.disk();
+  TRY_ASSIGN(bool there, disk.exists(path(tp.to_string())));
+  if (!there) return {};
+  if (const auto named = topic_of_directory(disk, path(tp.to_string())); named && is_other_topic(*named, topic_id))
+    return set_files_aside(tp.to_string(), "it belongs to another topic");
+  char unique[24];
+  std::snprintf(unique, sizeof unique, ".%016llx", static_cast<unsigned long long>(runtime_.random().next()));
+  // Cut the name: with the longest topic name it would be too long for a file system.
+  std::string doomed = path(tp.to_string().substr(0, 200) + unique + "-delete");
+  TRY(disk.rename(path(tp.to_string()), doomed));
+  doomed_dirs_.push_back(doomed);
+  dirs_changed_ = dirs_removed_ = true;
+  return {};
+}
+
+Status LogSetImpl::before_directory_made(const TopicPartition& tp) {
+  const auto has_records = [](const io::DirEntry& e) { return e.name.ends_with(".log") && e.size > 0; };
+  if (const auto found = runtime_.disk().list(path(tp.to_string())); found && std::ranges::any_of(*found, has_records))
+    TRY(set_files_aside(tp.to_string(), "a new log has its name"));
+  // The removal of an old directory must be durable before a new one of the same name is created.
+  if (dirs_removed_) TRY(sync_dir_now());
+  dirs_removed_ = false;
+  dirs_changed_ = true;
+  return {};
+}
+
+struct LogSetImpl::Deletion : io::Completion {
+  LogSetImpl* set = nullptr;
+  std::string dir;
+};
+
+void LogSetImpl::delete_next_directory() {
+  if (doomed_dirs_.empty() || deletion_) return;
+  io::Disk& disk = runtime_.disk();
+  deletion_ = std::make_shared<Deletion>();
+  deletion_->set = this;
+  deletion_->dir = std::move(doomed_dirs_.back());
+  doomed_dirs_.pop_back();
+  deletion_->done = [](io::Completion& c, int32_t) noexcept {
+    LogSetImpl& set = *static_cast<Deletion&>(c).set;
+    const auto ended = std::move(set.deletion_);
+    (void)set.runtime_.disk().remove_tree(ended->dir).ok();  // the next start deletes what is left
+  };
+  std::vector<std::string> files;
+  if (auto entries = disk.list(deletion_->dir)) {
+    for (const io::DirEntry& e : *entries) files.push_back(e.name);
+  }
+  disk.remove_files(deletion_->dir, std::move(files), *deletion_);
+}
+
+void LogSetImpl::set_cell(const std::string& name, ConstBytes value) {
+  if (value.empty())
+    cells_.erase(name);
+  else
+    cells_[name].assign(value.begin(), value.end());
+}
+
+void LogSetImpl::write_cell(const std::string& name, ConstBytes value, std::function<void(Status)> done) {
+  CHECK(!name.empty(), "a cell has a name");
+  if (offline_ || closed_) {
+    runtime_.defer([done = std::move(done)] { done(Error(ErrorCode::kafka_storage_error, "cell")); });
+    return;
+  }
+  set_cell(name, value);
+  JournalEntry e;
+  e.kind = EntryKind::cell;
+  e.offset = static_cast<Offset>(name.size());
+  e.bytes = Buffer::allocate(name.size() + value.size());
+  std::copy(name.begin(), name.end(), e.bytes.data());
+  std::copy(value.begin(), value.end(), e.bytes.data() + name.size());
+  e.done = std::move(done);
+  journal_.add(std::move(e));
+  state_changed_ = true;
+}
+
+void LogSetImpl::clear_cell(const std::string& name) {
+  if (cells_.contains(name)) write_cell(name, {}, [](const Status&) {});
+}
+
+std::vector<uint8_t> LogSetImpl::read_cell(const std::string& name) const {
+  auto it = cells_.find(name);
+  return it == cells_.end() ? std::vector<uint8_t>() : it->second;
+}
+
+uint64_t LogSetImpl::noted_journal_bytes() const {
+  std::vector<uint8_t> cell = read_cell(kJournalCell);
+  return cell.size() == sizeof(uint64_t) ? load_le<uint64_t>(cell.data()) : 0;
+}
+
+void LogSetImpl::note_journal_bytes(uint64_t bytes) {
+  std::vector<uint8_t> cell;
+  put(cell, bytes);
+  set_cell(kJournalCell, cell);
+}
+
+void LogSetImpl::forget_losses() {
+  auto first = cells_.lower_bound(std::string(kLossCells));
+  if (first == cells_.end() || !first->first.starts_with(kLossCells)) return;
+  for (const auto& [tp, log] : logs_) {
+    auto end = lost_end(tp);
+    if (end && log->durable_offset() >= end->end_offset) write_cell(loss_cell(tp), {}, [](Status) {});
+  }
+}
+
+std::optional<EpochEnd> LogSet::lost_end(const TopicPartition& tp) const {
+  return decode_end(read_cell(loss_cell(tp)));
+}
+
+std::vector<uint8_t> encode_end(const EpochEnd& end) {
+  std::vector<uint8_t> cell;
+  put(cell, end.epoch);
+  put(cell, end.end_offset);
+  return cell;
+}
+
+std::optional<EpochEnd> decode_end(ConstBytes cell) {
+  FieldReader fields{cell};
+  EpochEnd end;
+  end.epoch = fields.take<int32_t>();
+  end.end_offset = fields.take<int64_t>();
+  return fields.bad ? std::nullopt : std::optional(end);
+}
+
+uint32_t LogSet::starts() const {
+  const std::vector<uint8_t> cell = read_cell(kStartsCell);
+  return cell.size() == sizeof(uint32_t) ? load_le<uint32_t>(cell.data()) : 0;
+}
+
+Uuid LogSet::directory_id() const {
+  std::vector<uint8_t> cell = read_cell(kDirectoryCell);
+  Uuid id;
+  if (cell.size() == id.bytes.size()) std::copy(cell.begin(), cell.end(), id.bytes.begin());
+  return id;
+}
+
+ErrorCode LogSetImpl::refusal(Need need) const {
+  if (offline_ || closing_) return ErrorCode::kafka_storage_error;
+  bool refused = (full_ && need != Need::raft) || (low_ && need == Need::data);
+  return refused ? ErrorCode::no_space : ErrorCode::none;
+}
+
+uint64_t LogSetImpl::append_bytes_max() const {
+  if (memory_only()) return UINT64_MAX;
+  const uint64_t grown = options_.journal_grows_for_batches ? spare_bytes_ / 2 : 0;
+  return std::max({options_.journal_bytes_initial, options_.journal_bytes_max, grown}) / 4;
+}
+
+void LogSetImpl::notify_later(PartitionLogImpl& log) {
+  to_notify_.push_back(std::static_pointer_cast<PartitionLogImpl>(log.shared_from_this()));
+  schedule_notify();
+}
+
+void LogSetImpl::schedule_notify() {
+  if (notify_scheduled_) return;
+  notify_scheduled_ = true;
+  runtime_.defer([this, alive = alive_] {
+    if (!*alive) return;
+    notify_scheduled_ = false;
+    notify_all();
+  });
+}
+
+void LogSetImpl::notify_all() {
+  std::vector<LogPtr> logs = std::exchange(to_notify_, {});
+  auto alive = alive_;
+  for (const LogPtr& log : logs) {
+    log->notify();  // a log may be in the list twice: the second call finds nothing new
+    if (!*alive) return;
+  }
+}
+
+void LogSetImpl::note_dirty(PartitionLogImpl& log) {
+  if (cache_.over_budget() && !trim_scheduled_) {
+    trim_scheduled_ = true;
+    runtime_.defer([this, alive = alive_] {
+      if (!*alive) return;
+      trim_scheduled_ = false;
+      trim_cache();
+    });
+  }
+  if (memory_only()) return;
+  flush_.dirty(log);
+}
+
+size_t& LogSetImpl::expansion_left() {
+  if (std::exchange(expansion_turn_, runtime_.now()) != runtime_.now()) expansion_left_ = kDecompressedMax;
+  return expansion_left_;
+}
+
+uint64_t LogSetImpl::bytes_per_snapshot() const {
+  constexpr uint64_t kPerLog = 16 << 20, kAllLogs = 256 << 20;
+  return std::min(kPerLog, kAllLogs / std::max<uint64_t>(1, logs_.size()));
+}
+
+TailCache::Evict LogSetImpl::evictor() {
+  return [this](uint64_t number, uint64_t id) {
+    auto it = by_number_.find(number);
+    return it == by_number_.end() ? std::nullopt : it->second->evict(id);
+  };
+}
+
+void LogSetImpl::trim_cache() {
+  bool pinned = cache_.trim(evictor());
+  if (pinned && !memory_only()) flush_.write_all();
+}
+
+void LogSetImpl::on_journal_progress() {
+  notify_all();
+  if (memory_only()) {
+    if (closing_ && journal_.idle()) finish_close();
+    return;
+  }
+  flush_.write_large();
+  if (cache_.over_budget()) trim_cache();
+  uint64_t written = journal_.bytes_written();
+  if (written - bytes_since_space_check_ > kSpaceCheckEvery) {
+    bytes_since_space_check_ = written;
+    check_free_space();
+  }
+  if (closing_ && !closed_ && journal_.idle()) finish_close();
+}
+
+void LogSetImpl::on_journal_pressure(bool blocked) {
+  if (offline_) return;
+  // Recycling costs syncs: a ring that fills up again this soon is too small for the load.
+  if (blocked || runtime_.now() - last_checkpoint_ < kGrowWithin) journal_.grow();
+  if (mutations().recycle_before_sync) journal_.recycled(journal_.durable_mark());
+  if (!flush_.checkpointing()) flush_.checkpoint(nullptr);
+}
+
+void LogSetImpl::write_kafka_checkpoints() {
+  OffsetMap recovery, start, high_watermarks;
+  for (const auto& [tp, log] : logs_) {
+    recovery[tp] = log->store().recovery_point().offset;
+    high_watermarks[tp] = log->high_watermark_checkpoint();
+    if (log->log_start_offset() > log->segments().front().base_offset) start[tp] = log->log_start_offset();
+  }
+  // Only for people and Kafka's tools; the state file is authoritative. So there is no sync, and errors are ignored.
+  auto write = [&](const char* name, const OffsetMap& offsets) {
+    std::string text = offsets_to_text(offsets);
+    auto file = runtime_.disk().open(path(name), io::OpenMode::read_write);
+    if (!file) return;
+    if (runtime_.disk().truncate(*file, 0)) (void)runtime_.disk().write_now(*file, 0, as_bytes(text)).ok();
+    runtime_.disk().close(*file);
+  };
+  write("recovery-point-offset-checkpoint", recovery);
+  write("replication-offset-checkpoint", high_watermarks);
+  write("log-start-offset-checkpoint", start);
+}
+
+void LogSetImpl::tick() {
+  if (offline_ || closed_ || closing_) return;
+  WallMillis now = runtime_.wall_now();
+  // On a full disk retention runs at once, as it may free space.
+  const bool retention = low_ || full_ || runtime_.now() >= next_retention_;
+  if (retention) next_retention_ = runtime_.now() + options_.retention_check_interval;
+  if (retention) cells_.erase(kRetentionCell);
+  if (!memory_only()) check_files();
+  if (offline_) return;
+  bool compaction_waits = false;  // for a recovery point to pass a sealed segment
+  for (auto& [tp, log] : logs_) {
+    log->tick(now, retention);
+    store_damage(*log);
+    compaction_waits = compaction_waits || (log->config().cleanup_compact && !log->damaged() &&
+                                            log->store().first_needed_segment() < log->contents().active().base);
+  }
+  if (repair_ && !repair_->running()) repair_.reset();
+  std::erase_if(retired_, [](const LogPtr& log) { return !log->store().busy() && log.use_count() == 1; });
+  if (memory_only()) return;
+  if (full_ && waiting_.empty() && !state_waits_) {
+    full_ = false;
+    if (!low_) WEIR_WARN("{}: there is room again: produces are accepted", options_.dir);
+    tell_storage();
+  }
+  if (cache_.expire(runtime_.now(), evictor())) give_back_memory();
+  forget_losses();
+  try_again();
+  if (!full_) compactor_.tick(logs_, now);
+  scrubber_.tick();
+  check_free_space();
+  delete_next_directory();
+  if (strays_ > 0 && runtime_.now() >= next_stray_count_) count_strays();
+  if (flush_.anything_dirty()) flush_.write_all();
+  const bool checkpoint_due = compaction_waits || runtime_.now() - last_timed_checkpoint_ > kCheckpointEvery;
+  if (checkpoint_due && (state_changed_ || flush_.anything_dirty())) {
+    last_timed_checkpoint_ = runtime_.now();
+    if (!flush_.checkpointing()) flush_.checkpoint(nullptr);
+  }
+}
+
+void LogSetImpl::close(std::function<void(Status)> done) {
+  CHECK(!closing_, "closed twice");
+  closing_ = true;
+  stop_upkeep();
+  close_done_ = std::move(done);
+  runtime_.defer([this, alive = alive_] {
+    if (!*alive) return;
+    if (journal_.idle()) return finish_close();
+    if (!full_) return;
+    // The journal may wait for a checkpoint that waits for room on the disk.
+    try_again();
+    if (!flush_.checkpointing()) flush_.checkpoint(nullptr);
+  });
+}
+
+void LogSetImpl::finish_close() {
+  if (closed_ || !close_done_) return;
+  closed_ = true;
+  if (offline_) return std::exchange(close_done_, nullptr)(*failure_);
+  if (memory_only()) return std::exchange(close_done_, nullptr)(Status());
+  for (auto& [tp, log] : logs_) {
+    log->store().write_snapshot();
+    flush_.dirty(*log);
+  }
+  try_again();  // on a full disk a checkpoint may be waiting for a log
+  flush_.checkpoint([this] {
+    for (auto& [tp, log] : logs_) {
+      log->store().write_snapshot();  // for logs whose directory was only just created
+      log->store().trim_files();
+    }
+    store_state(nullptr, true, [this](Status written) {
+      flush_.stop();
+      compactor_.when_idle([this, written] {
+        if (close_done_) std::exchange(close_done_, nullptr)(written);
+      });
+    });
+  });
+}
+
+void LogSetImpl::storage_failed(const Error& error) {
+  if (offline_) return;
+  offline_ = true;
+  failure_ = error;
+  WEIR_ERROR(
+      "log directory {} is offline: {}. Nothing is read from it or written to it any more; what was acknowledged with "
+      "acks=all is on the other in-sync replicas. Put the disk or the directory right, or give the node an empty one, "
+      "and start it again: it fetches what it lacks from them",
+      options_.dir, error.message());
+  journal_.fail(error);
+  flush_.stop();
+  stop_upkeep();
+  tell_storage();
+  runtime_.defer([this, alive = alive_, error] {
+    if (!*alive) return;
+    std::vector<LogPtr> logs;
+    for (auto& [tp, log] : logs_) logs.push_back(log);
+    for (const LogPtr& log : logs) {
+      log->notify_failed(error);
+      if (!*alive) return;
+    }
+    if (close_done_) std::exchange(close_done_, nullptr)(error);
+    if (*alive && options_.on_offline) options_.on_offline(error);
+  });
+}
+
+void LogSetImpl::check_invariants() const {
+  journal_.check_invariants();
+  uint64_t cached = 0;
+  for (const auto& [tp, log] : logs_) {
+    log->check_invariants();
+    cached += log->tail_bytes();
+  }
+  CHECK(cached == cache_.used(), "the tail cache's account is wrong", cached, cache_.used());
+}
+
+}  // namespace weir::log

@@ -1,0 +1,227 @@
+#pragma once
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "log/log_set.h"
+#include "log/recovery/log_state.h"
+#include "log/set/flush_scheduler.h"
+#include "log/upkeep/compactor.h"
+#include "log/upkeep/scrubber.h"
+#include "log/upkeep/segment_repair.h"
+
+namespace weir::log {
+
+/// Cells that record what a start found lost (format.md §9).
+inline constexpr const char* kDirectoryCell = "directory-id";
+inline constexpr const char* kJournalCell = "journal-bytes";
+inline constexpr const char* kStartsCell = "starts";
+inline constexpr const char* kIdentityCell = "journal-identity";
+inline constexpr const char* kScrubCell = "scrub";
+inline constexpr const char* kRetentionCell = "first-retention";
+inline std::string compaction_cell(const TopicPartition& tp) { return "compacted/" + tp.to_string(); }
+inline std::string damage_cell(const TopicPartition& tp) { return "damaged/" + tp.to_string(); }
+inline std::string abandoned_cell(const TopicPartition& tp) { return "abandoned/" + tp.to_string(); }
+inline constexpr std::string_view kLossCells = "lost/";
+inline std::string loss_cell(const TopicPartition& tp) { return std::string(kLossCells).append(tp.to_string()); }
+/// The value of a cell that holds the end of a log.
+std::vector<uint8_t> encode_end(const EpochEnd& end);
+std::optional<EpochEnd> decode_end(ConstBytes cell);
+
+inline constexpr const char* kStateNames[2] = {"weir-state.0", "weir-state.1"};
+inline constexpr const char* kJournalName = "commit.journal";
+inline constexpr const char* kAcceptLossName = "accept-journal-loss";
+/// The offset of a `remove` entry whose log is set aside, not deleted.
+inline constexpr Offset kKeepFiles = 1;
+
+/// See LogSet. Connects the logs, their journal, the tail cache's budget and the flush scheduler.
+class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
+ public:
+  LogSetImpl(io::Runtime& runtime, LogSetOptions options);
+  /// Precondition: closed, or the runtime is dead (simulated kill).
+  ~LogSetImpl() override;
+  Status start(RecoveryReport& report);
+
+  PartitionLog* find(const TopicPartition& tp) override;
+  std::vector<PartitionLog*> all() override;
+  Result<PartitionLog*> create(const TopicPartition& tp, const Uuid& topic_id, const LogConfig& config) override;
+  Status remove(const TopicPartition& tp) override { return end_log(tp, false); }
+  Status set_aside(const TopicPartition& tp) override;
+  void repair(const TopicPartition& tp, std::span<const Offset> skip, FetchBatches fetch, RepairDone done) override;
+  void write_cell(const std::string& name, ConstBytes value, std::function<void(Status)> done) override;
+  std::vector<uint8_t> read_cell(const std::string& name) const override;
+  void tick() override;
+  void set_compaction_backoff_ms(int64_t ms) override { compactor_.set_backoff_ms(ms); }
+  void close(std::function<void(Status)> done) override;
+  bool offline() const override { return offline_; }
+  StorageState storage() const override {
+    return offline_ ? StorageState::failed : low_ || full_ ? StorageState::full : StorageState::writable;
+  }
+  std::optional<MonoTime> write_pending_since() const override { return journal_.oldest_write(); }
+  CompactionCounts compacted() const override { return compactor_.counts(); }
+  std::optional<CompactionProgress> compaction_progress(const TopicPartition& tp) override;
+  ScrubCounts scrubbed() const override { return scrubber_.counts(); }
+  uint64_t strays() const override { return strays_; }
+  uint64_t tail_cache_used() const override { return cache_.used(); }
+  uint64_t journal_bytes_written() const override { return journal_.bytes_written(); }
+  uint64_t journal_groups_written() const override { return journal_.groups_written(); }
+  metrics::RecentLatency& journal_write_latency() override { return journal_.write_latency(); }
+  bool direct_io() const override { return direct_io_; }
+  void check_invariants() const override;
+
+ private:
+  friend class Recovery;  // builds the set at startup
+  using LogPtr = std::shared_ptr<PartitionLogImpl>;
+
+  // LogHost
+  io::Runtime& runtime() override { return runtime_; }
+  CommitJournal& journal() override { return journal_; }
+  TailCache& cache() override { return cache_; }
+  bool memory_only() const override { return options_.dir.empty(); }
+  // A start writes small pieces and reads them again, which the page cache does better.
+  bool direct_segments() const override { return options_.direct_segments && direct_io_ && started_; }
+  ErrorCode refusal(Need need) const override;
+  uint64_t append_bytes_max() const override;
+  uint64_t bytes_per_snapshot() const override;
+  size_t& expansion_left() override;
+  void notify_later(PartitionLogImpl& log) override;
+  void check_soon(const TopicPartition& tp, Offset segment) override { scrubber_.check_soon(tp, segment); }
+  void note_dirty(PartitionLogImpl& log) override;
+  void note_compactable(size_t bytes) override { compactor_.appended(bytes); }
+  void store_history(const PartitionLogImpl& log, std::function<void(Status)> done) override;
+  void note_state_changed() override { state_changed_ = true; }
+  Status before_directory_made(const TopicPartition& tp) override;
+  void store_points_soon() override;
+  void disk_full(PartitionLogImpl& log, const Error& error) override;
+  bool close_unused_files() override;
+  void out_of_files(PartitionLogImpl& log, const Error& error) override;
+  void on_files_removed(PartitionLogImpl& log, const Error& error) override;
+  Status delete_log_files(const TopicPartition& tp, const Uuid& topic_id) override;
+  void storage_failed(const Error& error) override;
+  // JournalOwner
+  void on_journal_progress() override;
+  void on_journal_pressure(bool blocked) override;
+  void on_journal_failed(const Error& error) override { storage_failed(error); }
+
+  /// Retention waits a while after a start, but a restart in that time does not begin the wait again.
+  void plan_first_retention();
+  /// Stops compaction, the scrubber and a repair.
+  void stop_upkeep();
+  /// Returns nullopt if the repair can start, else the result to report. May seal the segment and start a checkpoint.
+  std::optional<RepairResult> prepare_repair(PartitionLogImpl& log, Segment* segment);
+  /// Brings the cell that lists the log's damaged segments up to date.
+  void store_damage(const PartitionLogImpl& log);
+  void notify_all();
+  void schedule_notify();
+  void trim_cache();
+  TailCache::Evict evictor();
+  // state_store.cc
+  struct StateWrite;
+  /// Writes the state in the background, with the recovery points as of the beginning of the write. With a `mark`, the
+  /// journal is then recycled up to it.
+  void store_state(const JournalMark* mark, bool clean, std::function<void(Status)> done);
+  void begin_state_write();
+  void state_write_step(int32_t result);
+  void end_state_write(Status result);
+  LogState gather_state();
+  /// The same synchronously, for startup.
+  Status write_state_now();
+  std::vector<LogPtr> listed_logs() const;
+  void write_kafka_checkpoints();
+  void check_free_space();
+  /// Looks for files that were removed: they would still take writes and syncs, but the data would be lost.
+  void check_files();
+  void note_full(const Error& error);
+  /// Call after changing anything that storage() depends on.
+  void tell_storage();
+  void try_again();
+  Status sync_dir_now();
+  void give_up_closing(const Error& error);
+  void finish_close();
+  Status end_log(const TopicPartition& tp, bool keep_files);
+  /// Sets the directory `name` aside, if there is one. An empty one is removed.
+  Status set_files_aside(const std::string& name, std::string_view why);
+  void count_strays();
+  /// Deletes the files of one removed log in the background, then its directory.
+  struct Deletion;
+  void delete_next_directory();
+  static LogKey key_of(const TopicPartition& tp, const Uuid& topic_id);
+  LogPtr make_log(const TopicPartition& tp, const Uuid& topic_id, const LogConfig& config);
+  LogPtr by_key(const LogKey& key);
+  std::string path(const std::string& name) const { return options_.dir + "/" + name; }
+
+  void set_cell(const std::string& name, ConstBytes value);
+  /// Journals the removal of the cell, if there is one.
+  void clear_cell(const std::string& name);
+  /// Size of the journal file as recorded in the state; 0: not recorded.
+  uint64_t noted_journal_bytes() const;
+  void note_journal_bytes(uint64_t bytes);
+  /// Clears the losses of logs that have caught up again.
+  void forget_losses();
+  /// Whether `dir` is a log's directory, not just named like one ("backup-2024"): it is empty or has a log's files.
+  Result<bool> holds_log(const std::string& dir);
+
+  io::Runtime& runtime_;
+  LogSetOptions options_;
+  TailCache cache_;
+  CommitJournal journal_;
+  FlushScheduler flush_;
+  Compactor compactor_;
+  Scrubber scrubber_;
+  std::shared_ptr<SegmentRepair> repair_;
+  std::map<TopicPartition, LogPtr> logs_;
+  std::map<uint64_t, PartitionLogImpl*> by_number_;
+  std::map<LogKey, LogPtr> by_key_;
+  std::map<std::string, std::vector<uint8_t>> cells_;
+  std::multiset<TopicPartition> removals_pending_;  // their entries are not durable yet
+  std::vector<LogPtr> to_notify_;
+  std::vector<LogPtr> retired_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  uint64_t last_number_ = 0;
+  uint64_t last_checked_ = 0;  // number of the log whose file was checked last
+  bool notify_scheduled_ = false;
+  bool trim_scheduled_ = false;
+  bool offline_ = false;
+  bool low_ = false;                    // free space is below the floor
+  bool full_ = false;                   // a write found the disk full, and its data is not written yet
+  bool state_waits_ = false;            // the state write is waiting for room
+  std::map<uint64_t, LogPtr> waiting_;  // logs waiting for room or file descriptors, by number
+  StorageState told_storage_ = StorageState::writable;
+  bool closing_ = false;
+  bool closed_ = false;
+  bool direct_io_ = false;
+  bool started_ = false;
+  bool state_changed_ = false;
+  bool dirs_changed_ = false;
+  bool dirs_removed_ = false;
+  uint64_t bytes_since_space_check_ = 0;
+  uint64_t spare_bytes_ = 0;  // free space above the floor, at the last check
+  uint64_t strays_ = 0;
+  MonoTime next_stray_count_{0};
+  size_t expansion_left_ = 0;
+  MonoTime expansion_turn_{INT64_MIN};
+  MonoTime last_checkpoint_{INT64_MIN / 2};
+  MonoTime last_timed_checkpoint_{0};
+  MonoTime next_retention_{0};
+  MonoTime files_said_next_{INT64_MIN / 2};
+  std::function<void(Status)> close_done_;
+  std::optional<Error> failure_;
+
+  io::FileId lock_ = -1;
+  io::FileId journal_file_ = -1;
+  io::FileId state_files_[2] = {-1, -1};
+  LogState state_;  // as last persisted
+  std::shared_ptr<StateWrite> state_write_;
+  std::optional<JournalMark> mark_wanted_;  // of the next state write
+  bool clean_wanted_ = false;
+  bool store_wanted_ = false;
+  bool store_scheduled_ = false;
+  std::vector<std::function<void(Status)>> store_done_;
+  std::vector<std::string> doomed_dirs_;  // to be deleted
+  std::shared_ptr<Deletion> deletion_;    // of the last of them
+};
+
+}  // namespace weir::log

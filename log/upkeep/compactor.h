@@ -1,0 +1,98 @@
+#pragma once
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "log/log_set.h"
+#include "log/partition/partition_log_impl.h"
+#include "log/upkeep/compaction.h"
+
+namespace weir::log {
+
+/// The part of a log that a pass would read for its keys, and what it would rewrite.
+struct Cleanable {
+  Offset from = 0, end = 0;  // [from, end) is new since the last pass; the segments below `end` are rewritten
+  uint64_t clean_bytes = 0, dirty_bytes = 0;
+  bool overdue = false;  // by max.compaction.lag.ms
+  double ratio() const {
+    const uint64_t all = clean_bytes + dirty_bytes;
+    return all ? static_cast<double>(dirty_bytes) / static_cast<double>(all) : 0;
+  }
+};
+Cleanable find_cleanable(const PartitionLogImpl& log, WallMillis now);
+
+/// Compacts the logs of a set (KIP-58, KIP-280's default strategy), one after the other, in small steps on the set's
+/// thread. A pass reads the new records for their keys, then rewrites each sealed segment that loses something.
+class Compactor {
+ public:
+  struct Pace {
+    size_t read_bytes;  // at once, unless a batch is larger
+    Duration read_pause;
+    size_t step_records;  // a batch is still decompressed and compressed within one step
+    Duration step_pause;
+  };
+  /// A request waits for the current step at every hop, so steps are short and leave most of the time to others.
+  static constexpr Pace kGentle{256u << 10, 2ms, 400, 500us};
+  /// While appends outrun a pass. Otherwise the logs would grow until the disk is full.
+  static constexpr Pace kHurried{2u << 20, 0ms, 20'000, 0ms};
+
+  Compactor(io::Runtime& runtime, CompactorOptions options);
+  ~Compactor();
+
+  /// Begins a pass over the log that needs it most, unless one is under way.
+  void tick(const std::map<TopicPartition, std::shared_ptr<PartitionLogImpl>>& logs, WallMillis now);
+  /// Call for each append to a compacted log.
+  void appended(size_t bytes);
+  void set_backoff_ms(int64_t ms) { backoff_ms_ = ms; }
+  bool busy() const { return pass_ != nullptr; }
+  const CompactionCounts& counts() const { return counts_; }
+  /// The log is removed.
+  void forget(const TopicPartition& tp) { failed_until_.erase(tp); }
+  /// No further step. An operation may still be in flight.
+  void stop();
+  /// Call after stop().
+  void when_idle(std::function<void()> done);
+
+ private:
+  struct Pass;
+  void begin(std::shared_ptr<PartitionLogImpl> log, const Cleanable& part);
+  const Pace& pace() const;
+  void step_later();
+  void step();
+  /// For the next operation on the pass's file.
+  io::Completion& completion();
+  /// Each does one step on what was read.
+  void map_keys();
+  void rewrite();
+  void next_segment();
+  void written(int32_t result);
+  /// The new file is synced. The log notes what it purges before the file is put in place.
+  void synced();
+  void replace();
+  /// Errors: limit_reached if the batch has grown too much, or no longer fits into the new segment.
+  Status check_growth(BatchHeader old, BatchHeader now) const;
+  void finish_segment(bool replaced);
+  void close_file(bool renamed);
+  void finish();
+  /// Ends the pass without a result; what it has replaced stays.
+  void abandon();
+  void give_up(const Error& error);
+
+  io::Runtime& runtime_;
+  const CompactorOptions options_;
+  io::Timer timer_;
+  std::shared_ptr<Pass> pass_;
+  std::shared_ptr<Pass> in_flight_;  // has an operation of the disk
+  std::function<void()> idle_;
+  std::map<TopicPartition, MonoTime> failed_until_;  // logs that could not be read or written
+  uint64_t step_bytes_ = 0;                          // read and written since the last pause
+  std::optional<MonoTime> found_nothing_at_;
+  CompactionCounts counts_;
+  int64_t backoff_ms_ = 0;
+  bool stopped_ = false;
+};
+
+}  // namespace weir::log

@@ -1,0 +1,86 @@
+#include "processor/host/job_checkpoints.h"
+
+#include <charconv>
+#include <set>
+
+#include "processor/state/checkpoint_parts.h"
+
+namespace weir::main {
+
+std::string JobCheckpoints::key_of(const PartName& name) {
+  return "part/" + name.job_id + "/" + std::to_string(name.part);
+}
+
+void JobCheckpoints::apply(const std::string& job_id, std::optional<ConstBytes> value) {
+  if (value && !value->empty()) {
+    // A copy (JobHost::shrink_log) may come between the parts of the next checkpoint.
+    if (auto it = checkpoints_.find(job_id); it != checkpoints_.end() && as_string(*value) == as_string(it->second))
+      return;
+    checkpoints_[job_id] = Buffer::copy_of(*value);
+  } else {
+    checkpoints_.erase(job_id);
+  }
+  // Every part that nothing names is older than this checkpoint: the next one begins when this one is durable.
+  forget_parts(job_id);
+}
+
+void JobCheckpoints::apply_savepoint(const std::string& name, std::optional<JobSavepoint> savepoint) {
+  // Its parts are forgotten with the job's next checkpoint, or if there is no job any more, now.
+  if (savepoint) {
+    savepoints_[name] = std::move(*savepoint);
+  } else if (auto dropped = savepoints_.extract(name); dropped && !checkpoints_.contains(dropped.mapped().job_id)) {
+    forget_parts(dropped.mapped().job_id);
+  }
+}
+
+void JobCheckpoints::forget_parts(const std::string& job_id) {
+  std::set<uint64_t> needed;
+  auto need = [&](ConstBytes checkpoint) {
+    for (uint64_t part : processor::named_parts(checkpoint)) needed.insert(part);
+  };
+  if (auto it = checkpoints_.find(job_id); it != checkpoints_.end()) need(it->second);
+  for (const auto& [name, savepoint] : savepoints_)
+    if (savepoint.job_id == job_id) need(as_bytes(savepoint.checkpoint));
+  const bool dropped = !checkpoints_.contains(job_id);
+  for (auto it = parts_.lower_bound({job_id, 0}); it != parts_.end() && it->first.job_id == job_id;) {
+    if (needed.contains(it->first.part)) {
+      ++it;
+      continue;
+    }
+    if (dropped) dropped_bytes_ += it->second.bytes;
+    it = parts_.erase(it);
+  }
+}
+
+void JobCheckpoints::apply_part(std::string_view name, Offset at, size_t bytes) {
+  size_t slash = name.rfind('/');
+  if (slash == std::string_view::npos) return;
+  PartName part{std::string(name.substr(0, slash)), 0};
+  const char* end = name.data() + name.size();
+  auto number = std::from_chars(name.data() + slash + 1, end, part.part);
+  if (number.ec == std::errc() && number.ptr == end) parts_[std::move(part)] = {at, bytes};
+}
+
+std::optional<Buffer> JobCheckpoints::last(const std::string& job_id) const {
+  auto it = checkpoints_.find(job_id);
+  return it == checkpoints_.end() ? std::nullopt : std::optional(it->second);
+}
+
+std::optional<Offset> JobCheckpoints::offset_of(const PartName& name) const {
+  auto it = parts_.find(name);
+  return it == parts_.end() ? std::nullopt : std::optional(it->second.at);
+}
+
+size_t JobCheckpoints::part_bytes() const {
+  size_t bytes = 0;
+  for (const auto& [name, part] : parts_) bytes += part.bytes;
+  return bytes;
+}
+
+std::vector<JobCheckpoints::PartName> JobCheckpoints::parts() const {
+  std::vector<PartName> out;
+  for (const auto& [name, part] : parts_) out.push_back(name);
+  return out;
+}
+
+}  // namespace weir::main

@@ -1,0 +1,37 @@
+#pragma once
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+
+#include "base/wire/messages/weir_scan.h"
+#include "broker/local/shared_reads.h"
+#include "broker/services.h"
+
+namespace weir::main {
+
+/// Asks the leaders of other partitions to do the first stage of the jobs that run here. Lives on the shard's thread.
+class JobScanClient {
+ public:
+  explicit JobScanClient(broker::Services& node) : node_(node) {}
+  ~JobScanClient() { close(); }
+
+  struct Rows {
+    Buffer bytes;  // processor/job/format.md, not checked yet
+    Offset high_watermark = 0, log_start_offset = 0;
+    BrokerId node = kNoBroker;
+  };
+  /// Nothing: the caller has to read these records by itself. Otherwise waits until there are some. `done` is called
+  /// once, but never after close(). At most one call per job, input and partition may be open.
+  using Done = std::function<void(std::optional<Rows>)>;
+  void scan(wire::WeirScanRequest::Scan scan, Done done);
+  void close();
+
+ private:
+  class Leader;
+  broker::Services& node_;
+  std::map<BrokerId, std::shared_ptr<Leader>> leaders_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace weir::main

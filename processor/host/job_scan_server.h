@@ -1,0 +1,55 @@
+#pragma once
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "base/service/scan_service.h"
+#include "broker/local/partition_client.h"
+#include "processor/job/job_threads.h"
+#include "processor/job/scan_stage.h"
+
+namespace weir::main {
+
+/// Does the first stage of jobs that run on other nodes, for the input partitions that this node leads. Lives on the
+/// shard's thread; the records are decoded on threads for jobs. Whatever is unusual is refused: the host then reads the
+/// records by itself.
+class JobScanServer final : public broker::ScanService {
+ public:
+  /// The script of a job that there is; null for any other id.
+  using FindScript = std::function<const std::string*(const std::string& job_id)>;
+  JobScanServer(broker::Services& node, PartitionClient& partitions, processor::JobThreads& threads, FindScript find);
+  ~JobScanServer() override;
+
+  void scan(const void* connection, wire::WeirScanRequest request, Reply reply) override;
+  /// Called now and then: forgets jobs that have ended, or run elsewhere.
+  void clean_up();
+  /// Refuses what is open, and all that follows.
+  void close();
+
+ private:
+  struct Job;
+  struct Part;
+  struct Poll;
+  using PollPtr = std::shared_ptr<Poll>;
+  using JobPtr = std::shared_ptr<Job>;
+
+  JobPtr job(const std::string& id, uint64_t fingerprint);
+  void look(const PollPtr& poll);
+  void read(const PollPtr& poll);
+  void decode(const PollPtr& poll);
+  void finish(const PollPtr& poll);
+  void forget(const Job& job);
+
+  broker::Services& node_;
+  PartitionClient& partitions_;
+  processor::JobThreads& threads_;
+  const FindScript find_;
+  std::map<std::string, JobPtr> jobs_;
+  std::set<PollPtr> polls_;
+  bool closed_ = false;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace weir::main

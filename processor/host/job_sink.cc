@@ -1,0 +1,159 @@
+#include "processor/host/job_sink.h"
+
+#include "processor/expr/utf8.h"
+
+namespace weir::main {
+
+using processor::WrittenRows;
+
+JobSink::JobSink(BridgeEnds ends, const processor::CompiledJob& job, const processor::FileAccess& access)
+    : worker_(ends.worker), topics_(ends) {
+  for (const processor::OutputPlan& o : job.outputs) {
+    if (!o.table.outside) continue;
+    const processor::RefusedRows refused = processor::refused_rows(*o.table.outside);
+    Outside& out = targets_[o.table.topic];
+    out.table = o.table.name;
+    out.updating = o.updating;
+    out.prints = o.table.has_connector("print");
+    out.error_topic = refused.topic;
+    out.thread = std::make_unique<processor::TargetThread>(
+        "job " + job.name + ", table " + o.table.name,
+        [table = o.table, access] { return processor::make_target(table, access); }, set_aside(out, refused));
+  }
+}
+
+void JobSink::close() {
+  *alive_ = false;
+  targets_.clear();
+  topics_.close();
+}
+
+/// Called on the target's thread.
+processor::TargetThread::SetAside JobSink::set_aside(Outside& from, const processor::RefusedRows& refused) {
+  using Done = std::function<void(Status)>;
+  if (refused.end_job) return nullptr;
+  if (refused.topic.empty()) return [](const processor::OutputRow&, const std::string&, const Done& done) { done({}); };
+  return [this, &from, table = from.table, &worker = worker_, alive = alive_](processor::OutputRow row,
+                                                                              const std::string& why, Done done) {
+    row.headers.push_back({processor::kErrorMessageHeader, why});
+    row.headers.push_back({processor::kErrorTableHeader, table});
+    worker.post([this, &from, alive, row = std::move(row), done = std::move(done)] {
+      if (!*alive) return;
+      topics_.append(from.error_topic, 0, from.job_header, {&row, 1}, [&from, done](Result<Offset> end) {
+        if (end) from.error_end = *end;
+        done(end ? Status() : Status(end.error()));
+      });
+    });
+  };
+}
+
+void JobSink::open(const std::string& topic, Opened done) {
+  const auto target = targets_.find(topic);
+  if (target == targets_.end()) return topics_.open(topic, std::move(done));
+  Outside& out = target->second;
+  if (!out.error_topic.empty()) {
+    return topics_.open(out.error_topic, [&out, done = std::move(done)](Result<Topic> errors) {
+      if (errors && !errors->ends.empty()) {
+        errors->ends.resize(1);
+        out.error_end = errors->ends[0];
+      }
+      done(std::move(errors));
+    });
+  }
+  // It has one partition, whose rows have no offsets.
+  worker_.post([alive = alive_, done = std::move(done)] {
+    if (*alive) done(Topic{Uuid(), {0}});
+  });
+}
+
+struct JobSink::Claim {
+  std::vector<const Outside*> outside;
+  std::vector<size_t> places;  // among all outputs
+  std::vector<std::vector<WrittenRows>> written;
+  size_t open = 0;
+  TakenOver done;
+};
+
+void JobSink::take_over(const std::string& job_id, std::vector<Output> outputs, TakenOver done) {
+  auto claim = std::make_shared<Claim>();
+  claim->written.resize(outputs.size(), std::vector<WrittenRows>(1));
+  claim->done = std::move(done);
+  std::vector<Output> inside;
+  std::vector<size_t> places;
+  for (size_t o = 0; o < outputs.size(); ++o) {
+    Output output = std::move(outputs[o]);
+    if (const auto target = targets_.find(output.topic); target != targets_.end()) {
+      target->second.job_header = output.job_header;
+      claim->places.push_back(o);
+      claim->outside.push_back(&target->second);
+      if (target->second.error_topic.empty()) continue;
+      output.topic = target->second.error_topic;
+    }
+    places.push_back(o);
+    inside.push_back(std::move(output));
+  }
+  topics_.take_over(job_id, std::move(inside),
+                    [this, claim, places](Result<std::vector<std::vector<WrittenRows>>> written) {
+                      if (!written) return claim->done(written.error());
+                      for (size_t i = 0; i < places.size(); ++i) claim->written[places[i]] = std::move((*written)[i]);
+                      take_over_targets(claim);
+                    });
+}
+
+void JobSink::take_over_targets(const std::shared_ptr<Claim>& claim) {
+  claim->open = claim->outside.size();
+  if (claim->open == 0) return claim->done(std::move(claim->written));
+  for (size_t i = 0; i < claim->outside.size(); ++i) {
+    auto found = [claim, place = claim->places[i]](const Result<processor::LastRows>& last) {
+      if (!claim->done) return;  // another one has failed
+      if (!last) return std::exchange(claim->done, nullptr)(last.error());
+      for (auto [lane, sequence] : *last) claim->written[place][0].add_sequence(lane, sequence);
+      if (--claim->open == 0) std::exchange(claim->done, nullptr)(std::move(claim->written));
+    };
+    const Outside& out = *claim->outside[i];
+    out.thread->take_over({out.job_header, topics_.epoch(), out.updating},
+                          [&worker = worker_, alive = alive_, found](Result<processor::LastRows> last) {
+                            worker.post([alive, found, last = std::move(last)] {
+                              if (*alive) found(last);
+                            });
+                          });
+  }
+}
+
+void JobSink::append(const std::string& topic, PartitionId partition, const std::string& job_header,
+                     std::span<const processor::OutputRow> rows, Appended done) {
+  const auto target = targets_.find(topic);
+  if (target == targets_.end()) return topics_.append(topic, partition, job_header, rows, std::move(done));
+  const Outside& out = target->second;
+  if (out.prints) remember_printed(rows);
+  out.thread->append({rows.begin(), rows.end()},
+                     [&out, &worker = worker_, alive = alive_, done = std::move(done)](Status s) {
+                       worker.post([&out, alive, done, s = std::move(s)] {
+                         if (*alive) done(s ? Result<Offset>(out.error_end) : Result<Offset>(s.error()));
+                       });
+                     });
+}
+
+/// They become part of the job's status, which is written every second.
+void JobSink::remember_printed(std::span<const processor::OutputRow> rows) {
+  constexpr size_t kRowsMax = 20;
+  constexpr int64_t kCharactersMax = 400;
+  for (const processor::OutputRow& row : rows.last(std::min(rows.size(), kRowsMax))) {
+    const size_t end = processor::byte_of_character(row.value, kCharactersMax);
+    printed_.push_back(row.value.substr(0, end) + (end < row.value.size() ? "…" : ""));
+    if (printed_.size() > kRowsMax) printed_.pop_front();
+  }
+}
+
+std::string JobSink::waiting_for() const {
+  for (const auto& [name, target] : targets_)
+    if (std::string problem = target.thread->problem(); !problem.empty()) return problem;
+  return {};
+}
+
+int64_t JobSink::refused_rows(const std::string& topic) const {
+  const auto target = targets_.find(topic);
+  return target == targets_.end() ? 0 : target->second.thread->refused_rows();
+}
+
+}  // namespace weir::main

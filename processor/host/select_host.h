@@ -1,0 +1,46 @@
+#pragma once
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "processor/host/job_host.h"
+#include "processor/host/select_run.h"
+
+namespace weir::main {
+
+/// Runs the SELECTs that come over HTTP, on a thread of their own that the first one starts. Lives on the shard's
+/// thread.
+class SelectHost {
+ public:
+  /// More are refused until one is done.
+  static constexpr int kAtOnceMax = 2;
+  SelectHost(broker::Services& node, JobHost& jobs, processor::JobThreads::Make make_thread);
+  ~SelectHost() { stop(); }
+
+  /// The tables that the cluster's jobs declare need not be declared again. `since_ms`, the result and errors: see
+  /// select_run.h; also throttling_quota_exceeded. From any thread; `done` is called on the shard's.
+  void run(std::string sql, WallMillis since_ms, SelectRun::Done done);
+  /// See select_names(). From any thread; `done` is called on the shard's.
+  void names(std::function<void(Result<std::string>)> done);
+  /// Ends the queries; their `done` gets an error.
+  void stop();
+
+ private:
+  void begin(std::string sql, WallMillis since_ms, SelectRun::Done done);
+  processor::JobThread& thread();
+  /// Of the cluster's jobs.
+  std::vector<std::string> scripts();
+
+  broker::Services& node_;
+  JobHost& jobs_;
+  const processor::JobThreads::Make make_thread_;
+  PartitionClient partitions_;
+  int running_ = 0;
+  /// The queries. Belongs to the thread.
+  struct Runs;
+  std::shared_ptr<Runs> runs_;
+  std::unique_ptr<processor::JobThread> thread_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace weir::main

@@ -1,0 +1,244 @@
+#include "processor/host/select_run.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/text/json_text.h"
+#include "processor/aggregates/function.h"
+#include "processor/functions/registry.h"
+#include "processor/job/first_progress.h"
+#include "processor/plan/values.h"
+#include "processor/sql/binder.h"
+#include "processor/sql/parser.h"
+#include "processor/sql/script_limits.h"
+#include "processor/sql/session.h"
+
+namespace weir::main {
+
+using processor::BoundedMode;
+using processor::StartupMode;
+
+namespace {
+
+constexpr size_t kFetchBytes = 1 << 20;
+
+/// What the log holds now, instead of what is to come.
+void read_history(processor::Table& table, WallMillis since_ms) {
+  if (table.topic == processor::kValuesTopic || table.generated) return;
+  processor::SourceOptions& source = table.source;
+  if (source.bounded == BoundedMode::unbounded) source.bounded = BoundedMode::latest;
+  if (source.startup == StartupMode::latest) source.startup = StartupMode::earliest;
+  // The rows of an upsert table may be older than its last changes.
+  if (since_ms <= 0 || table.upsert || source.startup != StartupMode::earliest) return;
+  source.startup = StartupMode::timestamp;
+  source.startup_timestamp_ms = since_ms;
+}
+
+std::string columns_json(const std::vector<processor::TableColumn>& columns) {
+  std::string out;
+  for (const processor::TableColumn& c : columns) {
+    out += fmt::format("{}{{\"name\":{},\"type\":{}}}", out.empty() ? "" : ",", json_text(c.name),
+                       json_text(processor::type_name(c.type)));
+  }
+  return "[" + out + "]";
+}
+
+}  // namespace
+
+std::string select_names(const std::vector<std::string>& scripts) {
+  processor::SqlSession session;
+  for (const std::string& script : scripts) session.add_tables(script);
+  std::string tables, functions;
+  for (const std::string& name : session.names()) {
+    tables += fmt::format("{}{{\"name\":{},\"columns\":{}}}", tables.empty() ? "" : ",", json_text(name),
+                          columns_json(session.columns_of(name)));
+  }
+  auto add = [&](const std::string& name) { functions += (functions.empty() ? "" : ",") + json_text(name); };
+  for (const std::string& name : processor::aggregate_names()) add(name);
+  for (const processor::FunctionFamily& family : processor::function_families())
+    for (const processor::Function& f : family.functions) add(f.name);
+  return "{\"tables\":[" + tables + "],\"functions\":[" + functions + "]}";
+}
+
+namespace {
+
+/// Whether a step may give many rows for each of its input. One record could then keep the thread for minutes.
+bool multiplies(const processor::PlanNode& node) {
+  if (const auto* join = node.as<processor::TableJoinNode>())
+    return processor::gives_pairs(join->kind) || join->keys[0].empty() || join->condition;
+  return node.as<processor::WindowJoinNode>() || node.as<processor::IntervalJoinNode>();
+}
+
+}  // namespace
+
+Result<processor::CompiledJob> compile_select(const std::string& sql, const std::vector<std::string>& scripts,
+                                              WallMillis since_ms) {
+  TRY(processor::check_script(sql));
+  processor::SqlSession session;
+  for (const std::string& script : scripts) session.add_tables(script);
+  session.drop_tables(sql);
+  const processor::SqlSession::Script script = session.script_for(sql);
+  if (processor::declares_functions(script.text))
+    return Error(ErrorCode::unsupported, "sql", "functions of your own need a job, or `weir sql`");
+  auto query = processor::compile_any(script.text);
+  if (!query) return script.in_statement(query.error());
+  if (query->purpose != processor::ScriptPurpose::rows)
+    return Error(ErrorCode::unsupported, "sql", "only a SELECT can run here; `weir sql` runs jobs and explains them");
+  if (std::any_of(query->nodes.begin(), query->nodes.end(), multiplies))
+    return Error(ErrorCode::unsupported, "sql", "joins can take long; run them with `weir sql`");
+  for (processor::InputPlan& input : query->inputs) read_history(input.table, since_ms);
+  if (!query->bounded())
+    return Error(ErrorCode::unsupported, "sql",
+                 "a generated table needs an end here; set 'number-of-rows', or use `weir sql`");
+  return query;
+}
+
+SelectRun::SelectRun(BridgeEnds ends, std::shared_ptr<const processor::CompiledJob> query,
+                     processor::JobCoreOptions options, SelectLimits limits, Done done)
+    : runtime_(ends.worker),
+      query_(std::move(query)),
+      limits_(limits),
+      done_(std::move(done)),
+      topics_source_(ends),
+      source_(ends.worker, topics_source_, *query_),
+      core_(query_, std::move(options)),
+      topics_(query_->inputs.size()),
+      timeout_([this] {
+        finish(
+            Error(ErrorCode::request_timed_out, "sql",
+                  fmt::format("{} records were read in {} s, and there are more; take a shorter `range`, or let `weir "
+                              "sql` do it",
+                              core_.stats().rows_in, limits_.time / std::chrono::seconds(1))));
+      }) {}
+
+void SelectRun::start() {
+  runtime_.arm_in(timeout_, limits_.time);
+  for (size_t i = 0; i < topics_.size(); ++i) {
+    const processor::Table& table = query_->inputs[i].table;
+    const bool by_time = table.source.startup == StartupMode::timestamp;
+    source_.describe(table.topic, by_time ? table.source.startup_timestamp_ms : -1,
+                     [this, i](Result<processor::TopicBounds> topic) {
+                       if (!topic) return finish(topic.error());
+                       topics_[i] = std::move(*topic);
+                       if (++described_ == topics_.size()) begin();
+                     });
+  }
+}
+
+void SelectRun::begin() {
+  for (size_t i = 0; i < topics_.size(); ++i) {
+    auto progress = processor::first_progress(query_->inputs[i].table.source, topics_[i]);
+    if (!progress) return finish(progress.error());
+    core_.set_partitions(static_cast<int>(i), *progress);
+  }
+  if (core_.has_clock()) core_.set_clock(runtime_.wall_now());
+  std::vector<Partition> to_read;
+  for (size_t i = 0; i < topics_.size(); ++i) {
+    const auto input = static_cast<int>(i);
+    for (size_t p = 0; p < topics_[i].partitions.size(); ++p) {
+      const auto number = static_cast<PartitionId>(p);
+      if (const auto& at = core_.partitions(input)[p]; at.next_offset < at.end_offset)
+        to_read.push_back({i, number});
+      else if (Status s = core_.end_partition(input, number); !s)
+        return finish(s.error());
+    }
+  }
+  working_ = true;
+  for (Partition at : to_read) fetch(at);
+  go_on(core_.advance());
+}
+
+void SelectRun::fetch(Partition at) {
+  const Offset from = core_.partitions(static_cast<int>(at.input))[static_cast<size_t>(at.number)].next_offset;
+  source_.fetch(query_->inputs[at.input].table.topic, topics_[at.input].id, at.number, from, kFetchBytes,
+                [this, at](Result<processor::Source::Batches> batches) {
+                  if (!batches) return finish(batches.error());
+                  Arrival arrival{at, {}};
+                  for (const Buffer& b : batches->buffers)
+                    arrival.batches.push_back({static_cast<int>(at.input), at.number, b});
+                  arrivals_.push_back(std::move(arrival));
+                  if (!working_) take_next();
+                });
+}
+
+void SelectRun::take_next() {
+  working_ = !arrivals_.empty();
+  if (!working_) return;
+  const Arrival next = std::move(arrivals_.front());
+  arrivals_.pop_front();
+  const Status taken = core_.add(next.batches);
+  const auto& partition = core_.partitions(static_cast<int>(next.at.input))[static_cast<size_t>(next.at.number)];
+  if (taken && partition.status != processor::PartitionStatus::ended) fetch(next.at);
+  go_on(taken);
+}
+
+/// Takes the rows of the last step and decides on the next one.
+void SelectRun::go_on(const Status& last) {
+  if (!last && !core_.is_full()) return finish(last.error());
+  if (last && !add(core_.take_output())) return finish(result());
+  if (core_.is_full() || bytes_ > static_cast<size_t>(limits_.state_bytes)) {
+    return finish(Error(ErrorCode::limit_reached, "sql",
+                        fmt::format("the query needs more than {} MiB of memory; group by fewer keys, take a shorter "
+                                    "`range`, or let `weir sql` do it",
+                                    limits_.state_bytes >> 20)));
+  }
+  if (core_.busy()) return later([this] { go_on(core_.resume()); });
+  if (core_.has_clock() && core_.ended() && !std::exchange(clock_ended_, true)) {
+    core_.set_clock(processor::kEndOfInput);
+    return later([this] { go_on(core_.advance()); });
+  }
+  if (core_.finished()) return finish(result());
+  later([this] { take_next(); });
+}
+
+void SelectRun::later(std::function<void()> step) {
+  runtime_.post([alive = std::weak_ptr<int>(alive_), this, step = std::move(step)] {
+    if (!alive.expired() && done_) step();
+  });
+}
+
+bool SelectRun::add(std::vector<processor::OutputRow> rows) {
+  const size_t rows_max = std::min(limits_.rows, static_cast<size_t>(query_->rows_max.value_or(INT64_MAX)));
+  const bool replace = query_->outputs[0].updating;
+  for (processor::OutputRow& row : rows) {
+    if (full_) break;
+    bytes_ += row.value.size();
+    if (!replace) {
+      rows_.push_back(std::move(row.value));
+      full_ = rows_.size() >= rows_max || bytes_ >= limits_.bytes;
+      continue;
+    }
+    auto [at, is_new] = row_of_key_.try_emplace(row.key.value_or(""), rows_.size());
+    if (is_new) rows_.emplace_back();
+    bytes_ -= rows_[at->second].size();
+    rows_[at->second] = row.deletes ? std::string() : std::move(row.value);
+  }
+  return !full_;
+}
+
+std::string SelectRun::result() const {
+  std::string out = "{\"columns\":" + columns_json(query_->outputs[0].table.columns) + ",\"rows\":[";
+  size_t shown = 0, bytes = 0;
+  bool complete = !full_ || rows_.size() == static_cast<size_t>(query_->rows_max.value_or(-1));
+  for (const std::string& row : rows_) {
+    if (row.empty()) continue;  // it was deleted
+    bytes += row.size();
+    if (shown == limits_.rows || bytes > limits_.bytes) {
+      complete = false;
+      break;
+    }
+    out += (shown++ > 0 ? "," : "") + row;
+  }
+  return out + fmt::format("],\"records\":{},\"complete\":{}}}", core_.stats().rows_in, complete);
+}
+
+void SelectRun::finish(Result<std::string> result) {
+  if (!done_) return;
+  source_.close();
+  runtime_.disarm(timeout_);
+  // Not from within the core, which `done` may destroy.
+  runtime_.post([done = std::exchange(done_, nullptr), result = std::move(result)] { done(result); });
+}
+
+}  // namespace weir::main

@@ -1,0 +1,83 @@
+#pragma once
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "processor/host/job_bridge.h"
+#include "processor/job/job_core.h"
+#include "processor/job/values_source.h"
+
+namespace weir::main {
+
+/// Compiles a SELECT over the records that its topics hold now. It may use the tables and views that `scripts` declare.
+/// Topics whose records do not replace each other are read from `since_ms` on. Errors: invalid_argument with the place
+/// in `sql`; unsupported for what only `weir sql` can do.
+Result<processor::CompiledJob> compile_select(const std::string& sql, const std::vector<std::string>& scripts,
+                                              WallMillis since_ms);
+
+/// What a person can use in a SELECT: {"tables":[{"name","columns":[{"name","type"},…]},…],"functions":["ABS",…]}.
+std::string select_names(const std::vector<std::string>& scripts);
+
+struct SelectLimits {
+  size_t rows = 10'000, bytes = 8 << 20;  // of the result
+  int64_t state_bytes = 128 << 20;        // of each operator
+  Duration time = std::chrono::seconds(30);
+};
+
+/// Runs a compiled SELECT as a job that writes nothing, on the thread of `ends.worker`. Works in short steps, so that
+/// it can be ended at any time.
+class SelectRun {
+ public:
+  /// The result is {"columns":[{"name","type"},…],"rows":[{…},…],"records":N,"complete":true}. Rows beyond the limits
+  /// are left out, and `complete` is false. Errors: unknown_topic_or_partition, limit_reached, request_timed_out, those
+  /// of JobCore::add(). May destroy the run.
+  using Done = std::function<void(Result<std::string>)>;
+  SelectRun(BridgeEnds ends, std::shared_ptr<const processor::CompiledJob> query, processor::JobCoreOptions options,
+            SelectLimits limits, Done done);
+
+  void start();
+
+ private:
+  struct Partition {
+    size_t input;
+    PartitionId number;
+  };
+  /// What was fetched of a partition and waits for the core.
+  struct Arrival {
+    Partition at;
+    std::vector<processor::FetchedBatches> batches;
+  };
+  void begin();
+  void fetch(Partition at);
+  void take_next();
+  void go_on(const Status& last);
+  void later(std::function<void()> step);
+  /// False if the result is full.
+  bool add(std::vector<processor::OutputRow> rows);
+  void finish(Result<std::string> result);
+  std::string result() const;
+
+  io::Runtime& runtime_;
+  const std::shared_ptr<const processor::CompiledJob> query_;
+  const SelectLimits limits_;
+  Done done_;
+  BridgeSource topics_source_;
+  processor::ValuesSource source_;
+  processor::JobCore core_;
+  std::vector<processor::TopicBounds> topics_;  // by input
+  size_t described_ = 0;
+  std::deque<Arrival> arrivals_;
+  bool working_ = false;      // a step follows
+  bool clock_ended_ = false;  // windows over processing time have been told to end
+  std::vector<std::string> rows_;
+  std::map<std::string, size_t> row_of_key_;  // if rows replace each other
+  size_t bytes_ = 0;
+  bool full_ = false;
+  io::Timer timeout_;
+  std::shared_ptr<int> alive_ = std::make_shared<int>(0);
+};
+
+}  // namespace weir::main

@@ -1,0 +1,68 @@
+#pragma once
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "processor/monitor/notify/notify_config.h"
+
+namespace weir::processor::alert {
+
+/// An alert as receivers see it, whatever its source. Record `alert/FINGERPRINT`.
+struct Alert {
+  Labels labels, annotations;
+  std::string generator_url;
+  int64_t starts_ms = 0;  // 0 in a report: unknown
+  int64_t ends_ms = 0;    // 0: unknown; may lie in the future
+  int64_t updated_ms = 0;
+  bool flapping = false;            // it started too often of late (Flapping)
+  bool quiet = false;               // flapping, and ended for now; its end counts if it does not start again
+  std::string acknowledged_by;      // not repeated until it starts again
+  std::vector<std::string> groups;  // keys of the notifier's groups that it is in
+  std::vector<std::string> told;    // once it has left them: the receivers that were notified
+
+  bool resolved(int64_t now) const { return ends_ms != 0 && ends_ms <= now; }
+  template <class V>
+  void fields(V& v) {
+    v.field("labels", labels);
+    v.field("annotations", annotations);
+    v.field("generator_url", generator_url);
+    v.field("starts_ms", starts_ms);
+    v.field("ends_ms", ends_ms);
+    v.field("updated_ms", updated_ms);
+    v.field("flapping", flapping);
+    v.field("quiet", quiet);
+    v.field("acknowledged_by", acknowledged_by);
+    v.field("groups", groups);
+    v.field("told", told);
+  }
+};
+
+/// A message about a group of alerts for one channel of a receiver.
+struct Notification {
+  std::string id;       // the same if it has to be sent again
+  std::string channel;  // key of the channel in the notifier's records
+  std::string receiver, group_key;
+  Channel settings;
+  Labels group_labels;
+  struct Item {
+    Alert alert;
+    bool resolved = false;
+  };
+  std::vector<Item> alerts;
+  int64_t give_up_ms = 0;  // no attempts after this time: the group's next flush decides again
+};
+
+/// What became of a notification.
+struct Outcome {
+  std::string channel, id;  // of the notification
+  std::string problem;      // why it was not delivered; empty: it was
+};
+
+/// A record of the alerts' topic, which is compacted. Without a value it deletes the key.
+struct AlertRecord {
+  std::string key;
+  std::optional<std::string> value;
+};
+
+}  // namespace weir::processor::alert

@@ -1,0 +1,142 @@
+#include "processor/monitor/alert/evaluation.h"
+
+#include <algorithm>
+#include <cmath>
+#include <map>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "base/text/duration.h"
+#include "processor/monitor/alert/alert_labels.h"
+#include "processor/monitor/alert/bands.h"
+
+namespace weir::processor::alert {
+namespace {
+
+constexpr int64_t kMissedMs = 86'400'000;  // a series that ended earlier is no longer missed
+constexpr int64_t kMissedSteps = 1000;
+
+/// Whether a finding or an alert has all labels of a series, but for its name.
+bool has_labels_of(const Labels& finding, const Labels& series, const Labels& but = {}) {
+  return std::all_of(series.begin(), series.end(), [&](const Label& l) {
+    return l.name == kMetricName || label_value(finding, l.name) == l.value || !label_value(but, l.name).empty();
+  });
+}
+
+class Evaluation {
+ public:
+  Evaluation(const Rule& rule, int64_t time_ms, int64_t interval_ms, Expressions& expressions)
+      : rule_(rule), now_(time_ms), interval_(interval_ms), expressions_(expressions) {}
+
+  Result<std::vector<Finding>> run() {
+    if (rule_.detector.kind == Detector::Kind::absent) {
+      TRY(find_absent());
+    } else if (rule_.detector.kind == Detector::Kind::threshold) {
+      TRY(find_present());
+    } else {
+      TRY(find_unusual());
+    }
+    if (rule_.min_count && !findings_.empty()) TRY(drop_small());
+    return std::move(findings_);
+  }
+
+ private:
+  Result<std::vector<Series>> now(const std::string& expr) { return expressions_.evaluate(expr, {now_, now_, 1}); }
+
+  Status find_present() {
+    TRY_ASSIGN(const std::vector<Series> found, now(rule_.expr));
+    std::set<Labels> there;
+    for (const Series& s : found) {
+      findings_.push_back({s.labels, s.samples.back().value, true, {}});
+      there.insert(s.labels);
+    }
+    if (rule_.hold_expr.empty()) return {};
+    TRY_ASSIGN(const std::vector<Series> held, now(rule_.hold_expr));
+    for (const Series& s : held) {
+      if (!there.contains(s.labels)) findings_.push_back({s.labels, s.samples.back().value, false, {}});
+    }
+    return {};
+  }
+
+  /// Looks for series of the last day whose latest sample is too old. `timestamp` tells its age, whereas the value of
+  /// an expression stays for five more minutes.
+  Status find_absent() {
+    const int64_t step = std::max(interval_, kMissedMs / kMissedSteps);
+    const std::string times = "timestamp(" + rule_.expr + ")";
+    TRY_ASSIGN(const std::vector<Series> before, expressions_.evaluate(times, {now_ - kMissedMs, now_, step}));
+    TRY_ASSIGN(const std::vector<Series> present, now(times));
+    std::map<Labels, int64_t> newest;
+    for (const auto* list : {&before, &present}) {
+      for (const Series& s : *list) {
+        int64_t& last = newest[s.labels];
+        last = std::max(last, static_cast<int64_t>(std::llround(s.samples.back().value * 1000)));
+      }
+    }
+    for (const auto& [labels, last] : newest) {
+      const int64_t gone = now_ - last;
+      if (gone < rule_.detector.over_ms) continue;
+      const std::string reason = fmt::format("no sample for {}", duration_text(gone / 1000 * 1000));
+      findings_.push_back({labels, static_cast<double>(gone) / 1000, true, reason});
+    }
+    return {};
+  }
+
+  Status find_unusual() {
+    TRY_ASSIGN(std::vector<Judgement> judged, judge_series(rule_, now_, interval_, expressions_));
+    for (Judgement& j : judged)
+      if (j.verdict.fires) findings_.push_back({std::move(j.labels), j.value, true, std::move(j.verdict.reason)});
+    return {};
+  }
+
+  /// Drops findings that are based on too few events. A count belongs to a finding if the finding has all its labels.
+  Status drop_small() {
+    TRY_ASSIGN(const std::vector<Series> counts, now(rule_.min_count->expr));
+    auto enough = [&](const Finding& f) {
+      return std::any_of(counts.begin(), counts.end(), [&](const Series& c) {
+        return c.samples.back().value >= rule_.min_count->least && has_labels_of(f.labels, c.labels);
+      });
+    };
+    std::erase_if(findings_, [&](const Finding& f) { return !enough(f); });
+    return {};
+  }
+
+  const Rule& rule_;
+  const int64_t now_, interval_;
+  Expressions& expressions_;
+  std::vector<Finding> findings_;
+};
+
+}  // namespace
+
+Result<std::vector<Finding>> evaluate(const Rule& rule, int64_t time_ms, int64_t interval_ms,
+                                      Expressions& expressions) {
+  return Evaluation(rule, time_ms, interval_ms, expressions).run();
+}
+
+Result<std::vector<Series>> record_rule(const Rule& rule, int64_t time_ms, Expressions& expressions) {
+  TRY_ASSIGN(std::vector<Series> found, expressions.evaluate(rule.expr, {time_ms, time_ms, 1}));
+  for (Series& s : found) {
+    for (const Label& l : rule.labels) set_label(s.labels, l.name, l.value);
+    set_label(s.labels, kMetricName, rule.name);
+  }
+  return found;
+}
+
+Result<std::set<uint64_t>> ended_without_samples(const RuleState& state, const std::set<uint64_t>& ended,
+                                                 int64_t time_ms, Expressions& expressions) {
+  std::set<uint64_t> out;
+  const Rule& rule = state.rule();
+  if (rule.compared_expr.empty() || ended.empty()) return out;
+  TRY_ASSIGN(const std::vector<Series> present, expressions.evaluate(rule.compared_expr, {time_ms, time_ms, 1}));
+  for (uint64_t id : ended) {
+    const Labels& alert = state.alerts().at(id).labels;
+    const bool there = std::any_of(present.begin(), present.end(), [&](const Series& s) {
+      return has_labels_of(alert, s.labels, rule.labels);  // which may have replaced some of the series'
+    });
+    if (!there) out.insert(id);
+  }
+  return out;
+}
+
+}  // namespace weir::processor::alert

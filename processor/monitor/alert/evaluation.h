@@ -1,0 +1,30 @@
+#pragma once
+#include <set>
+#include <string>
+#include <vector>
+
+#include "processor/monitor/alert/rule_state.h"
+
+namespace weir::processor::alert {
+
+/// Where rules get the values of their expressions: PromQL over the node's series, or a test.
+class Expressions {
+ public:
+  virtual ~Expressions() = default;
+  struct Range {
+    int64_t start_ms = 0, end_ms = 0, step_ms = 0;
+  };
+  /// The values at each step, as in a range query; one step for an instant. Errors: invalid_argument, with the reason.
+  virtual Result<std::vector<Series>> evaluate(const std::string& expr, Range range) = 0;
+};
+
+/// What a rule finds at a time. The result depends only on the samples up to that time.
+Result<std::vector<Finding>> evaluate(const Rule& rule, int64_t time_ms, int64_t interval_ms, Expressions& expressions);
+/// The series of a recording rule at a time.
+Result<std::vector<Series>> record_rule(const Rule& rule, int64_t time_ms, Expressions& expressions);
+/// Names the ended alerts whose series has no more samples: nobody knows whether their cause is gone. Gives nothing for
+/// rules whose expression does not tell (Rule::compared_expr).
+Result<std::set<uint64_t>> ended_without_samples(const RuleState& state, const std::set<uint64_t>& ended,
+                                                 int64_t time_ms, Expressions& expressions);
+
+}  // namespace weir::processor::alert

@@ -1,0 +1,62 @@
+#pragma once
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "processor/monitor/series/series.h"
+
+namespace weir::processor::alert {
+
+/// How the values of a rule's expression become alerts. Detectors compare a value with the history of its series, which
+/// they read again for each evaluation. So they have no state, and the same samples always give the same verdict.
+struct Detector {
+  enum class Kind : uint8_t {
+    threshold,  // each series of the result is an alert, as in Prometheus
+    absent,     // a series that existed within the last day has had no sample for `over_ms`
+    change,     // the value differs from the one `over_ms` earlier by the ratio `limit`
+    ewma,       // it is more than `limit` standard deviations from the moving average of the last `over_ms`
+    robust_z,   // the same with median and median deviation, which outliers do not move
+    seasonal,   // the same, compared with the same time of the last four periods of `over_ms`
+  };
+  enum class Side : uint8_t { both, above, below };
+  Kind kind = Kind::threshold;
+  int64_t over_ms = 0;
+  double limit = 0;
+  Side side = Side::both;
+};
+
+/// Counts below `least` keep an alert from starting: one error in one request is not an incident.
+struct MinCount {
+  std::string expr;
+  double least = 0;
+};
+
+/// A rule of a Prometheus rule file, with our extensions.
+struct Rule {
+  std::string name;  // of the alert, or of the recorded metric
+  bool records = false;
+  std::string expr;
+  /// Keeps an active alert from ending, so that it does not flap around one threshold. Empty: `expr` does.
+  std::string hold_expr;
+  /// What `expr` compares with a number, if that is all it does. It tells whether an alert ended because its value
+  /// changed or because there were no more samples.
+  std::string compared_expr;
+  std::string sign;      // of that comparison: ">"
+  double threshold = 0;  // the number
+  std::optional<MinCount> min_count;
+  Detector detector;
+  int64_t for_ms = 0;
+  int64_t keep_firing_for_ms = 0;
+  Labels labels;       // templates
+  Labels annotations;  // templates
+};
+
+struct RuleGroup {
+  std::string name;
+  int64_t interval_ms = 0;  // 0: the node's default
+  int64_t alerts_max = 0;   // of each rule; 0: the general limit
+  std::vector<Rule> rules;
+};
+
+}  // namespace weir::processor::alert

@@ -1,0 +1,83 @@
+#pragma once
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/util/result.h"
+#include "processor/monitor/alert/rule.h"
+#include "processor/monitor/alert/templates.h"
+
+namespace weir::processor::alert {
+
+/// A series for which a rule holds at the time of an evaluation.
+struct Finding {
+  Labels labels;
+  double value = 0;
+  /// False: it keeps an active alert, but does not start one (hysteresis).
+  bool starts = true;
+  std::string reason;  // of a detector: "3.2 is above the band 0.4 to 1.9 (…)"
+};
+
+/// An alert of a rule. It exists from its first finding until 15 minutes after its end, as in Prometheus.
+struct RuleAlert {
+  enum class Phase : uint8_t { pending, firing, resolved };
+  Phase phase = Phase::pending;
+  Labels labels;       // of the series and the rule, with `alertname`
+  Labels annotations;  // of the latest finding
+  double value = 0;
+  int64_t active_ms = 0;          // time of the first finding
+  int64_t fired_ms = 0;           // 0: it has not fired
+  int64_t resolved_ms = 0;        // 0: it has not ended
+  int64_t keep_firing_since = 0;  // no finding since then, while `keep_firing_for` lasts; 0: there is one
+
+  template <class V>
+  void fields(V& v) {
+    int64_t number = static_cast<int64_t>(phase);
+    v.field("phase", number);
+    phase = static_cast<Phase>(std::clamp<int64_t>(number, 0, 2));
+    v.field("labels", labels);
+    v.field("annotations", annotations);
+    v.field("value", value);
+    v.field("active_ms", active_ms);
+    v.field("fired_ms", fired_ms);
+    v.field("resolved_ms", resolved_ms);
+    v.field("keep_firing_since", keep_firing_since);
+  }
+};
+using RuleAlerts = std::map<uint64_t, RuleAlert>;  // by the fingerprint of their labels
+
+/// The alerts of one rule from evaluation to evaluation. All times are those of the evaluations, so the same findings
+/// give the same alerts at any speed.
+class RuleState {
+ public:
+  /// Precondition: parse_rules() checked the templates of the rule.
+  RuleState(Rule rule, int64_t alerts_max);
+
+  /// Applies the findings of one evaluation. Returns the fingerprints of the alerts whose phase changed, and of those
+  /// that were removed. A time that is not after the last one changes nothing. Errors, which leave the state as it is:
+  /// invalid_argument if two findings have the same labels, limit_reached if there are too many.
+  Result<std::set<uint64_t>> step(int64_t time_ms, const std::vector<Finding>& findings);
+
+  const Rule& rule() const { return rule_; }
+  const RuleAlerts& alerts() const { return alerts_; }
+
+  /// Continue where another node or process stopped.
+  void restore(uint64_t fingerprint, RuleAlert alert);
+  void forget(uint64_t fingerprint) { alerts_.erase(fingerprint); }
+
+ private:
+  RuleAlert describe(const Finding& finding) const;
+  Result<RuleAlerts> describe_all(const std::vector<Finding>& findings) const;
+  bool found(uint64_t fingerprint, RuleAlert&& seen, int64_t time_ms);
+  bool not_found(RuleAlert& alert, int64_t time_ms) const;
+
+  Rule rule_;
+  size_t alerts_max_;
+  std::vector<std::pair<std::string, Template>> labels_, annotations_;
+  RuleAlerts alerts_;
+  int64_t last_ms_ = INT64_MIN;
+};
+
+}  // namespace weir::processor::alert

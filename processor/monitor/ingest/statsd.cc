@@ -1,0 +1,146 @@
+#include "processor/monitor/ingest/statsd.h"
+
+#include <simdjson.h>
+#include <xxhash.h>
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <cmath>
+#include <iterator>
+#include <optional>
+#include <utility>
+
+#include "processor/monitor/series/series_store.h"
+
+namespace weir::processor {
+namespace {
+
+constexpr std::array<std::pair<double, const char*>, 4> kQuantiles = {
+    {{0.5, "0.5"}, {0.9, "0.9"}, {0.95, "0.95"}, {0.99, "0.99"}}};
+
+/// Removes and returns what is before the next `separator`, and the separator itself.
+std::string_view take(std::string_view& text, char separator) {
+  const std::string_view out = text.substr(0, text.find(separator));
+  text.remove_prefix(std::min(text.size(), out.size() + 1));
+  return out;
+}
+
+std::optional<double> number(std::string_view text) {
+  if (text.starts_with('+')) text.remove_prefix(1);
+  double out = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
+  if (error != std::errc() || end != text.data() + text.size() || !std::isfinite(out)) return std::nullopt;
+  return out;
+}
+
+/// The series "NAME_count" of a timer "NAME", for example.
+Labels with_suffix(Labels labels, std::string_view suffix) {
+  for (Label& l : labels)
+    if (l.name == kMetricName) l.value += suffix;
+  return labels;
+}
+
+}  // namespace
+
+void StatsdSeries::add(std::string_view packet) {
+  while (!packet.empty()) {
+    std::string_view line = take(packet, '\n');
+    if (line.ends_with('\r')) line.remove_suffix(1);
+    if (!line.empty() && !add_line(line)) ++refused_;
+  }
+}
+
+/// NAME:VALUE[:VALUE…]|TYPE[|@RATE][|#TAG:VALUE,…]
+bool StatsdSeries::add_line(std::string_view line) {
+  const std::string_view text = line;
+  Labels labels = {{kMetricName, std::string(take(line, ':'))}};
+  std::string_view values = take(line, '|');
+  const std::string_view type = take(line, '|');
+  const std::optional<Kind> kind = type == "c"                                  ? std::optional(Kind::counter)
+                                   : type == "g"                                ? std::optional(Kind::gauge)
+                                   : type == "ms" || type == "h" || type == "d" ? std::optional(Kind::timer)
+                                   : type == "s"                                ? std::optional(Kind::set)
+                                                                                : std::nullopt;
+  if (!kind || values.empty() || labels[0].value.empty()) return false;
+  double rate = 1;
+  while (!line.empty()) {
+    std::string_view part = take(line, '|');
+    if (part.starts_with('@')) rate = number(part.substr(1)).value_or(0);
+    if (!part.starts_with('#')) continue;
+    for (part.remove_prefix(1); !part.empty();) {
+      std::string_view tag = take(part, ',');
+      std::string name(take(tag, ':'));
+      labels.push_back({std::move(name), tag.empty() ? "true" : std::string(tag)});
+    }
+  }
+  if (rate <= 0 || rate > 1) return false;
+  if (!simdjson::validate_utf8(text)) return false;
+  normalize(labels);
+  auto found = series_.find(labels);
+  if (found == series_.end()) {
+    if (series_.size() >= kSeriesMax || !SeriesStore::accepts(labels)) return false;
+    found = series_.try_emplace(std::move(labels)).first;
+    found->second.kind = *kind;
+  }
+  if (found->second.kind != *kind) return false;
+  found->second.idle_flushes = 0;
+  bool ok = true;
+  while (!values.empty()) ok &= add_value(found->second, take(values, ':'), rate);
+  return ok;
+}
+
+bool StatsdSeries::add_value(Series& s, std::string_view text, double rate) {
+  if (s.kind == Kind::set) {
+    s.distinct.add(XXH3_64bits(text.data(), text.size()));
+    return true;
+  }
+  const auto value = number(text);
+  if (!value) return false;
+  if (s.kind == Kind::gauge) {
+    const bool change = text.starts_with('+') || text.starts_with('-');
+    s.value = change ? s.value + *value : *value;
+    return true;
+  }
+  if (s.kind == Kind::counter && *value < 0) return false;
+  s.value += *value / rate;
+  if (s.kind == Kind::counter) return true;
+  s.count += 1 / rate;
+  // Reservoir sampling. The hash of a counter is as good as a random number here.
+  const uint64_t seen = s.values_seen++;
+  if (s.values.size() < kValuesMax) {
+    s.values.push_back(*value);
+  } else if (const uint64_t at = XXH3_64bits(&seen, sizeof seen) % (seen + 1); at < kValuesMax) {
+    s.values[at] = *value;
+  }
+  return true;
+}
+
+std::vector<MetricRecord> StatsdSeries::flush(int64_t now_ms) {
+  for (auto at = series_.begin(); at != series_.end();)
+    at = at->second.idle_flushes++ < kIdleFlushesMax ? std::next(at) : series_.erase(at);
+  std::vector<MetricRecord> out;
+  auto add = [&](Labels of, double value, const char* type) { out.push_back({std::move(of), {now_ms, value}, type}); };
+  for (auto& [labels, s] : series_) {
+    if (s.kind == Kind::counter) add(labels, s.value, "counter");
+    if (s.kind == Kind::gauge) add(labels, s.value, "gauge");
+    if (s.kind == Kind::set) add(labels, static_cast<double>(std::exchange(s.distinct, {}).estimate()), "gauge");
+    if (s.kind != Kind::timer) continue;
+    add(with_suffix(labels, "_sum"), s.value, "summary");
+    add(with_suffix(labels, "_count"), s.count, "summary");
+    std::sort(s.values.begin(), s.values.end());
+    for (const auto& [quantile, name] : kQuantiles) {
+      if (s.values.empty()) break;
+      const auto rank = static_cast<size_t>(std::ceil(quantile * static_cast<double>(s.values.size())));
+      Labels of = labels;
+      of.push_back({"quantile", name});
+      normalize(of);
+      add(std::move(of), s.values[rank - 1], "summary");
+    }
+    s.values.clear();
+    s.values_seen = 0;
+  }
+  return out;
+}
+
+}  // namespace weir::processor

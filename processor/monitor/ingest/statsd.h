@@ -1,0 +1,47 @@
+#pragma once
+#include <cstdint>
+#include <map>
+#include <string_view>
+#include <vector>
+
+#include "processor/aggregates/hyper_log_log.h"
+#include "processor/monitor/series/metric_record.h"
+
+namespace weir::processor {
+
+/// Aggregates what programs send in the StatsD format (with DogStatsD's tags) into series: docs/monitoring.md. Pure.
+class StatsdSeries {
+ public:
+  static constexpr size_t kSeriesMax = 20'000;
+  /// Values of a timer that are kept between two flushes: if there are more, a random sample.
+  static constexpr size_t kValuesMax = 1000;
+  /// A series without new values is dropped after this many flushes.
+  static constexpr int kIdleFlushesMax = 60;
+
+  /// Takes the lines of one packet.
+  void add(std::string_view packet);
+  /// The present value of every series.
+  std::vector<MetricRecord> flush(int64_t now_ms);
+
+  /// Lines that are malformed, have another type than their series, or would exceed kSeriesMax.
+  uint64_t refused() const { return refused_; }
+
+ private:
+  enum class Kind : uint8_t { counter, gauge, timer, set };
+  struct Series {
+    Kind kind = Kind::counter;
+    double value = 0;  // the total of a counter or timer, or the gauge
+    double count = 0;  // of a timer
+    std::vector<double> values;
+    uint64_t values_seen = 0;
+    HyperLogLog distinct;
+    int idle_flushes = 0;
+  };
+  bool add_line(std::string_view line);
+  static bool add_value(Series& series, std::string_view value, double rate);
+
+  std::map<Labels, Series> series_;
+  uint64_t refused_ = 0;
+};
+
+}  // namespace weir::processor

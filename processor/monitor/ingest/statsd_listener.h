@@ -1,0 +1,32 @@
+#pragma once
+#include <functional>
+#include <memory>
+#include <thread>
+
+#include "base/io/net.h"
+#include "base/util/types.h"
+#include "processor/monitor/ingest/metric_writer.h"
+
+namespace weir::main {
+
+/// Receives StatsD packets on a UDP port and hands over their series at regular times. Has a thread of its own.
+class StatsdListener {
+ public:
+  /// `write` is called on the listener's thread; each series has the label `node`. Errors: busy_address,
+  /// permission_denied, invalid_argument.
+  static Result<std::unique_ptr<StatsdListener>> open(const io::Endpoint& at, BrokerId node, Duration interval,
+                                                      std::function<void(Metrics)> write);
+  ~StatsdListener();
+  /// The port that it listens on, if the endpoint's was 0.
+  uint16_t port() const;
+
+ private:
+  StatsdListener(int socket, int stop, BrokerId node, Duration interval, std::function<void(Metrics)> write);
+  void run(BrokerId node, int64_t interval_ms);
+
+  const int socket_, stop_;
+  const std::function<void(Metrics)> write_;
+  std::thread thread_;
+};
+
+}  // namespace weir::main

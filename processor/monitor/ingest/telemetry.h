@@ -1,0 +1,46 @@
+#pragma once
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "processor/monitor/ingest/metric_writer.h"
+#include "processor/monitor/ingest/target_series.h"
+
+namespace weir::main {
+
+inline constexpr const char* kMetricsTopic = "__weir_metrics";
+
+/// Writes the metrics of this node to `__weir_metrics` at regular times, each with the label `node`. A node with very
+/// many series does so less often (kSamplesPerSecondMax). What cannot be written soon is left out. Lives on the shard's
+/// thread.
+class Telemetry {
+ public:
+  static constexpr int64_t kSamplesPerSecondMax = 2000;
+  /// Gives the page that /metrics serves, on any thread.
+  using Page = std::function<void(std::function<void(std::string)> done)>;
+  /// The page becomes records on the thread of `encoder`.
+  Telemetry(broker::Services& node, io::Runtime& encoder, Duration interval, Page page);
+
+  void start();
+  void stop();
+
+ private:
+  void arm();
+  void tick();
+  void write(Metrics metrics);
+
+  io::Runtime& runtime_;
+  io::Runtime& encoder_;
+  const int64_t interval_ms_;
+  const Page page_;
+  const std::shared_ptr<processor::TargetSeries> series_;  // belongs to the encoder's thread
+  MetricWriter writer_;
+  io::Timer timer_;
+  /// How many of the next rounds to leave out. The first one, because the topic gets its replicas on the nodes that are
+  /// there when it is created, and in a cluster that starts there may be only this one yet.
+  int64_t skip_ = 1;
+  bool busy_ = false;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace weir::main

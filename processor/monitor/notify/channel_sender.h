@@ -1,0 +1,33 @@
+#pragma once
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "broker/services.h"
+#include "processor/monitor/notify/notification_sender.h"
+
+namespace weir::main {
+
+/// Delivers notifications over HTTP and SMTP, to topics and to a program, on threads of its own, because receivers may
+/// be slow. What may pass, like network errors and the HTTP statuses 429 and 5xx, is retried with growing pauses. Lives
+/// on the shard's thread.
+class ChannelSender final : public NotificationSender {
+ public:
+  explicit ChannelSender(broker::Services& node);
+  ~ChannelSender() override;
+  /// Writes no more records. To be called before the node stops.
+  void stop();
+  /// Where people see the alerts.
+  void set_external_url(std::string url);
+
+  void send(processor::alert::Notification notification, std::function<void(processor::alert::Outcome)> done) override;
+  void withdraw_all() override;
+
+ private:
+  struct Core;
+  class Delivery;
+  void start();
+  std::unique_ptr<Core> core_;
+};
+
+}  // namespace weir::main

@@ -1,0 +1,57 @@
+#include "processor/monitor/notify/mail_sender.h"
+
+#include <algorithm>
+#include <cstring>
+
+#include "base/http/libcurl.h"
+
+namespace weir::main {
+namespace {
+
+constexpr long kTimeoutMs = 15'000;
+
+size_t read_message(char* to, size_t size, size_t count, void* rest) {
+  auto& text = *static_cast<std::string_view*>(rest);
+  const size_t part = std::min(text.size(), size * count);
+  std::memcpy(to, text.data(), part);
+  text.remove_prefix(part);
+  return part;
+}
+
+int on_progress(void* stopped, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
+  return static_cast<const std::atomic<bool>*>(stopped)->load() ? 1 : 0;
+}
+
+}  // namespace
+
+Attempt send_mail(const processor::alert::ChannelRequest& mail, const std::atomic<bool>& stopped) {
+  const auto curl = Libcurl::get();
+  if (!curl) return {curl.error().detail};
+  CurlHandle handle(**curl);
+  const auto& smtp = mail.smtp;
+  std::string_view rest = mail.body;
+
+  handle.set(CURLOPT_URL, mail.url.c_str());
+  handle.set(CURLOPT_TIMEOUT_MS, kTimeoutMs);
+  handle.set(CURLOPT_USE_SSL, static_cast<long>(smtp.require_tls ? CURLUSESSL_ALL : CURLUSESSL_NONE));
+  if (!smtp.username.empty()) {
+    handle.set(CURLOPT_USERNAME, smtp.username.c_str());
+    handle.set(CURLOPT_PASSWORD, smtp.password.c_str());
+  }
+  handle.set(CURLOPT_MAIL_FROM, smtp.from.c_str());
+  handle.set_list(CURLOPT_MAIL_RCPT, smtp.to);
+  handle.set(CURLOPT_UPLOAD, 1L);
+  handle.set(CURLOPT_READFUNCTION, read_message);
+  handle.set(CURLOPT_READDATA, &rest);
+  handle.set(CURLOPT_NOPROGRESS, 0L);
+  handle.set(CURLOPT_XFERINFOFUNCTION, on_progress);
+  handle.set(CURLOPT_XFERINFODATA, &stopped);
+
+  const CURLcode code = handle.perform();
+  if (code == CURLE_OK) return {};
+  // RFC 5321 §4.2.1: after 5yz, the same mail is refused again.
+  const bool refused = handle.status() / 100 == 5 || code == CURLE_LOGIN_DENIED || code == CURLE_USE_SSL_FAILED;
+  return {"the mail server: " + handle.explain(code), !refused};
+}
+
+}  // namespace weir::main

@@ -1,0 +1,570 @@
+#include "processor/monitor/notify/notifier.h"
+
+#include <algorithm>
+#include <sstream>
+#include <utility>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/text/duration.h"
+#include "processor/monitor/alert/json_fields.h"
+
+namespace weir::processor::alert {
+namespace {
+
+constexpr size_t kTextBytesMax = 64 << 10;  // of an alert's labels, and of its annotations
+constexpr size_t kFingerprintChars = 16;
+constexpr int64_t kCleanEveryMs = 60'000;
+constexpr size_t kEndedTextMax = 8 << 10;  // of an alert that has ended
+/// How long the end of an alert waits for receivers that cannot be reached, and how long people can see it.
+constexpr int64_t kEndedKeptMs = 86'400'000;
+/// An alert that comes back soon does not begin a new group, so it waits for the group's interval like other changes.
+constexpr int64_t kEmptyGroupKeptMs = 30'000;
+/// Time for a few attempts, however short the interval of the group.
+constexpr int64_t kSendMsMin = 10'000;
+
+bool includes(const std::vector<std::string>& all, const std::vector<std::string>& part) {
+  return std::includes(all.begin(), all.end(), part.begin(), part.end());
+}
+
+/// The rest of a record's key, if it begins with `kind`.
+std::optional<std::string> name_in(const std::string& key, std::string_view kind) {
+  return key.starts_with(kind) ? std::optional(key.substr(kind.size())) : std::nullopt;
+}
+
+template <class Map>
+void put_json(Map& map, const std::string& name, const std::optional<std::string>& value) {
+  typename Map::mapped_type parsed;
+  if (value && from_json(*value, parsed))
+    map[name] = std::move(parsed);
+  else
+    map.erase(name);
+}
+
+std::string channel_key(const std::string& group, const Channel& channel) { return group + "|" + channel.id; }
+std::string channel_name(const std::string& receiver, const Channel& channel) {
+  return fmt::format("`{}` ({})", receiver, channel.kind);
+}
+std::string group_of(const std::string& channel_key) { return channel_key.substr(0, channel_key.rfind('|')); }
+
+/// Alertmanager's order: by `job` and `instance`, then by all labels, fewer first.
+bool before(const Labels& a, const Labels& b) {
+  for (const char* first : {"job", "instance"}) {
+    const std::string_view x = label_value(a, first), y = label_value(b, first);
+    if (x == y) continue;
+    return !x.empty() && (y.empty() || x < y);
+  }
+  return a.size() != b.size() ? a.size() < b.size() : a < b;
+}
+
+/// A duration for people, in whole seconds.
+std::string seconds_text(int64_t ms) { return duration_text(std::max<int64_t>(ms, 0) / 1000 * 1000); }
+
+}  // namespace
+
+// Replaying.
+
+void Notifier::replay(const AlertRecord& record) {
+  if (auto alert = name_in(record.key, "alert/")) {
+    replay_alert(*alert, record.value);
+  } else if (auto group = name_in(record.key, "group/")) {
+    replay_group(*group, record.value);
+  } else if (auto channel = name_in(record.key, "channel/")) {
+    put_json(told_, *channel, record.value);
+  } else if (auto ended = name_in(record.key, "ended/")) {
+    put_json(ended_, *ended, record.value);
+  } else if (auto silence = name_in(record.key, "silence/")) {
+    silences_.replay(*silence, record.value);
+  } else if (auto starts = name_in(record.key, "starts/")) {
+    starts_.erase(*starts);
+    std::istringstream times(record.value.value_or(""));
+    for (int64_t t = 0; times >> t;) starts_[*starts].push_back(t);
+  } else if (record.key == "notifications") {
+    replay_config(record.value);
+  }
+}
+
+void Notifier::replay_alert(const std::string& id, const std::optional<std::string>& json) {
+  if (id.size() != kFingerprintChars) return;  // any client can write such a record
+  auto known = alerts_.find(id);
+  const int64_t ended_ms = known == alerts_.end() ? -1 : known->second.ends_ms;
+  if (known != alerts_.end()) {
+    for (const std::string& group : known->second.groups) {
+      auto members = members_.find(group);
+      if (members == members_.end()) continue;  // the record named the group twice
+      members->second.erase(id);
+      if (members->second.empty()) members_.erase(members);
+    }
+  }
+  put_json(alerts_, id, json);
+  known = alerts_.find(id);
+  if (known == alerts_.end()) return;  // it had ended, so it muted nothing
+  for (const std::string& group : known->second.groups) members_[group].insert(id);
+  if (known->second.ends_ms != ended_ms) inhibition_ms_ = INT64_MIN;
+}
+
+void Notifier::replay_group(const std::string& key, const std::optional<std::string>& json) {
+  if (const auto known = groups_.find(key); known != groups_.end()) due_.erase({known->second.due_ms(), key});
+  put_json(groups_, key, json);
+  if (const auto known = groups_.find(key); known != groups_.end()) due_.insert({known->second.due_ms(), key});
+}
+
+void Notifier::replay_config(const std::optional<std::string>& text) {
+  auto config = text ? NotifyConfig::parse(*text) : std::make_shared<const NotifyConfig>();
+  if (!config) return;  // a newer version wrote it
+  config_ = std::move(*config);
+  config_text_ = text.value_or("");
+  inhibition_ms_ = INT64_MIN;
+}
+
+void Notifier::emit(std::string key, std::optional<std::string> value, Decision& out) {
+  out.records.push_back({std::move(key), std::move(value)});
+  replay(out.records.back());
+}
+
+// Alerts.
+
+Notifier::Decision Notifier::receive(std::vector<Alert> reports, int64_t now) {
+  Decision out;
+  for (Alert& report : reports) take(std::move(report), now, out);
+  return out;
+}
+
+void Notifier::take(Alert a, int64_t now, Decision& out) {
+  const std::string id = fingerprint_text(fingerprint(a.labels));
+  const auto known = alerts_.find(id);
+  const Alert* active = known != alerts_.end() && !known->second.resolved(now) ? &known->second : nullptr;
+  const bool ends = a.resolved(now);
+  if (ends && (!active || active->quiet)) return;  // nobody was told of it, or its end is known
+  if ((known == alerts_.end() && alerts_.size() >= kAlertsMax) || text_bytes(a.labels) > kTextBytesMax) {
+    ++alerts_dropped_;
+    return;
+  }
+  if (text_bytes(a.annotations) > kTextBytesMax) a.annotations = {{"summary", "(its annotations were too long)"}};
+  a.updated_ms = now;
+  a.flapping = active && active->flapping;
+  a.acknowledged_by = active ? active->acknowledged_by : "";
+  if (a.starts_ms == 0) a.starts_ms = active ? active->starts_ms : now;
+  if (active) a.starts_ms = std::min(a.starts_ms, active->starts_ms);
+
+  if (!ends && (!active || active->quiet)) count_start(id, a, now, out);
+  if (ends && a.flapping) {
+    a.quiet = true;
+    a.ends_ms = now + config_->flapping.within_ms / std::max<int64_t>(1, config_->flapping.starts);
+  }
+  if (a.flapping) {
+    set_label(a.annotations, "flapping",
+              fmt::format("started {} times within {}", config_->flapping.starts,
+                          duration_text(config_->flapping.within_ms)));
+  }
+  if (active && a.ends_ms == active->ends_ms && a.starts_ms == active->starts_ms &&
+      a.annotations == active->annotations)
+    return;
+  if (!active && known != alerts_.end()) {  // it starts again before everybody knows of its end
+    Alert before = known->second;
+    for (const std::string& group : before.groups) add_told(id, group, before);
+    keep_ended(id, std::move(before), out);
+  }
+  join_groups(a, now, out);
+  emit("alert/" + id, to_json(a), out);
+}
+
+/// Marks an alert that starts again and again.
+void Notifier::count_start(const std::string& id, Alert& alert, int64_t now, Decision& out) {
+  const Flapping& limit = config_->flapping;
+  if (limit.starts == 0) return;
+  std::vector<int64_t> times;
+  if (auto it = starts_.find(id); it != starts_.end()) times = it->second;
+  times.push_back(now);
+  std::erase_if(times, [&](int64_t t) { return t <= now - limit.within_ms; });
+  if (static_cast<int64_t>(times.size()) > limit.starts) times.erase(times.begin());
+  alert.flapping |= static_cast<int64_t>(times.size()) >= limit.starts;
+  emit("starts/" + id, fmt::format("{}", fmt::join(times, " ")), out);
+}
+
+/// Finds the groups of an alert, and creates those that do not exist.
+void Notifier::join_groups(Alert& alert, int64_t now, Decision& out) {
+  std::set<std::string> keys;
+  for (const Route* route : config_->route.match(alert.labels)) {
+    Group group;
+    group.route = route->key;
+    group.receiver = route->receiver;
+    group.labels = route->group_labels(alert.labels);
+    group.next_ms = now + route->group_wait_ms;
+    const std::string key = group.key();
+    const auto known = groups_.find(key);
+    if (known != groups_.end()) group = known->second;
+    // An alert that has already waited elsewhere does not wait again.
+    const bool has_waited = alert.starts_ms + route->group_wait_ms < now;
+    if (group.flushed_ms == 0 && has_waited) group.next_ms = std::min(group.next_ms, now);
+    const int64_t was_forgotten_ms = std::exchange(group.forget_ms, 0);
+    if (known == groups_.end() || known->second.next_ms != group.next_ms || was_forgotten_ms != 0)
+      emit("group/" + key, to_json(group), out);
+    keys.insert(key);
+  }
+  alert.groups.assign(keys.begin(), keys.end());
+}
+
+// Notifications.
+
+Notifier::Decision Notifier::tick(int64_t now) {
+  Decision out;
+  std::vector<std::string> due;
+  for (auto it = due_.begin(); it != due_.end() && it->first <= now; ++it) due.push_back(it->second);
+  for (const std::string& key : due) flush(key, now, out);
+  if (now >= clean_at_ms_) drop_old(now, out);
+  return out;
+}
+
+void Notifier::flush(const std::string& key, int64_t now, Decision& out) {
+  Group group = groups_.at(key);
+  const Route* route = find_route(group);
+  if (!route || (group.forget_ms != 0 && group.forget_ms <= now)) return forget_group(key, out);
+  group.next_ms = now + route->group_interval_ms;
+  group.flushed_ms = now;
+  emit("group/" + key, to_json(group), out);
+  const Notice notice = notice_of(key, *route, now);
+  for (const Channel& channel : channels_of(group)) tell(key, channel, notice, route->repeat_interval_ms, out);
+  settle(key, out);
+}
+
+void Notifier::tell(const std::string& group, const Channel& channel, const Notice& notice, int64_t repeat_ms,
+                    Decision& out) {
+  const std::string key = channel_key(group, channel);
+  Told told = this->told(key);
+  if (!told.sending.id.empty()) return;  // its outcome comes first
+  const bool repeats = !told.delivered.id.empty() && !notice.firing.empty() &&
+                       notice.time_ms - told.delivered.time_ms >= repeat_ms && !all_acknowledged(notice);
+  if (!repeats && !notice.is_news_after(told.delivered, channel.send_resolved)) return;
+  // Without send_resolved, nobody is told of the end, but the same alerts are news when they start again.
+  const bool silent = notice.firing.empty() && !channel.send_resolved;
+  Notice& next = silent ? told.delivered : told.sending;
+  next = notice;
+  // The receiver may have got a notification without anybody knowing. It can drop the next one if that has the same id.
+  next.id = !told.failed.id.empty() && notice.says_the_same_as(told.failed)
+                ? told.failed.id
+                : fingerprint_text(fingerprint({{key, std::to_string(notice.time_ms)}}));
+  emit("channel/" + key, to_json(told), out);
+  if (silent) return;
+  if (auto n = notification_of(key, next, notice.time_ms)) out.notifications.push_back(std::move(*n));
+}
+
+Notifier::Decision Notifier::finished(const Outcome& outcome, int64_t now) {
+  Decision out;
+  Told told = this->told(outcome.channel);
+  if (told.sending.id != outcome.id) return out;  // the group was forgotten meanwhile
+  if (outcome.problem.empty()) {
+    told.delivered = std::move(told.sending);
+    told.failed = {};
+    told.failed_ms = 0;
+  } else {
+    told.failed = std::move(told.sending);
+    told.failed_ms = now;
+  }
+  told.problem = outcome.problem;
+  told.sending = {};
+  emit("channel/" + outcome.channel, to_json(told), out);
+  settle(group_of(outcome.channel), out);
+  return out;
+}
+
+Notifier::Decision Notifier::take_over(int64_t now) {
+  Decision out;
+  std::vector<std::string> orphans;
+  for (const auto& [key, told] : told_) {
+    if (told.sending.id.empty()) continue;
+    auto n = notification_of(key, told.sending, now);
+    n ? out.notifications.push_back(std::move(*n)) : orphans.push_back(key);
+  }
+  for (const std::string& key : orphans) {
+    Told told = told_.at(key);
+    told.sending = {};
+    emit("channel/" + key, to_json(told), out);
+  }
+  return out;
+}
+
+/// Once every channel has been told, alerts that ended leave the group.
+void Notifier::settle(const std::string& key, Decision& out) {
+  const auto group = groups_.find(key);
+  const Route* route = group == groups_.end() ? nullptr : find_route(group->second);
+  if (!route) return;
+  const int64_t flushed_ms = group->second.flushed_ms;
+  const Notice notice = notice_of(key, *route, flushed_ms);
+  for (const Channel& channel : channels_of(group->second)) {
+    const Told told = this->told(channel_key(key, channel));
+    if (!told.sending.id.empty() || notice.is_news_after(told.delivered, channel.send_resolved)) return;
+  }
+  if (const auto members = members_.find(key); members != members_.end()) {
+    for (const std::string& id : std::set(members->second)) {
+      const Alert& a = alerts_.at(id);
+      if (a.resolved(flushed_ms) && a.updated_ms <= flushed_ms) leave_group(key, id, out);
+    }
+  }
+  if (members_.contains(key) || group->second.forget_ms != 0) return;
+  Group empty = group->second;
+  empty.forget_ms = flushed_ms + kEmptyGroupKeptMs;
+  emit("group/" + key, to_json(empty), out);
+}
+
+void Notifier::leave_group(const std::string& key, const std::string& id, Decision& out) {
+  Alert alert = alerts_.at(id);
+  add_told(id, key, alert);
+  std::erase(alert.groups, key);
+  emit("alert/" + id, alert.groups.empty() ? std::nullopt : std::optional(to_json(alert)), out);
+  if (alert.groups.empty()) keep_ended(id, std::move(alert), out);
+}
+
+/// Adds the receivers in a group that know of the alert.
+void Notifier::add_told(const std::string& id, const std::string& group, Alert& alert) const {
+  const auto of = groups_.find(group);
+  if (of == groups_.end()) return;
+  for (const Channel& channel : channels_of(of->second))
+    if (told(channel_key(group, channel)).delivered.mentions(id))
+      alert.told.push_back(channel_name(of->second.receiver, channel));
+}
+
+/// Remembers an alert for those who look later.
+void Notifier::keep_ended(const std::string& id, Alert alert, Decision& out) {
+  if (text_bytes(alert.labels) > kEndedTextMax) return;
+  if (text_bytes(alert.annotations) > kEndedTextMax) alert.annotations.clear();
+  alert.groups.clear();
+  while (ended_.size() >= kEndedMax) emit("ended/" + ended_.begin()->first, std::nullopt, out);
+  emit(fmt::format("ended/{:013}-{}", alert.ends_ms, id), to_json(alert), out);
+}
+
+void Notifier::forget_group(const std::string& key, Decision& out) {
+  emit("group/" + key, std::nullopt, out);
+  std::vector<std::string> channels;
+  for (auto it = told_.lower_bound(key + "|"); it != told_.end() && group_of(it->first) == key; ++it)
+    channels.push_back(it->first);
+  for (const std::string& channel : channels) emit("channel/" + channel, std::nullopt, out);
+}
+
+void Notifier::drop_old(int64_t now, Decision& out) {
+  clean_at_ms_ = now + kCleanEveryMs;
+  std::vector<std::string> old;
+  for (const auto& [id, times] : starts_)
+    if (times.back() <= now - config_->flapping.within_ms) old.push_back("starts/" + id);
+  for (const std::string& id : silences_.outdated(now)) old.push_back("silence/" + id);
+  for (const auto& [id, alert] : alerts_)
+    if (alert.resolved(now - kEndedKeptMs)) old.push_back("alert/" + id);
+  for (const auto& [key, alert] : ended_)
+    if (alert.resolved(now - kEndedKeptMs)) old.push_back("ended/" + key);
+  for (std::string& key : old) emit(std::move(key), std::nullopt, out);
+}
+
+bool Notifier::Notice::mentions(const std::string& fingerprint) const {
+  auto has = [&fingerprint](const std::vector<std::string>& entries) {
+    return std::any_of(entries.begin(), entries.end(),
+                       [&](const std::string& e) { return e.starts_with(fingerprint); });
+  };
+  return has(firing) || has(resolved);
+}
+
+bool Notifier::Notice::is_news_after(const Notice& before, bool send_resolved) const {
+  if (firing.empty() && resolved.empty()) return false;
+  if (!includes(before.firing, firing)) return true;
+  if (firing.empty()) return !before.firing.empty();
+  return send_resolved && !includes(before.resolved, resolved);
+}
+
+// Lookups.
+
+const Route* Notifier::find_route(const Group& group) const {
+  std::vector<const Route*> open = {&config_->route};
+  while (!open.empty()) {
+    const Route* route = open.back();
+    open.pop_back();
+    if (route->key == group.route && route->receiver == group.receiver) return route;
+    for (const Route& child : route->routes) open.push_back(&child);
+  }
+  return nullptr;
+}
+
+const std::vector<Channel>& Notifier::channels_of(const Group& group) const {
+  static const std::vector<Channel> kNone;
+  auto it = config_->receivers.find(group.receiver);
+  return it == config_->receivers.end() ? kNone : it->second.channels;
+}
+
+Notifier::Told Notifier::told(const std::string& channel) const {
+  auto it = told_.find(channel);
+  return it == told_.end() ? Told() : it->second;
+}
+
+const Inhibition& Notifier::inhibition(int64_t now) const {
+  if (inhibition_ms_ != now) inhibition_ = Inhibition(config_->inhibit_rules, alerts_, now);
+  inhibition_ms_ = now;
+  return inhibition_;
+}
+
+bool Notifier::muted(const Route& route, int64_t now) const {
+  return config_->in_time(route.mute_times, now) ||
+         (!route.active_times.empty() && !config_->in_time(route.active_times, now));
+}
+
+/// What there is to say about a group at a time; nothing while its route is muted.
+Notifier::Notice Notifier::notice_of(const std::string& key, const Route& route, int64_t now) const {
+  Notice notice;
+  notice.time_ms = now;
+  const auto members = members_.find(key);
+  if (members == members_.end() || muted(route, now)) return notice;
+  for (const std::string& id : members->second) {
+    const Alert& a = alerts_.at(id);
+    if (!inhibition(now).muting(a.labels).empty() || !silences_.muting(a.labels, now).empty()) continue;
+    (a.resolved(now) ? notice.resolved : notice.firing).push_back(id + (a.flapping ? "~" : ""));
+  }
+  return notice;
+}
+
+bool Notifier::all_acknowledged(const Notice& notice) const {
+  return std::all_of(notice.firing.begin(), notice.firing.end(), [this](const std::string& entry) {
+    return !alerts_.at(entry.substr(0, kFingerprintChars)).acknowledged_by.empty();
+  });
+}
+
+std::optional<Notification> Notifier::notification_of(const std::string& channel, const Notice& notice,
+                                                      int64_t now) const {
+  const auto group = groups_.find(group_of(channel));
+  const Route* route = group == groups_.end() ? nullptr : find_route(group->second);
+  if (!route) return std::nullopt;
+  const std::vector<Channel>& channels = channels_of(group->second);
+  const auto settings = std::find_if(channels.begin(), channels.end(),
+                                     [&](const Channel& c) { return channel_key(group->first, c) == channel; });
+  if (settings == channels.end()) return std::nullopt;
+  Notification n;
+  n.id = notice.id;
+  n.channel = channel;
+  n.receiver = group->second.receiver;
+  n.group_key = group->second.alertmanager_key();
+  n.settings = *settings;
+  n.group_labels = group->second.labels;
+  n.give_up_ms = now + std::max(route->group_interval_ms, kSendMsMin);
+  auto add = [&](const std::vector<std::string>& entries, bool resolved) {
+    for (const std::string& entry : entries)
+      if (auto it = alerts_.find(entry.substr(0, kFingerprintChars)); it != alerts_.end())
+        n.alerts.push_back({it->second, resolved});
+  };
+  add(notice.firing, false);
+  if (n.settings.send_resolved) add(notice.resolved, true);
+  std::sort(n.alerts.begin(), n.alerts.end(), [](const Notification::Item& a, const Notification::Item& b) {
+    return before(a.alert.labels, b.alert.labels);
+  });
+  return n;
+}
+
+// Requests of people.
+
+Result<Notifier::Decision> Notifier::silence(Silence silence, int64_t now) {
+  TRY_ASSIGN(const Silence complete, silences_.complete(std::move(silence), now));
+  Decision out;
+  emit("silence/" + complete.id, to_json(complete), out);
+  return out;
+}
+
+Result<Notifier::Decision> Notifier::expire_silence(const std::string& id, int64_t now) {
+  TRY_ASSIGN(const Silence ended, silences_.expire(id, now));
+  Decision out;
+  emit("silence/" + id, to_json(ended), out);
+  return out;
+}
+
+Result<Notifier::Decision> Notifier::acknowledge(const std::string& id, const std::string& by, int64_t now) {
+  const auto it = alerts_.find(id);
+  if (it == alerts_.end() || it->second.resolved(now))
+    return Error(ErrorCode::not_found, "alert", fmt::format("no alert with the fingerprint {} is firing", id));
+  Alert alert = it->second;
+  alert.acknowledged_by = by.empty() ? "somebody" : by.substr(0, 200);
+  Decision out;
+  emit("alert/" + id, to_json(alert), out);
+  return out;
+}
+
+Result<Notifier::Decision> Notifier::configure(const std::string& text, int64_t now) {
+  if (auto parsed = NotifyConfig::parse(text); !parsed) return parsed.error();
+  Decision out;
+  emit("notifications", text, out);
+  // Groups that stay keep what they have sent.
+  for (const auto& [id, old] : std::map(alerts_)) {
+    Alert alert = old;
+    join_groups(alert, now, out);
+    if (alert.groups != old.groups) emit("alert/" + id, to_json(alert), out);
+  }
+  std::vector<std::string> empty;
+  for (const auto& [key, group] : groups_)
+    if (!members_.contains(key)) empty.push_back(key);
+  for (const std::string& key : empty) forget_group(key, out);
+  return out;
+}
+
+// Status.
+
+std::vector<Notifier::Status> Notifier::status(int64_t now) const {
+  std::vector<Status> out;
+  for (const auto& [id, alert] : alerts_) {
+    Status s;
+    s.fingerprint = id;
+    s.alert = &alert;
+    s.silenced_by = silences_.muting(alert.labels, now);
+    s.inhibited_by = inhibition(now).muting(alert.labels);
+    for (const Route* route : config_->route.match(alert.labels)) s.receivers.push_back(route->receiver);
+    s.why = why(s, now);
+    out.push_back(std::move(s));
+  }
+  return out;
+}
+
+size_t Notifier::firing(int64_t now) const {
+  return static_cast<size_t>(
+      std::count_if(alerts_.begin(), alerts_.end(), [=](const auto& a) { return !a.second.resolved(now); }));
+}
+
+std::vector<Notifier::Status> Notifier::ended() const {
+  std::vector<Status> out;
+  for (const auto& [key, alert] : ended_) {
+    Status& s = out.emplace_back();
+    s.fingerprint = key.substr(key.find('-') + 1);
+    s.alert = &alert;
+    s.why = alert.told.empty() ? "nobody was notified" : fmt::format("sent to {}", fmt::join(alert.told, ", "));
+  }
+  return out;
+}
+
+/// Why people were notified, or were not: a phrase for each thing that mutes the alert and for each channel.
+std::string Notifier::why(const Status& status, int64_t now) const {
+  std::vector<std::string> all;
+  for (const std::string& id : status.silenced_by) all.push_back("silenced by " + id);
+  for (const std::string& id : status.inhibited_by) all.push_back("muted by " + labels_text(alerts_.at(id).labels));
+  for (const std::string& key : status.alert->groups) {
+    const auto group = groups_.find(key);
+    const Route* route = group == groups_.end() ? nullptr : find_route(group->second);
+    if (!route) continue;
+    if (muted(*route, now)) all.push_back(fmt::format("the time intervals of its route mute `{}`", route->receiver));
+    const std::vector<Channel>& channels = channels_of(group->second);
+    // Without a configuration, the only receiver has no name.
+    if (channels.empty() && route->receiver.empty()) all.push_back("nobody: no receivers are configured");
+    if (channels.empty() && !route->receiver.empty())
+      all.push_back(fmt::format("nobody: the receiver `{}` has no channels", route->receiver));
+    for (const Channel& channel : channels) all.push_back(why(status.fingerprint, group->second, channel, now));
+  }
+  return fmt::format("{}", fmt::join(all, "; "));
+}
+
+std::string Notifier::why(const std::string& fingerprint, const Group& group, const Channel& channel,
+                          int64_t now) const {
+  const Told told = this->told(channel_key(group.key(), channel));
+  const std::string name = channel_name(group.receiver, channel);
+  if (told.sending.mentions(fingerprint))
+    return fmt::format("being sent to {} for {}", name, seconds_text(now - told.sending.time_ms));
+  const std::string next = seconds_text(group.next_ms - now);
+  if (!told.problem.empty())
+    return fmt::format("not delivered to {} {} ago: {}; next attempt in {}", name, seconds_text(now - told.failed_ms),
+                       told.problem, next);
+  if (told.delivered.mentions(fingerprint))
+    return fmt::format("sent to {} {} ago", name, seconds_text(now - told.delivered.time_ms));
+  return fmt::format("not sent to {} yet; its group is due in {}", name, next);
+}
+
+}  // namespace weir::processor::alert

@@ -1,0 +1,173 @@
+#pragma once
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "processor/monitor/alert/alert.h"
+#include "processor/monitor/notify/inhibition.h"
+#include "processor/monitor/notify/silences.h"
+
+namespace weir::processor::alert {
+
+/// Decides who is notified about which alerts, and when, as Alertmanager does: routes, groups, repeats, silences,
+/// inhibition, time intervals. Only replay() changes the state. A decision has already replayed its own records. The
+/// caller writes them, and sends the notifications once the records are committed. If writing fails, the caller drops
+/// the notifier and replays the log into a new one. So every notification is on record before it leaves, and a node
+/// that takes over sends those with an unknown outcome once more, with the same id.
+///
+/// docs/alerts.md lists the differences from Alertmanager.
+class Notifier {
+ public:
+  struct Decision {
+    std::vector<AlertRecord> records;
+    std::vector<Notification> notifications;
+  };
+  static constexpr size_t kAlertsMax = 10'000;
+  static constexpr size_t kEndedMax = 1000;  // see ended()
+
+  /// Ignores records of other kinds.
+  void replay(const AlertRecord& record);
+
+  /// Takes reports of alerts that started, changed or ended. Beyond kAlertsMax, new ones are dropped and counted.
+  Decision receive(std::vector<Alert> reports, int64_t now);
+  /// Flushes the groups that are due.
+  Decision tick(int64_t now);
+  Decision finished(const Outcome& outcome, int64_t now);
+  /// Sends what was under way when another node or process stopped. Call it once after replaying the log.
+  Decision take_over(int64_t now);
+  /// Errors: those of Silences::complete().
+  Result<Decision> silence(Silence silence, int64_t now);
+  /// Errors: not_found.
+  Result<Decision> expire_silence(const std::string& id, int64_t now);
+  Result<Decision> acknowledge(const std::string& fingerprint, const std::string& by, int64_t now);
+  /// Errors: invalid_argument, with line and column.
+  Result<Decision> configure(const std::string& text, int64_t now);
+
+  /// When to call tick(); INT64_MAX if nothing is due.
+  int64_t next_ms() const { return due_.empty() ? INT64_MAX : due_.begin()->first; }
+
+  /// An alert, and what became of it.
+  struct Status {
+    std::string fingerprint;
+    const Alert* alert = nullptr;
+    std::vector<std::string> silenced_by;   // ids
+    std::vector<std::string> inhibited_by;  // fingerprints
+    std::vector<std::string> receivers;
+    std::string why;  // "sent to `ops` (webhook) 2m ago"
+  };
+  std::vector<Status> status(int64_t now) const;
+  /// Alerts that ended within the last day, if nobody is left to be told, by their ends.
+  std::vector<Status> ended() const;
+  const Silences& silences() const { return silences_; }
+  const NotifyConfig& config() const { return *config_; }
+  const std::string& config_text() const { return config_text_; }
+  size_t firing(int64_t now) const;
+  size_t alerts_dropped() const { return alerts_dropped_; }
+
+ private:
+  /// Alerts that are announced together. Record `group/KEY`.
+  struct Group {
+    std::string route, receiver;
+    Labels labels;
+    int64_t next_ms = 0, flushed_ms = 0;
+    int64_t forget_ms = 0;  // it has no alerts, and is forgotten then; 0: it has some
+
+    int64_t due_ms() const { return forget_ms == 0 ? next_ms : std::min(next_ms, forget_ms); }
+    std::string alertmanager_key() const { return route + ":" + labels_text(labels); }
+    std::string key() const { return alertmanager_key() + "|" + receiver; }
+    template <class V>
+    void fields(V& v) {
+      v.field("route", route);
+      v.field("receiver", receiver);
+      v.field("labels", labels);
+      v.field("next_ms", next_ms);
+      v.field("flushed_ms", flushed_ms);
+      v.field("forget_ms", forget_ms);
+    }
+  };
+  /// What a notification says.
+  struct Notice {
+    std::string id;  // empty: there was none
+    int64_t time_ms = 0;
+    std::vector<std::string> firing, resolved;  // fingerprints, sorted; "~" behind that of a flapping alert
+
+    bool mentions(const std::string& fingerprint) const;
+    bool says_the_same_as(const Notice& other) const { return firing == other.firing && resolved == other.resolved; }
+    /// Whether a channel that was told `before` has to be told this.
+    bool is_news_after(const Notice& before, bool send_resolved) const;
+    template <class V>
+    void fields(V& v) {
+      v.field("id", id);
+      v.field("time_ms", time_ms);
+      v.field("firing", firing);
+      v.field("resolved", resolved);
+    }
+  };
+  /// What one channel knows about a group. Record `channel/GROUP|CHANNEL`.
+  struct Told {
+    Notice delivered, sending;
+    Notice failed;        // the last one, if it was not delivered
+    std::string problem;  // why
+    int64_t failed_ms = 0;
+    template <class V>
+    void fields(V& v) {
+      v.field("delivered", delivered);
+      v.field("sending", sending);
+      v.field("failed", failed);
+      v.field("problem", problem);
+      v.field("failed_ms", failed_ms);
+    }
+  };
+
+  void replay_alert(const std::string& id, const std::optional<std::string>& json);
+  void replay_group(const std::string& key, const std::optional<std::string>& json);
+  void replay_config(const std::optional<std::string>& text);
+  void emit(std::string key, std::optional<std::string> value, Decision& out);
+
+  void take(Alert alert, int64_t now, Decision& out);
+  void count_start(const std::string& id, Alert& alert, int64_t now, Decision& out);
+  void join_groups(Alert& alert, int64_t now, Decision& out);
+
+  void flush(const std::string& key, int64_t now, Decision& out);
+  void tell(const std::string& group, const Channel& channel, const Notice& notice, int64_t repeat_ms, Decision& out);
+  void settle(const std::string& key, Decision& out);
+  void leave_group(const std::string& key, const std::string& id, Decision& out);
+  void keep_ended(const std::string& id, Alert alert, Decision& out);
+  void forget_group(const std::string& key, Decision& out);
+  void drop_old(int64_t now, Decision& out);
+
+  const Route* find_route(const Group& group) const;
+  const std::vector<Channel>& channels_of(const Group& group) const;
+  Told told(const std::string& channel) const;
+  void add_told(const std::string& id, const std::string& group, Alert& alert) const;
+  const Inhibition& inhibition(int64_t now) const;
+  bool muted(const Route& route, int64_t now) const;
+  Notice notice_of(const std::string& key, const Route& route, int64_t now) const;
+  bool all_acknowledged(const Notice& notice) const;
+  std::optional<Notification> notification_of(const std::string& channel, const Notice& notice, int64_t now) const;
+  std::string why(const Status& status, int64_t now) const;
+  std::string why(const std::string& fingerprint, const Group& group, const Channel& channel, int64_t now) const;
+
+  std::shared_ptr<const NotifyConfig> config_ = std::make_shared<const NotifyConfig>();
+  std::string config_text_;
+  Silences silences_;
+  std::map<std::string, Alert> alerts_;
+  std::map<std::string, Alert> ended_;  // by "TIME-FINGERPRINT" of their ends. Record `ended/…`
+  std::map<std::string, Group> groups_;
+  std::set<std::pair<int64_t, std::string>> due_;         // Group::due_ms() of each group, and its key
+  std::map<std::string, std::set<std::string>> members_;  // Alert::groups by group
+  std::map<std::string, Told> told_;
+  std::map<std::string, std::vector<int64_t>> starts_;  // of alerts that started within Flapping::within_ms
+  size_t alerts_dropped_ = 0;
+  int64_t clean_at_ms_ = 0;
+  // Computed from the rest when needed.
+  mutable Inhibition inhibition_;
+  mutable int64_t inhibition_ms_ = INT64_MIN;
+};
+
+}  // namespace weir::processor::alert

@@ -1,0 +1,74 @@
+#pragma once
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "processor/monitor/alert/alert_labels.h"
+#include "processor/monitor/notify/time_interval.h"
+
+namespace weir::processor::alert {
+
+/// One way to reach a receiver: a webhook, a Slack channel, … Its settings are strings. For a secret, they have only
+/// the name of the file or environment variable that holds it (channels.h).
+struct Channel {
+  std::string kind;  // "webhook"
+  std::string id;    // within its receiver: "webhook[0]"
+  std::map<std::string, std::string> settings;
+  bool send_resolved = true;
+  int64_t alerts_max = 0;  // in one notification; 0: all
+};
+
+struct Receiver {
+  std::string name;
+  std::vector<Channel> channels;
+};
+
+/// A node of the routing tree, including the settings that it inherits.
+struct Route {
+  std::string key = "{}";  // as in Alertmanager's group keys: `{}/{severity="critical"}`
+  std::string receiver;
+  Matchers matchers;
+  bool continues = false;
+  std::set<std::string> group_by;
+  bool group_by_all = false;
+  int64_t group_wait_ms = 30'000;
+  int64_t group_interval_ms = 5 * 60'000;
+  int64_t repeat_interval_ms = 4 * 3'600'000;
+  std::vector<std::string> mute_times, active_times;
+  std::vector<Route> routes;
+
+  /// The routes for an alert: the deepest that match, as in Alertmanager.
+  std::vector<const Route*> match(const Labels& labels) const;
+  Labels group_labels(const Labels& labels) const;
+};
+
+/// Firing alerts that match `source` mute those that match `target`, if the labels in `equal` are equal.
+struct InhibitRule {
+  Matchers source, target;
+  std::vector<std::string> equal;
+};
+
+/// An alert that started `starts` times within a period is flapping. That is announced once; then the alert ends only
+/// after it has been quiet for a `starts`th of the period.
+struct Flapping {
+  int64_t starts = 5;  // 0: never
+  int64_t within_ms = 3'600'000;
+};
+
+/// Who is notified about which alerts, and when. Written like Alertmanager's configuration file.
+struct NotifyConfig {
+  Route route;
+  std::map<std::string, Receiver> receivers;
+  std::vector<InhibitRule> inhibit_rules;
+  std::map<std::string, std::vector<TimeInterval>> time_intervals;
+  Flapping flapping;
+  int64_t resolve_timeout_ms = 5 * 60'000;  // ends alerts that other programs no longer report
+
+  /// Errors: invalid_argument, with line and column.
+  static Result<std::shared_ptr<const NotifyConfig>> parse(const std::string& text);
+  bool in_time(const std::vector<std::string>& names, int64_t time_ms) const;
+};
+
+}  // namespace weir::processor::alert

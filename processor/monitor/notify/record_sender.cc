@@ -1,0 +1,50 @@
+#include "processor/monitor/notify/record_sender.h"
+
+#include <vector>
+
+#include "base/util/murmur2.h"
+#include "base/wire/record_batch.h"
+#include "broker/topic_creator.h"
+
+namespace weir::main {
+namespace {
+
+constexpr Duration kTimeout = std::chrono::seconds(10);
+
+Attempt failed(const Error& error) { return {"the topic: " + error.message(), true}; }
+
+}  // namespace
+
+void RecordSender::stop() {
+  *alive_ = false;
+  partitions_.close();
+}
+
+void RecordSender::send(processor::alert::ChannelRequest request, std::string key, std::function<void(Attempt)> done) {
+  node_.runtime.post(
+      [this, alive = alive_, request = std::move(request), key = std::move(key), done = std::move(done)]() mutable {
+        if (!*alive) return;
+        const std::string topic = request.url;
+        node_.topics.ensure(topic, [this, alive, request = std::move(request), key = std::move(key),
+                                    done = std::move(done)](ErrorCode code) {
+          if (!*alive) return;
+          code == ErrorCode::none ? append(request, key, done) : done(failed(code));
+        });
+      });
+}
+
+void RecordSender::append(const processor::alert::ChannelRequest& request, const std::string& key,
+                          std::function<void(Attempt)> done) {
+  const replication::TopicImage* topic = node_.image().topic(request.url);
+  if (!topic) return done(failed(ErrorCode::unknown_topic_or_partition));
+  std::vector<wire::RecordHeaderView> headers;
+  for (const auto& [name, value] : request.headers) headers.push_back({name, as_bytes(value)});
+  wire::RecordBatchBuilder batch;
+  batch.append(node_.runtime.wall_now(), as_bytes(key), as_bytes(request.body), headers);
+  const auto partition = static_cast<PartitionId>(partition_of_key(as_bytes(key), topic->partitions.size()));
+  partitions_.append(
+      TopicPartition{request.url, partition}, batch.build(), kTimeout,
+      [done = std::move(done)](Result<Offset> written) { done(written ? Attempt{} : failed(written.error())); });
+}
+
+}  // namespace weir::main

@@ -1,0 +1,76 @@
+#include "processor/monitor/notify/silences.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "processor/monitor/alert/json_fields.h"
+
+namespace weir::processor::alert {
+namespace {
+
+constexpr int64_t kKeptMs = 5 * 86'400'000;  // after its end, as in Alertmanager
+constexpr size_t kTextBytesMax = 10'000;
+
+Result<Matchers> compiled(const std::string& text) {
+  TRY_ASSIGN(std::vector<LabelMatcher> list, Matchers::parse(text));
+  return Matchers::compile(std::move(list));
+}
+
+}  // namespace
+
+void Silences::replay(const std::string& id, const std::optional<std::string>& json) {
+  by_id_.erase(id);
+  Silence silence;
+  if (!json || !from_json(*json, silence)) return;
+  if (auto matchers = compiled(silence.matchers)) by_id_[id] = {std::move(silence), std::move(*matchers)};
+}
+
+Result<Silence> Silences::complete(Silence s, int64_t now) const {
+  auto refuse = [](const char* why) { return Error(ErrorCode::invalid_argument, "silence", why); };
+  TRY_ASSIGN(const Matchers matchers, compiled(s.matchers));
+  if (matchers.match({})) return refuse("it would match every alert; add a matcher such as alertname=\"X\"");
+  if (s.matchers.size() + s.created_by.size() + s.comment.size() > kTextBytesMax)
+    return refuse("its texts are too long");
+  if (s.starts_ms == 0) s.starts_ms = now;
+  if (s.ends_ms <= std::max(now, s.starts_ms)) return refuse("`ends_ms` has to be in the future and after `starts_ms`");
+  if (!by_id_.contains(s.id) && by_id_.size() >= kCountMax)
+    return Error(ErrorCode::limit_reached, "silence",
+                 fmt::format("there are already {} silences; those that ended go after five days", kCountMax));
+  if (s.id.empty())
+    s.id = fingerprint_text(
+        fingerprint({{s.matchers, std::to_string(now)}, {s.created_by, std::to_string(s.ends_ms)}, {s.comment, ""}}));
+  if (!is_record_name(s.id)) return refuse("`id` may have letters, digits, `-`, `_` and `.` only, at most 100");
+  return s;
+}
+
+Result<Silence> Silences::expire(const std::string& id, int64_t now) const {
+  const auto it = by_id_.find(id);
+  if (it == by_id_.end()) return Error(ErrorCode::not_found, "silence", "there is no silence " + id);
+  Silence s = it->second.silence;
+  s.ends_ms = std::min(s.ends_ms, now);
+  s.starts_ms = std::min(s.starts_ms, now);
+  return s;
+}
+
+std::vector<std::string> Silences::muting(const Labels& labels, int64_t now) const {
+  std::vector<std::string> out;
+  for (const auto& [id, s] : by_id_)
+    if (s.silence.active(now) && s.matchers.match(labels)) out.push_back(id);
+  return out;
+}
+
+std::vector<Silence> Silences::list() const {
+  std::vector<Silence> out;
+  for (const auto& [id, s] : by_id_) out.push_back(s.silence);
+  return out;
+}
+
+std::vector<std::string> Silences::outdated(int64_t now) const {
+  std::vector<std::string> out;
+  for (const auto& [id, s] : by_id_)
+    if (s.silence.ends_ms <= now - kKeptMs) out.push_back(id);
+  return out;
+}
+
+}  // namespace weir::processor::alert

@@ -1,0 +1,57 @@
+#pragma once
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "processor/monitor/alert/alert_labels.h"
+
+namespace weir::processor::alert {
+
+/// Mutes the alerts that match. Record `silence/ID`.
+struct Silence {
+  std::string id;
+  std::string matchers;  // in Alertmanager's notation
+  int64_t starts_ms = 0, ends_ms = 0;
+  std::string created_by, comment;
+
+  bool active(int64_t now) const { return starts_ms <= now && now < ends_ms; }
+  template <class V>
+  void fields(V& v) {
+    v.field("id", id);
+    v.field("matchers", matchers);
+    v.field("starts_ms", starts_ms);
+    v.field("ends_ms", ends_ms);
+    v.field("created_by", created_by);
+    v.field("comment", comment);
+  }
+};
+
+/// The silences of the cluster. Only replay() changes them.
+class Silences {
+ public:
+  static constexpr size_t kCountMax = 1000;
+
+  void replay(const std::string& id, const std::optional<std::string>& json);
+
+  /// Completes a silence that somebody asks for with its start and id. Errors: invalid_argument for matchers that match
+  /// everything or cannot be parsed, and for times in the past; limit_reached.
+  Result<Silence> complete(Silence silence, int64_t now) const;
+  /// The silence as it is when it ends now. Errors: not_found.
+  Result<Silence> expire(const std::string& id, int64_t now) const;
+
+  /// The ids of the active silences that match.
+  std::vector<std::string> muting(const Labels& labels, int64_t now) const;
+  std::vector<Silence> list() const;
+  /// The ids of those that ended days ago.
+  std::vector<std::string> outdated(int64_t now) const;
+
+ private:
+  struct Compiled {
+    Silence silence;
+    Matchers matchers;
+  };
+  std::map<std::string, Compiled> by_id_;
+};
+
+}  // namespace weir::processor::alert

@@ -1,0 +1,214 @@
+#include "processor/monitor/promql/aggregate.h"
+
+#include <algorithm>
+#include <cmath>
+#include <map>
+#include <unordered_map>
+
+#include "processor/monitor/promql/quantile.h"
+#include "processor/monitor/promql/value_text.h"
+
+namespace weir::processor::promql {
+
+namespace {
+
+/// Rows that are aggregated into one, by index.
+struct Group {
+  Labels labels;
+  std::vector<size_t> rows;
+};
+
+void reduce_labels(const Grouping& by, Labels& labels) {
+  if (by.without) {
+    remove_labels(labels, by.labels);
+    remove_name(labels);
+  } else {
+    keep_labels(labels, by.labels);
+  }
+}
+
+/// In the order of their first rows.
+std::vector<Group> groups_of(const Grouping& by, const Rows& rows) {
+  std::vector<Group> groups;
+  std::unordered_multimap<uint64_t, size_t> places;
+  for (size_t i = 0; i < rows.size(); ++i) {
+    Labels labels = rows[i].labels;
+    reduce_labels(by, labels);
+    uint64_t hash = hash_labels(labels);
+    auto [from, to] = places.equal_range(hash);
+    auto place = std::find_if(from, to, [&](const auto& p) { return groups[p.second].labels == labels; });
+    if (place == to) {
+      place = places.emplace(hash, groups.size());
+      groups.push_back({std::move(labels), {}});
+    }
+    groups[place->second].rows.push_back(i);
+  }
+  return groups;
+}
+
+/// What an aggregation keeps of the values that it has seen at one step.
+struct State {
+  double value = 0;
+  double mean = 0;
+  double count = 0;
+};
+
+void add(Aggregation how, State& s, double v) {
+  bool first = s.count++ == 0;
+  switch (how) {
+    case Aggregation::sum:
+      s.value = first ? v : s.value + v;
+      break;
+    case Aggregation::min:
+      if (first || s.value > v || std::isnan(s.value)) s.value = v;
+      break;
+    case Aggregation::max:
+      if (first || s.value < v || std::isnan(s.value)) s.value = v;
+      break;
+    case Aggregation::avg:
+      if (first) {
+        s.mean = v;
+      } else if (!std::isinf(s.mean) || std::isnan(v) || (std::isinf(v) && v != s.mean)) {
+        s.mean += v / s.count - s.mean / s.count;  // an infinite mean stays as it is otherwise
+      }
+      break;
+    default: {  // stddev and stdvar: Welford's method
+      if (first) {
+        s.mean = v;
+        break;
+      }
+      double delta = v - s.mean;
+      s.mean += delta / s.count;
+      s.value += delta * (v - s.mean);
+    }
+  }
+}
+
+double result(Aggregation how, const State& s) {
+  if (s.count == 0) return kAbsent;
+  switch (how) {
+    case Aggregation::avg:
+      return s.mean;
+    case Aggregation::count:
+      return s.count;
+    case Aggregation::group:
+      return 1;
+    case Aggregation::stdvar:
+      return s.value / s.count;
+    case Aggregation::stddev:
+      return std::sqrt(s.value / s.count);
+    default:
+      return s.value;
+  }
+}
+
+Row reduce(Aggregation how, const Rows& rows, Group group, size_t steps) {
+  std::vector<State> states(steps);
+  for (size_t r : group.rows) {
+    const std::vector<double>& values = rows[r].values;
+    for (size_t i = 0; i < steps; ++i) {
+      if (is_absent(values[i])) continue;
+      if (how == Aggregation::count || how == Aggregation::group)
+        ++states[i].count;
+      else
+        add(how, states[i], values[i]);
+    }
+  }
+  Row row{std::move(group.labels), std::vector<double>(steps)};
+  for (size_t i = 0; i < steps; ++i) row.values[i] = result(how, states[i]);
+  return row;
+}
+
+Row quantiles(const std::vector<double>& q, const Rows& rows, Group group, size_t steps) {
+  Row row{std::move(group.labels), std::vector<double>(steps, kAbsent)};
+  std::vector<double> values;
+  for (size_t i = 0; i < steps; ++i) {
+    values.clear();
+    for (size_t r : group.rows)
+      if (!is_absent(rows[r].values[i])) values.push_back(rows[r].values[i]);
+    if (!values.empty()) row.values[i] = quantile(q[i], values);
+  }
+  return row;
+}
+
+/// Leaves the k largest or smallest values of each group at each step. The labels stay. At a single step, the rows come
+/// out in the order of their values.
+Result<Rows> best(const Aggregate& how, const std::vector<double>& k, Rows rows, size_t steps) {
+  bool largest = how.how == Aggregation::topk;
+  auto better = [&](size_t i) {
+    return [&, i](size_t a, size_t b) {
+      double x = rows[a].values[i], y = rows[b].values[i];
+      if (std::isnan(x) || std::isnan(y)) return !std::isnan(x) && std::isnan(y);
+      return largest ? x > y : x < y;
+    };
+  };
+  std::vector<Group> groups = groups_of(how.grouping, rows);
+  std::vector<size_t> order, present;
+  for (size_t i = 0; i < steps; ++i) {
+    if (!(std::abs(k[i]) < 9.2e18)) {
+      return Error(ErrorCode::invalid_request, "promql",
+                   "`" + std::string(aggregation_text(how.how)) + "` cannot choose " + number_text(k[i]) + " series");
+    }
+    for (const Group& group : groups) {
+      present.clear();
+      for (size_t r : group.rows)
+        if (!is_absent(rows[r].values[i])) present.push_back(r);
+      std::stable_sort(present.begin(), present.end(), better(i));
+      size_t kept = k[i] < 1 ? 0 : static_cast<size_t>(std::min(k[i], static_cast<double>(present.size())));
+      for (size_t p = kept; p < present.size(); ++p) rows[present[p]].values[i] = kAbsent;
+      if (steps == 1) order.insert(order.end(), present.begin(), present.begin() + static_cast<ptrdiff_t>(kept));
+    }
+  }
+  if (steps == 1) {
+    Rows ordered;
+    for (size_t r : order) ordered.push_back(std::move(rows[r]));
+    rows = std::move(ordered);
+  }
+  TRY(merge_equal(rows));
+  return rows;
+}
+
+/// One row for each group and value, with the value as a label.
+Result<Rows> count_values(Grouping by, const std::string& label, const Rows& rows, size_t steps, size_t values_max) {
+  if (!is_label_name(label))
+    return Error(ErrorCode::invalid_request, "promql", "count_values: `" + label + "` cannot be the name of a label");
+  if (!by.without) by.labels.insert(std::upper_bound(by.labels.begin(), by.labels.end(), label), label);
+  std::map<Labels, size_t> places;
+  Rows counts;
+  for (const Row& row : rows) {
+    for (size_t i = 0; i < steps; ++i) {
+      if (is_absent(row.values[i])) continue;
+      Labels labels = row.labels;
+      set_label(labels, label, number_text(row.values[i]));
+      reduce_labels(by, labels);
+      auto [place, is_new] = places.emplace(std::move(labels), counts.size());
+      if (is_new) {
+        if ((counts.size() + 1) * steps > values_max)
+          return Error(ErrorCode::limit_reached, "promql", "count_values finds too many different values");
+        counts.push_back({place->first, std::vector<double>(steps, kAbsent)});
+      }
+      double& count = counts[place->second].values[i];
+      count = is_absent(count) ? 1 : count + 1;
+    }
+  }
+  return counts;
+}
+
+}  // namespace
+
+Result<Rows> aggregate(const Aggregate& how, const AggregateParameter& parameter, Rows rows, const Steps& steps,
+                       size_t values_max) {
+  if (how.how == Aggregation::count_values)
+    return count_values(how.grouping, parameter.text, rows, steps.count, values_max);
+  if (how.how == Aggregation::topk || how.how == Aggregation::bottomk)
+    return best(how, parameter.numbers, std::move(rows), steps.count);
+  Rows results;
+  for (Group& group : groups_of(how.grouping, rows)) {
+    results.push_back(how.how == Aggregation::quantile
+                          ? quantiles(parameter.numbers, rows, std::move(group), steps.count)
+                          : reduce(how.how, rows, std::move(group), steps.count));
+  }
+  return results;
+}
+
+}  // namespace weir::processor::promql

@@ -1,0 +1,232 @@
+#include "processor/monitor/promql/api.h"
+
+#include <cctz/time_zone.h>
+
+#include <algorithm>
+#include <charconv>
+#include <chrono>
+#include <cmath>
+#include <set>
+
+#include "base/metrics/exposition.h"
+#include "base/text/json_text.h"
+#include "base/util/version.h"
+#include "processor/monitor/promql/checker.h"
+#include "processor/monitor/promql/functions.h"
+#include "processor/monitor/promql/lexer.h"
+#include "processor/monitor/promql/parser.h"
+#include "processor/monitor/promql/rows.h"
+#include "processor/monitor/promql/value_text.h"
+
+namespace weir::processor::promql {
+
+namespace {
+
+Error wrong(std::string_view parameter, std::string message) {
+  return Error(ErrorCode::invalid_argument, "promql",
+               "invalid parameter \"" + std::string(parameter) + "\": " + std::move(message));
+}
+
+/// Seconds since 1970, with a fraction, or a time such as 2026-01-31T12:00:00Z.
+Result<int64_t> time_of(const ApiRequest& request, std::string_view name, int64_t otherwise) {
+  std::string_view text = request.get(name);
+  if (text.empty()) return otherwise;
+  double seconds = 0;
+  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), seconds);
+  if (error == std::errc() && end == text.data() + text.size() && std::abs(seconds) < 1e12)
+    return static_cast<int64_t>(std::round(seconds * 1000));
+  std::chrono::time_point<std::chrono::system_clock, std::chrono::milliseconds> time;
+  if (cctz::parse("%Y-%m-%dT%H:%M:%E*S%Ez", std::string(text), cctz::utc_time_zone(), &time))
+    return time.time_since_epoch().count();
+  return wrong(name,
+               "`" + std::string(text) + "` is neither a number of seconds nor a time such as 2026-01-31T12:00:00Z");
+}
+
+/// Seconds, with a fraction, or a duration such as 5m.
+Result<int64_t> duration_of(const ApiRequest& request, std::string_view name) {
+  std::string_view text = request.get(name);
+  auto tokens = tokenize(text);
+  if (tokens && tokens->size() == 2) {
+    const Token& t = tokens->front();
+    double ms = t.kind == TokenKind::duration ? static_cast<double>(t.ms) : std::round(t.number * 1000);
+    if (ms >= 1 && ms < 1e15) return static_cast<int64_t>(ms);
+  }
+  return wrong(name, "expected seconds above 0 or a duration such as 5m, found `" + std::string(text) + "`");
+}
+
+Result<Query> query_of(const ApiRequest& request) {
+  auto query = Query::parse(request.get("query"));
+  const char* where = request.path == kShortQuery ? "" : "invalid parameter \"query\": ";
+  if (!query) return Error(query.code(), "promql", where + query.error().detail);
+  return query;
+}
+
+Result<std::string> run_query(const ApiRequest& request, const SeriesSource& source, int64_t now_ms,
+                              const QueryLimits& limits) {
+  TRY_ASSIGN(int64_t time_ms, time_of(request, "time", now_ms));
+  TRY_ASSIGN(Query query, query_of(request));
+  TRY_ASSIGN(Value value, query.at(source, time_ms, limits));
+  return to_json(value, time_ms);
+}
+
+Result<std::string> run_over(const ApiRequest& request, const SeriesSource& source, int64_t start_ms, int64_t end_ms,
+                             int64_t step_ms, const QueryLimits& limits) {
+  if (end_ms < start_ms) return wrong("end", "it is before the start");
+  if ((end_ms - start_ms) / step_ms > kStepsMax)
+    return wrong("step",
+                 "a range query gives at most 11,000 points of each series; take a longer step or a shorter time");
+  TRY_ASSIGN(Query query, query_of(request));
+  TRY_ASSIGN(Value value, query.over(source, start_ms, end_ms, step_ms, limits));
+  return to_json(value, start_ms);
+}
+
+Result<std::string> run_range_query(const ApiRequest& request, const SeriesSource& source, const QueryLimits& limits) {
+  for (std::string_view name : {"start", "end", "step"})
+    if (request.get(name).empty()) return wrong(name, "it is missing");
+  TRY_ASSIGN(int64_t start_ms, time_of(request, "start", 0));
+  TRY_ASSIGN(int64_t end_ms, time_of(request, "end", 0));
+  TRY_ASSIGN(int64_t step_ms, duration_of(request, "step"));
+  return run_over(request, source, start_ms, end_ms, step_ms, limits);
+}
+
+/// A whole number of seconds, at least one, that gives about 250 steps.
+int64_t usual_step(int64_t range_ms) { return std::max<int64_t>((range_ms / 250 + 999) / 1000, 1) * 1000; }
+
+/// /v1/query: the value now, or with `range` or `start` the values since then. Whatever is left out has a default.
+Result<std::string> run_short_query(const ApiRequest& request, const SeriesSource& source, int64_t now_ms,
+                                    const QueryLimits& limits) {
+  TRY_ASSIGN(int64_t end_ms, time_of(request, "end", now_ms));
+  TRY_ASSIGN(std::optional<int64_t> start, start_of(request, end_ms));
+  if (!start) return run_query(request, source, now_ms, limits);
+  const int64_t start_ms = *start;
+  int64_t step_ms = usual_step(end_ms - start_ms);
+  if (!request.get("step").empty()) {
+    TRY_ASSIGN(step_ms, duration_of(request, "step"));
+  }
+  return run_over(request, source, start_ms, end_ms, step_ms, limits);
+}
+
+/// The labels of all series that fit one of the `match[]` selectors; of all series, if there are none. Sorted.
+Result<std::vector<Labels>> find_series(const ApiRequest& request, const SeriesSource& source) {
+  constexpr int64_t kEver = int64_t{1} << 60;
+  TRY_ASSIGN(int64_t start_ms, time_of(request, "start", -kEver));
+  TRY_ASSIGN(int64_t end_ms, time_of(request, "end", kEver));
+  std::vector<Labels> found;
+  size_t selectors = 0;
+  for (const auto& [name, text] : request.parameters) {
+    if (name != "match[]") continue;
+    ++selectors;
+    auto e = parse(text);
+    Status valid = e ? check(text, **e) : Status(e.error());
+    if (!valid) return wrong(name, valid.error().detail);
+    const auto* selector = std::get_if<Selector>(&(*e)->node);
+    if (!selector || selector->range_ms > 0)
+      return wrong(name, "`" + text + "` is not a selector such as up{job=\"api\"}");
+    TRY_ASSIGN(std::vector<Labels> fitting, source.find(selector->matchers, start_ms, end_ms));
+    found.insert(found.end(), std::make_move_iterator(fitting.begin()), std::make_move_iterator(fitting.end()));
+  }
+  if (selectors == 0) return source.find({}, start_ms, end_ms);
+  if (selectors > 1) {
+    std::sort(found.begin(), found.end());
+    found.erase(std::unique(found.begin(), found.end()), found.end());
+  }
+  return found;
+}
+
+template <class Strings>
+std::string json_list(const Strings& strings) {
+  std::string out = "[";
+  for (const auto& s : strings) out += (out.size() > 1 ? "," : "") + json_text(s);
+  return out + "]";
+}
+
+std::vector<std::string> callable_names() {
+  std::vector<std::string> names = function_names();
+  for (int a = 0; a <= static_cast<int>(Aggregation::count_values); ++a)
+    names.emplace_back(aggregation_text(static_cast<Aggregation>(a)));
+  return names;
+}
+
+Result<std::string> series(const ApiRequest& request, const SeriesSource& source) {
+  if (request.get("match[]").empty()) return wrong("match[]", "at least one selector is needed");
+  TRY_ASSIGN(std::vector<Labels> found, find_series(request, source));
+  std::string out = "[";
+  for (const Labels& labels : found) {
+    if (out.size() > 1) out += ',';
+    out += labels_json(labels);
+  }
+  return out + "]";
+}
+
+Result<std::string> label_names(const ApiRequest& request, const SeriesSource& source) {
+  TRY_ASSIGN(std::vector<Labels> found, find_series(request, source));
+  std::set<std::string_view> names;
+  for (const Labels& labels : found)
+    for (const Label& label : labels) names.insert(label.name);
+  return json_list(names);
+}
+
+Result<std::string> label_values(const std::string& label, const ApiRequest& request, const SeriesSource& source) {
+  if (!is_label_name(label)) return wrong("name", "`" + label + "` cannot be the name of a label");
+  TRY_ASSIGN(std::vector<Labels> found, find_series(request, source));
+  std::set<std::string_view> values;
+  for (const Labels& labels : found)
+    if (std::string_view value = label_value(labels, label); !value.empty()) values.insert(value);
+  return json_list(values);
+}
+
+/// What is known of the metrics of Weir itself. Other metrics come without a description.
+std::string metadata(const ApiRequest& request) {
+  std::string out = "{";
+  for (const metrics::Description& d : metrics::descriptions()) {
+    if (!request.get("metric").empty() && request.get("metric") != d.name) continue;
+    out += (out.size() > 1 ? "," : "") + json_text(d.name) + ":[{\"type\":" + json_text(d.type) +
+           ",\"help\":" + json_text(d.help) + ",\"unit\":\"\"}]";
+  }
+  return out + "}";
+}
+
+}  // namespace
+
+Result<std::optional<int64_t>> start_of(const ApiRequest& request, int64_t end_ms) {
+  std::optional<int64_t> start_ms;
+  if (!request.get("range").empty()) {
+    TRY_ASSIGN(int64_t range_ms, duration_of(request, "range"));
+    start_ms = end_ms - range_ms;
+  }
+  if (request.get("start").empty()) return start_ms;
+  TRY_ASSIGN(start_ms, time_of(request, "start", 0));
+  return start_ms;
+}
+
+std::string_view ApiRequest::get(std::string_view name) const {
+  auto found = std::find_if(parameters.begin(), parameters.end(), [&](const auto& p) { return p.first == name; });
+  return found == parameters.end() ? std::string_view() : std::string_view(found->second);
+}
+
+Result<std::string> respond(const ApiRequest& request, const SeriesSource& source, int64_t now_ms,
+                            const QueryLimits& limits) {
+  const std::string& path = request.path;
+  if (path == kShortQuery) return run_short_query(request, source, now_ms, limits);
+  if (path == kFunctionNames) return json_list(callable_names());
+  if (path == "query") return run_query(request, source, now_ms, limits);
+  if (path == "query_range") return run_range_query(request, source, limits);
+  if (path == "series") return series(request, source);
+  if (path == "labels") return label_names(request, source);
+  constexpr std::string_view kLabel = "label/", kValues = "/values";
+  if (path.starts_with(kLabel) && path.ends_with(kValues) && path.size() > kLabel.size() + kValues.size())
+    return label_values(path.substr(kLabel.size(), path.size() - kLabel.size() - kValues.size()), request, source);
+  if (path == "metadata") return metadata(request);
+  if (path == "query_exemplars") return std::string("[]");  // none are kept
+  if (path == "format_query") {
+    TRY_ASSIGN(Query query, query_of(request));
+    return json_text(query.text());
+  }
+  // Grafana chooses by the version what it may ask for: it is that of the Prometheus whose API this is.
+  if (path == "status/buildinfo")
+    return R"({"version":"2.42.0","application":"Weir","revision":)" + json_text(kVersion) + "}";
+  return Error(ErrorCode::resource_not_found, "promql",
+               "there is no " + (path.starts_with('/') ? "" : std::string("/api/v1/")) + path);
+}
+
+}  // namespace weir::processor::promql

@@ -1,0 +1,52 @@
+#pragma once
+#include "processor/monitor/promql/ast.h"
+#include "processor/monitor/promql/functions.h"
+#include "processor/monitor/promql/query.h"
+#include "processor/monitor/promql/rows.h"
+
+namespace weir::processor::promql {
+
+/// Evaluates the parts of one query. Each part is evaluated for all its steps at once: a selector reads its samples
+/// once and then slides over them.
+class Evaluator {
+ public:
+  /// The times of the whole query are what start() and end() refer to.
+  Evaluator(const SeriesSource& source, const QueryLimits& limits, int64_t start_ms, int64_t end_ms)
+      : source_(source), limits_(limits), start_ms_(start_ms), end_ms_(end_ms) {}
+
+  /// A scalar or an instant vector.
+  Result<Rows> rows(const Expr& e, const Steps& steps);
+  /// The samples of a range vector, for the ranges of all steps together. No stale markers.
+  Result<std::vector<Series>> range(const Expr& e, const Steps& steps);
+
+ private:
+  Result<Rows> eval(const Number& n, const Steps& steps);
+  Result<Rows> eval(const Text&, const Steps&);
+  Result<Rows> eval(const Selector& s, const Steps& steps);
+  Result<Rows> eval(const Subquery&, const Steps&);
+  Result<Rows> eval(const Parentheses& p, const Steps& steps);
+  Result<Rows> eval(const Sign& s, const Steps& steps);
+  Result<Rows> eval(const Operation& o, const Steps& steps);
+  Result<Rows> eval(const Call& c, const Steps& steps);
+  Result<Rows> eval(const Aggregate& a, const Steps& steps);
+
+  /// The latest sample of each series at each step, as its value or as its time.
+  enum class Part : uint8_t { value, time };
+  Result<Rows> latest(const Selector& s, const Steps& steps, Part part);
+  Result<Rows> over_windows(const Call& c, const OfWindow& how, const Steps& steps);
+  Result<std::vector<Series>> subquery(const Subquery& s, const Steps& steps);
+
+  /// The time at which a selector reads at a step.
+  int64_t shifted(const TimeShift& shift, int64_t step_time_ms) const;
+  Result<std::vector<Series>> select(const Selector& s, int64_t start_ms, int64_t end_ms);
+  Error too_many_samples() const;
+  Status count_samples(size_t count);
+  Status count_visits(size_t count);
+
+  const SeriesSource& source_;
+  const QueryLimits limits_;
+  const int64_t start_ms_, end_ms_;
+  size_t samples_ = 0, visits_ = 0;
+};
+
+}  // namespace weir::processor::promql

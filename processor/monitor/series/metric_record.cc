@@ -1,0 +1,231 @@
+#include "processor/monitor/series/metric_record.h"
+
+#include <simdjson.h>
+
+#include <algorithm>
+#include <array>
+#include <bit>
+#include <charconv>
+#include <cmath>
+#include <limits>
+#include <optional>
+
+#include "base/text/json_text.h"
+#include "processor/expr/time_parser.h"
+
+namespace weir::processor {
+namespace {
+
+using simdjson::dom::element;
+
+constexpr std::array<std::string_view, 4> kTypes = {"counter", "gauge", "histogram", "summary"};
+/// Smaller numbers are seconds: in milliseconds they would be before March 1973.
+constexpr double kLeastMillis = 1e11, kMostMillis = 1e15;
+constexpr size_t kRecordBytesMax = 64 << 10;  // the parser keeps several times as much memory
+
+Error wrong(std::string what) { return Error(ErrorCode::malformed, "metric", std::move(what)); }
+
+/// A date and time with `T` or a space between them, and optionally `Z` or an offset such as +08:00.
+std::optional<int64_t> time_of(std::string_view text) {
+  int64_t offset_minutes = 0;
+  if (text.size() > 6 && text[text.size() - 3] == ':' &&
+      (text[text.size() - 6] == '+' || text[text.size() - 6] == '-')) {
+    const std::string_view offset = text.substr(text.size() - 6);
+    auto digit = [&](size_t i) { return offset[i] >= '0' && offset[i] <= '9' ? offset[i] - '0' : 99; };
+    const int hours = digit(1) * 10 + digit(2), minutes = digit(4) * 10 + digit(5);
+    if (hours > 18 || minutes > 59) return std::nullopt;
+    offset_minutes = (offset[0] == '-' ? -1 : 1) * (hours * 60 + minutes);
+    text.remove_suffix(6);
+  }
+  for (TimeLayout layout : {TimeLayout::iso, TimeLayout::iso_utc, TimeLayout::sql, TimeLayout::sql_utc})
+    if (auto time = parse_timestamp(text, layout)) return *time - offset_minutes * 60'000;
+  return std::nullopt;
+}
+
+Result<int64_t> read_time(element value) {
+  double number = 0;
+  std::string_view text;
+  if (!value.get(number)) {
+    if (auto time = metric_time(number)) return *time;
+  } else if (!value.get(text)) {
+    if (auto time = time_of(text)) return *time;
+  }
+  return wrong("timestamp: must be milliseconds or seconds since 1970, or a string such as 2024-05-31T12:00:00Z");
+}
+
+/// Values that JSON cannot write as numbers are strings; null ends the series.
+Result<double> read_value(element value) {
+  double number = 0;
+  std::string_view text;
+  if (!value.get(number)) return number;
+  if (value.is_null()) return std::bit_cast<double>(kStaleBits);
+  if (!value.get(text)) {
+    constexpr double kInf = std::numeric_limits<double>::infinity();
+    if (text == "NaN") return std::numeric_limits<double>::quiet_NaN();
+    if (text == "+Inf") return kInf;
+    if (text == "-Inf") return -kInf;
+  }
+  return wrong("value: must be a number, \"NaN\", \"+Inf\", \"-Inf\", or null if the series has ended");
+}
+
+/// A label's value; nullopt for arrays and objects.
+std::optional<std::string> label_text(element value) {
+  if (std::string_view text; !value.get(text)) return std::string(text);
+  if (value.is_null()) return std::string();
+  if (value.is_array() || value.is_object()) return std::nullopt;
+  return simdjson::minify(value);
+}
+
+Result<MetricRecord> read_record(element json, int64_t default_ms) {
+  simdjson::dom::object object;
+  if (json.get(object)) return wrong("a record must be a JSON object");
+  MetricRecord out;
+  out.sample.time_ms = default_ms;
+  std::string_view name;
+  element metric;
+  // If "metric" has the metric's name, "name" is a label like any other.
+  const bool has_metric = !object["metric"].get(metric);
+  bool has_value = false;
+  for (auto [key, value] : object) {
+    std::string_view text;
+    const bool is_text = !value.get(text);
+    if (key == (has_metric ? "metric" : "name")) {
+      if (!is_text || text.empty()) return wrong(std::string(key) + ": must be a string, the name of the metric");
+      name = text;
+    } else if (key == "value") {
+      TRY_ASSIGN(out.sample.value, read_value(value));
+      has_value = true;
+    } else if (key == "timestamp") {
+      TRY_ASSIGN(out.sample.time_ms, read_time(value));
+    } else if (key == "labels") {
+      simdjson::dom::object labels;
+      if (value.get(labels)) return wrong("labels: must be an object");
+      for (auto [label, of_label] : labels) {
+        auto label_value = label_text(of_label);
+        if (!label_value) return wrong("labels." + std::string(label) + ": must be a string");
+        out.labels.push_back({std::string(label), std::move(*label_value)});
+      }
+    } else if (key == "type" && is_metric_type(text)) {
+      out.type = text;
+    } else if (is_text) {
+      out.labels.push_back({std::string(key), std::string(text)});
+    }
+  }
+  if (name.empty()) return wrong("the field \"name\" (or \"metric\") is missing");
+  if (!has_value) return wrong("the field \"value\" is missing");
+  std::erase_if(out.labels, [](const Label& l) { return l.name == kMetricName; });
+  out.labels.push_back({kMetricName, std::string(name)});
+  normalize(out.labels);
+  return out;
+}
+
+simdjson::dom::parser& parser() {
+  static thread_local simdjson::dom::parser one;
+  return one;
+}
+
+/// Whether Prometheus allows the character at this position; `:` is only for names of metrics.
+bool allowed(char c, bool first, bool metric) {
+  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || (c == ':' && metric) ||
+         (c >= '0' && c <= '9' && !first);
+}
+
+void make_allowed(std::string& name, bool metric) {
+  if (!name.empty() && name[0] >= '0' && name[0] <= '9') name.insert(name.begin(), '_');
+  for (size_t i = 0; i < name.size(); ++i)
+    if (!allowed(name[i], i == 0, metric)) name[i] = '_';
+}
+
+}  // namespace
+
+bool is_metric_type(std::string_view type) { return std::find(kTypes.begin(), kTypes.end(), type) != kTypes.end(); }
+
+const char* refuse_record(const MetricRecord& record) {
+  if (metric_name(record.labels).empty()) return "a metric needs a name";
+  const auto time = static_cast<double>(record.sample.time_ms);
+  if (time < kLeastMillis || time >= kMostMillis) return "a sample has no time, or one in the wrong unit";
+  for (const Label& l : record.labels)
+    if (!simdjson::validate_utf8(l.value)) return "a label is not valid UTF-8";
+  return nullptr;
+}
+
+std::optional<int64_t> metric_time(double timestamp) {
+  if (std::abs(timestamp) < kLeastMillis) timestamp *= 1000;
+  if (!(std::abs(timestamp) < kMostMillis)) return std::nullopt;
+  return std::llround(timestamp);
+}
+
+void normalize(Labels& labels) {
+  std::erase_if(labels, [](const Label& l) { return l.value.empty() || l.name.empty(); });
+  for (Label& l : labels) l.name == kMetricName ? make_allowed(l.value, true) : make_allowed(l.name, false);
+  std::stable_sort(labels.begin(), labels.end(), [](const Label& a, const Label& b) { return a.name < b.name; });
+  labels.erase(
+      std::unique(labels.begin(), labels.end(), [](const Label& a, const Label& b) { return a.name == b.name; }),
+      labels.end());
+}
+
+Result<MetricRecord> parse_metric_record(std::string_view json, int64_t default_ms) {
+  if (json.size() > kRecordBytesMax) return wrong("a record must not have more than 64 KiB");
+  element parsed;
+  if (auto error = parser().parse(json.data(), json.size()).get(parsed)) return wrong(simdjson::error_message(error));
+  return read_record(parsed, default_ms);
+}
+
+Status parse_metric_records(std::string_view json, int64_t default_ms,
+                            const std::function<Status(MetricRecord)>& take) {
+  size_t count = 0;
+  auto add = [&](element record) -> Status {
+    auto read = read_record(record, default_ms);
+    if (!read) return wrong("record " + std::to_string(count + 1) + ": " + read.error().detail);
+    ++count;
+    return take(std::move(*read));
+  };
+  const simdjson::padded_string padded(json);
+  simdjson::dom::parser once;  // it keeps its memory, which may be much
+  simdjson::dom::document_stream documents;
+  if (auto error = once.parse_many(padded, std::max<size_t>(padded.size(), 32)).get(documents))
+    return wrong(simdjson::error_message(error));
+  for (auto document : documents) {
+    element parsed;
+    if (auto error = document.get(parsed))
+      return wrong("after record " + std::to_string(count) + ": " + simdjson::error_message(error));
+    if (simdjson::dom::array many; !parsed.get(many)) {
+      for (element record : many) TRY(add(record));
+    } else {
+      TRY(add(parsed));
+    }
+  }
+  if (documents.truncated_bytes() > 0)
+    return wrong("after record " + std::to_string(count) + ": the last record is incomplete");
+  return {};
+}
+
+std::string to_json(const MetricRecord& record) {
+  std::string out = "{\"name\":\"";
+  append_json_escaped(out, metric_name(record.labels));
+  if (!record.type.empty()) out.append("\",\"type\":\"").append(record.type);
+  bool any = false;
+  for (const Label& l : record.labels) {
+    if (l.name == kMetricName) continue;
+    out += any ? "\",\"" : "\",\"labels\":{\"";
+    any = true;
+    append_json_escaped(out, l.name);
+    out += "\":\"";
+    append_json_escaped(out, l.value);
+  }
+  out += any ? "\"},\"value\":" : "\",\"value\":";
+  const double value = record.sample.value;
+  if (std::isfinite(value)) {
+    char text[32];
+    // Parsers take a number without an exponent for an integer, which may not fit in 64 bits.
+    const auto end = std::abs(value) < 1e18
+                         ? std::to_chars(text, text + sizeof text, value)
+                         : std::to_chars(text, text + sizeof text, value, std::chars_format::scientific);
+    out.append(text, end.ptr);
+  } else {
+    out += is_stale(value) ? "null" : std::isnan(value) ? "\"NaN\"" : value > 0 ? "\"+Inf\"" : "\"-Inf\"";
+  }
+  return out + ",\"timestamp\":" + std::to_string(record.sample.time_ms) + "}";
+}
+
+}  // namespace weir::processor

@@ -1,0 +1,42 @@
+#pragma once
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/util/result.h"
+#include "processor/monitor/series/labels.h"
+
+/// Samples as JSON records in topics (docs/monitoring.md).
+namespace weir::processor {
+
+struct MetricRecord {
+  Labels labels;  // as in series.h
+  Sample sample;
+  std::string type;  // "counter", "gauge", "histogram" or "summary"; empty if unknown
+};
+
+/// `default_ms`: the time of a record without "timestamp". Errors: malformed, with the reason.
+Result<MetricRecord> parse_metric_record(std::string_view json, int64_t default_ms);
+/// Calls `take` for each record. `json`: a record, an array of records, or several in a row, for example on lines.
+/// Errors: malformed, with the number of the record, counted from 1; those of `take`.
+Status parse_metric_records(std::string_view json, int64_t default_ms, const std::function<Status(MetricRecord)>& take);
+
+/// Why to_json() would not give a record that can be read again, or nullptr.
+const char* refuse_record(const MetricRecord& record);
+
+/// The time of a "timestamp" that is a number: milliseconds, or seconds if it is small. nullopt if it is too large.
+std::optional<int64_t> metric_time(double timestamp);
+
+std::string to_json(const MetricRecord& record);
+
+/// Whether a record may have this type.
+bool is_metric_type(std::string_view type);
+
+/// Sorts the labels and replaces characters in their names that Prometheus does not allow by `_`. Removes empty labels,
+/// and all but the first of those with the same name.
+void normalize(Labels& labels);
+
+}  // namespace weir::processor

@@ -1,0 +1,82 @@
+#include "processor/monitor/series/record_reader.h"
+
+#include <xxhash.h>
+
+#include <charconv>
+#include <cstring>
+#include <optional>
+
+#include "processor/monitor/series/metric_record.h"
+
+namespace weir::processor {
+namespace {
+
+/// Takes JSON apart from its end.
+class BackwardReader {
+ public:
+  explicit BackwardReader(std::string_view text) : text_(text) {}
+  std::string_view left() const { return text_; }
+
+  bool take(std::string_view token) {
+    skip_spaces();
+    if (!text_.ends_with(token)) return false;
+    text_.remove_suffix(token.size());
+    return true;
+  }
+  bool take_number(double& out) {
+    skip_spaces();
+    const size_t start = text_.find_last_not_of("0123456789+-.eE") + 1;
+    const std::string_view number = text_.substr(start);
+    const auto [end, error] = std::from_chars(number.data(), number.data() + number.size(), out);
+    text_.remove_suffix(number.size());
+    return error == std::errc() && end == number.data() + number.size();
+  }
+
+ private:
+  void skip_spaces() {
+    while (text_.ends_with(' ')) text_.remove_suffix(1);
+  }
+  std::string_view text_;
+};
+
+struct SplitRecord {
+  std::string_view head;  // everything before `,"value":…,"timestamp":…}`
+  Sample sample;
+};
+
+std::optional<SplitRecord> split(std::string_view json) {
+  BackwardReader in(json);
+  double time = 0, value = 0;
+  if (!in.take("}") || !in.take_number(time) || !in.take(":") || !in.take("\"timestamp\"") || !in.take(",") ||
+      !in.take_number(value) || !in.take(":") || !in.take("\"value\"") || !in.take(","))
+    return std::nullopt;
+  const auto time_ms = metric_time(time);
+  if (!time_ms) return std::nullopt;
+  return SplitRecord{in.left(), {*time_ms, value}};
+}
+
+/// Whether the record cannot have a value, told without parsing it: a topic of metrics may hold other records too.
+bool has_no_value(std::string_view json) {
+  constexpr std::string_view kValue = "\"value\"";
+  return !memmem(json.data(), json.size(), kValue.data(), kValue.size()) && !memchr(json.data(), '\\', json.size());
+}
+
+}  // namespace
+
+SampleOutcome add_record(SeriesStore& store, std::string_view json, int64_t written_ms) {
+  const auto parts = split(json);
+  SeriesStore::Alias alias;
+  if (parts) {
+    const XXH128_hash_t hash = XXH3_128bits(parts->head.data(), parts->head.size());
+    alias = {hash.high64, hash.low64};
+    if (auto outcome = store.append(alias, parts->sample)) return *outcome;
+  }
+  if (!parts && has_no_value(json)) return store.count_malformed();
+  const auto record = parse_metric_record(json, written_ms);
+  if (!record) return store.count_malformed();
+  const SampleOutcome outcome = store.append(record->labels, record->sample);
+  if (parts) store.remember(alias, record->labels, outcome);
+  return outcome;
+}
+
+}  // namespace weir::processor

@@ -1,0 +1,117 @@
+#include "processor/host/job_status.h"
+
+#include <gtest/gtest.h>
+
+namespace weir::main {
+namespace {
+
+JobDefinition job() { return {.id = "id-1", .name = "j", .sql = "s", .attempt = 1}; }
+
+processor::JobInfo info() {
+  processor::JobInfo i;
+  i.id = "id-1";
+  i.name = "j";
+  i.state = processor::JobState::running;
+  i.since_ms = 1000;
+  i.stats.rows_in = 100;
+  processor::JobInputInfo in;
+  in.topic = "in";
+  in.partitions = {{{.next_offset = 40}, 50, 10, 4000}, {{.next_offset = 9}, 9, 0, 3000}};
+  i.inputs = {in};
+  return i;
+}
+
+TEST(JobStatus, LagInRecordsAndInTime) {
+  web::JobView v = job_view(job(), status_json(job(), info(), 2, 5000), 9000);
+  EXPECT_EQ(v.state, "running");
+  EXPECT_EQ(v.since_ms, 1000);
+  EXPECT_EQ(v.lag, 10);
+  EXPECT_EQ(v.lag_ms, 5000);  // grows while nothing is read
+  EXPECT_EQ(v.inputs[1].lag_ms, 0);
+  EXPECT_FALSE(v.emit_p50_ms);
+}
+
+TEST(JobStatus, CarriesWarnings) {
+  processor::JobInfo i = info();
+  EXPECT_TRUE(job_warnings(status_json(job(), i, 2, 5000)).empty());
+  i.warnings = {"A \"first\" one.", "Another."};
+  EXPECT_EQ(job_warnings(status_json(job(), i, 2, 5000)), i.warnings);
+}
+
+TEST(JobStatus, AJobWithAFullStateResumesWithMoreMemory) {
+  processor::JobInfo i = info();
+  i.state = processor::JobState::failed;
+  i.state_full = true;
+  const JobOutcome outcome = read_outcome(status_json(job(), i, 2, 5000));
+  EXPECT_TRUE(way_forward(job(), outcome).starts_with("`weir job resume j --state-bytes-max SIZE`"));
+  const auto again = resumed(job(), outcome, {.state_bytes_max = 4096});
+  ASSERT_TRUE(again.ok());
+  EXPECT_EQ(JobDefinition::parse(again->to_json())->state_bytes_max, 4096);
+}
+
+TEST(JobStatus, ShowsWhichNodeReadsAPartition) {
+  processor::JobInfo i = info();
+  i.inputs[0].partitions[1].scanned_by = 3;
+  web::JobView v = job_view(job(), status_json(job(), i, 2, 5000), 9000);
+  EXPECT_EQ(v.inputs[0].node, 2) << "the job's own";
+  EXPECT_EQ(v.inputs[1].node, 3);
+}
+
+TEST(JobStatus, PlanSaysWhichStepsAreDoneWhereTheRecordsAre) {
+  const auto plan = *plan_view(
+      "CREATE TABLE i (k STRING, v INT) WITH ('connector'='kafka','topic'='in','format'='json');"
+      "CREATE TABLE o (k STRING, v INT) WITH ('connector'='kafka','topic'='out','format'='json');"
+      "INSERT INTO o SELECT * FROM i WHERE v > 1;");
+  ASSERT_EQ(plan.size(), 3u);
+  EXPECT_EQ(plan[0].topic, "in");
+  EXPECT_EQ(plan[2].topic, "");
+}
+
+TEST(JobStatus, ShowsHowManyWorkersShareTheRecords) {
+  processor::JobInfo i = info();
+  i.workers = 3;
+  EXPECT_EQ(job_view(job(), status_json(job(), i, 2, 5000), 9000).workers, 3);
+}
+
+TEST(JobStatus, CatchingUpWaitingAndFailing) {
+  processor::JobInfo i = info();
+  i.catching_up = true;
+  i.waiting_for = "topic `in`, which does not exist";
+  web::JobView v = job_view(job(), status_json(job(), i, 2, 5000), 9000);
+  EXPECT_EQ(v.state, "backfilling");
+  EXPECT_EQ(v.waiting_for, i.waiting_for);
+  i = info();
+  i.state = processor::JobState::failed;
+  i.failure = "in/0/7: why";
+  i.broken_record = processor::BrokenRecord{"in", 0, 7, 8};
+  const std::string failed = status_json(job(), i, 2, 5000);
+  v = job_view(job(), failed, 9000);
+  EXPECT_EQ(v.error, "in/0/7: why");
+  EXPECT_NE(v.way_forward.find("--skip 1"), std::string::npos);
+  EXPECT_EQ(read_outcome(failed).broken, (SkippedRecords{"in", 0, 7, 8}));
+  i.state_lost = true;
+  v = job_view(job(), status_json(job(), i, 2, 5000), 9000);
+  EXPECT_NE(v.way_forward.find("weir job drop"), std::string::npos) << v.way_forward;
+  JobDefinition again = job();
+  again.attempt = 2;
+  EXPECT_EQ(job_view(again, failed, 9000).state, "starting");
+}
+
+TEST(JobStatus, JobThatDoesNotRunHasNoRate) {
+  RowRates rates;
+  web::JobView v = job_view(job(), status_json(job(), info(), 2, 5000), 5000);
+  rates.look(v, 5000);
+  EXPECT_FALSE(v.rows_in_rate);
+  processor::JobInfo later = info();
+  later.stats.rows_in = 300;
+  v = job_view(job(), status_json(job(), later, 2, 7000), 7000);
+  rates.look(v, 7000);
+  EXPECT_EQ(v.rows_in_rate, 100);
+  later.state = processor::JobState::paused;
+  v = job_view(job(), status_json(job(), later, 2, 8000), 8000);
+  rates.look(v, 8000);
+  EXPECT_EQ(v.rows_in_rate, 0);
+}
+
+}  // namespace
+}  // namespace weir::main

@@ -1,0 +1,22 @@
+#include "processor/monitor/ingest/metric_writer.h"
+
+#include <optional>
+
+#include "tests/broker/node_world.h"
+
+namespace weir::main {
+namespace {
+
+TEST(MetricWriter, ItsTopicSurvivesTheLossOfANode) {
+  broker::NodeWorld nodes({{"default.replication.factor", "1"}}, 3);
+  broker::Services& node = nodes.node().services();
+  MetricWriter writer(node, node.runtime, "metrics");
+  std::optional<Status> written;
+  writer.write({{{{"__name__", "up"}}, {node.runtime.wall_now(), 1}, ""}}, [&](Status s) { written = std::move(s); });
+  ASSERT_TRUE(nodes.world.run_until([&] { return written.has_value(); }));
+  EXPECT_TRUE(written->ok());
+  EXPECT_EQ(node.image().partition({"metrics", 0})->replicas.size(), 3u);
+}
+
+}  // namespace
+}  // namespace weir::main

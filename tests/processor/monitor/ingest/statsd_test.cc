@@ -1,0 +1,88 @@
+#include "processor/monitor/ingest/statsd.h"
+
+#include <gtest/gtest.h>
+
+#include <map>
+
+namespace weir::processor {
+namespace {
+
+/// "name{label=value,…}" → value.
+std::map<std::string, double> flush(StatsdSeries& series) {
+  std::map<std::string, double> out;
+  for (const MetricRecord& r : series.flush(1000)) {
+    std::string labels;
+    for (const Label& l : r.labels)
+      if (l.name != kMetricName) labels += (labels.empty() ? "" : ",") + l.name + "=" + l.value;
+    out[std::string(metric_name(r.labels)) + "{" + labels + "}"] = r.sample.value;
+  }
+  return out;
+}
+using Values = std::map<std::string, double>;
+
+TEST(Statsd, CountersGrowAndGaugesStay) {
+  StatsdSeries series;
+  series.add("web.hits:1|c\nweb.hits:2|c|@0.5\r\nqueue:7|g\nqueue:-2|g\n");
+  EXPECT_EQ(flush(series), (Values{{"web_hits{}", 5}, {"queue{}", 5}}));
+  series.add("web.hits:1|c");
+  EXPECT_EQ(flush(series), (Values{{"web_hits{}", 6}, {"queue{}", 5}}));
+  EXPECT_EQ(series.refused(), 0u);
+}
+
+TEST(Statsd, TagsAreLabelsInAnyOrder) {
+  StatsdSeries series;
+  series.add("hits:1|c|#code:200,env:prod\nhits:1|c|@1|#env:prod,code:200\nhits:1|c|#canary");
+  EXPECT_EQ(flush(series), (Values{{"hits{code=200,env=prod}", 2}, {"hits{canary=true}", 1}}));
+}
+
+TEST(Statsd, TimersHaveQuantilesOfTheLastInterval) {
+  StatsdSeries series;
+  for (int i = 1; i <= 100; ++i) series.add("t:" + std::to_string(i) + "|ms");
+  EXPECT_EQ(flush(series), (Values{{"t_sum{}", 5050},
+                                   {"t_count{}", 100},
+                                   {"t{quantile=0.5}", 50},
+                                   {"t{quantile=0.9}", 90},
+                                   {"t{quantile=0.95}", 95},
+                                   {"t{quantile=0.99}", 99}}));
+  EXPECT_EQ(flush(series), (Values{{"t_sum{}", 5050}, {"t_count{}", 100}}));
+  series.add("t:1:2:3|h");
+  EXPECT_EQ(flush(series).at("t{quantile=0.5}"), 2);
+}
+
+TEST(Statsd, ManyValuesOfATimerAreSampledFairly) {
+  StatsdSeries series;
+  for (int i = 0; i < 100'000; ++i) series.add("t:" + std::to_string(i) + "|ms");
+  const Values values = flush(series);
+  EXPECT_EQ(values.at("t_count{}"), 100'000);
+  EXPECT_NEAR(values.at("t{quantile=0.5}"), 50'000, 10'000);
+}
+
+TEST(Statsd, SetsCountDifferentValues) {
+  StatsdSeries series;
+  series.add("users:ann|s\nusers:bob|s\nusers:ann|s");
+  EXPECT_EQ(flush(series), (Values{{"users{}", 2}}));
+  EXPECT_EQ(flush(series), (Values{{"users{}", 0}}));
+}
+
+TEST(Statsd, RefusesMalformedLines) {
+  StatsdSeries series;
+  for (const char* line : {"hits", "hits:1", "hits:1|x", "hits:one|c", "hits:-1|c", ":1|c", "hits:1|c|@0", "hits:nan|c",
+                           "hits:1|c|#a:\xff"})
+    series.add(line);
+  EXPECT_EQ(series.refused(), 9u);
+  series.add("hits:1|c\nhits:1|g");
+  EXPECT_EQ(series.refused(), 10u);
+}
+
+TEST(Statsd, IdleSeriesMakeRoom) {
+  StatsdSeries series;
+  for (size_t i = 0; i <= StatsdSeries::kSeriesMax; ++i) series.add("m" + std::to_string(i) + ":1|c");
+  EXPECT_EQ(series.refused(), 1u);
+  for (int i = 0; i < StatsdSeries::kIdleFlushesMax; ++i) ASSERT_EQ(series.flush(i).size(), StatsdSeries::kSeriesMax);
+  EXPECT_TRUE(series.flush(1000).empty());
+  series.add("another:1|c");
+  EXPECT_EQ(series.refused(), 1u);
+}
+
+}  // namespace
+}  // namespace weir::processor

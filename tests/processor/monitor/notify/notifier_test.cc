@@ -1,0 +1,293 @@
+#include "processor/monitor/notify/notifier.h"
+
+#include <gtest/gtest.h>
+
+namespace weir::processor::alert {
+namespace {
+
+constexpr const char* kConfig = R"(
+route:
+  receiver: ops
+  group_by: [alertname]
+  group_wait: 10s
+  group_interval: 60s
+  repeat_interval: 10m
+receivers:
+- name: ops
+  webhook_configs: [{url: "http://127.0.0.1/"}]
+inhibit_rules:
+- source_matchers: [severity=critical]
+  target_matchers: [severity=warning]
+  equal: [host]
+flapping: {starts: 3, within: 30m}
+)";
+
+/// A notifier with its log, and a receiver that takes everything unless told otherwise.
+class NotifierTest : public testing::Test {
+ protected:
+  NotifierTest() { apply(*notifier_.configure(kConfig, 0)); }
+
+  void apply(Notifier::Decision d) {
+    for (AlertRecord& r : d.records) log_.push_back(std::move(r));
+    for (Notification& n : d.notifications) on_the_way_.push_back(std::move(n));
+  }
+  static Alert alert(const char* host, int64_t starts_ms, const char* severity = "warning") {
+    Alert a;
+    a.labels = {{"alertname", "Down"}, {"host", host}, {"severity", severity}};
+    a.starts_ms = starts_ms;
+    return a;
+  }
+  void fire(const char* host, int64_t second, const char* severity = "warning") {
+    apply(notifier_.receive({alert(host, second * 1000, severity)}, second * 1000));
+  }
+  void resolve(const char* host, int64_t second, const char* severity = "warning") {
+    Alert a = alert(host, 0, severity);
+    a.ends_ms = second * 1000;
+    apply(notifier_.receive({a}, second * 1000));
+  }
+  /// Time passes up to this second; what was sent since the last call, as "SECOND: host, ended host; …".
+  std::string until(int64_t second, bool arrives = true) {
+    std::string out;
+    while (notifier_.next_ms() <= second * 1000) {
+      const int64_t now = notifier_.next_ms();
+      apply(notifier_.tick(now));
+      if (arrives) out += deliver(now);
+    }
+    return out;
+  }
+  std::string deliver(int64_t now) {
+    std::string out;
+    for (const Notification& n : std::exchange(on_the_way_, {})) {
+      out += std::to_string(now / 1000) + ":";
+      for (const auto& [a, resolved] : n.alerts)
+        out += (resolved ? " ended " : " ") + std::string(label_value(a.labels, "host")) +
+               (a.flapping ? " (flapping)" : "");
+      out += "; ";
+      apply(notifier_.finished({n.channel, n.id, ""}, now));
+    }
+    return out;
+  }
+  /// The receiver does not take the notification that is on its way.
+  void fail(int64_t now) {
+    const Notification n = std::exchange(on_the_way_, {}).at(0);
+    apply(notifier_.finished({n.channel, n.id, "it answered 503"}, now));
+  }
+  /// Another node replays the log, as compaction may have left it.
+  void fail_over(int64_t now) {
+    std::map<std::string, std::optional<std::string>> newest;
+    for (const AlertRecord& r : log_) newest[r.key] = r.value;
+    notifier_ = Notifier();
+    for (const auto& [key, value] : newest) notifier_.replay({key, value});
+    on_the_way_.clear();
+    apply(notifier_.take_over(now));
+  }
+
+  Notifier notifier_;
+  std::vector<AlertRecord> log_;
+  std::vector<Notification> on_the_way_;
+};
+
+TEST_F(NotifierTest, TellsOfAGroupOnceAndOfItsChanges) {
+  fire("a", 0);
+  fire("b", 5);
+  EXPECT_EQ(until(69), "10: a b; ");
+  EXPECT_EQ(until(130), "") << "nothing changed";
+  fire("c", 131);
+  resolve("a", 132);
+  EXPECT_EQ(until(200), "190: ended a b c; ") << "at the next interval of the group";
+  resolve("b", 201);
+  resolve("c", 201);
+  EXPECT_EQ(until(1000), "250: ended b ended c; ");
+  EXPECT_EQ(notifier_.next_ms(), INT64_MAX) << "nothing is left";
+}
+
+TEST_F(NotifierTest, RepeatsAfterTheInterval) {
+  fire("a", 0);
+  EXPECT_EQ(until(1300), "10: a; 610: a; 1210: a; ");
+}
+
+TEST_F(NotifierTest, AnAcknowledgedAlertIsNotRepeated) {
+  fire("a", 0);
+  until(20);
+  const std::string id = notifier_.status(20'000).at(0).fingerprint;
+  apply(*notifier_.acknowledge(id, "kim", 20'000));
+  EXPECT_EQ(until(1300), "");
+  fire("b", 1300);
+  EXPECT_EQ(until(1400), "1330: a b; ") << "news are still told";
+  EXPECT_EQ(notifier_.acknowledge("00", "kim", 0).code(), ErrorCode::not_found);
+}
+
+TEST_F(NotifierTest, AShortAlertThatNobodyHeardOfEndsInSilence) {
+  fire("a", 0);
+  resolve("a", 5);
+  EXPECT_EQ(until(1000), "");
+}
+
+TEST_F(NotifierTest, KeepsAlertsForADayAfterTheirEnd) {
+  fire("b", 0);
+  resolve("b", 5);
+  until(60);
+  fire("a", 100);
+  until(120);
+  resolve("a", 130);
+  until(1000);
+  EXPECT_TRUE(notifier_.status(1'000'000).empty());
+  fail_over(1'000'000);
+  const auto ended = notifier_.ended();
+  ASSERT_EQ(ended.size(), 2u);
+  EXPECT_EQ(label_value(ended[0].alert->labels, "host"), "b");
+  EXPECT_EQ(ended[0].why, "nobody was notified");
+  EXPECT_EQ(ended[1].alert->starts_ms, 100'000);
+  EXPECT_EQ(ended[1].alert->ends_ms, 130'000);
+  EXPECT_EQ(ended[1].why, "sent to `ops` (webhook)");
+  EXPECT_EQ(ended[1].fingerprint, fingerprint_text(fingerprint(ended[1].alert->labels)));
+  apply(notifier_.tick(86'400'000 + 6'000));
+  EXPECT_EQ(notifier_.ended().size(), 1u);
+}
+
+TEST_F(NotifierTest, KeepsTheEndOfAnAlertThatStartsAgainSoon) {
+  fire("a", 0);
+  until(20);
+  resolve("a", 30);
+  fire("a", 40);
+  ASSERT_EQ(notifier_.ended().size(), 1u);
+  EXPECT_EQ(notifier_.ended()[0].alert->ends_ms, 30'000);
+  EXPECT_EQ(notifier_.status(40'000).size(), 1u);
+}
+
+TEST_F(NotifierTest, ForgetsTheOldestEndsIfThereAreTooMany) {
+  for (int i = 0; i < static_cast<int>(Notifier::kEndedMax) + 5; ++i) {
+    const std::string host = "h" + std::to_string(i);
+    fire(host.c_str(), i);
+    resolve(host.c_str(), i);
+  }
+  until(5000);
+  EXPECT_EQ(notifier_.ended().size(), Notifier::kEndedMax);
+  EXPECT_EQ(label_value(notifier_.ended()[0].alert->labels, "host"), "h5");
+}
+
+TEST_F(NotifierTest, ASilenceMutesUntilItsEnd) {
+  Silence s;
+  s.matchers = "host=a";
+  s.ends_ms = 100'000;
+  apply(*notifier_.silence(s, 0));
+  fire("a", 0);
+  fire("b", 0);
+  EXPECT_EQ(until(99), "10: b; ");
+  EXPECT_EQ(until(200), "130: a b; ");
+  s.matchers = "host=~\".*\"";
+  s.ends_ms = 999'000;
+  EXPECT_EQ(notifier_.silence(s, 0).code(), ErrorCode::invalid_argument) << "it would mute everything";
+}
+
+TEST_F(NotifierTest, ACriticalAlertMutesTheWarningOfItsHost) {
+  fire("a", 0, "critical");
+  fire("a", 0);
+  fire("b", 0);
+  EXPECT_EQ(until(60), "10: a b; ");
+  std::string muted;
+  for (const Notifier::Status& s : notifier_.status(60'000))
+    if (!s.inhibited_by.empty()) muted += s.why;
+  EXPECT_EQ(
+      muted,
+      R"(muted by {alertname="Down", host="a", severity="critical"}; not sent to `ops` (webhook) yet; its group is due in 10s)");
+  resolve("a", 61, "critical");
+  EXPECT_EQ(until(80), "70: ended a a b; ");
+}
+
+TEST_F(NotifierTest, AFailoverRepeatsOnlyWhatMayNotHaveArrived) {
+  fire("a", 0);
+  until(10, false);
+  ASSERT_EQ(on_the_way_.size(), 1u);
+  const std::string id = on_the_way_[0].id;
+  fail_over(11'000);
+  ASSERT_EQ(on_the_way_.size(), 1u);
+  EXPECT_EQ(on_the_way_[0].id, id) << "so that the receiver can drop the second";
+  EXPECT_EQ(deliver(11'000), "11: a; ");
+  fail_over(12'000);
+  EXPECT_EQ(until(600), "") << "what has arrived is on record";
+  resolve("a", 600);
+  fail_over(601'000);
+  EXPECT_EQ(until(700), "610: ended a; ");
+}
+
+TEST_F(NotifierTest, AFailureIsTriedAgainAtTheNextInterval) {
+  fire("a", 0);
+  until(10, false);
+  resolve("a", 11);
+  fail(12'000);
+  EXPECT_EQ(until(200), "") << "the receiver was never told that it started";
+  fire("b", 200);
+  until(210, false);
+  fail(211'000);
+  EXPECT_EQ(notifier_.status(221'000).at(0).why,
+            "not delivered to `ops` (webhook) 10s ago: it answered 503; next attempt in 49s");
+  EXPECT_EQ(until(300), "270: b; ");
+}
+
+TEST_F(NotifierTest, FlappingIsOneAlertUntilItIsQuiet) {
+  std::string told;
+  for (int64_t t = 0; t < 1200; t += 120) {
+    fire("a", t);
+    told += until(t + 50);
+    resolve("a", t + 51);
+    told += until(t + 119);
+  }
+  EXPECT_EQ(told, "10: a; 70: ended a; 130: a; 190: ended a; 250: a (flapping); 850: a (flapping); ")
+      << "the usual repeats";
+  EXPECT_EQ(until(3000), "1450: a (flapping); 1750: ended a (flapping); ") << "ten minutes after its last end";
+}
+
+TEST_F(NotifierTest, ANewConfigurationKeepsWhatWasSent) {
+  fire("a", 0);
+  until(20);
+  apply(*notifier_.configure(std::string(kConfig) + "time_intervals: []\n", 21'000));
+  EXPECT_EQ(until(600), "");
+  EXPECT_NE(notifier_.configure("route: {receiver: opps}\nreceivers: [{name: ops}]", 0)
+                .error()
+                .detail.find("1:19: there is no receiver `opps`; did you mean `ops`?"),
+            std::string::npos);
+}
+
+TEST_F(NotifierTest, AnEndWaitsADayForItsReceiver) {
+  fire("a", 0);
+  until(10);
+  resolve("a", 20);
+  for (int64_t t = 70; t <= 86'500; t += 60) {
+    until(t, false);
+    if (!on_the_way_.empty()) fail(t * 1000);
+  }
+  EXPECT_TRUE(notifier_.status(0).empty()) << "or else a dead receiver would fill the memory";
+}
+
+TEST_F(NotifierTest, ChannelsKeepTheirLogWhenOthersAreAdded) {
+  fire("a", 0);
+  until(20);
+  std::string more = kConfig;
+  more.replace(more.find("  webhook_configs"), 0, "  dingtalk_configs: [{url_env: WEIR_SECRET_DING}]\n");
+  apply(*notifier_.configure(more, 21'000));
+  until(70, false);
+  ASSERT_EQ(on_the_way_.size(), 1u);
+  EXPECT_EQ(on_the_way_[0].settings.kind, "dingtalk");
+}
+
+TEST_F(NotifierTest, LargeAlertsAreRefused) {
+  Alert a = alert("a", 0);
+  a.labels[1].value = std::string(10 << 20, 'x');
+  apply(notifier_.receive({a}, 0));
+  EXPECT_EQ(notifier_.alerts_dropped(), 1u);
+  EXPECT_EQ(until(100), "");
+}
+
+TEST_F(NotifierTest, SurvivesRecordsThatNoNodeWouldWrite) {
+  fire("a", 0);
+  ASSERT_EQ(until(10), "10: a; ");
+  const auto written = std::ranges::find_if(log_, [](const AlertRecord& r) { return r.key.starts_with("alert/"); });
+  notifier_.replay({"alert/0123456789abcdef-too-long", written->value});
+  notifier_.replay({"alert/0123456789abcdef", R"({"groups":["g","g"]})"});
+  notifier_.replay({"alert/0123456789abcdef", std::nullopt});
+  EXPECT_EQ(until(620), "610: a; ");
+}
+
+}  // namespace
+}  // namespace weir::processor::alert

@@ -1,0 +1,87 @@
+#include "processor/monitor/promql/parser.h"
+
+#include <gtest/gtest.h>
+
+#include "processor/monitor/promql/query.h"
+
+namespace weir::processor::promql {
+namespace {
+
+/// The query as it is understood, or its error.
+std::string text(std::string_view query) {
+  auto parsed = Query::parse(query);
+  return parsed ? parsed->text() : parsed.error().detail;
+}
+
+TEST(PromqlParser, WritesQueriesInOneWay) {
+  EXPECT_EQ(text("SUM(rate(a{b='c',}[300s]))BY(d)"), "sum by (d) (rate(a{b=\"c\"}[5m]))");
+  EXPECT_EQ(text("a+b*c # comment"), "a + b * c");
+  EXPECT_EQ(text("a/on(b)group_left(c)d"), "a / on (b) group_left (c) d");
+  EXPECT_EQ(text("(a)[1h:] @ 12.5 offset -90m"), "(a)[1h:] @ 12.5 offset -1h30m");
+  EXPECT_EQ(text("{__name__=\"a\",c!=\"\\\\\"}"), "{__name__=\"a\",c!=\"\\\\\"}");
+  EXPECT_EQ(text("topk(0x10, a) > bool 1e3"), "topk(16, a) > bool 1000");
+}
+
+TEST(PromqlParser, PowerGroupsFromTheRightAndBindsBeforeASign) {
+  auto value = [](std::string_view query) {
+    struct : SeriesSource {
+      Result<std::vector<Series>> select(const std::vector<LabelMatcher>&, int64_t, int64_t, size_t) const override {
+        return std::vector<Series>();
+      }
+      Result<std::vector<Labels>> find(const std::vector<LabelMatcher>&, int64_t, int64_t) const override {
+        return std::vector<Labels>();
+      }
+    } none;
+    return std::get<double>(Query::parse(query)->at(none, 0).value());
+  };
+  EXPECT_EQ(value("2 ^ 3 ^ 2"), 512);
+  EXPECT_EQ(value("-2 ^ 2"), -4);
+  EXPECT_EQ(value("2 ^ -1 * 4"), 2);
+  EXPECT_EQ(value("10 - 2 - 3"), 5);
+  EXPECT_EQ(value("1 + 2 * 3 % 4"), 3);
+}
+
+TEST(PromqlParser, AnyWordCanBeAMetric) {
+  EXPECT_EQ(text("sum + by + offset"), "sum + by + offset");
+  EXPECT_EQ(text("job:rate:5m{by=\"on\"}"), "job:rate:5m{by=\"on\"}");
+}
+
+TEST(PromqlParser, ErrorsSayWhereAndWhatWouldBeRight) {
+  EXPECT_EQ(text(""), "1:1: the query is empty");
+  EXPECT_EQ(text("sum(\n  a b)"), "2:5: expected `,` or `)`, found `b`");
+  EXPECT_EQ(text("rate(a)"),
+            "1:6: `rate` needs a value of type range vector, and this is of type instant vector; a range "
+            "follows in brackets, such as [5m]");
+  EXPECT_EQ(
+      text("rate(sum(a)[5m])"),
+      "1:12: only a selector can have a range; the values of an expression over time are a subquery, written [5m:]");
+  EXPECT_EQ(text("rat(a[5m])"), "1:1: there is no function `rat`; did you mean `rate`?");
+  EXPECT_EQ(text("a[5 m]"), "1:3: expected a duration such as 5m, found `5`");
+  EXPECT_EQ(text("a offset 1.5h"), "1:10: durations have no fractions: 1.5h is written 1h30m");
+  EXPECT_EQ(text("a offset 5min"),
+            "1:10: `5min` is neither a number nor a duration; durations are written like 1h30m, "
+            "with y, w, d, h, m, s and ms in this order, and have at most 292 years");
+  EXPECT_EQ(text("{a=\"\"}"), "1:1: this would select every series; name a metric or give a label a value");
+  EXPECT_EQ(text("{a=~\"(\"}"), "1:1: `(` is not a regular expression: missing ): (");
+  EXPECT_EQ(text("1 > 2"), "1:1: a comparison of two scalars needs `bool`: > bool");
+  EXPECT_EQ(text("a && b"), "1:3: logical operators are written `and`, `or` and `unless`");
+  EXPECT_EQ(text("a{b=“c”}"), "1:5: `“` is a typographic quote; strings are in \"double quotes\"");
+  EXPECT_EQ(text("\"a\\q\""),
+            "1:3: this is not an escape sequence; a backslash is written `\\\\`, also in regular expressions");
+}
+
+TEST(PromqlParser, UnknownFunctionIsUnsupported) {
+  EXPECT_EQ(Query::parse("holt_winters(a[5m], 0.5, 0.5)").code(), ErrorCode::unsupported);
+  EXPECT_EQ(Query::parse("a +").code(), ErrorCode::invalid_argument);
+}
+
+TEST(PromqlParser, LimitsDepth) {
+  EXPECT_NE(text(std::string(100'000, '(')).find("operations deep"), std::string::npos);
+  std::string chain = "a";
+  for (int i = 0; i < 1000; ++i) chain += " + a";
+  EXPECT_NE(text(chain).find("operations deep"), std::string::npos);
+  EXPECT_EQ(text("1" + std::string(2 << 20, ' ')), "1:1: the query is longer than 1 MiB");
+}
+
+}  // namespace
+}  // namespace weir::processor::promql

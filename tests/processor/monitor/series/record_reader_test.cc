@@ -1,0 +1,78 @@
+#include "processor/monitor/series/record_reader.h"
+
+#include <gtest/gtest.h>
+
+#include "processor/monitor/series/metric_record.h"
+
+namespace weir::processor {
+namespace {
+
+constexpr int64_t kNow = 1'700'000'000'000;
+
+/// A record with this value and time, in the ways in which programs write them.
+std::vector<std::string> forms(const std::string& value, int64_t time_ms) {
+  const std::string ms = std::to_string(time_ms);
+  return {to_json({{{kMetricName, "a"}, {"x", "y\",\"value\":5"}}, {time_ms, std::stod(value)}, "gauge"}),
+          R"({"service": "api", "metric": "b", "value": )" + value + R"(, "timestamp": )" + ms + "}",
+          R"({"metric":"c","value":)" + value + R"(,"timestamp":)" + ms.substr(0, 10) + "." + ms.substr(10) + " }",
+          R"({"timestamp":)" + ms + R"(,"value":)" + value + R"(,"name":"d"})"};
+}
+
+TEST(RecordReader, GivesWhatParsingEachRecordGives) {
+  SeriesStore parsed({}), read({});
+  parsed.advance(kNow);
+  read.advance(kNow);
+  for (int i = 0; i < 50; ++i) {
+    for (const std::string& json : forms(std::to_string(i) + ".25", kNow + i * 7)) {
+      const auto record = parse_metric_record(json, kNow);
+      ASSERT_TRUE(record) << json;
+      EXPECT_EQ(add_record(read, json, kNow), parsed.append(record->labels, record->sample)) << json;
+    }
+  }
+  const auto want = *parsed.select({}, 0, INT64_MAX, SIZE_MAX), have = *read.select({}, 0, INT64_MAX, SIZE_MAX);
+  ASSERT_EQ(want.size(), 4u);
+  ASSERT_EQ(have.size(), want.size());
+  for (size_t s = 0; s < want.size(); ++s) {
+    EXPECT_EQ(have[s].labels, want[s].labels);
+    ASSERT_EQ(have[s].samples.size(), 50u);
+    for (size_t i = 0; i < 50; ++i) {
+      EXPECT_EQ(have[s].samples[i].time_ms, want[s].samples[i].time_ms);
+      EXPECT_EQ(have[s].samples[i].value, want[s].samples[i].value);
+    }
+  }
+}
+
+TEST(RecordReader, CountsWhatIsMalformed) {
+  SeriesStore store({});
+  store.advance(kNow);
+  for (const char* json :
+       {"", "}", "x", R"({"name":"a","value":1,"timestamp":1700000000000)",
+        R"("name":"a","value":1,"timestamp":1700000000000})", R"({"name":"a","value":,"timestamp":1700000000000})"})
+    EXPECT_EQ(add_record(store, json, kNow), SampleOutcome::malformed) << json;
+  EXPECT_EQ(store.usage().count(SampleOutcome::malformed), 6u);
+}
+
+TEST(RecordReader, KnowsASeriesThatEndedAsANewOne) {
+  SeriesStore store({.retention_ms = 3600'000});
+  for (int64_t t : {kNow, kNow + 10 * 3600'000}) {
+    store.advance(t);
+    const std::string time = std::to_string(t);
+    EXPECT_EQ(add_record(store, R"({"name":"a","value":1,"timestamp":)" + time + "}", t), SampleOutcome::added);
+    EXPECT_EQ(add_record(store, R"({"name":"b","value":1,"timestamp":)" + time + "}", t), SampleOutcome::added);
+    EXPECT_EQ(store.select({{kMetricName, LabelMatcher::Kind::equal, "b"}}, t, t, 10)->size(), 1u);
+  }
+}
+
+TEST(RecordReader, SurvivesRecordsThatNeverRepeat) {
+  SeriesStore store({});
+  store.advance(kNow);
+  for (int i = 0; i < 10'000; ++i) {
+    const std::string json = R"({"name":"a","request":)" + std::to_string(i) + R"(,"value":1,"timestamp":)" +
+                             std::to_string(kNow + i) + "}";
+    ASSERT_EQ(add_record(store, json, kNow), SampleOutcome::added);
+  }
+  EXPECT_EQ(store.usage().series, 1u);
+}
+
+}  // namespace
+}  // namespace weir::processor

@@ -1,0 +1,144 @@
+#include <gtest/gtest.h>
+
+#include <cmath>
+#include <filesystem>
+
+#include "processor/monitor/series/series_store.h"
+
+namespace weir::processor {
+
+bool operator==(const Sample& a, const Sample& b);
+
+namespace {
+
+constexpr int64_t kNow = 1'700'000'000'000, kStep = 10'000, kDay = 86'400'000;
+
+Labels labels_of(int series) { return {{kMetricName, "m"}, {"n", std::to_string(series)}}; }
+
+/// Series with a copy on disk, beside the same ones that are in memory only.
+class ArchivedSeries : public ::testing::Test {
+ protected:
+  void SetUp() override { SeriesArchive::remove(directory_); }
+  void TearDown() override { SeriesArchive::remove(directory_); }
+
+  std::unique_ptr<SeriesStore> make(SeriesLimits limits = {}) {
+    auto store = std::make_unique<SeriesStore>(limits);
+    store->advance(now_);
+    store->keep_in(SeriesArchive::open(directory_).value());
+    return store;
+  }
+  void append(SeriesStore& store, int steps) {
+    for (int i = 0; i < steps; ++i, now_ += kStep) {
+      for (SeriesStore* s : {&store, &memory_}) {
+        s->advance(now_);
+        for (int n = 0; n < 20; ++n) s->append(labels_of(n), {now_, std::sin(n + static_cast<double>(now_))});
+      }
+    }
+  }
+  static void save(SeriesStore& store) {
+    while (store.save(7).value()) {
+    }
+  }
+  void expect_equal(const SeriesStore& store) const {
+    const auto want = memory_.select({}, 0, INT64_MAX, SIZE_MAX).value();
+    const auto got = store.select({}, 0, INT64_MAX, SIZE_MAX).value();
+    ASSERT_EQ(got.size(), want.size());
+    for (size_t i = 0; i < want.size(); ++i) {
+      EXPECT_EQ(got[i].labels, want[i].labels);
+      EXPECT_TRUE(got[i].samples == want[i].samples)
+          << i << ": " << got[i].samples.size() << " of " << want[i].samples.size();
+    }
+  }
+
+  const std::string directory_ = ::testing::TempDir() + "weir-archived-series-" + std::to_string(::getpid());
+  int64_t now_ = kNow;
+  SeriesStore memory_{{}};
+};
+
+TEST_F(ArchivedSeries, AreTheSameAfterARestart) {
+  auto store = make();
+  append(*store, 3000);
+  save(*store);
+  store.reset();
+  store = make();
+  ASSERT_TRUE(store->load());
+  expect_equal(*store);
+  append(*store, 1000);
+  expect_equal(*store);
+}
+
+TEST_F(ArchivedSeries, ContinueFromTheLastRoundAfterACrash) {
+  auto store = make();
+  append(*store, 700);
+  save(*store);
+  const int64_t saved_ms = now_;
+  append(*store, 700);
+  store.reset();
+  store = make();
+  ASSERT_TRUE(store->load());
+  // What came later is read again, and some of what came before, too.
+  const std::vector<Series> again = memory_.select({}, saved_ms - 50 * kStep, INT64_MAX, SIZE_MAX).value();
+  for (const Series& s : again)
+    for (const Sample& sample : s.samples) store->append(s.labels, sample);
+  expect_equal(*store);
+}
+
+TEST_F(ArchivedSeries, StayReadableBeyondTheMemory) {
+  auto store = make({.bytes_max = 400'000});
+  append(*store, 8000);
+  EXPECT_LE(store->usage().bytes, 400'000u);
+  EXPECT_GT(memory_.usage().bytes, 1'000'000u);
+  expect_equal(*store);
+  save(*store);
+  store.reset();
+  store = make({.bytes_max = 400'000});
+  ASSERT_TRUE(store->load());
+  EXPECT_LE(store->usage().bytes, 400'000u);
+  expect_equal(*store);
+}
+
+TEST_F(ArchivedSeries, TakeNoMoreOfTheDiskThanTheyMay) {
+  auto store = make({.bytes_max = 400'000, .disk_bytes_max = 500'000});
+  append(*store, 8000);
+  save(*store);
+  EXPECT_LE(store->usage().disk_bytes, 500'000u);
+  const auto found = store->select({}, 0, INT64_MAX, SIZE_MAX).value();
+  ASSERT_EQ(found.size(), 20u);
+  EXPECT_LT(found[0].samples.size(), 8000u);
+  EXPECT_EQ(found[0].samples.back().time_ms, now_ - kStep);
+}
+
+TEST_F(ArchivedSeries, OfADeletedTopicAreForgottenOnDiskToo) {
+  auto store = make();
+  store->read_from(1);
+  store->append({{"from", "1"}}, {now_, 1});
+  store->read_from(2);
+  append(*store, 1000);
+  save(*store);
+  store->forget_source(2);
+  EXPECT_EQ(store->usage().series, 1u);
+  store->append(labels_of(3), {now_ + 1, 5});
+  save(*store);
+  store.reset();
+  store = make();
+  ASSERT_TRUE(store->load());
+  const auto found = store->select({}, 0, INT64_MAX, SIZE_MAX).value();
+  ASSERT_EQ(found.size(), 2u);
+  EXPECT_EQ(found[0].samples.size(), 1u);
+  EXPECT_EQ(found[1].samples.size(), 1u);
+}
+
+TEST_F(ArchivedSeries, LeaveTheDiskWhenTheyAreOld) {
+  auto store = make();
+  append(*store, 2000);
+  save(*store);
+  now_ += 2 * kDay;
+  append(*store, 10);
+  save(*store);
+  size_t blocks = 0;
+  ASSERT_TRUE(store->archive()->each_block([&](const auto&, const SampleBlock&) { ++blocks; }));
+  EXPECT_EQ(blocks, 0u);
+}
+
+}  // namespace
+}  // namespace weir::processor

@@ -1,0 +1,23 @@
+#include "tools/weir/startup_error.h"
+
+#include <gtest/gtest.h>
+
+namespace weir::main {
+namespace {
+
+TEST(StartupText, ASentenceStandsAlone) {
+  EXPECT_EQ(startup_text(Error(ErrorCode::not_found, "log directory", "/data is not formatted")),
+            "/data is not formatted");
+  EXPECT_EQ(startup_text(Error(ErrorCode::invalid_config, "config", "unknown key foo.bar")), "unknown key foo.bar");
+  EXPECT_EQ(startup_text(Error(ErrorCode::busy_address, "lock", "/data/.lock: held by another process")),
+            "/data/.lock: held by another process");
+}
+
+TEST(StartupText, AnythingElseKeepsItsPlaceAndPhrase) {
+  for (const Error& error : {Error(ErrorCode::not_found, "log directory", "/data/meta.properties"),
+                             Error(ErrorCode::io_error, "journal write", "Input/output error")})
+    EXPECT_EQ(startup_text(error), error.message());
+}
+
+}  // namespace
+}  // namespace weir::main

@@ -1,0 +1,454 @@
+#include "tools/weir/serve.h"
+
+#include <netdb.h>
+#include <pthread.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <atomic>
+#include <cstdio>
+#include <cstdlib>
+#include <fstream>
+#include <thread>
+
+#include <fmt/format.h>
+
+#include "base/io/backends/make_runtime.h"
+#include "base/text/json_text.h"
+#include "base/text/saved_text.h"
+#include "base/util/diag.h"
+#include "base/util/process_memory.h"
+#include "broker/events/event_api.h"
+#include "broker/events/event_store.h"
+#include "broker/listen_plan.h"
+#include "broker/log_dir.h"
+#include "broker/node.h"
+#include "broker/roles.h"
+#include "broker/status/node_status.h"
+#include "processor/functions/user_function.h"
+#include "processor/host/job_host.h"
+#include "processor/monitor/host/alert_host.h"
+#include "processor/monitor/host/monitoring.h"
+#include "processor/monitor/host/query_api.h"
+#include "processor/monitor/notify/channel_sender.h"
+#include "tools/weir/loop_watchdog.h"
+#include "tools/weir/startup_error.h"
+#include "web/http/server.h"
+
+namespace weir::main {
+namespace {
+
+int64_t now_ms() {
+  timespec t;
+  ::clock_gettime(CLOCK_MONOTONIC, &t);
+  return t.tv_sec * 1000 + t.tv_nsec / 1'000'000;
+}
+
+/// Every connection and every partition needs a descriptor. The usual soft limit of 1,024 exists for programs that use
+/// select(); a process may raise it up to the hard limit.
+void raise_descriptor_limit() {
+  constexpr rlim_t kFew = 4096;
+  rlimit limit{};
+  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
+  const rlim_t before = std::exchange(limit.rlim_cur, limit.rlim_max);
+  if (before != limit.rlim_max && ::setrlimit(RLIMIT_NOFILE, &limit) != 0) limit.rlim_cur = before;
+  if (limit.rlim_cur < kFew) {
+    WEIR_WARN(
+        "only {} files and connections may be open at once: raise the hard limit (ulimit -Hn, LimitNOFILE in a systemd "
+        "unit) for more clients or partitions",
+        limit.rlim_cur);
+  }
+}
+
+int fail(const Error& error) {
+  std::fprintf(stderr, "weir: %s\n", startup_text(error).c_str());
+  return 1;
+}
+
+/// Turns SIGINT and SIGTERM into a call on the runtime's thread. The signals are blocked in every thread.
+class SignalThread {
+ public:
+  static void block() {
+    sigset_t set = signals();
+    ::pthread_sigmask(SIG_BLOCK, &set, nullptr);
+  }
+  SignalThread(io::Runtime& runtime, std::function<void()> stop)
+      : thread_([this, &runtime, stop = std::move(stop)] {
+          sigset_t set = signals();
+          int signal = 0;
+          while (::sigwait(&set, &signal) == 0) {
+            if (done_) return;
+            runtime.post(stop);
+          }
+        }) {}
+  ~SignalThread() {
+    done_ = true;
+    ::pthread_kill(thread_.native_handle(), SIGTERM);
+    thread_.join();
+  }
+
+ private:
+  static sigset_t signals() {
+    sigset_t set;
+    sigemptyset(&set);
+    sigaddset(&set, SIGINT);
+    sigaddset(&set, SIGTERM);
+    return set;
+  }
+  std::atomic<bool> done_{false};
+  std::thread thread_;
+};
+
+/// The memory this process may use: the machine's, or less in a container (cgroup 2). 0: unknown.
+uint64_t machine_memory() {
+  const long pages = ::sysconf(_SC_PHYS_PAGES), page = ::sysconf(_SC_PAGESIZE);
+  uint64_t bytes = pages > 0 && page > 0 ? static_cast<uint64_t>(pages) * static_cast<uint64_t>(page) : 0;
+  uint64_t limit = 0;
+  if (std::ifstream("/sys/fs/cgroup/memory.max") >> limit) bytes = bytes == 0 ? limit : std::min(bytes, limit);
+  return bytes;
+}
+
+/// This machine's host name, fully qualified if the resolver knows it.
+std::string host_name() {
+  char name[256] = {};
+  if (::gethostname(name, sizeof name - 1) != 0) return {};
+  addrinfo hints{}, *found = nullptr;
+  hints.ai_flags = AI_CANONNAME;
+  if (::getaddrinfo(name, nullptr, &hints, &found) != 0) return name;
+  std::string full = found->ai_canonname ? found->ai_canonname : name;
+  ::freeaddrinfo(found);
+  return full;
+}
+
+/// Waits for the lock of a log directory. A killed process keeps its lock until the
+/// kernel has taken it down, which may be after its end was reported: a supervisor that restarts it at once is early.
+/// False once it has taken too long: the process that holds the lock is running.
+class LockWait {
+ public:
+  explicit LockWait(std::string dir) : dir_(std::move(dir)) {}
+  bool operator()() {
+    constexpr int64_t kLimitMs = 5000;
+    if (since_ms_ < 0) {
+      since_ms_ = now_ms();
+      WEIR_INFO("another process holds the lock of {}; waiting up to {} s for it to end", dir_, kLimitMs / 1000);
+    }
+    if (now_ms() - since_ms_ >= kLimitMs) return false;
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    return true;
+  }
+
+ private:
+  std::string dir_;
+  int64_t since_ms_ = -1;
+};
+
+std::string found_logs(const log::RecoveryReport& r) {
+  if (r.clean_shutdown) return fmt::format("{} partitions", r.partitions);
+  return fmt::format(
+      "{} partitions; the last process did not stop in order, so {} bytes of the commit journal were replayed",
+      r.partitions, r.journal_bytes_replayed);
+}
+
+Result<Uuid> random_uuid(io::Runtime& runtime) {
+  return Uuid::from_random(runtime.random().next(), runtime.random().next());
+}
+
+/// Sets the cluster id and the directory id: read from the formatted directory, or generated now.
+Status identify(io::Runtime& runtime, const ServeOptions& options, broker::NodeOptions& node) {
+  const config::BrokerConfig& c = options.config;
+  TRY_ASSIGN(node.directory_id, random_uuid(runtime));
+  TRY_ASSIGN(Uuid fresh, random_uuid(runtime));
+  node.cluster_id = options.cluster_id.empty() ? fresh.to_string() : options.cluster_id;
+  if (options.memory_only) {
+    node.config.log_dirs.clear();
+    node.config.log_dir.clear();
+    return {};
+  }
+  node.log_dir = broker::log_dir_of(c);
+  auto meta = broker::read_meta_properties(runtime.disk(), node.log_dir);
+  if (!meta && meta.code() == ErrorCode::not_found) {
+    if (!options.auto_format) {
+      return Error(ErrorCode::not_found, "log directory",
+                   fmt::format("{} is not formatted; run `weir format -c FILE -t CLUSTER_ID` (`weir uuid` makes the id "
+                               "of a new cluster), or start with --auto-format",
+                               node.log_dir));
+    }
+    TRY(broker::format_log_dir(runtime.disk(), node.log_dir, {node.cluster_id, c.node_id, node.directory_id}, {}));
+    return {};
+  }
+  if (!meta) return meta.error();
+  if (meta->node_id != c.node_id) {
+    return Error(ErrorCode::inconsistent_cluster_id, "log directory",
+                 fmt::format("{} belongs to node {}, this is node {} (node.id); give this node a directory of its own",
+                             node.log_dir, meta->node_id, c.node_id));
+  }
+  if (options.container && !options.cluster_id.empty() && meta->cluster_id != options.cluster_id) {
+    return Error(ErrorCode::inconsistent_cluster_id, "log directory",
+                 fmt::format("{0} belongs to cluster {1}, not to {2}; set CLUSTER_ID={1} or use another volume",
+                             node.log_dir, meta->cluster_id, options.cluster_id));
+  }
+  node.cluster_id = meta->cluster_id;
+  node.directory_id = meta->directory_id;
+  TRY_ASSIGN(node.readmit_voter, runtime.disk().exists(broker::admission_file(node.log_dir)));
+  return {};
+}
+
+bool is_own_listener(const config::BrokerConfig& config, const std::string& address) {
+  const auto at = broker::parse_host_port(address);
+  const auto is_there = [&](const std::string& text) {
+    const auto own = broker::parse_listener(text);
+    return own && own->endpoint.port == at->port &&
+           (own->endpoint.host == at->host || at->host == "localhost" || at->host == "127.0.0.1");
+  };
+  return at && (std::ranges::any_of(config.listeners, is_there) ||
+                std::ranges::any_of(config.advertised_listeners, is_there));
+}
+
+/// Sets the voters that count until the metadata log records others.
+Status find_voters(io::Disk& disk, broker::NodeOptions& node) {
+  const config::BrokerConfig& c = node.config;
+  for (const std::string& text : c.controller_quorum_voters) {
+    const auto voter = broker::parse_voter(text);
+    if (!voter) return Error(ErrorCode::invalid_config, "config", "controller.quorum.voters: " + voter.error().detail);
+    node.voters.push_back(*voter);
+  }
+  if (!node.voters.empty()) return {};
+  broker::InitialVoters formatted;
+  if (!node.log_dir.empty()) {
+    TRY_ASSIGN(formatted, broker::read_voters(disk, node.log_dir));
+  }
+  if (formatted) node.voters = *formatted;
+  // In Kafka's sample configuration, a single node has itself as its bootstrap server.
+  const size_t servers = c.controller_quorum_bootstrap_servers.size();
+  const size_t servers_alone = std::ranges::count(c.process_roles, "controller") > 0 ? 1 : 0;
+  node.dynamic_voters = formatted || servers > servers_alone;
+  if (!node.dynamic_voters && servers == 1 && !is_own_listener(c, c.controller_quorum_bootstrap_servers[0]))
+    WEIR_WARN(
+        "quorum: unless its log names other voters, this node is a cluster of its own. To join the one at {}, format "
+        "it with --no-initial-controllers",
+        c.controller_quorum_bootstrap_servers[0]);
+  if (!node.dynamic_voters || !node.voters.empty() || servers > 0) return {};
+  return Error(ErrorCode::invalid_config, "quorum",
+               "this node was formatted with --no-initial-controllers, to join a cluster; set "
+               "controller.quorum.bootstrap.servers=HOST:PORT,… to the controllers of that cluster");
+}
+
+/// Releases 6ccb596 and 5c46bfa took placeholders and escapes in the log directory's name literally, and ignored
+/// metadata.log.dir. A node that has its data under that name must not start empty under the right one.
+void keep_literal_log_dir(config::Values literal, config::BrokerConfig& config) {
+  const auto is_formatted = [](const std::string& dir) {
+    return !dir.empty() && ::access((dir + "/meta.properties").c_str(), F_OK) == 0;
+  };
+  const std::string meant = broker::log_dir_of(config);
+  const std::string used = literal[config.log_dirs.empty() ? "log.dir" : "log.dirs"];
+  if (is_formatted(meant) || !is_formatted(used)) return;
+  WEIR_WARN(
+      "the log directory is set to {0}, but the data is in {1}, which stays in use; stop the node and move it to {0}",
+      meant, used);
+  config.log_dirs = {used};
+}
+
+}  // namespace
+
+Result<config::BrokerConfig> load_config(const std::string& path, const std::vector<std::string>& overrides) {
+  const auto in_file = [&](const Error& e) { return Error(e.code, "config", fmt::format("{}: {}", path, e.detail)); };
+  TRY_ASSIGN(const std::string bytes, read_saved_bytes(path, config::kFileBytesMax));
+  config::Warnings warnings;
+  auto values = config::parse_properties(bytes, &warnings);
+  if (!values) return in_file(values.error());
+  TRY_ASSIGN(config::Values literal, config::parse_undecoded_properties(bytes));
+  for (const std::string& w : std::exchange(warnings, {})) WEIR_WARN("{}: {}", path, w);
+  for (const std::string& o : overrides) {
+    size_t eq = o.find('=');
+    if (eq == std::string::npos)
+      return Error(ErrorCode::invalid_argument, "config", fmt::format("'{}' is not key=value", o));
+    literal[o.substr(0, eq)] = (*values)[o.substr(0, eq)] = o.substr(eq + 1);
+  }
+  if (!values->contains("log.dirs") && !values->contains("log.dir") && values->contains("metadata.log.dir")) {
+    (*values)["log.dirs"] = values->extract("metadata.log.dir").mapped();
+    literal["log.dirs"] = config::find_broker_key("log.dir")->default_text;
+  }
+  auto config = config::make_broker_config(*values, warnings);
+  if (!config) return in_file(config.error());
+  for (const std::string& w : warnings) WEIR_WARN("{}", w);
+  if (config->node_id < 0)
+    return Error(ErrorCode::invalid_config, "config", fmt::format("{}: node.id is missing", path));
+  keep_literal_log_dir(std::move(literal), *config);
+  return config;
+}
+
+int serve(ServeOptions options) {
+  int64_t started = now_ms();
+  keep_freed_memory();
+  SignalThread::block();
+  // Libraries write to sockets without MSG_NOSIGNAL, and the log may go to a pipe. ChildProcess restores the default.
+  ::signal(SIGPIPE, SIG_IGN);
+  if (options.end_with_parent) {
+    pid_t parent = ::getppid();
+    ::prctl(PR_SET_PDEATHSIG, SIGTERM);
+    if (::getppid() != parent) return 0;
+  }
+  diag::set_node(options.config.node_id);
+  const std::string& level = options.config.weir_log_level;
+  diag::set_level(level == "debug"   ? diag::Level::debug
+                  : level == "warn"  ? diag::Level::warn
+                  : level == "error" ? diag::Level::error
+                  : level == "off"   ? diag::Level::off
+                                     : diag::Level::info);
+  auto plan = broker::plan_listeners(options.config);  // before anything is formatted
+  if (!plan) return fail(plan.error());
+  raise_descriptor_limit();
+  processor::set_user_function_host({options.config.weir_functions_dir, {}});
+  std::string why;
+  io::IoChoice choice = options.config.weir_io == "io_uring" ? io::IoChoice::io_uring
+                        : options.config.weir_io == "posix"  ? io::IoChoice::posix
+                                                             : io::IoChoice::auto_;
+  auto runtime = io::make_runtime(choice, why);
+  if (!runtime) return fail(runtime.error());
+  io::Runtime& rt = **runtime;
+  WEIR_INFO("io: {}", why);
+
+  broker::NodeOptions node_options;
+  node_options.config = options.config;
+  node_options.host_name = host_name;
+  node_options.retry_locked = LockWait(broker::log_dir_of(options.config));
+  node_options.on_storage_failed = [dir = broker::log_dir_of(options.config)](const Error&) {
+    // Without its only directory a node would just keep others waiting. When it exits, they notice at once and lead its
+    // partitions. There is nothing left to close cleanly.
+    WEIR_ERROR("this node ends, because its log directory {} failed", dir);
+    std::fflush(nullptr);
+    ::_exit(1);
+  };
+  node_options.on_foreign_metadata = [](const Error&) {
+    std::fflush(nullptr);  // the quorum has logged the reason and what to do
+    ::_exit(1);
+  };
+  node_options.machine_memory_bytes = machine_memory();
+  node_options.give_back_memory = give_back_memory;
+  if (Status s = identify(rt, options, node_options); !s) return fail(s.error());
+  if (Status s = find_voters(rt.disk(), node_options); !s) return fail(s.error());
+  if (Status s = broker::check_roles(options.config, node_options.voters, plan->warnings); !s) return fail(s.error());
+  for (const std::string& w : plan->warnings) WEIR_WARN("{}", w);
+  std::string cluster_id = node_options.cluster_id;
+  const std::string admitted = node_options.readmit_voter ? broker::admission_file(node_options.log_dir) : "";
+  auto opened = broker::Node::open(rt, std::move(node_options));
+  if (!opened) return fail(opened.error());
+  broker::Node& node = **opened;
+  const auto& r = node.recovery();
+  if (!options.memory_only) {
+    const bool fresh = r.partitions == 0 && r.journal_groups_replayed == 0;
+    WEIR_INFO("logs: {}, {}", fresh ? "a new directory" : found_logs(r),
+              !r.direct_io                          ? "buffered journal and segments (the file system refuses O_DIRECT)"
+              : options.config.weir_segments_direct ? "direct journal and segments"
+                                                    : "direct journal, buffered segments");
+  }
+
+  auto make_job_thread = [pool = processor::make_job_pool()] {
+    auto make_runtime = [] {
+      std::string why;
+      auto made = io::make_runtime(io::IoChoice::auto_, why);
+      return made ? std::move(*made) : nullptr;
+    };
+    return std::make_unique<processor::JobWorker>(make_runtime, pool);
+  };
+  const std::string log_dir = broker::log_dir_of(options.config);
+  JobHost jobs(rt, node, make_job_thread, options.memory_only ? "" : log_dir + "/job-state");
+  const char* secrets_dir = std::getenv("WEIR_SECRETS_DIR");
+  jobs.set_file_access({secrets_dir ? secrets_dir : "", options.config.weir_sinks_dirs});
+  SelectHost selects(node.services(), jobs, make_job_thread);
+  WebBackend backend(rt, node, jobs);
+  auto opened_monitoring = Monitoring::open(
+      node.services(), make_job_thread(), [&backend](auto done) { backend.metrics(std::move(done)); },
+      options.memory_only ? "" : log_dir + "/series");
+  if (!opened_monitoring) return fail(opened_monitoring.error());
+  Monitoring& monitoring = **opened_monitoring;
+  jobs.set_watcher(monitoring.monitor());
+  backend.set_monitoring(monitoring);
+  QueryApi queries(monitoring.monitor(), selects);
+  backend.set_queries(queries);
+  ChannelSender notifications(node.services());
+  AlertHost alerts(node.services(), monitoring.monitor(), monitoring.writer(), notifications);
+  backend.set_alerts(alerts);
+  EventStore event_store(node.services());
+  EventApi events(node.services());
+  backend.set_events(events);
+  web::WebServer server;
+  std::string http_url;
+  if (!options.config.weir_http_listeners.empty()) {
+    std::vector<web::Endpoint> at;
+    for (const std::string& text : options.config.weir_http_listeners) {
+      auto e = web::parse_endpoint(text);
+      if (!e) return fail(e.error());
+      at.push_back(*e);
+    }
+    web::WebOptions web_options;
+    web_options.allowed_hosts = options.config.weir_http_allowed_hosts;
+    if (!options.config.weir_http_token.empty()) web_options.token = options.config.weir_http_token;
+    if (Status s = server.start(at, backend, std::move(web_options)); !s) return fail(s.error());
+    const web::Endpoint& e = server.endpoints()[0];
+    std::string host = e.host == "0.0.0.0" || e.host.empty() ? "127.0.0.1" : e.host;
+    http_url = fmt::format("http://{}:{}", host.find(':') == std::string::npos ? host : "[" + host + "]", e.port);
+    backend.set_http_url(http_url);
+    notifications.set_external_url(http_url);
+  }
+
+  bool stopping = false;
+  int exit_code = 0;
+  auto stop = [&] {
+    if (std::exchange(stopping, true)) return;
+    WEIR_INFO("stopping");
+    alerts.stop();
+    events.stop();
+    event_store.stop();
+    notifications.stop();
+    monitoring.stop();
+    selects.stop();
+    jobs.stop([&] {
+      node.stop([&](Status s) {
+        if (!s) exit_code = fail(s.error());
+        rt.stop();
+      });
+    });
+  };
+  auto ready = [&] {
+    io::Endpoint kafka = node.listeners()[0].endpoint;
+    if (broker::is_open_host(kafka.host)) kafka.host = "127.0.0.1";
+    int64_t ms = now_ms() - started;
+    // Not with fmt::print, which throws if nobody reads the output any more.
+    const std::string line = fmt::format(
+        "{{\"event\":\"ready\",\"node_id\":{},\"cluster_id\":{},\"kafka\":{},\"http\":{},\"io\":{},\"startup_ms\":{}}}"
+        "\n",
+        options.config.node_id, json_text(cluster_id), json_text(kafka.to_string()),
+        http_url.empty() ? "null" : json_text(http_url), json_text(rt.backend()), ms);
+    std::fputs(line.c_str(), stdout);
+    // Testcontainers waits for these words of Kafka's.
+    if (options.container) std::fputs("Transitioning from RECOVERY to RUNNING: Weir is ready\n", stdout);
+    if (options.human_banner)
+      std::fprintf(stderr, "Weir is ready.\n  Kafka      %s\n  Dashboard  %s\nStop with Ctrl-C.\n",
+                   kafka.to_string().c_str(), http_url.empty() ? "off" : http_url.c_str());
+    std::fflush(stdout);
+    backend.set_ready();
+    jobs.start();
+    monitoring.start(!http_url.empty());
+    alerts.start();
+  };
+  SignalThread signals(rt, stop);
+  if (Status s = node.start(ready); !s) return fail(s.error());
+  if (!admitted.empty()) {  // the admission is valid for one start
+    if (Status s = rt.disk().remove(admitted); !s) WEIR_WARN("{}", s.error().message());
+  }
+  std::optional<LoopWatchdog> watchdog;
+  if (!options.memory_only) {
+    std::vector<uint16_t> ports;
+    for (const auto& l : node.listeners()) ports.push_back(l.endpoint.port);
+    watchdog.emplace(rt, std::move(ports), std::chrono::milliseconds(options.config.broker_session_timeout_ms));
+  }
+  rt.run();
+  watchdog.reset();
+  server.stop();
+  return exit_code;
+}
+
+}  // namespace weir::main

@@ -1,0 +1,323 @@
+#include "web/live/hub.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "base/util/check.h"
+
+namespace weir::web {
+namespace {
+constexpr int64_t kFreshMs = 100;   // a view at most this old serves a GET
+constexpr int64_t kStaleMs = 2000;  // one older than this is not shown to a new subscriber
+constexpr int64_t kPollTimeoutMs = 5000;
+constexpr int64_t kTickMs = 100;
+constexpr size_t kInboxRowsMax = 200'000;
+constexpr std::string_view kSeriesChannel = "series";
+}  // namespace
+
+/// Passes result rows from the backend's threads to the web thread: a short lock, a bounded vector, one wake-up per
+/// batch.
+struct Hub::Inbox final : SeriesSink {
+  using Message = std::variant<SeriesTable, std::vector<SeriesRow>, Parse, std::string>;
+
+  Inbox(std::shared_ptr<Loop> loop_in) : loop(std::move(loop_in)) {}
+
+  void table(SeriesTable table) override { push(std::move(table), 1); }
+  void rows(std::vector<SeriesRow> rows) override {
+    size_t count = rows.size();
+    if (count > 0) push(std::move(rows), count);
+  }
+  void unparsed_rows(size_t count, Parse parse) override { push(std::move(parse), count); }
+  void drop(std::string job) override { push(std::move(job), 1); }
+
+  void push(Message message, size_t weight) {
+    bool wake = false;
+    {
+      std::lock_guard lock(mutex);
+      if (weight_sum + weight > kInboxRowsMax) {  // the web thread is far behind: drop the queued rows, but not tables
+                                                  // and removed jobs
+        std::erase_if(messages, [](const Message& m) {
+          return std::holds_alternative<std::vector<SeriesRow>>(m) || std::holds_alternative<Parse>(m);
+        });
+        weight_sum = messages.size();
+        lost = true;
+      }
+      weight_sum += weight;
+      messages.push_back(std::move(message));
+      wake = !std::exchange(woken, true);
+    }
+    if (wake)
+      loop->post([hub = hub] {
+        if (auto alive = hub.lock()) alive->drain_series();
+      });
+  }
+
+  std::shared_ptr<Loop> loop;
+  std::weak_ptr<Hub> hub;  // set once, before the backend gets the sink
+  std::mutex mutex;
+  std::vector<Message> messages;
+  size_t weight_sum = 0;
+  bool woken = false, lost = false;
+};
+
+Hub::Hub(std::shared_ptr<Loop> loop, Backend& backend, const WebOptions& options, uint64_t first_seq, std::string epoch)
+    : loop_(std::move(loop)),
+      backend_(backend),
+      options_(options),
+      epoch_(std::move(epoch)),
+      first_seq_(first_seq),
+      series_(first_seq, options.series_rows_max, options.series_bytes_max, options.resume_deltas_max),
+      inbox_(std::make_shared<Inbox>(loop_)) {
+  add_source(&Backend::poll_cluster);
+  add_channel("cluster", cluster_items, 500);
+  add_channel("replication", replication_items, 100);
+  add_channel("topics", topic_items, 500);
+  add_source(&Backend::poll_groups);
+  add_channel("groups", group_items, 1000);
+  add_source(&Backend::poll_jobs);
+  add_channel("jobs", job_items, 500);
+}
+
+template <class View>
+void Hub::add_source(void (Backend::*poll)(ViewCallback<View>)) {
+  std::get<Source<View>>(sources_).poll = poll;
+}
+
+template <class View>
+void Hub::add_channel(const char* name, Items (*items)(const View&), int64_t interval_ms) {
+  auto& source = std::get<Source<View>>(sources_);
+  auto added = channels_.try_emplace(name, LiveChannel{Channel(name, first_seq_, options_.resume_deltas_max), &source});
+  source.feeds.push_back({&added.first->second, items, interval_ms});
+}
+
+std::shared_ptr<SeriesSink> Hub::series_sink() {
+  inbox_->hub = weak_from_this();
+  return inbox_;
+}
+
+void Hub::attach(LiveClient* client) { clients_[client].socket = client; }
+
+void Hub::detach(LiveClient* client) {
+  auto found = clients_.find(client);
+  if (found == clients_.end()) return;
+  for (const auto& s : found->second.subscriptions)
+    if (s.channel) --s.channel->subscribers;
+  clients_.erase(found);
+}
+
+Status Hub::subscribe(LiveClient* client, const LiveRequest& request) {
+  auto channel = channels_.find(request.channel);
+  if (channel == channels_.end() && request.channel != kSeriesChannel) {
+    std::string names;
+    for (const auto& c : channels_) names += c.first + ", ";
+    return Error(ErrorCode::invalid_request, "web",
+                 "no channel '" + request.channel + "': " + names.append(kSeriesChannel));
+  }
+  unsubscribe(client, request.id);
+  auto& subscriptions = clients_.at(client).subscriptions;
+  if (subscriptions.size() >= options_.subscriptions_max) {
+    return Error(ErrorCode::limit_reached, "web",
+                 "at most " + std::to_string(options_.subscriptions_max) + " subscriptions");
+  }
+  Subscription s{request.id, channel == channels_.end() ? nullptr : &channel->second, request.filter};
+  bool same_life = request.epoch.empty() || request.epoch == epoch_;
+  if (request.from_seq && same_life) {
+    bool known = s.channel ? s.channel->items.can_resume(*request.from_seq) && !s.channel->items.empty()
+                           : series_.can_resume(*request.from_seq);
+    if (known) {
+      s.sent_seq = *request.from_seq;
+      s.snapshot_due = false;
+      s.announce = true;
+    } else {
+      s.gap = true;
+    }
+  }
+  s.wait_fresh = s.channel && s.snapshot_due && is_stale(*s.channel);
+  if (s.channel) ++s.channel->subscribers;
+  subscriptions.push_back(std::move(s));
+  ensure_tick();
+  client->wake();
+  return {};
+}
+
+void Hub::unsubscribe(LiveClient* client, int64_t id) {
+  auto& subscriptions = clients_.at(client).subscriptions;
+  auto found = std::find_if(subscriptions.begin(), subscriptions.end(),
+                            [&](const Subscription& s) { return s.id == id; });
+  if (found == subscriptions.end()) return;
+  if (found->channel) --found->channel->subscribers;
+  subscriptions.erase(found);
+}
+
+std::string Hub::next_message(LiveClient* socket) {
+  auto found = clients_.find(socket);
+  if (found == clients_.end()) return {};
+  auto& client = found->second;
+  size_t count = client.subscriptions.size();
+  for (size_t i = 0; i < count; ++i) {
+    auto& subscription = client.subscriptions[(client.turn + i) % count];
+    if (auto message = message_for(subscription); !message.empty()) {
+      client.turn = (client.turn + i + 1) % count;
+      return message;
+    }
+  }
+  return {};
+}
+
+std::string Hub::message_for(Subscription& s) {
+  auto produce = [&](const auto& channel) -> std::string {
+    if (!s.snapshot_due && !channel.can_resume(s.sent_seq)) s.snapshot_due = s.gap = true;
+    uint64_t from = std::exchange(s.sent_seq, channel.seq());
+    if (std::exchange(s.snapshot_due, false))
+      return channel.snapshot(s.id, s.filter, epoch_, std::exchange(s.gap, false));
+    bool announce = std::exchange(s.announce, false);
+    if (from == channel.seq() && !announce) return {};
+    auto delta = channel.delta(s.id, from, s.filter);
+    if (!delta.empty() || !announce) return delta;
+    return "{\"op\":\"delta\",\"id\":" + std::to_string(s.id) + ",\"prev\":" + std::to_string(from) +
+           ",\"seq\":" + std::to_string(channel.seq()) + ",\"set\":{},\"changes\":[]}";
+  };
+  if (!s.channel) return produce(series_);
+  const Channel& channel = s.channel->items;
+  if (s.snapshot_due && (s.wait_fresh || channel.empty())) return {};
+  return produce(channel);
+}
+
+template <class View>
+void Hub::get(ViewCallback<View> done) {
+  auto& source = std::get<Source<View>>(sources_);
+  if (source.view && loop_->now_ms() - source.done_ms <= kFreshMs) return done(source.view);
+  uint64_t waiter = next_waiter_++;
+  source.waiters.emplace_back(waiter, std::move(done));
+  loop_->after(std::chrono::milliseconds(kPollTimeoutMs), [weak = weak_from_this(), &source, waiter] {
+    auto self = weak.lock();
+    if (!self) return;
+    auto found = std::find_if(source.waiters.begin(), source.waiters.end(),
+                              [&](const auto& w) { return w.first == waiter; });
+    if (found == source.waiters.end()) return;
+    auto late = std::move(found->second);
+    source.waiters.erase(found);
+    late(Error(ErrorCode::request_timed_out, "web", "the node did not answer within five seconds"));
+  });
+  ask(source);
+}
+
+template void Hub::get(ViewCallback<ClusterView>);
+template void Hub::get(ViewCallback<GroupsView>);
+template void Hub::get(ViewCallback<JobsView>);
+
+const SeriesStore& Hub::series() { return series_; }
+
+template <class View>
+void Hub::ask(Source<View>& source) {
+  if (source.in_flight) return;
+  source.in_flight = true;
+  source.asked_ms = loop_->now_ms();
+  (backend_.*source.poll)([loop = loop_, weak = weak_from_this()](Result<std::shared_ptr<const View>> view) {
+    loop->post([weak, view = std::move(view)] {
+      if (auto hub = weak.lock()) hub->answered(std::get<Source<View>>(hub->sources_), view);
+    });
+  });
+}
+
+template <class View>
+void Hub::answered(Source<View>& source, const Result<std::shared_ptr<const View>>& view) {
+  source.in_flight = false;
+  auto waiters = std::exchange(source.waiters, {});
+  if (view.ok() && *view) {
+    source.view = *view;
+    source.done_ms = loop_->now_ms();
+    for (const auto& feed : source.feeds)
+      if (feed.channel->subscribers > 0) refreshed(feed.channel, feed.channel->items.update(feed.items(**view)));
+  }
+  for (auto& [id, done] : waiters) {
+    if (!view.ok())
+      done(view.error());
+    else if (!*view)
+      done(Error(ErrorCode::unknown_server_error, "web", "the node had nothing to show"));
+    else
+      done(*view);
+  }
+}
+
+void Hub::refreshed(const LiveChannel* channel, bool changed) {
+  std::vector<LiveClient*> awake;
+  for (auto& [socket, client] : clients_) {
+    bool concerned = false;
+    for (auto& s : client.subscriptions) {
+      if (s.channel != channel) continue;
+      concerned |= changed || s.wait_fresh || s.snapshot_due;
+      s.wait_fresh = false;
+    }
+    if (concerned) awake.push_back(socket);
+  }
+  for (auto* socket : awake) socket->wake();
+}
+
+bool Hub::is_stale(const LiveChannel& channel) {
+  if (channel.subscribers == 0) return true;  // without subscribers the channel is not updated
+  return loop_->now_ms() - channel.poll->done_ms > kStaleMs;
+}
+
+/// Polls the source if that is due. Returns whether somebody watches one of its channels.
+template <class View>
+bool Hub::keep_fresh(Source<View>& source) {
+  int64_t interval_ms = INT64_MAX;
+  for (const auto& feed : source.feeds)
+    if (feed.channel->subscribers > 0)
+      interval_ms = std::min(interval_ms, feed.channel->items.empty() ? kTickMs : feed.interval_ms);
+  if (interval_ms == INT64_MAX) return false;
+  // Five milliseconds of tolerance: otherwise a tick that comes slightly early would halve the rate.
+  if (!source.in_flight && loop_->now_ms() - source.asked_ms >= interval_ms - 5) ask(source);
+  return true;
+}
+
+void Hub::ensure_tick() {
+  if (std::exchange(ticking_, true)) return;
+  tick();
+}
+
+void Hub::tick() {
+  ticking_ = std::apply([this](auto&... source) { return (keep_fresh(source) | ...); }, sources_);
+  if (!ticking_) return;
+  loop_->after(std::chrono::milliseconds(kTickMs), [weak = weak_from_this()] {
+    if (auto self = weak.lock()) self->tick();
+  });
+}
+
+void Hub::drain_series() {
+  std::vector<Inbox::Message> messages;
+  bool lost;
+  {
+    std::lock_guard lock(inbox_->mutex);
+    messages.swap(inbox_->messages);
+    inbox_->weight_sum = 0;
+    inbox_->woken = false;
+    lost = std::exchange(inbox_->lost, false);
+  }
+  if (lost) series_.mark_gap();
+  for (auto& message : messages) {
+    if (auto* table = std::get_if<SeriesTable>(&message))
+      series_.table(std::move(*table));
+    else if (auto* rows = std::get_if<std::vector<SeriesRow>>(&message))
+      series_.rows(std::move(*rows));
+    else if (auto* parse = std::get_if<SeriesSink::Parse>(&message))
+      series_.rows((*parse)());
+    else
+      series_.drop(std::get<std::string>(message));
+  }
+  if (std::exchange(series_flush_due_, true)) return;
+  auto since = std::chrono::milliseconds(loop_->now_ms() - series_flushed_ms_);
+  loop_->after(std::max(options_.gather, options_.rows_interval - since), [weak = weak_from_this()] {
+    if (auto self = weak.lock()) self->flush_series();
+  });
+}
+
+void Hub::flush_series() {
+  series_flush_due_ = false;
+  series_flushed_ms_ = loop_->now_ms();
+  if (series_.seal()) refreshed(nullptr, true);
+}
+
+}  // namespace weir::web

@@ -1,0 +1,131 @@
+#pragma once
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "base/service/backend.h"
+#include "web/http/server.h"
+#include "web/live/channel.h"
+#include "web/live/loop.h"
+#include "web/live/requests.h"
+#include "web/live/result_rows.h"
+
+namespace weir::web {
+
+/// One WebSocket. wake() tells it that there may be something to send; when its socket is free, it takes messages with
+/// Hub::next_message. So a slow browser holds up one message, not a queue: what it missed is merged, or replaced by a
+/// snapshot with "gap".
+class LiveClient {
+ public:
+  virtual ~LiveClient() = default;
+  virtual void wake() = 0;
+};
+
+/// When a kind of view was last polled.
+struct PollState {
+  int64_t done_ms = -1'000'000;  // when the last view arrived
+  int64_t asked_ms = -1'000'000;
+  bool in_flight = false;
+};
+
+/// A channel of the live protocol, filled from one kind of view.
+struct LiveChannel {
+  Channel items;
+  const PollState* poll;
+  size_t subscribers = 0;
+};
+
+/// One kind of view, and the channels that show it. All who want it share one poll in flight.
+template <class View>
+struct Source : PollState {
+  struct Feed {
+    LiveChannel* channel;
+    Items (*items)(const View&);
+    int64_t interval_ms;  // between two polls while somebody watches
+  };
+  void (Backend::*poll)(ViewCallback<View>) = nullptr;
+  std::vector<Feed> feeds = {};
+  std::shared_ptr<const View> view = nullptr;
+  std::vector<std::pair<uint64_t, ViewCallback<View>>> waiters = {};
+};
+
+/// Channels, subscriptions and polls. Lives on the web thread; polls the backend only while somebody wants the result.
+class Hub : public std::enable_shared_from_this<Hub> {
+ public:
+  Hub(std::shared_ptr<Loop> loop, Backend& backend, const WebOptions& options, uint64_t first_seq, std::string epoch);
+
+  /// For the backend: safe from any thread, and after the hub is gone.
+  std::shared_ptr<SeriesSink> series_sink();
+
+  void attach(LiveClient* client);
+  void detach(LiveClient* client);
+  /// Errors: invalid_request (unknown channel), limit_reached.
+  Status subscribe(LiveClient* client, const LiveRequest& request);
+  void unsubscribe(LiveClient* client, int64_t id);
+  /// The next message for this client, empty if it is up to date.
+  std::string next_message(LiveClient* client);
+
+  /// A view for a plain GET: at most 100 ms old. Error request_timed_out after five seconds.
+  template <class View>
+  void get(ViewCallback<View> done);
+  const SeriesStore& series();
+  const std::string& epoch() const { return epoch_; }
+  size_t clients() const { return clients_.size(); }
+
+ private:
+  struct Subscription {
+    int64_t id;
+    LiveChannel* channel;  // nullptr: "series"
+    SubscriptionFilter filter;
+    uint64_t sent_seq = 0;
+    bool snapshot_due = true;  // the client has no content yet
+    bool wait_fresh = false;   // the content is out of date: wait for the next poll
+    bool gap = false;
+    bool announce = false;  // resumed: confirm it, even if nothing has changed
+  };
+  struct Client {
+    LiveClient* socket;
+    std::vector<Subscription> subscriptions;
+    size_t turn = 0;  // the subscription to serve first next time
+  };
+  struct Inbox;
+
+  template <class View>
+  void add_source(void (Backend::*poll)(ViewCallback<View>));
+  template <class View>
+  void add_channel(const char* name, Items (*items)(const View&), int64_t interval_ms);
+  template <class View>
+  void ask(Source<View>& source);
+  template <class View>
+  void answered(Source<View>& source, const Result<std::shared_ptr<const View>>& view);
+  template <class View>
+  bool keep_fresh(Source<View>& source);
+  void refreshed(const LiveChannel* channel, bool changed);
+  bool is_stale(const LiveChannel& channel);
+  void ensure_tick();
+  void tick();
+  void drain_series();
+  void flush_series();
+  std::string message_for(Subscription& subscription);
+
+  std::shared_ptr<Loop> loop_;
+  Backend& backend_;
+  WebOptions options_;
+  std::string epoch_;
+  uint64_t first_seq_;
+  std::map<std::string, LiveChannel, std::less<>> channels_;  // by name, without series
+  SeriesStore series_;
+  std::shared_ptr<Inbox> inbox_;
+  std::map<LiveClient*, Client> clients_;
+  std::tuple<Source<ClusterView>, Source<GroupsView>, Source<JobsView>> sources_;
+  uint64_t next_waiter_ = 1;
+  bool ticking_ = false;
+  bool series_flush_due_ = false;
+  int64_t series_flushed_ms_ = -1'000'000;
+};
+
+}  // namespace weir::web
