@@ -27,6 +27,7 @@ class Gather {
   explicit Gather(std::function<void(Response)> reply) : shared_(std::make_shared<Shared>(std::move(reply))) {}
 
   Response* operator->() const { return &shared_->response; }
+  Response& operator*() const { return shared_->response; }
   /// Announces a part. The caller calls done() on the result once.
   Gather part() const { return ++shared_->open, *this; }
   void done() const {

@@ -8,10 +8,15 @@
 #include "base/config/config.h"
 #include "base/io/runtime.h"
 #include "base/metrics/recent_latency.h"
+#include "base/service/routes.h"
 #include "base/wire/messages/weir_node_view.h"
 #include "replication/controller/quorum_node.h"
 #include "replication/metadata/image.h"
 #include "replication/partition/replica_manager.h"
+
+namespace weir::service {
+class ScanService;
+}
 
 namespace weir::broker {
 
@@ -25,7 +30,6 @@ class TopicCreator;
 class ProducerIds;
 class FetchHandler;
 class Suspects;
-class ScanService;
 class EventService;
 
 /// Takes the response to a request.
@@ -75,10 +79,12 @@ struct Services {
   /// Only these listeners accept the APIs that controllers use among themselves; empty: every listener does.
   std::vector<std::string> controller_listeners{};
   metrics::RecentLatency produce_latency{};  // from the arrival of a produce request to its response
-  /// What this node knows about itself, for the dashboards of the other nodes; set by main.
+  /// What this node knows about itself, for the dashboards of the other nodes; set by broker/status.
   std::function<wire::WeirNodeViewResponse()> node_view{};
-  ScanService* scans = nullptr;    // set by main while it runs jobs
-  EventService* events = nullptr;  // set by main while the node serves clients
+  /// Serves a request of a command or of another node; set by broker/local.
+  std::function<void(service::Request, service::Respond)> call_route{};
+  service::ScanService* scans = nullptr;  // set while the node runs jobs
+  EventService* events = nullptr;         // set while the node serves clients
 
   const replication::MetadataImage& image() const { return *replicas.image(); }
   BrokerId node_id() const { return config.node_id; }

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "base/io/stored_batches.h"
 #include "base/util/buffer.h"
 #include "base/util/result.h"
 #include "base/util/topic_partition.h"
@@ -60,16 +61,7 @@ struct ReadResult {
   Offset next_offset = 0;  // first offset after the last batch; `from` when empty
 };
 
-/// Whole batches in a segment's file. Any thread may read them, even after they were deleted.
-struct StoredBatches {
-  std::shared_ptr<io::FileReader> file;
-  FilePos pos = 0;
-  size_t size = 0;
-  /// Where to go on. The batch behind these may begin below it, but none of these reaches it.
-  Offset next_offset = 0;
-  /// The last offset of the first batch, according to the index; the segment's base if `pos` is 0.
-  Offset indexed_offset = 0;
-};
+using io::StoredBatches;
 /// Reads them into the first `size` bytes of `into`. Errors: corrupt_message, io_error; read() then tells more.
 Status read_stored(const StoredBatches& batches, Bytes into);
 

@@ -9,9 +9,11 @@
 #include "base/util/types.h"
 #include "base/util/uuid.h"
 
-namespace weir::processor {
-
+namespace weir::service {
 class SharedRecords;
+}
+
+namespace weir::processor {
 
 /// Record batches in a file, which the job's workers read by themselves.
 class StoredBatches {
@@ -59,10 +61,11 @@ class Source {
     BufferChain buffers;  // each holds whole record batches, in log order; the first may begin below `from`
     Offset high_watermark = 0;
     Offset log_start_offset = 0;
-    std::vector<std::shared_ptr<SharedRecords>> shared = {};  // by buffer, or empty; null: no other job gets it
-    Buffer rows = {};                                         // scan() may give these instead of `buffers`
-    BrokerId scanned_by = kNoBroker;                          // the node that they come from
-    std::vector<std::shared_ptr<StoredBatches>> stored = {};  // or scan() gives these
+    std::vector<std::shared_ptr<service::SharedRecords>> shared = {};  // by buffer, or empty; null: no other job gets
+                                                                       // it
+    Buffer rows = {};                                                  // scan() may give these instead of `buffers`
+    BrokerId scanned_by = kNoBroker;                                   // the node that they come from
+    std::vector<std::shared_ptr<StoredBatches>> stored = {};           // or scan() gives these
     Offset stored_next = 0;  // where to read on behind them: an offset in the next batch
   };
   /// Reads about `bytes_max` bytes of batches, but at least one batch, from `from` up to the high watermark. If there

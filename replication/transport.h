@@ -27,7 +27,8 @@ enum class Lane : uint8_t {
   txn_markers,
   identity,
   share_state,
-  repair
+  repair,
+  call
 };
 
 class Transport {

@@ -8,44 +8,92 @@ import sys
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 
-# target: the targets it may include, besides itself. A target is the longest of these prefixes that a path begins with.
+# Each folder with sources: the folders that it may include, besides itself, base/util and base/text. "a/*" is a with all its subfolders.
+BASE = "base/io base/wire/* base/config base/metrics"
+SERVICE = f"{BASE} base/service"
+LOG = "base/io base/wire/* base/metrics log"
+REPLICATION = f"{BASE} log replication"
+BROKER = f"{SERVICE} log replication/* broker"
+SQL = "processor processor/expr processor/functions processor/plan"
+MONITOR = f"{SERVICE} base/http processor/expr processor/sql processor/monitor/series"
 MAY_USE = {
-    "base/util": (),
-    "base/io": ("base/util",),
-    "base/io/uring": ("base/util", "base/io"),
-    "base/io/posix": ("base/util", "base/io"),
-    "base/io/backends": ("base/util", "base/io", "base/io/uring", "base/io/posix"),  # the probe that chooses between the two
-    "base/wire": ("base/util",),
-    "base/config": ("base/util",),
-    "base/metrics": ("base/util",),
-    "base/http": ("base/util",),
-    "log": ("base",),
-    "replication": ("base", "log"),
-    "broker": ("base", "log", "replication"),
-    "processor": ("base", "log"),
-    "web": ("base",),
-    "tools/client": ("base",),
-    "tools/command": (),
-    "tools/cli": ("*",),
-    "tools/cluster": ("base",),  # local processes, for the command line and the drills
-    "tools/drill": ("base", "web", "tools/client", "tools/cluster"),  # of web the JSON writer
-    "tools/loadgen": ("base", "tools/client", "tools/command"),
-    "broker/main.cc": ("*",),  # the composition root
-    "broker/main": ("*",),
-    "bench": ("*",),
-    "tests": ("*",),
+    "base/util": "",
+    "base/text": "",
+    "base/io": "",
+    "base/io/uring": "base/io",
+    "base/io/posix": "base/io",
+    "base/io/backends": "base/io/*",  # the probe that chooses between the two
+    "base/wire": "",
+    "base/wire/messages": "base/wire",
+    "base/wire/records": "base/wire",
+    "base/config": "",
+    "base/metrics": "",
+    "base/http": "",
+    "base/service": BASE,
+    "log": LOG,
+    "log/journal": LOG,
+    # One log and its set are single classes whose parts lie in these folders, so the folders include each other.
+    "log/segment": f"{LOG} log/journal log/partition",
+    "log/partition": f"{LOG} log/journal log/segment log/recovery log/upkeep",
+    "log/recovery": f"{LOG} log/journal log/segment log/partition log/upkeep log/set",
+    "log/upkeep": f"{LOG} log/segment log/partition log/set",
+    "log/set": f"{LOG} log/journal log/segment log/partition log/recovery log/upkeep",
+    "replication": BASE,
+    "replication/decider": "",
+    "replication/metadata": BASE,
+    "replication/partition": f"{REPLICATION} replication/metadata",
+    "replication/quorum": f"{REPLICATION} replication/metadata",
+    "replication/controller": f"{REPLICATION} replication/*",
+    "broker": f"{BROKER} broker/api broker/net broker/fetch broker/group broker/txn broker/share",  # the node assembles them
+    "broker/net": f"{BASE} replication",
+    "broker/fetch": f"{BASE} replication/partition broker/net",
+    "broker/coordinator": BROKER,
+    "broker/group": f"{BROKER} broker/coordinator broker/txn broker/share",
+    "broker/txn": f"{BROKER} broker/coordinator broker/group broker/api",
+    "broker/share": f"{BROKER} broker/coordinator broker/group broker/net",
+    "broker/api": f"{BROKER} broker/net broker/fetch broker/group broker/txn broker/share",
+    "broker/local": f"{BROKER} broker/coordinator",
+    "broker/events": f"{BROKER} broker/coordinator",
+    "broker/status": f"{BROKER} broker/local broker/fetch broker/group",
+    "processor": "",
+    "processor/state": "base/wire",
+    "processor/expr": "processor/functions",
+    "processor/functions": f"{SQL} processor/formats/json processor/sql",
+    "processor/aggregates": f"{SQL} processor/formats/json processor/ops processor/sql processor/state",
+    "processor/plan": f"{SQL} processor/aggregates",
+    "processor/formats": f"{SQL} base/wire processor/formats/*",
+    "processor/formats/json": f"{SQL} processor/formats",
+    "processor/formats/csv": f"{SQL} processor/formats processor/formats/json",
+    "processor/formats/avro": f"{SQL} processor/formats processor/formats/json",
+    "processor/formats/raw": f"{SQL} processor/formats",
+    "processor/sql": f"{SQL} processor/aggregates processor/formats/*",
+    "processor/ops": f"{SQL} processor/aggregates processor/formats processor/state",
+    "processor/job": f"{SERVICE} {SQL} processor/aggregates processor/formats processor/ops processor/sql processor/state",
+    "processor/sinks": f"{SERVICE} base/http {SQL} processor/sql processor/formats/* processor/monitor/series processor/monitor/ingest",
+    "processor/host": f"{SERVICE} log {SQL} processor/aggregates processor/sql processor/state processor/job processor/sinks",
+    "processor/monitor/series": "processor/expr processor/state",
+    "processor/monitor/promql": MONITOR,
+    "processor/monitor/ingest": f"{MONITOR} processor/aggregates",
+    "processor/monitor/alert": f"{MONITOR} processor/monitor/notify",
+    "processor/monitor/notify": f"{MONITOR} processor/functions processor/monitor/alert",
+    "processor/monitor/host": f"{MONITOR} processor/job processor/host processor/monitor/*",
+    "web/live": "base/service web/http",
+    "web/http": "base/service web/live",
+    "web/ui_off": "web/http",
+    "tools/command": "",
+    "tools/client": BASE,
+    "tools/cluster": BASE,  # local processes, for the command line and the drills
+    "tools/drill": f"{BASE} tools/client tools/cluster",
+    "tools/loadgen": f"{BASE} tools/client tools/command",
+    # Commands format and dump log directories, and check scripts and rules, without a node.
+    "tools/cli": "base/* log log/journal broker processor/* tools/*",
+    "tools/cli/demo": "base/* processor/monitor/alert tools/cli tools/cluster tools/loadgen",
 }
-# only main, bench, tools and tests choose an implementation of the I/O seam; everybody else sees the seam
-HIDDEN = {"base/io/uring": ("broker/main", "bench", "tools", "tests", "base/io"), "base/io/posix": ("broker/main", "bench", "tools", "tests", "base/io")}
+EXEMPT = ("tools/weir/", "tests/", "bench/")  # tools/weir assembles the process
 
 INCLUDE = re.compile(r'^\s*#\s*include\s+"([^"]+)"')
 SOURCES = (".h", ".cc", ".def")
 TOP = sorted({t.split("/")[0] for t in MAY_USE})
-
-
-def target_of(path):
-    fits = [t for t in MAY_USE if path == t or path.startswith(t + "/") or path.startswith(t + "_") or path.startswith(t + ".")]
-    return max(fits, key=len) if fits else None
 
 
 def sources():
@@ -57,35 +105,27 @@ def sources():
                     yield os.path.relpath(os.path.join(folder, f), ROOT)
 
 
-def allowed(source, user, used):
-    if used in HIDDEN and not any(source.startswith(p) for p in HIDDEN[used]):
-        return False
-    if user == used or "*" in MAY_USE[user]:
-        return True
-    return any(used == t or used.startswith(t + "/") for t in MAY_USE[user])
+def allowed(user, used):
+    folders = [user, "base/util", "base/text", *MAY_USE[user].split()]
+    return any(used == f or (f.endswith("/*") and (used + "/").startswith(f[:-1])) for f in folders)
 
 
 def main():
     broken = checked = 0
-    for source in sorted(sources()):
-        user = target_of(source)
-        if user is None:
-            print(f"{source}: belongs to no target of the table")
+    for source in sorted(s for s in sources() if not s.startswith(EXEMPT)):
+        user = os.path.dirname(source)
+        if user not in MAY_USE:
+            print(f"{source}: its folder has no row in the table")
             broken += 1
             continue
         with open(os.path.join(ROOT, source), encoding="utf-8") as f:
             for number, line in enumerate(f, 1):
                 m = INCLUDE.match(line)
-                if not m:
+                if not m or "/" not in m.group(1) or m.group(1).startswith("generated/"):
                     continue
                 checked += 1
-                used = target_of(m.group(1))
-                if used is None:
-                    if "/" in m.group(1) and not m.group(1).startswith(("weir_", "generated/")):
-                        print(f"{source}:{number}: {m.group(1)} belongs to no target of the table")
-                        broken += 1
-                elif not allowed(source, user, used):
-                    print(f"{source}:{number}: {user} may not use {used} ({m.group(1)})")
+                if not allowed(user, os.path.dirname(m.group(1))):
+                    print(f"{source}:{number}: {user} may not use {m.group(1)}")
                     broken += 1
     print(f"{checked} includes checked, {broken} against the table")
     return 1 if broken else 0

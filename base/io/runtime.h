@@ -1,5 +1,6 @@
 #pragma once
 #include <functional>
+#include <memory>
 #include <string_view>
 
 #include "base/io/disk.h"
@@ -8,6 +9,13 @@
 #include "base/util/types.h"
 
 namespace weir::io {
+
+/// Calls tasks on behalf of somebody, for example to catch their exceptions.
+class TaskScope {
+ public:
+  virtual ~TaskScope() = default;
+  virtual void run(const std::function<void()>& task) = 0;
+};
 
 /// A timer, embedded in its owner. Fires once per arm(), on the runtime's thread. Destroying an armed timer disarms it.
 class Timer {
@@ -19,11 +27,14 @@ class Timer {
 
   bool armed() const { return runtime_ != nullptr; }
   MonoTime due() const { return due_; }
+  /// From now on it fires through `scope`.
+  void set_scope(std::shared_ptr<TaskScope> scope) { scope_ = std::move(scope); }
 
  private:
   friend class Runtime;
   friend class TimerQueue;
   std::function<void()> fire_;
+  std::shared_ptr<TaskScope> scope_;
   class Runtime* runtime_ = nullptr;
   MonoTime due_;
   uint64_t order_ = 0;         // ties fire in the order they were armed

@@ -79,7 +79,8 @@ size_t TimerQueue::fire_due(MonoTime now) {
     bool destroyed = false;
     bool* outer = std::exchange(timer.destroyed_, &destroyed);
     std::function<void()> fire = std::move(timer.fire_);
-    fire();
+    const std::shared_ptr<TaskScope> scope = timer.scope_;
+    scope ? scope->run(fire) : fire();
     if (destroyed) {
       if (outer) *outer = true;
       continue;

@@ -1,7 +1,6 @@
 #pragma once
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -12,9 +11,8 @@
 #include "base/util/result.h"
 #include "base/util/types.h"
 
-/// The interface through which main provides what the dashboard shows (views.h), and carries out its commands. No JSON
-/// here.
-namespace weir::web {
+/// The interface through which a node provides what the dashboard shows (views.h). No JSON here.
+namespace weir::service {
 
 /// The columns of a job's result table, sent once before its rows (and again after a change).
 struct SeriesTable {
@@ -52,62 +50,6 @@ class SeriesSink {
   virtual void drop(std::string job) = 0;  // removes the series of a job that no longer exists
 };
 
-enum class CommandKind : uint8_t { run_sql, drop_job, pause_job, resume_job, create_topic, delete_topic, elect_leader };
-
-/// A write request (POST or DELETE) that has passed the Origin, Host and token rules.
-struct Command {
-  CommandKind kind = CommandKind::run_sql;
-  std::string name;                         // job or topic
-  std::string sql;                          // run_sql
-  std::map<std::string, std::string> vars;  // run_sql: ${K} → V
-  int32_t partitions = -1;                  // create_topic; -1: the default
-  int32_t replication_factor = -1;
-  PartitionId partition = -1;                  // elect_leader
-  std::map<std::string, std::string> configs;  // create_topic
-  std::string principal;                       // who sent it, for the audit line
-  int64_t skip_records = 0;                    // resume_job: how many records to skip, from the broken one on
-  bool ignore_errors = false;                  // resume_job: skips every record that fails the job
-  bool skip_lost = false;                      // resume_job: continues after records that no longer exist
-};
-
-/// A request for `/api/v1/PATH` of the HTTP API of Prometheus, or for /v1/query. It only reads.
-struct PromRequest {
-  std::string path;                                             // "label/job/values", "/v1/query"
-  std::vector<std::pair<std::string, std::string>> parameters;  // decoded; a name may occur several times
-};
-
-/// Metrics that another program sends: the body of POST /v1/metrics or /api/v1/write.
-struct MetricPush {
-  enum class Format : uint8_t {
-    json,  // our records, or OpenTelemetry's JSON
-    otlp,  // OpenTelemetry's protobuf
-    remote_write,
-    remote_write_2,
-  } format = Format::json;
-  std::string encoding;  // Content-Encoding: "gzip", "snappy", …; empty: none
-  std::string body;
-};
-
-/// A request that belongs to the alerts (web/alert_routes.h).
-struct AlertCall {
-  std::string method, path;  // the path is decoded and has no query
-  std::string name;          // of a rule file: `?file=NAME`
-  std::string body;
-};
-struct JsonReply {
-  int status = 200;
-  std::string json;
-};
-
-/// A request for the events of an entity: a key of a topic (web/event_routes.h).
-struct EventCall {
-  bool write = false;
-  bool snapshot = false;  // stores one, or reads the newest one and the events since
-  std::string topic, key;
-  std::optional<int64_t> after, limit;  // for reading
-  std::string body;
-};
-
 template <class View>
 using ViewCallback = std::function<void(Result<std::shared_ptr<const View>>)>;
 
@@ -130,36 +72,6 @@ class Backend {
   /// does no harm. The backend first pushes the tables and the recent rows it has, then each row as soon as it is
   /// committed to the output topic.
   virtual void set_series_sink(std::shared_ptr<SeriesSink> sink) = 0;
-
-  /// Whether this node supports such commands. The routes of those that it does not support return 404.
-  virtual bool takes(CommandKind) const { return false; }
-  /// The result is one sentence or a JSON document for the caller.
-  virtual void command(Command command, std::function<void(Result<std::string>)> done) {
-    (void)command;
-    done(Error(ErrorCode::unsupported, "web", "this node takes no commands over HTTP"));
-  }
-
-  /// The result is the JSON of `data`. The error's code decides its type (web/prom/prom_api.cc).
-  virtual void prometheus(PromRequest request, std::function<void(Result<std::string>)> done) {
-    (void)request;
-    done(Error(ErrorCode::resource_not_found, "web", "this node keeps no metrics"));
-  }
-
-  /// The result is the number of samples, once they are written.
-  virtual void push_metrics(MetricPush push, std::function<void(Result<size_t>)> done) {
-    (void)push;
-    done(Error(ErrorCode::unsupported, "web", "this node takes no metrics"));
-  }
-
-  virtual void alerts(AlertCall call, std::function<void(JsonReply)> done) {
-    (void)call;
-    done({501, R"({"error":{"code":"unsupported","message":"this node has no alerts"}})"});
-  }
-
-  virtual void events(EventCall call, std::function<void(JsonReply)> done) {
-    (void)call;
-    done({501, R"({"error":{"code":"unsupported","message":"this node keeps no events"}})"});
-  }
 };
 
-}  // namespace weir::web
+}  // namespace weir::service

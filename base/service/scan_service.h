@@ -3,9 +3,9 @@
 
 #include "base/wire/messages/weir_scan.h"
 
-namespace weir::broker {
+namespace weir::service {
 
-/// Reads partitions that this node leads for the SQL jobs of another one. Implemented in main. Lives on shard 0.
+/// Reads partitions that this node leads for the SQL jobs of another one. Lives on the event loop.
 class ScanService {
  public:
   virtual ~ScanService() = default;
@@ -14,4 +14,4 @@ class ScanService {
   virtual void scan(const void* connection, wire::WeirScanRequest request, Reply reply) = 0;
 };
 
-}  // namespace weir::broker
+}  // namespace weir::service

@@ -6,7 +6,7 @@
 #include "base/util/bytes.h"
 #include "base/wire/compress.h"
 
-namespace weir::processor {
+namespace weir::service {
 
 namespace {
 
@@ -71,4 +71,4 @@ const Buffer* SharedRecords::plain(const wire::RecordBatchView& batch) {
   }
 }
 
-}  // namespace weir::processor
+}  // namespace weir::service

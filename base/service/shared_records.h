@@ -6,7 +6,7 @@
 #include "base/util/buffer.h"
 #include "base/wire/record_batch.h"
 
-namespace weir::processor {
+namespace weir::service {
 
 /// Decompresses the batches of a buffer for all jobs that have got it: whoever needs a batch first does it for the
 /// others. Their threads may use it at the same time.
@@ -33,4 +33,4 @@ class SharedRecords {
   const std::unique_ptr<Batch[]> batches_;  // in the order of their addresses
 };
 
-}  // namespace weir::processor
+}  // namespace weir::service

@@ -13,7 +13,7 @@
 /// Views are cheap copies, taken on the shard that owns the data and then handed over. An unknown value is std::nullopt
 /// and shown as "–": zero lag is not the same as no commit.
 /// Times are WallMillis (UTC). Rates are per second.
-namespace weir::web {
+namespace weir::service {
 
 /// One node of the cluster, according to its registration, its heartbeats and its own counters.
 struct NodeView {
@@ -416,4 +416,4 @@ struct JobsView {
   std::vector<JobView> jobs;
 };
 
-}  // namespace weir::web
+}  // namespace weir::service

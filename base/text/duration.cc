@@ -5,7 +5,7 @@
 #include <charconv>
 #include <limits>
 
-namespace weir::processor {
+namespace weir {
 namespace {
 
 struct Unit {
@@ -55,4 +55,4 @@ std::string duration_text(int64_t ms) {
   return out;
 }
 
-}  // namespace weir::processor
+}  // namespace weir

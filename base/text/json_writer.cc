@@ -7,7 +7,7 @@
 
 #include "base/text/json_text.h"
 
-namespace weir::web {
+namespace weir {
 namespace {
 
 template <class T>
@@ -110,4 +110,4 @@ std::string error_json(std::string_view code, std::string_view message) {
   return w.take();
 }
 
-}  // namespace weir::web
+}  // namespace weir

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-namespace weir::web {
+namespace weir {
 
 /// Writes one JSON document into a string. It places the commas; the caller balances begin and end. In text that is not
 /// valid UTF-8, each bad byte becomes U+FFFD (a browser would close the WebSocket over one bad byte). NaN and infinity
@@ -74,4 +74,4 @@ class JsonWriter {
 /// `{"error":{"code":…,"message":…}}`
 std::string error_json(std::string_view code, std::string_view message);
 
-}  // namespace weir::web
+}  // namespace weir

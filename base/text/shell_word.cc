@@ -1,6 +1,6 @@
 #include "base/text/shell_word.h"
 
-namespace weir::cluster {
+namespace weir {
 
 std::string shell_word(std::string_view text) {
   constexpr std::string_view kPlain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_@%+=:,./-";
@@ -15,4 +15,4 @@ std::string shell_word(std::string_view text) {
   return out + "'";
 }
 
-}  // namespace weir::cluster
+}  // namespace weir

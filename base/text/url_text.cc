@@ -1,5 +1,7 @@
 #include "base/text/url_text.h"
 
+#include <algorithm>
+
 namespace weir {
 
 std::string url_encoded(std::string_view text) {
@@ -15,6 +17,46 @@ std::string url_encoded(std::string_view text) {
     }
   }
   return out;
+}
+
+std::string path_decode(std::string_view text) {
+  auto digit = [](char c) {
+    return c >= '0' && c <= '9' ? c - '0' : (c | 32) >= 'a' && (c | 32) <= 'f' ? (c | 32) - 'a' + 10 : -1;
+  };
+  std::string out;
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (text[i] == '%' && i + 2 < text.size() && digit(text[i + 1]) >= 0 && digit(text[i + 2]) >= 0) {
+      out += static_cast<char>(digit(text[i + 1]) * 16 + digit(text[i + 2]));
+      i += 2;
+    } else {
+      out += text[i];
+    }
+  }
+  return out;
+}
+
+std::string query_decode(std::string_view text) {
+  std::string spaced(text);
+  std::replace(spaced.begin(), spaced.end(), '+', ' ');
+  return path_decode(spaced);
+}
+
+QueryParameters query_parameters(std::string_view query) {
+  QueryParameters out;
+  while (!query.empty()) {
+    const std::string_view pair = query.substr(0, query.find('&'));
+    query.remove_prefix(std::min(pair.size() + 1, query.size()));
+    const size_t equals = std::min(pair.find('='), pair.size());
+    std::string name = query_decode(pair.substr(0, equals));
+    if (!name.empty()) out.emplace_back(std::move(name), query_decode(pair.substr(std::min(equals + 1, pair.size()))));
+  }
+  return out;
+}
+
+std::string query_value(std::string_view query, std::string_view name) {
+  for (auto& [key, value] : query_parameters(query))
+    if (key == name) return std::move(value);
+  return {};
 }
 
 }  // namespace weir

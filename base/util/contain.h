@@ -1,5 +1,6 @@
 #pragma once
 #include <exception>
+#include <new>
 #include <string>
 
 #include "base/util/result.h"
@@ -14,6 +15,9 @@ template <class Work>
 auto contain(const char* what, const Work& work) -> decltype(work()) {
   try {
     return work();
+  } catch (const std::bad_alloc&) {
+    return Error(ErrorCode::unknown_server_error, what,
+                 "the node ran out of memory for this; make it smaller, or give the node more memory");
   } catch (const std::exception& e) {
     return Error(ErrorCode::unknown_server_error, what,
                  std::string("Weir cannot process this because of an internal error (") + e.what() +

@@ -62,6 +62,10 @@ class CoordinatorRuntime : public std::enable_shared_from_this<CoordinatorRuntim
   virtual void replay(const CoordinatorRecord& record) = 0;
 
  protected:
+  /// Hands the records of the log to replay(). A subclass whose log has other records takes the batches instead.
+  virtual void replay_batches(const Buffer& batches);
+  /// Precondition: the partition has not been unloaded.
+  replication::Partition& partition() const { return *partition_; }
   virtual void on_loaded() {}
   virtual void on_timer() {}
   virtual void on_unloaded() {}
@@ -81,7 +85,6 @@ class CoordinatorRuntime : public std::enable_shared_from_this<CoordinatorRuntim
   void on_partition_moved() override;
   Result<Offset> append(const CoordinatorRecords& records) override;
   void load();
-  void replay_batches(const Buffer& batches);
   void send_confirmation(const CoordinatorRecord& no_op);
 
   Services& node_;

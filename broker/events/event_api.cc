@@ -1,15 +1,17 @@
 #include "broker/events/event_api.h"
 
 #include <simdjson.h>
+#include <charconv>
 
 #include <fmt/format.h>
 
 #include "base/text/json_text.h"
+#include "base/text/url_text.h"
 #include "base/util/uuid.h"
 #include "broker/events/event_headers.h"
 #include "broker/topic_creator.h"
 
-namespace weir::main {
+namespace weir::broker {
 namespace {
 
 constexpr size_t kEventsMax = 1000, kNameBytesMax = 256;
@@ -20,31 +22,25 @@ std::string snapshot_topic(const std::string& topic) { return topic + ".snapshot
 /// An entity may have only one old snapshot, so none may expire.
 const replication::ConfigMap kSnapshotConfigs = {{"cleanup.policy", "compact"}};
 
-Error wrong(std::string what) { return {ErrorCode::invalid_request, "events", std::move(what)}; }
+constexpr size_t kEntityKeyBytesMax = 1024;
 
-int status_of(ErrorCode code) {
-  switch (code) {
-    case ErrorCode::invalid_request:
-    case ErrorCode::invalid_topic_exception:
-      return 400;
-    case ErrorCode::unknown_topic_or_partition:
-      return 404;
-    case ErrorCode::message_too_large:
-      return 413;
-    case ErrorCode::request_timed_out:
-      return 504;
-    default:
-      return error_is_retriable(code) ? 503 : 500;
-  }
+/// False if there is such a parameter, but it is not a number.
+bool number_in(std::string_view query, std::string_view name, std::optional<int64_t>& out) {
+  const std::string text = query_value(query, name);
+  if (text.empty()) return true;
+  int64_t number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  out = number;
+  return error == std::errc() && end == text.data() + text.size();
 }
+
+Error wrong(std::string what) { return {ErrorCode::invalid_request, "events", std::move(what)}; }
 
 std::string error_text(ErrorCode code, const std::string& message) {
   return fmt::format(R"("error":{{"code":"{}","message":{}}})", error_name(code), json_text(message));
 }
 
-web::JsonReply error_reply(const Error& e) {
-  return {status_of(e.code), "{" + error_text(e.code, e.detail.empty() ? e.message() : e.detail) + "}\n"};
-}
+using service::error_reply;
 
 /// The value of an event: JSON as it is, anything else as a string.
 std::string data_text(const std::optional<ConstBytes>& value) {
@@ -147,7 +143,7 @@ struct EventApi::Append {
 };
 
 /// {"expected_version":17,"events":[{"id":"…","type":"…","data":…},…]}
-Result<EventApi::Append> EventApi::parse_append(const web::EventCall& call) {
+Result<EventApi::Append> EventApi::parse_append(const EventCall& call) {
   Append out{call.topic, call.key};
   simdjson::dom::parser parser;
   simdjson::dom::element body, expected;
@@ -182,7 +178,7 @@ Result<EventApi::Append> EventApi::parse_append(const web::EventCall& call) {
 }
 
 /// {"version":17,"data":…}
-Result<EventApi::Append> EventApi::parse_snapshot(const web::EventCall& call) {
+Result<EventApi::Append> EventApi::parse_snapshot(const EventCall& call) {
   Append out{call.topic, call.key};
   simdjson::dom::parser parser;
   simdjson::dom::element body;
@@ -194,7 +190,35 @@ Result<EventApi::Append> EventApi::parse_snapshot(const web::EventCall& call) {
   return out;
 }
 
-void EventApi::call(web::EventCall call, Done done) {
+void EventApi::add_routes(service::RouteTable& routes) {
+  using service::Permission;
+  const auto handle = [this](service::Request r, Done done) {
+    if (r.names.size() != 2 || r.names[1].size() > kEntityKeyBytesMax)
+      return done(
+          error_reply(404, "not_found",
+                      "the path is /v1/events/TOPIC/KEY or /v1/events/TOPIC/KEY/snapshot; a / in the key is %2F"));
+    EventCall c{r.method == "POST", std::ranges::count(r.path, '/') == 5, r.names[0], r.names[1], {}, {},
+                std::move(r.body)};
+    if (!number_in(r.query, "after", c.after) || !number_in(r.query, "limit", c.limit))
+      return done(error_reply(wrong("'after' and 'limit' must be whole numbers")));
+    call(std::move(c), std::move(done));
+  };
+  for (const char* path : {"/v1/events/TOPIC/KEY", "/v1/events/TOPIC/KEY/snapshot", "/v1/events/*"}) {
+    routes.add({"GET", path, Permission::read, handle});
+    routes.add({"POST", path, Permission::write, handle});
+  }
+  routes.add(
+      {"DELETE", "/v1/events/*", Permission::read, [](const service::Request&, const Done& done) {
+         done(error_reply(405, "invalid_request", "events are appended with POST and read with GET; none is removed"));
+       }});
+}
+
+void EventApi::stop(std::function<void()> done) {
+  client_.stop();
+  done();
+}
+
+void EventApi::call(EventCall call, Done done) {
   if (call.write) {
     auto parsed = call.snapshot ? parse_snapshot(call) : parse_append(call);
     if (!parsed) return done(error_reply(parsed.error()));
@@ -243,16 +267,16 @@ void EventApi::store_snapshot(Append snapshot, const Done& done) {
   });
 }
 
-void EventApi::read(const web::EventCall& call, const Done& done) {
+void EventApi::read(const EventCall& call, const Done& done) {
   wire::WeirEventsRequest request = request_for(call.topic, call.key);
   request.after = call.after.value_or(-1);
   request.max_events = static_cast<int32_t>(call.limit.value_or(kPageEvents));
   client_.call(std::move(request), [done](Result<wire::WeirEventsResponse> r) {
-    done(r ? web::JsonReply{200, "{" + page_text(*r) + "}\n"} : error_reply(r.error()));
+    done(r ? service::Reply{200, "{" + page_text(*r) + "}\n"} : error_reply(r.error()));
   });
 }
 
-void EventApi::read_with_snapshot(const web::EventCall& call, const Done& done) {
+void EventApi::read_with_snapshot(const EventCall& call, const Done& done) {
   wire::WeirEventsRequest newest = request_for(snapshot_topic(call.topic), call.key);
   newest.max_events = 1;
   newest.newest = true;
@@ -278,4 +302,4 @@ void EventApi::read_with_snapshot(const web::EventCall& call, const Done& done) 
   });
 }
 
-}  // namespace weir::main
+}  // namespace weir::broker

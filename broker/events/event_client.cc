@@ -4,7 +4,7 @@
 #include "broker/event_service.h"
 #include "replication/call.h"
 
-namespace weir::main {
+namespace weir::broker {
 namespace {
 
 constexpr Duration kGiveUpAfter = std::chrono::seconds(10);
@@ -68,4 +68,4 @@ void EventClient::answered(const std::shared_ptr<Call>& call, Result<wire::WeirE
   call->done(std::move(response));
 }
 
-}  // namespace weir::main
+}  // namespace weir::broker

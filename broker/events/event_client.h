@@ -6,7 +6,7 @@
 #include "base/wire/messages/weir_events.h"
 #include "broker/services.h"
 
-namespace weir::main {
+namespace weir::broker {
 
 /// Sends requests for events to the leader of their partition, which may be this node, and follows it when it changes.
 /// Lives on the shard's thread.
@@ -31,4 +31,4 @@ class EventClient {
   std::set<std::shared_ptr<Call>> calls_;
 };
 
-}  // namespace weir::main
+}  // namespace weir::broker

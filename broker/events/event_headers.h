@@ -4,7 +4,7 @@
 
 #include "base/wire/record_batch.h"
 
-namespace weir::main {
+namespace weir::broker {
 
 /// Events are records in the binary mode of CloudEvents, so that any library for these reads them.
 /// https://github.com/cloudevents/spec/blob/v1.0.2/cloudevents/bindings/kafka-protocol-binding.md
@@ -20,4 +20,4 @@ inline std::optional<std::string_view> header_of(const wire::RecordView& record,
   return std::nullopt;
 }
 
-}  // namespace weir::main
+}  // namespace weir::broker

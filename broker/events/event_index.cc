@@ -4,7 +4,7 @@
 
 #include "base/util/check.h"
 
-namespace weir::main {
+namespace weir::broker {
 namespace {
 
 constexpr size_t kEntityBytes = 80;  // of the map's node and the list
@@ -62,4 +62,4 @@ EventIndex::Page EventIndex::find(Hash entity, Offset after, size_t count, bool 
   return out;
 }
 
-}  // namespace weir::main
+}  // namespace weir::broker

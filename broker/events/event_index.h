@@ -5,7 +5,7 @@
 
 #include "base/util/types.h"
 
-namespace weir::main {
+namespace weir::broker {
 
 /// Where the events of each entity lie in one partition, and which ids they have, as hashes with a seed of this
 /// process. Pure: the rules for appending are here, the log is elsewhere.
@@ -55,4 +55,4 @@ class EventIndex {
   size_t bytes_ = 0;
 };
 
-}  // namespace weir::main
+}  // namespace weir::broker

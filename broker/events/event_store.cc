@@ -14,7 +14,7 @@
 #include "broker/events/event_headers.h"
 #include "broker/events/event_index.h"
 
-namespace weir::main {
+namespace weir::broker {
 namespace {
 
 constexpr size_t kScanBytes = 256 << 10;   // of the log, in a turn
@@ -296,12 +296,15 @@ EventStore::EventStore(broker::Services& node, EventStoreOptions options)
     : node_(node), options_(options), seed_(node.runtime.random().next()) {
   node_.events = this;
 }
-EventStore::~EventStore() { stop(); }
+EventStore::~EventStore() {
+  EventStore::stop([] {});
+}
 
-void EventStore::stop() {
-  if (std::exchange(stopped_, true)) return;
+void EventStore::stop(std::function<void()> done) {
+  stopped_ = true;
   node_.events = nullptr;
   for (auto& [tp, part] : std::exchange(parts_, {})) part->close(Error(ErrorCode::broker_not_available));
+  done();
 }
 
 std::shared_ptr<EventStore::Part> EventStore::part(const wire::WeirEventsRequest& request) {
@@ -347,4 +350,4 @@ bool EventStore::make_room() {
   return true;
 }
 
-}  // namespace weir::main
+}  // namespace weir::broker

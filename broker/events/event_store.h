@@ -2,11 +2,12 @@
 #include <map>
 #include <memory>
 
+#include "base/service/service.h"
 #include "base/util/topic_partition.h"
 #include "broker/event_service.h"
 #include "broker/services.h"
 
-namespace weir::main {
+namespace weir::broker {
 
 struct EventStoreOptions {
   size_t index_bytes_max = 256 << 20;  // of all partitions together
@@ -19,7 +20,7 @@ struct EventStoreOptions {
 /// come between, whoever writes it. For this it keeps an index of the partition in memory (event_index.h), which it
 /// reads from the log at the first request, up to the log's end. The decision counts only if the batch is committed: a
 /// deposed leader that decides on an old state cannot commit it.
-class EventStore final : public broker::EventService {
+class EventStore final : public EventService, public service::Service {
  public:
   explicit EventStore(broker::Services& node, EventStoreOptions options = {});
   ~EventStore() override;
@@ -28,7 +29,7 @@ class EventStore final : public broker::EventService {
   /// follower, coordinator_load_in_progress and other retriable ones; limit_reached, if the index does not fit into
   /// memory; those of an append, such as message_too_large.
   void handle(wire::WeirEventsRequest request, Reply reply) override;
-  void stop();
+  void stop(std::function<void()> done) override;
 
  private:
   class Part;
@@ -46,4 +47,4 @@ class EventStore final : public broker::EventService {
   bool stopped_ = false;
 };
 
-}  // namespace weir::main
+}  // namespace weir::broker

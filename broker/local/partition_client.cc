@@ -11,7 +11,7 @@
 #include "base/wire/messages/produce.h"
 #include "replication/call.h"
 
-namespace weir::main {
+namespace weir::broker {
 namespace {
 
 using replication::Lane;
@@ -28,7 +28,7 @@ bool may_retry(ErrorCode code) {
          code == ErrorCode::unknown_topic_id;
 }
 
-Offset readable_end(const replication::Partition& partition, const ReadTarget& target) {
+Offset readable_end(const replication::Partition& partition, const service::ReadTarget& target) {
   return target.read_committed ? partition.last_stable_offset() : partition.high_watermark();
 }
 
@@ -189,7 +189,7 @@ void PartitionClient::after(Duration delay, std::function<void()> task) {
   node_.runtime.arm_in(**slot, delay);
 }
 
-PartitionClient::PartitionClient(broker::Services& node, PartitionClientOptions options)
+PartitionClient::PartitionClient(broker::Services& node, service::PartitionsOptions options)
     : node_(node),
       options_(options),
       shared_(node.runtime, [this](const Target& target, Offset from, size_t bytes_max, auto done) {
@@ -309,9 +309,8 @@ void PartitionClient::read_local(const std::shared_ptr<Read>& r, replication::Pa
                        std::move(on_read));
 }
 
-PartitionClient::Stored PartitionClient::locate(const Target& target, Offset from, Offset up_to,
-                                                size_t bytes_max) const {
-  Stored out;
+service::StoredParts PartitionClient::locate(const Target& target, Offset from, Offset up_to, size_t bytes_max) const {
+  service::StoredParts out;
   auto topic = find(target);
   replication::Partition* partition = topic ? node_.replicas.find(target.tp) : nullptr;
   if (!partition || !partition->leads() || partition->topic_id() != (*topic)->id) return out;
@@ -327,6 +326,27 @@ PartitionClient::Stored PartitionClient::locate(const Target& target, Offset fro
     out.parts.push_back(std::move(*part));
   }
   return out;
+}
+
+Result<service::Bounds> PartitionClient::led(const Target& target) const {
+  const replication::Partition* partition = node_.replicas.find(target.tp);
+  if (!partition || !partition->leads() || partition->topic_id() != target.topic_id)
+    return ErrorCode::not_leader_or_follower;
+  return Bounds{partition->log_start_offset(), readable_end(*partition, target)};
+}
+
+Subscription PartitionClient::watch(const TopicPartition& tp, std::function<void()> moved) {
+  struct Watch final : replication::PartitionWatcher {
+    void on_partition_moved() override {
+      const auto kept = call;  // it may end the subscription
+      kept();
+    }
+    std::function<void()> call;
+  };
+  auto watch = std::make_shared<Watch>();
+  watch->call = std::move(moved);
+  node_.replicas.find(tp)->watch(*watch);
+  return watch;
 }
 
 void PartitionClient::retry_read(const std::shared_ptr<Read>& r) {
@@ -387,4 +407,4 @@ void PartitionClient::finish_append(const std::shared_ptr<Append>& a, Result<Off
   after(kRetry, [this, a] { start_append(a); });
 }
 
-}  // namespace weir::main
+}  // namespace weir::broker

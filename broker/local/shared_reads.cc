@@ -4,7 +4,7 @@
 
 #include "base/wire/record_batch.h"
 
-namespace weir::main {
+namespace weir::broker {
 namespace {
 
 constexpr size_t kStepBytes = 1 << 20;  // read at once: checking them takes a fraction of a millisecond
@@ -45,7 +45,7 @@ void SharedReads::close() {
   waiting_.clear();
 }
 
-void SharedReads::read(const ReadTarget& target, Offset from, size_t bytes_max, Done done) {
+void SharedReads::read(const service::ReadTarget& target, Offset from, size_t bytes_max, Done done) {
   if (!*alive_) return;
   Log& log = logs_[target];
   if (auto was = log.resting.find(from); was != log.resting.end()) log.resting.erase(was);
@@ -78,12 +78,12 @@ void SharedReads::begin_next() {
     began_ = false;
     begin_next();
   });
-  read_(next.target, next.from, next.bytes, [this, alive = alive_, next](Result<ReadBatches> result) {
+  read_(next.target, next.from, next.bytes, [this, alive = alive_, next](Result<service::ReadBatches> result) {
     if (*alive) on_read(next.target, next.from, std::move(result));
   });
 }
 
-void SharedReads::on_read(const ReadTarget& target, Offset from, Result<ReadBatches> result) {
+void SharedReads::on_read(const service::ReadTarget& target, Offset from, Result<service::ReadBatches> result) {
   Log& log = logs_[target];
   const std::vector<ReaderPtr> readers = std::move(log.reads.extract(from).mapped());
   const auto alive = alive_;  // a reader may end all this
@@ -103,7 +103,7 @@ void SharedReads::on_read(const ReadTarget& target, Offset from, Result<ReadBatc
   // A name alone may soon belong to another topic, with other records at the same offsets.
   const bool needed_later = !target.topic_id.is_zero() && others_follow(log, part.end);
   if (needed_later || readers.size() > 1)
-    for (const Buffer& b : part.buffers) part.shared.push_back(processor::SharedRecords::of(b));
+    for (const Buffer& b : part.buffers) part.shared.push_back(service::SharedRecords::of(b));
   part.shared.resize(part.buffers.size());
   if (needed_later) keep(target, log, from, part);
   for (const ReaderPtr& r : readers) {
@@ -141,7 +141,7 @@ void SharedReads::take(const ReaderPtr& reader, Log& log, const Part& part) {
   reader->done(std::move(reader->got));
 }
 
-void SharedReads::keep(const ReadTarget& target, Log& log, Offset from, Part part) {
+void SharedReads::keep(const service::ReadTarget& target, Log& log, Offset from, Part part) {
   const size_t bytes = chain_size(part.buffers);
   kept_bytes_ += bytes;
   kept_.push_back({target, from, bytes, runtime_.now()});
@@ -168,4 +168,4 @@ void SharedReads::clean_up() {
   if (!kept_.empty() || more) runtime_.arm_in(timer_, kKeepFor);
 }
 
-}  // namespace weir::main
+}  // namespace weir::broker

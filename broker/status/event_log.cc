@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace weir::web {
+namespace weir::broker {
 namespace {
 
 constexpr size_t kTopicsNamed = 3;
@@ -22,18 +22,19 @@ std::string list_of(const std::set<std::string>& topics) {
 
 }  // namespace
 
-void EventLog::add(EventView event) {
+void EventLog::add(service::EventView event) {
   event.seq = next_seq_++;
   single_.push_back(std::move(event));
   if (single_.size() > kept_max_) single_.pop_front();
 }
 
-void EventLog::add_partition(WallMillis now, EventKind kind, const std::string& change, const TopicPartition& tp) {
+void EventLog::add_partition(WallMillis now, service::EventKind kind, const std::string& change,
+                             const TopicPartition& tp) {
   auto open = std::find_if(shared_.rbegin(), shared_.rend(), [&](const Shared& s) {
     return s.view.kind == kind && s.change == change && now - s.view.time_ms < kJoinMs;
   });
   if (open == shared_.rend()) {
-    EventView view{.seq = next_seq_++, .time_ms = now, .kind = kind};
+    service::EventView view{.seq = next_seq_++, .time_ms = now, .kind = kind};
     view.text = tp.topic + "-" + std::to_string(tp.partition) + ": " + change;
     view.topic = tp.topic;
     view.partition = tp.partition;
@@ -48,11 +49,12 @@ void EventLog::add_partition(WallMillis now, EventKind kind, const std::string& 
   open->view.text = std::to_string(open->partitions) + " partitions of " + list_of(open->topics) + ": " + change;
 }
 
-std::vector<EventView> EventLog::events() const {
-  std::vector<EventView> out(single_.begin(), single_.end());
+std::vector<service::EventView> EventLog::events() const {
+  std::vector<service::EventView> out(single_.begin(), single_.end());
   for (const auto& s : shared_) out.push_back(s.view);
-  std::sort(out.begin(), out.end(), [](const EventView& a, const EventView& b) { return a.seq < b.seq; });
+  std::sort(out.begin(), out.end(),
+            [](const service::EventView& a, const service::EventView& b) { return a.seq < b.seq; });
   return out;
 }
 
-}  // namespace weir::web
+}  // namespace weir::broker

@@ -5,11 +5,11 @@
 #include "base/io/runtime.h"
 #include "base/wire/record_batch.h"
 
-namespace weir::main {
+namespace weir::broker {
 namespace {
 
 /// The offset that the group reads next: its committed offset, or the log start if that is higher.
-std::optional<std::pair<TopicPartition, Offset>> position_of(const web::GroupOffsetView& o,
+std::optional<std::pair<TopicPartition, Offset>> position_of(const service::GroupOffsetView& o,
                                                              const std::map<TopicPartition, Offset>& log_starts) {
   if (!o.committed || o.lag.value_or(0) == 0) return std::nullopt;
   TopicPartition tp{o.topic, o.partition};
@@ -35,15 +35,15 @@ std::optional<WallMillis> timestamp_at(const BufferChain& buffers, Offset offset
 }
 
 struct LagTimes::Filling {
-  web::GroupsView view;
+  service::GroupsView view;
   std::map<TopicPartition, Offset> log_starts;
-  std::function<void(web::GroupsView)> done;
+  std::function<void(service::GroupsView)> done;
   std::unique_ptr<io::Timer> late;
   size_t open = 0;
 };
 
-void LagTimes::fill(web::GroupsView view, std::map<TopicPartition, Offset> log_starts,
-                    std::function<void(web::GroupsView)> done) {
+void LagTimes::fill(service::GroupsView view, std::map<TopicPartition, Offset> log_starts,
+                    std::function<void(service::GroupsView)> done) {
   std::set<Position> all;
   for (const auto& group : view.groups) {
     for (const auto& o : group.offsets) {
@@ -78,14 +78,14 @@ void LagTimes::fill(web::GroupsView view, std::map<TopicPartition, Offset> log_s
 
 void LagTimes::read(const Position& at, std::function<void()> done) {
   reading_.insert(at);
-  partitions_.read(at.first, at.second, 1, [this, at, done = std::move(done)](Result<PartitionClient::Batches> r) {
+  partitions_.read(at.first, at.second, 1, [this, at, done = std::move(done)](Result<service::ReadBatches> r) {
     reading_.erase(at);
     if (auto time = r ? timestamp_at(r->buffers, at.second) : std::nullopt) known_[at] = *time;
     done();
   });
 }
 
-void LagTimes::apply(web::GroupsView& view, const std::map<TopicPartition, Offset>& log_starts) {
+void LagTimes::apply(service::GroupsView& view, const std::map<TopicPartition, Offset>& log_starts) {
   for (auto& group : view.groups) {
     for (auto& o : group.offsets) {
       if (o.committed && o.lag == 0) o.lag_ms = 0;
@@ -98,4 +98,4 @@ void LagTimes::apply(web::GroupsView& view, const std::map<TopicPartition, Offse
   }
 }
 
-}  // namespace weir::main
+}  // namespace weir::broker

@@ -8,7 +8,7 @@
 #include "broker/log_dir.h"
 #include "broker/status/process_usage.h"
 
-namespace weir::main {
+namespace weir::broker {
 namespace {
 
 using metrics::Exposition;
@@ -100,11 +100,11 @@ void add_quorum(Exposition& out, broker::Services& s) {
   out.add(Metric::fenced_nodes, fenced);
 }
 
-void add_groups(Exposition& out, const web::GroupsView& groups, BrokerId self) {
-  for (const web::GroupView& g : groups.groups) {
+void add_groups(Exposition& out, const service::GroupsView& groups, BrokerId self) {
+  for (const service::GroupView& g : groups.groups) {
     if (g.coordinator != self) continue;
     out.add(Metric::group_members, static_cast<int64_t>(g.members.size()), {g.group_id});
-    for (const web::GroupOffsetView& o : g.offsets) {
+    for (const service::GroupOffsetView& o : g.offsets) {
       const std::string number = std::to_string(o.partition);
       const Exposition::Labels labels = {g.group_id, o.topic, number};
       if (o.lag) out.add(Metric::group_lag, *o.lag, labels);
@@ -113,8 +113,8 @@ void add_groups(Exposition& out, const web::GroupsView& groups, BrokerId self) {
   }
 }
 
-void add_jobs(Exposition& out, const web::JobsView& jobs, BrokerId self) {
-  for (const web::JobView& job : jobs.jobs) {
+void add_jobs(Exposition& out, const service::JobsView& jobs, BrokerId self) {
+  for (const service::JobView& job : jobs.jobs) {
     if (job.node != self) continue;
     out.add(Metric::job_state, int64_t{1}, {job.name, job.state});
     auto add = [&](Metric metric, const std::optional<int64_t>& value) {
@@ -133,28 +133,10 @@ void add_jobs(Exposition& out, const web::JobsView& jobs, BrokerId self) {
   }
 }
 
-void add_series(Exposition& out, const processor::SeriesUsage& series) {
-  out.add(Metric::series, static_cast<int64_t>(series.series));
-  out.add(Metric::series_memory, static_cast<int64_t>(series.bytes));
-  for (size_t i = 0; i < series.samples.size(); ++i)
-    out.add(Metric::samples, static_cast<int64_t>(series.samples[i]), {processor::kSampleOutcomes[i]});
-}
-
-void add_alerts(Exposition& out, const AlertFigures& alerts) {
-  if (!alerts.evaluates) return;
-  out.add(Metric::alerts, alerts.pending, {"pending"});
-  out.add(Metric::alerts, alerts.firing, {"firing"});
-  out.add(Metric::broken_rules, alerts.broken_rules);
-  for (const auto& [receiver, count] : alerts.notifications) {
-    out.add(Metric::notifications, count.delivered, {receiver, "delivered"});
-    out.add(Metric::notifications, count.failed, {receiver, "failed"});
-  }
-}
-
 }  // namespace
 
-std::string node_metrics(broker::Node& node, const web::GroupsView& groups, const web::JobsView& jobs,
-                         const processor::SeriesUsage& series, const AlertFigures& alerts, MonoTime started) {
+Exposition node_metrics(broker::Node& node, const service::GroupsView& groups, const service::JobsView& jobs,
+                        MonoTime started) {
   Exposition out;
   add_process(out, node, started);
   add_clients(out, node);
@@ -163,9 +145,7 @@ std::string node_metrics(broker::Node& node, const web::GroupsView& groups, cons
   add_quorum(out, node.services());
   add_groups(out, groups, node.services().node_id());
   add_jobs(out, jobs, node.services().node_id());
-  add_series(out, series);
-  add_alerts(out, alerts);
-  return out.text();
+  return out;
 }
 
-}  // namespace weir::main
+}  // namespace weir::broker

@@ -6,19 +6,14 @@
 
 #include "base/util/diag.h"
 #include "base/util/version.h"
-#include "broker/events/event_api.h"
 #include "broker/group/group_coordinator.h"
 #include "broker/log_dir.h"
 #include "broker/status/node_metrics.h"
 #include "broker/status/process_usage.h"
 #include "broker/topic_settings.h"
-#include "processor/host/job_host.h"
-#include "processor/monitor/host/alert_host.h"
-#include "processor/monitor/host/monitoring.h"
-#include "processor/monitor/host/query_api.h"
 #include "replication/call.h"
 
-namespace weir::main {
+namespace weir::broker {
 namespace {
 
 constexpr Duration kGatherTimeout = std::chrono::milliseconds(400);
@@ -31,73 +26,47 @@ std::string name_of(BrokerId id) { return id == kNoBroker ? "none" : std::to_str
 
 }  // namespace
 
-WebBackend::WebBackend(io::Runtime& runtime, broker::Node& node, JobHost& jobs)
-    : runtime_(runtime), node_(node), jobs_(jobs), started_(runtime.now()), lag_times_(node.services()) {
+NodeStatus::NodeStatus(io::Runtime& runtime, Node& node, const service::ServiceList& services)
+    : runtime_(runtime), node_(node), services_(services), started_(runtime.now()), lag_times_(node.services()) {
   node_.services().quorum.add_listener(*this);
   node_.services().node_view = [this] { return local_state(); };
 }
 
-void WebBackend::set_ready() {
+void NodeStatus::set_ready() {
   ready_ = true;
   BrokerId id = node_.services().node_id();
-  event(web::EventKind::node_up, fmt::format("node {} has started", id), {}, {}, id);
+  event(service::EventKind::node_up, fmt::format("node {} has started", id), {}, {}, id);
   runtime_.arm_in(jobs_timer_, kJobsTick);
 }
 
-bool WebBackend::takes(web::CommandKind kind) const {
-  using web::CommandKind;
-  return kind == CommandKind::pause_job || kind == CommandKind::resume_job || kind == CommandKind::drop_job;
+service::JobsView NodeStatus::jobs_view() {
+  service::JobsView view{.time_ms = runtime_.wall_now()};
+  for (service::Service* service : services_) service->add_jobs(view);
+  return view;
 }
 
-void WebBackend::command(web::Command command, std::function<void(Result<std::string>)> done) {
-  runtime_.post([this, command = std::move(command), done = std::move(done)]() mutable {
-    WEIR_INFO("{} of job {} over HTTP ({})",
-              command.kind == web::CommandKind::pause_job    ? "pause"
-              : command.kind == web::CommandKind::resume_job ? "resume"
-                                                             : "drop",
-              command.name, command.principal);
-    jobs_.command(command, std::move(done));
+void NodeStatus::set_series_sink(std::shared_ptr<service::SeriesSink> sink) {
+  runtime_.post([this, sink = std::move(sink)] {
+    for (service::Service* service : services_) service->set_series_sink(sink);
   });
 }
 
-void WebBackend::push_metrics(web::MetricPush push, std::function<void(Result<size_t>)> done) {
-  monitoring_->intake().push(std::move(push), std::move(done));
-}
-
-void WebBackend::prometheus(web::PromRequest request, std::function<void(Result<std::string>)> done) {
-  queries_->handle(std::move(request), std::move(done));
-}
-
-void WebBackend::events(web::EventCall call, std::function<void(web::JsonReply)> done) {
-  event_api_->call(std::move(call), std::move(done));
-}
-
-void WebBackend::alerts(web::AlertCall call, std::function<void(web::JsonReply)> done) {
-  alerts_->call({std::move(call.method), std::move(call.path), std::move(call.name), std::move(call.body)},
-                [done = std::move(done)](processor::alert::ApiReply reply) {
-                  done({reply.status, std::move(reply.json)});
-                });
-}
-
-void WebBackend::set_series_sink(std::shared_ptr<web::SeriesSink> sink) {
-  runtime_.post([this, sink = std::move(sink)] { jobs_.set_series_sink(sink); });
-}
-
-void WebBackend::poll_cluster(web::ViewCallback<web::ClusterView> done) {
+void NodeStatus::poll_cluster(service::ViewCallback<service::ClusterView> done) {
   runtime_.post([this, done = std::move(done)] {
     gather([this, done] {
-      done(std::shared_ptr<const web::ClusterView>(std::make_shared<web::ClusterView>(cluster_view())));
+      done(std::shared_ptr<const service::ClusterView>(std::make_shared<service::ClusterView>(cluster_view())));
     });
   });
 }
 
-void WebBackend::poll_groups(web::ViewCallback<web::GroupsView> done) {
+void NodeStatus::poll_groups(service::ViewCallback<service::GroupsView> done) {
   runtime_.post([this, done = std::move(done)] {
-    look_at_groups([done](web::GroupsView view) { done(std::make_shared<const web::GroupsView>(std::move(view))); });
+    look_at_groups(
+        [done](service::GroupsView view) { done(std::make_shared<const service::GroupsView>(std::move(view))); });
   });
 }
 
-void WebBackend::look_at_groups(std::function<void(web::GroupsView)> done) {
+void NodeStatus::look_at_groups(std::function<void(service::GroupsView)> done) {
   gather([this, done = std::move(done)] {
     std::map<TopicPartition, Offset> log_starts;
     for (const auto& [id, heard] : states_) {
@@ -109,23 +78,25 @@ void WebBackend::look_at_groups(std::function<void(web::GroupsView)> done) {
   });
 }
 
-void WebBackend::poll_jobs(web::ViewCallback<web::JobsView> done) {
+void NodeStatus::poll_jobs(service::ViewCallback<service::JobsView> done) {
   runtime_.post([this, done = std::move(done)] {
-    done(std::shared_ptr<const web::JobsView>(std::make_shared<web::JobsView>(jobs_.view())));
+    done(std::shared_ptr<const service::JobsView>(std::make_shared<service::JobsView>(jobs_view())));
   });
 }
 
-void WebBackend::metrics(std::function<void(std::string)> done) {
+void NodeStatus::metrics(std::function<void(std::string)> done) {
   runtime_.post([this, done = std::move(done)] {
-    auto page = [this, done](const web::GroupsView& groups) {
-      done(node_metrics(node_, groups, jobs_.view(), monitoring_->monitor().usage(), alerts_->figures(), started_));
+    auto page = [this, done](const service::GroupsView& groups) {
+      metrics::Exposition out = node_metrics(node_, groups, jobs_view(), started_);
+      for (service::Service* service : services_) service->add_metrics(out);
+      done(out.text());
     };
     // Only the lag of groups depends on what other nodes know.
     node_.services().groups.view().empty() ? page({}) : look_at_groups(page);
   });
 }
 
-void WebBackend::on_metadata(const replication::ImagePtr& image, const replication::MetadataDelta&) {
+void NodeStatus::on_metadata(const replication::ImagePtr& image, const replication::MetadataDelta&) {
   if (image_ && ready_) note_changes(*image_, *image);
   image_ = image;
   if (image->controller != kNoBroker)
@@ -134,17 +105,17 @@ void WebBackend::on_metadata(const replication::ImagePtr& image, const replicati
     leaderless_since_ = runtime_.now();
 }
 
-void WebBackend::event(web::EventKind kind, std::string text, std::optional<std::string> topic,
+void NodeStatus::event(service::EventKind kind, std::string text, std::optional<std::string> topic,
                        std::optional<PartitionId> partition, std::optional<BrokerId> node) {
-  web::EventView e{.time_ms = runtime_.wall_now(), .kind = kind, .text = std::move(text)};
+  service::EventView e{.time_ms = runtime_.wall_now(), .kind = kind, .text = std::move(text)};
   e.topic = std::move(topic);
   e.partition = partition;
   e.node = node;
   events_.add(std::move(e));
 }
 
-void WebBackend::note_changes(const replication::MetadataImage& before, const replication::MetadataImage& after) {
-  using web::EventKind;
+void NodeStatus::note_changes(const replication::MetadataImage& before, const replication::MetadataImage& after) {
+  using service::EventKind;
   for (const auto& [id, broker] : after.brokers) {
     const auto* old = before.broker(id);
     bool was = old && !old->fenced, is = !broker->fenced;
@@ -178,9 +149,9 @@ void WebBackend::note_changes(const replication::MetadataImage& before, const re
   }
 }
 
-void WebBackend::note_partition(const TopicPartition& tp, const replication::PartitionImage& was,
+void NodeStatus::note_partition(const TopicPartition& tp, const replication::PartitionImage& was,
                                 const replication::PartitionImage& is) {
-  using web::EventKind;
+  using service::EventKind;
   WallMillis now = runtime_.wall_now();
   if (was.leader != is.leader) {
     events_.add_partition(now, EventKind::leader_change,
@@ -195,42 +166,42 @@ void WebBackend::note_partition(const TopicPartition& tp, const replication::Par
   }
 }
 
-void WebBackend::note_damages(BrokerId node, const NodeState& state) {
+void NodeStatus::note_damages(BrokerId node, const NodeState& state) {
   for (const auto& p : state.partitions) {
     const TopicPartition tp{p.topic, p.partition};
     if (p.damages == 0 && !damages_.contains({node, tp})) continue;
     const int32_t told = std::exchange(damages_[{node, tp}], p.damages);
     if (p.damages <= told) continue;  // fewer: the node was started again
-    events_.add_partition(runtime_.wall_now(), web::EventKind::replica_damaged,
+    events_.add_partition(runtime_.wall_now(), service::EventKind::replica_damaged,
                           fmt::format("records were damaged on the disk of node {}", node), tp);
   }
 }
 
-void WebBackend::note_jobs() {
+void NodeStatus::note_jobs() {
   runtime_.arm_in(jobs_timer_, kJobsTick);
-  web::JobsView view = jobs_.view();
+  service::JobsView view = jobs_view();
   std::map<std::string, std::string> states;
-  for (const web::JobView& job : view.jobs) {
+  for (const service::JobView& job : view.jobs) {
     states[job.name] = job.state;
     auto known = job_states_.find(job.name);
     if (known == job_states_.end()) {
       if (view.time_ms - job.created_ms.value_or(0) < kJobIsNewMs)
-        event(web::EventKind::job_state, fmt::format("job {} was created", job.name));
+        event(service::EventKind::job_state, fmt::format("job {} was created", job.name));
       if (job.state != "failed") continue;
     } else if (known->second == job.state || job.state == "starting") {
       continue;
     }
-    event(web::EventKind::job_state,
+    event(service::EventKind::job_state,
           job.state == "failed" ? fmt::format("job {} has failed: {}", job.name, job.error.value_or("no reason given"))
                                 : fmt::format("job {} is {}", job.name, job.state));
   }
   for (const auto& [name, state] : job_states_) {
-    if (!states.contains(name)) event(web::EventKind::job_state, fmt::format("job {} was dropped", name));
+    if (!states.contains(name)) event(service::EventKind::job_state, fmt::format("job {} was dropped", name));
   }
   job_states_ = std::move(states);
 }
 
-WebBackend::NodeState WebBackend::local_state() {
+NodeStatus::NodeState NodeStatus::local_state() {
   broker::Services& s = node_.services();
   MonoTime now = runtime_.now();
   if (int64_t now_ms = now.ns / 1'000'000; counters_.is_due(now_ms)) {
@@ -321,7 +292,7 @@ WebBackend::NodeState WebBackend::local_state() {
   return v;
 }
 
-void WebBackend::gather(std::function<void()> then) {
+void NodeStatus::gather(std::function<void()> then) {
   waiting_.push_back(std::move(then));
   if (waiting_.size() > 1) return;  // the responses are on their way
   broker::Services& s = node_.services();
@@ -330,7 +301,7 @@ void WebBackend::gather(std::function<void()> then) {
   gathered_at_ = now;
   states_[s.node_id()] = {local_state(), now};
   note_damages(s.node_id(), states_[s.node_id()].state);
-  const std::map<BrokerId, web::NodeView> nodes = known_nodes();
+  const std::map<BrokerId, service::NodeView> nodes = known_nodes();
   std::erase_if(contacts_, [&](const auto& e) { return !nodes.contains(e.first) || !nodes.at(e.first).alive; });
   answers_due_ = 1;
   for (const auto& [id, node] : nodes) {
@@ -341,7 +312,7 @@ void WebBackend::gather(std::function<void()> then) {
   gathered();
 }
 
-void WebBackend::ask(BrokerId id, bool wait, Duration timeout) {
+void NodeStatus::ask(BrokerId id, bool wait, Duration timeout) {
   contacts_[id].asked = true;
   if (wait) ++answers_due_;
   replication::call<NodeState>(node_.services().peers, id, replication::Lane::view, wire::WeirNodeViewRequest{}, 0,
@@ -361,22 +332,22 @@ void WebBackend::ask(BrokerId id, bool wait, Duration timeout) {
                                });
 }
 
-void WebBackend::gathered() {
+void NodeStatus::gathered() {
   if (--answers_due_ > 0) return;
   MonoTime now = runtime_.now();
   std::erase_if(states_, [&](const auto& e) { return now - e.second.at > kStateKept; });
   for (auto& then : std::exchange(waiting_, {})) then();
 }
 
-std::optional<int64_t> WebBackend::silent_ms(BrokerId id) {
+std::optional<int64_t> NodeStatus::silent_ms(BrokerId id) {
   auto contact = contacts_.find(id);
   if (contact == contacts_.end() || !contact->second.silent_since) return std::nullopt;
   return (runtime_.now() - *contact->second.silent_since).count() / 1'000'000;
 }
 
-void WebBackend::add_partition(web::ClusterView& view, const std::string& topic, size_t index,
+void NodeStatus::add_partition(service::ClusterView& view, const std::string& topic, size_t index,
                                const replication::PartitionImage& image, const AllSaid& all) {
-  web::PartitionView out;
+  service::PartitionView out;
   out.topic = topic;
   out.partition = static_cast<PartitionId>(index);
   if (image.leader != kNoBroker) out.leader = image.leader;
@@ -402,7 +373,7 @@ void WebBackend::add_partition(web::ClusterView& view, const std::string& topic,
     if (leader->records_in_rate >= 0) out.records_in_rate = leader->records_in_rate;
   }
   for (BrokerId id : image.replicas) {
-    web::ReplicaView r;
+    service::ReplicaView r;
     r.broker = id;
     r.in_sync = image.in_sync(id);
     if (const auto* p = of(id)) r.log_end = id == image.leader ? p->log_end : p->durable;
@@ -419,13 +390,13 @@ void WebBackend::add_partition(web::ClusterView& view, const std::string& topic,
   view.partitions.push_back(std::move(out));
 }
 
-const std::vector<web::TopicView>& WebBackend::topics() {
+const std::vector<service::TopicView>& NodeStatus::topics() {
   const replication::ImagePtr& image = node_.services().replicas.image();
   if (topics_of_ == image) return topics_;
   topics_of_ = image;
   topics_.clear();
   for (const auto& [name, topic] : image->topics) {
-    web::TopicView t;
+    service::TopicView t;
     t.name = name;
     t.topic_id = topic->id.to_string();
     t.internal = name.starts_with("__");
@@ -442,11 +413,11 @@ const std::vector<web::TopicView>& WebBackend::topics() {
   return topics_;
 }
 
-std::map<BrokerId, web::NodeView> WebBackend::known_nodes() {
+std::map<BrokerId, service::NodeView> NodeStatus::known_nodes() {
   broker::Services& s = node_.services();
-  std::map<BrokerId, web::NodeView> nodes;
+  std::map<BrokerId, service::NodeView> nodes;
   for (const auto& [id, broker] : s.image().brokers) {
-    web::NodeView& n = nodes[id];
+    service::NodeView& n = nodes[id];
     if (!broker->listeners.empty())
       n.host = broker->listeners[0].endpoint.host, n.port = broker->listeners[0].endpoint.port;
     n.rack = broker->rack;
@@ -457,7 +428,7 @@ std::map<BrokerId, web::NodeView> WebBackend::known_nodes() {
   const std::vector<replication::VoterProblem> problems = s.quorum.view().voter_problems;
   for (const replication::Voter& voter : voters.all()) {
     const auto [entry, only_controller] = nodes.try_emplace(voter.id);
-    web::NodeView& n = entry->second;
+    service::NodeView& n = entry->second;
     n.voter = true;
     if (!only_controller) continue;
     n.broker = false;
@@ -469,10 +440,10 @@ std::map<BrokerId, web::NodeView> WebBackend::known_nodes() {
   return nodes;
 }
 
-web::ClusterView WebBackend::cluster_view() {
+service::ClusterView NodeStatus::cluster_view() {
   broker::Services& s = node_.services();
   const replication::MetadataImage& image = s.image();
-  web::ClusterView v;
+  service::ClusterView v;
   v.cluster_id = image.cluster_id;
   v.local_node = s.node_id();
   v.time_ms = runtime_.wall_now();
@@ -532,7 +503,7 @@ web::ClusterView WebBackend::cluster_view() {
       if (r.caught_up_ago_ms >= 0) voter.last_caught_up_ms = v.time_ms - r.caught_up_ago_ms;
     }
   }
-  for (web::QuorumVoterView& voter : v.quorum.voters) {
+  for (service::QuorumVoterView& voter : v.quorum.voters) {
     const auto problem = std::ranges::find(q.voter_problems, voter.id, &replication::VoterProblem::id);
     if (!voter.observer && problem != q.voter_problems.end()) voter.problem = problem->text;
   }
@@ -548,8 +519,8 @@ web::ClusterView WebBackend::cluster_view() {
   return v;
 }
 
-web::GroupsView WebBackend::groups_view() {
-  web::GroupsView v;
+service::GroupsView NodeStatus::groups_view() {
+  service::GroupsView v;
   v.time_ms = runtime_.wall_now();
   std::map<TopicPartition, Offset> ends;
   for (const auto& [id, heard] : states_) {
@@ -559,7 +530,7 @@ web::GroupsView WebBackend::groups_view() {
   }
   for (const auto& [id, heard] : states_) {
     for (const auto& g : heard.state.groups) {
-      web::GroupView out;
+      service::GroupView out;
       out.group_id = g.group_id;
       out.type = g.type;
       out.rebalance_reason = g.rebalance_reason;
@@ -568,7 +539,7 @@ web::GroupsView WebBackend::groups_view() {
       out.protocol = g.protocol;
       out.coordinator = id;
       out.generation = g.generation;
-      std::map<TopicPartition, web::GroupOffsetView> offsets;  // committed, or only assigned so far
+      std::map<TopicPartition, service::GroupOffsetView> offsets;  // committed, or only assigned so far
       for (const auto& m : g.members) {
         out.members.push_back(
             {m.member_id, m.client_id, m.client_host, m.instance_id, static_cast<int32_t>(m.assigned.size())});
@@ -592,4 +563,4 @@ web::GroupsView WebBackend::groups_view() {
   return v;
 }
 
-}  // namespace weir::main
+}  // namespace weir::broker

@@ -6,47 +6,31 @@
 #include <string>
 
 #include "base/io/runtime.h"
-#include "base/service/backend.h"
+#include "base/service/service.h"
 #include "base/wire/messages/weir_node_view.h"
 #include "broker/node.h"
 #include "broker/status/event_log.h"
 #include "broker/status/lag_times.h"
 #include "broker/status/rate_window.h"
 
-namespace weir::main {
-
-class AlertHost;
-class EventApi;
-class JobHost;
-class Monitoring;
-class QueryApi;
+namespace weir::broker {
 
 /// Provides what the web server shows. Views are built on the shard's thread, and only when they are requested.
-class WebBackend final : public web::Backend, public replication::MetadataListener {
+class NodeStatus final : public service::Backend, public replication::MetadataListener {
  public:
-  WebBackend(io::Runtime& runtime, broker::Node& node, JobHost& jobs);
+  /// `services` may still grow until the node starts.
+  NodeStatus(io::Runtime& runtime, Node& node, const service::ServiceList& services);
 
   /// Called when the node serves clients. Metadata changes are events from now on; earlier ones were replayed history.
   void set_ready();
   void set_http_url(std::string url) { http_url_ = std::move(url); }
-  /// Called before the web server starts.
-  void set_monitoring(Monitoring& monitoring) { monitoring_ = &monitoring; }
-  void set_queries(QueryApi& queries) { queries_ = &queries; }
-  void set_alerts(AlertHost& alerts) { alerts_ = &alerts; }
-  void set_events(EventApi& events) { event_api_ = &events; }
 
   bool ready() override { return ready_; }
   void metrics(std::function<void(std::string)> done) override;
-  void poll_cluster(web::ViewCallback<web::ClusterView> done) override;
-  void poll_groups(web::ViewCallback<web::GroupsView> done) override;
-  void poll_jobs(web::ViewCallback<web::JobsView> done) override;
-  void set_series_sink(std::shared_ptr<web::SeriesSink> sink) override;
-  bool takes(web::CommandKind kind) const override;
-  void command(web::Command command, std::function<void(Result<std::string>)> done) override;
-  void push_metrics(web::MetricPush push, std::function<void(Result<size_t>)> done) override;
-  void prometheus(web::PromRequest request, std::function<void(Result<std::string>)> done) override;
-  void alerts(web::AlertCall call, std::function<void(web::JsonReply)> done) override;
-  void events(web::EventCall call, std::function<void(web::JsonReply)> done) override;
+  void poll_cluster(service::ViewCallback<service::ClusterView> done) override;
+  void poll_groups(service::ViewCallback<service::GroupsView> done) override;
+  void poll_jobs(service::ViewCallback<service::JobsView> done) override;
+  void set_series_sink(std::shared_ptr<service::SeriesSink> sink) override;
 
   void on_metadata(const replication::ImagePtr& image, const replication::MetadataDelta& delta) override;
 
@@ -57,21 +41,22 @@ class WebBackend final : public web::Backend, public replication::MetadataListen
   /// Requests the state of the other live nodes, then calls `then`. If one is late, its previous state stands in for a
   /// short while. A node that has been silent gets a request, too, but is not waited for.
   void gather(std::function<void()> then);
-  void look_at_groups(std::function<void(web::GroupsView)> done);
+  void look_at_groups(std::function<void(service::GroupsView)> done);
   void ask(BrokerId id, bool wait, Duration timeout);
   void gathered();
   std::optional<int64_t> silent_ms(BrokerId id);
   /// The registered brokers, and the voters that are no brokers, by id; without what only the nodes themselves know.
-  std::map<BrokerId, web::NodeView> known_nodes();
-  web::ClusterView cluster_view();
-  web::GroupsView groups_view();
+  std::map<BrokerId, service::NodeView> known_nodes();
+  service::ClusterView cluster_view();
+  service::GroupsView groups_view();
+  service::JobsView jobs_view();
   using Said = std::vector<std::pair<BrokerId, const NodeState::PartitionState*>>;  // what the nodes said about one
                                                                                     // partition, by node
   using AllSaid = std::map<TopicPartition, Said>;
-  void add_partition(web::ClusterView& view, const std::string& topic, size_t index,
+  void add_partition(service::ClusterView& view, const std::string& topic, size_t index,
                      const replication::PartitionImage& image, const AllSaid& all);
   /// The topics of the latest metadata, rebuilt only when that has changed.
-  const std::vector<web::TopicView>& topics();
+  const std::vector<service::TopicView>& topics();
   void note_changes(const replication::MetadataImage& before, const replication::MetadataImage& after);
   void note_partition(const TopicPartition& tp, const replication::PartitionImage& was,
                       const replication::PartitionImage& is);
@@ -79,23 +64,19 @@ class WebBackend final : public web::Backend, public replication::MetadataListen
   void note_damages(BrokerId node, const NodeState& state);
   /// Jobs change without a change of metadata, so they are checked every second.
   void note_jobs();
-  void event(web::EventKind kind, std::string text, std::optional<std::string> topic = {},
+  void event(service::EventKind kind, std::string text, std::optional<std::string> topic = {},
              std::optional<PartitionId> partition = {}, std::optional<BrokerId> node = {});
 
   io::Runtime& runtime_;
   broker::Node& node_;
-  JobHost& jobs_;
-  Monitoring* monitoring_ = nullptr;
-  QueryApi* queries_ = nullptr;
-  AlertHost* alerts_ = nullptr;
-  EventApi* event_api_ = nullptr;
+  const service::ServiceList& services_;
   std::atomic<bool> ready_{false};
   std::string http_url_;
   MonoTime started_;
   replication::ImagePtr image_;
   replication::ImagePtr topics_of_;
-  std::vector<web::TopicView> topics_;
-  web::EventLog events_;
+  std::vector<service::TopicView> topics_;
+  EventLog events_;
   std::map<std::string, std::string> job_states_;
   io::Timer jobs_timer_{[this] { note_jobs(); }};
   std::optional<MonoTime> leaderless_since_;  // set while no leader of the metadata quorum is known
@@ -125,7 +106,7 @@ class WebBackend final : public web::Backend, public replication::MetadataListen
     uint64_t requests = 0;
     std::map<TopicPartition, PartitionCounters> partitions;
   };
-  web::RateWindow<Counters> counters_;
+  RateWindow<Counters> counters_;
 };
 
-}  // namespace weir::main
+}  // namespace weir::broker

@@ -5,7 +5,7 @@
 
 #include <cstdio>
 
-namespace weir::main {
+namespace weir::broker {
 
 int64_t resident_bytes() {
   long pages = 0, resident = 0;
@@ -23,4 +23,4 @@ double cpu_seconds() {
          static_cast<double>(u.ru_utime.tv_usec + u.ru_stime.tv_usec) / 1e6;
 }
 
-}  // namespace weir::main
+}  // namespace weir::broker

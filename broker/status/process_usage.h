@@ -1,10 +1,10 @@
 #pragma once
 #include <cstdint>
 
-namespace weir::main {
+namespace weir::broker {
 
 /// Of this process.
 int64_t resident_bytes();
 double cpu_seconds();
 
-}  // namespace weir::main
+}  // namespace weir::broker

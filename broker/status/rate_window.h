@@ -3,7 +3,7 @@
 #include <optional>
 #include <utility>
 
-namespace weir::web {
+namespace weir::broker {
 
 /// Samples of growing counters, kept so that a rate is the mean of the last five to ten seconds, or of what history
 /// there is: over one second a rate jumps with every batch. After a pause without samples, the mean over the pause is
@@ -35,4 +35,4 @@ class RateWindow {
   std::optional<Look> newest_, base_, next_;
 };
 
-}  // namespace weir::web
+}  // namespace weir::broker

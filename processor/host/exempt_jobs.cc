@@ -9,7 +9,7 @@
 
 #include "base/text/json_text.h"
 
-namespace weir::main {
+namespace weir::processor::host {
 namespace {
 
 std::string job_digest(const JobDefinition& job) {
@@ -53,4 +53,4 @@ void ExemptJobs::narrow(std::set<std::string> digests) {
   digests_ = std::move(digests);
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::host

@@ -7,7 +7,7 @@
 
 #include "processor/host/job_definition.h"
 
-namespace weir::main {
+namespace weir::processor::host {
 
 /// The jobs whose secret files may lie anywhere, because they were stored by a release that had no rule about them.
 ///
@@ -36,4 +36,4 @@ class ExemptJobs {
   std::string last_value_;                        // read or written
 };
 
-}  // namespace weir::main
+}  // namespace weir::processor::host

@@ -1,7 +1,7 @@
 #pragma once
 #include "base/util/switches.h"
 
-namespace weir::main {
+namespace weir::processor::host {
 
 /// A deliberate bug for the simulator to catch (log/faults.h has the rules).
 struct Faults {
@@ -10,4 +10,4 @@ struct Faults {
 };
 WEIR_SWITCHES(Faults, faults)
 
-}  // namespace weir::main
+}  // namespace weir::processor::host

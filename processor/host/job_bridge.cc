@@ -10,12 +10,12 @@
 
 #include "base/util/check.h"
 #include "base/wire/record_batch.h"
-#include "broker/topic_creator.h"
+#include "log/partition_log.h"
 #include "log/producer_fence.h"
 #include "processor/host/faults.h"
 #include "processor/job/scanned_rows.h"
 
-namespace weir::main {
+namespace weir::processor::host {
 namespace {
 
 constexpr size_t kBatchBytesMax = 512 << 10;
@@ -66,21 +66,21 @@ void gather(size_t n, const Ask& ask, std::function<void(Result<std::vector<T>>)
 
 struct KnownTopic {
   Uuid id;
-  std::vector<PartitionClient::Bounds> partitions;
+  std::vector<service::Bounds> partitions;
 };
 
 /// Gets the bounds of every partition of a topic.
 void describe_all(BridgeEnds& ends, const std::string& topic, WallMillis timestamp,
                   std::function<void(Result<KnownTopic>)> done) {
-  const auto* image = ends.node.image().topic(topic);
+  const auto image = ends.node.topic(topic);
   if (!image) return done(Error(ErrorCode::unknown_topic_or_partition, "job", "there is no topic " + topic));
-  auto with_id = [id = image->id, done = std::move(done)](Result<std::vector<PartitionClient::Bounds>> all) {
+  auto with_id = [id = image->id, done = std::move(done)](Result<std::vector<service::Bounds>> all) {
     done(all ? Result<KnownTopic>(KnownTopic{id, std::move(*all)}) : Result<KnownTopic>(all.error()));
   };
   auto ask = [&](size_t i, auto answered) {
     ends.partitions.bounds({topic, static_cast<PartitionId>(i)}, timestamp, std::move(answered));
   };
-  gather<PartitionClient::Bounds>(image->partitions.size(), ask, std::move(with_id));
+  gather<service::Bounds>(image->partitions, ask, std::move(with_id));
 }
 
 }  // namespace
@@ -101,9 +101,9 @@ void BridgeSource::describe(const std::string& topic, int64_t timestamp_ms, Desc
 void BridgeSource::look(const std::string& topic, Looked done) {
   auto back = on_worker<Result<processor::TopicShape>>(ends_.worker, alive_, std::move(done));
   on_shard(ends_, [ends = ends_, topic, back] {
-    const auto* image = ends.node.image().topic(topic);
+    const auto image = ends.node.topic(topic);
     if (!image) return back(ErrorCode::unknown_topic_or_partition);
-    back(processor::TopicShape{image->id, image->partitions.size()});
+    back(processor::TopicShape{image->id, image->partitions});
   });
 }
 
@@ -111,9 +111,9 @@ namespace {
 
 using FetchBack = std::function<void(Result<processor::Source::Batches>)>;
 
-void read_batches(const BridgeEnds& ends, const PartitionClient::Target& target, Offset from, size_t bytes_max,
+void read_batches(const BridgeEnds& ends, const service::ReadTarget& target, Offset from, size_t bytes_max,
                   FetchBack back) {
-  ends.partitions.read(target, from, bytes_max, [back = std::move(back)](Result<PartitionClient::Batches> r) {
+  ends.partitions.read(target, from, bytes_max, [back = std::move(back)](Result<service::ReadBatches> r) {
     if (!r) return back(r.error());
     back(processor::Source::Batches{std::move(r->buffers), r->high_watermark, r->log_start_offset,
                                     std::move(r->shared)});
@@ -129,7 +129,7 @@ bool is_compressed(ConstBytes batches) {
 class StoredPart final : public processor::StoredBatches {
  public:
   /// `compressed` will tell whether they are.
-  StoredPart(const BridgeEnds& ends, const PartitionClient::Target& target, Offset from, log::StoredBatches batches,
+  StoredPart(const BridgeEnds& ends, const service::ReadTarget& target, Offset from, log::StoredBatches batches,
              std::shared_ptr<std::atomic<bool>> compressed)
       : ends_(ends), target_(target), from_(from), batches_(std::move(batches)), compressed_(std::move(compressed)) {}
   size_t size() const override { return batches_.size; }
@@ -139,14 +139,14 @@ class StoredPart final : public processor::StoredBatches {
       *compressed_ = is_compressed(into);
     else  // The log reads them once more, to find out whether they are damaged. If so, the segment is repaired.
       on_shard(ends_, [ends = ends_, target = target_, from = from_, size = batches_.size] {
-        ends.partitions.read(target, from, size, [](const Result<PartitionClient::Batches>&) {});
+        ends.partitions.read(target, from, size, [](const Result<service::ReadBatches>&) {});
       });
     return read;
   }
 
  private:
   const BridgeEnds ends_;
-  const PartitionClient::Target target_;
+  const service::ReadTarget target_;
   const Offset from_;
   const log::StoredBatches batches_;
   const std::shared_ptr<std::atomic<bool>> compressed_;
@@ -160,7 +160,7 @@ class BridgeSource::Scans : public std::enable_shared_from_this<Scans> {
  public:
   Scans(BridgeEnds ends, ScannedJob job) : ends_(std::move(ends)), job_(std::move(job)) {}
 
-  void read(const Scan& scan, const PartitionClient::Target& target, Offset from, size_t bytes_max, FetchBack back) {
+  void read(const Scan& scan, const service::ReadTarget& target, Offset from, size_t bytes_max, FetchBack back) {
     Partition& partition = partitions_[{scan.input, target.tp.partition}];
     if (partition.reads_left > 0 || partition.has_little || partition.within_batch) {
       partition.reads_left = std::max(0, partition.reads_left - 1);
@@ -199,7 +199,7 @@ class BridgeSource::Scans : public std::enable_shared_from_this<Scans> {
     // After stored batches, the job continues at an offset inside a batch of which it has no record yet. Only reads of
     // whole batches may follow: a leader's scan would leave out the records before that offset.
     bool within_batch = false;
-    // Compressed records are decompressed once for all jobs, so they are read through PartitionClient.
+    // Compressed records are decompressed once for all jobs, so they are read through Partitions::read().
     std::shared_ptr<std::atomic<bool>> compressed = std::make_shared<std::atomic<bool>>(false);
   };
 
@@ -211,7 +211,7 @@ class BridgeSource::Scans : public std::enable_shared_from_this<Scans> {
     return static_cast<uint64_t>(range.end) - static_cast<uint64_t>(range.from) < job_.bytes_min / kRecordBytes;
   }
 
-  void read_here(Partition& partition, const Scan& scan, const PartitionClient::Target& target, Offset from,
+  void read_here(Partition& partition, const Scan& scan, const service::ReadTarget& target, Offset from,
                  size_t bytes_max, FetchBack back) {
     if (!*partition.compressed && give_stored(partition, scan, target, from, bytes_max, back)) return;
     read_batches(ends_, target, from, bytes_max,
@@ -226,7 +226,7 @@ class BridgeSource::Scans : public std::enable_shared_from_this<Scans> {
   }
 
   /// Lets the job read the records from their file. False if they are not there.
-  bool give_stored(Partition& partition, const Scan& scan, const PartitionClient::Target& target, Offset from,
+  bool give_stored(Partition& partition, const Scan& scan, const service::ReadTarget& target, Offset from,
                    size_t bytes_max, const FetchBack& back) {
     auto stored = ends_.partitions.locate(target, from, scan.end_offset < 0 ? INT64_MAX : scan.end_offset, bytes_max);
     if (stored.parts.empty()) return false;
@@ -252,17 +252,16 @@ BridgeSource::BridgeSource(BridgeEnds ends, ScannedJob job)
 void BridgeSource::fetch(const std::string& topic, const Uuid& id, PartitionId partition, Offset from, size_t bytes_max,
                          FetchDone done) {
   auto back = on_worker<Result<Batches>>(ends_.worker, alive_, std::move(done));
-  on_shard(ends_, [ends = ends_, target = ReadTarget::committed_only({topic, partition}, id), from, bytes_max, back] {
-    read_batches(ends, target, from, bytes_max, back);
-  });
+  on_shard(ends_, [ends = ends_, target = service::ReadTarget::committed_only({topic, partition}, id), from, bytes_max,
+                   back] { read_batches(ends, target, from, bytes_max, back); });
 }
 
 void BridgeSource::scan(const Scan& scan, const std::string& topic, const Uuid& id, PartitionId partition, Offset from,
                         size_t bytes_max, FetchDone done) {
   if (!scans_) return fetch(topic, id, partition, from, bytes_max, std::move(done));
   auto back = on_worker<Result<Batches>>(ends_.worker, alive_, std::move(done));
-  on_shard(ends_, [scans = scans_, scan, target = ReadTarget::committed_only({topic, partition}, id), from, bytes_max,
-                   back] { scans->read(scan, target, from, bytes_max, back); });
+  on_shard(ends_, [scans = scans_, scan, target = service::ReadTarget::committed_only({topic, partition}, id), from,
+                   bytes_max, back] { scans->read(scan, target, from, bytes_max, back); });
 }
 
 namespace {
@@ -353,12 +352,12 @@ void scan(ConstBytes bytes, const std::string& job_header, processor::WrittenRow
 
 /// Searches [from, until) of one output partition, all of it committed, for the job's rows.
 struct Scan : std::enable_shared_from_this<Scan> {
-  Scan(BridgeEnds e, PartitionClient::Target t, std::string h, Offset f, Offset u,
+  Scan(BridgeEnds e, service::ReadTarget t, std::string h, Offset f, Offset u,
        std::function<void(Result<processor::WrittenRows>)> d)
       : ends(e), target(std::move(t)), header(std::move(h)), from(f), until(u), done(std::move(d)) {}
   void step() {
     if (from >= until) return done(written);
-    ends.partitions.read(target, from, kScanBytes, [self = shared_from_this()](Result<PartitionClient::Batches> r) {
+    ends.partitions.read(target, from, kScanBytes, [self = shared_from_this()](Result<service::ReadBatches> r) {
       if (!r && r.code() == ErrorCode::offset_out_of_range) return self->skip_deleted();
       if (!r) return self->done(r.error());
       for (const Buffer& b : r->buffers) scan(b, self->header, self->written, self->from);
@@ -366,7 +365,7 @@ struct Scan : std::enable_shared_from_this<Scan> {
     });
   }
   void skip_deleted() {
-    ends.partitions.bounds(target.tp, -1, [self = shared_from_this()](Result<PartitionClient::Bounds> b) {
+    ends.partitions.bounds(target.tp, -1, [self = shared_from_this()](Result<service::Bounds> b) {
       if (!b) return self->done(b.error());
       // `from` is beyond the log's end: committed rows were lost, and the rest has been searched.
       if (b->log_start_offset <= self->from) return self->done(self->written);
@@ -375,7 +374,7 @@ struct Scan : std::enable_shared_from_this<Scan> {
     });
   }
   BridgeEnds ends;
-  PartitionClient::Target target;
+  service::ReadTarget target;
   std::string header;
   Offset from, until;
   std::function<void(Result<processor::WrittenRows>)> done;
@@ -443,7 +442,7 @@ class BridgeSink::Writer : public std::enable_shared_from_this<Writer> {
                         std::function<void(Result<std::vector<processor::WrittenRows>>)> found) {
     auto ask = [&](size_t p, auto answered) {
       const processor::Sink::Output& o = (*outputs)[i];
-      PartitionClient::Target target{{o.topic, static_cast<PartitionId>(p)}, o.id};
+      service::ReadTarget target{{o.topic, static_cast<PartitionId>(p)}, o.id};
       ends_.partitions.append(
           target, log::make_producer_fence(writer_.producer_id, writer_.epoch), kFenceTimeout,
           [self = shared_from_this(), outputs, i, p, target, answered](Result<Offset> end) {
@@ -534,7 +533,7 @@ void BridgeSink::close() {
 void BridgeSink::open(const std::string& topic, Opened done) {
   auto back = on_worker<Result<Topic>>(ends_.worker, alive_, std::move(done));
   on_shard(ends_, [ends = ends_, topic, back]() mutable {
-    ends.node.topics.ensure(topic, [ends, topic, back](ErrorCode code) mutable {
+    ends.node.ensure_topic(topic, [ends, topic, back](ErrorCode code) mutable {
       if (code != ErrorCode::none) return back(Error(code, "job", "output topic " + topic));
       describe_all(ends, topic, -1, [back](Result<KnownTopic> all) {
         if (!all) return back(all.error());
@@ -610,4 +609,4 @@ void BridgeStore::remove(const std::string& job_id, std::function<void(Status)> 
   write(job_id, Buffer(), std::move(done));
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::host

@@ -3,12 +3,12 @@
 #include <memory>
 #include <string>
 
-#include "broker/local/partition_client.h"
+#include "base/service/node.h"
 #include "processor/host/job_scan_client.h"
 #include "processor/sink.h"
 #include "processor/source.h"
 
-namespace weir::main {
+namespace weir::processor::host {
 
 /// The idempotent producer that writes a job's rows. Each new host raises its epoch (KIP-360), so that the leaders of
 /// the outputs refuse the previous host.
@@ -34,8 +34,8 @@ class CheckpointLog {
 /// The two sides that a bridge connects: the shard, which has the logs, and the worker, which runs the job. Both
 /// outlive the bridges.
 struct BridgeEnds {
-  broker::Services& node;
-  PartitionClient& partitions;
+  service::Node& node;
+  service::Partitions& partitions;
   CheckpointLog& checkpoints;
   io::Runtime& worker;
   /// Set on the shard's thread when the job has ended here. What the worker still asks for is then ignored: it may not
@@ -111,4 +111,4 @@ class BridgeStore final : public processor::CheckpointStore {
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
-}  // namespace weir::main
+}  // namespace weir::processor::host

@@ -5,7 +5,7 @@
 
 #include "processor/state/checkpoint_parts.h"
 
-namespace weir::main {
+namespace weir::processor::host {
 
 std::string JobCheckpoints::key_of(const PartName& name) {
   return "part/" + name.job_id + "/" + std::to_string(name.part);
@@ -13,7 +13,7 @@ std::string JobCheckpoints::key_of(const PartName& name) {
 
 void JobCheckpoints::apply(const std::string& job_id, std::optional<ConstBytes> value) {
   if (value && !value->empty()) {
-    // A copy (JobHost::shrink_log) may come between the parts of the next checkpoint.
+    // A copy (JobHost::write_state) may come between the parts of the next checkpoint.
     if (auto it = checkpoints_.find(job_id); it != checkpoints_.end() && as_string(*value) == as_string(it->second))
       return;
     checkpoints_[job_id] = Buffer::copy_of(*value);
@@ -83,4 +83,4 @@ std::vector<JobCheckpoints::PartName> JobCheckpoints::parts() const {
   return out;
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::host

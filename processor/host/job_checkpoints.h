@@ -9,7 +9,7 @@
 #include "base/util/types.h"
 #include "processor/host/job_savepoint.h"
 
-namespace weir::main {
+namespace weir::processor::host {
 
 /// The checkpoints in `__weir_jobs`, as a reader finds them: the last one of each job, the savepoints, and where their
 /// parts are. The parts stay in the log.
@@ -55,4 +55,4 @@ class JobCheckpoints {
   size_t dropped_bytes_ = 0;
 };
 
-}  // namespace weir::main
+}  // namespace weir::processor::host

@@ -9,7 +9,7 @@
 #include "base/text/json_text.h"
 #include "base/text/shell_word.h"
 
-namespace weir::main {
+namespace weir::processor::host {
 namespace {
 
 namespace dom = simdjson::dom;
@@ -151,9 +151,9 @@ Result<JobDefinition> resumed(JobDefinition job, const JobOutcome& outcome, cons
 
 std::string way_forward(const JobDefinition& job, const JobOutcome& outcome) {
   if (outcome.state != "failed") return {};
-  const std::string resume = "`weir job resume " + cluster::shell_word(job.name);
+  const std::string resume = "`weir job resume " + shell_word(job.name);
   if (outcome.state_lost)
-    return "`weir job drop " + cluster::shell_word(job.name) +
+    return "`weir job drop " + shell_word(job.name) +
            "` removes it. Its script can then start again, also from another savepoint.";
   if (outcome.state_full) return resume + " --state-bytes-max SIZE` continues with more memory; no record is lost.";
   if (outcome.gone) return resume + " --skip-lost` continues with what is left.";
@@ -164,4 +164,4 @@ std::string way_forward(const JobDefinition& job, const JobOutcome& outcome) {
   return resume + "` tries again from the last checkpoint.";
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::host

@@ -8,7 +8,7 @@
 #include "base/util/types.h"
 #include "base/wire/record_batch.h"
 
-namespace weir::main {
+namespace weir::processor::host {
 
 inline constexpr const char* kJobsTopic = "__weir_jobs";
 
@@ -79,4 +79,4 @@ Result<JobDefinition> resumed(JobDefinition job, const JobOutcome& outcome, cons
 /// What the user can do after a failure, as a sentence with the commands; empty if the job has not failed.
 std::string way_forward(const JobDefinition& job, const JobOutcome& outcome);
 
-}  // namespace weir::main
+}  // namespace weir::processor::host

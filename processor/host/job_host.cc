@@ -13,11 +13,10 @@
 #include "processor/sql/stored_script.h"
 #include "processor/state/checkpoint_version.h"
 
-namespace weir::main {
+namespace weir::processor::host {
 namespace {
 
 constexpr Duration kTick = std::chrono::seconds(1);
-constexpr size_t kReadBytes = 4 << 20;
 constexpr Duration kRestartDelay = std::chrono::milliseconds(500);
 constexpr Duration kStopTimeout = std::chrono::milliseconds(500);
 constexpr Duration kPauseTimeout = std::chrono::seconds(1);  // for a job that calls functions
@@ -57,26 +56,28 @@ struct JobHost::Running {
   std::optional<MonoTime> pause_due;                            // when such a job must have paused
 };
 
-JobHost::JobHost(io::Runtime& runtime, broker::Node& node, processor::JobThreads::Make make_thread,
-                 std::string state_dir, size_t scan_bytes_min)
-    : runtime_(runtime),
+JobHost::JobHost(service::Node& node, processor::JobThreads::Make make_thread, std::string state_dir,
+                 size_t scan_bytes_min)
+    : runtime_(node.runtime),
       node_(node),
-      partitions_(node.services()),
+      partitions_(node.partitions()),
       threads_(std::move(make_thread)),
-      leaders_(node.services()),
-      scans_(node.services(), partitions_, threads_, [this](const std::string& id) { return script_of(id); }),
+      leaders_(node),
+      scans_(node, *partitions_, threads_, [this](const std::string& id) { return script_of(id); }),
       state_dir_(std::move(state_dir)),
       scan_bytes_min_(scan_bytes_min),
+      log_(node.state_log(kJobsTopic, *this, kShrinkBytes)),
       tick_timer_([this] { tick(); }),
       restart_timer_([this] {
-        if (jobs_on_) reconcile();
+        if (log_->leads()) reconcile();
       }),
       stop_timer_([this] { finish_stop(); }),
-      series_(node.services(), partitions_) {}
+      series_(node, *partitions_) {}
 
 JobHost::~JobHost() {
   closing_ = true;
   processor::interrupt_child_processes();
+  log_->stop();
   for (auto& [name, job] : jobs_) end(job);
   scans_.close();
   threads_.settle();  // jobs that ended earlier may still be on them
@@ -84,15 +85,11 @@ JobHost::~JobHost() {
 }
 
 void JobHost::start() {
-  started_ = true;
-  // After the replicas, which the node added at its own start: they have already applied an image when this listener
-  // gets it.
-  node_.services().quorum.add_listener(*this);
-  attach_to_partition();
+  log_->start();
+  runtime_.arm_in(tick_timer_, kTick);
 }
 
 void JobHost::stop(std::function<void()> done) {
-  started_ = false;
   runtime_.disarm(tick_timer_);
   runtime_.disarm(restart_timer_);
   stopped_ = std::move(done);
@@ -120,62 +117,17 @@ void JobHost::finish_stop() {
   runtime_.disarm(stop_timer_);
   closing_ = true;
   processor::interrupt_child_processes();
-  end_leading();
-  if (partition_ && watching()) partition_->unwatch(*this);
-  partition_ = nullptr;
-  restart_reader();
+  log_->stop();
+  on_resigned();
   series_.clear();
   scans_.close();
   leaders_.close();
-  partitions_.close();
+  partitions_->close();
   std::exchange(stopped_, nullptr)();
 }
 
-void JobHost::on_metadata(const replication::ImagePtr&, const replication::MetadataDelta&) {
-  if (started_) attach_to_partition();
-}
-
-/// Finds the jobs' topic and its local replica, and notices when that becomes leader or stops being one.
-void JobHost::attach_to_partition() {
-  const auto* topic = node_.services().image().topic(kJobsTopic);
-  replication::Partition* found = node_.services().replicas.find({kJobsTopic, 0});
-  if (found != partition_ || (found && !watching())) {
-    if (leading_) end_leading();
-    if (partition_ && watching()) partition_->unwatch(*this);
-    partition_ = found;
-    restart_reader();
-    if (found) found->watch(*this);
-  }
-  const Uuid id = found ? found->topic_id() : topic ? topic->id : Uuid();
-  if (id != topic_) {
-    topic_ = id;
-    restart_reader();
-    forget_jobs();
-    next_ = 0;
-  }
-  if (topic_.is_zero()) return;
-  if (!tick_timer_.armed()) runtime_.arm_in(tick_timer_, kTick);
-  if (partition_ && partition_->leads() && !leading_) begin_leading();
-  if (leading_ && !partition_->leads()) end_leading();
-  read_on();
-}
-
-void JobHost::on_partition_moved() {
-  if (started_) attach_to_partition();
-}
-
-void JobHost::begin_leading() {
-  leading_ = true;
-  jobs_on_ = false;
-  // Read from the beginning: checkpoints are kept only while leading.
-  restart_reader();
-  next_ = partition_->log_start_offset();
-  lead_from_ = partition_->log_end_offset();
-  shrink_at_ = kShrinkBytes;
-}
-
-void JobHost::end_leading() {
-  leading_ = jobs_on_ = false;
+void JobHost::on_resigned() {
+  leading_ = false;
   for (auto& [name, job] : jobs_) {
     end(job);
     job.left_out.clear();
@@ -186,12 +138,7 @@ void JobHost::end_leading() {
   exempt_ = {};
 }
 
-void JobHost::restart_reader() {
-  ++reader_;
-  reading_ = false;
-}
-
-void JobHost::forget_jobs() {
+void JobHost::on_reset() {
   for (auto& [name, job] : jobs_) {
     end(job);
     withdraw_job(name);
@@ -199,85 +146,20 @@ void JobHost::forget_jobs() {
   jobs_.clear();
   ended_ids_.clear();
   outdated_.clear();
-  known_ = 0;
 }
 
-void JobHost::read_on() {
-  if (reading_ || topic_.is_zero()) return;
-  if (!partition_) return read_from_leader();
-  if (next_ < partition_->log_start_offset()) {
-    // The deleted records may have dropped jobs. What is left holds every job that there is (shrink_log).
-    if (known_ < partition_->log_start_offset()) forget_jobs();
-    next_ = partition_->log_start_offset();
-  }
-  Offset end = partition_->high_watermark();
-  if (next_ >= end) {
-    if (leading_ && !jobs_on_ && next_ >= lead_from_) {
-      jobs_on_ = true;
-      WEIR_INFO("jobs: {} to run here", jobs_.size());
-      update_exempt_jobs();
-      for (const auto& [name, id] : outdated_) correct(name);
-      forget_leftovers();
-      reconcile();
-      take_savepoints();
-    }
-    return;
-  }
-  reading_ = true;
-  partition_->log().read({next_, end, kReadBytes, true},
-                         [this, alive = alive_, reader = reader_](Result<log::ReadResult> r) {
-                           if (!*alive || reader != reader_) return;
-                           reading_ = false;
-                           if (r) return take(r->batches, r->next_offset);
-                           WEIR_ERROR("{} cannot be read: {}", kJobsTopic, r.error().message());  // tick() tries again
-                         });
+void JobHost::on_lead() {
+  WEIR_INFO("jobs: {} to run here", jobs_.size());
+  update_exempt_jobs();
+  for (const auto& [name, id] : outdated_) correct(name);
+  forget_leftovers();
+  on_replayed();
 }
 
-/// Follows the topic on a node without a replica.
-void JobHost::read_from_leader() {
-  reading_ = true;
-  const PartitionClient::Target target({kJobsTopic, 0}, topic_);
-  partitions_.read(target, next_, kReadBytes, [this, reader = reader_](Result<PartitionClient::Batches> r) {
-    if (reader != reader_) return;
-    if (r) {
-      reading_ = false;
-      return take(r->buffers, next_);
-    }
-    if (r.code() != ErrorCode::offset_out_of_range) return restart_reader();  // tick() tries again
-    partitions_.bounds({kJobsTopic, 0}, -1, [this, reader](Result<PartitionClient::Bounds> bounds) {
-      if (reader != reader_) return;
-      restart_reader();
-      if (!bounds) return;
-      forget_jobs();
-      next_ = bounds->log_start_offset;
-      read_on();
-    });
-  });
-}
-
-/// Applies what was read, up to `next`, and reads on.
-void JobHost::take(const BufferChain& batches, Offset next) {
-  for (const Buffer& b : batches) replay(b);
-  next_ = std::max(next_, next);
-  known_ = std::max(known_, next_);
-  if (jobs_on_) reconcile();
+void JobHost::on_replayed() {
+  if (log_->leads()) reconcile();
   take_savepoints();
   announce_jobs();
-  runtime_.defer([this, alive = alive_] {
-    if (*alive) read_on();
-  });
-}
-
-void JobHost::replay(ConstBytes bytes) {
-  wire::BatchIterator batches(bytes);
-  while (auto batch = batches.next()) {
-    auto records = wire::RecordIterator::open(*batch);
-    if (!batch->is_control() && records) {
-      while (auto r = records->next())
-        if (r->key && r->offset >= next_) apply(*r);
-    }
-    next_ = std::max(next_, batch->end_offset());
-  }
 }
 
 void JobHost::define(const std::string& name, std::optional<JobDefinition> definition) {
@@ -286,7 +168,7 @@ void JobHost::define(const std::string& name, std::optional<JobDefinition> defin
     if (it == jobs_.end()) return;
     end(it->second);
     forget(it->second.definition.id);
-    if (jobs_on_) append("status/" + name, std::nullopt, false, [](Status) {});
+    if (log_->leads()) append("status/" + name, std::nullopt, false, [](Status) {});
     ended_ids_.insert(it->second.definition.id);
     withdraw_job(name);
     jobs_.erase(it);
@@ -316,6 +198,7 @@ void JobHost::define(const std::string& name, std::optional<JobDefinition> defin
 
 /// Starts, pauses and resumes jobs as their definitions say.
 void JobHost::reconcile() {
+  if (stopped_) return;
   for (auto& [name, job] : jobs_) {
     if (!job.running) {
       // A finished or failed job stays so until it is resumed or defined again, unless the last host's release was
@@ -352,7 +235,7 @@ void JobHost::pause_or_resume(Job& job) {
 void JobHost::fail(const JobDefinition& job, const Error& why) {
   const std::string message = processor::hide_url_passwords(why.message());  // it may quote the script
   WEIR_WARN("job {} failed: {}", job.name, message);
-  status_changed(job.name, job.id, failed_status_json(job, message, node_.services().node_id(), runtime_.wall_now()));
+  status_changed(job.name, job.id, failed_status_json(job, message, node_.node_id(), runtime_.wall_now()));
 }
 
 void JobHost::run(Job& job) {
@@ -375,7 +258,7 @@ void JobHost::run(Job& job) {
   job.running->thread = &thread;
   job.running->paused = d.paused;
   job.running->calls_functions = processor::declares_functions(d.sql);
-  BridgeEnds ends{node_.services(), partitions_, *this, thread.runtime(), job.running->ended};
+  BridgeEnds ends{node_, *partitions_, *this, thread.runtime(), job.running->ended};
   std::weak_ptr<Running::Place> place = job.running->place;
   auto current = [this, alive = alive_, name = d.name, place] {
     if (!*alive) return false;
@@ -441,7 +324,7 @@ std::string JobHost::status_of(const Job& job, processor::JobInfo info, WallMill
   for (processor::JobOutputInfo& o : info.outputs)
     if (const auto before = job.refused_before.find(o.table); before != job.refused_before.end())
       o.refused += before->second;
-  return status_json(job.definition, info, node_.services().node_id(), now);
+  return status_json(job.definition, info, node_.node_id(), now);
 }
 
 /// Frees the resources of a job that has ended; its status stays.
@@ -482,7 +365,7 @@ void JobHost::end(Job& job) {
 
 /// Answers the requests for savepoints. A running job takes a checkpoint for them, any other has its last one.
 void JobHost::take_savepoints() {
-  if (!jobs_on_ || !std::exchange(savepoints_changed_, false)) return;
+  if (!log_->leads() || !std::exchange(savepoints_changed_, false)) return;
   for (const auto& [name, savepoint] : checkpoints_.savepoints()) {
     if (!savepoint.wanted()) continue;
     auto it = jobs_.find(savepoint.job);
@@ -510,9 +393,8 @@ const std::string* JobHost::script_of(const std::string& id) const {
 /// Called every second: gets the state of the running jobs and writes down what has changed.
 void JobHost::tick() {
   runtime_.arm_in(tick_timer_, kTick);
-  read_on();
   scans_.clean_up();
-  if (!jobs_on_) return;
+  if (!log_->leads()) return;
   update_exempt_jobs();
   for (const auto& [name, id] : outdated_) correct(name);
   for (auto& [name, job] : jobs_) {
@@ -540,11 +422,11 @@ void JobHost::tick() {
           });
         });
   }
-  shrink_log();
+  shrink_after_drops();
 }
 
-web::JobsView JobHost::view() {
-  web::JobsView v;
+service::JobsView JobHost::view() {
+  service::JobsView v;
   v.time_ms = runtime_.wall_now();
   for (auto& [name, job] : jobs_) {
     v.jobs.push_back(job_view(job.definition, job.status, v.time_ms));
@@ -554,8 +436,6 @@ web::JobsView JobHost::view() {
   }
   return v;
 }
-
-void JobHost::set_series_sink(std::shared_ptr<web::SeriesSink> sink) { series_.set_sink(std::move(sink)); }
 
 /// Tells the dashboard and the watcher about new jobs.
 void JobHost::announce_jobs() {
@@ -577,4 +457,4 @@ void JobHost::withdraw_job(const std::string& name) {
   if (watcher_) watcher_->on_job_gone(name);
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::host

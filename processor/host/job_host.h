@@ -6,9 +6,8 @@
 #include <string>
 
 #include "base/io/runtime.h"
-#include "base/service/backend.h"
-#include "broker/local/partition_client.h"
-#include "broker/node.h"
+#include "base/service/node.h"
+#include "base/service/service.h"
 #include "processor/host/exempt_jobs.h"
 #include "processor/host/job_bridge.h"
 #include "processor/host/job_checkpoints.h"
@@ -21,7 +20,7 @@
 #include "processor/job/job_threads.h"
 #include "processor/sinks/file_access.h"
 
-namespace weir::main {
+namespace weir::processor::host {
 
 /// Is told about every job of the cluster, also about those that run on other nodes.
 class JobWatcher {
@@ -32,6 +31,13 @@ class JobWatcher {
   virtual void on_job_gone(const std::string& name) = 0;
 };
 
+/// A change to a job that exists.
+struct JobCommand {
+  enum class Kind : uint8_t { drop_job, pause_job, resume_job } kind;
+  std::string name;
+  ResumeOptions resume{};
+};
+
 /// Runs the cluster's jobs. `__weir_jobs` holds their definitions, statuses, checkpoints with their parts, and writers
 /// ("job/NAME", "status/NAME", "checkpoint/ID", "part/ID/NUMBER", "savepoint/NAME", "writer/ID"), and the list of
 /// exempt_jobs.h. The node that leads
@@ -39,26 +45,27 @@ class JobWatcher {
 /// without noticing (paused or cut off) cannot write more rows, because its successor raises the writer's epoch. Every
 /// node follows the topic, from its leader if there is no replica here, and so can show the jobs and take commands.
 /// Lives on the shard's thread; the runners live on others.
-class JobHost final : public CheckpointLog, public replication::PartitionWatcher, public replication::MetadataListener {
+class JobHost final : public service::Service, public CheckpointLog, private service::StateLog::Follower {
  public:
   /// Leaders of input partitions read the records for a job if there are at least so many bytes at a time.
   static constexpr size_t kScanBytesMin = 64 << 10;
   /// `state_dir` is emptied when the first job starts, and holds the state that jobs keep on disk; without it, they
   /// cannot.
-  JobHost(io::Runtime& runtime, broker::Node& node, processor::JobThreads::Make make_thread, std::string state_dir = "",
+  JobHost(service::Node& node, processor::JobThreads::Make make_thread, std::string state_dir = "",
           size_t scan_bytes_min = kScanBytesMin);
   ~JobHost() override;
 
-  /// Called when the node serves clients.
-  void start();
+  void add_routes(service::RouteTable& routes) override;
+  void start() override;
   /// Checkpoints the running jobs and ends them here; the next leader continues them. `done` is called once, later.
-  void stop(std::function<void()> done);
-  web::JobsView view();
+  void stop(std::function<void()> done) override;
+  void add_jobs(service::JobsView& out) override { out = view(); }
+  service::JobsView view();
   /// Handles pause_job, resume_job and drop_job on any node. The result is a sentence for
-  /// the user. Errors: not_found, invalid_argument, unsupported.
-  void command(const web::Command& command, std::function<void(Result<std::string>)> done);
+  /// the user. Errors: not_found, invalid_argument.
+  void command(const JobCommand& command, std::function<void(Result<std::string>)> done);
   /// Both are called before start(). At the end, the sink becomes nullptr.
-  void set_series_sink(std::shared_ptr<web::SeriesSink> sink);
+  void set_series_sink(const std::shared_ptr<service::SeriesSink>& sink) override { series_.set_sink(sink); }
   void set_watcher(JobWatcher& watcher) { watcher_ = &watcher; }
   /// Called before start(). Without it, jobs get no secrets, and the host keeps no list of exempt jobs.
   void set_file_access(processor::FileAccess access) { file_access_ = std::move(access); }
@@ -69,8 +76,6 @@ class JobHost final : public CheckpointLog, public replication::PartitionWatcher
   Result<processor::StoredSavepoint> savepoint(const std::string& name) override;
   void write_part(const std::string& job_id, uint64_t part, Buffer bytes, std::function<void(Status)> done) override;
   void read_part(const std::string& job_id, uint64_t part, std::function<void(Result<Buffer>)> done) override;
-  void on_partition_moved() override;
-  void on_metadata(const replication::ImagePtr& image, const replication::MetadataDelta& delta) override;
 
  private:
   static constexpr uint64_t kShrinkBytes = 64 << 20;
@@ -81,7 +86,7 @@ class JobHost final : public CheckpointLog, public replication::PartitionWatcher
     std::string status;     // the newest, written or not
     std::string written_status;
     RowRates rates;
-    Result<std::vector<web::JobStepView>> plan = ErrorCode::not_found;  // an error: no node may use the script
+    Result<std::vector<service::JobStepView>> plan = ErrorCode::not_found;  // an error: no node may use the script
     std::unique_ptr<Running> running;
     std::vector<processor::RecordRange> left_out;   // records that failed it here and are skipped (ignore_errors)
     MonoTime not_before;                            // earliest start, after a restart
@@ -89,19 +94,17 @@ class JobHost final : public CheckpointLog, public replication::PartitionWatcher
   };
 
   void finish_stop();
-  void attach_to_partition();
-  void begin_leading();
-  void end_leading();
-  void read_on();
-  void read_from_leader();
-  void restart_reader();
-  void take(const BufferChain& batches, Offset next);
-  void replay(ConstBytes batches);
-  void apply(const wire::RecordView& record);
-  void apply_definition(const std::string& name, const wire::RecordView& record);
+  void on_reset() override;
+  Status replay(const wire::RecordView& record, bool again) override;
+  void on_replayed() override;
+  void on_elected() override { leading_ = true; }
+  void on_lead() override;
+  void on_resigned() override;
+  void write_state(std::function<void(Status)> done) override;
+  void on_shrunk() override { checkpoints_.dropped_are_gone(); }
+  Status apply_definition(const std::string& name, const wire::RecordView& record);
   void define(const std::string& name, std::optional<JobDefinition> definition);
   void correct(const std::string& name);
-  void forget_jobs();
   void reconcile();
   void run(Job& job);
   void fail(const JobDefinition& job, const Error& why);
@@ -117,7 +120,7 @@ class JobHost final : public CheckpointLog, public replication::PartitionWatcher
               const std::string& dropped_id = {});
   void tick();
   void update_exempt_jobs(std::function<void(Status)> done = [](const Status&) {});
-  void shrink_log();
+  void shrink_after_drops();
   void take_savepoints();
   const std::string* script_of(const std::string& id) const;
   void write_savepoints(const std::string& job_id, ConstBytes checkpoint);
@@ -126,22 +129,16 @@ class JobHost final : public CheckpointLog, public replication::PartitionWatcher
   void withdraw_job(const std::string& name);
 
   io::Runtime& runtime_;
-  broker::Node& node_;
-  PartitionClient partitions_;
+  service::Node& node_;
+  const std::unique_ptr<service::Partitions> partitions_;
   processor::JobThreads threads_;
   JobScanClient leaders_;  // of the input partitions of jobs that run here
   JobScanServer scans_;    // for jobs that run elsewhere
   std::string state_dir_;
   bool state_dir_cleared_ = false;
   const size_t scan_bytes_min_;
-  Uuid topic_;                                   // of kJobsTopic; zero when there is none
-  replication::Partition* partition_ = nullptr;  // of kJobsTopic, when this node holds a replica
-  bool started_ = false, leading_ = false, reading_ = false;
-  uint64_t reader_ = 0;   // grows when reading continues elsewhere; what earlier reads bring is dropped
-  Offset next_ = 0;       // everything before this offset has been read
-  Offset known_ = 0;      // `jobs_` holds the definitions and statuses before this offset
-  Offset lead_from_ = 0;  // runs jobs once it has read up to here
-  bool jobs_on_ = false;
+  const std::unique_ptr<service::StateLog> log_;
+  bool leading_ = false;  // elected; it runs the jobs once log_->leads()
   std::map<std::string, Job> jobs_;
   std::set<std::string> ended_ids_;              // of jobs that were dropped or replaced
   std::map<std::string, std::string> outdated_;  // names whose last record does not count, with the id in that record
@@ -151,9 +148,7 @@ class JobHost final : public CheckpointLog, public replication::PartitionWatcher
   Offset exempt_log_start_ = 0;                  // when the list was last checked
   std::optional<processor::FileAccess> file_access_;
   bool savepoints_changed_ = false;
-  bool shrinking_ = false;
-  uint64_t shrink_at_ = 0;          // log size at which shrink_log() acts
-  MonoTime shrunk_{INT64_MIN / 2};  // when it last began to
+  MonoTime shrunk_{INT64_MIN / 2};  // when the log was last shrunk
   io::Timer tick_timer_, restart_timer_, stop_timer_;
   std::function<void()> stopped_;  // set while it stops
   bool closing_ = false;           // the threads must be done with their jobs
@@ -163,4 +158,4 @@ class JobHost final : public CheckpointLog, public replication::PartitionWatcher
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
-}  // namespace weir::main
+}  // namespace weir::processor::host

@@ -3,7 +3,7 @@
 #include "processor/expr/time_parser.h"
 #include "processor/plan/output_shape.h"
 
-namespace weir::main {
+namespace weir::processor::host {
 namespace {
 
 /// The time of a window's column, however the output's options write it; 0 if it is none.
@@ -73,4 +73,4 @@ OutputColumns::Window OutputColumns::window_of(std::string_view start, std::stri
   return w;
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::host

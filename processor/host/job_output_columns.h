@@ -8,7 +8,7 @@
 #include "processor/expr/flat_json.h"
 #include "processor/plan/plan.h"
 
-namespace weir::main {
+namespace weir::processor::host {
 
 /// What the columns of a job's output mean, for whoever shows its rows as series.
 struct OutputColumns {
@@ -31,4 +31,4 @@ struct OutputColumns {
 std::vector<size_t> series_outputs(const processor::CompiledJob& job);
 OutputColumns output_columns(const processor::CompiledJob& job, size_t output);
 
-}  // namespace weir::main
+}  // namespace weir::processor::host

@@ -3,15 +3,13 @@
 
 #include "base/util/diag.h"
 #include "base/wire/record_batch.h"
-#include "broker/topic_creator.h"
 #include "processor/host/faults.h"
 #include "processor/host/job_host.h"
 
 /// The records of `__weir_jobs`: what they mean to a host, and which ones it writes.
-namespace weir::main {
+namespace weir::processor::host {
 namespace {
 
-constexpr Duration kAppendTimeout = std::chrono::seconds(30);
 constexpr Duration kShrinkInterval = std::chrono::minutes(1);  // between two times because of dropped jobs
 constexpr size_t kDroppedBytesMin = 64 << 10;
 
@@ -27,27 +25,25 @@ std::optional<WriterId> parse_writer(std::string_view text) {
 }
 
 /// The headers of a record that drops the job with this id; none if it is empty.
-std::vector<wire::RecordHeaderView> dropped_header(const std::string& id) {
+std::vector<std::pair<std::string, std::string>> dropped_header(const std::string& id) {
   if (id.empty()) return {};
-  return {{kDroppedJobHeader, as_bytes(id)}};
+  return {{kDroppedJobHeader, id}};
 }
 
 }  // namespace
 
-void JobHost::apply(const wire::RecordView& record) {
+Status JobHost::replay(const wire::RecordView& record, bool again) {
   const std::string_view key = as_string(*record.key);
   size_t slash = key.find('/');
-  if (slash == std::string_view::npos) return;
+  if (slash == std::string_view::npos) return {};
   std::string_view kind = key.substr(0, slash);
   std::string name(key.substr(slash + 1));
   const std::optional<ConstBytes>& value = record.value;
-  const bool known = record.offset < known_;  // a new leader reads the topic once more, for its checkpoints
-  if (kind == "job" && !known) {
-    apply_definition(name, record);
-  } else if (kind == "status" && !known) {
+  if (kind == "job" && !again) return apply_definition(name, record);
+  if (kind == "status" && !again) {
     auto it = jobs_.find(name);
     // A running job is ahead of its written status; a status with another id belongs to an earlier job of this name.
-    if (it == jobs_.end() || it->second.running || !value) return;
+    if (it == jobs_.end() || it->second.running || !value) return {};
     JobOutcome outcome = read_outcome(as_string(*value));
     if (outcome.id == it->second.definition.id && outcome.attempt >= it->second.definition.attempt)
       it->second.status = std::string(as_string(*value));
@@ -61,7 +57,7 @@ void JobHost::apply(const wire::RecordView& record) {
     savepoints_changed_ = true;
   } else if (kind == "part" && leading_) {
     checkpoints_.apply_part(name, record.offset, value ? value->size() : 0);
-  } else if (kind == "writer" && leading_ && !jobs_on_) {
+  } else if (kind == "writer" && leading_ && !log_->leads()) {
     // Once jobs run here, this node itself has written these records.
     auto writer = value ? parse_writer(as_string(*value)) : std::nullopt;
     if (writer)
@@ -69,15 +65,17 @@ void JobHost::apply(const wire::RecordView& record) {
     else
       writers_.erase(name);
   }
+  return {};
 }
 
 /// Records that come too late to count (job_definition.h), or make no sense, change nothing here.
-void JobHost::apply_definition(const std::string& name, const wire::RecordView& record) {
+Status JobHost::apply_definition(const std::string& name, const wire::RecordView& record) {
   auto it = jobs_.find(name);
   const JobDefinition* now = it == jobs_.end() ? nullptr : &it->second.definition;
   std::optional<JobDefinition> definition;
   std::string id;
   bool counts = false;
+  Status readable;
   if (!record.value) {
     id = dropped_job(record);
     counts = !now || id.empty() || id == now->id;
@@ -87,13 +85,17 @@ void JobHost::apply_definition(const std::string& name, const wire::RecordView& 
     definition->name = name;
     id = definition->id;
     counts = !ended_ids_.contains(id) && !(now && definition->older_than(*now));
+  } else {
+    readable = parsed.error();
   }
   if (counts) {
     outdated_.erase(name);
-    return define(name, std::move(definition));
+    define(name, std::move(definition));
+    return {};
   }
   outdated_[name] = id;
-  if (jobs_on_) correct(name);
+  if (log_->leads()) correct(name);
+  return readable;
 }
 
 /// Writes the current state of a name once more, because readers of the topic take the last record of a key.
@@ -108,7 +110,7 @@ void JobHost::correct(const std::string& name) {
 
 /// Deletes the records of a job that no longer exists.
 void JobHost::forget(const std::string& id) {
-  if (!jobs_on_) return;  // replaying: they were deleted back then
+  if (!log_->leads()) return;  // replaying: they were deleted back then
   writers_.erase(id);
   write_checkpoint(id, Buffer(), [](Status) {});
   append("writer/" + id, std::nullopt, false, [](Status) {});
@@ -135,16 +137,8 @@ void JobHost::status_changed(const std::string& name, const std::string& id, std
 
 void JobHost::append(const std::string& key, std::optional<Buffer> value, bool compress,
                      std::function<void(Status)> done, const std::string& dropped_id) {
-  if (!leading_ || !partition_) return done(ErrorCode::not_leader_or_follower);
-  wire::RecordBatchBuilder::Options options;
-  if (compress) options.compression = wire::Compression::zstd;
-  wire::RecordBatchBuilder builder(options);
-  builder.append(runtime_.wall_now(), as_bytes(key), value ? std::optional<ConstBytes>(value->bytes()) : std::nullopt,
-                 dropped_header(dropped_id));
-  partition_->produce(builder.build(), -1, kAppendTimeout, log::PartitionLog::Origin::coordinator,
-                      [done = std::move(done)](Result<replication::ProduceOutcome> outcome) {
-                        done(outcome ? Status{} : Status(outcome.error()));
-                      });
+  log_->write({{key, std::move(value), dropped_header(dropped_id)}}, std::move(done),
+              compress ? wire::Compression::zstd : wire::Compression::none);
 }
 
 void JobHost::write_checkpoint(const std::string& job_id, Buffer bytes, std::function<void(Status)> done) {
@@ -183,7 +177,7 @@ void JobHost::next_writer(const std::string& job_id, std::function<void(Result<W
   auto it = writers_.find(job_id);
   if (it != writers_.end() && it->second.epoch < INT16_MAX && !faults().deposed_host_writes)
     return give({it->second.producer_id, static_cast<ProducerEpoch>(it->second.epoch + 1)});
-  node_.services().producer_ids.next([give, done](Result<ProducerId> id) {
+  node_.next_producer_id([give, done](Result<ProducerId> id) {
     if (!id) return done(id.error());
     give({*id, 0});
   });
@@ -194,32 +188,20 @@ void JobHost::write_part(const std::string& job_id, uint64_t part, Buffer bytes,
 }
 
 void JobHost::read_part(const std::string& job_id, uint64_t part, std::function<void(Result<Buffer>)> done) {
-  if (!leading_ || !partition_) return done(ErrorCode::not_leader_or_follower);
+  if (!log_->leads()) return done(ErrorCode::not_leader_or_follower);
   const JobCheckpoints::PartName name{job_id, part};
   auto at = checkpoints_.offset_of(name);
   if (!at)
     return done(Error(ErrorCode::not_found, "checkpoint",
                       "there is no record `" + JobCheckpoints::key_of(name) + "` in " + kJobsTopic));
-  partition_->log().read({*at, *at + 1, 1, true}, [offset = *at, done = std::move(done)](Result<log::ReadResult> read) {
-    if (!read) return done(read.error());
-    for (const Buffer& b : read->batches) {
-      wire::BatchIterator batches(b);
-      while (auto batch = batches.next()) {
-        auto records = wire::RecordIterator::open(*batch);
-        if (!records) return done(records.error());
-        while (auto r = records->next())
-          if (r->offset == offset && r->value) return done(Buffer::copy_of(*r->value));
-      }
-    }
-    done(ErrorCode::not_leader_or_follower);  // it has just been copied to the end of the log
-  });
+  log_->read(*at, std::move(done));
 }
 
 /// Writes the list of exempt jobs unless the last record of its key is right.
 void JobHost::update_exempt_jobs(std::function<void(Status)> done) {
   if (!file_access_) return done({});
   // If its record was deleted, the next host would take every job for an exempt one.
-  const Offset log_start = partition_->log_start_offset();
+  const Offset log_start = log_->log_start_offset();
   if (std::exchange(exempt_log_start_, log_start) != log_start) exempt_.rewrite();
   std::vector<const JobDefinition*> definitions;
   for (const auto& [name, job] : jobs_) definitions.push_back(&job.definition);
@@ -232,29 +214,20 @@ void JobHost::update_exempt_jobs(std::function<void(Status)> done) {
          });
 }
 
-/// Shrinks the topic: appends everything current once more, then moves the log start there. That is done when the topic
-/// has become large, and soon after jobs were dropped whose state was larger than what is left to copy: the next node
-/// that runs the jobs need not read it.
-void JobHost::shrink_log() {
-  const bool dropped = checkpoints_.dropped_bytes() > std::max(kDroppedBytesMin, checkpoints_.part_bytes()) &&
-                       runtime_.now() >= shrunk_ + kShrinkInterval;
-  if (shrinking_ || (partition_->log().size_bytes() < shrink_at_ && !dropped)) return;
-  // This node must have read everything: a tombstone in flight would come before the rewritten job that it removes.
-  if (next_ < partition_->log_end_offset()) return;
-  shrinking_ = true;
+/// The log is shrunk soon after jobs were dropped whose state was larger than what is left to copy: the next node that
+/// runs the jobs need not read it.
+void JobHost::shrink_after_drops() {
+  if (checkpoints_.dropped_bytes() > std::max(kDroppedBytesMin, checkpoints_.part_bytes()) &&
+      runtime_.now() >= shrunk_ + kShrinkInterval)
+    log_->shrink();
+}
+
+void JobHost::write_state(std::function<void(Status)> done) {
   shrunk_ = runtime_.now();
-  Offset from = partition_->log_end_offset();
   auto open = std::make_shared<size_t>(1);
-  auto failed = std::make_shared<bool>(false);
-  auto finish = [this, alive = alive_, open, failed, from](Status s) {
-    if (!s) *failed = true;
-    if (--*open > 0 || !*alive) return;
-    shrinking_ = false;
-    if (!partition_) return;
-    if (!*failed && leading_ && partition_->log().advance_log_start(from).ok()) checkpoints_.dropped_are_gone();
-    // The size is now that of the current records and of old ones in the newest segment, which go later. Set after a
-    // failure, too, so that this is not retried every second.
-    shrink_at_ = std::max(kShrinkBytes, 2 * partition_->log().size_bytes());
+  auto finish = [open, all = std::make_shared<Status>(), done = std::move(done)](Status written) {
+    if (!written) *all = std::move(written);
+    if (--*open == 0) done(*all);
   };
   ++*open;
   exempt_.rewrite();
@@ -303,32 +276,25 @@ void JobHost::copy_parts(std::vector<JobCheckpoints::PartName> parts, std::funct
       });
 }
 
-void JobHost::command(const web::Command& command, std::function<void(Result<std::string>)> done) {
+void JobHost::command(const JobCommand& command, std::function<void(Result<std::string>)> done) {
   auto it = jobs_.find(command.name);
   if (it == jobs_.end()) return done(Error(ErrorCode::not_found, "job", "there is no job " + command.name));
   JobDefinition d = it->second.definition;
   std::optional<Buffer> value;
   std::string said = "Job " + d.name + " is dropped.";
-  if (command.kind == web::CommandKind::resume_job) {
-    ResumeOptions options{command.skip_records, {}, command.ignore_errors, command.skip_lost};
-    auto again = resumed(d, read_outcome(it->second.status), options);
+  if (command.kind == JobCommand::Kind::resume_job) {
+    auto again = resumed(d, read_outcome(it->second.status), command.resume);
     if (!again) return done(again.error());
     value = Buffer::copy_of(as_bytes(again->to_json()));
     said = "Job " + d.name + " runs again.";
-  } else if (command.kind == web::CommandKind::pause_job) {
+  } else if (command.kind == JobCommand::Kind::pause_job) {
     value = Buffer::copy_of(as_bytes(paused(d).to_json()));
     said = "Job " + d.name + " is pausing.";
-  } else if (command.kind != web::CommandKind::drop_job) {
-    return done(Error(ErrorCode::unsupported, "job", "jobs can be paused, resumed and dropped"));
   }
-  wire::RecordBatchBuilder builder;
-  std::string key = "job/" + d.name;
-  builder.append(runtime_.wall_now(), as_bytes(key), value ? std::optional<ConstBytes>(value->bytes()) : std::nullopt,
-                 dropped_header(value ? "" : d.id));
-  partitions_.append(TopicPartition{kJobsTopic, 0}, builder.build(), kAppendTimeout,
-                     [said, done = std::move(done)](Result<Offset> written) {
-                       done(written ? Result<std::string>(said) : Result<std::string>(written.error()));
-                     });
+  const auto headers = dropped_header(value ? "" : d.id);
+  log_->request({"job/" + d.name, std::move(value), headers}, [said, done = std::move(done)](Status written) {
+    done(written ? Result<std::string>(said) : Result<std::string>(written.error()));
+  });
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::host

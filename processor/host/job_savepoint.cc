@@ -7,7 +7,7 @@
 #include "base/text/json_text.h"
 #include "processor/expr/base64.h"
 
-namespace weir::main {
+namespace weir::processor::host {
 
 std::string JobSavepoint::to_json() const {
   std::string out = fmt::format("{{\"job\":{},\"id\":{}", json_text(job), json_text(job_id));
@@ -38,4 +38,4 @@ Result<JobSavepoint> JobSavepoint::parse(std::string_view json) {
   return s;
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::host

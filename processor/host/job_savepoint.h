@@ -5,7 +5,7 @@
 #include "base/util/result.h"
 #include "base/util/types.h"
 
-namespace weir::main {
+namespace weir::processor::host {
 
 /// A named state of a job from which other jobs can start: the value of the key "savepoint/NAME" in `__weir_jobs`.
 /// Written as a request first, which the job's host then answers.
@@ -22,4 +22,4 @@ struct JobSavepoint {
   static Result<JobSavepoint> parse(std::string_view json);
 };
 
-}  // namespace weir::main
+}  // namespace weir::processor::host

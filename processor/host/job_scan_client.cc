@@ -3,12 +3,8 @@
 #include <algorithm>
 #include <vector>
 
-#include "replication/call.h"
-
-namespace weir::main {
+namespace weir::processor::host {
 namespace {
-
-using replication::Lane;
 
 constexpr int32_t kPollMs = 500;
 constexpr Duration kCallTimeout = std::chrono::seconds(5);
@@ -20,7 +16,7 @@ constexpr Duration kAvoidMin = std::chrono::seconds(1), kAvoidMax = std::chrono:
 /// waits for records, so that no partition has to wait for the silence of others.
 class JobScanClient::Leader : public std::enable_shared_from_this<Leader> {
  public:
-  Leader(broker::Services& node, BrokerId id, std::shared_ptr<bool> alive)
+  Leader(service::Node& node, BrokerId id, std::shared_ptr<bool> alive)
       : node_(node), id_(id), alive_(std::move(alive)) {}
 
   void add(wire::WeirScanRequest::Scan scan, Done done) {
@@ -47,8 +43,7 @@ class JobScanClient::Leader : public std::enable_shared_from_this<Leader> {
     request.max_wait_ms = kPollMs;
     std::vector<Asked> asked, moved;
     for (Asked& a : std::exchange(waiting_, {})) {
-      const auto* partition = node_.image().partition({a.scan.topic, a.scan.partition});
-      if (partition && partition->leader == id_) {
+      if (node_.leader({a.scan.topic, a.scan.partition}) == id_) {
         request.scans.push_back(a.scan);
         asked.push_back(std::move(a));
       } else {
@@ -62,10 +57,10 @@ class JobScanClient::Leader : public std::enable_shared_from_this<Leader> {
   void call(wire::WeirScanRequest request, std::vector<Asked> asked) {
     ++in_flight_;
     auto shared = std::make_shared<std::vector<Asked>>(std::move(asked));
-    replication::call<wire::WeirScanResponse>(node_.peers, id_, Lane::scan, std::move(request), 0, kCallTimeout,
-                                              [self = shared_from_this(), shared](Result<wire::WeirScanResponse> r) {
-                                                if (*self->alive_) self->answered(*shared, std::move(r));
-                                              });
+    node_.scan(id_, std::move(request), kCallTimeout,
+               [self = shared_from_this(), shared](Result<wire::WeirScanResponse> r) {
+                 if (*self->alive_) self->answered(*shared, std::move(r));
+               });
   }
 
   void answered(std::vector<Asked>& asked, Result<wire::WeirScanResponse> response) {
@@ -91,7 +86,7 @@ class JobScanClient::Leader : public std::enable_shared_from_this<Leader> {
     for (auto& [done, rows] : ended) done(std::move(rows));
   }
 
-  broker::Services& node_;
+  service::Node& node_;
   const BrokerId id_;
   const std::shared_ptr<bool> alive_;
   std::vector<Asked> waiting_;  // for the next request
@@ -103,10 +98,10 @@ class JobScanClient::Leader : public std::enable_shared_from_this<Leader> {
 
 void JobScanClient::scan(wire::WeirScanRequest::Scan scan, Done done) {
   if (!*alive_) return;
-  const auto* partition = node_.image().partition({scan.topic, scan.partition});
-  if (!partition || partition->leader == kNoBroker || partition->leader == node_.node_id()) return done(std::nullopt);
-  auto& leader = leaders_[partition->leader];
-  if (!leader) leader = std::make_shared<Leader>(node_, partition->leader, alive_);
+  const BrokerId id = node_.leader({scan.topic, scan.partition});
+  if (id == kNoBroker || id == node_.node_id()) return done(std::nullopt);
+  auto& leader = leaders_[id];
+  if (!leader) leader = std::make_shared<Leader>(node_, id, alive_);
   leader->add(std::move(scan), std::move(done));
 }
 
@@ -115,4 +110,4 @@ void JobScanClient::close() {
   leaders_.clear();
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::host

@@ -4,16 +4,16 @@
 #include <memory>
 #include <optional>
 
+#include "base/service/node.h"
+#include "base/service/partitions.h"
 #include "base/wire/messages/weir_scan.h"
-#include "broker/local/shared_reads.h"
-#include "broker/services.h"
 
-namespace weir::main {
+namespace weir::processor::host {
 
 /// Asks the leaders of other partitions to do the first stage of the jobs that run here. Lives on the shard's thread.
 class JobScanClient {
  public:
-  explicit JobScanClient(broker::Services& node) : node_(node) {}
+  explicit JobScanClient(service::Node& node) : node_(node) {}
   ~JobScanClient() { close(); }
 
   struct Rows {
@@ -29,9 +29,9 @@ class JobScanClient {
 
  private:
   class Leader;
-  broker::Services& node_;
+  service::Node& node_;
   std::map<BrokerId, std::shared_ptr<Leader>> leaders_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
-}  // namespace weir::main
+}  // namespace weir::processor::host

@@ -4,11 +4,10 @@
 #include <tuple>
 
 #include "base/io/bulk_work.h"
-#include "broker/api/api.h"
 #include "processor/sql/parser.h"
 #include "processor/sql/stored_script.h"
 
-namespace weir::main {
+namespace weir::processor::host {
 namespace {
 
 constexpr Duration kReadTimeout = std::chrono::seconds(1);
@@ -36,22 +35,17 @@ struct JobScanServer::Job {
 };
 
 /// One partition of a request.
-struct JobScanServer::Part final : replication::PartitionWatcher {
-  void on_partition_moved() override {
-    if (auto p = poll.lock()) server->look(p);
-  }
-  void refuse(ErrorCode code) { out.error_code = broker::wire_code(code); }
+struct JobScanServer::Part {
+  void refuse(ErrorCode code) { out.error_code = static_cast<int16_t>(code); }
   bool refused() const { return out.error_code != 0; }
-  void leave() {
-    if (watching()) partition->unwatch(*this);
+  service::ReadTarget target() const {
+    return service::ReadTarget::committed_only({asked.topic, asked.partition}, asked.topic_id);
   }
 
-  JobScanServer* server = nullptr;
-  std::weak_ptr<Poll> poll;
   Scan asked;
   JobPtr job;
   Scanned out;
-  replication::Partition* partition = nullptr;  // while watching
+  Subscription watch;
   bool has_records = false;
   processor::ScanStage::Records records;
 };
@@ -65,10 +59,10 @@ struct JobScanServer::Poll {
   size_t reads = 0, jobs = 0;  // that are under way
 };
 
-JobScanServer::JobScanServer(broker::Services& node, PartitionClient& partitions, processor::JobThreads& threads,
+JobScanServer::JobScanServer(service::Node& node, service::Partitions& partitions, processor::JobThreads& threads,
                              FindScript find)
     : node_(node), partitions_(partitions), threads_(threads), find_(std::move(find)) {
-  node_.scans = this;
+  node_.serve_scans(this);
 }
 
 JobScanServer::~JobScanServer() { close(); }
@@ -76,7 +70,7 @@ JobScanServer::~JobScanServer() { close(); }
 void JobScanServer::close() {
   if (std::exchange(closed_, true)) return;
   *alive_ = false;
-  node_.scans = nullptr;
+  node_.serve_scans(nullptr);
   for (const PollPtr& poll : std::exchange(polls_, {})) {
     for (auto& part : poll->parts) part->refuse(ErrorCode::broker_not_available);
     finish(poll);
@@ -133,8 +127,6 @@ void JobScanServer::scan(const void* connection, wire::WeirScanRequest request, 
   std::set<std::tuple<std::string, int32_t, int32_t>> seen;  // a stage takes one piece of work at a time
   for (Scan& asked : request.scans) {
     auto& part = poll->parts.emplace_back(std::make_unique<Part>());
-    part->server = this;
-    part->poll = poll;
     part->job = job(asked.job_id, static_cast<uint64_t>(asked.plan));
     const auto input = static_cast<size_t>(asked.input);
     const bool repeated = !seen.emplace(asked.job_id, asked.input, asked.partition).second;
@@ -162,22 +154,21 @@ void JobScanServer::look(const PollPtr& poll) {
   if (poll->state != Poll::State::waiting || !polls_.contains(poll)) return;
   bool ready = false;
   for (auto& part : poll->parts) {
-    const TopicPartition tp{part->asked.topic, part->asked.partition};
-    replication::Partition* partition = part->refused() ? nullptr : node_.replicas.find(tp);
-    if (!part->refused() && (!partition || !partition->leads() || partition->topic_id() != part->asked.topic_id))
-      part->refuse(ErrorCode::not_leader_or_follower);
-    if (partition && part->asked.from < partition->log_start_offset()) part->refuse(ErrorCode::offset_out_of_range);
-    if (part->refused()) {
-      ready = true;
-      continue;
+    if (!part->refused()) {
+      const Result<service::Bounds> led = partitions_.led(part->target());
+      if (!led || part->asked.from < led->log_start_offset) {
+        part->refuse(led ? ErrorCode::offset_out_of_range : led.code());
+      } else {
+        part->out.high_watermark = led->high_watermark;
+        part->out.log_start_offset = led->log_start_offset;
+        part->has_records = part->asked.from < led->high_watermark;
+      }
     }
-    part->out.high_watermark = partition->last_stable_offset();
-    part->out.log_start_offset = partition->log_start_offset();
-    part->has_records = part->asked.from < part->out.high_watermark;
-    ready = ready || part->has_records;
-    if (part->watching()) continue;
-    part->partition = partition;
-    partition->watch(*part);
+    ready = ready || part->refused() || part->has_records;
+    if (ready || part->watch) continue;
+    part->watch = partitions_.watch(part->target().tp, [this, weak = std::weak_ptr(poll)] {
+      if (const PollPtr waiting = weak.lock()) look(waiting);
+    });
   }
   if (ready) read(poll);
 }
@@ -194,15 +185,14 @@ void JobScanServer::read(const PollPtr& poll) {
   const size_t bytes_max = std::min(kReadBytesMax, kPollBytesMax / std::max<size_t>(static_cast<size_t>(ready), 1));
   for (auto& owned : poll->parts) {
     Part* part = owned.get();
-    part->leave();
+    part->watch.reset();
     if (part->refused() || !part->has_records) continue;
     ++poll->reads;
     part->records.partition = part->asked.partition;
     part->records.from = part->asked.from;
     part->records.end = part->asked.end_offset;
-    const auto target = ReadTarget::committed_only({part->asked.topic, part->asked.partition}, part->asked.topic_id);
-    partitions_.read(target, part->asked.from, std::min(static_cast<size_t>(part->asked.max_bytes), bytes_max),
-                     [poll, part, done](Result<PartitionClient::Batches> read) {
+    partitions_.read(part->target(), part->asked.from, std::min(static_cast<size_t>(part->asked.max_bytes), bytes_max),
+                     [poll, part, done](Result<service::ReadBatches> read) {
                        if (poll->state == Poll::State::reading) {
                          if (read) {
                            part->records.batches = std::move(read->buffers);
@@ -266,11 +256,11 @@ void JobScanServer::finish(const PollPtr& poll) {
   if (!poll->reply) return;
   wire::WeirScanResponse response;
   for (auto& part : poll->parts) {
-    part->leave();
+    part->watch.reset();
     response.scans.push_back(std::move(part->out));
   }
   if (poll->timer->armed()) node_.runtime.disarm(*poll->timer);
   std::exchange(poll->reply, nullptr)(std::move(response));
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::host

@@ -5,21 +5,21 @@
 #include <set>
 #include <string>
 
+#include "base/service/node.h"
 #include "base/service/scan_service.h"
-#include "broker/local/partition_client.h"
 #include "processor/job/job_threads.h"
 #include "processor/job/scan_stage.h"
 
-namespace weir::main {
+namespace weir::processor::host {
 
 /// Does the first stage of jobs that run on other nodes, for the input partitions that this node leads. Lives on the
 /// shard's thread; the records are decoded on threads for jobs. Whatever is unusual is refused: the host then reads the
 /// records by itself.
-class JobScanServer final : public broker::ScanService {
+class JobScanServer final : public service::ScanService {
  public:
   /// The script of a job that there is; null for any other id.
   using FindScript = std::function<const std::string*(const std::string& job_id)>;
-  JobScanServer(broker::Services& node, PartitionClient& partitions, processor::JobThreads& threads, FindScript find);
+  JobScanServer(service::Node& node, service::Partitions& partitions, processor::JobThreads& threads, FindScript find);
   ~JobScanServer() override;
 
   void scan(const void* connection, wire::WeirScanRequest request, Reply reply) override;
@@ -42,8 +42,8 @@ class JobScanServer final : public broker::ScanService {
   void finish(const PollPtr& poll);
   void forget(const Job& job);
 
-  broker::Services& node_;
-  PartitionClient& partitions_;
+  service::Node& node_;
+  service::Partitions& partitions_;
   processor::JobThreads& threads_;
   const FindScript find_;
   std::map<std::string, JobPtr> jobs_;
@@ -52,4 +52,4 @@ class JobScanServer final : public broker::ScanService {
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
-}  // namespace weir::main
+}  // namespace weir::processor::host

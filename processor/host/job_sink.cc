@@ -2,7 +2,7 @@
 
 #include "processor/expr/utf8.h"
 
-namespace weir::main {
+namespace weir::processor::host {
 
 using processor::WrittenRows;
 
@@ -156,4 +156,4 @@ int64_t JobSink::refused_rows(const std::string& topic) const {
   return target == targets_.end() ? 0 : target->second.thread->refused_rows();
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::host

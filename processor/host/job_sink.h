@@ -9,7 +9,7 @@
 #include "processor/plan/refused_rows.h"
 #include "processor/sinks/target_thread.h"
 
-namespace weir::main {
+namespace weir::processor::host {
 
 /// A job's Sink: its topics through a BridgeSink, and its tables outside the cluster, each with a thread of its own.
 /// Lives on the worker's thread.
@@ -52,4 +52,4 @@ class JobSink final : public processor::Sink {
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
-}  // namespace weir::main
+}  // namespace weir::processor::host

@@ -13,7 +13,7 @@
 #include "processor/sql/passwords.h"
 #include "processor/sql/stored_script.h"
 
-namespace weir::main {
+namespace weir::processor::host {
 namespace {
 
 std::string optional_number(int64_t value, bool known) { return known ? std::to_string(value) : "null"; }
@@ -111,8 +111,8 @@ std::vector<std::string> job_warnings(std::string_view status) {
   return out;
 }
 
-web::JobView job_view(const JobDefinition& job, std::string_view status, WallMillis now) {
-  web::JobView v;
+service::JobView job_view(const JobDefinition& job, std::string_view status, WallMillis now) {
+  service::JobView v;
   v.name = job.name;
   v.state = "starting";
   v.guarantee = "exactly_once";
@@ -149,7 +149,7 @@ web::JobView job_view(const JobDefinition& job, std::string_view status, WallMil
   simdjson::dom::array inputs, outputs;
   if (e["inputs"].get(inputs) == simdjson::SUCCESS) {
     for (auto in : inputs) {
-      web::JobInputView i;
+      service::JobInputView i;
       i.topic = text(in, "topic");
       i.partition = static_cast<PartitionId>(number(in, "partition").value_or(0));
       i.position = number(in, "position");
@@ -177,8 +177,8 @@ web::JobView job_view(const JobDefinition& job, std::string_view status, WallMil
 
 namespace {
 
-Result<std::vector<web::JobStepView>> steps_of(const std::string& sql) {
-  std::vector<web::JobStepView> out;
+Result<std::vector<service::JobStepView>> steps_of(const std::string& sql) {
+  std::vector<service::JobStepView> out;
   auto job = processor::compile_stored(sql);
   if (!job) return job.error();
   for (processor::PlanStep& s : processor::explain(*job))
@@ -199,11 +199,11 @@ Result<std::vector<web::JobStepView>> steps_of(const std::string& sql) {
 
 }  // namespace
 
-Result<std::vector<web::JobStepView>> plan_view(const std::string& sql) {
+Result<std::vector<service::JobStepView>> plan_view(const std::string& sql) {
   return contain("job", [&] { return steps_of(sql); });
 }
 
-void RowRates::look(web::JobView& view, WallMillis now) {
+void RowRates::look(service::JobView& view, WallMillis now) {
   if (!view.rows_in || !view.rows_out) return looks_.clear();
   if (view.state != "running" && view.state != "backfilling") {
     view.rows_in_rate = view.rows_out_rate = 0;
@@ -220,4 +220,4 @@ void RowRates::look(web::JobView& view, WallMillis now) {
   view.rows_out_rate = static_cast<double>(*view.rows_out - looks_.front().rows_out) / seconds;
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::host

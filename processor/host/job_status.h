@@ -8,7 +8,7 @@
 #include "processor/host/job_definition.h"
 #include "processor/job/job_info.h"
 
-namespace weir::main {
+namespace weir::processor::host {
 
 /// Value of the key "status/NAME": the state of a job as reported by the node that runs it.
 std::string status_json(const JobDefinition& job, const processor::JobInfo& info, BrokerId node, WallMillis now);
@@ -19,17 +19,17 @@ std::map<std::string, int64_t> refused_rows(std::string_view status);
 /// What the job's user should know although it has not failed, according to a status.
 std::vector<std::string> job_warnings(std::string_view status);
 /// The dashboard's view of a job, without its script and plan. An empty `status` means that nothing is known yet.
-web::JobView job_view(const JobDefinition& job, std::string_view status, WallMillis now);
+service::JobView job_view(const JobDefinition& job, std::string_view status, WallMillis now);
 
 /// The steps of a job's plan. Errors: those of its script, and whatever goes wrong in explaining it.
-Result<std::vector<web::JobStepView>> plan_view(const std::string& sql);
+Result<std::vector<service::JobStepView>> plan_view(const std::string& sql);
 
 /// Computes the rows per second of a job from the counters of its latest statuses.
 class RowRates {
  public:
   /// Sets the rates of `view`, averaged over the last kSpan: 0 if the job is not running, unknown until there are
   /// samples from at least one second, also after a restart.
-  void look(web::JobView& view, WallMillis now);
+  void look(service::JobView& view, WallMillis now);
 
  private:
   static constexpr WallMillis kSpan = 10'000;
@@ -40,4 +40,4 @@ class RowRates {
   std::deque<Look> looks_;
 };
 
-}  // namespace weir::main
+}  // namespace weir::processor::host

@@ -4,7 +4,7 @@
 
 #include "base/text/saved_text.h"
 
-namespace weir::main {
+namespace weir::processor::host {
 
 struct SelectHost::Runs {
   struct Run {
@@ -30,17 +30,18 @@ struct SelectHost::Runs {
   }
 };
 
-SelectHost::SelectHost(broker::Services& node, JobHost& jobs, processor::JobThreads::Make make_thread)
+SelectHost::SelectHost(service::Node& node, JobHost& jobs, processor::JobThreads::Make make_thread)
     : node_(node),
       jobs_(jobs),
       make_thread_(std::move(make_thread)),
-      partitions_(node),
+      partitions_(node.partitions()),
       runs_(std::make_shared<Runs>()) {}
 
-void SelectHost::stop() {
+void SelectHost::stop(std::function<void()> done) {
   *alive_ = false;
-  partitions_.close();
+  partitions_->close();
   if (thread_) thread_->call([runs = runs_] { runs->stop(); });
+  done();
 }
 
 void SelectHost::run(std::string sql, WallMillis since_ms, SelectRun::Done done) {
@@ -56,7 +57,7 @@ processor::JobThread& SelectHost::thread() {
 
 std::vector<std::string> SelectHost::scripts() {
   std::vector<std::string> out;
-  for (web::JobView& job : jobs_.view().jobs) out.push_back(std::move(job.sql));
+  for (service::JobView& job : jobs_.view().jobs) out.push_back(std::move(job.sql));
   return out;
 }
 
@@ -82,7 +83,7 @@ void SelectHost::begin(std::string sql, WallMillis since_ms, SelectRun::Done don
       done(result);
     });
   };
-  const BridgeEnds ends{node_, partitions_, jobs_, thread().runtime()};
+  const BridgeEnds ends{node_, *partitions_, jobs_, thread().runtime()};
   thread().runtime().post([runs = runs_, ends, sql = std::move(sql), scripts = scripts(), since_ms, options,
                            finished = std::move(finished)] {
     if (runs->stopped) return finished(ErrorCode::broker_not_available);
@@ -93,4 +94,4 @@ void SelectHost::begin(std::string sql, WallMillis since_ms, SelectRun::Done don
   });
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::host

@@ -6,16 +6,18 @@
 #include "processor/host/job_host.h"
 #include "processor/host/select_run.h"
 
-namespace weir::main {
+namespace weir::processor::host {
 
 /// Runs the SELECTs that come over HTTP, on a thread of their own that the first one starts. Lives on the shard's
 /// thread.
-class SelectHost {
+class SelectHost final : public service::Service {
  public:
   /// More are refused until one is done.
   static constexpr int kAtOnceMax = 2;
-  SelectHost(broker::Services& node, JobHost& jobs, processor::JobThreads::Make make_thread);
-  ~SelectHost() { stop(); }
+  SelectHost(service::Node& node, JobHost& jobs, processor::JobThreads::Make make_thread);
+  ~SelectHost() override {
+    SelectHost::stop([] {});
+  }
 
   /// The tables that the cluster's jobs declare need not be declared again. `since_ms`, the result and errors: see
   /// select_run.h; also throttling_quota_exceeded. From any thread; `done` is called on the shard's.
@@ -23,7 +25,7 @@ class SelectHost {
   /// See select_names(). From any thread; `done` is called on the shard's.
   void names(std::function<void(Result<std::string>)> done);
   /// Ends the queries; their `done` gets an error.
-  void stop();
+  void stop(std::function<void()> done) override;
 
  private:
   void begin(std::string sql, WallMillis since_ms, SelectRun::Done done);
@@ -31,10 +33,10 @@ class SelectHost {
   /// Of the cluster's jobs.
   std::vector<std::string> scripts();
 
-  broker::Services& node_;
+  service::Node& node_;
   JobHost& jobs_;
   const processor::JobThreads::Make make_thread_;
-  PartitionClient partitions_;
+  const std::unique_ptr<service::Partitions> partitions_;
   int running_ = 0;
   /// The queries. Belongs to the thread.
   struct Runs;
@@ -43,4 +45,4 @@ class SelectHost {
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
-}  // namespace weir::main
+}  // namespace weir::processor::host

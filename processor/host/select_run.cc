@@ -14,7 +14,7 @@
 #include "processor/sql/script_limits.h"
 #include "processor/sql/session.h"
 
-namespace weir::main {
+namespace weir::processor::host {
 
 using processor::BoundedMode;
 using processor::StartupMode;
@@ -241,4 +241,4 @@ void SelectRun::finish(Result<std::string> result) {
   runtime_.post([done = std::exchange(done_, nullptr), result = std::move(result)] { done(result); });
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::host

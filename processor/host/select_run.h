@@ -10,7 +10,7 @@
 #include "processor/job/job_core.h"
 #include "processor/job/values_source.h"
 
-namespace weir::main {
+namespace weir::processor::host {
 
 /// Compiles a SELECT over the records that its topics hold now. It may use the tables and views that `scripts` declare.
 /// Topics whose records do not replace each other are read from `since_ms` on. Errors: invalid_argument with the place
@@ -80,4 +80,4 @@ class SelectRun {
   std::shared_ptr<int> alive_ = std::make_shared<int>(0);
 };
 
-}  // namespace weir::main
+}  // namespace weir::processor::host

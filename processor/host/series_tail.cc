@@ -8,7 +8,7 @@
 #include "processor/host/job_output_columns.h"
 #include "processor/host/row_allowance.h"
 
-namespace weir::main {
+namespace weir::processor::host {
 namespace {
 
 constexpr Offset kBacklogRecords = 2000;  // per partition: what a page shows when it opens
@@ -29,16 +29,17 @@ bool is_integer_rounded(std::string_view number) {
 
 }  // namespace
 
-/// Only `active` and `sink` change, on the shard's thread. The web thread reads the rest.
+/// Only `active`, `partitions` and `sink` change, on the shard's thread. The web thread reads the rest.
 struct SeriesTails::Tail {
   std::string job;
-  web::SeriesTable table;
+  service::SeriesTable table;
   OutputColumns columns;
   bool active = true;
-  std::shared_ptr<web::SeriesSink> sink;
+  size_t partitions = 0;  // that are read
+  std::shared_ptr<service::SeriesSink> sink;
 
-  web::SeriesRow row_of(const std::vector<processor::JsonField>& fields, WallMillis written_ms) const {
-    web::SeriesRow row;
+  service::SeriesRow row_of(const std::vector<processor::JsonField>& fields, WallMillis written_ms) const {
+    service::SeriesRow row;
     row.job = job;
     row.table = table.table;
     row.keys.resize(columns.keys.size());
@@ -59,8 +60,8 @@ struct SeriesTails::Tail {
     return row;
   }
 
-  std::vector<web::SeriesRow> parse(const BufferChain& buffers, Offset from) const {
-    std::vector<web::SeriesRow> rows;
+  std::vector<service::SeriesRow> parse(const BufferChain& buffers, Offset from) const {
+    std::vector<service::SeriesRow> rows;
     for (const Buffer& b : buffers) {
       wire::BatchIterator batches(b);
       while (auto batch = batches.next()) {
@@ -79,7 +80,7 @@ struct SeriesTails::Tail {
 
 /// Reads one partition: each read starts the next one. The request in flight keeps the reader alive.
 struct SeriesTails::Reader : std::enable_shared_from_this<Reader> {
-  PartitionClient& partitions;
+  service::Partitions& partitions;
   io::Runtime& runtime;
   std::shared_ptr<Tail> tail;
   TopicPartition tp;
@@ -87,11 +88,11 @@ struct SeriesTails::Reader : std::enable_shared_from_this<Reader> {
   bool flooded = false;
   RowAllowance allowance;
   std::unique_ptr<io::Timer> timer;
-  Reader(PartitionClient& p, io::Runtime& r, std::shared_ptr<Tail> t, TopicPartition q)
+  Reader(service::Partitions& p, io::Runtime& r, std::shared_ptr<Tail> t, TopicPartition q)
       : partitions(p), runtime(r), tail(std::move(t)), tp(std::move(q)) {}
   void begin() {
     if (!tail->active) return;
-    partitions.bounds(tp, -1, [self = shared_from_this()](Result<PartitionClient::Bounds> b) {
+    partitions.bounds(tp, -1, [self = shared_from_this()](Result<service::Bounds> b) {
       if (!b) return self->later();
       // What a page could not show in time is skipped. A topic that was created anew may end earlier.
       const Offset newest = std::max(b->log_start_offset, b->high_watermark - kBacklogRecords);
@@ -110,9 +111,9 @@ struct SeriesTails::Reader : std::enable_shared_from_this<Reader> {
   }
   void read() {
     if (!tail->active) return;
-    ReadTarget target(tp);
+    service::ReadTarget target(tp);
     target.may_skip = true;
-    partitions.read(target, next, kReadBytes, [self = shared_from_this()](Result<PartitionClient::Batches> r) {
+    partitions.read(target, next, kReadBytes, [self = shared_from_this()](Result<service::ReadBatches> r) {
       if (!self->tail->active) return;
       r ? self->pass_on(std::move(r->buffers)) : self->later();
     });
@@ -144,7 +145,7 @@ struct SeriesTails::Reader : std::enable_shared_from_this<Reader> {
   }
 };
 
-void SeriesTails::set_sink(std::shared_ptr<web::SeriesSink> sink) {
+void SeriesTails::set_sink(std::shared_ptr<service::SeriesSink> sink) {
   sink_ = std::move(sink);
   for (auto& [job, tail] : tails_) {
     tail->sink = sink_;
@@ -164,25 +165,19 @@ void SeriesTails::follow(const std::string& job, const processor::CompiledJob& c
     tail->sink = sink_;
     sink_->table(tail->table);
     tails_.emplace(job, tail);
-    start(tail);
   }
+  start_readers();
 }
 
-/// Starts a chain of reads for each partition of the topic, once the topic exists.
-void SeriesTails::start(const std::shared_ptr<Tail>& tail) {
-  if (!tail->active) return;
-  std::string name = tail->table.topic;
-  node_.metadata_waiter.wait(
-      node_.replicas.image(), [name](const replication::MetadataImage& image) { return image.topic(name) != nullptr; },
-      std::chrono::hours(24 * 365),
-      [this, tail, name](bool there) {
-        const auto* topic = there && tail->active ? node_.image().topic(name) : nullptr;
-        if (!topic) return;
-        for (size_t i = 0; i < topic->partitions.size(); ++i) {
-          TopicPartition tp{name, static_cast<PartitionId>(i)};
-          std::make_shared<Reader>(partitions_, node_.runtime, tail, tp)->begin();
-        }
-      });
+/// Starts a chain of reads for each partition of the topics that have come to exist.
+void SeriesTails::start_readers() {
+  for (const auto& [job, tail] : tails_) {
+    const auto topic = node_.topic(tail->table.topic);
+    while (topic && tail->partitions < topic->partitions) {
+      const TopicPartition tp{tail->table.topic, static_cast<PartitionId>(tail->partitions++)};
+      std::make_shared<Reader>(partitions_, node_.runtime, tail, tp)->begin();
+    }
+  }
 }
 
 void SeriesTails::forget(const std::string& job) {
@@ -198,4 +193,4 @@ void SeriesTails::clear() {
   tails_.clear();
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::host

@@ -4,20 +4,20 @@
 #include <string>
 
 #include "base/service/backend.h"
-#include "broker/local/partition_client.h"
+#include "base/service/node.h"
 #include "processor/plan/plan.h"
 
-namespace weir::main {
+namespace weir::processor::host {
 
 /// Follows the output topics of jobs and pushes each row to the dashboard as soon as it is committed. So the dashboard
 /// shows exactly what a consumer of the topic would read. Lives on the shard's thread, and leaves the parsing to the
 /// web thread.
 class SeriesTails {
  public:
-  SeriesTails(broker::Services& node, PartitionClient& partitions) : node_(node), partitions_(partitions) {}
+  SeriesTails(service::Node& node, service::Partitions& partitions) : node_(node), partitions_(partitions) {}
   ~SeriesTails() { clear(); }
 
-  void set_sink(std::shared_ptr<web::SeriesSink> sink);
+  void set_sink(std::shared_ptr<service::SeriesSink> sink);
   /// Follows the outputs of this job from now on, beginning with its newest rows.
   void follow(const std::string& job, const processor::CompiledJob& compiled);
   void forget(const std::string& job);
@@ -27,11 +27,12 @@ class SeriesTails {
  private:
   struct Tail;
   struct Reader;
-  void start(const std::shared_ptr<Tail>& tail);
-  broker::Services& node_;
-  PartitionClient& partitions_;
-  std::shared_ptr<web::SeriesSink> sink_;
+  void start_readers();
+  service::Node& node_;
+  service::Partitions& partitions_;
+  std::shared_ptr<service::SeriesSink> sink_;
   std::multimap<std::string, std::shared_ptr<Tail>> tails_;
+  const Subscription metadata_ = node_.on_metadata([this] { start_readers(); });
 };
 
-}  // namespace weir::main
+}  // namespace weir::processor::host

@@ -20,11 +20,14 @@ namespace weir::io {
 class WorkerPool;
 }
 
+namespace weir::service {
+class SharedRecords;
+}
+
 namespace weir::processor {
 
 class Intake;
 class OperatorGraph;
-class SharedRecords;
 class StateTtl;
 class StoredBatches;
 
@@ -55,9 +58,9 @@ struct FetchedBatches {
   int input = 0;
   PartitionId partition = 0;
   Buffer bytes;
-  std::shared_ptr<SharedRecords> shared = nullptr;  // of `bytes`, if other jobs have got them, too
-  bool scanned = false;                             // rows: see scanned_rows.h
-  std::shared_ptr<StoredBatches> stored = nullptr;  // instead of `bytes`
+  std::shared_ptr<service::SharedRecords> shared = nullptr;  // of `bytes`, if other jobs have got them, too
+  bool scanned = false;                                      // rows: see scanned_rows.h
+  std::shared_ptr<StoredBatches> stored = nullptr;           // instead of `bytes`
 
   size_t size() const;
 };

@@ -24,13 +24,13 @@ struct Piece {
   Offset from = 0;  // records below are ignored
   Offset end = -1;  // so are records from here on; -1: none
   std::vector<wire::RecordBatchView> batches;
-  const uint8_t* buffer_end = nullptr;  // bytes up to here may be read
-  std::string damage;                   // why the bytes after the batches cannot be read; empty: they can
-  SharedRecords* shared = nullptr;      // see FetchedBatches
-  StoredBatches* stored = nullptr;      // holds the batches, which have not been read yet
-  ConstBytes scanned{};                 // a section of scanned rows instead of batches
-  bool grouped = false;                 // or scanned groups
-  Offset scanned_to = 0;                // its partition continues here
+  const uint8_t* buffer_end = nullptr;       // bytes up to here may be read
+  std::string damage;                        // why the bytes after the batches cannot be read; empty: they can
+  service::SharedRecords* shared = nullptr;  // see FetchedBatches
+  StoredBatches* stored = nullptr;           // holds the batches, which have not been read yet
+  ConstBytes scanned{};                      // a section of scanned rows instead of batches
+  bool grouped = false;                      // or scanned groups
+  Offset scanned_to = 0;                     // its partition continues here
 };
 
 /// Up to kBatchRows decoded rows.

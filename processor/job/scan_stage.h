@@ -21,7 +21,7 @@ class ScanStage {
     Offset from = 0;
     Offset end = -1;  // of what the job reads; -1: none
     BufferChain batches;
-    std::vector<std::shared_ptr<SharedRecords>> shared{};  // by buffer, or empty
+    std::vector<std::shared_ptr<service::SharedRecords>> shared{};  // by buffer, or empty
   };
   /// The rows as ScannedRowsWriter writes them, or groups of them (scanned_groups.h). Nothing: the host has to read
   /// these records by itself, because one of them cannot be read, which it must report, or they are very large, or the

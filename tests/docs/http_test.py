@@ -43,9 +43,10 @@ def source(*names):
 
 def page_lists_the_source():
     """Every path that the routing code names begins a route of the page."""
-    routing = source("web/http/routes.cc", "web/alert_routes.cc", "web/event_routes.cc", "web/prom/prom_api.cc", "processor/monitor/promql/api.h",
-                     "processor/monitor/host/alert_api.cc", "processor/monitor/host/query_api.cc", "processor/monitor/host/rule_tests.cc")
-    named = set(re.findall(r'"(/[a-z-][\w/-]+)"', routing)) - {"/snapshot"}
+    code = [path for folder in ("web/http", "broker/events", "processor/host", "processor/monitor") for path in (ROOT / folder).rglob("*.cc")]
+    routing = source("web/http/routes.cc", "processor/monitor/promql/api.h", "processor/monitor/host/alert_api.cc",
+                     "processor/monitor/host/rule_tests.cc", *(path for path in code if "::add_routes(" in source(path)))
+    named = set(re.findall(r'"(/[a-z-][a-z0-9_/-]+)[\w/*]*"', routing))
     named |= {"/v1/" + name for name in re.findall(r'what == "(\w+)"', source("web/http/routes.cc"))}
     named |= {"/api/v1/" + name for name in re.findall(r'path == "(\w[\w/]+)"', source("processor/monitor/promql/api.cc"))}
     named |= set(re.findall(r'"((?:GET|POST|DELETE) /[\w/]+)"', source("processor/monitor/host/alert_api.cc")))
@@ -103,7 +104,7 @@ def node_serves_the_page():
 
         # The node names the commands that it takes when it is sent an unknown one.
         taken = re.findall(r"(?:POST|DELETE) /v1/[\w/]+", call(cluster, "POST", "/v1/unknown")[1])
-        listed = {re.sub("JOB|TOPIC", "NAME", f"{method} {path}") for method, path, _ in ROUTES}
+        listed = {re.sub("JOB", "NAME", f"{method} {path}") for method, path, _ in ROUTES}
         assert taken and set(taken) <= listed, f"add to docs/http.md: {set(taken) - listed}"
 
 

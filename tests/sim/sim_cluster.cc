@@ -44,6 +44,7 @@ void SimCluster::bury(Member& m) {
   m.companion.reset();
   m.jobs.reset();
   m.node.reset();
+  m.local.reset();
 }
 
 /// The configuration that `weir cluster up` writes (tools/cli/cluster.cc), with fewer offsets partitions.
@@ -118,14 +119,16 @@ Status SimCluster::open(Member& m, int i, SimRuntime& runtime) {
   options.cluster_id = meta->cluster_id;
   options.directory_id = meta->directory_id;
   TRY_ASSIGN(m.node, broker::Node::open(runtime, std::move(options)));
+  m.local = std::make_unique<broker::LocalNode>(m.node->services());
   if (options_.jobs && i < brokers()) {
     // Leaders read all records for the jobs, however few there are at a time.
-    m.jobs = std::make_unique<main::JobHost>(
-        runtime, *m.node, [&runtime] { return std::make_unique<SameThread>(runtime); }, "", 0);
+    m.jobs = std::make_unique<processor::host::JobHost>(
+        *m.local, [&runtime] { return std::make_unique<SameThread>(runtime); }, "", 0);
+    m.jobs->add_routes(m.local->routes);
   }
   return m.node->start([this, &m, i] {
     if (m.jobs) m.jobs->start();
-    if (options_.companion) m.companion = options_.companion(i, m.node->services());
+    if (options_.companion) m.companion = options_.companion(i, *m.local);
   });
 }
 

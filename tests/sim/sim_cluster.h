@@ -5,11 +5,12 @@
 #include <string>
 #include <vector>
 
+#include "broker/local/local_node.h"
 #include "broker/node.h"
 #include "tests/sim/sim_node.h"
 #include "tests/sim/sim_world.h"
 
-namespace weir::main {
+namespace weir::processor::host {
 class JobHost;
 }
 
@@ -28,7 +29,7 @@ struct ClusterOptions {
   int controllers = 0;               // separate ones, on the machines after `nodes`, which are then only brokers
   bool jobs = false;                 // nodes run SQL jobs, on their shard's runtime
   /// Makes what else runs in the process of machine i, when its node serves clients. It ends with the process.
-  std::function<std::shared_ptr<void>(int i, broker::Services& node)> companion;
+  std::function<std::shared_ptr<void>(int i, broker::LocalNode& node)> companion;
 };
 
 /// Complete nodes as shipped, each on its own machine in one world: machine i (from 0) is node id i + 1, host "n<id>",
@@ -47,8 +48,9 @@ class SimCluster {
   SimNode& machine(int i) { return *members_[static_cast<size_t>(i)].machine; }
   /// Null while the process does not run.
   broker::Node* node(int i) { return members_[static_cast<size_t>(i)].node.get(); }
+  broker::LocalNode& local(int i) { return *members_[static_cast<size_t>(i)].local; }
   /// With ClusterOptions::jobs, else null.
-  main::JobHost* jobs(int i) { return members_[static_cast<size_t>(i)].jobs.get(); }
+  processor::host::JobHost* jobs(int i) { return members_[static_cast<size_t>(i)].jobs.get(); }
   /// How many processes node i has had.
   uint64_t life(int i) const { return members_[static_cast<size_t>(i)].life; }
   bool up(int i) { return node(i) != nullptr; }
@@ -74,7 +76,8 @@ class SimCluster {
   struct Member {
     SimNode* machine = nullptr;
     std::unique_ptr<broker::Node> node;
-    std::unique_ptr<main::JobHost> jobs;
+    std::unique_ptr<broker::LocalNode> local;
+    std::unique_ptr<processor::host::JobHost> jobs;
     std::shared_ptr<void> companion;
     uint64_t life = 0;
     std::shared_ptr<bool> stopped;  // set once stop() was called; true when the node is done

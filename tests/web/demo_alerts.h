@@ -1,7 +1,8 @@
 #pragma once
 #include <string>
 
-#include "base/service/backend.h"
+#include "base/service/routes.h"
+#include "web/live/views.h"
 
 namespace weir::web {
 
@@ -12,7 +13,7 @@ class DemoAlerts {
   bool none = false;
   bool fires = false;
 
-  JsonReply answer(const AlertCall& call, int64_t now) {
+  Reply answer(const Request& call, int64_t now) {
     if (call.method == "POST" && call.path.ends_with("/silences")) silenced_ = true;
     if (call.method == "DELETE") silenced_ = false;
     if (call.path.starts_with("/v1/alerts/test/")) return {200, tested(now)};

@@ -10,10 +10,12 @@
 #include <cstdio>
 #include <cstring>
 #include <iostream>
+#include <map>
 #include <mutex>
 #include <random>
 #include <thread>
 
+#include "base/text/url_text.h"
 #include "broker/status/event_log.h"
 #include "tests/web/demo_alerts.h"
 #include "web/http/server.h"
@@ -116,11 +118,24 @@ class DemoBackend final : public Backend {
         "# HELP weir_build_info The version of this binary.\n# TYPE weir_build_info "
         "gauge\nweir_build_info{version=\"0.1.0\",backend=\"io_uring\"} 1\n");
   }
-  void prometheus(PromRequest request, std::function<void(Result<std::string>)> done) override {
-    auto parameter = [&](std::string_view name) {
-      for (const auto& [key, value] : request.parameters)
-        if (key == name) return value;
-      return std::string();
+  void add_routes(RouteTable& routes) {
+    const auto alerts = [this](const Request& request, const Respond& respond) {
+      std::lock_guard lock(mutex_);
+      respond(alerts_.answer(request, wall_ms()));
+    };
+    const auto command = [](const Request&, const Respond& respond) { respond(json_reply(R"({"message":"taken"})")); };
+    const auto query = [](const Request& request, const Respond& respond) { respond(query_reply(request)); };
+    for (const char* method : {"GET", "POST", "DELETE"}) {
+      for (const char* path : {"/v1/alerts/*", "/api/v1/rules"}) routes.add({method, path, Permission::read, alerts});
+      for (const char* path : {"/v1/query/*", "/api/v1/*"}) routes.add({method, path, Permission::read, query});
+    }
+    for (const char* method : {"POST", "DELETE"}) routes.add({method, "/v1/jobs/*", Permission::write, command});
+  }
+  static Reply query_reply(const Request& request) {
+    auto parameter = [&](std::string_view name) { return query_value(request.body + "&" + request.query, name); };
+    const bool own = request.path.starts_with("/v1/");
+    auto done = [&](const std::string& data) {
+      return json_reply(own ? data : R"({"status":"success","data":)" + data + "}");
     };
     static const std::map<std::string, std::string> kNames = {
         {"/v1/query/functions", R"(["rate","sum","topk"])"},
@@ -131,14 +146,12 @@ class DemoBackend final : public Backend {
         {"label/__name__/values", R"(["up","weir_requests_total"])"},
         {"label/service/values", R"(["cart","checkout"])"},
     };
-    if (auto names = kNames.find(request.path); names != kNames.end()) return done(names->second);
+    if (auto names = kNames.find(own ? request.path : request.path.substr(8)); names != kNames.end())
+      return done(names->second);
     if (!parameter("sql").empty()) return done(demo_rows());
-    if (parameter("query") == "up(") return done(Error(ErrorCode::invalid_argument, "promql", "1:4: expected `)`"));
-    done(demo_matrix());
-  }
-  void alerts(AlertCall call, std::function<void(JsonReply)> done) override {
-    std::lock_guard lock(mutex_);
-    done(alerts_.answer(call, wall_ms()));
+    if (parameter("query") != "up(") return done(demo_matrix());
+    return own ? error_reply(400, "invalid_argument", "1:4: expected `)`")
+               : json_reply(R"({"status":"error","errorType":"bad_data","error":"1:4: expected `)`"})", 400);
   }
   void poll_cluster(ViewCallback<ClusterView> done) override {
     std::lock_guard lock(mutex_);
@@ -164,10 +177,6 @@ class DemoBackend final : public Backend {
     sink_->table({"a_count" + long_name_, "counts" + long_name_, "counts" + long_name_, {}, {"n"}});
     int64_t now = wall_ms() / kWindowMs * kWindowMs;
     for (int64_t start = now - 15 * 60 * 1000; start < now; start += kWindowMs) push_window(start);
-  }
-  bool takes(CommandKind) const override { return true; }
-  void command(Command command, std::function<void(Result<std::string>)> done) override {
-    done("took " + command.name);
   }
 
   void step(double seconds) {
@@ -508,7 +517,7 @@ class DemoBackend final : public Backend {
   std::shared_ptr<SeriesSink> sink_;
   std::vector<TopicView> topics_;
   std::vector<PartitionView> partitions_;
-  EventLog events_;
+  broker::EventLog events_;
   std::string long_name_, job_state_ = "running";
   int64_t hung_since_ms_[3] = {}, leaderless_since_ms_ = 0;
   std::string disk_ = "free";
@@ -539,8 +548,10 @@ int run(int argc, char** argv) {
       return std::fprintf(stderr, "unknown argument %s\n", argv[i]), 2;
   }
   DemoBackend backend(options);
+  RouteTable routes;
+  backend.add_routes(routes);
   WebServer server;
-  if (auto status = server.start({{"127.0.0.1", port}}, backend); !status.ok()) {
+  if (auto status = server.start({{"127.0.0.1", port}}, backend, routes); !status.ok()) {
     return std::fprintf(stderr, "%s\n", status.error().message().c_str()), 1;
   }
   std::printf("{\"event\":\"ready\",\"http\":\"http://127.0.0.1:%u\"}\n", server.endpoints()[0].port);

@@ -2,11 +2,10 @@
 #include <atomic>
 #include <memory>
 #include <mutex>
-#include <set>
 #include <string>
 #include <vector>
 
-#include "base/service/backend.h"
+#include "web/live/views.h"
 
 namespace weir::web {
 
@@ -28,34 +27,6 @@ class FakeBackend final : public Backend {
   void poll_groups(ViewCallback<GroupsView> done) override { done(std::make_shared<const GroupsView>(groups)); }
   void poll_jobs(ViewCallback<JobsView> done) override { done(std::make_shared<const JobsView>(jobs)); }
   void set_series_sink(std::shared_ptr<SeriesSink> s) override { sink = std::move(s); }
-  bool takes(CommandKind kind) const override { return !refused.contains(kind); }
-  void command(Command command, std::function<void(Result<std::string>)> done) override {
-    std::lock_guard lock(mutex);
-    commands.push_back(command);
-    if (command.name == "missing") return done(Error(ErrorCode::not_found, "test", "missing"));
-    done(std::string("done"));
-  }
-  void alerts(AlertCall call, std::function<void(JsonReply)> done) override {
-    std::lock_guard lock(mutex);
-    alert_calls.push_back(call.method + " " + call.path + " " + call.name + " " + call.body);
-    done({200, "[]"});
-  }
-  void events(EventCall call, std::function<void(JsonReply)> done) override {
-    std::lock_guard lock(mutex);
-    event_calls.push_back(std::move(call));
-    done({201, "{}"});
-  }
-  void prometheus(PromRequest request, std::function<void(Result<std::string>)> done) override {
-    std::lock_guard lock(mutex);
-    prom_requests.push_back(request);
-    done(prom_result);
-  }
-  void push_metrics(MetricPush push, std::function<void(Result<size_t>)> done) override {
-    std::lock_guard lock(mutex);
-    pushes.push_back(push);
-    if (push.body == "bad") return done(Error(ErrorCode::malformed, "test", "bad"));
-    done(push.body.size());
-  }
   void set_cluster(ClusterView view) {
     std::lock_guard lock(mutex);
     cluster = std::make_shared<const ClusterView>(std::move(view));
@@ -70,13 +41,6 @@ class FakeBackend final : public Backend {
   GroupsView groups{7, {{.group_id = "payments", .type = "classic", .state = "Stable"}}};
   JobsView jobs{7, {{.name = "web_metrics", .state = "running", .sql = "INSERT INTO \"x\""}}};
   std::shared_ptr<SeriesSink> sink;
-  std::vector<Command> commands;
-  std::vector<std::string> alert_calls;  // "METHOD PATH FILE BODY"
-  std::vector<EventCall> event_calls;
-  std::vector<PromRequest> prom_requests;
-  Result<std::string> prom_result = std::string("[]");
-  std::vector<MetricPush> pushes;
-  std::set<CommandKind> refused;  // set before the server starts
 
   /// Two nodes; topic "orders" with two partitions, the second under-replicated, log ends at `log_end`.
   static ClusterView sample(Offset log_end) {

@@ -8,7 +8,7 @@
 #include <type_traits>
 #include <typeindex>
 
-#include "base/service/views.h"
+#include "web/live/views.h"
 
 namespace weir::web {
 namespace {

@@ -25,12 +25,12 @@ namespace weir::cli {
 namespace {
 
 using namespace processor::alert;
-using main::PromqlExpressions;
+using processor::monitor::PromqlExpressions;
 
 struct AlertArgs {
   ClusterOptions cluster;
   std::string file, name, labels, matchers, id, comment, by, summary, duration = "2h", raised_for = "5m", over = "1d";
-  std::vector<std::string> topics = {"metrics", main::kMetricsTopic};
+  std::vector<std::string> topics = {"metrics", processor::monitor::kMetricsTopic};
 };
 
 Result<std::string> file_text(const std::string& path) {
@@ -214,7 +214,7 @@ Result<int64_t> load_samples(const AlertArgs& args, int64_t from_ms, processor::
   for (const auto& [name, job] : jobs.definitions()) {
     const auto compiled = processor::compile_stored(job.sql);
     if (!compiled) continue;  // a newer version wrote it
-    for (const main::ResultTable& table : main::ResultTable::of(*compiled)) {
+    for (const processor::host::ResultTable& table : processor::host::ResultTable::of(*compiled)) {
       if (std::find(args.topics.begin(), args.topics.end(), table.topic) != args.topics.end()) continue;
       TRY(read_since(client, table.topic, from_ms, [&](std::string_view json, int64_t timestamp) {
         first = std::min(first, table.add(store, json, timestamp).value_or(INT64_MAX));

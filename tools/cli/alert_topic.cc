@@ -5,14 +5,14 @@
 #include <fmt/format.h>
 
 #include "processor/monitor/alert/json_fields.h"
-#include "processor/monitor/host/alert_log.h"
+#include "processor/monitor/host/alert_host.h"
 #include "processor/monitor/host/promql_expressions.h"
 #include "tools/cli/session.h"
 
 namespace weir::cli {
 
 using namespace processor::alert;
-using main::PromqlExpressions;
+using processor::monitor::PromqlExpressions;
 
 namespace {
 
@@ -40,7 +40,7 @@ Error refused_with(const std::string& json) {
 }  // namespace
 
 AlertTopic::AlertTopic(client::Client& client)
-    : StateTopic(client, main::kAlertsTopic), desk_(PromqlExpressions::check) {}
+    : StateTopic(client, processor::monitor::kAlertsTopic), desk_(PromqlExpressions::check) {}
 
 void AlertTopic::clear() {
   desk_ = AlertDesk(PromqlExpressions::check);
@@ -72,8 +72,9 @@ Result<std::string> AlertTopic::call(const ApiCall& call, int timeout_s) {
   while (open_requests_.contains(key)) {
     TRY(poll());
     if (std::chrono::steady_clock::now() - started > std::chrono::seconds(timeout_s))
-      return failed(fmt::format("The request is in {}, but no node has carried it out yet.", main::kAlertsTopic),
-                    ErrorCode::request_timed_out);
+      return failed(
+          fmt::format("The request is in {}, but no node has carried it out yet.", processor::monitor::kAlertsTopic),
+          ErrorCode::request_timed_out);
   }
   if (refusals_.contains(key)) return refused_with(refusals_[key]);
   return reply.json;

@@ -54,7 +54,7 @@ void report(const BenchArgs& args, const char* what, int64_t records, double sec
   if (latencies) latencies->sort();
   auto q = [&](double share) { return latencies->quantile(share); };
   if (args.cluster.json) {
-    web::JsonWriter w;
+    JsonWriter w;
     w.begin_object()
         .field("bench", what)
         .field("records", records)

@@ -26,7 +26,6 @@ using cluster::LocalCluster;
 using cluster::NodeState;
 using cluster::Ports;
 using cluster::Settings;
-using cluster::shell_word;
 
 /// Names the clusters that a user who left out --dir may have meant.
 std::string running_elsewhere(const ClusterArgs& args) {

@@ -52,7 +52,7 @@ Status describe(const ConfigArgs& args) {
   TRY_ASSIGN(auto settings, describe_settings(client, type, resource_name(args, type)));
   if (!args.all && !args.cluster.json) std::erase_if(settings, [](const Setting& s) { return s.is_default; });
   if (args.cluster.json) {
-    web::JsonWriter w;
+    JsonWriter w;
     w.begin_array();
     for (const Setting& s : settings) {
       w.begin_object()

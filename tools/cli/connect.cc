@@ -32,7 +32,7 @@ Result<client::Client> connect_to(const std::string& addresses, int timeout_s) {
 /// run (they may have been started by hand), and then the cluster id must match.
 Result<client::Client> connect_to_dir(const std::string& dir, int timeout_s) {
   const cluster::LocalCluster local(dir);
-  const std::string up = fmt::format("`weir cluster up --dir {}`", cluster::shell_word(dir));
+  const std::string up = fmt::format("`weir cluster up --dir {}`", shell_word(dir));
   if (const std::vector<int> running = local.running_nodes(); !running.empty())
     return connect_to(local.bootstrap(running), timeout_s);
   const std::string addresses = local.bootstrap(local.nodes());
@@ -57,7 +57,7 @@ Result<client::Client> connect_to_any(int timeout_s) {
       std::string_view(usual.error().where) == client::kSaysAll) {
     if (!dirs.empty())
       fmt::print(stderr, "weir: using {}; --dir {} selects the local cluster instead\n", kUsualAddress,
-                 cluster::shell_word(dirs[0]));
+                 shell_word(dirs[0]));
     return usual;
   }
   if (dirs.empty()) {
@@ -68,12 +68,12 @@ Result<client::Client> connect_to_any(int timeout_s) {
   }
   if (dirs.size() > 1) {
     std::string choices;
-    for (const std::string& dir : dirs) choices += "\n  --dir " + cluster::shell_word(dir);
+    for (const std::string& dir : dirs) choices += "\n  --dir " + shell_word(dir);
     return usage("several local clusters are running; choose one:" + choices);
   }
   if (!known.is_default(dirs[0])) {
     fmt::print(stderr, "weir: using the local cluster in {}\n", dirs[0]);
-    set_address(" --dir " + cluster::shell_word(dirs[0]));
+    set_address(" --dir " + shell_word(dirs[0]));
   }
   return connect_to_dir(dirs[0], timeout_s);
 }
@@ -82,11 +82,11 @@ Result<client::Client> connect_to_any(int timeout_s) {
 
 Result<client::Client> connect(const ClusterOptions& options) {
   if (!options.bootstrap.empty()) {
-    set_address(" -b " + cluster::shell_word(options.bootstrap));
+    set_address(" -b " + shell_word(options.bootstrap));
     return connect_to(options.bootstrap, options.timeout_s);
   }
   if (!options.dir.empty()) {
-    set_address(" --dir " + cluster::shell_word(options.dir));
+    set_address(" --dir " + shell_word(options.dir));
     return connect_to_dir(options.dir, options.timeout_s);
   }
   const char* brokers = std::getenv("WEIR_BROKERS");

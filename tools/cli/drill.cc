@@ -58,7 +58,7 @@ class Jobs : public drill::JobRunner {
 
 Status list(const DrillArgs& args) {
   if (args.json) {
-    web::JsonWriter w;
+    JsonWriter w;
     w.begin_array();
     for (const auto& kind : drill::fault_kinds())
       w.begin_object().field("name", kind.name).field("what", kind.what).end_object();

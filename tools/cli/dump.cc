@@ -73,7 +73,7 @@ std::string batch_line(const wire::RecordBatchView& b, size_t position, bool crc
 }
 
 std::string batch_json(const wire::RecordBatchView& b, size_t position, bool crc_ok) {
-  web::JsonWriter w;
+  JsonWriter w;
   w.begin_object()
       .field("position", uint64_t{position})
       .field("base_offset", b.base_offset())

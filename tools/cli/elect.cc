@@ -55,7 +55,7 @@ Status run(const ElectArgs& args) {
     TRY_ASSIGN(response, (client.call_any<wire::ElectLeadersRequest, wire::ElectLeadersResponse>(request)));
     return client::answered(response.error_code, "elect", {});
   }));
-  web::JsonWriter w;
+  JsonWriter w;
   w.begin_array();
   int elected = 0, there = 0;
   Status first;

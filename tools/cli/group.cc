@@ -158,7 +158,7 @@ Status list(const GroupArgs& args) {
   }
   std::sort(rows.begin(), rows.end(), [](const Row& a, const Row& b) { return a.name < b.name; });
   if (args.cluster.json) {
-    web::JsonWriter w;
+    JsonWriter w;
     w.begin_array();
     for (const Row& r : rows)
       w.begin_object()
@@ -208,7 +208,7 @@ Status describe(const GroupArgs& args) {
     return at && end ? std::optional<int64_t>(std::max<int64_t>(0, *end - *at)) : std::nullopt;
   };
   if (args.cluster.json) {
-    web::JsonWriter w;
+    JsonWriter w;
     w.begin_object()
         .field("group", args.name)
         .field("state", group.group_state)
@@ -340,7 +340,7 @@ Status seek(const GroupArgs& args) {
   TRY_ASSIGN(auto partitions, to_move(args, client, now));
   TRY_ASSIGN(Offsets wanted, targets(args, client, partitions, now));
   if (args.cluster.json) {
-    web::JsonWriter w;
+    JsonWriter w;
     w.begin_array();
     for (const auto& [tp, offset] : wanted) {
       w.begin_object().field("topic", tp.topic).field("partition", tp.partition);

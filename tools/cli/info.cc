@@ -77,7 +77,7 @@ Status run(const ClusterOptions& options) {
   const NodeStorage storage = ask_for_storage(client.options());
   auto topics = static_cast<int64_t>(metadata.topics.size());
   if (options.json) {
-    web::JsonWriter w;
+    JsonWriter w;
     w.begin_object()
         .field("cluster_id", metadata.cluster_id)
         .field("topics", topics)

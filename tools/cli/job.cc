@@ -25,7 +25,7 @@ struct JobArgs {
   bool yes = false, no_wait = false, flink = false;
   std::string savepoint;
   bool drop_savepoint = false;
-  main::ResumeOptions resume;
+  processor::host::ResumeOptions resume;
   std::string state_bytes_max;
 };
 
@@ -55,7 +55,7 @@ std::string shown_script(const JobDefinition& job) {
   return processor::hide_passwords(processor::script_as_written(job.sql));
 }
 
-void write_json(web::JsonWriter& w, const JobDefinition& job, const JobStatus* status, bool with_sql) {
+void write_json(JsonWriter& w, const JobDefinition& job, const JobStatus* status, bool with_sql) {
   w.begin_object()
       .field("name", job.name)
       .field("id", job.id)
@@ -76,7 +76,7 @@ Status list(const JobArgs& args) {
   JobTopic jobs(client);
   TRY(jobs.open(false));
   if (args.cluster.json) {
-    web::JsonWriter w;
+    JsonWriter w;
     w.begin_array();
     for (const auto& [name, job] : jobs.definitions()) write_json(w, job, jobs.status(job), false);
     fmt::print("{}\n", w.end_array().text());
@@ -114,7 +114,7 @@ Status show(const JobArgs& args) {
   TRY_ASSIGN(JobDefinition job, find(jobs, args.name));
   const JobStatus* s = jobs.status(job);
   if (args.cluster.json) {
-    web::JsonWriter w;
+    JsonWriter w;
     write_json(w, job, s, true);
     fmt::print("{}\n", w.text());
     return {};
@@ -127,16 +127,17 @@ Status show(const JobArgs& args) {
   if (s) {
     if (s->since_ms) line("Since", shown_time(s->since_ms));
     if (!s->error.empty()) line("Error", s->error);
-    if (std::string forward = main::way_forward(job, main::read_outcome(s->json)); !forward.empty())
+    if (std::string forward = processor::host::way_forward(job, processor::host::read_outcome(s->json));
+        !forward.empty())
       line("To continue", runnable(forward));
-    for (const std::string& warning : main::job_warnings(s->json)) line("Warning", warning);
+    for (const std::string& warning : processor::host::job_warnings(s->json)) line("Warning", warning);
     if (!s->waiting_for.empty()) line("Waits for", s->waiting_for);
     line("Node", s->node ? std::to_string(*s->node) : "-");
     line("Workers", shown(s->workers));
     line("Updated", shown_time(s->updated_ms));
     line("Rows", fmt::format("{} in, {} out, {} late, {} skipped", shown(s->rows_in), shown(s->rows_out),
                              shown(s->late), shown(s->skipped)));
-    if (s->refused.value_or(0) > 0 && !main::read_outcome(s->json).state_full)
+    if (s->refused.value_or(0) > 0 && !processor::host::read_outcome(s->json).state_full)
       line("Refused", shown(s->refused) +
                           " records are missing from the results: an older release went on when the state was full");
     line("State size", fmt::format("{} in {} keys", s->state_bytes ? size_text(*s->state_bytes) : "-", shown(s->keys)));
@@ -191,7 +192,7 @@ Status export_script(const JobArgs& args) {
     TRY_ASSIGN(script, processor::flink_script(script, bootstrap));
   }
   if (args.cluster.json) {
-    web::JsonWriter w;
+    JsonWriter w;
     w.begin_object().field("sql", script).end_object();
     fmt::print("{}\n", w.text());
     return {};
@@ -226,7 +227,7 @@ Status change_state(JobArgs args, bool pause) {
   TRY(jobs.open(false));
   TRY_ASSIGN(JobDefinition job, find(jobs, args.name));
   const JobStatus* status = jobs.status(job);
-  const main::JobOutcome outcome = main::read_outcome(status ? status->json : "");
+  const processor::host::JobOutcome outcome = processor::host::read_outcome(status ? status->json : "");
   JobDefinition changed = job;
   std::string reads_again;
   if (pause && outcome.ends(job)) {
@@ -234,16 +235,16 @@ Status change_state(JobArgs args, bool pause) {
                               outcome.error.empty() ? "" : ": " + outcome.error));
   }
   if (pause) {
-    if (!job.paused) changed = main::paused(job);
+    if (!job.paused) changed = processor::host::paused(job);
   } else {
-    auto again = main::resumed(job, outcome, args.resume);
+    auto again = processor::host::resumed(job, outcome, args.resume);
     if (!again) return failed(again.error().detail, again.code());
     changed = std::move(*again);
     // Running is not yet past the failure: the job may end at the same record a moment later.
     if (outcome.ends(job) && outcome.broken && !args.resume.any()) {
-      reads_again = runnable(fmt::format(
-          " and reads {}/{}/{} again, which ended it; `weir job show {}` shows its progress", outcome.broken->topic,
-          outcome.broken->partition, outcome.broken->from, cluster::shell_word(job.name)));
+      reads_again = runnable(
+          fmt::format(" and reads {}/{}/{} again, which ended it; `weir job show {}` shows its progress",
+                      outcome.broken->topic, outcome.broken->partition, outcome.broken->from, shell_word(job.name)));
     }
   }
   if (changed.paused != job.paused || changed.attempt != job.attempt) TRY(jobs.put(changed));
@@ -255,7 +256,7 @@ Status change_state(JobArgs args, bool pause) {
     if (status && (status->state == wanted || status->state == "finished")) break;
     if (status && status->state == "failed") {
       return failed(fmt::format("job {} failed: {}\n{}", job.name, status->error,
-                                main::way_forward(job, main::read_outcome(status->json))));
+                                processor::host::way_forward(job, processor::host::read_outcome(status->json))));
     }
     if (std::chrono::steady_clock::now() > until) {
       return failed(
@@ -295,7 +296,7 @@ Status take_savepoint(const JobArgs& args) {
                     ErrorCode::request_timed_out);
     TRY(jobs.poll());
   }
-  const main::JobSavepoint* taken = jobs.savepoint(name);
+  const processor::host::JobSavepoint* taken = jobs.savepoint(name);
   if (!taken) return failed("savepoint " + name + " was dropped meanwhile");
   if (!taken->error.empty()) return failed(fmt::format("job {}: {}", job.name, taken->error));
   if (args.cluster.json)

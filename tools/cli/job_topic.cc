@@ -104,7 +104,7 @@ void JobTopic::take(const wire::RecordView& record) {
   auto rest = [&](std::string_view prefix) { return key.substr(prefix.size()); };
   if (key.starts_with("job/")) {
     const JobDefinition* now = definition(rest("job/"));
-    const std::string dropped = record.value ? "" : main::dropped_job(record);
+    const std::string dropped = record.value ? "" : processor::host::dropped_job(record);
     if (!record.value && now && (dropped.empty() || dropped == now->id))
       definitions_.erase(rest("job/"));
     else if (!record.value)
@@ -119,18 +119,18 @@ void JobTopic::take(const wire::RecordView& record) {
   } else if (key.starts_with("savepoint/")) {
     if (!record.value)
       savepoints_.erase(rest("savepoint/"));
-    else if (auto s = main::JobSavepoint::parse(as_string(*record.value)))
+    else if (auto s = processor::host::JobSavepoint::parse(as_string(*record.value)))
       savepoints_[rest("savepoint/")] = std::move(*s);
   }
 }
 
-const main::JobSavepoint* JobTopic::savepoint(const std::string& name) const {
+const processor::host::JobSavepoint* JobTopic::savepoint(const std::string& name) const {
   auto it = savepoints_.find(name);
   return it == savepoints_.end() ? nullptr : &it->second;
 }
 
 Status JobTopic::request_savepoint(const std::string& name, const JobDefinition& job) {
-  main::JobSavepoint wanted;
+  processor::host::JobSavepoint wanted;
   wanted.job = job.name, wanted.job_id = job.id;
   savepoints_[name] = wanted;
   return write({"savepoint/" + name, wanted.to_json(), wall_now_ms(), {}});
@@ -158,7 +158,8 @@ Status JobTopic::put(const JobDefinition& definition) {
 
 Status JobTopic::drop(const std::string& name) {
   client::OutRecord record{"job/" + name, std::nullopt, wall_now_ms(), {}};
-  if (const JobDefinition* job = definition(name)) record.headers.emplace_back(main::kDroppedJobHeader, job->id);
+  if (const JobDefinition* job = definition(name))
+    record.headers.emplace_back(processor::host::kDroppedJobHeader, job->id);
   return write(record);
 }
 

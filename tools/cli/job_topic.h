@@ -11,7 +11,7 @@
 
 namespace weir::cli {
 
-using main::JobDefinition;
+using processor::host::JobDefinition;
 
 /// A job's status as reported by the node that runs it, in the record `status/NAME`. Unknown numbers are left out.
 struct JobStatus {
@@ -44,7 +44,7 @@ struct JobStatus {
 /// command line and the nodes: definitions are written here, statuses by the nodes.
 class JobTopic final : public StateTopic {
  public:
-  explicit JobTopic(client::Client& client) : StateTopic(client, main::kJobsTopic) {}
+  explicit JobTopic(client::Client& client) : StateTopic(client, processor::host::kJobsTopic) {}
 
   const std::map<std::string, JobDefinition>& definitions() const { return definitions_; }
   const JobDefinition* definition(const std::string& name) const;
@@ -55,7 +55,7 @@ class JobTopic final : public StateTopic {
   Status put(const JobDefinition& definition);
   Status drop(const std::string& name);
   /// Null if there is none of this name. A request counts, too.
-  const main::JobSavepoint* savepoint(const std::string& name) const;
+  const processor::host::JobSavepoint* savepoint(const std::string& name) const;
   Status request_savepoint(const std::string& name, const JobDefinition& job);
   Status drop_savepoint(const std::string& name);
 
@@ -65,7 +65,7 @@ class JobTopic final : public StateTopic {
 
   std::map<std::string, JobDefinition> definitions_;
   std::map<std::string, JobStatus> statuses_;
-  std::map<std::string, main::JobSavepoint> savepoints_;
+  std::map<std::string, processor::host::JobSavepoint> savepoints_;
 };
 
 }  // namespace weir::cli

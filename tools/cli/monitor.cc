@@ -96,7 +96,7 @@ Status init(const MonitorArgs& args) {
   }
   TRY(submit_job(args.submit, script, *plan));
   if (args.submit.cluster.json) return {};
-  const std::string send = fmt::format("`weir produce {}`", cluster::shell_word(plan->inputs[0].table.topic));
+  const std::string send = fmt::format("`weir produce {}`", shell_word(plan->inputs[0].table.topic));
   fmt::print("It reads a request from each line that you give to {}:\n  {}\n", runnable(send),
              R"({"service":"api","metric":"login","value":12.5,"status":"ok"})");
   return {};

@@ -68,7 +68,7 @@ Status run(const ClusterOptions& options) {
     for (const auto& o : p.observers) use(o, "observer");
   };
   if (options.json) {
-    web::JsonWriter w;
+    JsonWriter w;
     w.begin_object()
         .field("leader", p.leader_id)
         .field("epoch", p.leader_epoch)

@@ -105,7 +105,7 @@ void RecordFormat::append(std::string& out, const TopicPartition& tp, const wire
 }
 
 std::string record_json(const TopicPartition& tp, const wire::RecordView& record) {
-  web::JsonWriter w;
+  JsonWriter w;
   auto bytes = [&](const char* name, const std::optional<ConstBytes>& b) {
     w.key(name);
     if (b)

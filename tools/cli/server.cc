@@ -11,7 +11,7 @@ void add_server(Command& app, const Lab& lab) {
   struct Args {
     std::string file, cluster_id, mutation;
     std::vector<std::string> overrides;
-    bool auto_format = false, container = false;
+    bool auto_format = false, container = false, safe_mode = false;
   };
   auto args = std::make_shared<Args>();
   cmd->add_option("FILE", &args->file, "An Apache Kafka 4.x server.properties")->required();
@@ -19,6 +19,7 @@ void add_server(Command& app, const Lab& lab) {
   cmd->add_flag("--auto-format", &args->auto_format, "Format the log directory if it is not formatted yet");
   cmd->add_option("-t,--cluster-id", &args->cluster_id, "Cluster id for --auto-format");
   cmd->add_flag("--container", &args->container, "Take settings from KAFKA_* variables, as the container image does");
+  cmd->add_flag("--safe-mode", &args->safe_mode, "Serve Kafka clients, but run no jobs, rules, scrapes or queries");
   cmd->add_option("--mutate", &args->mutation, "Run with a deliberate bug from `weir sim --list`; needs weir-lab")
       ->heading("Tests only");
   cmd->on_run([args, lab] {
@@ -33,6 +34,7 @@ void add_server(Command& app, const Lab& lab) {
     options.config = std::move(*config);
     options.auto_format = args->auto_format;
     options.container = args->container;
+    options.safe_mode = args->safe_mode;
     options.cluster_id = args->cluster_id;
     return main::serve(std::move(options));
   });

@@ -35,7 +35,7 @@ Result<SavedScript> find_saved_script(client::Client& client, const SubmitOption
     if (const JobDefinition* old = jobs.definition(name))
       return SavedScript{old->sql, fmt::format("a savepoint of job {} (`{}` is not taken yet)", name, savepoint)};
   return failed(fmt::format("there is no savepoint `{}`; {} takes it", savepoint,
-                            runnable("`weir job savepoint JOB --as " + cluster::shell_word(savepoint) + "`")),
+                            runnable("`weir job savepoint JOB --as " + shell_word(savepoint) + "`")),
                 ErrorCode::not_found);
 }
 

@@ -63,7 +63,7 @@ std::string outputs_text(const JobStatus& status) {
 }
 
 std::string where_to_look(const JobDefinition& job) {
-  return runnable(fmt::format("`weir job show {}` shows its progress.", cluster::shell_word(job.name)));
+  return runnable(fmt::format("`weir job show {}` shows its progress.", shell_word(job.name)));
 }
 
 void print_result(const SubmitOptions& options, const JobDefinition& job, const JobStatus& status) {
@@ -107,9 +107,8 @@ Status await(const SubmitOptions& options, JobTopic& jobs, const JobDefinition& 
       if (status->state == "failed") {
         return failed(fmt::format("job {} failed{}: {}; `weir job drop {}` removes it\n{}", job.name,
                                   status->node ? fmt::format(" on node {}", *status->node) : "",
-                                  status->error.empty() ? "no reason was given" : status->error,
-                                  cluster::shell_word(job.name),
-                                  main::way_forward(job, main::read_outcome(status->json))));
+                                  status->error.empty() ? "no reason was given" : status->error, shell_word(job.name),
+                                  processor::host::way_forward(job, processor::host::read_outcome(status->json))));
       }
     }
     bool started = status && status->state == "running";
@@ -122,7 +121,7 @@ Status await(const SubmitOptions& options, JobTopic& jobs, const JobDefinition& 
                       !status   ? "was not taken up by any node"
                       : bounded ? "has not finished"
                                 : "does not run",
-                      limit.count(), why, cluster::shell_word(job.name), cluster::shell_word(job.name)),
+                      limit.count(), why, shell_word(job.name), shell_word(job.name)),
           ErrorCode::request_timed_out);
     }
     TRY(jobs.poll());
@@ -156,22 +155,21 @@ Status submit_job(const SubmitOptions& options, const std::string& script, const
     const JobStatus* status = jobs.status(*old);
     bool over = status && (status->state == "finished" || status->state == "failed");
     if (!over) {
-      return failed(
-          fmt::format("a job named {} {}; `weir job drop {}` ends it, --name or SET 'pipeline.name' = '…' "
-                      "gives this one another name",
-                      job.name, status ? "is " + status->state : "exists already", cluster::shell_word(job.name)),
-          ErrorCode::already_exists);
+      return failed(fmt::format("a job named {} {}; `weir job drop {}` ends it, --name or SET 'pipeline.name' = '…' "
+                                "gives this one another name",
+                                job.name, status ? "is " + status->state : "exists already", shell_word(job.name)),
+                    ErrorCode::already_exists);
     }
   }
   if (!plan.bounded() && std::ranges::any_of(plan.outputs, [](auto& o) { return o.table.has_connector("print"); }))
     fmt::print(stderr, "weir: printed rows go to the log of the job's node; {}\n",
-               runnable(fmt::format("`weir job show {}` has the last ones", cluster::shell_word(job.name))));
+               runnable(fmt::format("`weir job show {}` has the last ones", shell_word(job.name))));
   for (const auto& input : plan.inputs) {
     if (input.table.topic == processor::kValuesTopic || input.table.generated) continue;
     auto topic = client.topic(input.table.topic);
     if (topic || topic.code() != ErrorCode::unknown_topic_or_partition) continue;
     fmt::print(stderr, "weir: there is no topic {} yet; the job waits for it ({}){}\n", input.table.topic,
-               runnable(fmt::format("`weir topic create {}`", cluster::shell_word(input.table.topic))),
+               runnable(fmt::format("`weir topic create {}`", shell_word(input.table.topic))),
                options.detach ? "" : ", and this command for the job; --detach does not wait");
   }
   TRY_ASSIGN(job.sql, text_to_store(client, script, plan));

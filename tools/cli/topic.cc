@@ -43,7 +43,7 @@ Status list(const TopicArgs& args) {
   std::sort(topics.begin(), topics.end(), [](const auto& a, const auto& b) { return a.name < b.name; });
   const NodeStorage storage = ask_for_storage(client.options());
   if (args.cluster.json) {
-    web::JsonWriter w;
+    JsonWriter w;
     w.begin_array();
     for (const auto& t : topics) {
       w.begin_object().field("name", *t.name).field("id", t.topic_id.to_string()).field("internal", t.is_internal);
@@ -90,7 +90,7 @@ Status create(const TopicArgs& args) {
       t.configs.push_back({pair.first, pair.second});
     }
   }
-  web::JsonWriter w;
+  JsonWriter w;
   w.begin_array();
   Status first;
   Status done = admin(client, [&]() -> Status {
@@ -136,7 +136,7 @@ Status create(const TopicArgs& args) {
 Status describe(const TopicArgs& args) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   NodeStorage storage = ask_for_storage(client.options());
-  web::JsonWriter w;
+  JsonWriter w;
   w.begin_array();
   for (const std::string& name : args.names) {
     TRY_ASSIGN(const client::TopicMetadata* found, client.topic(name));

@@ -55,7 +55,7 @@ Outage worst(const std::vector<Round>& rounds) {
   return out;
 }
 
-void write_outage(web::JsonWriter& w, const Outage& o) {
+void write_outage(JsonWriter& w, const Outage& o) {
   w.key("unavailable_ms").begin_object();
   w.field("led_by_victim", o.led_partitions > 0 ? std::optional(o.led_ms) : std::nullopt);
   w.field("others", o.other_partitions > 0 ? std::optional(o.others_ms) : std::nullopt);
@@ -104,7 +104,7 @@ std::string Report::text() const {
 }
 
 std::string Report::json() const {
-  web::JsonWriter w;
+  JsonWriter w;
   w.begin_object()
       .field("drill", drill)
       .field("passed", passed())

@@ -23,6 +23,7 @@
 #include "broker/events/event_api.h"
 #include "broker/events/event_store.h"
 #include "broker/listen_plan.h"
+#include "broker/local/local_node.h"
 #include "broker/log_dir.h"
 #include "broker/node.h"
 #include "broker/roles.h"
@@ -33,6 +34,7 @@
 #include "processor/monitor/host/monitoring.h"
 #include "processor/monitor/host/query_api.h"
 #include "processor/monitor/notify/channel_sender.h"
+#include "tools/weir/crash_watch.h"
 #include "tools/weir/loop_watchdog.h"
 #include "tools/weir/startup_error.h"
 #include "web/http/server.h"
@@ -345,6 +347,11 @@ int serve(ServeOptions options) {
                                                     : "direct journal, buffered segments");
   }
 
+  CrashWatch crashes(std::chrono::milliseconds(options.config.weir_service_step_max_ms));
+  if (options.safe_mode) WEIR_WARN("safe mode: this node runs no jobs, rules, notifications, scrapes or queries");
+  broker::LocalNode local(node.services(), options.safe_mode);
+  service::ServiceList services;
+  broker::NodeStatus status(rt, node, services);
   auto make_job_thread = [pool = processor::make_job_pool()] {
     auto make_runtime = [] {
       std::string why;
@@ -354,26 +361,23 @@ int serve(ServeOptions options) {
     return std::make_unique<processor::JobWorker>(make_runtime, pool);
   };
   const std::string log_dir = broker::log_dir_of(options.config);
-  JobHost jobs(rt, node, make_job_thread, options.memory_only ? "" : log_dir + "/job-state");
+  processor::host::JobHost jobs(local, make_job_thread, options.memory_only ? "" : log_dir + "/job-state");
   const char* secrets_dir = std::getenv("WEIR_SECRETS_DIR");
   jobs.set_file_access({secrets_dir ? secrets_dir : "", options.config.weir_sinks_dirs});
-  SelectHost selects(node.services(), jobs, make_job_thread);
-  WebBackend backend(rt, node, jobs);
-  auto opened_monitoring = Monitoring::open(
-      node.services(), make_job_thread(), [&backend](auto done) { backend.metrics(std::move(done)); },
+  processor::host::SelectHost selects(local, jobs, make_job_thread);
+  auto opened_monitoring = processor::monitor::Monitoring::open(
+      local, make_job_thread(), [&status](auto done) { status.metrics(std::move(done)); },
       options.memory_only ? "" : log_dir + "/series");
   if (!opened_monitoring) return fail(opened_monitoring.error());
-  Monitoring& monitoring = **opened_monitoring;
+  processor::monitor::Monitoring& monitoring = **opened_monitoring;
   jobs.set_watcher(monitoring.monitor());
-  backend.set_monitoring(monitoring);
-  QueryApi queries(monitoring.monitor(), selects);
-  backend.set_queries(queries);
-  ChannelSender notifications(node.services());
-  AlertHost alerts(node.services(), monitoring.monitor(), monitoring.writer(), notifications);
-  backend.set_alerts(alerts);
-  EventStore event_store(node.services());
-  EventApi events(node.services());
-  backend.set_events(events);
+  processor::monitor::QueryApi queries(monitoring.monitor(), selects);
+  processor::monitor::ChannelSender notifications(local);
+  processor::monitor::AlertHost alerts(local, monitoring.monitor(), monitoring.writer(), notifications);
+  broker::EventStore event_store(node.services());
+  broker::EventApi events(node.services());
+  services = {&jobs, &selects, &monitoring, &queries, &notifications, &event_store, &events, &alerts};
+  for (service::Service* service : services) service->add_routes(local.routes);
   web::WebServer server;
   std::string http_url;
   if (!options.config.weir_http_listeners.empty()) {
@@ -386,11 +390,11 @@ int serve(ServeOptions options) {
     web::WebOptions web_options;
     web_options.allowed_hosts = options.config.weir_http_allowed_hosts;
     if (!options.config.weir_http_token.empty()) web_options.token = options.config.weir_http_token;
-    if (Status s = server.start(at, backend, std::move(web_options)); !s) return fail(s.error());
+    if (Status s = server.start(at, status, local.routes, std::move(web_options)); !s) return fail(s.error());
     const web::Endpoint& e = server.endpoints()[0];
     std::string host = e.host == "0.0.0.0" || e.host.empty() ? "127.0.0.1" : e.host;
     http_url = fmt::format("http://{}:{}", host.find(':') == std::string::npos ? host : "[" + host + "]", e.port);
-    backend.set_http_url(http_url);
+    status.set_http_url(http_url);
     notifications.set_external_url(http_url);
   }
 
@@ -399,13 +403,7 @@ int serve(ServeOptions options) {
   auto stop = [&] {
     if (std::exchange(stopping, true)) return;
     WEIR_INFO("stopping");
-    alerts.stop();
-    events.stop();
-    event_store.stop();
-    notifications.stop();
-    monitoring.stop();
-    selects.stop();
-    jobs.stop([&] {
+    service::stop_all(services, [&] {
       node.stop([&](Status s) {
         if (!s) exit_code = fail(s.error());
         rt.stop();
@@ -429,10 +427,8 @@ int serve(ServeOptions options) {
       std::fprintf(stderr, "Weir is ready.\n  Kafka      %s\n  Dashboard  %s\nStop with Ctrl-C.\n",
                    kafka.to_string().c_str(), http_url.empty() ? "off" : http_url.c_str());
     std::fflush(stdout);
-    backend.set_ready();
-    jobs.start();
-    monitoring.start(!http_url.empty());
-    alerts.start();
+    status.set_ready();
+    for (service::Service* service : services) service->start();
   };
   SignalThread signals(rt, stop);
   if (Status s = node.start(ready); !s) return fail(s.error());

@@ -13,6 +13,7 @@ struct ServeOptions {
   bool memory_only = false;      // no log directory at all
   std::string cluster_id;        // for auto_format and memory_only; empty: generated
   bool end_with_parent = false;  // weir dev --ephemeral
+  bool safe_mode = false;        // see service::Node
   bool human_banner = false;     // also print a banner for a person at a terminal
   bool container = false;        // as in Kafka's image: refuse a directory of another cluster_id, and log readiness
 };

@@ -53,7 +53,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
 
   void on_header(error_code error) {
     if (error) return on_read_error(error);
-    if (!Routes::takes_metrics(to_std(parser_->get().target()))) {
+    if (!core_.routes.takes_large_body(to_std(parser_->get().target()))) {
       if (parser_->content_length() > core_.options.body_bytes_max) return on_read_error(http::error::body_limit);
       parser_->body_limit(core_.options.body_bytes_max);
     }
@@ -102,18 +102,18 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
       if (found == request.end()) return std::nullopt;
       return to_std(found->value());
     };
-    HttpRequest in;
+    Request in;
     auto fetch_site = request.find("Sec-Fetch-Site");
-    in.access = {to_std(request[http::field::host]), header(http::field::origin), std::nullopt,
-                 header(http::field::authorization), peer_loopback_};
-    if (fetch_site != request.end()) in.access.fetch_site = to_std(fetch_site->value());
+    AccessRequest access = {to_std(request[http::field::host]), header(http::field::origin), std::nullopt,
+                            header(http::field::authorization), peer_loopback_};
+    if (fetch_site != request.end()) access.fetch_site = to_std(fetch_site->value());
     in.method = std::string(to_std(request.method_string()));
-    in.target = std::string(to_std(request.target()));
+    in.path = std::string(to_std(request.target()));
     in.content_type = std::string(to_std(request[http::field::content_type]));
     in.content_encoding = std::string(to_std(request[http::field::content_encoding]));
 
-    if (beast::websocket::is_upgrade(request) && in.target.substr(0, in.target.find('?')) == "/v1/live") {
-      if (auto why = refuse_live(in.access, core_.routes.rules()); !why.empty()) {
+    if (beast::websocket::is_upgrade(request) && in.path.substr(0, in.path.find('?')) == "/v1/live") {
+      if (auto why = refuse_live(access, core_.routes.rules()); !why.empty()) {
         keep_alive_ = false;
         return reply(error_reply(403, "permission_denied", why));
       }
@@ -126,7 +126,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     }
     in.body = std::move(parser_->get().body());
     answered_ = false;
-    core_.routes.handle(in, [&core = core_, id = id_, weak = weak_from_this()](HttpReply out) {
+    core_.routes.handle(std::move(in), access, [&core = core_, id = id_, weak = weak_from_this()](HttpReply out) {
       // Called on the web thread while the core lives; the session may have closed meanwhile.
       (void)core, (void)id;
       if (auto self = weak.lock()) self->reply(std::move(out));

@@ -158,7 +158,8 @@ struct WebServer::Impl {
 WebServer::WebServer() = default;
 WebServer::~WebServer() { stop(); }
 
-Status WebServer::start(const std::vector<Endpoint>& listen, Backend& backend, WebOptions options) {
+Status WebServer::start(const std::vector<Endpoint>& listen, Backend& backend, const RouteTable& routes,
+                        WebOptions options) {
   CHECK(!impl_, "a WebServer is started once");
   auto impl = std::make_unique<Impl>();
   impl->backend = &backend;
@@ -179,7 +180,7 @@ Status WebServer::start(const std::vector<Endpoint>& listen, Backend& backend, W
     impl->endpoints.push_back({endpoint.host, bound.port()});
     acceptors.push_back(std::move(*acceptor));
   }
-  impl->core = std::make_unique<ServerCore>(backend, std::move(options), std::move(rules), impl->loop, impl->io,
+  impl->core = std::make_unique<ServerCore>(backend, routes, std::move(options), std::move(rules), impl->loop, impl->io,
                                             wall_ms(), random_epoch());
   impl->core->acceptors = std::move(acceptors);
   for (auto& acceptor : impl->core->acceptors) impl->core->accept(acceptor);

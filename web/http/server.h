@@ -7,8 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "base/service/backend.h"
+#include "base/service/routes.h"
 #include "base/util/result.h"
+#include "web/live/views.h"
 
 namespace weir::web {
 
@@ -50,9 +51,10 @@ class WebServer {
   WebServer(const WebServer&) = delete;
   WebServer& operator=(const WebServer&) = delete;
 
-  /// Binds all endpoints, starts the thread and hands the backend its series sink. `backend` outlives the server.
-  /// Errors: busy_address, permission_denied, invalid_argument (a name that does not resolve).
-  Status start(const std::vector<Endpoint>& listen, Backend& backend, WebOptions options = {});
+  /// Binds all endpoints, starts the thread and hands the backend its series sink. `backend` and `routes` outlive the
+  /// server. Errors: busy_address, permission_denied, invalid_argument (a name that does not resolve).
+  Status start(const std::vector<Endpoint>& listen, Backend& backend, const RouteTable& routes,
+               WebOptions options = {});
   /// The endpoints as bound, in the order given (port 0 replaced).
   const std::vector<Endpoint>& endpoints() const;
   /// Closes everything and joins the thread. Idempotent.

@@ -32,14 +32,14 @@ class Session {
 
 /// The state of a running server, used on the web thread only.
 struct ServerCore {
-  ServerCore(Backend& backend_in, WebOptions options_in, AccessRules rules, std::shared_ptr<Loop> loop_in,
-             boost::asio::io_context& io_in, uint64_t first_seq, std::string epoch)
+  ServerCore(Backend& backend_in, const RouteTable& table, WebOptions options_in, AccessRules rules,
+             std::shared_ptr<Loop> loop_in, boost::asio::io_context& io_in, uint64_t first_seq, std::string epoch)
       : io(io_in),
         backend(backend_in),
         options(std::move(options_in)),
         loop(std::move(loop_in)),
         hub(std::make_shared<Hub>(loop, backend, options, first_seq, std::move(epoch))),
-        routes(*hub, backend, std::move(rules), loop) {}
+        routes(*hub, backend, table, std::move(rules), loop) {}
 
   void accept(boost::asio::ip::tcp::acceptor& acceptor);
   void add_http(boost::asio::ip::tcp::socket socket);

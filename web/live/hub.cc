@@ -207,7 +207,7 @@ template void Hub::get(ViewCallback<ClusterView>);
 template void Hub::get(ViewCallback<GroupsView>);
 template void Hub::get(ViewCallback<JobsView>);
 
-const SeriesStore& Hub::series() { return series_; }
+const ResultRows& Hub::series() { return series_; }
 
 template <class View>
 void Hub::ask(Source<View>& source) {

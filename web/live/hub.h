@@ -7,12 +7,12 @@
 #include <tuple>
 #include <vector>
 
-#include "base/service/backend.h"
 #include "web/http/server.h"
 #include "web/live/channel.h"
 #include "web/live/loop.h"
 #include "web/live/requests.h"
 #include "web/live/result_rows.h"
+#include "web/live/views.h"
 
 namespace weir::web {
 
@@ -72,7 +72,7 @@ class Hub : public std::enable_shared_from_this<Hub> {
   /// A view for a plain GET: at most 100 ms old. Error request_timed_out after five seconds.
   template <class View>
   void get(ViewCallback<View> done);
-  const SeriesStore& series();
+  const ResultRows& series();
   const std::string& epoch() const { return epoch_; }
   size_t clients() const { return clients_.size(); }
 
@@ -118,7 +118,7 @@ class Hub : public std::enable_shared_from_this<Hub> {
   std::string epoch_;
   uint64_t first_seq_;
   std::map<std::string, LiveChannel, std::less<>> channels_;  // by name, without series
-  SeriesStore series_;
+  ResultRows series_;
   std::shared_ptr<Inbox> inbox_;
   std::map<LiveClient*, Client> clients_;
   std::tuple<Source<ClusterView>, Source<GroupsView>, Source<JobsView>> sources_;

@@ -32,28 +32,6 @@ Result<std::optional<int64_t>> int_field(const element& object, const char* name
   return std::optional<int64_t>(number);
 }
 
-Result<bool> flag_field(const element& object, const char* name) {
-  element e;
-  if (object[name].get(e) || e.is_null()) return false;
-  bool value;
-  if (e.get(value)) return bad(std::string("'") + name + "' must be true or false");
-  return value;
-}
-
-Result<std::map<std::string, std::string>> map_field(const element& object, const char* name) {
-  std::map<std::string, std::string> out;
-  element e;
-  if (object[name].get(e) || e.is_null()) return out;
-  simdjson::dom::object fields;
-  if (e.get(fields)) return bad(std::string("'") + name + "' must be an object of strings");
-  for (auto field : fields) {
-    std::string_view text;
-    if (field.value.get(text)) return bad(std::string("'") + name + "' must be an object of strings");
-    out[std::string(field.key)] = std::string(text);
-  }
-  return out;
-}
-
 Result<element> parse_object(simdjson::dom::parser& parser, std::string_view text) {
   element root;
   if (auto error = parser.parse(text.data(), text.size(), true).get(root))
@@ -94,47 +72,6 @@ Result<LiveRequest> parse_live_request(std::string_view text) {
   out.filter.job = job.value_or("");
   TRY_ASSIGN(out.filter.range_ms, int_field(params, "range_ms", 0, kRangeMsMax));
   return out;
-}
-
-Result<Command> parse_run_sql(std::string_view body) {
-  simdjson::dom::parser parser;
-  TRY_ASSIGN(element root, parse_object(parser, body));
-  Command command;
-  command.kind = CommandKind::run_sql;
-  TRY_ASSIGN(auto sql, text_field(root, "sql"));
-  if (!sql || sql->empty()) return bad("'sql' is missing");
-  command.sql = *sql;
-  TRY_ASSIGN(command.vars, map_field(root, "vars"));
-  return command;
-}
-
-Result<Command> parse_resume_job(std::string_view body) {
-  Command command;
-  command.kind = CommandKind::resume_job;
-  if (body.empty()) return command;
-  simdjson::dom::parser parser;
-  TRY_ASSIGN(element root, parse_object(parser, body));
-  TRY_ASSIGN(auto skip, int_field(root, "skip", 0, 1'000'000'000));
-  command.skip_records = skip.value_or(0);
-  TRY_ASSIGN(command.ignore_errors, flag_field(root, "ignore_errors"));
-  TRY_ASSIGN(command.skip_lost, flag_field(root, "skip_lost"));
-  return command;
-}
-
-Result<Command> parse_create_topic(std::string_view body) {
-  simdjson::dom::parser parser;
-  TRY_ASSIGN(element root, parse_object(parser, body));
-  Command command;
-  command.kind = CommandKind::create_topic;
-  TRY_ASSIGN(auto name, text_field(root, "name"));
-  if (!name || name->empty()) return bad("'name' is missing");
-  command.name = *name;
-  TRY_ASSIGN(auto partitions, int_field(root, "partitions", 1, 1'000'000));
-  command.partitions = static_cast<int32_t>(partitions.value_or(-1));
-  TRY_ASSIGN(auto factor, int_field(root, "replication_factor", 1, 32767));
-  command.replication_factor = static_cast<int32_t>(factor.value_or(-1));
-  TRY_ASSIGN(command.configs, map_field(root, "configs"));
-  return command;
 }
 
 }  // namespace weir::web

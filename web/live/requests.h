@@ -4,11 +4,10 @@
 #include <string>
 #include <string_view>
 
-#include "base/service/backend.h"
 #include "base/util/result.h"
 #include "web/live/channel.h"
 
-/// Parses the JSON that browsers and scripts send. simdjson stays in the .cc file.
+/// Parses the JSON that browsers send. simdjson stays in the .cc file.
 namespace weir::web {
 
 /// {"op":"sub","id":1,"channel":"cluster","params":{…},"from_seq":123,"epoch":"…"} or {"op":"unsub","id":1} or
@@ -23,13 +22,5 @@ struct LiveRequest {
 };
 
 Result<LiveRequest> parse_live_request(std::string_view text);
-
-/// POST /v1/jobs: {"sql":"…","vars":{…}}. The route refuses bodies that are not application/json.
-Result<Command> parse_run_sql(std::string_view body);
-/// POST /v1/jobs/NAME/resume: nothing, or how a failed job gets past what broke it: {"skip":1}, {"ignore_errors":true},
-/// {"skip_lost":true}. The command has no name yet.
-Result<Command> parse_resume_job(std::string_view body);
-/// POST /v1/topics: {"name":"…","partitions":6,"replication_factor":3,"configs":{…}}.
-Result<Command> parse_create_topic(std::string_view body);
 
 }  // namespace weir::web

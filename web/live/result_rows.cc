@@ -23,21 +23,21 @@ bool passes(const std::string& job, const SubscriptionFilter& filter) {
 }
 }  // namespace
 
-SeriesStore::SeriesStore(uint64_t first_seq, size_t rows_per_key_max, size_t bytes_max, size_t deltas_max)
+ResultRows::ResultRows(uint64_t first_seq, size_t rows_per_key_max, size_t bytes_max, size_t deltas_max)
     : seq_(first_seq),
       oldest_resume_(first_seq),
       rows_per_key_max_(rows_per_key_max),
       bytes_max_(bytes_max),
       deltas_max_(deltas_max) {}
 
-SeriesStore::Table* SeriesStore::find(const std::string& job, const std::string& table) {
+ResultRows::Table* ResultRows::find(const std::string& job, const std::string& table) {
   for (auto& [index, candidate] : tables_) {
     if (candidate.schema.job == job && candidate.schema.table == table) return &candidate;
   }
   return nullptr;
 }
 
-void SeriesStore::table(SeriesTable schema) {
+void ResultRows::table(SeriesTable schema) {
   Table* table = find(schema.job, schema.table);
   if (table && table->schema.keys == schema.keys && table->schema.metrics == schema.metrics) {
     if (table->schema.topic == schema.topic) return;
@@ -56,7 +56,7 @@ void SeriesStore::table(SeriesTable schema) {
       {table->index, table->schema.job, std::make_shared<const std::string>(table_json(*table)), Change::Kind::table});
 }
 
-void SeriesStore::rows(std::vector<SeriesRow> rows) {
+void ResultRows::rows(std::vector<SeriesRow> rows) {
   for (auto& row : rows) {
     Table* table = find(row.job, row.table);
     if (!table || row.keys.size() != table->schema.keys.size() || row.metrics.size() != table->schema.metrics.size()) {
@@ -68,7 +68,7 @@ void SeriesStore::rows(std::vector<SeriesRow> rows) {
   evict();
 }
 
-void SeriesStore::put(Table& table, SeriesRow in) {
+void ResultRows::put(Table& table, SeriesRow in) {
   auto& series = table.series[in.keys];
   if (series.rows.empty()) series.keys = in.keys, bytes_ += kSeriesBytes;
   Row row{in.window_start_ms, in.window_end_ms, next_order_++, {}, std::move(in.exact)};
@@ -100,7 +100,7 @@ void SeriesStore::put(Table& table, SeriesRow in) {
   }
 }
 
-void SeriesStore::evict() {
+void ResultRows::evict() {
   auto drop_oldest = [&] {
     Arrival oldest = std::move(arrivals_.front());
     arrivals_.pop_front();
@@ -130,7 +130,7 @@ void SeriesStore::evict() {
   std::erase_if(arrivals_, is_gone);
 }
 
-void SeriesStore::drop(const std::string& job) {
+void ResultRows::drop(const std::string& job) {
   bool any = false;
   for (auto it = tables_.begin(); it != tables_.end();) {
     if (it->second.schema.job != job) {
@@ -147,18 +147,18 @@ void SeriesStore::drop(const std::string& job) {
   change({0, job, std::make_shared<const std::string>(w.take()), Change::Kind::drop});
 }
 
-void SeriesStore::forget(const Table& table) {
+void ResultRows::forget(const Table& table) {
   for (const auto& [keys, series] : table.series) {
     bytes_ -= kSeriesBytes + series.rows.size() * row_bytes(table, keys);
     row_count_ -= series.rows.size();
   }
 }
 
-void SeriesStore::mark_gap() { gap_ = true; }
+void ResultRows::mark_gap() { gap_ = true; }
 
-void SeriesStore::change(Change c) { open_.push_back(std::move(c)); }
+void ResultRows::change(Change c) { open_.push_back(std::move(c)); }
 
-bool SeriesStore::seal() {
+bool ResultRows::seal() {
   if (open_.empty() && !gap_) return false;
   Delta delta{++seq_, std::move(open_), 0};
   open_.clear();
@@ -174,13 +174,13 @@ bool SeriesStore::seal() {
   return true;
 }
 
-size_t SeriesStore::row_bytes(const Table& table, const std::vector<std::string>& keys) {
+size_t ResultRows::row_bytes(const Table& table, const std::vector<std::string>& keys) {
   size_t bytes = sizeof(Row) + sizeof(Arrival) + table.schema.metrics.size() * sizeof(double) + 64;
   for (const auto& key : keys) bytes += key.size() + sizeof(std::string);
   return bytes;
 }
 
-std::string SeriesStore::table_json(const Table& table) {
+std::string ResultRows::table_json(const Table& table) {
   JsonWriter w;
   w.begin_object().field("t", table.index).field("job", table.schema.job).field("table", table.schema.table);
   w.field("topic", table.schema.topic).field("keys", table.schema.keys).field("metrics", table.schema.metrics);
@@ -188,14 +188,14 @@ std::string SeriesStore::table_json(const Table& table) {
 }
 
 // [table, [key, …], window start, window end, [metric, …]]
-std::string SeriesStore::row_json(const Table& table, const Series& series, const Row& row) {
+std::string ResultRows::row_json(const Table& table, const Series& series, const Row& row) {
   JsonWriter w;
   w.begin_array().value(table.index).value(series.keys).value(row.start_ms).value(row.end_ms).begin_array();
   for (size_t m = 0; m < row.metrics.size(); ++m) write_metric(w, row, m);
   return w.end_array().end_array().take();
 }
 
-void SeriesStore::write_metric(JsonWriter& w, const Row& row, size_t metric) {
+void ResultRows::write_metric(JsonWriter& w, const Row& row, size_t metric) {
   auto exact = std::find_if(row.exact.begin(), row.exact.end(), [&](const auto& e) { return e.first == metric; });
   if (exact != row.exact.end())
     w.raw(exact->second);
@@ -203,7 +203,7 @@ void SeriesStore::write_metric(JsonWriter& w, const Row& row, size_t metric) {
     w.value(row.metrics[metric]);
 }
 
-void SeriesStore::write_content(JsonWriter& w, const SubscriptionFilter& filter) const {
+void ResultRows::write_content(JsonWriter& w, const SubscriptionFilter& filter) const {
   w.key("tables").begin_array();
   for (const auto& [index, table] : tables_) {
     if (passes(table.schema.job, filter)) w.raw(table_json(table));
@@ -221,8 +221,8 @@ void SeriesStore::write_content(JsonWriter& w, const SubscriptionFilter& filter)
   w.end_array();
 }
 
-std::string SeriesStore::snapshot(int64_t id, const SubscriptionFilter& filter, const std::string& epoch,
-                                  bool gap) const {
+std::string ResultRows::snapshot(int64_t id, const SubscriptionFilter& filter, const std::string& epoch,
+                                 bool gap) const {
   JsonWriter w;
   w.begin_object()
       .field("op", "snapshot")
@@ -235,7 +235,7 @@ std::string SeriesStore::snapshot(int64_t id, const SubscriptionFilter& filter, 
   return w.end_object().take();
 }
 
-std::string SeriesStore::delta(int64_t id, uint64_t from_seq, const SubscriptionFilter& filter) const {
+std::string ResultRows::delta(int64_t id, uint64_t from_seq, const SubscriptionFilter& filter) const {
   CHECK(can_resume(from_seq), "delta outside of the kept window");
   JsonWriter w;
   w.begin_object().field("op", "delta").field("id", id).field("prev", from_seq).field("seq", seq_);
@@ -254,14 +254,14 @@ std::string SeriesStore::delta(int64_t id, uint64_t from_seq, const Subscription
   return any ? w.take() : std::string();
 }
 
-std::string SeriesStore::document(const SubscriptionFilter& filter) const {
+std::string ResultRows::document(const SubscriptionFilter& filter) const {
   JsonWriter w;
   w.begin_object();
   write_content(w, filter);
   return w.end_object().take();
 }
 
-std::string SeriesStore::dashboard(std::string_view alerts) const {
+std::string ResultRows::dashboard(std::string_view alerts) const {
   constexpr size_t kTrendValues = 10;
   auto name_of = [](const Table& table, const Series& series, size_t metric) {
     std::string name = table.schema.table;

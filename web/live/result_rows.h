@@ -6,17 +6,18 @@
 #include <string>
 #include <vector>
 
-#include "base/service/backend.h"
+#include "base/text/json_writer.h"
 #include "web/live/channel.h"
+#include "web/live/views.h"
 
 namespace weir::web {
 
 /// The result rows of jobs, kept for the charts of pages that open later, and the "series" channel for them. Bounded in
 /// rows per key and in bytes (the row that arrived first is evicted first). Lives on the web thread. Pure: no clock, no
 /// socket.
-class SeriesStore {
+class ResultRows {
  public:
-  SeriesStore(uint64_t first_seq, size_t rows_per_key_max, size_t bytes_max, size_t deltas_max);
+  ResultRows(uint64_t first_seq, size_t rows_per_key_max, size_t bytes_max, size_t deltas_max);
 
   void table(SeriesTable table);
   /// Rows of a table that was never announced, or with another number of columns, are counted and ignored.
@@ -81,9 +82,9 @@ class SeriesStore {
   void change(Change change);
   static size_t row_bytes(const Table& table, const std::vector<std::string>& keys);
   static std::string table_json(const Table& table);
-  static void write_metric(class JsonWriter& w, const Row& row, size_t metric);
+  static void write_metric(JsonWriter& w, const Row& row, size_t metric);
   static std::string row_json(const Table& table, const Series& series, const Row& row);
-  void write_content(class JsonWriter& w, const SubscriptionFilter& filter) const;
+  void write_content(JsonWriter& w, const SubscriptionFilter& filter) const;
 
   uint64_t seq_, oldest_resume_;
   size_t rows_per_key_max_, bytes_max_, deltas_max_;

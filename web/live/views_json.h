@@ -2,7 +2,7 @@
 #include <map>
 #include <string>
 
-#include "base/service/backend.h"
+#include "web/live/views.h"
 
 /// Converts the views of backend.h to JSON. A channel is a set of items, key → JSON text, so that a delta is just the
 /// items that have changed. Fields have the names of the structs' members.

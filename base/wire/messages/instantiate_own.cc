@@ -1,9 +1,12 @@
 // The codecs of our own APIs.
 #include "base/wire/codec_impl.h"
+#include "base/wire/messages/weir_call.h"
 #include "base/wire/messages/weir_events.h"
 #include "base/wire/messages/weir_node_view.h"
 #include "base/wire/messages/weir_scan.h"
 
+WEIR_WIRE_INSTANTIATE(weir::wire::WeirCallRequest)
+WEIR_WIRE_INSTANTIATE(weir::wire::WeirCallResponse)
 WEIR_WIRE_INSTANTIATE(weir::wire::WeirEventsRequest)
 WEIR_WIRE_INSTANTIATE(weir::wire::WeirEventsResponse)
 WEIR_WIRE_INSTANTIATE(weir::wire::WeirNodeViewRequest)

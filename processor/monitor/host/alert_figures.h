@@ -3,7 +3,7 @@
 #include <map>
 #include <string>
 
-namespace weir::main {
+namespace weir::processor::monitor {
 
 /// What /metrics tells about alerts.
 struct AlertFigures {
@@ -15,4 +15,4 @@ struct AlertFigures {
   std::map<std::string, Notifications> notifications;  // by receiver, since the start of the process
 };
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

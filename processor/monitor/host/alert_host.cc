@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/metrics/exposition.h"
+#include "base/text/url_text.h"
 #include "base/util/contain.h"
 #include "base/util/diag.h"
 #include "processor/monitor/alert/json_fields.h"
@@ -9,7 +11,7 @@
 #include "processor/monitor/host/promql_expressions.h"
 #include "processor/monitor/host/rule_tests.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 
 using namespace processor::alert;
 
@@ -24,6 +26,12 @@ constexpr int64_t kFiguresMs = 1000;
 constexpr Duration kPatience = std::chrono::seconds(30);
 /// How long a new leader waits until the series have been read. Without them, all alerts would seem to have ended.
 constexpr Duration kSeriesWait = std::chrono::seconds(60), kSeriesPoll = std::chrono::milliseconds(100);
+
+constexpr uint64_t kAlertsShrinkBytes = 32 << 20;
+
+service::StateRecord state_record(const AlertRecord& r) {
+  return {r.key, r.value ? std::optional(Buffer::copy_of(as_bytes(*r.value))) : std::nullopt};
+}
 
 ApiReply unknown_outcome() {
   return {503, R"({"error":{"code":"unavailable","message":"no node has carried out the change in time; )"
@@ -95,7 +103,7 @@ class AlertHost::Desk : public std::enable_shared_from_this<Desk> {
     waiting_[key] = {std::move(reply), std::move(done), runtime_.now() + kPatience};
     if (!patience_.armed()) runtime_.arm_in(patience_, kPatience);
     on_shard([self = shared_from_this(), record] {
-      self->host_.log_.request(record, [self, key = record.key](Status written) {
+      self->host_.log_->request(state_record(record), [self, key = record.key](Status written) {
         if (!written) self->runtime_.post([self, key] { self->fail(key); });
       });
     });
@@ -159,7 +167,7 @@ class AlertHost::Desk : public std::enable_shared_from_this<Desk> {
     on_shard([self = shared_from_this(), d = std::make_shared<AlertDesk::Decision>(std::move(decision)), term = term_] {
       if (alert_faults().notified_before_record)
         for (Notification& n : std::exchange(d->notifications, {})) self->send(std::move(n), term);
-      self->host_.log_.write(term, d->records, [self, d, term](Status written) {
+      self->host_.write(term, d->records, [self, d, term](Status written) {
         if (!written && written.code() != ErrorCode::not_leader_or_follower)
           WEIR_WARN("alerts: {} cannot be written, so nothing is sent: {}", kAlertsTopic, written.error().message());
         if (!written || !*self->alive_) return;
@@ -269,15 +277,18 @@ class AlertHost::Desk : public std::enable_shared_from_this<Desk> {
   io::Timer patience_{[this] { lose_patience(); }};
 };
 
-AlertHost::AlertHost(broker::Services& node, Monitor& monitor, MetricWriter& writer, NotificationSender& sender)
-    : node_(node), monitor_(monitor), writer_(writer), log_(node, *this), sender_(sender), series_wait_([this] {
-        wait_for_series();
-      }) {
+AlertHost::AlertHost(service::Node& node, Monitor& monitor, MetricWriter& writer, NotificationSender& sender)
+    : node_(node),
+      monitor_(monitor),
+      writer_(writer),
+      log_(node.state_log(kAlertsTopic, *this, kAlertsShrinkBytes)),
+      sender_(sender),
+      series_wait_([this] { wait_for_series(); }) {
   desk_ = std::make_shared<Desk>(*this);
 }
 
 AlertHost::~AlertHost() {
-  stop();
+  AlertHost::stop([] {});
   // The desk's timer belongs to the monitor thread, and so does what uses the desk there.
   monitor_.call([this] {
     desk_->reset();
@@ -285,10 +296,42 @@ AlertHost::~AlertHost() {
   });
 }
 
-void AlertHost::stop() {
-  log_.stop();
+void AlertHost::stop(std::function<void()> done) {
+  log_->stop();
   node_.runtime.disarm(series_wait_);
   *alive_ = false;
+  done();
+}
+
+void AlertHost::add_routes(service::RouteTable& routes) {
+  const auto handle = [this](service::Request r, service::Respond respond) {
+    call({std::move(r.method), path_decode(r.path), query_value(r.query, "file"), std::move(r.body)},
+         [respond = std::move(respond)](ApiReply reply) {
+           respond({reply.status, std::move(reply.json)});
+         });
+  };
+  for (const char* path : {"/v1/alerts/*", "/api/v1/rules", "/api/v1/alerts", "/api/v2/alerts"}) {
+    routes.add({.method = "GET",
+                .path = path,
+                .permission = service::Permission::read,
+                .handle = handle,
+                .for_commands = true});
+    for (const char* method : {"POST", "DELETE"})
+      routes.add(
+          {method, path, service::Permission::write, handle, {"application/json", "application/yaml"}, false, true});
+  }
+}
+
+void AlertHost::add_metrics(metrics::Exposition& out) {
+  using metrics::Metric;
+  if (!figures_.evaluates) return;
+  out.add(Metric::alerts, figures_.pending, {"pending"});
+  out.add(Metric::alerts, figures_.firing, {"firing"});
+  out.add(Metric::broken_rules, figures_.broken_rules);
+  for (const auto& [receiver, count] : figures_.notifications) {
+    out.add(Metric::notifications, count.delivered, {receiver, "delivered"});
+    out.add(Metric::notifications, count.failed, {receiver, "failed"});
+  }
 }
 
 void AlertHost::run(std::function<void(Desk&)> task) {
@@ -298,17 +341,42 @@ void AlertHost::run(std::function<void(Desk&)> task) {
 void AlertHost::on_reset() {
   term_ = 0;
   figures_ = {};
+  current_.clear();
   node_.runtime.disarm(series_wait_);
   sender_.withdraw_all();
   run([](Desk& d) { d.reset(); });
 }
 
-void AlertHost::on_records(std::vector<AlertRecord> records) {
-  run([records = std::move(records)](Desk& d) mutable { d.take(std::move(records)); });
+Status AlertHost::replay(const wire::RecordView& record, bool) {
+  AlertRecord& r = replayed_.emplace_back();
+  r.key = as_string(*record.key);
+  if (record.value) r.value = as_string(*record.value);
+  record.value ? (void)(current_[r.key] = Buffer::copy_of(*record.value)) : (void)current_.erase(r.key);
+  return {};
 }
 
-void AlertHost::on_lead(uint64_t term) {
-  term_ = term;
+void AlertHost::on_replayed() {
+  run([records = std::exchange(replayed_, {})](Desk& d) mutable { d.take(std::move(records)); });
+}
+
+void AlertHost::write(uint64_t term, const std::vector<AlertRecord>& records, std::function<void(Status)> done) {
+  if (term != term_) return done(ErrorCode::not_leader_or_follower);
+  std::vector<service::StateRecord> out;
+  std::ranges::transform(records, std::back_inserter(out), state_record);
+  log_->write(out, [this, alive = alive_, term, done = std::move(done)](Status written) {
+    done(written);
+    if (!written && *alive && term == term_) log_->start_over();
+  });
+}
+
+void AlertHost::write_state(std::function<void(Status)> done) {
+  std::vector<service::StateRecord> all;
+  for (const auto& [key, value] : current_) all.push_back({key, value});
+  log_->write(all, std::move(done));
+}
+
+void AlertHost::on_lead() {
+  term_ = ++terms_;
   monitor_.start();  // nodes without a dashboard have no series until now
   series_due_ = node_.runtime.now() + kSeriesWait;
   wait_for_series();
@@ -326,4 +394,4 @@ void AlertHost::call(ApiCall call, std::function<void(ApiReply)> done) {
   });
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

@@ -1,7 +1,7 @@
 #pragma once
 #include "base/util/switches.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 
 /// Deliberate bugs for the simulator to catch (log/faults.h has the rules).
 struct AlertFaults {
@@ -11,4 +11,4 @@ struct AlertFaults {
 };
 WEIR_SWITCHES(AlertFaults, alert_faults)
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

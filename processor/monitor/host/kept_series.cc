@@ -7,7 +7,7 @@
 
 #include "base/util/diag.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 namespace {
 
 using processor::SeriesArchive;
@@ -69,7 +69,7 @@ Result<std::vector<KeptSeries::Progress>> KeptSeries::load_archive() {
   uint64_t meaning = 0;
   for (Offset next = 0; lines >> topic >> partition >> id >> meaning >> next;) {
     TRY_ASSIGN(const Uuid topic_id, Uuid::parse(id));
-    out.push_back({ReadTarget({topic, partition}, topic_id), meaning, next});
+    out.push_back({service::ReadTarget({topic, partition}, topic_id), meaning, next});
   }
   WEIR_INFO("metrics: {} series are loaded from disk", store_->usage().series);
   return out;
@@ -83,7 +83,7 @@ std::string KeptSeries::note() const {
   return out;
 }
 
-void KeptSeries::begin(const ReadTarget& target, WallMillis now) {
+void KeptSeries::begin(const service::ReadTarget& target, WallMillis now) {
   store_->advance(now);
   Uuid& topic = topics_.try_emplace(target.tp.topic, target.topic_id).first->second;
   if (topic != target.topic_id) forget(std::exchange(topic, target.topic_id));  // another one has its name now
@@ -163,4 +163,4 @@ void KeptSeries::close() {
   if (const Status saved = save_some(SIZE_MAX); !saved) on_failure(saved.error());
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

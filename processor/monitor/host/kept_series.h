@@ -5,10 +5,10 @@
 #include <string>
 #include <vector>
 
-#include "broker/local/shared_reads.h"
+#include "base/service/partitions.h"
 #include "processor/monitor/series/series_store.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 
 /// The series of a node, with a copy on its disk from which a restart continues. Lives on the monitor thread.
 class KeptSeries {
@@ -19,7 +19,7 @@ class KeptSeries {
   };
   /// How far a partition has been read.
   struct Progress {
-    ReadTarget target;
+    service::ReadTarget target;
     uint64_t meaning = 0;  // of its records; if it changes, they have to be read again
     Offset next = 0;
   };
@@ -30,7 +30,7 @@ class KeptSeries {
   processor::SeriesStore& store() { return *store_; }
 
   /// Call the first before records of a partition are added to the store, and the second afterwards.
-  void begin(const ReadTarget& target, WallMillis now);
+  void begin(const service::ReadTarget& target, WallMillis now);
   void added(const Progress& progress, WallMillis now);
   /// Drops the series of a topic that was deleted.
   void forget(const Uuid& topic);
@@ -54,11 +54,11 @@ class KeptSeries {
 
   const Options options_;
   std::unique_ptr<processor::SeriesStore> store_;
-  std::map<ReadTarget, Progress> progress_;
+  std::map<service::ReadTarget, Progress> progress_;
   std::map<std::string, Uuid> topics_;  // those whose series are in the store
   WallMillis save_at_ = 0;
   std::optional<std::string> saving_;  // the progress when the present round of saving began
   bool warned_ = false, incomplete_ = false;
 };
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

@@ -11,7 +11,7 @@
 #include "base/wire/record_batch.h"
 #include "processor/monitor/series/record_reader.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 namespace {
 
 using processor::SampleOutcome;
@@ -46,7 +46,7 @@ void add_records(processor::SeriesStore& store, const BufferChain& buffers, Offs
 
 }  // namespace
 
-Monitor::Monitor(broker::Services& node, std::unique_ptr<processor::JobThread> thread, Options options)
+Monitor::Monitor(service::Node& node, std::unique_ptr<processor::JobThread> thread, Options options)
     : node_(node),
       options_(std::move(options)),
       thread_(std::move(thread)),
@@ -80,7 +80,7 @@ void Monitor::on_loaded(std::vector<KeptSeries::Progress> progress) {
   loaded_ = true;
   progress_ = std::move(progress);
   std::erase_if(progress_, [this](const KeptSeries::Progress& p) {
-    const replication::TopicImage* topic = node_.image().topic(p.target.tp.topic);
+    const auto topic = node_.topic(p.target.tp.topic);
     if (topic && topic->id == p.target.topic_id) return false;
     runtime().post([series = series_, id = p.target.topic_id] { series->forget(id); });
     return true;
@@ -93,7 +93,7 @@ void Monitor::on_loaded(std::vector<KeptSeries::Progress> progress) {
 /// Continues where the series on disk end, if the records still mean the same.
 void Monitor::follow(const std::string& topic) {
   const uint64_t meaning = meaning_of(topic);
-  std::map<ReadTarget, Offset> starts;
+  std::map<service::ReadTarget, Offset> starts;
   for (const KeptSeries::Progress& p : progress_)
     if (p.target.tp.topic == topic && p.meaning == meaning) starts.emplace(p.target, p.next);
   std::erase_if(progress_, [&](const auto& p) { return p.target.tp.topic == topic; });
@@ -140,7 +140,7 @@ Monitor::Tables Monitor::tables_of(const std::string& topic) const {
 
 void Monitor::take(RecordFeed::Records records, std::shared_ptr<const void> done) {
   const std::string& topic = records.target.tp.topic;
-  const replication::TopicImage* current = node_.image().topic(topic);
+  const auto current = node_.topic(topic);
   if (!current || current->id != records.target.topic_id) return;  // the topic has just been deleted
   Tables tables = tables_of(topic);
   if (tables.empty() && !has_metrics(topic)) return;  // the job has just been dropped
@@ -197,4 +197,4 @@ void Monitor::run(std::function<void(const processor::SeriesSource&)> work) {
   runtime().post([series = series_, work = std::move(work)] { work(series->store()); });
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

@@ -11,19 +11,19 @@
 #include "processor/monitor/host/record_feed.h"
 #include "processor/monitor/host/result_series.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 
 /// The metrics of the last hours, on a thread of their own: the monitor thread. Queries and alert rules run there too,
 /// so they share the series without locks and delay no client. The samples come from topics (docs/monitoring.md) and
 /// from the results of jobs. After a restart, those that are not on disk yet are read again.
-class Monitor final : public JobWatcher {
+class Monitor final : public host::JobWatcher {
  public:
   struct Options {
     std::vector<std::string> topics;
     processor::SeriesLimits limits;
     std::string directory;  // for the series; empty: memory only
   };
-  Monitor(broker::Services& node, std::unique_ptr<processor::JobThread> thread, Options options);
+  Monitor(service::Node& node, std::unique_ptr<processor::JobThread> thread, Options options);
   /// Must be destroyed on the shard's thread, or after its runtime has stopped.
   ~Monitor() override;
 
@@ -64,7 +64,7 @@ class Monitor final : public JobWatcher {
   void read_again();
   void wait_for_series();
 
-  broker::Services& node_;
+  service::Node& node_;
   const Options options_;
   std::unique_ptr<processor::JobThread> thread_;
   std::shared_ptr<KeptSeries> series_;  // belongs to the monitor thread
@@ -78,4 +78,4 @@ class Monitor final : public JobWatcher {
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

@@ -1,6 +1,7 @@
 #include "processor/monitor/host/monitoring.h"
+#include "base/metrics/exposition.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 namespace {
 
 using std::chrono::milliseconds;
@@ -26,9 +27,8 @@ Monitor::Options monitor_options(const config::BrokerConfig& config, std::string
 
 }  // namespace
 
-Result<std::unique_ptr<Monitoring>> Monitoring::open(broker::Services& node,
-                                                     std::unique_ptr<processor::JobThread> thread, Telemetry::Page page,
-                                                     std::string directory) {
+Result<std::unique_ptr<Monitoring>> Monitoring::open(service::Node& node, std::unique_ptr<processor::JobThread> thread,
+                                                     Telemetry::Page page, std::string directory) {
   const config::BrokerConfig& config = node.config;
   std::vector<ScrapeTarget> targets;
   for (const std::string& text : config.weir_scrape_targets) {
@@ -46,28 +46,38 @@ Result<std::unique_ptr<Monitoring>> Monitoring::open(broker::Services& node,
   return out;
 }
 
-Monitoring::Monitoring(broker::Services& node, std::unique_ptr<processor::JobThread> thread, Telemetry::Page page,
+Monitoring::Monitoring(service::Node& node, std::unique_ptr<processor::JobThread> thread, Telemetry::Page page,
                        std::string directory, std::vector<ScrapeTarget> targets)
-    : monitor_(node, std::move(thread), monitor_options(node.config, std::move(directory))),
+    : node_(node),
+      monitor_(node, std::move(thread), monitor_options(node.config, std::move(directory))),
       writer_(node, monitor_.runtime(), default_topic(node.config)),
       intake_(node, monitor_.runtime(), writer_),
       scraper_(node, monitor_.runtime(), writer_, default_topic(node.config), std::move(targets),
                milliseconds(node.config.weir_scrape_interval_ms)),
       telemetry_(node, monitor_.runtime(), milliseconds(node.config.weir_metrics_interval_ms), std::move(page)) {}
 
-void Monitoring::start(bool with_series) {
-  if (with_series) monitor_.start();
+void Monitoring::start() {
+  if (!node_.config.weir_http_listeners.empty()) monitor_.start();  // nobody else queries the series here
   scraper_.start();
   telemetry_.start();
 }
 
-void Monitoring::stop() {
+void Monitoring::stop(std::function<void()> done) {
   statsd_.reset();
   telemetry_.stop();
   scraper_.stop();
   intake_.stop();
   writer_.stop();
   monitor_.stop();
+  done();
 }
 
-}  // namespace weir::main
+void Monitoring::add_metrics(metrics::Exposition& out) {
+  const SeriesUsage& usage = monitor_.usage();
+  out.add(metrics::Metric::series, static_cast<int64_t>(usage.series));
+  out.add(metrics::Metric::series_memory, static_cast<int64_t>(usage.bytes));
+  for (size_t i = 0; i < usage.samples.size(); ++i)
+    out.add(metrics::Metric::samples, static_cast<int64_t>(usage.samples[i]), {kSampleOutcomes[i]});
+}
+
+}  // namespace weir::processor::monitor

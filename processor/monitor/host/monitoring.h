@@ -1,36 +1,37 @@
 #pragma once
 #include <memory>
 
+#include "base/service/service.h"
 #include "processor/monitor/host/monitor.h"
 #include "processor/monitor/ingest/metric_intake.h"
 #include "processor/monitor/ingest/scraper.h"
 #include "processor/monitor/ingest/statsd_listener.h"
 #include "processor/monitor/ingest/telemetry.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 
 /// Everything that a node does with metrics: it writes its own and those of other programs to their topics, and keeps
 /// the series of all topics in memory. Lives on the shard's thread.
-class Monitoring {
+class Monitoring final : public service::Service {
  public:
   /// `thread` becomes the monitor thread; `page`: see Telemetry; `directory`: see Monitor. Errors: those of the
   /// settings weir.scrape.targets and weir.statsd.listener.
-  static Result<std::unique_ptr<Monitoring>> open(broker::Services& node, std::unique_ptr<processor::JobThread> thread,
+  static Result<std::unique_ptr<Monitoring>> open(service::Node& node, std::unique_ptr<processor::JobThread> thread,
                                                   Telemetry::Page page, std::string directory);
 
-  /// Called when the node serves clients. `with_series`: whether anybody can query the series here.
-  void start(bool with_series);
-  /// Called before the node stops.
-  void stop();
+  void add_routes(service::RouteTable& routes) override { intake_.add_routes(routes); }
+  void start() override;
+  void stop(std::function<void()> done) override;
+  void add_metrics(metrics::Exposition& out) override;
 
   Monitor& monitor() { return monitor_; }
-  MetricIntake& intake() { return intake_; }
   MetricWriter& writer() { return writer_; }
 
  private:
-  Monitoring(broker::Services& node, std::unique_ptr<processor::JobThread> thread, Telemetry::Page page,
+  Monitoring(service::Node& node, std::unique_ptr<processor::JobThread> thread, Telemetry::Page page,
              std::string directory, std::vector<ScrapeTarget> targets);
 
+  const service::Node& node_;
   Monitor monitor_;
   MetricWriter writer_;
   MetricIntake intake_;
@@ -39,4 +40,4 @@ class Monitoring {
   std::unique_ptr<StatsdListener> statsd_;  // calls the writer
 };
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

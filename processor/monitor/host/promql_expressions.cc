@@ -1,6 +1,6 @@
 #include "processor/monitor/host/promql_expressions.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 
 using processor::Series;
 namespace promql = processor::promql;
@@ -35,4 +35,4 @@ Result<std::vector<Series>> PromqlExpressions::evaluate(const std::string& expr,
   return out;
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

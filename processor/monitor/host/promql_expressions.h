@@ -5,7 +5,7 @@
 #include "processor/monitor/alert/evaluation.h"
 #include "processor/monitor/promql/query.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 
 /// The expressions of alert rules are PromQL. Keeps the parsed queries. Lives on the monitor thread.
 class PromqlExpressions final : public processor::alert::Expressions {
@@ -22,4 +22,4 @@ class PromqlExpressions final : public processor::alert::Expressions {
   std::map<std::string, processor::promql::Query> queries_;
 };
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

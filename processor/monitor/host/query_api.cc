@@ -1,10 +1,8 @@
 #include "processor/monitor/host/query_api.h"
 
-#include "processor/monitor/promql/api.h"
+#include "processor/monitor/host/query_replies.h"
 
-namespace weir::main {
-
-namespace promql = processor::promql;
+namespace weir::processor::monitor {
 
 namespace {
 
@@ -13,13 +11,32 @@ constexpr promql::QueryLimits kLimits{.samples_max = 10'000'000, .visits_max = 5
 
 }  // namespace
 
-void QueryApi::handle(web::PromRequest request, std::function<void(Result<std::string>)> done) {
-  if (request.path == "/v1/query/tables") return selects_.names(std::move(done));
+void QueryApi::add_routes(service::RouteTable& routes) {
+  const auto query = [this](const service::Request& request, const service::Respond& respond) {
+    auto api = query_request(request);
+    if (!api) return respond(query_reply(request.path, api.error()));
+    handle(std::move(*api),
+           [path = request.path, respond](const Result<std::string>& data) { respond(query_reply(path, data)); });
+  };
+  const auto health = [this](const service::Request& request, const service::Respond& respond) {
+    const bool up = ready_ || request.path == "/-/healthy";
+    respond(up ? service::text_reply(200, "Weir is up.\n") : service::text_reply(503, "Weir is starting.\n"));
+  };
+  for (const char* method : {"GET", "POST"}) {  // long queries do not fit in a URL
+    for (const char* path :
+         {"/v1/query/*", "/api/v1/query", "/api/v1/query_range", "/api/v1/series", "/api/v1/labels", "/api/v1/label/*",
+          "/api/v1/metadata", "/api/v1/query_exemplars", "/api/v1/format_query", "/api/v1/status/buildinfo"})
+      routes.add({method, path, service::Permission::read, query});
+    for (const char* path : {"/-/healthy", "/-/ready"}) routes.add({method, path, service::Permission::read, health});
+  }
+}
+
+void QueryApi::handle(promql::ApiRequest api, std::function<void(Result<std::string>)> done) {
+  if (api.path == "/v1/query/tables") return selects_.names(std::move(done));
   if (waiting_->fetch_add(1) >= kWaitingMax) {
     --*waiting_;
     return done(Error(ErrorCode::throttling_quota_exceeded, "promql", "too many queries at once; try again"));
   }
-  promql::ApiRequest api{std::move(request.path), std::move(request.parameters)};
   monitor_.run([&monitor = monitor_, &selects = selects_, waiting = waiting_, api = std::move(api),
                 done = std::move(done)](const processor::SeriesSource& source) {
     --*waiting;
@@ -32,4 +49,4 @@ void QueryApi::handle(web::PromRequest request, std::function<void(Result<std::s
   });
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

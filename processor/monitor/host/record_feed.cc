@@ -4,7 +4,7 @@
 
 #include "base/wire/record_batch.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 namespace {
 
 constexpr size_t kReadBytes = 256 << 10;
@@ -14,28 +14,30 @@ constexpr Duration kPause = std::chrono::seconds(1);  // after an error
 
 /// Of one partition. Ends when its topic is deleted or forgotten.
 struct RecordFeed::Reader : std::enable_shared_from_this<Reader> {
-  Reader(RecordFeed& feed, ReadTarget t)
+  Reader(RecordFeed& feed, service::ReadTarget t)
       : target(std::move(t)), pause([this, &feed] { feed.begin(shared_from_this()); }) {}
-  const ReadTarget target;
+  const service::ReadTarget target;
   Offset next = kNoOffset;
   Offset first_end = kNoOffset;  // end of the partition when it was first read
   bool active = true;
   io::Timer pause;
 };
 
-RecordFeed::RecordFeed(broker::Services& node, Duration history, Take take)
+RecordFeed::RecordFeed(service::Node& node, Duration history, Take take)
     : node_(node),
-      partitions_(node, {.from_any_replica = true, .poll_wait = std::chrono::milliseconds(250)}),
+      partitions_(node.partitions({.from_any_replica = true, .poll_wait = std::chrono::milliseconds(250)})),
       history_ms_(history / std::chrono::milliseconds(1)),
       take_(std::move(take)) {
-  node.quorum.add_listener(*this);
+  metadata_ = node.on_metadata([this] {
+    for (const std::string& topic : topics_) look_for_partitions(topic);
+  });
 }
 
 void RecordFeed::stop() {
   *alive_ = false;
   topics_.clear();
   readers_.clear();
-  partitions_.close();
+  partitions_->close();
 }
 
 bool RecordFeed::caught_up() const {
@@ -45,10 +47,10 @@ bool RecordFeed::caught_up() const {
   });
 }
 
-void RecordFeed::follow(const std::string& topic, std::map<ReadTarget, Offset> starts) {
+void RecordFeed::follow(const std::string& topic, std::map<service::ReadTarget, Offset> starts) {
   if (!*alive_ || !topics_.insert(topic).second) return;
   starts_.merge(starts);
-  look_for_partitions(node_.image(), topic);
+  look_for_partitions(topic);
 }
 
 void RecordFeed::forget(const std::string& topic) {
@@ -60,20 +62,15 @@ void RecordFeed::forget(const std::string& topic) {
   });
 }
 
-void RecordFeed::on_metadata(const replication::ImagePtr& image, const replication::MetadataDelta&) {
-  for (const std::string& topic : topics_) look_for_partitions(*image, topic);
-}
-
-void RecordFeed::look_for_partitions(const replication::MetadataImage& image, const std::string& topic) {
-  const replication::TopicImage* found = image.topic(topic);
+void RecordFeed::look_for_partitions(const std::string& topic) {
+  const auto found = node_.topic(topic);
   if (!found) return;
-  for (size_t i = 0; i < found->partitions.size(); ++i) {
-    const ReadTarget target({topic, static_cast<PartitionId>(i)}, found->id);
+  for (size_t i = 0; i < found->partitions; ++i) {
+    const service::ReadTarget target({topic, static_cast<PartitionId>(i)}, found->id);
     auto [entry, added] = readers_.try_emplace(target);
     if (!added) continue;
     entry->second = std::make_shared<Reader>(*this, target);
     if (const auto start = starts_.extract(target)) entry->second->next = start.mapped();
-    // Not from within the change of metadata: other parts of the node may not know it yet.
     node_.runtime.defer([this, alive = alive_, reader = entry->second] {
       if (*alive) begin(reader);
     });
@@ -84,7 +81,7 @@ void RecordFeed::look_for_partitions(const replication::MetadataImage& image, co
 void RecordFeed::begin(const std::shared_ptr<Reader>& reader) {
   if (!reader->active) return;
   const WallMillis since = std::max<WallMillis>(0, node_.runtime.wall_now() - history_ms_);
-  partitions_.bounds(reader->target.tp, since, [this, reader](Result<PartitionClient::Bounds> bounds) {
+  partitions_->bounds(reader->target.tp, since, [this, reader](Result<service::Bounds> bounds) {
     if (!bounds) return node_.runtime.arm_in(reader->pause, kPause);
     const Offset first = bounds->timestamp_offset == kNoOffset ? bounds->high_watermark : bounds->timestamp_offset;
     // After an error it goes on where it was, unless those records are gone.
@@ -99,10 +96,10 @@ void RecordFeed::begin(const std::shared_ptr<Reader>& reader) {
 
 void RecordFeed::read(const std::shared_ptr<Reader>& reader) {
   if (!reader->active) return;
-  partitions_.read(reader->target, reader->next, kReadBytes, [this, reader](Result<PartitionClient::Batches> read) {
+  partitions_->read(reader->target, reader->next, kReadBytes, [this, reader](Result<service::ReadBatches> read) {
     if (!reader->active) return;
     if (read) return hand_over(reader, std::move(read->buffers));
-    const replication::TopicImage* topic = node_.image().topic(reader->target.tp.topic);
+    const auto topic = node_.topic(reader->target.tp.topic);
     if (topic && topic->id == reader->target.topic_id) return node_.runtime.arm_in(reader->pause, kPause);
     reader->active = false;
     readers_.erase(reader->target);
@@ -123,4 +120,4 @@ void RecordFeed::hand_over(const std::shared_ptr<Reader>& reader, BufferChain ba
   take_({reader->target, std::move(batches), from, reader->next}, done);
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

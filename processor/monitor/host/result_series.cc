@@ -8,7 +8,7 @@
 
 #include "processor/monitor/series/metric_record.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 namespace {
 
 using processor::SeriesStore;
@@ -50,9 +50,9 @@ processor::Labels labels_of(const std::vector<std::string>& keys, std::string_vi
 
 std::vector<ResultTable> ResultTable::of(const processor::CompiledJob& job) {
   std::vector<ResultTable> out;
-  for (size_t o : series_outputs(job)) {
+  for (size_t o : host::series_outputs(job)) {
     const processor::Table& table = job.outputs[o].table;
-    out.push_back({table.name, table.topic, output_columns(job, o)});
+    out.push_back({table.name, table.topic, host::output_columns(job, o)});
   }
   return out;
 }
@@ -106,4 +106,4 @@ std::optional<WallMillis> ResultTable::add(SeriesStore& store, std::string_view 
   return end_ms;
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

@@ -8,12 +8,12 @@
 #include "processor/host/job_output_columns.h"
 #include "processor/monitor/series/series_store.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 
 /// The output of a job whose rows are series: TABLE_COLUMN{key columns}, at the ends of windows.
 struct ResultTable {
   std::string name, topic;
-  OutputColumns columns;
+  host::OutputColumns columns;
 
   static std::vector<ResultTable> of(const processor::CompiledJob& job);
   /// Adds one sample for each metric of a row, and returns their time. None if it is not JSON.
@@ -23,4 +23,4 @@ struct ResultTable {
   bool skip_if_too_old(processor::SeriesStore& store, const wire::RecordBatchView& batch) const;
 };
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

@@ -10,7 +10,7 @@
 #include "processor/monitor/host/promql_expressions.h"
 #include "processor/monitor/series/series_overlay.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 
 using namespace processor::alert;
 using processor::SeriesStore;
@@ -96,4 +96,4 @@ void RuleTests::advance(const std::shared_ptr<Run>& run, const processor::Series
                    "the test takes too long: choose a shorter time, or give the groups a longer `interval`"));
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

@@ -6,7 +6,7 @@
 #include "processor/monitor/host/alert_api.h"
 #include "processor/monitor/host/monitor.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 
 /// Evaluates rules over the past, for `POST /v1/alerts/test/SECONDS` (docs/alerts.md). Takes turns with alerts and
 /// queries. Lives on the monitor thread.
@@ -28,4 +28,4 @@ class RuleTests : public std::enable_shared_from_this<RuleTests> {
   int runs_ = 0;
 };
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

@@ -6,7 +6,7 @@
 
 #include "base/util/version.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 namespace {
 
 constexpr size_t kReadBytes = 64 << 10;
@@ -94,4 +94,4 @@ void http_get(io::Runtime& runtime, io::Endpoint server, std::string path, size_
                  timeout);
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

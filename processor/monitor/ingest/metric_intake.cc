@@ -7,7 +7,7 @@
 #include "processor/monitor/ingest/remote_write.h"
 #include "processor/monitor/series/series_store.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 namespace {
 
 constexpr size_t kDecompressedMax = 32 << 20;
@@ -26,8 +26,8 @@ Result<processor::PushedMetrics> json_metrics(std::string_view body, WallMillis 
   return out;
 }
 
-Result<processor::PushedMetrics> parse_push(const web::MetricPush& push, WallMillis now) {
-  using Format = web::MetricPush::Format;
+Result<processor::PushedMetrics> parse_push(const MetricPush& push, WallMillis now) {
+  using Format = MetricPush::Format;
   std::string_view body = push.body;
   Buffer storage;
   if (!push.encoding.empty() && push.encoding != "identity") {
@@ -58,19 +58,49 @@ Result<processor::PushedMetrics> parse_push(const web::MetricPush& push, WallMil
 
 }  // namespace
 
-Result<processor::PushedMetrics> decode_push(const web::MetricPush& push, WallMillis now) {
+Result<processor::PushedMetrics> decode_push(const MetricPush& push, WallMillis now) {
   TRY_ASSIGN(processor::PushedMetrics out, parse_push(push, now));
   out.refuse_after(now + processor::SeriesStore::kFutureMs);
   return out;
 }
 
-void MetricIntake::push(web::MetricPush push, Done done) {
+void MetricIntake::add_routes(service::RouteTable& routes) {
+  using Format = MetricPush::Format;
+  constexpr const char* kProtobuf = "application/x-protobuf";
+  const auto handle = [this](service::Request r, service::Respond respond) {
+    Format format = r.content_type.starts_with(kProtobuf) ? Format::otlp : Format::json;
+    if (r.path == "/api/v1/write") {
+      if (format == Format::json)
+        return respond(service::error_reply(415, "invalid_request", "remote write is application/x-protobuf"));
+      const bool second = r.content_type.find("io.prometheus.write.v2.Request") != std::string::npos;
+      format = second ? Format::remote_write_2 : Format::remote_write;
+    }
+    push({format, std::move(r.content_encoding), std::move(r.body)}, [format, respond](Result<size_t> result) {
+      if (!result) return respond(service::error_reply(result.error()));
+      const std::string samples = std::to_string(*result);
+      if (format == Format::json) return respond(service::json_reply("{\"samples\":" + samples + "}"));
+      if (format == Format::otlp) return respond({200, "", kProtobuf});
+      // Version 2.0 requires these; what Weir does not take counts as zero.
+      respond({204,
+               "",
+               "text/plain",
+               {{"X-Prometheus-Remote-Write-Samples-Written", samples},
+                {"X-Prometheus-Remote-Write-Histograms-Written", "0"},
+                {"X-Prometheus-Remote-Write-Exemplars-Written", "0"}}});
+    });
+  };
+  const auto write = service::Permission::write;
+  routes.add({"POST", "/v1/metrics", write, handle, {"application/json", "application/x-ndjson", kProtobuf}, true});
+  routes.add({"POST", "/api/v1/write", write, handle, {kProtobuf}, true});
+}
+
+void MetricIntake::push(MetricPush push, Done done) {
   runtime_.post([this, alive = alive_, push = std::move(push), done = std::move(done)]() mutable {
     *alive ? take(std::move(push), std::move(done)) : done(ErrorCode::broker_not_available);
   });
 }
 
-void MetricIntake::take(web::MetricPush push, Done done) {
+void MetricIntake::take(MetricPush push, Done done) {
   const size_t bytes = push.body.size();
   if (bytes_in_progress_ > 0 && bytes_in_progress_ + bytes > kBytesMax)
     return done(Error(ErrorCode::throttling_quota_exceeded, "metrics", "too many requests at once; try again"));
@@ -100,4 +130,4 @@ void MetricIntake::write(processor::PushedMetrics metrics, Done done) {
   });
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

@@ -4,9 +4,8 @@
 
 #include "base/util/murmur2.h"
 #include "base/wire/record_batch.h"
-#include "broker/topic_creator.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 namespace {
 
 constexpr size_t kBatchBytes = 512 << 10;  // before compression
@@ -21,12 +20,12 @@ std::string key_of(const processor::Labels& labels) {
 
 }  // namespace
 
-MetricWriter::MetricWriter(broker::Services& node, io::Runtime& encoder, std::string topic)
-    : node_(node), encoder_(encoder), topic_(std::move(topic)), partitions_(node) {}
+MetricWriter::MetricWriter(service::Node& node, io::Runtime& encoder, std::string topic)
+    : node_(node), encoder_(encoder), topic_(std::move(topic)), partitions_(node.partitions()) {}
 
 void MetricWriter::stop() {
   *alive_ = false;
-  partitions_.close();
+  partitions_->close();
 }
 
 void MetricWriter::write(Metrics metrics, Done done) {
@@ -37,12 +36,12 @@ void MetricWriter::write(Metrics metrics, Done done) {
 }
 
 void MetricWriter::begin(std::shared_ptr<const Metrics> metrics, Done done) {
-  node_.topics.ensure(topic_, [this, alive = alive_, metrics, done = std::move(done)](ErrorCode code) {
+  node_.ensure_topic(topic_, [this, alive = alive_, metrics, done = std::move(done)](ErrorCode code) {
     if (!*alive) return;
-    const replication::TopicImage* topic = node_.image().topic(topic_);
+    const auto topic = node_.topic(topic_);
     if (code != ErrorCode::none || !topic) return done(topic ? code : ErrorCode::leader_not_available);
     encoder_.post([this, alive, metrics, done, &shard = node_.runtime, now = node_.runtime.wall_now(),
-                   partitions = topic->partitions.size()] {
+                   partitions = topic->partitions] {
       shard.post([this, alive, done, batches = encode(*metrics, partitions, now)]() mutable {
         if (*alive) append(std::move(batches), done);
       });
@@ -80,8 +79,8 @@ void MetricWriter::append(Batches batches, Done done) {
     if (--progress->open == 0) done(progress->status);
   };
   for (auto& [partition, batch] : batches)
-    partitions_.append(TopicPartition{topic_, partition}, std::move(batch), kTimeout, on_written);
+    partitions_->append(TopicPartition{topic_, partition}, std::move(batch), kTimeout, on_written);
   on_written(kNoOffset);
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

@@ -5,11 +5,10 @@
 #include <utility>
 #include <vector>
 
-#include "broker/local/partition_client.h"
-#include "broker/services.h"
+#include "base/service/node.h"
 #include "processor/monitor/series/metric_record.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 
 using Metrics = std::vector<processor::MetricRecord>;
 
@@ -18,7 +17,7 @@ using Metrics = std::vector<processor::MetricRecord>;
 class MetricWriter {
  public:
   /// The records are made on the thread of `encoder`.
-  MetricWriter(broker::Services& node, io::Runtime& encoder, std::string topic);
+  MetricWriter(service::Node& node, io::Runtime& encoder, std::string topic);
 
   /// From any thread. `done` is called on the shard's, once all metrics are written or some could not be.
   void write(Metrics metrics, std::function<void(Status)> done);
@@ -32,11 +31,11 @@ class MetricWriter {
   void begin(std::shared_ptr<const Metrics> metrics, Done done);
   void append(Batches batches, Done done);
 
-  broker::Services& node_;
+  service::Node& node_;
   io::Runtime& encoder_;
   const std::string topic_;
-  PartitionClient partitions_;
+  const std::unique_ptr<service::Partitions> partitions_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

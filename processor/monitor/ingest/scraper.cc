@@ -3,11 +3,10 @@
 #include "base/http/http_client.h"
 #include "base/util/diag.h"
 #include "base/util/murmur2.h"
-#include "broker/topic_creator.h"
 #include "processor/monitor/ingest/exposition_reader.h"
 #include "processor/monitor/ingest/target_series.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 namespace {
 
 constexpr size_t kPageBytesMax = 16 << 20;
@@ -103,7 +102,7 @@ class Scraper::Job : public std::enable_shared_from_this<Job> {
   bool busy_ = false, up_ = true;
 };
 
-Scraper::Scraper(broker::Services& node, io::Runtime& parser, MetricWriter& writer, std::string topic,
+Scraper::Scraper(service::Node& node, io::Runtime& parser, MetricWriter& writer, std::string topic,
                  std::vector<ScrapeTarget> targets, Duration interval)
     : node_(node),
       parser_(parser),
@@ -125,14 +124,14 @@ void Scraper::stop() {
 }
 
 bool Scraper::is_ours(const std::string& url) const {
-  const replication::TopicImage* topic = node_.image().topic(topic_);
+  const auto topic = node_.topic(topic_);
   if (!topic) {
     // Not already at the start: when a cluster starts, the first node would be the only one to have a replica.
-    node_.topics.ensure(topic_, [](ErrorCode) {});
+    node_.ensure_topic(topic_, [](ErrorCode) {});
     return false;
   }
-  const size_t partition = partition_of_key(as_bytes(url), topic->partitions.size());
-  return topic->partitions[partition].leader == node_.node_id();
+  const size_t partition = partition_of_key(as_bytes(url), topic->partitions);
+  return node_.leader({topic_, static_cast<PartitionId>(partition)}) == node_.node_id();
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

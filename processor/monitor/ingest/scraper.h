@@ -6,7 +6,7 @@
 #include "processor/monitor/ingest/http_get.h"
 #include "processor/monitor/ingest/metric_writer.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 
 /// A page of metrics in Prometheus' text format.
 struct ScrapeTarget {
@@ -22,7 +22,7 @@ struct ScrapeTarget {
 class Scraper {
  public:
   /// Pages are parsed on the thread of `parser`.
-  Scraper(broker::Services& node, io::Runtime& parser, MetricWriter& writer, std::string topic,
+  Scraper(service::Node& node, io::Runtime& parser, MetricWriter& writer, std::string topic,
           std::vector<ScrapeTarget> targets, Duration interval);
   ~Scraper();
 
@@ -33,7 +33,7 @@ class Scraper {
   class Job;
   bool is_ours(const std::string& url) const;
 
-  broker::Services& node_;
+  service::Node& node_;
   io::Runtime& parser_;
   MetricWriter& writer_;
   const std::string topic_;
@@ -41,4 +41,4 @@ class Scraper {
   std::vector<std::shared_ptr<Job>> jobs_;
 };
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

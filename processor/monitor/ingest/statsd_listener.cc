@@ -15,7 +15,7 @@
 #include "processor/monitor/ingest/statsd.h"
 #include "processor/monitor/ingest/target_series.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 namespace {
 
 constexpr size_t kPacketBytesMax = 64 << 10;
@@ -106,4 +106,4 @@ void StatsdListener::run(BrokerId node, int64_t interval_ms) {
   }
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

@@ -7,7 +7,7 @@
 #include "base/util/types.h"
 #include "processor/monitor/ingest/metric_writer.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 
 /// Receives StatsD packets on a UDP port and hands over their series at regular times. Has a thread of its own.
 class StatsdListener {
@@ -29,4 +29,4 @@ class StatsdListener {
   std::thread thread_;
 };
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

@@ -3,9 +3,9 @@
 #include "base/util/diag.h"
 #include "processor/monitor/ingest/exposition_reader.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 
-Telemetry::Telemetry(broker::Services& node, io::Runtime& encoder, Duration interval, Page page)
+Telemetry::Telemetry(service::Node& node, io::Runtime& encoder, Duration interval, Page page)
     : runtime_(node.runtime),
       encoder_(encoder),
       interval_ms_(interval / std::chrono::milliseconds(1)),
@@ -53,4 +53,4 @@ void Telemetry::write(Metrics metrics) {
   });
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

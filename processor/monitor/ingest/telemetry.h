@@ -6,7 +6,7 @@
 #include "processor/monitor/ingest/metric_writer.h"
 #include "processor/monitor/ingest/target_series.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 
 inline constexpr const char* kMetricsTopic = "__weir_metrics";
 
@@ -19,7 +19,7 @@ class Telemetry {
   /// Gives the page that /metrics serves, on any thread.
   using Page = std::function<void(std::function<void(std::string)> done)>;
   /// The page becomes records on the thread of `encoder`.
-  Telemetry(broker::Services& node, io::Runtime& encoder, Duration interval, Page page);
+  Telemetry(service::Node& node, io::Runtime& encoder, Duration interval, Page page);
 
   void start();
   void stop();
@@ -43,4 +43,4 @@ class Telemetry {
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

@@ -1,7 +1,7 @@
 #pragma once
 #include <string>
 
-namespace weir::main {
+namespace weir::processor::monitor {
 
 /// What came of an attempt to deliver a notification.
 struct Attempt {
@@ -9,4 +9,4 @@ struct Attempt {
   bool temporary = false;  // another attempt may succeed
 };
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

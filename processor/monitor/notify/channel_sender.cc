@@ -22,7 +22,7 @@
 #include "processor/monitor/notify/mail_sender.h"
 #include "processor/monitor/notify/record_sender.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 namespace {
 
 namespace asio = boost::asio;
@@ -77,7 +77,7 @@ Attempt run_command(const std::string& program, const std::string& id, const std
 }  // namespace
 
 struct ChannelSender::Core {
-  explicit Core(broker::Services& node) : command(node.config.weir_alert_command), records(node) {}
+  explicit Core(service::Node& node) : command(node.config.weir_alert_command), records(node) {}
 
   const std::string command;
   std::atomic<size_t> in_flight = 0;
@@ -184,9 +184,12 @@ class ChannelSender::Delivery : public std::enable_shared_from_this<Delivery> {
   std::chrono::milliseconds pause_ = kPauseFirst;
 };
 
-ChannelSender::ChannelSender(broker::Services& node) : core_(std::make_unique<Core>(node)) {}
+ChannelSender::ChannelSender(service::Node& node) : core_(std::make_unique<Core>(node)) {}
 
-void ChannelSender::stop() { core_->records.stop(); }
+void ChannelSender::stop(std::function<void()> done) {
+  core_->records.stop();
+  done();
+}
 
 ChannelSender::~ChannelSender() {
   core_->stopped = true;
@@ -195,12 +198,12 @@ ChannelSender::~ChannelSender() {
 }
 
 /// Most nodes never send, so they do not have the thread.
-void ChannelSender::start() {
+void ChannelSender::start_threads() {
   core_->thread = std::thread([core = core_.get()] { core->context.run(); });
 }
 
 void ChannelSender::send(Notification notification, std::function<void(Outcome)> done) {
-  if (!core_->thread.joinable()) start();
+  if (!core_->thread.joinable()) start_threads();
   asio::post(core_->context, [core = core_.get(), n = std::move(notification), done = std::move(done)]() mutable {
     if (core->in_flight >= kInFlightMax) return done({n.channel, n.id, "too many notifications are being sent"});
     std::make_shared<Delivery>(*core, std::move(n), std::move(done))->attempt();
@@ -216,4 +219,4 @@ void ChannelSender::withdraw_all() {
   asio::post(core_->context, [core = core_.get()] { ++core->withdrawn; });
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

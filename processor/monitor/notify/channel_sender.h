@@ -3,20 +3,21 @@
 #include <memory>
 #include <string>
 
-#include "broker/services.h"
+#include "base/service/node.h"
+#include "base/service/service.h"
 #include "processor/monitor/notify/notification_sender.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 
 /// Delivers notifications over HTTP and SMTP, to topics and to a program, on threads of its own, because receivers may
 /// be slow. What may pass, like network errors and the HTTP statuses 429 and 5xx, is retried with growing pauses. Lives
 /// on the shard's thread.
-class ChannelSender final : public NotificationSender {
+class ChannelSender final : public NotificationSender, public service::Service {
  public:
-  explicit ChannelSender(broker::Services& node);
+  explicit ChannelSender(service::Node& node);
   ~ChannelSender() override;
-  /// Writes no more records. To be called before the node stops.
-  void stop();
+  /// Writes no more records.
+  void stop(std::function<void()> done) override;
   /// Where people see the alerts.
   void set_external_url(std::string url);
 
@@ -26,8 +27,8 @@ class ChannelSender final : public NotificationSender {
  private:
   struct Core;
   class Delivery;
-  void start();
+  void start_threads();
   std::unique_ptr<Core> core_;
 };
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

@@ -5,7 +5,7 @@
 
 #include "base/http/libcurl.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 namespace {
 
 constexpr long kTimeoutMs = 15'000;
@@ -54,4 +54,4 @@ Attempt send_mail(const processor::alert::ChannelRequest& mail, const std::atomi
   return {"the mail server: " + handle.explain(code), !refused};
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

@@ -4,9 +4,9 @@
 #include "processor/monitor/notify/attempt.h"
 #include "processor/monitor/notify/channels.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 
 /// Hands a mail to an SMTP server. Blocks for at most 15 s, or about one after `stopped` becomes true.
 Attempt send_mail(const processor::alert::ChannelRequest& mail, const std::atomic<bool>& stopped);
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

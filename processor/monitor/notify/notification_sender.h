@@ -3,7 +3,7 @@
 
 #include "processor/monitor/alert/alert.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 
 /// Delivers notifications to the outside world.
 class NotificationSender {
@@ -17,4 +17,4 @@ class NotificationSender {
   virtual void withdraw_all() = 0;
 };
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

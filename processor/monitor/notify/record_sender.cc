@@ -4,9 +4,8 @@
 
 #include "base/util/murmur2.h"
 #include "base/wire/record_batch.h"
-#include "broker/topic_creator.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 namespace {
 
 constexpr Duration kTimeout = std::chrono::seconds(10);
@@ -17,7 +16,7 @@ Attempt failed(const Error& error) { return {"the topic: " + error.message(), tr
 
 void RecordSender::stop() {
   *alive_ = false;
-  partitions_.close();
+  partitions_->close();
 }
 
 void RecordSender::send(processor::alert::ChannelRequest request, std::string key, std::function<void(Attempt)> done) {
@@ -25,8 +24,8 @@ void RecordSender::send(processor::alert::ChannelRequest request, std::string ke
       [this, alive = alive_, request = std::move(request), key = std::move(key), done = std::move(done)]() mutable {
         if (!*alive) return;
         const std::string topic = request.url;
-        node_.topics.ensure(topic, [this, alive, request = std::move(request), key = std::move(key),
-                                    done = std::move(done)](ErrorCode code) {
+        node_.ensure_topic(topic, [this, alive, request = std::move(request), key = std::move(key),
+                                   done = std::move(done)](ErrorCode code) {
           if (!*alive) return;
           code == ErrorCode::none ? append(request, key, done) : done(failed(code));
         });
@@ -35,16 +34,16 @@ void RecordSender::send(processor::alert::ChannelRequest request, std::string ke
 
 void RecordSender::append(const processor::alert::ChannelRequest& request, const std::string& key,
                           std::function<void(Attempt)> done) {
-  const replication::TopicImage* topic = node_.image().topic(request.url);
+  const auto topic = node_.topic(request.url);
   if (!topic) return done(failed(ErrorCode::unknown_topic_or_partition));
   std::vector<wire::RecordHeaderView> headers;
   for (const auto& [name, value] : request.headers) headers.push_back({name, as_bytes(value)});
   wire::RecordBatchBuilder batch;
   batch.append(node_.runtime.wall_now(), as_bytes(key), as_bytes(request.body), headers);
-  const auto partition = static_cast<PartitionId>(partition_of_key(as_bytes(key), topic->partitions.size()));
-  partitions_.append(
+  const auto partition = static_cast<PartitionId>(partition_of_key(as_bytes(key), topic->partitions));
+  partitions_->append(
       TopicPartition{request.url, partition}, batch.build(), kTimeout,
       [done = std::move(done)](Result<Offset> written) { done(written ? Attempt{} : failed(written.error())); });
 }
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace weir::processor {
+namespace weir {
 namespace {
 
 TEST(Duration, IsReadAsPrometheusDoes) {
@@ -22,4 +22,4 @@ TEST(Duration, IsWrittenInUnitsThatPeopleUse) {
 }
 
 }  // namespace
-}  // namespace weir::processor
+}  // namespace weir

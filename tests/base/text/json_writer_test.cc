@@ -4,7 +4,7 @@
 
 #include <cmath>
 
-namespace weir::web {
+namespace weir {
 namespace {
 
 TEST(JsonWriter, NestsAndSeparates) {
@@ -30,4 +30,4 @@ TEST(JsonWriter, NumbersAreShortAndNeverNaN) {
 }
 
 }  // namespace
-}  // namespace weir::web
+}  // namespace weir

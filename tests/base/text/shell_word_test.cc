@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace weir::cluster {
+namespace weir {
 namespace {
 
 TEST(ShellWord, PlainNamesStayAsTheyAre) {
@@ -19,4 +19,4 @@ TEST(ShellWord, WhatAShellWouldTakeApartIsQuoted) {
 }
 
 }  // namespace
-}  // namespace weir::cluster
+}  // namespace weir

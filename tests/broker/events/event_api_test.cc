@@ -2,21 +2,21 @@
 
 #include "tests/broker/events/event_world.h"
 
-namespace weir::main {
+namespace weir::broker {
 namespace {
 
 struct ApiWorld : EventWorld {
-  web::JsonReply call(web::EventCall c) {
+  service::Reply call(EventCall c) {
     c.topic = c.topic.empty() ? "orders" : c.topic;
     c.key = "42";
-    std::optional<web::JsonReply> reply;
-    processes.begin()->second->api.call(std::move(c), [&](web::JsonReply r) { reply = std::move(r); });
+    std::optional<service::Reply> reply;
+    processes.begin()->second->api.call(std::move(c), [&](service::Reply r) { reply = std::move(r); });
     EXPECT_TRUE(world.run_until([&] { return reply.has_value(); }, 60s));
-    return reply.value_or(web::JsonReply{0, ""});
+    return reply.value_or(service::Reply{0, ""});
   }
-  web::JsonReply post(const std::string& body) { return call({.write = true, .body = body}); }
+  service::Reply post(const std::string& body) { return call({.write = true, .body = body}); }
   std::string get(std::optional<int64_t> after = {}, std::optional<int64_t> limit = {}) {
-    return call({.after = after, .limit = limit}).json;
+    return call({.after = after, .limit = limit}).body;
   }
 };
 
@@ -24,11 +24,11 @@ bool has(const std::string& text, const std::string& part) { return text.find(pa
 
 TEST(EventApi, AppendsAndReadsEvents) {
   ApiWorld w;
-  const web::JsonReply first = w.post(
+  const service::Reply first = w.post(
       R"({"expected_version":-1,"events":[{"id":"a","type":"Created","data":{"total":12345678901234567.10}},)"
       R"({"id":"b","type":"Paid","data":null}]})");
-  EXPECT_EQ(first.status, 201) << first.json;
-  EXPECT_EQ(first.json, "{\"version\":1}\n");
+  EXPECT_EQ(first.status, 201) << first.body;
+  EXPECT_EQ(first.body, "{\"version\":1}\n");
   const std::string all = w.get();
   EXPECT_TRUE(has(all, R"("version":1,"events":[{"version":0,"id":"a","type":"Created","time_ms":)")) << all;
   EXPECT_TRUE(has(all, R"("data":{"total":12345678901234567.10}})")) << all;
@@ -37,14 +37,34 @@ TEST(EventApi, AppendsAndReadsEvents) {
   EXPECT_TRUE(has(w.get(1), R"("events":[],"more":false)"));
 }
 
+TEST(EventApi, FindsTheEntityInThePath) {
+  ApiWorld w;
+  service::RouteTable routes;
+  w.processes.begin()->second->api.add_routes(routes);
+  auto send = [&](std::string method, std::string path, std::string query = "", std::string body = "") {
+    std::optional<service::Reply> reply;
+    routes.call({method, path, query, body, "application/json"}, [&](service::Reply r) { reply = std::move(r); });
+    EXPECT_TRUE(w.world.run_until([&] { return reply.has_value(); }, 60s));
+    return reply.value_or(service::Reply{0});
+  };
+  EXPECT_EQ(send("POST", "/v1/events/orders/a%2Fb", "", R"({"events":[{"type":"Seen","data":1}]})").status, 201);
+  EXPECT_TRUE(has(send("GET", "/v1/events/orders/a%2Fb", "after=-1&limit=3").body, R"("type":"Seen")"));
+  EXPECT_TRUE(has(send("GET", "/v1/events/orders/a%2Fb/snapshot").body, R"("snapshot":null,"version":0)"));
+  EXPECT_FALSE(has(send("GET", "/v1/events/orders/snapshot").body, R"("snapshot")")) << "a key of that name";
+  EXPECT_EQ(send("DELETE", "/v1/events/orders/7").status, 405);
+  EXPECT_EQ(send("GET", "/v1/events/orders").status, 404);
+  EXPECT_EQ(send("GET", "/v1/events/orders/7/history").status, 404);
+  EXPECT_EQ(send("GET", "/v1/events/orders/7", "after=x").status, 400);
+}
+
 TEST(EventApi, RefusesAnAppendBehindAnotherVersion) {
   ApiWorld w;
   const std::string create = R"({"expected_version":-1,"events":[{"id":"a","type":"Created","data":{}}]})";
   EXPECT_EQ(w.post(create).status, 201);
   EXPECT_EQ(w.post(create).status, 200) << "the same event comes again";
-  const web::JsonReply late = w.post(R"({"expected_version":-1,"events":[{"type":"Created","data":{}}]})");
+  const service::Reply late = w.post(R"({"expected_version":-1,"events":[{"type":"Created","data":{}}]})");
   EXPECT_EQ(late.status, 409);
-  EXPECT_TRUE(has(late.json, R"("version":0})")) << late.json;
+  EXPECT_TRUE(has(late.body, R"("version":0})")) << late.body;
   EXPECT_EQ(w.post(R"({"events":[{"type":"Seen","data":1}]})").status, 201) << "any version";
   EXPECT_TRUE(has(w.get(), R"("version":1)"));
 }
@@ -53,17 +73,17 @@ TEST(EventApi, ReadsTheNewestSnapshotAndTheEventsSince) {
   ApiWorld w;
   auto snapshot = [&](const std::string& body) { return w.call({.write = true, .snapshot = true, .body = body}); };
   for (int i = 0; i < 5; ++i) EXPECT_EQ(w.post(R"({"events":[{"type":"Added","data":1}]})").status, 201);
-  EXPECT_TRUE(has(w.call({.snapshot = true}).json, R"({"snapshot":null,"version":4,"events":[{"version":0,)"));
+  EXPECT_TRUE(has(w.call({.snapshot = true}).body, R"({"snapshot":null,"version":4,"events":[{"version":0,)"));
   EXPECT_EQ(snapshot(R"({"version":1,"data":{"sum":2}})").status, 201);
   EXPECT_EQ(snapshot(R"({"version":3,"data":{"sum":4}})").status, 201);
-  const std::string found = w.call({.snapshot = true}).json;
+  const std::string found = w.call({.snapshot = true}).body;
   EXPECT_TRUE(has(found, R"({"snapshot":{"version":3,"data":{"sum":4}},"version":4,"events":[{"version":4,)")) << found;
   const auto& topics = w.processes.begin()->second->node.image();
   EXPECT_EQ(topics.config(replication::ConfigType::topic, "orders.snapshots").at("cleanup.policy"), "compact")
       << "snapshots must not expire";
-  const web::JsonReply early = snapshot(R"({"version":9,"data":{}})");
+  const service::Reply early = snapshot(R"({"version":9,"data":{}})");
   EXPECT_EQ(early.status, 400);
-  EXPECT_TRUE(has(early.json, "the entity has version 4")) << early.json;
+  EXPECT_TRUE(has(early.body, "the entity has version 4")) << early.body;
 }
 
 TEST(EventApi, SaysWhatIsWrong) {
@@ -75,15 +95,15 @@ TEST(EventApi, SaysWhatIsWrong) {
       {R"({"events":[{"type":"A"}]})", "events[0]: \\\"data\\\" is missing"},
       {R"({"expected_version":"any","events":[{"type":"A","data":1}]})", "must be the version of the newest event"}};
   for (const auto& [body, why] : kWrong) {
-    const web::JsonReply reply = w.post(body);
+    const service::Reply reply = w.post(body);
     EXPECT_EQ(reply.status, 400) << body;
-    EXPECT_TRUE(has(reply.json, why)) << reply.json;
+    EXPECT_TRUE(has(reply.body, why)) << reply.body;
   }
-  const web::JsonReply unknown = w.call({.topic = "nothing"});
+  const service::Reply unknown = w.call({.topic = "nothing"});
   EXPECT_EQ(unknown.status, 404);
-  EXPECT_TRUE(has(unknown.json, "there is no topic nothing")) << unknown.json;
+  EXPECT_TRUE(has(unknown.body, "there is no topic nothing")) << unknown.body;
   EXPECT_EQ(w.call({.limit = 5000}).status, 400);
 }
 
 }  // namespace
-}  // namespace weir::main
+}  // namespace weir::broker

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace weir::main {
+namespace weir::broker {
 namespace {
 
 using Kind = EventIndex::Verdict::Kind;
@@ -73,4 +73,4 @@ TEST(EventIndex, KnowsItsSize) {
 }
 
 }  // namespace
-}  // namespace weir::main
+}  // namespace weir::broker

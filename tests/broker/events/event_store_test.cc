@@ -8,7 +8,7 @@
 #include "broker/events/event_headers.h"
 #include "tests/broker/events/event_world.h"
 
-namespace weir::main {
+namespace weir::broker {
 namespace {
 
 constexpr const char* kKey = "42";
@@ -176,4 +176,4 @@ TEST(EventStore, AnIndexInUseIsNotDroppedForAnother) {
 }
 
 }  // namespace
-}  // namespace weir::main
+}  // namespace weir::broker

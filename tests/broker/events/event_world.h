@@ -12,7 +12,7 @@
 #include "broker/topic_creator.h"
 #include "tests/sim/sim_cluster.h"
 
-namespace weir::main {
+namespace weir::broker {
 
 /// Simulated nodes with entities in the topic `orders`.
 class EventWorld {
@@ -60,8 +60,8 @@ class EventWorld {
     sim::ClusterOptions o;
     o.nodes = nodes;
     o.config = {{"num.partitions", "1"}};
-    o.companion = [this](int i, broker::Services& node) {
-      auto made = std::make_shared<Process>(node, store_options_);
+    o.companion = [this](int i, LocalNode& node) {
+      auto made = std::make_shared<Process>(node.services(), store_options_);
       processes[i] = made.get();
       if (begin_) begin_(*made);
       return made;
@@ -76,4 +76,4 @@ class EventWorld {
   sim::SimCluster cluster;
 };
 
-}  // namespace weir::main
+}  // namespace weir::broker

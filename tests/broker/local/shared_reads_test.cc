@@ -6,7 +6,7 @@
 
 #include "tests/processor/job/job_world.h"
 
-namespace weir::main {
+namespace weir::broker {
 namespace {
 
 using processor::ManualRuntime;
@@ -26,7 +26,7 @@ struct SharedReadsTest : ::testing::Test {
   void read(Offset from, size_t bytes_max, SharedReads::Done done) {
     if (failure != ErrorCode::none) return done(failure);
     if (from >= static_cast<Offset>(log.size())) return waiting.emplace_back(from, std::move(done)), void();
-    ReadBatches out{{}, static_cast<Offset>(log.size()), 0};
+    service::ReadBatches out{{}, static_cast<Offset>(log.size()), 0};
     for (size_t i = static_cast<size_t>(from), bytes = 0; i < log.size() && bytes < bytes_max; bytes += log[i++].size())
       out.buffers.push_back(log[i]);
     done(std::move(out));
@@ -35,7 +35,7 @@ struct SharedReadsTest : ::testing::Test {
   /// Reads as one of the jobs does, and expects records without a gap. Returns the offset after them; -1: it waits.
   Offset fetch(Offset from, size_t bytes_max = 1) {
     Offset next = -1;
-    reads.read(target, from, bytes_max, [&](Result<ReadBatches> r) {
+    reads.read(target, from, bytes_max, [&](Result<service::ReadBatches> r) {
       last = r.code();
       if (!r) return;
       next = from;
@@ -53,14 +53,14 @@ struct SharedReadsTest : ::testing::Test {
   }
 
   ManualRuntime runtime;
-  ReadTarget target{{"t", 0}, Uuid::from_random(1, 2)};
+  service::ReadTarget target{{"t", 0}, Uuid::from_random(1, 2)};
   wire::Compression compression = wire::Compression::none;
   std::vector<Buffer> log;
   std::vector<std::pair<Offset, SharedReads::Done>> waiting;
   ErrorCode failure = ErrorCode::none, last = ErrorCode::none;
   Offset high_watermark = 0;
   std::vector<std::pair<Offset, size_t>> asked;  // offset and bytes
-  SharedReads reads{runtime, [this](const ReadTarget&, Offset from, size_t bytes_max, SharedReads::Done done) {
+  SharedReads reads{runtime, [this](const service::ReadTarget&, Offset from, size_t bytes_max, SharedReads::Done done) {
                       asked.emplace_back(from, bytes_max);
                       read(from, bytes_max, std::move(done));
                     }};
@@ -77,7 +77,7 @@ TEST_F(SharedReadsTest, ThoseWhoWaitForTheSameRecordShareOneRead) {
 
 TEST_F(SharedReadsTest, CompressedBatchesAreSharedWithThoseWhoGetThem) {
   compression = wire::Compression::zstd;
-  std::vector<ReadBatches> got;
+  std::vector<service::ReadBatches> got;
   auto read = [&](Offset from) { reads.read(target, from, 1, [&](const auto& r) { got.push_back(*r); }); };
   read(0);
   read(0);
@@ -137,20 +137,20 @@ TEST_F(SharedReadsTest, NothingIsKeptForAReaderThatHasPassed) {
 
 TEST_F(SharedReadsTest, HighWatermarkIsNotBelowTheRecordsAlthoughReadsOvertakeEachOther) {
   std::map<Offset, std::pair<Offset, SharedReads::Done>> open;  // the log's end when they began
-  SharedReads slow(runtime, [&](const ReadTarget&, Offset from, size_t, SharedReads::Done done) {
+  SharedReads slow(runtime, [&](const service::ReadTarget&, Offset from, size_t, SharedReads::Done done) {
     open[from] = {static_cast<Offset>(log.size()), std::move(done)};
   });
   auto end = [&](Offset from, Offset until) {
     auto [high_watermark, done] = std::move(open.extract(from).mapped());
-    done(ReadBatches{BufferChain(log.begin() + from, log.begin() + until), high_watermark, 0});
+    done(service::ReadBatches{BufferChain(log.begin() + from, log.begin() + until), high_watermark, 0});
     runtime.settle();
   };
   add(6);
   slow.read(target, 5, 1, [](const auto&) {});
   runtime.settle();
   end(5, 6);
-  ReadBatches got;
-  slow.read(target, 0, 20 * kRecordBytes, [&](Result<ReadBatches> r) { got = std::move(*r); });
+  service::ReadBatches got;
+  slow.read(target, 0, 20 * kRecordBytes, [&](Result<service::ReadBatches> r) { got = std::move(*r); });
   runtime.settle();
   add(2);
   slow.read(target, 5, 3 * kRecordBytes, [](const auto&) {});
@@ -173,8 +173,8 @@ TEST_F(SharedReadsTest, NothingIsKeptOfATopicThatIsKnownByNameOnly) {
 
 TEST_F(SharedReadsTest, WhatWasReadBeforeAnErrorCounts) {
   add(10);
-  ReadBatches got;
-  reads.read(target, 0, 10 * kRecordBytes, [&](Result<ReadBatches> r) { got = std::move(*r); });
+  service::ReadBatches got;
+  reads.read(target, 0, 10 * kRecordBytes, [&](Result<service::ReadBatches> r) { got = std::move(*r); });
   failure = ErrorCode::offset_out_of_range;
   runtime.settle();
   EXPECT_EQ(got.buffers.size(), 3u);
@@ -195,4 +195,4 @@ TEST_F(SharedReadsTest, NothingArrivesAfterClose) {
 }
 
 }  // namespace
-}  // namespace weir::main
+}  // namespace weir::broker

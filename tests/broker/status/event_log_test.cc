@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace weir::web {
+namespace weir::broker {
 namespace {
 
 std::vector<std::string> texts(const EventLog& log) {
@@ -14,11 +14,11 @@ std::vector<std::string> texts(const EventLog& log) {
 
 TEST(EventLog, ADeadNodeWithAThousandPartitionsIsThreeLines) {
   EventLog log(10);
-  log.add({.time_ms = 1000, .kind = EventKind::node_down, .text = "node 3 is down", .node = 3});
+  log.add({.time_ms = 1000, .kind = service::EventKind::node_down, .text = "node 3 is down", .node = 3});
   for (int i = 0; i < 951; ++i) {
     TopicPartition tp{"topic-" + std::to_string(i / 200), i % 200};
-    log.add_partition(1000 + i, EventKind::isr_shrink, "node 3 left the ISR", tp);
-    if (i % 3 == 0) log.add_partition(1000 + i, EventKind::leader_change, "leader 3 → 1", tp);
+    log.add_partition(1000 + i, service::EventKind::isr_shrink, "node 3 left the ISR", tp);
+    if (i % 3 == 0) log.add_partition(1000 + i, service::EventKind::leader_change, "leader 3 → 1", tp);
   }
   EXPECT_THAT(texts(log),
               testing::ElementsAre("node 3 is down",
@@ -28,11 +28,11 @@ TEST(EventLog, ADeadNodeWithAThousandPartitionsIsThreeLines) {
 
 TEST(EventLog, OnePartitionIsNamedAndALaterTurnIsAnotherLine) {
   EventLog log;
-  log.add_partition(1000, EventKind::leader_change, "leader 3 → 1", {"orders", 4});
-  log.add_partition(1000 + EventLog::kJoinMs, EventKind::leader_change, "leader 3 → 1", {"orders", 5});
-  log.add_partition(1001 + EventLog::kJoinMs, EventKind::leader_change, "leader 3 → 1", {"orders", 6});
+  log.add_partition(1000, service::EventKind::leader_change, "leader 3 → 1", {"orders", 4});
+  log.add_partition(1000 + EventLog::kJoinMs, service::EventKind::leader_change, "leader 3 → 1", {"orders", 5});
+  log.add_partition(1001 + EventLog::kJoinMs, service::EventKind::leader_change, "leader 3 → 1", {"orders", 6});
   EXPECT_THAT(texts(log), testing::ElementsAre("orders-4: leader 3 → 1", "2 partitions of orders: leader 3 → 1"));
-  log.add_partition(1002 + EventLog::kJoinMs, EventKind::leader_change, "leader 3 → 1", {"bills", 0});
+  log.add_partition(1002 + EventLog::kJoinMs, service::EventKind::leader_change, "leader 3 → 1", {"bills", 0});
   EXPECT_EQ(log.events()[1].text, "3 partitions of bills and orders: leader 3 → 1");
   EXPECT_EQ(log.events()[0].partition, 4);
   EXPECT_EQ(log.events()[1].topic, std::nullopt);
@@ -42,19 +42,19 @@ TEST(EventLog, OnePartitionIsNamedAndALaterTurnIsAnotherLine) {
 TEST(EventLog, ASingleTopicIsNamedInsteadOfCounted) {
   EventLog log;
   for (const char* topic : {"a", "b", "c", "d"})
-    log.add_partition(0, EventKind::isr_shrink, "node 3 left the ISR", {topic, 0});
+    log.add_partition(0, service::EventKind::isr_shrink, "node 3 left the ISR", {topic, 0});
   EXPECT_THAT(texts(log), testing::ElementsAre("4 partitions of a, b, c and d: node 3 left the ISR"));
 }
 
 TEST(EventLog, PartitionsDoNotEvictWhatConcernsTheCluster) {
   EventLog log(5);
-  log.add({.time_ms = 0, .kind = EventKind::node_down, .text = "node 3 is down"});
+  log.add({.time_ms = 0, .kind = service::EventKind::node_down, .text = "node 3 is down"});
   for (int i = 0; i < 100; ++i)
-    log.add_partition(i * EventLog::kJoinMs, EventKind::isr_shrink, "node 2 left the ISR", {"t", i});
+    log.add_partition(i * EventLog::kJoinMs, service::EventKind::isr_shrink, "node 2 left the ISR", {"t", i});
   EXPECT_EQ(log.events().size(), 6u);
   EXPECT_EQ(log.events()[0].text, "node 3 is down");
   EXPECT_EQ(log.events()[5].seq, 101u);
 }
 
 }  // namespace
-}  // namespace weir::web
+}  // namespace weir::broker

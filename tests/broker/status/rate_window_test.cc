@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace weir::web {
+namespace weir::broker {
 namespace {
 
 double rate(const RateWindow<int64_t>& window) {
@@ -41,4 +41,4 @@ TEST(RateWindow, APauseOfTheReaderIsForgottenAfterOneMoreLook) {
 }
 
 }  // namespace
-}  // namespace weir::web
+}  // namespace weir::broker

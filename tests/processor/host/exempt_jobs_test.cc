@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace weir::main {
+namespace weir::processor::host {
 namespace {
 
 JobDefinition job_with(const char* id, const char* sql) { return {.id = id, .name = "j", .sql = sql}; }
@@ -49,4 +49,4 @@ TEST(ExemptJobs, ADroppedOneDoesNotComeBack) {
 }
 
 }  // namespace
-}  // namespace weir::main
+}  // namespace weir::processor::host

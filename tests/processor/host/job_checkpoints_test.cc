@@ -4,7 +4,7 @@
 
 #include "processor/state/checkpoint_parts.h"
 
-namespace weir::main {
+namespace weir::processor::host {
 namespace {
 
 /// A checkpoint that needs these parts.
@@ -67,4 +67,4 @@ TEST(JobCheckpoints, KeysAreReadBack) {
 }
 
 }  // namespace
-}  // namespace weir::main
+}  // namespace weir::processor::host

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace weir::main {
+namespace weir::processor::host {
 namespace {
 
 JobDefinition job() { return {.id = "id-1", .name = "a \"job\"", .sql = "SELECT\n1;", .created_ms = 5}; }
@@ -116,4 +116,4 @@ TEST(JobOutcome, StatusOfAnEarlierAttemptEndsNothing) {
 }
 
 }  // namespace
-}  // namespace weir::main
+}  // namespace weir::processor::host

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace weir::main {
+namespace weir::processor::host {
 namespace {
 
 JobDefinition job() { return {.id = "id-1", .name = "j", .sql = "s", .attempt = 1}; }
@@ -22,7 +22,7 @@ processor::JobInfo info() {
 }
 
 TEST(JobStatus, LagInRecordsAndInTime) {
-  web::JobView v = job_view(job(), status_json(job(), info(), 2, 5000), 9000);
+  service::JobView v = job_view(job(), status_json(job(), info(), 2, 5000), 9000);
   EXPECT_EQ(v.state, "running");
   EXPECT_EQ(v.since_ms, 1000);
   EXPECT_EQ(v.lag, 10);
@@ -52,7 +52,7 @@ TEST(JobStatus, AJobWithAFullStateResumesWithMoreMemory) {
 TEST(JobStatus, ShowsWhichNodeReadsAPartition) {
   processor::JobInfo i = info();
   i.inputs[0].partitions[1].scanned_by = 3;
-  web::JobView v = job_view(job(), status_json(job(), i, 2, 5000), 9000);
+  service::JobView v = job_view(job(), status_json(job(), i, 2, 5000), 9000);
   EXPECT_EQ(v.inputs[0].node, 2) << "the job's own";
   EXPECT_EQ(v.inputs[1].node, 3);
 }
@@ -77,7 +77,7 @@ TEST(JobStatus, CatchingUpWaitingAndFailing) {
   processor::JobInfo i = info();
   i.catching_up = true;
   i.waiting_for = "topic `in`, which does not exist";
-  web::JobView v = job_view(job(), status_json(job(), i, 2, 5000), 9000);
+  service::JobView v = job_view(job(), status_json(job(), i, 2, 5000), 9000);
   EXPECT_EQ(v.state, "backfilling");
   EXPECT_EQ(v.waiting_for, i.waiting_for);
   i = info();
@@ -99,7 +99,7 @@ TEST(JobStatus, CatchingUpWaitingAndFailing) {
 
 TEST(JobStatus, JobThatDoesNotRunHasNoRate) {
   RowRates rates;
-  web::JobView v = job_view(job(), status_json(job(), info(), 2, 5000), 5000);
+  service::JobView v = job_view(job(), status_json(job(), info(), 2, 5000), 5000);
   rates.look(v, 5000);
   EXPECT_FALSE(v.rows_in_rate);
   processor::JobInfo later = info();
@@ -114,4 +114,4 @@ TEST(JobStatus, JobThatDoesNotRunHasNoRate) {
 }
 
 }  // namespace
-}  // namespace weir::main
+}  // namespace weir::processor::host

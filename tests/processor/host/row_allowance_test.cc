@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace weir::main {
+namespace weir::processor::host {
 namespace {
 
 using namespace std::chrono_literals;
@@ -38,4 +38,4 @@ TEST(RowAllowance, IsFullAgainAfterALongTimeAndNotMore) {
 }
 
 }  // namespace
-}  // namespace weir::main
+}  // namespace weir::processor::host

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace weir::main {
+namespace weir::processor::host {
 namespace {
 
 using processor::BoundedMode;
@@ -61,4 +61,4 @@ TEST(SelectNames, ListsTablesWithTheirColumns) {
 }
 
 }  // namespace
-}  // namespace weir::main
+}  // namespace weir::processor::host

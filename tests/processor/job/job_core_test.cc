@@ -56,7 +56,7 @@ Outcome run(const std::string& script, const std::vector<Batch>& batches, int wo
       offset += builder.count();
       fetched.push_back({0, batches[at].partition, builder.build()});
       // What other jobs have decompressed must make no difference.
-      if (workers > 1) fetched.back().shared = SharedRecords::of(fetched.back().bytes);
+      if (workers > 1) fetched.back().shared = service::SharedRecords::of(fetched.back().bytes);
     }
     if (!take(core->add(fetched))) return out;
     if (restart_with == 0) continue;

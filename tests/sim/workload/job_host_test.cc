@@ -5,11 +5,12 @@
 #include "base/util/diag.h"
 #include "base/wire/messages/delete_topics.h"
 #include "base/wire/record_batch.h"
+#include "broker/local/partition_client.h"
 #include "broker/topic_creator.h"
 #include "processor/state/checkpoint_parts.h"
 #include "tests/sim/sim_cluster.h"
 
-namespace weir::main {
+namespace weir::processor::host {
 namespace {
 
 /// Counts the records of a topic. `suffix` distinguishes the tables of several such scripts.
@@ -105,17 +106,17 @@ class JobHostTest : public ::testing::Test {
     return found;
   }
   /// The job as a node shows it.
-  std::optional<web::JobView> job(int node = 0) {
-    web::JobsView v = cluster_.jobs(node)->view();
+  std::optional<service::JobView> job(int node = 0) {
+    service::JobsView v = cluster_.jobs(node)->view();
     return v.jobs.empty() ? std::nullopt : std::optional(v.jobs[0]);
   }
   bool reaches(const std::string& state, int node = 0) {
     return world_.run_until([&] { return job(node) && job(node)->state == state; }, 20s);
   }
-  Result<std::string> command(web::CommandKind kind, const std::string& name = "j", int64_t skip = 0, int node = 0) {
-    return command({.kind = kind, .name = name, .skip_records = skip}, node);
+  Result<std::string> command(JobCommand::Kind kind, const std::string& name = "j", int64_t skip = 0, int node = 0) {
+    return command({.kind = kind, .name = name, .resume = {.skip = skip}}, node);
   }
-  Result<std::string> command(const web::Command& c, int node = 0) {
+  Result<std::string> command(const JobCommand& c, int node = 0) {
     std::optional<Result<std::string>> said;
     cluster_.jobs(node)->command(c, [&](Result<std::string> r) { said.emplace(std::move(r)); });
     EXPECT_TRUE(world_.run_until([&] { return said.has_value(); }, 10s));
@@ -149,7 +150,7 @@ TEST_F(JobHostTest, FailedJobIsResumedBehindTheBrokenRecord) {
   ASSERT_TRUE(reaches("failed"));
   EXPECT_EQ(job()->error->find("in/0/1: "), 0u) << *job()->error;
   EXPECT_NE(job()->way_forward.find("weir job resume j --skip 1"), std::string::npos) << job()->way_forward;
-  auto said = command(web::CommandKind::resume_job, "j", 1);
+  auto said = command(JobCommand::Kind::resume_job, "j", 1);
   ASSERT_TRUE(said.ok()) << said.error().message();
   ASSERT_TRUE(reaches("running"));
   EXPECT_TRUE(world_.run_until([&] { return job()->rows_out == 1; }, 10s));
@@ -160,7 +161,7 @@ TEST_F(JobHostTest, FailedJobIsResumedWithoutAnyBrokenRecord) {
   ASSERT_TRUE(reaches("running"));
   for (const char* record : {"broken", R"({"ts":100})", "broken too"}) put("in", {}, record);
   ASSERT_TRUE(reaches("failed"));
-  ASSERT_TRUE(command({.kind = web::CommandKind::resume_job, .name = "j", .ignore_errors = true}).ok());
+  ASSERT_TRUE(command({.kind = JobCommand::Kind::resume_job, .name = "j", .ignore_errors = true}).ok());
   ASSERT_TRUE(reaches("running"));
   EXPECT_TRUE(world_.run_until([&] { return job()->dropped_rows == 2; }, 10s));
   EXPECT_EQ(job()->rows_in, 1);
@@ -168,14 +169,14 @@ TEST_F(JobHostTest, FailedJobIsResumedWithoutAnyBrokenRecord) {
 
 TEST_F(JobHostTest, FailedJobIsResumedWithoutLostRecords) {
   ASSERT_TRUE(reaches("running"));
-  ASSERT_TRUE(command(web::CommandKind::pause_job).ok());
+  ASSERT_TRUE(command(JobCommand::Kind::pause_job).ok());
   ASSERT_TRUE(reaches("paused"));
   for (int i = 0; i < 3; ++i) put("in", {}, R"({"ts":100})");
   ASSERT_TRUE(led("in").log().advance_log_start(2).ok());
-  ASSERT_TRUE(command(web::CommandKind::resume_job).ok());
+  ASSERT_TRUE(command(JobCommand::Kind::resume_job).ok());
   ASSERT_TRUE(reaches("failed"));
   EXPECT_NE(job()->way_forward.find("--skip-lost"), std::string::npos) << job()->way_forward;
-  ASSERT_TRUE(command({.kind = web::CommandKind::resume_job, .name = "j", .skip_lost = true}).ok());
+  ASSERT_TRUE(command({.kind = JobCommand::Kind::resume_job, .name = "j", .resume = {.skip_lost = true}}).ok());
   ASSERT_TRUE(reaches("running"));
   EXPECT_TRUE(world_.run_until([&] { return job()->inputs[0].position == 3; }, 10s));
 }
@@ -252,8 +253,8 @@ TEST_F(JobHostTest, OnlyJobsFromBeforeTheFirstListAreExempt) {
 /// Another host has taken the output over. This one would otherwise fence it again at once, and so on.
 TEST_F(JobHostTest, JobThatLostItsOutputWaitsBeforeItStartsAgain) {
   ASSERT_TRUE(reaches("running"));
-  PartitionClient partitions(cluster_.node(0)->services());
-  BridgeSink other({cluster_.node(0)->services(), partitions, *cluster_.jobs(0), cluster_.node(0)->services().runtime});
+  broker::PartitionClient partitions(cluster_.node(0)->services());
+  BridgeSink other({cluster_.local(0), partitions, *cluster_.jobs(0), cluster_.node(0)->services().runtime});
   bool taken = false;
   other.take_over("id-1", {{"out", {}, "id-1/0", {0}}}, [&](const auto& r) { taken = r.ok(); });
   ASSERT_TRUE(world_.run_until([&] { return taken; }, 10s));
@@ -276,9 +277,9 @@ TEST_F(JobHostTest, NothingCountsAsCommittedWhileDamageLeavesTransactionsInDoubt
   ASSERT_TRUE(cluster_.start(0));
   ASSERT_TRUE(led("in").log().transactions_suspect());
 
-  PartitionClient partitions(cluster_.node(0)->services());
-  const ReadTarget all({"in", 0}, led("in").topic_id());
-  const auto committed = ReadTarget::committed_only(all.tp, all.topic_id);
+  broker::PartitionClient partitions(cluster_.node(0)->services());
+  const service::ReadTarget all({"in", 0}, led("in").topic_id());
+  const auto committed = service::ReadTarget::committed_only(all.tp, all.topic_id);
   bool read_all = false, read_committed = false;
   partitions.read(all, 0, 1 << 20, [&](const auto& r) { read_all = r.ok(); });
   partitions.read(committed, 0, 1 << 20, [&](const auto& r) { read_committed = r.ok(); });
@@ -303,7 +304,7 @@ TEST_F(JobHostTest, DeletedOutputIsCreatedAgain) {
 TEST_F(JobHostTest, DroppedJobLeavesNothingBehind) {
   ASSERT_TRUE(reaches("running"));
   ASSERT_TRUE(world_.run_until([&] { return newest("checkpoint/id-1") && newest("writer/id-1"); }, 10s));
-  ASSERT_TRUE(command(web::CommandKind::drop_job).ok());
+  ASSERT_TRUE(command(JobCommand::Kind::drop_job).ok());
   EXPECT_TRUE(world_.run_until([&] { return !newest("checkpoint/id-1") && !newest("writer/id-1"); }, 5s));
   EXPECT_FALSE(newest("status/j"));
 }
@@ -319,7 +320,7 @@ TEST_F(JobHostTest, NextHostDeletesWhatADroppedJobLeftBehind) {
 
 TEST_F(JobHostTest, PauseHoldsOverARestartAndDropForgets) {
   ASSERT_TRUE(reaches("running"));
-  ASSERT_TRUE(command(web::CommandKind::pause_job).ok());
+  ASSERT_TRUE(command(JobCommand::Kind::pause_job).ok());
   ASSERT_TRUE(reaches("paused"));
   cluster_.kill(0);
   ASSERT_TRUE(cluster_.start(0));
@@ -328,11 +329,10 @@ TEST_F(JobHostTest, PauseHoldsOverARestartAndDropForgets) {
   world_.run_for(5s);
   EXPECT_EQ(job()->rows_in, 0);
   EXPECT_EQ(job()->lag, 1);
-  ASSERT_TRUE(command(web::CommandKind::resume_job).ok());
+  ASSERT_TRUE(command(JobCommand::Kind::resume_job).ok());
   EXPECT_TRUE(world_.run_until([&] { return job()->rows_in == 1; }, 10s));
-  EXPECT_EQ(command(web::CommandKind::pause_job, "other").code(), ErrorCode::not_found);
-  EXPECT_EQ(command(web::CommandKind::create_topic).code(), ErrorCode::unsupported);
-  ASSERT_TRUE(command(web::CommandKind::drop_job).ok());
+  EXPECT_EQ(command(JobCommand::Kind::pause_job, "other").code(), ErrorCode::not_found);
+  ASSERT_TRUE(command(JobCommand::Kind::drop_job).ok());
   EXPECT_TRUE(world_.run_until([&] { return !job(); }, 10s));
 }
 
@@ -359,7 +359,7 @@ TEST_F(JobHostTest, LateCommandChangesNoNewerJob) {
   EXPECT_EQ(job()->state, "running");
   EXPECT_EQ(newest("job/j"), current.to_json());
 
-  ASSERT_TRUE(command(web::CommandKind::drop_job).ok());
+  ASSERT_TRUE(command(JobCommand::Kind::drop_job).ok());
   put(kJobsTopic, "job/j", late.to_json());
   put(kJobsTopic, "job/j", current.to_json());
   world_.run_for(3s);
@@ -391,10 +391,10 @@ TEST_F(JobHostTest, LateDropLeavesANewerJobAlone) {
 
 TEST_F(JobHostTest, LatePauseDoesNotUndoAResume) {
   ASSERT_TRUE(reaches("running"));
-  ASSERT_TRUE(command(web::CommandKind::pause_job).ok());
+  ASSERT_TRUE(command(JobCommand::Kind::pause_job).ok());
   ASSERT_TRUE(reaches("paused"));
   const std::string pause = *newest("job/j");
-  ASSERT_TRUE(command(web::CommandKind::resume_job).ok());
+  ASSERT_TRUE(command(JobCommand::Kind::resume_job).ok());
   ASSERT_TRUE(reaches("running"));
   const auto resumed = newest("job/j");
   put(kJobsTopic, "job/j", pause);
@@ -430,8 +430,8 @@ TEST_F(JobHostTest, EveryHostOfAJobRaisesTheEpochOfItsWriter) {
 
 TEST_F(JobHostTest, DeposedSinkWritesNothing) {
   ASSERT_TRUE(reaches("running"));
-  PartitionClient partitions(cluster_.node(0)->services());
-  BridgeEnds ends{cluster_.node(0)->services(), partitions, *cluster_.jobs(0), cluster_.node(0)->services().runtime};
+  broker::PartitionClient partitions(cluster_.node(0)->services());
+  BridgeEnds ends{cluster_.local(0), partitions, *cluster_.jobs(0), cluster_.node(0)->services().runtime};
   using Found = Result<std::vector<std::vector<processor::WrittenRows>>>;
   auto take_over = [&](BridgeSink& sink) {
     std::optional<Found> found;
@@ -479,8 +479,8 @@ TEST_F(JobHostTest, DeposedSinkWritesNothing) {
 /// Rows that do not fit into one batch.
 TEST_F(JobHostTest, LargeRowsAreWrittenOnceAndInOrder) {
   ASSERT_TRUE(reaches("running"));
-  PartitionClient partitions(cluster_.node(0)->services());
-  BridgeSink sink({cluster_.node(0)->services(), partitions, *cluster_.jobs(0), cluster_.node(0)->services().runtime});
+  broker::PartitionClient partitions(cluster_.node(0)->services());
+  BridgeSink sink({cluster_.local(0), partitions, *cluster_.jobs(0), cluster_.node(0)->services().runtime});
   bool taken = false;
   sink.take_over("x", {{"out", {}, "x/0", {0}}}, [&](const auto& r) { taken = r.ok(); });
   ASSERT_TRUE(world_.run_until([&] { return taken; }, 10s));
@@ -507,8 +507,8 @@ TEST_F(JobHostTest, RowsAreNotWrittenUnderTheLastEpoch) {
     const std::vector<WriterId> next{{900, INT16_MAX}, {901, 0}};
     size_t asked = 0;
   } writers;
-  PartitionClient partitions(cluster_.node(0)->services());
-  BridgeSink sink({cluster_.node(0)->services(), partitions, writers, cluster_.node(0)->services().runtime});
+  broker::PartitionClient partitions(cluster_.node(0)->services());
+  BridgeSink sink({cluster_.local(0), partitions, writers, cluster_.node(0)->services().runtime});
   bool taken = false;
   sink.take_over("x", {{"out", {}, "x/0", {0}}}, [&](const auto& r) { taken = r.ok(); });
   ASSERT_TRUE(world_.run_until([&] { return taken; }, 10s));
@@ -694,10 +694,10 @@ TEST_F(JobObserverTest, NodeWithoutAReplicaShowsJobsAndTakesCommands) {
   ASSERT_TRUE(cluster_.start(2));
   ASSERT_TRUE(reaches("running", 2));
   ASSERT_EQ(cluster_.node(2)->services().replicas.find({kJobsTopic, 0}), nullptr);
-  ASSERT_TRUE(command(web::CommandKind::pause_job, "j", 0, 2).ok());
+  ASSERT_TRUE(command(JobCommand::Kind::pause_job, "j", 0, 2).ok());
   EXPECT_TRUE(reaches("paused", 0));
   EXPECT_TRUE(reaches("paused", 2));
-  ASSERT_TRUE(command(web::CommandKind::drop_job, "j", 0, 2).ok());
+  ASSERT_TRUE(command(JobCommand::Kind::drop_job, "j", 0, 2).ok());
   EXPECT_TRUE(world_.run_until([&] { return !job(0) && !job(2); }, 10s));
 }
 
@@ -707,7 +707,7 @@ TEST_F(JobObserverTest, JobDroppedInDeletedRecordsIsForgotten) {
   ASSERT_TRUE(reaches("running", 2));
   cluster_.machine(2).pause();
   world_.run_for(1s);  // its last fetch is answered without the drop
-  ASSERT_TRUE(command(web::CommandKind::drop_job).ok());
+  ASSERT_TRUE(command(JobCommand::Kind::drop_job).ok());
   world_.run_for(1s);
   for (int i = 0; i < 2; ++i) {
     auto& log = cluster_.node(i)->services().replicas.find({kJobsTopic, 0})->log();
@@ -719,4 +719,4 @@ TEST_F(JobObserverTest, JobDroppedInDeletedRecordsIsForgotten) {
 }
 
 }  // namespace
-}  // namespace weir::main
+}  // namespace weir::processor::host

@@ -89,7 +89,7 @@ void JobLoad::define() {
     refresh();
     return after(100ms, [this] { define(); });
   }
-  main::JobDefinition job{.id = kJobId, .name = "job", .sql = script(), .created_ms = runtime().wall_now()};
+  processor::host::JobDefinition job{.id = kJobId, .name = "job", .sql = script(), .created_ms = runtime().wall_now()};
   wire::RecordBatchBuilder batch;
   const std::string key = "job/" + job.name, value = job.to_json();
   batch.append(runtime().wall_now(), as_bytes(key), as_bytes(value));
@@ -291,7 +291,7 @@ void JobLoad::check() {
   std::set_difference(rows.begin(), rows.end(), expected.begin(), expected.end(), std::back_inserter(extra));
   std::string state;
   for (int i = 0; i < cluster_.brokers(); ++i)
-    for (const web::JobView& job : cluster_.jobs(i)->view().jobs)
+    for (const service::JobView& job : cluster_.jobs(i)->view().jobs)
       state = fmt::format("; the job is {}{}", job.state, job.error ? ": " + *job.error : "");
   world_.fail(fmt::format(
       "the {} job wrote {} rows, and its input gives {}: {} are missing (first {}), {} are wrong (first {}){}",

@@ -10,8 +10,12 @@
 
 #include <chrono>
 #include <memory>
+#include <stdexcept>
 #include <string>
 
+#include <fmt/ranges.h>
+
+#include "base/text/url_text.h"
 #include "tests/web/fake_backend.h"
 #include "web/http/routes.h"
 
@@ -155,8 +159,22 @@ uint64_t seq_of(const std::string& message) { return std::stoull(message.substr(
 
 class WebServerTest : public testing::Test {
  protected:
+  /// Routes that respond with what they got.
+  void SetUp() override {
+    const auto echo = [this](const Request& r, const Respond& respond) {
+      ++calls;
+      if (r.body == "throw") throw std::logic_error("thrown");
+      respond(text_reply(200, fmt::format("{} [{}] {} {} ({})", r.method, fmt::join(r.names, "|"), r.query,
+                                          r.content_encoding, r.principal)));
+    };
+    routes.add({"POST", "/v1/jobs", Permission::write, echo});
+    routes.add({"POST", "/v1/jobs/NAME/pause", Permission::write, echo});
+    routes.add({"DELETE", "/v1/jobs/NAME", Permission::write, echo});
+    routes.add({"POST", "/v1/metrics", Permission::write, echo, {"application/x-protobuf"}, true});
+    for (const char* method : {"GET", "POST"}) routes.add({method, "/v1/query/*", Permission::read, echo});
+  }
   void start() {
-    auto status = server.start({{"127.0.0.1", 0}}, backend, options);
+    auto status = server.start({{"127.0.0.1", 0}}, backend, routes, options);
     ASSERT_TRUE(status.ok()) << status.error().message();
     port = server.endpoints()[0].port;
   }
@@ -167,6 +185,8 @@ class WebServerTest : public testing::Test {
     return socket.answer();
   }
   FakeBackend backend;
+  RouteTable routes;
+  std::atomic<int> calls{0};
   WebOptions options;
   WebServer server;
   uint16_t port = 0;
@@ -210,32 +230,24 @@ TEST_F(WebServerTest, PlusIsABlankInAQueryOnly) {
   EXPECT_EQ(query_value("topic=a+b%2Bc", "topic"), "a b+c");
 }
 
-TEST_F(WebServerTest, RoutesThatNobodyServesDoNotExist) {
-  backend.refused = {CommandKind::run_sql,      CommandKind::drop_job,     CommandKind::create_topic,
-                     CommandKind::delete_topic, CommandKind::elect_leader, CommandKind::resume_job};
+TEST_F(WebServerTest, RequestsReachTheRouteThatFits) {
   start();
-  EXPECT_THAT(request("POST /v1/jobs/a/pause"), StartsWith("HTTP/1.1 200"));
-  auto refused = request("POST /v1/jobs/a/resume");
-  EXPECT_THAT(refused, StartsWith("HTTP/1.1 404"));
-  EXPECT_THAT(refused, HasSubstr("no such write: POST /v1/jobs/NAME/pause\""));
+  EXPECT_THAT(request("POST /v1/jobs/a%20b/pause?x=1"), HasSubstr("POST [a b] x=1"));
+  EXPECT_THAT(request("GET /v1/query"), HasSubstr("GET []"));
+  EXPECT_THAT(request("POST /v1/query/a/b", "Content-Type: text/plain\r\n", "x"), HasSubstr("POST []"));
+  EXPECT_EQ(calls, 3);
+  for (const char* line : {"GET /v1/queryx", "GET /v1/jobs/a/pause", "POST /v1/jobs//pause", "DELETE /v1/jobs/a/b"})
+    EXPECT_THAT(request(line), StartsWith("HTTP/1.1 404")) << line;
+  EXPECT_THAT(request("POST /v1/jobs/a/resume"), HasSubstr("no such write: POST /v1/jobs, POST /v1/jobs/NAME/pause"));
+  EXPECT_EQ(calls, 3);
 }
 
-TEST_F(WebServerTest, AFailedJobResumesPastWhatBrokeIt) {
+TEST_F(WebServerTest, AHandlerThatThrowsFailsItsRequestAlone) {
   start();
-  auto resume = [&](const std::string& body) {
-    return request("POST /v1/jobs/a/resume", "Content-Type: application/json\r\n", body);
-  };
-  EXPECT_THAT(resume(R"({"skip":1})"), StartsWith("HTTP/1.1 200"));
-  ASSERT_EQ(backend.commands.size(), 1u);
-  EXPECT_EQ(backend.commands[0].kind, CommandKind::resume_job);
-  EXPECT_EQ(backend.commands[0].name, "a");
-  EXPECT_EQ(backend.commands[0].skip_records, 1);
-  EXPECT_FALSE(backend.commands[0].ignore_errors);
-  EXPECT_THAT(resume(R"({"ignore_errors":true})"), StartsWith("HTTP/1.1 200"));
-  EXPECT_TRUE(backend.commands[1].ignore_errors);
-  EXPECT_THAT(resume(R"({"skip":-1})"), StartsWith("HTTP/1.1 400"));
-  EXPECT_THAT(resume(R"({"ignore_errors":1})"), StartsWith("HTTP/1.1 400"));
-  EXPECT_EQ(backend.commands.size(), 2u);
+  const auto reply = request("POST /v1/jobs", "Content-Type: application/json\r\n", "throw");
+  EXPECT_THAT(reply, StartsWith("HTTP/1.1 500"));
+  EXPECT_THAT(reply, HasSubstr("thrown"));
+  EXPECT_THAT(request("GET /healthz"), StartsWith("HTTP/1.1 200"));
 }
 
 TEST_F(WebServerTest, JsonResources) {
@@ -289,58 +301,26 @@ TEST_F(WebServerTest, MalformedAndOversizedInput) {
   EXPECT_THAT(request("GET /healthz"), StartsWith("HTTP/1.1 200"));
 }
 
-TEST_F(WebServerTest, WritesNeedOwnOriginJsonAndTheirRoute) {
+TEST_F(WebServerTest, WritesNeedOwnOriginAndTheTypeOfTheirRoute) {
   start();
   const std::string json = "Content-Type: application/json\r\n";
-  EXPECT_THAT(request("POST /v1/jobs", json, R"({"sql":"SELECT 1","vars":{"a":"b"}})"),
-              HasSubstr(R"({"message":"done"})"));
-  ASSERT_EQ(backend.commands.size(), 1u);
-  EXPECT_EQ(backend.commands[0].sql, "SELECT 1");
-  EXPECT_EQ(backend.commands[0].vars["a"], "b");
-  EXPECT_THAT(request("POST /v1/jobs", json + "Origin: http://evil.example\r\n", R"({"sql":"x"})"),
-              StartsWith("HTTP/1.1 403"));
-  EXPECT_THAT(request("POST /v1/jobs", "Content-Type: text/plain\r\n", R"({"sql":"x"})"), StartsWith("HTTP/1.1 415"));
-  EXPECT_THAT(request("POST /v1/jobs", json, R"({"sql":)"), StartsWith("HTTP/1.1 400"));
-  EXPECT_THAT(request("POST /v1/jobs", json, R"([1])"), StartsWith("HTTP/1.1 400"));
-  EXPECT_THAT(request("POST /v1/jobs", json, R"({"sql":7})"), HasSubstr("'sql' must be a string"));
-  EXPECT_THAT(request("DELETE /v1/jobs/missing"), StartsWith("HTTP/1.1 404"));
-  EXPECT_THAT(request("POST /v1/jobs/a%20b/pause"), StartsWith("HTTP/1.1 200"));
-  EXPECT_EQ(backend.commands.back().kind, CommandKind::pause_job);
-  EXPECT_EQ(backend.commands.back().name, "a b");
-  EXPECT_THAT(request("POST /v1/topics", json, R"({"name":"t","partitions":3,"configs":{"retention.ms":"1"}})"),
-              StartsWith("HTTP/1.1 200"));
-  EXPECT_EQ(backend.commands.back().partitions, 3);
-  EXPECT_THAT(request("POST /v1/topics", json, R"({"name":"t","partitions":0})"), StartsWith("HTTP/1.1 400"));
-  EXPECT_THAT(request("POST /v1/partitions/t/4/elect"), StartsWith("HTTP/1.1 200"));
-  EXPECT_EQ(backend.commands.back().partition, 4);
-  size_t before = backend.commands.size();
-  EXPECT_THAT(request("GET /v1/jobs/a/pause"), Not(HasSubstr("done")));
-  EXPECT_EQ(backend.commands.size(), before);
+  EXPECT_THAT(request("POST /v1/jobs", json, "{}"), HasSubstr("(HTTP, loopback)"));
+  EXPECT_THAT(request("POST /v1/jobs", json + "Origin: http://evil.example\r\n", "{}"), StartsWith("HTTP/1.1 403"));
+  EXPECT_THAT(request("POST /v1/jobs", "Content-Type: text/plain\r\n", "{}"), StartsWith("HTTP/1.1 415"));
+  EXPECT_THAT(request("POST /v1/metrics", json, "{}"), StartsWith("HTTP/1.1 415"));
+  EXPECT_EQ(calls, 1);
 }
 
-TEST_F(WebServerTest, TakesMetricsInTheFormatsOfOthers) {
-  using Format = MetricPush::Format;
+TEST_F(WebServerTest, MetricsMayBeLargerThanOtherBodies) {
   options.body_bytes_max = 4000;
   options.metrics_bytes_max = 8000;
   start();
-  const std::string json = "Content-Type: application/json\r\n", protobuf = "Content-Type: application/x-protobuf\r\n";
-  EXPECT_THAT(request("POST /v1/metrics", json + "Content-Encoding: gzip\r\n", std::string(5000, ' ')),
-              HasSubstr(R"({"samples":5000})"));
-  EXPECT_EQ(backend.pushes.back().encoding, "gzip");
-  EXPECT_THAT(request("POST /v1/metrics", protobuf, "x"), HasSubstr("Content-Type: application/x-protobuf"));
-  EXPECT_EQ(backend.pushes.back().format, Format::otlp);
-  EXPECT_THAT(request("POST /api/v1/write", protobuf, "x"), StartsWith("HTTP/1.1 204"));
-  EXPECT_EQ(backend.pushes.back().format, Format::remote_write);
-  EXPECT_THAT(request("POST /api/v1/write",
-                      "Content-Type: application/x-protobuf;proto=io.prometheus.write.v2.Request\r\n", "xyz"),
-              HasSubstr("Samples-Written: 3"));
-  EXPECT_EQ(backend.pushes.back().format, Format::remote_write_2);
-  EXPECT_THAT(request("POST /v1/metrics", json, "bad"), StartsWith("HTTP/1.1 400"));
-  EXPECT_THAT(request("POST /v1/metrics", "Content-Type: text/plain\r\n", "x"), StartsWith("HTTP/1.1 415"));
-  EXPECT_THAT(request("POST /v1/metrics", json + "Origin: http://evil.example\r\n", "x"), StartsWith("HTTP/1.1 403"));
-  EXPECT_THAT(request("POST /v1/metrics", json, std::string(8001, ' ')), StartsWith("HTTP/1.1 413"));
-  EXPECT_THAT(request("POST /v1/jobs", json, std::string(4001, ' ')), StartsWith("HTTP/1.1 413"));
-  EXPECT_EQ(backend.pushes.size(), 5u);
+  const std::string protobuf = "Content-Type: application/x-protobuf\r\n";
+  EXPECT_THAT(request("POST /v1/metrics", protobuf + "Content-Encoding: gzip\r\n", std::string(5000, ' ')),
+              HasSubstr("gzip"));
+  EXPECT_THAT(request("POST /v1/metrics", protobuf, std::string(8001, ' ')), StartsWith("HTTP/1.1 413"));
+  EXPECT_THAT(request("POST /v1/jobs", "Content-Type: application/json\r\n", std::string(4001, ' ')),
+              StartsWith("HTTP/1.1 413"));
 }
 
 TEST_F(WebServerTest, TokenIsAskedForWhenConfigured) {
@@ -348,8 +328,8 @@ TEST_F(WebServerTest, TokenIsAskedForWhenConfigured) {
   start();
   EXPECT_THAT(request("DELETE /v1/jobs/a"), StartsWith("HTTP/1.1 403"));
   EXPECT_THAT(request("DELETE /v1/jobs/a", "Authorization: Bearer no\r\n"), StartsWith("HTTP/1.1 403"));
-  EXPECT_THAT(request("DELETE /v1/jobs/a", "Authorization: Bearer s3cret\r\n"), StartsWith("HTTP/1.1 200"));
-  EXPECT_EQ(backend.commands[0].principal, "token");
+  EXPECT_THAT(request("DELETE /v1/jobs/a", "Authorization: Bearer s3cret\r\n"), HasSubstr("(HTTP, token)"));
+  EXPECT_THAT(request("POST /v1/query"), StartsWith("HTTP/1.1 200"));
   EXPECT_THAT(request("GET /v1/jobs"), StartsWith("HTTP/1.1 200"));
 }
 
@@ -524,11 +504,11 @@ TEST_F(WebServerTest, BusyAndBadAddressesAreClearErrors) {
   start();
   WebServer other;
   FakeBackend second;
-  auto busy = other.start({{"127.0.0.1", port}}, second);
+  auto busy = other.start({{"127.0.0.1", port}}, second, routes);
   EXPECT_EQ(busy.code(), ErrorCode::busy_address);
   EXPECT_THAT(busy.error().message(), HasSubstr(std::to_string(port)));
   WebServer foreign;
-  EXPECT_EQ(foreign.start({{"192.0.2.1", 0}}, second).code(), ErrorCode::invalid_argument);
+  EXPECT_EQ(foreign.start({{"192.0.2.1", 0}}, second, routes).code(), ErrorCode::invalid_argument);
 }
 
 TEST(ParseEndpoint, Forms) {

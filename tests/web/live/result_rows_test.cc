@@ -7,8 +7,8 @@
 namespace weir::web {
 namespace {
 
-TEST(SeriesStore, RowsComeAsSnapshotAndDelta) {
-  SeriesStore store(0, 100, 1 << 20, 10);
+TEST(ResultRows, RowsComeAsSnapshotAndDelta) {
+  ResultRows store(0, 100, 1 << 20, 10);
   store.table(sample_table());
   store.rows({sample_row("checkout", 1000, 5)});
   EXPECT_TRUE(store.seal());
@@ -23,8 +23,8 @@ TEST(SeriesStore, RowsComeAsSnapshotAndDelta) {
             R"({"op":"delta","id":1,"prev":1,"seq":2,"changes":[[1,["search"],2000,3000,[6,null]]]})");
 }
 
-TEST(SeriesStore, NumbersBeyondADoubleKeepTheirDigits) {
-  SeriesStore store(0, 100, 1 << 20, 10);
+TEST(ResultRows, NumbersBeyondADoubleKeepTheirDigits) {
+  ResultRows store(0, 100, 1 << 20, 10);
   store.table(sample_table());
   auto row = sample_row("a", 1000, 9007199254740993.0);
   row.exact = {{0, "9007199254740993"}};
@@ -33,8 +33,8 @@ TEST(SeriesStore, NumbersBeyondADoubleKeepTheirDigits) {
   EXPECT_NE(store.dashboard("[]").find(R"("service_metrics.a.requests":9007199254740993)"), std::string::npos);
 }
 
-TEST(SeriesStore, SameWindowReplaces) {
-  SeriesStore store(0, 100, 1 << 20, 10);
+TEST(ResultRows, SameWindowReplaces) {
+  ResultRows store(0, 100, 1 << 20, 10);
   store.table(sample_table());
   store.rows({sample_row("checkout", 1000, 5), sample_row("checkout", 3000, 7), sample_row("checkout", 1000, 6)});
   EXPECT_NE(
@@ -42,8 +42,8 @@ TEST(SeriesStore, SameWindowReplaces) {
       std::string::npos);
 }
 
-TEST(SeriesStore, UnknownTableOrColumnsAreCounted) {
-  SeriesStore store(0, 100, 1 << 20, 10);
+TEST(ResultRows, UnknownTableOrColumnsAreCounted) {
+  ResultRows store(0, 100, 1 << 20, 10);
   store.rows({sample_row("checkout", 1000, 5)});
   store.table(sample_table());
   auto row = sample_row("checkout", 1000, 5);
@@ -52,8 +52,8 @@ TEST(SeriesStore, UnknownTableOrColumnsAreCounted) {
   EXPECT_EQ(store.rows_rejected(), 2u);
 }
 
-TEST(SeriesStore, BoundedPerKeyAndInBytes) {
-  SeriesStore store(0, 10, 100'000, 10);
+TEST(ResultRows, BoundedPerKeyAndInBytes) {
+  ResultRows store(0, 10, 100'000, 10);
   store.table(sample_table());
   store.rows({sample_row("once", 0, 1)});
   for (int i = 0; i < 50'000; ++i) store.rows({sample_row("busy", i * 1000, i)});
@@ -63,8 +63,8 @@ TEST(SeriesStore, BoundedPerKeyAndInBytes) {
   EXPECT_EQ(store.document({}).find("\"once\""), std::string::npos);
 }
 
-TEST(SeriesStore, RangeAndJobFilter) {
-  SeriesStore store(0, 100, 1 << 20, 10);
+TEST(ResultRows, RangeAndJobFilter) {
+  ResultRows store(0, 100, 1 << 20, 10);
   store.table(sample_table());
   store.table(sample_table("other"));
   store.rows({sample_row("a", 1000, 1), sample_row("a", 61'000, 2), sample_row("b", 1000, 3, "other")});
@@ -76,8 +76,8 @@ TEST(SeriesStore, RangeAndJobFilter) {
   EXPECT_FALSE(store.document({"", "other", INT64_MAX}).empty());
 }
 
-TEST(SeriesStore, DropAndChangedColumnsForgetRows) {
-  SeriesStore store(0, 100, 1 << 20, 10);
+TEST(ResultRows, DropAndChangedColumnsForgetRows) {
+  ResultRows store(0, 100, 1 << 20, 10);
   store.table(sample_table());
   store.rows({sample_row("a", 1000, 1)});
   auto wider = sample_table();
@@ -89,8 +89,8 @@ TEST(SeriesStore, DropAndChangedColumnsForgetRows) {
   EXPECT_EQ(store.document({}), R"({"tables":[],"rows":[]})");
 }
 
-TEST(SeriesStore, GapEndsResume) {
-  SeriesStore store(0, 100, 1 << 20, 10);
+TEST(ResultRows, GapEndsResume) {
+  ResultRows store(0, 100, 1 << 20, 10);
   store.table(sample_table());
   store.seal();
   EXPECT_TRUE(store.can_resume(1));
@@ -99,8 +99,8 @@ TEST(SeriesStore, GapEndsResume) {
   EXPECT_FALSE(store.can_resume(1));
 }
 
-TEST(SeriesStore, DashboardDocument) {
-  SeriesStore store(0, 100, 1 << 20, 10);
+TEST(ResultRows, DashboardDocument) {
+  ResultRows store(0, 100, 1 << 20, 10);
   store.table(sample_table());
   store.rows({sample_row("a", 1000, 4)});
   EXPECT_EQ(
@@ -109,8 +109,8 @@ TEST(SeriesStore, DashboardDocument) {
       R"([{"timestamp":2000,"value":4}],"service_metrics.a.p95_ms":[{"timestamp":2000,"value":null}]},"alerts":[{"id":"1"}]})");
 }
 
-TEST(SeriesStore, TrendsAreTheLastTenValues) {
-  SeriesStore store(0, 100, 1 << 20, 10);
+TEST(ResultRows, TrendsAreTheLastTenValues) {
+  ResultRows store(0, 100, 1 << 20, 10);
   store.table(sample_table());
   for (int i = 0; i < 12; ++i) store.rows({sample_row("a", 1000 * i, i)});
   const std::string document = store.dashboard("[]");

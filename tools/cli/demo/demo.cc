@@ -191,7 +191,7 @@ class Demo {
   }
 
   void say_what_to_try() const {
-    const std::string weir = cluster::shell_word(program_invocation_name), dir = cluster::shell_word(nodes_.dir());
+    const std::string weir = shell_word(program_invocation_name), dir = shell_word(nodes_.dir());
     say(fmt::format("\n  dashboard   http://127.0.0.1:{}/", settings_.http_port));
     if (is_installed("kcat")) {
       say(fmt::format("  produce     kcat -b {0} -P -t mine\n  consume     kcat -b {0} -C -t service_metrics",

@@ -13,7 +13,7 @@
 #include "tests/sim/mutations.h"
 #include "tests/sim/sim_cluster.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 namespace {
 
 using namespace processor::alert;
@@ -78,7 +78,7 @@ class SlowSender final : public NotificationSender {
 
 /// The parts of a process that deal with alerts.
 struct Alerting {
-  Alerting(broker::Services& node, Receiver& receiver)
+  Alerting(service::Node& node, Receiver& receiver)
       : monitor(node, std::make_unique<SameThread>(node.runtime), {{"metrics"}, {}}),
         writer(node, node.runtime, "metrics"),
         sender(node.runtime, receiver),
@@ -162,7 +162,7 @@ class AlertCluster {
   sim::ClusterOptions options(int nodes) {
     sim::ClusterOptions o;
     o.nodes = nodes;
-    o.companion = [this](int i, broker::Services& node) {
+    o.companion = [this](int i, service::Node& node) {
       auto made = std::make_shared<Alerting>(node, receiver);
       alerting_[i] = made.get();
       return made;
@@ -283,4 +283,4 @@ TEST(AlertHost, TheSimulationFindsDeliberateBugs) {
 }
 
 }  // namespace
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

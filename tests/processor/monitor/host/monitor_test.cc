@@ -6,7 +6,7 @@
 
 #include "tests/processor/monitor/host/monitor_world.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 namespace {
 
 std::string sample(const std::string& name, double value) {
@@ -138,4 +138,4 @@ TEST_F(SavedMetrics, AreForgottenIfTheTopicWasReplacedMeanwhile) {
 }
 
 }  // namespace
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

@@ -3,10 +3,11 @@
 #include <string>
 #include <vector>
 
+#include "broker/local/local_node.h"
 #include "processor/monitor/host/monitor.h"
 #include "tests/broker/node_world.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 
 /// A monitor thread that is the shard's: everything happens on simulated time.
 class ShardThread final : public processor::JobThread {
@@ -26,11 +27,12 @@ class MonitorWorld {
   explicit MonitorWorld(std::vector<std::string> topics = {"metrics"}, std::string directory = {},
                         processor::SeriesLimits limits = {})
       : topics_(std::move(topics)), directory_(std::move(directory)), limits_(limits) {
+    local = std::make_unique<broker::LocalNode>(nodes.node().services());
     start();
   }
 
   void start() {
-    broker::Services& node = nodes.node().services();
+    service::Node& node = *local;
     monitor = std::make_unique<Monitor>(node, std::make_unique<ShardThread>(node.runtime),
                                         Monitor::Options{topics_, limits_, directory_});
     monitor->start();
@@ -38,6 +40,7 @@ class MonitorWorld {
   void restart() {
     monitor.reset();
     nodes.restart();
+    local = std::make_unique<broker::LocalNode>(nodes.node().services());
     start();
   }
   void produce(const std::string& topic, const std::vector<std::string>& records, PartitionId partition = 0) {
@@ -74,6 +77,7 @@ class MonitorWorld {
     return false;
   }
 
+  std::unique_ptr<broker::LocalNode> local;
   broker::NodeWorld nodes;
   std::unique_ptr<Monitor> monitor;
 
@@ -83,4 +87,4 @@ class MonitorWorld {
   const processor::SeriesLimits limits_;
 };
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

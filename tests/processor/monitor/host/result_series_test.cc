@@ -4,7 +4,7 @@
 
 #include "processor/sql/binder.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 namespace {
 
 using processor::SeriesStore;
@@ -122,4 +122,4 @@ TEST(ResultSeries, RowsWithoutWindowsAreNotSeries) {
 }
 
 }  // namespace
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

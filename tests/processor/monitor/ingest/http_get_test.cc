@@ -5,7 +5,7 @@
 #include "tests/processor/monitor/host/monitor_world.h"
 #include "tests/processor/monitor/ingest/page_server.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 namespace {
 
 struct HttpGetTest : ::testing::Test {
@@ -35,4 +35,4 @@ TEST_F(HttpGetTest, TellsWhatWentWrong) {
 }
 
 }  // namespace
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

@@ -5,21 +5,21 @@
 #include "processor/monitor/ingest/protobuf_message.h"
 #include "tests/processor/monitor/host/monitor_world.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 namespace {
 
-using Format = web::MetricPush::Format;
+using Format = MetricPush::Format;
 using M = processor::ProtobufMessage;
 
 struct MetricIntakeTest : ::testing::Test {
-  Result<size_t> push(web::MetricPush metrics) {
+  Result<size_t> push(MetricPush metrics) {
     std::optional<Result<size_t>> result;
     intake.push(std::move(metrics), [&](Result<size_t> r) { result = std::move(r); });
     EXPECT_TRUE(w.nodes.world.run_until([&] { return result.has_value(); }));
     return *result;
   }
   MonitorWorld w;
-  broker::Services& node = w.nodes.node().services();
+  service::Node& node = *w.local;
   MetricWriter writer{node, node.runtime, "metrics"};
   MetricIntake intake{node, node.runtime, writer};
 };
@@ -94,4 +94,4 @@ TEST_F(MetricIntakeTest, LargePushesBecomeBatchesOfModestSize) {
 }
 
 }  // namespace
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

@@ -2,14 +2,15 @@
 
 #include <optional>
 
+#include "broker/local/local_node.h"
 #include "tests/broker/node_world.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 namespace {
 
 TEST(MetricWriter, ItsTopicSurvivesTheLossOfANode) {
   broker::NodeWorld nodes({{"default.replication.factor", "1"}}, 3);
-  broker::Services& node = nodes.node().services();
+  broker::LocalNode node(nodes.node().services());
   MetricWriter writer(node, node.runtime, "metrics");
   std::optional<Status> written;
   writer.write({{{{"__name__", "up"}}, {node.runtime.wall_now(), 1}, ""}}, [&](Status s) { written = std::move(s); });
@@ -19,4 +20,4 @@ TEST(MetricWriter, ItsTopicSurvivesTheLossOfANode) {
 }
 
 }  // namespace
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

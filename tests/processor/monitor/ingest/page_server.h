@@ -3,7 +3,7 @@
 
 #include "base/io/runtime.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 
 /// Gives the same response to every request, on the simulated network.
 class PageServer final : public io::Acceptor {
@@ -48,4 +48,4 @@ class PageServer final : public io::Acceptor {
   const io::SocketId socket_;
 };
 
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

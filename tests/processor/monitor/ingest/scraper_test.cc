@@ -3,7 +3,7 @@
 #include "tests/processor/monitor/host/monitor_world.h"
 #include "tests/processor/monitor/ingest/page_server.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 namespace {
 
 TEST(ScrapeTarget, HasAJobAndAUrl) {
@@ -22,7 +22,7 @@ TEST(ScrapeTarget, HasAJobAndAUrl) {
 
 TEST(Scraper, RecordsTheSeriesOfATargetAndWhetherItIsUp) {
   MonitorWorld w;
-  broker::Services& node = w.nodes.node().services();
+  service::Node& node = *w.local;
   const io::Endpoint at{sim::SimCluster::host(0), 9100};
   auto server = std::make_unique<PageServer>(node.runtime, at);
   server->response = "HTTP/1.0 200 OK\r\n\r\n# TYPE requests counter\nrequests{code=\"200\"} 7\n";
@@ -43,4 +43,4 @@ TEST(Scraper, RecordsTheSeriesOfATargetAndWhetherItIsUp) {
 }
 
 }  // namespace
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

@@ -2,12 +2,12 @@
 
 #include "tests/processor/monitor/host/monitor_world.h"
 
-namespace weir::main {
+namespace weir::processor::monitor {
 namespace {
 
 TEST(Telemetry, ReachesTheSeriesOfANode) {
   MonitorWorld w({kMetricsTopic});
-  broker::Services& node = w.nodes.node().services();
+  service::Node& node = *w.local;
   int pages = 0;
   Telemetry telemetry(node, node.runtime, 5s, [&](auto done) {
     done("# TYPE weir_requests_total counter\nweir_requests_total " + std::to_string(++pages) + "\n");
@@ -24,7 +24,7 @@ TEST(Telemetry, ReachesTheSeriesOfANode) {
 
 TEST(Telemetry, WritesLessOftenIfThereIsMuch) {
   MonitorWorld w({kMetricsTopic});
-  broker::Services& node = w.nodes.node().services();
+  service::Node& node = *w.local;
   int pages = 0;
   Telemetry telemetry(node, node.runtime, 1s, [&](auto done) {
     ++pages;
@@ -40,4 +40,4 @@ TEST(Telemetry, WritesLessOftenIfThereIsMuch) {
 }
 
 }  // namespace
-}  // namespace weir::main
+}  // namespace weir::processor::monitor

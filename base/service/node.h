@@ -1,0 +1,59 @@
+#pragma once
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "base/config/config.h"
+#include "base/io/runtime.h"
+#include "base/service/partitions.h"
+#include "base/service/routes.h"
+#include "base/service/scan_service.h"
+#include "base/service/state_log.h"
+
+namespace weir::service {
+
+struct Topic {
+  Uuid id;
+  size_t partitions = 0;
+};
+
+/// Everything that a service may ask of its node; broker/local implements it. Used on the event loop. It outlives the
+/// services and all that it creates for them.
+class Node {
+ public:
+  Node(io::Runtime& loop, const config::BrokerConfig& settings, bool safe)
+      : runtime(loop), config(settings), safe_mode(safe) {}
+  virtual ~Node() = default;
+
+  io::Runtime& runtime;  // the event loop
+  const config::BrokerConfig& config;
+  /// Services follow their state and take changes to it, but compile, run, evaluate and send nothing.
+  const bool safe_mode;
+  BrokerId node_id() const { return config.node_id; }
+
+  virtual std::optional<Topic> topic(const std::string& name) const = 0;
+  /// kNoBroker if there is no such partition, or it has no leader.
+  virtual BrokerId leader(const TopicPartition& tp) const = 0;
+  /// Calls `changed` at the end of each turn in which topic() or leader() may have changed.
+  [[nodiscard]] virtual Subscription on_metadata(std::function<void()> changed) = 0;
+  /// Creates the topic unless it exists, and calls `done` once all its partitions have leaders.
+  virtual void ensure_topic(const std::string& name, std::function<void(ErrorCode)> done) = 0;
+  virtual void next_producer_id(std::function<void(Result<ProducerId>)> done) = 0;
+
+  virtual std::unique_ptr<Partitions> partitions(PartitionsOptions options = {}) = 0;
+  /// The log is shrunk when it reaches `shrink_bytes`, or twice the size that it had after the last time.
+  virtual std::unique_ptr<StateLog> state_log(std::string topic, StateLog::Follower& follower,
+                                              uint64_t shrink_bytes) = 0;
+
+  /// Sends a request to a route of a node, which may be this one (Route::for_commands). Errors: those of the
+  /// connection, which a node of a release without this API closes.
+  virtual void call(BrokerId node, Request request, Duration timeout, std::function<void(Result<Reply>)> done) = 0;
+  /// Sends a request to the ScanService of another node.
+  virtual void scan(BrokerId node, wire::WeirScanRequest request, Duration timeout,
+                    std::function<void(Result<wire::WeirScanResponse>)> done) = 0;
+  /// Null: the requests of other nodes are refused.
+  virtual void serve_scans(ScanService* scans) = 0;
+};
+
+}  // namespace weir::service

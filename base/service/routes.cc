@@ -1,0 +1,108 @@
+#include "base/service/routes.h"
+
+#include <algorithm>
+#include <optional>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/text/json_writer.h"
+#include "base/text/url_text.h"
+#include "base/util/contain.h"
+
+namespace weir::service {
+namespace {
+
+int http_status_of(ErrorCode code) {
+  switch (code) {
+    case ErrorCode::invalid_request:
+    case ErrorCode::invalid_argument:
+    case ErrorCode::malformed:
+    case ErrorCode::invalid_config:
+    case ErrorCode::invalid_topic_exception:
+      return 400;
+    case ErrorCode::not_found:
+    case ErrorCode::unknown_topic_or_partition:
+    case ErrorCode::resource_not_found:
+      return 404;
+    case ErrorCode::already_exists:
+      return 409;
+    case ErrorCode::message_too_large:
+      return 413;
+    case ErrorCode::limit_reached:
+      return 429;
+    case ErrorCode::unsupported:
+      return 501;
+    case ErrorCode::request_timed_out:
+      return 504;
+    default:
+      return error_is_retriable(code) ? 503 : 500;
+  }
+}
+
+/// Removes "/a" from "/a/b" and returns "a".
+std::string_view take_segment(std::string_view& path) {
+  const std::string_view segment = path.substr(1, path.find('/', 1) - 1);
+  path.remove_prefix(segment.size() + 1);
+  return segment;
+}
+
+/// The values of the pattern's capitals; nothing if the path does not fit.
+std::optional<std::vector<std::string>> match_path(std::string_view pattern, std::string_view path) {
+  std::vector<std::string> names;
+  while (!pattern.empty()) {
+    if (pattern == "/*") return names;
+    if (path.empty()) return std::nullopt;
+    const std::string_view wanted = take_segment(pattern), found = take_segment(path);
+    if (wanted[0] >= 'A' && wanted[0] <= 'Z' && !found.empty())
+      names.push_back(path_decode(found));
+    else if (wanted != found)
+      return std::nullopt;
+  }
+  return path.empty() ? std::optional(std::move(names)) : std::nullopt;
+}
+
+}  // namespace
+
+Reply json_reply(std::string json, int status) { return {status, std::move(json) + '\n'}; }
+
+Reply text_reply(int status, std::string text) { return {status, std::move(text), "text/plain; charset=utf-8"}; }
+
+Reply error_reply(int status, std::string_view code, std::string_view message) {
+  return json_reply(error_json(code, message), status);
+}
+
+Reply error_reply(const Error& error) {
+  return error_reply(http_status_of(error.code), error_name(error.code),
+                     error.detail.empty() ? error.message() : error.detail);
+}
+
+const Route* RouteTable::find(std::string_view method, std::string_view path) const {
+  const auto found = std::ranges::find_if(
+      routes_, [&](const Route& r) { return r.method == method && match_path(r.path, path); });
+  return found == routes_.end() ? nullptr : &*found;
+}
+
+void RouteTable::call(Request request, const Respond& respond) const {
+  const Route* route = find(request.method, request.path);
+  if (!route) {
+    std::vector<std::string> writes;
+    for (const Route& r : routes_)
+      if (r.permission == Permission::write && !r.path.ends_with('*')) writes.push_back(r.method + " " + r.path);
+    return respond(error_reply(404, "not_found", fmt::format("no such write: {}", fmt::join(writes, ", "))));
+  }
+  const auto is_sent = [&](const std::string& type) { return request.content_type.starts_with(type); };
+  if (route->permission == Permission::write && !request.body.empty() &&
+      std::ranges::none_of(route->body_types, is_sent)) {
+    return respond(
+        error_reply(415, "invalid_request", fmt::format("the body must be {}", fmt::join(route->body_types, " or "))));
+  }
+  request.names = match_path(route->path, request.path).value_or(std::vector<std::string>());
+  const Status handled = contain("request", [&] {
+    route->handle(std::move(request), respond);
+    return Status();
+  });
+  if (!handled) respond(error_reply(handled.error()));
+}
+
+}  // namespace weir::service

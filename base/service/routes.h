@@ -1,0 +1,70 @@
+#pragma once
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/util/result.h"
+
+namespace weir::service {
+
+struct Request {
+  std::string method;  // HEAD arrives as GET
+  std::string path;    // as sent
+  std::string query{};
+  std::string body{};
+  std::string content_type{}, content_encoding{};
+  std::string principal{};           // who sent it, for the log
+  std::vector<std::string> names{};  // what the capitals in the route's path stand for, decoded
+};
+
+struct Reply {
+  int status = 200;
+  std::string body{};
+  std::string content_type = "application/json; charset=utf-8";
+  std::vector<std::pair<std::string, std::string>> headers{};
+};
+/// Called once, on any thread.
+using Respond = std::function<void(Reply)>;
+
+/// Adds a line break to the document.
+Reply json_reply(std::string json, int status = 200);
+Reply text_reply(int status, std::string text);
+/// `{"error":{"code":…,"message":…}}`
+Reply error_reply(int status, std::string_view code, std::string_view message);
+/// The same, with the status that fits the error's code.
+Reply error_reply(const Error& error);
+
+enum class Permission : uint8_t { read, write };
+
+struct Route {
+  std::string method;
+  /// "/v1/jobs/NAME/pause": a segment in capitals stands for any. A final "/*" stands for any further ones, or none.
+  std::string path;
+  Permission permission;
+  /// Called on any thread, and returns at once.
+  std::function<void(Request, Respond)> handle;
+  /// The content types of a write's body. None may be one that a form on another site can send.
+  std::vector<std::string> body_types = {"application/json"};
+  bool large_body = false;    // the limit for metrics applies
+  bool for_commands = false;  // also served over the Kafka protocol, to the commands of `weir` and to other nodes
+};
+
+/// The routes of a node's services. Filled before the node starts; from then on, any thread may use it.
+class RouteTable {
+ public:
+  /// If two routes fit a request, the earlier one gets it.
+  void add(Route route) { routes_.push_back(std::move(route)); }
+
+  const Route* find(std::string_view method, std::string_view path) const;
+  /// Hands the request to its route, whose permission the caller has checked. Responds with 404 if there is none, 415
+  /// if the body has the wrong type, and 500 if the handler throws.
+  void call(Request request, const Respond& respond) const;
+
+ private:
+  std::vector<Route> routes_;
+};
+
+}  // namespace weir::service

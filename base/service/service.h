@@ -1,0 +1,44 @@
+#pragma once
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "base/service/backend.h"
+#include "base/service/routes.h"
+
+namespace weir::metrics {
+class Exposition;
+}
+
+namespace weir::service {
+
+/// A part of the process beside the broker: jobs, monitoring, alerts, events. tools/weir builds a list of them, starts
+/// it, and stops it in reverse. Every function is called on the event loop.
+class Service {
+ public:
+  virtual ~Service() = default;
+  /// Called once, before the node starts.
+  virtual void add_routes(RouteTable&) {}
+  /// Called when the node serves clients.
+  virtual void start() {}
+  /// Called before the node stops, also if start() was not. Calls `done` once, now or later.
+  virtual void stop(std::function<void()> done) = 0;
+
+  /// What the service adds to /metrics and to the dashboard.
+  virtual void add_metrics(metrics::Exposition&) {}
+  virtual void add_jobs(JobsView&) {}
+  /// See Backend::set_series_sink().
+  virtual void set_series_sink(const std::shared_ptr<SeriesSink>&) {}
+};
+
+using ServiceList = std::vector<Service*>;
+
+/// Stops the services one after the other, beginning with the last.
+inline void stop_all(ServiceList services, std::function<void()> done) {
+  if (services.empty()) return done();
+  Service* last = services.back();
+  services.pop_back();
+  last->stop([rest = std::move(services), done = std::move(done)] { stop_all(rest, done); });
+}
+
+}  // namespace weir::service

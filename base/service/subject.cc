@@ -1,0 +1,229 @@
+#include "base/service/subject.h"
+
+#include <pthread.h>
+#include <semaphore.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <cstring>
+#include <exception>
+#include <mutex>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "base/util/contain.h"
+
+namespace weir::service {
+
+void (*g_inject_fault)(const Subject&) = nullptr;
+
+namespace {
+
+/// What a thread works on. The thread writes it, and find_culprit() reads it.
+struct ThreadWork {
+  ThreadWork();
+  ~ThreadWork();
+  std::mutex mutex;
+  Subject* subject = nullptr;
+  uint64_t pieces = 0;  // of work that were begun or ended
+  std::atomic<int> signal{0};
+  clockid_t cpu_clock{};
+  std::vector<char> signal_stack;  // the crash may be a stack overflow
+  uint64_t seen_pieces = 0;        // by find_culprit(), which also noted the CPU time then
+  Duration seen_cpu{};
+};
+
+struct WorkingThreads {
+  WorkingThreads() { ::sem_init(&crashed, 0, 0); }
+  std::mutex mutex;
+  std::vector<ThreadWork*> all;
+  sem_t crashed{};
+  std::atomic<pid_t> loop_thread{0};  // 0: crashes are not traced
+};
+WorkingThreads& working_threads() {
+  static auto* const threads = new WorkingThreads;  // threads may end after the statics
+  return *threads;
+}
+
+thread_local ThreadWork* t_work = nullptr;  // for the signal handler, which must not construct one
+
+ThreadWork::ThreadWork() {
+  ::pthread_getcpuclockid(::pthread_self(), &cpu_clock);
+  WorkingThreads& threads = working_threads();
+  if (threads.loop_thread != 0) {
+    signal_stack.resize(size_t{64} << 10);
+    const stack_t stack{signal_stack.data(), 0, signal_stack.size()};
+    ::sigaltstack(&stack, nullptr);
+  }
+  const std::lock_guard lock(threads.mutex);
+  threads.all.push_back(t_work = this);
+}
+
+ThreadWork::~ThreadWork() {
+  const stack_t none{nullptr, SS_DISABLE, 0};
+  if (!signal_stack.empty()) ::sigaltstack(&none, nullptr);
+  const std::lock_guard lock(working_threads().mutex);
+  std::erase(working_threads().all, std::exchange(t_work, nullptr));
+}
+
+/// While it lives, this thread works for the subject.
+class PieceOfWork {
+ public:
+  explicit PieceOfWork(Subject& subject) : outer_(change_to(&subject)) {}
+  ~PieceOfWork() { change_to(outer_); }
+
+ private:
+  static Subject* change_to(Subject* subject) {
+    thread_local ThreadWork work;
+    const std::lock_guard lock(work.mutex);
+    ++work.pieces;
+    return std::exchange(work.subject, subject);
+  }
+  Subject* outer_;
+};
+
+void on_crash(int signal) {
+  if (t_work && t_work->subject) {
+    if (::gettid() != working_threads().loop_thread) {
+      t_work->signal = signal;
+      ::sem_post(&working_threads().crashed);
+      for (;;) ::pause();
+    }
+    for (const char* text : {"weir: crashed while working for ", t_work->subject->name().c_str(),
+                             "; if that happens again, start with --safe-mode and remove it\n"})
+      if (::write(STDERR_FILENO, text, std::strlen(text)) < 0) break;
+  }
+  (void)std::signal(signal, SIG_DFL);
+  (void)std::raise(signal);
+}
+
+class SubjectRuntime final : public io::Runtime {
+ public:
+  SubjectRuntime(io::Runtime& inner, std::shared_ptr<Subject> subject) : inner_(inner), subject_(std::move(subject)) {}
+  void defer(std::function<void()> task) override { inner_.defer(wrap(std::move(task))); }
+  void post(std::function<void()> task) override { inner_.post(wrap(std::move(task))); }
+  void arm(io::Timer& timer, MonoTime due) override {
+    timer.set_scope(subject_);
+    inner_.arm(timer, due);
+  }
+  void disarm(io::Timer& timer) override { inner_.disarm(timer); }
+  io::Disk& disk() override { return inner_.disk(); }
+  io::Net& net() override { return inner_.net(); }
+  Random& random() override { return inner_.random(); }
+  MonoTime now() const override { return inner_.now(); }
+  WallMillis wall_now() const override { return inner_.wall_now(); }
+  void run() override { inner_.run(); }
+  void stop() override { inner_.stop(); }
+  void note(const char* what) override { inner_.note(what); }
+  uint64_t stalls() const override { return inner_.stalls(); }
+  std::string_view backend() const override { return inner_.backend(); }
+
+ private:
+  std::function<void()> wrap(std::function<void()> task) const {
+    return [subject = subject_, task = std::move(task)] { subject->run(task); };
+  }
+  io::Runtime& inner_;
+  const std::shared_ptr<Subject> subject_;
+};
+
+class SubjectPool final : public io::WorkerPool {
+ public:
+  SubjectPool(io::WorkerPool& inner, std::shared_ptr<Subject> subject) : inner_(inner), subject_(std::move(subject)) {}
+  void run(size_t count, const std::function<void(size_t)>& task) override {
+    std::atomic_flag failed;
+    std::exception_ptr first;
+    inner_.run(count, [&](size_t i) {
+      const PieceOfWork piece(*subject_);
+      try {
+        task(i);
+      } catch (...) {
+        if (!failed.test_and_set()) first = std::current_exception();
+      }
+    });
+    if (first) std::rethrow_exception(first);
+  }
+
+ private:
+  io::WorkerPool& inner_;
+  const std::shared_ptr<Subject> subject_;
+};
+
+}  // namespace
+
+std::shared_ptr<Subject> Subject::make(io::Runtime& loop, std::string name, Fail fail) {
+  return std::shared_ptr<Subject>(new Subject(loop, std::move(name), std::move(fail)));
+}
+
+std::shared_ptr<Subject> Subject::make(io::Runtime& loop, std::string name) {
+  return make(loop, std::move(name), [](const std::string&, const std::function<void()>& done) { done(); });
+}
+
+Status Subject::attempt(const std::function<void()>& work) {
+  const std::shared_ptr<Subject> keep = shared_from_this();
+  const PieceOfWork piece(*this);
+  return contain("service", [&] {
+    if (g_inject_fault) g_inject_fault(*this);
+    work();
+    return Status();
+  });
+}
+
+void Subject::run(const std::function<void()>& work) {
+  if (failed_) return;
+  const std::shared_ptr<Subject> keep = shared_from_this();
+  if (const Status done = attempt(work); !done && !failed_.exchange(true)) fail(done.error().detail, [] {});
+}
+
+void Subject::fail(std::string why, std::function<void()> done) {
+  failed_ = true;
+  loop_.post([self = shared_from_this(), why = std::move(why), done = std::move(done)] { self->fail_(why, done); });
+}
+
+std::unique_ptr<io::Runtime> Subject::on(io::Runtime& runtime) {
+  return std::make_unique<SubjectRuntime>(runtime, shared_from_this());
+}
+
+std::unique_ptr<io::WorkerPool> Subject::on(io::WorkerPool& pool) {
+  return std::make_unique<SubjectPool>(pool, shared_from_this());
+}
+
+std::shared_ptr<Subject> Subject::current() {
+  return t_work && t_work->subject ? t_work->subject->shared_from_this() : nullptr;
+}
+
+void trace_crashes() {
+  working_threads().loop_thread = ::gettid();
+  struct sigaction action {};
+  action.sa_handler = on_crash;
+  action.sa_flags = SA_ONSTACK;
+  for (const int signal : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT}) ::sigaction(signal, &action, nullptr);
+}
+
+std::optional<Culprit> find_culprit(Duration cpu_max) {
+  WorkingThreads& threads = working_threads();
+  timespec time{};
+  ::clock_gettime(CLOCK_MONOTONIC, &time);
+  ++time.tv_sec;
+  ::sem_clockwait(&threads.crashed, CLOCK_MONOTONIC, &time);
+  const std::lock_guard all(threads.mutex);
+  for (ThreadWork* work : threads.all) {
+    const std::lock_guard one(work->mutex);
+    if (!work->subject || ::clock_gettime(work->cpu_clock, &time) != 0) continue;
+    if (const int signal = work->signal.exchange(0))
+      return Culprit{work->subject->shared_from_this(), fmt::format("it crashed the node ({})", ::sigdescr_np(signal))};
+    // CPU time, because a thread that waits, or whose machine is paused, does nothing wrong.
+    const Duration cpu = std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
+    if (std::exchange(work->seen_pieces, work->pieces) != work->pieces) work->seen_cpu = cpu;
+    if (cpu - work->seen_cpu < cpu_max) continue;
+    work->seen_cpu = cpu;
+    return Culprit{work->subject->shared_from_this(),
+                   fmt::format("one step of it did not end within {} ms of CPU time (weir.service.step.max.ms)",
+                               cpu_max / std::chrono::milliseconds(1))};
+  }
+  return std::nullopt;
+}
+
+void interrupt_find_culprit() { ::sem_post(&working_threads().crashed); }
+
+}  // namespace weir::service

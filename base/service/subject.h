@@ -1,0 +1,71 @@
+#pragma once
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "base/io/runtime.h"
+#include "base/io/worker_pool.h"
+#include "base/util/result.h"
+
+namespace weir::service {
+
+/// Something that a user gave a service to work on: a job, a rule, a receiver, a query. Work that is done in its name
+/// cannot harm others. An exception fails the subject alone. After a crash or in an endless loop on a service's thread,
+/// the node marks the subject as failed and only then exits (tools/weir/crash_watch.h), so no other node tries it.
+///
+/// Lives in a shared_ptr. Any thread may use it.
+class Subject final : public io::TaskScope, public std::enable_shared_from_this<Subject> {
+ public:
+  /// Called on the event loop. Marks the subject as failed, in the replicated state if it is kept there, and calls
+  /// `done` when that is committed. It must not wait for a service's thread, which may never return.
+  using Fail = std::function<void(const std::string& why, std::function<void()> done)>;
+  /// `name` begins with its kind: "job orders".
+  static std::shared_ptr<Subject> make(io::Runtime& loop, std::string name, Fail fail);
+  /// For work that nothing would repeat, such as a query.
+  static std::shared_ptr<Subject> make(io::Runtime& loop, std::string name);
+
+  /// Does `work` on this thread, and returns an exception as an error. The subject does not fail.
+  Status attempt(const std::function<void()>& work);
+  /// The same, but an exception fails the subject. From then on, this does nothing.
+  void run(const std::function<void()>& work) override;
+  /// Has the event loop call Fail.
+  void fail(std::string why, std::function<void()> done);
+
+  /// A view of `runtime` whose tasks and timers go through run().
+  std::unique_ptr<io::Runtime> on(io::Runtime& runtime);
+  /// A view of `pool` whose tasks are the subject's. An exception in one of them is thrown again by the pool's run().
+  std::unique_ptr<io::WorkerPool> on(io::WorkerPool& pool);
+
+  const std::string& name() const { return name_; }
+  /// The subject that this thread works for, or null: for code that hands work to another thread.
+  static std::shared_ptr<Subject> current();
+
+ private:
+  Subject(io::Runtime& loop, std::string name, Fail fail)
+      : loop_(loop), name_(std::move(name)), fail_(std::move(fail)) {}
+
+  io::Runtime& loop_;
+  const std::string name_;
+  const Fail fail_;
+  std::atomic<bool> failed_{false};
+};
+
+/// Called on the event loop, before the services' threads start. From then on, another thread that crashes while it
+/// works for a subject stands still instead of ending the process.
+void trace_crashes();
+
+struct Culprit {
+  std::shared_ptr<Subject> subject;
+  std::string why;
+};
+/// Waits up to a second for a thread that has crashed, or has used `cpu_max` for one piece of work. For one thread.
+std::optional<Culprit> find_culprit(Duration cpu_max);
+/// Makes find_culprit() return now.
+void interrupt_find_culprit();
+
+/// Called at the beginning of each piece of work, unless it is null. Only `weir-lab` and tests set it.
+extern void (*g_inject_fault)(const Subject& subject);
+
+}  // namespace weir::service

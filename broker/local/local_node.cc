@@ -1,0 +1,77 @@
+#include "broker/local/local_node.h"
+
+#include "base/wire/messages/weir_call.h"
+#include "broker/local/local_state_log.h"
+#include "broker/local/partition_client.h"
+#include "broker/topic_creator.h"
+#include "replication/call.h"
+
+namespace weir::broker {
+
+LocalNode::LocalNode(Services& node, bool safe) : service::Node(node.runtime, node.config, safe), node_(node) {
+  node.quorum.add_listener(*this);
+  node.call_route = std::bind_front(&LocalNode::call_route, this);
+}
+
+void LocalNode::on_metadata(const replication::ImagePtr&, const replication::MetadataDelta&) {
+  // Deferred, because other parts of the node may not know the change yet.
+  runtime.defer([weak = std::weak_ptr(listeners_)] {
+    if (const auto listeners = weak.lock()) listeners->call();
+  });
+}
+
+std::optional<service::Topic> LocalNode::topic(const std::string& name) const {
+  const replication::TopicImage* found = node_.image().topic(name);
+  return found ? std::optional(service::Topic{found->id, found->partitions.size()}) : std::nullopt;
+}
+
+BrokerId LocalNode::leader(const TopicPartition& tp) const {
+  const replication::PartitionImage* found = node_.image().partition(tp);
+  return found ? found->leader : kNoBroker;
+}
+
+void LocalNode::ensure_topic(const std::string& name, std::function<void(ErrorCode)> done) {
+  node_.topics.ensure(name, std::move(done));
+}
+
+void LocalNode::next_producer_id(std::function<void(Result<ProducerId>)> done) {
+  node_.producer_ids.next(std::move(done));
+}
+
+std::unique_ptr<service::Partitions> LocalNode::partitions(service::PartitionsOptions options) {
+  return std::make_unique<PartitionClient>(node_, options);
+}
+
+std::unique_ptr<service::StateLog> LocalNode::state_log(std::string topic, service::StateLog::Follower& follower,
+                                                        uint64_t shrink_bytes) {
+  return std::make_unique<LocalStateLog>(node_, *this, std::move(topic), follower, shrink_bytes);
+}
+
+void LocalNode::call_route(service::Request request, service::Respond respond) {
+  const service::Route* route = request.path.starts_with('/') ? routes.find(request.method, request.path) : nullptr;
+  if (!route || !route->for_commands)
+    return respond(service::error_reply(404, "not_found", "this node has no such route for commands"));
+  routes.call(std::move(request), [&loop = runtime, respond = std::move(respond)](service::Reply reply) {
+    loop.post([respond, reply = std::move(reply)] { respond(reply); });
+  });
+}
+
+void LocalNode::call(BrokerId node, service::Request request, Duration timeout,
+                     std::function<void(Result<service::Reply>)> done) {
+  if (node == node_id()) return call_route(std::move(request), std::move(done));
+  wire::WeirCallRequest sent{std::move(request.method), std::move(request.path), std::move(request.query),
+                             std::move(request.content_type), {request.body.begin(), request.body.end()}};
+  replication::call<wire::WeirCallResponse>(node_.peers, node, replication::Lane::call, std::move(sent), 0, timeout,
+                                            [done = std::move(done)](Result<wire::WeirCallResponse> r) {
+                                              if (!r) return done(r.error());
+                                              done(service::Reply{r->status, std::string(r->body.begin(), r->body.end())});
+                                            });
+}
+
+void LocalNode::scan(BrokerId node, wire::WeirScanRequest request, Duration timeout,
+                     std::function<void(Result<wire::WeirScanResponse>)> done) {
+  replication::call<wire::WeirScanResponse>(node_.peers, node, replication::Lane::scan, std::move(request), 0, timeout,
+                                            std::move(done));
+}
+
+}  // namespace weir::broker

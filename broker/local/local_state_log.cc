@@ -1,0 +1,249 @@
+#include "broker/local/local_state_log.h"
+
+#include <algorithm>
+
+#include "base/text/json_text.h"
+#include "base/util/contain.h"
+#include "base/util/diag.h"
+#include "broker/coordinator/coordinator_runtime.h"
+#include "broker/gather.h"
+
+namespace weir::broker {
+namespace {
+
+constexpr size_t kStateReadBytes = 4 << 20, kStateBatchBytes = 512 << 10;
+constexpr Duration kStateWriteTimeout = std::chrono::seconds(30);
+constexpr Duration kStateTick = std::chrono::seconds(1), kStatePause = std::chrono::milliseconds(500);
+
+void add_state_record(wire::RecordBatchBuilder& batch, const service::StateRecord& record, WallMillis now) {
+  std::vector<wire::RecordHeaderView> headers;
+  headers.reserve(record.headers.size());
+  for (const auto& [name, value] : record.headers) headers.push_back({name, as_bytes(value)});
+  batch.append(now, as_bytes(record.key), record.value ? std::optional(record.value->bytes()) : std::nullopt, headers);
+}
+
+}  // namespace
+
+/// This node's leadership of the log.
+class LocalStateLog::Term final : public CoordinatorRuntime {
+ public:
+  Term(LocalStateLog& log, replication::Partition& led)
+      : CoordinatorRuntime(log.node_, led), shrink_at(log.shrink_bytes_), log_(log), end_(led.log_end_offset()) {}
+  using CoordinatorRuntime::guard;
+  using CoordinatorRuntime::partition;
+
+  uint64_t shrink_at;  // size of the log
+  bool shrinking = false;
+
+ private:
+  void replay(const CoordinatorRecord&) override {}  // replay_batches() takes its place
+  void replay_batches(const Buffer& batches) override { log_.take(batches); }
+  void on_loaded() override {
+    log_.next_ = std::max(log_.next_, end_);
+    log_.follower_.on_lead();
+    log_.read_on();
+  }
+
+  LocalStateLog& log_;
+  const Offset end_;  // at the election
+};
+
+LocalStateLog::LocalStateLog(Services& node, service::Node& events, std::string topic, Follower& follower,
+                             uint64_t shrink_bytes)
+    : node_(node),
+      events_(events),
+      tp_{std::move(topic), 0},
+      follower_(follower),
+      shrink_bytes_(shrink_bytes),
+      partitions_(node, {.from_any_replica = true}) {}
+
+LocalStateLog::~LocalStateLog() { LocalStateLog::stop(); }
+
+void LocalStateLog::start() {
+  started_ = std::make_shared<const bool>();
+  metadata_ = events_.on_metadata([this] { look(); });
+  node_.replicas.on_leadership([this, started = std::weak_ptr(started_)](replication::Partition& p, bool leads) {
+    if (started.expired() || p.tp() != tp_) return;
+    leads ? look() : resign();
+  });
+  look();
+}
+
+void LocalStateLog::stop() {
+  started_ = reading_ = nullptr;
+  metadata_ = nullptr;
+  node_.runtime.disarm(timer_);
+  if (term_) std::exchange(term_, nullptr)->unload();
+  partitions_.close();
+}
+
+void LocalStateLog::start_over() {
+  if (!started_) return;
+  paused_until_ = node_.runtime.now() + kStatePause;
+  node_.runtime.arm(timer_, paused_until_);
+  resign();
+  reset();
+}
+
+bool LocalStateLog::leads() const { return term_ && term_->loaded(); }
+
+Offset LocalStateLog::log_start_offset() const { return term_->partition().log_start_offset(); }
+
+/// Notices when the topic is created or replaced, and when this node is elected.
+void LocalStateLog::look() {
+  replication::Partition* replica = node_.replicas.find(tp_);
+  const replication::TopicImage* topic = node_.image().topic(tp_.topic);
+  if (const Uuid id = topic ? topic->id : Uuid(); id != topic_id_) {
+    topic_id_ = id;
+    resign();
+    reset();
+  }
+  if (topic_id_.is_zero() || node_.runtime.now() < paused_until_) return;
+  if (!timer_.armed()) node_.runtime.arm_in(timer_, kStateTick);
+  if (!term_ && replica && replica->leads() && replica->topic_id() == topic_id_) elect(*replica);
+  read_on();
+}
+
+void LocalStateLog::tick() {
+  look();
+  if (const auto term = term_) term->tick();
+  if (leads() && term_->partition().log().size_bytes() >= term_->shrink_at) shrink();
+}
+
+void LocalStateLog::reset() {
+  reading_ = nullptr;
+  next_ = known_ = 0;
+  follower_.on_reset();
+}
+
+void LocalStateLog::elect(replication::Partition& partition) {
+  reading_ = nullptr;
+  continue_at(partition.log_start_offset());
+  next_ = 0;
+  const auto term = term_ = std::make_shared<Term>(*this, partition);
+  follower_.on_elected();
+  term->start();
+}
+
+void LocalStateLog::resign() {
+  if (!term_) return;
+  std::exchange(term_, nullptr)->unload();
+  next_ = std::max(next_, known_);
+  follower_.on_resigned();
+}
+
+/// Records that were deleted unread may have deleted keys. What is left holds the whole state (shrink()).
+void LocalStateLog::continue_at(Offset log_start) {
+  if (known_ > 0 && known_ < log_start) reset();
+  next_ = std::max(next_, log_start);
+  known_ = std::max(known_, log_start);
+}
+
+void LocalStateLog::read_on() {
+  if (!started_ || reading_ || topic_id_.is_zero() || (term_ && !term_->loaded())) return;
+  if (node_.runtime.now() < paused_until_) return;
+  if (const replication::Partition* replica = node_.replicas.find(tp_); replica && replica->topic_id() == topic_id_)
+    continue_at(replica->log_start_offset());
+  reading_ = std::make_shared<const bool>();
+  const std::weak_ptr counts = reading_;
+  const auto again = [this, counts] {
+    if (counts.expired()) return;
+    reading_ = nullptr;
+    read_on();
+  };
+  partitions_.read({tp_, topic_id_}, next_, kStateReadBytes, [=, this](const Result<service::ReadBatches>& read) {
+    if (counts.expired()) return;
+    if (read) {
+      for (const Buffer& batches : read->buffers)
+        if (!counts.expired()) take(batches);
+      return node_.runtime.defer(again);
+    }
+    if (read.code() != ErrorCode::offset_out_of_range) {
+      if (read.code() != ErrorCode::unknown_topic_or_partition && read.code() != ErrorCode::inconsistent_topic_id)
+        WEIR_ERROR("{} cannot be read: {}", tp_.topic, read.error().message());
+      return reading_.reset();  // the next tick tries again
+    }
+    partitions_.bounds(tp_, -1, [this, counts](const Result<service::Bounds>& bounds) {
+      if (counts.expired()) return;
+      reading_ = nullptr;
+      if (!bounds || (next_ >= bounds->log_start_offset && next_ <= bounds->high_watermark)) return;
+      if (next_ > bounds->high_watermark) reset();  // the log has lost records
+      continue_at(bounds->log_start_offset);
+      read_on();
+    });
+  });
+}
+
+void LocalStateLog::take(const Buffer& batches) {
+  const auto replay = [this](const wire::RecordView& r) {
+    if (!r.key) return;
+    const Status replayed = contain("record", [&] { return follower_.replay(r, r.offset < known_); });
+    if (replayed || r.offset < known_) return;
+    WEIR_ERROR("{}: the record {} at offset {} is skipped: {}", tp_.topic, json_text(as_string(*r.key).substr(0, 200)),
+               r.offset, replayed.error().message());
+  };
+  next_ = service::each_record(batches, next_, replay, [this](const wire::RecordBatchView& batch, const Error& why) {
+    WEIR_ERROR("{}: the batch at offset {} is skipped: {}", tp_.topic, batch.base_offset(), why.message());
+  });
+  known_ = std::max(known_, next_);
+  follower_.on_replayed();
+}
+
+void LocalStateLog::write(const std::vector<service::StateRecord>& records, Done done, wire::Compression compression) {
+  if (!leads()) return done(ErrorCode::not_leader_or_follower);
+  const auto term = term_;  // a refusal may end it
+  replication::Partition& partition = term->partition();
+  const Gather<Status> all(std::move(done));
+  for (auto record = records.begin(); record != records.end();) {
+    wire::RecordBatchBuilder batch({.compression = compression});
+    while (record != records.end() && batch.size_in_bytes() < kStateBatchBytes)
+      add_state_record(batch, *record++, node_.runtime.wall_now());
+    partition.produce(batch.build(), -1, kStateWriteTimeout, log::PartitionLog::Origin::coordinator,
+                      [part = all.part()](const Result<replication::ProduceOutcome>& outcome) {
+                        if (!outcome) *part = outcome.error();
+                        part.done();
+                      });
+  }
+  all.seal();
+}
+
+void LocalStateLog::request(service::StateRecord record, Done done) {
+  events_.ensure_topic(tp_.topic, [this, started = std::weak_ptr(started_), record = std::move(record),
+                                   done = std::move(done)](ErrorCode code) {
+    if (started.expired()) return done(ErrorCode::broker_not_available);
+    if (code != ErrorCode::none) return done(code);
+    wire::RecordBatchBuilder batch;
+    add_state_record(batch, record, node_.runtime.wall_now());
+    partitions_.append(tp_, batch.build(), kStateWriteTimeout,
+                       [done](const Result<Offset>& written) { done(written ? Status() : Status(written.error())); });
+  });
+}
+
+void LocalStateLog::read(Offset offset, std::function<void(Result<Buffer>)> done) {
+  if (!leads()) return done(ErrorCode::not_leader_or_follower);
+  term_->partition().log().read({offset, offset + 1, 1, true},
+                                [offset, done = std::move(done)](const Result<log::ReadResult>& read) {
+                                  if (!read) return done(read.error());
+                                  Result<Buffer> value = ErrorCode::not_leader_or_follower;
+                                  service::each_record(read->batches, offset, [&](const wire::RecordView& r) {
+                                    if (r.offset == offset && r.value) value = Buffer::copy_of(*r.value);
+                                  });
+                                  done(std::move(value));
+                                });
+}
+
+void LocalStateLog::shrink() {
+  // The follower must have had everything: a deletion in flight would come before the copy of what it deletes.
+  if (!leads() || term_->shrinking || next_ < term_->log_end_offset()) return;
+  term_->shrinking = true;
+  follower_.write_state(term_->guard([this, from = term_->log_end_offset()](const Status& written) {
+    log::PartitionLog& log = term_->partition().log();
+    if (written && log.advance_log_start(from).ok()) follower_.on_shrunk();
+    term_->shrinking = false;
+    // The size includes old records in the newest segment. It is set after a failure, too, which is not retried at
+    // once.
+    term_->shrink_at = std::max(shrink_bytes_, 2 * log.size_bytes());
+  }));
+}
+
+}  // namespace weir::broker

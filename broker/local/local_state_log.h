@@ -1,0 +1,55 @@
+#pragma once
+#include <memory>
+#include <string>
+
+#include "base/service/node.h"
+#include "broker/local/partition_client.h"
+
+namespace weir::broker {
+
+/// A StateLog on this node. An elected node loads the log as a coordinator does (CoordinatorRuntime). Since clients may
+/// write to it, too, the leader then reads on like every other node: from its own replica, or else from the leader's.
+class LocalStateLog final : public service::StateLog {
+ public:
+  LocalStateLog(Services& node, service::Node& events, std::string topic, Follower& follower, uint64_t shrink_bytes);
+  ~LocalStateLog() override;
+
+  void start() override;
+  void stop() override;
+  void start_over() override;
+  void write(const std::vector<service::StateRecord>& records, Done done, wire::Compression compression) override;
+  void request(service::StateRecord record, Done done) override;
+  void read(Offset offset, std::function<void(Result<Buffer>)> done) override;
+  void shrink() override;
+  bool leads() const override;
+  Offset log_start_offset() const override;
+
+ private:
+  class Term;
+  void look();
+  void tick();
+  void reset();
+  void elect(replication::Partition& partition);
+  void resign();
+  void read_on();
+  void continue_at(Offset log_start);
+  void take(const Buffer& batches);
+
+  Services& node_;
+  service::Node& events_;
+  const TopicPartition tp_;
+  Follower& follower_;
+  const uint64_t shrink_bytes_;
+  PartitionClient partitions_;
+  std::shared_ptr<const bool> started_;  // null before start() and after stop()
+  Subscription metadata_;
+  Uuid topic_id_;                        // zero: there is no topic
+  std::shared_ptr<Term> term_;           // while this node is the leader
+  std::shared_ptr<const bool> reading_;  // the read in flight, which counts only while this is kept
+  Offset next_ = 0;                      // to replay
+  Offset known_ = 0;                     // the follower has had everything before it
+  MonoTime paused_until_;
+  io::Timer timer_{[this] { tick(); }};
+};
+
+}  // namespace weir::broker

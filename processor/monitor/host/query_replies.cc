@@ -1,0 +1,57 @@
+#include "processor/monitor/host/query_replies.h"
+
+#include "base/text/json_text.h"
+#include "base/text/url_text.h"
+
+namespace weir::processor::monitor {
+namespace {
+
+/// Our own requests, whose results have no envelope.
+bool is_own(std::string_view path) { return path.starts_with(promql::kShortQuery); }
+
+struct ErrorType {
+  int status;
+  const char* name;
+};
+
+ErrorType type_of(ErrorCode code) {
+  switch (code) {
+    case ErrorCode::invalid_argument:
+      return {400, "bad_data"};
+    case ErrorCode::resource_not_found:
+      return {404, "not_found"};
+    case ErrorCode::invalid_request:
+    case ErrorCode::limit_reached:
+    case ErrorCode::unsupported:
+      return {422, "execution"};
+    case ErrorCode::request_timed_out:
+      return {503, "timeout"};
+    default:
+      return error_is_retriable(code) ? ErrorType{503, "unavailable"} : ErrorType{500, "internal"};
+  }
+}
+
+}  // namespace
+
+Result<promql::ApiRequest> query_request(const service::Request& request) {
+  if (!request.body.empty() && !request.content_type.starts_with("application/x-www-form-urlencoded"))
+    return Error(ErrorCode::invalid_argument, "query",
+                 "the parameters must be sent as a form (application/x-www-form-urlencoded)");
+  const size_t prefix = is_own(request.path) ? 0 : std::string_view("/api/v1/").size();
+  return promql::ApiRequest{path_decode(request.path.substr(prefix)),
+                            query_parameters(request.body + "&" + request.query)};
+}
+
+service::Reply query_reply(std::string_view path, const Result<std::string>& data) {
+  const bool envelope = !is_own(path);
+  if (data) return {200, envelope ? R"({"status":"success","data":)" + *data + "}" : *data + "\n", "application/json"};
+  const Error& error = data.error();
+  const ErrorType type = type_of(error.code);
+  const std::string why = error.detail.empty() ? error.message() : error.detail;
+  if (!envelope) return service::error_reply(type.status, error_name(error.code), why);
+  return {type.status,
+          std::string(R"({"status":"error","errorType":")") + type.name + R"(","error":)" + json_text(why) + "}",
+          "application/json"};
+}
+
+}  // namespace weir::processor::monitor
