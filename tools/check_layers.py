@@ -73,7 +73,7 @@ MAY_USE = {
     "processor/host": f"{SERVICE} log {SQL} processor/aggregates processor/sql processor/state processor/job processor/sinks",
     "processor/monitor/series": "processor/expr processor/state",
     "processor/monitor/promql": MONITOR,
-    "processor/monitor/ingest": f"{MONITOR} processor/aggregates",
+    "processor/monitor/ingest": f"{MONITOR} processor/aggregates processor/monitor/alert",
     "processor/monitor/alert": f"{MONITOR} processor/monitor/notify",
     "processor/monitor/notify": f"{MONITOR} processor/functions processor/monitor/alert",
     "processor/monitor/host": f"{MONITOR} processor/job processor/host processor/monitor/*",

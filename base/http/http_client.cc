@@ -2,17 +2,19 @@
 
 #include <re2/re2.h>
 
-#include "base/http/http_post.h"
+#include "base/http/http_transfer.h"
 
 namespace weir {
 
 Result<HttpUrl> HttpUrl::parse(const std::string& text) {
-  static const RE2 kForm(R"((https?)://(?:\[([0-9a-fA-F:.]+)\]|([^:/?#@\s\[\]]+))(?::([0-9]{1,5}))?([/?][^#\s]*)?)");
+  static const RE2 kForm(
+      R"((https?)://(?:([^/?#\s]*)@)?(?:\[([0-9a-fA-F:.]+)\]|([^:/?#@\s\[\]]+))(?::([0-9]{1,5}))?([/?][^#\s]*)?)");
   HttpUrl u;
   std::string scheme, address, name;
-  if (!RE2::FullMatch(text, kForm, &scheme, &address, &name, &u.port, &u.target))
+  if (!RE2::FullMatch(text, kForm, &scheme, &u.user_info, &address, &name, &u.port, &u.target))
     return Error(ErrorCode::invalid_argument, "URL",
-                 "`" + text + "` does not have the form http://HOST/… or https://…");
+                 (text.find('@') == std::string::npos ? "`" + text + "`" : "it") +
+                     " does not have the form http://HOST/… or https://…");
   u.tls = scheme == "https";
   u.host = address.empty() ? name : address;
   if (u.port.empty()) u.port = u.tls ? "443" : "80";
@@ -25,18 +27,14 @@ std::string HttpUrl::authority() const {
   return port == (tls ? "443" : "80") ? name : name + ":" + port;
 }
 
-HttpClient::HttpClient(HttpUrl server) : server_(std::move(server)) {}
+HttpClient::HttpClient() = default;
 HttpClient::~HttpClient() = default;
 
-Result<HttpReply> HttpClient::post(const std::string& target, const Headers& headers, std::string body) {
+Result<HttpReply> HttpClient::send(HttpRequest request) {
   TRY_ASSIGN(const Libcurl* curl, Libcurl::get());
-  if (!post_) post_ = std::make_unique<HttpPost>(*curl);
-  HttpUrl url = server_;
-  url.target = target;
-  TRY(post_->prepare(url, headers, std::move(body), std::chrono::seconds(15)));
-  Result<HttpReply> reply = post_->outcome(post_->handle().perform());
-  if (!reply) return Error(reply.code(), "HTTP", server_.authority() + ": " + reply.error().detail);
-  return reply;
+  if (!transfer_) transfer_ = std::make_unique<HttpTransfer>(*curl);
+  TRY(transfer_->prepare(std::move(request)));
+  return transfer_->outcome(transfer_->handle().perform());
 }
 
 }  // namespace weir

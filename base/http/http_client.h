@@ -1,5 +1,7 @@
 #pragma once
+#include <chrono>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -10,37 +12,62 @@ namespace weir {
 
 struct HttpUrl {
   bool tls = false;
-  std::string host;    // an IPv6 address without brackets
-  std::string port;    // "443"
-  std::string target;  // "/path?query"
+  std::string host;       // an IPv6 address without brackets
+  std::string port;       // "443"
+  std::string target;     // "/path?query"
+  std::string user_info;  // "USER:PASSWORD" for basic authentication, as written; a secret
 
-  /// Errors: invalid_argument, unless `text` has the form http://HOST[:PORT][/…] or https://….
+  /// Errors: invalid_argument, unless `text` has the form http://[USER:PASSWORD@]HOST[:PORT][/…] or https://….
   static Result<HttpUrl> parse(const std::string& text);
   /// For the header Host.
   std::string authority() const;
 };
 
-struct HttpReply {
-  unsigned status = 0;
-  std::string body;  // its first 64 KiB
+/// How a server is reached. The names are those of Prometheus' `http_config`.
+struct HttpConfig {
+  /// A POST follows only 307 and 308: after another redirect it would be a GET, which succeeds and delivers nothing.
+  bool follow_redirects = true;
+  std::string proxy_url{}, no_proxy{};
+  bool proxy_from_environment = false;
+  std::string username{}, password{};
+  std::string ca_file{}, cert_file{}, key_file{}, server_name{};
+  bool insecure_skip_verify = false;
 };
 
-class HttpPost;
+using HttpHeaders = std::vector<std::pair<std::string, std::string>>;
 
-/// Sends requests to one server, one after the other, over one connection if the server keeps it. Calls block, for at
-/// most 15 s. Certificates are verified, and redirects are not followed.
+struct HttpRequest {
+  HttpUrl url;
+  HttpHeaders headers{};
+  std::optional<std::string> body{};  // with one it is a POST, without one a GET
+  std::chrono::milliseconds timeout = std::chrono::seconds(15);
+  size_t reply_bytes_max = size_t{64} << 10;  // after decompression
+  HttpConfig config{};
+};
+
+struct HttpReply {
+  unsigned status = 0;
+  std::string body;
+  bool cut = false;  // the body is longer than `reply_bytes_max`, and this is its beginning
+  std::string content_type{}, location{};
+  std::chrono::seconds retry_after{0};  // 0: the server named no time
+};
+
+class HttpTransfer;
+
+/// Sends requests one after the other, over one connection if the server keeps it. Calls block.
 class HttpClient {
  public:
-  using Headers = std::vector<std::pair<std::string, std::string>>;
-  explicit HttpClient(HttpUrl server);
+  HttpClient();
   ~HttpClient();
 
-  /// Errors: connection_failed; invalid_config if libcurl is missing or a header has a line break.
-  Result<HttpReply> post(const std::string& target, const Headers& headers, std::string body);
+  /// No error has the URL, which may be a secret. Errors: connection_failed for what may pass, such as a timeout or a
+  /// reply that breaks off; invalid_config for what lasts: an untrusted certificate, a loop of redirects, a line break
+  /// in a header, a missing libcurl.
+  Result<HttpReply> send(HttpRequest request);
 
  private:
-  const HttpUrl server_;
-  std::unique_ptr<HttpPost> post_;
+  std::unique_ptr<HttpTransfer> transfer_;
 };
 
 }  // namespace weir

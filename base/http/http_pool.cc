@@ -6,14 +6,14 @@
 #include <mutex>
 #include <thread>
 
-#include "base/http/http_post.h"
+#include "base/http/http_transfer.h"
 
 namespace weir {
 
 class HttpPool::Worker {
  public:
   struct Request {
-    std::unique_ptr<HttpPost> post;
+    std::unique_ptr<HttpTransfer> transfer;
     Done done;
   };
 
@@ -23,7 +23,7 @@ class HttpPool::Worker {
     stopped_ = true;
     curl_.multi_wakeup(multi_);
     thread_.join();
-    for (Request& request : open_) curl_.multi_remove_handle(multi_, request.post->handle().get());
+    for (Request& request : open_) curl_.multi_remove_handle(multi_, request.transfer->handle().get());
     curl_.multi_cleanup(multi_);
   }
 
@@ -51,14 +51,14 @@ class HttpPool::Worker {
 
   void start_added() {
     const std::lock_guard lock(mutex_);
-    for (Request& request : added_) curl_.multi_add_handle(multi_, request.post->handle().get());
+    for (Request& request : added_) curl_.multi_add_handle(multi_, request.transfer->handle().get());
     open_.splice(open_.end(), added_);
   }
 
   void finish(CURL* handle, CURLcode code) {
     curl_.multi_remove_handle(multi_, handle);
-    const auto request = std::ranges::find(open_, handle, [](Request& r) { return r.post->handle().get(); });
-    request->done(request->post->outcome(code));
+    const auto request = std::ranges::find(open_, handle, [](Request& r) { return r.transfer->handle().get(); });
+    request->done(request->transfer->outcome(code));
     open_.erase(request);
   }
 
@@ -74,15 +74,13 @@ class HttpPool::Worker {
 HttpPool::HttpPool() = default;
 HttpPool::~HttpPool() = default;
 
-void HttpPool::post(const HttpUrl& url, const HttpClient::Headers& headers, std::string body,
-                    std::chrono::milliseconds timeout, Done done) {
+void HttpPool::send(HttpRequest request, Done done) {
   const auto curl = Libcurl::get();
   if (!curl) return done(curl.error());
-  auto post = std::make_unique<HttpPost>(**curl);
-  if (const Status prepared = post->prepare(url, headers, std::move(body), timeout); !prepared)
-    return done(prepared.error());
+  auto transfer = std::make_unique<HttpTransfer>(**curl);
+  if (const Status prepared = transfer->prepare(std::move(request)); !prepared) return done(prepared.error());
   if (!worker_) worker_ = std::make_unique<Worker>(**curl);
-  worker_->add({std::move(post), std::move(done)});
+  worker_->add({std::move(transfer), std::move(done)});
 }
 
 }  // namespace weir

@@ -1,8 +1,6 @@
 #pragma once
-#include <chrono>
 #include <functional>
 #include <memory>
-#include <string>
 
 #include "base/http/http_client.h"
 
@@ -12,14 +10,13 @@ namespace weir {
 /// The thread starts with the first request. Requests that are open at the destruction are dropped without a call.
 class HttpPool {
  public:
-  using Done = std::function<void(const Result<HttpReply>&)>;
+  using Done = std::function<void(Result<HttpReply>)>;
   HttpPool();
   ~HttpPool();
 
   /// Always from the same thread. `done` is called on the pool's thread, or at once if nothing could be sent. Errors:
-  /// those of HttpClient::post.
-  void post(const HttpUrl& url, const HttpClient::Headers& headers, std::string body, std::chrono::milliseconds timeout,
-            Done done);
+  /// those of HttpClient::send.
+  void send(HttpRequest request, Done done);
 
  private:
   class Worker;

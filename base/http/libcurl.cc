@@ -2,9 +2,11 @@
 
 #include <dlfcn.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <optional>
 #include <system_error>
+#include <utility>
 
 namespace weir {
 namespace {
@@ -36,6 +38,12 @@ Result<const Libcurl*> Libcurl::get() {
 
 CurlHandle::CurlHandle(const Libcurl& curl) : curl_(curl), handle_(curl.easy_init()) {
   CHECK(handle_ != nullptr, "libcurl has no memory");
+  reset();
+}
+
+void CurlHandle::reset() {
+  curl_.easy_reset(handle_);
+  for (curl_slist* list : std::exchange(lists_, {})) curl_.slist_free_all(list);
   set(CURLOPT_PROXY, "");
   set(CURLOPT_NOSIGNAL, 1L);
   set(CURLOPT_ERRORBUFFER, details_.data());
@@ -46,21 +54,26 @@ CurlHandle::CurlHandle(const Libcurl& curl) : curl_(curl), handle_(curl.easy_ini
 
 CurlHandle::~CurlHandle() {
   curl_.easy_cleanup(handle_);
-  curl_.slist_free_all(list_);
+  for (curl_slist* list : lists_) curl_.slist_free_all(list);
 }
 
 void CurlHandle::set_list(CURLoption option, const std::vector<std::string>& items) {
   curl_slist* list = nullptr;
   for (const std::string& item : items) list = curl_.slist_append(list, item.c_str());
   set(option, list);
-  curl_.slist_free_all(list_);
-  list_ = list;
+  lists_.push_back(list);
 }
 
 long CurlHandle::status() const {
   long status = 0;
   curl_.easy_getinfo(handle_, CURLINFO_RESPONSE_CODE, &status);
   return status;
+}
+
+std::chrono::seconds CurlHandle::retry_after() const {
+  curl_off_t seconds = 0;
+  curl_.easy_getinfo(handle_, CURLINFO_RETRY_AFTER, &seconds);
+  return std::chrono::seconds(std::clamp<curl_off_t>(seconds, 0, INT32_MAX));
 }
 
 std::string CurlHandle::explain(CURLcode code) const {

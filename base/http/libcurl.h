@@ -3,6 +3,7 @@
 #include <curl/curl.h>
 
 #include <array>
+#include <chrono>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,7 @@ namespace weir {
   X(global_init)                  \
   X(easy_init)                    \
   X(easy_cleanup)                 \
+  X(easy_reset)                   \
   X(easy_setopt)                  \
   X(easy_perform)                 \
   X(easy_getinfo)                 \
@@ -54,18 +56,22 @@ class CurlHandle {
   void set(CURLoption option, T value) {
     curl_.easy_setopt(handle_, option, value);
   }
-  /// Sets the option that takes a list. The handle keeps one list at a time.
+  /// Forgets all options but those above. Connections stay open.
+  void reset();
+  /// Sets an option that takes a list, which the handle keeps until reset().
   void set_list(CURLoption option, const std::vector<std::string>& items);
   CURLcode perform() { return curl_.easy_perform(handle_); }
   /// The server's last status code; 0 if it has sent none.
   long status() const;
+  /// What its Retry-After header asked for; 0 without one.
+  std::chrono::seconds retry_after() const;
   /// Why the last transfer ended with `code`.
   std::string explain(CURLcode code) const;
 
  private:
   const Libcurl& curl_;
   CURL* const handle_;
-  curl_slist* list_ = nullptr;
+  std::vector<curl_slist*> lists_;
   std::array<char, CURL_ERROR_SIZE> details_{};
 };
 

@@ -16,8 +16,8 @@ Status judge_reply(const Result<HttpReply>& reply, const HttpUrl& server) {
                "HTTP", fmt::format("{} answered {}: {}", server.authority(), status, reply->body.substr(0, 200)));
 }
 
-HttpClient::Headers post_headers(const char* content_type, const std::string& authorization) {
-  HttpClient::Headers out{{"Content-Type", content_type}};
+HttpHeaders post_headers(const char* content_type, const std::string& authorization) {
+  HttpHeaders out{{"Content-Type", content_type}};
   if (!authorization.empty()) out.emplace_back("Authorization", authorization);
   return out;
 }

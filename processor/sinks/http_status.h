@@ -9,6 +9,6 @@ namespace weir::processor {
 /// if it refuses the contents; invalid_config for other answers, such as 401 and 404, which every request would get.
 Status judge_reply(const Result<HttpReply>& reply, const HttpUrl& server);
 /// `authorization` may be empty.
-HttpClient::Headers post_headers(const char* content_type, const std::string& authorization);
+HttpHeaders post_headers(const char* content_type, const std::string& authorization);
 
 }  // namespace weir::processor

@@ -14,8 +14,7 @@ class HttpTarget final : public Target {
       : url_(url),
         table_(table.name),
         events_(table.outside->option("format") == "cloudevents"),
-        authorization_(token.empty() ? "" : "Bearer " + token),
-        client_(std::move(url)) {}
+        authorization_(token.empty() ? "" : "Bearer " + token) {}
 
   Result<LastRows> take_over(const TargetWriter& writer) override {
     output_ = writer.output;
@@ -27,7 +26,7 @@ class HttpTarget final : public Target {
     for (const OutputRow& r : rows) body.append(body.empty() ? "[" : ",").append(events_ ? event(r) : r.value);
     auto headers = post_headers(events_ ? "application/cloudevents-batch+json" : "application/json", authorization_);
     headers.emplace_back("Idempotency-Key", id(rows.front()) + "-" + std::to_string(rows.back().sequence));
-    return judge_reply(client_.post(url_.target, headers, body + "]"), url_);
+    return judge_reply(client_.send({url_, headers, body + "]"}), url_);
   }
 
  private:

@@ -32,8 +32,7 @@ class InfluxTarget final : public Target {
         headers_(post_headers("text/plain; charset=utf-8", token.empty() ? "" : "Token " + token)),
         measurement_(escaped(
             table.outside->option("measurement").empty() ? table.name : table.outside->option("measurement"), ", ")),
-        points_(table),
-        client_(std::move(server)) {}
+        points_(table) {}
 
   Result<LastRows> take_over(const TargetWriter& /*writer*/) override { return LastRows(); }
 
@@ -43,7 +42,12 @@ class InfluxTarget final : public Target {
       TRY_ASSIGN(const std::string line, point(r));
       lines += line;
     }
-    return lines.empty() ? Status() : judge_reply(client_.post(target_, headers_, std::move(lines)), server_);
+    return lines.empty()
+               ? Status()
+               : judge_reply(client_.send({{server_.tls, server_.host, server_.port, target_, server_.user_info},
+                                           headers_,
+                                           std::move(lines)}),
+                             server_);
   }
 
  private:
@@ -63,7 +67,7 @@ class InfluxTarget final : public Target {
 
   const HttpUrl server_;
   const std::string target_;
-  const HttpClient::Headers headers_;
+  const HttpHeaders headers_;
   const std::string measurement_;
   const RowPoints points_;
   HttpClient client_;

@@ -19,8 +19,7 @@ class PrometheusTarget final : public Target {
       : url_(url),
         name_(table.name),
         headers_(post_headers("application/x-protobuf", token.empty() ? "" : "Bearer " + token)),
-        points_(table),
-        client_(std::move(url)) {
+        points_(table) {
     headers_.emplace_back("Content-Encoding", "snappy");
     headers_.emplace_back("X-Prometheus-Remote-Write-Version", "0.1.0");
   }
@@ -36,7 +35,7 @@ class PrometheusTarget final : public Target {
     if (request.text().empty()) return {};
     std::string body;
     snappy::Compress(request.text().data(), request.text().size(), &body);
-    return judge_reply(client_.post(url_.target, headers_, std::move(body)), url_);
+    return judge_reply(client_.send({url_, headers_, std::move(body)}), url_);
   }
 
  private:
@@ -55,7 +54,7 @@ class PrometheusTarget final : public Target {
 
   const HttpUrl url_;
   const std::string name_;
-  HttpClient::Headers headers_;
+  HttpHeaders headers_;
   const RowPoints points_;
   HttpClient client_;
 };

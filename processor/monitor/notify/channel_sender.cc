@@ -152,7 +152,7 @@ class ChannelSender::Delivery : public std::enable_shared_from_this<Delivery> {
   void attempt_http(ChannelRequest request) {
     const auto url = HttpUrl::parse(request.url);
     if (!url) return finish("its URL does not have the form http://HOST/… or https://HOST/…");
-    core_.http.post(*url, request.headers, std::move(request.body), kAttemptTimeout,
+    core_.http.send({*url, request.headers, std::move(request.body), kAttemptTimeout},
                     [self = shared_from_this()](const Result<HttpReply>& reply) { self->conclude(judge(reply)); });
   }
 

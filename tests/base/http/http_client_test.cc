@@ -57,13 +57,16 @@ std::string response_with(const std::string& status, const std::string& body) {
 
 TEST(HttpClient, SendsTheRequestAsGivenAndReconnects) {
   OneShotServer server;
-  HttpClient client(server.url());
+  HttpClient client;
+  HttpUrl url = server.url();
+  url.target = "/a/../b?c=%20";
   for (const std::string& body : {std::string("END"), std::string(2 << 20, 'x') + "END"}) {
-    auto seen = server.answer(response_with("429 Slow down", "later"));
-    const auto reply = client.post("/a/../b?c=%20", {{"Authorization", "Bearer t\r"}, {"X-Empty", ""}}, body);
+    auto seen = server.answer(response_with("429 Slow down\r\nRetry-After: 30", "later"));
+    const auto reply = client.send({url, {{"Authorization", "Bearer t\r"}, {"X-Empty", ""}}, body});
     ASSERT_TRUE(reply.ok()) << reply.error().message();
     EXPECT_EQ(reply->status, 429u);
     EXPECT_EQ(reply->body, "later");
+    EXPECT_EQ(reply->retry_after.count(), 30);
     const std::string request = seen.get(), head = request.substr(0, request.size() - body.size());
     EXPECT_THAT(head, StartsWith("POST /a/../b?c=%20 HTTP/1.1\r\n"));
     EXPECT_THAT(head, HasSubstr("\r\nAuthorization: Bearer t\r\nX-Empty:\r\n"));
@@ -75,29 +78,47 @@ TEST(HttpClient, SendsTheRequestAsGivenAndReconnects) {
 TEST(HttpClient, ALongReplyIsCutAndStillCounts) {
   OneShotServer server;
   auto seen = server.answer(response_with("200 OK", std::string(100'000, 'y')));
-  const auto reply = HttpClient(server.url()).post("/", {}, "END");
+  const auto reply = HttpClient().send({server.url(), {}, "END"});
   ASSERT_TRUE(reply.ok()) << reply.error().message();
   EXPECT_EQ(reply->status, 200u);
   EXPECT_EQ(reply->body.size(), 65'536u);
+  EXPECT_TRUE(reply->cut);
 }
 
-TEST(HttpClient, FollowsNoRedirect) {
-  OneShotServer server;
-  auto seen = server.answer(response_with("307 Elsewhere\r\nLocation: /other", ""));
-  const auto reply = HttpClient(server.url()).post("/", {}, "END");
+TEST(HttpClient, FollowsOnlyRedirectsThatKeepTheBody) {
+  OneShotServer first, second;
+  const std::string location = "\r\nLocation: http://" + second.url().authority() + "/other";
+  auto seen = first.answer(response_with("302 Found" + location, ""));
+  auto reply = HttpClient().send({first.url(), {}, "END"});
   ASSERT_TRUE(reply.ok()) << reply.error().message();
-  EXPECT_EQ(reply->status, 307u);
+  EXPECT_EQ(reply->status, 302u);
+  EXPECT_TRUE(reply->location.ends_with("/other"));
+
+  seen = first.answer("HTTP/1.1 100 Continue\r\n\r\n" + response_with("308 Moved" + location, ""));
+  auto forwarded = second.answer(response_with("200 OK\r\ncontent-type: text/plain", ""));
+  reply = HttpClient().send({first.url(), {}, "END"});
+  ASSERT_TRUE(reply.ok()) << reply.error().message();
+  EXPECT_EQ(reply->status, 200u);
+  EXPECT_EQ(reply->content_type, "text/plain");
+  EXPECT_THAT(forwarded.get(), StartsWith("POST /other "));
+}
+
+TEST(HttpClient, LogsInWithTheUserOfTheUrl) {
+  OneShotServer server;
+  auto seen = server.answer(response_with("200 OK", ""));
+  ASSERT_TRUE(HttpClient().send({*HttpUrl::parse("http://a:b%40@" + server.url().authority()), {}, "END"}).ok());
+  EXPECT_THAT(seen.get(), HasSubstr("Authorization: Basic YTpiQA=="));
 }
 
 TEST(HttpClient, AReplyThatBreaksOffIsAFailedConnection) {
   OneShotServer server;
   auto seen = server.answer("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf");
-  EXPECT_EQ(HttpClient(server.url()).post("/", {}, "END").code(), ErrorCode::connection_failed);
+  EXPECT_EQ(HttpClient().send({server.url(), {}, "END"}).code(), ErrorCode::connection_failed);
 }
 
 TEST(HttpClient, RefusesALineBreakInsideAHeader) {
   OneShotServer server;
-  EXPECT_EQ(HttpClient(server.url()).post("/", {{"A", "b\r\nC: d"}}, "END").code(), ErrorCode::invalid_config);
+  EXPECT_EQ(HttpClient().send({server.url(), {{"A", "b\r\nC: d"}}, "END"}).code(), ErrorCode::invalid_config);
 }
 
 TEST(HttpPool, ASilentServerDelaysNoOther) {
@@ -105,9 +126,9 @@ TEST(HttpPool, ASilentServerDelaysNoOther) {
   std::promise<unsigned> status;
   HttpPool pool;
   for (int i = 0; i < 20; ++i)
-    pool.post(silent.url(), {}, "END", std::chrono::hours(1), [](const auto&) { ADD_FAILURE() << "no reply came"; });
+    pool.send({silent.url(), {}, "END", std::chrono::hours(1)}, [](const auto&) { ADD_FAILURE() << "no reply came"; });
   auto seen = quick.answer(response_with("202 Accepted", ""));
-  pool.post(quick.url(), {}, "END", std::chrono::hours(1),
+  pool.send({quick.url(), {}, "END", std::chrono::hours(1)},
             [&](const Result<HttpReply>& reply) { status.set_value(reply ? reply->status : 0); });
   EXPECT_EQ(status.get_future().get(), 202u);
 }
@@ -117,7 +138,7 @@ TEST(HttpPool, GivesUpAtTheTimeoutWithoutNamingTheUrl) {
   std::promise<Result<HttpReply>> outcome;
   auto future = outcome.get_future();
   HttpPool pool;
-  pool.post(silent.url(), {}, "END", std::chrono::milliseconds(20), [&](const auto& r) { outcome.set_value(r); });
+  pool.send({silent.url(), {}, "END", std::chrono::milliseconds(20)}, [&](const auto& r) { outcome.set_value(r); });
   const auto reply = future.get();
   ASSERT_EQ(reply.code(), ErrorCode::connection_failed);
   EXPECT_THAT(reply.error().detail, Not(HasSubstr("127.0.0.1")));

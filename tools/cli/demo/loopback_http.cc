@@ -10,6 +10,8 @@
 #include <cstdlib>
 #include <cstring>
 
+#include "base/http/http_client.h"
+
 namespace weir::cli::demo {
 namespace {
 
@@ -60,19 +62,10 @@ std::optional<HttpMessage> read_message(int fd) {
 }  // namespace
 
 std::optional<std::string> http_get(int port, const std::string& path) {
-  const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (fd < 0) return std::nullopt;
-  const timeval limit{.tv_sec = kMessageTimeMax.count(), .tv_usec = 0};  // also limits connect()
-  ::setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
-  const sockaddr_in address = loopback_address(port);
-  std::optional<HttpMessage> response;
-  if (::connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 &&
-      send_text(
-          fd, "GET " + path + " HTTP/1.1\r\nHost: 127.0.0.1:" + std::to_string(port) + "\r\nConnection: close\r\n\r\n"))
-    response = read_message(fd);
-  ::close(fd);
-  if (!response || !response->head.starts_with("HTTP/1.1 200")) return std::nullopt;
-  return std::move(response->body);
+  auto reply = HttpClient().send({.url = {false, "127.0.0.1", std::to_string(port), path},
+                                  .timeout = kMessageTimeMax,
+                                  .reply_bytes_max = kMessageBytesMax});
+  return reply && reply->status == 200 && !reply->cut ? std::optional(std::move(reply->body)) : std::nullopt;
 }
 
 Webhook::Webhook(int port) : fd_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)) {

@@ -1,0 +1,135 @@
+#include "base/http/http_transfer.h"
+
+#include <re2/re2.h>
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include "base/text/url_text.h"
+#include "base/util/version.h"
+
+namespace weir {
+namespace {
+
+constexpr long kConnectTimeoutMs = 10'000, kRedirectsMax = 10;
+
+const char* unless_empty(const std::string& text) { return text.empty() ? nullptr : text.c_str(); }
+
+bool is_lasting(CURLcode code) {
+  return code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE || code == CURLE_SSL_CERTPROBLEM ||
+         code == CURLE_TOO_MANY_REDIRECTS || code == CURLE_URL_MALFORMAT;
+}
+
+}  // namespace
+
+HttpTransfer::HttpTransfer(const Libcurl& curl) : handle_(curl) {}
+
+void HttpTransfer::configure(const HttpConfig& config) {
+  handle_.reset();
+  handle_.set(CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
+  handle_.set(CURLOPT_PATH_AS_IS, 1L);
+  handle_.set(CURLOPT_CONNECTTIMEOUT_MS, kConnectTimeoutMs);
+  handle_.set(CURLOPT_USERAGENT, ("Weir/" + std::string(kVersion)).c_str());
+  handle_.set(CURLOPT_WRITEFUNCTION, on_bytes);
+  handle_.set(CURLOPT_WRITEDATA, this);
+  handle_.set(CURLOPT_HEADERFUNCTION, on_header);
+  handle_.set(CURLOPT_HEADERDATA, this);
+  handle_.set(CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
+  handle_.set(CURLOPT_FOLLOWLOCATION, config.follow_redirects ? 1L : 0L);
+  handle_.set(CURLOPT_MAXREDIRS, kRedirectsMax);
+  // CURLOPT_REDIR_PROTOCOLS by its number: newer headers deprecate the name, and older libraries lack its successor.
+  handle_.set(static_cast<CURLoption>(182), static_cast<long>(CURLPROTO_HTTP | CURLPROTO_HTTPS));
+  handle_.set(CURLOPT_PROXY, config.proxy_from_environment ? nullptr : config.proxy_url.c_str());
+  handle_.set(CURLOPT_NOPROXY, config.proxy_from_environment ? nullptr : config.no_proxy.c_str());
+  if (!config.ca_file.empty()) {
+    handle_.set(CURLOPT_CAINFO, config.ca_file.c_str());
+    handle_.set(CURLOPT_CAPATH, nullptr);
+  }
+  handle_.set(CURLOPT_SSLCERT, unless_empty(config.cert_file));
+  handle_.set(CURLOPT_SSLKEY, unless_empty(config.key_file));
+  handle_.set(CURLOPT_SSL_VERIFYPEER, config.insecure_skip_verify ? 0L : 1L);
+  handle_.set(CURLOPT_SSL_VERIFYHOST, config.insecure_skip_verify ? 0L : 2L);
+  if (config.username.empty() && config.password.empty()) return;
+  handle_.set(CURLOPT_USERNAME, config.username.c_str());
+  handle_.set(CURLOPT_PASSWORD, config.password.c_str());
+}
+
+Status HttpTransfer::prepare(HttpRequest request) {
+  std::vector<std::string> lines{"Expect:"};  // or a large body waits a second for the server's consent
+  for (const auto& [name, value] : request.headers) {
+    // A token from a file that was saved on Windows ends in CR.
+    const std::string trimmed = value.substr(0, value.find_last_not_of(" \t\r\n") + 1);
+    std::string& line = lines.emplace_back(name);
+    line.append(trimmed.empty() ? ";" : ": ").append(trimmed);  // to libcurl, "Name:" means no such header
+    if (line.find_first_of(std::string_view("\r\n\0", 3)) != std::string::npos) {
+      return Error(ErrorCode::invalid_config, "HTTP",
+                   "a header has a line break or a NUL in it: check the token, password or header that was set");
+    }
+  }
+  request_ = std::move(request);
+  reply_ = {};
+  ended_here_ = false;
+  HttpUrl& url = request_.url;
+  HttpConfig& config = request_.config;
+  if (!url.user_info.empty()) {
+    const size_t colon = std::min(url.user_info.find(':'), url.user_info.size());
+    config.username = path_decode(url.user_info.substr(0, colon));
+    config.password = path_decode(url.user_info.substr(std::min(colon + 1, url.user_info.size())));
+  }
+  configure(config);
+  HttpUrl named = url;
+  if (url.tls && !config.server_name.empty()) {
+    named.host = config.server_name;
+    const std::string address = url.host.find(':') == std::string::npos ? url.host : "[" + url.host + "]";
+    handle_.set_list(CURLOPT_CONNECT_TO, {named.host + ":" + url.port + ":" + address + ":" + url.port});
+    lines.push_back("Host: " + url.authority());
+  }
+  handle_.set(CURLOPT_URL, ((url.tls ? "https://" : "http://") + named.authority() + url.target).c_str());
+  handle_.set_list(CURLOPT_HTTPHEADER, lines);
+  handle_.set(CURLOPT_TIMEOUT_MS, static_cast<long>(request_.timeout.count()));
+  if (!request_.body) {
+    handle_.set(CURLOPT_ACCEPT_ENCODING, "gzip");
+    return {};
+  }
+  handle_.set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request_.body->size()));
+  handle_.set(CURLOPT_POSTFIELDS, request_.body->data());
+  return {};
+}
+
+Result<HttpReply> HttpTransfer::outcome(CURLcode code) {
+  request_.body.reset();
+  if (code == CURLE_OK || ended_here_) {
+    reply_.status = static_cast<unsigned>(handle_.status());
+    reply_.retry_after = handle_.retry_after();
+    return std::exchange(reply_, {});
+  }
+  std::string why = handle_.explain(code);
+  const std::string& host = request_.url.host;
+  if (const size_t at = why.find(host); at != std::string::npos) why.replace(at, host.size(), "its host");
+  return Error(is_lasting(code) ? ErrorCode::invalid_config : ErrorCode::connection_failed, "HTTP", why);
+}
+
+/// In both callbacks, taking fewer bytes than were offered ends the transfer.
+size_t HttpTransfer::on_bytes(char* data, size_t size, size_t count, void* self) {
+  auto& transfer = *static_cast<HttpTransfer*>(self);
+  const size_t taken = std::min(size * count, transfer.request_.reply_bytes_max - transfer.reply_.body.size());
+  transfer.reply_.body.append(data, taken);
+  transfer.ended_here_ = transfer.reply_.cut = taken < size * count;
+  return taken;
+}
+
+size_t HttpTransfer::on_header(char* data, size_t size, size_t count, void* self) {
+  auto& transfer = *static_cast<HttpTransfer*>(self);
+  static const RE2 kField(R"((?i)(?:content-type:\s*(.*?)|location:\s*(.*?))\s*)");
+  const std::string line(data, size * count);
+  if (line.starts_with("HTTP/")) transfer.reply_ = {};
+  if (std::string type, location; RE2::FullMatch(line, kField, &type, &location))
+    (type.empty() ? transfer.reply_.location : transfer.reply_.content_type) = type + location;
+  const long status = transfer.handle_.status();
+  const bool last = line == "\r\n" || line == "\n";
+  transfer.ended_here_ = last && transfer.request_.body && status / 100 == 3 && status != 307 && status != 308;
+  return transfer.ended_here_ ? 0 : line.size();
+}
+
+}  // namespace weir

@@ -1,0 +1,55 @@
+#include "processor/monitor/alert/http_fields.h"
+
+namespace weir::processor::alert {
+
+HttpFields read_http_fields(YamlFields& fields, Mistake& mistake) {
+  HttpFields out;
+  HttpConfig& config = out.config;
+  config.follow_redirects = fields.flag("follow_redirects", true);
+  fields.flag("enable_http2", true);  // it only allows HTTP/2
+  config.proxy_url = fields.text("proxy_url");
+  config.no_proxy = fields.text("no_proxy");
+  config.proxy_from_environment = fields.flag("proxy_from_environment", false);
+  if (config.proxy_from_environment && !(config.proxy_url + config.no_proxy).empty())
+    fields.mistake("proxy_from_environment", "`proxy_from_environment` excludes `proxy_url` and `no_proxy`");
+  out.credentials = fields.text("bearer_token");
+  out.credentials_file = fields.text("bearer_token_file");
+  int logins = 0;
+  for (const char* name : {"bearer_token", "bearer_token_file", "authorization", "basic_auth"})
+    if (fields.has(name) && ++logins > 1)
+      fields.mistake(name, "use only one of `basic_auth`, `authorization`, `bearer_token` and `bearer_token_file`");
+  if (fields.has("authorization")) {
+    YamlFields login(fields.node("authorization"), "`authorization`", mistake);
+    out.scheme = login.text("type", "Bearer");
+    out.credentials = login.text("credentials");
+    out.credentials_file = login.text("credentials_file");
+    if (login.has("credentials") == login.has("credentials_file"))
+      login.mistake("credentials", "`authorization` needs either `credentials` or `credentials_file`");
+    login.done();
+  }
+  if (fields.has("basic_auth")) {
+    YamlFields login(fields.node("basic_auth"), "`basic_auth`", mistake);
+    login.require("username");
+    config.username = login.text("username");
+    config.password = login.text("password");
+    out.password_file = login.text("password_file");
+    if (login.has("password") && login.has("password_file"))
+      login.mistake("password", "use either `password` or `password_file`");
+    login.done();
+  }
+  if (fields.has("tls_config")) {
+    YamlFields tls(fields.node("tls_config"), "`tls_config`", mistake);
+    config.ca_file = tls.text("ca_file");
+    config.cert_file = tls.text("cert_file");
+    config.key_file = tls.text("key_file");
+    config.server_name = tls.text("server_name");
+    config.insecure_skip_verify = tls.flag("insecure_skip_verify", false);
+    if (config.cert_file.empty() != config.key_file.empty())
+      tls.mistake("cert_file", "`cert_file` and `key_file` belong together: set both");
+    tls.done();
+  }
+  if (fields.has("oauth2")) fields.mistake("oauth2", "`oauth2` is not supported: use `authorization` with a token");
+  return out;
+}
+
+}  // namespace weir::processor::alert
