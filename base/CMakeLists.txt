@@ -1,6 +1,7 @@
 find_library(WEIR_ISAL isal REQUIRED)
 find_library(WEIR_XXHASH xxhash REQUIRED)
-weir_library(weir_util DIRS util text DEPS ${WEIR_ISAL} ${WEIR_XXHASH})
+find_library(WEIR_CCTZ cctz REQUIRED)
+weir_library(weir_util DIRS util text DEPS ${WEIR_CCTZ} ${WEIR_ISAL} ${WEIR_XXHASH})
 configure_file(util/version.cc.in version.cc @ONLY)
 target_sources(weir_util PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/version.cc)
 weir_library(weir_io DIRS io DEPS weir_util)

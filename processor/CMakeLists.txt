@@ -1,15 +1,16 @@
 find_library(WEIR_SIMDJSON simdjson REQUIRED)
-find_library(WEIR_CCTZ cctz REQUIRED)
+find_library(WEIR_ROARING roaring REQUIRED)
 find_library(WEIR_RE2 re2 REQUIRED)
 find_library(WEIR_CRYPTO crypto REQUIRED)
 find_library(WEIR_ROCKSDB rocksdb REQUIRED)
-weir_library(weir_processor COLD sql plan DIRS expr aggregates functions formats formats/json formats/csv formats/avro formats/raw ops state job DEPS weir_service ${WEIR_SIMDJSON} ${WEIR_XXHASH} ${WEIR_CCTZ} ${WEIR_RE2} ${WEIR_CRYPTO} ${WEIR_ROCKSDB})
+weir_library(weir_processor COLD sql plan DIRS expr aggregates functions formats formats/json formats/csv formats/avro formats/raw ops state job DEPS weir_service ${WEIR_SIMDJSON} ${WEIR_XXHASH} ${WEIR_ROARING} ${WEIR_RE2} ${WEIR_CRYPTO} ${WEIR_ROCKSDB})
 # Systems that jobs write to.
 find_library(WEIR_HIREDIS hiredis REQUIRED)
 find_path(WEIR_LIBPQ_INCLUDE libpq-fe.h PATH_SUFFIXES postgresql REQUIRED)  # the library itself is loaded when a job needs it
 weir_library(weir_sinks DIRS sinks DEPS weir_series weir_http ${WEIR_HIREDIS} dl)
 target_include_directories(weir_sinks SYSTEM PRIVATE ${WEIR_LIBPQ_INCLUDE})
 weir_library(weir_jobs DIRS host DEPS weir_sinks)
+find_path(WEIR_PROTOZERO_INCLUDE protozero/pbf_reader.hpp REQUIRED)
 weir_library(weir_series DIRS monitor/series monitor/promql DEPS weir_processor)
 find_library(WEIR_YAML yaml-cpp REQUIRED)
 weir_library(weir_monitor DIRS monitor/ingest monitor/host COLD monitor/alert monitor/notify DEPS weir_series weir_jobs weir_http ${WEIR_YAML})

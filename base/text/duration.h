@@ -6,10 +6,14 @@
 
 namespace weir {
 
-/// A duration as Prometheus writes it ("1h30m", "500ms", "0"), in milliseconds. nullopt for anything else, and for more
-/// than 292 years.
-std::optional<int64_t> parse_prometheus_duration(std::string_view text);
-/// The shortest such text. Precondition: `ms` is not negative.
+enum class DurationStyle : uint8_t {
+  prometheus,  // "1h30m", "500ms", "0"; at most 292 years
+  command,     // the same, or a number of seconds
+  flink,       // "10 s", "1 Minute", or a number of milliseconds
+};
+/// In milliseconds; nullopt for anything else.
+std::optional<int64_t> parse_duration(std::string_view text, DurationStyle style = DurationStyle::prometheus);
+/// The shortest text in Prometheus' style. Precondition: `ms` is not negative.
 std::string duration_text(int64_t ms);
 
 }  // namespace weir

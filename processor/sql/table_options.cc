@@ -5,6 +5,7 @@
 
 #include <re2/re2.h>
 
+#include "base/text/duration.h"
 #include "processor/expr/text.h"
 #include "processor/formats/avro/avro_format.h"
 #include "processor/formats/raw/raw_format.h"
@@ -542,18 +543,7 @@ std::optional<int64_t> scaled(std::optional<int64_t> v, int64_t unit) {
 
 }  // namespace
 
-std::optional<int64_t> parse_duration_ms(std::string_view text) {
-  std::string u;
-  auto v = number_with_unit(text, u);
-  int64_t unit = u.empty() || u == "ms" || u == "milli" || u == "millis" || u == "millisecond" || u == "milliseconds"
-                     ? 1
-                 : u == "s" || u == "sec" || u == "secs" || u == "second" || u == "seconds" ? 1000
-                 : u == "m" || u == "min" || u == "minute" || u == "minutes"                ? 60'000
-                 : u == "h" || u == "hour" || u == "hours"                                  ? 3'600'000
-                 : u == "d" || u == "day" || u == "days"                                    ? 86'400'000
-                                                                                            : 0;
-  return scaled(v, unit);
-}
+std::optional<int64_t> parse_duration_ms(std::string_view text) { return parse_duration(text, DurationStyle::flink); }
 
 std::optional<int64_t> parse_memory_bytes(std::string_view text) {
   std::string u;

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "base/text/saved_text.h"
+#include "base/text/time_text.h"
 #include "processor/monitor/alert/json_fields.h"
 #include "processor/monitor/host/backtest.h"
 #include "processor/monitor/host/promql_expressions.h"

@@ -11,6 +11,8 @@
 
 #include <fmt/format.h>
 
+#include "base/text/duration.h"
+#include "base/text/time_text.h"
 #include "tools/cli/next_command.h"
 #include "tools/cluster/local_cluster.h"
 
@@ -167,51 +169,8 @@ std::string format_time(int64_t wall_ms) {
   int64_t seconds = wall_ms / 1000, ms = wall_ms % 1000;
   if (ms < 0) ms += 1000, --seconds;
   auto t = static_cast<time_t>(seconds);
-  tm parts{};
-  if (!::gmtime_r(&t, &parts)) return std::to_string(wall_ms);
-  return fmt::format("{:04}-{:02}-{:02} {:02}:{:02}:{:02}.{:03}", parts.tm_year + 1900, parts.tm_mon + 1, parts.tm_mday,
-                     parts.tm_hour, parts.tm_min, parts.tm_sec, ms);
-}
-
-Result<int64_t> parse_duration_ms(const std::string& text) {
-  int64_t n = 0;
-  const char* end = text.data() + text.size();
-  auto [rest, code] = std::from_chars(text.data(), end, n);
-  std::string_view unit(rest, static_cast<size_t>(end - rest));
-  int64_t factor = unit.empty() || unit == "s" ? 1000
-                   : unit == "ms"              ? 1
-                   : unit == "m"               ? 60'000
-                   : unit == "h"               ? 3'600'000
-                   : unit == "d"               ? 86'400'000
-                                               : 0;
-  if (code != std::errc() || factor == 0 || n < 0 || n > INT64_MAX / factor)
-    return usage(fmt::format("`{}` is not a duration; expected 250ms, 90s, 5m, 2h or 7d", text));
-  return n * factor;
-}
-
-Result<int64_t> parse_time_ms(const std::string& text) {
-  int64_t ms = 0;
-  auto [rest, code] = std::from_chars(text.data(), text.data() + text.size(), ms);
-  if (code == std::errc() && rest == text.data() + text.size()) return ms;
-  tm parts{};
-  const char* p = ::strptime(text.c_str(), "%Y-%m-%d", &parts);
-  if (p && (*p == 'T' || *p == ' ')) {
-    const char* at = p + 1;
-    p = ::strptime(at, "%H:%M:%S", &parts);
-    if (!p) p = ::strptime(at, "%H:%M", &parts);
-  }
-  int64_t fraction = 0;
-  if (p && *p == '.') {
-    int digits = 0;
-    for (++p; *p >= '0' && *p <= '9'; ++p) {
-      if (digits++ < 3) fraction = fraction * 10 + (*p - '0');
-    }
-    for (; digits < 3; ++digits) fraction *= 10;
-  }
-  if (p && *p == 'Z') ++p;
-  if (!p || *p != '\0')
-    return usage(fmt::format("`{}` is not a time; expected milliseconds since 1970 or 2026-01-31T12:00:00Z", text));
-  return static_cast<int64_t>(::timegm(&parts)) * 1000 + fraction;
+  if (const auto time = parse_time(text)) return *time;
+  return usage(fmt::format("`{}` is not a time; expected milliseconds since 1970 or 2026-01-31T12:00:00Z", text));
 }
 
 std::string grouped(int64_t n) {

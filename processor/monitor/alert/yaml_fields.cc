@@ -94,7 +94,7 @@ bool YamlFields::flag(const char* name, bool otherwise) {
 int64_t YamlFields::duration_ms(const char* name, int64_t otherwise) {
   if (!has(name)) return otherwise;
   const std::string v = text(name);
-  if (auto ms = parse_prometheus_duration(v)) return *ms;
+  if (auto ms = parse_duration(v)) return *ms;
   mistake(name, fmt::format("`{}: {}` is not a duration: write for example 30s, 5m or 1h30m", name, v));
   return otherwise;
 }

@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include "base/text/json_text.h"
+#include "base/text/time_text.h"
 #include "processor/expr/time_parser.h"
 #include "processor/expr/time_zone.h"
 #include "processor/monitor/alert/bands.h"
@@ -242,12 +243,8 @@ std::string text_of(const dom::element& e, const char* name) {
 Result<int64_t> time_of(const dom::element& e, const char* name) {
   const std::string text = text_of(e, name);
   if (text.empty() || text.starts_with("0001-")) return 0;
-  static const RE2 kForm("([-0-9]+T[0-9:.]+)(Z|[-+][0-9]{2}:[0-9]{2})");
-  std::string local, zone;
-  const auto ms = RE2::FullMatch(text, kForm, &local, &zone) ? parse_timestamp(local, TimeLayout::iso) : std::nullopt;
-  const auto clock = ms ? TimeZone::compile(zone) : nullptr;
-  if (!clock) return Error(ErrorCode::invalid_argument, "alert", fmt::format("`{}: {}` is not a time", name, text));
-  return clock->to_utc(*ms);
+  if (const auto ms = parse_time(text)) return *ms;
+  return Error(ErrorCode::invalid_argument, "alert", fmt::format("`{}: {}` is not a time", name, text));
 }
 
 /// The body of POST /api/v2/alerts, which Prometheus and others send to an Alertmanager.

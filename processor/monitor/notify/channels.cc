@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/text/json_text.h"
+#include "base/text/time_text.h"
 #include "base/text/url_text.h"
 #include "processor/expr/base64.h"
 #include "processor/expr/date_time.h"
@@ -425,14 +426,6 @@ Result<ChannelRequest> channel_request(const Notification& n, const std::string&
     return r;
   }
   return Error(ErrorCode::not_found, "channel", n.settings.kind);
-}
-
-std::string rfc3339(int64_t time_ms) {
-  std::string out;
-  append_date(out, day_of(time_ms));
-  out += 'T';
-  append_time(out, time_of_day(time_ms));
-  return out + "Z";
 }
 
 }  // namespace weir::processor::alert

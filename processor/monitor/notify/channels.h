@@ -64,7 +64,4 @@ using SettingValue = std::function<Result<std::string>(const std::string& name)>
 Result<ChannelRequest> channel_request(const Notification& notification, const std::string& external_url,
                                        const SettingValue& setting, int64_t now_ms);
 
-/// RFC 3339 in UTC, as Go writes it: without trailing zeros.
-std::string rfc3339(int64_t time_ms);
-
 }  // namespace weir::processor::alert

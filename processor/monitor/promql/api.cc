@@ -1,7 +1,5 @@
 #include "processor/monitor/promql/api.h"
 
-#include <cctz/time_zone.h>
-
 #include <algorithm>
 #include <charconv>
 #include <chrono>
@@ -10,6 +8,7 @@
 
 #include "base/metrics/exposition.h"
 #include "base/text/json_text.h"
+#include "base/text/time_text.h"
 #include "base/util/version.h"
 #include "processor/monitor/promql/checker.h"
 #include "processor/monitor/promql/functions.h"
@@ -35,9 +34,7 @@ Result<int64_t> time_of(const ApiRequest& request, std::string_view name, int64_
   auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), seconds);
   if (error == std::errc() && end == text.data() + text.size() && std::abs(seconds) < 1e12)
     return static_cast<int64_t>(std::round(seconds * 1000));
-  std::chrono::time_point<std::chrono::system_clock, std::chrono::milliseconds> time;
-  if (cctz::parse("%Y-%m-%dT%H:%M:%E*S%Ez", std::string(text), cctz::utc_time_zone(), &time))
-    return time.time_since_epoch().count();
+  if (const auto time = parse_time(text)) return *time;
   return wrong(name,
                "`" + std::string(text) + "` is neither a number of seconds nor a time such as 2026-01-31T12:00:00Z");
 }

@@ -138,7 +138,7 @@ class Lexer {
     while (is_letter(peek()) || is_digit(peek())) ++i_;
     t.kind = TokenKind::duration;
     t.text = s_.substr(start, i_ - start);
-    const auto ms = parse_prometheus_duration(t.text);
+    const auto ms = parse_duration(t.text);
     if (!ms)
       return wrong(start, "`" + t.text +
                               "` is neither a number nor a duration; durations are written like 1h30m, with y, w, d, "

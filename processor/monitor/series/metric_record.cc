@@ -11,7 +11,7 @@
 #include <optional>
 
 #include "base/text/json_text.h"
-#include "processor/expr/time_parser.h"
+#include "base/text/time_text.h"
 
 namespace weir::processor {
 namespace {
@@ -25,30 +25,13 @@ constexpr size_t kRecordBytesMax = 64 << 10;  // the parser keeps several times 
 
 Error wrong(std::string what) { return Error(ErrorCode::malformed, "metric", std::move(what)); }
 
-/// A date and time with `T` or a space between them, and optionally `Z` or an offset such as +08:00.
-std::optional<int64_t> time_of(std::string_view text) {
-  int64_t offset_minutes = 0;
-  if (text.size() > 6 && text[text.size() - 3] == ':' &&
-      (text[text.size() - 6] == '+' || text[text.size() - 6] == '-')) {
-    const std::string_view offset = text.substr(text.size() - 6);
-    auto digit = [&](size_t i) { return offset[i] >= '0' && offset[i] <= '9' ? offset[i] - '0' : 99; };
-    const int hours = digit(1) * 10 + digit(2), minutes = digit(4) * 10 + digit(5);
-    if (hours > 18 || minutes > 59) return std::nullopt;
-    offset_minutes = (offset[0] == '-' ? -1 : 1) * (hours * 60 + minutes);
-    text.remove_suffix(6);
-  }
-  for (TimeLayout layout : {TimeLayout::iso, TimeLayout::iso_utc, TimeLayout::sql, TimeLayout::sql_utc})
-    if (auto time = parse_timestamp(text, layout)) return *time - offset_minutes * 60'000;
-  return std::nullopt;
-}
-
 Result<int64_t> read_time(element value) {
   double number = 0;
   std::string_view text;
   if (!value.get(number)) {
     if (auto time = metric_time(number)) return *time;
   } else if (!value.get(text)) {
-    if (auto time = time_of(text)) return *time;
+    if (auto time = parse_time(text)) return *time;
   }
   return wrong("timestamp: must be milliseconds or seconds since 1970, or a string such as 2024-05-31T12:00:00Z");
 }

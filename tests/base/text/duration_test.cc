@@ -6,12 +6,12 @@ namespace weir {
 namespace {
 
 TEST(Duration, IsReadAsPrometheusDoes) {
-  EXPECT_EQ(parse_prometheus_duration("1h30m"), 5'400'000);
-  EXPECT_EQ(parse_prometheus_duration("1y2w3d4h5m6s7ms"), 33'019'506'007);
-  EXPECT_EQ(parse_prometheus_duration("0"), 0);
+  EXPECT_EQ(parse_duration("1h30m"), 5'400'000);
+  EXPECT_EQ(parse_duration("1y2w3d4h5m6s7ms"), 33'019'506'007);
+  EXPECT_EQ(parse_duration("0"), 0);
   for (const char* wrong :
        {"", "5", "m", "5min", "1m1h", "1m2m", "1.5h", "-1m", "1 m", "293y", "99999999999999999999s"})
-    EXPECT_FALSE(parse_prometheus_duration(wrong)) << wrong;
+    EXPECT_FALSE(parse_duration(wrong)) << wrong;
 }
 
 TEST(Duration, IsWrittenInUnitsThatPeopleUse) {

@@ -38,10 +38,10 @@ TEST(Times, AreReadAndWrittenInUtc) {
   EXPECT_EQ(*parse_time_ms("1700000000123"), 1700000000123);
   EXPECT_EQ(*parse_time_ms("2023-11-14T22:13:20Z"), 1700000000000);
   EXPECT_EQ(*parse_time_ms("2023-11-14 22:13:20.5"), 1700000000500);
+  EXPECT_EQ(*parse_time_ms("2023-11-14T23:13:20+01:00"), 1700000000000);
   EXPECT_EQ(*parse_time_ms("2023-11-14 22:13"), 1699999980000);
   EXPECT_EQ(*parse_time_ms("2023-11-14"), 1699920000000);
-  for (const char* bad : {"", "yesterday", "2023-11-14T", "2023-11-14T22:13:20+01:00", "17x"})
-    EXPECT_FALSE(parse_time_ms(bad)) << bad;
+  for (const char* bad : {"", "yesterday", "2023-11-14T", "17x"}) EXPECT_FALSE(parse_time_ms(bad)) << bad;
 }
 
 TEST(Durations, HaveUnits) {
@@ -49,7 +49,7 @@ TEST(Durations, HaveUnits) {
   EXPECT_EQ(*parse_duration_ms("250ms"), 250);
   EXPECT_EQ(*parse_duration_ms("5m"), 300'000);
   EXPECT_EQ(*parse_duration_ms("7d"), 604'800'000);
-  for (const char* bad : {"", "-1s", "5y", "9223372036854775807d"}) EXPECT_FALSE(parse_duration_ms(bad)) << bad;
+  for (const char* bad : {"", "-1s", "5x", "9223372036854775807d"}) EXPECT_FALSE(parse_duration_ms(bad)) << bad;
 }
 
 TEST(Numbers, AreGrouped) {
