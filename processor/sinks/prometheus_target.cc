@@ -2,7 +2,8 @@
 
 #include <cstdlib>
 
-#include "processor/monitor/ingest/protobuf_message.h"
+#include <protozero/pbf_writer.hpp>
+
 #include "processor/monitor/series/metric_record.h"
 #include "processor/sinks/http_status.h"
 #include "processor/sinks/row_point.h"
@@ -27,28 +28,33 @@ class PrometheusTarget final : public Target {
   Result<LastRows> take_over(const TargetWriter& /*writer*/) override { return LastRows(); }
 
   Status write(std::span<const OutputRow> rows) override {
-    ProtobufMessage request;
+    std::string request;
     for (const OutputRow& r : rows) {
       TRY_ASSIGN(const RowPoint point, points_.of(r));
       add(point, request);
     }
-    if (request.text().empty()) return {};
+    if (request.empty()) return {};
     std::string body;
-    snappy::Compress(request.text().data(), request.text().size(), &body);
+    snappy::Compress(request.data(), request.size(), &body);
     return judge_reply(client_.send({url_, headers_, std::move(body)}), url_);
   }
 
  private:
-  void add(const RowPoint& point, ProtobufMessage& request) const {
+  void add(const RowPoint& point, std::string& bytes) const {
     for (const JsonField& value : point.values) {
       if (value.kind != JsonField::Kind::number) continue;
       Labels labels{{kMetricName, name_ + "_" + value.name}};
       for (const auto& [name, text] : point.tags) labels.push_back({name, text});
       normalize(labels);
-      ProtobufMessage series, sample;
-      for (const auto& [name, text] : labels) series.message(1, ProtobufMessage().bytes(1, name).bytes(2, text));
-      sample.real(1, std::strtod(value.text.c_str(), nullptr)).number(2, static_cast<uint64_t>(point.time_ms));
-      request.message(1, series.message(2, sample));
+      protozero::pbf_writer request(bytes), series(request, 1);
+      for (const auto& [name, text] : labels) {
+        protozero::pbf_writer label(series, 1);
+        label.add_string(1, name);
+        label.add_string(2, text);
+      }
+      protozero::pbf_writer sample(series, 2);
+      sample.add_double(1, std::strtod(value.text.c_str(), nullptr));
+      sample.add_int64(2, point.time_ms);
     }
   }
 
