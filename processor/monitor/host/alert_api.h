@@ -11,6 +11,7 @@ struct ApiCall {
   std::string path;    // decoded, without the query: "/v1/alerts/silences"
   std::string name;    // of a rule file: `?file=NAME`
   std::string body;
+  std::string query{};  // as it was sent
 };
 
 struct ApiReply {

@@ -1,5 +1,6 @@
 #pragma once
 #include <functional>
+#include <string>
 
 #include "processor/monitor/alert/alert.h"
 
@@ -15,6 +16,15 @@ class NotificationSender {
                     std::function<void(processor::alert::Outcome)> done) = 0;
   /// Makes no further attempts: another node sends these notifications now.
   virtual void withdraw_all() = 0;
+
+  /// Called on the event loop when work for a receiver has crashed a thread or does not end. It has to write
+  /// Notifier::disabled_record() without waiting for a service's thread, and to call `done` when that is committed.
+  using Disable = std::function<void(const std::string& receiver, const std::string& why, std::function<void()> done)>;
+  /// On the event loop, before the first send(). Null: nobody is told any more.
+  void on_failure(Disable disable) { disable_ = std::move(disable); }
+
+ protected:
+  Disable disable_;
 };
 
 }  // namespace weir::processor::monitor

@@ -80,6 +80,9 @@ void Notifier::replay(const AlertRecord& record) {
     starts_.erase(*starts);
     std::istringstream times(record.value.value_or(""));
     for (int64_t t = 0; times >> t;) starts_[*starts].push_back(t);
+  } else if (auto receiver = name_in(record.key, "disabled/")) {
+    disabled_.erase(*receiver);
+    if (record.value) disabled_[*receiver] = *record.value;
   } else if (record.key == "notifications") {
     replay_config(record.value);
   }
@@ -234,6 +237,7 @@ void Notifier::tell(const std::string& group, const Channel& channel, const Noti
   const std::string key = channel_key(group, channel);
   Told told = this->told(key);
   if (!told.sending.id.empty()) return;  // its outcome comes first
+  if (disabled_.contains(groups_.at(group).receiver)) return;
   const bool repeats = !told.delivered.id.empty() && !notice.firing.empty() &&
                        notice.time_ms - told.delivered.time_ms >= repeat_ms && !all_acknowledged(notice);
   if (!repeats && !notice.is_news_after(told.delivered, channel.send_resolved)) return;
@@ -429,7 +433,7 @@ std::optional<Notification> Notifier::notification_of(const std::string& channel
                                                       int64_t now) const {
   const auto group = groups_.find(group_of(channel));
   const Route* route = group == groups_.end() ? nullptr : find_route(group->second);
-  if (!route) return std::nullopt;
+  if (!route || disabled_.contains(route->receiver)) return std::nullopt;
   const std::vector<Channel>& channels = channels_of(group->second);
   const auto settings = std::find_if(channels.begin(), channels.end(),
                                      [&](const Channel& c) { return channel_key(group->first, c) == channel; });
@@ -486,6 +490,7 @@ Result<Notifier::Decision> Notifier::configure(const std::string& text, int64_t 
   if (auto parsed = NotifyConfig::parse(text); !parsed) return parsed.error();
   Decision out;
   emit("notifications", text, out);
+  while (!disabled_.empty()) emit("disabled/" + disabled_.begin()->first, std::nullopt, out);
   // Groups that stay keep what they have sent.
   for (const auto& [id, old] : std::map(alerts_)) {
     Alert alert = old;
@@ -496,6 +501,12 @@ Result<Notifier::Decision> Notifier::configure(const std::string& text, int64_t 
   for (const auto& [key, group] : groups_)
     if (!members_.contains(key)) empty.push_back(key);
   for (const std::string& key : empty) forget_group(key, out);
+  return out;
+}
+
+Notifier::Decision Notifier::disable(const std::string& receiver, const std::string& why) {
+  Decision out{{disabled_record(receiver, why)}, {}};
+  replay(out.records.back());
   return out;
 }
 
@@ -556,6 +567,8 @@ std::string Notifier::why(const std::string& fingerprint, const Group& group, co
                           int64_t now) const {
   const Told told = this->told(channel_key(group.key(), channel));
   const std::string name = channel_name(group.receiver, channel);
+  if (const auto disabled = disabled_.find(group.receiver); disabled != disabled_.end())
+    return fmt::format("{} is disabled until the configuration is applied again: {}", name, disabled->second);
   if (told.sending.mentions(fingerprint))
     return fmt::format("being sent to {} for {}", name, seconds_text(now - told.sending.time_ms));
   const std::string next = seconds_text(group.next_ms - now);

@@ -47,6 +47,12 @@ class Notifier {
   Result<Decision> acknowledge(const std::string& fingerprint, const std::string& by, int64_t now);
   /// Errors: invalid_argument, with line and column.
   Result<Decision> configure(const std::string& text, int64_t now);
+  /// Nothing more is sent to the receiver until a configuration is applied.
+  Decision disable(const std::string& receiver, const std::string& why);
+  /// The record of that decision, for a leader whose deciding thread may never return.
+  static AlertRecord disabled_record(const std::string& receiver, const std::string& why) {
+    return {"disabled/" + receiver, why};
+  }
 
   /// When to call tick(); INT64_MAX if nothing is due.
   int64_t next_ms() const { return due_.empty() ? INT64_MAX : due_.begin()->first; }
@@ -66,6 +72,8 @@ class Notifier {
   const Silences& silences() const { return silences_; }
   const NotifyConfig& config() const { return *config_; }
   const std::string& config_text() const { return config_text_; }
+  /// The reasons, by receiver.
+  const std::map<std::string, std::string>& disabled() const { return disabled_; }
   size_t firing(int64_t now) const;
   size_t alerts_dropped() const { return alerts_dropped_; }
 
@@ -162,6 +170,7 @@ class Notifier {
   std::set<std::pair<int64_t, std::string>> due_;         // Group::due_ms() of each group, and its key
   std::map<std::string, std::set<std::string>> members_;  // Alert::groups by group
   std::map<std::string, Told> told_;
+  std::map<std::string, std::string> disabled_;         // record `disabled/RECEIVER`
   std::map<std::string, std::vector<int64_t>> starts_;  // of alerts that started within Flapping::within_ms
   size_t alerts_dropped_ = 0;
   int64_t clean_at_ms_ = 0;
