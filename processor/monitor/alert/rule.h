@@ -48,14 +48,15 @@ struct Rule {
   Detector detector;
   int64_t for_ms = 0;
   int64_t keep_firing_for_ms = 0;
-  Labels labels;       // templates
+  Labels labels;       // with those of its group; templates, unless it records
   Labels annotations;  // templates
 };
 
 struct RuleGroup {
   std::string name;
-  int64_t interval_ms = 0;  // 0: the node's default
-  int64_t alerts_max = 0;   // of each rule; 0: the general limit
+  int64_t interval_ms = 0;      // 0: the node's default
+  int64_t alerts_max = 0;       // `limit`: alerts, or recorded series, of each rule; 0: the general limit
+  int64_t query_offset_ms = 0;  // the rules read the samples of this long ago
   std::vector<Rule> rules;
 };
 

@@ -210,6 +210,7 @@ Result<std::vector<RuleGroup>> parse_rules(const std::string& text, CheckExpress
     group.interval_ms = fields.duration_ms("interval", 0);
     if (fields.has("interval") && group.interval_ms < kIntervalMsMin)
       fields.mistake("interval", fmt::format("`interval` has to be at least {}ms", kIntervalMsMin));
+    group.query_offset_ms = fields.duration_ms("query_offset", 0);
     group.alerts_max = static_cast<int64_t>(fields.number("limit", 0));
     for (const YAML::Node& rule : fields.list("rules")) {
       if (++rules > kRulesMax) mistake.add(rule, fmt::format("a file has at most {} rules", kRulesMax));

@@ -123,6 +123,8 @@ std::string go_number(double v) {
   return {digits, std::to_chars(digits, digits + sizeof digits, v, std::chars_format::fixed).ptr};
 }
 
+Result<Template> Template::parse(std::string_view text, std::string_view) { return parse(text, Names()); }
+
 Result<Template> Template::parse(std::string_view text, Names names) {
   Template out;
   bool trim = false;  // the action before ended with "-}}"
@@ -228,7 +230,7 @@ Template::Value Template::apply(const Step& step, Value value) {
   return print("%.4g", v * 100) + "%";
 }
 
-std::string Template::render(const Labels& labels, double value) const {
+std::string Template::render(const Labels& labels, double value, const TemplateContext&) const {
   std::string out;
   for (const Part& part : parts_) {
     out += part.text;

@@ -1,4 +1,5 @@
 #pragma once
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -10,6 +11,20 @@
 
 namespace weir::processor::alert {
 
+/// A series in the result of `query`. A scalar is one without labels.
+struct TemplateSample {
+  Labels labels;
+  double value = 0;
+};
+
+/// What the texts of a rule can read besides the labels and the value of their alert.
+struct TemplateContext {
+  /// Evaluates PromQL at the time of the rule's evaluation. Without it, `query` finds no series.
+  std::function<Result<std::vector<TemplateSample>>(const std::string& expr)> query;
+  Labels external_labels;
+  std::string external_url;
+};
+
 /// The text of a label or an annotation. Supports the part of Go's templates that rule files use: `{{ $labels.NAME }}`,
 /// `{{ .Labels.NAME }}`, `{{ $value }}`, `{{ .Value }}`, text constants, `|`, and the functions humanize, humanize1024,
 /// humanizeDuration, humanizePercentage, printf, toUpper and toLower. The result is the same as in Prometheus.
@@ -18,8 +33,11 @@ class Template {
   /// Other texts than those of rules have other operands: finds the label that holds the value of such a word.
   using Names = std::optional<std::string> (*)(std::string_view word);
   /// Errors: invalid_argument, naming the part that is not supported.
-  static Result<Template> parse(std::string_view text, Names names = nullptr);
-  std::string render(const Labels& labels, double value) const;
+  static Result<Template> parse(std::string_view text, Names names);
+  /// The same for a rule. Errors at run time mention `alert_name`, as those of Prometheus do.
+  static Result<Template> parse(std::string_view text, std::string_view alert_name = "");
+  /// At most 10,000 bytes, cut between characters. A failure gives "<error expanding template: …>", as in Prometheus.
+  std::string render(const Labels& labels, double value, const TemplateContext& context = {}) const;
 
  private:
   struct Operand {

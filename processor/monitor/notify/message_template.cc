@@ -47,7 +47,16 @@ bool fires(const Notification& n) {
   return std::any_of(n.alerts.begin(), n.alerts.end(), [](const Notification::Item& a) { return !a.resolved; });
 }
 
-Result<MessageTemplate> MessageTemplate::parse(const std::string& text) {
+Result<TemplateSet> TemplateSet::parse(const std::vector<TemplateFile>& files) {
+  if (files.empty()) return TemplateSet();
+  return Error(ErrorCode::invalid_argument, "template", files[0].name + ": files of templates are not supported");
+}
+
+Result<std::string> MessageTemplate::expand(const Notification& n, const std::string& external_url) const {
+  return render(n, external_url);
+}
+
+Result<MessageTemplate> MessageTemplate::parse(const std::string& text, const TemplateSet&, Markup) {
   // `{{-` and `-}}` remove the white space beside them.
   static const RE2 kRange(
       R"((?s)(.*?)(?:\s*\{\{-\s+|\{\{\s*)range\s+\.Alerts(|\.Firing|\.Resolved)(?:\s+-\}\}\s*|\s*\}\}))"
