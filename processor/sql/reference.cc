@@ -148,14 +148,18 @@ Result<std::string> update_reference(std::string_view page) {
       {"options", table("option", table_option_docs())},    {"outside", table("option", outside_option_docs())},
       {"datagen", table("option", datagen_option_docs())}};
   std::string out(page);
+  bool has_place = false;
   for (const auto& [name, text] : parts) {
     std::string begin = "<!-- " + name + " -->\n", end = "<!-- /" + name + " -->";
     size_t from = out.find(begin), to = out.find(end);
-    if (from == std::string::npos || to == std::string::npos || to < from)
-      return Error(ErrorCode::malformed, "sql reference", "the page has no place for " + name);
+    if (from == std::string::npos && to == std::string::npos) continue;
+    if (to == std::string::npos || to < from)
+      return Error(ErrorCode::malformed, "sql reference", "the page has only one of the two marks for " + name);
+    has_place = true;
     from += begin.size();
     out.replace(from, to - from, "\n" + text + "\n");
   }
+  if (!has_place) return Error(ErrorCode::malformed, "sql reference", "the page has no place for the tables");
   return out;
 }
 

@@ -45,7 +45,8 @@ constexpr Known kOptions[] = {
      "`on-event`, `on-periodic`: the watermark advances with every record anyway"},
     {"scan.watermark.idle-timeout", nullptr, "after this time, a silent partition no longer holds back the watermark"},
     {kScanDelay, nullptr,
-     "`'5 min'`: records are read once they are so old, by their timestamp, see [below](#retries). Not in Flink"},
+     "`'5 min'`: records are read once they are so old, by their timestamp, see [below](sinks.md#retries). Not in "
+     "Flink"},
     {kLateTopic, nullptr,
      "a topic for records that come after their windows have closed, with their origin in headers. Not in Flink"},
     {kUnreadableTopic, nullptr,

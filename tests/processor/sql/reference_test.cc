@@ -8,12 +8,14 @@
 namespace weir::processor {
 namespace {
 
-TEST(SqlReference, ThePageIsUpToDate) {
-  std::ifstream file(WEIR_SOURCE_DIR "/docs/sql.md");
-  const std::string page{std::istreambuf_iterator<char>(file), {}};
-  auto updated = update_reference(page);
-  ASSERT_TRUE(updated.ok()) << updated.error().message();
-  EXPECT_TRUE(*updated == page) << "docs/sql.md is out of date; run: weir sql --docs docs/sql.md";
+TEST(SqlReference, ThePagesAreUpToDate) {
+  for (const std::string name : {"docs/sql.md", "docs/sinks.md"}) {
+    std::ifstream file(WEIR_SOURCE_DIR "/" + name);
+    const std::string page{std::istreambuf_iterator<char>(file), {}};
+    auto updated = update_reference(page);
+    ASSERT_TRUE(updated.ok()) << updated.error().message();
+    EXPECT_TRUE(*updated == page) << name << " is out of date; run: weir sql --docs " << name;
+  }
 }
 
 TEST(SqlReference, APageWithoutPlaceForTheTablesIsAnError) {
