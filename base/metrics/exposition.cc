@@ -43,6 +43,7 @@ const std::vector<Row>& rows() {
 #define WEIR_METRIC(id, kind, unit, labels, help) \
   {full_name(#id, Kind::kind, Unit::unit), Kind::kind, split(labels), help},
 #include "base/metrics/metrics.def"
+#include "base/text/printable.h"
 #undef WEIR_METRIC
   };
   return all;
@@ -60,7 +61,8 @@ void append_label(std::string& out, std::string_view name, std::string_view valu
   out += out.back() == '{' ? "" : ",";
   out += name;
   out += "=\"";
-  for (char c : value) {
+  // One byte that is not UTF-8 would fail the whole scrape. Escaping it keeps different values different.
+  for (char c : printable(value, "\n")) {
     if (c == '\\' || c == '"') out += '\\';
     c == '\n' ? out += "\\n" : out += c;
   }

@@ -7,6 +7,8 @@
 #include <cstdio>
 #include <ctime>
 
+#include "base/text/printable.h"
+
 namespace weir::diag {
 namespace {
 
@@ -22,8 +24,11 @@ void to_stderr(Level level, std::string_view text) {
   ::gmtime_r(&tv.tv_sec, &t);
   char head[64];
   size_t n = std::strftime(head, sizeof head, "%Y-%m-%dT%H:%M:%S", &t);
+  // Names from clients neither control the terminal nor pass for a line of their own.
+  std::string shown = printable(text, "\n\t");
+  for (size_t at = 0; (at = shown.find('\n', at)) != std::string::npos;) shown.insert(++at, "  ");
   std::string line = fmt::format("{}.{:03}Z {} [{}] {}\n", std::string_view(head, n), tv.tv_usec / 1000,
-                                 kNames[static_cast<int>(level)], g_node.load(std::memory_order_relaxed), text);
+                                 kNames[static_cast<int>(level)], g_node.load(std::memory_order_relaxed), shown);
   // One write, so that lines of several threads do not mix; a full pipe or disk must not stop the node.
   [[maybe_unused]] ssize_t written = ::write(STDERR_FILENO, line.data(), line.size());
 }

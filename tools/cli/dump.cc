@@ -12,6 +12,7 @@
 #include <fmt/format.h>
 
 #include "base/text/json_writer.h"
+#include "base/text/printable.h"
 #include "base/wire/record_batch.h"
 #include "base/wire/records/metadata_record.h"
 #include "tools/cli/commands.h"
@@ -106,7 +107,7 @@ Status print_records(const wire::RecordBatchView& batch, const DumpOptions& opti
     else
       line += fmt::format(" {} : {}", shown(r->key), shown(r->value));
     if (!options.json) {
-      for (const auto& h : r->headers()) line += fmt::format(" [{}={}]", h.key, shown(h.value));
+      for (const auto& h : r->headers()) line += fmt::format(" [{}={}]", printable(h.key), shown(h.value));
     }
     print(line + "\n");
   }

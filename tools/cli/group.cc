@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include "base/text/json_writer.h"
+#include "base/text/printable.h"
 #include "base/wire/messages/consumer_group_describe.h"
 #include "base/wire/messages/consumer_protocol_assignment.h"
 #include "base/wire/messages/delete_groups.h"
@@ -236,9 +237,9 @@ Status describe(const GroupArgs& args) {
     fmt::print("{}\n", w.end_array().end_object().text());
     return {};
   }
-  fmt::print("{}  {}, {} member{}{}\n", args.name, group.group_state, group.members.size(),
+  fmt::print("{}  {}, {} member{}{}\n", printable(args.name), group.group_state, group.members.size(),
              group.members.size() == 1 ? "" : "s",
-             group.protocol_data.empty() ? "" : ", assigned by " + group.protocol_data);
+             group.protocol_data.empty() ? "" : ", assigned by " + printable(group.protocol_data));
   if (!group.members.empty()) {
     Table members({"MEMBER", "CLIENT", "HOST"});
     for (const auto& m : group.members) members.add({m.member_id, m.client_id, m.client_host});
@@ -276,7 +277,7 @@ Status remove(const GroupArgs& args) {
     if (args.cluster.json)
       fmt::print("{{\"deleted\":1}}\n");
     else
-      fmt::print("Group {} is deleted.\n", name);
+      fmt::print("Group {} is deleted.\n", printable(name));
   }
   return {};
 }

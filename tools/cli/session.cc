@@ -12,6 +12,7 @@
 #include <fmt/format.h>
 
 #include "base/text/duration.h"
+#include "base/text/printable.h"
 #include "base/text/time_text.h"
 #include "tools/cli/next_command.h"
 #include "tools/cluster/local_cluster.h"
@@ -128,7 +129,7 @@ int report_status(const Status& status) {
   show_progress("");
   std::fflush(stdout);
   if (status) return 0;
-  fmt::print(stderr, "weir: {}\n", runnable(explain(status.error())));
+  fmt::print(stderr, "weir: {}\n", printable(runnable(explain(status.error())), "\n\t"));
   return exit_code_of(status.error());
 }
 

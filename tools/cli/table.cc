@@ -3,11 +3,18 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "base/text/printable.h"
+
 namespace weir::cli {
 
 size_t text_width(const std::string& s) {
   return static_cast<size_t>(
       std::count_if(s.begin(), s.end(), [](char c) { return (static_cast<unsigned char>(c) & 0xc0) != 0x80; }));
+}
+
+void Table::add(std::vector<std::string> row) {
+  for (std::string& cell : row) cell = printable(cell);
+  rows_.push_back(std::move(row));
 }
 
 std::string Table::text() const {

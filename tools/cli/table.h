@@ -8,10 +8,11 @@ namespace weir::cli {
 size_t text_width(const std::string& s);
 
 /// Rows in aligned columns under a line of titles. Columns whose title begins with '>' are aligned to the right.
+/// Control characters in cells are escaped.
 class Table {
  public:
   explicit Table(std::vector<std::string> titles) : titles_(std::move(titles)) {}
-  void add(std::vector<std::string> row) { rows_.push_back(std::move(row)); }
+  void add(std::vector<std::string> row);
   bool empty() const { return rows_.empty(); }
   std::string text() const;
   void print() const;

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include "base/text/json_writer.h"
+#include "base/text/printable.h"
 #include "base/wire/messages/create_partitions.h"
 #include "base/wire/messages/create_topics.h"
 #include "base/wire/messages/delete_topics.h"
@@ -178,7 +179,7 @@ Status describe(const TopicArgs& args) {
     }
     fmt::print("{}{}  id {}, {} partition{}\n", &name == &args.names.front() ? "" : "\n", name, t.topic_id.to_string(),
                t.partitions.size(), t.partitions.size() == 1 ? "" : "s");
-    for (const Setting& s : settings) fmt::print("  {} = {}\n", s.name, s.value.value_or("(hidden)"));
+    for (const Setting& s : settings) fmt::print("  {} = {}\n", s.name, printable(s.value.value_or("(hidden)")));
     Table table({">PARTITION", ">LEADER", ">EPOCH", "REPLICAS", "IN SYNC", ">START", ">END", "STATE"});
     auto shown = [](const std::optional<int64_t>& n) { return n ? std::to_string(*n) : "-"; };
     for (const auto& p : t.partitions) {

@@ -25,6 +25,12 @@ TEST(Exposition, WritesSamplesAsPrometheusReadsThem) {
             "weir_group_lag_records{group=\"g\",topic=\"t\",partition=\"1\"} 0\n");
 }
 
+TEST(Exposition, LabelsAreAlwaysUtf8) {
+  Exposition e;
+  e.add(Metric::group_members, int64_t{1}, {"gr\xfcn"});
+  EXPECT_NE(e.text().find(R"(weir_group_members{group="gr\\xfcn"} 1)"), std::string::npos) << e.text();
+}
+
 TEST(Exposition, HistogramCountsWhatIsShorter) {
   LatencyHistogram h;
   for (int us : {1, 255, 256, 300, 512, 40'000'000}) h.record(std::chrono::microseconds(us));

@@ -5,6 +5,12 @@
 namespace weir::cli {
 namespace {
 
+TEST(Table, CellsCannotControlTheTerminal) {
+  Table table({"GROUP"});
+  table.add({"red\x1b[31m\nsecond"});
+  EXPECT_EQ(table.text(), "GROUP\nred\\x1b[31m\\x0asecond\n");
+}
+
 TEST(Table, AlignsByCharactersAndLeavesNoSpacesBehind) {
   Table t({"NAME", ">N", "X"});
   t.add({"a", "10", "q"});

@@ -4,6 +4,7 @@ import {
   byteRate,
   bytes,
   compact,
+  csvCell,
   duration,
   fill,
   int,
@@ -75,4 +76,9 @@ test('a noun agrees with its number', () => {
 
 test('a value is inserted as it is', () => {
   assert.equal(fill('{why} ({j}, {x})', { why: "no path $' in {j}", j: 'a' }), "no path $' in {j} (a, {x})");
+});
+
+test('CSV keeps text as text', () => {
+  const cells = [null, -1.5, '-2e3', '=1+1', '@sum', 'a\rb', 'x;=1', 'say "no"'].map(csvCell);
+  assert.deepEqual(cells, ['', '-1.5', '-2e3', "'=1+1", "'@sum", '"a\rb"', '"x;=1"', '"say ""no"""']);
 });

@@ -83,3 +83,10 @@ export function fill(text: string, values: Record<string, string | number>): str
     return one ? `${value} ${value === '1' ? one : many}` : value;
   });
 }
+
+/** A cell of CSV. Text that a spreadsheet would take for a formula gets an apostrophe, which marks it as text. */
+export function csvCell(value: unknown): string {
+  let text = value === null || value === undefined ? '' : String(value);
+  if (/^\s*[=+\-@]|^[\t\r]/.test(text) && !/^[+-]?[\d.]+(e[+-]?\d+)?$/i.test(text)) text = "'" + text;
+  return /[",;\t\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
+}

@@ -1,6 +1,7 @@
 // A table that sorts, filters, copies and keeps its state in the URL.
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
+import { csvCell } from '../fmt';
 import { route, setQuery } from '../router';
 import { t } from '../strings';
 import { CopyButton } from './bits';
@@ -38,11 +39,6 @@ export function sortRows<T>(rows: T[], columns: Column<T>[], sort: string): T[] 
     );
   });
 }
-
-const csvCell = (v: unknown) => {
-  const s = v === null || v === undefined ? '' : String(v);
-  return /[",\n]/.test(s) ? `"${s.replaceAll('"', '""')}"` : s;
-};
 
 export function DataTable<T>({
   rows,

@@ -1,0 +1,28 @@
+#include "base/text/printable.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/text/utf8.h"
+
+namespace weir {
+
+std::string printable(std::string_view text, std::string_view kept) {
+  std::string out;
+  out.reserve(text.size());
+  while (!text.empty()) {
+    const size_t length = utf8_length(text);
+    const std::string_view one = text.substr(0, std::max<size_t>(length, 1));
+    // ECMA-48 §5.2 and §5.3: the sets C0 and C1.
+    const bool control = one < " " || (one >= "\x7f" && one < "\u00a0");
+    if (length > 0 && (!control || kept.find(one) != std::string_view::npos))
+      out += one;
+    else
+      for (const char c : one) out += fmt::format("\\x{:02x}", static_cast<unsigned char>(c));
+    text.remove_prefix(one.size());
+  }
+  return out;
+}
+
+}  // namespace weir
