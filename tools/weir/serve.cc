@@ -10,7 +10,6 @@
 #include <atomic>
 #include <cstdio>
 #include <cstdlib>
-#include <fstream>
 #include <thread>
 
 #include <fmt/format.h>
@@ -36,6 +35,7 @@
 #include "processor/monitor/notify/channel_sender.h"
 #include "tools/weir/crash_watch.h"
 #include "tools/weir/loop_watchdog.h"
+#include "tools/weir/machine_memory.h"
 #include "tools/weir/startup_error.h"
 #include "web/http/server.h"
 
@@ -102,15 +102,6 @@ class SignalThread {
   std::atomic<bool> done_{false};
   std::thread thread_;
 };
-
-/// The memory this process may use: the machine's, or less in a container (cgroup 2). 0: unknown.
-uint64_t machine_memory() {
-  const long pages = ::sysconf(_SC_PHYS_PAGES), page = ::sysconf(_SC_PAGESIZE);
-  uint64_t bytes = pages > 0 && page > 0 ? static_cast<uint64_t>(pages) * static_cast<uint64_t>(page) : 0;
-  uint64_t limit = 0;
-  if (std::ifstream("/sys/fs/cgroup/memory.max") >> limit) bytes = bytes == 0 ? limit : std::min(bytes, limit);
-  return bytes;
-}
 
 /// This machine's host name, fully qualified if the resolver knows it.
 std::string host_name() {
