@@ -26,8 +26,13 @@ std::string name_of(BrokerId id) { return id == kNoBroker ? "none" : std::to_str
 
 }  // namespace
 
-NodeStatus::NodeStatus(io::Runtime& runtime, Node& node, const service::ServiceList& services)
-    : runtime_(runtime), node_(node), services_(services), started_(runtime.now()), lag_times_(node.services()) {
+NodeStatus::NodeStatus(io::Runtime& runtime, Node& node, const service::ServiceList& services, bool safe_mode)
+    : runtime_(runtime),
+      node_(node),
+      services_(services),
+      safe_mode_(safe_mode),
+      started_(runtime.now()),
+      lag_times_(node.services()) {
   node_.services().quorum.add_listener(*this);
   node_.services().node_view = [this] { return local_state(); };
 }
@@ -88,6 +93,7 @@ void NodeStatus::metrics(std::function<void(std::string)> done) {
   runtime_.post([this, done = std::move(done)] {
     auto page = [this, done](const service::GroupsView& groups) {
       metrics::Exposition out = node_metrics(node_, groups, jobs_view(), started_);
+      out.add(metrics::Metric::safe_mode, int64_t{safe_mode_});
       for (service::Service* service : services_) service->add_metrics(out);
       done(out.text());
     };

@@ -19,7 +19,7 @@ namespace weir::broker {
 class NodeStatus final : public service::Backend, public replication::MetadataListener {
  public:
   /// `services` may still grow until the node starts.
-  NodeStatus(io::Runtime& runtime, Node& node, const service::ServiceList& services);
+  NodeStatus(io::Runtime& runtime, Node& node, const service::ServiceList& services, bool safe_mode);
 
   /// Called when the node serves clients. Metadata changes are events from now on; earlier ones were replayed history.
   void set_ready();
@@ -70,6 +70,7 @@ class NodeStatus final : public service::Backend, public replication::MetadataLi
   io::Runtime& runtime_;
   broker::Node& node_;
   const service::ServiceList& services_;
+  const bool safe_mode_;
   std::atomic<bool> ready_{false};
   std::string http_url_;
   MonoTime started_;

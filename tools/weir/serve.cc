@@ -342,7 +342,7 @@ int serve(ServeOptions options) {
   if (options.safe_mode) WEIR_WARN("safe mode: this node runs no jobs, rules, notifications, scrapes or queries");
   broker::LocalNode local(node.services(), options.safe_mode);
   service::ServiceList services;
-  broker::NodeStatus status(rt, node, services);
+  broker::NodeStatus status(rt, node, services, options.safe_mode);
   auto make_job_thread = [pool = processor::make_job_pool()] {
     auto make_runtime = [] {
       std::string why;
