@@ -9,7 +9,7 @@ find_library(WEIR_HIREDIS hiredis REQUIRED)
 find_path(WEIR_LIBPQ_INCLUDE libpq-fe.h PATH_SUFFIXES postgresql REQUIRED)  # the library itself is loaded when a job needs it
 weir_library(weir_sinks DIRS sinks DEPS weir_series weir_http ${WEIR_HIREDIS} dl)
 target_include_directories(weir_sinks SYSTEM PRIVATE ${WEIR_LIBPQ_INCLUDE})
-weir_library(weir_jobs DIRS host DEPS weir_sinks)
+weir_library(weir_jobs DIRS host DEPS weir_sinks weir_log)
 find_path(WEIR_PROTOZERO_INCLUDE protozero/pbf_reader.hpp REQUIRED)
 weir_library(weir_series DIRS monitor/series monitor/promql DEPS weir_processor)
 find_library(WEIR_YAML yaml-cpp REQUIRED)

@@ -2,6 +2,7 @@
 
 #include <charconv>
 
+#include "base/text/printable.h"
 #include "base/util/check.h"
 
 namespace weir::metrics {
@@ -43,7 +44,6 @@ const std::vector<Row>& rows() {
 #define WEIR_METRIC(id, kind, unit, labels, help) \
   {full_name(#id, Kind::kind, Unit::unit), Kind::kind, split(labels), help},
 #include "base/metrics/metrics.def"
-#include "base/text/printable.h"
 #undef WEIR_METRIC
   };
   return all;

@@ -2,6 +2,7 @@
 
 #include <cctz/time_zone.h>
 
+#include <algorithm>
 #include <chrono>
 
 namespace weir {
@@ -12,13 +13,14 @@ using MillisecondTime = std::chrono::time_point<std::chrono::system_clock, std::
 }  // namespace
 
 std::optional<int64_t> parse_time(std::string_view text) {
-  constexpr size_t kDateSize = 10, kMinutesSize = 16;
-  if (text.size() < kDateSize || text[4] != '-' || text.find('\0') != text.npos) return std::nullopt;
+  if (text.size() < 5 || text[4] != '-' || text.find('\0') != text.npos) return std::nullopt;
   std::string format = "%Y-%m-%d";
-  if (text.size() > kDateSize) {
-    format += text[kDateSize] == ' ' ? " %H:%M" : "T%H:%M";
-    if (text.size() > kMinutesSize && text[kMinutesSize] == ':') format += ":%E*S";
-    if (text.find_first_of("Zz+-", kDateSize) != text.npos) format += "%Ez";
+  if (const size_t gap = text.find_first_of("Tt "); gap != text.npos) {
+    const size_t zone = text.find_first_of("Zz+-", gap);
+    format += text[gap] + std::string(std::ranges::count(text.substr(0, zone), ':') > 1 ? "%H:%M:%E*S" : "%H:%M");
+    if (zone != text.npos) format += "%Ez";
+  } else if (text.ends_with('Z')) {
+    format += 'Z';
   }
   MillisecondTime time;
   if (!cctz::parse(format, std::string(text), cctz::utc_time_zone(), &time)) return std::nullopt;

@@ -215,7 +215,7 @@ Result<int64_t> load_samples(const AlertArgs& args, int64_t from_ms, processor::
   for (const auto& [name, job] : jobs.definitions()) {
     const auto compiled = processor::compile_stored(job.sql);
     if (!compiled) continue;  // a newer version wrote it
-    for (const processor::host::ResultTable& table : processor::host::ResultTable::of(*compiled)) {
+    for (const processor::monitor::ResultTable& table : processor::monitor::ResultTable::of(*compiled)) {
       if (std::find(args.topics.begin(), args.topics.end(), table.topic) != args.topics.end()) continue;
       TRY(read_since(client, table.topic, from_ms, [&](std::string_view json, int64_t timestamp) {
         first = std::min(first, table.add(store, json, timestamp).value_or(INT64_MAX));

@@ -170,6 +170,21 @@ std::string format_time(int64_t wall_ms) {
   int64_t seconds = wall_ms / 1000, ms = wall_ms % 1000;
   if (ms < 0) ms += 1000, --seconds;
   auto t = static_cast<time_t>(seconds);
+  tm parts{};
+  if (!::gmtime_r(&t, &parts)) return std::to_string(wall_ms);
+  return fmt::format("{:04}-{:02}-{:02} {:02}:{:02}:{:02}.{:03}", parts.tm_year + 1900, parts.tm_mon + 1, parts.tm_mday,
+                     parts.tm_hour, parts.tm_min, parts.tm_sec, ms);
+}
+
+Result<int64_t> parse_duration_ms(const std::string& text) {
+  if (const auto ms = parse_duration(text, DurationStyle::command)) return *ms;
+  return usage(fmt::format("`{}` is not a duration; expected 250ms, 90s, 5m, 2h or 7d", text));
+}
+
+Result<int64_t> parse_time_ms(const std::string& text) {
+  int64_t ms = 0;
+  auto [rest, code] = std::from_chars(text.data(), text.data() + text.size(), ms);
+  if (code == std::errc() && rest == text.data() + text.size()) return ms;
   if (const auto time = parse_time(text)) return *time;
   return usage(fmt::format("`{}` is not a time; expected milliseconds since 1970 or 2026-01-31T12:00:00Z", text));
 }

@@ -161,7 +161,7 @@ TEST_F(JobHostTest, FailedJobIsResumedWithoutAnyBrokenRecord) {
   ASSERT_TRUE(reaches("running"));
   for (const char* record : {"broken", R"({"ts":100})", "broken too"}) put("in", {}, record);
   ASSERT_TRUE(reaches("failed"));
-  ASSERT_TRUE(command({.kind = JobCommand::Kind::resume_job, .name = "j", .ignore_errors = true}).ok());
+  ASSERT_TRUE(command({.kind = JobCommand::Kind::resume_job, .name = "j", .resume = {.ignore_errors = true}}).ok());
   ASSERT_TRUE(reaches("running"));
   EXPECT_TRUE(world_.run_until([&] { return job()->dropped_rows == 2; }, 10s));
   EXPECT_EQ(job()->rows_in, 1);

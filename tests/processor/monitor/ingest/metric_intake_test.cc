@@ -41,7 +41,7 @@ TEST_F(MetricIntakeTest, SeriesStayInTheirPartition) {
     ASSERT_EQ(*push({Format::json, "", body}), 30u);
   }
   for (PartitionId p = 0; p < 3; ++p) {
-    const Offset end = node.replicas.find({"metrics", p})->high_watermark();
+    const Offset end = w.local->services().replicas.find({"metrics", p})->high_watermark();
     EXPECT_GT(end, 0);
     EXPECT_EQ(end % 3, 0) << "each series has a record of each round";
   }
@@ -80,7 +80,7 @@ TEST_F(MetricIntakeTest, LargePushesBecomeBatchesOfModestSize) {
   std::string body;
   for (int i = 0; i < 20'000; ++i) body += "{\"name\":\"m\",\"i\":\"" + std::to_string(i) + "\",\"value\":1}\n";
   ASSERT_EQ(*push({Format::json, "", body}), 20'000u);
-  replication::Partition* partition = node.replicas.find({"metrics", 0});
+  replication::Partition* partition = w.local->services().replicas.find({"metrics", 0});
   EXPECT_EQ(partition->high_watermark(), 20'000);
   size_t batches = 0;
   partition->read(0, 64 << 20, true, replication::Isolation::read_uncommitted, [&](Result<log::ReadResult> read) {

@@ -16,7 +16,7 @@ TEST(MetricWriter, ItsTopicSurvivesTheLossOfANode) {
   writer.write({{{{"__name__", "up"}}, {node.runtime.wall_now(), 1}, ""}}, [&](Status s) { written = std::move(s); });
   ASSERT_TRUE(nodes.world.run_until([&] { return written.has_value(); }));
   EXPECT_TRUE(written->ok());
-  EXPECT_EQ(node.image().partition({"metrics", 0})->replicas.size(), 3u);
+  EXPECT_EQ(node.services().image().partition({"metrics", 0})->replicas.size(), 3u);
 }
 
 }  // namespace
