@@ -423,6 +423,7 @@ TEST_F(JobHostTest, EveryHostOfAJobRaisesTheEpochOfItsWriter) {
   cluster_.kill(0);
   ASSERT_TRUE(cluster_.start(0));
   ASSERT_TRUE(reaches("running"));
+  world_.run_for(1s);  // the stored status shows before the log is loaded
   const WriterId third = next("id-1");
   EXPECT_EQ(third.producer_id, first.producer_id);
   EXPECT_GT(third.epoch, second.epoch);
