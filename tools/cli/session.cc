@@ -15,6 +15,7 @@
 #include "base/text/printable.h"
 #include "base/text/time_text.h"
 #include "tools/cli/next_command.h"
+#include "tools/client/route_call.h"
 #include "tools/cluster/local_cluster.h"
 
 namespace weir::cli {
@@ -74,7 +75,7 @@ std::string_view next_step(ErrorCode code) {
 /// True if the detail is a complete message that includes the next step.
 bool is_sentence(const Error& error) {
   const std::string_view where = error.where;
-  return where == "cli" || where == "drill" || where == cluster::kWhere ||
+  return where == "cli" || where == client::kNodeSays || where == "drill" || where == cluster::kWhere ||
          (where == client::kSaysAll && error.code == ErrorCode::connection_failed);
 }
 

@@ -1,0 +1,23 @@
+#pragma once
+#include <string>
+
+#include "tools/client/client.h"
+
+namespace weir::client {
+
+/// Error::where of a node's refusal, whose detail is a sentence for the user.
+inline constexpr const char* kNodeSays = "node says";
+
+/// A request to a route of docs/http.md that is also served over the Kafka protocol.
+struct RouteCall {
+  std::string method, path;
+  std::string query{}, body{};
+  std::string content_type = "application/json";
+};
+
+/// Sends the request to the leader of `state_topic` or, if that does not know the API, to any node that does. Returns
+/// the body of a 2xx response. The request is repeated while its error may be temporary, so it must be idempotent.
+/// Errors: the code and message of the node's refusal; unsupported_version if no node knows the API.
+Result<std::string> call_route(Client& client, const std::string& state_topic, const RouteCall& call);
+
+}  // namespace weir::client
