@@ -1,0 +1,90 @@
+#include "base/service/subject.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <future>
+#include <stdexcept>
+#include <thread>
+
+#include "tests/sim/sim_node.h"
+#include "tests/sim/sim_runtime.h"
+#include "tests/sim/sim_world.h"
+
+namespace weir::service {
+namespace {
+
+using std::chrono::milliseconds;
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+class SubjectTest : public testing::Test {
+ protected:
+  sim::SimWorld world{1};
+  io::Runtime& loop = world.add_node("n").start_shard();
+  std::vector<std::string> failures;
+  const std::shared_ptr<Subject> subject = Subject::make(
+      loop, "job j", [this](const std::string& why, const std::function<void()>& done) {
+        failures.push_back(why);
+        done();
+      });
+};
+
+TEST_F(SubjectTest, AnAttemptGivesItsExceptionAsAnError) {
+  EXPECT_THAT(subject->attempt([] { throw std::bad_alloc(); }).error().detail, HasSubstr("out of memory"));
+  EXPECT_TRUE(subject->attempt([&] { EXPECT_EQ(Subject::current(), subject); }).ok());
+  EXPECT_EQ(Subject::current(), nullptr);
+  world.run_for(milliseconds(10));
+  EXPECT_THAT(failures, ElementsAre());
+}
+
+TEST_F(SubjectTest, AnExceptionInATimerFailsItOnceAndEndsItsWork) {
+  const auto runtime = subject->on(loop);
+  int runs = 0;
+  io::Timer throws([] { throw std::logic_error("odd"); }), later([&] { ++runs; });
+  runtime->post([&] { ++runs; });
+  runtime->arm_in(throws, milliseconds(10));
+  runtime->arm_in(later, milliseconds(20));
+  world.run_for(milliseconds(100));
+  runtime->post([&] { ++runs; });
+  world.run_for(milliseconds(100));
+  EXPECT_EQ(runs, 1);
+  EXPECT_THAT(failures, ElementsAre(HasSubstr("odd")));
+}
+
+TEST_F(SubjectTest, AnExceptionInThePoolReachesTheCaller) {
+  io::ThreadPool threads(2);
+  std::atomic<int> runs = 0;
+  const Status done = subject->attempt([&] {
+    subject->on(threads)->run(8, [&](size_t task) {
+      if (task == 5) throw std::logic_error("five");
+      runs += Subject::current() == subject;
+    });
+  });
+  EXPECT_THAT(done.error().detail, HasSubstr("five"));
+  EXPECT_EQ(runs, 7);
+}
+
+TEST_F(SubjectTest, AThreadThatComputesWithoutEndIsFoundButNotOneThatWaits) {
+  std::atomic<bool> endless = true;
+  std::promise<void> released;
+  std::thread waits(
+      [&, release = released.get_future()] { Subject::make(loop, "query")->run([&] { release.wait(); }); });
+  std::thread loops([&] {
+    subject->run([&] {
+      while (endless) {
+      }
+    });
+  });
+  std::optional<Culprit> culprit;
+  while (!culprit) culprit = find_culprit(milliseconds(50));
+  endless = false;
+  released.set_value();
+  waits.join();
+  loops.join();
+  EXPECT_EQ(culprit->subject, subject);
+  EXPECT_THAT(culprit->why, HasSubstr("did not end within 50 ms"));
+}
+
+}  // namespace
+}  // namespace weir::service
