@@ -61,6 +61,8 @@ class StateLog {
   /// Has the follower write its state, unless records are in flight. A large log does that by itself.
   virtual void shrink() = 0;
 
+  /// The follower has had every record before this offset.
+  virtual Offset replayed_offset() const = 0;
   /// True from on_lead() to on_resigned().
   virtual bool leads() const = 0;
   /// Precondition: leads().

@@ -21,6 +21,7 @@ class LocalStateLog final : public service::StateLog {
   void request(service::StateRecord record, Done done) override;
   void read(Offset offset, std::function<void(Result<Buffer>)> done) override;
   void shrink() override;
+  Offset replayed_offset() const override { return known_; }
   bool leads() const override;
   Offset log_start_offset() const override;
 

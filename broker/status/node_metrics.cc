@@ -117,6 +117,7 @@ void add_jobs(Exposition& out, const service::JobsView& jobs, BrokerId self) {
   for (const service::JobView& job : jobs.jobs) {
     if (job.node != self) continue;
     out.add(Metric::job_state, int64_t{1}, {job.name, job.state});
+    if (!job.waiting_for.empty()) out.add(Metric::job_waiting, int64_t{1}, {job.name, job.waiting_for});
     auto add = [&](Metric metric, const std::optional<int64_t>& value) {
       if (value) out.add(metric, *value, {job.name});
     };
