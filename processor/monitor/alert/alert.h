@@ -57,6 +57,7 @@ struct Notification {
 struct Outcome {
   std::string channel, id;  // of the notification
   std::string problem;      // why it was not delivered; empty: it was
+  bool retrying = false;    // only an attempt has failed, and another outcome follows
 };
 
 /// A record of the alerts' topic, which is compacted. Without a value it deletes the key.

@@ -10,8 +10,8 @@ namespace weir::processor::monitor {
 class NotificationSender {
  public:
   virtual ~NotificationSender() = default;
-  /// Tries until the notification arrives or gives up. `done` is called once on any thread, but not for notifications
-  /// that are withdrawn. Its problem names no secret.
+  /// Tries until the notification arrives or gives up. `done` is called on any thread: for failed attempts
+  /// (Outcome::retrying), and once at the end, unless the notification is withdrawn. Its problem names no secret.
   virtual void send(processor::alert::Notification notification,
                     std::function<void(processor::alert::Outcome)> done) = 0;
   /// Makes no further attempts: another node sends these notifications now.

@@ -8,6 +8,8 @@
 #include <fmt/ranges.h>
 
 #include "base/text/duration.h"
+#include "base/text/printable.h"
+#include "base/text/utf8.h"
 #include "processor/monitor/alert/json_fields.h"
 
 namespace weir::processor::alert {
@@ -56,6 +58,14 @@ bool before(const Labels& a, const Labels& b) {
     return !x.empty() && (y.empty() || x < y);
   }
   return a.size() != b.size() ? a.size() < b.size() : a < b;
+}
+
+/// Records are JSON, which cannot hold such bytes: the alert would name a group other than the one that it has joined.
+void spell_out_bad_bytes(Labels& labels) {
+  for (Label& l : labels)
+    for (std::string* text : {&l.name, &l.value})
+      if (find_invalid_utf8(*text) != std::string::npos) *text = printable(*text, "\n\t");
+  std::sort(labels.begin(), labels.end());
 }
 
 /// A duration for people, in whole seconds.
@@ -136,6 +146,8 @@ Notifier::Decision Notifier::receive(std::vector<Alert> reports, int64_t now) {
 
 void Notifier::take(Alert a, int64_t now, Decision& out) {
   const std::string id = fingerprint_text(fingerprint(a.labels));
+  spell_out_bad_bytes(a.labels);
+  spell_out_bad_bytes(a.annotations);
   const auto known = alerts_.find(id);
   const Alert* active = known != alerts_.end() && !known->second.resolved(now) ? &known->second : nullptr;
   const bool ends = a.resolved(now);
@@ -169,7 +181,7 @@ void Notifier::take(Alert a, int64_t now, Decision& out) {
     for (const std::string& group : before.groups) add_told(id, group, before);
     keep_ended(id, std::move(before), out);
   }
-  join_groups(a, now, out);
+  join_groups(id, a, now, out);
   emit("alert/" + id, to_json(a), out);
 }
 
@@ -186,27 +198,67 @@ void Notifier::count_start(const std::string& id, Alert& alert, int64_t now, Dec
   emit("starts/" + id, fmt::format("{}", fmt::join(times, " ")), out);
 }
 
+Notifier::Group Notifier::Group::of(const Route& route, const Labels& alert) {
+  return {.route = route.key, .receiver = route.receiver, .twin = route.twin, .labels = route.group_labels(alert)};
+}
+
+std::string Notifier::Group::key_for(int64_t other_twin) const {
+  return fmt::format("{}{}:{}|{}", route, other_twin == 0 ? "" : fmt::format("#{}", other_twin), labels_text(labels),
+                     receiver);
+}
+
 /// Finds the groups of an alert, and creates those that do not exist.
-void Notifier::join_groups(Alert& alert, int64_t now, Decision& out) {
+void Notifier::join_groups(const std::string& id, Alert& alert, int64_t now, Decision& out) {
   std::set<std::string> keys;
   for (const Route* route : config_->route.match(alert.labels)) {
-    Group group;
-    group.route = route->key;
-    group.receiver = route->receiver;
-    group.labels = route->group_labels(alert.labels);
+    Group group = Group::of(*route, alert.labels);
     group.next_ms = now + route->group_wait_ms;
     const std::string key = group.key();
     const auto known = groups_.find(key);
     if (known != groups_.end()) group = known->second;
+    if (known == groups_.end() && route->twin != 0) inherit(id, group, out);
+    const bool lost_twin = std::exchange(group.twin, route->twin) != route->twin;  // a released node wrote the record
     // An alert that has already waited elsewhere does not wait again.
     const bool has_waited = alert.starts_ms + route->group_wait_ms < now;
     if (group.flushed_ms == 0 && has_waited) group.next_ms = std::min(group.next_ms, now);
     const int64_t was_forgotten_ms = std::exchange(group.forget_ms, 0);
-    if (known == groups_.end() || known->second.next_ms != group.next_ms || was_forgotten_ms != 0)
+    if (known == groups_.end() || known->second.next_ms != group.next_ms || was_forgotten_ms != 0 || lost_twin)
       emit("group/" + key, to_json(group), out);
     keys.insert(key);
   }
   alert.groups.assign(keys.begin(), keys.end());
+}
+
+/// A twin's new group continues where that of the first route stands, if the alert is in that one: the receiver is the
+/// same, and knows the alert.
+void Notifier::inherit(const std::string& id, Group& group, Decision& out) {
+  const std::string first = group.key_for(0);
+  const auto shared = groups_.find(first);
+  const auto members = members_.find(first);
+  if (shared == groups_.end() || members == members_.end() || !members->second.contains(id)) return;
+  group.next_ms = shared->second.next_ms;
+  group.flushed_ms = shared->second.flushed_ms;
+  for (const Channel& channel : channels_of(group)) {
+    Told known;
+    known.delivered = told(channel_key(first, channel)).delivered;
+    if (!known.delivered.id.empty()) emit("channel/" + channel_key(group.key(), channel), to_json(known), out);
+  }
+}
+
+void Notifier::regroup(const std::string& id, int64_t now, Decision& out) {
+  Alert alert = alerts_.at(id);
+  join_groups(id, alert, now, out);
+  if (alert.groups != alerts_.at(id).groups) emit("alert/" + id, to_json(alert), out);
+}
+
+/// Released nodes keep one group for all twins.
+bool Notifier::lacks_twin_group(const Alert& alert) const {
+  return std::ranges::any_of(config_->route.match(alert.labels), [&](const Route* route) {
+    if (route->twin == 0) return false;
+    const auto group = groups_.find(Group::of(*route, alert.labels).key());
+    return group == groups_.end() || group->second.twin != route->twin ||
+           std::ranges::find(alert.groups, group->first) == alert.groups.end();
+  });
 }
 
 // Notifications.
@@ -258,6 +310,12 @@ Notifier::Decision Notifier::finished(const Outcome& outcome, int64_t now) {
   Decision out;
   Told told = this->told(outcome.channel);
   if (told.sending.id != outcome.id) return out;  // the group was forgotten meanwhile
+  told.problem = outcome.problem;
+  if (outcome.retrying) {
+    told.failed_ms = now;
+    emit("channel/" + outcome.channel, to_json(told), out);
+    return out;
+  }
   if (outcome.problem.empty()) {
     told.delivered = std::move(told.sending);
     told.failed = {};
@@ -266,7 +324,6 @@ Notifier::Decision Notifier::finished(const Outcome& outcome, int64_t now) {
     told.failed = std::move(told.sending);
     told.failed_ms = now;
   }
-  told.problem = outcome.problem;
   told.sending = {};
   emit("channel/" + outcome.channel, to_json(told), out);
   settle(group_of(outcome.channel), out);
@@ -275,7 +332,10 @@ Notifier::Decision Notifier::finished(const Outcome& outcome, int64_t now) {
 
 Notifier::Decision Notifier::take_over(int64_t now) {
   Decision out;
-  std::vector<std::string> orphans;
+  std::vector<std::string> misplaced, orphans;
+  for (const auto& [id, alert] : alerts_)
+    if (!alert.resolved(now) && lacks_twin_group(alert)) misplaced.push_back(id);
+  for (const std::string& id : misplaced) regroup(id, now, out);
   for (const auto& [key, told] : told_) {
     if (told.sending.id.empty()) continue;
     auto n = notification_of(key, told.sending, now);
@@ -381,7 +441,7 @@ const Route* Notifier::find_route(const Group& group) const {
   while (!open.empty()) {
     const Route* route = open.back();
     open.pop_back();
-    if (route->key == group.route && route->receiver == group.receiver) return route;
+    if (route->key == group.route && route->receiver == group.receiver && route->twin == group.twin) return route;
     for (const Route& child : route->routes) open.push_back(&child);
   }
   return nullptr;
@@ -492,11 +552,7 @@ Result<Notifier::Decision> Notifier::configure(const std::string& text, int64_t 
   emit("notifications", text, out);
   while (!disabled_.empty()) emit("disabled/" + disabled_.begin()->first, std::nullopt, out);
   // Groups that stay keep what they have sent.
-  for (const auto& [id, old] : std::map(alerts_)) {
-    Alert alert = old;
-    join_groups(alert, now, out);
-    if (alert.groups != old.groups) emit("alert/" + id, to_json(alert), out);
-  }
+  for (const auto& [id, alert] : std::map(alerts_)) regroup(id, now, out);
   std::vector<std::string> empty;
   for (const auto& [key, group] : groups_)
     if (!members_.contains(key)) empty.push_back(key);
@@ -570,7 +626,8 @@ std::string Notifier::why(const std::string& fingerprint, const Group& group, co
   if (const auto disabled = disabled_.find(group.receiver); disabled != disabled_.end())
     return fmt::format("{} is disabled until the configuration is applied again: {}", name, disabled->second);
   if (told.sending.mentions(fingerprint))
-    return fmt::format("being sent to {} for {}", name, seconds_text(now - told.sending.time_ms));
+    return fmt::format("being sent to {} for {}{}", name, seconds_text(now - told.sending.time_ms),
+                       told.problem.empty() ? "" : ", after a failed attempt: " + told.problem);
   const std::string next = seconds_text(group.next_ms - now);
   if (!told.problem.empty())
     return fmt::format("not delivered to {} {} ago: {}; next attempt in {}", name, seconds_text(now - told.failed_ms),

@@ -81,17 +81,21 @@ class Notifier {
   /// Alerts that are announced together. Record `group/KEY`.
   struct Group {
     std::string route, receiver;
+    int64_t twin = 0;  // of its route
     Labels labels;
     int64_t next_ms = 0, flushed_ms = 0;
     int64_t forget_ms = 0;  // it has no alerts, and is forgotten then; 0: it has some
 
     int64_t due_ms() const { return forget_ms == 0 ? next_ms : std::min(next_ms, forget_ms); }
     std::string alertmanager_key() const { return route + ":" + labels_text(labels); }
-    std::string key() const { return alertmanager_key() + "|" + receiver; }
+    std::string key() const { return key_for(twin); }
+    std::string key_for(int64_t other_twin) const;
+    static Group of(const Route& route, const Labels& alert);
     template <class V>
     void fields(V& v) {
       v.field("route", route);
       v.field("receiver", receiver);
+      v.field("twin", twin);
       v.field("labels", labels);
       v.field("next_ms", next_ms);
       v.field("flushed_ms", flushed_ms);
@@ -139,7 +143,10 @@ class Notifier {
 
   void take(Alert alert, int64_t now, Decision& out);
   void count_start(const std::string& id, Alert& alert, int64_t now, Decision& out);
-  void join_groups(Alert& alert, int64_t now, Decision& out);
+  void join_groups(const std::string& id, Alert& alert, int64_t now, Decision& out);
+  void inherit(const std::string& id, Group& group, Decision& out);
+  void regroup(const std::string& id, int64_t now, Decision& out);
+  bool lacks_twin_group(const Alert& alert) const;
 
   void flush(const std::string& key, int64_t now, Decision& out);
   void tell(const std::string& group, const Channel& channel, const Notice& notice, int64_t repeat_ms, Decision& out);

@@ -144,6 +144,7 @@ class ConfigReader {
       fields.mistake("receiver",
                      fmt::format("there is no receiver `{}`{}", route.receiver, name_hint(route.receiver, names)));
     }
+    route.twin = twins_[{route.key, route.receiver}]++;
     if (fields.has("group_by")) {
       const std::vector<std::string> names = fields.texts("group_by");
       route.group_by_all = names == std::vector<std::string>{"..."};
@@ -179,6 +180,7 @@ class ConfigReader {
   Mistake& mistake_;
   NotifyConfig config_;
   std::map<std::string, std::string> shared_by_mails_;
+  std::map<std::pair<std::string, std::string>, int64_t> twins_;  // by key and receiver
   size_t routes_ = 0;
 };
 

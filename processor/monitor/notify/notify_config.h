@@ -29,6 +29,7 @@ struct Receiver {
 struct Route {
   std::string key = "{}";  // as in Alertmanager's group keys: `{}/{severity="critical"}`
   std::string receiver;
+  int64_t twin = 0;  // how many routes before it have the same key and receiver
   Matchers matchers;
   bool continues = false;
   std::set<std::string> group_by;

@@ -32,6 +32,7 @@ Result<Silence> Silences::complete(Silence s, int64_t now) const {
   if (matchers.match({})) return refuse("it would match every alert; add a matcher such as alertname=\"X\"");
   if (s.matchers.size() + s.created_by.size() + s.comment.size() > kTextBytesMax)
     return refuse("its texts are too long");
+  s.updated_ms = now;
   if (s.starts_ms == 0) s.starts_ms = now;
   if (s.ends_ms <= std::max(now, s.starts_ms)) return refuse("`ends_ms` has to be in the future and after `starts_ms`");
   if (!by_id_.contains(s.id) && by_id_.size() >= kCountMax)
@@ -48,7 +49,7 @@ Result<Silence> Silences::expire(const std::string& id, int64_t now) const {
   const auto it = by_id_.find(id);
   if (it == by_id_.end()) return Error(ErrorCode::not_found, "silence", "there is no silence " + id);
   Silence s = it->second.silence;
-  s.ends_ms = std::min(s.ends_ms, now);
+  if (s.ends_ms > now) s.ends_ms = s.updated_ms = now;
   s.starts_ms = std::min(s.starts_ms, now);
   return s;
 }

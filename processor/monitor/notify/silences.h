@@ -14,8 +14,10 @@ struct Silence {
   std::string matchers;  // in Alertmanager's notation
   int64_t starts_ms = 0, ends_ms = 0;
   std::string created_by, comment;
+  int64_t updated_ms = 0;  // 0: unknown
 
   bool active(int64_t now) const { return starts_ms <= now && now < ends_ms; }
+  const char* state(int64_t now) const { return active(now) ? "active" : now < starts_ms ? "pending" : "expired"; }
   template <class V>
   void fields(V& v) {
     v.field("id", id);
@@ -24,6 +26,7 @@ struct Silence {
     v.field("ends_ms", ends_ms);
     v.field("created_by", created_by);
     v.field("comment", comment);
+    v.field("updated_ms", updated_ms);
   }
 };
 
@@ -31,6 +34,10 @@ struct Silence {
 class Silences {
  public:
   static constexpr size_t kCountMax = 1000;
+  struct Compiled {
+    Silence silence;
+    Matchers matchers;
+  };
 
   void replay(const std::string& id, const std::optional<std::string>& json);
 
@@ -43,14 +50,11 @@ class Silences {
   /// The ids of the active silences that match.
   std::vector<std::string> muting(const Labels& labels, int64_t now) const;
   std::vector<Silence> list() const;
+  const std::map<std::string, Compiled>& by_id() const { return by_id_; }
   /// The ids of those that ended days ago.
   std::vector<std::string> outdated(int64_t now) const;
 
  private:
-  struct Compiled {
-    Silence silence;
-    Matchers matchers;
-  };
   std::map<std::string, Compiled> by_id_;
 };
 
