@@ -3,34 +3,16 @@
 #include <simdjson.h>
 #include <cmath>
 
-#include <fmt/format.h>
-
 #include "processor/monitor/series/labels.h"
 
 namespace weir::processor::alert {
 
 namespace dom = simdjson::dom;
 
-void JsonOut::add(const char* name, std::string_view json) {
-  if (!text_.empty()) text_ += ',';
-  text_ += '"';
-  text_ += name;
-  text_ += "\":";
-  text_ += json;
-}
-
-void JsonOut::field(const char* name, double v) {
-  if (v != 0 && std::isfinite(v)) add(name, fmt::format("{}", v));
-}
+void JsonOut::field(const char* name, double v) { add_if(v != 0 && std::isfinite(v), name, v); }
 
 void JsonOut::field(const char* name, const Labels& v) {
-  if (!v.empty()) add(name, labels_json(v));
-}
-
-void JsonOut::field(const char* name, const std::vector<std::string>& v) {
-  std::string text;
-  for (const std::string& s : v) text += (text.empty() ? "" : ",") + json_text(s);
-  if (!v.empty()) add(name, "[" + text + "]");
+  if (!v.empty()) writer_.key(name).raw(labels_json(v));
 }
 
 void JsonIn::field(const char* name, std::string& v) {

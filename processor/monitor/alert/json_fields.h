@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/text/json_text.h"
+#include "base/text/json_writer.h"
 #include "processor/monitor/series/series.h"
 
 namespace simdjson::dom {
@@ -17,33 +18,38 @@ namespace weir::processor::alert {
 /// `fields(visitor)`, for writing and for reading. Fields that are empty, 0 or false are left out.
 class JsonOut {
  public:
-  void field(const char* name, const std::string& v) { v.empty() ? void() : add(name, json_text(v)); }
-  void field(const char* name, int64_t v) { v == 0 ? void() : add(name, std::to_string(v)); }
-  void field(const char* name, bool v) { v ? add(name, "true") : void(); }
+  void field(const char* name, const std::string& v) { add_if(!v.empty(), name, v); }
+  void field(const char* name, int64_t v) { add_if(v != 0, name, v); }
+  void field(const char* name, bool v) { add_if(v, name, v); }
   void field(const char* name, double v);
   void field(const char* name, const Labels& v);
-  void field(const char* name, const std::vector<std::string>& v);
+  void field(const char* name, const std::vector<std::string>& v) { add_if(!v.empty(), name, v); }
   template <class T>
   void field(const char* name, const std::vector<T>& list) {
-    std::string text;
-    for (const T& element : list) text += (text.empty() ? "" : ",") + to_text(element);
-    if (!list.empty()) add(name, "[" + text + "]");
+    if (list.empty()) return;
+    writer_.key(name).begin_array();
+    for (const T& element : list) writer_.raw(to_text(element));
+    writer_.end_array();
   }
   template <class T>
   requires requires(T& v, JsonOut& out) { v.fields(out); }
   void field(const char* name, const T& v) {
-    if (const std::string text = to_text(v); text != "{}") add(name, text);
+    if (const std::string text = to_text(v); text != "{}") writer_.key(name).raw(text);
   }
   template <class T>
   static std::string to_text(const T& value) {
     JsonOut out;
+    out.writer_.begin_object();
     const_cast<T&>(value).fields(out);  // which only reads here
-    return "{" + out.text_ + "}";
+    return out.writer_.end_object().take();
   }
 
  private:
-  void add(const char* name, std::string_view json);
-  std::string text_;
+  template <class T>
+  void add_if(bool present, const char* name, const T& v) {
+    if (present) writer_.field(name, v);
+  }
+  JsonWriter writer_;
 };
 
 /// Reads such an object. Fields that are missing or have another type keep their defaults.

@@ -1,34 +1,19 @@
 #include "processor/monitor/host/alert_api.h"
 
-#include <re2/re2.h>
-#include <simdjson.h>
 #include <algorithm>
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
-#include "base/text/json_text.h"
-#include "base/text/time_text.h"
-#include "processor/expr/time_parser.h"
-#include "processor/expr/time_zone.h"
+#include "base/text/json_writer.h"
 #include "processor/monitor/alert/bands.h"
 #include "processor/monitor/alert/json_fields.h"
 #include "processor/monitor/alert/yaml_fields.h"
-#include "processor/monitor/notify/channels.h"
+#include "processor/monitor/host/alertmanager_api.h"
+#include "processor/monitor/host/prometheus_rules.h"
 
 namespace weir::processor::alert {
 namespace {
 
-namespace dom = simdjson::dom;
-
-std::string texts_json(const std::vector<std::string>& texts) {
-  std::string out;
-  for (const std::string& t : texts) out += (out.empty() ? "" : ",") + json_text(t);
-  return "[" + out + "]";
-}
-
 ApiReply fail(int status, std::string_view code, std::string_view message) {
-  return {status, fmt::format(R"({{"error":{{"code":{},"message":{}}}}})", json_text(code), json_text(message))};
+  return {status, error_json(code, message)};
 }
 
 ApiReply fail(const Error& e) {
@@ -42,49 +27,43 @@ ApiReply write(AlertRequest request, std::string json = R"({"ok":true})") {
   return {200, std::move(json), std::move(request)};
 }
 
-/// The objects of a JSON array, which `add` gets one by one.
-class JsonList {
- public:
-  void add(const std::string& element) { (text_ += text_.empty() ? "" : ",") += element; }
-  std::string text() const { return "[" + text_ + "]"; }
-
- private:
-  std::string text_;
-};
-
-const char* phase_name(RuleAlert::Phase phase) {
-  return phase == RuleAlert::Phase::pending ? "pending" : phase == RuleAlert::Phase::firing ? "firing" : "inactive";
-}
-
 template <class Use>
 void each_rule(const AlertDesk& desk, Use use) {
   for (const AlertDesk::ActiveGroup& g : desk.groups())
     for (const auto& rule : g.rules) use(g, *rule);
 }
 
-std::string alert_json(const Notifier::Status& s, int64_t now) {
-  const Alert& a = *s.alert;
-  return fmt::format(
-      R"({{"fingerprint":"{}","state":"{}","labels":{},"annotations":{},"starts_ms":{},"ends_ms":{},"receivers":{},"silenced_by":{},"inhibited_by":{},"acknowledged_by":{},"flapping":{},"why":{}}})",
-      s.fingerprint, a.resolved(now) ? "resolved" : "firing", labels_json(a.labels), labels_json(a.annotations),
-      a.starts_ms, a.ends_ms == 0 ? "null" : std::to_string(a.ends_ms), texts_json(s.receivers),
-      texts_json(s.silenced_by), texts_json(s.inhibited_by), json_text(a.acknowledged_by), a.flapping,
-      json_text(s.why));
+void write_alerts(JsonWriter& w, const std::vector<Notifier::Status>& alerts, int64_t now) {
+  w.begin_array();
+  for (const Notifier::Status& s : alerts) {
+    const Alert& a = *s.alert;
+    w.begin_object().field("fingerprint", s.fingerprint).field("state", a.resolved(now) ? "resolved" : "firing");
+    w.key("labels").raw(labels_json(a.labels)).key("annotations").raw(labels_json(a.annotations));
+    w.field("starts_ms", a.starts_ms).field("ends_ms", a.ends_ms == 0 ? std::nullopt : std::optional(a.ends_ms));
+    w.field("receivers", s.receivers).field("silenced_by", s.silenced_by).field("inhibited_by", s.inhibited_by);
+    w.field("acknowledged_by", a.acknowledged_by).field("flapping", a.flapping).field("why", s.why).end_object();
+  }
+  w.end_array();
 }
 
 std::string alerts_json(const AlertDesk& desk, int64_t now) {
-  JsonList alerts, ended, pending;
-  for (const Notifier::Status& s : desk.notifier().status(now)) alerts.add(alert_json(s, now));
-  for (const Notifier::Status& s : desk.notifier().ended()) ended.add(alert_json(s, now));
+  const Notifier& notifier = desk.notifier();
+  JsonWriter w;
+  write_alerts(w.begin_object().key("alerts"), notifier.status(now), now);
+  w.key("pending").begin_array();
   each_rule(desk, [&](const AlertDesk::ActiveGroup&, const AlertDesk::ActiveRule& rule) {
-    for (const auto& [id, a] : rule.state.alerts())
-      if (a.phase == RuleAlert::Phase::pending)
-        pending.add(fmt::format(R"({{"fingerprint":"{}","labels":{},"annotations":{},"active_ms":{},"for_ms":{}}})",
-                                fingerprint_text(id), labels_json(a.labels), labels_json(a.annotations), a.active_ms,
-                                rule.state.rule().for_ms));
+    for (const auto& [id, a] : rule.state.alerts()) {
+      if (a.phase != RuleAlert::Phase::pending) continue;
+      w.begin_object().field("fingerprint", fingerprint_text(id));
+      w.key("labels").raw(labels_json(a.labels)).key("annotations").raw(labels_json(a.annotations));
+      w.field("active_ms", a.active_ms).field("for_ms", rule.state.rule().for_ms).end_object();
+    }
   });
-  return fmt::format(R"({{"alerts":{},"pending":{},"ended":{},"dropped":{}}})", alerts.text(), pending.text(),
-                     ended.text(), desk.notifier().alerts_dropped());
+  write_alerts(w.end_array().key("ended"), notifier.ended(), now);
+  w.field("dropped", notifier.alerts_dropped()).key("disabled_receivers").begin_array();
+  for (const auto& [name, why] : notifier.disabled())
+    w.begin_object().field("name", name).field("why", why).end_object();
+  return w.end_array().end_object().take();
 }
 
 /// The alerts that started last, newest first, as /v1/dashboard shows them.
@@ -96,117 +75,46 @@ std::string latest_json(const AlertDesk& desk, int64_t now) {
     return std::pair(-a.alert->starts_ms, a.fingerprint) < std::pair(-b.alert->starts_ms, b.fingerprint);
   });
   alerts.resize(std::min(alerts.size(), kAlertsMax));
-  JsonList out;
+  JsonWriter w;
+  w.begin_array();
   for (const Notifier::Status& s : alerts) {
     const Alert& a = *s.alert;
     const std::string_view summary = label_value(a.annotations, "summary");
-    out.add(fmt::format(R"({{"id":"{}","metric":{},"severity":{},"message":{},"timestamp":{},"resolved":{}}})",
-                        s.fingerprint, json_text(label_value(a.labels, kAlertName)),
-                        json_text(label_value(a.labels, "severity")),
-                        json_text(summary.empty() ? label_value(a.annotations, "description") : summary), a.starts_ms,
-                        a.resolved(now)));
+    w.begin_object().field("id", s.fingerprint).field("metric", label_value(a.labels, kAlertName));
+    w.field("severity", label_value(a.labels, "severity"));
+    w.field("message", summary.empty() ? label_value(a.annotations, "description") : summary);
+    w.field("timestamp", a.starts_ms).field("resolved", a.resolved(now)).end_object();
   }
-  return out.text();
+  return w.end_array().take();
 }
 
 std::string files_json(const AlertDesk& desk) {
-  std::map<std::string, JsonList> rules;
-  each_rule(desk, [&](const AlertDesk::ActiveGroup& g, const AlertDesk::ActiveRule& rule) {
-    rules[g.file].add(fmt::format(R"({{"group":{},"name":{},"expr":{},"problem":{},"alerts":{}}})",
-                                  json_text(g.group.name), json_text(rule.state.rule().name),
-                                  json_text(rule.state.rule().expr), json_text(rule.problem),
-                                  rule.state.alerts().size()));
-  });
-  JsonList files;
-  for (const auto& [name, text] : desk.files())
-    files.add(
-        fmt::format(R"({{"name":{},"text":{},"rules":{}}})", json_text(name), json_text(text), rules[name].text()));
-  return fmt::format(R"({{"files":{},"notifications":{}}})", files.text(), json_text(desk.notifier().config_text()));
+  JsonWriter w;
+  w.begin_object().key("files").begin_array();
+  for (const auto& [name, text] : desk.files()) {
+    w.begin_object().field("name", name).field("text", text).key("rules").begin_array();
+    for (const AlertDesk::ActiveGroup& g : desk.groups()) {
+      if (g.file != name) continue;
+      for (const auto& rule : g.rules) {
+        w.begin_object().field("group", g.group.name).field("name", rule->state.rule().name);
+        w.field("expr", rule->state.rule().expr).field("problem", rule->problem);
+        w.field("alerts", rule->state.alerts().size()).end_object();
+      }
+    }
+    w.end_array().end_object();
+  }
+  return w.end_array().field("notifications", desk.notifier().config_text()).end_object().take();
 }
 
 std::string silences_json(const AlertDesk& desk, int64_t now) {
-  JsonList out;
-  for (const Silence& s : desk.notifier().silences().list())
-    out.add(fmt::format(
-        R"({{"id":{},"state":"{}","matchers":{},"starts_ms":{},"ends_ms":{},"created_by":{},"comment":{}}})",
-        json_text(s.id),
-        s.active(now)       ? "active"
-        : now < s.starts_ms ? "pending"
-                            : "expired",
-        json_text(s.matchers), s.starts_ms, s.ends_ms, json_text(s.created_by), json_text(s.comment)));
-  return fmt::format(R"({{"silences":{}}})", out.text());
-}
-
-/// The alerts of a rule as Prometheus shows them. It writes their values with an exponent, always.
-void add_prometheus_alerts(const RuleState& state, JsonList& out) {
-  for (const auto& [id, a] : state.alerts()) {
-    if (a.phase == RuleAlert::Phase::resolved) continue;
-    out.add(fmt::format(R"({{"labels":{},"annotations":{},"state":"{}","activeAt":"{}","value":"{}"}})",
-                        labels_json(a.labels), labels_json(a.annotations), phase_name(a.phase), rfc3339(a.active_ms),
-                        go_exponent(a.value)));
+  JsonWriter w;
+  w.begin_object().key("silences").begin_array();
+  for (const Silence& s : desk.notifier().silences().list()) {
+    w.begin_object().field("id", s.id).field("state", s.state(now)).field("matchers", s.matchers);
+    w.field("starts_ms", s.starts_ms).field("ends_ms", s.ends_ms);
+    w.field("created_by", s.created_by).field("comment", s.comment).end_object();
   }
-}
-
-/// Times of evaluations are known only to the node that evaluates; others leave them out.
-std::string last_evaluation(int64_t time_ms) {
-  return time_ms == 0 ? "" : fmt::format(R"("lastEvaluation":"{}",)", rfc3339(time_ms));
-}
-
-/// What charts need to show a rule: ours, beyond the fields of Prometheus.
-std::string chart_fields(const AlertDesk::ActiveRule& active) {
-  const Rule& rule = active.state.rule();
-  if (rule.compared_expr.empty()) return "";
-  const std::string compares = fmt::format(R"(,"id":"{}","compares":{})", active.id, json_text(rule.compared_expr));
-  if (rule.sign.empty()) return compares;
-  return compares + fmt::format(R"(,"sign":"{}","threshold":{})", rule.sign, rule.threshold);
-}
-
-std::string prometheus_rule(const AlertDesk::ActiveRule& active) {
-  const Rule& rule = active.state.rule();
-  const char* health = !active.evaluated ? "unknown" : active.problem.empty() ? "ok" : "err";
-  const std::string common = fmt::format(
-      R"("name":{},"query":{},"labels":{},{}{}"health":"{}")", json_text(rule.name), json_text(rule.expr),
-      labels_json(rule.labels), active.problem.empty() ? "" : "\"lastError\":" + json_text(active.problem) + ",",
-      last_evaluation(active.evaluated_ms), health);
-  if (rule.records) return "{" + common + R"(,"type":"recording"})";
-  auto worst = RuleAlert::Phase::resolved;
-  for (const auto& [id, a] : active.state.alerts())
-    if (a.phase == RuleAlert::Phase::firing || worst == RuleAlert::Phase::resolved) worst = a.phase;
-  JsonList alerts;
-  add_prometheus_alerts(active.state, alerts);
-  return fmt::format(
-      R"({{"state":"{}",{},"duration":{},"keepFiringFor":{},"annotations":{},"alerts":{},"type":"alerting"{}}})",
-      phase_name(worst), common, static_cast<double>(rule.for_ms) / 1000,
-      static_cast<double>(rule.keep_firing_for_ms) / 1000, labels_json(rule.annotations), alerts.text(),
-      chart_fields(active));
-}
-
-std::string prometheus_reply(const char* name, const JsonList& list) {
-  return fmt::format(R"({{"status":"success","data":{{"{}":{}}}}})", name, list.text());
-}
-
-std::string prometheus_rules(const AlertDesk& desk) {
-  JsonList groups;
-  for (const AlertDesk::ActiveGroup& g : desk.groups()) {
-    JsonList rules;
-    int64_t last = 0;
-    for (const auto& rule : g.rules) {
-      rules.add(prometheus_rule(*rule));
-      last = std::max(last, rule->evaluated_ms);
-    }
-    groups.add(fmt::format(R"({{"name":{},"file":{},"interval":{},"limit":{},{}"rules":{}}})", json_text(g.group.name),
-                           json_text(g.file), static_cast<double>(g.interval_ms()) / 1000, g.group.alerts_max,
-                           last_evaluation(last), rules.text()));
-  }
-  return prometheus_reply("groups", groups);
-}
-
-std::string prometheus_alerts(const AlertDesk& desk) {
-  JsonList alerts;
-  each_rule(desk, [&](const AlertDesk::ActiveGroup&, const AlertDesk::ActiveRule& rule) {
-    add_prometheus_alerts(rule.state, alerts);
-  });
-  return prometheus_reply("alerts", alerts);
+  return w.end_array().end_object().take();
 }
 
 /// `place`: "RULE/SECONDS".
@@ -224,51 +132,15 @@ ApiReply bands_reply(const std::string& place, const AlertDesk& desk, int64_t no
   if (!found) return fail(404, "not_found", "there is no such rule");
   auto bands = find_bands(found->state.rule(), now - seconds * 1000, now, interval_ms, *expressions);
   if (!bands) return fail(bands.error());
-  JsonList out;
+  JsonWriter w;
+  w.begin_object().key("bands").begin_array();
   for (const Band& b : *bands) {
-    JsonList points;
+    w.begin_object().key("labels").raw(labels_json(b.labels)).key("points").begin_array();
     for (const Band::Point& p : b.points)
-      points.add(fmt::format("[{},{},{}]", static_cast<double>(p.time_ms) / 1000, p.low, p.high));
-    out.add(fmt::format(R"({{"labels":{},"points":{}}})", labels_json(b.labels), points.text()));
+      w.begin_array().value(static_cast<double>(p.time_ms) / 1000).value(p.low).value(p.high).end_array();
+    w.end_array().end_object();
   }
-  return {200, fmt::format(R"({{"bands":{}}})", out.text())};
-}
-
-std::string text_of(const dom::element& e, const char* name) {
-  std::string_view v;
-  return e[name].get(v) == simdjson::SUCCESS ? std::string(v) : std::string();
-}
-
-/// Milliseconds of an RFC 3339 time; 0 if there is none, or Go's zero time.
-Result<int64_t> time_of(const dom::element& e, const char* name) {
-  const std::string text = text_of(e, name);
-  if (text.empty() || text.starts_with("0001-")) return 0;
-  if (const auto ms = parse_time(text)) return *ms;
-  return Error(ErrorCode::invalid_argument, "alert", fmt::format("`{}: {}` is not a time", name, text));
-}
-
-/// The body of POST /api/v2/alerts, which Prometheus and others send to an Alertmanager.
-Result<std::vector<Alert>> posted_alerts(const std::string& body, int64_t resolve_timeout_ms, int64_t now) {
-  dom::parser parser;
-  dom::array list;
-  auto refuse = [](const char* why) { return Error(ErrorCode::invalid_argument, "alerts", why); };
-  if (parser.parse(body).get(list) != simdjson::SUCCESS) return refuse("the body has to be a JSON array of alerts");
-  std::vector<Alert> out;
-  for (dom::element e : list) {
-    Alert a;
-    JsonIn in(e);
-    if (!e.is_object()) return refuse("an alert has to be an object");
-    in.field("labels", a.labels);
-    in.field("annotations", a.annotations);
-    a.generator_url = text_of(e, "generatorURL");
-    if (a.labels.empty()) return refuse("an alert needs `labels`");
-    TRY_ASSIGN(a.starts_ms, time_of(e, "startsAt"));
-    TRY_ASSIGN(a.ends_ms, time_of(e, "endsAt"));
-    if (a.starts_ms == 0) a.starts_ms = a.ends_ms == 0 ? now : std::min(now, a.ends_ms);
-    if (a.ends_ms == 0) a.ends_ms = now + resolve_timeout_ms;  // unless it is reported again
-    out.push_back(std::move(a));
-  }
-  return out;
+  return {200, w.end_array().end_object().take()};
 }
 
 std::optional<std::string> rest_of(const std::string& text, std::string_view prefix) {
@@ -293,7 +165,7 @@ ApiReply add_silence(const ApiCall& call, const AlertDesk& desk, int64_t now) {
   if (!from_json(call.body, asked)) return fail(400, "invalid_argument", "the body has to be a JSON object");
   auto silence = desk.notifier().silences().complete(std::move(asked), now);
   if (!silence) return fail(silence.error());
-  return write({.silence = *silence}, fmt::format(R"({{"id":{}}})", json_text(silence->id)));
+  return write({.silence = *silence}, JsonWriter().begin_object().field("id", silence->id).end_object().take());
 }
 
 ApiReply acknowledge(const ApiCall& call, const std::string& fingerprint, const AlertDesk& desk, int64_t now) {
@@ -332,11 +204,7 @@ ApiReply answer(const ApiCall& call, const AlertDesk& desk, CheckExpression chec
     return acknowledge(call, *fingerprint, desk, now);
   if (route == "GET /api/v1/rules") return {200, prometheus_rules(desk)};
   if (route == "GET /api/v1/alerts") return {200, prometheus_alerts(desk)};
-  if (route == "POST /api/v2/alerts") {
-    auto alerts = posted_alerts(call.body, desk.notifier().config().resolve_timeout_ms, now);
-    if (!alerts) return fail(alerts.error());
-    return write({.alerts = std::move(*alerts)}, "{}");
-  }
+  if (auto reply = answer_as_alertmanager(call, desk.notifier(), now)) return std::move(*reply);
   return fail(404, "not_found", "there is nothing at " + call.path);
 }
 

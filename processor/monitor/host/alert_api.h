@@ -21,7 +21,7 @@ struct ApiReply {
   std::optional<AlertRequest> request{};
 };
 
-/// Handles requests for /v1/alerts…, /api/v1/rules, /api/v1/alerts and /api/v2/alerts (docs/alerts.md). Any node can do
+/// Handles requests for /v1/alerts…, /api/v1/rules, /api/v1/alerts and /api/v2/… (docs/http.md). Any node can do
 /// that, because all follow the topic. Without `expressions`, there are no bands.
 ApiReply answer(const ApiCall& call, const AlertDesk& desk, CheckExpression check, int64_t now,
                 Expressions* expressions = nullptr);

@@ -1,0 +1,89 @@
+#include "processor/monitor/host/prometheus_rules.h"
+
+#include <algorithm>
+
+#include "base/text/json_writer.h"
+#include "base/text/time_text.h"
+#include "processor/monitor/alert/templates.h"
+
+namespace weir::processor::alert {
+namespace {
+
+const char* phase_name(RuleAlert::Phase phase) {
+  return phase == RuleAlert::Phase::pending ? "pending" : phase == RuleAlert::Phase::firing ? "firing" : "inactive";
+}
+
+double in_seconds(int64_t ms) { return static_cast<double>(ms) / 1000; }
+
+/// Prometheus always writes their values with an exponent.
+void write_rule_alerts(JsonWriter& w, const RuleState& state) {
+  for (const auto& [id, a] : state.alerts()) {
+    if (a.phase == RuleAlert::Phase::resolved) continue;
+    w.begin_object().key("labels").raw(labels_json(a.labels)).key("annotations").raw(labels_json(a.annotations));
+    w.field("state", phase_name(a.phase)).field("activeAt", rfc3339(a.active_ms));
+    w.field("value", go_exponent(a.value)).end_object();
+  }
+}
+
+/// Times of evaluations are known only to the node that evaluates; others leave them out.
+void write_last_evaluation(JsonWriter& w, int64_t time_ms) {
+  if (time_ms != 0) w.field("lastEvaluation", rfc3339(time_ms));
+}
+
+void write_rule(JsonWriter& w, const AlertDesk::ActiveRule& active) {
+  const Rule& rule = active.state.rule();
+  auto worst = RuleAlert::Phase::resolved;
+  for (const auto& [id, a] : active.state.alerts())
+    if (a.phase == RuleAlert::Phase::firing || worst == RuleAlert::Phase::resolved) worst = a.phase;
+  w.begin_object();
+  if (!rule.records) w.field("state", phase_name(worst));
+  w.field("name", rule.name).field("query", rule.expr).key("labels").raw(labels_json(rule.labels));
+  if (!active.problem.empty()) w.field("lastError", active.problem);
+  write_last_evaluation(w, active.evaluated_ms);
+  w.field("health", !active.evaluated ? "unknown" : active.problem.empty() ? "ok" : "err");
+  if (rule.records) {
+    w.field("type", "recording").end_object();
+    return;
+  }
+  w.field("duration", in_seconds(rule.for_ms)).field("keepFiringFor", in_seconds(rule.keep_firing_for_ms));
+  w.key("annotations").raw(labels_json(rule.annotations)).key("alerts").begin_array();
+  write_rule_alerts(w, active.state);
+  w.end_array().field("type", "alerting");
+  if (!rule.compared_expr.empty()) {  // our own fields, for charts
+    w.field("id", active.id).field("compares", rule.compared_expr);
+    if (!rule.sign.empty()) w.field("sign", rule.sign).field("threshold", rule.threshold);
+  }
+  w.end_object();
+}
+
+JsonWriter begin_success(const char* list) {
+  JsonWriter w;
+  w.begin_object().field("status", "success").key("data").begin_object().key(list).begin_array();
+  return w;
+}
+
+}  // namespace
+
+std::string prometheus_rules(const AlertDesk& desk) {
+  JsonWriter w = begin_success("groups");
+  for (const AlertDesk::ActiveGroup& g : desk.groups()) {
+    int64_t last = 0;
+    for (const auto& rule : g.rules) last = std::max(last, rule->evaluated_ms);
+    w.begin_object().field("name", g.group.name).field("file", g.file);
+    w.field("interval", in_seconds(g.interval_ms())).field("limit", g.group.alerts_max);
+    write_last_evaluation(w, last);
+    w.key("rules").begin_array();
+    for (const auto& rule : g.rules) write_rule(w, *rule);
+    w.end_array().end_object();
+  }
+  return w.end_array().end_object().end_object().take();
+}
+
+std::string prometheus_alerts(const AlertDesk& desk) {
+  JsonWriter w = begin_success("alerts");
+  for (const AlertDesk::ActiveGroup& g : desk.groups())
+    for (const auto& rule : g.rules) write_rule_alerts(w, rule->state);
+  return w.end_array().end_object().end_object().take();
+}
+
+}  // namespace weir::processor::alert
