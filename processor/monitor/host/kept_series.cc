@@ -33,6 +33,7 @@ KeptSeries::KeptSeries(Options options)
 void KeptSeries::reset(WallMillis now) {
   store_ = std::make_unique<SeriesStore>(options_.limits);
   store_->advance(now);
+  ++resets_;
   save_at_ = now + kFirstSaveMs;
 }
 
@@ -95,7 +96,7 @@ void KeptSeries::begin(const service::ReadTarget& target, WallMillis now) {
 
 /// Does nothing if it is open, or if there is to be none.
 Status KeptSeries::open_archive() {
-  if (options_.directory.empty() || store_->archive()) return {};
+  if (options_.directory.empty() || store_->archive() || damaged_) return {};
   TRY_ASSIGN(auto archive, SeriesArchive::open(options_.directory));
   store_->keep_in(std::move(archive));
   return {};
@@ -108,13 +109,17 @@ void KeptSeries::forget(const Uuid& topic) {
 
 void KeptSeries::added(const Progress& progress, WallMillis now) {
   progress_.insert_or_assign(progress.target, progress);
-  if (const Status read = store_->archive_status(); !read) abandon(read.error());
+  check_files();
   if (const SeriesArchive* archive = store_->archive())
     if (const Status written = archive->written(); !written) on_failure(written.error());
-  if (options_.directory.empty() || now < save_at_) return;
+  if (options_.directory.empty() || damaged_ || now < save_at_) return;
   const Status saved = save_some(kSeriesAtOnce);
   if (!saved) on_failure(saved.error());
   if (!saving_) save_at_ = now + kSaveEveryMs;
+}
+
+void KeptSeries::check_files() {
+  if (const Status read = store_->archive_status(); !read) abandon(read.error());
 }
 
 Status KeptSeries::save_some(size_t series_max) {
@@ -138,23 +143,25 @@ void KeptSeries::on_failure(const Error& error) {
 
 void KeptSeries::abandon(const Error& error) {
   WEIR_WARN(
-      "the metrics in {} are damaged: {}. They are read from their topics again; until that is done, queries lack some "
-      "samples, and no alert rule is evaluated",
+      "the metrics in {} are damaged: {}. They are read from their topics again; until that is done, queries wait or "
+      "fail, and no alert rule is evaluated",
       options_.directory, reason(error));
   store_->abandon_archive();
   SeriesArchive::remove(options_.directory);
-  incomplete_ = true;
+  saving_.reset();
+  damaged_ = incomplete_ = true;
+  if (options_.on_damage) options_.on_damage();
 }
 
 void KeptSeries::start_again(WallMillis now) {
   reset(now);
   progress_.clear();
   topics_.clear();
+  damaged_ = false;
 }
 
 void KeptSeries::complete() {
-  incomplete_ = false;
-  WEIR_INFO("metrics: all are there again, {} series", store_->usage().series);
+  if (std::exchange(incomplete_, false)) WEIR_INFO("metrics: all are there again, {} series", store_->usage().series);
 }
 
 void KeptSeries::close() {

@@ -1,4 +1,5 @@
 #pragma once
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -15,7 +16,8 @@ class KeptSeries {
  public:
   struct Options {
     processor::SeriesLimits limits;
-    std::string directory;  // empty: no copy
+    std::string directory;              // empty: no copy
+    std::function<void()> on_damage{};  // see incomplete()
   };
   /// How far a partition has been read.
   struct Progress {
@@ -28,6 +30,8 @@ class KeptSeries {
   /// Loads the copy, if there is one. Returns how far it goes.
   std::vector<Progress> load(WallMillis now);
   processor::SeriesStore& store() { return *store_; }
+  /// How often the store has been replaced by an empty one.
+  uint64_t resets() const { return resets_; }
 
   /// Call the first before records of a partition are added to the store, and the second afterwards.
   void begin(const service::ReadTarget& target, WallMillis now);
@@ -38,8 +42,12 @@ class KeptSeries {
   /// After the files were found to be damaged, some samples are missing until all topics have been read again: true
   /// from then until complete(). The caller calls start_again() before the first of those records.
   bool incomplete() const { return incomplete_; }
+  /// True from the damage until start_again().
+  bool damaged() const { return damaged_; }
   void start_again(WallMillis now);
   void complete();
+  /// Acts on damage that reading the store has found.
+  void check_files();
   /// Saves what is new before the process ends.
   void close();
 
@@ -58,7 +66,8 @@ class KeptSeries {
   std::map<std::string, Uuid> topics_;  // those whose series are in the store
   WallMillis save_at_ = 0;
   std::optional<std::string> saving_;  // the progress when the present round of saving began
-  bool warned_ = false, incomplete_ = false;
+  uint64_t resets_ = 0;
+  bool warned_ = false, damaged_ = false, incomplete_ = false;
 };
 
 }  // namespace weir::processor::monitor

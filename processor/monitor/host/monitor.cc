@@ -1,48 +1,17 @@
 #include "processor/monitor/host/monitor.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include "base/util/diag.h"
-#include "base/wire/record_batch.h"
-#include "processor/monitor/series/record_reader.h"
 
 namespace weir::processor::monitor {
 namespace {
 
-using processor::SampleOutcome;
+constexpr Duration kRoomWarningInterval = std::chrono::minutes(10), kHistoryWarningInterval = std::chrono::seconds(30);
+constexpr Duration kHistoryPoll = std::chrono::milliseconds(20);
 
-constexpr size_t kDecompressedMax = 64 << 20;  // of a batch
-constexpr Duration kWarningInterval = std::chrono::minutes(10);
-constexpr Duration kSeriesPoll = std::chrono::milliseconds(100);
-
-/// `tables`: those that write these records; if empty, the records are metrics.
-template <class Tables>
-void add_records(processor::SeriesStore& store, const BufferChain& buffers, Offset from, const Tables& tables) {
-  for (const Buffer& b : buffers) {
-    wire::BatchIterator batches(b);
-    while (auto batch = batches.next()) {
-      if (batch->is_control()) continue;
-      // With several tables in one topic, a batch may hold another table's rows.
-      if (tables.size() == 1 && batch->base_offset() >= from && tables[0]->skip_if_too_old(store, *batch)) continue;
-      auto records = wire::RecordIterator::open(*batch, kDecompressedMax);
-      if (!records) {
-        store.count_malformed();
-        continue;
-      }
-      while (auto r = records->next()) {
-        if (r->offset < from || !r->value) continue;
-        const std::string_view json = as_string(*r->value);
-        if (tables.empty()) add_record(store, json, r->timestamp);
-        for (const auto& table : tables) table->add(store, json, r->timestamp);
-      }
-    }
-  }
-}
+std::string still_loading(const std::string& why) { return "the history of the metrics is being loaded: " + why; }
 
 }  // namespace
 
@@ -50,11 +19,17 @@ Monitor::Monitor(service::Node& node, std::unique_ptr<processor::JobThread> thre
     : node_(node),
       options_(std::move(options)),
       thread_(std::move(thread)),
-      series_(std::make_shared<KeptSeries>(KeptSeries::Options{options_.limits, options_.directory})),
+      series_(std::make_shared<KeptSeries>(KeptSeries::Options{options_.limits, options_.directory, damage_handler()})),
+      replay_(std::make_shared<Replay>(node.runtime, series_)),
+      queries_(node.runtime, runtime(), series_),
       feed_(node, std::chrono::milliseconds(options_.limits.retention_ms),
             [this](RecordFeed::Records records, std::shared_ptr<const void> done) {
               take(std::move(records), std::move(done));
-            }) {}
+            }) {
+  *set_obstacle_ = queries_.obstacle_setter();
+  (*set_obstacle_)(node.safe_mode ? "this node is in safe mode; ask another node, or restart it without --safe-mode"
+                                  : still_loading("this node is starting"));
+}
 
 Monitor::~Monitor() {
   stop();
@@ -63,21 +38,23 @@ Monitor::~Monitor() {
 
 void Monitor::stop() {
   *alive_ = false;
-  node_.runtime.disarm(series_wait_);
+  node_.runtime.disarm(history_wait_);
+  queries_.stop();
   feed_.stop();
 }
 
 void Monitor::start() {
-  if (std::exchange(started_, true)) return;
-  runtime().post([this, alive = alive_, &here = runtime(), &shard = node_.runtime, series = series_] {
-    shard.post([this, alive, progress = series->load(here.wall_now())]() mutable {
-      if (*alive) on_loaded(std::move(progress));
+  if (node_.safe_mode || std::exchange(started_, true)) return;
+  next_history_warning_ = node_.runtime.now() + kHistoryWarningInterval;
+  runtime().post([this, alive = alive_, &here = runtime(), &shard = node_.runtime, replay = replay_] {
+    shard.post([this, alive, progress = replay->load(here.wall_now())]() mutable {
+      if (*alive) on_files_loaded(std::move(progress));
     });
   });
 }
 
-void Monitor::on_loaded(std::vector<KeptSeries::Progress> progress) {
-  loaded_ = true;
+void Monitor::on_files_loaded(std::vector<KeptSeries::Progress> progress) {
+  files_loaded_ = true;
   progress_ = std::move(progress);
   std::erase_if(progress_, [this](const KeptSeries::Progress& p) {
     const auto topic = node_.topic(p.target.tp.topic);
@@ -85,107 +62,128 @@ void Monitor::on_loaded(std::vector<KeptSeries::Progress> progress) {
     runtime().post([series = series_, id = p.target.topic_id] { series->forget(id); });
     return true;
   });
-  for (const std::string& topic : options_.topics) follow(topic);
-  for (const auto& [job, tables] : results_)
-    for (const auto& table : tables) follow(table->topic);
+  for (const std::string& topic : topics()) follow(topic);
+  wait_for_history();
 }
 
 /// Continues where the series on disk end, if the records still mean the same.
 void Monitor::follow(const std::string& topic) {
-  const uint64_t meaning = meaning_of(topic);
+  const Replay::Meaning meaning = meaning_of(topic);
   std::map<service::ReadTarget, Offset> starts;
   for (const KeptSeries::Progress& p : progress_)
-    if (p.target.tp.topic == topic && p.meaning == meaning) starts.emplace(p.target, p.next);
+    if (p.target.tp.topic == topic && p.meaning == meaning.hash()) starts.emplace(p.target, p.next);
   std::erase_if(progress_, [&](const auto& p) { return p.target.tp.topic == topic; });
   feed_.follow(topic, std::move(starts));
+  feed_.show(topic, sink_ && !meaning.tables.empty());
 }
 
-uint64_t Monitor::meaning_of(const std::string& topic) const {
-  processor::Labels text;
-  for (const auto& table : tables_of(topic))
-    text.push_back({table->name,
-                    fmt::format("{} {}", fmt::join(table->columns.keys, ","), fmt::join(table->columns.metrics, ","))});
-  return processor::hash_labels(text);
+Replay::Meaning Monitor::meaning_of(const std::string& topic) const {
+  Replay::Meaning out{std::find(options_.topics.begin(), options_.topics.end(), topic) != options_.topics.end(), {}};
+  for (const auto& [job, tables] : results_)
+    for (const auto& table : tables)
+      if (table->topic == topic) out.tables.push_back(table);
+  return out;
+}
+
+std::set<std::string> Monitor::topics() const {
+  std::set<std::string> out(options_.topics.begin(), options_.topics.end());
+  for (const auto& [job, tables] : results_)
+    for (const auto& table : tables) out.insert(table->topic);
+  return out;
 }
 
 void Monitor::on_job(const std::string& name, const processor::CompiledJob& job) {
-  for (ResultTable& table : ResultTable::of(job)) {
-    // A job may write metrics itself.
-    if (has_metrics(table.topic)) continue;
-    const std::string topic = table.topic;
-    if (!tables_of(topic).empty()) feed_.forget(topic);  // so that its records are read again for the new table
-    results_[name].push_back(std::make_shared<const ResultTable>(std::move(table)));
-    if (loaded_) follow(topic);
+  for (ResultTable& made : ResultTable::of(name, job)) {
+    const auto table = results_[name].emplace_back(std::make_shared<const ResultTable>(std::move(made)));
+    tell_sink([table](service::SeriesSink& sink) { sink.table(table->shown()); });
+    // A job may write metrics itself. Other records are read again for the new table.
+    if (!meaning_of(table->topic).metrics) feed_.forget(table->topic);
+    if (files_loaded_) follow(table->topic);
   }
 }
 
 void Monitor::on_job_gone(const std::string& name) {
   const auto gone = results_.extract(name);
   if (gone.empty()) return;
+  tell_sink([name](service::SeriesSink& sink) { sink.drop(name); });
   for (const auto& table : gone.mapped())
-    if (tables_of(table->topic).empty()) feed_.forget(table->topic);
+    if (const Replay::Meaning left = meaning_of(table->topic); left.tables.empty())
+      left.metrics ? feed_.show(table->topic, false) : feed_.forget(table->topic);
 }
 
-bool Monitor::has_metrics(const std::string& topic) const {
-  return std::find(options_.topics.begin(), options_.topics.end(), topic) != options_.topics.end();
+void Monitor::set_series_sink(std::shared_ptr<service::SeriesSink> sink) {
+  sink_ = std::move(sink);
+  for (const auto& [job, tables] : results_) {
+    for (const auto& table : tables) {
+      tell_sink([table](service::SeriesSink& to) { to.table(table->shown()); });
+      feed_.show(table->topic, sink_ != nullptr);
+    }
+  }
 }
 
-Monitor::Tables Monitor::tables_of(const std::string& topic) const {
-  Tables out;
-  for (const auto& [job, tables] : results_)
-    for (const auto& table : tables)
-      if (table->topic == topic) out.push_back(table);
-  return out;
+void Monitor::tell_sink(std::function<void(service::SeriesSink&)> tell) {
+  if (sink_) runtime().post([sink = sink_, tell = std::move(tell)] { tell(*sink); });
 }
 
 void Monitor::take(RecordFeed::Records records, std::shared_ptr<const void> done) {
-  const std::string& topic = records.target.tp.topic;
-  const auto current = node_.topic(topic);
+  const auto current = node_.topic(records.target.tp.topic);
   if (!current || current->id != records.target.topic_id) return;  // the topic has just been deleted
-  Tables tables = tables_of(topic);
-  if (tables.empty() && !has_metrics(topic)) return;  // the job has just been dropped
-  runtime().post([this, alive = alive_, &here = runtime(), &shard = node_.runtime, series = series_,
-                  tables = std::move(tables), meaning = meaning_of(topic), records = std::move(records),
-                  done = std::move(done)] {
-    series->begin(records.target, here.wall_now());
-    add_records(series->store(), records.batches, records.from, tables);
-    series->added({records.target, meaning, records.next}, here.wall_now());
-    shard.post([this, alive, usage = series->store().usage(), incomplete = series->incomplete()] {
-      if (!*alive) return;
-      on_usage(usage);
-      if (incomplete && !reading_again_) read_again();
+  Replay::Meaning meaning = meaning_of(records.target.tp.topic);
+  runtime().post([this, alive = alive_, &here = runtime(), &shard = node_.runtime, series = series_, replay = replay_,
+                  sink = sink_, meaning = std::move(meaning), records = std::move(records), done = std::move(done)] {
+    std::vector<service::SeriesRow> rows = replay->add(records, meaning, here.wall_now());
+    if (sink && !rows.empty()) sink->rows(std::move(rows));
+    shard.post([this, alive, usage = series->store().usage()] {
+      if (*alive) on_usage(usage);
     });
   });
+}
+
+/// The function is called on the monitor thread.
+std::function<void()> Monitor::damage_handler() {
+  return [this, alive = alive_, &shard = node_.runtime, set_obstacle = set_obstacle_] {
+    (*set_obstacle)(still_loading("its files were damaged"));
+    shard.post([this, alive] {
+      if (*alive) read_again();
+    });
+  };
 }
 
 /// Reads all topics from their beginning, into an empty store.
 void Monitor::read_again() {
-  reading_again_ = true;
-  std::set<std::string> topics(options_.topics.begin(), options_.topics.end());
-  for (const auto& [job, tables] : results_)
-    for (const auto& table : tables) topics.insert(table->topic);
-  for (const std::string& topic : topics) feed_.forget(topic);
+  next_history_warning_ = node_.runtime.now() + kHistoryWarningInterval;
+  progress_.clear();
+  for (const std::string& topic : topics()) feed_.forget(topic);
   // Records that were handed over before are still on their way to the old store; those that follow come after this.
   runtime().post([series = series_, &here = runtime()] { series->start_again(here.wall_now()); });
-  for (const std::string& topic : topics) feed_.follow(topic);
-  wait_for_series();
+  for (const std::string& topic : topics()) follow(topic);
+  wait_for_history();
 }
 
-void Monitor::wait_for_series() {
-  if (!feed_.caught_up()) return node_.runtime.arm_in(series_wait_, kSeriesPoll);
-  runtime().post([this, alive = alive_, &shard = node_.runtime, series = series_] {
-    series->complete();
-    shard.post([this, alive] {
-      if (*alive) reading_again_ = false;
-    });
+void Monitor::wait_for_history() {
+  const std::string why = jobs_known_() ? feed_.missing()
+                          : node_.leader({host::kJobsTopic, 0}) == kNoBroker
+                              ? std::string("topic ") + host::kJobsTopic +
+                                    " has no leader; start a node that has a replica of it"
+                              : "the jobs whose results belong to it are not known yet";
+  // This comes after all records that have been handed over.
+  runtime().post([series = series_, set_obstacle = set_obstacle_, why] {
+    if (series->damaged()) return;
+    if (why.empty()) series->complete();
+    (*set_obstacle)(why.empty() ? why : still_loading(why));
   });
+  if (why.empty()) return;
+  node_.runtime.arm_in(history_wait_, kHistoryPoll);
+  if (node_.runtime.now() < next_history_warning_) return;
+  next_history_warning_ = node_.runtime.now() + kHistoryWarningInterval;
+  WEIR_WARN("queries fail because {}", still_loading(why));
 }
 
 void Monitor::on_usage(const processor::SeriesUsage& usage) {
   const bool refused = usage.count(SampleOutcome::too_many) > usage_.count(SampleOutcome::too_many);
   usage_ = usage;
   if (!refused || node_.runtime.now() < next_warning_) return;
-  next_warning_ = node_.runtime.now() + kWarningInterval;
+  next_warning_ = node_.runtime.now() + kRoomWarningInterval;
   WEIR_WARN(
       "new series are left out of queries and alerts: there are already {}, or one metric or column of a job has as "
       "many as it may have (docs/monitoring.md, Limits). Remove labels with many different values, such as ids, or "
@@ -193,8 +191,21 @@ void Monitor::on_usage(const processor::SeriesUsage& usage) {
       usage.series);
 }
 
+processor::SampleOutcome Monitor::admit(const processor::Labels& labels, processor::Sample sample) {
+  series_->store().advance(runtime().wall_now());
+  return series_->store().admit(labels, sample);
+}
+
+void Monitor::query(QueryThreads::Work work, QueryThreads::Done done, std::optional<Duration> timeout) {
+  if (node_.safe_mode) return done(loaded().error());
+  queries_.run(std::move(work), std::move(done), timeout.value_or(std::chrono::milliseconds(query_timeout_ms())));
+}
+
 void Monitor::run(std::function<void(const processor::SeriesSource&)> work) {
-  runtime().post([series = series_, work = std::move(work)] { work(series->store()); });
+  runtime().post([series = series_, work = std::move(work)] {
+    work(series->store());
+    series->check_files();
+  });
 }
 
 }  // namespace weir::processor::monitor

@@ -2,20 +2,20 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "processor/host/job_host.h"
 #include "processor/job/job_worker.h"
-#include "processor/monitor/host/kept_series.h"
-#include "processor/monitor/host/record_feed.h"
-#include "processor/monitor/host/result_series.h"
+#include "processor/monitor/host/query_threads.h"
+#include "processor/monitor/host/replay.h"
 
 namespace weir::processor::monitor {
 
-/// The metrics of the last hours, on a thread of their own: the monitor thread. Queries and alert rules run there too,
-/// so they share the series without locks and delay no client. The samples come from topics (docs/monitoring.md) and
-/// from the results of jobs. After a restart, those that are not on disk yet are read again.
+/// The metrics of the last hours, on a thread of their own: the monitor thread. Alert rules run there too, so they
+/// share the series without locks and delay no client; queries have further threads. The samples come from topics
+/// (docs/monitoring.md) and from the results of jobs. After a restart, those that are not on disk yet are read again.
 class Monitor final : public host::JobWatcher {
  public:
   struct Options {
@@ -27,22 +27,36 @@ class Monitor final : public host::JobWatcher {
   /// Must be destroyed on the shard's thread, or after its runtime has stopped.
   ~Monitor() override;
 
-  /// On the shard's thread: start() when the node serves clients, stop() before it stops.
+  /// On the shard's thread: start() when the node serves clients, stop() before it stops. In safe mode, start() does
+  /// nothing.
   void start();
   void stop();
   void on_job(const std::string& name, const processor::CompiledJob& job) override;
   void on_job_gone(const std::string& name) override;
+  /// Before start(). The history is not complete until `known` says that on_job() was called for the cluster's jobs.
+  void wait_for_jobs(std::function<bool()> known) { jobs_known_ = std::move(known); }
+  /// The dashboard gets the results of jobs from here: see service::Backend::set_series_sink().
+  void set_series_sink(std::shared_ptr<service::SeriesSink> sink);
   const processor::SeriesUsage& usage() const { return usage_; }
-  /// Whether what run() sees from now on includes everything that the topics had at the start.
-  bool caught_up() const { return loaded_ && feed_.caught_up(); }
 
+  /// From any thread: whether the series hold everything that the topics had at the start, or when damage was found.
+  /// Errors: broker_not_available; its detail tells users what is missing.
+  Status loaded() const { return queries_.available(); }
+  bool caught_up() const { return loaded().ok(); }
   /// On the monitor thread: whether samples are missing, because the files with them were damaged and their topics are
   /// being read again.
   bool incomplete() const { return series_->incomplete(); }
+  /// On the monitor thread: whether a sample that is about to be written to a topic will be kept; refusal_text() says
+  /// why not. See SeriesStore::admit(). Until loaded(), the answer rests on a part of the series only.
+  processor::SampleOutcome admit(const processor::Labels& labels, processor::Sample sample);
 
   /// How long samples are kept.
   int64_t retention_ms() const { return options_.limits.retention_ms; }
+  int64_t query_timeout_ms() const { return node_.config.weir_query_timeout_ms; }
 
+  /// Runs `work` on a query thread once the series are loaded(), for `timeout` (by default query_timeout_ms()) at most.
+  /// From any thread. See QueryThreads::run().
+  void query(QueryThreads::Work work, QueryThreads::Done done, std::optional<Duration> timeout = std::nullopt);
   /// Runs `work` on the monitor thread. From any thread. The caller brings the result back: see io::Runtime::post.
   void run(std::function<void(const processor::SeriesSource&)> work);
   /// Runs `task` on the monitor thread and waits for it. From other threads.
@@ -51,31 +65,36 @@ class Monitor final : public host::JobWatcher {
   io::Runtime& runtime() { return thread_->runtime(); }
 
  private:
-  using Tables = std::vector<std::shared_ptr<const ResultTable>>;
-  bool has_metrics(const std::string& topic) const;
-  /// The tables that jobs write to this topic.
-  Tables tables_of(const std::string& topic) const;
-  /// Stands for what the records of a topic mean.
-  uint64_t meaning_of(const std::string& topic) const;
-  void on_loaded(std::vector<KeptSeries::Progress> progress);
+  Replay::Meaning meaning_of(const std::string& topic) const;
+  std::set<std::string> topics() const;
+  void on_files_loaded(std::vector<KeptSeries::Progress> progress);
   void follow(const std::string& topic);
+  /// Calls the dashboard's sink from the monitor thread, so in order with the rows.
+  void tell_sink(std::function<void(service::SeriesSink&)> tell);
   void take(RecordFeed::Records records, std::shared_ptr<const void> done);
   void on_usage(const processor::SeriesUsage& usage);
+  std::function<void()> damage_handler();
   void read_again();
-  void wait_for_series();
+  void wait_for_history();
 
   service::Node& node_;
   const Options options_;
   std::unique_ptr<processor::JobThread> thread_;
-  std::shared_ptr<KeptSeries> series_;  // belongs to the monitor thread
-  processor::SeriesUsage usage_;        // a recent copy
-  MonoTime next_warning_{};
-  bool started_ = false, loaded_ = false, reading_again_ = false;
-  io::Timer series_wait_{[this] { wait_for_series(); }};
-  std::vector<KeptSeries::Progress> progress_;  // before the start
-  std::map<std::string, Tables> results_;       // by job
-  RecordFeed feed_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  /// These belong to the monitor thread.
+  const std::shared_ptr<QueryThreads::SetObstacle> set_obstacle_ = std::make_shared<QueryThreads::SetObstacle>();
+  const std::shared_ptr<KeptSeries> series_;
+  const std::shared_ptr<Replay> replay_;
+  QueryThreads queries_;
+  processor::SeriesUsage usage_;  // a recent copy
+  MonoTime next_warning_{}, next_history_warning_{};
+  bool started_ = false, files_loaded_ = false;
+  std::function<bool()> jobs_known_ = [] { return true; };
+  io::Timer history_wait_{[this] { wait_for_history(); }};
+  std::vector<KeptSeries::Progress> progress_;     // before the start
+  std::map<std::string, Replay::Tables> results_;  // by job
+  std::shared_ptr<service::SeriesSink> sink_;
+  RecordFeed feed_;
 };
 
 }  // namespace weir::processor::monitor

@@ -1,7 +1,5 @@
 #pragma once
-#include <atomic>
 #include <functional>
-#include <memory>
 #include <string>
 
 #include "base/service/service.h"
@@ -11,16 +9,13 @@
 
 namespace weir::processor::monitor {
 
-/// Handles the queries that come over HTTP: PromQL on the monitor thread, next to the series, and SQL where jobs run.
+/// Handles the queries that come over HTTP: PromQL on the query threads, and SQL where jobs run.
 class QueryApi final : public service::Service {
  public:
-  /// More are refused until one is done. A page of Grafana asks for its panels at once.
-  static constexpr int kWaitingMax = 100;
   /// `selects` must outlive the monitor.
   QueryApi(Monitor& monitor, host::SelectHost& selects) : monitor_(monitor), selects_(selects) {}
 
   void add_routes(service::RouteTable& routes) override;
-  void start() override { ready_ = true; }
   void stop(std::function<void()> done) override { done(); }
   /// The result is JSON. From any thread; `done` is called on any.
   void handle(promql::ApiRequest api, std::function<void(Result<std::string>)> done);
@@ -28,8 +23,6 @@ class QueryApi final : public service::Service {
  private:
   Monitor& monitor_;
   host::SelectHost& selects_;
-  std::atomic<bool> ready_{false};
-  std::shared_ptr<std::atomic<int>> waiting_ = std::make_shared<std::atomic<int>>(0);
 };
 
 }  // namespace weir::processor::monitor

@@ -26,6 +26,8 @@ ErrorType type_of(ErrorCode code) {
       return {422, "execution"};
     case ErrorCode::request_timed_out:
       return {503, "timeout"};
+    case ErrorCode::broker_not_available:
+      return {503, "unavailable"};
     default:
       return error_is_retriable(code) ? ErrorType{503, "unavailable"} : ErrorType{500, "internal"};
   }

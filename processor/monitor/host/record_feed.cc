@@ -2,33 +2,66 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include "base/wire/record_batch.h"
+#include "processor/host/row_allowance.h"
 
 namespace weir::processor::monitor {
 namespace {
 
-constexpr size_t kReadBytes = 256 << 10;
-constexpr Duration kPause = std::chrono::seconds(1);  // after an error
+constexpr size_t kFeedBytes = 256 << 10, kRowBytes = 1 << 20;  // of one read
+constexpr Duration kErrorPause = std::chrono::seconds(1);
+/// After more rows than a page can show. If it sees less than a tenth of them anyway, a smaller sample will do.
+constexpr Duration kRowPause = std::chrono::milliseconds(500), kFloodPause = 4 * kRowPause;
+constexpr Offset kFloodRows = 10 * RecordFeed::kBacklogRows;
+
+Offset end_of_batches(const BufferChain& batches, Offset from) {
+  for (const Buffer& b : batches) {
+    wire::BatchIterator iterator(b);
+    while (auto batch = iterator.next()) from = std::max(from, batch->end_offset());
+  }
+  return from;
+}
 
 }  // namespace
+
+/// What the dashboard has got of one partition.
+struct RecordFeed::Rows {
+  explicit Rows(std::function<void()> go_on) : pause(std::move(go_on)) {}
+  Offset next = 0;
+  bool apart = true;  // the rows are read by themselves, or that pauses; otherwise they come with the reader's records
+  bool flooded = false;
+  host::RowAllowance allowance;
+  io::Timer pause;
+};
 
 /// Of one partition. Ends when its topic is deleted or forgotten.
 struct RecordFeed::Reader : std::enable_shared_from_this<Reader> {
   Reader(RecordFeed& feed, service::ReadTarget t)
       : target(std::move(t)), pause([this, &feed] { feed.begin(shared_from_this()); }) {}
+  /// Whether the next rows will soon come with this one's records.
+  bool is_at_rows() const { return next != kNoOffset && next <= rows->next && rows->next - next <= kBacklogRows; }
+
   const service::ReadTarget target;
   Offset next = kNoOffset;
   Offset first_end = kNoOffset;  // end of the partition when it was first read
   bool active = true;
+  std::string error;  // of the last attempt
   io::Timer pause;
+  std::shared_ptr<Rows> rows;  // null: none are shown
 };
 
 RecordFeed::RecordFeed(service::Node& node, Duration history, Take take)
     : node_(node),
-      partitions_(node.partitions({.from_any_replica = true, .poll_wait = std::chrono::milliseconds(250)})),
+      partitions_(node.partitions({.from_any_replica = true})),
       history_ms_(history / std::chrono::milliseconds(1)),
       take_(std::move(take)) {
   metadata_ = node.on_metadata([this] {
+    drop_readers([this](const service::ReadTarget& target) {
+      const auto topic = node_.topic(target.tp.topic);
+      return !topic || topic->id != target.topic_id;
+    });
     for (const std::string& topic : topics_) look_for_partitions(topic);
   });
 }
@@ -36,15 +69,23 @@ RecordFeed::RecordFeed(service::Node& node, Duration history, Take take)
 void RecordFeed::stop() {
   *alive_ = false;
   topics_.clear();
-  readers_.clear();
+  drop_readers([](const service::ReadTarget&) { return true; });
   partitions_->close();
 }
 
-bool RecordFeed::caught_up() const {
-  return std::all_of(readers_.begin(), readers_.end(), [](const auto& entry) {
-    const Reader& r = *entry.second;
-    return r.first_end != kNoOffset && r.next >= r.first_end;
-  });
+std::string RecordFeed::missing() const {
+  std::string out;
+  for (const auto& [target, r] : readers_) {
+    if (r->first_end != kNoOffset && r->next >= r->first_end) continue;
+    const std::string name = fmt::format("partition {} of topic {}", target.tp.partition, target.tp.topic);
+    if (node_.leader(target.tp) == kNoBroker) return name + " has no leader; start a node that has a replica of it";
+    if (!r->error.empty()) return name + " cannot be read: " + r->error;
+    if (out.empty())
+      out = r->first_end == kNoOffset
+                ? name + " is about to be read"
+                : fmt::format("{} has been read up to offset {} of {}", name, r->next, r->first_end);
+  }
+  return out;
 }
 
 void RecordFeed::follow(const std::string& topic, std::map<service::ReadTarget, Offset> starts) {
@@ -53,11 +94,27 @@ void RecordFeed::follow(const std::string& topic, std::map<service::ReadTarget, 
   look_for_partitions(topic);
 }
 
+void RecordFeed::show(const std::string& topic, bool shown) {
+  shown_.erase(topic);
+  if (shown) shown_.insert(topic);
+  for (const auto& [target, reader] : readers_)
+    if (target.tp.topic == topic) start_rows(reader);
+}
+
 void RecordFeed::forget(const std::string& topic) {
   topics_.erase(topic);
+  shown_.erase(topic);
+  drop_readers([&](const service::ReadTarget& target) { return target.tp.topic == topic; });
+}
+
+void RecordFeed::drop_readers(const std::function<bool(const service::ReadTarget&)>& which) {
   std::erase_if(readers_, [&](const auto& entry) {
-    if (entry.first.tp.topic != topic) return false;
-    entry.second->active = false;
+    if (!which(entry.first)) return false;
+    Reader& reader = *entry.second;
+    reader.active = false;
+    // The last reference to either may go on another thread.
+    node_.runtime.disarm(reader.pause);
+    if (const auto rows = std::exchange(reader.rows, nullptr)) node_.runtime.disarm(rows->pause);
     return true;
   });
 }
@@ -71,53 +128,105 @@ void RecordFeed::look_for_partitions(const std::string& topic) {
     if (!added) continue;
     entry->second = std::make_shared<Reader>(*this, target);
     if (const auto start = starts_.extract(target)) entry->second->next = start.mapped();
-    node_.runtime.defer([this, alive = alive_, reader = entry->second] {
-      if (*alive) begin(reader);
+    node_.runtime.defer([this, reader = entry->second] {
+      if (reader->active) begin(reader);
     });
+    start_rows(entry->second);
   }
 }
 
 /// Finds out where to read.
-void RecordFeed::begin(const std::shared_ptr<Reader>& reader) {
-  if (!reader->active) return;
+void RecordFeed::begin(const ReaderPtr& reader) {
   const WallMillis since = std::max<WallMillis>(0, node_.runtime.wall_now() - history_ms_);
   partitions_->bounds(reader->target.tp, since, [this, reader](Result<service::Bounds> bounds) {
-    if (!bounds) return node_.runtime.arm_in(reader->pause, kPause);
+    if (!reader->active) return;
+    if (!bounds) return try_later(*reader, bounds.error());
     const Offset first = bounds->timestamp_offset == kNoOffset ? bounds->high_watermark : bounds->timestamp_offset;
     // After an error it goes on where it was, unless those records are gone.
-    if (reader->first_end == kNoOffset) {
+    if (reader->first_end == kNoOffset && reader->next > bounds->high_watermark)
+      reader->next = kNoOffset;  // the partition has lost records
+    if (reader->first_end == kNoOffset || reader->first_end > bounds->high_watermark)
       reader->first_end = bounds->high_watermark;
-      if (reader->next > bounds->high_watermark) reader->next = kNoOffset;  // the partition has lost records
-    }
     reader->next = std::clamp(std::max(reader->next, first), bounds->log_start_offset, bounds->high_watermark);
     read(reader);
   });
 }
 
-void RecordFeed::read(const std::shared_ptr<Reader>& reader) {
+void RecordFeed::try_later(Reader& reader, const Error& error) {
+  reader.error = error.message();
+  // A partition that has just got its leader is soon ready, and queries wait for it.
+  const bool soon = reader.first_end == kNoOffset && node_.leader(reader.target.tp) != kNoBroker;
+  node_.runtime.arm_in(reader.pause, soon ? kErrorPause / 10 : kErrorPause);
+}
+
+void RecordFeed::read(const ReaderPtr& reader) {
   if (!reader->active) return;
-  partitions_->read(reader->target, reader->next, kReadBytes, [this, reader](Result<service::ReadBatches> read) {
+  partitions_->read(reader->target, reader->next, kFeedBytes, [this, reader](Result<service::ReadBatches> got) {
     if (!reader->active) return;
-    if (read) return hand_over(reader, std::move(read->buffers));
-    const auto topic = node_.topic(reader->target.tp.topic);
-    if (topic && topic->id == reader->target.topic_id) return node_.runtime.arm_in(reader->pause, kPause);
-    reader->active = false;
-    readers_.erase(reader->target);
+    if (!got) return try_later(*reader, got.error());
+    reader->error.clear();
+    const Offset from = std::exchange(reader->next, end_of_batches(got->buffers, reader->next));
+    Records records{reader->target, std::move(got->buffers), reader->next, from};
+    if (Rows* rows = reader->rows.get(); rows && !rows->apart && rows->next < reader->next) {
+      records.shown_from = rows->next;
+      count_rows(*rows, reader->next);
+    }
+    take_(std::move(records), afterwards([this, reader] { read(reader); }));
   });
 }
 
-void RecordFeed::hand_over(const std::shared_ptr<Reader>& reader, BufferChain batches) {
-  const Offset from = reader->next;
-  for (const Buffer& b : batches) {
-    wire::BatchIterator iterator(b);
-    while (auto batch = iterator.next()) reader->next = std::max(reader->next, batch->end_offset());
-  }
-  const std::shared_ptr<const void> done(nullptr, [this, alive = alive_, &runtime = node_.runtime, reader](auto) {
-    runtime.post([this, alive, reader] {
-      if (*alive) read(reader);
-    });
+std::shared_ptr<const void> RecordFeed::afterwards(std::function<void()> then) {
+  return {nullptr, [alive = alive_, &runtime = node_.runtime, then = std::move(then)](auto) mutable {
+            runtime.post([alive, then = std::move(then)] {
+              if (*alive) then();
+            });
+          }};
+}
+
+void RecordFeed::start_rows(const ReaderPtr& reader) {
+  if (const auto rows = std::exchange(reader->rows, nullptr)) node_.runtime.disarm(rows->pause);
+  if (!shown_.contains(reader->target.tp.topic)) return;
+  reader->rows = std::make_shared<Rows>([this, &r = *reader] { skip_rows(r.shared_from_this()); });
+  node_.runtime.arm_in(reader->rows->pause, Duration(0));
+}
+
+/// Goes on with the newest rows: what a page could not show in time is skipped.
+void RecordFeed::skip_rows(const ReaderPtr& reader) {
+  partitions_->bounds(reader->target.tp, -1, [this, reader, rows = reader->rows](Result<service::Bounds> bounds) {
+    if (reader->rows != rows) return;
+    if (!bounds) return node_.runtime.arm_in(rows->pause, kRowPause);
+    const Offset newest = std::max(bounds->log_start_offset, bounds->high_watermark - kBacklogRows);
+    rows->flooded = rows->next > 0 && newest - rows->next > kFloodRows;
+    if (rows->next < newest || rows->next > bounds->high_watermark) rows->next = newest;
+    read_rows(reader);
   });
-  take_({reader->target, std::move(batches), from, reader->next}, done);
+}
+
+void RecordFeed::read_rows(const ReaderPtr& reader) {
+  const std::shared_ptr<Rows> rows = reader->rows;
+  rows->apart = !reader->is_at_rows();
+  if (!rows->apart) return;
+  service::ReadTarget target = reader->target;
+  target.may_skip = true;
+  partitions_->read(target, rows->next, kRowBytes, [this, reader, rows](Result<service::ReadBatches> got) {
+    if (reader->rows != rows) return;
+    if (!got) return node_.runtime.arm_in(rows->pause, kRowPause);
+    const Offset from = rows->next;
+    const bool allowed = count_rows(*rows, end_of_batches(got->buffers, from));
+    if (allowed) rows->apart = !reader->is_at_rows();
+    take_({reader->target, std::move(got->buffers), rows->next, kNone, from},
+          afterwards([this, reader, rows, more = allowed && rows->apart] {
+            if (more && reader->rows == rows) read_rows(reader);
+          }));
+  });
+}
+
+/// Notes that the rows before `next` are shown. Returns false if the next ones have to wait.
+bool RecordFeed::count_rows(Rows& rows, Offset next) {
+  if (rows.allowance.take(next - std::exchange(rows.next, next), node_.runtime.now())) return true;
+  rows.apart = true;
+  node_.runtime.arm_in(rows.pause, std::exchange(rows.flooded, false) ? kFloodPause : kRowPause);
+  return false;
 }
 
 }  // namespace weir::processor::monitor

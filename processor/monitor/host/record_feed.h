@@ -1,4 +1,5 @@
 #pragma once
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -11,13 +12,22 @@ namespace weir::processor::monitor {
 
 /// Reads all partitions of some topics from a time on, whenever these topics come, grow or are created anew. Lives on
 /// the shard's thread.
+///
+/// The same records give the dashboard its rows. It wants the newest ones at once, and no more than charts can use. So
+/// while the feed is far behind, and during a flood, it reads a sample of the newest rows apart.
 class RecordFeed {
  public:
+  static constexpr Offset kNone = INT64_MAX;
+  /// Per partition: what a page shows when it opens.
+  static constexpr Offset kBacklogRows = 2000;
+
   /// Records of one partition, in order. The next ones come once `done` is released, on any thread.
   struct Records {
     service::ReadTarget target;
     BufferChain batches;
-    Offset from = 0, next = 0;  // the first record that is new, and the one after the last
+    Offset next = 0;            // the one after the last
+    Offset from = kNone;        // the first one that is new to the series
+    Offset shown_from = kNone;  // the first one for the dashboard
   };
   using Take = std::function<void(Records records, std::shared_ptr<const void> done)>;
   /// `history`: how old the first records may be.
@@ -26,25 +36,38 @@ class RecordFeed {
 
   /// `starts`: where to begin in partitions that have been read before.
   void follow(const std::string& topic, std::map<service::ReadTarget, Offset> starts = {});
+  /// Whether the dashboard gets the rows of a topic that is followed. If so, it gets the newest ones again.
+  void show(const std::string& topic, bool shown);
   void forget(const std::string& topic);
   void stop();
-  /// Whether all records have been handed over that the topics had when they were first read.
-  bool caught_up() const;
+  /// What is missing of the records that the topics had when they were first read, as a sentence for users. Empty if
+  /// all have been handed over.
+  std::string missing() const;
 
  private:
   struct Reader;
+  struct Rows;
+  using ReaderPtr = std::shared_ptr<Reader>;
   void look_for_partitions(const std::string& topic);
-  void begin(const std::shared_ptr<Reader>& reader);
-  void read(const std::shared_ptr<Reader>& reader);
-  void hand_over(const std::shared_ptr<Reader>& reader, BufferChain batches);
+  void drop_readers(const std::function<bool(const service::ReadTarget&)>& which);
+  void begin(const ReaderPtr& reader);
+  void read(const ReaderPtr& reader);
+  void try_later(Reader& reader, const Error& error);
+  /// Calls `then` on this thread when the result is released.
+  std::shared_ptr<const void> afterwards(std::function<void()> then);
+
+  void start_rows(const ReaderPtr& reader);
+  void skip_rows(const ReaderPtr& reader);
+  void read_rows(const ReaderPtr& reader);
+  bool count_rows(Rows& rows, Offset next);
 
   service::Node& node_;
   const std::unique_ptr<service::Partitions> partitions_;
   const int64_t history_ms_;
   const Take take_;
-  std::set<std::string> topics_;
+  std::set<std::string> topics_, shown_;
   std::map<service::ReadTarget, Offset> starts_;  // of partitions without a reader yet
-  std::map<service::ReadTarget, std::shared_ptr<Reader>> readers_;
+  std::map<service::ReadTarget, ReaderPtr> readers_;
   Subscription metadata_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

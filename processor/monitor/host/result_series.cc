@@ -4,55 +4,80 @@
 #include <xxhash.h>
 
 #include <algorithm>
+#include <charconv>
 #include <optional>
 
+#include "processor/expr/text.h"
 #include "processor/monitor/series/metric_record.h"
 
 namespace weir::processor::monitor {
 namespace {
 
-using processor::SeriesStore;
-using simdjson::dom::element;
-
 /// A job with a row per user is no metric, and must leave room for those that are.
 constexpr size_t kColumnSeriesMax = 10'000;
 
-bool has(const std::vector<std::string>& names, std::string_view name) {
-  return std::find(names.begin(), names.end(), name) != names.end();
+/// The size of `names` if it is not among them.
+size_t column_of(const std::vector<std::string>& names, std::string_view name) {
+  return static_cast<size_t>(std::find(names.begin(), names.end(), name) - names.begin());
+}
+bool has_column(const std::vector<std::string>& names, std::string_view name) {
+  return column_of(names, name) < names.size();
 }
 
-/// Adds what tells this value from others. The text of numbers would cost more than the rest of the row.
-void add_identity(std::string& out, const element& value) {
-  out += static_cast<char>(value.type());
-  uint64_t bits = 0;
-  if (std::string_view text; !value.get(text)) {
-    bits = text.size();
-    out += text;
-  } else if (int64_t integer; !value.get(integer)) {
-    bits = static_cast<uint64_t>(integer);
-  } else {
-    out += simdjson::minify(value);
+template <class Number>
+std::optional<Number> number_in(const ResultRow::Field& field) {
+  Number value = 0;
+  const char* const end = field.text.data() + field.text.size();
+  if (field.kind != JsonField::Kind::number) return std::nullopt;
+  const auto [stop, error] = std::from_chars(field.text.data(), end, value);
+  return error == std::errc() && stop == end ? std::optional(value) : std::nullopt;
+}
+
+host::OutputColumns::Window window_of_row(const host::OutputColumns& columns, const ResultRow& row) {
+  std::string_view start, end;
+  for (const ResultRow::Field& f : row.fields) {
+    if (f.name == columns.window_start) start = f.text;
+    if (f.name == columns.window_end) end = f.text;
   }
-  out.append(reinterpret_cast<const char*>(&bits), sizeof bits);
-}
-
-processor::Labels labels_of(const std::vector<std::string>& keys, std::string_view row) {
-  using processor::JsonField;
-  processor::Labels labels;
-  const auto fields = processor::parse_flat_json(row);
-  if (!fields) return labels;
-  for (const JsonField& f : *fields)
-    if (f.kind != JsonField::Kind::null && has(keys, f.name)) labels.push_back({f.name, f.text});
-  return labels;
+  return columns.window_of(start, end, row.written_ms);
 }
 
 }  // namespace
 
-std::vector<ResultTable> ResultTable::of(const processor::CompiledJob& job) {
+const ResultRow* ResultRow::parse(std::string_view json, WallMillis written_ms) {
+  using simdjson::ondemand::json_type;
+  static thread_local simdjson::ondemand::parser parser;
+  static thread_local std::string padded;
+  static thread_local ResultRow row;
+  padded.assign(json).append(simdjson::SIMDJSON_PADDING, ' ');
+  row.fields.clear();
+  row.written_ms = written_ms;
+  simdjson::ondemand::document document;
+  simdjson::ondemand::object object;
+  if (parser.iterate(padded.data(), json.size(), padded.size()).get(document) || document.get_object().get(object))
+    return nullptr;
+  for (auto field : object) {
+    std::string_view name, text;
+    simdjson::ondemand::value value;
+    json_type type{};
+    if (field.unescaped_key().get(name) || field.value().get(value) || value.type().get(type)) return nullptr;
+    if (type == json_type::string ? value.get_string().get(text) : simdjson::to_json_string(value).get(text))
+      return nullptr;
+    const JsonField::Kind kind = type == json_type::string    ? JsonField::Kind::string
+                                 : type == json_type::number  ? JsonField::Kind::number
+                                 : type == json_type::null    ? JsonField::Kind::null
+                                 : type == json_type::boolean ? JsonField::Kind::boolean
+                                                              : JsonField::Kind::nested;
+    row.fields.push_back({name, type == json_type::string ? text : trim_blanks(text), kind});
+  }
+  return &row;
+}
+
+std::vector<ResultTable> ResultTable::of(const std::string& job, const processor::CompiledJob& compiled) {
   std::vector<ResultTable> out;
-  for (size_t o : host::series_outputs(job)) {
-    const processor::Table& table = job.outputs[o].table;
-    out.push_back({table.name, table.topic, host::output_columns(job, o)});
+  for (size_t o : host::series_outputs(compiled)) {
+    const processor::Table& table = compiled.outputs[o].table;
+    out.push_back({job, table.name, table.topic, host::output_columns(compiled, o)});
   }
   return out;
 }
@@ -60,10 +85,10 @@ std::vector<ResultTable> ResultTable::of(const processor::CompiledJob& job) {
 bool ResultTable::skip_if_too_old(SeriesStore& store, const wire::RecordBatchView& batch) const {
   // Jobs do not compress, and decompressing twice would cost more than this saves.
   if (!columns.by_window_end || batch.compression() != wire::Compression::none) return false;
-  auto too_old = [&](const std::optional<wire::RecordView>& row) {
-    if (!row || !row->value) return false;
-    const auto fields = processor::parse_flat_json(as_string(*row->value));
-    return fields && store.is_too_old(columns.window_of(*fields, row->timestamp).end_ms);
+  auto too_old = [&](const std::optional<wire::RecordView>& record) {
+    const ResultRow* row = record && record->value ? ResultRow::parse(as_string(*record->value), record->timestamp)
+                                                   : nullptr;
+    return row && store.is_too_old(window_of_row(columns, *row).end_ms);
   };
   auto rows = wire::RecordIterator::open(batch);
   if (!rows || !too_old(rows->next())) return false;
@@ -73,37 +98,49 @@ bool ResultTable::skip_if_too_old(SeriesStore& store, const wire::RecordBatchVie
   return true;
 }
 
-std::optional<WallMillis> ResultTable::add(SeriesStore& store, std::string_view row, WallMillis written_ms) const {
-  static thread_local simdjson::dom::parser parser;
+void ResultTable::add(SeriesStore& store, const ResultRow& row) const {
   static thread_local std::string identity;
-  simdjson::dom::object fields;
-  if (parser.parse(row.data(), row.size()).get(fields)) return std::nullopt;
   identity = name;
-  std::string_view start, end;
-  for (auto [field, value] : fields) {
-    if (has(columns.keys, field)) {
-      add_identity(identity, value);
-    } else if (std::string_view text; !value.get(text)) {
-      if (field == columns.window_start) start = text;
-      if (field == columns.window_end) end = text;
-    }
+  const auto is_label = [&](const ResultRow::Field& f) {
+    return f.kind != JsonField::Kind::null && has_column(columns.keys, f.name);
+  };
+  for (const ResultRow::Field& f : row.fields) {
+    if (!is_label(f)) continue;
+    const size_t size = f.text.size();
+    identity.append(1, '\0').append(f.name).append(reinterpret_cast<const char*>(&size), sizeof size).append(f.text);
   }
-  const int64_t end_ms = columns.window_of(start, end, written_ms).end_ms;
+  const int64_t end_ms = window_of_row(columns, row).end_ms;
   const XXH128_hash_t hash = XXH3_128bits(identity.data(), identity.size());
-  std::optional<processor::Labels> keys;
-  for (auto [field, value] : fields) {
-    double number = 0;
-    if (value.get(number) || !has(columns.metrics, field)) continue;
-    const processor::Sample sample{end_ms, number};
-    const SeriesStore::Alias alias{hash.high64, XXH3_64bits_withSeed(field.data(), field.size(), hash.low64)};
+  for (const ResultRow::Field& f : row.fields) {
+    const auto number = has_column(columns.metrics, f.name) ? number_in<double>(f) : std::nullopt;
+    if (!number) continue;
+    const Sample sample{end_ms, *number};
+    const SeriesStore::Alias alias{hash.high64, XXH3_64bits_withSeed(f.name.data(), f.name.size(), hash.low64)};
     if (store.refuse(sample) || store.append(alias, sample)) continue;
-    if (!keys) keys = labels_of(columns.keys, row);
-    processor::Labels labels = *keys;
-    labels.push_back({processor::kMetricName, name + "_" + std::string(field)});
-    processor::normalize(labels);
+    Labels labels;
+    for (const ResultRow::Field& key : row.fields)
+      if (is_label(key)) labels.push_back({std::string(key.name), std::string(key.text)});
+    labels.push_back({kMetricName, name + "_" + std::string(f.name)});
+    normalize(labels);
     store.remember(alias, labels, store.append(labels, sample, kColumnSeriesMax));
   }
-  return end_ms;
+}
+
+service::SeriesRow ResultTable::shown(const ResultRow& row) const {
+  constexpr int64_t kExactMax = int64_t{1} << 53;  // in a double
+  const host::OutputColumns::Window window = window_of_row(columns, row);
+  service::SeriesRow out{job, name, std::vector<std::string>(columns.keys.size()), window.start_ms, window.end_ms, {}};
+  out.metrics.resize(columns.metrics.size());
+  for (const ResultRow::Field& f : row.fields) {
+    if (const size_t key = column_of(columns.keys, f.name); key < out.keys.size())
+      out.keys[key] = f.kind == JsonField::Kind::null ? "NULL" : f.text;
+    const size_t metric = column_of(columns.metrics, f.name);
+    if (metric == out.metrics.size()) continue;
+    out.metrics[metric] = number_in<double>(f);
+    if (const auto integer = number_in<int64_t>(f); integer && (*integer > kExactMax || *integer < -kExactMax))
+      out.exact.emplace_back(static_cast<uint32_t>(metric), f.text);
+  }
+  return out;
 }
 
 }  // namespace weir::processor::monitor

@@ -1,26 +1,44 @@
 #pragma once
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/service/backend.h"
 #include "base/wire/record_batch.h"
+#include "processor/expr/flat_json.h"
 #include "processor/host/job_output_columns.h"
 #include "processor/monitor/series/series_store.h"
 
 namespace weir::processor::monitor {
 
+/// The fields of a row in JSON, as parse_flat_json() gives them, but without copies.
+struct ResultRow {
+  struct Field {
+    std::string_view name, text;
+    JsonField::Kind kind;
+  };
+  /// Null if it is not a JSON object. Valid until the next call on this thread.
+  static const ResultRow* parse(std::string_view json, WallMillis written_ms);
+
+  std::vector<Field> fields;
+  WallMillis written_ms = 0;
+};
+
 /// The output of a job whose rows are series: TABLE_COLUMN{key columns}, at the ends of windows.
 struct ResultTable {
-  std::string name, topic;
+  std::string job, name, topic;
   host::OutputColumns columns;
 
-  static std::vector<ResultTable> of(const processor::CompiledJob& job);
-  /// Adds one sample for each metric of a row, and returns their time. None if it is not JSON.
-  std::optional<WallMillis> add(processor::SeriesStore& store, std::string_view row, WallMillis written_ms) const;
+  static std::vector<ResultTable> of(const std::string& job, const processor::CompiledJob& compiled);
+  /// Adds one sample for each metric of a row.
+  void add(processor::SeriesStore& store, const ResultRow& row) const;
   /// A job that reads history writes millions of rows that are too old to keep. If that is true of all rows of the
   /// batch, counts their samples (NULLs included) and returns true, having parsed only the first and the last row.
   bool skip_if_too_old(processor::SeriesStore& store, const wire::RecordBatchView& batch) const;
+
+  /// What the dashboard gets.
+  service::SeriesTable shown() const { return {job, name, topic, columns.keys, columns.metrics}; }
+  service::SeriesRow shown(const ResultRow& row) const;
 };
 
 }  // namespace weir::processor::monitor

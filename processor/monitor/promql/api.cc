@@ -196,6 +196,12 @@ Result<std::optional<int64_t>> start_of(const ApiRequest& request, int64_t end_m
   return start_ms;
 }
 
+Result<int64_t> timeout_of(const ApiRequest& request, int64_t most_ms) {
+  if (request.get("timeout").empty()) return most_ms;
+  TRY_ASSIGN(const int64_t asked_ms, duration_of(request, "timeout"));
+  return std::min(asked_ms, most_ms);
+}
+
 std::string_view ApiRequest::get(std::string_view name) const {
   auto found = std::find_if(parameters.begin(), parameters.end(), [&](const auto& p) { return p.first == name; });
   return found == parameters.end() ? std::string_view() : std::string_view(found->second);

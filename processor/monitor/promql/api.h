@@ -32,6 +32,9 @@ struct ApiRequest {
 /// The first time that a request of kShortQuery asks for: `start`, or `range` before the end. Errors: invalid_argument.
 Result<std::optional<int64_t>> start_of(const ApiRequest& request, int64_t end_ms);
 
+/// The parameter `timeout`, if it is shorter than `most_ms`. Errors: invalid_argument.
+Result<int64_t> timeout_of(const ApiRequest& request, int64_t most_ms);
+
 /// The JSON for `data` in the response. Errors: resource_not_found for an unknown path, invalid_argument for a request
 /// that is wrong, otherwise as Query::at().
 Result<std::string> respond(const ApiRequest& request, const SeriesSource& source, int64_t now_ms,

@@ -90,7 +90,13 @@ int64_t Evaluator::shifted(const TimeShift& shift, int64_t step_time_ms) const {
 Status Evaluator::count_samples(size_t count) {
   if (count > limits_.samples_max - samples_) return too_many_samples();
   samples_ += count;
-  return {};
+  return proceed();
+}
+
+Status Evaluator::proceed() {
+  constexpr size_t kVisitsAtOnce = 1 << 16;
+  proceed_at_ = visits_ + kVisitsAtOnce;
+  return limits_.proceed ? limits_.proceed(samples_ * sizeof(Sample)) : Status();
 }
 
 Error Evaluator::too_many_samples() const {
@@ -101,7 +107,7 @@ Error Evaluator::too_many_samples() const {
 
 Status Evaluator::count_visits(size_t count) {
   visits_ += count;
-  if (visits_ <= limits_.visits_max) return {};
+  if (visits_ <= limits_.visits_max) return visits_ < proceed_at_ ? Status() : proceed();
   return Error(ErrorCode::limit_reached, "promql",
                "the query takes too long; select fewer series, shorter ranges or a longer step");
 }

@@ -42,11 +42,12 @@ class Evaluator {
   Error too_many_samples() const;
   Status count_samples(size_t count);
   Status count_visits(size_t count);
+  Status proceed();
 
   const SeriesSource& source_;
   const QueryLimits limits_;
   const int64_t start_ms_, end_ms_;
-  size_t samples_ = 0, visits_ = 0;
+  size_t samples_ = 0, visits_ = 0, proceed_at_ = 0;  // the last one in visits
 };
 
 }  // namespace weir::processor::promql

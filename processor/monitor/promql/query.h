@@ -1,5 +1,7 @@
 #pragma once
+#include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -26,6 +28,11 @@ using Value = std::variant<double, std::string, std::vector<VectorSample>, std::
 struct QueryLimits {
   size_t samples_max = 20'000'000;    // read and computed, of all parts of the query; 16 bytes each
   size_t visits_max = 2'000'000'000;  // samples looked at: each one counts again for every range that contains it
+  /// Called every few milliseconds with the memory that the query has taken so far. An error ends the query.
+  std::function<Status(size_t bytes)> proceed{};
+
+  /// The default limits and a deadline, `timeout` from now. After it, evaluations fail with request_timed_out.
+  static QueryLimits within(std::chrono::milliseconds timeout);
 };
 
 /// How long a sample counts as the current value of its series, unless a stale marker ends it earlier.
@@ -41,7 +48,7 @@ class Query {
   static Result<Query> parse(std::string_view text);
 
   /// The value at one time. Errors: invalid_request if the data does not fit the query, for example if several series
-  /// match where only one may; limit_reached; unsupported.
+  /// match where only one may; limit_reached; unsupported; those of QueryLimits::proceed.
   Result<Value> at(const SeriesSource& source, int64_t time_ms, const QueryLimits& limits = {}) const;
   /// The values at start, start + step, …, not after end, as a matrix. Errors: as at(); also invalid_argument for
   /// strings and range vectors.

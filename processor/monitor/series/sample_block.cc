@@ -116,7 +116,7 @@ class DecodedValue {
 }  // namespace
 
 void SampleBlock::read(int64_t start_ms, int64_t end_ms, std::vector<Sample>& out) const {
-  if (count_ == 0 || last_ms_ < start_ms || first_ms() > end_ms) return;
+  if (!overlaps(start_ms, end_ms)) return;
   uint64_t time = words_[0], delta = 0;
   DecodedValue value(words_[1]);
   unsigned leading = 0, width = 0;

@@ -17,6 +17,9 @@ class SampleBlock {
   int64_t first_ms() const { return first_ms_; }
   int64_t last_ms() const { return last_ms_; }
   size_t bytes() const { return words_.capacity() * sizeof(uint64_t); }
+  bool overlaps(int64_t start_ms, int64_t end_ms) const {
+    return count_ > 0 && last_ms_ >= start_ms && first_ms_ <= end_ms;
+  }
   /// Appends the samples with times in [start_ms, end_ms] to `out`.
   void read(int64_t start_ms, int64_t end_ms, std::vector<Sample>& out) const;
 

@@ -6,13 +6,14 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <queue>
+#include <set>
 #include <string>
 #include <string_view>
 #include <unordered_map>
 #include <utility>
 #include <vector>
 
+#include "processor/monitor/series/label_index.h"
 #include "processor/monitor/series/labels.h"
 #include "processor/monitor/series/sample_block.h"
 #include "processor/monitor/series/series_archive.h"
@@ -23,7 +24,7 @@ struct SeriesLimits {
   int64_t retention_ms = 24 * 3600 * 1000;
   size_t bytes_max = 256 << 20;  // samples, labels and index
   size_t disk_bytes_max = 1 << 30;
-  size_t series_max = 200'000;
+  size_t series_max = 200'000;  // that have not ended
 };
 
 /// What happened to a sample.
@@ -31,13 +32,16 @@ enum class SampleOutcome : uint8_t {
   added,      // or it replaced one with the same time
   too_old,    // older than the retention, or too many later samples of its series came first
   too_new,    // too far ahead of the clock
-  too_many,   // of a new series, but there are series_max, or labels take up half of the memory; a metric has half of
-              // that
+  too_many,   // of a new series, but series_max are live, or their labels take up half of the memory; a metric has
+              // half of that
   too_long,   // its series has too many or too long labels
   malformed,  // not a sample
 };
 inline constexpr std::array<std::string_view, 6> kSampleOutcomes = {"added",    "too_old",  "too_new",
                                                                     "too_many", "too_long", "malformed"};
+
+/// Why a sample is not kept and what helps, as the rest of a sentence that begins with "it".
+std::string_view refusal_text(SampleOutcome outcome);
 
 struct SeriesUsage {
   size_t series = 0, bytes = 0, disk_bytes = 0;
@@ -47,6 +51,9 @@ struct SeriesUsage {
 
 /// The samples of the last hours, compressed in memory. When memory runs out, the oldest samples are dropped first;
 /// with an archive, they stay on disk, where queries read them. Lives on one thread. advance() tells it the time.
+///
+/// A series is live until a stale marker ends it, or its samples stop. Only live ones count towards the limits. One
+/// that has ended stays until its samples are too old, or its memory is needed for a new series.
 class SeriesStore final : public SeriesSource {
  public:
   static constexpr size_t kLabelsMax = 64;           // per series
@@ -77,6 +84,13 @@ class SeriesStore final : public SeriesSource {
   /// limits alone decide.
   SampleOutcome append(const Labels& labels, Sample sample, size_t metric_series_max = SIZE_MAX);
 
+  /// Whether append() will keep a sample that is yet to come, and if not, why. If so, its series gets its room now. The
+  /// samples of a series that are admitted together must be appended in the order of their times.
+  SampleOutcome admit(const Labels& labels, Sample sample);
+  /// Repeats at `to_ms` the latest sample of those series of the present source that have `label`, if it is at
+  /// `from_ms`.
+  void repeat(const Label& label, int64_t from_ms, int64_t to_ms);
+
   /// A number that stands for the labels of a series, so that they need not be read for each sample.
   struct Alias {
     uint64_t high = 0, low = 0;
@@ -94,7 +108,19 @@ class SeriesStore final : public SeriesSource {
   Result<std::vector<Labels>> find(const std::vector<LabelMatcher>& matchers, int64_t start_ms,
                                    int64_t end_ms) const override;
 
-  SeriesUsage usage() const { return {series_.size(), bytes_, disk_bytes_, samples_}; }
+  SeriesUsage usage() const { return {by_hash_.size(), bytes(), disk_bytes_, samples_}; }
+
+  /// For SeriesReader. Ids are used again, so a reader that pauses notes how many series had been created().
+  const LabelIndex& index() const { return index_; }
+  uint64_t created() const { return created_; }
+  /// Null if the series is gone, is not among the first `created` ones, or cannot have samples in the range.
+  const LabelIndex::Refs* labels_of(SeriesId id, uint64_t created, int64_t start_ms, int64_t end_ms) const;
+  struct Packed {
+    std::vector<SampleBlock> blocks;  // they may reach beyond the range
+    std::vector<Sample> recent;
+  };
+  /// Errors: archive_status().
+  Status copy(SeriesId id, int64_t start_ms, int64_t end_ms, Packed& out) const;
 
   /// From now on, save() copies series to this archive.
   void keep_in(std::unique_ptr<SeriesArchive> archive) { archive_ = std::move(archive); }
@@ -110,64 +136,84 @@ class SeriesStore final : public SeriesSource {
   void abandon_archive();
 
  private:
-  using SeriesId = uint32_t;
+  static constexpr size_t kRecentMax = 2 * kUnorderedMax;
   struct Block {
     SampleBlock samples;
     uint32_t disk_bytes = 0;  // 0: it is not in the archive
   };
   struct Stored {
     SeriesId id = 0;
-    uint32_t cost = 0;                 // bytes besides the blocks
-    bool changed = false;              // since it was copied to the archive
-    uint64_t source = 0;               // read_from()
+    uint32_t cost = 0;     // bytes besides the blocks and the index; 0 while it is not listed
+    uint32_t share = 0;    // of the memory of its metric: its cost when live, and the labels that it brought
+    bool live = false;     // it is listed in `live_`, not in `ended_`
+    bool changed = false;  // since it was copied to the archive
+    int64_t listed_ms = INT64_MIN;
+    uint64_t serial = 0;  // how many were created before it
+    uint64_t source = 0;  // read_from()
+    uint64_t hash = 0;    // of its labels
+    Alias alias;          // only while it is live
+    LabelIndex::Refs labels;
     std::vector<Block> blocks;         // full, in order of time
     SampleBlockWriter open;            // later samples
     std::vector<Sample> recent;        // still later ones, uncompressed, in order
     int64_t packed_to_ms = INT64_MIN;  // time of the last compressed sample
+    Sample latest{INT64_MIN, 0};
   };
-  using Entry = std::pair<const Labels, Stored>;
-  struct LabelsHash {
-    size_t operator()(const Labels& labels) const { return hash_labels(labels); }
-  };
-  using Ids = std::vector<SeriesId>;  // ascending
-
   struct AliasHash {
     size_t operator()(const Alias& alias) const { return alias.low; }
   };
+  struct MetricUsage {
+    size_t series = 0, bytes = 0;  // of those that are live
+  };
+  using ByTime = std::set<std::pair<int64_t, SeriesId>>;
 
+  // series_store.cc: samples
   std::optional<SampleOutcome> refuse_time(int64_t time_ms) const;
-  SampleOutcome store(const Labels& labels, Sample sample, size_t metric_series_max);
-  SampleOutcome store(Stored& series, Sample sample);
+  SampleOutcome store(Stored& series, Sample sample, size_t metric_series_max);
+  void insert(Stored& series, Sample sample);
   SampleOutcome count(SampleOutcome outcome);
-  size_t count_of(std::string_view metric) const;
-  Entry* create(const Labels& labels, size_t metric_series_max);
   void pack(Stored& series, size_t count);
   void close_block(Stored& series);
   void add_block(Stored& series, Block block);
-  void drop_oldest_block();
-  void drop_empty_series();
+  void drop_first_block(Stored& series);
   void keep_to_budget();
+  size_t label_bytes() const { return series_bytes_ + index_.bytes(); }
+  size_t bytes() const { return label_bytes() + block_bytes_; }
+
+  // series_store_room.cc: which series there are
+  static size_t cost_of(size_t labels, size_t recent);
+  Stored* find_series(const Labels& labels) const;
+  Stored* create_live(const Labels& labels, int64_t time_ms, size_t metric_series_max);
+  Stored& create(const Labels& labels, size_t share);
+  bool revive(Stored& series, int64_t time_ms, size_t metric_series_max);
+  bool has_place(std::string_view metric, size_t share, size_t metric_series_max);
+  bool free_label_bytes(size_t bytes, const Stored* keep);
+  void end_quiet(int64_t before_ms);
+  void list(Stored& series, bool live, int64_t time_ms);
+  void unlist(Stored& series);
+  void remove(Stored& series);
+  Alias refusal_of(const Alias& alias) const { return {alias.high + changes_, alias.low}; }
+
+  // series_store_archive.cc
   void free_samples();
   Status archive_block(const Labels& labels, Block& block);
-  Status archive_series(Entry& entry);
-  void read_block(const Entry& entry, const Block& block, int64_t start_ms, int64_t end_ms,
-                  std::vector<Sample>& out) const;
-  Result<Ids> matching(const std::vector<LabelMatcher>& matchers) const;
-  static bool has_samples(const Stored& series, int64_t start_ms, int64_t end_ms);
+  Status archive_series(Stored& series);
 
   const SeriesLimits limits_;
   int64_t now_ms_ = 0, swept_ms_ = INT64_MIN;
-  std::unordered_map<Labels, Stored, LabelsHash> series_;
-  std::vector<Entry*> by_id_;  // nullptr: the id is free
-  Ids free_ids_;
-  std::unordered_map<Alias, SeriesId, AliasHash> aliases_;
-  std::vector<Alias> refused_;  // aliases of series there was no room for, by hash; empty until there is one
-  std::map<std::string, std::map<std::string, Ids>> index_;  // label → value → series
-  using BlockEnd = std::pair<int64_t, SeriesId>;
-  /// The last time of each full block and its series. The earliest of a series belongs to its first block.
-  std::priority_queue<BlockEnd, std::vector<BlockEnd>, std::greater<>> block_ends_;
-  size_t bytes_ = 0, label_bytes_ = 0, disk_bytes_ = 0;
-  uint64_t source_ = 0;
+  LabelIndex index_;
+  std::vector<std::unique_ptr<Stored>> by_id_;  // null: the id is free
+  std::vector<SeriesId> free_ids_;
+  std::unordered_multimap<uint64_t, Stored*> by_hash_;
+  std::unordered_map<Alias, Stored*, AliasHash> aliases_;
+  /// By the time of the latest sample. That of a live series is only brought up to date when it is the earliest.
+  ByTime live_, ended_;
+  std::map<std::string, MetricUsage, std::less<>> metrics_;
+  std::vector<Alias> refused_;  // refusal_of() series that there was no room for, by hash; empty until there is one
+  uint64_t changes_ = 0;        // after which there may be room
+  ByTime first_blocks_;         // by the last time of the first block of each series
+  size_t block_bytes_ = 0, series_bytes_ = 0, disk_bytes_ = 0;
+  uint64_t source_ = 0, created_ = 0;
   std::unique_ptr<SeriesArchive> archive_;
   mutable Status archive_status_;
   SeriesId next_saved_ = 0;

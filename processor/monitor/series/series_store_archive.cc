@@ -17,10 +17,11 @@ Status SeriesStore::load() {
   using Key = SeriesArchive::SeriesKey;
   std::unordered_map<Key, Stored*, KeyHash> by_key;
   TRY(archive_->each_head([&](const Key& key, const SeriesArchive::Head& head) {
-    Entry* entry = accepts(head.labels) ? create(head.labels, SIZE_MAX) : nullptr;
-    if (!entry) return;
-    entry->second.source = head.source;
-    by_key[key] = &entry->second;
+    const size_t brought = index_.bytes_to_add(head.labels), labels = head.labels.size();
+    if (!accepts(head.labels) || label_bytes() + brought + cost_of(labels, 0) > limits_.bytes_max / 2) return;
+    Stored& series = create(head.labels, brought + cost_of(labels, kRecentMax));
+    series.source = head.source;
+    by_key[key] = &series;
   }));
   TRY(archive_->each_block([&](const Key& key, SampleBlock block) {
     const auto found = by_key.find(key);
@@ -29,20 +30,23 @@ Status SeriesStore::load() {
     Stored& series = *found->second;
     if (block.first_ms() <= series.packed_to_ms) return;
     series.packed_to_ms = block.last_ms();
+    series.latest = {block.last_ms(), std::bit_cast<double>(kStaleBits)};  // its value is not at hand
     const auto bytes = static_cast<uint32_t>(block.bytes());
     add_block(series, {std::move(block), bytes});
     keep_to_budget();
   }));
   std::vector<Sample> latest;
-  TRY(archive_->each_head([&](const Key& key, const SeriesArchive::Head& head) {
+  return archive_->each_head([&](const Key& key, const SeriesArchive::Head& head) {
     const auto found = by_key.find(key);
     if (found == by_key.end()) return;
+    Stored& series = *found->second;
     latest.clear();
     head.latest.read(now_ms_ - limits_.retention_ms, INT64_MAX, latest);
-    for (const Sample& s : latest) store(*found->second, s);
-    found->second->changed = false;
-  }));
-  return {};
+    for (const Sample& s : latest)
+      if (s.time_ms > series.packed_to_ms) insert(series, s);
+    series.changed = false;
+    list(series, !is_stale(series.latest.value), series.latest.time_ms);
+  });
 }
 
 Status SeriesStore::archive_block(const Labels& labels, Block& block) {
@@ -52,8 +56,8 @@ Status SeriesStore::archive_block(const Labels& labels, Block& block) {
   return {};
 }
 
-Status SeriesStore::archive_series(Entry& entry) {
-  auto& [labels, series] = entry;
+Status SeriesStore::archive_series(Stored& series) {
+  const Labels labels = LabelIndex::labels_of(series.labels);
   for (Block& b : series.blocks)
     if (b.disk_bytes == 0 && b.samples.loaded()) TRY(archive_block(labels, b));
   SampleBlockWriter latest = series.open;
@@ -66,10 +70,10 @@ Status SeriesStore::archive_series(Entry& entry) {
 Result<bool> SeriesStore::save(size_t series_max) {
   if (!archive_) return false;
   for (; next_saved_ < by_id_.size(); ++next_saved_) {
-    Entry* entry = by_id_[next_saved_];
-    if (!entry || !entry->second.changed) continue;
+    Stored* series = by_id_[next_saved_].get();
+    if (!series || !series->changed) continue;
     if (series_max-- == 0) return true;
-    if (Status written = archive_series(*entry); !written) {
+    if (Status written = archive_series(*series); !written) {
       next_saved_ = 0;  // a new round begins
       return written.error();
     }
@@ -77,9 +81,8 @@ Result<bool> SeriesStore::save(size_t series_max) {
   next_saved_ = 0;
   keep_to_budget();
   int64_t first_ms = now_ms_ - limits_.retention_ms;
-  for (const Entry* entry : by_id_)
-    if (entry && !entry->second.blocks.empty())
-      first_ms = std::min(first_ms, entry->second.blocks.front().samples.first_ms());
+  for (const auto& series : by_id_)
+    if (series && !series->blocks.empty()) first_ms = std::min(first_ms, series->blocks.front().samples.first_ms());
   TRY(archive_->remove_before(first_ms));
   return false;
 }
@@ -89,43 +92,49 @@ Result<bool> SeriesStore::save(size_t series_max) {
 void SeriesStore::free_samples() {
   struct Loaded {
     int64_t last_ms;
-    const Labels* labels;
+    const Stored* series;
     Block* block;
   };
   std::vector<Loaded> all;
-  for (Entry* entry : by_id_) {
-    if (!entry) continue;
-    for (Block& b : entry->second.blocks)
-      if (b.samples.loaded()) all.push_back({b.samples.last_ms(), &entry->first, &b});
+  for (const auto& series : by_id_) {
+    if (!series) continue;
+    for (Block& b : series->blocks)
+      if (b.samples.loaded()) all.push_back({b.samples.last_ms(), series.get(), &b});
   }
   std::sort(all.begin(), all.end(), [](const Loaded& a, const Loaded& b) { return a.last_ms < b.last_ms; });
   for (const Loaded& l : all) {
-    if (bytes_ <= limits_.bytes_max / 10 * 9) return;
-    if (l.block->disk_bytes == 0) (void)archive_block(*l.labels, *l.block);
-    bytes_ -= l.block->samples.bytes();
+    if (bytes() <= limits_.bytes_max / 10 * 9) return;
+    if (l.block->disk_bytes == 0) (void)archive_block(LabelIndex::labels_of(l.series->labels), *l.block);
+    block_bytes_ -= l.block->samples.bytes();
     l.block->samples.unload();
   }
 }
 
-/// Appends the samples of a block within the time, wherever they are.
-void SeriesStore::read_block(const Entry& entry, const Block& block, int64_t start_ms, int64_t end_ms,
-                             std::vector<Sample>& out) const {
-  if (block.samples.loaded()) return block.samples.read(start_ms, end_ms, out);
-  const bool wanted = block.samples.last_ms() >= start_ms && block.samples.first_ms() <= end_ms;
-  if (!wanted || block.disk_bytes == 0 || !archive_) return;
-  const auto found = archive_->block(SeriesArchive::key_of(entry.first), block.samples.first_ms());
-  if (found)
-    found->read(start_ms, end_ms, out);
-  else if (archive_status_)
-    archive_status_ = found.error();
+Status SeriesStore::copy(SeriesId id, int64_t start_ms, int64_t end_ms, Packed& out) const {
+  const Stored& series = *by_id_[id];
+  for (const Block& b : series.blocks) {
+    if (!b.samples.overlaps(start_ms, end_ms)) continue;
+    if (b.samples.loaded()) {
+      out.blocks.push_back(b.samples);
+    } else if (b.disk_bytes > 0 && archive_ && archive_status_) {
+      auto found = archive_->block(SeriesArchive::key_of(LabelIndex::labels_of(series.labels)), b.samples.first_ms());
+      if (!found) return archive_status_ = found.error();
+      out.blocks.push_back(std::move(*found));
+    }
+  }
+  if (series.open.block().overlaps(start_ms, end_ms)) out.blocks.push_back(series.open.block());
+  const auto first = std::find_if(series.recent.begin(), series.recent.end(),
+                                  [&](Sample s) { return s.time_ms >= start_ms; });
+  out.recent.assign(first, std::find_if(first, series.recent.end(), [&](Sample s) { return s.time_ms > end_ms; }));
+  return archive_status_;
 }
 
 void SeriesStore::abandon_archive() {
   archive_.reset();
   archive_status_ = {};
-  for (Entry* entry : by_id_)
-    if (entry)
-      for (Block& b : entry->second.blocks) b.disk_bytes = 0;
+  for (const auto& series : by_id_)
+    if (series)
+      for (Block& b : series->blocks) b.disk_bytes = 0;
   disk_bytes_ = 0;
 }
 

@@ -128,6 +128,20 @@ TEST_F(ArchivedSeries, OfADeletedTopicAreForgottenOnDiskToo) {
   EXPECT_EQ(found[1].samples.size(), 1u);
 }
 
+TEST_F(ArchivedSeries, ThatHaveEndedKeepNoNewOnesOutAfterARestart) {
+  auto store = make({.series_max = 20});
+  for (int n = 0; n < 100; ++n) {
+    store->append(labels_of(n), {now_, 1});
+    store->append(labels_of(n), {now_ + 1, std::bit_cast<double>(kStaleBits)});
+  }
+  save(*store);
+  store.reset();
+  store = make({.series_max = 20});
+  ASSERT_TRUE(store->load());
+  EXPECT_EQ(store->append(labels_of(100), {now_, 1}), SampleOutcome::added);
+  EXPECT_EQ(store->select({}, 0, INT64_MAX, SIZE_MAX)->size(), 101u);
+}
+
 TEST_F(ArchivedSeries, LeaveTheDiskWhenTheyAreOld) {
   auto store = make();
   append(*store, 2000);

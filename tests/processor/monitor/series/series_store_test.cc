@@ -4,8 +4,11 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <map>
 
 #include "base/util/rng.h"
+#include "processor/monitor/series/series_reader.h"
+#include "tests/promql/series_list.h"
 
 namespace weir::processor {
 
@@ -192,6 +195,120 @@ TEST(SeriesStore, UsesTheSpaceOfSeriesThatEnded) {
   }
   store.advance(kNow + 100 * kHour);
   EXPECT_EQ(store.usage().bytes, 0u);
+}
+
+const double kStale = std::bit_cast<double>(kStaleBits);
+
+Labels pod(int number) { return labels_of("m", {{"job", "kubelet"}, {"n", std::to_string(number)}}); }
+
+TEST(SeriesStore, ASeriesThatAMarkerEndsLeavesItsPlaceAndKeepsItsSamples) {
+  SeriesStore store({.series_max = 20});
+  store.advance(kNow);
+  for (int i = 0; i < 10; ++i) ASSERT_EQ(store.append(pod(i), {kNow, 1}), Outcome::added);
+  for (int i = 10; i < 1000; ++i) {
+    ASSERT_EQ(store.append(pod(i), {kNow + i, 1}), Outcome::too_many);
+    ASSERT_EQ(store.append(pod(i - 10), {kNow + i, kStale}), Outcome::added);
+    ASSERT_EQ(store.append(pod(i), {kNow + i, 1}), Outcome::added);
+  }
+  EXPECT_EQ(all(store).size(), 1000u);
+  EXPECT_EQ(store.append(pod(0), {kNow + 1000, 2}), Outcome::too_many) << "one that comes back needs a place again";
+  store.append(pod(999), {kNow + 1000, kStale});
+  EXPECT_EQ(store.append(pod(0), {kNow + 1000, 2}), Outcome::added);
+  EXPECT_EQ(all(store, {{"n", Kind::equal, "0"}})[0].samples.size(), 3u);
+}
+
+TEST(SeriesStore, ChurnNeverKeepsNewSeriesOut) {
+  constexpr size_t kBudget = 1 << 20;
+  constexpr int kPods = 10'000;
+  for (const bool markers : {true, false}) {
+    SeriesStore store({.bytes_max = kBudget});
+    store.advance(kNow);
+    ASSERT_EQ(store.append(labels_of("steady"), {kNow, 1}), Outcome::added);
+    for (int i = 0; i < kPods; ++i) {
+      ASSERT_EQ(store.append(pod(i), {kNow - 3 * kHour + i, 1}), Outcome::added) << i;
+      if (markers) store.append(pod(i), {kNow - 3 * kHour + i + 1, kStale});
+      ASSERT_LE(store.usage().bytes, kBudget);
+    }
+    EXPECT_EQ(store.append(pod(kPods), {kNow, 1}), Outcome::added);
+    // Those that ended first have made room.
+    const std::vector<std::string> left = fitting(store, {});
+    EXPECT_GT(left.size(), 500u);
+    for (const std::string& n : left) EXPECT_GT(std::stoul(n), kPods - left.size());
+    EXPECT_EQ(all(store, {{kMetricName, Kind::equal, "steady"}}).size(), 1u);
+    store.advance(kNow + 100 * kHour);
+    EXPECT_EQ(store.usage().bytes, 0u);
+  }
+}
+
+TEST(SeriesStore, KeepsWhatItHasAdmitted) {
+  SeriesStore store({.retention_ms = kHour, .series_max = 6});
+  store.advance(kNow);
+  EXPECT_EQ(store.admit(pod(0), {kNow - 2 * kHour, 1}), Outcome::too_old);
+  EXPECT_EQ(store.admit(pod(0), {kNow + kHour, 1}), Outcome::too_new);
+  EXPECT_EQ(store.admit(labels_of(std::string(5000, 'x')), {kNow, 1}), Outcome::too_long);
+  SplitMix64 random(3);
+  std::map<Outcome, int> seen;
+  for (int request = 0; request < 500; ++request) {
+    std::vector<std::pair<Labels, Sample>> admitted;
+    const int64_t first_ms = kNow + request * 10 - static_cast<int64_t>(random.below(200));
+    for (int64_t i = 0; i < 60; ++i) {
+      const Labels labels = pod(static_cast<int>(random.below(5)));
+      const Sample sample{first_ms + i, 1};
+      const Outcome outcome = store.admit(labels, sample);
+      ++seen[outcome];
+      if (outcome == Outcome::added) admitted.emplace_back(labels, sample);
+    }
+    for (const auto& [labels, sample] : admitted) ASSERT_EQ(store.append(labels, sample), Outcome::added) << request;
+  }
+  for (const Outcome outcome : {Outcome::added, Outcome::too_old, Outcome::too_many}) EXPECT_GT(seen[outcome], 100);
+}
+
+TEST(SeriesReader, FindsInShortTurnsWhatAPlainSearchFinds) {
+  SplitMix64 random(7);
+  const auto pick = [&](size_t below) { return std::to_string(random.below(below)); };
+  SeriesStore store({});
+  store.advance(kNow);
+  std::vector<Series> plain;
+  for (int i = 0; i < 400; ++i) {
+    Labels labels = labels_of("m" + pick(3), {{"n", std::to_string(i)}, {"a", pick(40)}});
+    if (random.below(2) == 0) set_label(labels, "b", pick(4));
+    store.append(labels, {kNow + i, 1});
+    plain.push_back({labels, {{kNow + i, 1}}});
+  }
+  const promql::SeriesList list(plain);
+  size_t turns = 0, found = 0;
+  const SeriesReader reader({[&](const SeriesReader::Turn& turn) { return ++turns, turn(store); }, {}, {}});
+  constexpr size_t kRounds = 200;
+  for (size_t round = 0; round < kRounds; ++round) {
+    std::vector<LabelMatcher> matchers;
+    for (uint64_t n = random.below(4); n > 0; --n) {
+      const std::string values[] = {"", pick(4), "m" + pick(3), pick(4) + ".*", ".*" + pick(9), "|" + pick(4), ".+"};
+      const char* names[] = {kMetricName, "n", "a", "b", "none"};
+      matchers.push_back({names[random.below(5)], static_cast<Kind>(random.below(4)), values[random.below(7)]});
+    }
+    const int64_t start_ms = kNow + static_cast<int64_t>(random.below(380));
+    const std::vector<Labels> want = *list.find(matchers, start_ms, start_ms + 50);
+    ASSERT_TRUE(*reader.find(matchers, start_ms, start_ms + 50) == want) << round;
+    found += want.size();
+  }
+  EXPECT_GT(found, 10 * kRounds);
+  EXPECT_GT(turns, 5 * kRounds);
+}
+
+TEST(SeriesReader, DoesNotTakeANewSeriesForTheOneWhoseIdItHas) {
+  SeriesStore store({});
+  store.advance(kNow);
+  store.read_from(1);
+  for (int i = 0; i < 100; ++i) store.append(pod(i), {kNow, 1});
+  const auto visit = [&](const SeriesReader::Turn& turn) {
+    Status status = turn(store);
+    store.forget_source(1);
+    for (int i = 0; i < 100; ++i) store.append(labels_of("other", {{"n", std::to_string(i)}}), {kNow, 1});
+    return status;
+  };
+  const auto found = SeriesReader({visit, {}, {}}).select({{kMetricName, Kind::equal, "m"}}, 0, kNow, SIZE_MAX);
+  ASSERT_THAT(*found, ::testing::Not(IsEmpty()));
+  for (const Series& s : *found) EXPECT_EQ(metric_name(s.labels), "m");
 }
 
 }  // namespace

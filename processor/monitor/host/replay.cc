@@ -1,0 +1,81 @@
+#include "processor/monitor/host/replay.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/util/diag.h"
+#include "processor/monitor/series/record_reader.h"
+
+namespace weir::processor::monitor {
+
+uint64_t Replay::Meaning::hash() const {
+  Labels text;
+  for (const auto& table : metrics ? Tables() : tables)
+    text.push_back({table->name,
+                    fmt::format("{} {}", fmt::join(table->columns.keys, ","), fmt::join(table->columns.metrics, ","))});
+  return hash_labels(text);
+}
+
+std::vector<KeptSeries::Progress> Replay::load(WallMillis now) {
+  std::vector<KeptSeries::Progress> progress;
+  if (const Status loaded = subject_->attempt([&] { progress = series_->load(now); }); !loaded) {
+    WEIR_ERROR("metrics: their files were not loaded, so they are read from their topics: {}", loaded.error().detail);
+    series_->start_again(now);
+  }
+  return progress;
+}
+
+std::vector<service::SeriesRow> Replay::add(const RecordFeed::Records& records, const Meaning& meaning,
+                                            WallMillis now) {
+  const auto attempt = [&](Offset first, Offset end, const std::function<void()>& work) {
+    const Status done = subject_->attempt(work);
+    if (done) return true;
+    ++failures_;
+    if (now < next_report_ms_) return false;
+    next_report_ms_ = now + 60'000;
+    WEIR_ERROR("metrics: queries and alerts on this node may lack offsets {} to {} of {}-{} (failure number {}): {}",
+               first, end - 1, records.target.tp.topic, records.target.tp.partition, failures_, done.error().detail);
+    return false;
+  };
+  const bool for_series = records.from != RecordFeed::kNone;
+  std::vector<service::SeriesRow> shown;
+  if (for_series) attempt(records.from, records.next, [&] { series_->begin(records.target, now); });
+  for (const Buffer& bytes : records.batches) {
+    wire::BatchIterator batches(bytes);
+    while (const auto batch = batches.next()) {
+      if (batch->is_control()) continue;
+      if (!attempt(batch->base_offset(), batch->end_offset(), [&] { add_batch(*batch, records, meaning, shown); }))
+        series_->store().count_malformed();
+    }
+  }
+  if (for_series)
+    attempt(records.from, records.next, [&] { series_->added({records.target, meaning.hash(), records.next}, now); });
+  return shown;
+}
+
+void Replay::add_batch(const wire::RecordBatchView& batch, const RecordFeed::Records& records, const Meaning& meaning,
+                       std::vector<service::SeriesRow>& shown) {
+  constexpr size_t kDecompressedMax = 64 << 20;
+  SeriesStore& store = series_->store();
+  // With several tables in one topic, a batch may hold another table's rows.
+  if (!meaning.metrics && meaning.tables.size() == 1 && batch.base_offset() >= records.from &&
+      batch.end_offset() <= records.shown_from && meaning.tables[0]->skip_if_too_old(store, batch))
+    return;
+  auto opened = wire::RecordIterator::open(batch, kDecompressedMax);
+  if (!opened) return (void)store.count_malformed();
+  while (const auto record = opened->next()) {
+    if (!record->value) continue;
+    const std::string_view json = as_string(*record->value);
+    const bool is_new = record->offset >= records.from, is_shown = record->offset >= records.shown_from;
+    if (is_new && meaning.metrics) add_record(store, json, record->timestamp);
+    const bool has_samples = is_new && !meaning.metrics;
+    const ResultRow* row = has_samples || is_shown ? ResultRow::parse(json, record->timestamp) : nullptr;
+    if (!row) continue;
+    for (const auto& table : meaning.tables) {
+      if (has_samples) table->add(store, *row);
+      if (is_shown) shown.push_back(table->shown(*row));
+    }
+  }
+}
+
+}  // namespace weir::processor::monitor

@@ -1,0 +1,44 @@
+#pragma once
+#include <memory>
+#include <vector>
+
+#include "base/service/subject.h"
+#include "processor/monitor/host/kept_series.h"
+#include "processor/monitor/host/record_feed.h"
+#include "processor/monitor/host/result_series.h"
+
+namespace weir::processor::monitor {
+
+/// Turns the records of a feed into samples and into rows for the dashboard, and parses each of them once. An exception
+/// costs one batch. Lives on the monitor thread.
+class Replay {
+ public:
+  using Tables = std::vector<std::shared_ptr<const ResultTable>>;
+  /// What the records of a topic are.
+  struct Meaning {
+    bool metrics = false;  // then the tables are only shown
+    Tables tables;         // that jobs write to it
+    /// Stands for how the records become samples.
+    uint64_t hash() const;
+  };
+
+  /// `loop`: the event loop.
+  Replay(io::Runtime& loop, std::shared_ptr<KeptSeries> series)
+      : subject_(service::Subject::make(loop, "metrics")), series_(std::move(series)) {}
+
+  /// See KeptSeries::load().
+  std::vector<KeptSeries::Progress> load(WallMillis now);
+  /// Returns the rows for the dashboard.
+  std::vector<service::SeriesRow> add(const RecordFeed::Records& records, const Meaning& meaning, WallMillis now);
+
+ private:
+  void add_batch(const wire::RecordBatchView& batch, const RecordFeed::Records& records, const Meaning& meaning,
+                 std::vector<service::SeriesRow>& shown);
+
+  const std::shared_ptr<service::Subject> subject_;
+  const std::shared_ptr<KeptSeries> series_;
+  uint64_t failures_ = 0;
+  WallMillis next_report_ms_ = 0;
+};
+
+}  // namespace weir::processor::monitor

@@ -1,0 +1,146 @@
+// Which series the store has room for.
+#include <algorithm>
+
+#include "processor/monitor/series/series_store.h"
+
+namespace weir::processor {
+namespace {
+
+/// When room is short, a series ends as soon as queries no longer take its latest sample for its current value.
+constexpr int64_t kQuietMs = 5 * 60'000;
+
+}  // namespace
+
+/// `recent`: how many uncompressed samples it has space for.
+size_t SeriesStore::cost_of(size_t labels, size_t recent) {
+  constexpr size_t kInTables = 256;  // its entries in the tables of the store, and the allocator's headers
+  return sizeof(Stored) + kInTables + labels * LabelIndex::kBytesPerRef + recent * sizeof(Sample);
+}
+
+SeriesStore::Stored* SeriesStore::find_series(const Labels& labels) const {
+  for (auto [same, end] = by_hash_.equal_range(hash_labels(labels)); same != end; ++same)
+    if (LabelIndex::equal(same->second->labels, labels)) return same->second;
+  return nullptr;
+}
+
+/// Null if there is no room.
+SeriesStore::Stored* SeriesStore::create_live(const Labels& labels, int64_t time_ms, size_t metric_series_max) {
+  const size_t share = index_.bytes_to_add(labels) + cost_of(labels.size(), kRecentMax);
+  if (!has_place(metric_name(labels), share, metric_series_max) || !free_label_bytes(share, nullptr)) return nullptr;
+  Stored& series = create(labels, share);
+  list(series, true, time_ms);
+  keep_to_budget();
+  return &series;
+}
+
+/// The series has no samples, and is listed as ended.
+SeriesStore::Stored& SeriesStore::create(const Labels& labels, size_t share) {
+  if (free_ids_.empty()) {
+    by_id_.emplace_back();
+    free_ids_.push_back(static_cast<SeriesId>(by_id_.size() - 1));
+  }
+  Stored& series = *(by_id_[free_ids_.back()] = std::make_unique<Stored>());
+  series.id = free_ids_.back();
+  free_ids_.pop_back();
+  series.share = static_cast<uint32_t>(share);
+  series.serial = created_++;
+  series.source = source_;
+  series.hash = hash_labels(labels);
+  index_.add(series.id, labels, series.labels);
+  by_hash_.emplace(series.hash, &series);
+  list(series, false, INT64_MIN);
+  return series;
+}
+
+bool SeriesStore::revive(Stored& series, int64_t time_ms, size_t metric_series_max) {
+  if (!has_place(LabelIndex::value_of(series.labels, kMetricName), series.share, metric_series_max) ||
+      !free_label_bytes(kRecentMax * sizeof(Sample), &series))
+    return false;
+  list(series, true, time_ms);
+  keep_to_budget();
+  return true;
+}
+
+/// Whether the limits allow one more live series. A program that labels its metric with ids must leave room for the
+/// metrics of others.
+bool SeriesStore::has_place(std::string_view metric, size_t share, size_t metric_series_max) {
+  const auto usage = [&] {
+    const auto found = metrics_.find(metric);
+    return found == metrics_.end() ? MetricUsage() : found->second;
+  };
+  const auto fits = [&](const MetricUsage& same) {
+    return live_.size() < limits_.series_max && same.series < limits_.series_max / 2 &&
+           same.bytes + share <= limits_.bytes_max / 4;
+  };
+  // Here, series end only with a sweep. Otherwise a job that reads history would make a series of each row.
+  if (usage().series >= metric_series_max) return false;
+  if (!fits(usage())) end_quiet(now_ms_ - kQuietMs);
+  return fits(usage());
+}
+
+/// Removes the series that ended first, except `keep`, until labels may take `bytes` more. False if that is not enough.
+bool SeriesStore::free_label_bytes(size_t bytes, const Stored* keep) {
+  while (label_bytes() + bytes > limits_.bytes_max / 2) {
+    end_quiet(now_ms_ - kQuietMs);
+    auto first = ended_.begin();
+    if (first != ended_.end() && by_id_[first->second].get() == keep) ++first;
+    if (first == ended_.end()) return false;
+    if (label_bytes() + bytes > limits_.bytes_max / 2) remove(*by_id_[first->second]);
+  }
+  return true;
+}
+
+/// Ends the series whose latest sample is earlier.
+void SeriesStore::end_quiet(int64_t before_ms) {
+  while (!live_.empty() && live_.begin()->first < before_ms) {
+    Stored& s = *by_id_[live_.begin()->second];
+    list(s, s.latest.time_ms >= before_ms, std::max(s.listed_ms, s.latest.time_ms));
+  }
+}
+
+/// Enters the series anew among the live or the ended ones, with the memory that it takes now.
+void SeriesStore::list(Stored& series, bool live, int64_t time_ms) {
+  live ? series.recent.reserve(kRecentMax) : series.recent.shrink_to_fit();
+  if (!live && series.alias != Alias()) aliases_.erase(std::exchange(series.alias, {}));
+  changes_ += live != series.live;
+  unlist(series);
+  MetricUsage* metric = live ? &metrics_[std::string(LabelIndex::value_of(series.labels, kMetricName))] : nullptr;
+  (live ? live_ : ended_).emplace(time_ms, series.id);
+  if (metric) *metric = {metric->series + 1, metric->bytes + series.share};
+  series.live = live;
+  series.listed_ms = time_ms;
+  series.cost = static_cast<uint32_t>(cost_of(series.labels.size(), series.recent.capacity()));
+  series_bytes_ += series.cost;
+}
+
+void SeriesStore::unlist(Stored& series) {
+  series_bytes_ -= std::exchange(series.cost, 0);
+  (series.live ? live_ : ended_).erase({series.listed_ms, series.id});
+  if (!std::exchange(series.live, false)) return;
+  const auto metric = metrics_.find(LabelIndex::value_of(series.labels, kMetricName));
+  metric->second.bytes -= series.share;
+  if (--metric->second.series == 0) metrics_.erase(metric);
+}
+
+void SeriesStore::remove(Stored& series) {
+  const SeriesId id = series.id;
+  if (archive_) {
+    std::vector<int64_t> archived;
+    for (const Block& b : series.blocks)
+      if (b.disk_bytes > 0) archived.push_back(b.samples.first_ms());
+    (void)archive_->remove_series(SeriesArchive::key_of(LabelIndex::labels_of(series.labels)), archived);
+  }
+  while (!series.blocks.empty()) drop_first_block(series);
+  block_bytes_ -= series.open.block().bytes();
+  unlist(series);
+  aliases_.erase(series.alias);
+  const auto [same, end] = by_hash_.equal_range(series.hash);
+  if (const auto own = std::find_if(same, end, [&](const auto& s) { return s.second == &series; }); own != end)
+    by_hash_.erase(own);
+  index_.remove(id, series.labels);
+  by_id_[id].reset();
+  free_ids_.push_back(id);
+  ++changes_;
+}
+
+}  // namespace weir::processor
