@@ -93,7 +93,7 @@ std::set<std::string> Monitor::topics() const {
 }
 
 void Monitor::on_job(const std::string& name, const processor::CompiledJob& job) {
-  for (ResultTable& made : ResultTable::of(name, job)) {
+  for (ResultTable& made : ResultTable::of(job, name)) {
     const auto table = results_[name].emplace_back(std::make_shared<const ResultTable>(std::move(made)));
     tell_sink([table](service::SeriesSink& sink) { sink.table(table->shown()); });
     // A job may write metrics itself. Other records are read again for the new table.

@@ -73,7 +73,7 @@ const ResultRow* ResultRow::parse(std::string_view json, WallMillis written_ms) 
   return &row;
 }
 
-std::vector<ResultTable> ResultTable::of(const std::string& job, const processor::CompiledJob& compiled) {
+std::vector<ResultTable> ResultTable::of(const processor::CompiledJob& compiled, const std::string& job) {
   std::vector<ResultTable> out;
   for (size_t o : host::series_outputs(compiled)) {
     const processor::Table& table = compiled.outputs[o].table;
@@ -98,7 +98,7 @@ bool ResultTable::skip_if_too_old(SeriesStore& store, const wire::RecordBatchVie
   return true;
 }
 
-void ResultTable::add(SeriesStore& store, const ResultRow& row) const {
+WallMillis ResultTable::add(SeriesStore& store, const ResultRow& row) const {
   static thread_local std::string identity;
   identity = name;
   const auto is_label = [&](const ResultRow::Field& f) {
@@ -124,6 +124,7 @@ void ResultTable::add(SeriesStore& store, const ResultRow& row) const {
     normalize(labels);
     store.remember(alias, labels, store.append(labels, sample, kColumnSeriesMax));
   }
+  return end_ms;
 }
 
 service::SeriesRow ResultTable::shown(const ResultRow& row) const {

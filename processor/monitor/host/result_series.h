@@ -1,4 +1,5 @@
 #pragma once
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -29,9 +30,14 @@ struct ResultTable {
   std::string job, name, topic;
   host::OutputColumns columns;
 
-  static std::vector<ResultTable> of(const std::string& job, const processor::CompiledJob& compiled);
-  /// Adds one sample for each metric of a row.
-  void add(processor::SeriesStore& store, const ResultRow& row) const;
+  static std::vector<ResultTable> of(const processor::CompiledJob& compiled, const std::string& job = {});
+  /// Adds one sample for each metric of a row, and returns their time.
+  WallMillis add(processor::SeriesStore& store, const ResultRow& row) const;
+  /// None if it is not JSON.
+  std::optional<WallMillis> add(processor::SeriesStore& store, std::string_view json, WallMillis written_ms) const {
+    const ResultRow* row = ResultRow::parse(json, written_ms);
+    return row ? std::optional(add(store, *row)) : std::nullopt;
+  }
   /// A job that reads history writes millions of rows that are too old to keep. If that is true of all rows of the
   /// batch, counts their samples (NULLs included) and returns true, having parsed only the first and the last row.
   bool skip_if_too_old(processor::SeriesStore& store, const wire::RecordBatchView& batch) const;

@@ -31,13 +31,7 @@ CREATE TABLE slow (service STRING, ms DOUBLE) WITH ('connector' = 'kafka', 'topi
 std::vector<ResultTable> tables(const std::string& query) {
   auto job = processor::compile(kTables + query);
   EXPECT_TRUE(job) << job.error().message();
-  return ResultTable::of("j", *job);
-}
-
-void add_row(const ResultTable& table, SeriesStore& store, const std::string& json) {
-  const ResultRow* row = ResultRow::parse(json, 5);
-  ASSERT_TRUE(row) << json;
-  table.add(store, *row);
+  return ResultTable::of(*job, "j");
 }
 
 TEST(ResultSeries, EachNumberOfAWindowIsASample) {
@@ -48,16 +42,17 @@ TEST(ResultSeries, EachNumberOfAWindowIsASample) {
   SeriesStore store({});
   store.advance(kEnd + 60'000);
   auto add = [&](const std::string& service, const std::string& window_end, const std::string& n) {
-    add_row(found[0], store,
-            R"({"service":)" + service + R"(,"window_start":"2023-11-14 22:13:00","window_end":"2023-11-14 )" +
-                window_end + R"(","n":)" + n + R"(,"avg_ms":null})");
+    found[0].add(store,
+                 R"({"service":)" + service + R"(,"window_start":"2023-11-14 22:13:00","window_end":"2023-11-14 )" +
+                     window_end + R"(","n":)" + n + R"(,"avg_ms":null})",
+                 5);
   };
   add("\"api\"", "22:14:00", "3");
   add("\"api\"", "22:15:00", "4");
   add("\"web\"", "22:14:00", "5");
   add("null", "22:14:00", "6");
   add("\"api\"", "23:59:00", "7");  // a day's window that is still open
-  EXPECT_FALSE(ResultRow::parse("not JSON", 5));
+  found[0].add(store, "not JSON", 5);
   const auto series = *store.select({}, 0, INT64_MAX, SIZE_MAX);
   ASSERT_EQ(series.size(), 3u) << "NULL is no sample";
   EXPECT_EQ(values(series, {{"__name__", "latency_n"}, {"service", "api"}}), (Values{{kEnd, 3}, {kEnd + 60'000, 4}}));
@@ -75,9 +70,11 @@ TEST(ResultSeries, ARowPerUserLeavesRoomForOtherMetrics) {
   constexpr size_t kUsers = 12'000, kKept = 10'000;
   for (const char* window_end : {"22:14:00", "22:15:00"})
     for (size_t user = 0; user < kUsers; ++user)
-      add_row(found[0], store,
-              R"({"service":"u)" + std::to_string(user) +
-                  R"(","window_start":"2023-11-14 22:13:00","window_end":"2023-11-14 )" + window_end + R"(","n":1})");
+      found[0].add(store,
+                   R"({"service":"u)" + std::to_string(user) +
+                       R"(","window_start":"2023-11-14 22:13:00","window_end":"2023-11-14 )" + window_end +
+                       R"(","n":1})",
+                   5);
   EXPECT_EQ(store.usage().series, kKept);
   EXPECT_EQ(store.usage().count(processor::SampleOutcome::added), 2 * kKept);
   EXPECT_EQ(store.usage().count(processor::SampleOutcome::too_many), 2 * (kUsers - kKept));
@@ -89,10 +86,10 @@ TEST(ResultSeries, OnlyTheRowsOwnWindowMakesItTooOld) {
   ASSERT_EQ(found.size(), 1u);
   SeriesStore store({});
   store.advance(kEnd + 60'000);
-  add_row(found[0], store, R"({"service":"api","window_end":"2020-01-01 00:00:00","n":1,"avg_ms":2.0})");
+  found[0].add(store, R"({"service":"api","window_end":"2020-01-01 00:00:00","n":1,"avg_ms":2.0})", 5);
   EXPECT_EQ(store.usage().count(processor::SampleOutcome::too_old), 2u);
   for (const char* service : {R"("\"window_end\":\"2020-01-01 00:00:00\"")", R"({"window_end":"2020-01-01 00:00:00"})"})
-    add_row(found[0], store, R"({"service":)" + std::string(service) + R"(,"window_end":"2023-11-14 22:14:00","n":1})");
+    found[0].add(store, R"({"service":)" + std::string(service) + R"(,"window_end":"2023-11-14 22:14:00","n":1})", 5);
   EXPECT_EQ(store.usage().count(processor::SampleOutcome::added), 2u);
 }
 
