@@ -85,6 +85,8 @@ class BridgeSink final : public processor::Sink {
   void close() override;
   /// Grows with each host that takes over the job's outputs. Known once take_over() has succeeded.
   int64_t epoch() const;
+  /// Whether no host has taken over the job's outputs before this one.
+  bool is_first_writer() const { return writer_id_.epoch == 0; }
 
  private:
   class Writer;
