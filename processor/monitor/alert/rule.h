@@ -48,7 +48,8 @@ struct Rule {
   Detector detector;
   int64_t for_ms = 0;
   int64_t keep_firing_for_ms = 0;
-  Labels labels;       // with those of its group; templates, unless it records
+  /// With those of its group; templates, unless it records. An empty value removes that label of the series.
+  Labels labels;
   Labels annotations;  // templates
 };
 

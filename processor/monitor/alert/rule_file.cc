@@ -1,18 +1,21 @@
 #include "processor/monitor/alert/rule_file.h"
 
 #include <re2/re2.h>
+#include <algorithm>
+#include <map>
 #include <set>
 
 #include <fmt/format.h>
 
 #include "processor/monitor/alert/alert_labels.h"
 #include "processor/monitor/alert/templates.h"
+#include "processor/monitor/alert/yaml_documents.h"
 #include "processor/monitor/alert/yaml_fields.h"
 
 namespace weir::processor::alert {
 namespace {
 
-constexpr size_t kRulesMax = 10'000;
+constexpr size_t kRulesMax = 10'000, kTemplateTokensMax = 500'000, kCopiedBytesMax = 16 << 20;
 constexpr int64_t kIntervalMsMin = 100;
 
 /// The comparison with a number at the end of an expression, such as `> 0.05`.
@@ -61,10 +64,11 @@ std::string hold_expr(const std::string& expr, const std::string& clear, std::st
 
 class RuleReader {
  public:
-  RuleReader(const YAML::Node& node, Mistake& mistake, CheckExpression check)
-      : fields_(node, "a rule", mistake), mistake_(mistake), check_(check) {}
+  /// `tokens` counts the sizes of the file's templates.
+  RuleReader(const YAML::Node& node, Mistake& mistake, CheckExpression check, size_t& tokens)
+      : fields_(node, "a rule", mistake), mistake_(mistake), check_(check), tokens_(tokens) {}
 
-  Rule read() {
+  Rule read(std::map<std::string, std::string> group_labels) {
     const bool alerts = fields_.has("alert"), records = fields_.has("record");
     if (alerts == records) mistake_.add(fields_.map(), "a rule needs either `alert: NAME` or `record: NAME`");
     rule_.records = records;
@@ -72,8 +76,13 @@ class RuleReader {
     if (rule_.name.empty()) fields_.mistake(records ? "record" : "alert", "a rule needs a name");
     fields_.require("expr");
     rule_.expr = expression("expr", fields_.text("expr"));
-    rule_.labels = fields_.labels("labels");
-    if (!records) read_alert();
+    std::map<std::string, std::string> labels = fields_.named_texts("labels");
+    labels.merge(group_labels);
+    for (const auto& [name, value] : labels) rule_.labels.push_back({name, value});
+    if (records)
+      refuse_alert_fields();
+    else
+      read_alert();
     fields_.done();
     return std::move(rule_);
   }
@@ -84,6 +93,15 @@ class RuleReader {
     if (std::string problem = expr.empty() ? "it is empty" : check_(expr); !problem.empty())
       fields_.mistake(field, fmt::format("`{}` is not an expression: {}", field, problem));
     return expr;
+  }
+
+  /// Programs that write rule files put them in with empty values.
+  void refuse_alert_fields() {
+    for (const char* name : {"for", "keep_firing_for"})
+      if (fields_.duration_ms(name, 0) != 0)
+        fields_.mistake(name, fmt::format("`{}` has no effect in a recording rule: remove it", name));
+    if (!fields_.labels("annotations").empty())
+      fields_.mistake("annotations", "`annotations` has no effect in a recording rule: remove it");
   }
 
   void read_alert() {
@@ -117,8 +135,12 @@ class RuleReader {
 
   void check_templates(const char* field, const Labels& texts) {
     for (const Label& t : texts) {
+      if (mistake_.found()) return;
       if (auto parsed = Template::parse(t.value); !parsed)
         fields_.mistake(field, fmt::format("`{}`: {}", t.name, parsed.error().detail));
+      else if ((tokens_ += parsed->size()) > kTemplateTokensMax)
+        fields_.mistake(field, fmt::format("the templates of a file have at most {} words and signs; split the file",
+                                           kTemplateTokensMax));
     }
   }
 
@@ -187,42 +209,96 @@ class RuleReader {
   YamlFields fields_;
   Mistake& mistake_;
   CheckExpression check_;
+  size_t& tokens_;
   Rule rule_;
+};
+
+class RuleFileReader {
+ public:
+  explicit RuleFileReader(CheckExpression check) : check_(check) {}
+
+  Result<std::vector<RuleGroup>> read(const std::string& text, Documents which) {
+    TRY_ASSIGN(const std::vector<YAML::Node> documents, parse_documents(text, "alert rules", which));
+    for (const YAML::Node& root : documents) {
+      if (root["kind"])
+        read_object(root);
+      else
+        read_groups(root, "a rule file");
+    }
+    if (mistake_.found()) return Error(ErrorCode::invalid_argument, "alert rules", mistake_.text());
+    return std::move(groups_);
+  }
+
+ private:
+  /// An object of Kubernetes. Only its kind and its content matter here.
+  void read_object(const YAML::Node& node) {
+    YamlFields object(node, "an object of Kubernetes", mistake_);
+    for (const char* name : {"apiVersion", "metadata", "status"}) object.has(name);
+    const std::string kind = object.text("kind");
+    if (kind == "PrometheusRule") {
+      object.require("spec");
+      if (object.has("spec")) read_groups(object.node("spec"), "`spec`");
+    } else if (kind == "List" || kind == "PrometheusRuleList") {
+      for (const YAML::Node& item : object.list("items")) read_object(item);
+    } else {
+      object.mistake("kind",
+                     fmt::format("`kind: {}` has no rules: keep only the objects of the kind PrometheusRule", kind));
+    }
+    object.done();
+  }
+
+  void read_groups(const YAML::Node& node, const char* what) {
+    YamlFields fields(node, what, mistake_);
+    fields.require("groups");
+    for (const YAML::Node& group : fields.list("groups")) read_group(group);
+    fields.done();
+  }
+
+  void read_group(const YAML::Node& node) {
+    YamlFields fields(node, "a group", mistake_);
+    RuleGroup group;
+    fields.require("name");
+    group.name = fields.text("name");
+    if (!names_.insert(group.name).second)
+      fields.mistake("name", fmt::format("there are two groups with the name `{}`", group.name));
+    group.interval_ms = fields.duration_ms("interval", 0);
+    if (group.interval_ms != 0 && group.interval_ms < kIntervalMsMin)
+      fields.mistake("interval", fmt::format("`interval` has to be at least {}ms", kIntervalMsMin));
+    group.query_offset_ms = fields.duration_ms("query_offset", 0);
+    group.alerts_max = static_cast<int64_t>(std::clamp(fields.number("limit", 0), 0.0, 1e15));
+    const std::map<std::string, std::string> labels = fields.named_texts("labels");
+    size_t label_bytes = 0;
+    for (const auto& [name, value] : labels) label_bytes += sizeof(Label) + name.size() + value.size();
+    for (const YAML::Node& rule : fields.list("rules")) {
+      if (++rules_ > kRulesMax) mistake_.add(rule, fmt::format("a file has at most {} rules; split it", kRulesMax));
+      if ((copied_bytes_ += label_bytes) > kCopiedBytesMax)
+        fields.mistake("labels", fmt::format("the labels of groups, counted for each rule, take more than {} bytes; "
+                                             "split the file",
+                                             kCopiedBytesMax));
+      if (mistake_.found()) break;
+      group.rules.push_back(RuleReader(rule, mistake_, check_, tokens_).read(labels));
+    }
+    fields.done();
+    groups_.push_back(std::move(group));
+  }
+
+  const CheckExpression check_;
+  Mistake mistake_;
+  std::vector<RuleGroup> groups_;
+  std::set<std::string> names_;
+  size_t rules_ = 0, tokens_ = 0, copied_bytes_ = 0;
 };
 
 }  // namespace
 
 Result<std::vector<RuleGroup>> parse_rules(const std::string& text, CheckExpression check) {
-  TRY_ASSIGN(YAML::Node root, parse_yaml(text, "alert rules"));
-  Mistake mistake;
-  std::vector<RuleGroup> groups;
-  std::set<std::string> names;
-  size_t rules = 0;
-  YamlFields file(root, "a rule file", mistake);
-  file.require("groups");
-  for (const YAML::Node& node : file.list("groups")) {
-    YamlFields fields(node, "a group", mistake);
-    RuleGroup group;
-    fields.require("name");
-    group.name = fields.text("name");
-    if (!names.insert(group.name).second)
-      fields.mistake("name", fmt::format("there are two groups with the name `{}`", group.name));
-    group.interval_ms = fields.duration_ms("interval", 0);
-    if (fields.has("interval") && group.interval_ms < kIntervalMsMin)
-      fields.mistake("interval", fmt::format("`interval` has to be at least {}ms", kIntervalMsMin));
-    group.query_offset_ms = fields.duration_ms("query_offset", 0);
-    group.alerts_max = static_cast<int64_t>(fields.number("limit", 0));
-    for (const YAML::Node& rule : fields.list("rules")) {
-      if (++rules > kRulesMax) mistake.add(rule, fmt::format("a file has at most {} rules", kRulesMax));
-      if (mistake.found()) break;
-      group.rules.push_back(RuleReader(rule, mistake, check).read());
-    }
-    fields.done();
-    groups.push_back(std::move(group));
-  }
-  file.done();
-  if (mistake.found()) return Error(ErrorCode::invalid_argument, "alert rules", mistake.text());
-  return groups;
+  return RuleFileReader(check).read(text, Documents::all);
+}
+
+Result<std::vector<RuleGroup>> parse_stored_rules(const std::string& text, CheckExpression check) {
+  Result<std::vector<RuleGroup>> groups = parse_rules(text, check);
+  if (groups) return groups;
+  return RuleFileReader(check).read(text, Documents::first);
 }
 
 }  // namespace weir::processor::alert

@@ -8,13 +8,13 @@
 
 #include "base/text/duration.h"
 #include "base/text/saved_text.h"
+#include "processor/monitor/alert/yaml_documents.h"
 #include "processor/monitor/series/labels.h"
 #include "processor/sql/diagnostic.h"
 
 namespace weir::processor::alert {
 namespace {
 
-constexpr size_t kFileBytesMax = 1 << 20;
 constexpr size_t kListMax = 10'000;
 
 }  // namespace
@@ -26,19 +26,8 @@ void Mistake::add(const YAML::Node& at, std::string text) {
 }
 
 Result<YAML::Node> parse_yaml(const std::string& text, const char* what) {
-  if (text.size() > kFileBytesMax)
-    return Error(ErrorCode::invalid_argument, what, fmt::format("the text is longer than {} bytes", kFileBytesMax));
-  try {
-    YAML::Node root = YAML::Load(text);
-    if (!root.IsMap())
-      return Error(ErrorCode::invalid_argument, what, "1:1: the file has to be a mapping: NAME: VALUE");
-    return root;
-  } catch (const YAML::Exception& e) {
-    const bool tabs = text.find("\n\t") != std::string::npos || text.find(" \t") != std::string::npos;
-    return Error(ErrorCode::invalid_argument, what,
-                 fmt::format("{}:{}: {}{}", e.mark.line + 1, e.mark.column + 1, e.msg,
-                             tabs ? "; the file has tabs, and YAML is indented with spaces" : ""));
-  }
+  TRY_ASSIGN(const std::vector<YAML::Node> documents, parse_documents(text, what, Documents::first));
+  return documents[0];
 }
 
 Result<std::string> clean_yaml(std::string_view saved) {
@@ -85,8 +74,8 @@ std::string YamlFields::text(const char* name, std::string otherwise) {
 }
 
 bool YamlFields::flag(const char* name, bool otherwise) {
-  const std::string v = text(name);
-  if (v == "true" || v == "false") return v == "true";
+  bool value = false;
+  if (has(name) && YAML::convert<bool>::decode(node(name), value)) return value;
   if (has(name)) mistake(name, fmt::format("`{}` has to be true or false", name));
   return otherwise;
 }
@@ -134,6 +123,13 @@ std::vector<std::string> YamlFields::texts(const char* name) {
 
 Labels YamlFields::labels(const char* name) {
   Labels out;
+  for (auto& [label, value] : named_texts(name))
+    if (!value.empty()) out.push_back({label, std::move(value)});
+  return out;
+}
+
+std::map<std::string, std::string> YamlFields::named_texts(const char* name) {
+  std::map<std::string, std::string> out;
   const YAML::Node v = node(name);
   if (!v.IsDefined()) return out;
   if (!v.IsMap()) mistake_.add(v, fmt::format("`{}` has to be a mapping: NAME: VALUE", name));
@@ -143,10 +139,11 @@ Labels YamlFields::labels(const char* name) {
     if (!key.IsScalar() || !is_label_name(key.Scalar()))
       mistake_.add(key,
                    fmt::format("`{}` is not a name: use letters, digits and _", key.IsScalar() ? key.Scalar() : ""));
-    else if (!value.IsScalar())
-      mistake_.add(value, fmt::format("`{}` has to be a string", key.Scalar()));
+    else if (!value.IsScalar() && !value.IsNull())
+      mistake_.add(value, fmt::format("`{}` has to be a string{}", key.Scalar(),
+                                      value.IsMap() ? "; put a text that begins with `{{` in quotes" : ""));
     else
-      set_label(out, key.Scalar(), value.Scalar());
+      out[key.Scalar()] = value.Scalar();
   }
   return out;
 }

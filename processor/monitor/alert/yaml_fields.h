@@ -1,5 +1,6 @@
 #pragma once
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,7 +23,7 @@ class Mistake {
   std::string text_;
 };
 
-/// Parses YAML or JSON of at most a megabyte. Errors: invalid_argument with line and column.
+/// The first document of a file; see parse_documents().
 Result<YAML::Node> parse_yaml(const std::string& text, const char* what);
 /// A file however it was saved (saved_text.h), and with spaces where a web page indents with no-break spaces.
 Result<std::string> clean_yaml(std::string_view saved);
@@ -36,11 +37,14 @@ class YamlFields {
 
   bool has(const char* name);
   std::string text(const char* name, std::string otherwise = "");
+  /// YAML 1.1: also `True`, `yes`, `on` and their like.
   bool flag(const char* name, bool otherwise);
   int64_t duration_ms(const char* name, int64_t otherwise);
   double number(const char* name, double otherwise);
   std::vector<std::string> texts(const char* name);
   Labels labels(const char* name);
+  /// The same, with those whose value is empty.
+  std::map<std::string, std::string> named_texts(const char* name);
   /// The elements of a list; none if it is missing.
   std::vector<YAML::Node> list(const char* name);
   /// The value as it is in the file; undefined if it is missing.

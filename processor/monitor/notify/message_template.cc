@@ -1,35 +1,52 @@
 #include "processor/monitor/notify/message_template.h"
 
-#include <re2/re2.h>
 #include <algorithm>
+#include <chrono>
+
+#include <fmt/format.h>
+
+#include "processor/monitor/alert/alert_labels.h"
+#include "processor/monitor/template/dialects.h"
+#include "processor/monitor/template/executor.h"
+#include "processor/monitor/template/go_time.h"
 
 namespace weir::processor::alert {
 namespace {
 
-/// Values are found under the names that templates give them: "CommonLabels.host".
-std::optional<std::string> name_in(std::string_view word, std::initializer_list<std::string_view> fields,
-                                   std::initializer_list<std::string_view> maps) {
-  if (!word.starts_with('.')) return std::nullopt;
-  word.remove_prefix(1);
-  const std::string_view map = word.substr(0, word.find('.'));
-  const bool known = map == word ? std::find(fields.begin(), fields.end(), word) != fields.end()
-                                 : std::find(maps.begin(), maps.end(), map) != maps.end();
-  return known ? std::optional(std::string(word)) : std::nullopt;
+constexpr size_t kMessageBytesMax = 1 << 20, kMessageStepsMax = 4'000'000, kFileTokensMax = 500'000;
+
+tmpl::Value status_value(bool firing) { return tmpl::Value::of_text(firing ? "firing" : "resolved"); }
+tmpl::Value key_values(const Labels& labels) { return tmpl::Value::of_labels(labels, tmpl::kKeyValues); }
+tmpl::Value time_value(int64_t ms) { return tmpl::Value::of_time(ms == 0 ? tmpl::GoTime() : tmpl::GoTime::of_ms(ms)); }
+
+/// Alertmanager's `Data`.
+tmpl::Value template_data(const Notification& n, const std::string& external_url) {
+  using tmpl::Value;
+  std::vector<Value> alerts;
+  alerts.reserve(n.alerts.size());
+  for (const auto& [a, resolved] : n.alerts) {
+    alerts.push_back(Value::of_record(
+        "template.Alert", {"Status", "Labels", "Annotations", "StartsAt", "EndsAt", "GeneratorURL", "Fingerprint"},
+        {status_value(!resolved), key_values(a.labels), key_values(a.annotations), time_value(a.starts_ms),
+         time_value(resolved ? a.ends_ms : 0), Value::of_text(a.generator_url),
+         Value::of_text(fingerprint_text(fingerprint(a.labels)))}));
+  }
+  return Value::of_record(
+      "*template.Data",
+      {"Receiver", "Status", "Alerts", "GroupLabels", "CommonLabels", "CommonAnnotations", "ExternalURL"},
+      {Value::of_text(n.receiver), status_value(fires(n)), Value::of_list(tmpl::kAlerts, std::move(alerts)),
+       key_values(n.group_labels), key_values(common(n.alerts, &Alert::labels)),
+       key_values(common(n.alerts, &Alert::annotations)), Value::of_text(external_url)});
 }
 
-std::optional<std::string> name_in_group(std::string_view word) {
-  return name_in(word, {"Status", "Receiver", "ExternalURL"}, {"GroupLabels", "CommonLabels", "CommonAnnotations"});
+Notification trial_notification(bool resolved) {
+  Notification n;
+  n.group_labels = {{kAlertName, "Trial"}};
+  n.alerts.resize(1);
+  n.alerts[0].alert.labels = n.group_labels;
+  n.alerts[0].resolved = resolved;
+  return n;
 }
-
-std::optional<std::string> name_in_alert(std::string_view word) {
-  return name_in(word, {"Status"}, {"Labels", "Annotations"});
-}
-
-void add(Labels& values, const std::string& map, const Labels& labels) {
-  for (const Label& l : labels) set_label(values, map + "." + l.name, l.value);
-}
-
-const char* status(bool resolved) { return resolved ? "resolved" : "firing"; }
 
 }  // namespace
 
@@ -47,61 +64,61 @@ bool fires(const Notification& n) {
   return std::any_of(n.alerts.begin(), n.alerts.end(), [](const Notification::Item& a) { return !a.resolved; });
 }
 
+struct TemplateSet::Parsed {
+  tmpl::Definitions definitions;
+};
+
 Result<TemplateSet> TemplateSet::parse(const std::vector<TemplateFile>& files) {
-  if (files.empty()) return TemplateSet();
-  return Error(ErrorCode::invalid_argument, "template", files[0].name + ": files of templates are not supported");
+  tmpl::Definitions definitions = tmpl::alertmanager_defaults();
+  size_t tokens = 0;
+  for (const TemplateFile& file : files) {
+    const std::string name = file.name.substr(file.name.rfind('/') + 1);  // under which its own text can be called
+    const Result<size_t> parsed = tmpl::parse_template({name, file.text}, tmpl::alertmanager_dialect(), definitions);
+    if (!parsed) return tmpl::call_error(fmt::format("{}: {}", file.name, parsed.error().detail));
+    if ((tokens += *parsed) > kFileTokensMax)
+      return tmpl::call_error(
+          fmt::format("{}: the files have more than {} words and signs", file.name, kFileTokensMax));
+  }
+  TemplateSet out;
+  out.parsed_ = std::make_shared<Parsed>(Parsed{std::move(definitions)});
+  return out;
+}
+
+Result<MessageTemplate> MessageTemplate::parse(const std::string& text, const TemplateSet& set, Markup markup) {
+  tmpl::Definitions definitions = set.parsed_ ? set.parsed_->definitions : tmpl::alertmanager_defaults();
+  TRY(tmpl::parse_template({"", text}, tmpl::alertmanager_dialect(), definitions));
+  MessageTemplate out;
+  out.set_.parsed_ = std::make_shared<TemplateSet::Parsed>(TemplateSet::Parsed{std::move(definitions)});
+  out.markup_ = markup;
+  for (const bool resolved : {false, true}) {
+    if (const Result<std::string> tried = out.run(trial_notification(resolved), "");
+        tried.code() == ErrorCode::not_found)
+      return tmpl::call_error(tried.error().detail + "; docs/templates.md lists the fields and the built-in templates");
+  }
+  return out;
+}
+
+Result<std::string> MessageTemplate::run(const Notification& n, const std::string& external_url) const {
+  using namespace std::chrono;
+  const int64_t now_ms = duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count();
+  size_t steps_left = kMessageStepsMax;
+  return tmpl::expand_template({.definitions = set_.parsed_->definitions,
+                                .dot = template_data(n, external_url),
+                                .environment = {.now_ms = now_ms, .keeps_texts = true},
+                                .html = markup_ == Markup::html,
+                                .bytes_max = kMessageBytesMax},
+                               steps_left);
 }
 
 Result<std::string> MessageTemplate::expand(const Notification& n, const std::string& external_url) const {
-  return render(n, external_url);
-}
-
-Result<MessageTemplate> MessageTemplate::parse(const std::string& text, const TemplateSet&, Markup) {
-  // `{{-` and `-}}` remove the white space beside them.
-  static const RE2 kRange(
-      R"((?s)(.*?)(?:\s*\{\{-\s+|\{\{\s*)range\s+\.Alerts(|\.Firing|\.Resolved)(?:\s+-\}\}\s*|\s*\}\}))"
-      R"((.*?)(?:\s*\{\{-\s+|\{\{\s*)end(?:\s+-\}\}\s*|\s*\}\}))");
-  MessageTemplate out;
-  re2::StringPiece rest(text);
-  std::string before, which, body;
-  while (RE2::Consume(&rest, kRange, &before, &which, &body)) {
-    TRY_ASSIGN(Template group, Template::parse(before, name_in_group));
-    TRY_ASSIGN(Template alert, Template::parse(body, name_in_alert));
-    out.parts_.push_back({Scope::group, std::move(group)});
-    const Scope scope = which.empty() ? Scope::alerts : which == ".Firing" ? Scope::firing : Scope::resolved;
-    out.parts_.push_back({scope, std::move(alert)});
-  }
-  TRY_ASSIGN(Template last, Template::parse(std::string_view(rest.data(), rest.size()), name_in_group));
-  out.parts_.push_back({Scope::group, std::move(last)});
-  return out;
+  Result<std::string> text = run(n, external_url);
+  if (!text) return tmpl::call_error(text.error().detail);
+  return text;
 }
 
 std::string MessageTemplate::render(const Notification& n, const std::string& external_url) const {
-  Labels group;
-  set_label(group, "Status", status(!fires(n)));
-  set_label(group, "Receiver", n.receiver);
-  set_label(group, "ExternalURL", external_url);
-  add(group, "GroupLabels", n.group_labels);
-  add(group, "CommonLabels", common(n.alerts, &Alert::labels));
-  add(group, "CommonAnnotations", common(n.alerts, &Alert::annotations));
-  std::string out;
-  for (const Part& part : parts_) {
-    if (part.scope == Scope::group) {
-      out += part.text.render(group, 0);
-      continue;
-    }
-    size_t shown = 0;
-    for (const auto& [alert, resolved] : n.alerts) {
-      if ((part.scope == Scope::firing && resolved) || (part.scope == Scope::resolved && !resolved)) continue;
-      if (shown++ == kAlertsMax) break;
-      Labels values;
-      set_label(values, "Status", status(resolved));
-      add(values, "Labels", alert.labels);
-      add(values, "Annotations", alert.annotations);
-      out += part.text.render(values, 0);
-    }
-  }
-  return out;
+  Result<std::string> text = run(n, external_url);
+  return text ? std::move(*text) : fmt::format("<error expanding template: {}>", text.error().detail);
 }
 
 }  // namespace weir::processor::alert

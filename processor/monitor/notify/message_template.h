@@ -1,9 +1,9 @@
 #pragma once
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "processor/monitor/alert/alert.h"
-#include "processor/monitor/alert/templates.h"
 
 namespace weir::processor::alert {
 
@@ -17,20 +17,20 @@ class TemplateSet {
  public:
   /// A later definition replaces an earlier or a built-in one. Errors: invalid_argument with file and line.
   static Result<TemplateSet> parse(const std::vector<TemplateFile>& files);
+
+ private:
+  friend class MessageTemplate;
+  struct Parsed;
+  std::shared_ptr<const Parsed> parsed_;  // null: the built-in ones
 };
 
 /// In `html`, values are escaped for the place where they stand, as by Go's html/template.
 enum class Markup : uint8_t { text, html };
 
-/// The title or the text of a notification for people. Supports the part of Alertmanager's templates that most
-/// configurations use: `{{ .Status }}`, `{{ .Receiver }}`, `{{ .ExternalURL }}`, `{{ .GroupLabels.NAME }}`,
-/// `{{ .CommonLabels.NAME }}`, `{{ .CommonAnnotations.NAME }}`, the functions of Template; and `{{ range .Alerts }}` …
-/// `{{ end }}`, also over `.Alerts.Firing` and `.Alerts.Resolved`, with `.Status`, `.Labels.NAME`, `.Annotations.NAME`.
+/// A text of a notification: a template of Go with the data and the functions of Alertmanager (docs/templates.md).
 class MessageTemplate {
  public:
-  static constexpr size_t kAlertsMax = 100;  // in a range; others are left out
-
-  /// Errors: invalid_argument, naming the part that is not supported.
+  /// Errors: invalid_argument, also if a trial with a notification meets a field or a template that does not exist.
   static Result<MessageTemplate> parse(const std::string& text, const TemplateSet& set = {},
                                        Markup markup = Markup::text);
   /// At most 1 MiB, cut between characters. Errors: invalid_argument if the template fails with this notification.
@@ -39,12 +39,10 @@ class MessageTemplate {
   std::string render(const Notification& notification, const std::string& external_url) const;
 
  private:
-  enum class Scope : uint8_t { group, alerts, firing, resolved };
-  struct Part {
-    Scope scope;
-    Template text;
-  };
-  std::vector<Part> parts_;
+  Result<std::string> run(const Notification& notification, const std::string& external_url) const;
+
+  TemplateSet set_;  // with the text under the name ""
+  Markup markup_ = Markup::text;
 };
 
 /// What all alerts of a notification have in common.

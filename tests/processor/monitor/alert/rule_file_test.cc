@@ -57,6 +57,60 @@ TEST(RuleFile, ReadsJson) {
   EXPECT_EQ(groups->at(0).rules[0].expr, "up == 0");
 }
 
+TEST(RuleFile, GroupsGiveTheirLabelsToTheirRules) {
+  auto groups = parse_rules(R"(
+"groups":
+- name: 温度
+  interval: 0s
+  query_offset: 1m
+  labels: {team: a, code: 500, zone: "{{ $labels.rack }}"}
+  rules:
+  - &first {alert: 太热, expr: up, labels: {team: b, paged: True, zone: ~}}
+  - {<<: *first, alert: Second}
+  - {record: r, expr: up, for: 0s, annotations: {}}
+)",
+                            accept);
+  ASSERT_TRUE(groups) << groups.error().detail;
+  const RuleGroup& g = groups->at(0);
+  EXPECT_EQ(g.interval_ms, 0);
+  EXPECT_EQ(g.query_offset_ms, 60'000);
+  EXPECT_EQ(g.rules[0].name, "太热");
+  EXPECT_EQ(g.rules[0].labels, (Labels{{"code", "500"}, {"paged", "True"}, {"team", "b"}, {"zone", ""}}));
+  EXPECT_EQ(g.rules[1].name, "Second");
+  EXPECT_EQ(g.rules[1].labels, g.rules[0].labels);
+  EXPECT_EQ(label_value(g.rules[2].labels, "team"), "a");
+  EXPECT_EQ(mistake("  - {record: r, expr: up, for: 1m}"), "4:32: `for` has no effect in a recording rule: remove it");
+}
+
+TEST(RuleFile, ReadsEveryDocumentAndKubernetesObjects) {
+  const std::string first = "---\ngroups: [{name: a}]\n";
+  auto groups = parse_rules(first + R"(---
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata: {name: x, labels: {app.kubernetes.io/name: x}}
+spec: {groups: [{name: b}]}
+---
+kind: List
+items: [{kind: PrometheusRule, spec: {groups: [{name: c}]}}]
+---
+)",
+                            accept);
+  ASSERT_TRUE(groups) << groups.error().detail;
+  EXPECT_EQ(groups->size(), 3u);
+  const std::string mixed = first + "---\nkind: Service\n";
+  EXPECT_EQ(parse_rules(mixed, accept).error().detail,
+            "4:7: `kind: Service` has no rules: keep only the objects of the kind PrometheusRule");
+  EXPECT_EQ(parse_stored_rules(mixed, accept)->size(), 1u);
+}
+
+TEST(RuleFile, AliasesCannotMultiplyTemplatesWithoutLimit) {
+  std::string text;
+  for (int i = 0; i < 2000; ++i) text += "{{1}}";
+  std::string rules = "  - &r {alert: A, expr: up, annotations: {t: '" + text + "'}}\n";
+  for (int i = 0; i < 100; ++i) rules += "  - *r\n";
+  EXPECT_NE(mistake(rules).find("at most 500000 words and signs"), std::string::npos);
+}
+
 TEST(RuleFile, ClearIsAThresholdOrAComparison) {
   EXPECT_EQ(only_rule("  - {alert: A, expr: 'rate(e[5m]) > 0.05', clear: 0.03}").hold_expr, "rate(e[5m]) > 0.03");
   EXPECT_EQ(only_rule("  - {alert: A, expr: 'a > 5', clear: 'a <= 3'}").hold_expr, "a > 3");
@@ -84,7 +138,7 @@ TEST(RuleFile, MistakesHaveAPlaceAndTheLikelyWord) {
   EXPECT_EQ(mistake("  - alert: A\n    expr: up\n    for: 5 minutes"),
             "6:10: `for: 5 minutes` is not a duration: write for example 30s, 5m or 1h30m");
   EXPECT_EQ(mistake("  - alert: A\n    expr: sum(up))"), "5:11: `expr` is not an expression: 1:8: one `)` too many");
-  EXPECT_NE(mistake("  - alert: A\n    expr: up\n    annotations: {summary: '{{ range .x }}'}").find("`range`"),
+  EXPECT_NE(mistake("  - alert: A\n    expr: up\n    annotations: {summary: '{{ range .x }}'}").find("`range` lacks"),
             std::string::npos);
   EXPECT_NE(mistake("  - expr: up").find("4:5: a rule needs either `alert: NAME` or `record: NAME`"),
             std::string::npos);

@@ -29,12 +29,53 @@ TEST(Template, HasPrometheusFunctions) {
 }
 
 TEST(Template, NamesWhatItDoesNotKnow) {
-  EXPECT_EQ(render("{{ $value | humanise }}", 0), "`humanise` is not supported; did you mean `humanize`?");
-  EXPECT_EQ(render("{{ query \"up\" }}", 0),
-            "`query` is not supported; known are `humanize`, `humanize1024`, "
-            "`humanizeDuration`, `humanizePercentage`, `printf`, `toUpper`, `toLower`");
+  EXPECT_EQ(render("{{ $value | humanise }}", 0), "`humanise` is not a function; did you mean `humanize`?");
+  EXPECT_EQ(render("a\n{{ $lables.job }}", 0),
+            "line 2: the variable `$lables` is not defined; did you mean `$labels`?");
   EXPECT_EQ(render("{{ $value ", 0), "`{{` lacks its `}}`");
-  EXPECT_NE(render("{{ printf \"%s %n\" $value }}", 0).find("is not supported"), std::string::npos);
+}
+
+TEST(Template, PrintsAllLabelsAndWorksOnCharacters) {
+  EXPECT_EQ(render("{{ $labels }}", 0), "map[job:api size:2048]");
+  EXPECT_EQ(render(R"({{ printf "%.3s|%4s|%.f" "größer" "ö" $value }} {{ toUpper "größer" }})", 1234.5),
+            "grö|   ö|1234 GRÖßER");
+  EXPECT_EQ(render(R"({{ slice "ö" 1 }})", 0), "\uFFFD");
+}
+
+TEST(Template, KeepsEscapesThatStoredRulesMayHave) {
+  EXPECT_EQ(render(R"({{ printf "%.0f\%%" $value }} {{ "a\d" }})", 5), "5% ad");
+  EXPECT_NE(render(R"({{ reReplaceAll "\d" "" "a1" }})", 0).find("unknown escape"), std::string::npos);
+}
+
+TEST(Template, ReadsItsContext) {
+  const TemplateContext context{.query = [](const std::string& expr) -> Result<std::vector<TemplateSample>> {
+                                  if (expr == "time()") return std::vector<TemplateSample>{{{}, 90}};
+                                  if (expr != "up")
+                                    return Error(ErrorCode::invalid_argument, "query", "1:1: no such thing");
+                                  return std::vector<TemplateSample>{{{{"host", "b"}}, 1}, {{{"host", "a"}}, 0}};
+                                },
+                                .external_labels = {{"site", "north"}},
+                                .external_url = "https://example.org/weir"};
+  const auto with_context = [&](const char* text) { return Template::parse(text, "Down")->render({}, 0, context); };
+  EXPECT_EQ(with_context(R"({{ range query "up" | sortByLabel "host" }}{{ .Labels.host }}={{ value . }} {{ end }})"),
+            "a=0 b=1 ");
+  EXPECT_EQ(with_context("{{ $externalLabels.site }} {{ $externalURL }} {{ pathPrefix }} {{ now | toDuration }}"),
+            "north https://example.org/weir /weir 1m30s");
+  EXPECT_EQ(with_context(R"({{ query "x" }})"),
+            "<error expanding template: error executing template __alert_Down: template: __alert_Down:1:115: executing "
+            "\"__alert_Down\" at <query \"x\">: error calling query: 1:1: no such thing>");
+}
+
+TEST(Template, CutsALongTextBetweenCharacters) {
+  EXPECT_EQ(render("{{ range 1000000000 }}€{{ end }}", 0).size(), 9999u);
+}
+
+TEST(Template, TheAlertsOfOneEvaluationShareTheirSteps) {
+  const auto costly = Template::parse("{{ range 1000 }}{{ end }}done");
+  const TemplateContext context{.steps_left = 2500};
+  EXPECT_EQ(costly->render({}, 0, context), "done");
+  EXPECT_EQ(costly->render({}, 0, context), "done");
+  EXPECT_NE(costly->render({}, 0, context).find("too many steps"), std::string::npos);
 }
 
 }  // namespace

@@ -1,0 +1,48 @@
+#include "processor/monitor/alert/yaml_documents.h"
+
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include "processor/monitor/alert/yaml_fields.h"
+
+namespace weir::processor::alert {
+namespace {
+
+std::string yaml_problem(const std::string& text) {
+  const auto documents = parse_documents(text, "test", Documents::all);
+  return documents ? "" : documents.error().detail;
+}
+
+TEST(YamlDocuments, OwnFieldsComeBeforeMergedOnes) {
+  const auto root = parse_yaml("a: &a {x: 1, w: 1}\nb: &b {<<: *a, w: 2, z: 2}\nc: {<<: [*b, {z: 3, v: 3}], x: 4}",
+                               "test");
+  ASSERT_TRUE(root) << root.error().detail;
+  Mistake mistake;
+  YamlFields fields(*root, "a file", mistake);
+  EXPECT_EQ(fields.labels("c"), (Labels{{"v", "3"}, {"w", "2"}, {"x", "4"}, {"z", "2"}}));
+  EXPECT_EQ(fields.labels("a"), (Labels{{"w", "1"}, {"x", "1"}}));
+  EXPECT_EQ(mistake.text(), "");
+  EXPECT_EQ(yaml_problem("a: {<<: 1}"), "1:5: `<<` needs a mapping, or a list of mappings");
+}
+
+TEST(YamlDocuments, FlagsAreThoseOfYaml) {
+  const auto root = parse_yaml("{a: True, b: yes, c: ON, d: off, e: N, f: maybe}", "test");
+  Mistake mistake;
+  YamlFields fields(*root, "a file", mistake);
+  EXPECT_TRUE(fields.flag("a", false) && fields.flag("b", false) && fields.flag("c", false));
+  EXPECT_FALSE(fields.flag("d", true) || fields.flag("e", true) || mistake.found());
+  EXPECT_TRUE(fields.flag("f", true));
+  EXPECT_EQ(mistake.text(), "1:43: `f` has to be true or false");
+}
+
+TEST(YamlDocuments, EndlessInputIsRefused) {
+  EXPECT_NE(yaml_problem("a: &a [*a]").find("contains itself"), std::string::npos);
+  EXPECT_NE(yaml_problem("a: &a {<<: *a}").find("contains itself"), std::string::npos);
+  EXPECT_NE(yaml_problem("a: 1\n---\n,"), "");
+  std::string doubling = "a0: &a0 " + std::string(10'000, 'x') + "\n";
+  for (int i = 1; i < 40; ++i) doubling += fmt::format("a{0}: &a{0} [*a{1}, *a{1}]\n", i, i - 1);
+  EXPECT_NE(yaml_problem(doubling).find("aliases repeat more than"), std::string::npos);
+}
+
+}  // namespace
+}  // namespace weir::processor::alert
