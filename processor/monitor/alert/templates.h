@@ -23,7 +23,7 @@ struct TemplateContext {
   std::function<Result<std::vector<TemplateSample>>(const std::string& expr)> query;
   Labels external_labels;
   std::string external_url;
-  mutable size_t steps_left = 50'000'000;  // for the texts of all alerts together
+  mutable size_t steps_left = 20'000'000;  // for the texts of all alerts together
 };
 
 /// The text of a label or an annotation: a template of Go with the functions and variables of Prometheus

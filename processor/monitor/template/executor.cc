@@ -208,7 +208,7 @@ class Executor final : public Expansion {
   /// The value of `t`, called with the operands if it is a function or a method. `whole` includes them.
   Result<Value> evaluate(const Term& t, const Term& whole, const Operands& operands, const Value& dot) {
     TRY(spend(1));
-    frame_.term = &t;
+    frame_.term = t.kind == Term::Kind::group && t.fields.empty() ? &whole : &t;
     if (t.kind == Term::Kind::function && t.fields.empty()) return call(*t.function, {}, whole, operands, dot);
     if (t.fields.empty() && operands.size() > 0)
       return fail("can't give argument to non-function " + term_text(t.parts.empty() ? t : t.parts[0]));

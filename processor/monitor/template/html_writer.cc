@@ -11,6 +11,7 @@
 namespace weir::processor::tmpl {
 namespace {
 
+constexpr size_t kAttributeBytesMax = 100;  // of a name; what follows does not matter
 constexpr const char* kUnsafe = "ZgotmplZ";
 constexpr std::string_view kHtmlSpace = " \t\n\f\r";
 
@@ -179,7 +180,8 @@ size_t HtmlWriter::in_tag(std::string& out, std::string_view text) {
     place_ = Place::before_value;
   } else {
     if (place_ != Place::name) attribute_.clear();
-    attribute_ += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    if (attribute_.size() < kAttributeBytesMax)
+      attribute_ += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
     place_ = Place::name;
   }
   out += c;

@@ -57,7 +57,7 @@ class CountedPattern {
   Status check() {
     if (!re_.ok()) return call_error("error parsing regexp: " + re_.error());
     groups_.resize(static_cast<size_t>(re_.NumberOfCapturingGroups()) + 1);
-    return expansion_.spend(20 + static_cast<size_t>(re_.ProgramSize()));
+    return expansion_.spend(100 + static_cast<size_t>(re_.ProgramSize()));
   }
 
   Result<bool> find(const std::string& text, size_t from) {

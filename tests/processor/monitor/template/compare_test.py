@@ -119,7 +119,7 @@ def compare_messages(folder, data, texts):
     """amtool always has Debian's default templates; we have them where a text names them as its files."""
     path = saved(folder / "data.json", data)
     for text, result in zip(texts, ours({"data": data, "texts": texts}), strict=True):
-        done = run("amtool", "template", "render", f"--template.glob={folder}/*.tmpl", f"--template.data={path}",
+        done = run("amtool", "template", "render", *(f"--template.glob={file}" for file in DEBIAN_FILES), f"--template.data={path}",
                    f"--template.type={'html' if text['html'] else 'text'}", f"--template.text={text['text']}")
         theirs = done.stdout if done.returncode == 0 else None
         if result.get("text") != theirs:

@@ -52,7 +52,7 @@ TEST(TemplateLimits, NoTemplateRunsOrGrowsWithoutEnd) {
 
 TEST(TemplateLimits, TheParserRefusesWhatIsTooDeepOrTooLong) {
   const auto problem = [](const std::string& text) { return outcome(text).error().detail; };
-  EXPECT_EQ(problem("{{" + repeated("(", 10'000)), "it is nested more than 200 deep");
+  EXPECT_EQ(problem("{{" + repeated("(", 10'000) + "}}"), "it is nested more than 200 deep");
   EXPECT_EQ(problem(repeated("{{if 1}}", 10'000)), "it is nested more than 200 deep");
   EXPECT_EQ(problem(repeated("{{$x := 1}}", kVariablesMax)), "there are more than 1000 variables");
   EXPECT_EQ(problem(repeated("{{1}}", kTokensMax / 2)), "there are more than 100000 words and signs");
