@@ -56,7 +56,7 @@ MAY_USE = {
     "broker/events": f"{BROKER} broker/coordinator",
     "broker/status": f"{BROKER} broker/local broker/fetch broker/group",
     "processor": "",
-    "processor/state": "base/wire",
+    "processor/state": "base/wire base/service",  # RocksDB's threads work in the name of their job
     "processor/expr": "processor/functions",
     "processor/functions": f"{SQL} processor/formats/json processor/sql",
     "processor/aggregates": f"{SQL} processor/formats/json processor/ops processor/sql processor/state",
