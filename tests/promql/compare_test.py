@@ -10,6 +10,7 @@ import json
 import math
 import os
 import random
+import re
 import shutil
 import socket
 import struct
@@ -181,6 +182,11 @@ AGGREGATIONS = ["sum", "avg", "min", "max", "count", "group"]
 LABELS = ["job", "instance", "code", "le", "user", "kind", "version"]
 
 
+def only_theirs(text):
+    """A part of a query that only Prometheus gets, to make 2.42 compute what later versions have corrected."""
+    return f"«{text}»"
+
+
 class Generator:
     def __init__(self, rng):
         self.rng = rng
@@ -238,6 +244,11 @@ class Generator:
         return self.rng.choice(["", "", f" on ({self.labels()})", f" ignoring ({self.labels()})", " on (job, instance)", " on (job)", " ignoring (code)",
                                 " on (job, instance) group_left ()", " on (job, instance) group_right (version)", " ignoring (code) group_left ()"])
 
+    def deviation(self):
+        """That of a single NaN or infinity is NaN; 2.42 gives 0."""
+        of = f"{self.grouping()}({self.selector()})"
+        return f"({self.rng.choice(['stddev', 'stdvar'])}{of}{only_theirs(f' + 0 * sum{of}')})"
+
     def vector(self, depth):
         if depth <= 0:
             return self.selector() + self.shift()
@@ -249,13 +260,14 @@ class Generator:
             lambda: f"{self.rng.choice(OVER_RANGE)}({self.range(below)})",
             lambda: f"quantile_over_time({self.rng.choice(['0.5', '0.9', '0', '1', '-1', '2', self.scalar(below)])}, {self.range(below, at=False)})",
             lambda: f"predict_linear({self.range(below, at=False)}, {self.rng.choice(['60', '3600', '-30'])})",
+            lambda: f"holt_winters({self.range(below, at=False)}, {self.rng.choice(['0.1', '0.5', '0.9', '1'])}, {self.rng.choice(['0.1', '0.7'])})",
             lambda: f"{self.rng.choice(OF_VECTOR)}({self.vector(below)})",
             lambda: f"{self.rng.choice(AGGREGATIONS)}{self.grouping()}({self.vector(below)})",
             lambda: f"{self.rng.choice(AGGREGATIONS)}{self.grouping()}({self.vector(below)})",
             # Not of any value: the dates of infinities are undefined in Go.
             lambda: f"{self.rng.choice(OF_TIME)}({self.rng.choice(['', 'load * 1e6', 'vector(time())', 'timestamp(up)', 'requests_total ^ 2'])})",
             # The variance of large values depends much on the order of additions, which in Prometheus is random.
-            lambda: f"{self.rng.choice(['stddev', 'stdvar'])}{self.grouping()}({self.selector()})",
+            self.deviation,
             # Prometheus 2.42 ignores @ in the first argument, and changes of it if the second one does not change.
             lambda: f"quantile{self.grouping()}({self.rng.choice(['0.5', '0.95', '0.1', '2', 'NaN'])}, {self.vector(below)})",
             lambda: f"quantile{self.grouping()}(scalar(rare), {self.selector()})",
@@ -266,7 +278,9 @@ class Generator:
             lambda: f"histogram_quantile({self.rng.choice(['0.5', '0.9', '0.99', '0', '1', '1.5', self.scalar(below)])}, {self.buckets()})",
             lambda: f"{self.vector(below)} {self.rng.choice('+-*/^')}{self.matching()} {self.vector(below)}",
             lambda: f"{self.vector(below)} {self.comparison()}{self.rng.choice(['', ' bool'])}{self.matching()} {self.vector(below)}",
-            lambda: f"{self.vector(below)} {self.rng.choice(['+', '-', '*', '/', '^', 'atan2'])} {self.scalar(below)}",
+            lambda: f"{self.vector(below)} {self.rng.choice('+-*/^')} {self.scalar(below)}",
+            # Like all arithmetic, atan2 drops the metric's name; 2.42 keeps it.
+            lambda: f"({self.vector(below)} atan2 {self.scalar(below)}{only_theirs(' * 1')})",
             lambda: f"{self.scalar(below)} {self.rng.choice('+-*/^')} {self.vector(below)}",
             lambda: f"{self.selector()} % {self.rng.choice(['', 'ignoring (code)', 'on (job)'])} {self.rng.choice([self.selector(), self.number()])}",
             lambda: f"{self.vector(below)} {self.comparison()}{self.rng.choice(['', ' bool'])} {self.scalar(below)}",
@@ -275,7 +289,7 @@ class Generator:
             lambda: f"clamp({self.vector(below)}, {self.number()}, {self.scalar(below)})",
             lambda: f"{self.rng.choice(['clamp_min', 'clamp_max', 'round'])}({self.vector(below)}, {self.rng.choice(['2', '0.5', '5', '-3'])})",
             lambda: f"vector({self.scalar(below)})",
-            lambda: f"label_replace({self.vector(below)}, \"{self.rng.choice(['new', 'job', '__name__', '1bad'])}\", \"{self.rng.choice(['$1', 'x-$1-${1}', '', '$$', '$2'])}\", "
+            lambda: f"label_replace({self.vector(below)}, \"{self.rng.choice(['new', 'job', '__name__', ''])}\", \"{self.rng.choice(['$1', 'x-$1-${1}', '', '$$', '$2'])}\", "
                     f"\"{self.rng.choice(['instance', 'job', 'code', '__name__'])}\", \"{self.rng.choice(['(.*):.*', '(.).*', '4(..)', '(.*)', '('])}\")",
             lambda: f"label_join({self.vector(below)}, \"{self.rng.choice(['new', 'code'])}\", \"-\", \"job\", \"instance\")",
             lambda: f"-{self.vector(below)}",
@@ -330,13 +344,21 @@ def difference(ours, theirs, ordered):
     return None
 
 
+def is_ambiguous(prometheus, q):
+    """Whether a comparison in the query matches several series where only one may. 2.42 notices that only if the comparison holds for
+    two of them, or has `bool`."""
+    text = q[0]
+    with_bool = (text[:found.end()] + " bool" + text[found.end():] for found in re.finditer(r" (==|!=|[<>]=?)(?= )(?! bool)", text))
+    return any("multiple matches for labels" in prometheus.query((variant, *q[1:])).get("error", "") for variant in with_bool)
+
+
 def run_ours(program, series, queries):
     lines = []
     for labels, samples in series:
         lines.append("\t".join(["series", *(f"{k}={v}" for k, v in labels.items())]))
         lines += [f"{ms}\t{'stale' if struct.pack('<d', v) == struct.pack('<d', STALE) else repr(v)}" for ms, v in samples]
-    lines += [f"query\t{start * 1000}\t{end * 1000}\t{step * 1000}\t{text}" for text, start, end, step in queries]
-    out = subprocess.run([program], input="\n".join(lines) + "\n", text=True, stdout=subprocess.PIPE, check=True).stdout
+    lines += [f"query\t{start * 1000}\t{end * 1000}\t{step * 1000}\t{re.sub('«.*?»', '', text)}" for text, start, end, step in queries]
+    out = subprocess.run([program, "2.42"], input="\n".join(lines) + "\n", text=True, stdout=subprocess.PIPE, check=True).stdout
     return [json.loads(line) for line in out.splitlines()]
 
 
@@ -362,7 +384,10 @@ def main():
         prometheus.write(series)
         wrong = errors = empty = 0
         for q, ours in zip(queries, run_ours(args.program, series, queries)):
+            q = (re.sub("[«»]", "", q[0]), *q[1:])
             theirs = prometheus.query(q)
+            if theirs["status"] == "success" and ours.get("error", "").startswith("several series") and is_ambiguous(prometheus, q):
+                theirs = {"status": "error", "errorType": "execution"}
             errors += theirs["status"] == "error"
             empty += theirs["status"] == "success" and not theirs["data"]["result"]
             ordered = q[3] == 0 and q[0].startswith(("sort(load)", "sort_desc(load)"))

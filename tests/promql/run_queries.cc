@@ -4,13 +4,15 @@
 ///     TIME_MS <tab> VALUE                            a sample of it; VALUE may be `stale`
 ///     query <tab> START_MS <tab> END_MS <tab> STEP_MS <tab> QUERY      with step 0: at the start alone
 ///
-/// Each query prints one line, as the HTTP API of Prometheus would respond.
+/// Each query prints one line, as the HTTP API of Prometheus would respond. With the argument `2.42`, rate() and
+/// increase() are scaled to what that version gives.
 #include <cstdlib>
 #include <iostream>
 #include <string>
 #include <vector>
 
 #include "base/text/json_text.h"
+#include "processor/monitor/promql/functions.h"
 #include "processor/monitor/promql/query.h"
 #include "processor/monitor/promql/value_text.h"
 #include "tests/promql/series_list.h"
@@ -57,9 +59,33 @@ std::string run(const SeriesList& source, const std::vector<std::string>& parts)
   return R"({"status":"success","data":)" + promql::to_json(*value, start) + "}";
 }
 
+/// Where a counter begins well after the start of the range, we take it to begin half an interval before its first
+/// sample. Prometheus 2.42 goes back to where it would have been zero, if that is up to 1.1 intervals away. Returns how
+/// much larger that makes the result.
+double factor_of_2_42(const promql::Window& w) {
+  const Sample &first = w.samples.front(), &last = w.samples.back();
+  double change = last.value - first.value;
+  for (double before : w.before_resets) change += before;
+  const auto sampled = static_cast<double>(last.time_ms - first.time_ms);
+  const double interval = sampled / static_cast<double>(w.samples.size() - 1), near = 1.1 * interval;
+  const double to_zero = sampled * first.value / change, to_end = static_cast<double>(w.end_ms - last.time_ms);
+  const bool begins_late = static_cast<double>(first.time_ms - w.start_ms) >= near;
+  if (!(begins_late && change > 0 && to_zero > interval / 2 && to_zero < near)) return 1;
+  const double rest = sampled + (to_end < near ? to_end : interval / 2);
+  return (rest + to_zero) / (rest + interval / 2);
+}
+
+template <int kEach>  // has its own `ours`
+void scale_to_2_42(std::string_view name) {
+  auto& function = std::get<promql::OfWindow>(const_cast<promql::Function*>(promql::find_function(name))->how).function;
+  static const auto ours = function;
+  function = [](const promql::Window& w) { return w.samples.size() < 2 ? ours(w) : ours(w) * factor_of_2_42(w); };
+}
+
 }  // namespace
 
-int main() {
+int main(int argc, char** argv) {
+  if (argc > 1 && std::string_view(argv[1]) == "2.42") scale_to_2_42<0>("rate"), scale_to_2_42<1>("increase");
   std::vector<Series> series;
   std::vector<std::vector<std::string>> queries;
   for (std::string line; std::getline(std::cin, line);) {

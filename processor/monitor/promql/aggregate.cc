@@ -5,6 +5,7 @@
 #include <map>
 #include <unordered_map>
 
+#include "processor/monitor/promql/exact_sum.h"
 #include "processor/monitor/promql/quantile.h"
 #include "processor/monitor/promql/value_text.h"
 
@@ -48,6 +49,7 @@ std::vector<Group> groups_of(const Grouping& by, const Rows& rows) {
 
 /// What an aggregation keeps of the values that it has seen at one step.
 struct State {
+  ExactSum sum;
   double value = 0;
   double mean = 0;
   double count = 0;
@@ -57,7 +59,7 @@ void add(Aggregation how, State& s, double v) {
   bool first = s.count++ == 0;
   switch (how) {
     case Aggregation::sum:
-      s.value = first ? v : s.value + v;
+      s.sum.add(v);
       break;
     case Aggregation::min:
       if (first || s.value > v || std::isnan(s.value)) s.value = v;
@@ -65,7 +67,8 @@ void add(Aggregation how, State& s, double v) {
     case Aggregation::max:
       if (first || s.value < v || std::isnan(s.value)) s.value = v;
       break;
-    case Aggregation::avg:
+    case Aggregation::avg:  // the running mean is for sums that overflow
+      s.sum.add(v);
       if (first) {
         s.mean = v;
       } else if (!std::isinf(s.mean) || std::isnan(v) || (std::isinf(v) && v != s.mean)) {
@@ -73,10 +76,6 @@ void add(Aggregation how, State& s, double v) {
       }
       break;
     default: {  // stddev and stdvar: Welford's method
-      if (first) {
-        s.mean = v;
-        break;
-      }
       double delta = v - s.mean;
       s.mean += delta / s.count;
       s.value += delta * (v - s.mean);
@@ -87,8 +86,10 @@ void add(Aggregation how, State& s, double v) {
 double result(Aggregation how, const State& s) {
   if (s.count == 0) return kAbsent;
   switch (how) {
+    case Aggregation::sum:
+      return s.sum.value();
     case Aggregation::avg:
-      return s.mean;
+      return std::isfinite(s.sum.value()) ? s.sum.value() / s.count : s.mean;
     case Aggregation::count:
       return s.count;
     case Aggregation::group:
@@ -170,7 +171,7 @@ Result<Rows> best(const Aggregate& how, const std::vector<double>& k, Rows rows,
 
 /// One row for each group and value, with the value as a label.
 Result<Rows> count_values(Grouping by, const std::string& label, const Rows& rows, size_t steps, size_t values_max) {
-  if (!is_label_name(label))
+  if (!is_utf8_name(label))
     return Error(ErrorCode::invalid_request, "promql", "count_values: `" + label + "` cannot be the name of a label");
   if (!by.without) by.labels.insert(std::upper_bound(by.labels.begin(), by.labels.end(), label), label);
   std::map<Labels, size_t> places;

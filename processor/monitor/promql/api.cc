@@ -9,6 +9,7 @@
 #include "base/metrics/exposition.h"
 #include "base/text/json_text.h"
 #include "base/text/time_text.h"
+#include "base/text/utf8.h"
 #include "base/util/version.h"
 #include "processor/monitor/promql/checker.h"
 #include "processor/monitor/promql/functions.h"
@@ -163,8 +164,27 @@ Result<std::string> label_names(const ApiRequest& request, const SeriesSource& s
   return json_list(names);
 }
 
+/// A path cannot hold every name, so clients write `U__a_2e_b` for `a.b`: a code point in hex between two `_`, and `__`
+/// for `_`. What does not follow these rules is a name as it stands.
+std::string unescaped_name(const std::string& name) {
+  if (!name.starts_with("U__")) return name;
+  std::string out;
+  for (size_t i = 3; i < name.size(); ++i) {
+    if (name[i] != '_' || name[++i] == '_') {
+      out += name[i];
+      continue;
+    }
+    uint32_t code_point = 0;
+    const auto [end, error] = std::from_chars(name.data() + i, name.data() + name.size(), code_point, 16);
+    if (error != std::errc() || *end != '_' || code_point > 0x10FFFF) return name;
+    weir::append_utf8(out, code_point);
+    i = static_cast<size_t>(end - name.data());
+  }
+  return out;
+}
+
 Result<std::string> label_values(const std::string& label, const ApiRequest& request, const SeriesSource& source) {
-  if (!is_label_name(label)) return wrong("name", "`" + label + "` cannot be the name of a label");
+  if (!is_utf8_name(label)) return wrong("name", "the name of a label must be UTF-8");
   TRY_ASSIGN(std::vector<Labels> found, find_series(request, source));
   std::set<std::string_view> values;
   for (const Labels& labels : found)
@@ -218,7 +238,8 @@ Result<std::string> respond(const ApiRequest& request, const SeriesSource& sourc
   if (path == "labels") return label_names(request, source);
   constexpr std::string_view kLabel = "label/", kValues = "/values";
   if (path.starts_with(kLabel) && path.ends_with(kValues) && path.size() > kLabel.size() + kValues.size())
-    return label_values(path.substr(kLabel.size(), path.size() - kLabel.size() - kValues.size()), request, source);
+    return label_values(unescaped_name(path.substr(kLabel.size(), path.size() - kLabel.size() - kValues.size())),
+                        request, source);
   if (path == "metadata") return metadata(request);
   if (path == "query_exemplars") return std::string("[]");  // none are kept
   if (path == "format_query") {

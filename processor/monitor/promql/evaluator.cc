@@ -150,7 +150,8 @@ Result<Rows> Evaluator::eval(const Operation& o, const Steps& steps) {
   TRY_ASSIGN(Rows left, rows(*o.left, steps));
   TRY_ASSIGN(Rows right, rows(*o.right, steps));
   TRY(count_samples(std::max(left.size(), right.size()) * steps.count));
-  return operate(o, std::move(left), std::move(right), steps);
+  return operate(o, std::move(left), std::move(right), steps,
+                 [&](bool kept) { return kept ? count_samples(steps.count) : count_visits(steps.count); });
 }
 
 Result<Rows> Evaluator::eval(const Aggregate& a, const Steps& steps) {
@@ -255,13 +256,14 @@ Result<std::vector<Series>> Evaluator::subquery(const Subquery& s, const Steps& 
 }
 
 Result<Rows> Evaluator::over_windows(const Call& c, const OfWindow& how, const Steps& steps) {
-  size_t ranged = 0;  // the argument that is a range vector; the other one, if any, is a scalar
+  size_t ranged = 0;  // the argument that is a range vector; the others are scalars
   while (c.args[ranged]->type != Type::range) ++ranged;
   const Expr& arg = *c.args[ranged];
-  std::vector<double> parameters(steps.count);
-  if (c.args.size() > 1) {
-    TRY_ASSIGN(Rows scalar, rows(*c.args[1 - ranged], steps));
-    parameters = std::move(scalar[0].values);
+  std::vector<std::vector<double>> parameters;
+  for (const ExprPtr& other : c.args) {
+    if (other.get() == &arg) continue;
+    TRY_ASSIGN(Rows scalar, rows(*other, steps));
+    parameters.push_back(std::move(scalar[0].values));
   }
   TRY_ASSIGN(std::vector<Series> found, range(arg, steps));
   TRY(count_samples(found.size() * steps.count));
@@ -272,10 +274,15 @@ Result<Rows> Evaluator::over_windows(const Call& c, const OfWindow& how, const S
     Window window;
     for (size_t i = 0; i < steps.count; ++i) {
       window.time_ms = steps.at(i);
-      window.parameter = parameters[i];
       int64_t end_ms = shifted(shift_of(arg), window.time_ms);
       sliding.move(end_ms - range_of(arg), end_ms, window);
       if (window.samples.empty()) continue;
+      for (size_t p = 0; p < parameters.size(); ++p) {
+        const double value = window.parameters[p] = parameters[p][i];
+        if (how.takes_factors && (value <= 0 || value >= 1))
+          return Error(ErrorCode::invalid_request, "promql",
+                       "the factors of `" + std::string(c.function->name) + "` must be above 0 and below 1");
+      }
       TRY(count_visits(how.ends ? 1 + window.before_resets.size() : window.samples.size()));
       row.values[i] = how.function(window);
     }

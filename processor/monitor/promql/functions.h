@@ -1,4 +1,5 @@
 #pragma once
+#include <array>
 #include <span>
 #include <string>
 #include <string_view>
@@ -18,7 +19,7 @@ struct Window {
   int64_t start_ms = 0, end_ms = 0;       // the range, both ends included
   int64_t time_ms = 0;                    // of the step
   double best = 0;                        // for OfWindow::prefers; NaN only if there is nothing else
-  double parameter = 0;                   // the scalar argument, if the function has one
+  std::array<double, 2> parameters{};     // the scalar arguments, as far as the function has any
 };
 
 /// f(instant vector), value by value.
@@ -29,6 +30,7 @@ struct OfWindow {
   bool counter = false;                       // needs before_resets
   bool ends = false;                          // its time does not depend on the number of samples
   bool (*prefers)(double, double) = nullptr;  // needs the value that this prefers to all others
+  bool takes_factors = false;                 // its parameters lie between 0 and 1
 };
 /// Any other function.
 struct Arguments {

@@ -87,7 +87,8 @@ class Lexer {
     if (peek() == '$') return wrong(i_, "`$` begins a variable, which the sender of the query replaces by its value");
     size_t size = 1;
     while (i_ + size < s_.size() && is_continuation(s_[i_ + size])) ++size;
-    return wrong(i_, "unexpected character `" + std::string(s_.substr(i_, size)) + "`");
+    const char* hint = size > 1 || peek() == '.' ? R"(; such names need quotes: {"a.metric", "a.label"="x"})" : "";
+    return wrong(i_, "unexpected character `" + std::string(s_.substr(i_, size)) + "`" + hint);
   }
 
   Result<Token> number(Token t) {
@@ -144,6 +145,7 @@ class Lexer {
                               "` is neither a number nor a duration; durations are written like 1h30m, with y, w, d, "
                               "h, m, s and ms in this order, and have at most 292 years");
     t.ms = *ms;
+    t.number = static_cast<double>(*ms) / 1000;
     return t;
   }
 

@@ -12,11 +12,12 @@ enum class TokenKind : uint8_t { identifier, number, duration, string, symbol, e
 struct Token {
   TokenKind kind = TokenKind::end;
   std::string text;   // as written; of a string: without quotes, escapes undone
-  double number = 0;  // of a number
+  double number = 0;  // of a number; of a duration, its seconds
   int64_t ms = 0;     // of a duration
   size_t at = 0;      // where it starts in the query, in bytes
 
   bool is(std::string_view symbol) const { return kind == TokenKind::symbol && text == symbol; }
+  bool has_number() const { return kind == TokenKind::number || kind == TokenKind::duration; }
   /// Keywords are the same in upper and lower case.
   bool is_word(std::string_view lower) const;
   /// How errors show it: `sum`, "text", the end of the query.

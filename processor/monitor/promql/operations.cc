@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <map>
 #include <unordered_map>
 
 namespace weir::processor::promql {
@@ -53,8 +54,8 @@ double value_of(const Operation& o, double a, double b) {
   return outcome.holds ? outcome.value : kAbsent;
 }
 
-/// Comparisons filter, so they keep the metric's name. (So does atan2 in Prometheus 2.42.)
-bool drops_name(const Operation& o) { return o.returns_bool || o.op < Operator::atan2; }
+/// Comparisons filter, so they keep the metric's name.
+bool drops_name(const Operation& o) { return o.returns_bool || !is_comparison(o.op); }
 
 Result<Rows> with_scalar(const Operation& o, Rows vector, const std::vector<double>& scalar, bool scalar_is_left) {
   for (Row& row : vector) {
@@ -158,27 +159,35 @@ class Pairing {
         of_many_(groups_.of(many_)),
         of_one_(groups_.of(one_)) {}
 
-  Result<Rows> run() {
+  Result<Rows> run(const CountRow& count_row) {
     std::vector<std::vector<size_t>> ones(groups_.count());
     for (size_t r = 0; r < one_.size(); ++r) ones[of_one_[r]].push_back(r);
-    for (const std::vector<size_t>& same : ones) TRY(check_one_side(same));
+    Presence any_many(1, steps_.count);
+    for (const Row& row : many_) any_many.add(0, row);
+    for (const std::vector<size_t>& same : ones) TRY(check_one_side(same, any_many));
 
+    // Two pairs may not give the same series at a step, even if a comparison holds for only one of them.
+    const bool grouped = o_.matching.group != Matching::Group::none;
     std::vector<size_t> many_count(groups_.count());
     for (size_t group : of_many_) ++many_count[group];
-    Presence results_at(o_.matching.group == Matching::Group::none ? groups_.count() : 0, steps_.count);
+    std::map<std::pair<size_t, Labels>, std::vector<bool>> paired;
     Rows results;
     for (size_t m = 0; m < many_.size(); ++m) {
-      size_t group = of_many_[m];
+      const size_t group = of_many_[m];
       for (size_t r : ones[group]) {
         Row row = combine(many_[m], one_[r]);
-        if (o_.matching.group == Matching::Group::none && many_count[group] > 1) {
-          for (size_t i = 0; i < steps_.count; ++i) {
-            // With `bool`, a series counts even where it gives 0.
-            if (!is_absent(row.values[i]) && results_at.at(group, i)) return several(many_, "group_left", group);
-          }
-          results_at.add(group, row);
+        const bool kept = !std::all_of(row.values.begin(), row.values.end(), is_absent);
+        if (r != ones[group][0]) TRY(count_row(kept));
+        // For other operators, merge_equal() finds those that are grouped.
+        const bool may_repeat = many_count[group] > 1 && (!grouped || !drops_name(o_));
+        std::vector<bool>* at = nullptr;
+        for (size_t i = 0; may_repeat && i < steps_.count; ++i) {
+          if (is_absent(many_[m].values[i]) || is_absent(one_[r].values[i])) continue;
+          if (!at) at = &paired.try_emplace({group, grouped ? row.labels : Labels()}, steps_.count).first->second;
+          if ((*at)[i]) return several(many_, "group_left", group);
+          (*at)[i] = true;
         }
-        results.push_back(std::move(row));
+        if (kept) results.push_back(std::move(row));
       }
     }
     TRY(merge_equal(results));
@@ -188,12 +197,12 @@ class Pairing {
  private:
   /// Errors if two of the rows have a value at the same step. At steps without any series on the other side, nothing
   /// is compared.
-  Status check_one_side(const std::vector<size_t>& rows) const {
+  Status check_one_side(const std::vector<size_t>& rows, const Presence& any_many) const {
     if (rows.size() < 2) return {};
     for (size_t i = 0; i < steps_.count; ++i) {
       auto present = [&](const Row& row) { return !is_absent(row.values[i]); };
       auto count = std::count_if(rows.begin(), rows.end(), [&](size_t r) { return present(one_[r]); });
-      if (count > 1 && std::any_of(many_.begin(), many_.end(), present))
+      if (count > 1 && any_many.at(0, i))
         return several(one_, swapped_ ? "group_left" : "group_right", of_one_[rows[0]]);
     }
     return {};
@@ -237,7 +246,7 @@ class Pairing {
 
 }  // namespace
 
-Result<Rows> operate(const Operation& o, Rows left, Rows right, const Steps& steps) {
+Result<Rows> operate(const Operation& o, Rows left, Rows right, const Steps& steps, const CountRow& count_row) {
   bool left_scalar = o.left->type == Type::scalar, right_scalar = o.right->type == Type::scalar;
   if (left_scalar && right_scalar) {
     for (size_t i = 0; i < steps.count; ++i) left[0].values[i] = value_of(o, left[0].values[i], right[0].values[i]);
@@ -246,7 +255,7 @@ Result<Rows> operate(const Operation& o, Rows left, Rows right, const Steps& ste
   if (right_scalar) return with_scalar(o, std::move(left), right[0].values, false);
   if (left_scalar) return with_scalar(o, std::move(right), left[0].values, true);
   if (is_set_operation(o.op)) return set_operation(o, std::move(left), std::move(right), steps);
-  return Pairing(o, left, right, steps).run();
+  return Pairing(o, left, right, steps).run(count_row);
 }
 
 }  // namespace weir::processor::promql

@@ -61,7 +61,10 @@ bool is_reserved(const Token& t) {
   return false;
 }
 
-bool can_be_label(const Token& t) { return t.kind == TokenKind::identifier && t.text.find(':') == std::string::npos; }
+bool can_be_label(const Token& t) {
+  if (t.kind == TokenKind::string) return is_utf8_name(t.text);
+  return t.kind == TokenKind::identifier && t.text.find(':') == std::string::npos;
+}
 
 class Parser {
  public:
@@ -177,8 +180,7 @@ class Parser {
   Result<ExprPtr> primary() {
     const Token& t = peek();
     if (t.kind == TokenKind::string) return make(t.at, 0, Text{take().text});
-    if (t.kind == TokenKind::number) return make(t.at, 0, Number{take().number});
-    if (t.kind == TokenKind::duration) return wrong(t, "a duration stands only in `[…]` and after `offset`");
+    if (t.has_number()) return make(t.at, 0, Number{take().number});
     if (t.is("{")) return selector();
     if (t.is("(")) {
       take();
@@ -214,7 +216,11 @@ class Parser {
   }
 
   Status matcher(std::vector<LabelMatcher>& out) {
-    if (peek().kind != TokenKind::identifier) return expected("the name of a label or `}`");
+    if (!can_be_label(peek())) return expected("the name of a label or `}`");
+    if (peek().kind == TokenKind::string && (peek(1).is(",") || peek(1).is("}"))) {
+      out.push_back({kMetricName, LabelMatcher::Kind::equal, take().text});
+      return {};
+    }
     LabelMatcher m;
     m.name = take().text;
     if (take_if("=")) {
@@ -295,10 +301,16 @@ class Parser {
     return make(name.at, below, std::move(a));
   }
 
+  /// A number stands for seconds.
   Result<int64_t> duration() {
-    if (peek().kind != TokenKind::duration) return expected("a duration such as 5m");
-    if (peek().ms == 0) return wrong(peek(), "the duration must be greater than 0");
-    return take().ms;
+    const Token& t = peek();
+    if (!t.has_number()) return expected("a duration such as 5m");
+    if (t.kind == TokenKind::number && t.number > 292 * 365 * 86400.0)
+      return wrong(t, "a duration has at most 292 years");
+    const int64_t ms = t.kind == TokenKind::duration ? t.ms : std::llround(t.number * 1000);
+    if (ms == 0) return wrong(t, "the duration must be greater than 0");
+    take();
+    return ms;
   }
 
   /// "[5m]" or "[5m:1m]" after an expression.
@@ -361,7 +373,7 @@ class Parser {
     }
     bool negative = peek().is("-");
     if (negative || peek().is("+")) take();
-    if (peek().kind != TokenKind::number) return expected("a Unix time in seconds, start() or end()");
+    if (!peek().has_number()) return expected("a Unix time in seconds, start() or end()");
     double ms = std::round(take().number * 1000) * (negative ? -1 : 1);
     if (!(std::abs(ms) < 9e15)) return wrong(symbol, "the time is out of range");
     shift->at = TimeShift::At::time;

@@ -15,23 +15,9 @@ std::optional<double> outside(double q) {
   return std::nullopt;
 }
 
-}  // namespace
-
-double quantile(double q, std::vector<double>& values) {
-  if (values.empty()) return NAN;
-  if (auto result = outside(q)) return *result;
-  std::sort(values.begin(), values.end(), [](double a, double b) { return std::isnan(a) ? !std::isnan(b) : a < b; });
-  double rank = q * static_cast<double>(values.size() - 1);
-  auto lower = static_cast<size_t>(rank);
-  size_t upper = std::min(lower + 1, values.size() - 1);
-  double weight = rank - std::floor(rank);
-  return values[lower] * (1 - weight) + values[upper] * weight;
-}
-
-double quantile(double q, std::vector<Bucket>& buckets) {
-  if (auto result = outside(q)) return *result;
-  if (buckets.empty() || buckets.back().upper_bound != INFINITY) return NAN;
-  size_t count = 0;  // of buckets with different bounds
+/// Joins buckets with equal bounds. Returns false if there is no bucket for +Inf.
+bool join_equal(std::vector<Bucket>& buckets) {
+  size_t count = 0;
   for (const Bucket& b : buckets) {
     if (count > 0 && buckets[count - 1].upper_bound == b.upper_bound)
       buckets[count - 1].count += b.count;
@@ -39,6 +25,41 @@ double quantile(double q, std::vector<Bucket>& buckets) {
       buckets[count++] = b;
   }
   buckets.resize(count);
+  return count > 0 && buckets.back().upper_bound == INFINITY;
+}
+
+/// How many values lie below the bound. The first bucket begins at 0, or at -Inf if it ends at or below 0.
+double count_below(double bound, const std::vector<Bucket>& buckets) {
+  Bucket before{buckets[0].upper_bound > 0 ? 0 : -INFINITY, 0};
+  for (const Bucket& b : buckets) {
+    if (bound <= before.upper_bound) break;
+    if (bound < b.upper_bound) {
+      if (std::isinf(before.upper_bound)) return b.count;
+      return before.count +
+             (b.count - before.count) * (bound - before.upper_bound) / (b.upper_bound - before.upper_bound);
+    }
+    before = b;
+  }
+  return before.count;
+}
+
+}  // namespace
+
+double quantile(double q, std::vector<double>& values) {
+  if (values.empty()) return NAN;
+  if (auto result = outside(q)) return *result;
+  const auto less = [](double a, double b) { return std::isnan(a) ? !std::isnan(b) : a < b; };
+  const double rank = q * static_cast<double>(values.size() - 1), weight = rank - std::floor(rank);
+  const auto lower = values.begin() + static_cast<ptrdiff_t>(rank);
+  std::nth_element(values.begin(), lower, values.end(), less);
+  const auto upper = lower + 1 == values.end() ? lower : std::min_element(lower + 1, values.end(), less);
+  return *lower * (1 - weight) + *upper * weight;
+}
+
+double quantile(double q, std::vector<Bucket>& buckets) {
+  if (auto result = outside(q)) return *result;
+  if (!join_equal(buckets)) return NAN;
+  const size_t count = buckets.size();
   // Counts never fall from one bucket to the next, unless they were read at different times.
   for (size_t i = 1; i < count; ++i)
     if (buckets[i].count < buckets[i - 1].count) buckets[i].count = buckets[i - 1].count;
@@ -52,6 +73,13 @@ double quantile(double q, std::vector<Bucket>& buckets) {
   double start = b == 0 ? 0 : buckets[b - 1].upper_bound;
   double below = b == 0 ? 0 : buckets[b - 1].count;
   return start + (buckets[b].upper_bound - start) * ((rank - below) / (buckets[b].count - below));
+}
+
+double fraction(double lower, double upper, std::vector<Bucket>& buckets) {
+  if (!join_equal(buckets) || buckets.back().count == 0 || std::isnan(lower) || std::isnan(upper)) return NAN;
+  if (lower >= upper) return 0;
+  const double all = buckets.back().count;
+  return (std::min(count_below(upper, buckets), all) - std::min(count_below(lower, buckets), all)) / all;
 }
 
 }  // namespace weir::processor::promql

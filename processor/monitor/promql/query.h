@@ -11,7 +11,8 @@
 #include "base/util/result.h"
 #include "processor/monitor/series/series.h"
 
-/// PromQL, with the results of Prometheus 2.42. docs/promql.md lists the differences.
+/// PromQL, with the results of Prometheus 2.42 and what Prometheus 3 has corrected. docs/promql.md lists the
+/// differences.
 namespace weir::processor::promql {
 
 struct Expr;

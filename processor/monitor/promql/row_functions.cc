@@ -4,6 +4,7 @@
 #include <charconv>
 #include <chrono>
 #include <cmath>
+#include <compare>
 #include <map>
 #include <numbers>
 
@@ -108,7 +109,53 @@ Result<Rows> sort(Arguments& args) {
   return std::move(rows);
 }
 
+/// Compares runs of digits as numbers: a2 comes before a10.
+std::strong_ordering natural_order(std::string_view a, std::string_view b) {
+  constexpr std::string_view kDigits = "0123456789";
+  const auto is_number = [&](std::string_view run) { return kDigits.find(run[0]) != std::string_view::npos; };
+  const auto take_run = [&](std::string_view& text) {
+    const std::string_view run = text.substr(
+        0, is_number(text) ? text.find_first_not_of(kDigits) : text.find_first_of(kDigits));
+    text.remove_prefix(run.size());
+    return run;
+  };
+  while (!a.empty() && !b.empty()) {
+    std::string_view x = take_run(a), y = take_run(b);
+    if (is_number(x) && is_number(y)) {
+      for (std::string_view* run : {&x, &y}) run->remove_prefix(std::min(run->find_first_not_of('0'), run->size()));
+      if (x.size() != y.size()) return x.size() <=> y.size();
+    }
+    if (x != y) return x <=> y;
+  }
+  return a.size() <=> b.size();
+}
+
+/// Like sort(), by the labels that are named, and then by all of them.
+template <bool descending>
+Result<Rows> sort_by_label(Arguments& args) {
+  Rows& rows = args.rows[0];
+  std::sort(rows.begin(), rows.end(), [&](const Row& a, const Row& b) {
+    const Labels &x = descending ? b.labels : a.labels, &y = descending ? a.labels : b.labels;
+    for (size_t i = 1; i < args.call.args.size(); ++i) {
+      const std::strong_ordering order = natural_order(label_value(x, args.text(i)), label_value(y, args.text(i)));
+      if (std::is_neq(order)) return std::is_lt(order);
+    }
+    return x < y;
+  });
+  return std::move(rows);
+}
+
 Result<Rows> absent(Arguments& args) { return absence(args.rows[0], *args.call.args[0], args.steps); }
+
+/// Each call of label_join or label_replace can multiply the size of labels.
+constexpr size_t kMadeLabelBytesMax = 16 << 10;
+
+Status set_made_label(Labels& labels, const std::string& name, const std::string& value) {
+  set_label(labels, name, value);
+  if (text_bytes(labels) <= kMadeLabelBytesMax) return {};
+  return Error(ErrorCode::limit_reached, "promql",
+               "with `" + name + "`, the labels of a series would take more than 16 KiB; make it shorter");
+}
 
 /// Replaces $1, ${1}, $name and $$ in the template of label_replace. A `$` with nothing of that kind stands for itself,
 /// and a group that does not exist is empty.
@@ -116,7 +163,7 @@ std::string expand(std::string_view text, const re2::RE2& pattern, const std::ve
   static const re2::RE2 kReference(R"(([^$]*)\$(?:\$|\{(\w+)\}|(\w+)|))");
   std::string out, before, braced, plain;
   re2::StringPiece rest(text.data(), text.size());
-  while (re2::RE2::Consume(&rest, kReference, &before, &braced, &plain)) {
+  while (out.size() <= kMadeLabelBytesMax && re2::RE2::Consume(&rest, kReference, &before, &braced, &plain)) {
     out += before;
     const std::string& name = braced.empty() ? plain : braced;
     size_t group = groups.size();
@@ -137,13 +184,13 @@ Result<Rows> label_replace(Arguments& args) {
   re2::RE2 pattern(args.text(4), re2::RE2::Quiet);
   if (!pattern.ok())
     return wrong_argument("label_replace: `" + args.text(4) + "` is not a regular expression: " + pattern.error());
-  if (!is_label_name(target)) return wrong_argument("label_replace: `" + target + "` cannot be the name of a label");
+  if (!is_utf8_name(target)) return wrong_argument("label_replace: `" + target + "` cannot be the name of a label");
   for (Row& row : args.rows[0]) {
     std::string value(label_value(row.labels, source));
     std::vector<re2::StringPiece> groups(static_cast<size_t>(pattern.NumberOfCapturingGroups()) + 1);
     if (!pattern.Match(value, 0, value.size(), re2::RE2::ANCHOR_BOTH, groups.data(), static_cast<int>(groups.size())))
       continue;
-    set_label(row.labels, target, expand(replacement, pattern, groups));
+    TRY(set_made_label(row.labels, target, expand(replacement, pattern, groups)));
   }
   TRY(merge_equal(args.rows[0]));
   return std::move(args.rows[0]);
@@ -152,15 +199,15 @@ Result<Rows> label_replace(Arguments& args) {
 Result<Rows> label_join(Arguments& args) {
   const std::string &target = args.text(1), &separator = args.text(2);
   for (size_t i = 1; i < args.call.args.size(); ++i)
-    if (i != 2 && !is_label_name(args.text(i)))
+    if (i != 2 && !is_utf8_name(args.text(i)))
       return wrong_argument("label_join: `" + args.text(i) + "` cannot be the name of a label");
   for (Row& row : args.rows[0]) {
     std::string joined;
-    for (size_t i = 3; i < args.call.args.size(); ++i) {
+    for (size_t i = 3; i < args.call.args.size() && joined.size() <= kMadeLabelBytesMax; ++i) {
       if (i > 3) joined += separator;
       joined += label_value(row.labels, args.text(i));
     }
-    set_label(row.labels, target, joined);
+    TRY(set_made_label(row.labels, target, joined));
   }
   TRY(merge_equal(args.rows[0]));
   return std::move(args.rows[0]);
@@ -173,7 +220,9 @@ bool parse_bound(std::string_view text, double& bound) {
   return !text.empty() && error == std::errc() && end == text.data() + text.size();
 }
 
-Result<Rows> histogram_quantile(Arguments& args) {
+/// One row for each histogram among the rows of the last argument, with the values f(buckets, step).
+template <class F>
+Result<Rows> for_histograms(Arguments& args, F f) {
   struct Part {
     double bound;
     const Row* row;
@@ -184,7 +233,7 @@ Result<Rows> histogram_quantile(Arguments& args) {
   };
   std::vector<Histogram> histograms;
   std::map<Labels, size_t> places;  // by all labels but `le`
-  for (const Row& row : args.rows[1]) {
+  for (const Row& row : args.rows.back()) {
     double bound = 0;
     if (!parse_bound(label_value(row.labels, "le"), bound)) continue;
     Labels labels = row.labels;
@@ -196,7 +245,6 @@ Result<Rows> histogram_quantile(Arguments& args) {
     }
     histograms[place->second].parts.push_back({bound, &row});
   }
-  const std::vector<double>& q = args.rows[0][0].values;
   Rows results;
   std::vector<Bucket> buckets;
   for (Histogram& h : histograms) {
@@ -206,12 +254,23 @@ Result<Rows> histogram_quantile(Arguments& args) {
       buckets.clear();
       for (const Part& p : h.parts)
         if (!is_absent(p.row->values[i])) buckets.push_back({p.bound, p.row->values[i]});
-      if (!buckets.empty()) result.values[i] = quantile(q[i], buckets);
+      if (!buckets.empty()) result.values[i] = f(buckets, i);
     }
     results.push_back(std::move(result));
   }
   TRY(merge_equal(results));
   return results;
+}
+
+Result<Rows> histogram_quantile(Arguments& args) {
+  const std::vector<double>& q = args.rows[0][0].values;
+  return for_histograms(args, [&](std::vector<Bucket>& buckets, size_t i) { return quantile(q[i], buckets); });
+}
+
+Result<Rows> histogram_fraction(Arguments& args) {
+  const std::vector<double>&low = args.rows[0][0].values, &high = args.rows[1][0].values;
+  return for_histograms(args,
+                        [&](std::vector<Bucket>& buckets, size_t i) { return fraction(low[i], high[i], buckets); });
 }
 
 Result<Rows> no_native_histograms(Arguments& args) {
@@ -325,6 +384,9 @@ std::vector<Function> row_functions() {
   of_rows("timestamp", {kVector}, kVector, timestamp).uses_time = true;
   of_rows("sort", {kVector}, kVector, sort<false>);
   of_rows("sort_desc", {kVector}, kVector, sort<true>);
+  for (const auto& [name, how] : {std::pair<std::string_view, OfRows>{"sort_by_label", sort_by_label<false>},
+                                  {"sort_by_label_desc", sort_by_label<true>}})
+    all.push_back({name, {kVector, kString}, kVector, how, 1, /*repeats=*/true});
   of_rows("absent", {kVector}, kVector, absent);
   of_rows("label_replace", {kVector, kString, kString, kString, kString}, kVector, label_replace);
   Function& join = of_rows("label_join", {kVector, kString, kString, kString}, kVector, label_join);
@@ -333,7 +395,7 @@ std::vector<Function> row_functions() {
   of_rows("histogram_quantile", {kScalar, kVector}, kVector, histogram_quantile);
   of_rows("histogram_count", {kVector}, kVector, no_native_histograms);
   of_rows("histogram_sum", {kVector}, kVector, no_native_histograms);
-  of_rows("histogram_fraction", {kScalar, kScalar, kVector}, kVector, no_native_histograms);
+  of_rows("histogram_fraction", {kScalar, kScalar, kVector}, kVector, histogram_fraction);
 
   auto of_date = [&](std::string_view name, OfRows how) {
     Function& f = of_rows(name, {kVector}, kVector, how);

@@ -12,7 +12,7 @@ namespace {
 
 std::string list(const std::vector<std::string>& names) {
   std::string out = "(";
-  for (const std::string& name : names) out += (out.size() > 1 ? ", " : "") + name;
+  for (const std::string& name : names) out += (out.size() > 1 ? ", " : "") + label_name_text(name);
   return out + ")";
 }
 
@@ -32,7 +32,7 @@ std::string text(const Text& t) { return quoted_text(t.value); }
 std::string text(const Selector& s) {
   std::vector<std::string> matchers;
   for (const LabelMatcher& m : s.matchers)
-    if (m.name != kMetricName || m.kind != LabelMatcher::Kind::equal || m.value != s.name)
+    if (m.name != kMetricName || m.kind != LabelMatcher::Kind::equal || s.name.empty())
       matchers.push_back(matcher_text(m));
   std::sort(matchers.begin(), matchers.end());
   std::string out = s.name;

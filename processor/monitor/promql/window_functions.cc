@@ -1,6 +1,8 @@
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
+#include "processor/monitor/promql/exact_sum.h"
 #include "processor/monitor/promql/functions.h"
 #include "processor/monitor/promql/quantile.h"
 
@@ -8,18 +10,6 @@
 namespace weir::processor::promql {
 
 namespace {
-
-/// A sum that keeps what rounding takes away from each addition (Knuth's two-sum).
-struct ExactSum {
-  double sum = 0, lost = 0;
-
-  void add(double x) {
-    double next = sum + x, added = next - sum;
-    lost += (sum - (next - added)) + (x - added);
-    sum = next;
-  }
-  double value() const { return std::isinf(sum) ? sum : sum + lost; }
-};
 
 /// The change over the whole range, estimated from the samples inside of it. The series is taken to continue to the
 /// ends of the range if the first and the last sample are about as close to them as samples are to each other,
@@ -33,12 +23,13 @@ double change(const Window& w, bool counter, double divisor = 1) {
 
   double sampled_s = static_cast<double>(last.time_ms - first.time_ms) / 1000;
   double distance_s = sampled_s / static_cast<double>(w.samples.size() - 1);
-  double to_start_s = static_cast<double>(first.time_ms - w.start_ms) / 1000;
-  double to_end_s = static_cast<double>(w.end_ms - last.time_ms) / 1000;
+  const auto continued_s = [&](int64_t gap_ms) {
+    const double gap_s = static_cast<double>(gap_ms) / 1000;
+    return gap_s < distance_s * 1.1 ? gap_s : distance_s / 2;
+  };
+  double to_start_s = continued_s(first.time_ms - w.start_ms);
   if (counter && change > 0 && first.value >= 0) to_start_s = std::min(to_start_s, sampled_s * (first.value / change));
-  double covered_s = sampled_s;
-  for (double gap_s : {to_start_s, to_end_s}) covered_s += gap_s < distance_s * 1.1 ? gap_s : distance_s / 2;
-  return change * (covered_s / sampled_s / divisor);
+  return change * ((sampled_s + to_start_s + continued_s(w.end_ms - last.time_ms)) / sampled_s / divisor);
 }
 
 double rate(const Window& w) { return change(w, true, static_cast<double>(w.end_ms - w.start_ms) / 1000); }
@@ -82,7 +73,7 @@ double deriv(const Window& w) {
 double predict_linear(const Window& w) {
   if (w.samples.size() < 2) return kAbsent;
   Line line = regression(w.samples, w.time_ms);
-  return line.slope * w.parameter + line.value;
+  return line.slope * w.parameters[0] + line.value;
 }
 
 double changes(const Window& w) {
@@ -128,7 +119,20 @@ double variance(const Window& w) {
 double quantile_over_time(const Window& w) {
   std::vector<double> values(w.samples.size());
   std::transform(w.samples.begin(), w.samples.end(), values.begin(), [](const Sample& s) { return s.value; });
-  return quantile(w.parameter, values);
+  return quantile(w.parameters[0], values);
+}
+
+/// Holt's linear method: the level after the last sample. The parameters weigh new values against old ones, for the
+/// level and for the trend.
+double smoothed(const Window& w) {
+  if (w.samples.size() < 2) return kAbsent;
+  const auto [of_level, of_trend] = w.parameters;
+  double level = w.samples[0].value, trend = w.samples[1].value - level;
+  for (const Sample& s : w.samples.subspan(1)) {
+    const double before = std::exchange(level, of_level * s.value + (1 - of_level) * (level + trend));
+    trend = of_trend * (level - before) + (1 - of_trend) * trend;
+  }
+  return level;
 }
 
 }  // namespace
@@ -159,6 +163,9 @@ std::vector<Function> window_functions() {
   all.push_back({"quantile_over_time", {Type::scalar, Type::range}, Type::vector, OfWindow{quantile_over_time}, 2});
   all.push_back({"predict_linear", {Type::range, Type::scalar}, Type::vector, OfWindow{predict_linear}, 2});
   all.back().uses_time = true;
+  const OfWindow smoothing{.function = smoothed, .takes_factors = true};
+  for (const std::string_view name : {"double_exponential_smoothing", "holt_winters"})  // the second is Prometheus 2's
+    all.push_back({name, {Type::range, Type::scalar, Type::scalar}, Type::vector, smoothing, 3});
   return all;
 }
 

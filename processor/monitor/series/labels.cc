@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/text/json_text.h"
+#include "base/text/utf8.h"
 
 namespace weir::processor {
 namespace {
@@ -41,6 +42,12 @@ bool is_label_name(std::string_view name) {
          std::all_of(name.begin(), name.end(), [&](char c) { return letter(c) || (c >= '0' && c <= '9'); });
 }
 
+bool is_utf8_name(std::string_view name) { return !name.empty() && find_invalid_utf8(name) == std::string_view::npos; }
+
+std::string label_name_text(std::string_view name) {
+  return is_label_name(name) ? std::string(name) : quoted_text(name);
+}
+
 size_t text_bytes(const Labels& labels) {
   size_t bytes = 0;
   for (const Label& l : labels) bytes += l.name.size() + l.value.size();
@@ -57,13 +64,15 @@ uint64_t hash_labels(const Labels& labels) {
 }
 
 std::string labels_text(const Labels& labels) {
-  std::string out(metric_name(labels));
-  out += '{';
-  bool first = true;
+  const std::string name(metric_name(labels));
+  std::string without_colons = name;
+  std::replace(without_colons.begin(), without_colons.end(), ':', '_');
+  bool first = name.empty() || is_label_name(without_colons);
+  std::string out = first ? name + '{' : '{' + quoted_text(name);
   for (const Label& l : labels) {
     if (l.name == kMetricName) continue;
     if (!std::exchange(first, false)) out += ", ";
-    out += l.name + "=" + quoted_text(l.value);
+    out += label_name_text(l.name) + "=" + quoted_text(l.value);
   }
   return out + "}";
 }
@@ -79,7 +88,7 @@ std::string labels_json(const Labels& labels) {
 
 std::string matcher_text(const LabelMatcher& m) {
   constexpr std::array<std::string_view, 4> kSigns = {"=", "!=", "=~", "!~"};  // by LabelMatcher::Kind
-  return m.name + std::string(kSigns[static_cast<size_t>(m.kind)]) + quoted_text(m.value);
+  return label_name_text(m.name) + std::string(kSigns[static_cast<size_t>(m.kind)]) + quoted_text(m.value);
 }
 
 std::string quoted_text(std::string_view value) {

@@ -17,13 +17,18 @@ inline std::string_view metric_name(const Labels& labels) { return label_value(l
 void set_label(Labels& labels, std::string_view name, std::string_view value);
 inline void remove_name(Labels& labels) { set_label(labels, kMetricName, ""); }
 
+/// Whether a label's name needs no quotes: letters of ASCII, digits and `_`. In quotes, any UTF-8 is a name.
 bool is_label_name(std::string_view name);
+bool is_utf8_name(std::string_view name);
+/// In quotes, if it needs them.
+std::string label_name_text(std::string_view name);
 
 /// Bytes of all names and values.
 size_t text_bytes(const Labels& labels);
 uint64_t hash_labels(const Labels& labels);
 
 /// `up{job="api", zone="a"}`, as Prometheus and Alertmanager write labels; without the metric's name if there is none.
+/// Names that need quotes: `{"温度", "room.id"="a"}`.
 std::string labels_text(const Labels& labels);
 /// `{"__name__":"up","job":"api"}`
 std::string labels_json(const Labels& labels);

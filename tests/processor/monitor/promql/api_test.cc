@@ -23,6 +23,23 @@ std::string get(const std::string& path, std::vector<std::pair<std::string, std:
   return json ? *json : json.error().detail;
 }
 
+TEST(PromqlApi, LabelsOutsideAsciiAreNamedAsTheyAreOrEscaped) {
+  SeriesList list;
+  list.add({{kMetricName, "温度"}, {"a_b.城", "x"}}, {1}, 1000);
+  const auto values = [&](const std::string& name) {
+    return *respond({"label/" + name + "/values", {{"match[]", R"({"温度"})"}}}, list, 0);
+  };
+  for (const char* name : {"a_b.城", "U__a__b_2e__57CE_"}) EXPECT_EQ(values(name), R"(["x"])") << name;
+  for (const char* name : {"U__a_", "U__a_2e", "U__a_fffffffff_", "U__a_x_"}) EXPECT_EQ(values(name), "[]") << name;
+}
+
+TEST(PromqlApi, TheParameterTimeoutOnlyShortensTheLimit) {
+  EXPECT_EQ(*timeout_of({"query", {}}, 30'000), 30'000);
+  EXPECT_EQ(*timeout_of({"query", {{"timeout", "0.25"}}}, 30'000), 250);
+  EXPECT_EQ(*timeout_of({"query", {{"timeout", "2m"}}}, 30'000), 30'000);
+  EXPECT_EQ(timeout_of({"query", {{"timeout", "soon"}}}, 30'000).code(), ErrorCode::invalid_argument);
+}
+
 TEST(PromqlApi, QueriesAtOneTimeOrNow) {
   EXPECT_EQ(get("query", {{"query", "1+1"}}), R"({"resultType":"scalar","result":[60,"2"]})");
   const std::string at_0 = R"({"resultType":"vector","result":[{"metric":{"job":"api"},"value":[0.500,"1"]}]})";
@@ -71,7 +88,7 @@ TEST(PromqlApi, ListsSeriesAndLabels) {
   EXPECT_EQ(get("labels", {{"start", "61"}}), "[]");
   EXPECT_EQ(get("label/job/values"), R"(["api","web"])");
   EXPECT_EQ(get("label/__name__/values"), R"(["load","up"])");
-  EXPECT_EQ(get("label/a-b/values"), "invalid parameter \"name\": `a-b` cannot be the name of a label");
+  EXPECT_EQ(get("label/\xff/values"), "invalid parameter \"name\": the name of a label must be UTF-8");
   EXPECT_EQ(get("labels", {{"match[]", "up[5m]"}}),
             "invalid parameter \"match[]\": `up[5m]` is not a selector such as up{job=\"api\"}");
 }

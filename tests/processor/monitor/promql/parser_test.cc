@@ -56,7 +56,7 @@ TEST(PromqlParser, ErrorsSayWhereAndWhatWouldBeRight) {
       text("rate(sum(a)[5m])"),
       "1:12: only a selector can have a range; the values of an expression over time are a subquery, written [5m:]");
   EXPECT_EQ(text("rat(a[5m])"), "1:1: there is no function `rat`; did you mean `rate`?");
-  EXPECT_EQ(text("a[5 m]"), "1:3: expected a duration such as 5m, found `5`");
+  EXPECT_EQ(text("a[5 m]"), "1:5: expected `]` or `:` and the step of a subquery, found `m`");
   EXPECT_EQ(text("a offset 1.5h"), "1:10: durations have no fractions: 1.5h is written 1h30m");
   EXPECT_EQ(text("a offset 5min"),
             "1:10: `5min` is neither a number nor a duration; durations are written like 1h30m, "
@@ -70,8 +70,23 @@ TEST(PromqlParser, ErrorsSayWhereAndWhatWouldBeRight) {
             "1:3: this is not an escape sequence; a backslash is written `\\\\`, also in regular expressions");
 }
 
+TEST(PromqlParser, NamesInQuotesMayBeAnyUtf8) {
+  EXPECT_EQ(text(R"(sum by ("城市", 'job') ({"温度", "room.id"!="a"}) / on ("a.b") group_left ("c d") x)"),
+            R"(sum by (job, "城市") ({"room.id"!="a",__name__="温度"}) / on ("a.b") group_left ("c d") x)");
+  EXPECT_EQ(text(R"(a{"b"})"), "1:1: the metric's name is given twice, before the braces and as __name__");
+  EXPECT_EQ(text(R"(sum by ("") (a))"), R"(1:9: expected the name of a label, found "")");
+  EXPECT_EQ(Query::parse(R"({"\xff"="a"})").code(), ErrorCode::invalid_argument);
+  EXPECT_EQ(text("温度"), R"(1:1: unexpected character `温`; such names need quotes: {"a.metric", "a.label"="x"})");
+}
+
+TEST(PromqlParser, NumbersAndDurationsStandForEachOther) {
+  EXPECT_EQ(text("(rate(a[90] offset 0.5) > 1m30s)[3600:60] @ 2m"), "(rate(a[1m30s] offset 500ms) > 90)[1h:1m] @ 120");
+  EXPECT_EQ(text("a[0.0001]"), "1:3: the duration must be greater than 0");
+  EXPECT_EQ(text("a[1e300]"), "1:3: a duration has at most 292 years");
+}
+
 TEST(PromqlParser, UnknownFunctionIsUnsupported) {
-  EXPECT_EQ(Query::parse("holt_winters(a[5m], 0.5, 0.5)").code(), ErrorCode::unsupported);
+  EXPECT_EQ(Query::parse("info(a)").code(), ErrorCode::unsupported);
   EXPECT_EQ(Query::parse("a +").code(), ErrorCode::invalid_argument);
 }
 

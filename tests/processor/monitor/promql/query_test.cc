@@ -203,6 +203,76 @@ TEST(PromqlQuery, LimitsSamplesAndTime) {
   EXPECT_NE(at(source, 999, "vector(1)[100y:1ms]").find("needs more than 20000000 samples"), std::string::npos);
 }
 
+TEST(PromqlQuery, EndsWhenItMayNotProceed) {
+  SeriesList source;
+  source.add(with_name("x"), std::vector<double>(2000, 1), 1000);
+  const Query costly = *Query::parse("sum_over_time(x[1h])");
+  int asked = 0;
+  const QueryLimits limits{.proceed = [&](size_t) { return ++asked < 20 ? Status() : ErrorCode::request_timed_out; }};
+  EXPECT_EQ(costly.over(source, 0, 2'000'000, 1000, limits).code(), ErrorCode::request_timed_out);
+  EXPECT_EQ(costly.at(source, 0, QueryLimits::within({})).code(), ErrorCode::request_timed_out);
+  EXPECT_TRUE(costly.at(source, 0, QueryLimits::within(std::chrono::hours(1))));
+}
+
+TEST(PromqlQuery, LabelsCannotGrowWithoutLimit) {
+  std::string joined = R"(label_replace(vector(1), "a", "x", "", ""))", replaced = joined;
+  for (int i = 0; i < 60; ++i) {
+    joined = "label_join(" + joined + R"(, "a", "", "a", "a"))";
+    replaced = "label_replace(" + replaced + R"q(, "a", "$1$1", "a", "(.*)"))q";
+  }
+  for (const std::string& text : {joined, replaced})
+    EXPECT_EQ(Query::parse(text)->at(SeriesList(), 0).code(), ErrorCode::limit_reached);
+}
+
+TEST(PromqlQuery, HasTheCorrectionsOfPrometheus3) {
+  SeriesList source;
+  source.add(with_name("late"), {10, 20, 30}, 60'000);  // would have been 0 one interval earlier
+  EXPECT_EQ(at(source, 120, "increase(late[10m])"), "{} 25");
+  for (const auto& [n, value] : {std::pair("1", 3.0), {"2", 1e100}, {"3", 5.0}, {"4", -1e100}})
+    source.add(with_name("x", {{"n", n}}), {value}, 1000);
+  EXPECT_EQ(at(source, 0, "sum(x)"), "{} 8");
+  EXPECT_EQ(at(source, 0, "avg(x)"), "{} 2");
+  EXPECT_EQ(at(source, 0, "avg(clamp(x, 1e308, 1e308)) / 1e308"), "{} 1");
+  for (const char* text : {"stddev(vector(NaN))", "stdvar(vector(Inf))"}) EXPECT_EQ(at(source, 0, text), "{} NaN");
+  EXPECT_EQ(at(source, 0, "stddev(vector(7))"), "{} 0");
+  EXPECT_EQ(at(source, 0, "late atan2 Inf"), "{} 0");
+  // It holds for one series only.
+  EXPECT_EQ(at(source, 0, "x > on () late").substr(0, 38), "several series on the left side of `>`");
+  EXPECT_EQ(at(source, 0, "x > on () group_left (n) late").substr(0, 38), "several series on the left side of `>`");
+  EXPECT_EQ(at(source, 0, "count(x > on () group_left late)"), "{} 1");
+}
+
+TEST(PromqlQuery, SortsByLabelsWithNumbersInTheirOrder) {
+  SeriesList source;
+  double place = 0;
+  for (const char* host : {"9", "a", "a2", "a2b", "a10", "b1"})
+    source.add(with_name("x", {{"host", host}}), {++place}, 1000);
+  const auto order = [&](const char* text) {
+    std::string out;
+    const Value value = *Query::parse(text)->at(source, 0);
+    for (const VectorSample& v : std::get<std::vector<VectorSample>>(value)) out += number_text(v.sample.value);
+    return out;
+  };
+  EXPECT_EQ(order(R"(sort_by_label(x, "none", "host"))"), "123456");
+  EXPECT_EQ(order(R"(sort_by_label_desc(x, "host"))"), "654321");
+}
+
+TEST(PromqlQuery, HistogramFractionInterpolatesInTheBuckets) {
+  SeriesList source;
+  for (auto [le, count] : {std::pair("1", 10), std::pair("2", 30), std::pair("+Inf", 40)})
+    source.add(with_name("x_bucket", {{"le", le}}), {double(count)}, 1000);
+  EXPECT_EQ(at(source, 0, "histogram_fraction(0.5, 1.5, x_bucket)"), "{} 0.375");
+  EXPECT_EQ(at(source, 0, "histogram_fraction(2, Inf, x_bucket)"), "{} 0.25");
+  EXPECT_EQ(at(source, 0, "histogram_fraction(2, 1, x_bucket)"), "{} 0");
+}
+
+TEST(PromqlQuery, SmoothingFollowsLevelAndTrend) {
+  SeriesList source;
+  source.add(with_name("x"), {0, 2, 8}, 1000);
+  EXPECT_EQ(at(source, 2, "double_exponential_smoothing(x[1m], 0.5, 0.5)"), "{} 6");
+  EXPECT_EQ(at(source, 2, "holt_winters(x[1m], 1, 0.5)"), "the factors of `holt_winters` must be above 0 and below 1");
+}
+
 TEST(PromqlQuery, RangeQueryRefusesRangeVectorsAndStrings) {
   SeriesList source;
   EXPECT_EQ(over(source, 0, 60, 10, "x[5m]"),

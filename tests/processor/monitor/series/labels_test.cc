@@ -19,6 +19,8 @@ TEST(Labels, AreWrittenAsPrometheusWritesThem) {
   EXPECT_EQ(labels_text(labels), R"(up{Zone="a\"b\\c\nd", job="api"})");
   EXPECT_EQ(labels_json(labels), R"({"Zone":"a\"b\\c\nd","__name__":"up","job":"api"})");
   EXPECT_EQ(matcher_text({"job", LabelMatcher::Kind::not_matches, "a|b"}), R"(job!~"a|b")");
+  EXPECT_EQ(labels_text({{kMetricName, "温度"}, {"a=\"1\", b", "2"}}), R"({"温度", "a=\"1\", b"="2"})");
+  EXPECT_EQ(labels_text({{kMetricName, "job:up:sum"}}), "job:up:sum{}");
 }
 
 }  // namespace
