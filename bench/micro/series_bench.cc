@@ -1,5 +1,6 @@
 // The store of series: appending, reading back, and what a day of metrics takes.
 #include <benchmark/benchmark.h>
+#include <malloc.h>
 
 #include <algorithm>
 #include <cmath>
@@ -124,6 +125,43 @@ void BM_Select(benchmark::State& state) {
   state.SetItemsProcessed(state.iterations() * 100 * 8640);
 }
 BENCHMARK(BM_Select)->Unit(benchmark::kMillisecond);
+
+/// Selectors on 100,000 series with the 14 labels of Kubernetes: 20 metrics of 5,000 pods, one sample each.
+void BM_Index(benchmark::State& state) {
+  using Kind = LabelMatcher::Kind;
+  const LabelMatcher metric{kMetricName, Kind::equal, "container_figure_7"};
+  const std::vector<LabelMatcher> selectors[] = {
+      {metric, {"job", Kind::equal, "kubelet"}, {"pod", Kind::equal, "server-77"}},
+      {metric, {"namespace", Kind::matches, "shop-[12]"}, {"container", Kind::not_equal, ""}},
+      {{"pod", Kind::matches, "server-7.."}, {"node", Kind::not_equal, "worker-7"}}};
+  const size_t before = mallinfo2().uordblks + mallinfo2().hblkhd;
+  SeriesStore store({.bytes_max = size_t{4} << 30});
+  store.advance(kStart);
+  for (int i = 0; i < 100'000; ++i) {
+    const std::string pod = std::to_string(i / 20), node = std::to_string(i / 20 % 100);
+    store.append({{kMetricName, "container_figure_" + std::to_string(i % 20)},
+                  {"cluster", "production-eu"},
+                  {"container", "server"},
+                  {"endpoint", "https-metrics"},
+                  {"id", "/kubepods/burstable/pod00000000000000000000000000" + pod},
+                  {"image", "registry.example/shop/server:1.2.3"},
+                  {"instance", "10.0.0." + node + ":10250"},
+                  {"job", "kubelet"},
+                  {"metrics_path", "/metrics/cadvisor"},
+                  {"namespace", "shop-" + std::to_string(i / 20 % 50)},
+                  {"node", "worker-" + node},
+                  {"pod", "server-" + pod},
+                  {"prometheus", "monitoring/k8s"},
+                  {"service", "kubelet"}},
+                 {kStart, 1});
+  }
+  state.counters["heap_mib"] = static_cast<double>(mallinfo2().uordblks + mallinfo2().hblkhd - before) / (1 << 20);
+  state.counters["counted_mib"] = static_cast<double>(store.usage().bytes) / (1 << 20);
+  size_t found = 0;
+  for (auto _ : state) found = store.select(selectors[state.range(0)], 0, INT64_MAX, SIZE_MAX)->size();
+  state.counters["series"] = static_cast<double>(found);
+}
+BENCHMARK(BM_Index)->DenseRange(0, 2)->Iterations(50)->Unit(benchmark::kMicrosecond);
 
 }  // namespace
 }  // namespace weir::processor

@@ -41,6 +41,7 @@ void Monitor::stop() {
   node_.runtime.disarm(history_wait_);
   queries_.stop();
   feed_.stop();
+  partitions_->close();
 }
 
 void Monitor::start() {
@@ -160,12 +161,26 @@ void Monitor::read_again() {
   wait_for_history();
 }
 
+/// Empty once on_job() has been called for all jobs that there were at the start.
+std::string Monitor::missing_jobs() {
+  const TopicPartition log{host::kJobsTopic, 0};
+  if (!node_.topic(log.topic) || (told_of_jobs_ && jobs_end_ != kNoOffset && told_of_jobs_(jobs_end_)))
+    told_of_jobs_ = nullptr;
+  if (!told_of_jobs_) return {};
+  if (node_.leader(log) == kNoBroker)
+    return "topic " + log.topic + " has no leader; start a node that has a replica of it";
+  if (jobs_end_ == kNoOffset && !std::exchange(asking_jobs_end_, true)) {
+    partitions_->bounds(log, -1, [this](const Result<service::Bounds>& bounds) {
+      asking_jobs_end_ = false;
+      if (bounds) jobs_end_ = bounds->high_watermark;
+    });
+  }
+  return "the jobs in topic " + log.topic + ", whose results belong to it, are being read and compiled";
+}
+
 void Monitor::wait_for_history() {
-  const std::string why = jobs_known_() ? feed_.missing()
-                          : node_.leader({host::kJobsTopic, 0}) == kNoBroker
-                              ? std::string("topic ") + host::kJobsTopic +
-                                    " has no leader; start a node that has a replica of it"
-                              : "the jobs whose results belong to it are not known yet";
+  std::string why = missing_jobs();
+  if (why.empty()) why = feed_.missing();
   // This comes after all records that have been handed over.
   runtime().post([series = series_, set_obstacle = set_obstacle_, why] {
     if (series->damaged()) return;

@@ -33,8 +33,9 @@ class Monitor final : public host::JobWatcher {
   void stop();
   void on_job(const std::string& name, const processor::CompiledJob& job) override;
   void on_job_gone(const std::string& name) override;
-  /// Before start(). The history is not complete until `known` says that on_job() was called for the cluster's jobs.
-  void wait_for_jobs(std::function<bool()> known) { jobs_known_ = std::move(known); }
+  /// Before start(). The history includes the results of jobs, so it waits until `told` says that on_job() has been
+  /// called for those that `__weir_jobs` has before the offset.
+  void wait_for_jobs(std::function<bool(Offset end)> told) { told_of_jobs_ = std::move(told); }
   /// The dashboard gets the results of jobs from here: see service::Backend::set_series_sink().
   void set_series_sink(std::shared_ptr<service::SeriesSink> sink);
   const processor::SeriesUsage& usage() const { return usage_; }
@@ -76,6 +77,7 @@ class Monitor final : public host::JobWatcher {
   std::function<void()> damage_handler();
   void read_again();
   void wait_for_history();
+  std::string missing_jobs();
 
   service::Node& node_;
   const Options options_;
@@ -89,7 +91,10 @@ class Monitor final : public host::JobWatcher {
   processor::SeriesUsage usage_;  // a recent copy
   MonoTime next_warning_{}, next_history_warning_{};
   bool started_ = false, files_loaded_ = false;
-  std::function<bool()> jobs_known_ = [] { return true; };
+  std::function<bool(Offset)> told_of_jobs_;  // null: all are known
+  const std::unique_ptr<service::Partitions> partitions_ = node_.partitions();
+  Offset jobs_end_ = kNoOffset;
+  bool asking_jobs_end_ = false;
   io::Timer history_wait_{[this] { wait_for_history(); }};
   std::vector<KeptSeries::Progress> progress_;     // before the start
   std::map<std::string, Replay::Tables> results_;  // by job

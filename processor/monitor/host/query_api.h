@@ -10,6 +10,7 @@
 namespace weir::processor::monitor {
 
 /// Handles the queries that come over HTTP: PromQL on the query threads, and SQL where jobs run.
+/// Also connects the dashboard to the results of jobs.
 class QueryApi final : public service::Service {
  public:
   /// `selects` must outlive the monitor.
@@ -17,6 +18,7 @@ class QueryApi final : public service::Service {
 
   void add_routes(service::RouteTable& routes) override;
   void stop(std::function<void()> done) override { done(); }
+  void set_series_sink(const std::shared_ptr<service::SeriesSink>& sink) override { monitor_.set_series_sink(sink); }
   /// The result is JSON. From any thread; `done` is called on any.
   void handle(promql::ApiRequest api, std::function<void(Result<std::string>)> done);
 

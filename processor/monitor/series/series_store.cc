@@ -77,6 +77,10 @@ void SeriesStore::forget_source(uint64_t source) {
 SampleOutcome SeriesStore::append(const Labels& labels, Sample sample, size_t metric_series_max) {
   if (const auto refused = refuse_time(sample.time_ms)) return count(*refused);
   if (!accepts(labels)) return count(SampleOutcome::too_long);
+  if (labels.size() == 2 && labels[0].name == kMetricName && labels[0].value == kUnchangedSince) {
+    repeat(labels[1], sample.value, sample.time_ms);
+    return SampleOutcome::added;
+  }
   Stored* series = find_series(labels);
   if (!series) series = create_live(labels, sample.time_ms, metric_series_max);
   return count(series ? store(*series, sample, metric_series_max) : SampleOutcome::too_many);
@@ -95,13 +99,13 @@ SampleOutcome SeriesStore::admit(const Labels& labels, Sample sample) {
   return !needs_room || revive(*series, sample.time_ms, SIZE_MAX) ? SampleOutcome::added : SampleOutcome::too_many;
 }
 
-void SeriesStore::repeat(const Label& label, int64_t from_ms, int64_t to_ms) {
+void SeriesStore::repeat(const Label& label, double from_ms, int64_t to_ms) {
   const LabelIndex::Values& values = index_.values(label.name);
   const auto found = values.find(label.value);
-  if (found == values.end() || to_ms <= from_ms || refuse_time(to_ms)) return;
+  if (found == values.end() || static_cast<double>(to_ms) <= from_ms) return;
   for (const SeriesId id : found->second.series.ids()) {
     Stored* s = by_id_[id].get();  // null if it has just made room for another
-    if (s && s->source == source_ && s->latest.time_ms == from_ms && !is_stale(s->latest.value))
+    if (s && s->source == source_ && static_cast<double>(s->latest.time_ms) == from_ms && !is_stale(s->latest.value))
       count(store(*s, {to_ms, s->latest.value}, SIZE_MAX));
   }
 }

@@ -27,6 +27,10 @@ struct SeriesLimits {
   size_t series_max = 200'000;  // that have not ended
 };
 
+/// A sample of this metric is not kept, but stands for others. Its value is a time. Each series of the same source that
+/// has its one other label, and whose latest sample has that time, has the same value again at the sample's time.
+inline constexpr const char* kUnchangedSince = "weir_unchanged_since";
+
 /// What happened to a sample.
 enum class SampleOutcome : uint8_t {
   added,      // or it replaced one with the same time
@@ -87,9 +91,6 @@ class SeriesStore final : public SeriesSource {
   /// Whether append() will keep a sample that is yet to come, and if not, why. If so, its series gets its room now. The
   /// samples of a series that are admitted together must be appended in the order of their times.
   SampleOutcome admit(const Labels& labels, Sample sample);
-  /// Repeats at `to_ms` the latest sample of those series of the present source that have `label`, if it is at
-  /// `from_ms`.
-  void repeat(const Label& label, int64_t from_ms, int64_t to_ms);
 
   /// A number that stands for the labels of a series, so that they need not be read for each sample.
   struct Alias {
@@ -137,6 +138,8 @@ class SeriesStore final : public SeriesSource {
 
  private:
   static constexpr size_t kRecentMax = 2 * kUnorderedMax;
+  /// When room is short, a series ends as soon as queries no longer take its latest sample for its current value.
+  static constexpr int64_t kQuietMs = 5 * 60'000;
   struct Block {
     SampleBlock samples;
     uint32_t disk_bytes = 0;  // 0: it is not in the archive
@@ -170,6 +173,7 @@ class SeriesStore final : public SeriesSource {
   // series_store.cc: samples
   std::optional<SampleOutcome> refuse_time(int64_t time_ms) const;
   SampleOutcome store(Stored& series, Sample sample, size_t metric_series_max);
+  void repeat(const Label& label, double from_ms, int64_t to_ms);
   void insert(Stored& series, Sample sample);
   SampleOutcome count(SampleOutcome outcome);
   void pack(Stored& series, size_t count);

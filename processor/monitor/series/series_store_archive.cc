@@ -45,7 +45,7 @@ Status SeriesStore::load() {
     for (const Sample& s : latest)
       if (s.time_ms > series.packed_to_ms) insert(series, s);
     series.changed = false;
-    list(series, !is_stale(series.latest.value), series.latest.time_ms);
+    list(series, !is_stale(series.latest.value) && series.latest.time_ms >= now_ms_ - kQuietMs, series.latest.time_ms);
   });
 }
 

@@ -4,12 +4,6 @@
 #include "processor/monitor/series/series_store.h"
 
 namespace weir::processor {
-namespace {
-
-/// When room is short, a series ends as soon as queries no longer take its latest sample for its current value.
-constexpr int64_t kQuietMs = 5 * 60'000;
-
-}  // namespace
 
 /// `recent`: how many uncompressed samples it has space for.
 size_t SeriesStore::cost_of(size_t labels, size_t recent) {

@@ -3,7 +3,10 @@
 #include <cmath>
 #include <filesystem>
 #include <fstream>
+#include <numeric>
 
+#include "processor/expr/text.h"
+#include "processor/sql/binder.h"
 #include "tests/processor/monitor/host/monitor_world.h"
 
 namespace weir::processor::monitor {
@@ -46,6 +49,179 @@ TEST(Monitor, FollowsATopicThatIsRecreated) {
     ASSERT_TRUE(w.wait_for(name, {round})) << name;
     ASSERT_EQ(w.nodes.remove("metrics"), 0);
   }
+}
+
+/// How many samples a query sees.
+Result<std::string> count_samples(MonitorWorld& w) {
+  std::optional<Result<std::string>> out;
+  w.monitor->query(
+      [](const SeriesSource& source, const promql::QueryLimits&) -> Result<std::string> {
+        TRY_ASSIGN(const std::vector<Series> all, source.select({}, 0, INT64_MAX, SIZE_MAX));
+        size_t samples = 0;
+        for (const Series& series : all) samples += series.samples.size();
+        return std::to_string(samples);
+      },
+      [&](Result<std::string> result) { out = std::move(result); });
+  EXPECT_TRUE(w.nodes.world.run_until([&] { return out.has_value(); }));
+  return *out;
+}
+
+/// The first answer that is not "unavailable".
+std::string first_count(MonitorWorld& w) {
+  for (int i = 0; i < 10'000; ++i) {
+    const Result<std::string> count = count_samples(w);
+    if (count.code() != ErrorCode::broker_not_available) return count ? *count : count.error().detail;
+    w.nodes.world.run_for(1ms);
+  }
+  return w.monitor->loaded().error().detail;
+}
+
+TEST(Monitor, AnswersNoQueryBeforeItHasTheWholeHistory) {
+  MonitorWorld w;
+  ASSERT_EQ(w.nodes.create("metrics", 2), 0);
+  for (int batch = 0; batch < 20; ++batch) {
+    std::vector<std::string> some;
+    for (int i = 0; i < 500; ++i) some.push_back(sample(fmt::format("m{}_{}", batch, i), i));
+    w.produce("metrics", some, batch % 2);
+  }
+  w.restart();
+  EXPECT_EQ(w.monitor->loaded().code(), ErrorCode::broker_not_available);
+  EXPECT_EQ(first_count(w), "10000");
+  EXPECT_TRUE(w.monitor->loaded());
+}
+
+TEST(Monitor, LoadsNothingInSafeMode) {
+  MonitorWorld w;
+  ASSERT_EQ(w.nodes.create("metrics"), 0);
+  w.produce("metrics", {sample("a", 1)});
+  w.monitor.reset();
+  w.local = std::make_unique<broker::LocalNode>(w.nodes.node().services(), true);
+  w.start();
+  w.nodes.world.run_for(5s);
+  EXPECT_EQ(w.values("a"), std::vector<double>{});
+  EXPECT_NE(count_samples(w).error().detail.find("safe mode"), std::string::npos);
+}
+
+TEST(Monitor, AnExceptionCostsOneBatchOrOneQuery) {
+  MonitorWorld w;
+  ASSERT_EQ(w.nodes.create("metrics"), 0);
+  ASSERT_EQ(first_count(w), "0");
+  service::g_inject_fault = [](const service::Subject&) { throw std::bad_alloc(); };
+  w.produce("metrics", {sample("a", 1)});
+  w.nodes.world.run_for(1s);
+  const Result<std::string> failed = count_samples(w);
+  service::g_inject_fault = nullptr;
+  EXPECT_NE(failed.error().detail.find("out of memory"), std::string::npos);
+  w.produce("metrics", {sample("a", 2)});
+  EXPECT_TRUE(w.wait_for("a", {2}));
+  EXPECT_EQ(first_count(w), "1");
+}
+
+/// A job whose rows the test writes, and a dashboard.
+class JobResults : public ::testing::Test {
+ protected:
+  struct Dashboard final : service::SeriesSink {
+    void table(service::SeriesTable t) override { tables.insert(t.job); }
+    void rows(std::vector<service::SeriesRow> some) override {
+      for (const service::SeriesRow& row : some) numbers.push_back(static_cast<int>(*row.metrics.at(0)));
+    }
+    void unparsed_rows(size_t, Parse) override {}
+    void drop(std::string job) override { tables.erase(job); }
+    std::set<std::string> tables;
+    std::vector<int> numbers;
+  };
+
+  void announce(const std::string& topic = "out") {
+    w_.monitor->set_series_sink(dashboard_);
+    w_.monitor->on_job("j", *compile(fmt::format(R"(
+      CREATE TABLE calls (ts TIMESTAMP_LTZ(3), WATERMARK FOR ts AS ts) WITH ('connector' = 'kafka', 'topic' = 'in', 'format' = 'json');
+      CREATE TABLE counts (window_end TIMESTAMP(3), n BIGINT) WITH ('connector' = 'kafka', 'topic' = '{}', 'format' = 'json');
+      INSERT INTO counts SELECT window_end, COUNT(*) FROM TABLE(TUMBLE(TABLE calls, DESCRIPTOR(ts), INTERVAL '1' SECOND))
+        GROUP BY window_start, window_end;)",
+                                                 topic)));
+  }
+  /// The rows are numbered, and a second apart.
+  void write(int count, const std::string& topic = "out") {
+    for (const int end = written_ + count; written_ < end;) {
+      std::vector<std::string> some;
+      for (; written_ < end && some.size() < 1000; ++written_) {
+        std::string time;
+        append_timestamp(time, first_ms_ + written_ * 1000);
+        some.push_back(fmt::format(R"({{"window_end":"{}","n":{}}})", time, written_));
+      }
+      w_.produce(topic, some);
+    }
+  }
+  bool shows_the_last_row() {
+    return w_.nodes.world.run_until([&] { return !shown().empty() && shown().back() == written_ - 1; });
+  }
+  const std::vector<int>& shown() const { return dashboard_->numbers; }
+
+  MonitorWorld w_;
+  const std::shared_ptr<Dashboard> dashboard_ = std::make_shared<Dashboard>();
+  int64_t first_ms_ = w_.nodes.node_wall_now() - 80'000'000;
+  int written_ = 0;
+};
+
+TEST_F(JobResults, BelongToTheHistory) {
+  ASSERT_EQ(w_.nodes.create("out"), 0);
+  ASSERT_EQ(w_.nodes.create(host::kJobsTopic), 0);
+  write(3000);
+  w_.restart();
+  bool known = false;
+  w_.monitor->wait_for_jobs([&](Offset) { return known; });
+  w_.nodes.world.run_for(5s);
+  EXPECT_NE(count_samples(w_).error().detail.find("the jobs in topic __weir_jobs"), std::string::npos);
+  announce();
+  known = true;
+  EXPECT_EQ(first_count(w_), "3000");
+}
+
+TEST_F(JobResults, AreShownNewestFirstAndThenEachOnce) {
+  ASSERT_EQ(w_.nodes.create("out"), 0);
+  write(5000);
+  announce();
+  ASSERT_TRUE(shows_the_last_row());
+  for (int i = 0; i < 5; ++i) {
+    write(100);
+    ASSERT_TRUE(shows_the_last_row());
+  }
+  std::vector<int> newest(RecordFeed::kBacklogRows + 500);
+  std::iota(newest.begin(), newest.end(), 5000 - RecordFeed::kBacklogRows);
+  EXPECT_EQ(shown(), newest);
+  EXPECT_EQ(first_count(w_), "5500");
+  EXPECT_EQ(dashboard_->tables, std::set<std::string>{"j"});
+  w_.monitor->on_job_gone("j");
+  write(1);
+  w_.nodes.world.run_for(5s);
+  EXPECT_EQ(shown(), newest);
+  EXPECT_TRUE(dashboard_->tables.empty());
+}
+
+TEST_F(JobResults, OfAFloodAreAllKeptAndOnlySomeAreShown) {
+  announce();
+  ASSERT_EQ(w_.nodes.create("out"), 0);
+  write(40'000);
+  ASSERT_TRUE(shows_the_last_row());
+  EXPECT_LT(shown().size(), 20'000u);
+  w_.nodes.world.run_for(5s);
+  EXPECT_EQ(first_count(w_), "40000");
+}
+
+TEST_F(JobResults, AreShownEvenIfTheyAreNoSeries) {
+  first_ms_ = 0;
+  for (const char* topic : {"out", "metrics"}) {
+    ASSERT_EQ(w_.nodes.create(topic), 0);
+    write(3, topic);
+    w_.nodes.world.run_for(1s);
+    announce(topic);
+    ASSERT_TRUE(shows_the_last_row());
+    write(1, topic);
+    ASSERT_TRUE(shows_the_last_row());
+    w_.monitor->on_job_gone("j");
+  }
+  EXPECT_EQ(shown(), (std::vector<int>{0, 1, 2, 3, 4, 5, 6, 7}));
+  EXPECT_EQ(first_count(w_), "0");
 }
 
 /// A monitor that has saved the sample a = 1.
@@ -111,6 +287,7 @@ TEST(Monitor, ReadsItsTopicsAgainIfFilesAreDamagedWhileItRuns) {
   for (const auto& file : std::filesystem::directory_iterator(directory))
     if (file.path().extension() == ".sst") std::ofstream(file.path()) << "nonsense";
   ASSERT_LT(there(), kSamples) << "the damage has no effect";
+  EXPECT_EQ(first_count(w), std::to_string(kSamples + 2));
   w.nodes.world.run_for(std::chrono::seconds(1));
   w.produce("metrics", {sample("b", 3)});
   ASSERT_TRUE(w.wait_for("b", {1, 2, 3}));
