@@ -4,7 +4,6 @@
 #include <string>
 
 #include "processor/monitor/ingest/metric_writer.h"
-#include "processor/monitor/ingest/target_series.h"
 
 namespace weir::processor::monitor {
 
@@ -13,9 +12,15 @@ inline constexpr const char* kMetricsTopic = "__weir_metrics";
 /// Writes the metrics of this node to `__weir_metrics` at regular times, each with the label `node`. A node with very
 /// many series does so less often (kSamplesPerSecondMax). What cannot be written soon is left out. Lives on the shard's
 /// thread.
+///
+/// Most series are those of partitions, and most of them stand still. Such a series is written when it changes, and
+/// otherwise every kUnchangedMsMax. One record at the end of the round stands for the others (kUnchangedSince), so
+/// queries see a sample of each series in each round.
 class Telemetry {
  public:
   static constexpr int64_t kSamplesPerSecondMax = 2000;
+  /// Well within the look-back of queries, for readers that do not know kUnchangedSince.
+  static constexpr int64_t kUnchangedMsMax = 120'000;
   /// Gives the page that /metrics serves, on any thread.
   using Page = std::function<void(std::function<void(std::string)> done)>;
   /// The page becomes records on the thread of `encoder`.
@@ -25,20 +30,26 @@ class Telemetry {
   void stop();
 
  private:
+  struct Round {
+    size_t series = 0;
+    Metrics samples, end;
+  };
+  class Rounds;
   void arm();
   void tick();
-  void write(Metrics metrics);
+  void write(Metrics first, Metrics second);
 
-  io::Runtime& runtime_;
+  service::Node& node_;
   io::Runtime& encoder_;
   const int64_t interval_ms_;
   const Page page_;
-  const std::shared_ptr<processor::TargetSeries> series_;  // belongs to the encoder's thread
+  const std::shared_ptr<Rounds> rounds_;
   MetricWriter writer_;
   io::Timer timer_;
   /// How many of the next rounds to leave out. The first one, because the topic gets its replicas on the nodes that are
   /// there when it is created, and in a cluster that starts there may be only this one yet.
   int64_t skip_ = 1;
+  Uuid written_to_;  // the topic that has all of the previous round; zero: none
   bool busy_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
