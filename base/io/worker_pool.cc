@@ -1,6 +1,8 @@
 #include "base/io/worker_pool.h"
 
 #include <algorithm>
+#include <atomic>
+#include <exception>
 #include <system_error>
 
 #include "base/io/bulk_work.h"
@@ -19,17 +21,26 @@ ThreadPool::~ThreadPool() {
   for (std::thread& t : threads_) t.join();
 }
 
-void ThreadPool::run(size_t count, const std::function<void(size_t)>& task) {
+void ThreadPool::run(size_t count, const std::function<void(size_t)>& work) {
   if (count == 0) return;
+  if (count == 1) return work(0);
+  std::atomic_flag failed;
+  std::exception_ptr first;
+  const std::function<void(size_t)> task = [&](size_t i) {
+    try {
+      work(i);
+    } catch (...) {
+      if (!failed.test_and_set()) first = std::current_exception();
+    }
+  };
   Run run{task, 1, count};
-  if (count > 1) {
+  {
     std::lock_guard lock(mutex_);
     start_threads(std::min(count - 1, threads_max_));
     runs_.push_back(&run);
   }
   for (size_t i = 1; i < count; ++i) wake_.notify_one();
   task(0);
-  if (count == 1) return;
   std::unique_lock lock(mutex_);
   while (run.next < run.count) {
     size_t i = run.next++;
@@ -39,6 +50,7 @@ void ThreadPool::run(size_t count, const std::function<void(size_t)>& task) {
   }
   std::erase(runs_, &run);
   done_.wait(lock, [&] { return run.running == 0; });
+  if (first) std::rethrow_exception(first);
 }
 
 void ThreadPool::start_threads(size_t wanted) {

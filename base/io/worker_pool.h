@@ -14,7 +14,7 @@ class WorkerPool {
   virtual ~WorkerPool() = default;
   /// Calls task(0) … task(count - 1), each once, and returns when all have returned. task(0) runs on the calling
   /// thread, the others beside it as far as threads are free, otherwise after it. No task may wait for one that has not
-  /// begun.
+  /// begun. If tasks throw, so does this, with the first exception, once no task is running.
   virtual void run(size_t count, const std::function<void(size_t)>& task) = 0;
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <exception>
 
 #include "base/util/bytes.h"
 #include "base/wire/compress.h"
@@ -61,7 +62,12 @@ const Buffer* SharedRecords::plain(const wire::RecordBatchView& batch) {
     }
     if (shared_bytes.load() > kSharedBytesMax) return nullptr;
     if (!found->state.compare_exchange_strong(now, State::busy)) continue;
-    auto plain = decompressed(batch);
+    Result<Buffer> plain = ErrorCode::limit_reached;
+    try {
+      plain = decompressed(batch);
+    } catch (const std::exception&) {
+      // Other jobs wait for the state to change. Each then decompresses the batch by itself.
+    }
     if (plain) {
       found->plain = std::move(*plain);
       shared_bytes += found->plain.size();

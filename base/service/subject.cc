@@ -6,7 +6,6 @@
 
 #include <csignal>
 #include <cstring>
-#include <exception>
 #include <mutex>
 #include <vector>
 
@@ -131,17 +130,10 @@ class SubjectPool final : public io::WorkerPool {
  public:
   SubjectPool(io::WorkerPool& inner, std::shared_ptr<Subject> subject) : inner_(inner), subject_(std::move(subject)) {}
   void run(size_t count, const std::function<void(size_t)>& task) override {
-    std::atomic_flag failed;
-    std::exception_ptr first;
     inner_.run(count, [&](size_t i) {
       const PieceOfWork piece(*subject_);
-      try {
-        task(i);
-      } catch (...) {
-        if (!failed.test_and_set()) first = std::current_exception();
-      }
+      task(i);
     });
-    if (first) std::rethrow_exception(first);
   }
 
  private:
