@@ -10,6 +10,7 @@
 #include "processor/formats/json/json_writer.h"
 #include "processor/formats/print_writer.h"
 #include "processor/formats/raw/raw_format.h"
+#include "processor/formats/typed_row.h"
 
 namespace weir::processor {
 
@@ -22,7 +23,20 @@ std::unique_ptr<RowEncoder> make_encoder(const Format& format, const std::vector
   return std::make_unique<RawWriter>(std::get<RawFormat>(format), fields);
 }
 
-std::unique_ptr<RowEncoder> make_value_encoder(const Table& sink) {
+bool takes_typed_values(const Table& sink) {
+  if (sink.has_connector("redis"))
+    return sink.outside->option("command") == "HSET" || sink.outside->option("command") == "XADD";
+  return sink.has_connector("jdbc") || sink.has_connector("influxdb") || sink.has_connector("prometheus");
+}
+
+std::unique_ptr<RowEncoder> make_key_encoder(const Table& sink, bool kept) {
+  if (!sink.key_format) return nullptr;
+  if (sink.outside && !kept) return std::make_unique<TypedRowWriter>(sink.key_fields());
+  return make_encoder(*sink.key_format, sink.key_fields());
+}
+
+std::unique_ptr<RowEncoder> make_value_encoder(const Table& sink, bool kept) {
+  if (takes_typed_values(sink) && !kept) return std::make_unique<TypedRowWriter>(sink.value_fields());
   if (sink.has_connector("print")) return std::make_unique<PrintWriter>(sink);
   if (sink.envelope() == Envelope::none) return make_encoder(sink.format, sink.value_fields());
   return std::make_unique<ChangeWriter>(std::get<JsonFormat>(sink.format), sink.value_fields());
@@ -30,10 +44,10 @@ std::unique_ptr<RowEncoder> make_value_encoder(const Table& sink) {
 
 }  // namespace
 
-TableWriter::TableWriter(const Table& sink)
+TableWriter::TableWriter(const Table& sink, bool kept)
     : name_(sink.name),
-      value_(make_value_encoder(sink)),
-      key_(sink.key_format ? make_encoder(*sink.key_format, sink.key_fields()) : nullptr),
+      value_(make_value_encoder(sink, kept)),
+      key_(make_key_encoder(sink, kept)),
       logs_changes_(sink.logs_changes()),
       upsert_(sink.upsert),
       raw_(std::holds_alternative<RawFormat>(sink.format)) {

@@ -10,7 +10,9 @@ namespace weir::processor {
 /// Turns rows of a sink table into the records of its topic, as the table's formats say.
 class TableWriter {
  public:
-  explicit TableWriter(const Table& sink);
+  /// Systems outside the cluster that take values one by one get typed rows (typed_row.h), unless the rows are `kept`:
+  /// a checkpoint then holds their bytes, or a topic their hashes, and every release has to find JSON there.
+  explicit TableWriter(const Table& sink, bool kept = false);
   void append(std::string& out, const std::vector<const Vector*>& values, size_t row) const {
     value_->append(out, values, row);
   }

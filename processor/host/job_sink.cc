@@ -1,13 +1,15 @@
 #include "processor/host/job_sink.h"
 
 #include "processor/expr/utf8.h"
+#include "processor/sql/settings.h"
 
 namespace weir::processor::host {
 
 using processor::WrittenRows;
 
 JobSink::JobSink(BridgeEnds ends, const processor::CompiledJob& job, const processor::FileAccess& access)
-    : worker_(ends.worker), topics_(ends) {
+    : worker_(ends.worker), topics_(ends), from_savepoint_(!savepoint_of(job).empty()) {
+  const TargetJob rules{job.zone, job.released};
   for (const processor::OutputPlan& o : job.outputs) {
     if (!o.table.outside) continue;
     const processor::RefusedRows refused = processor::refused_rows(*o.table.outside);
@@ -18,7 +20,8 @@ JobSink::JobSink(BridgeEnds ends, const processor::CompiledJob& job, const proce
     out.error_topic = refused.topic;
     out.thread = std::make_unique<processor::TargetThread>(
         "job " + job.name + ", table " + o.table.name,
-        [table = o.table, access] { return processor::make_target(table, access); }, set_aside(out, refused));
+        [table = o.table, access, rules] { return processor::make_target(table, access, rules); },
+        set_aside(out, refused));
   }
 }
 
@@ -111,12 +114,13 @@ void JobSink::take_over_targets(const std::shared_ptr<Claim>& claim) {
       if (--claim->open == 0) std::exchange(claim->done, nullptr)(std::move(claim->written));
     };
     const Outside& out = *claim->outside[i];
-    out.thread->take_over({out.job_header, topics_.epoch(), out.updating},
-                          [&worker = worker_, alive = alive_, found](Result<processor::LastRows> last) {
-                            worker.post([alive, found, last = std::move(last)] {
-                              if (*alive) found(last);
-                            });
-                          });
+    out.thread->take_over(
+        {out.job_header, topics_.epoch(), out.updating, from_savepoint_ || !topics_.is_first_writer()},
+        [&worker = worker_, alive = alive_, found](Result<processor::LastRows> last) {
+          worker.post([alive, found, last = std::move(last)] {
+            if (*alive) found(last);
+          });
+        });
   }
 }
 
@@ -147,7 +151,8 @@ void JobSink::remember_printed(std::span<const processor::OutputRow> rows) {
 
 std::string JobSink::waiting_for() const {
   for (const auto& [name, target] : targets_)
-    if (std::string problem = target.thread->problem(); !problem.empty()) return problem;
+    if (std::string problem = target.thread->problem(); !problem.empty())
+      return "table `" + target.table + "`: " + problem;
   return {};
 }
 

@@ -47,6 +47,7 @@ class JobSink final : public processor::Sink {
 
   io::Runtime& worker_;
   BridgeSink topics_;
+  const bool from_savepoint_;
   std::map<std::string, Outside> targets_;  // by the "topic" of their tables
   std::deque<std::string> printed_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

@@ -25,19 +25,40 @@ const std::vector<OutsideOption>& refusal_options() {
   return kOptions;
 }
 
-bool may_refuse_rows(std::string_view connector) {
-  return connector != "redis" && connector != "filesystem" && connector != "blackhole" && connector != "print";
+/// Options of the systems that take HTTP requests.
+const std::vector<OutsideOption>& request_options() {
+  static const std::vector<OutsideOption> kOptions = {
+      {.name = "token-file", .text = "a [secret file](#secrets) with a bearer token, or InfluxDB's token"},
+      {.name = "username", .text = "the user, for basic authentication"},
+      {.name = "password-file", .text = "a secret file with the password"},
+      {.name = "timeout", .text = "how long a request may take before it is sent again", .otherwise = "30 s"},
+      {.name = "sink.buffer-flush.max-rows", .text = "the most rows in a request", .otherwise = "1000"},
+      {.name = "proxy-url",
+       .text = "`http://HOST:PORT`, `https://…` or `socks5://…`; the node's environment is not used"},
+      {.name = "ca-file", .text = "a secret file with the authorities to trust, in PEM (default: the system's)"},
+      {.name = "cert-file", .text = "a secret file with the client's certificate"},
+      {.name = "key-file", .text = "a secret file with its key"},
+      {.name = "server-name", .text = "the name in the server's certificate (default: the host of `url`)"},
+      {.name = "insecure-skip-verify", .text = "`true`: any certificate is accepted", .values = {"true", "false"}}};
+  return kOptions;
 }
 
-std::vector<OutsideConnector> all_connectors() {
-  std::vector<OutsideConnector> out = {
+bool takes_requests(std::string_view connector) {
+  return connector == "http" || connector == "influxdb" || connector == "prometheus";
+}
+
+bool may_refuse_rows(std::string_view connector) { return connector == "jdbc" || takes_requests(connector); }
+
+std::vector<OutsideConnector> connectors_with_own_options() {
+  return {
       {"jdbc",
        "a table of PostgreSQL, as in Flink. With a PRIMARY KEY, which the table there must have too, rows replace each "
        "other. Each row is written once: the table `weir_job_outputs` in the same database knows the last one",
        {{.name = "url", .text = "`jdbc:postgresql://HOST:PORT/DATABASE`", .required = true},
         {.name = "table-name", .text = "the table, perhaps as `SCHEMA.TABLE`", .required = true},
         {.name = "username", .text = "the user"},
-        {.name = "password-file", .text = "a [secret file](#secrets) with the password"}}},
+        {.name = "password-file", .text = "a [secret file](#secrets) with the password"},
+        {.name = "timeout", .text = "how long a statement may take before it is tried again", .otherwise = "5 min"}}},
       {"redis",
        "keys of Redis. Each row is written once: a hash `weir:JOB/OUTPUT` knows the last one",
        {{.name = "url", .text = "`redis://HOST:PORT/DATABASE`", .required = true},
@@ -49,34 +70,42 @@ std::vector<OutsideConnector> all_connectors() {
         {.name = "key",
          .text = "the stream or channel, or what the keys begin with: `KEY:COLUMN:COLUMN` (default: the table's name)"},
         {.name = "username", .text = "the user"},
-        {.name = "password-file", .text = "a [secret file](#secrets) with the password"}}},
+        {.name = "password-file", .text = "a [secret file](#secrets) with the password"},
+        {.name = "timeout", .text = "how long an answer may take before the job connects again", .otherwise = "30 s"},
+        {.name = "encoding",
+         .text = "`raw` (the default) or `json`: the [form of keys and fields](#redis)",
+         .values = {"raw", "json"}}}},
       {"http",
        "POST requests with up to 1,000 rows. After a failure, rows may come again; they have the same ids",
        {{.name = "url", .text = "`http://…` or `https://…`", .required = true},
         {.name = "format",
          .text = "`json`: an array of rows; `cloudevents`: a batch of CloudEvents 1.0 whose `data` are rows",
          .otherwise = "json",
-         .values = {"json", "cloudevents"}},
-        {.name = "token-file", .text = "a [secret file](#secrets) with a bearer token"}}},
+         .values = {"json", "cloudevents"}}}},
       {"influxdb",
        "points in line protocol: numbers and BOOLEANs are fields. A point that comes again replaces itself",
-       {{.name = "url", .text = "the server, `http://HOST:8086`", .required = true},
+       {{.name = "url",
+         .text = "the server, `http://HOST:8086`, perhaps with a path; [more](#influxdb)",
+         .required = true},
         {.name = "bucket", .text = "the bucket, or the database of InfluxDB 1", .required = true},
         {.name = "org", .text = "the organization"},
         {.name = "measurement", .text = "default: the table's name"},
         {.name = "tags", .text = "the columns that are tags: `'service;host'` (default: all STRINGs)"},
         {.name = "time",
          .text = "the column with the time (default: the end of the window, or else the time of writing)"},
-        {.name = "token-file", .text = "a [secret file](#secrets) with the token"}}},
+        {.name = "integers",
+         .text = "the type of the fields of integer columns: `integer` (the default) or `float`",
+         .values = {"integer", "float"}},
+        {.name = "line-breaks",
+         .text = "`keep` (the default), or `space`: each becomes a space",
+         .values = {"keep", "space"}}}},
       {"prometheus",
-       "series of Prometheus, or of whatever takes its remote-write requests: `TABLE_COLUMN` for each number. A sample "
-       "that "
-       "comes again changes nothing",
+       "series of Prometheus, or of whatever takes its remote-write requests: `TABLE_COLUMN` for each number. See "
+       "[below](#prometheus) for the order of samples",
        {{.name = "url", .text = "`http://HOST:9090/api/v1/write`", .required = true},
         {.name = "tags", .text = "the columns that are labels: `'service;host'` (default: all STRINGs)"},
         {.name = "time",
-         .text = "the column with the time (default: the end of the window, or else the time of writing)"},
-        {.name = "token-file", .text = "a [secret file](#secrets) with a bearer token"}}},
+         .text = "the column with the time (default: the end of the window, or else the time of writing)"}}},
       {"filesystem",
        "a file `TABLE.jsonl` on the node that runs the job, with a row on each line. Each row is written once",
        {{.name = "path", .text = "an existing folder in which [jobs may write](#files)", .required = true},
@@ -91,8 +120,14 @@ std::vector<OutsideConnector> all_connectors() {
          .text = "`true` or `false`: a node has one log, on its standard error",
          .values = {"true", "false"}}}},
   };
-  for (OutsideConnector& c : out)
+}
+
+std::vector<OutsideConnector> all_connectors() {
+  std::vector<OutsideConnector> out = connectors_with_own_options();
+  for (OutsideConnector& c : out) {
+    if (takes_requests(c.name)) c.options.insert(c.options.end(), request_options().begin(), request_options().end());
     if (may_refuse_rows(c.name)) c.options.insert(c.options.end(), refusal_options().begin(), refusal_options().end());
+  }
   return out;
 }
 
@@ -128,11 +163,12 @@ std::vector<DocRow> outside_option_docs() {
     if (o.required) text += "; required";
     out.push_back({o.name, text, ""});
   };
-  for (const OutsideConnector& c : outside_connectors()) {
+  for (const OutsideConnector& c : connectors_with_own_options()) {
     out.push_back({"'connector' = '" + std::string(c.name) + "'", c.text, ""});
-    const size_t own = c.options.size() - (may_refuse_rows(c.name) ? refusal_options().size() : 0);
-    for (size_t o = 0; o < own; ++o) add(c.options[o]);
+    for (const OutsideOption& o : c.options) add(o);
   }
+  out.push_back({"http, influxdb, prometheus", "these also have options for their [requests](#http)", ""});
+  for (const OutsideOption& o : request_options()) add(o);
   out.push_back({"jdbc, http, influxdb, prometheus",
                  "these also have options for [rows that the system refuses](#rows-that-a-system-refuses)", ""});
   for (const OutsideOption& o : refusal_options()) add(o);

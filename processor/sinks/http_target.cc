@@ -1,56 +1,50 @@
 #include <fmt/format.h>
 
-#include "base/text/json_text.h"
-#include "processor/sinks/http_status.h"
-#include "processor/sinks/target.h"
+#include "base/text/json_writer.h"
+#include "processor/sinks/posting_target.h"
 
 namespace weir::processor {
 namespace {
 
-/// Whoever takes the requests knows rows that come again by their ids: JOB/OUTPUT/LANE/SEQUENCE.
-class HttpTarget final : public Target {
+/// The receiver recognizes rows that come again by their ids: JOB/OUTPUT/LANE/SEQUENCE.
+class HttpTarget final : public PostingTarget {
  public:
-  HttpTarget(const Table& table, HttpUrl url, const std::string& token)
-      : url_(url),
-        table_(table.name),
-        events_(table.outside->option("format") == "cloudevents"),
-        authorization_(token.empty() ? "" : "Bearer " + token) {}
-
-  Result<LastRows> take_over(const TargetWriter& writer) override {
-    output_ = writer.output;
-    return LastRows();
-  }
+  HttpTarget(const TargetSetup& setup, HttpRequest request)
+      : PostingTarget(setup, std::move(request)),
+        event_type_(setup.option("format") == "cloudevents" ? "weir.row." + setup.table.name : "") {}
 
   Status write(std::span<const OutputRow> rows) override {
-    std::string body;
-    for (const OutputRow& r : rows) body.append(body.empty() ? "[" : ",").append(events_ ? event(r) : r.value);
-    auto headers = post_headers(events_ ? "application/cloudevents-batch+json" : "application/json", authorization_);
-    headers.emplace_back("Idempotency-Key", id(rows.front()) + "-" + std::to_string(rows.back().sequence));
-    return judge_reply(client_.send({url_, headers, body + "]"}), url_);
+    weir::JsonWriter body;
+    body.begin_array();
+    for (const OutputRow& r : rows) {
+      if (event_type_.empty()) {
+        body.raw(r.value);
+        continue;
+      }
+      // CloudEvents 1.0, https://github.com/cloudevents/spec/blob/v1.0.2/cloudevents/formats/json-format.md
+      body.begin_object().field("specversion", "1.0").field("id", id(r));
+      body.field("source", "/weir/jobs/" + writer().output).field("type", event_type_);
+      body.key("data").raw(r.value).end_object();
+    }
+    std::string key = fmt::format("{}-{}", id(rows.front()), rows.back().sequence);
+    // Otherwise a request and its first half could have one key.
+    if (rows.back().lane != rows.front().lane) key += fmt::format("/{}", rows.back().lane);
+    return post(body.end_array().take(),
+                {{"Content-Type", event_type_.empty() ? "application/json" : "application/cloudevents-batch+json"},
+                 {"Idempotency-Key", key}});
   }
 
  private:
-  std::string id(const OutputRow& r) const { return fmt::format("{}/{}/{}", output_, r.lane, r.sequence); }
+  std::string id(const OutputRow& r) const { return fmt::format("{}/{}/{}", writer().output, r.lane, r.sequence); }
 
-  /// CloudEvents 1.0, https://github.com/cloudevents/spec/blob/v1.0.2/cloudevents/formats/json-format.md
-  std::string event(const OutputRow& r) const {
-    return fmt::format(R"({{"specversion":"1.0","id":{},"source":"/weir/jobs/{}","type":{},"data":{}}})",
-                       json_text(id(r)), output_, json_text("weir.row." + table_), r.value);
-  }
-
-  const HttpUrl url_;
-  const std::string table_;
-  const bool events_;
-  const std::string authorization_;
-  HttpClient client_;
-  std::string output_;
+  const std::string event_type_;  // "": plain rows
 };
 
 }  // namespace
 
-MadeTarget make_http_target(const Table& table, const std::string& secret) {
-  TRY_ASSIGN(HttpUrl url, HttpUrl::parse(table.outside->option("url")));
-  return std::unique_ptr<Target>(std::make_unique<HttpTarget>(table, std::move(url), secret));
+MadeTarget make_http_target(const TargetSetup& setup) {
+  TRY_ASSIGN(HttpRequest request, request_for(setup, "Bearer"));
+  return std::unique_ptr<Target>(std::make_unique<HttpTarget>(setup, std::move(request)));
 }
 
 }  // namespace weir::processor

@@ -1,17 +1,19 @@
 #include <hiredis/hiredis.h>
 
+#include <algorithm>
+#include <cerrno>
 #include <charconv>
 
 #include <fmt/format.h>
-#include <re2/re2.h>
 
-#include "processor/expr/flat_json.h"
+#include "processor/formats/typed_row.h"
 #include "processor/sinks/target.h"
+#include "processor/sql/outside_options.h"
 
 namespace weir::processor {
 namespace {
 
-constexpr timeval kConnectTimeout{5, 0}, kReplyTimeout{10, 0};
+constexpr timeval kConnectTimeout{5, 0};
 constexpr const char* kEpoch = "epoch";
 
 using Command = std::vector<std::string>;
@@ -24,12 +26,16 @@ using Reply = std::unique_ptr<redisReply, FreeReply>;
 /// the same transaction as the rows, which WATCH ends if another node has changed it.
 class RedisTarget final : public Target {
  public:
-  RedisTarget(const Table& table, std::string password)
-      : url_(table.outside->option("url")),
-        user_(table.outside->option("username")),
-        password_(std::move(password)),
-        command_(table.outside->option("command")),
-        key_(table.outside->option("key").empty() ? table.name : table.outside->option("key")) {}
+  RedisTarget(const TargetSetup& setup, RedisAddress address)
+      : address_(std::move(address)),
+        user_(setup.option("username")),
+        password_(setup.secret),
+        command_(setup.option("command")),
+        key_(setup.option("key").empty() ? setup.table.name : setup.option("key")),
+        timeout_{setup.timeout.count() / 1000, setup.timeout.count() % 1000 * 1000},
+        as_in_json_(setup.job.released || setup.option("encoding") == "json"),
+        key_row_(setup.table.key_fields()),
+        value_row_(setup.table.value_fields()) {}
 
   Result<LastRows> take_over(const TargetWriter& writer) override {
     writer_ = writer;
@@ -50,7 +56,7 @@ class RedisTarget final : public Target {
     TRY(read_state());
     if (command_ == "XADD") TRY(check_stream());
     std::vector<Command> commands;
-    Command state{"HSET", state_key_};
+    Command state{"HSET", state_key_, kEpoch, std::to_string(writer_.epoch)};  // Redis may have lost it
     std::map<int64_t, int64_t> last;
     for (const OutputRow& r : rows) {
       last[r.lane] = r.sequence;
@@ -68,25 +74,19 @@ class RedisTarget final : public Target {
   using Context = std::unique_ptr<redisContext, decltype(&::redisFree)>;
 
   Status connect() {
-    static const RE2 kForm(R"(redis://(\[[0-9a-fA-F:.]+\]|[^:/?#@]+)(?::([0-9]+))?(?:/([0-9]+))?)");
-    std::string host, database;
-    int port = 6379;
-    std::string port_text;
-    if (!RE2::FullMatch(url_, kForm, &host, &port_text, &database))
-      return Error(ErrorCode::invalid_argument, "Redis", "'url' does not have the form redis://HOST:PORT/DATABASE");
-    if (!port_text.empty()) std::from_chars(port_text.data(), port_text.data() + port_text.size(), port);
-    if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
-    context_.reset(::redisConnectWithTimeout(host.c_str(), port, kConnectTimeout));
+    context_.reset(::redisConnectWithTimeout(address_.host.c_str(), address_.port, kConnectTimeout));
     if (!context_ || context_->err) return lost();
-    ::redisSetTimeout(context_.get(), kReplyTimeout);
+    ::redisSetTimeout(context_.get(), timeout_);
     if (!password_.empty()) {
       TRY(run(user_.empty() ? Command{"AUTH", password_} : Command{"AUTH", user_, password_}));
     }
-    if (!database.empty()) TRY(run({"SELECT", database}));
+    if (!address_.database.empty()) TRY(run({"SELECT", address_.database}));
     return {};
   }
 
   Error lost() const {
+    if (context_ && context_->err == REDIS_ERR_PROTOCOL)
+      return {ErrorCode::invalid_config, "Redis", "the server at 'url' does not answer as Redis does; check the port"};
     return {ErrorCode::connection_failed, "Redis", context_ ? std::string(context_->errstr) : "out of memory"};
   }
 
@@ -102,18 +102,25 @@ class RedisTarget final : public Target {
 
   Result<Reply> receive() {
     void* reply = nullptr;
-    if (::redisGetReply(context_.get(), &reply) != REDIS_OK || !reply) return lost();
+    if (::redisGetReply(context_.get(), &reply) != REDIS_OK || !reply) {
+      if (context_->err != REDIS_ERR_IO || errno != EAGAIN) return lost();
+      return Error(ErrorCode::connection_failed, "Redis", "no answer within the table's 'timeout'");
+    }
     Reply out(static_cast<redisReply*>(reply));
     if (out->type == REDIS_REPLY_ERROR) return refusal(out->str);
     return out;
   }
 
-  /// Another attempt may cure what begins with these words.
   static Error refusal(const std::string& text) {
-    bool passes = false;
-    for (const char* word : {"LOADING", "BUSY", "OOM", "TRYAGAIN", "MASTERDOWN", "READONLY", "CLUSTERDOWN", "MISCONF"})
-      passes = passes || text.starts_with(word);
-    return {passes ? ErrorCode::connection_failed : ErrorCode::invalid_config, "Redis", text};
+    for (const char* passes : {"LOADING", "BUSY", "OOM", "TRYAGAIN", "MASTERDOWN", "READONLY", "CLUSTERDOWN", "MISCONF",
+                               "NOREPLICAS", "ERR max number of clients"})
+      if (text.starts_with(passes)) return {ErrorCode::connection_failed, "Redis", text};
+    const bool cluster = text.starts_with("MOVED") || text.starts_with("ASK") || text.starts_with("CROSSSLOT");
+    const char* hint = cluster                      ? "; Redis Cluster is not supported, so name a single server"
+                       : text.starts_with("NOPERM") ? "; the user needs the table's keys and ~weir:*"
+                       : text.starts_with("NOAUTH") ? " Set 'password-file'"
+                                                    : "";
+    return {ErrorCode::invalid_config, "Redis", text + hint};
   }
 
   Result<Reply> run(const Command& command) {
@@ -147,7 +154,7 @@ class RedisTarget final : public Target {
     Status refused;
     for (size_t i = 0; i <= commands.size(); ++i) {
       auto queued = receive();
-      if (!queued && queued.code() == ErrorCode::connection_failed) return queued.error();
+      if (!queued && (context_->err || queued.code() == ErrorCode::connection_failed)) return queued.error();
       if (!queued && refused) refused = queued.error();
     }
     auto done = receive();
@@ -170,15 +177,36 @@ class RedisTarget final : public Target {
     return Error(ErrorCode::invalid_config, "Redis", fmt::format("`{}` holds a {}, not a stream", key_, held));
   }
 
-  /// "KEY:COLUMN:COLUMN"
-  Result<std::string> row_key(const OutputRow& row) const {
-    TRY_ASSIGN(const std::vector<JsonField> fields, parse_flat_json(*row.key));
+  std::string text_of(const TypedValue& value) const {
+    if (as_in_json_ || value.is_null()) return value.text();
+    if (value.type().kind == TypeKind::bytes) return std::string(value.vector.strings[0]);
+    if (!value.type().is_decimal()) return value.text();
+    std::string digits;  // without an exponent
+    append_json_value(digits, value.vector, 0, {.plain_decimals = true});
+    if (value.type().scale > 0) digits.erase(digits.find_last_not_of('0') + 1);
+    if (digits.ends_with('.')) digits.pop_back();
+    return digits;
+  }
+
+  /// "KEY:COLUMN:COLUMN". Different rows get different keys, with as few escapes as that takes: numbers and times have
+  /// a fixed number of colons, and one other column may have any.
+  Result<std::string> row_key(const OutputRow& row) {
+    TRY(key_row_.read(*row.key));
+    const auto has_any_text = [](const TypedValue& v) {
+      return v.type().is_text() || v.type().kind == TypeKind::bytes || v.type().is_collection() ||
+             v.type().kind == TypeKind::row;
+    };
+    auto texts_left = as_in_json_ ? 0 : std::ranges::count_if(key_row_.values(), has_any_text);
     std::string out = key_;
-    for (const JsonField& f : fields) out += ":" + f.text;
+    for (const TypedValue& v : key_row_.values()) {
+      const bool escapes = has_any_text(v) && --texts_left > 0;
+      out += ':';
+      for (const char c : text_of(v)) out.append(escapes && (c == ':' || c == '\\') ? "\\" : "").push_back(c);
+    }
     return out;
   }
 
-  Status add_row(const OutputRow& row, std::vector<Command>& out) const {
+  Status add_row(const OutputRow& row, std::vector<Command>& out) {
     if (command_ == "PUBLISH") return out.push_back({"PUBLISH", key_, row.value}), Status();
     std::string key = key_;
     if (command_ != "XADD") {
@@ -188,18 +216,22 @@ class RedisTarget final : public Target {
     if (command_ == "SET") return out.push_back({"SET", key, row.value}), Status();
     Command fields = command_ == "XADD" ? Command{"XADD", key, "*"} : Command{"HSET", key};
     const size_t before = fields.size();
-    TRY_ASSIGN(const std::vector<JsonField> columns, parse_flat_json(row.value));
-    for (const JsonField& f : columns) {
-      if (f.kind == JsonField::Kind::null) continue;
-      fields.push_back(f.name);
-      fields.push_back(f.text);
+    TRY(value_row_.read(row.value));
+    for (const TypedValue& v : value_row_.values()) {
+      if (v.is_null()) continue;
+      fields.push_back(v.name);
+      fields.push_back(text_of(v));
     }
     if (command_ == "HSET") out.push_back({"DEL", key});  // columns that are NULL now
     if (fields.size() > before) out.push_back(std::move(fields));
     return {};
   }
 
-  const std::string url_, user_, password_, command_, key_;
+  const RedisAddress address_;
+  const std::string user_, password_, command_, key_;
+  const timeval timeout_;
+  const bool as_in_json_;
+  TypedRow key_row_, value_row_;
   Context context_{nullptr, &::redisFree};
   TargetWriter writer_;
   std::string state_key_;
@@ -208,8 +240,9 @@ class RedisTarget final : public Target {
 
 }  // namespace
 
-MadeTarget make_redis_target(const Table& table, const std::string& secret) {
-  return std::unique_ptr<Target>(std::make_unique<RedisTarget>(table, secret));
+MadeTarget make_redis_target(const TargetSetup& setup) {
+  TRY_ASSIGN(RedisAddress address, redis_address(setup.option("url")));
+  return std::unique_ptr<Target>(std::make_unique<RedisTarget>(setup, std::move(address)));
 }
 
 }  // namespace weir::processor

@@ -1,70 +1,95 @@
 #include "processor/sinks/row_point.h"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
+#include <cmath>
+#include <thread>
 
+#include "processor/expr/text.h"
 #include "processor/expr/time_parser.h"
 
 namespace weir::processor {
 namespace {
 
-std::vector<std::string> split(const std::string& text) {
-  std::vector<std::string> out;
-  for (size_t from = 0; from < text.size();) {
-    const size_t end = std::min(text.find(';', from), text.size());
-    out.push_back(text.substr(from, end - from));
-    from = end + 1;
-  }
-  return out;
-}
-
-bool has(const std::vector<std::string>& names, const std::string& name) {
-  return std::find(names.begin(), names.end(), name) != names.end();
-}
-
-int64_t now_ms() {
-  using namespace std::chrono;
-  return duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count();
-}
-
-Result<int64_t> time_of(const JsonField& c) {
-  int64_t ms = 0;
-  if (c.kind == JsonField::Kind::number &&
-      std::from_chars(c.text.data(), c.text.data() + c.text.size(), ms).ec == std::errc())
-    return ms;
-  for (const TimeLayout layout : {TimeLayout::sql, TimeLayout::sql_utc})
-    if (const auto parsed = parse_timestamp(c.text, layout)) return *parsed;
-  return Error(ErrorCode::invalid_record, "job", "`" + c.name + "` is no time: " + c.text);
+std::chrono::nanoseconds wall_clock_in_millis() {
+  return std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch());
 }
 
 }  // namespace
 
-RowPoints::RowPoints(const Table& table)
-    : time_(table.outside->option("time")), tags_(split(table.outside->option("tags"))) {
-  const bool all_strings = tags_.empty();
-  for (const RecordField& f : table.value_fields()) {
-    if (f.column->type.is_timestamp()) times_.push_back(f.name);
-    if (f.column->type == kString && all_strings) tags_.push_back(f.name);
-  }
+RowPoints::RowPoints(const TargetSetup& setup, std::chrono::nanoseconds step)
+    : job_(setup.job), step_(step), row_(setup.table.value_fields()) {
+  for (const TypedValue& v : row_.values()) roles_.push_back(point_role(*setup.table.outside, v.name, v.type()));
 }
 
-Result<RowPoint> RowPoints::of(const OutputRow& row) const {
-  TRY_ASSIGN(std::vector<JsonField> columns, parse_flat_json(row.value));
+void RowPoints::begin(std::span<const OutputRow> rows) {
+  if (by_row_.contains({rows.front().lane, rows.front().sequence})) return;
+  by_row_.clear();
+  now_ = wall_clock_in_millis();
+  std::erase_if(by_tags_, [this](const auto& last) { return last.second < now_; });
+}
+
+Result<RowPoint> RowPoints::of(const OutputRow& row) {
+  TRY(row_.read(row.value));
   RowPoint out;
-  out.time_ms = row.window_end_ms;
-  for (JsonField& c : columns) {
-    if (c.kind == JsonField::Kind::null) continue;
-    if (c.name == time_) {
-      TRY_ASSIGN(out.time_ms, time_of(c));
-    } else if (has(tags_, c.name)) {
-      if (!c.text.empty()) out.tags.emplace_back(c.name, c.text);
-    } else if (!has(times_, c.name)) {
-      out.values.push_back(std::move(c));
-    }
+  const TypedValue* time = nullptr;
+  for (size_t c = 0; c < roles_.size(); ++c) {
+    const TypedValue& value = row_.values()[c];
+    if (value.is_null()) continue;
+    if (roles_[c] == PointRole::time) time = &value;
+    if (roles_[c] == PointRole::value) out.values.push_back(&value);
+    if (roles_[c] != PointRole::tag) continue;
+    if (std::string text = value.text(); !text.empty()) out.tags.emplace_back(value.name, std::move(text));
   }
-  if (out.time_ms <= 0) out.time_ms = now_ms();  // the row comes from no window
+  by_row_.try_emplace({row.lane, row.sequence});
+  if (time) {
+    TRY_ASSIGN(out.time, time_in(*time));
+  } else {
+    out.time = row.window_end_ms > 0 ? FineTime{row.window_end_ms, 0} : time_of_writing(row, out);
+  }
   return out;
 }
+
+Result<FineTime> RowPoints::time_in(const TypedValue& value) const {
+  const Type type = value.type();
+  if (type.is_integer()) return FineTime{value.vector.ints[0], 0};
+  FineTime time;
+  bool local = !type.is_instant();
+  if (type.is_timestamp()) {
+    time.millis = truncate_millis(value.vector.ints[0], type.precision);
+  } else if (type.is_fine_timestamp()) {
+    time = load_fine_time(value.vector.strings[0]);
+  } else {
+    const std::string text = value.text();
+    if (const auto ms = parse_double(text); !type.is_text() && ms && std::isfinite(*ms))
+      return FineTime{saturating_int(*ms), 0};
+    local = !text.ends_with('Z');
+    const auto parsed = parse_timestamp(text, local ? TimeLayout::sql : TimeLayout::sql_utc, &time.nanos);
+    if (!parsed) return Error(ErrorCode::invalid_record, "job", "`" + value.name + "` is not a time: " + text);
+    time.millis = *parsed;
+  }
+  if (job_.released) return FineTime{time.millis, 0};  // its series continue where they are
+  if (local && job_.zone) time.millis = job_.zone->to_utc(time.millis);
+  return time;
+}
+
+FineTime RowPoints::time_of_writing(const OutputRow& row, const RowPoint& point) {
+  WallNanos& time = by_row_[{row.lane, row.sequence}];
+  if (time == WallNanos{}) {
+    std::string series;
+    for (const auto& [name, text] : point.tags) series.append(name).append(1, '\xFF').append(text).append(1, '\xFF');
+    WallNanos& last = by_tags_[series];
+    time = last = std::max(now_, last + step_);
+    newest_ = std::max(newest_, time);
+  }
+  return {time.count() / kNanosPerMilli, time.count() % kNanosPerMilli};
+}
+
+void RowPoints::await_clock() const {
+  const WallNanos ahead = newest_ - std::chrono::system_clock::now().time_since_epoch();
+  std::this_thread::sleep_for(std::min<WallNanos>(ahead, std::chrono::seconds(1)));
+}
+
+void RowPoints::make_readable(OutputRow& row) { row_.make_json(row.value); }
 
 }  // namespace weir::processor

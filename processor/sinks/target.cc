@@ -1,5 +1,6 @@
 #include "processor/sinks/target.h"
 
+#include "base/text/duration.h"
 #include "base/text/secret_file.h"
 #include "base/util/diag.h"
 #include "processor/sql/passwords.h"
@@ -23,7 +24,7 @@ class PrintTarget final : public Target {
   }
 };
 
-/// The first line of the file that the table names; "" if it names none.
+/// The password or token of the table; "" if it has none. Its other files have to be readable, too.
 Result<std::string> read_secret(const OutsideTable& table, const FileAccess& access) {
   std::string secret;
   for (const auto& [option, file] : table.options) {
@@ -31,19 +32,19 @@ Result<std::string> read_secret(const OutsideTable& table, const FileAccess& acc
     TRY_ASSIGN(const std::string path, access.secret_path(option, file));
     const auto line = read_secret_file(path);
     if (!line) return Error(line.code(), "job", "'" + option + "': " + path + " " + line.error().detail);
-    secret = *line;
+    if (option == "password-file" || option == "token-file") secret = *line;
   }
   return secret;
 }
 
-MadeTarget make_for_connector(const Table& table, const std::string& secret, const FileAccess& access) {
-  const std::string& connector = table.outside->connector;
-  if (connector == "jdbc") return make_postgres_target(table, secret, access);
-  if (connector == "redis") return make_redis_target(table, secret);
-  if (connector == "http") return make_http_target(table, secret);
-  if (connector == "influxdb") return make_influx_target(table, secret);
-  if (connector == "prometheus") return make_prometheus_target(table, secret);
-  if (connector == "filesystem") return make_file_target(table, access);
+MadeTarget make_for_connector(const TargetSetup& setup) {
+  const std::string& connector = setup.table.outside->connector;
+  if (connector == "jdbc") return make_postgres_target(setup);
+  if (connector == "redis") return make_redis_target(setup);
+  if (connector == "http") return make_http_target(setup);
+  if (connector == "influxdb") return make_influx_target(setup);
+  if (connector == "prometheus") return make_prometheus_target(setup);
+  if (connector == "filesystem") return make_file_target(setup);
   if (connector == "blackhole") return std::unique_ptr<Target>(std::make_unique<BlackholeTarget>());
   if (connector == "print") return std::unique_ptr<Target>(std::make_unique<PrintTarget>());
   return Error(ErrorCode::unsupported, "job", "no connector '" + connector + "'");
@@ -51,13 +52,14 @@ MadeTarget make_for_connector(const Table& table, const std::string& secret, con
 
 }  // namespace
 
-Result<std::unique_ptr<Target>> make_target(const Table& table, const FileAccess& access) {
+MadeTarget make_target(const Table& table, const FileAccess& access, const TargetJob& job) {
   // The system would end such a text at the NUL, and so use something other than what was checked.
   for (const auto& [option, value] : table.outside->options)
     if (value.find('\0') != std::string::npos)
       return Error(ErrorCode::invalid_argument, "job", "'" + option + "' contains a NUL character; remove it");
   TRY_ASSIGN(const std::string secret, read_secret(*table.outside, access));
-  MadeTarget made = make_for_connector(table, secret, access);
+  const int64_t timeout_ms = parse_duration(table.outside->option("timeout"), DurationStyle::flink).value_or(30'000);
+  MadeTarget made = make_for_connector({table, access, job, secret, std::chrono::milliseconds(timeout_ms)});
   if (made) return made;
   return Error(made.code(), made.error().where, hide_url_passwords(made.error().detail));
 }

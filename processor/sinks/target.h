@@ -1,12 +1,15 @@
 #pragma once
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <span>
+#include <stop_token>
 #include <string>
 #include <vector>
 
 #include "base/util/result.h"
+#include "processor/expr/time_zone.h"
 #include "processor/plan/table.h"
 #include "processor/sink.h"
 #include "processor/sinks/file_access.h"
@@ -20,17 +23,22 @@ struct TargetWriter {
   /// The rows replace each other, and how many there are depends on how records arrive. So the numbers of earlier
   /// hosts' rows mean nothing to this one.
   bool updating = false;
+  bool repeats = false;    // an earlier host, or the job that this one replaces, may have written the first rows
+  std::stop_token stop{};  // nobody waits for the target any more
 };
+
+inline constexpr size_t kTargetRowsMax = 1000;
 
 /// The number of the last row that a target has, for each lane (OutputRow::lane).
 using LastRows = std::map<int64_t, int64_t>;
 
-/// A system outside the cluster that takes the rows of a job. Calls may block for some seconds, so each target has a
+/// A system outside the cluster that takes the rows of a job. Calls block for a limited time, so each target has a
 /// thread of its own (target_thread.h).
 ///
 /// Errors of all calls: connection_failed and other retriable ones if the system may answer later; the writer then
 /// begins again with take_over(). invalid_producer_epoch: a newer host has taken over. invalid_record, only of write():
-/// the system refuses at least one of the rows for good, but may take others. Any other: it can take no rows at all.
+/// the system refuses at least one of the rows for good, but may take others. message_too_large: likewise, but
+/// because of their size. Any other: it can take no rows at all.
 class Target {
  public:
   virtual ~Target() = default;
@@ -41,18 +49,41 @@ class Target {
   /// Writes rows in order and, where the system can, their numbers in the same step: all of them or none. After
   /// invalid_record, the same rows come again in smaller parts.
   virtual Status write(std::span<const OutputRow> rows) = 0;
+
+  /// The most rows of one write.
+  virtual size_t rows_max() const { return kTargetRowsMax; }
+  /// How long the system has asked to be left alone, after a write that failed.
+  virtual std::chrono::seconds retry_after() const { return {}; }
+  /// Turns a typed row (formats/typed_row.h) into JSON, for people and for the topic of refused rows.
+  virtual void make_readable(OutputRow& /*row*/) {}
 };
 
-/// Errors: not_found, if a file with a secret cannot be read; invalid_config, if `access` forbids it; invalid_argument.
-Result<std::unique_ptr<Target>> make_target(const Table& table, const FileAccess& access);
+/// What a target has to know of its job.
+struct TargetJob {
+  std::shared_ptr<const TimeZone> zone{};  // of TIMESTAMP values; null: UTC
+  /// Release 5c46bfa or 6ccb596 has stored the job, so its keys and types have to match what that release wrote.
+  bool released = false;
+};
 
-// One for each system. `secret` is the contents of the file that the table names; "" if it names none.
 using MadeTarget = Result<std::unique_ptr<Target>>;
-MadeTarget make_postgres_target(const Table& table, const std::string& secret, const FileAccess& access);
-MadeTarget make_redis_target(const Table& table, const std::string& secret);
-MadeTarget make_http_target(const Table& table, const std::string& secret);
-MadeTarget make_influx_target(const Table& table, const std::string& secret);
-MadeTarget make_prometheus_target(const Table& table, const std::string& secret);
-MadeTarget make_file_target(const Table& table, const FileAccess& access);
+/// Errors: not_found, if a file with a secret cannot be read; invalid_config, if `access` forbids it; invalid_argument.
+MadeTarget make_target(const Table& table, const FileAccess& access, const TargetJob& job = {});
+
+/// What the target of each system is made from.
+struct TargetSetup {
+  const Table& table;
+  const FileAccess& access;
+  const TargetJob& job;
+  std::string secret;  // the password or token from the file that the table names; "" if it names none
+  std::chrono::milliseconds timeout;
+
+  const std::string& option(const std::string& name) const { return table.outside->option(name); }
+};
+MadeTarget make_postgres_target(const TargetSetup& setup);
+MadeTarget make_redis_target(const TargetSetup& setup);
+MadeTarget make_http_target(const TargetSetup& setup);
+MadeTarget make_influx_target(const TargetSetup& setup);
+MadeTarget make_prometheus_target(const TargetSetup& setup);
+MadeTarget make_file_target(const TargetSetup& setup);
 
 }  // namespace weir::processor

@@ -9,15 +9,29 @@
 #include <optional>
 #include <thread>
 
+#include <fmt/format.h>
+
+#include "base/service/subject.h"
+#include "base/util/contain.h"
 #include "base/util/diag.h"
+#include "processor/formats/print_writer.h"
 #include "processor/plan/refused_rows.h"
 
 namespace weir::processor {
 namespace {
 
-constexpr size_t kRowsMax = 1000;      // of a write
-constexpr size_t kBytesMax = 1 << 20;  // waiting rows beyond that are left for the next one
-constexpr auto kPauseFirst = std::chrono::milliseconds(100), kPauseMax = std::chrono::milliseconds(10'000);
+using SteadyClock = std::chrono::steady_clock;
+constexpr size_t kWriteBytesMax = 4 << 20;  // unless one row has more
+constexpr std::chrono::milliseconds kPauseFirst(100), kPauseMax(10'000);
+constexpr std::chrono::seconds kSlowCall(2), kRetryAfterMax(3600);
+
+/// Errors quote rows and the answers of servers, and end up in logs and on terminals.
+std::string printable_error(std::string_view text) {
+  constexpr size_t kShownBytesMax = 2000;
+  std::string out;
+  append_printable(out, text.substr(0, kShownBytesMax));
+  return out;
+}
 
 }  // namespace
 
@@ -31,53 +45,99 @@ struct TargetThread::Core : std::enable_shared_from_this<Core> {
   Core(std::string n, Make m, SetAside a) : name(std::move(n)), make(std::move(m)), set_aside(std::move(a)) {}
 
   void run() {
-    std::unique_lock lock(mutex);
-    while (!closed) {
-      if (taken_over) {
-        begin(lock);
-      } else if (!requests.empty()) {
-        write_next(lock);
-      } else {
-        changed.wait(lock);
-      }
-    }
+    const Status served = contained([this] { return serve(), Status(); });
+    if (served) return;
+    end_with(served);
+    serve();  // only to give that answer
   }
 
-  /// Connects, until that succeeds or cannot. Returns with `last` or an error.
-  Status connect(std::unique_lock<std::mutex>& lock) {
-    for (auto pause = kPauseFirst; !closed; pause = std::min(pause * 2, kPauseMax)) {
+  void serve() {
+    for (;;) {
+      std::unique_lock lock(mutex);
+      changed.wait(lock, [this] { return closed() || taken_over || !requests.empty(); });
+      if (closed()) return;
+      const bool begins = taken_over != nullptr;
       lock.unlock();
-      auto made = target ? Result<std::unique_ptr<Target>>(std::move(target)) : make();
-      Result<LastRows> found = made ? (*made)->take_over(writer) : Result<LastRows>(made.error());
-      lock.lock();
-      if (made) target = std::move(*made);
-      if (found) {
-        last = std::move(*found);
-        for (const auto& [lane, sequence] : last_aside) last[lane] = std::max(last[lane], sequence);
-        set_problem({});
-        return {};
-      }
-      if (!error_is_retriable(found.code())) return found.error();
-      set_problem(found.error().message());
-      changed.wait_for(lock, pause, [this] { return closed; });
+      begins ? begin() : write_next();
     }
-    return ErrorCode::cancelled;
   }
 
-  void begin(std::unique_lock<std::mutex>& lock) {
-    Status s = connect(lock);
-    if (closed) return;
-    auto done = std::exchange(taken_over, nullptr);
-    done(s ? Result<LastRows>(last) : Result<LastRows>(s.error()));
+  bool closed() const { return stop.stop_requested(); }
+  void end_with(const Status& s) {
+    if (!s) outcome = Error(s.code(), s.error().where, printable_error(s.error().detail));
+  }
+
+  /// Does a piece of the subject's work. An exception becomes its error.
+  template <class Work>
+  auto contained(const Work& work) -> decltype(work()) {
+    if (!subject) return contain("sink", work);
+    std::optional<decltype(work())> result;
+    TRY(subject->attempt([&] { result.emplace(work()); }));
+    return std::move(*result);
+  }
+
+  /// The same for a call of the target, which problem() names if it is slow.
+  template <class Work>
+  auto call(const Work& work) -> decltype(work()) {
+    if (closed()) return ErrorCode::cancelled;
+    set_called_at(SteadyClock::now());
+    auto result = contained(work);
+    set_called_at(std::nullopt);
+    return result;
+  }
+  void set_called_at(std::optional<SteadyClock::time_point> time) {
+    const std::lock_guard lock(mutex);
+    called_at = time;
+  }
+
+  void tell_owner(const std::function<void()>& callback) {
+    const std::lock_guard lock(calling_owner);
+    if (!closed()) callback();
+  }
+
+  /// Pauses after an error that may pass. Returns the error if it will not, or if nobody waits any more.
+  Status wait_out(const Error& error) {
+    if (!error_is_retriable(error.code) || closed()) return error;
+    set_problem(error.detail.empty() ? error.message() : error.where + (": " + printable_error(error.detail)));
+    std::chrono::milliseconds time = pause;
+    // A request that timed out was a pause already, and what it waited for may be free at any moment.
+    if (error.code != ErrorCode::request_timed_out) pause = std::min(pause * 2, kPauseMax);
+    if (target) time = std::max<std::chrono::milliseconds>(time, std::min(target->retry_after(), kRetryAfterMax));
+    std::unique_lock lock(mutex);
+    changed.wait_for(lock, time, [this] { return closed(); });
+    return {};
+  }
+
+  /// Connects, until that succeeds or cannot. Sets `last`.
+  Status connect() {
+    for (;;) {
+      const Status s = call([this]() -> Status {
+        if (!target) {
+          TRY_ASSIGN(target, make());
+        }
+        TRY_ASSIGN(last, target->take_over(writer));
+        return {};
+      });
+      if (s) return s;
+      TRY(wait_out(s.error()));
+    }
+  }
+
+  void begin() {
+    if (outcome) end_with(connect());
+    set_problem({});
+    std::unique_lock lock(mutex);
+    const auto done = std::exchange(taken_over, nullptr);
+    lock.unlock();
+    tell_owner([&] { done(outcome ? Result<LastRows>(last) : Result<LastRows>(outcome.error())); });
   }
 
   /// Takes the rows of as many requests as one write may hold. The requests stay until they are answered.
   std::vector<OutputRow> take_rows(size_t& count) {
+    const std::lock_guard lock(mutex);
     std::vector<OutputRow> out;
-    size_t bytes = 0;
-    for (count = 0; count < requests.size() && out.size() < kRowsMax && bytes < kBytesMax; ++count) {
+    for (count = 0; count < requests.size() && out.size() < kTargetRowsMax; ++count) {
       std::vector<OutputRow> rows = std::move(requests[count].rows);
-      for (const OutputRow& r : rows) bytes += r.value.size();
       if (out.empty())
         out = std::move(rows);
       else
@@ -91,93 +151,104 @@ struct TargetThread::Core : std::enable_shared_from_this<Core> {
     return known != last.end() && row.sequence <= known->second;
   }
 
-  Status write(std::span<const OutputRow> rows) {
-    for (size_t from = 0; from < rows.size(); from += kRowsMax)
-      TRY(write_part(rows.subspan(from, std::min(kRowsMax, rows.size() - from))));
-    return {};
+  void write_next() {
+    size_t count = 0;
+    std::vector<OutputRow> rows = take_rows(count);
+    std::erase_if(rows, [this](const OutputRow& r) { return has(r); });
+    for (std::span<const OutputRow> rest = rows; outcome && !rest.empty();) {
+      size_t size = 1, bytes = rest[0].value.size();
+      while (size < std::min(rest.size(), target->rows_max()) && (bytes += rest[size].value.size()) <= bytes_max)
+        ++size;
+      end_with(write(rest.first(size)));
+      rest = rest.subspan(size);
+    }
+    for (; count > 0; --count) {
+      std::unique_lock lock(mutex);
+      const auto done = std::move(requests.front().done);
+      requests.pop_front();
+      lock.unlock();
+      tell_owner([&] { done(outcome); });
+    }
   }
 
   /// If the target refuses rows, finds them by halves. The others are written in order.
-  Status write_part(std::span<const OutputRow> rows) {
-    const Status s = target->write(rows);
-    if (s.code() != ErrorCode::invalid_record) return s;
+  Status write(std::span<const OutputRow> rows) {
+    Status s;
+    while (!rows.empty()) {
+      s = call([&] { return target->write(rows); });
+      if (s || !error_is_retriable(s.code())) break;
+      TRY(wait_out(s.error()));
+      TRY(s = connect());  // which also tells whether the rows have arrived
+      while (!rows.empty() && has(rows.front())) rows = rows.subspan(1);
+    }
+    set_problem({});
+    if (s.code() != ErrorCode::invalid_record && s.code() != ErrorCode::message_too_large) return s;
     if (rows.size() == 1) return set_row_aside(rows[0], s.error());
+    if (s.code() == ErrorCode::message_too_large) {
+      size_t bytes = 0;
+      for (const OutputRow& r : rows) bytes += r.value.size();
+      bytes_max = std::min(bytes_max, bytes / 2);
+    }
     const size_t half = rows.size() / 2;
-    TRY(write_part(rows.first(half)));
-    return write_part(rows.subspan(half));
+    TRY(write(rows.first(half)));
+    return write(rows.subspan(half));
   }
 
   /// Waits until the row is safe: once the target has a later one, this host and its successors take it for written.
-  Status set_row_aside(const OutputRow& row, const Error& refusal) {
+  Status set_row_aside(OutputRow row, const Error& refusal) {
     const std::string& why = refusal.detail;
-    std::unique_lock lock(mutex);
+    target->make_readable(row);
     if (!set_aside) {
-      ended = true;
-      return Error(refusal.code, "job",
-                   why + "; the row is " + (row.deletes ? *row.key : row.value).substr(0, 500) + "; with '" +
-                       kErrorTopic + "' on the table, such rows go to a topic");
+      return Error(ErrorCode::invalid_record, "job",
+                   why.substr(0, 1000) + "; the row is " + (row.deletes ? *row.key : row.value).substr(0, 500) +
+                       "; with '" + kErrorTopic + "' on the table, such rows go to a topic");
     }
-    if (refused_rows++ == 0) WEIR_WARN("{}: a row is refused and set aside; more are only counted: {}", name, why);
-    kept.reset();
-    lock.unlock();
-    set_aside(row, why, [core = shared_from_this()](Status s) {
-      const std::lock_guard answered(core->mutex);
-      core->kept = std::move(s);
-      core->changed.notify_all();
+    tell_owner([&] {
+      set_aside(std::move(row), why, [core = shared_from_this()](Status s) {
+        const std::lock_guard answered(core->mutex);
+        core->kept = std::move(s);
+        core->changed.notify_all();
+      });
     });
-    lock.lock();
-    changed.wait(lock, [this] { return closed || kept; });
-    if (closed) return ErrorCode::cancelled;
-    ended = !*kept;
-    if (*kept) last_aside[row.lane] = last[row.lane] = row.sequence;
-    return *kept;
-  }
-
-  void write_next(std::unique_lock<std::mutex>& lock) {
-    Status s;
-    size_t count = 0;
-    std::vector<OutputRow> rows = take_rows(count);
-    while (!closed) {
-      std::erase_if(rows, [this](const OutputRow& r) { return has(r); });
-      lock.unlock();
-      s = write(rows);
-      lock.lock();
-      if (s || ended || !error_is_retriable(s.code())) break;
-      set_problem(s.error().message());
-      changed.wait_for(lock, kPauseFirst, [this] { return closed; });
-      if (s = connect(lock); !s) break;  // which also tells whether the rows have arrived
-    }
-    if (closed) return;
-    for (; count > 0; --count) {
-      Request r = std::move(requests.front());
-      requests.pop_front();
-      r.done(s);
-    }
+    std::unique_lock lock(mutex);
+    changed.wait(lock, [this] { return closed() || kept; });
+    if (closed()) return ErrorCode::cancelled;
+    const bool first = refused_rows++ == 0;
+    Status result = *std::exchange(kept, std::nullopt);
+    lock.unlock();
+    if (first) WEIR_WARN("{}: a row is refused and set aside; more are only counted: {}", name, printable_error(why));
+    return result;
   }
 
   void set_problem(const std::string& text) {
     if (problem.empty() && !text.empty()) WEIR_WARN("{} waits: {}", name, text);
-    if (!problem.empty() && text.empty()) WEIR_INFO("{} goes on", name);
+    if (!problem.empty() && text.empty()) WEIR_INFO("{} no longer waits", name);
+    if (text.empty()) pause = kPauseFirst;
+    const std::lock_guard lock(mutex);
     problem = text;
   }
 
   const std::string name;
   const Make make;
   const SetAside set_aside;
+  const std::shared_ptr<service::Subject> subject = service::Subject::current();
+  std::mutex calling_owner;  // held during a callback; taken before `mutex`
   mutable std::mutex mutex;
   std::condition_variable changed;
-  bool closed = false;
+  std::stop_source stop;
   TargetWriter writer;
   std::function<void(Result<LastRows>)> taken_over;
   std::deque<Request> requests;
   std::string problem;
+  std::optional<SteadyClock::time_point> called_at;
   int64_t refused_rows = 0;
   std::optional<Status> kept;  // what became of the row that is being set aside
-  // Of the thread alone while it works.
+  // Only the thread uses these.
   std::unique_ptr<Target> target;
   LastRows last;
-  LastRows last_aside;  // the target does not know these
-  bool ended = false;   // by a refused row
+  Status outcome;  // an error is final: a later row would make the target take the failed ones for written
+  std::chrono::milliseconds pause = kPauseFirst;
+  size_t bytes_max = kWriteBytesMax;
 };
 
 TargetThread::TargetThread(std::string name, Make make, SetAside set_aside)
@@ -186,14 +257,16 @@ TargetThread::TargetThread(std::string name, Make make, SetAside set_aside)
 }
 
 TargetThread::~TargetThread() {
+  const std::lock_guard no_callback(core_->calling_owner);
   const std::lock_guard lock(core_->mutex);
-  core_->closed = true;
+  core_->stop.request_stop();
   core_->changed.notify_all();
 }
 
 void TargetThread::take_over(TargetWriter writer, std::function<void(Result<LastRows>)> done) {
   const std::lock_guard lock(core_->mutex);
   core_->writer = std::move(writer);
+  core_->writer.stop = core_->stop.get_token();
   core_->taken_over = std::move(done);
   core_->changed.notify_all();
 }
@@ -206,7 +279,9 @@ void TargetThread::append(std::vector<OutputRow> rows, std::function<void(Status
 
 std::string TargetThread::problem() const {
   const std::lock_guard lock(core_->mutex);
-  return core_->problem;
+  if (!core_->problem.empty() || !core_->called_at) return core_->problem;
+  const auto waited = std::chrono::duration_cast<std::chrono::seconds>(SteadyClock::now() - *core_->called_at);
+  return waited < kSlowCall ? "" : fmt::format("its system has not answered for {} s", waited.count());
 }
 
 int64_t TargetThread::refused_rows() const {

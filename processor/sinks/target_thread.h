@@ -9,7 +9,8 @@
 namespace weir::processor {
 
 /// Writes the rows of one output to a target, on a thread of its own, and tries again for as long as it takes. Rows
-/// that the target has are not written twice.
+/// that the target has are not written twice. The thread works for the service::Subject that creates it, if there is
+/// one.
 class TargetThread {
  public:
   using Make = std::function<Result<std::unique_ptr<Target>>()>;
@@ -25,9 +26,9 @@ class TargetThread {
   /// Must be done before the first append(). Errors: invalid_producer_epoch, and those that another attempt would not
   /// cure.
   void take_over(TargetWriter writer, std::function<void(Result<LastRows>)> done);
-  /// Calls are answered in their order. Errors: likewise.
+  /// Calls are answered in their order. Errors: likewise; after one, no later row is written.
   void append(std::vector<OutputRow> rows, std::function<void(Status)> done);
-  /// Why rows have to wait, for people; "" if they do not.
+  /// Why rows have to wait, for people: the last error, or an answer that takes long. "" if they do not.
   std::string problem() const;
   /// How many rows were set aside.
   int64_t refused_rows() const;

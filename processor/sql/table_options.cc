@@ -9,6 +9,7 @@
 #include "processor/expr/text.h"
 #include "processor/formats/avro/avro_format.h"
 #include "processor/formats/raw/raw_format.h"
+#include "processor/sql/outside_options.h"
 #include "processor/sql/released_script.h"
 
 namespace weir::processor {
@@ -635,6 +636,9 @@ Status apply_table_options(const ast::Name& name, const std::vector<ast::Option>
 }
 
 Status check_formats(const ast::Name& name, const Table& table) {
+  if (table.outside && !compiles_released_script())
+    if (const std::string why = outside_table_refusal(table); !why.empty())
+      return sql_error(name.at, "table `" + table.name + "`: " + why);
   std::vector<std::string> names;
   for (const TableColumn& c : table.columns)
     if (!c.computed && c.metadata == Metadata::none) names.push_back(c.name);

@@ -89,13 +89,16 @@ class Postgres:
 
 
 class Prometheus:
-    """Takes samples by remote write, of any age."""
+    """Takes samples by remote write; with `late_samples`, also those up to ten minutes older than the newest."""
+
+    def __init__(self, late_samples=True):
+        self.window = "10m" if late_samples else "0s"
 
     def __enter__(self):
         self.port = free_base()
         self.dir = tempfile.mkdtemp(prefix="weir-prometheus-")
         with open(os.path.join(self.dir, "prometheus.yml"), "w") as f:
-            f.write("storage: {tsdb: {out_of_order_time_window: 10m}}\n")
+            f.write(f"storage: {{tsdb: {{out_of_order_time_window: {self.window}}}}}\n")
         self.process = subprocess.Popen(["prometheus", f"--config.file={self.dir}/prometheus.yml", f"--storage.tsdb.path={self.dir}/data",
                                          f"--web.listen-address=127.0.0.1:{self.port}", "--web.enable-remote-write-receiver", "--log.level=error"],
                                         stdin=subprocess.DEVNULL)
@@ -176,7 +179,7 @@ class Receiver:
 
 # https://docs.influxdata.com/influxdb/v2/reference/syntax/line-protocol/
 POINT = re.compile(r"(?P<measurement>(?:[^, \\]|\\.)+)(?P<tags>(?:,(?:[^,= \\]|\\.)+=(?:[^,= \\]|\\.)+)*) "
-                   r"(?P<fields>(?:(?:[^,= \\]|\\.)+=(?:-?[0-9.]+(?:[eE][-+]?[0-9]+)?|true|false|\"(?:[^\"\\]|\\.)*\"),?)+) (?P<time>-?[0-9]+)")
+                   r"(?P<fields>(?:(?:[^,= \\]|\\.)+=(?:-?[0-9.]+(?:[eE][-+]?[0-9]+)?i?|true|false|\"(?:[^\"\\]|\\.)*\"),?)+) (?P<time>-?[0-9]+)")
 
 TAG = re.compile(r",((?:[^,= \\]|\\.)+)=((?:[^,= \\]|\\.)+)")
 

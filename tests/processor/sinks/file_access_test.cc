@@ -56,7 +56,8 @@ TEST_F(FilesOfANode, EveryConnectorObeysTheRuleAboutSecrets) {
     for (const OutsideOption& option : connector.options) {
       if (!std::string_view(option.name).ends_with("-file")) continue;
       auto made = [&](const std::string& file) {
-        return target_of(connector.name, {{"url", "http://127.0.0.1:1"}, {option.name, file}}).code();
+        const std::string scheme = std::string_view(connector.name) == "redis" ? "redis" : "http";
+        return target_of(connector.name, {{"url", scheme + "://127.0.0.1:1"}, {option.name, file}}).code();
       };
       EXPECT_EQ(made(dir + "/private"), ErrorCode::invalid_config) << connector.name;
       EXPECT_EQ(made("missing"), ErrorCode::not_found) << connector.name;
@@ -75,7 +76,7 @@ TEST_F(FilesOfANode, AUrlOfPostgresNamesNoOtherFiles) {
 }
 
 TEST_F(FilesOfANode, ErrorsAboutUrlsShowNoPassword) {
-  EXPECT_EQ(target_of("http", {{"url", "http://a:s3cret@127.0.0.1/"}}).error().detail.find("s3cret"),
+  EXPECT_EQ(target_of("http", {{"url", "http://a:s3cret@127.0.0.1:port/"}}).error().detail.find("s3cret"),
             std::string::npos);
   auto target = target_of("jdbc", {{"url", "jdbc:postgresql://127.0.0.1:1/db?password=s3cret%zz"}});
   EXPECT_EQ((*target)->take_over({"job/0", 1}).error().detail,

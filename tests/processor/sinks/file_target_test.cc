@@ -32,6 +32,16 @@ class FileTargets : public testing::Test {
     return {std::istreambuf_iterator<char>(in), {}};
   }
 
+  std::unique_ptr<Target> started(const std::string& output, const LastRows& expected = {}) const {
+    std::unique_ptr<Target> target = make_target(table_, {}).value();
+    EXPECT_EQ(target->take_over({output, 1}).value(), expected);
+    return target;
+  }
+  static void write(Target& target, int64_t sequence) {
+    const OutputRow one = row(sequence);
+    EXPECT_TRUE(target.write({&one, 1}).ok());
+  }
+
   /// What becomes of a job's start.
   ErrorCode start(const std::string& name, const std::string& path) const {
     Table table;
@@ -77,6 +87,49 @@ TEST_F(FileTargets, KeepTheRowsOfOtherJobs) {
   const OutputRow one = row(1);
   ASSERT_TRUE((*target)->write({&one, 1}).ok());
   EXPECT_EQ(contents(), "old\n1\n");
+}
+
+TEST_F(FileTargets, FollowAFileThatIsEmptiedMovedOrAddedTo) {
+  const std::string path = dir_ + "/t.jsonl";
+  const auto target = started("job/0");
+  write(*target, 1);
+  std::filesystem::resize_file(path, 0);
+  write(*target, 2);
+  EXPECT_EQ(contents(), "2\n");
+  std::filesystem::rename(path, path + ".1");
+  write(*target, 3);
+  std::ofstream(path, std::ios::app) << "foreign";
+  write(*target, 4);
+  EXPECT_EQ(contents(), "3\nforeign\n4\n");
+  std::filesystem::rename(path, path + ".2");
+  std::ofstream(path) << "another and longer file\n";
+  write(*started("job/0", {{-1, 4}}), 5);
+  EXPECT_EQ(contents(), "another and longer file\n5\n");
+  std::filesystem::remove(path);
+  write(*started("job/0", {{-1, 5}}), 6);
+  EXPECT_EQ(contents(), "6\n");
+}
+
+TEST_F(FileTargets, AreSharedByJobs) {
+  const auto one = started("one/0"), two = started("two/0");
+  write(*one, 1);
+  write(*two, 7);
+  write(*one, 2);
+  // The first job ends in the middle of a write.
+  std::ofstream(dir_ + "/t.jsonl.written.new") << "";
+  std::ofstream(dir_ + "/t.jsonl", std::ios::app) << "3";
+  write(*started("two/0", {{-1, 7}}), 8);
+  write(*started("one/0", {{-1, 2}}), 3);
+  EXPECT_EQ(contents(), "1\n7\n2\n8\n3\n");
+  const OutputRow again = row(3);
+  EXPECT_EQ(one->write({&again, 1}).code(), ErrorCode::connection_failed);  // its successor has written it
+}
+
+TEST_F(FileTargets, ContinueWhereAReleaseStopped) {
+  std::ofstream(dir_ + "/t.jsonl") << "1\n2\n3";
+  std::ofstream(dir_ + "/t.jsonl.written") << "job/0 4\n-1 2\n";
+  write(*started("job/0", {{-1, 2}}), 3);
+  EXPECT_EQ(contents(), "1\n2\n3\n");
 }
 
 TEST_F(FileTargets, StayInTheirFolder) {

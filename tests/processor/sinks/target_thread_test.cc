@@ -4,6 +4,7 @@
 
 #include <future>
 #include <set>
+#include <stdexcept>
 #include <thread>
 
 namespace weir::processor {
@@ -22,7 +23,9 @@ struct World {
   std::vector<Status> failures;  // of the next writes; the rows arrive nevertheless if `applied`
   bool applied = false, knows_rows = true;
   std::set<int64_t> refused;
-  int connections = 0;
+  int connections = 0, writes = 0;
+  size_t rows_max = 1000;  // more are too large
+  bool throws = false;
 };
 
 class FakeTarget final : public Target {
@@ -34,6 +37,9 @@ class FakeTarget final : public Target {
     return LastRows{{-1, w_.rows.back()}};
   }
   Status write(std::span<const OutputRow> rows) override {
+    ++w_.writes;
+    if (w_.throws) throw std::runtime_error("thrown");
+    if (rows.size() > w_.rows_max) return Error(ErrorCode::message_too_large, "fake", "too large");
     Status s;
     if (!w_.failures.empty()) {
       s = w_.failures.front();
@@ -156,11 +162,63 @@ TEST(TargetThread, EndsIfARefusedRowCannotBeSetAside) {
   EXPECT_EQ(w.rows, std::vector<int64_t>{1});
 }
 
+TEST(TargetThread, WritesNothingAfterAnErrorThatLasts) {
+  World w;
+  w.refused = {2};
+  Driver d(w);
+  ASSERT_TRUE(d.take_over().ok());
+  EXPECT_EQ(d.append({row(1), row(2)}).code(), ErrorCode::invalid_record);
+  EXPECT_EQ(d.append({row(3)}).code(), ErrorCode::invalid_record);
+  EXPECT_EQ(w.rows, std::vector<int64_t>{1});
+}
+
+TEST(TargetThread, RepeatsOnlyThePartThatFailed) {
+  World w;
+  w.knows_rows = false;
+  w.rows_max = 2;
+  w.applied = true;
+  w.failures = {Status(), kLost};
+  Driver d(w);
+  ASSERT_TRUE(d.take_over().ok());
+  EXPECT_TRUE(d.append({row(1), row(2), row(3), row(4)}).ok());
+  EXPECT_EQ(w.rows, (std::vector<int64_t>{1, 2, 3, 4, 3, 4}));
+}
+
+TEST(TargetThread, LearnsHowLargeAWriteMayBe) {
+  World w;
+  w.rows_max = 2;
+  Driver d(w);
+  ASSERT_TRUE(d.take_over().ok());
+  EXPECT_TRUE(d.append({row(1), row(2), row(3), row(4)}).ok());
+  w.writes = 0;
+  EXPECT_TRUE(d.append({row(5), row(6), row(7), row(8)}).ok());
+  EXPECT_EQ(w.writes, 2);
+  EXPECT_EQ(w.rows.size(), 8u);
+}
+
+TEST(TargetThread, AnExceptionBecomesTheErrorOfTheOutput) {
+  World w;
+  w.throws = true;
+  Driver d(w);
+  ASSERT_TRUE(d.take_over().ok());
+  const Status s = d.append({row(1)});
+  ASSERT_FALSE(s.ok());
+  EXPECT_NE(s.error().detail.find("thrown"), std::string::npos);
+}
+
+TEST(TargetThread, ErrorsAreOneLineOfText) {
+  World w;
+  w.failures = {Error(ErrorCode::invalid_config, "fake", "a\n\x1B[2J")};
+  Driver d(w);
+  ASSERT_TRUE(d.take_over().ok());
+  EXPECT_EQ(d.append({row(1)}).error().detail, "a\\n\\u001B[2J");
+}
+
 TEST(TargetThread, EndsWhileItsTargetIsAway) {
   TargetThread thread("test", []() -> Result<std::unique_ptr<Target>> { return kLost; });
   thread.take_over({"job/0", 1}, [](const Result<LastRows>&) { ADD_FAILURE() << "nobody has answered"; });
   while (thread.problem().empty()) std::this_thread::yield();
-  EXPECT_EQ(thread.problem(), kLost.message());
+  EXPECT_EQ(thread.problem(), "fake: lost");
 }
 
 }  // namespace

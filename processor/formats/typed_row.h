@@ -1,0 +1,59 @@
+#pragma once
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/util/result.h"
+#include "processor/formats/json/json_values.h"
+#include "processor/formats/row_encoder.h"
+#include "processor/plan/table.h"
+
+/// Rows on their way from a job to the thread that writes them to another system. They never leave the process.
+///
+/// Each value is a byte with its TypeKind (`null` for NULL, and nothing follows), a byte each for precision and scale,
+/// and then 8 bytes, or a 4-byte length and that many bytes, or the fields of a ROW. So no row begins with `{`.
+namespace weir::processor {
+
+class TypedRowWriter final : public RowEncoder {
+ public:
+  explicit TypedRowWriter(const std::vector<RecordField>& fields);
+  void append(std::string& out, const std::vector<const Vector*>& values, size_t row) const override;
+
+ private:
+  std::vector<TableColumn> columns_;  // `number` is the index in the values
+};
+
+/// A column of a row, or a field of a ROW.
+struct TypedValue {
+  std::string name;
+  Vector vector;  // with one value
+  std::vector<TypedValue> fields{};
+
+  Type type() const { return vector.type; }
+  bool is_null() const { return vector.null[0] != 0; }
+  /// As the format 'json' writes it.
+  void append_json(std::string& out) const;
+  /// The same without quotes and escapes.
+  std::string text() const;
+};
+
+/// Holds one row at a time.
+class TypedRow {
+ public:
+  explicit TypedRow(const std::vector<RecordField>& fields);
+
+  /// Takes a typed row, or one in JSON (see TableWriter). The values point into `bytes`. Errors: invalid_record.
+  Status read(std::string_view bytes);
+  const std::vector<TypedValue>& values() const { return row_.fields; }
+  std::string json() const { return row_.text(); }
+  /// Replaces a typed row by its JSON. Afterwards the values are undefined.
+  void make_json(std::string& bytes);
+
+ private:
+  bool read_json(JsonReader& in, std::string_view json, TypedValue& out);
+
+  TypedValue row_;
+  JsonValues json_values_{JsonFormat{}};
+};
+
+}  // namespace weir::processor

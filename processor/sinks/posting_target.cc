@@ -1,0 +1,72 @@
+#include "processor/sinks/posting_target.h"
+
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "processor/expr/text.h"
+#include "processor/sql/passwords.h"
+
+namespace weir::processor {
+namespace {
+
+ErrorCode error_of_status(unsigned status) {
+  if (status == 408 || status == 425 || status == 429 || status / 100 == 5) return ErrorCode::connection_failed;
+  if (status == 413) return ErrorCode::message_too_large;
+  return status == 400 || status == 409 || status == 422 ? ErrorCode::invalid_record : ErrorCode::invalid_config;
+}
+
+}  // namespace
+
+Result<HttpRequest> request_for(const TargetSetup& setup, const std::string& scheme) {
+  HttpRequest out{.url = {}, .timeout = setup.timeout};
+  TRY_ASSIGN(out.url, HttpUrl::parse(setup.option("url")));
+  HttpConfig& config = out.config;
+  config.proxy_url = setup.option("proxy-url");
+  config.server_name = setup.option("server-name");
+  config.insecure_skip_verify = setup.option("insecure-skip-verify") == "true";
+  for (const auto& [option, path] :
+       {std::pair{"ca-file", &config.ca_file}, {"cert-file", &config.cert_file}, {"key-file", &config.key_file}}) {
+    if (setup.option(option).empty()) continue;
+    TRY_ASSIGN(*path, setup.access.secret_path(option, setup.option(option)));
+  }
+  config.username = setup.option("username");
+  if (!config.username.empty())
+    config.password = setup.secret;
+  else if (!setup.secret.empty())
+    out.headers.emplace_back("Authorization", scheme + " " + setup.secret);
+  return out;
+}
+
+PostingTarget::PostingTarget(const TargetSetup& setup, HttpRequest request)
+    : request_(std::move(request)),
+      secret_(setup.secret),
+      rows_max_(static_cast<size_t>(parse_int(setup.option("sink.buffer-flush.max-rows")).value_or(kTargetRowsMax))) {}
+
+Result<LastRows> PostingTarget::take_over(const TargetWriter& writer) {
+  writer_ = writer;
+  return LastRows();
+}
+
+Status PostingTarget::post(std::string body, const HttpHeaders& headers, const std::string& more_query) {
+  HttpRequest request = request_;
+  request.body = std::move(body);
+  request.headers.insert(request.headers.end(), headers.begin(), headers.end());
+  request.url.target += more_query;
+  reply_ = {};
+  TRY_ASSIGN(reply_, client_.send(std::move(request)));
+  if (reply_.status / 100 == 2) return {};
+  std::string said = reply_.body;
+  if (reply_.status / 100 == 3) {
+    said = "it redirects to `" + hide_url_passwords(reply_.location) +
+           "`, and a POST follows only 307 and 308; if rows belong there, put that address into 'url'";
+  }
+  // Everybody may read the errors of jobs, and some servers quote what they were sent.
+  for (size_t at = 0; !secret_.empty() && (at = said.find(secret_, at)) != std::string::npos; at += 3)
+    said.replace(at, secret_.size(), "***");
+  return Error(
+      error_of_status(reply_.status), "HTTP",
+      fmt::format("{} answered {}: {}", request_.url.authority(), reply_.status, trim_blanks(said).substr(0, 400)));
+}
+
+}  // namespace weir::processor
