@@ -33,7 +33,7 @@ struct Edit {
 
 bool is_flinks(const ast::Option& o) {
   return o.key != kUnreadableTopic && o.key != kLateTopic && o.key != kErrorTolerance && o.key != kScanDelay &&
-         o.key != "password-file";
+         o.key != "password-file" && o.key != "timeout";
 }
 
 const ast::Option* connector_of(const ast::CreateTable& table) {
@@ -62,6 +62,13 @@ const ast::Option* drop_own(const std::vector<ast::Option>& options, std::string
   return first;
 }
 
+/// Flink's JDBC connector takes a user and a password, or neither, and reads no password from a file.
+std::string missing_login(const ast::CreateTable& table) {
+  const auto has = [&](const char* key) { return std::ranges::count(table.options, key, &ast::Option::key) > 0; };
+  if (!has("password-file")) return has("username") ? "'password' = '', " : "";
+  return std::string(has("username") ? "" : "'username' = '***', ") + "'password' = '***' /* fill in */, ";
+}
+
 void complete(const ast::CreateTable& table, std::string_view script, const std::string& bootstrap,
               std::vector<Edit>& edits) {
   const std::pair<const char*, std::string> wanted[] = {{"properties.bootstrap.servers", bootstrap},
@@ -72,7 +79,7 @@ void complete(const ast::CreateTable& table, std::string_view script, const std:
   const ast::Option* connector = connector_of(table);
   const bool outside = connector && (connector->value == "datagen" || find_outside_connector(connector->value));
   const bool resets = std::ranges::count(table.options, "properties.auto.offset.reset", &ast::Option::key) > 0;
-  std::string missing;
+  std::string missing = connector && connector->value == "jdbc" ? missing_login(table) : "";
   for (const auto& [key, value] : wanted) {
     if (outside) break;
     if (upsert && std::string_view(key) == "scan.startup.mode") continue;  // it begins with the first record anyway

@@ -59,6 +59,17 @@ TEST(FlinkScript, ATableWithAKeyNeedsNoOnConflict) {
   EXPECT_NE(script.find("SET 'table.exec.sink.require-on-conflict' = 'false';"), std::string::npos) << script;
 }
 
+TEST(FlinkScript, ADatabaseGetsAUserAndAPasswordOrNeither) {
+  const auto options = [](const std::string& given) {
+    const std::string script = exported("CREATE TABLE t (a INT) WITH ('connector'='jdbc'" + given + ");");
+    return script.substr(script.find("WITH"));
+  };
+  EXPECT_EQ(options(",'timeout'='1 s'"), "WITH ('connector'='jdbc');");
+  EXPECT_EQ(options(",'username'='u'"), "WITH ('password' = '', 'connector'='jdbc','username'='u');");
+  EXPECT_EQ(options(",'username'='u','password-file'='f'"),
+            "WITH ('password' = '***' /* fill in */, 'connector'='jdbc','username'='u');");
+}
+
 TEST(FlinkScript, ReportsWhatItCannotRead) { EXPECT_FALSE(flink_script("CREATE TABLE (", "h:1").ok()); }
 
 }  // namespace
