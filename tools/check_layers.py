@@ -69,7 +69,7 @@ MAY_USE = {
     "processor/sql": f"{SQL} processor/aggregates processor/formats/*",
     "processor/ops": f"{SQL} processor/aggregates processor/formats processor/state",
     "processor/job": f"{SERVICE} {SQL} processor/aggregates processor/formats processor/ops processor/sql processor/state",
-    "processor/sinks": f"{SERVICE} base/http {SQL} processor/sql processor/formats/* processor/monitor/series processor/monitor/ingest",
+    "processor/sinks": f"{SERVICE} base/http {SQL} processor/sql processor/formats/*",
     "processor/host": f"{SERVICE} log {SQL} processor/aggregates processor/sql processor/state processor/job processor/sinks",
     "processor/monitor/series": "processor/expr processor/state",
     "processor/monitor/promql": MONITOR,

@@ -34,7 +34,7 @@ struct ReadyRows {
 class SinkRows : public Operator {
  public:
   SinkRows(const SinkNode& node, const Table& table, int64_t state_bytes_max, ReadyRows& ready)
-      : node_(node), bytes_max_(state_bytes_max), writer_(table), ready_(ready) {}
+      : node_(node), bytes_max_(state_bytes_max), writer_(table, node.merges || node.unordered), ready_(ready) {}
 
   /// For a job whose release did not enforce NOT NULL.
   void accept_nulls() { writer_.accept_nulls(); }

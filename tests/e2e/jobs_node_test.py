@@ -67,7 +67,7 @@ def folders():
 def passwords():
     """Neither the script nor the error of a job shows the password of its URL."""
     with Cluster(1) as cluster:
-        code, said = weir(cluster, "sql", "-e", script("'connector' = 'http', 'url' = 'http://weir:s3cret@127.0.0.1:1/'"))
+        code, said = weir(cluster, "sql", "-e", script("'connector' = 'http', 'url' = 'http://weir:s3cret@127.0.0.1:port/'"))
         assert code == 1, said
         commands = (["show", "t"], ["show", "t", "--json"], ["export", "t"])
         shown = [said, get(cluster, 1, "/v1/jobs/t"), *(weir(cluster, "job", *words)[1] for words in commands)]
