@@ -36,9 +36,11 @@ class Telemetry::Rounds {
       }
       round.samples.push_back(std::move(all[i]));
     }
+    // Few samples make one batch, which arrives as a whole. That saves a write to the disk.
+    constexpr size_t kFewSamples = 500;
+    Metrics& last = round.samples.size() < kFewSamples ? round.samples : round.end;
     if (round.samples.size() < all.size())
-      round.end.push_back(
-          {{{kMetricName, kUnchangedSince}, node_}, {time_ms, static_cast<double>(previous_ms_)}, "gauge"});
+      last.push_back({{{kMetricName, kUnchangedSince}, node_}, {time_ms, static_cast<double>(previous_ms_)}, "gauge"});
     written_ = std::move(written);
     previous_ms_ = time_ms;
     return round;
