@@ -49,10 +49,12 @@ Buffer make_batch(const CoordinatorRecords& records, WallMillis now) {
 
 }  // namespace
 
-CoordinatorRuntime::CoordinatorRuntime(Services& node, replication::Partition& partition)
+CoordinatorRuntime::CoordinatorRuntime(Services& node, replication::Partition& partition, Writers writers)
     : node_(node),
       partition_(&partition),
-      load_end_(faults().load_to_high_watermark ? partition.high_watermark() : partition.log_end_offset()) {}
+      load_end_(faults().load_to_high_watermark ? partition.high_watermark() : partition.log_end_offset()) {
+  if (writers == Writers::clients) load_end_ = 0;
+}
 
 void CoordinatorRuntime::start() {
   partition_->watch(*this);
@@ -82,24 +84,30 @@ void CoordinatorRuntime::on_partition_moved() {
 }
 
 void CoordinatorRuntime::load() {
-  next_offset_ = std::max(next_offset_, partition_->log_start_offset());
-  if (next_offset_ >= load_end_) {
+  if (next_offset() >= load_end_) {
     phase_ = Phase::loaded;
     return on_loaded();
   }
-  partition_->log().read({next_offset_, load_end_, kLoadBytes, true}, guard([this](Result<log::ReadResult> read) {
-                           if (!read || read->next_offset <= next_offset_) {
-                             if (!std::exchange(load_failed_, true))
-                               WEIR_ERROR("{} cannot be loaded: {}; its clients have to wait",
-                                          partition_->tp().to_string(),
-                                          read ? "the log ends early" : read.error().message());
-                             phase_ = Phase::waiting;  // the next tick continues here
-                             return;
-                           }
-                           for (const Buffer& batches : read->batches) replay_batches(batches);
-                           next_offset_ = read->next_offset;
-                           node_.runtime.post(guard([this] { load(); }));
-                         }));
+  read_on(load_end_, kLoadBytes, [this](const Status& read) {
+    if (read) return load();
+    if (!std::exchange(load_failed_, true))
+      WEIR_ERROR("{} cannot be loaded: {}; its clients have to wait", partition_->tp().to_string(),
+                 read.error().message());
+    phase_ = Phase::waiting;  // the next tick continues here
+  });
+}
+
+void CoordinatorRuntime::read_on(Offset end, size_t bytes, std::function<void(Status)> done) {
+  next_offset_ = next_offset();
+  auto take = [this, done = std::move(done)](const Result<log::ReadResult>& read) {
+    if (!read) return done(read.error());
+    if (read->next_offset <= next_offset_) return done(Error(ErrorCode::corrupt_message, "read", "the log ends early"));
+    for (const Buffer& batches : read->batches) replay_batches(batches);
+    decider_.replayed(next_offset_ = read->next_offset);
+    if (partition_) decider_.committed(partition_->high_watermark());
+    node_.runtime.post(guard([done] { done({}); }));
+  };
+  partition_->log().read({next_offset_, end, bytes, true}, guard(std::move(take)));
 }
 
 void CoordinatorRuntime::replay_batches(const Buffer& bytes) {

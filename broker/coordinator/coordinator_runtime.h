@@ -1,4 +1,5 @@
 #pragma once
+#include <algorithm>
 #include <functional>
 #include <memory>
 
@@ -21,7 +22,9 @@ class CoordinatorRuntime : public std::enable_shared_from_this<CoordinatorRuntim
  public:
   using Done = std::function<void(ErrorCode)>;
 
-  CoordinatorRuntime(Services& node, replication::Partition& partition);
+  /// If clients write to the log as well, it counts as loaded at once, and the subclass calls read_on() as it needs.
+  enum class Writers : uint8_t { coordinator, clients };
+  CoordinatorRuntime(Services& node, replication::Partition& partition, Writers writers = Writers::coordinator);
 
   /// Begins to load.
   void start();
@@ -64,6 +67,11 @@ class CoordinatorRuntime : public std::enable_shared_from_this<CoordinatorRuntim
  protected:
   /// Hands the records of the log to replay(). A subclass whose log has other records takes the batches instead.
   virtual void replay_batches(const Buffer& batches);
+  /// Replays about `bytes` more of the log below `end`, committed or not; at_commit() waits for these records, too.
+  /// Calls `done` in a later turn, or at once with an error of the log, but never after unload(). One at a time.
+  void read_on(Offset end, size_t bytes, std::function<void(Status)> done);
+  /// The first offset in the log that has not been read.
+  Offset next_offset() const { return std::max(next_offset_, partition_->log_start_offset()); }
   /// Precondition: the partition has not been unloaded.
   replication::Partition& partition() const { return *partition_; }
   virtual void on_loaded() {}

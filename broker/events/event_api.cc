@@ -5,7 +5,9 @@
 
 #include <fmt/format.h>
 
+#include "base/service/partitions.h"
 #include "base/text/json_text.h"
+#include "base/text/json_writer.h"
 #include "base/text/url_text.h"
 #include "base/util/uuid.h"
 #include "broker/events/event_headers.h"
@@ -36,10 +38,6 @@ bool number_in(std::string_view query, std::string_view name, std::optional<int6
 
 Error wrong(std::string what) { return {ErrorCode::invalid_request, "events", std::move(what)}; }
 
-std::string error_text(ErrorCode code, const std::string& message) {
-  return fmt::format(R"("error":{{"code":"{}","message":{}}})", error_name(code), json_text(message));
-}
-
 using service::error_reply;
 
 /// The value of an event: JSON as it is, anything else as a string.
@@ -51,30 +49,20 @@ std::string data_text(const std::optional<ConstBytes>& value) {
   return parser.parse(text.data(), text.size()).get(ignored) ? json_text(text) : std::string(text);
 }
 
-std::string optional_text(std::optional<std::string_view> text) { return text ? json_text(*text) : "null"; }
-
-template <class F>
-void each_event(const wire::WeirEventsResponse& response, F take) {
-  if (!response.events) return;
-  for (const Buffer& b : *response.events) {
-    wire::BatchIterator batches(b.bytes());
-    while (auto batch = batches.next()) {
-      auto records = wire::RecordIterator::open(*batch);
-      if (!records) continue;
-      while (auto r = records->next()) take(*r);
-    }
-  }
+/// Adds "version", "events" and "more" to an object, and ends it.
+service::Reply page_reply(JsonWriter& json, const wire::WeirEventsResponse& response) {
+  json.field("version", response.version).key("events").begin_array();
+  service::each_record(response.events.value_or(BufferChain()), 0, [&](const wire::RecordView& r) {
+    json.begin_object().field("version", r.offset);
+    json.field("id", header_of(r, kEventIdHeader)).field("type", header_of(r, kEventTypeHeader));
+    json.field("time_ms", r.timestamp).key("data").raw(data_text(r.value)).end_object();
+  });
+  return service::json_reply(json.end_array().field("more", response.more).end_object().take());
 }
 
-/// `"version":…,"events":[…],"more":…`
-std::string page_text(const wire::WeirEventsResponse& response) {
-  std::string events;
-  each_event(response, [&](const wire::RecordView& r) {
-    events += fmt::format(R"({}{{"version":{},"id":{},"type":{},"time_ms":{},"data":{}}})", events.empty() ? "" : ",",
-                          r.offset, optional_text(header_of(r, kEventIdHeader)),
-                          optional_text(header_of(r, kEventTypeHeader)), r.timestamp, data_text(r.value));
-  });
-  return fmt::format(R"("version":{},"events":[{}],"more":{})", response.version, events, response.more);
+/// Adds "version" to an object, and ends it.
+service::Reply version_reply(int status, int64_t version, JsonWriter json = JsonWriter().begin_object()) {
+  return service::json_reply(json.field("version", version).end_object().take(), status);
 }
 
 wire::WeirEventsRequest request_for(const std::string& topic, const std::string& key) {
@@ -186,13 +174,19 @@ Result<EventApi::Append> EventApi::parse_snapshot(const EventCall& call) {
   if (body["version"].get(out.snapshot_version) || out.snapshot_version < 0)
     return wrong("\"version\" must be that of the last event in the snapshot");
   TRY_ASSIGN(const std::string data, data_in(call.body));
-  out.events.push_back({"", kSnapshotType, fmt::format(R"({{"version":{},"data":{}}})", out.snapshot_version, data)});
+  JsonWriter json;
+  json.begin_object().field("version", out.snapshot_version).key("data").raw(data).end_object();
+  out.events.push_back({"", kSnapshotType, json.take()});
   return out;
 }
 
 void EventApi::add_routes(service::RouteTable& routes) {
   using service::Permission;
   const auto handle = [this](service::Request r, Done done) {
+    if (safe_mode_)
+      return done(error_reply(
+          503, "safe_mode",
+          "this node is in safe mode and serves no events; ask another node, or start it without --safe-mode"));
     if (r.names.size() != 2 || r.names[1].size() > kEntityKeyBytesMax)
       return done(
           error_reply(404, "not_found",
@@ -218,61 +212,78 @@ void EventApi::stop(std::function<void()> done) {
   done();
 }
 
-void EventApi::call(EventCall call, Done done) {
-  if (call.write) {
-    auto parsed = call.snapshot ? parse_snapshot(call) : parse_append(call);
-    if (!parsed) return done(error_reply(parsed.error()));
-    return node_.runtime.post([this, snapshot = call.snapshot, append = std::move(*parsed), done = std::move(done)] {
-      snapshot ? store_snapshot(append, done) : this->append(append, done);
+void EventApi::call(EventCall call, Done respond) {
+  Result<Append> write = !call.write ? Append() : call.snapshot ? parse_snapshot(call) : parse_append(call);
+  if (!write) return respond(error_reply(write.error()));
+  if (!call.write && call.limit && (*call.limit < 0 || *call.limit > static_cast<int64_t>(kEventsMax)))
+    return respond(error_reply(wrong(fmt::format("'limit' must be between 0 and {}", kEventsMax))));
+  // After an exception, a request may be answered by two places.
+  const Done done = [respond = std::make_shared<Done>(std::move(respond))](service::Reply reply) {
+    if (*respond) std::exchange(*respond, nullptr)(std::move(reply));
+  };
+  node_.runtime.post([this, call = std::move(call), write = std::move(*write), done] {
+    attempt(done, [&] {
+      if (call.write) return call.snapshot ? store_snapshot(write, done) : append(write, done);
+      call.snapshot ? read_with_snapshot(call, done) : read(call, call.after.value_or(-1), "", done);
     });
-  }
-  if (call.limit && (*call.limit < 0 || *call.limit > static_cast<int64_t>(kEventsMax)))
-    return done(error_reply(wrong(fmt::format("'limit' must be between 0 and {}", kEventsMax))));
-  node_.runtime.post([this, call = std::move(call), done = std::move(done)] {
-    call.snapshot ? read_with_snapshot(call, done) : read(call, done);
   });
 }
 
-void EventApi::append(Append append, const Done& done) {
+/// An exception fails the request.
+void EventApi::attempt(const Done& done, const std::function<void()>& work) {
+  if (const Status worked = subject_->attempt(work); !worked) done(error_reply(worked.error()));
+}
+
+/// Gives the leader's response to `then`, or its error to `done`.
+void EventApi::ask(wire::WeirEventsRequest request, const Done& done, Then then) {
+  client_.call(std::move(request), [this, done, then = std::move(then)](const Result<wire::WeirEventsResponse>& r) {
+    attempt(done, [&] { r ? then(*r) : done(error_reply(r.error())); });
+  });
+}
+
+void EventApi::append(const Append& append, const Done& done) {
   auto request = append.request(append.topic, node_.runtime.random(), node_.runtime.wall_now());
-  client_.call(std::move(request), [done, expected = append.expected_version](Result<wire::WeirEventsResponse> r) {
-    if (!r) return done(error_reply(r.error()));
-    if (r->error_code == 0) return done({r->repeated ? 200 : 201, fmt::format("{{\"version\":{}}}\n", r->version)});
+  ask(std::move(request), done, [done, expected = append.expected_version](const wire::WeirEventsResponse& r) {
+    if (r.error_code == 0) return done(version_reply(r.repeated ? 200 : 201, r.version));
     const std::string why = expected == wire::WeirEventsRequest::kAnyVersion
                                 ? "events with some of these ids are there already, but not all of them in this order"
                                 : fmt::format(
                                       "the entity has version {}, not {}: read its new events, then decide again",
-                                      r->version, expected);
-    done({409, fmt::format("{{{},\"version\":{}}}\n", error_text(ErrorCode::invalid_update_version, why), r->version)});
+                                      r.version, expected);
+    JsonWriter json;
+    json.begin_object().key("error").begin_object().field("code", error_name(ErrorCode::invalid_update_version));
+    done(version_reply(409, r.version, json.field("message", why).end_object()));
   });
 }
 
-void EventApi::store_snapshot(Append snapshot, const Done& done) {
+void EventApi::store_snapshot(const Append& snapshot, const Done& done) {
   // A snapshot of events that do not exist yet would hide them once they do.
-  client_.call(request_for(snapshot.topic, snapshot.key), [this, snapshot, done](Result<wire::WeirEventsResponse> r) {
-    if (!r) return done(error_reply(r.error()));
-    if (r->version < snapshot.snapshot_version)
+  ask(request_for(snapshot.topic, snapshot.key), done, [this, snapshot, done](const wire::WeirEventsResponse& r) {
+    if (r.version < snapshot.snapshot_version)
       return done(error_reply(wrong(fmt::format("the entity has version {}, so there is no snapshot of version {}",
-                                                r->version, snapshot.snapshot_version))));
+                                                r.version, snapshot.snapshot_version))));
     const std::string topic = snapshot_topic(snapshot.topic);
     auto store = [this, topic, snapshot, done](ErrorCode code) {
       if (code != ErrorCode::none) return done(error_reply(Error(code, "events", "topic " + topic)));
-      client_.call(snapshot.request(topic, node_.runtime.random(), node_.runtime.wall_now()),
-                   [done, snapshot](Result<wire::WeirEventsResponse> written) {
-                     if (!written) return done(error_reply(written.error()));
-                     done({201, fmt::format("{{\"version\":{}}}\n", snapshot.snapshot_version)});
-                   });
+      attempt(done, [&] {
+        ask(snapshot.request(topic, node_.runtime.random(), node_.runtime.wall_now()), done,
+            [done, version = snapshot.snapshot_version](const auto&) { done(version_reply(201, version)); });
+      });
     };
     node_.topics.ensure(topic, std::move(store), kSnapshotConfigs);
   });
 }
 
-void EventApi::read(const EventCall& call, const Done& done) {
+/// `snapshot` is JSON, or empty if the response has none.
+void EventApi::read(const EventCall& call, int64_t after, const std::string& snapshot, const Done& done) {
   wire::WeirEventsRequest request = request_for(call.topic, call.key);
-  request.after = call.after.value_or(-1);
+  request.after = after;
   request.max_events = static_cast<int32_t>(call.limit.value_or(kPageEvents));
-  client_.call(std::move(request), [done](Result<wire::WeirEventsResponse> r) {
-    done(r ? service::Reply{200, "{" + page_text(*r) + "}\n"} : error_reply(r.error()));
+  ask(std::move(request), done, [snapshot, done](const wire::WeirEventsResponse& r) {
+    JsonWriter json;
+    json.begin_object();
+    if (!snapshot.empty()) json.key("snapshot").raw(snapshot);
+    done(page_reply(json, r));
   });
 }
 
@@ -280,24 +291,18 @@ void EventApi::read_with_snapshot(const EventCall& call, const Done& done) {
   wire::WeirEventsRequest newest = request_for(snapshot_topic(call.topic), call.key);
   newest.max_events = 1;
   newest.newest = true;
-  client_.call(std::move(newest), [this, call, done](Result<wire::WeirEventsResponse> r) {
+  client_.call(std::move(newest), [this, call, done](const Result<wire::WeirEventsResponse>& r) {
     if (!r && r.code() != ErrorCode::unknown_topic_or_partition) return done(error_reply(r.error()));
-    std::string snapshot = "null";
-    int64_t version = -1;
-    if (r) {
-      each_event(*r, [&](const wire::RecordView& event) {
+    attempt(done, [&] {
+      std::string snapshot = "null";
+      int64_t version = -1;
+      service::each_record(r && r->events ? *r->events : BufferChain(), 0, [&](const wire::RecordView& event) {
         simdjson::dom::parser parser;
         simdjson::dom::element of;
         snapshot = data_text(event.value);
         if (parser.parse(snapshot).get(of) || of["version"].get(version)) snapshot = "null";
       });
-    }
-    wire::WeirEventsRequest since = request_for(call.topic, call.key);
-    since.after = version;
-    since.max_events = static_cast<int32_t>(call.limit.value_or(kPageEvents));
-    client_.call(std::move(since), [done, snapshot](Result<wire::WeirEventsResponse> events) {
-      if (!events) return done(error_reply(events.error()));
-      done({200, fmt::format("{{\"snapshot\":{},{}}}\n", snapshot, page_text(*events))});
+      read(call, version, snapshot, done);
     });
   });
 }

@@ -1,5 +1,6 @@
 #include "broker/events/event_client.h"
 
+#include "base/util/contain.h"
 #include "base/util/murmur2.h"
 #include "broker/event_service.h"
 #include "replication/call.h"
@@ -33,6 +34,11 @@ void EventClient::call(wire::WeirEventsRequest request, Done done) {
 void EventClient::stop() { calls_.clear(); }
 
 void EventClient::attempt(const std::shared_ptr<Call>& call) {
+  const Status sent = contain("events", [&] { return send(call), Status(); });
+  if (!sent) answered(call, sent.error());
+}
+
+void EventClient::send(const std::shared_ptr<Call>& call) {
   wire::WeirEventsRequest& request = call->request;
   const auto* topic = node_.image().topic(request.topic);
   if (!topic || topic->partitions.empty())

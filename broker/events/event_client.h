@@ -25,6 +25,7 @@ class EventClient {
  private:
   struct Call;
   void attempt(const std::shared_ptr<Call>& call);
+  void send(const std::shared_ptr<Call>& call);
   void answered(const std::shared_ptr<Call>& call, Result<wire::WeirEventsResponse> response);
 
   broker::Services& node_;

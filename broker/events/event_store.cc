@@ -2,15 +2,15 @@
 
 #include <algorithm>
 #include <deque>
-#include <list>
 #include <utility>
 #include <vector>
 
 #include <fmt/format.h>
 #include <xxhash.h>
 
+#include "base/service/partitions.h"
 #include "base/util/diag.h"
-#include "base/wire/record_batch.h"
+#include "broker/coordinator/coordinator_runtime.h"
 #include "broker/events/event_headers.h"
 #include "broker/events/event_index.h"
 
@@ -33,44 +33,22 @@ wire::WeirEventsResponse failure(const Error& error) {
   return out;
 }
 
-template <class F>
-void each_record(const BufferChain& chain, F take) {
-  for (const Buffer& b : chain) {
-    wire::BatchIterator batches(b.bytes());
-    while (auto batch = batches.next()) {
-      if (batch->is_control()) continue;
-      auto records = wire::RecordIterator::open(*batch);
-      if (!records) continue;
-      while (auto r = records->next()) take(*r);
-    }
-  }
-}
-
-Offset end_of(const BufferChain& chain) {
-  Offset end = 0;
-  for (const Buffer& b : chain) {
-    wire::BatchIterator batches(b.bytes());
-    while (auto batch = batches.next()) end = std::max(end, batch->end_offset());
-  }
-  return end;
+/// An exception fails the request.
+void serve_events(service::Subject& subject, const EventService::Reply& reply, const std::function<void()>& work) {
+  if (const Status done = subject.attempt(work); !done) reply(failure(done.error()));
 }
 
 }  // namespace
 
 /// One led partition, for as long as this node leads it in one epoch.
-class EventStore::Part final : public replication::PartitionWatcher, public std::enable_shared_from_this<Part> {
+class EventStore::Part final : public CoordinatorRuntime {
  public:
-  Part(EventStore& store, const replication::Partition& partition)
-      : store_(store),
-        tp_(partition.tp()),
-        topic_id_(partition.topic_id()),
-        epoch_(partition.leader_epoch()),
-        next_(partition.log_start_offset()) {}
+  Part(EventStore& store, replication::Partition& led)
+      : CoordinatorRuntime(store.node_, led, Writers::clients), store_(store), tp_(led.tp()) {}
 
-  bool is_of(const replication::Partition& p) const {
-    return !closed_ && p.leads() && p.topic_id() == topic_id_ && p.leader_epoch() == epoch_;
-  }
   size_t bytes() const { return index_.bytes(); }
+  /// Whether it has given up its index, and a new Part may try again.
+  bool is_spent() const { return no_room_until_ && *no_room_until_ <= node().runtime.now(); }
   MonoTime last_use{};
 
   void handle(wire::WeirEventsRequest request, Reply reply) {
@@ -78,21 +56,15 @@ class EventStore::Part final : public replication::PartitionWatcher, public std:
     pump();
   }
   /// Answers everything that is open, and does nothing from then on.
-  void close(const Error& why) {
-    closed_ = true;
-    refuse_waiting(why);
-    for (auto& r : std::exchange(uncommitted_, {})) r.reply(failure(why));
+  void close(Error why) {
+    closed_by_ = std::move(why);
+    unload();
+    refuse_waiting(closed_by_);
   }
 
  private:
   struct Waiting {
     wire::WeirEventsRequest request;
-    Reply reply;
-  };
-  /// A response that says something about the record before `end`, which could still be lost.
-  struct Uncommitted {
-    Offset end;
-    wire::WeirEventsResponse response;
     Reply reply;
   };
   struct Reading {
@@ -107,26 +79,13 @@ class EventStore::Part final : public replication::PartitionWatcher, public std:
   void refuse_waiting(const Error& why) {
     for (auto& r : std::exchange(waiting_, {})) r.reply(failure(why));
   }
-
-  /// Null, and closed, if this node no longer leads it.
-  replication::Partition* partition() {
-    replication::Partition* p = closed_ ? nullptr : store_.node_.replicas.find(tp_);
-    if (p && is_of(*p)) return p;
-    if (!closed_) close(Error(ErrorCode::not_leader_or_follower));
-    return nullptr;
-  }
   EventIndex::Hash hash(ConstBytes text) const { return XXH3_64bits_withSeed(text.data(), text.size(), store_.seed_); }
-  static EventIndex::Range committed(const replication::Partition& p) {
-    return {p.log_start_offset(), p.high_watermark()};
-  }
 
   /// Handles the requests one after the other, each with an index that has reached the log's end.
   void pump() {
-    while (!reading_) {
-      replication::Partition* p = partition();
-      if (!p) return;
-      if (store_.node_.runtime.now() < no_room_until_) return refuse_waiting(no_room());
-      const Offset missing = p->log_end_offset() - next_;
+    while (loaded() && !reading_) {
+      if (no_room_until_) return refuse_waiting(no_room());
+      const Offset missing = log_end_offset() - next_offset();
       if (missing > kTailMax) {
         // The index is being made, or much has been written since it was last used. Others share the connection that
         // the request came on, so it must not wait.
@@ -136,37 +95,36 @@ class EventStore::Part final : public replication::PartitionWatcher, public std:
       } else if (waiting_.empty()) {
         return;
       }
-      if (missing > 0) return read_on(*p);
+      if (missing > 0) {
+        reading_ = true;
+        return read_on(log_end_offset(), kScanBytes, [this](const Status& read) { on_read(read); });
+      }
       Waiting next = std::move(waiting_.front());
       waiting_.pop_front();
-      next.request.append ? append(*p, std::move(next)) : read(*p, std::move(next));
+      serve_events(*store_.subject_, next.reply, [&] { next.request.append ? append_events(next) : read(next); });
     }
   }
 
-  void read_on(replication::Partition& p) {
-    reading_ = true;
-    next_ = std::max(next_, p.log_start_offset());
-    p.read(next_, kScanBytes, true, replication::Isolation::log_end,
-           [self = shared_from_this()](Result<log::ReadResult> result) {
-             self->reading_ = false;
-             if (self->closed_) return;
-             if (!result && result.code() != ErrorCode::offset_out_of_range) return self->close(result.error());
-             if (result) self->take(result->batches);
-             // Others get a turn while much is read.
-             self->store_.node_.runtime.post([self] { self->pump(); });
-           });
+  void replay(const CoordinatorRecord&) override {}  // replay_batches() takes its place
+  void replay_batches(const Buffer& batches) override {
+    if (!indexed_) return;
+    indexed_ = store_.subject_->attempt([&] {
+      service::each_record(BufferChain{batches}, next_offset(), [&](const wire::RecordView& r) {
+        if (r.key) index_.add(hash(*r.key), id_of(r), r.offset);
+      });
+    });
   }
 
-  void take(const BufferChain& batches) {
-    each_record(batches, [&](const wire::RecordView& r) {
-      if (r.offset >= next_ && r.key) index_.add(hash(*r.key), id_of(r), r.offset);
-    });
-    next_ = std::max(next_, end_of(batches));
-    if (store_.make_room()) return;
-    if (no_room_until_ == MonoTime{}) WEIR_WARN("{}", no_room().detail);
-    no_room_until_ = store_.node_.runtime.now() + kInUse;
-    index_ = {};
-    next_ = 0;
+  void on_read(const Status& read) {
+    reading_ = false;
+    if (!indexed_) return store_.close(tp_, indexed_.error());
+    if (!read && read.code() != ErrorCode::offset_out_of_range) return store_.close(tp_, read.error());
+    if (!store_.make_room()) {
+      WEIR_WARN("{}", no_room().detail);
+      no_room_until_ = node().runtime.now() + kInUse;
+      index_ = {};
+    }
+    pump();
   }
   Error no_room() const {
     return {
@@ -181,94 +139,78 @@ class EventStore::Part final : public replication::PartitionWatcher, public std:
     return id ? hash(as_bytes(*id)) : 0;
   }
 
-  void append(replication::Partition& p, Waiting r) {
+  void append_events(const Waiting& r) {
     std::vector<EventIndex::Hash> ids;
     bool sound = true;
-    each_record(*r.request.append, [&](const wire::RecordView& event) {
+    service::each_record(*r.request.append, 0, [&](const wire::RecordView& event) {
       ids.push_back(id_of(event));
       sound = sound && event.key && as_string(*event.key) == r.request.key && ids.back() != 0;
     });
     if (ids.empty() || !sound || r.request.append->size() != 1)
       return r.reply(failure(Error(ErrorCode::invalid_request, "events", "not a batch of events of this entity")));
-    const EventIndex::Range log{p.log_start_offset(), p.log_end_offset()};
+    const EventIndex::Range log{partition().log_start_offset(), log_end_offset()};
     const auto verdict = index_.decide(hash(as_bytes(r.request.key)), r.request.expected_version, ids, log);
     if (verdict.kind == EventIndex::Verdict::Kind::append) {
       // The log writes offsets into the bytes that it keeps.
-      return p.produce(Buffer::copy_of(r.request.append->front()), -1, kAppendTimeout,
-                       log::PartitionLog::Origin::client,
-                       [reply = std::move(r.reply),
-                        count = static_cast<Offset>(ids.size())](const Result<replication::ProduceOutcome>& outcome) {
-                         if (!outcome) return reply(failure(outcome.error()));
-                         wire::WeirEventsResponse response;
-                         response.version = outcome->base_offset + count - 1;
-                         reply(std::move(response));
-                       });
+      return produce(Buffer::copy_of(r.request.append->front()),
+                     [reply = r.reply, count = std::ssize(ids)](const Result<replication::ProduceOutcome>& outcome) {
+                       if (!outcome) return reply(failure(outcome.error()));
+                       reply({.version = outcome->base_offset + count - 1});
+                     });
     }
-    wire::WeirEventsResponse response;
-    response.version = verdict.version;
+    wire::WeirEventsResponse response{.version = verdict.version};
     response.repeated = verdict.kind == EventIndex::Verdict::Kind::repeated;
-    if (!response.repeated) response.error_code = static_cast<int16_t>(ErrorCode::invalid_update_version);
-    reply_committed(p, {verdict.version + 1, std::move(response), std::move(r.reply)});
+    if (!response.repeated) response.error_code = error_number(ErrorCode::invalid_update_version);
+    if (verdict.version < high_watermark()) return r.reply(response);
+    // The event that the response is about could still be lost.
+    at_commit([this, response, reply = r.reply](ErrorCode code) {
+      reply(code == ErrorCode::none ? response : failure(closed_by_));
+    });
   }
 
-  /// Replies once the records that the response is about can no longer be lost.
-  void reply_committed(replication::Partition& p, Uncommitted u) {
-    if (p.high_watermark() >= u.end) return u.reply(std::move(u.response));
-    uncommitted_.push_back(std::move(u));
-    if (!watching()) p.watch(*this);
-  }
-  void on_partition_moved() override {
-    const auto self = shared_from_this();  // a reply may drop the last reference
-    replication::Partition* p = partition();
-    if (!p) return;
-    std::list<Uncommitted> ready;
-    for (auto u = uncommitted_.begin(); u != uncommitted_.end();) {
-      const auto next = std::next(u);
-      if (p->high_watermark() >= u->end) ready.splice(ready.end(), uncommitted_, u);
-      u = next;
-    }
-    if (uncommitted_.empty()) p->unwatch(*this);
-    for (Uncommitted& u : ready) u.reply(std::move(u.response));
+  /// An exception from within the log is not a request's to catch: the node could not trust the partition any more.
+  void produce(Buffer batch, std::function<void(Result<replication::ProduceOutcome>)> done) noexcept {
+    partition().produce(std::move(batch), -1, kAppendTimeout, log::PartitionLog::Origin::client, std::move(done));
   }
 
-  void read(replication::Partition& p, Waiting r) {
+  void read(const Waiting& r) {
     // A new leader may not know yet that acknowledged events are committed.
-    if (!p.high_watermark_known()) return r.reply(failure(Error(ErrorCode::offset_not_available)));
+    if (!partition().high_watermark_known()) return r.reply(failure(Error(ErrorCode::offset_not_available)));
     const EventIndex::Hash entity = hash(as_bytes(r.request.key));
-    const EventIndex::Range log = committed(p);
+    const EventIndex::Range log{partition().log_start_offset(), high_watermark()};
     auto page = index_.find(entity, r.request.after, static_cast<size_t>(std::max(0, r.request.max_events)),
                             r.request.newest, log);
     auto reading = std::make_shared<Reading>();
-    reading->key = std::move(r.request.key);
+    reading->key = r.request.key;
     reading->offsets = std::move(page.offsets);
-    reading->response.version = index_.version(entity, log);
-    reading->response.more = page.more;
-    reading->reply = std::move(r.reply);
+    reading->response = {.version = index_.version(entity, log), .more = page.more};
+    reading->reply = r.reply;
     read_events(reading);
   }
 
   void read_events(const std::shared_ptr<Reading>& r) {
-    const bool full = r->events.size_in_bytes() >= kReplyBytes;
-    if (full || r->next == r->offsets.size()) {
+    if (r->events.size_in_bytes() >= kReplyBytes || r->next == r->offsets.size()) {
       r->response.more = r->response.more || r->next < r->offsets.size();
       if (!r->events.empty()) r->response.events = BufferChain{r->events.build()};
       return r->reply(std::move(r->response));
     }
-    replication::Partition* p = partition();
-    if (!p) return r->reply(failure(Error(ErrorCode::not_leader_or_follower)));
-    p->read(r->offsets[r->next], kReadBytes, true, replication::Isolation::read_uncommitted,
-            [self = shared_from_this(), r](const Result<log::ReadResult>& result) {
-              if (!result && result.code() != ErrorCode::offset_out_of_range) return r->reply(failure(result.error()));
-              self->collect(*r, result ? result->batches : BufferChain());
-              self->store_.node_.runtime.post([self, r] { self->read_events(r); });
-            });
+    if (!loaded()) return r->reply(failure(Error(ErrorCode::not_leader_or_follower)));
+    const auto self = std::static_pointer_cast<Part>(shared_from_this());
+    partition().read(r->offsets[r->next], kReadBytes, true, replication::Isolation::read_uncommitted,
+                     [self, r, subject = store_.subject_](const Result<log::ReadResult>& read) {
+                       if (!read && read.code() != ErrorCode::offset_out_of_range)
+                         return r->reply(failure(read.error()));
+                       self->node().runtime.post([self, r, subject, batches = read ? read->batches : BufferChain()] {
+                         serve_events(*subject, r->reply, [&] { collect(*r, batches), self->read_events(r); });
+                       });
+                     });
   }
 
   /// Takes the events that are wanted out of what was read. Those that compaction or retention has removed are left
   /// out.
   static void collect(Reading& r, const BufferChain& batches) {
-    const Offset end = std::max(end_of(batches), r.offsets[r.next] + 1);
-    each_record(batches, [&](const wire::RecordView& event) {
+    const Offset first = r.offsets[r.next];
+    const Offset end = service::each_record(batches, first, [&](const wire::RecordView& event) {
       while (r.next < r.offsets.size() && r.offsets[r.next] < event.offset) ++r.next;
       if (r.next == r.offsets.size() || r.offsets[r.next] != event.offset) return;
       if (r.events.size_in_bytes() >= kReplyBytes) return;
@@ -277,61 +219,66 @@ class EventStore::Part final : public replication::PartitionWatcher, public std:
       r.events.append_at(event.offset, event.timestamp, event.key, event.value, event.headers());
     });
     if (r.events.size_in_bytes() >= kReplyBytes) return;
-    while (r.next < r.offsets.size() && r.offsets[r.next] < end) ++r.next;
+    while (r.next < r.offsets.size() && r.offsets[r.next] < std::max(end, first + 1)) ++r.next;
   }
 
   EventStore& store_;
   const TopicPartition tp_;
-  const Uuid topic_id_;
-  const LeaderEpoch epoch_;
   EventIndex index_;
-  Offset next_;  // to read into the index
+  Status indexed_;  // an exception leaves the index incomplete
   std::deque<Waiting> waiting_;
-  std::list<Uncommitted> uncommitted_;
-  MonoTime no_room_until_{};
-  bool reading_ = false, closed_ = false;
+  std::optional<MonoTime> no_room_until_;
+  bool reading_ = false;
+  Error closed_by_{ErrorCode::not_leader_or_follower};
 };
 
 EventStore::EventStore(broker::Services& node, EventStoreOptions options)
     : node_(node), options_(options), seed_(node.runtime.random().next()) {
   node_.events = this;
+  node_.replicas.on_leadership([this, serving = std::weak_ptr(serving_)](replication::Partition& partition, bool) {
+    if (!serving.expired()) close(partition.tp(), Error(ErrorCode::not_leader_or_follower));
+  });
 }
 EventStore::~EventStore() {
   EventStore::stop([] {});
 }
 
 void EventStore::stop(std::function<void()> done) {
-  stopped_ = true;
+  serving_ = nullptr;
   node_.events = nullptr;
   for (auto& [tp, part] : std::exchange(parts_, {})) part->close(Error(ErrorCode::broker_not_available));
   done();
 }
 
-std::shared_ptr<EventStore::Part> EventStore::part(const wire::WeirEventsRequest& request) {
-  const TopicPartition tp{request.topic, request.partition};
-  const replication::Partition* partition = node_.replicas.find(tp);
-  auto& known = parts_[tp];
-  if (known && (!partition || !known->is_of(*partition)))
-    std::exchange(known, nullptr)->close(Error(ErrorCode::not_leader_or_follower));
-  if (!known && partition && partition->leads() && partition->topic_id() == request.topic_id)
-    known = std::make_shared<Part>(*this, *partition);
-  if (known) return known;
-  parts_.erase(tp);
-  return nullptr;
+void EventStore::close(const TopicPartition& tp, const Error& why) {
+  if (const auto part = parts_.extract(tp)) part.mapped()->close(why);
 }
 
 void EventStore::handle(wire::WeirEventsRequest request, Reply reply) {
-  if (stopped_) return reply(failure(Error(ErrorCode::broker_not_available)));
+  if (!serving_) return reply(failure(Error(ErrorCode::broker_not_available)));
+  if (options_.safe_mode) {
+    return reply(failure({ErrorCode::broker_not_available, "events",
+                          fmt::format("node {}, which leads the partition, is in safe mode", node_.node_id())}));
+  }
   if (*requests_ >= options_.requests_max)
     return reply(failure(Error(ErrorCode::limit_reached, "events", "too many requests are in progress")));
-  const auto to = part(request);
-  if (!to) return reply(failure(Error(ErrorCode::not_leader_or_follower)));
-  to->last_use = node_.runtime.now();
+  const TopicPartition tp{request.topic, request.partition};
+  replication::Partition* partition = node_.replicas.find(tp);
+  if (!partition || !partition->leads() || partition->topic_id() != request.topic_id)
+    return reply(failure(Error(ErrorCode::not_leader_or_follower)));
+  // After an exception, a request may be answered by two places.
+  const Reply once = [open = requests_, reply = std::make_shared<Reply>(std::move(reply))](auto response) {
+    if (*reply) --*open, std::exchange(*reply, nullptr)(std::move(response));
+  };
   ++*requests_;
-  to->handle(std::move(request), [open = requests_, reply = std::move(reply)](wire::WeirEventsResponse response) {
-    --*open;
-    reply(std::move(response));
+  const Status taken = subject_->attempt([&] {
+    if (parts_.contains(tp) && parts_[tp]->is_spent()) close(tp, Error(ErrorCode::coordinator_load_in_progress));
+    if (!parts_.contains(tp)) parts_.emplace(tp, std::make_shared<Part>(*this, *partition)).first->second->start();
+    const std::shared_ptr<Part> part = parts_[tp];  // a response may close it
+    part->last_use = node_.runtime.now();
+    part->handle(std::move(request), once);
   });
+  if (!taken) close(tp, taken.error()), once(failure(taken.error()));  // it may have stopped in the middle of a read
 }
 
 bool EventStore::make_room() {
@@ -343,9 +290,7 @@ bool EventStore::make_room() {
     });
     if (oldest->second->last_use + kInUse > node_.runtime.now()) return false;
     bytes -= oldest->second->bytes();
-    const auto part = std::move(oldest->second);
-    parts_.erase(oldest);
-    part->close(Error(ErrorCode::coordinator_load_in_progress));
+    parts_.extract(oldest).mapped()->close(Error(ErrorCode::coordinator_load_in_progress));
   }
   return true;
 }

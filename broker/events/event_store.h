@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "base/service/service.h"
+#include "base/service/subject.h"
 #include "base/util/topic_partition.h"
 #include "broker/event_service.h"
 #include "broker/services.h"
@@ -12,6 +13,7 @@ namespace weir::broker {
 struct EventStoreOptions {
   size_t index_bytes_max = 256 << 20;  // of all partitions together
   size_t requests_max = 10'000;        // at a time
+  bool safe_mode = false;              // every request is refused
 };
 
 /// Appends to and reads the entities of partitions that this node leads. Lives on the shard's thread.
@@ -27,14 +29,14 @@ class EventStore final : public EventService, public service::Service {
 
   /// Errors of the response: invalid_update_version, if the entity has another version than expected; not_leader_or_
   /// follower, coordinator_load_in_progress and other retriable ones; limit_reached, if the index does not fit into
-  /// memory; those of an append, such as message_too_large.
+  /// memory; those of an append, such as message_too_large; unknown_server_error after an exception.
   void handle(wire::WeirEventsRequest request, Reply reply) override;
   void stop(std::function<void()> done) override;
 
  private:
   class Part;
-  /// The index of a partition, if this node leads it; otherwise null.
-  std::shared_ptr<Part> part(const wire::WeirEventsRequest& request);
+  /// Forgets the partition's index, if there is one, and answers its requests with `why`.
+  void close(const TopicPartition& tp, const Error& why);
   /// Forgets the indexes that were not used for longest, but none that is in use, until there is room. False if there
   /// is none.
   bool make_room();
@@ -44,7 +46,8 @@ class EventStore final : public EventService, public service::Service {
   const uint64_t seed_;  // of the hashes
   std::map<TopicPartition, std::shared_ptr<Part>> parts_;
   std::shared_ptr<size_t> requests_ = std::make_shared<size_t>(0);  // in progress
-  bool stopped_ = false;
+  const std::shared_ptr<service::Subject> subject_ = service::Subject::make(node_.runtime, "events");
+  std::shared_ptr<const bool> serving_ = std::make_shared<const bool>();  // null once stopped
 };
 
 }  // namespace weir::broker

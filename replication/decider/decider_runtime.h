@@ -1,4 +1,5 @@
 #pragma once
+#include <algorithm>
 #include <deque>
 #include <functional>
 #include <utility>
@@ -54,6 +55,9 @@ class DeciderRuntime {
     for (const Record& r : records) state_.replay(r);
     return {};
   }
+
+  /// The state has replayed records below `end` that others have written. They count as appended.
+  void replayed(Offset end) { appended_ = std::max(appended_, end); }
 
   /// Calls back when everything appended so far is committed (`none`) or lost, or when expire() passes `deadline`.
   void at_commit(std::function<void(ErrorCode)> then, MonoTime deadline = MonoTime::max()) {

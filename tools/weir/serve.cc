@@ -365,8 +365,8 @@ int serve(ServeOptions options) {
   processor::monitor::QueryApi queries(monitoring.monitor(), selects);
   processor::monitor::ChannelSender notifications(local);
   processor::monitor::AlertHost alerts(local, monitoring.monitor(), monitoring.writer(), notifications);
-  broker::EventStore event_store(node.services());
-  broker::EventApi events(node.services());
+  broker::EventStore event_store(node.services(), {.safe_mode = options.safe_mode});
+  broker::EventApi events(node.services(), options.safe_mode);
   services = {&jobs, &selects, &monitoring, &queries, &notifications, &event_store, &events, &alerts};
   for (service::Service* service : services) service->add_routes(local.routes);
   web::WebServer server;

@@ -86,6 +86,48 @@ TEST(EventApi, ReadsTheNewestSnapshotAndTheEventsSince) {
   EXPECT_TRUE(has(early.body, "the entity has version 4")) << early.body;
 }
 
+TEST(EventApi, AnExceptionAtAnyStepFailsOnlyItsRequest) {
+  static int steps_left;
+  ApiWorld w;
+  const std::string event = R"({"events":[{"type":"Seen","data":1}]})";
+  ASSERT_EQ(w.post(event).status, 201);
+  service::g_inject_fault = [](const service::Subject& subject) {
+    if (subject.name() == "events" && --steps_left == 0) throw std::bad_alloc();
+  };
+  const EventCall calls[] = {{.write = true, .body = event},
+                             {},
+                             {.write = true, .snapshot = true, .body = R"({"version":0,"data":1})"},
+                             {.snapshot = true}};
+  for (const EventCall& call : calls) {
+    int step = 1;
+    for (;; ++step) {
+      steps_left = step;
+      const service::Reply reply = w.call(call);
+      if (std::exchange(steps_left, 0) > 0) break;
+      EXPECT_EQ(reply.status, 500) << step;
+      EXPECT_TRUE(has(reply.body, "ran out of memory")) << reply.body;
+      EXPECT_LT(w.call(call).status, 300) << step;
+    }
+    EXPECT_GT(step, 3);
+  }
+  service::g_inject_fault = nullptr;
+}
+
+TEST(EventApi, ServesNothingInSafeMode) {
+  EventWorld w(1, 1, {.safe_mode = true});
+  EventWorld::Process& p = *w.processes.at(0);
+  EventApi safe(p.node, true);
+  for (EventApi* api : {&safe, &p.api}) {  // the second stands for another node, which asks this one
+    service::RouteTable routes;
+    api->add_routes(routes);
+    service::Reply reply{0};
+    routes.call({"GET", "/v1/events/orders/7"}, [&](service::Reply r) { reply = std::move(r); });
+    ASSERT_TRUE(w.world.run_until([&] { return reply.status != 0; }, 60s));
+    EXPECT_EQ(reply.status, 503);
+    EXPECT_TRUE(has(reply.body, "safe mode")) << reply.body;
+  }
+}
+
 TEST(EventApi, SaysWhatIsWrong) {
   ApiWorld w;
   const std::pair<const char*, const char*> kWrong[] = {

@@ -134,6 +134,24 @@ TEST(EventStore, NoUpdateIsLostOverFailoversAndBesideOtherProducers) {
   EXPECT_GT(conflicts, 100) << "the writers must get in each other's way";
 }
 
+TEST(EventStore, AConflictIsReportedOnlyWhenItsEventIsCommitted) {
+  EventWorld w(1, 3);
+  w.world.run_for(1s);
+  EventWorld::Process& p = *w.processes.at(w.leader());
+  replication::Partition& partition = *p.node.replicas.find({"orders", 0});
+  partition.produce(event("", "outside").front(), -1, 5s, log::PartitionLog::Origin::client, [](const auto&) {});
+  auto append = to_read(0);
+  append.expected_version = -1;
+  append.append = event("1", "{}");
+  std::optional<Offset> committed;
+  p.client.call(append, [&](const Result<wire::WeirEventsResponse>& r) {
+    EXPECT_EQ(r->error_code, static_cast<int16_t>(ErrorCode::invalid_update_version));
+    committed = partition.high_watermark();
+  });
+  ASSERT_TRUE(w.world.run_until([&] { return committed.has_value(); }, 60s));
+  EXPECT_EQ(committed, 1);
+}
+
 TEST(EventStore, AnIndexThatDoesNotFitIsRefused) {
   EventWorld w(1, 1, {.index_bytes_max = 5'000});
   EventWorld::Process& p = *w.processes.at(0);
