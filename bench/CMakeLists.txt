@@ -27,6 +27,8 @@ weir_bench(weir_bench_promql SOURCES micro/promql_bench.cc DEPS weir_series)
 weir_bench(weir_bench_series SOURCES micro/series_bench.cc DEPS weir_series)
 add_executable(weir_bench_state EXCLUDE_FROM_ALL micro/state_bench.cc)  # not Google Benchmark either
 target_link_libraries(weir_bench_state PRIVATE weir_processor)
+add_executable(weir_bench_distinct EXCLUDE_FROM_ALL micro/distinct_bench.cc)
+target_link_libraries(weir_bench_distinct PRIVATE weir_processor)
 
 # Not Google Benchmark: any script over any file. bench/weir_bench_job SCRIPT.sql FILE.jsonl
 add_executable(weir_bench_job EXCLUDE_FROM_ALL micro/job_bench.cc)

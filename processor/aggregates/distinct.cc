@@ -5,22 +5,20 @@
 
 #include "base/util/check.h"
 #include "processor/aggregates/kernel.h"
-#include "processor/ops/value_set.h"
+#include "processor/ops/distinct_set.h"
 
 namespace weir::processor {
 
 namespace {
 
-constexpr int64_t kValueBytes = 16;
-
-ValueSet& set_of(const AggregateContext& context, uint64_t* s) {
-  auto*& set = pointer<ValueSet>(s);
-  if (!set) set = new ValueSet, *context.external_bytes += kObjectBytes;
+DistinctSet& set_of(const AggregateContext& context, uint64_t* s) {
+  auto*& set = pointer<DistinctSet>(s);
+  if (!set) set = new DistinctSet, *context.external_bytes += kObjectBytes;
   return *set;
 }
 
-void insert(const AggregateContext& context, ValueSet& set, uint64_t value) {
-  if (set.insert(value)) *context.external_bytes += kValueBytes;
+void insert(const AggregateContext& context, DistinctSet& set, uint64_t value) {
+  *context.external_bytes += set.insert(value);
 }
 
 /// Collects values and inserts them in blocks, so that the memory of a block's sets is loaded in parallel.
@@ -40,7 +38,7 @@ class Inserts {
  private:
   static constexpr size_t kBlock = 16;
   const AggregateContext& context_;
-  ValueSet* sets_[kBlock];
+  DistinctSet* sets_[kBlock];
   uint64_t values_[kBlock];
   size_t n_ = 0;
 };
@@ -77,14 +75,11 @@ void update(const AggregateContext& context, const AggregateInput& in) {
 }
 
 void merge(const AggregateContext& context, uint64_t* into, const uint64_t* from) {
-  const auto* set = pointer<ValueSet>(from);
-  if (!set) return;
-  ValueSet& have = set_of(context, into);
-  set->each([&](uint64_t v) { insert(context, have, v); });
+  if (const auto* set = pointer<DistinctSet>(from)) *context.external_bytes += set_of(context, into).merge(*set);
 }
 
 /// The values of the set in ascending order, NaN last.
-Vector sorted(const AggregateContext& context, const ValueSet& set) {
+Vector sorted(const AggregateContext& context, const DistinctSet& set) {
   Vector out(context.call->argument->type, set.size());
   size_t n = 0;
   if (out.type.is_string()) {
@@ -102,7 +97,7 @@ Vector sorted(const AggregateContext& context, const ValueSet& set) {
 }
 
 void finish(const AggregateContext& context, const uint64_t* s, Vector& out, size_t row) {
-  const auto* set = pointer<ValueSet>(s);
+  const auto* set = pointer<DistinctSet>(s);
   const AggregateKernel& kernel = *context.call->kernel;
   if (&kernel == &kCountKernel) return set_integer(out, row, set ? static_cast<int64_t>(set->size()) : 0);
   CHECK(kernel.words <= kAggregateWordsMax, "state too large", kernel.words);
@@ -117,7 +112,7 @@ void finish(const AggregateContext& context, const uint64_t* s, Vector& out, siz
 }
 
 void save(const AggregateContext&, const uint64_t* s, StateWriter& out) {
-  const auto* set = pointer<ValueSet>(s);
+  const auto* set = pointer<DistinctSet>(s);
   out.count(set ? set->size() : 0);
   if (set) set->each([&](uint64_t v) { out.u64(v); });
 }
@@ -129,11 +124,13 @@ void load(const AggregateContext& context, uint64_t* s, StateReader& in) {
     if (text && v >= context.texts->size()) return in.fail();
     insert(context, set_of(context, s), v);
   }
+  // It must not need more memory than before the checkpoint.
+  if (auto* set = pointer<DistinctSet>(s)) *context.external_bytes += set->condense();
 }
 
 void release(const AggregateContext& context, uint64_t* s) {
-  auto*& set = pointer<ValueSet>(s);
-  if (set) *context.external_bytes -= kObjectBytes + kValueBytes * static_cast<int64_t>(set->size());
+  auto*& set = pointer<DistinctSet>(s);
+  if (set) *context.external_bytes -= kObjectBytes + set->bytes();
   delete set;
   set = nullptr;
 }
@@ -144,19 +141,20 @@ constexpr AggregateKernel kDistinctKernel{
     .words = 1, .update = update, .merge = merge, .finish = finish, .save = save, .load = load, .release = release};
 
 void mark_texts(const uint64_t* s, std::vector<uint8_t>& used) {
-  if (const auto* set = pointer<ValueSet>(s)) set->each([&](uint64_t id) { used[id] = 1; });
+  if (const auto* set = pointer<DistinctSet>(s)) set->each([&](uint64_t id) { used[id] = 1; });
 }
 
-void renumber_texts(uint64_t* s, const std::vector<uint32_t>& new_id) {
-  auto*& set = pointer<ValueSet>(s);
+void renumber_texts(const AggregateContext& context, uint64_t* s, const std::vector<uint32_t>& new_id) {
+  auto*& set = pointer<DistinctSet>(s);
   if (!set) return;
-  ValueSet next;
+  DistinctSet next;
   set->each([&](uint64_t id) { next.insert(new_id[id]); });
+  *context.external_bytes += next.bytes() - set->bytes();
   *set = std::move(next);
 }
 
 void save_texts(const AggregateContext& context, const uint64_t* s, StateWriter& out) {
-  const auto* set = pointer<ValueSet>(s);
+  const auto* set = pointer<DistinctSet>(s);
   out.count(set ? set->size() : 0);
   if (set) set->each([&](uint64_t id) { out.string(context.texts->text(static_cast<uint32_t>(id))); });
 }

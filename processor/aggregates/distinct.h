@@ -13,7 +13,7 @@ struct AggregateContext;
 /// Sets `used[id]` for every text in the set.
 void mark_texts(const uint64_t* state, std::vector<uint8_t>& used);
 /// Replaces every text's id by `new_id[id]`.
-void renumber_texts(uint64_t* state, const std::vector<uint32_t>& new_id);
+void renumber_texts(const AggregateContext& context, uint64_t* state, const std::vector<uint32_t>& new_id);
 
 /// save() and load() with the texts themselves instead of their ids.
 void save_texts(const AggregateContext& context, const uint64_t* state, StateWriter& out);

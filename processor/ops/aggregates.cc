@@ -100,8 +100,8 @@ void Aggregates::take_texts(const Aggregates& other, const std::function<void(co
   std::vector<uint32_t> new_id(texts.size());
   for (size_t id = 0; id < new_id.size(); ++id) new_id[id] = dictionary_.id_of(texts.text(static_cast<uint32_t>(id)));
   each([&](uint64_t* state) {
-    for (const Part& p : parts_)
-      if (p.texts) renumber_texts(state + p.word, new_id);
+    for (const Part& p : other.parts_)
+      if (p.texts) renumber_texts(p.context, state + p.word, new_id);
   });
 }
 
@@ -123,7 +123,7 @@ void Aggregates::sweep_dictionary(const std::function<void(const Visit&)>& each)
     if (used[id]) new_id[id] = next.id_of(dictionary_.text(static_cast<uint32_t>(id)));
   each([&](uint64_t* state) {
     for (const Part& p : parts_)
-      if (p.texts) renumber_texts(state + p.word, new_id);
+      if (p.texts) renumber_texts(p.context, state + p.word, new_id);
   });
   dictionary_.swap(next);
   swept_bytes_ = dictionary_.bytes();

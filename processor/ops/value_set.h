@@ -18,7 +18,7 @@ inline uint64_t spread_bits(uint64_t v) {
   return v ^ v >> 32;
 }
 
-/// A set of 64-bit values with open addressing: the state of DISTINCT aggregates.
+/// A set of 64-bit values with open addressing.
 class ValueSet {
  public:
   /// True if the value is new.
