@@ -8,7 +8,7 @@ struct Faults {
   bool watermark_of_fastest = false;  // job_core.cc: the fastest partition's watermark counts, not the slowest one's
   bool late_rows_counted = false;     // job_core.cc: a row is not late by the watermark of its own partition
   bool checkpoint_ahead = false;      // job_core.cc: a checkpoint's offsets are ahead of its state
-  bool rows_written_again = false;    // job_runner.cc: a restarted job does not skip the rows that are written
+  bool rows_written_again = false;    // output_writer.cc: a restarted job does not skip the rows that are written
   bool late_groups_counted = false;   // row_lane.cc: groups of a leader count in windows that had closed before
   bool seam_skipped = false;          // scan_stage.cc: the first record after those scanned before is left out
 };

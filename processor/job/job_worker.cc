@@ -28,13 +28,18 @@ JobWorker::JobWorker(std::function<std::unique_ptr<io::Runtime>()> make, std::sh
   std::future<void> ready = made.get_future();
   thread_ = std::thread([this, make = std::move(make), made = std::move(made)]() mutable {
     lower_priority();
-    runtime_ = make();
+    try {
+      runtime_ = make();
+    } catch (...) {
+      return made.set_exception(std::current_exception());
+    }
     io::Runtime* runtime = runtime_.get();
     made.set_value();
     runtime->run();
     runtime_.reset();  // on the thread that made it
   });
   ready.wait();
+  if (!runtime_) thread_.join(), ready.get();
 }
 
 int JobWorker::workers() const { return processors(); }

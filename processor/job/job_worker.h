@@ -29,7 +29,8 @@ std::shared_ptr<io::WorkerPool> make_job_pool();
 /// called on it through runtime().post(); several may share it.
 class JobWorker final : public JobThread {
  public:
-  /// `make` is called on the thread: io_uring's ring belongs to the thread that makes it.
+  /// `make` is called on the thread: io_uring's ring belongs to the thread that makes it. What it throws is thrown
+  /// here.
   JobWorker(std::function<std::unique_ptr<io::Runtime>()> make, std::shared_ptr<io::WorkerPool> pool);
   /// Stops the runtime and joins the thread. Users of the runtime must be gone: post() their destruction before.
   ~JobWorker() override;

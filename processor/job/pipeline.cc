@@ -5,19 +5,32 @@ namespace weir::processor {
 Pipeline::Pipeline(PipelineSteps& steps, size_t pieces, size_t slots)
     : steps_(steps), slots_(slots), read_(pieces), end_(pieces) {}
 
-void Pipeline::take_all() {
+void Pipeline::take_all() try {
   for (size_t piece = 0; piece < end_; ++piece) {
-    for (uint32_t seen = changes_; !read_[piece]; seen = changes_)
+    for (uint32_t seen = changes_; !read_[piece]; seen = changes_) {
+      if (end_ == 0) return;
       if (!read_next()) changes_.wait(seen);
+    }
     if (!steps_.take(piece, piece % slots_)) end_ = piece + 1;
     next_take_ = piece + 1;
     announce();
   }
+} catch (...) {
+  give_up();
+  throw;
 }
 
-void Pipeline::read_ahead() {
+void Pipeline::read_ahead() try {
   for (uint32_t seen = changes_; next_read_ < end_; seen = changes_)
     if (!read_next() && next_read_ < end_) changes_.wait(seen);
+} catch (...) {
+  give_up();
+  throw;
+}
+
+void Pipeline::give_up() {
+  end_ = 0;
+  announce();
 }
 
 /// False if no piece is left or no slot is free.

@@ -18,6 +18,7 @@ class PipelineSteps {
 
 /// Takes pieces of work through two steps: any number of threads read them ahead, and one thread takes them in order.
 /// So what take() does is independent of the threads, and the state that it changes stays in one processor's cache.
+/// An exception of a step leaves the call that ran it, and the calls on other threads return.
 class Pipeline {
  public:
   /// At most `slots` pieces are between the two steps.
@@ -30,6 +31,7 @@ class Pipeline {
 
  private:
   bool read_next();
+  void give_up();
   void announce();
 
   PipelineSteps& steps_;

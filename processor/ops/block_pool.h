@@ -38,7 +38,11 @@ class BlockPool {
       chunk_used_ = 0;
       return;
     }
-    free_[(size + kUnit - 1) / kUnit].push_back(block);
+    try {
+      free_[(size + kUnit - 1) / kUnit].push_back(block);
+    } catch (const std::bad_alloc&) {
+      return;  // destructors call this; the block is freed with its chunk
+    }
   }
 
  private:

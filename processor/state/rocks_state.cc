@@ -7,9 +7,12 @@
 #include <rocksdb/utilities/checkpoint.h>
 
 #include <algorithm>
+#include <atomic>
 #include <filesystem>
 
+#include "base/service/subject.h"
 #include "base/util/check.h"
+#include "base/util/contain.h"
 #include "processor/state/disk_state.h"
 
 namespace weir::processor {
@@ -25,6 +28,57 @@ namespace {
 constexpr size_t kBatchBytes = 256 << 10;
 
 rocksdb::Slice slice(std::string_view s) { return {s.data(), s.size()}; }
+
+/// Runs a database's flushes and compactions, on RocksDB's threads, as work for the job that created it.
+///
+/// RocksDB does not survive an exception: from then on, calls may wait for work that will never end, and so does its
+/// destructor. Such a database is `broken`. It is neither used nor closed, and keeps its memory.
+class ContainedEnv final : public rocksdb::EnvWrapper, public std::enable_shared_from_this<ContainedEnv> {
+ public:
+  ContainedEnv() : EnvWrapper(rocksdb::Env::Default()) {}
+
+  void Schedule(void (*function)(void*), void* argument, Priority priority, void*, void (*)(void*)) override {
+    auto task = std::make_unique<Task>(Task{shared_from_this(), function, argument});
+    ++tasks_;
+    target()->Schedule(run, task.release(), priority);  // without a tag, so that it is never taken back
+  }
+  /// Ends the background work. False: the database must not be closed.
+  bool stop() {
+    if (!broken) rocksdb::CancelAllBackgroundWork(db, false);
+    for (int left = tasks_; left > 0 && !broken; left = tasks_) tasks_.wait(left);
+    if (broken) kept_ = shared_from_this();  // the database goes on referring to it
+    return !broken;
+  }
+
+  std::atomic<rocksdb::DB*> db = nullptr;
+  std::atomic<bool> broken = false;
+
+ private:
+  struct Task {
+    std::shared_ptr<ContainedEnv> env;
+    void (*function)(void*);
+    void* argument;
+  };
+  static void run(void* scheduled) {
+    const std::unique_ptr<Task> task(static_cast<Task*>(scheduled));
+    ContainedEnv& env = *task->env;
+    bool done = false;
+    try {
+      const auto work = [&] { task->function(task->argument), done = true; };
+      env.subject_ ? static_cast<void>(env.subject_->attempt(work)) : work();
+    } catch (...) {
+      done = false;
+    }
+    if (!done) env.broken = true;
+    if (!done && env.db) rocksdb::CancelAllBackgroundWork(env.db, false);  // wakes the job's thread
+    --env.tasks_;
+    env.tasks_.notify_all();
+  }
+
+  const std::shared_ptr<service::Subject> subject_ = service::Subject::current();
+  std::atomic<int> tasks_ = 0;
+  std::shared_ptr<ContainedEnv> kept_;
+};
 
 class TableCursor final : public DiskState::Cursor {
  public:
@@ -63,10 +117,12 @@ class RocksState final : public DiskState {
   RocksState(const std::string& directory, size_t memory_bytes)
       : directory_(directory), files_(directory + "/db"), frozen_(directory + "/frozen"), memory_bytes_(memory_bytes) {}
   ~RocksState() override {
-    if (db_) rocksdb::CancelAllBackgroundWork(db_.get(), true);
-    db_.reset();
-    std::error_code ignored;
-    std::filesystem::remove_all(directory_, ignored);
+    if (db_ && env_->stop()) delete db_;
+    (void)contain("job", [this] {
+      std::error_code ignored;
+      std::filesystem::remove_all(directory_, ignored);
+      return Status();
+    });
   }
 
   Status restore_file(const std::string& name, ConstBytes bytes) override {
@@ -85,10 +141,9 @@ class RocksState final : public DiskState {
   Status open() override {
     TRY(make_directory());
     TRY(finish_file());
-    rocksdb::DB* db = nullptr;
-    TRY(check(rocksdb::DB::Open(options(), files_, &db)));
-    db_.reset(db);
-    return {};
+    call([&] { return rocksdb::DB::Open(options(), files_, &db_); });
+    env_->db = db_;
+    return status_;
   }
 
   const Status& status() const override { return status_; }
@@ -98,10 +153,12 @@ class RocksState final : public DiskState {
 
   bool get(std::string_view key, std::string& value) override {
     flush_batch();
-    if (!status_) return false;
-    rocksdb::Status found = db_->Get({}, slice(key), &value);
-    if (found.IsNotFound()) return false;
-    return check(found).ok();
+    rocksdb::Status found;
+    const bool read = call([&] {
+      found = db_->Get({}, slice(key), &value);
+      return found.IsNotFound() ? rocksdb::Status() : found;
+    });
+    return read && found.ok();
   }
 
   void put(std::string_view key, std::string_view value) override {
@@ -112,12 +169,11 @@ class RocksState final : public DiskState {
 
   void drop_table(uint64_t table) override {
     flush_batch();
-    if (!status_) return;
     const std::string from = table_prefix(table), to = table_prefix(table + 1);
     rocksdb::Slice first(from), last(to);
     // Whole files go at once; the rest is marked.
-    if (!check(rocksdb::DeleteFilesInRange(db_.get(), db_->DefaultColumnFamily(), &first, &last, false))) return;
-    (void)check(db_->DeleteRange(unlogged(), db_->DefaultColumnFamily(), first, last));
+    call([&] { return rocksdb::DeleteFilesInRange(db_, db_->DefaultColumnFamily(), &first, &last, false); });
+    call([&] { return db_->DeleteRange(unlogged(), db_->DefaultColumnFamily(), first, last); });
   }
 
   std::unique_ptr<Cursor> scan(uint64_t table) override {
@@ -130,11 +186,11 @@ class RocksState final : public DiskState {
     std::vector<File> out;
     std::error_code ignored;
     std::filesystem::remove_all(frozen_, ignored);
-    if (!status_ || !check(db_->Flush({}))) return out;
+    if (!call([&] { return db_->Flush({}); })) return out;
     rocksdb::Checkpoint* made = nullptr;
-    if (!check(rocksdb::Checkpoint::Create(db_.get(), &made))) return out;
+    if (!check(rocksdb::Checkpoint::Create(db_, &made))) return out;
     std::unique_ptr<rocksdb::Checkpoint> checkpoint(made);
-    if (!check(checkpoint->CreateCheckpoint(frozen_))) return out;
+    if (!call([&] { return checkpoint->CreateCheckpoint(frozen_); })) return out;
     std::vector<rocksdb::Env::FileAttributes> files;
     if (!check(rocksdb::Env::Default()->GetChildrenFileAttributes(frozen_, &files))) return out;
     for (const auto& f : files)
@@ -165,6 +221,7 @@ class RocksState final : public DiskState {
   /// is read: blocks, their indexes and Bloom filters.
   rocksdb::Options options() const {
     rocksdb::Options o;
+    o.env = env_.get();
     o.create_if_missing = true;
     o.write_buffer_size = memory_bytes_ / 4;
     o.max_write_buffer_number = 2;
@@ -213,9 +270,23 @@ class RocksState final : public DiskState {
   }
 
   void flush_batch() {
-    if (batch_.Count() == 0 || !status_) return;
-    (void)check(db_->Write(unlogged(), &batch_));
+    if (batch_.Count() == 0) return;
+    call([&] { return db_->Write(unlogged(), &batch_); });
     batch_.Clear();
+  }
+
+  /// Calls the database unless it has failed. Throws nothing, since the destructors of operators drop their tables.
+  template <class Call>
+  bool call(const Call& database) {
+    if (!status_) return false;
+    try {
+      const rocksdb::Status done = env_->broken ? rocksdb::Status() : database();
+      if (!env_->broken) return check(done).ok();
+    } catch (const std::exception&) {
+      env_->broken = true;
+    }
+    status_ = std::move(broken_);
+    return false;
   }
 
   Status check(const rocksdb::Status& done) {
@@ -232,7 +303,11 @@ class RocksState final : public DiskState {
   Status status_;
   std::string writing_name_;
   std::unique_ptr<rocksdb::WritableFile> writing_;
-  std::unique_ptr<rocksdb::DB> db_;
+  const std::shared_ptr<ContainedEnv> env_ = std::make_shared<ContainedEnv>();
+  rocksdb::DB* db_ = nullptr;
+  Status broken_ = Error(ErrorCode::unknown_server_error, "job",  // made while there is memory
+                         "RocksDB, which keeps its state on disk, ran out of memory or had an internal error; resume "
+                         "the job, and give the node more memory if that happens again");
   rocksdb::WriteBatch batch_;
 };
 

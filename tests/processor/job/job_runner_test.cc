@@ -348,6 +348,50 @@ TEST(JobRunner, HostThatIsDeposedWhileItStartsHasNotFailed) {
   }
 }
 
+TEST(JobRunner, SinkThatMayRecoverIsAskedLessAndLessOftenAndIsNamed) {
+  struct Unavailable : FakeSink {
+    Unavailable(World& w, bool to_open) : FakeSink(w), world(w), fails_to_open(to_open) {}
+    void open(const std::string& topic, Opened done) override {
+      down&& fails_to_open ? refuse(done) : FakeSink::open(topic, done);
+    }
+    void take_over(const std::string& id, std::vector<Output> outputs, TakenOver done) override {
+      down ? refuse(done) : FakeSink::take_over(id, outputs, done);
+    }
+    void refuse(const std::function<void(Error)>& done) {
+      ++tries;
+      world.runtime.post([done] { done(Error(ErrorCode::not_enough_replicas, "sink", "it is busy")); });
+    }
+    std::string waiting_for() const override { return problem; }
+    World& world;
+    bool fails_to_open, down = true;
+    int tries = 0;
+    std::string problem;
+  };
+  for (const bool to_open : {true, false}) {
+    World w({{record(1000)}, {}});
+    FakeSource source(w);
+    Unavailable sink(w, to_open);
+    FakeStore store(w);
+    JobRunner runner(w.runtime, "job-1", w.compiled, source, sink, store);
+    runner.start();
+    for (int step = 0; step < 600; ++step) {
+      w.runtime.advance(100ms);
+      ASSERT_NE(runner.info().waiting_for.find("it is busy"), std::string::npos) << step;
+    }
+    EXPECT_GT(sink.tries, 10);
+    EXPECT_LT(sink.tries, 20);
+    sink.down = false;
+    w.runtime.advance(10s);
+    EXPECT_EQ(runner.state(), JobState::running);
+    EXPECT_EQ(runner.info().waiting_for, "the first record of in/1");
+    sink.problem = "a server that responds with 503";
+    EXPECT_EQ(runner.info().waiting_for, sink.problem);
+    runner.pause();
+    EXPECT_EQ(runner.info().waiting_for, sink.problem);
+    w.runtime.settle();
+  }
+}
+
 TEST(JobRunner, OutputThatIsRecreatedGetsTheRowsSinceTheCheckpoint) {
   World w({{record(1000)}});
   w.start();

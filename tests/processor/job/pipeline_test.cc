@@ -16,6 +16,7 @@ class Steps : public PipelineSteps {
     EXPECT_EQ(slots_[slot].exchange(piece + 1), 0u) << "the slot is free";
     dawdle(piece);
     ++reads_[piece];
+    if (piece == read_throws_at) throw std::bad_alloc();
   }
   bool take(size_t piece, size_t slot) override {
     EXPECT_EQ(std::this_thread::get_id(), owner_);
@@ -23,6 +24,7 @@ class Steps : public PipelineSteps {
     EXPECT_EQ(taken++, piece) << "in order";
     dawdle(piece * 7);
     EXPECT_EQ(slots_[slot].exchange(0), piece + 1);
+    if (piece == take_throws_at) throw std::bad_alloc();
     return piece != breaks_at;
   }
   void run(io::WorkerPool& pool, size_t threads) {
@@ -31,7 +33,7 @@ class Steps : public PipelineSteps {
   }
 
   size_t taken = 0;
-  size_t breaks_at = SIZE_MAX;
+  size_t breaks_at = SIZE_MAX, read_throws_at = SIZE_MAX, take_throws_at = SIZE_MAX;
 
  private:
   void dawdle(size_t n) const {
@@ -61,6 +63,16 @@ TEST(Pipeline, NothingIsTakenAfterAFailure) {
   steps.breaks_at = 20;
   steps.run(pool, 4);
   EXPECT_EQ(steps.taken, 21u);
+}
+
+TEST(Pipeline, AnExceptionOnAnyThreadEndsAllOfThemAndReachesTheCaller) {
+  io::ThreadPool pool(3);
+  for (size_t piece = 0; piece < 40; ++piece) {
+    Steps steps(40, 3, piece);
+    (piece % 3 == 0 ? steps.take_throws_at : steps.read_throws_at) = piece;
+    EXPECT_THROW(steps.run(pool, 4), std::bad_alloc);
+    EXPECT_LE(steps.taken, piece + 1);
+  }
 }
 
 }  // namespace

@@ -1,0 +1,416 @@
+#include "processor/job/input_reader.h"
+
+#include <algorithm>
+
+#include "base/util/check.h"
+#include "base/util/diag.h"
+#include "base/wire/record_batch.h"
+#include "processor/job/scanned_rows.h"
+
+namespace weir::processor {
+namespace {
+
+constexpr size_t kRoundBytes = 2 << 20;         // the core takes about as much at once, if it has one worker
+constexpr size_t kWorkerRoundBytes = 12 << 20;  // per worker, if there are several
+constexpr size_t kFetchBytesMax = 4 << 20;      // per partition
+constexpr size_t kDelayedBytes = 128 << 10;     // per partition: they stay in memory until they are old enough
+constexpr Duration kReadTakesAtMost = std::chrono::seconds(10);
+
+/// When a batch is old enough. A time in the future counts as that of the fetch, so that no clock can hold up a job.
+WallMillis due_ms(const wire::RecordBatchView& batch, WallMillis fetched_ms, int64_t delay_ms) {
+  return std::min(batch.max_timestamp(), fetched_ms) + delay_ms;
+}
+
+}  // namespace
+
+InputReader::InputReader(RunContext& run, Source& source)
+    : run_(run),
+      topics_(run.job->inputs.size()),
+      source_(run.runtime, source, *run.job, [this](size_t i) { return topics_[i].id; }),
+      delay_timer_([this] {
+        for (size_t i = 0; i < topics_.size(); ++i)
+          for (size_t p = 0; p < topics_[i].parts.size(); ++p)
+            if (topics_[i].parts[p].due_ms > 0) offer(i, p);
+      }) {}
+
+void InputReader::save(StateWriter& out) const {
+  out.count(topics_.size());
+  for (const Topic& topic : topics_) {
+    for (const uint8_t byte : topic.id.bytes) out.u8(byte);
+    out.count(topic.partitions);
+  }
+}
+
+bool InputReader::load(StateReader& in, uint8_t version) {
+  if (version == 1) return true;
+  if (in.count() != topics_.size()) return false;
+  for (Topic& topic : topics_) {
+    for (uint8_t& byte : topic.id.bytes) byte = in.u8();
+    topic.partitions = in.count();
+  }
+  return true;
+}
+
+bool InputReader::fit_core() {
+  for (size_t i = 0; i < topics_.size(); ++i) {
+    const size_t known = run_.core->partitions(static_cast<int>(i)).size();
+    if (topics_[i].partitions == 0) topics_[i].partitions = known;  // a new job, or a checkpoint of version 1
+    if (topics_[i].partitions > known) return false;
+    topics_[i].parts.resize(known);
+  }
+  return true;
+}
+
+void InputReader::describe(size_t i, int64_t timestamp_ms, const std::function<void(TopicBounds)>& done) {
+  source_.describe(table(i).topic, timestamp_ms, run_.guard([=, this](Result<TopicBounds> topic) {
+    topics_[i].missing = topic.code() == ErrorCode::unknown_topic_or_partition;
+    if (topic) return done(std::move(*topic));
+    if (!error_is_retriable(topic.code())) return run_.fail(topic.error());
+    run_.retry([=, this] { describe(i, timestamp_ms, done); });
+  }));
+}
+
+void InputReader::begin(size_t i, const TopicBounds& topic) {
+  Topic& in = topics_[i];
+  in.id = topic.id;
+  for (size_t p = 0; p < in.partitions; ++p) {
+    const Offset end = progress(i, p).end_offset, high_watermark = topic.partitions[p].high_watermark;
+    in.parts[p].high_watermark = high_watermark;
+    in.parts[p].replay_end = end >= 0 ? std::min(end, high_watermark) : high_watermark;
+  }
+}
+
+void InputReader::adopt(size_t i, const TopicBounds& topic) {
+  Topic& in = topics_[i];
+  in.parts.resize(std::max(in.parts.size(), topic.partitions.size()));
+  for (size_t p = in.id == topic.id ? in.partitions : 0; p < in.parts.size(); ++p) {
+    const bool there = p < topic.partitions.size(), known = p < run_.core->partitions(static_cast<int>(i)).size();
+    // Event time does not go back: the windows that have fired stay fired.
+    PartitionProgress at = known ? progress(i, p) : PartitionProgress{};
+    at.status = there ? PartitionStatus::active : PartitionStatus::ended;
+    if (there) at.next_offset = topic.partitions[p].log_start_offset;
+    run_.core->set_partition(static_cast<int>(i), static_cast<PartitionId>(p), at);
+    in.parts[p] = {.life = in.parts[p].life + 1, .next_fetch = at.next_offset};
+    if (there) in.parts[p].high_watermark = topic.partitions[p].high_watermark;
+  }
+  in.id = topic.id;
+  in.partitions = topic.partitions.size();
+}
+
+void InputReader::skip(const RunContext::Change& lost) {
+  Partition& in = topics_[lost.input].parts[lost.partition];
+  CHECK(in.held.empty(), "a partition that has lost records is not read");
+  in.next_fetch = lost.next_offset;
+  in.lost = false;
+}
+
+void InputReader::fail_recreated(size_t i) {
+  const char* why = table(i).source.bounded != BoundedMode::unbounded
+                        ? " while the job was reading it up to an end"
+                        : ", and rows written since the last checkpoint cannot be computed from the new one";
+  const std::string& topic = table(i).topic;
+  const Offset next = progress(i, 0).next_offset;
+  run_.fail(Error(ErrorCode::inconsistent_topic_id, "job", "topic `" + topic + "` was deleted and created again" + why),
+            BrokenRecord{topic, 0, next, next, true});
+}
+
+void InputReader::fail_lost(const RunContext::Change& lost) {
+  const BrokenRecord gone{table(lost.input).topic, static_cast<PartitionId>(lost.partition),
+                          topics_[lost.input].parts[lost.partition].next_fetch, lost.next_offset, true};
+  const std::string why = fmt::format(
+      "{}/{}/{}: the offset is no longer in the log (retention or DeleteRecords); what is left begins at offset {}",
+      gone.topic, gone.partition, gone.offset, gone.end_offset);
+  run_.fail(Error(ErrorCode::offset_out_of_range, "job", why), gone);
+}
+
+void InputReader::fetch_all() {
+  for (size_t i = 0; i < topics_.size(); ++i)
+    for (size_t p = 0; p < topics_[i].partitions; ++p) fetch(i, p);
+}
+
+void InputReader::fetch(size_t i, size_t p) {
+  Partition& in = topics_[i].parts[p];
+  const PartitionProgress& at = progress(i, p);
+  if (!run_.running() || in.fetching || in.lost || !in.held.empty() || at.status == PartitionStatus::ended) return;
+  in.next_fetch = std::max(in.next_fetch, at.next_offset);
+  if (at.end_offset >= 0 && in.next_fetch >= at.end_offset) return;
+  if (run_.unacknowledged_rows > run_.options.unacknowledged_rows_max) return;  // an acknowledgement fetches again
+  in.fetching = true;
+  in.waiting_since = run_.runtime.now();
+  auto done = run_.guard([this, i, p, life = in.life](Result<Source::Batches> result) {
+    if (topics_[i].parts[p].life == life) on_fetched(i, p, std::move(result));
+  });
+  const auto partition = static_cast<PartitionId>(p);
+  const size_t bytes = table(i).source.delay_ms > 0 ? kDelayedBytes : fetch_bytes();
+  if (run_.core->scan_plan(static_cast<int>(i)) && !in.scan_refused)
+    source_.scan({i, at.end_offset}, table(i).topic, topics_[i].id, partition, in.next_fetch, bytes, std::move(done));
+  else
+    source_.fetch(table(i).topic, topics_[i].id, partition, in.next_fetch, bytes, std::move(done));
+}
+
+/// Workers wait for each other at the end of a round, so rounds are longer when there are several.
+size_t InputReader::round_bytes() const {
+  return run_.core->workers() == 1 ? kRoundBytes : kWorkerRoundBytes * static_cast<size_t>(run_.core->workers());
+}
+
+/// Several workers need more at a time than one, unless it comes from many partitions.
+size_t InputReader::fetch_bytes() const {
+  if (run_.core->workers() == 1) return run_.options.fetch_bytes;
+  size_t partitions = 0;
+  for (const Topic& topic : topics_) partitions += topic.partitions;
+  return std::max(run_.options.fetch_bytes, std::min(kFetchBytesMax, round_bytes() / partitions));
+}
+
+void InputReader::on_fetched(size_t i, size_t p, Result<Source::Batches> result) {
+  Partition& in = topics_[i].parts[p];
+  in.fetching = false;
+  if (!result) {
+    if (result.code() == ErrorCode::inconsistent_topic_id) return describe_again(i);
+    if (result.code() == ErrorCode::unknown_topic_or_partition) topics_[i].missing = true;
+    if (error_is_retriable(result.code())) return run_.retry([this, i, p] { fetch(i, p); });
+    return result.code() == ErrorCode::offset_out_of_range ? find_what_is_left(i, p) : run_.fail(result.error());
+  }
+  topics_[i].missing = false;
+  in.fetched_ms = run_.runtime.wall_now();
+  in.high_watermark = result->high_watermark;
+  in.scanned_by = result->scanned_by;
+  if (hold(i, p, std::move(*result))) offer(i, p);
+  fetch(i, p);
+}
+
+/// Keeps what was fetched until the core takes it. False: the rows of another node make no sense, and this one has to
+/// read the records.
+bool InputReader::hold(size_t i, size_t p, Source::Batches batches) {
+  Partition& in = topics_[i].parts[p];
+  const auto input = static_cast<int>(i);
+  const auto partition = static_cast<PartitionId>(p);
+  if (!batches.rows.empty()) {
+    const Status sound = check_scanned_rows(batches.rows, *run_.core->scan_plan(input), in.next_fetch);
+    const Offset end = sound ? scanned_range(batches.rows).end : 0;
+    if (!sound || end > batches.high_watermark) {
+      WEIR_WARN("job {}: node {} gives bad rows of {}/{}, which are read here from now on: {}", run_.id, in.scanned_by,
+                table(i).topic, p, sound ? "they end behind the partition" : sound.error().message());
+      in.scan_refused = true;
+      return false;
+    }
+    in.next_fetch = end;
+    in.held.push_back({input, partition, std::move(batches.rows), nullptr, true});
+    return true;
+  }
+  if (!batches.stored.empty()) {
+    in.next_fetch = batches.stored_next;
+    for (auto& stored : batches.stored) in.held.push_back({input, partition, {}, nullptr, false, std::move(stored)});
+    return true;
+  }
+  const int64_t delay_ms = table(i).source.delay_ms;
+  batches.shared.resize(batches.buffers.size());
+  for (size_t b = 0; b < batches.buffers.size(); ++b) {
+    wire::BatchIterator all(batches.buffers[b].bytes());
+    while (auto batch = all.next()) {
+      in.next_fetch = std::max(in.next_fetch, batch->end_offset());
+      if (delay_ms > 0 && in.due_ms == 0) in.due_ms = due_ms(*batch, in.fetched_ms, delay_ms);
+    }
+    in.held.push_back({input, partition, std::move(batches.buffers[b]), std::move(batches.shared[b])});
+  }
+  return true;
+}
+
+/// The core would reactivate an idle partition at once, at a point that a restart would not repeat.
+bool InputReader::must_wait(size_t i, size_t p) const {
+  return !run_.core_is_free() || progress(i, p).status == PartitionStatus::idle;
+}
+
+/// Lets the core have what was fetched: at once, or when it is as old as 'scan.delay' demands.
+void InputReader::offer(size_t i, size_t p) {
+  const Partition& in = topics_[i].parts[p];
+  if (const int64_t wait_ms = in.due_ms - run_.runtime.wall_now(); wait_ms > 0) {
+    const MonoTime at = run_.runtime.now() + std::chrono::milliseconds(wait_ms);
+    if (!delay_timer_.armed() || at < delay_timer_.due()) run_.runtime.arm(delay_timer_, at);
+  } else if (!must_wait(i, p)) {
+    take_soon(i, p);
+  } else if (progress(i, p).status == PartitionStatus::idle && !in.held.empty()) {
+    run_.request({RunContext::Change::Kind::active, i, p});
+  }
+}
+
+void InputReader::release_held() {
+  for (size_t i = 0; i < topics_.size(); ++i)
+    for (size_t p = 0; p < topics_[i].parts.size(); ++p)
+      if (!topics_[i].parts[p].held.empty()) take_soon(i, p);
+  fetch_all();
+}
+
+void InputReader::end_pause() {
+  for (Topic& topic : topics_)
+    for (Partition& in : topic.parts) in.waiting_since = run_.runtime.now();
+}
+
+/// What arrives in one turn is processed together, so that the workers have something to share.
+void InputReader::take_soon(size_t i, size_t p) {
+  if (arrivals_.empty()) run_.runtime.defer(run_.guard([this] { run_.on_records(); }));
+  arrivals_.push_back({i, p, run_.runtime.now()});
+}
+
+InputReader::Round InputReader::take_round() {
+  Round round{{}, arrivals_.front().at};
+  for (size_t bytes = 0; !arrivals_.empty() && bytes < round_bytes(); arrivals_.pop_front()) {
+    const auto [i, p, at] = arrivals_.front();
+    if (must_wait(i, p)) continue;  // release_held() comes back to it
+    for (FetchedBatches& f : take_aged(i, p)) {
+      bytes += f.size();
+      round.fetched.push_back(std::move(f));
+    }
+    fetch(i, p);  // reads ahead while these batches are processed
+  }
+  // In another turn: other jobs may share this thread.
+  if (!arrivals_.empty()) run_.runtime.post(run_.guard([this] { run_.on_records(); }));
+  return round;
+}
+
+/// What the core may take of a partition. With 'scan.delay', a batch waits until its newest record is old enough, and
+/// later ones wait behind it.
+std::vector<FetchedBatches> InputReader::take_aged(size_t i, size_t p) {
+  Partition& in = topics_[i].parts[p];
+  const int64_t delay_ms = table(i).source.delay_ms;
+  std::vector<FetchedBatches> held = std::exchange(in.held, {});
+  if (delay_ms == 0) return held;
+  const WallMillis now = run_.runtime.wall_now();
+  std::vector<FetchedBatches> aged;
+  in.due_ms = 0;
+  for (FetchedBatches& f : held) {
+    size_t end = 0;
+    wire::BatchIterator batches(f.bytes.bytes());
+    for (auto batch = batches.next(); batch && in.due_ms <= now; batch = batches.next()) {
+      in.due_ms = due_ms(*batch, in.fetched_ms, delay_ms);
+      if (in.due_ms <= now) end += batch->size_in_bytes();
+    }
+    if (in.due_ms <= now) end = f.bytes.size();  // what cannot be read is for the core to report
+    if (end > 0) aged.push_back({f.input, f.partition, f.bytes.slice(0, end)});
+    if (end == f.bytes.size()) continue;
+    Buffer rest = f.bytes.slice(end);
+    // A slice would keep the whole fetch in memory.
+    if (rest.block_size() > 2 * rest.size()) rest = Buffer::copy_of(rest);
+    in.held.push_back({f.input, f.partition, std::move(rest)});
+  }
+  if (in.held.empty())
+    in.due_ms = 0;
+  else
+    offer(i, p);
+  return aged;
+}
+
+void InputReader::note_read(const Round& round) {
+  for (const FetchedBatches& f : round.fetched) {
+    WallMillis& newest = topics_[static_cast<size_t>(f.input)].parts[static_cast<size_t>(f.partition)].read_timestamp;
+    if (f.scanned || f.stored) {
+      newest = std::max(newest, f.stored ? f.stored->newest_timestamp : scanned_range(f.bytes).newest);
+      continue;
+    }
+    wire::BatchIterator batches(f.bytes.bytes());
+    while (auto batch = batches.next()) newest = std::max(newest, batch->max_timestamp());
+  }
+}
+
+void InputReader::look(size_t i) {
+  source_.look(table(i).topic, run_.guard([this, i](const Result<TopicShape>& shape) {
+    topics_[i].missing = shape.code() == ErrorCode::unknown_topic_or_partition;
+    if (shape && (shape->id != topics_[i].id || shape->partitions > topics_[i].partitions)) describe_again(i);
+  }));
+}
+
+void InputReader::follow_ends() {
+  for (size_t i = 0; i < topics_.size(); ++i) {
+    source_.describe(table(i).topic, -1, run_.guard([&in = topics_[i]](const Result<TopicBounds>& topic) {
+      if (!topic || topic->id != in.id) return;
+      for (size_t p = 0; p < std::min(topic->partitions.size(), in.partitions); ++p)
+        in.parts[p].high_watermark = topic->partitions[p].high_watermark;
+    }));
+  }
+}
+
+/// The input's topic has changed: looks up its current state.
+void InputReader::describe_again(size_t i) {
+  if (std::exchange(topics_[i].describing, true)) return;
+  describe(i, -1, [this, i](TopicBounds topic) {
+    topics_[i].describing = false;
+    const bool same = topic.id == topics_[i].id;
+    if (same && topic.partitions.size() <= topics_[i].partitions) return run_.retry([this] { fetch_all(); });
+    if (table(i).source.bounded == BoundedMode::unbounded)
+      return run_.request({RunContext::Change::Kind::topology, i, 0, std::move(topic)});
+    if (!same) fail_recreated(i);
+  });
+}
+
+/// Handles a next offset that is not in the partition's log.
+void InputReader::find_what_is_left(size_t i, size_t p) {
+  topics_[i].parts[p].lost = true;
+  describe(i, -1, [this, i, p](const TopicBounds& topic) {
+    Partition& in = topics_[i].parts[p];
+    in.lost = false;
+    if (topic.id != topics_[i].id || p >= topic.partitions.size()) return describe_again(i);
+    // A next offset above the end of the log means that committed records were lost.
+    const PartitionBounds& log = topic.partitions[p];
+    const Offset left = std::max(log.log_start_offset, std::min(in.next_fetch, log.high_watermark));
+    if (left == in.next_fetch) return run_.retry([this, i, p] { fetch(i, p); });
+    in.lost = true;
+    run_.request({RunContext::Change::Kind::lost, i, p, {}, left});
+  });
+}
+
+bool InputReader::is_recreated(size_t i, const Uuid& id) const {
+  return topics_[i].id != id && !topics_[i].id.is_zero();  // a checkpoint of version 1 has no ids
+}
+
+bool InputReader::is_stale(size_t i, const TopicBounds& topic) const {
+  return !is_recreated(i, topic.id) && topic.partitions.size() < topics_[i].partitions;
+}
+
+bool InputReader::is_silent(size_t i, size_t p) const {
+  const Partition& in = topics_[i].parts[p];
+  // Records that are known to be there may take longer to arrive, from a busy leader for example.
+  const Duration grace = in.next_fetch < in.high_watermark ? kReadTakesAtMost : Duration{};
+  return in.fetching &&
+         run_.runtime.now() - in.waiting_since >= std::chrono::milliseconds(table(i).source.idle_timeout_ms) + grace;
+}
+
+bool InputReader::has_read_again() const {
+  for (size_t i = 0; i < topics_.size(); ++i)
+    for (size_t p = 0; p < topics_[i].parts.size(); ++p)
+      if (const PartitionProgress& at = progress(i, p);
+          at.status == PartitionStatus::active && at.next_offset < topics_[i].parts[p].replay_end)
+        return false;
+  return true;
+}
+
+int64_t InputReader::lag() const {
+  int64_t sum = 0;
+  for (size_t i = 0; i < topics_.size(); ++i)
+    for (size_t p = 0; p < topics_[i].partitions; ++p) sum += lag(i, p);
+  return sum;
+}
+
+int64_t InputReader::lag(size_t i, size_t p) const {
+  const Partition& in = topics_[i].parts[p];
+  if (in.due_ms > run_.runtime.wall_now()) return 0;  // all records that are old enough have been read
+  const PartitionProgress& at = progress(i, p);
+  return std::max<int64_t>(0, (at.end_offset >= 0 ? at.end_offset : in.high_watermark) - at.next_offset);
+}
+
+void InputReader::add_to(JobInfo& info) const {
+  for (size_t i = 0; i < topics_.size(); ++i) {
+    const Topic& topic = topics_[i];
+    JobInputInfo in{table(i).name, table(i).topic, run_.core->event_time_watermark(static_cast<int>(i)), {}};
+    for (size_t p = 0; p < std::min(topic.partitions, topic.parts.size()); ++p) {  // no parts before fit_core()
+      const Partition& part = topic.parts[p];
+      const PartitionProgress& at = progress(i, p);
+      in.partitions.push_back({at, part.high_watermark, lag(i, p), part.read_timestamp, part.scanned_by});
+      if (info.waiting_for.empty() && table(i).watermark && in.event_time_watermark_ms == INT64_MIN &&
+          topic.partitions > 1 && at.status == PartitionStatus::active && at.event_time_watermark == INT64_MIN)
+        info.waiting_for = "the first record of " + in.topic + "/" + std::to_string(p);
+    }
+    if (topic.missing) info.waiting_for = "topic `" + in.topic + "`, which does not exist";
+    info.inputs.push_back(std::move(in));
+  }
+}
+
+}  // namespace weir::processor

@@ -1,0 +1,111 @@
+#pragma once
+#include <deque>
+
+#include "processor/job/run_context.h"
+#include "processor/job/values_source.h"
+
+namespace weir::processor {
+
+/// Decides what a job fetches from its inputs, and when the core gets it. What it finds changed about a topic, it
+/// requests as a Change.
+class InputReader {
+ public:
+  InputReader(RunContext& run, Source& source);
+  void close() { source_.close(); }
+
+  /// Its part of a checkpoint (state/format.md). fit_core() follows when the core is restored. False: it does not fit.
+  void save(StateWriter& out) const;
+  bool load(StateReader& in, uint8_t version);
+  bool fit_core();
+  /// Looks up an input's topic, and waits for it if it does not exist.
+  void describe(size_t input, int64_t timestamp_ms, const std::function<void(TopicBounds)>& done);
+  /// Begins with a topic, for which the core has the partitions.
+  void begin(size_t input, const TopicBounds& topic);
+  /// Makes the topic's current state the input: new partitions are read from their beginning, and so are all partitions
+  /// of a recreated topic.
+  void adopt(size_t input, const TopicBounds& topic);
+  /// Continues behind records that are lost.
+  void skip(const RunContext::Change& lost);
+  /// Fail a job that could not continue and still write each row exactly once.
+  void fail_recreated(size_t input);
+  void fail_lost(const RunContext::Change& lost);
+
+  void fetch_all();
+  /// Offers again what was fetched while the core could not take it, and fetches more.
+  void release_held();
+  /// Counts the silence of all partitions from now.
+  void end_pause();
+  struct Round {
+    std::vector<FetchedBatches> fetched;
+    MonoTime arrived;
+  };
+  /// What the core is to take now. note_read() follows when it has.
+  Round take_round();
+  void note_read(const Round& round);
+  /// Finds out whether the topic has grown or was recreated.
+  void look(size_t input);
+  /// Updates the lag without fetching.
+  void follow_ends();
+
+  bool is_recreated(size_t input, const Uuid& id) const;
+  /// Whether the topic has fewer partitions than in the checkpoint, so that this node's metadata is out of date.
+  bool is_stale(size_t input, const TopicBounds& topic) const;
+  /// Whether the partition has had no new records for its table's idle timeout.
+  bool is_silent(size_t input, size_t partition) const;
+  /// Whether everything that earlier hosts can have read was read.
+  bool has_read_again() const;
+  int64_t lag() const;
+  void add_to(JobInfo& info) const;
+
+ private:
+  struct Partition {
+    bool fetching = false;
+    bool lost = false;  // the next offset is not in the log: nothing is fetched until a change has dealt with it
+    uint32_t life = 0;  // changes with the log behind the partition, so that results of older fetches are dropped
+    MonoTime waiting_since{};
+    Offset next_fetch = 0, high_watermark = 0;
+    Offset replay_end = 0;  // earlier hosts cannot have read past this
+    WallMillis read_timestamp = -1;
+    BrokerId scanned_by = kNoBroker;
+    bool scan_refused = false;           // another node gave rows that make no sense
+    std::vector<FetchedBatches> held{};  // not in the core yet
+    WallMillis fetched_ms = 0;           // when these came
+    WallMillis due_ms = 0;               // with 'scan.delay': when the first of these is old enough
+  };
+  struct Topic {
+    Uuid id;
+    size_t partitions = 0;  // in the topic; the core may have more, which ended with an earlier topic of this name
+    bool missing = false, describing = false;
+    std::vector<Partition> parts;
+  };
+  /// A partition with records that the core may take.
+  struct Arrival {
+    size_t input, partition;
+    MonoTime at;
+  };
+
+  void fetch(size_t input, size_t partition);
+  void on_fetched(size_t input, size_t partition, Result<Source::Batches> result);
+  bool hold(size_t input, size_t partition, Source::Batches batches);
+  void offer(size_t input, size_t partition);
+  void take_soon(size_t input, size_t partition);
+  std::vector<FetchedBatches> take_aged(size_t input, size_t partition);
+  void describe_again(size_t input);
+  void find_what_is_left(size_t input, size_t partition);
+  bool must_wait(size_t input, size_t partition) const;
+  int64_t lag(size_t input, size_t partition) const;
+  size_t round_bytes() const;
+  size_t fetch_bytes() const;
+  const Table& table(size_t input) const { return run_.job->inputs[input].table; }
+  const PartitionProgress& progress(size_t input, size_t partition) const {
+    return run_.core->partitions(static_cast<int>(input))[partition];
+  }
+
+  RunContext& run_;
+  std::vector<Topic> topics_;
+  ValuesSource source_;
+  std::deque<Arrival> arrivals_;
+  io::Timer delay_timer_;
+};
+
+}  // namespace weir::processor

@@ -1,0 +1,52 @@
+#pragma once
+#include "processor/job/checkpoint_writer.h"
+
+namespace weir::processor {
+
+/// Decides when changes that depend on time reach a job's core: a partition becomes idle or active again, an input
+/// grows, is recreated or has lost records, windows over processing time end, keys expire.
+///
+/// They are applied at a barrier: no records enter the core, and no row that depends on the change is written, until a
+/// checkpoint with the change is durable. After a restart they wait until every row that an earlier host wrote has been
+/// produced again.
+class JobChanges {
+ public:
+  using Change = RunContext::Change;
+  JobChanges(RunContext& run, InputReader& inputs, OutputWriter& outputs, CheckpointWriter& checkpoints)
+      : run_(run), inputs_(inputs), outputs_(outputs), checkpoints_(checkpoints), next_looks_(run.job->inputs.size()) {}
+
+  /// Called when the job begins to run or pauses.
+  void watch_inputs() { check_idle(), look_for_partitions(); }
+  /// Brings the job's clock to the present for the records that follow, but not to a moment at which windows end: that
+  /// takes a barrier. Until then no row depends on the clock, so that a restart may give records other times.
+  void follow_clock();
+  /// Ends windows over processing time when their time has come or no record can follow, and calls watch_expiry().
+  void watch_clock();
+  /// Lets keys expire when their time has come.
+  void watch_expiry();
+  void request(Change change);
+  /// Begins a barrier with the requested changes, if that is possible.
+  void apply();
+  /// Called when its checkpoint is durable. False: the job does not go on.
+  bool end_barrier();
+
+ private:
+  void check_idle();
+  void look_for_partitions();
+  bool apply(const Change& change);
+
+  RunContext& run_;
+  InputReader& inputs_;
+  OutputWriter& outputs_;
+  CheckpointWriter& checkpoints_;
+  std::vector<Change> changes_;
+  // Records are missing, which fails the job once a checkpoint holds all that it has read. Resumed from an older one,
+  // it would have to read again what may be missing by then, and number new rows after those it could not repeat.
+  std::optional<Change> lost_;
+  std::vector<MonoTime> next_looks_;  // by input
+  WallMillis expired_ms_ = 0;         // when keys last expired
+  io::Timer idle_timer_{[this] { check_idle(); }}, look_timer_{[this] { look_for_partitions(); }};
+  io::Timer clock_timer_{[this] { watch_clock(); }}, expiry_timer_{[this] { watch_expiry(); }};
+};
+
+}  // namespace weir::processor

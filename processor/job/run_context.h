@@ -1,0 +1,104 @@
+#pragma once
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/io/runtime.h"
+#include "processor/job/job_info.h"
+#include "processor/source.h"
+
+namespace weir::processor {
+
+struct JobRunnerOptions {
+  JobCoreOptions core;
+  Duration checkpoint_interval = std::chrono::seconds(10);  // unless the script sets 'execution.checkpointing.interval'
+  size_t fetch_bytes = 1 << 20;                             // per partition and fetch
+  int64_t unacknowledged_rows_max = 50'000;                 // reading stops above this
+  Duration retry_delay = std::chrono::milliseconds(200);    // for a sink: the first of growing pauses
+  bool skip_lost = false;                                   // continue after missing records instead of failing
+  std::string state_dir;                                    // for state on disk; empty: there is no disk
+};
+
+/// What the parts of a JobRunner share, and what they may tell it.
+class RunContext {
+ public:
+  /// Why a runner stopped although the job has not failed: a new runner continues from the last checkpoint, if the job
+  /// still belongs on this host.
+  struct Restart {
+    std::string why;
+    std::optional<RecordRange> skip{};  // for JobCoreOptions::skip of the new runner
+  };
+  /// A change that depends on time and must become part of the job's state.
+  struct Change {
+    enum class Kind : uint8_t { idle, active, topology, lost, clock, expiry } kind;
+    size_t input = 0, partition = 0;
+    TopicBounds bounds{};    // topology
+    Offset next_offset = 0;  // lost
+  };
+
+  virtual void fail(const Error& error, std::optional<BrokenRecord> broken = std::nullopt) = 0;
+  virtual void restart(const Restart& restart) = 0;
+  virtual void request(Change change) = 0;
+  virtual void on_started() = 0;
+  /// InputReader::take_round() has records.
+  virtual void on_records() = 0;
+  virtual void on_acknowledged() = 0;
+  /// A checkpoint is durable. `last`: it has the job's final state.
+  virtual void on_checkpoint(bool last) = 0;
+
+  JobState state() const { return state_; }
+  bool running() const { return state_ == JobState::running && !over_; }
+  bool ended() const {
+    return over_ || state_ == JobState::failed || state_ == JobState::dropped || state_ == JobState::finished;
+  }
+  /// Whether the core may take records and changes.
+  bool core_is_free() const { return running() && !at_barrier && !core->busy(); }
+
+  /// Wraps a callback so that it does nothing once the runner is destroyed or has ended.
+  template <class F>
+  auto guard(F f) {
+    return [this, alive = std::weak_ptr(alive_), f = std::move(f)](auto&&... results) mutable {
+      if (!alive.expired() && !ended()) f(std::forward<decltype(results)>(results)...);
+    };
+  }
+  void retry(std::function<void()> task) {
+    retries_.emplace_back(guard(std::move(task)));
+    if (!retry_timer_.armed()) runtime.arm_in(retry_timer_, options.retry_delay);
+  }
+  /// Calls `send(respond)` until the response is a value or an error that is not retriable, and gives that to `done`.
+  template <class Send, class Done>
+  void ask(const Send& send, const Done& done) {
+    send(guard([=, this](auto response) -> void {
+      if (response || !error_is_retriable(response.code())) return done(std::move(response));
+      retry([=, this] { ask(send, done); });
+    }));
+  }
+
+  io::Runtime& runtime;
+  const std::string id;
+  const std::shared_ptr<const CompiledJob> job;
+  JobRunnerOptions options;
+  std::unique_ptr<JobCore> core;
+  int64_t unacknowledged_rows = 0;
+  bool unsaved = false;     // something has happened since the last snapshot
+  bool at_barrier = false;  // changes are being made durable: nothing enters the core
+
+ protected:
+  RunContext(io::Runtime& on, std::string job_id, std::shared_ptr<const CompiledJob> compiled, JobRunnerOptions with)
+      : runtime(on), id(std::move(job_id)), job(std::move(compiled)), options(std::move(with)) {}
+  ~RunContext() = default;
+
+  JobState state_ = JobState::created;
+  bool over_ = false;  // the job continues in another runner
+
+ private:
+  std::vector<std::function<void()>> retries_;
+  io::Timer retry_timer_{[this] {
+    for (auto& task : std::exchange(retries_, {})) task();
+  }};
+  const std::shared_ptr<int> alive_ = std::make_shared<int>();
+};
+
+}  // namespace weir::processor
