@@ -28,9 +28,10 @@ constexpr int32_t kFirstSequence = 1;  // 0 belongs to the fence
 
 /// Passes a result from the shard to the worker, unless the caller is gone by then.
 template <class R>
-std::function<void(R)> on_worker(io::Runtime& worker, std::shared_ptr<bool> alive, std::function<void(R)> done) {
-  return [&worker, alive = std::move(alive), done = std::move(done)](R result) {
-    worker.post([alive, done, result = std::move(result)]() mutable {
+std::function<void(R)> on_worker(const BridgeEnds& ends, std::shared_ptr<bool> alive, std::function<void(R)> done) {
+  return [ends, alive = std::move(alive), done = std::move(done)](R result) {
+    if (ends.over && *ends.over) return;
+    ends.worker.post([alive, done, result = std::move(result)]() mutable {
       if (*alive) done(std::move(result));
     });
   };
@@ -86,7 +87,7 @@ void describe_all(BridgeEnds& ends, const std::string& topic, WallMillis timesta
 }  // namespace
 
 void BridgeSource::describe(const std::string& topic, int64_t timestamp_ms, Described done) {
-  auto back = on_worker<Result<processor::TopicBounds>>(ends_.worker, alive_, std::move(done));
+  auto back = on_worker<Result<processor::TopicBounds>>(ends_, alive_, std::move(done));
   on_shard(ends_, [ends = ends_, topic, timestamp_ms, back]() mutable {
     describe_all(ends, topic, timestamp_ms, [back](Result<KnownTopic> all) {
       if (!all) return back(all.error());
@@ -99,7 +100,7 @@ void BridgeSource::describe(const std::string& topic, int64_t timestamp_ms, Desc
 }
 
 void BridgeSource::look(const std::string& topic, Looked done) {
-  auto back = on_worker<Result<processor::TopicShape>>(ends_.worker, alive_, std::move(done));
+  auto back = on_worker<Result<processor::TopicShape>>(ends_, alive_, std::move(done));
   on_shard(ends_, [ends = ends_, topic, back] {
     const auto image = ends.node.topic(topic);
     if (!image) return back(ErrorCode::unknown_topic_or_partition);
@@ -251,7 +252,7 @@ BridgeSource::BridgeSource(BridgeEnds ends, ScannedJob job)
 
 void BridgeSource::fetch(const std::string& topic, const Uuid& id, PartitionId partition, Offset from, size_t bytes_max,
                          FetchDone done) {
-  auto back = on_worker<Result<Batches>>(ends_.worker, alive_, std::move(done));
+  auto back = on_worker<Result<Batches>>(ends_, alive_, std::move(done));
   on_shard(ends_, [ends = ends_, target = service::ReadTarget::committed_only({topic, partition}, id), from, bytes_max,
                    back] { read_batches(ends, target, from, bytes_max, back); });
 }
@@ -259,7 +260,7 @@ void BridgeSource::fetch(const std::string& topic, const Uuid& id, PartitionId p
 void BridgeSource::scan(const Scan& scan, const std::string& topic, const Uuid& id, PartitionId partition, Offset from,
                         size_t bytes_max, FetchDone done) {
   if (!scans_) return fetch(topic, id, partition, from, bytes_max, std::move(done));
-  auto back = on_worker<Result<Batches>>(ends_.worker, alive_, std::move(done));
+  auto back = on_worker<Result<Batches>>(ends_, alive_, std::move(done));
   on_shard(ends_, [scans = scans_, scan, target = service::ReadTarget::committed_only({topic, partition}, id), from,
                    bytes_max, back] { scans->read(scan, target, from, bytes_max, back); });
 }
@@ -323,31 +324,24 @@ void parse_window(std::string_view text, int64_t& end_ms, uint64_t& key_hash) {
   if (slash.ec == std::errc() && slash.ptr != end) std::from_chars(slash.ptr + 1, end, key_hash);
 }
 
-/// Adds the rows of one job in whole batches to `written`, and sets `next` to the offset after them.
-void scan(ConstBytes bytes, const std::string& job_header, processor::WrittenRows& written, Offset& next) {
-  wire::BatchIterator batches(bytes);
-  while (auto batch = batches.next()) {
-    next = std::max(next, batch->end_offset());
-    if (batch->is_control()) continue;
-    auto records = wire::RecordIterator::open(*batch);
-    if (!records) continue;
-    while (auto r = records->next()) {
-      bool mine = false;
-      int64_t sequence = 0, lane = -1, window_end_ms = INT64_MIN;
-      uint64_t key_hash = 0;
-      for (const auto& h : r->headers()) {
-        if (!h.value) continue;
-        std::string_view value = as_string(*h.value);
-        if (h.key == processor::kJobHeader)
-          mine = value == job_header;
-        else if (h.key == processor::kSequenceHeader)
-          parse_sequence(value, sequence, lane);
-        else if (h.key == processor::kWindowHeader)
-          parse_window(value, window_end_ms, key_hash);
-      }
-      if (mine) written.add(lane, sequence, window_end_ms, key_hash);
+/// Adds the rows of one job from offset `next` on to `written`, and moves `next` past the batches.
+void scan(const BufferChain& bytes, const std::string& job_header, processor::WrittenRows& written, Offset& next) {
+  next = service::each_record(bytes, next, [&](const wire::RecordView& record) {
+    bool mine = false;
+    int64_t sequence = 0, lane = -1, window_end_ms = INT64_MIN;
+    uint64_t key_hash = 0;
+    for (const auto& h : record.headers()) {
+      if (!h.value) continue;
+      std::string_view value = as_string(*h.value);
+      if (h.key == processor::kJobHeader)
+        mine = value == job_header;
+      else if (h.key == processor::kSequenceHeader)
+        parse_sequence(value, sequence, lane);
+      else if (h.key == processor::kWindowHeader)
+        parse_window(value, window_end_ms, key_hash);
     }
-  }
+    if (mine) written.add(lane, sequence, window_end_ms, key_hash);
+  });
 }
 
 /// Searches [from, until) of one output partition, all of it committed, for the job's rows.
@@ -360,7 +354,7 @@ struct Scan : std::enable_shared_from_this<Scan> {
     ends.partitions.read(target, from, kScanBytes, [self = shared_from_this()](Result<service::ReadBatches> r) {
       if (!r && r.code() == ErrorCode::offset_out_of_range) return self->skip_deleted();
       if (!r) return self->done(r.error());
-      for (const Buffer& b : r->buffers) scan(b, self->header, self->written, self->from);
+      scan(r->buffers, self->header, self->written, self->from);
       self->ends.node.runtime.defer([self] { self->step(); });
     });
   }
@@ -531,7 +525,7 @@ void BridgeSink::close() {
 }
 
 void BridgeSink::open(const std::string& topic, Opened done) {
-  auto back = on_worker<Result<Topic>>(ends_.worker, alive_, std::move(done));
+  auto back = on_worker<Result<Topic>>(ends_, alive_, std::move(done));
   on_shard(ends_, [ends = ends_, topic, back]() mutable {
     ends.node.ensure_topic(topic, [ends, topic, back](ErrorCode code) mutable {
       if (code != ErrorCode::none) return back(Error(code, "job", "output topic " + topic));
@@ -551,7 +545,7 @@ void BridgeSink::take_over(const std::string& job_id, std::vector<Output> output
     writer_id_ = taken->writer;
     done(std::move(taken->written));
   };
-  auto back = on_worker<Result<Writer::Taken>>(ends_.worker, alive_, std::move(keep));
+  auto back = on_worker<Result<Writer::Taken>>(ends_, alive_, std::move(keep));
   on_shard(ends_, [writer = writer_, job_id, outputs = std::move(outputs), back]() mutable {
     writer->take_over(job_id, std::move(outputs), back);
   });
@@ -559,7 +553,7 @@ void BridgeSink::take_over(const std::string& job_id, std::vector<Output> output
 
 void BridgeSink::append(const std::string& topic, PartitionId partition, const std::string& job_header,
                         std::span<const processor::OutputRow> rows, Appended done) {
-  auto back = on_worker<Result<Offset>>(ends_.worker, alive_, std::move(done));
+  auto back = on_worker<Result<Offset>>(ends_, alive_, std::move(done));
   // The batches are built here: the rows are in this thread's cache, and no client waits for this thread.
   const TopicPartition tp{topic, partition};
   int32_t& sequence = sequences_.try_emplace(tp, kFirstSequence).first->second;
@@ -578,29 +572,29 @@ void BridgeSink::append(const std::string& topic, PartitionId partition, const s
 }
 
 void BridgeStore::write_part(const std::string& job_id, uint64_t part, Buffer bytes, std::function<void(Status)> done) {
-  auto back = on_worker<Status>(ends_.worker, alive_, std::move(done));
+  auto back = on_worker<Status>(ends_, alive_, std::move(done));
   on_shard(ends_,
            [ends = ends_, job_id, part, bytes, back] { ends.checkpoints.write_part(job_id, part, bytes, back); });
 }
 
 void BridgeStore::read_part(const std::string& job_id, uint64_t part, std::function<void(Result<Buffer>)> done) {
-  auto back = on_worker<Result<Buffer>>(ends_.worker, alive_, std::move(done));
+  auto back = on_worker<Result<Buffer>>(ends_, alive_, std::move(done));
   on_shard(ends_, [ends = ends_, job_id, part, back] { ends.checkpoints.read_part(job_id, part, back); });
 }
 
 void BridgeStore::write(const std::string& job_id, Buffer bytes, std::function<void(Status)> done) {
-  auto back = on_worker<Status>(ends_.worker, alive_, std::move(done));
+  auto back = on_worker<Status>(ends_, alive_, std::move(done));
   on_shard(ends_, [ends = ends_, job_id, bytes, back] { ends.checkpoints.write_checkpoint(job_id, bytes, back); });
 }
 
 void BridgeStore::read_latest(const std::string& job_id, std::function<void(Result<std::optional<Buffer>>)> done) {
-  auto back = on_worker<Result<std::optional<Buffer>>>(ends_.worker, alive_, std::move(done));
+  auto back = on_worker<Result<std::optional<Buffer>>>(ends_, alive_, std::move(done));
   on_shard(ends_, [ends = ends_, job_id, back] { back(ends.checkpoints.last_checkpoint(job_id)); });
 }
 
 void BridgeStore::read_savepoint(const std::string& name,
                                  std::function<void(Result<processor::StoredSavepoint>)> done) {
-  auto back = on_worker<Result<processor::StoredSavepoint>>(ends_.worker, alive_, std::move(done));
+  auto back = on_worker<Result<processor::StoredSavepoint>>(ends_, alive_, std::move(done));
   on_shard(ends_, [ends = ends_, name, back] { back(ends.checkpoints.savepoint(name)); });
 }
 

@@ -17,7 +17,7 @@ struct WriterId {
   ProducerEpoch epoch = -1;
 };
 
-/// Stores checkpoints for the bridges below; implemented by JobHost over `__weir_jobs`. Called on the shard's thread.
+/// Stores checkpoints for the bridges below; implemented by JobStore over `__weir_jobs`. Called on the shard's thread.
 class CheckpointLog {
  public:
   virtual ~CheckpointLog() = default;
@@ -39,7 +39,7 @@ struct BridgeEnds {
   CheckpointLog& checkpoints;
   io::Runtime& worker;
   /// Set on the shard's thread when the job has ended here. What the worker still asks for is then ignored: it may not
-  /// have noticed yet. Null: that cannot happen.
+  /// have noticed yet. Null: that cannot happen. May own `worker`, for callbacks that outlive the bridges.
   std::shared_ptr<const bool> over{};
 };
 

@@ -13,7 +13,7 @@ std::string JobCheckpoints::key_of(const PartName& name) {
 
 void JobCheckpoints::apply(const std::string& job_id, std::optional<ConstBytes> value) {
   if (value && !value->empty()) {
-    // A copy (JobHost::write_state) may come between the parts of the next checkpoint.
+    // A copy (JobStore::write_state) may come between the parts of the next checkpoint.
     if (auto it = checkpoints_.find(job_id); it != checkpoints_.end() && as_string(*value) == as_string(it->second))
       return;
     checkpoints_[job_id] = Buffer::copy_of(*value);

@@ -1,76 +1,38 @@
 #include "processor/host/job_definition.h"
 
-#include <simdjson.h>
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/format.h>
 
-#include "base/text/json_text.h"
+#include "base/text/json_writer.h"
 #include "base/text/shell_word.h"
+#include "processor/host/json_reader.h"
 
 namespace weir::processor::host {
-namespace {
-
-namespace dom = simdjson::dom;
-
-std::string text(const dom::element& e, const char* name) {
-  std::string_view v;
-  return e[name].get(v) == simdjson::SUCCESS ? std::string(v) : std::string();
-}
-
-int64_t number(const dom::element& e, const char* name, int64_t otherwise = 0) {
-  int64_t v = 0;
-  return e[name].get(v) == simdjson::SUCCESS ? v : otherwise;
-}
-
-bool flag(const dom::element& e, const char* name) {
-  bool v = false;
-  return e[name].get(v) == simdjson::SUCCESS && v;
-}
-
-SkippedRecords range(const dom::element& e) {
-  return {text(e, "topic"), static_cast<PartitionId>(number(e, "partition")), number(e, "from"), number(e, "end")};
-}
-
-}  // namespace
 
 std::string JobDefinition::to_json() const {
-  std::string ranges;
-  for (const SkippedRecords& s : skip) {
-    ranges += fmt::format("{}{{\"topic\":{},\"partition\":{},\"from\":{},\"end\":{}}}", ranges.empty() ? "" : ",",
-                          json_text(s.topic), s.partition, s.from, s.end);
-  }
-  std::string out = fmt::format("{{\"id\":{},\"name\":{},\"sql\":{},\"state\":\"{}\",\"created_ms\":{}", json_text(id),
-                                json_text(name), json_text(sql), paused ? "paused" : "running", created_ms);
-  if (attempt > 0) out += fmt::format(",\"attempt\":{}", attempt);
-  if (revision > 0) out += fmt::format(",\"revision\":{}", revision);
-  if (!skip.empty()) out += ",\"skip\":[" + ranges + "]";
-  if (ignore_errors) out += ",\"ignore_errors\":true";
-  if (skip_lost) out += ",\"skip_lost\":true";
-  if (state_bytes_max > 0) out += fmt::format(",\"state_bytes_max\":{}", state_bytes_max);
-  return out + "}";
+  JsonWriter w;
+  w.begin_object().field("id", id).field("name", name).field("sql", sql);
+  w.field("state", paused ? "paused" : "running").field("created_ms", created_ms);
+  if (attempt > 0) w.field("attempt", attempt);
+  if (revision > 0) w.field("revision", revision);
+  if (!skip.empty()) w.field("skip", skip);
+  if (ignore_errors) w.field("ignore_errors", true);
+  if (skip_lost) w.field("skip_lost", true);
+  if (state_bytes_max > 0) w.field("state_bytes_max", state_bytes_max);
+  return w.end_object().take();
 }
 
 Result<JobDefinition> JobDefinition::parse(std::string_view json) {
-  dom::parser parser;
-  dom::element e;
   JobDefinition d;
-  if (parser.parse(json.data(), json.size()).get(e) == simdjson::SUCCESS && e.is_object()) {
-    d.id = text(e, "id");
-    d.name = text(e, "name");
-    d.sql = text(e, "sql");
-    d.paused = text(e, "state") == "paused";
-    d.created_ms = number(e, "created_ms");
-    d.attempt = number(e, "attempt");
-    d.revision = number(e, "revision");
-    d.ignore_errors = flag(e, "ignore_errors");
-    d.skip_lost = flag(e, "skip_lost");
-    d.state_bytes_max = number(e, "state_bytes_max");
-    dom::array ranges;
-    if (e["skip"].get(ranges) == simdjson::SUCCESS)
-      for (dom::element r : ranges) d.skip.push_back(range(r));
-  }
+  std::string state;
+  (void)FieldReader::parse(json, FieldReader::Check::none, [&](FieldReader& r) {
+    r.field("id", d.id).field("name", d.name).field("sql", d.sql).field("state", state);
+    r.field("created_ms", d.created_ms).field("attempt", d.attempt).field("revision", d.revision).field("skip", d.skip);
+    r.field("ignore_errors", d.ignore_errors).field("skip_lost", d.skip_lost);
+    r.field("state_bytes_max", d.state_bytes_max);
+  });
+  d.paused = state == "paused";
   if (d.id.empty() || d.name.empty() || d.sql.empty())
     return Error(ErrorCode::malformed, "job definition", "id, name and sql are needed");
   return d;
@@ -86,46 +48,27 @@ std::string dropped_job(const wire::RecordView& record) {
   return {};
 }
 
-JobOutcome read_outcome(std::string_view status) {
-  JobOutcome out;
-  dom::parser parser;
-  dom::element e, broken;
-  if (status.empty() || parser.parse(status.data(), status.size()).get(e) != simdjson::SUCCESS || !e.is_object())
-    return out;
-  out.id = text(e, "id");
-  out.state = text(e, "state");
-  out.error = text(e, "error");
-  out.attempt = number(e, "attempt");
-  out.state_lost = flag(e, "state_lost");
-  out.state_full = flag(e, "state_full");
-  if (e["broken_record"].get(broken) == simdjson::SUCCESS && broken.is_object()) {
-    out.broken = range(broken);
-    out.gone = flag(broken, "gone");
-  }
-  return out;
-}
-
 JobDefinition paused(JobDefinition job) {
   job.paused = true;
   ++job.revision;
   return job;
 }
 
-Result<JobDefinition> resumed(JobDefinition job, const JobOutcome& outcome, const ResumeOptions& options) {
+Result<JobDefinition> resumed(JobDefinition job, const JobStatus& status, const ResumeOptions& options) {
   auto refuse = [&](const std::string& why) {
     return Error(ErrorCode::invalid_argument, "job", "job " + job.name + " " + why);
   };
   job.paused = false;
   ++job.revision;
-  if (!outcome.ends(job)) {
+  if (!job.has_ended(status)) {
     if (options.any()) return refuse("has not failed: there is nothing to get past");
     return job;
   }
-  if (outcome.state == "finished") return refuse("has finished");
+  if (status.state == "finished") return refuse("has finished");
   if (options.skip > 0 || options.continue_at) {
-    if (!outcome.broken || outcome.gone)
-      return refuse("did not fail at a record that could be left out: " + outcome.error);
-    SkippedRecords range = *outcome.broken;
+    if (!status.broken || status.broken->gone)
+      return refuse("did not fail at a record that could be left out: " + status.error.value_or(""));
+    SkippedRecords range = status.broken->range;
     range.end = std::max(range.end, range.from + options.skip);
     if (options.continue_at) {
       if (*options.continue_at <= range.from)
@@ -145,19 +88,19 @@ Result<JobDefinition> resumed(JobDefinition job, const JobOutcome& outcome, cons
   job.ignore_errors |= options.ignore_errors;
   job.skip_lost |= options.skip_lost;
   if (options.state_bytes_max > 0) job.state_bytes_max = options.state_bytes_max;
-  job.attempt = outcome.attempt + 1;
+  job.attempt = status.attempt + 1;
   return job;
 }
 
-std::string way_forward(const JobDefinition& job, const JobOutcome& outcome) {
-  if (outcome.state != "failed") return {};
-  const std::string resume = "`weir job resume " + shell_word(job.name);
-  if (outcome.state_lost)
-    return "`weir job drop " + shell_word(job.name) +
+std::string way_forward(const std::string& name, const JobStatus& status) {
+  if (status.state != "failed") return {};
+  const std::string resume = "`weir job resume " + shell_word(name);
+  if (status.state_lost)
+    return "`weir job drop " + shell_word(name) +
            "` removes it. Its script can then start again, also from another savepoint.";
-  if (outcome.state_full) return resume + " --state-bytes-max SIZE` continues with more memory; no record is lost.";
-  if (outcome.gone) return resume + " --skip-lost` continues with what is left.";
-  if (outcome.broken) {
+  if (status.state_full) return resume + " --state-bytes-max SIZE` continues with more memory; no record is lost.";
+  if (status.broken && status.broken->gone) return resume + " --skip-lost` continues with what is left.";
+  if (status.broken) {
     return fmt::format("{0} --skip 1` leaves that record out, {0} --ignore-errors` every one that breaks the job.",
                        resume);
   }

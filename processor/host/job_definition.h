@@ -7,18 +7,11 @@
 #include "base/util/result.h"
 #include "base/util/types.h"
 #include "base/wire/record_batch.h"
+#include "processor/host/job_status.h"
 
 namespace weir::processor::host {
 
 inline constexpr const char* kJobsTopic = "__weir_jobs";
-
-/// Records [from, end) of an input partition that a job skips.
-struct SkippedRecords {
-  std::string topic;
-  PartitionId partition = 0;
-  Offset from = 0, end = 0;
-  bool operator==(const SkippedRecords&) const = default;
-};
 
 /// A job as its user defined it: the value of the key "job/NAME" in `__weir_jobs`. A record without a value drops the
 /// job whose id is in its header kDroppedJobHeader.
@@ -41,27 +34,15 @@ struct JobDefinition {
   static Result<JobDefinition> parse(std::string_view json);
   /// Whether this is an older state of the same job than `other`.
   bool older_than(const JobDefinition& other) const;
+  /// Whether the status is about this job, and was not written before it was resumed.
+  bool owns(const JobStatus& status) const { return status.id == id && status.attempt >= attempt; }
+  /// Finished or failed, and not resumed since.
+  bool has_ended(const JobStatus& status) const { return owns(status) && status.is_final(); }
 };
 
 inline constexpr const char* kDroppedJobHeader = "weir.job.id";
 /// The id of the job that a record of the key "job/NAME" without a value drops; empty: any job of that name.
 std::string dropped_job(const wire::RecordView& record);
-
-/// How a job has ended, or not, according to its status (job_status.h).
-struct JobOutcome {
-  std::string id, state, error;
-  int64_t attempt = 0;
-  std::optional<SkippedRecords> broken;  // the record that ended it, and the end of what cannot be read
-  bool gone = false;                     // that record no longer exists
-  bool state_lost = false;               // the job cannot continue
-  bool state_full = false;               // its state needs more memory
-  /// Finished or failed, and not resumed since.
-  bool ends(const JobDefinition& job) const {
-    return id == job.id && attempt >= job.attempt && (state == "finished" || state == "failed");
-  }
-};
-/// Empty if `status` is not a valid status.
-JobOutcome read_outcome(std::string_view status);
 
 /// How a failed job gets past the record that ended it.
 struct ResumeOptions {
@@ -70,13 +51,18 @@ struct ResumeOptions {
   bool ignore_errors = false, skip_lost = false;
   int64_t state_bytes_max = 0;
   bool any() const { return skip > 0 || continue_at || ignore_errors || skip_lost || state_bytes_max > 0; }
+  template <class V>
+  void fields(V& v) const {
+    v.field("skip", skip).field("offset", continue_at).field("ignore_errors", ignore_errors);
+    v.field("skip_lost", skip_lost).field("state_bytes_max", state_bytes_max);
+  }
 };
 /// The definition with which a job pauses.
 JobDefinition paused(JobDefinition job);
 /// The definition with which a paused or failed job runs again. Errors: invalid_argument with a sentence for the user.
-Result<JobDefinition> resumed(JobDefinition job, const JobOutcome& outcome, const ResumeOptions& options);
+Result<JobDefinition> resumed(JobDefinition job, const JobStatus& status, const ResumeOptions& options);
 
 /// What the user can do after a failure, as a sentence with the commands; empty if the job has not failed.
-std::string way_forward(const JobDefinition& job, const JobOutcome& outcome);
+std::string way_forward(const std::string& name, const JobStatus& status);
 
 }  // namespace weir::processor::host

@@ -4,31 +4,33 @@
 #include <tuple>
 
 #include "base/io/bulk_work.h"
-#include "processor/sql/parser.h"
-#include "processor/sql/stored_script.h"
 
 namespace weir::processor::host {
 namespace {
 
 constexpr Duration kReadTimeout = std::chrono::seconds(1);
+constexpr Duration kDecodeTimeout = std::chrono::seconds(3);  // less than the host waits for a response
 constexpr Duration kKeepFor = std::chrono::seconds(30);
 constexpr size_t kReadBytesMax = 8 << 20;   // of one partition at a time
 constexpr size_t kPollBytesMax = 64 << 20;  // of all partitions of a request, but at least one batch of each
 constexpr size_t kBulkBytes = 256 << 10;
 
-using Scan = wire::WeirScanRequest::Scan;
-using Scanned = wire::WeirScanResponse::Scanned;
-
 }  // namespace
 
 /// A job as this node knows it.
 struct JobScanServer::Job {
-  std::shared_ptr<const processor::CompiledJob> compiled;  // null: it cannot be scanned here
-  std::vector<std::optional<processor::ScanPlan>> plans;   // by input
-  std::string script;
-  uint64_t fingerprint = 0;
+  Rows decode(const std::vector<Part*>& parts);
+
+  ScriptPtr script;
+  int64_t attempt = 0;
   processor::JobThread* thread = nullptr;
+  std::shared_ptr<service::Subject> subject;
+  std::unique_ptr<io::WorkerPool> pool;
   MonoTime used;
+  /// Work on it that has outlasted its request. Meanwhile the host is told that there are no records: it would read
+  /// them itself after a refusal, and an endless loop would then cost two nodes.
+  int overdue = 0;
+  bool refused = false;  // it has failed or was too slow
   /// By input and partition. Created, used and destroyed on the thread.
   using Stages = std::map<std::pair<size_t, PartitionId>, std::unique_ptr<processor::ScanStage>>;
   std::shared_ptr<Stages> stages = std::make_shared<Stages>();
@@ -42,9 +44,9 @@ struct JobScanServer::Part {
     return service::ReadTarget::committed_only({asked.topic, asked.partition}, asked.topic_id);
   }
 
-  Scan asked;
+  wire::WeirScanRequest::Scan asked;
   JobPtr job;
-  Scanned out;
+  wire::WeirScanResponse::Scanned out;
   Subscription watch;
   bool has_records = false;
   processor::ScanStage::Records records;
@@ -56,7 +58,8 @@ struct JobScanServer::Poll {
   std::function<void(wire::WeirScanResponse)> reply;
   std::unique_ptr<io::Timer> timer;
   enum class State { waiting, reading, decoding } state = State::waiting;
-  size_t reads = 0, jobs = 0;  // that are under way
+  size_t reads = 0;          // that are under way
+  std::vector<JobPtr> jobs;  // whose records are being decoded
 };
 
 JobScanServer::JobScanServer(service::Node& node, service::Partitions& partitions, processor::JobThreads& threads,
@@ -79,7 +82,6 @@ void JobScanServer::close() {
 }
 
 void JobScanServer::forget(const Job& job) {
-  if (!job.thread) return;
   job.thread->runtime().post([stages = job.stages] { stages->clear(); });
   threads_.release(*job.thread);
 }
@@ -87,8 +89,9 @@ void JobScanServer::forget(const Job& job) {
 void JobScanServer::clean_up() {
   std::erase_if(jobs_, [&](const auto& entry) {
     const Job& job = *entry.second;
-    const std::string* script = find_(entry.first);
-    if (script && *script == job.script && node_.runtime.now() < job.used + kKeepFor) return false;
+    const std::optional<Script> script = find_(entry.first);
+    const bool same = script && script->compiled == job.script && script->attempt == job.attempt;
+    if (same && (job.overdue > 0 || node_.runtime.now() < job.used + kKeepFor)) return false;
     forget(job);
     return true;
   });
@@ -97,21 +100,19 @@ void JobScanServer::clean_up() {
 /// The job with this id; null unless the host has the same plan.
 JobScanServer::JobPtr JobScanServer::job(const std::string& id, uint64_t fingerprint) {
   JobPtr& known = jobs_[id];
-  const std::string* script = known ? &known->script : find_(id);
-  if (!script) return jobs_.erase(id), nullptr;  // its definition may be on its way
   if (!known) {
+    const std::optional<Script> script = find_(id);
+    if (!script) return jobs_.erase(id), nullptr;  // its definition may be on its way
     known = std::make_shared<Job>();
-    known->script = *script;
-    auto compiled = processor::compile_stored(*script);
-    if (compiled && !processor::declares_functions(*script)) {
-      known->fingerprint = processor::scan_fingerprint(*compiled);
-      for (size_t i = 0; i < compiled->inputs.size(); ++i) known->plans.push_back(processor::scan_plan(*compiled, i));
-      known->compiled = std::make_shared<const processor::CompiledJob>(std::move(*compiled));
-      known->thread = &threads_.assign();
-    }
+    known->script = script->compiled;
+    known->attempt = script->attempt;
+    known->thread = &threads_.assign();
+    known->subject = script->make_subject();
+    if (known->thread->pool()) known->pool = known->subject->on(*known->thread->pool());
   }
+  if (known->refused || known->script->fingerprint != fingerprint) return nullptr;
   known->used = node_.runtime.now();
-  return known->compiled && known->fingerprint == fingerprint ? known : nullptr;
+  return known;
 }
 
 void JobScanServer::scan(const void* connection, wire::WeirScanRequest request, Reply reply) {
@@ -125,28 +126,31 @@ void JobScanServer::scan(const void* connection, wire::WeirScanRequest request, 
   poll->connection = connection;
   poll->reply = std::move(reply);
   std::set<std::tuple<std::string, int32_t, int32_t>> seen;  // a stage takes one piece of work at a time
-  for (Scan& asked : request.scans) {
+  for (auto& asked : request.scans) {
     auto& part = poll->parts.emplace_back(std::make_unique<Part>());
     part->job = job(asked.job_id, static_cast<uint64_t>(asked.plan));
     const auto input = static_cast<size_t>(asked.input);
     const bool repeated = !seen.emplace(asked.job_id, asked.input, asked.partition).second;
-    if (repeated || !part->job || asked.from < 0 || asked.max_bytes <= 0 || input >= part->job->plans.size() ||
-        !part->job->plans[input] || part->job->compiled->inputs[input].table.topic != asked.topic)
+    if (repeated || !part->job || asked.from < 0 || asked.max_bytes <= 0 || input >= part->job->script->scans.size() ||
+        !part->job->script->scans[input] || part->job->script->job->inputs[input].table.topic != asked.topic)
       part->refuse(ErrorCode::invalid_request);
     part->asked = std::move(asked);
   }
   polls_.insert(poll);
   poll->timer = std::make_unique<io::Timer>([this, weak = std::weak_ptr<Poll>(poll)] {
-    const PollPtr p = weak.lock();
-    if (!p || !polls_.contains(p)) return;
-    if (p->state == Poll::State::waiting) return finish(p);
-    for (auto& part : p->parts)
-      if (!part->refused() && part->has_records && part->records.batches.empty())
-        part->refuse(ErrorCode::request_timed_out);
-    decode(p);
+    if (const PollPtr p = weak.lock(); p && polls_.contains(p)) on_timeout(p);
   });
   node_.runtime.arm_in(*poll->timer, std::chrono::milliseconds(std::clamp(request.max_wait_ms, 0, 1000)));
   look(poll);
+}
+
+void JobScanServer::on_timeout(const PollPtr& poll) {
+  for (const JobPtr& job : poll->jobs) ++job->overdue;
+  if (poll->state != Poll::State::reading) return finish(poll);
+  for (auto& part : poll->parts)
+    if (!part->refused() && part->has_records && part->records.batches.empty())
+      part->refuse(ErrorCode::request_timed_out);
+  decode(poll);
 }
 
 /// Reads as soon as there are records in any of the partitions.
@@ -161,7 +165,7 @@ void JobScanServer::look(const PollPtr& poll) {
       } else {
         part->out.high_watermark = led->high_watermark;
         part->out.log_start_offset = led->log_start_offset;
-        part->has_records = part->asked.from < led->high_watermark;
+        part->has_records = part->asked.from < led->high_watermark && part->job->overdue == 0;
       }
     }
     ready = ready || part->refused() || part->has_records;
@@ -209,46 +213,61 @@ void JobScanServer::read(const PollPtr& poll) {
   done();
 }
 
+/// Called on the job's thread.
+JobScanServer::Rows JobScanServer::Job::decode(const std::vector<Part*>& parts) {
+  size_t bytes = 0;
+  std::vector<processor::ScanStage*> used_stages;
+  for (const Part* part : parts) {
+    const auto input = static_cast<size_t>(part->asked.input);
+    auto& stage = (*stages)[{input, part->asked.partition}];
+    if (!stage) stage = std::make_unique<processor::ScanStage>(script->job, input, *script->scans[input]);
+    used_stages.push_back(stage.get());
+    bytes += chain_size(part->records.batches);
+  }
+  std::optional<io::BulkWork> bulk;
+  if (bytes >= kBulkBytes) bulk.emplace();
+  Rows rows(parts.size());
+  auto one = [&](size_t i) { rows[i] = used_stages[i]->scan(parts[i]->records); };
+  if (pool && parts.size() > 1 && bytes >= kBulkBytes)
+    pool->run(parts.size(), one);
+  else
+    for (size_t i = 0; i < parts.size(); ++i) one(i);
+  return rows;
+}
+
 /// Has each job's thread decode its records.
 void JobScanServer::decode(const PollPtr& poll) {
   poll->state = Poll::State::decoding;
-  node_.runtime.disarm(*poll->timer);
-  std::map<JobPtr, std::vector<Part*>> by_job;
+  node_.runtime.arm_in(*poll->timer, kDecodeTimeout);
+  std::map<std::string, std::vector<Part*>> by_job;
   for (auto& part : poll->parts)
-    if (!part->refused() && part->has_records) by_job[part->job].push_back(part.get());
-  poll->jobs = by_job.size();
+    if (!part->refused() && part->has_records) by_job[part->asked.job_id].push_back(part.get());
   if (by_job.empty()) return finish(poll);
-  for (auto& [job, parts] : by_job) {
-    job->thread->runtime().post(
-        [this, alive = alive_, poll, job = job, parts = std::move(parts), shard = &node_.runtime] {
-          size_t bytes = 0;
-          std::vector<processor::ScanStage*> stages;
-          for (const Part* part : parts) {
-            const auto input = static_cast<size_t>(part->asked.input);
-            auto& stage = (*job->stages)[{input, part->asked.partition}];
-            if (!stage) stage = std::make_unique<processor::ScanStage>(job->compiled, input, *job->plans[input]);
-            stages.push_back(stage.get());
-            bytes += chain_size(part->records.batches);
-          }
-          std::optional<io::BulkWork> bulk;
-          if (bytes >= kBulkBytes) bulk.emplace();
-          auto rows = std::make_shared<std::vector<std::optional<Buffer>>>(parts.size());
-          auto one = [&](size_t i) { (*rows)[i] = stages[i]->scan(parts[i]->records); };
-          if (job->thread->pool() && parts.size() > 1 && bytes >= kBulkBytes)
-            job->thread->pool()->run(parts.size(), one);
-          else
-            for (size_t i = 0; i < parts.size(); ++i) one(i);
-          shard->post([this, alive, poll, parts, rows] {
-            for (size_t i = 0; i < parts.size(); ++i) {
-              if ((*rows)[i])
-                parts[i]->out.rows = BufferChain{std::move(*(*rows)[i])};
-              else
-                parts[i]->refuse(ErrorCode::invalid_record);
-            }
-            if (--poll->jobs == 0 && *alive) finish(poll);
-          });
-        });
+  for (auto& [id, parts] : by_job) {
+    const JobPtr job = poll->jobs.emplace_back(parts[0]->job);
+    job->thread->runtime().post([this, alive = alive_, poll, job, parts = std::move(parts), shard = &node_.runtime] {
+      Rows rows;
+      job->subject->run([&] { rows = job->decode(parts); });
+      shard->post([this, alive, poll, job, parts, rows = std::move(rows)]() mutable {
+        if (*alive) on_decoded(poll, *job, parts, std::move(rows));
+      });
+    });
   }
+}
+
+/// There are no rows if the job has failed.
+void JobScanServer::on_decoded(const PollPtr& poll, Job& job, const std::vector<Part*>& parts, Rows rows) {
+  const bool late = !polls_.contains(poll);
+  job.refused |= late || rows.empty();
+  if (late) return void(--job.overdue);
+  for (size_t i = 0; i < parts.size(); ++i) {
+    if (i < rows.size() && rows[i])
+      parts[i]->out.rows = BufferChain{std::move(*rows[i])};
+    else
+      parts[i]->refuse(ErrorCode::invalid_record);
+  }
+  std::erase_if(poll->jobs, [&](const JobPtr& open) { return open.get() == &job; });
+  if (poll->jobs.empty()) finish(poll);
 }
 
 void JobScanServer::finish(const PollPtr& poll) {

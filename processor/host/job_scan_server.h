@@ -7,6 +7,8 @@
 
 #include "base/service/node.h"
 #include "base/service/scan_service.h"
+#include "base/service/subject.h"
+#include "processor/host/script_trial.h"
 #include "processor/job/job_threads.h"
 #include "processor/job/scan_stage.h"
 
@@ -17,8 +19,13 @@ namespace weir::processor::host {
 /// records by itself.
 class JobScanServer final : public service::ScanService {
  public:
-  /// The script of a job that there is; null for any other id.
-  using FindScript = std::function<const std::string*(const std::string& job_id)>;
+  struct Script {
+    ScriptPtr compiled;
+    int64_t attempt = 0;
+    std::function<std::shared_ptr<service::Subject>()> make_subject;  // to be called at once
+  };
+  /// Nothing unless there is a job with this id whose records may be read here.
+  using FindScript = std::function<std::optional<Script>(const std::string& job_id)>;
   JobScanServer(service::Node& node, service::Partitions& partitions, processor::JobThreads& threads, FindScript find);
   ~JobScanServer() override;
 
@@ -34,11 +41,14 @@ class JobScanServer final : public service::ScanService {
   struct Poll;
   using PollPtr = std::shared_ptr<Poll>;
   using JobPtr = std::shared_ptr<Job>;
+  using Rows = std::vector<std::optional<Buffer>>;
 
   JobPtr job(const std::string& id, uint64_t fingerprint);
   void look(const PollPtr& poll);
   void read(const PollPtr& poll);
   void decode(const PollPtr& poll);
+  void on_decoded(const PollPtr& poll, Job& job, const std::vector<Part*>& parts, Rows rows);
+  void on_timeout(const PollPtr& poll);
   void finish(const PollPtr& poll);
   void forget(const Job& job);
 

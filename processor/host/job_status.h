@@ -1,43 +1,109 @@
 #pragma once
-#include <deque>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
-#include "base/service/backend.h"
-#include "processor/host/job_definition.h"
-#include "processor/job/job_info.h"
+#include "base/util/result.h"
+#include "base/util/types.h"
 
 namespace weir::processor::host {
 
-/// Value of the key "status/NAME": the state of a job as reported by the node that runs it.
-std::string status_json(const JobDefinition& job, const processor::JobInfo& info, BrokerId node, WallMillis now);
-/// The status of a job that could not be started.
-std::string failed_status_json(const JobDefinition& job, const std::string& why, BrokerId node, WallMillis now);
-/// How many rows outside systems have refused, by table, according to a status.
-std::map<std::string, int64_t> refused_rows(std::string_view status);
-/// What the job's user should know although it has not failed, according to a status.
-std::vector<std::string> job_warnings(std::string_view status);
-/// The dashboard's view of a job, without its script and plan. An empty `status` means that nothing is known yet.
-service::JobView job_view(const JobDefinition& job, std::string_view status, WallMillis now);
+/// Records [from, end) of an input partition that a job skips.
+struct SkippedRecords {
+  std::string topic;
+  PartitionId partition = 0;
+  Offset from = 0, end = 0;
+  bool operator==(const SkippedRecords&) const = default;
+  template <class V>
+  void fields(V& v) const {
+    v.field("topic", topic).field("partition", partition).field("from", from).field("end", end);
+  }
+};
 
-/// The steps of a job's plan. Errors: those of its script, and whatever goes wrong in explaining it.
-Result<std::vector<service::JobStepView>> plan_view(const std::string& sql);
-
-/// Computes the rows per second of a job from the counters of its latest statuses.
-class RowRates {
- public:
-  /// Sets the rates of `view`, averaged over the last kSpan: 0 if the job is not running, unknown until there are
-  /// samples from at least one second, also after a restart.
-  void look(service::JobView& view, WallMillis now);
-
- private:
-  static constexpr WallMillis kSpan = 10'000;
-  struct Look {
-    WallMillis at;
-    int64_t rows_in, rows_out;
+/// The state of a job as a node reports it: the value of the key "status/NAME" in `__weir_jobs`.
+struct JobStatus {
+  using Number = std::optional<int64_t>;
+  /// The record that ended a job, and the end of what cannot be read.
+  struct Broken {
+    SkippedRecords range;
+    bool gone = false;  // that record no longer exists
+    template <class V>
+    void fields(V& v) const {
+      range.fields(v);
+      v.field("gone", gone);
+    }
   };
-  std::deque<Look> looks_;
+  struct Input {
+    std::string topic;
+    PartitionId partition = 0;
+    Number position, lag, read_ms, watermark_ms;
+    bool idle = false;
+    std::optional<BrokerId> node;  // that reads it
+    /// Age at `now` of the newest record read; 0 without lag.
+    Number lag_ms(WallMillis now) const;
+    template <class V>
+    void fields(V& v) const {
+      v.field("topic", topic).field("partition", partition).field("position", position).field("lag", lag);
+      v.field("read_ms", read_ms).field("watermark_ms", watermark_ms).field("idle", idle).field("node", node);
+    }
+  };
+  struct Output {
+    std::string table, topic;
+    Number rows, acknowledged, refused;
+    template <class V>
+    void fields(V& v) const {
+      v.field("table", table).field("topic", topic).field("rows", rows).field("acknowledged", acknowledged);
+      v.field("refused", refused);
+    }
+  };
+
+  std::string id;     // empty: there is no status
+  std::string state;  // a JobState, or "stopped" by safe mode
+  std::optional<std::string> error, waiting_for;
+  int64_t attempt = 0;
+  std::optional<Broken> broken;
+  bool state_lost = false;  // the job cannot continue
+  bool state_full = false;  // its state needs more memory
+  /// It has thrown, crashed or looped. Any node may write that, and no later status of the same attempt counts.
+  bool culprit = false;
+  bool catching_up = false;
+  std::string name;
+  std::optional<BrokerId> node;
+  Number since_ms, updated_ms, started_ms, rows_in, rows_out, late, skipped, refused, state_bytes, keys, workers,
+      watermark_ms, checkpoints, last_checkpoint_ms, last_checkpoint_bytes, checkpoint_us, emit_p50_us, emit_p99_us;
+  std::vector<Input> inputs;
+  std::vector<Output> outputs;
+  std::vector<std::string> printed;   // the last rows of tables with 'connector' = 'print'
+  std::vector<std::string> warnings;  // what its user should know although it has not failed
+
+  /// Errors: malformed.
+  static Result<JobStatus> parse(std::string_view json);
+  std::string to_json() const;
+
+  bool is_final() const { return state == "finished" || state == "failed"; }
+  /// Of all inputs.
+  Number lag() const;
+  /// Of the input that is furthest behind.
+  Number lag_ms(WallMillis now) const;
+  /// How many rows outside systems have refused, by table.
+  std::map<std::string, int64_t> refused_rows() const;
+
+  template <class V>
+  void fields(V& v) const {
+    v.field("name", name).field("id", id).field("attempt", attempt).field("state", state).field("since_ms", since_ms);
+    v.field("catching_up", catching_up).field("error", error).field("broken_record", broken);
+    v.field("state_lost", state_lost).field("waiting_for", waiting_for).field("node", node);
+    v.field("updated_ms", updated_ms).field("started_ms", started_ms).field("rows_in", rows_in);
+    v.field("rows_out", rows_out).field("late", late).field("skipped", skipped).field("refused", refused);
+    v.field("state_bytes", state_bytes).field("keys", keys).field("workers", workers);
+    v.field("watermark_ms", watermark_ms).field("inputs", inputs).field("outputs", outputs).field("printed", printed);
+    v.field("checkpoints", checkpoints).field("last_checkpoint_ms", last_checkpoint_ms);
+    v.field("last_checkpoint_bytes", last_checkpoint_bytes).field("checkpoint_us", checkpoint_us);
+    v.field("emit_p50_us", emit_p50_us).field("emit_p99_us", emit_p99_us).field("state_full", state_full);
+    v.field("warnings", warnings).field("culprit", culprit);
+  }
 };
 
 }  // namespace weir::processor::host

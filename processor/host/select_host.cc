@@ -1,33 +1,19 @@
 #include "processor/host/select_host.h"
 
-#include <map>
+#include <algorithm>
 
 #include "base/text/saved_text.h"
 
 namespace weir::processor::host {
 
-struct SelectHost::Runs {
-  struct Run {
-    std::unique_ptr<SelectRun> run;
-    SelectRun::Done done;
-  };
-  std::map<uint64_t, Run> open;
-  uint64_t next = 0;
-  bool stopped = false;
-
-  void start(const BridgeEnds& ends, std::shared_ptr<const processor::CompiledJob> query,
-             const processor::JobCoreOptions& options, SelectRun::Done done) {
-    const uint64_t id = next++;
-    auto finished = [this, id](Result<std::string> result) {
-      if (auto run = open.extract(id)) run.mapped().done(std::move(result));
-    };
-    auto run = std::make_unique<SelectRun>(ends, std::move(query), options, SelectLimits(), std::move(finished));
-    open.emplace(id, Run{std::move(run), std::move(done)}).first->second.run->start();
-  }
-  void stop() {
-    stopped = true;
-    for (auto& [id, run] : std::exchange(open, {})) run.done(ErrorCode::broker_not_available);
-  }
+struct SelectHost::Query {
+  bool counts = false;  // towards kAtOnceMax
+  SelectRun::Done done;
+  bool over = false;  // see BridgeEnds
+  std::vector<std::string> scripts;
+  std::unique_ptr<io::Runtime> runtime;
+  std::unique_ptr<io::WorkerPool> pool;
+  std::unique_ptr<SelectRun> run;  // belongs to the thread
 };
 
 SelectHost::SelectHost(service::Node& node, JobHost& jobs, processor::JobThreads::Make make_thread)
@@ -35,63 +21,75 @@ SelectHost::SelectHost(service::Node& node, JobHost& jobs, processor::JobThreads
       jobs_(jobs),
       make_thread_(std::move(make_thread)),
       partitions_(node.partitions()),
-      runs_(std::make_shared<Runs>()) {}
+      failed_timer_([this] {
+        for (const auto& done : std::exchange(failed_, {})) done();
+      }) {}
 
 void SelectHost::stop(std::function<void()> done) {
   *alive_ = false;
   partitions_->close();
-  if (thread_) thread_->call([runs = runs_] { runs->stop(); });
+  while (!open_.empty()) finish(QueryPtr(open_.back()), ErrorCode::broker_not_available);
+  if (thread_) thread_->call([] {});
   done();
 }
 
 void SelectHost::run(std::string sql, WallMillis since_ms, SelectRun::Done done) {
-  node_.runtime.post([this, alive = alive_, sql = std::move(sql), since_ms, done = std::move(done)]() mutable {
-    *alive ? begin(std::move(sql), since_ms, std::move(done)) : done(ErrorCode::broker_not_available);
+  submit(true, std::move(done), [this, sql = std::move(sql), since_ms](const QueryPtr& q, const SelectRun::Done& end) {
+    auto plan = compile_select(clean_text(sql), q->scripts, since_ms, jobs_.script_trial());
+    if (!plan) return end(plan.error());
+    processor::JobCoreOptions options;
+    plan->state_bytes_max = options.state_bytes_max = SelectLimits().state_bytes;
+    options.workers = thread_->workers();
+    options.pool = q->pool.get();
+    const BridgeEnds ends{node_, *partitions_, jobs_.checkpoints(), *q->runtime, {q, &q->over}};
+    q->run = std::make_unique<SelectRun>(ends, std::make_shared<const processor::CompiledJob>(std::move(*plan)),
+                                         options, SelectLimits(), end);
+    q->run->start();
   });
-}
-
-processor::JobThread& SelectHost::thread() {
-  if (!thread_) thread_ = make_thread_();
-  return *thread_;
-}
-
-std::vector<std::string> SelectHost::scripts() {
-  std::vector<std::string> out;
-  for (service::JobView& job : jobs_.view().jobs) out.push_back(std::move(job.sql));
-  return out;
 }
 
 void SelectHost::names(std::function<void(Result<std::string>)> done) {
-  node_.runtime.post([this, alive = alive_, &shard = node_.runtime, done = std::move(done)] {
-    if (!*alive) return done(ErrorCode::broker_not_available);
-    thread().runtime().post(
-        [scripts = scripts(), &shard, done] { shard.post([done, names = select_names(scripts)] { done(names); }); });
+  submit(false, std::move(done), [](const QueryPtr& q, const SelectRun::Done& end) { end(select_names(q->scripts)); });
+}
+
+void SelectHost::submit(bool counts, SelectRun::Done done, Work work) {
+  node_.runtime.post([this, alive = alive_, counts, done = std::move(done), work = std::move(work)] {
+    *alive ? begin(counts, done, work) : done(ErrorCode::broker_not_available);
   });
 }
 
-void SelectHost::begin(std::string sql, WallMillis since_ms, SelectRun::Done done) {
-  if (running_ == kAtOnceMax)
+void SelectHost::begin(bool counts, SelectRun::Done done, Work work) {
+  if (node_.safe_mode)
+    return done(Error(ErrorCode::replica_not_available, "sql", "this node is in safe mode and runs no query"));
+  if (counts && std::ranges::count_if(open_, &Query::counts) == kAtOnceMax)
     return done(Error(ErrorCode::throttling_quota_exceeded, "sql", "other queries are running; try again"));
-  ++running_;
-  processor::JobCoreOptions options;
-  options.state_bytes_max = SelectLimits().state_bytes;
-  options.workers = thread().workers();
-  options.pool = thread().pool();
-  auto finished = [this, alive = alive_, &shard = node_.runtime, done = std::move(done)](Result<std::string> result) {
-    shard.post([this, alive, done, result = std::move(result)] {
-      if (*alive) --running_;
-      done(result);
+  if (!thread_) thread_ = make_thread_();
+  const QueryPtr query = open_.emplace_back(std::make_shared<Query>(Query{counts, std::move(done)}));
+  query->scripts = jobs_.scripts();
+  const std::weak_ptr weak = query;
+  const auto subject = service::Subject::make(
+      node_.runtime, "query",
+      [this, alive = alive_, weak](const std::string& why, const std::function<void()>& marked) {
+        if (!*alive) return marked();
+        finish(weak.lock(), Error(ErrorCode::unknown_server_error, "sql", "the query failed: " + why));
+        failed_.push_back(marked);
+        if (!failed_timer_.armed()) node_.runtime.arm_in(failed_timer_, std::chrono::milliseconds(200));
+      });
+  query->runtime = subject->on(thread_->runtime());
+  if (thread_->pool()) query->pool = subject->on(*thread_->pool());
+  const auto end = [this, alive = alive_, &loop = node_.runtime, weak](Result<std::string> result) {
+    loop.post([this, alive, weak, result = std::move(result)] {
+      if (*alive) finish(weak.lock(), result);
     });
   };
-  const BridgeEnds ends{node_, *partitions_, jobs_, thread().runtime()};
-  thread().runtime().post([runs = runs_, ends, sql = std::move(sql), scripts = scripts(), since_ms, options,
-                           finished = std::move(finished)] {
-    if (runs->stopped) return finished(ErrorCode::broker_not_available);
-    auto query = compile_select(clean_text(sql), scripts, since_ms);
-    if (!query) return finished(query.error());
-    query->state_bytes_max = options.state_bytes_max;
-    runs->start(ends, std::make_shared<const processor::CompiledJob>(std::move(*query)), options, finished);
-  });
+  query->runtime->post([query, end, work = std::move(work)] { work(query, end); });
+}
+
+void SelectHost::finish(const QueryPtr& query, Result<std::string> result) {
+  if (std::erase(open_, query) == 0) return;
+  query->over = true;
+  thread_->runtime().post([query] { query->run.reset(); });
+  std::exchange(query->done, nullptr)(std::move(result));
 }
 
 }  // namespace weir::processor::host

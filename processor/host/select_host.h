@@ -2,14 +2,15 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "processor/host/job_host.h"
 #include "processor/host/select_run.h"
 
 namespace weir::processor::host {
 
-/// Runs the SELECTs that come over HTTP, on a thread of their own that the first one starts. Lives on the shard's
-/// thread.
+/// Runs the SELECTs that come over HTTP, on a thread of their own that the first one starts. Each is a subject named
+/// "query". Lives on the shard's thread.
 class SelectHost final : public service::Service {
  public:
   /// More are refused until one is done.
@@ -20,7 +21,8 @@ class SelectHost final : public service::Service {
   }
 
   /// The tables that the cluster's jobs declare need not be declared again. `since_ms`, the result and errors: see
-  /// select_run.h; also throttling_quota_exceeded. From any thread; `done` is called on the shard's.
+  /// select_run.h; also throttling_quota_exceeded, and a retriable one in safe mode. From any thread; `done` is called
+  /// on the shard's.
   void run(std::string sql, WallMillis since_ms, SelectRun::Done done);
   /// See select_names(). From any thread; `done` is called on the shard's.
   void names(std::function<void(Result<std::string>)> done);
@@ -28,19 +30,21 @@ class SelectHost final : public service::Service {
   void stop(std::function<void()> done) override;
 
  private:
-  void begin(std::string sql, WallMillis since_ms, SelectRun::Done done);
-  processor::JobThread& thread();
-  /// Of the cluster's jobs.
-  std::vector<std::string> scripts();
+  struct Query;
+  using QueryPtr = std::shared_ptr<Query>;
+  /// Called on the thread. Sets Query::run, or calls `finish`.
+  using Work = std::function<void(const QueryPtr& query, const SelectRun::Done& finish)>;
+  void submit(bool counts, SelectRun::Done done, Work work);
+  void begin(bool counts, SelectRun::Done done, Work work);
+  void finish(const QueryPtr& query, Result<std::string> result);
 
   service::Node& node_;
   JobHost& jobs_;
   const processor::JobThreads::Make make_thread_;
   const std::unique_ptr<service::Partitions> partitions_;
-  int running_ = 0;
-  /// The queries. Belongs to the thread.
-  struct Runs;
-  std::shared_ptr<Runs> runs_;
+  std::vector<QueryPtr> open_;
+  std::vector<std::function<void()>> failed_;  // Subject::Fail's `done`, held back until the responses have left
+  io::Timer failed_timer_;
   std::unique_ptr<processor::JobThread> thread_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

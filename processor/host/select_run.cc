@@ -13,6 +13,7 @@
 #include "processor/sql/parser.h"
 #include "processor/sql/script_limits.h"
 #include "processor/sql/session.h"
+#include "processor/sql/stored_script.h"
 
 namespace weir::processor::host {
 
@@ -73,7 +74,7 @@ bool multiplies(const processor::PlanNode& node) {
 }  // namespace
 
 Result<processor::CompiledJob> compile_select(const std::string& sql, const std::vector<std::string>& scripts,
-                                              WallMillis since_ms) {
+                                              WallMillis since_ms, const ScriptTrial& trial) {
   TRY(processor::check_script(sql));
   processor::SqlSession session;
   for (const std::string& script : scripts) session.add_tables(script);
@@ -81,6 +82,7 @@ Result<processor::CompiledJob> compile_select(const std::string& sql, const std:
   const processor::SqlSession::Script script = session.script_for(sql);
   if (processor::declares_functions(script.text))
     return Error(ErrorCode::unsupported, "sql", "functions of your own need a job, or `weir sql`");
+  TRY(trial.run(processor::script_to_store(script.text)));
   auto query = processor::compile_any(script.text);
   if (!query) return script.in_statement(query.error());
   if (query->purpose != processor::ScriptPurpose::rows)

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "processor/host/job_bridge.h"
+#include "processor/host/script_trial.h"
 #include "processor/job/job_core.h"
 #include "processor/job/values_source.h"
 
@@ -16,7 +17,7 @@ namespace weir::processor::host {
 /// Topics whose records do not replace each other are read from `since_ms` on. Errors: invalid_argument with the place
 /// in `sql`; unsupported for what only `weir sql` can do.
 Result<processor::CompiledJob> compile_select(const std::string& sql, const std::vector<std::string>& scripts,
-                                              WallMillis since_ms);
+                                              WallMillis since_ms, const ScriptTrial& trial = {});
 
 /// What a person can use in a SELECT: {"tables":[{"name","columns":[{"name","type"},…]},…],"functions":["ABS",…]}.
 std::string select_names(const std::vector<std::string>& scripts);

@@ -18,6 +18,7 @@ CREATE TABLE b WITH ('topic' = 'copies') LIKE a; INSERT INTO b SELECT n FROM a;"
 RULES = {"groups": [{"name": "g", "rules": [{"alert": "Odd", "expr": "queue", "ewma": {"over": "1h", "limit": 4}}]}]}
 # The query and the body with which a route succeeds.
 INPUTS = {
+    "POST /v1/jobs": ("", {"name": "second", "sql": JOB}),
     "POST /v1/metrics": ("", {"name": "queue", "value": 1}),
     "GET /v1/query": ("query=1", None),
     "GET /api/v1/query": ("query=1", None),
@@ -82,7 +83,7 @@ def prepare(cluster):
     post("POST /api/v2/alerts", "/api/v2/alerts")
     for path in ("/v1/groups/readers", "/v1/jobs/copy", "/v1/topics/orders"):
         harness.wait_for(path, 30, lambda path=path: call(cluster, "GET", path)[0] == 200)
-    return {"nodes/ID": "nodes/1", "TOPIC": "orders", "GROUP": "readers", "JOB": "copy", "LABEL": "node", "SECONDS": "60", "KEY": "42",
+    return {"nodes/ID": "nodes/1", "TOPIC": "orders", "GROUP": "readers", "JOB": "copy", "SAVEPOINT": "kept", "LABEL": "node", "SECONDS": "60", "KEY": "42",
             "RULE": first("/api/v1/rules", "id"), "FINGERPRINT": first("/v1/alerts", "fingerprint"),
             "ID": first("/v1/alerts/silences", "id")}
 

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/util/version.h"
+#include "processor/host/script_trial.h"
 
 namespace weir::cli {
 
@@ -28,6 +29,8 @@ Command all_commands(const Lab& lab) {
 }
 
 int run_weir(int argc, char** argv, const Lab& lab) {
+  if (argc == 2 && std::string_view(argv[1]) == processor::host::ScriptTrial::kArgument)
+    return processor::host::serve_script_trial();
   Command app = all_commands(lab);
   return command::run(app, argc, argv, version_text());
 }

@@ -3,14 +3,12 @@
 #include <atomic>
 #include <chrono>
 #include <fstream>
-#include <random>
 
 #include <fmt/format.h>
 
 #include "base/text/json_writer.h"
-#include "base/util/uuid.h"
 #include "tools/cli/commands.h"
-#include "tools/cli/job_topic.h"
+#include "tools/cli/job_client.h"
 #include "tools/cli/session.h"
 #include "tools/drill/drill.h"
 #include "tools/drill/faults.h"
@@ -31,28 +29,20 @@ std::atomic<bool> g_interrupted = false;
 class Jobs : public drill::JobRunner {
  public:
   Status start(client::Client& client, const std::string& name, const std::string& sql) override {
-    JobTopic jobs(client);
-    TRY(jobs.open(true));
-    std::random_device random;
-    auto draw = [&] { return uint64_t{random()} << 32 | random(); };
-    const uint64_t high = draw(), low = draw();
-    const JobDefinition job{
-        .id = Uuid::from_random(high, low).to_string(), .name = name, .sql = sql, .created_ms = wall_now_ms()};
-    TRY(jobs.put(job));
+    JobClient jobs(client);
+    TRY_ASSIGN(JobDetails job, jobs.submit({.sql = sql, .name = name, .older_rules = true}));
     const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(60);
     for (;;) {
-      const JobStatus* status = jobs.status(job);
-      if (status && status->state == "running") return {};
-      if (status && status->state == "failed") return failed(fmt::format("the drill's job failed: {}", status->error));
+      const JobStatus status = job.status.value_or(JobStatus());
+      if (status.state == "running") return {};
+      if (status.error) return failed(fmt::format("the drill's job failed: {}", *status.error));
       if (std::chrono::steady_clock::now() > until || g_interrupted)
         return failed("the drill's job does not run", ErrorCode::request_timed_out);
-      TRY(jobs.poll());
+      TRY_ASSIGN(job, jobs.poll(job));
     }
   }
   Status drop(client::Client& client, const std::string& name) override {
-    JobTopic jobs(client);
-    TRY(jobs.open(false));
-    return jobs.drop(name);
+    return JobClient(client).drop({.name = name});
   }
 };
 

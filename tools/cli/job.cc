@@ -3,14 +3,12 @@
 #include <fmt/format.h>
 
 #include "base/text/json_writer.h"
+#include "base/text/printable.h"
 #include "base/text/shell_word.h"
-#include "processor/host/job_status.h"
 #include "processor/sql/flink_script.h"
-#include "processor/sql/passwords.h"
-#include "processor/sql/stored_script.h"
 #include "processor/sql/table_options.h"
 #include "tools/cli/commands.h"
-#include "tools/cli/job_topic.h"
+#include "tools/cli/job_client.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
@@ -40,104 +38,83 @@ std::string shown_age(const std::optional<int64_t>& ms) {
 }
 
 /// "pending" if no node has reported on this job yet.
-std::string state_of(const JobDefinition& job, const JobStatus* status) {
-  if (!status) return "pending";
-  if (job.paused && (status->state == "running" || status->state == "starting")) return "pausing";
-  return status->state;
+std::string state_of(const JobDetails& job) {
+  if (!job.status) return "pending";
+  const std::string& state = job.status->state;
+  return job.paused && (state == "running" || state == "starting") ? "pausing" : state;
 }
 
-/// The same for display, with a note while the job is catching up.
-std::string shown_state(const JobDefinition& job, const JobStatus* status) {
-  return state_of(job, status) + (status && status->catching_up && !job.paused ? ", catching up" : "");
+/// The same for display, with a note while the job waits or is catching up.
+std::string shown_state(const JobDetails& job) {
+  const std::string state = state_of(job);
+  if (state == "stopped") return "stopped by safe mode";
+  if (job.status && job.status->waiting_for) return state + ", waiting";
+  return state + (job.status && job.status->catching_up && !job.paused ? ", catching up" : "");
 }
 
-std::string shown_script(const JobDefinition& job) {
-  return processor::hide_passwords(processor::script_as_written(job.sql));
-}
-
-void write_json(JsonWriter& w, const JobDefinition& job, const JobStatus* status, bool with_sql) {
-  w.begin_object()
-      .field("name", job.name)
-      .field("id", job.id)
-      .field("state", state_of(job, status))
-      .field("wanted", job.paused ? "paused" : "running")
-      .field("created_ms", job.created_ms);
-  if (with_sql) w.field("sql", shown_script(job));
-  w.key("status");
-  if (status)
-    w.raw(status->json);
-  else
-    w.null();
-  w.end_object();
+void write_json(JsonWriter& w, const JobDetails& job) {
+  w.begin_object().field("name", job.name).field("id", job.id).field("state", state_of(job));
+  w.field("wanted", job.paused ? "paused" : "running").field("created_ms", job.created_ms);
+  if (job.script) w.field("sql", job.script->text);
+  w.field("status", job.status).end_object();
 }
 
 Status list(const JobArgs& args) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
-  JobTopic jobs(client);
-  TRY(jobs.open(false));
+  TRY_ASSIGN(const JobListing all, JobClient(client).list(false));
   if (args.cluster.json) {
     JsonWriter w;
     w.begin_array();
-    for (const auto& [name, job] : jobs.definitions()) write_json(w, job, jobs.status(job), false);
+    for (const JobDetails& job : all.jobs) write_json(w, job);
     fmt::print("{}\n", w.end_array().text());
     return {};
   }
   Table table({"NAME", "STATE", ">NODE", ">ROWS IN", ">ROWS OUT", ">LATE", "WATERMARK (UTC)", ">LAG", ">BEHIND"});
-  for (const auto& [name, job] : jobs.definitions()) {
-    const JobStatus* s = jobs.status(job);
-    JobStatus none;
-    if (!s) s = &none;
-    table.add({name, shown_state(job, jobs.status(job)), s->node ? std::to_string(*s->node) : "-", shown(s->rows_in),
-               shown(s->rows_out), shown(s->late), shown_time(s->watermark_ms), shown(s->lag()),
-               shown_age(s->lag_ms(wall_now_ms()))});
+  std::string waits;
+  for (const JobDetails& job : all.jobs) {
+    const JobStatus s = job.status.value_or(JobStatus());
+    table.add({job.name, shown_state(job), s.node ? std::to_string(*s.node) : "-", shown(s.rows_in), shown(s.rows_out),
+               shown(s.late), shown_time(s.watermark_ms), shown(s.lag()), shown_age(s.lag_ms(wall_now_ms()))});
+    if (s.waiting_for) waits += fmt::format("Job {} waits for {}.\n", printable(job.name), printable(*s.waiting_for));
   }
   if (table.empty())
     fmt::print("{}\n", runnable("There are no jobs; `weir sql -f FILE` starts one."));
   else
     table.print();
+  if (!waits.empty()) fmt::print("\n{}", waits);
   return {};
-}
-
-Result<JobDefinition> find(const JobTopic& jobs, const std::string& name) {
-  if (const JobDefinition* job = jobs.definition(name)) return *job;
-  std::string names;
-  for (const auto& [n, job] : jobs.definitions()) names += (names.empty() ? "" : ", ") + n;
-  return failed(
-      fmt::format("there is no job {}; {}", name, names.empty() ? "`weir sql` starts one" : "there are " + names),
-      ErrorCode::not_found);
 }
 
 Status show(const JobArgs& args) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
-  JobTopic jobs(client);
-  TRY(jobs.open(false));
-  TRY_ASSIGN(JobDefinition job, find(jobs, args.name));
-  const JobStatus* s = jobs.status(job);
+  TRY_ASSIGN(const JobDetails job, JobClient(client).find(args.name, true));
+  const std::optional<JobStatus>& s = job.status;
   if (args.cluster.json) {
     JsonWriter w;
-    write_json(w, job, s, true);
+    write_json(w, job);
     fmt::print("{}\n", w.text());
     return {};
   }
-  auto line = [](const char* name, const std::string& value) { fmt::print("{:<16} {}\n", name, value); };
+  auto line = [](const char* name, const std::string& value) {
+    fmt::print("{:<16} {}\n", name, printable(value, "\n"));
+  };
   line("Name", job.name);
   line("Id", job.id);
-  line("State", shown_state(job, s));
+  line("State", shown_state(job));
   line("Created", format_time(job.created_ms));
   if (s) {
     if (s->since_ms) line("Since", shown_time(s->since_ms));
-    if (!s->error.empty()) line("Error", s->error);
-    if (std::string forward = processor::host::way_forward(job, processor::host::read_outcome(s->json));
-        !forward.empty())
+    if (s->error) line("Error", *s->error);
+    if (const std::string forward = processor::host::way_forward(job.name, *s); !forward.empty())
       line("To continue", runnable(forward));
-    for (const std::string& warning : processor::host::job_warnings(s->json)) line("Warning", warning);
-    if (!s->waiting_for.empty()) line("Waits for", s->waiting_for);
+    for (const std::string& warning : s->warnings) line("Warning", warning);
+    if (s->waiting_for) line("Waits for", *s->waiting_for);
     line("Node", s->node ? std::to_string(*s->node) : "-");
     line("Workers", shown(s->workers));
     line("Updated", shown_time(s->updated_ms));
     line("Rows", fmt::format("{} in, {} out, {} late, {} skipped", shown(s->rows_in), shown(s->rows_out),
                              shown(s->late), shown(s->skipped)));
-    if (s->refused.value_or(0) > 0 && !processor::host::read_outcome(s->json).state_full)
+    if (s->refused.value_or(0) > 0 && !s->state_full)
       line("Refused", shown(s->refused) +
                           " records are missing from the results: an older release went on when the state was full");
     line("State size", fmt::format("{} in {} keys", s->state_bytes ? size_text(*s->state_bytes) : "-", shown(s->keys)));
@@ -170,7 +147,7 @@ Status show(const JobArgs& args) {
     if (!s->printed.empty()) fmt::print("\nThe last rows that it has printed:\n");
     for (const std::string& row : s->printed) fmt::print("{}\n", row);
   }
-  const std::string script = shown_script(job);
+  const std::string script = job.script.value_or(processor::host::ShownScript()).text;
   fmt::print("\n{}{}", script, script.ends_with('\n') ? "" : "\n");
   return {};
 }
@@ -178,11 +155,10 @@ Status show(const JobArgs& args) {
 /// Prints the job's script, for Weir or for Flink.
 Status export_script(const JobArgs& args) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
-  JobTopic jobs(client);
-  TRY(jobs.open(false));
-  TRY_ASSIGN(JobDefinition job, find(jobs, args.name));
-  std::string script = shown_script(job);
-  if (script != processor::script_as_written(job.sql))
+  TRY_ASSIGN(const JobDetails job, JobClient(client).find(args.name, true));
+  const auto shown = job.script.value_or(processor::host::ShownScript());
+  std::string script = shown.text;
+  if (shown.has_passwords)
     fmt::print(stderr, "weir: the script's passwords are shown as ***; put them back to run it\n");
   if (args.flink) {
     TRY_ASSIGN(wire::MetadataResponse cluster, client.metadata(std::vector<std::string>()));
@@ -203,11 +179,10 @@ Status export_script(const JobArgs& args) {
 
 Status drop(const JobArgs& args) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
-  JobTopic jobs(client);
-  TRY(jobs.open(false));
-  TRY_ASSIGN(JobDefinition job, find(jobs, args.name));
+  JobClient jobs(client);
+  TRY_ASSIGN(JobDetails job, jobs.find(args.name));
   TRY(confirm(fmt::format("end job {} and remove its state; rows it has written stay", job.name), args.yes));
-  TRY(jobs.drop(job.name));
+  TRY(jobs.drop(job));
   if (args.cluster.json)
     fmt::print("{{\"dropped\":true}}\n");
   else
@@ -215,7 +190,7 @@ Status drop(const JobArgs& args) {
   return {};
 }
 
-/// Writes the definition with another state and waits until the job's node reports that state.
+/// Pauses or resumes a job, and waits until its node reports that state.
 Status change_state(JobArgs args, bool pause) {
   if (!args.state_bytes_max.empty()) {
     args.resume.state_bytes_max = processor::parse_memory_bytes(args.state_bytes_max).value_or(0);
@@ -223,51 +198,40 @@ Status change_state(JobArgs args, bool pause) {
       return failed("--state-bytes-max takes a size such as 4gb", ErrorCode::invalid_argument);
   }
   TRY_ASSIGN(client::Client client, connect(args.cluster));
-  JobTopic jobs(client);
-  TRY(jobs.open(false));
-  TRY_ASSIGN(JobDefinition job, find(jobs, args.name));
-  const JobStatus* status = jobs.status(job);
-  const processor::host::JobOutcome outcome = processor::host::read_outcome(status ? status->json : "");
-  JobDefinition changed = job;
+  JobClient jobs(client);
+  TRY_ASSIGN(JobDetails job, jobs.find(args.name));
+  const JobStatus before = job.status.value_or(JobStatus());
+  if (pause && before.is_final())
+    return failed(
+        fmt::format("job {} has {} already{}", job.name, before.state, before.error ? ": " + *before.error : ""));
   std::string reads_again;
-  if (pause && outcome.ends(job)) {
-    return failed(fmt::format("job {} has {} already{}", job.name, outcome.state,
-                              outcome.error.empty() ? "" : ": " + outcome.error));
+  // Running is not yet past the failure: the job may end at the same record a moment later.
+  if (before.is_final() && before.broken && !args.resume.any()) {
+    const processor::host::SkippedRecords& at = before.broken->range;
+    reads_again = runnable(
+        fmt::format(" and reads {}/{}/{} again, which ended it; `weir job show {}` shows its progress", at.topic,
+                    at.partition, at.from, shell_word(job.name)));
   }
-  if (pause) {
-    if (!job.paused) changed = processor::host::paused(job);
-  } else {
-    auto again = processor::host::resumed(job, outcome, args.resume);
-    if (!again) return failed(again.error().detail, again.code());
-    changed = std::move(*again);
-    // Running is not yet past the failure: the job may end at the same record a moment later.
-    if (outcome.ends(job) && outcome.broken && !args.resume.any()) {
-      reads_again = runnable(
-          fmt::format(" and reads {}/{}/{} again, which ended it; `weir job show {}` shows its progress",
-                      outcome.broken->topic, outcome.broken->partition, outcome.broken->from, shell_word(job.name)));
-    }
-  }
-  if (changed.paused != job.paused || changed.attempt != job.attempt) TRY(jobs.put(changed));
-  job = std::move(changed);
+  TRY_ASSIGN(job, jobs.change(job, pause ? std::nullopt : std::optional(args.resume)));
   const std::string wanted = pause ? "paused" : "running";
   auto until = std::chrono::steady_clock::now() + std::chrono::seconds(args.cluster.timeout_s);
   while (!args.no_wait) {
-    status = jobs.status(job);
-    if (status && (status->state == wanted || status->state == "finished")) break;
-    if (status && status->state == "failed") {
-      return failed(fmt::format("job {} failed: {}\n{}", job.name, status->error,
-                                processor::host::way_forward(job, processor::host::read_outcome(status->json))));
+    const JobStatus status = job.status.value_or(JobStatus());
+    if (status.state == wanted || status.state == "finished") break;
+    if (status.state == "failed") {
+      return failed(fmt::format("job {} failed: {}\n{}", job.name, status.error.value_or(""),
+                                processor::host::way_forward(job.name, status)));
     }
     if (std::chrono::steady_clock::now() > until) {
-      return failed(
-          fmt::format("job {} is still {} after {} s", job.name, state_of(job, status), args.cluster.timeout_s),
-          ErrorCode::request_timed_out);
+      return failed(fmt::format("job {} is still {} after {} s{}", job.name, state_of(job), args.cluster.timeout_s,
+                                status.waiting_for ? ": it waits for " + *status.waiting_for : ""),
+                    ErrorCode::request_timed_out);
     }
-    show_progress(fmt::format("{}: {}", job.name, state_of(job, status)));
-    TRY(jobs.poll());
+    show_progress(fmt::format("{}: {}", job.name, state_of(job)));
+    TRY_ASSIGN(job, jobs.poll(job));
   }
   show_progress("");
-  std::string state = args.no_wait ? wanted : status->state;
+  const std::string state = args.no_wait ? wanted : job.status->state;
   if (args.cluster.json)
     fmt::print("{{\"state\":\"{}\"}}\n", state);
   else
@@ -278,29 +242,17 @@ Status change_state(JobArgs args, bool pause) {
 /// Requests a savepoint, and waits until the job's node has taken it.
 Status take_savepoint(const JobArgs& args) {
   TRY_ASSIGN(client::Client client, connect(args.cluster));
-  JobTopic jobs(client);
-  TRY(jobs.open(false));
+  JobClient jobs(client);
   const std::string name = args.savepoint.empty() ? args.name : args.savepoint;
   if (args.drop_savepoint) {
-    if (!jobs.savepoint(name)) return failed("there is no savepoint " + name, ErrorCode::not_found);
     TRY(jobs.drop_savepoint(name));
     fmt::print("{}\n", args.cluster.json ? "{\"dropped\":true}" : "Savepoint " + name + " is dropped.");
     return {};
   }
-  TRY_ASSIGN(JobDefinition job, find(jobs, args.name));
-  TRY(jobs.request_savepoint(name, job));
-  auto until = std::chrono::steady_clock::now() + std::chrono::seconds(args.cluster.timeout_s);
-  while (jobs.savepoint(name) && jobs.savepoint(name)->wanted()) {
-    if (std::chrono::steady_clock::now() > until)
-      return failed(fmt::format("job {} has not taken it after {} s", job.name, args.cluster.timeout_s),
-                    ErrorCode::request_timed_out);
-    TRY(jobs.poll());
-  }
-  const processor::host::JobSavepoint* taken = jobs.savepoint(name);
-  if (!taken) return failed("savepoint " + name + " was dropped meanwhile");
-  if (!taken->error.empty()) return failed(fmt::format("job {}: {}", job.name, taken->error));
+  TRY_ASSIGN(JobDetails job, jobs.find(args.name));
+  TRY_ASSIGN(const WallMillis taken_ms, jobs.take_savepoint(job, name, args.cluster.timeout_s));
   if (args.cluster.json)
-    fmt::print("{{\"taken_ms\":{}}}\n", taken->taken_ms);
+    fmt::print("{{\"taken_ms\":{}}}\n", taken_ms);
   else
     fmt::print("Savepoint {0} is taken. A script with SET 'execution.state-recovery.path' = '{0}' starts from it.\n",
                name);

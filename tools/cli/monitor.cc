@@ -8,11 +8,10 @@
 #include "base/text/shell_word.h"
 #include "processor/sql/binder.h"
 #include "processor/sql/script_limits.h"
-#include "processor/sql/stored_script.h"
 #include "processor/sql/variables.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/embedded.h"
-#include "tools/cli/job_topic.h"
+#include "tools/cli/job_client.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/session.h"
 #include "tools/cli/sql_report.h"
@@ -60,18 +59,18 @@ Status write_script(const std::string& script, const std::filesystem::path& file
 /// somebody has changed it. Otherwise it may be the job that has been edited, elsewhere. Returns whether the job runs
 /// this script already.
 Result<bool> make_way(client::Client& client, const std::string& name, const std::string& script, bool edited) {
-  JobTopic jobs(client);
-  TRY(jobs.open(false));
-  const JobDefinition* job = jobs.definition(name);
-  const JobStatus* status = job ? jobs.status(*job) : nullptr;
-  if (!job || (status && status->state == "failed")) return false;
-  if (processor::script_as_written(job->sql) == script) return true;
+  JobClient jobs(client);
+  TRY_ASSIGN(const JobListing found, jobs.list(true, name));
+  if (found.jobs.empty()) return false;
+  const JobDetails& job = found.jobs[0];
+  if (job.status && job.status->state == "failed") return false;
+  if (job.script && job.script->text == script) return true;
   if (!edited)
     return failed(fmt::format("job {0} runs another script; name its directory with --to, or end it with "
                               "`weir job drop {0}`",
                               name),
                   ErrorCode::already_exists);
-  TRY(jobs.drop(name));
+  TRY(jobs.drop(job));
   fmt::print(stderr, "Job {} is replaced. The new one reads all records that its topic still has.\n", name);
   return false;
 }

@@ -8,7 +8,7 @@
 #include "processor/job/state_match.h"
 #include "processor/sql/settings.h"
 #include "processor/sql/stored_script.h"
-#include "tools/cli/job_topic.h"
+#include "tools/cli/job_client.h"
 #include "tools/cli/next_command.h"
 
 namespace weir::cli {
@@ -27,13 +27,15 @@ struct SavedScript {
 Result<SavedScript> find_saved_script(client::Client& client, const SubmitOptions& options,
                                       const processor::CompiledJob& plan) {
   const std::string savepoint = processor::savepoint_of(plan), job = options.name.empty() ? plan.name : options.name;
-  JobTopic jobs(client);
-  TRY(jobs.open(false));
-  if (const auto* taken = jobs.savepoint(savepoint); taken != nullptr && !taken->checkpoint.empty())
-    return SavedScript{taken->sql, fmt::format("savepoint `{}`", savepoint)};
+  TRY_ASSIGN(const JobListing all, JobClient(client).list(true));
+  for (const auto& taken : all.savepoints)
+    if (taken.name == savepoint && taken.script)
+      return SavedScript{stored_text(*taken.script), fmt::format("savepoint `{}`", savepoint)};
   for (const std::string& name : {savepoint, job})
-    if (const JobDefinition* old = jobs.definition(name))
-      return SavedScript{old->sql, fmt::format("a savepoint of job {} (`{}` is not taken yet)", name, savepoint)};
+    for (const JobDetails& old : all.jobs)
+      if (old.name == name && old.script)
+        return SavedScript{stored_text(*old.script),
+                           fmt::format("a savepoint of job {} (`{}` is not taken yet)", name, savepoint)};
   return failed(fmt::format("there is no savepoint `{}`; {} takes it", savepoint,
                             runnable("`weir job savepoint JOB --as " + shell_word(savepoint) + "`")),
                 ErrorCode::not_found);

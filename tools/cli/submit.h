@@ -12,7 +12,7 @@ inline constexpr int kStartSeconds = 60;
 struct SubmitOptions {
   ClusterOptions cluster;
   std::string name;            // empty: that of the plan
-  bool detach = false;         // returns at once
+  bool detach = false;         // returns once the job has started, or says what it waits for
   bool timeout_given = false;  // otherwise a bounded job may take as long as it likes, once it runs
 };
 

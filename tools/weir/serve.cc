@@ -355,6 +355,7 @@ int serve(ServeOptions options) {
   processor::host::JobHost jobs(local, make_job_thread, options.memory_only ? "" : log_dir + "/job-state");
   const char* secrets_dir = std::getenv("WEIR_SECRETS_DIR");
   jobs.set_file_access({secrets_dir ? secrets_dir : "", options.config.weir_sinks_dirs});
+  jobs.set_script_trial({{"/proc/self/exe", processor::host::ScriptTrial::kArgument}});
   processor::host::SelectHost selects(local, jobs, make_job_thread);
   auto opened_monitoring = processor::monitor::Monitoring::open(
       local, make_job_thread(), [&status](auto done) { status.metrics(std::move(done)); },

@@ -7,12 +7,11 @@ namespace {
 
 JobDefinition job() { return {.id = "id-1", .name = "a \"job\"", .sql = "SELECT\n1;", .created_ms = 5}; }
 
-JobOutcome failed_at(Offset offset, bool gone = false) {
+JobStatus failed_at(Offset offset, bool gone = false) {
   return {.id = "id-1",
           .state = "failed",
           .error = "in/0/7: why",
-          .broken = SkippedRecords{"in", 0, offset, offset + 1},
-          .gone = gone};
+          .broken = JobStatus::Broken{{"in", 0, offset, offset + 1}, gone}};
 }
 
 TEST(JobDefinition, JsonKeepsEverything) {
@@ -35,7 +34,7 @@ TEST(JobDefinition, JsonKeepsEverything) {
 TEST(JobDefinition, PausedJobResumesWithoutOptions) {
   JobDefinition d = job();
   d.paused = true;
-  JobOutcome paused{.id = "id-1", .state = "paused"};
+  JobStatus paused{.id = "id-1", .state = "paused"};
   auto again = resumed(d, paused, {});
   ASSERT_TRUE(again.ok());
   EXPECT_FALSE(again->paused);
@@ -62,7 +61,7 @@ TEST(JobDefinition, FailedJobResumesBehindTheBrokenRecord) {
   EXPECT_EQ(again->attempt, 1);
   EXPECT_EQ(again->skip, (std::vector<SkippedRecords>{{"in", 0, 7, 10}}));
   // The next one is broken as well: the two ranges are one.
-  JobOutcome next = failed_at(10);
+  JobStatus next = failed_at(10);
   next.attempt = 1;
   again = resumed(*again, next, {.skip = 1});
   ASSERT_TRUE(again.ok());
@@ -79,8 +78,8 @@ TEST(JobDefinition, SkippedRangesGrowAndStayApart) {
   auto skipped = [](std::vector<SkippedRecords> before, SkippedRecords broken) {
     JobDefinition d = job();
     d.skip = std::move(before);
-    JobOutcome outcome = failed_at(broken.from);
-    outcome.broken = broken;
+    JobStatus outcome = failed_at(broken.from);
+    outcome.broken->range = broken;
     return resumed(d, outcome, {.skip = 1})->skip;
   };
   using Ranges = std::vector<SkippedRecords>;
@@ -97,22 +96,22 @@ TEST(JobDefinition, LostRecordsCannotBeSkippedOneByOne) {
 }
 
 TEST(JobDefinition, FailureNamesTheCommandsThatGetPastIt) {
-  EXPECT_NE(way_forward(job(), failed_at(7)).find("`weir job resume 'a \"job\"' --skip 1`"), std::string::npos);
-  EXPECT_NE(way_forward(job(), failed_at(7, true)).find("--skip-lost"), std::string::npos);
-  EXPECT_EQ(way_forward(job(), {.id = "id-1", .state = "running"}), "");
+  EXPECT_NE(way_forward(job().name, failed_at(7)).find("`weir job resume 'a \"job\"' --skip 1`"), std::string::npos);
+  EXPECT_NE(way_forward(job().name, failed_at(7, true)).find("--skip-lost"), std::string::npos);
+  EXPECT_EQ(way_forward(job().name, {.id = "id-1", .state = "running"}), "");
 }
 
-TEST(JobOutcome, StatusOfAnEarlierAttemptEndsNothing) {
-  JobOutcome o = read_outcome(
+TEST(JobStatus, StatusOfAnEarlierAttemptEndsNothing) {
+  JobStatus o = *JobStatus::parse(
       R"({"id":"id-1","attempt":1,"state":"failed","error":"e","broken_record":{"topic":"in","partition":2,"from":5,"end":6,"gone":true}})");
-  EXPECT_EQ(o.broken, (SkippedRecords{"in", 2, 5, 6}));
-  EXPECT_TRUE(o.gone);
+  EXPECT_EQ(o.broken->range, (SkippedRecords{"in", 2, 5, 6}));
+  EXPECT_TRUE(o.broken->gone);
   JobDefinition d = job();
   d.attempt = 1;
-  EXPECT_TRUE(o.ends(d));
+  EXPECT_TRUE(d.has_ended(o));
   d.attempt = 2;
-  EXPECT_FALSE(o.ends(d));
-  EXPECT_FALSE(read_outcome("").ends(job()));
+  EXPECT_FALSE(d.has_ended(o));
+  EXPECT_FALSE(job().has_ended({}));
 }
 
 }  // namespace

@@ -2,6 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include "processor/host/job_table.h"
+#include "processor/host/job_view.h"
+#include "processor/host/script_trial.h"
+
 namespace weir::processor::host {
 namespace {
 
@@ -21,8 +25,43 @@ processor::JobInfo info() {
   return i;
 }
 
+/// As another node reads it.
+JobStatus reported(const processor::JobInfo& i) { return *JobStatus::parse(status_of(job(), i, 2).to_json()); }
+
+TEST(JobStatus, ReadsThoseOfOlderNodes) {
+  const auto s = JobStatus::parse(R"({"id":"i","state":"running","error":null,"node":2,"late":"x",
+    "inputs":[{"topic":"t","partition":1,"lag":3,"watermark_ms":null,"node":2},{"topic":"t","lag":4},7]})");
+  ASSERT_TRUE(s.ok());
+  EXPECT_FALSE(s->error || s->late || s->lag_ms(9000));
+  ASSERT_EQ(s->inputs.size(), 2u);
+  EXPECT_EQ(s->inputs[0].node, 2);
+  EXPECT_EQ(s->inputs[1].node, std::nullopt);
+  EXPECT_EQ(s->lag(), 7);
+  for (const char* text : {R"({"id":"i"})", R"({"state":"running"})", "{", ""})
+    EXPECT_FALSE(JobStatus::parse(text).ok());
+}
+
+/// After compaction, a status may precede its definition.
+TEST(JobStatus, OfACulpritCountsUntilTheNextAttempt) {
+  JobTable table;
+  const auto state_after = [&](const JobStatus& status, bool leads = false) {
+    EXPECT_TRUE(table.apply_status("j", as_bytes(status.to_json()), leads).ok());
+    return table.status("j").state;
+  };
+  EXPECT_EQ(state_after({.id = "id-1", .state = "running", .attempt = 1}, true), "");
+  EXPECT_EQ(state_after({.id = "id-1", .state = "failed", .attempt = 1, .culprit = true}, true), "failed");
+  const std::string definition = job().to_json();
+  wire::RecordView record;
+  record.value = as_bytes(definition);
+  ASSERT_TRUE(table.apply_definition("j", record).ok());
+  EXPECT_EQ(state_after({.id = "id-1", .state = "running", .attempt = 1}), "failed");
+  EXPECT_EQ(state_after({.id = "id-0", .state = "running", .attempt = 5}), "failed");
+  EXPECT_EQ(state_after({.id = "id-1", .state = "running", .attempt = 2}), "running");
+  EXPECT_EQ(state_after({.id = "id-1", .state = "failed", .attempt = 1, .culprit = true}), "running");
+}
+
 TEST(JobStatus, LagInRecordsAndInTime) {
-  service::JobView v = job_view(job(), status_json(job(), info(), 2, 5000), 9000);
+  service::JobView v = job_view(job(), reported(info()), 9000);
   EXPECT_EQ(v.state, "running");
   EXPECT_EQ(v.since_ms, 1000);
   EXPECT_EQ(v.lag, 10);
@@ -33,17 +72,17 @@ TEST(JobStatus, LagInRecordsAndInTime) {
 
 TEST(JobStatus, CarriesWarnings) {
   processor::JobInfo i = info();
-  EXPECT_TRUE(job_warnings(status_json(job(), i, 2, 5000)).empty());
+  EXPECT_TRUE(reported(i).warnings.empty());
   i.warnings = {"A \"first\" one.", "Another."};
-  EXPECT_EQ(job_warnings(status_json(job(), i, 2, 5000)), i.warnings);
+  EXPECT_EQ(reported(i).warnings, i.warnings);
 }
 
 TEST(JobStatus, AJobWithAFullStateResumesWithMoreMemory) {
   processor::JobInfo i = info();
   i.state = processor::JobState::failed;
   i.state_full = true;
-  const JobOutcome outcome = read_outcome(status_json(job(), i, 2, 5000));
-  EXPECT_TRUE(way_forward(job(), outcome).starts_with("`weir job resume j --state-bytes-max SIZE`"));
+  const JobStatus outcome = reported(i);
+  EXPECT_TRUE(way_forward("j", outcome).starts_with("`weir job resume j --state-bytes-max SIZE`"));
   const auto again = resumed(job(), outcome, {.state_bytes_max = 4096});
   ASSERT_TRUE(again.ok());
   EXPECT_EQ(JobDefinition::parse(again->to_json())->state_bytes_max, 4096);
@@ -52,16 +91,17 @@ TEST(JobStatus, AJobWithAFullStateResumesWithMoreMemory) {
 TEST(JobStatus, ShowsWhichNodeReadsAPartition) {
   processor::JobInfo i = info();
   i.inputs[0].partitions[1].scanned_by = 3;
-  service::JobView v = job_view(job(), status_json(job(), i, 2, 5000), 9000);
+  service::JobView v = job_view(job(), reported(i), 9000);
   EXPECT_EQ(v.inputs[0].node, 2) << "the job's own";
   EXPECT_EQ(v.inputs[1].node, 3);
 }
 
 TEST(JobStatus, PlanSaysWhichStepsAreDoneWhereTheRecordsAre) {
-  const auto plan = *plan_view(
-      "CREATE TABLE i (k STRING, v INT) WITH ('connector'='kafka','topic'='in','format'='json');"
-      "CREATE TABLE o (k STRING, v INT) WITH ('connector'='kafka','topic'='out','format'='json');"
-      "INSERT INTO o SELECT * FROM i WHERE v > 1;");
+  const auto plan = (*compile_and_explain(
+                         "CREATE TABLE i (k STRING, v INT) WITH ('connector'='kafka','topic'='in','format'='json');"
+                         "CREATE TABLE o (k STRING, v INT) WITH ('connector'='kafka','topic'='out','format'='json');"
+                         "INSERT INTO o SELECT * FROM i WHERE v > 1;"))
+                        ->steps;
   ASSERT_EQ(plan.size(), 3u);
   EXPECT_EQ(plan[0].topic, "in");
   EXPECT_EQ(plan[2].topic, "");
@@ -70,27 +110,27 @@ TEST(JobStatus, PlanSaysWhichStepsAreDoneWhereTheRecordsAre) {
 TEST(JobStatus, ShowsHowManyWorkersShareTheRecords) {
   processor::JobInfo i = info();
   i.workers = 3;
-  EXPECT_EQ(job_view(job(), status_json(job(), i, 2, 5000), 9000).workers, 3);
+  EXPECT_EQ(job_view(job(), reported(i), 9000).workers, 3);
 }
 
 TEST(JobStatus, CatchingUpWaitingAndFailing) {
   processor::JobInfo i = info();
   i.catching_up = true;
   i.waiting_for = "topic `in`, which does not exist";
-  service::JobView v = job_view(job(), status_json(job(), i, 2, 5000), 9000);
+  service::JobView v = job_view(job(), reported(i), 9000);
   EXPECT_EQ(v.state, "backfilling");
   EXPECT_EQ(v.waiting_for, i.waiting_for);
   i = info();
   i.state = processor::JobState::failed;
   i.failure = "in/0/7: why";
   i.broken_record = processor::BrokenRecord{"in", 0, 7, 8};
-  const std::string failed = status_json(job(), i, 2, 5000);
+  const JobStatus failed = reported(i);
   v = job_view(job(), failed, 9000);
   EXPECT_EQ(v.error, "in/0/7: why");
   EXPECT_NE(v.way_forward.find("--skip 1"), std::string::npos);
-  EXPECT_EQ(read_outcome(failed).broken, (SkippedRecords{"in", 0, 7, 8}));
+  EXPECT_EQ(failed.broken->range, (SkippedRecords{"in", 0, 7, 8}));
   i.state_lost = true;
-  v = job_view(job(), status_json(job(), i, 2, 5000), 9000);
+  v = job_view(job(), reported(i), 9000);
   EXPECT_NE(v.way_forward.find("weir job drop"), std::string::npos) << v.way_forward;
   JobDefinition again = job();
   again.attempt = 2;
@@ -99,16 +139,16 @@ TEST(JobStatus, CatchingUpWaitingAndFailing) {
 
 TEST(JobStatus, JobThatDoesNotRunHasNoRate) {
   RowRates rates;
-  service::JobView v = job_view(job(), status_json(job(), info(), 2, 5000), 5000);
+  service::JobView v = job_view(job(), reported(info()), 5000);
   rates.look(v, 5000);
   EXPECT_FALSE(v.rows_in_rate);
   processor::JobInfo later = info();
   later.stats.rows_in = 300;
-  v = job_view(job(), status_json(job(), later, 2, 7000), 7000);
+  v = job_view(job(), reported(later), 7000);
   rates.look(v, 7000);
   EXPECT_EQ(v.rows_in_rate, 100);
   later.state = processor::JobState::paused;
-  v = job_view(job(), status_json(job(), later, 2, 8000), 8000);
+  v = job_view(job(), reported(later), 8000);
   rates.look(v, 8000);
   EXPECT_EQ(v.rows_in_rate, 0);
 }

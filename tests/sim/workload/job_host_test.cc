@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/text/json_writer.h"
 #include "base/util/diag.h"
 #include "base/wire/messages/delete_topics.h"
 #include "base/wire/record_batch.h"
@@ -113,14 +114,22 @@ class JobHostTest : public ::testing::Test {
   bool reaches(const std::string& state, int node = 0) {
     return world_.run_until([&] { return job(node) && job(node)->state == state; }, 20s);
   }
-  Result<std::string> command(JobCommand::Kind kind, const std::string& name = "j", int64_t skip = 0, int node = 0) {
-    return command({.kind = kind, .name = name, .resume = {.skip = skip}}, node);
+  service::Reply call(service::Request request, int node = 0) {
+    std::optional<service::Reply> reply;
+    request.content_type = "application/json";
+    cluster_.local(node).call(node + 1, std::move(request), 30s, [&](const Result<service::Reply>& r) { reply = *r; });
+    EXPECT_TRUE(world_.run_until([&] { return reply.has_value(); }, 30s));
+    return reply.value_or(service::Reply{0});
   }
-  Result<std::string> command(const JobCommand& c, int node = 0) {
-    std::optional<Result<std::string>> said;
-    cluster_.jobs(node)->command(c, [&](Result<std::string> r) { said.emplace(std::move(r)); });
-    EXPECT_TRUE(world_.run_until([&] { return said.has_value(); }, 10s));
-    return said ? std::move(*said) : Result<std::string>(ErrorCode::request_timed_out);
+  /// Pauses, resumes or drops the job.
+  bool command(const std::string& verb, const std::string& body = "", int node = 0) {
+    const service::Reply reply = verb == "drop" ? call({"DELETE", "/v1/jobs/j"}, node)
+                                                : call({"POST", "/v1/jobs/j/" + verb, "", body}, node);
+    EXPECT_EQ(reply.status, 200) << reply.body;
+    return reply.status == 200;
+  }
+  service::Reply submit(const NewJob& job, int node = 0) {
+    return call({"POST", "/v1/jobs", "", JsonWriter().value(job).take()}, node);
   }
 
   sim::SimWorld world_;
@@ -150,8 +159,7 @@ TEST_F(JobHostTest, FailedJobIsResumedBehindTheBrokenRecord) {
   ASSERT_TRUE(reaches("failed"));
   EXPECT_EQ(job()->error->find("in/0/1: "), 0u) << *job()->error;
   EXPECT_NE(job()->way_forward.find("weir job resume j --skip 1"), std::string::npos) << job()->way_forward;
-  auto said = command(JobCommand::Kind::resume_job, "j", 1);
-  ASSERT_TRUE(said.ok()) << said.error().message();
+  ASSERT_TRUE(command("resume", R"({"skip":1})"));
   ASSERT_TRUE(reaches("running"));
   EXPECT_TRUE(world_.run_until([&] { return job()->rows_out == 1; }, 10s));
   EXPECT_EQ(job()->rows_in, 2);
@@ -161,7 +169,7 @@ TEST_F(JobHostTest, FailedJobIsResumedWithoutAnyBrokenRecord) {
   ASSERT_TRUE(reaches("running"));
   for (const char* record : {"broken", R"({"ts":100})", "broken too"}) put("in", {}, record);
   ASSERT_TRUE(reaches("failed"));
-  ASSERT_TRUE(command({.kind = JobCommand::Kind::resume_job, .name = "j", .resume = {.ignore_errors = true}}).ok());
+  ASSERT_TRUE(command("resume", R"({"ignore_errors":true})"));
   ASSERT_TRUE(reaches("running"));
   EXPECT_TRUE(world_.run_until([&] { return job()->dropped_rows == 2; }, 10s));
   EXPECT_EQ(job()->rows_in, 1);
@@ -169,14 +177,14 @@ TEST_F(JobHostTest, FailedJobIsResumedWithoutAnyBrokenRecord) {
 
 TEST_F(JobHostTest, FailedJobIsResumedWithoutLostRecords) {
   ASSERT_TRUE(reaches("running"));
-  ASSERT_TRUE(command(JobCommand::Kind::pause_job).ok());
+  ASSERT_TRUE(command("pause"));
   ASSERT_TRUE(reaches("paused"));
   for (int i = 0; i < 3; ++i) put("in", {}, R"({"ts":100})");
   ASSERT_TRUE(led("in").log().advance_log_start(2).ok());
-  ASSERT_TRUE(command(JobCommand::Kind::resume_job).ok());
+  ASSERT_TRUE(command("resume"));
   ASSERT_TRUE(reaches("failed"));
   EXPECT_NE(job()->way_forward.find("--skip-lost"), std::string::npos) << job()->way_forward;
-  ASSERT_TRUE(command({.kind = JobCommand::Kind::resume_job, .name = "j", .resume = {.skip_lost = true}}).ok());
+  ASSERT_TRUE(command("resume", R"({"skip_lost":true})"));
   ASSERT_TRUE(reaches("running"));
   EXPECT_TRUE(world_.run_until([&] { return job()->inputs[0].position == 3; }, 10s));
 }
@@ -254,7 +262,8 @@ TEST_F(JobHostTest, OnlyJobsFromBeforeTheFirstListAreExempt) {
 TEST_F(JobHostTest, JobThatLostItsOutputWaitsBeforeItStartsAgain) {
   ASSERT_TRUE(reaches("running"));
   broker::PartitionClient partitions(cluster_.node(0)->services());
-  BridgeSink other({cluster_.local(0), partitions, *cluster_.jobs(0), cluster_.node(0)->services().runtime});
+  BridgeSink other(
+      {cluster_.local(0), partitions, cluster_.jobs(0)->checkpoints(), cluster_.node(0)->services().runtime});
   bool taken = false;
   other.take_over("id-1", {{"out", {}, "id-1/0", {0}}}, [&](const auto& r) { taken = r.ok(); });
   ASSERT_TRUE(world_.run_until([&] { return taken; }, 10s));
@@ -304,7 +313,7 @@ TEST_F(JobHostTest, DeletedOutputIsCreatedAgain) {
 TEST_F(JobHostTest, DroppedJobLeavesNothingBehind) {
   ASSERT_TRUE(reaches("running"));
   ASSERT_TRUE(world_.run_until([&] { return newest("checkpoint/id-1") && newest("writer/id-1"); }, 10s));
-  ASSERT_TRUE(command(JobCommand::Kind::drop_job).ok());
+  ASSERT_TRUE(command("drop"));
   EXPECT_TRUE(world_.run_until([&] { return !newest("checkpoint/id-1") && !newest("writer/id-1"); }, 5s));
   EXPECT_FALSE(newest("status/j"));
 }
@@ -320,7 +329,7 @@ TEST_F(JobHostTest, NextHostDeletesWhatADroppedJobLeftBehind) {
 
 TEST_F(JobHostTest, PauseHoldsOverARestartAndDropForgets) {
   ASSERT_TRUE(reaches("running"));
-  ASSERT_TRUE(command(JobCommand::Kind::pause_job).ok());
+  ASSERT_TRUE(command("pause"));
   ASSERT_TRUE(reaches("paused"));
   cluster_.kill(0);
   ASSERT_TRUE(cluster_.start(0));
@@ -329,10 +338,10 @@ TEST_F(JobHostTest, PauseHoldsOverARestartAndDropForgets) {
   world_.run_for(5s);
   EXPECT_EQ(job()->rows_in, 0);
   EXPECT_EQ(job()->lag, 1);
-  ASSERT_TRUE(command(JobCommand::Kind::resume_job).ok());
+  ASSERT_TRUE(command("resume"));
   EXPECT_TRUE(world_.run_until([&] { return job()->rows_in == 1; }, 10s));
-  EXPECT_EQ(command(JobCommand::Kind::pause_job, "other").code(), ErrorCode::not_found);
-  ASSERT_TRUE(command(JobCommand::Kind::drop_job).ok());
+  EXPECT_EQ(call({"POST", "/v1/jobs/other/pause"}).status, 404);
+  ASSERT_TRUE(command("drop"));
   EXPECT_TRUE(world_.run_until([&] { return !job(); }, 10s));
 }
 
@@ -359,7 +368,7 @@ TEST_F(JobHostTest, LateCommandChangesNoNewerJob) {
   EXPECT_EQ(job()->state, "running");
   EXPECT_EQ(newest("job/j"), current.to_json());
 
-  ASSERT_TRUE(command(JobCommand::Kind::drop_job).ok());
+  ASSERT_TRUE(command("drop"));
   put(kJobsTopic, "job/j", late.to_json());
   put(kJobsTopic, "job/j", current.to_json());
   world_.run_for(3s);
@@ -391,10 +400,10 @@ TEST_F(JobHostTest, LateDropLeavesANewerJobAlone) {
 
 TEST_F(JobHostTest, LatePauseDoesNotUndoAResume) {
   ASSERT_TRUE(reaches("running"));
-  ASSERT_TRUE(command(JobCommand::Kind::pause_job).ok());
+  ASSERT_TRUE(command("pause"));
   ASSERT_TRUE(reaches("paused"));
   const std::string pause = *newest("job/j");
-  ASSERT_TRUE(command(JobCommand::Kind::resume_job).ok());
+  ASSERT_TRUE(command("resume"));
   ASSERT_TRUE(reaches("running"));
   const auto resumed = newest("job/j");
   put(kJobsTopic, "job/j", pause);
@@ -410,7 +419,7 @@ TEST_F(JobHostTest, EveryHostOfAJobRaisesTheEpochOfItsWriter) {
   ASSERT_TRUE(reaches("running"));
   auto next = [&](const std::string& id) {
     std::optional<Result<WriterId>> writer;
-    cluster_.jobs(0)->next_writer(id, [&](Result<WriterId> w) { writer = w; });
+    cluster_.jobs(0)->checkpoints().next_writer(id, [&](Result<WriterId> w) { writer = w; });
     EXPECT_TRUE(world_.run_until([&] { return writer.has_value(); }, 10s));
     EXPECT_TRUE(writer->ok());
     return **writer;
@@ -432,7 +441,7 @@ TEST_F(JobHostTest, EveryHostOfAJobRaisesTheEpochOfItsWriter) {
 TEST_F(JobHostTest, DeposedSinkWritesNothing) {
   ASSERT_TRUE(reaches("running"));
   broker::PartitionClient partitions(cluster_.node(0)->services());
-  BridgeEnds ends{cluster_.local(0), partitions, *cluster_.jobs(0), cluster_.node(0)->services().runtime};
+  BridgeEnds ends{cluster_.local(0), partitions, cluster_.jobs(0)->checkpoints(), cluster_.node(0)->services().runtime};
   using Found = Result<std::vector<std::vector<processor::WrittenRows>>>;
   auto take_over = [&](BridgeSink& sink) {
     std::optional<Found> found;
@@ -481,7 +490,8 @@ TEST_F(JobHostTest, DeposedSinkWritesNothing) {
 TEST_F(JobHostTest, LargeRowsAreWrittenOnceAndInOrder) {
   ASSERT_TRUE(reaches("running"));
   broker::PartitionClient partitions(cluster_.node(0)->services());
-  BridgeSink sink({cluster_.local(0), partitions, *cluster_.jobs(0), cluster_.node(0)->services().runtime});
+  BridgeSink sink(
+      {cluster_.local(0), partitions, cluster_.jobs(0)->checkpoints(), cluster_.node(0)->services().runtime});
   bool taken = false;
   sink.take_over("x", {{"out", {}, "x/0", {0}}}, [&](const auto& r) { taken = r.ok(); });
   ASSERT_TRUE(world_.run_until([&] { return taken; }, 10s));
@@ -628,6 +638,76 @@ TEST_F(JobHostTest, StopLeavesACheckpointOfEverythingRead) {
   EXPECT_EQ(job()->inputs[0].position, 1);
 }
 
+TEST_F(JobHostTest, SubmissionGetsTheVerdict) {
+  ASSERT_TRUE(reaches("running"));
+  const auto expect = [&](const NewJob& job, int status, const char* text) {
+    const service::Reply reply = submit(job);
+    EXPECT_EQ(reply.status, status) << reply.body;
+    EXPECT_NE(reply.body.find(text), std::string::npos) << reply.body;
+  };
+  expect({"SELEC"}, 400, "1:1");
+  expect({kScript, "j"}, 409, "a job named j is running");
+  expect({kScript, "k", "a/b"}, 400, "'id'");
+  expect({counting("in", "2"), "", "once"}, 201, R"("name":"out2")");
+  expect({counting("in", "2"), "", "once"}, 201, R"("state":"running")");
+  expect({counting("in", "3"), "", "once"}, 409, "has this id");
+  expect({counting("missing", "4")}, 202, "topic `missing`");
+  expect({"SET 'execution.state-recovery.path' = 'none';" + counting("in", "5")}, 422, "none");
+  EXPECT_EQ(call({"POST", "/v1/jobs", "", R"({"sql":"x","detach":true})"}).status, 400);
+  EXPECT_EQ(cluster_.jobs(0)->view().jobs.size(), 4u);
+}
+
+TEST_F(JobHostTest, RepeatedCommandChangesNothingTwice) {
+  ASSERT_TRUE(reaches("running"));
+  EXPECT_EQ(call({"POST", "/v1/jobs/j/pause", "id=id-1&revision=0"}).status, 200);
+  ASSERT_TRUE(command("resume"));
+  EXPECT_EQ(call({"POST", "/v1/jobs/j/pause", "id=id-1&revision=0"}).status, 409);
+  EXPECT_EQ(call({"DELETE", "/v1/jobs/j", "id=id-0"}).status, 404);
+  EXPECT_TRUE(reaches("running"));
+}
+
+TEST_F(JobHostTest, SavepointIsTakenListedAndDropped) {
+  EXPECT_EQ(call({"POST", "/v1/jobs/j/savepoints/s"}).status, 201);
+  EXPECT_NE(call({"GET", "/v1/job-details", "savepoint=s&scripts=true"}).body.find("TUMBLE"), std::string::npos);
+  EXPECT_EQ(call({"DELETE", "/v1/savepoints/s"}).status, 200);
+  EXPECT_EQ(call({"DELETE", "/v1/savepoints/s"}).status, 404);
+}
+
+TEST_F(JobHostTest, RecordsThatCannotBeReadAreSkipped) {
+  for (const char* key : {"job/j", "job/k", "status/j", "savepoint/s", "writer/id-1", "part/x"})
+    put(kJobsTopic, key, "[");
+  cluster_.kill(0);
+  ASSERT_TRUE(cluster_.start(0));
+  put("in", {}, R"({"ts":100})");
+  EXPECT_TRUE(world_.run_until([&] { return job() && job()->rows_in == 1; }, 20s));
+  EXPECT_EQ(cluster_.jobs(0)->view().jobs.size(), 1u);
+}
+
+/// While it lives, the work of the subjects with this name throws.
+struct Throwing {
+  explicit Throwing(std::string subject) {
+    name = std::move(subject);
+    service::g_inject_fault = [](const service::Subject& s) {
+      if (s.name() == name) throw std::logic_error("injected");
+    };
+  }
+  ~Throwing() { service::g_inject_fault = nullptr; }
+  static inline std::string name;
+};
+
+TEST_F(JobHostTest, ExceptionFailsOnlyItsJob) {
+  ASSERT_EQ(submit({counting("in", "2"), "k"}).status, 201);
+  {
+    const Throwing fault("job j");
+    ASSERT_TRUE(reaches("failed"));
+  }
+  EXPECT_NE(job()->error->find("injected"), std::string::npos) << *job()->error;
+  put("in", {}, R"({"ts":100})");
+  EXPECT_TRUE(world_.run_until([&] { return cluster_.jobs(0)->view().jobs[1].rows_in == 1; }, 10s));
+  ASSERT_TRUE(command("resume"));
+  EXPECT_TRUE(world_.run_until([&] { return job()->rows_in == 1; }, 10s));
+}
+
 class JobClusterTest : public JobHostTest {
  protected:
   JobClusterTest() : JobHostTest(3, 3) {}
@@ -672,6 +752,45 @@ TEST_F(JobClusterTest, LeaderOfAnInputReadsItForTheJob) {
   EXPECT_EQ(job(host)->error->find(topic + "/0/" + std::to_string(records) + ": "), 0u) << *job(host)->error;
 }
 
+TEST_F(JobClusterTest, JobThatFailsInAScanStaysFailedOnTheNextHost) {
+  const int host = leader(kJobsTopic);
+  std::string topic = "in";
+  for (int i = 0; leader(topic) == host; ++i) make_topic(topic = "in" + std::to_string(i)), led(topic);
+  define({.id = "id-2", .name = "j", .sql = counting(topic, "2")});
+  {
+    const Throwing fault("job j (scan)");
+    for (int i = 0; i < 20; ++i) put(topic, {}, R"({"ts":100})"), world_.run_for(200ms);
+    ASSERT_TRUE(reaches("failed", host));
+  }
+  EXPECT_EQ(job(host)->node, leader(topic) + 1);
+  const int next = fail_over();
+  world_.run_for(5s);
+  EXPECT_EQ(job(next)->state, "failed");
+  ASSERT_TRUE(command("resume", "", next));
+  EXPECT_TRUE(world_.run_until([&] { return job(next)->rows_in == 20; }, 20s));
+}
+
+TEST_F(JobClusterTest, JobSaysThatItsOutputTakesNoRows) {
+  const int host = leader(kJobsTopic);
+  int n = 1;
+  do make_topic("out" + std::to_string(++n)), led("out" + std::to_string(n));
+  while (leader("out" + std::to_string(n)) == host);
+  const std::string out = "out" + std::to_string(n);
+  define({.id = "id-2",
+          .name = "j",
+          .sql = "CREATE TABLE g (n INT) WITH ('connector'='datagen','rows-per-second'='5');"
+                 "CREATE TABLE o (n INT) WITH ('connector'='kafka','topic'='" +
+                 out + "','format'='json');INSERT INTO o SELECT n FROM g;"});
+  ASSERT_TRUE(world_.run_until([&] { return job(host)->rows_out > 0; }, 20s));
+  EXPECT_EQ(job(host)->waiting_for, "");
+  for (int i = 0; i < 3; ++i)
+    if (i != host) cluster_.machine(i).pause();
+  EXPECT_TRUE(world_.run_until([&] { return job(host)->waiting_for == "`" + out + "`, which takes no rows"; }, 10s));
+  for (int i = 0; i < 3; ++i)
+    if (i != host) cluster_.machine(i).resume();
+  EXPECT_TRUE(world_.run_until([&] { return job(host)->waiting_for.empty(); }, 30s));
+}
+
 /// The host died before it could correct the topic.
 TEST_F(JobClusterTest, NewHostCorrectsWhatALateCommandWrote) {
   ASSERT_TRUE(reaches("running"));
@@ -695,10 +814,10 @@ TEST_F(JobObserverTest, NodeWithoutAReplicaShowsJobsAndTakesCommands) {
   ASSERT_TRUE(cluster_.start(2));
   ASSERT_TRUE(reaches("running", 2));
   ASSERT_EQ(cluster_.node(2)->services().replicas.find({kJobsTopic, 0}), nullptr);
-  ASSERT_TRUE(command(JobCommand::Kind::pause_job, "j", 0, 2).ok());
+  ASSERT_TRUE(command("pause", "", 2));
   EXPECT_TRUE(reaches("paused", 0));
   EXPECT_TRUE(reaches("paused", 2));
-  ASSERT_TRUE(command(JobCommand::Kind::drop_job, "j", 0, 2).ok());
+  ASSERT_TRUE(command("drop", "", 2));
   EXPECT_TRUE(world_.run_until([&] { return !job(0) && !job(2); }, 10s));
 }
 
@@ -708,7 +827,7 @@ TEST_F(JobObserverTest, JobDroppedInDeletedRecordsIsForgotten) {
   ASSERT_TRUE(reaches("running", 2));
   cluster_.machine(2).pause();
   world_.run_for(1s);  // its last fetch is answered without the drop
-  ASSERT_TRUE(command(JobCommand::Kind::drop_job).ok());
+  ASSERT_TRUE(command("drop"));
   world_.run_for(1s);
   for (int i = 0; i < 2; ++i) {
     auto& log = cluster_.node(i)->services().replicas.find({kJobsTopic, 0})->log();

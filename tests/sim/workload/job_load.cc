@@ -164,7 +164,7 @@ bool JobLoad::saved_all() {
   for (int i = 0; i < cluster_.brokers(); ++i) {
     replication::Partition* jobs = cluster_.up(i) ? cluster_.node(i)->services().replicas.find({kJobs, 0}) : nullptr;
     if (!jobs || !jobs->leads()) continue;
-    const std::optional<Buffer> checkpoint = cluster_.jobs(i)->last_checkpoint(kJobId);
+    const std::optional<Buffer> checkpoint = cluster_.jobs(i)->checkpoints().last_checkpoint(kJobId);
     if (!checkpoint) continue;
     const std::vector<Offset> next = next_offsets(*checkpoint);
     return std::equal(next.begin(), next.end(), input_.begin(), input_.end(),

@@ -1,0 +1,317 @@
+#include "processor/host/job_api.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/text/json_writer.h"
+#include "base/text/shell_word.h"
+#include "base/text/url_text.h"
+#include "base/util/contain.h"
+#include "base/util/diag.h"
+#include "processor/host/json_reader.h"
+#include "processor/sql/passwords.h"
+#include "processor/sql/stored_script.h"
+
+namespace weir::processor::host {
+namespace {
+
+constexpr Duration kCatchUpTimeout = std::chrono::seconds(4), kVerdictTimeout = std::chrono::seconds(20);
+constexpr size_t kOpenRequestsMax = 1000, kSubmissionsMax = 64, kJobIdBytesMax = 64;
+constexpr int64_t kSkipMax = int64_t{1} << 62;
+
+service::Reply job_refusal(ErrorCode code, const std::string& why) {
+  return service::error_reply(Error(code, "job", why));
+}
+
+service::Reply jobs_unavailable() {
+  return job_refusal(ErrorCode::leader_not_available,
+                     fmt::format("this node cannot reach the leader of {}, or is starting or stopping", kJobsTopic));
+}
+
+service::Reply refusal_in_safe_mode(BrokerId node) {
+  return service::error_reply(
+      503, "safe_mode", fmt::format("node {} is in safe mode and starts no job; start it without --safe-mode", node));
+}
+
+template <class T>
+service::Reply job_document(const T& document, int status = 200) {
+  return service::json_reply(JsonWriter().value(document).take(), status);
+}
+
+ShownScript shown_script(const std::string& stored, std::string shown) {
+  const std::string_view written = processor::script_as_written(stored);
+  const bool has_passwords = shown != written;
+  return {std::move(shown), has_passwords, written.size() == stored.size()};
+}
+
+SavepointDetails savepoint_details(const std::string& name, const JobSavepoint& s, bool with_script) {
+  SavepointDetails out{name, s.job};
+  if (!s.error.empty()) out.error = s.error;
+  if (s.checkpoint.empty()) return out;
+  out.taken_ms = s.taken_ms;
+  if (with_script) out.script = shown_script(s.sql, processor::hide_passwords(processor::script_as_written(s.sql)));
+  return out;
+}
+
+bool waits_for_verdict(const service::Request& request) { return query_value(request.query, "wait") != "false"; }
+
+}  // namespace
+
+void JobApi::add_routes(service::RouteTable& routes) {
+  const auto add = [&](std::string method, const char* path, void (JobApi::*serve)(const Request&, const Respond&)) {
+    const auto permission = method == "GET" ? service::Permission::read : service::Permission::write;
+    const auto handle = [this, serve](Request request, Respond respond) {
+      node_.runtime.post(
+          [this, serve, alive = std::weak_ptr(alive_), request = std::move(request), respond = std::move(respond)] {
+            if (alive.expired()) return respond(jobs_unavailable());
+            if (waits_.size() >= kOpenRequestsMax)
+              return respond(job_refusal(ErrorCode::limit_reached, "too many requests about jobs are open; try again"));
+            catch_up(respond, [=, this] { (this->*serve)(request, respond); });
+          });
+    };
+    routes.add(
+        {.method = std::move(method), .path = path, .permission = permission, .handle = handle, .for_commands = true});
+  };
+  add("GET", "/v1/job-details", &JobApi::list);
+  add("POST", "/v1/jobs", &JobApi::submit);
+  add("POST", "/v1/jobs/NAME/pause", &JobApi::pause);
+  add("POST", "/v1/jobs/NAME/resume", &JobApi::resume);
+  add("DELETE", "/v1/jobs/NAME", &JobApi::drop);
+  add("POST", "/v1/jobs/NAME/savepoints/SAVEPOINT", &JobApi::take_savepoint);
+  add("DELETE", "/v1/savepoints/SAVEPOINT", &JobApi::drop_savepoint);
+}
+
+void JobApi::list(const Request& request, const Respond& respond) {
+  const std::string job = query_value(request.query, "job"), savepoint = query_value(request.query, "savepoint");
+  const bool all = job.empty() && savepoint.empty(), scripts = query_value(request.query, "scripts") == "true";
+  JobListing listing;
+  for (const auto& [name, found] : table_.jobs())
+    if (all || name == job) listing.jobs.push_back(details(found, scripts));
+  for (const auto& [name, found] : table_.savepoints())
+    if (all || name == savepoint) listing.savepoints.push_back(savepoint_details(name, found, scripts));
+  respond(job_document(listing));
+}
+
+void JobApi::submit(const Request& request, const Respond& respond) {
+  const auto asked = FieldReader::parse<NewJob>(request.body, FieldReader::Check::names);
+  if (!asked) return respond(service::error_reply(asked.error()));
+  if (asked->sql.empty()) return respond(job_refusal(ErrorCode::invalid_request, "'sql' must hold the script"));
+  if (asked->id.size() > kJobIdBytesMax || url_encoded(asked->id) != asked->id)
+    return respond(job_refusal(ErrorCode::invalid_request, "'id' may have up to 64 letters, digits, '-' and '_'"));
+  if (node_.safe_mode) return respond(refusal_in_safe_mode(node_.node_id()));
+  JobDefinition job{asked->id, asked->name, asked->older_rules ? asked->sql : processor::script_to_store(asked->sql)};
+  job.created_ms = node_.runtime.wall_now();
+  if (job.id.empty()) {
+    const uint64_t high = node_.runtime.random().next(), low = node_.runtime.random().next();
+    job.id = Uuid::from_random(high, low).to_string();
+  }
+  const auto repeated = std::ranges::find(submissions_, job.id, &Submission::id);
+  if (repeated != submissions_.end()) return repeated->responses.push_back(respond);
+  const bool waits = waits_for_verdict(request);
+  for (const auto& [name, known] : table_.jobs()) {
+    if (known.definition.id != job.id) continue;
+    if (known.definition.sql == job.sql && (job.name.empty() || job.name == name))
+      return await_start(known.definition, waits, respond);
+    return respond(job_refusal(ErrorCode::already_exists, "job " + name + " has this id; leave 'id' out"));
+  }
+  if (submissions_.size() == kSubmissionsMax)
+    return respond(job_refusal(ErrorCode::limit_reached, "too many jobs are being submitted; try again"));
+  submissions_.push_back({job.id, {respond}});
+  const Respond finish = [this, id = job.id](const service::Reply& reply) {
+    const auto open = std::ranges::find(submissions_, id, &Submission::id);
+    if (open == submissions_.end()) return;
+    for (const Respond& each : open->responses) each(reply);
+    submissions_.erase(open);
+  };
+  scripts_.check(job.sql, [this, job, waits, finish](const Result<ScriptPtr>& script) mutable {
+    if (!script) {
+      const Error& why = script.error();
+      const std::string text = processor::hide_url_passwords(why.detail.empty() ? why.message() : why.detail);
+      return finish(job_refusal(ErrorCode::invalid_argument, text));
+    }
+    if (job.name.empty()) job.name = (*script)->job->name;
+    catch_up(finish, [=, this] { store(job, waits, finish); });
+  });
+}
+
+/// The name of a job that has ended is free.
+void JobApi::store(const JobDefinition& job, bool waits, const Respond& respond) {
+  const JobTable::Job* old = table_.find(job.name);
+  const JobStatus& status = table_.status(job.name);
+  if ((old && !old->definition.has_ended(status)) || !storing_.insert(job.name).second) {
+    const bool known = old && old->definition.owns(status) && !status.is_final();
+    return respond(
+        job_refusal(ErrorCode::already_exists,
+                    fmt::format("a job named {} {}; `weir job drop {}` ends it, --name or SET "
+                                "'pipeline.name' = '…' gives this one another name",
+                                job.name, known ? "is " + status.state : "exists already", shell_word(job.name))));
+  }
+  WEIR_INFO("job {} is submitted", job.name);
+  const Respond failed = [this, name = job.name, respond](const service::Reply& reply) {
+    storing_.erase(name);
+    respond(reply);
+  };
+  write(record_of(job), failed, [=, this] {
+    storing_.erase(job.name);
+    await_start(job, waits, respond);
+  });
+}
+
+/// Responds once the job runs, has ended, or says what it waits for.
+void JobApi::await_start(const JobDefinition& job, bool waits, const Respond& respond) {
+  const auto current = [this, name = job.name, id = job.id]() -> const JobTable::Job* {
+    const JobTable::Job* found = table_.find(name);
+    return found && found->definition.id == id ? found : nullptr;
+  };
+  const auto decided = [this, current, waits, name = job.name] {
+    const JobStatus& s = table_.status(name);
+    return !waits || !current() ||
+           (current()->definition.owns(s) && ((s.state != "created" && s.state != "starting") || s.waiting_for));
+  };
+  wait(decided, kVerdictTimeout, [this, current, respond, waits, name = job.name](bool) {
+    if (!current())
+      return respond(job_refusal(ErrorCode::already_exists, "job " + name + " was dropped or replaced meanwhile"));
+    const JobDetails now = details(*current(), false);
+    const std::string state = now.status ? now.status->state : "";
+    if (state == "failed" && waits)
+      return respond(
+          service::error_reply(422, "job_failed", "job " + name + " failed: " + now.status->error.value_or("")));
+    respond(job_document(now, state == "running" || state == "finished" ? 201 : 202));
+  });
+}
+
+void JobApi::pause(const Request& request, const Respond& respond) {
+  const auto job = find(request.names[0], request);
+  if (!job) return respond(service::error_reply(job.error()));
+  change(request, record_of(paused(*job)), "Job " + job->name + " is pausing.", respond);
+}
+
+void JobApi::resume(const Request& request, const Respond& respond) {
+  const auto again = [&]() -> Result<JobDefinition> {
+    const std::string body = request.body.empty() ? "{}" : request.body;
+    TRY_ASSIGN(const auto options, FieldReader::parse<ResumeOptions>(body, FieldReader::Check::types));
+    if (options.skip < 0 || options.skip > kSkipMax || options.state_bytes_max < 0)
+      return Error(ErrorCode::invalid_request, "job", "'skip' and 'state_bytes_max' must be from 0 to 2^62");
+    TRY_ASSIGN(const JobDefinition job, find(request.names[0], request));
+    return resumed(job, table_.status(job.name), options);
+  }();
+  if (!again) return respond(service::error_reply(again.error()));
+  if (node_.safe_mode) return respond(refusal_in_safe_mode(node_.node_id()));
+  change(request, record_of(*again), "Job " + again->name + " runs again.", respond);
+}
+
+void JobApi::drop(const Request& request, const Respond& respond) {
+  const auto job = find(request.names[0], request);
+  if (!job) return respond(service::error_reply(job.error()));
+  change(request, drop_record(job->name, job->id), "Job " + job->name + " is dropped.", respond);
+}
+
+void JobApi::take_savepoint(const Request& request, const Respond& respond) {
+  const auto job = find(request.names[0], request);
+  if (!job) return respond(service::error_reply(job.error()));
+  const std::string& name = request.names[1];
+  const auto decided = [this, name, waits = waits_for_verdict(request)] {
+    const auto found = table_.savepoints().find(name);
+    return !waits || found == table_.savepoints().end() || !found->second.wanted();
+  };
+  const auto answer = [this, name, respond](bool) {
+    const auto found = table_.savepoints().find(name);
+    if (found == table_.savepoints().end())
+      return respond(job_refusal(ErrorCode::not_found, "savepoint " + name + " was dropped meanwhile"));
+    const JobSavepoint& s = found->second;
+    if (!s.error.empty()) return respond(service::error_reply(422, "no_savepoint", "job " + s.job + ": " + s.error));
+    respond(job_document(savepoint_details(name, s, false), s.wanted() ? 202 : 201));
+  };
+  write(record_of(name, {.job = job->name, .job_id = job->id}), respond,
+        [=, this] { wait(decided, kVerdictTimeout, answer); });
+}
+
+void JobApi::drop_savepoint(const Request& request, const Respond& respond) {
+  const std::string& name = request.names[0];
+  if (!table_.savepoints().contains(name))
+    return respond(job_refusal(ErrorCode::not_found, "there is no savepoint " + name));
+  change(request, {"savepoint/" + name, std::nullopt}, "Savepoint " + name + " is dropped.", respond);
+}
+
+/// With `id` and `revision`, a request that is late or repeated cannot change what its sender has not seen.
+Result<JobDefinition> JobApi::find(const std::string& name, const Request& request) const {
+  const JobTable::Job* job = table_.find(name);
+  const std::string id = query_value(request.query, "id"), revision = query_value(request.query, "revision");
+  if (!job || (!id.empty() && id != job->definition.id))
+    return Error(ErrorCode::not_found, "job", "there is no job " + name);
+  if (!revision.empty() && revision != std::to_string(job->definition.revision))
+    return Error(ErrorCode::already_exists, "job", "job " + name + " was changed meanwhile; try again");
+  return job->definition;
+}
+
+JobDetails JobApi::details(const JobTable::Job& job, bool with_script) const {
+  const JobDefinition& d = job.definition;
+  JobDetails out{d.name, d.id, d.paused, d.created_ms, d.revision, d.state_bytes_max};
+  if (const JobStatus& status = table_.status(d.name); d.owns(status)) out.status = status;
+  if (with_script) out.script = shown_script(d.sql, job.shown_sql);
+  return out;
+}
+
+void JobApi::change(const Request& request, service::StateRecord record, const std::string& said,
+                    const Respond& respond) {
+  WEIR_INFO("{} {} ({})", request.method, request.path, request.principal);
+  write(std::move(record), respond, [respond, said] {
+    respond(service::json_reply(JsonWriter().begin_object().field("message", said).end_object().take()));
+  });
+}
+
+/// Calls `then` when the table has the record. `respond` gets errors.
+void JobApi::write(service::StateRecord record, const Respond& respond, const std::function<void()>& then) {
+  log_.request(std::move(record), [this, alive = std::weak_ptr(alive_), respond, then](const Status& written) {
+    if (alive.expired()) return;
+    written ? catch_up(respond, then) : respond(service::error_reply(written.error()));
+  });
+}
+
+/// Calls `then` when the table has all that is committed by now. `respond` gets errors.
+void JobApi::catch_up(const Respond& respond, const std::function<void()>& then) {
+  const auto end = std::make_shared<std::optional<Result<service::Bounds>>>();
+  if (!node_.topic(kJobsTopic)) {
+    end->emplace(service::Bounds());
+  } else if (serving_) {
+    partitions_.bounds({kJobsTopic, 0}, -1, [this, end](Result<service::Bounds> bounds) {
+      end->emplace(std::move(bounds));
+      look();
+    });
+  }
+  const auto decided = [this, end] {
+    // A leader that is still loading has not looked at its jobs yet.
+    const bool loading = node_.leader({kJobsTopic, 0}) == node_.node_id() && !log_.leads();
+    return *end && (!**end || (!loading && log_.replayed_offset() >= (**end)->high_watermark));
+  };
+  wait(decided, kCatchUpTimeout, [end, respond, then](bool in_time) {
+    if (!in_time || !**end) return respond(jobs_unavailable());
+    const Status served = contain("request", [&] { return then(), Status(); });
+    if (!served) respond(service::error_reply(served.error()));
+  });
+}
+
+void JobApi::wait(std::function<bool()> ready, Duration limit, std::function<void(bool)> then) {
+  if (!serving_ || ready()) return then(serving_);
+  waits_.push_back({std::move(ready), node_.runtime.now() + limit, std::move(then)});
+}
+
+void JobApi::look() {
+  for (Wait& w : std::exchange(waits_, {})) {
+    const bool ready = serving_ && w.ready();
+    if (ready || !serving_ || node_.runtime.now() >= w.until)
+      w.then(ready);
+    else
+      waits_.push_back(std::move(w));
+  }
+}
+
+void JobApi::stop() {
+  serving_ = false;
+  look();
+  for (const Submission& open : std::exchange(submissions_, {}))
+    for (const Respond& respond : open.responses) respond(jobs_unavailable());
+}
+
+}  // namespace weir::processor::host

@@ -1,0 +1,72 @@
+#pragma once
+#include <functional>
+#include <list>
+#include <set>
+#include <string>
+
+#include "base/service/node.h"
+#include "processor/host/job_messages.h"
+#include "processor/host/job_scripts.h"
+
+namespace weir::processor::host {
+
+/// The routes for jobs and savepoints (docs/http.md). Any node serves them, also while the leader of `__weir_jobs` runs
+/// an older release: it first replays what the leader has committed, and then appends the record that a command of that
+/// release would write. Lives on the event loop.
+class JobApi {
+ public:
+  JobApi(service::Node& node, service::Partitions& partitions, service::StateLog& log, const JobTable& table,
+         JobScripts& scripts)
+      : node_(node), partitions_(partitions), log_(log), table_(table), scripts_(scripts) {}
+
+  void add_routes(service::RouteTable& routes);
+  void start() { serving_ = true; }
+  /// Open and later requests get 503.
+  void stop();
+  /// Continues the requests that wait. Called when the table has changed, and every second.
+  void look();
+
+ private:
+  using Request = service::Request;
+  using Respond = service::Respond;
+  struct Wait {
+    std::function<bool()> ready;
+    MonoTime until;
+    std::function<void(bool ready)> then;
+  };
+  /// A job between its request and its record.
+  struct Submission {
+    std::string id;
+    std::vector<Respond> responses;  // more than one if the request was repeated
+  };
+
+  void list(const Request& request, const Respond& respond);
+  void submit(const Request& request, const Respond& respond);
+  void pause(const Request& request, const Respond& respond);
+  void resume(const Request& request, const Respond& respond);
+  void drop(const Request& request, const Respond& respond);
+  void take_savepoint(const Request& request, const Respond& respond);
+  void drop_savepoint(const Request& request, const Respond& respond);
+
+  void store(const JobDefinition& job, bool waits, const Respond& respond);
+  void await_start(const JobDefinition& job, bool waits, const Respond& respond);
+  Result<JobDefinition> find(const std::string& name, const Request& request) const;
+  JobDetails details(const JobTable::Job& job, bool with_script) const;
+  void write(service::StateRecord record, const Respond& respond, const std::function<void()>& then);
+  void change(const Request& request, service::StateRecord record, const std::string& said, const Respond& respond);
+  void catch_up(const Respond& respond, const std::function<void()>& then);
+  void wait(std::function<bool()> ready, Duration limit, std::function<void(bool)> then);
+
+  service::Node& node_;
+  service::Partitions& partitions_;
+  service::StateLog& log_;
+  const JobTable& table_;
+  JobScripts& scripts_;
+  bool serving_ = false;
+  std::list<Wait> waits_;
+  std::list<Submission> submissions_;
+  std::set<std::string> storing_;  // names
+  const std::shared_ptr<const bool> alive_ = std::make_shared<const bool>();
+};
+
+}  // namespace weir::processor::host

@@ -1,0 +1,67 @@
+#pragma once
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "processor/host/job_status.h"
+
+/// The documents of the jobs' API (docs/http.md), for the node and for the commands.
+namespace weir::processor::host {
+
+struct NewJob {
+  std::string sql;
+  std::string name{};        // empty: the script's
+  std::string id{};          // empty: a random one. A request that is repeated with its id starts no second job
+  bool older_rules = false;  // the job gets the types and rules of released nodes
+  template <class V>
+  void fields(V& v) const {
+    v.field("sql", sql).field("name", name).field("id", id).field("older_rules", older_rules);
+  }
+};
+
+/// A stored script as people may see it.
+struct ShownScript {
+  std::string text;  // with *** for its passwords
+  bool has_passwords = false, older_rules = false;
+  template <class V>
+  void fields(V& v) const {
+    v.field("text", text).field("has_passwords", has_passwords).field("older_rules", older_rules);
+  }
+};
+
+struct JobDetails {
+  std::string name, id;
+  bool paused = false;  // as wanted
+  WallMillis created_ms = 0;
+  int64_t revision = 0, state_bytes_max = 0;
+  std::optional<JobStatus> status;  // none: no node has reported on this attempt yet
+  std::optional<ShownScript> script;
+  template <class V>
+  void fields(V& v) const {
+    v.field("name", name).field("id", id).field("paused", paused).field("created_ms", created_ms);
+    v.field("revision", revision).field("state_bytes_max", state_bytes_max).field("status", status);
+    v.field("script", script);
+  }
+};
+
+struct SavepointDetails {
+  std::string name, job;
+  std::optional<WallMillis> taken_ms;
+  std::optional<std::string> error;  // without either, the job has yet to take it
+  std::optional<ShownScript> script;
+  template <class V>
+  void fields(V& v) const {
+    v.field("name", name).field("job", job).field("taken_ms", taken_ms).field("error", error).field("script", script);
+  }
+};
+
+struct JobListing {
+  std::vector<JobDetails> jobs;
+  std::vector<SavepointDetails> savepoints;
+  template <class V>
+  void fields(V& v) const {
+    v.field("jobs", jobs).field("savepoints", savepoints);
+  }
+};
+
+}  // namespace weir::processor::host

@@ -1,0 +1,208 @@
+#include "processor/host/job_scheduler.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/util/diag.h"
+#include "processor/host/job_view.h"
+#include "processor/sql/passwords.h"
+#include "processor/state/checkpoint_version.h"
+#include "processor/state/disk_state.h"
+
+namespace weir::processor::host {
+namespace {
+
+constexpr Duration kRestartDelay = std::chrono::milliseconds(500);
+
+}  // namespace
+
+JobScheduler::JobScheduler(Parts parts, std::string state_dir, size_t scan_bytes_min)
+    : parts_(std::move(parts)),
+      loop_(parts_.node.runtime),
+      state_dir_(std::move(state_dir)),
+      scan_bytes_min_(scan_bytes_min),
+      leaders_(parts_.node) {}
+
+/// A finished or failed job stays so until it is resumed or defined again, unless the last host's release was the
+/// reason.
+bool JobScheduler::is_over(const JobDefinition& job) const {
+  const JobStatus& status = parts_.table.status(job.name);
+  return job.has_ended(status) && !processor::is_unknown_checkpoint_version(status.error.value_or(""));
+}
+
+void JobScheduler::reconcile() {
+  std::erase_if(slots_, [this](const auto& named) {
+    const JobTable::Job* job = parts_.table.find(named.first);
+    return !job || job->definition.id != named.second.id || job->definition.attempt != named.second.attempt;
+  });
+  for (const auto& [name, job] : parts_.table.jobs()) {
+    if (!parts_.log.leads()) return;
+    const JobDefinition& d = job.definition;
+    Slot& slot = slots_.try_emplace(name, Slot{.id = d.id, .attempt = d.attempt}).first->second;
+    if (slot.over || is_over(d)) {
+      // Another node has found it to be a culprit. A status of this run may have followed that node's record.
+      if (slot.running) report(slot, parts_.table.status(name));
+    } else if (parts_.node.safe_mode) {
+      report(slot, stopped_status(d));
+    } else if (slot.running) {
+      slot.running->set_paused(d.paused);
+    } else if (const auto* script = parts_.scripts.find(name); script && !draining_ && loop_.now() >= slot.not_before) {
+      *script ? run(d, ***script, slot) : report(slot, failure(d, script->error().message()));
+    }
+  }
+}
+
+void JobScheduler::run(const JobDefinition& job, const CompiledScript& script, Slot& slot) {
+  if (const JobStatus& last = parts_.table.status(job.name); last.id == job.id && !last.refused_rows().empty())
+    slot.refused_before = last.refused_rows();
+  RunningJob::Setup setup{parts_.node, parts_.partitions, parts_.store, parts_.threads, subject(job), job};
+  setup.calls_functions = script.calls_functions;
+  if (!script.calls_functions) setup.scanned = {&leaders_, job.id, script.fingerprint, scan_bytes_min_};
+  setup.access = file_access;
+  setup.access.any_secret = parts_.store.is_exempt(job);
+  setup.left_out = slot.left_out;
+  setup.state_dir = state_dir_;
+  // A killed process leaves its jobs' state behind, which no other can use.
+  if (!std::exchange(state_dir_cleared_, true) && !state_dir_.empty())
+    setup.prepare = [left = processor::find_rocks_states(state_dir_)] { processor::remove_rocks_states(left); };
+  setup.on_info = std::bind_front(&JobScheduler::on_info, this, job.name);
+  setup.on_restart = std::bind_front(&JobScheduler::on_restart, this, job.name);
+  slot.running = std::make_unique<RunningJob>(std::move(setup));
+}
+
+void JobScheduler::on_info(const std::string& name, processor::JobInfo info) {
+  Slot& slot = slots_.at(name);
+  // A sink counts refused rows from its start on, people from the job's.
+  for (processor::JobOutputInfo& o : info.outputs)
+    if (const auto before = slot.refused_before.find(o.table); before != slot.refused_before.end())
+      o.refused += before->second;
+  info.failure = processor::hide_url_passwords(std::move(info.failure));
+  info.waiting_for = processor::hide_url_passwords(std::move(info.waiting_for));
+  report(slot, status_of(parts_.table.find(name)->definition, info, parts_.node.node_id()));
+}
+
+/// The runner cannot continue, but the job can. Usually this node was deposed and is about to find out.
+void JobScheduler::on_restart(const std::string& name, const processor::JobRunner::Restart& why) {
+  WEIR_INFO("job {}: restarts from its last checkpoint: {}", name, why.why);
+  Slot& slot = slots_.at(name);
+  slot.running.reset();
+  if (why.skip)
+    slot.left_out.push_back(*why.skip);
+  else
+    slot.not_before = loop_.now() + kRestartDelay;
+  loop_.arm(restart_timer_, std::max(slot.not_before, loop_.now()));
+}
+
+/// A status that differs only in its time is not written: an idle job writes nothing. A final one ends the run.
+void JobScheduler::report(Slot& slot, JobStatus status) {
+  status.updated_ms.reset();
+  const std::string timeless = status.to_json();
+  const bool changed = std::exchange(slot.written, timeless) != timeless;
+  status.updated_ms = loop_.wall_now();
+  parts_.table.set_status(status);
+  if (status.is_final()) {
+    if (status.error) WEIR_WARN("job {} failed: {}", status.name, *status.error);
+    slot.over = true;
+    slot.running.reset();
+  }
+  if (changed) parts_.log.write({record_of(status)}, [](const Status&) {});
+}
+
+/// The job's last figures, in a state that no runner reports.
+JobStatus JobScheduler::without_runner(const JobDefinition& job, const char* state) const {
+  const JobStatus& last = parts_.table.status(job.name);
+  JobStatus s = last.id == job.id ? last : JobStatus();
+  if (!job.owns(s) || s.state != state) s.since_ms = loop_.wall_now();
+  s.id = job.id, s.name = job.name, s.attempt = job.attempt, s.state = state, s.node = parts_.node.node_id();
+  s.error = s.waiting_for = std::nullopt;
+  s.broken.reset();
+  s.state_lost = s.state_full = s.culprit = s.catching_up = false;
+  s.updated_ms = loop_.wall_now();
+  return s;
+}
+
+JobStatus JobScheduler::failure(const JobDefinition& job, const std::string& why) const {
+  JobStatus status = without_runner(job, "failed");
+  status.error = processor::hide_url_passwords(why);  // it may quote the script
+  return status;
+}
+
+JobStatus JobScheduler::stopped_status(const JobDefinition& job) const {
+  JobStatus status = without_runner(job, job.paused ? "paused" : "stopped");
+  if (!job.paused) status.waiting_for = fmt::format("node {} to leave safe mode", parts_.node.node_id());
+  return status;
+}
+
+std::shared_ptr<service::Subject> JobScheduler::subject(const JobDefinition& job, const std::string& work) {
+  const JobDefinition attempt{.id = job.id, .name = job.name, .attempt = job.attempt};
+  return service::Subject::make(
+      loop_, "job " + job.name + work,
+      [this, alive = std::weak_ptr(alive_), attempt](const std::string& why, const std::function<void()>& done) {
+        alive.expired() ? done() : blame(attempt, why, done);
+      });
+}
+
+void JobScheduler::blame(const JobDefinition& job, const std::string& why, const std::function<void()>& done) {
+  const JobTable::Job* now = parts_.table.find(job.name);
+  const JobStatus& last = parts_.table.status(job.name);
+  if (!now || now->definition.id != job.id || now->definition.attempt != job.attempt ||
+      (job.owns(last) && (last.culprit || last.state == "finished")))
+    return done();
+  JobStatus status = failure(job, why);
+  WEIR_WARN("job {} failed: {}", job.name, *status.error);
+  if (const auto slot = slots_.find(job.name); slot != slots_.end()) {
+    slot->second.over = true;
+    slot->second.running.reset();
+    parts_.table.set_status(status);
+  }
+  status.culprit = true;
+  // Unlike a write, a request also gets through on other nodes, and when the leader changes meanwhile.
+  parts_.log.request(record_of(status), [name = job.name, done](const Status& written) {
+    if (!written) WEIR_ERROR("job {} cannot be marked as failed: {}", name, written.error().message());
+    done();
+  });
+}
+
+void JobScheduler::tick() {
+  for (const auto& [name, job] : parts_.table.jobs()) {
+    const auto slot = slots_.find(name);
+    if (slot == slots_.end() || !slot->second.running) continue;
+    if (slot->second.running->pause_is_overdue()) {
+      WEIR_INFO("job {}: a function is busy; the job pauses at its last checkpoint", name);
+      slot->second.running.reset();
+    } else {
+      slot->second.running->look();
+    }
+  }
+  reconcile();
+}
+
+bool JobScheduler::checkpoint(const std::string& name) {
+  const auto slot = slots_.find(name);
+  if (slot == slots_.end()) return true;
+  if (slot->second.running) slot->second.running->checkpoint([] {});
+  return !slot->second.over && !parts_.node.safe_mode && !is_over(parts_.table.find(name)->definition);
+}
+
+void JobScheduler::drain(const std::function<void()>& done) {
+  draining_ = true;
+  const auto open = std::make_shared<size_t>(1);
+  const auto saved = [open, done] {
+    if (--*open == 0) done();
+  };
+  for (const auto& [name, slot] : slots_) {
+    if (!slot.running) continue;
+    ++*open;
+    slot.running->checkpoint(saved);
+  }
+  saved();
+}
+
+void JobScheduler::end_all(bool wait) {
+  for (const auto& [name, slot] : std::exchange(slots_, {}))
+    if (wait && slot.running) slot.running->end_now();
+  if (wait) leaders_.close();
+}
+
+}  // namespace weir::processor::host

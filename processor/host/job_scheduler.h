@@ -1,0 +1,79 @@
+#pragma once
+#include <map>
+#include <memory>
+#include <string>
+
+#include "processor/host/job_scripts.h"
+#include "processor/host/job_store.h"
+#include "processor/host/running_job.h"
+
+namespace weir::processor::host {
+
+/// Decides what runs on this node, and writes the statuses. Jobs run while the node leads `__weir_jobs`. Lives on the
+/// event loop.
+class JobScheduler {
+ public:
+  struct Parts {
+    service::Node& node;
+    service::Partitions& partitions;
+    service::StateLog& log;
+    JobTable& table;
+    JobStore& store;
+    const JobScripts& scripts;
+    std::shared_ptr<processor::JobThreads> threads;
+  };
+  /// See JobHost for `state_dir` and `scan_bytes_min`.
+  JobScheduler(Parts parts, std::string state_dir, size_t scan_bytes_min);
+
+  /// Set before the node starts.
+  processor::FileAccess file_access;
+
+  /// Starts, pauses, resumes and ends jobs as the table says.
+  void reconcile();
+  /// Called every second: writes down what has changed in the running jobs.
+  void tick();
+  /// Has the job take a checkpoint if it runs. False if it does not, and is not about to.
+  bool checkpoint(const std::string& name);
+  /// Starts no more jobs, and calls `done` when the running ones have taken a checkpoint.
+  void drain(const std::function<void()>& done);
+  /// Ends all runs. Their threads may be busy for long, so only a node that stops should `wait` for them.
+  void end_all(bool wait);
+
+  /// The subject for work on a job, on any node. When it fails, this attempt of the job is marked as failed.
+  std::shared_ptr<service::Subject> subject(const JobDefinition& job, const std::string& work = "");
+  /// The status of a job whose node is in safe mode.
+  JobStatus stopped_status(const JobDefinition& job) const;
+
+ private:
+  /// One attempt of a job.
+  struct Slot {
+    std::string id;
+    int64_t attempt = 0;
+    std::unique_ptr<RunningJob> running;
+    bool over = false;                              // it has finished or failed here
+    std::vector<processor::RecordRange> left_out;   // records that failed it here and are skipped (ignore_errors)
+    MonoTime not_before;                            // earliest start, after a restart
+    std::map<std::string, int64_t> refused_before;  // JobStatus::refused_rows(), before its present run
+    std::string written;                            // the last status, without its time
+  };
+  bool is_over(const JobDefinition& job) const;
+  void run(const JobDefinition& job, const CompiledScript& script, Slot& slot);
+  void on_info(const std::string& name, processor::JobInfo info);
+  void on_restart(const std::string& name, const processor::JobRunner::Restart& why);
+  void blame(const JobDefinition& job, const std::string& why, const std::function<void()>& done);
+  JobStatus without_runner(const JobDefinition& job, const char* state) const;
+  JobStatus failure(const JobDefinition& job, const std::string& why) const;
+  void report(Slot& slot, JobStatus status);
+
+  const Parts parts_;
+  io::Runtime& loop_;
+  const std::string state_dir_;
+  const size_t scan_bytes_min_;
+  JobScanClient leaders_;  // of the input partitions
+  bool state_dir_cleared_ = false, draining_ = false;
+  std::map<std::string, Slot> slots_;  // by the job's name
+  io::Timer restart_timer_{[this] { reconcile(); }};
+  const std::shared_ptr<const bool> alive_ = std::make_shared<const bool>();
+};
+
+}  // namespace weir::processor::host

@@ -1,0 +1,62 @@
+#pragma once
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "base/service/state_log.h"
+#include "processor/host/job_definition.h"
+#include "processor/host/job_savepoint.h"
+
+namespace weir::processor::host {
+
+/// The records that make a definition, a status or a savepoint the current one.
+service::StateRecord record_of(const JobDefinition& job);
+service::StateRecord record_of(const JobStatus& status);
+service::StateRecord record_of(const std::string& name, const JobSavepoint& savepoint);
+/// The record that drops a job; any job of the name if `id` is empty.
+service::StateRecord drop_record(const std::string& name, const std::string& id);
+
+/// Decides which definitions, statuses and savepoints in `__weir_jobs` count. Every node keeps one. No I/O.
+class JobTable {
+ public:
+  struct Job {
+    JobDefinition definition;
+    std::string shown_sql;  // as written, without passwords
+    uint64_t script = 0;    // changes with the id and with the text
+  };
+
+  /// Each takes the record of a name. Errors: malformed; the record changes nothing. Neither does a definition that
+  /// comes too late (job_definition.h).
+  Status apply_definition(const std::string& name, const wire::RecordView& record);
+  /// The node that `leads` is ahead of its own records, so it only takes those about a culprit.
+  Status apply_status(const std::string& name, const std::optional<ConstBytes>& value, bool leads);
+  Status apply_savepoint(const std::string& name, const std::optional<ConstBytes>& value);
+  void set_status(const JobStatus& status) { statuses_[status.name] = status; }
+  void clear();
+
+  /// The jobs that were dropped or replaced since the last call.
+  std::vector<JobDefinition> take_ended() { return std::exchange(ended_, {}); }
+  /// The current state of the names whose last record does not count. The leader writes it once more, because
+  /// compaction keeps the last record of a key.
+  std::vector<service::StateRecord> corrections() const;
+
+  const std::map<std::string, Job>& jobs() const { return jobs_; }
+  const Job* find(const std::string& name) const;
+  /// The last status of the name, which the job may not own; empty if there is none.
+  const JobStatus& status(const std::string& name) const;
+  const std::map<std::string, JobSavepoint>& savepoints() const { return savepoints_; }
+
+ private:
+  void define(const std::string& name, std::optional<JobDefinition> definition);
+
+  std::map<std::string, Job> jobs_;
+  std::map<std::string, JobStatus> statuses_;  // apart from jobs_: after compaction, one may precede its definition
+  std::map<std::string, JobSavepoint> savepoints_;
+  std::set<std::string> ended_ids_;              // of jobs that were dropped or replaced
+  std::map<std::string, std::string> outdated_;  // names whose last record does not count, with the id in that record
+  std::vector<JobDefinition> ended_;
+  uint64_t scripts_ = 0;
+};
+
+}  // namespace weir::processor::host

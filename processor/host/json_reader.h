@@ -1,0 +1,90 @@
+#pragma once
+#include <simdjson.h>
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/util/result.h"
+
+namespace weir::processor::host {
+
+/// Reads the fields of a JSON object: the counterpart of JsonWriter for a struct that names them in `fields()`. A
+/// field that is missing, null or of another type keeps its value.
+class FieldReader {
+ public:
+  /// What is an error besides: nothing, a field of another type, or also an unknown field.
+  enum class Check : uint8_t { none, types, names };
+
+  /// Calls `name_fields` with a reader. Errors: invalid_request, also if `json` is not an object.
+  template <class F>
+  static Status parse(std::string_view json, Check check, const F& name_fields) {
+    const auto bad = [](const std::string& why) { return Error(ErrorCode::invalid_request, "job", why); };
+    simdjson::dom::parser parser;
+    FieldReader reader;
+    if (json.empty() || parser.parse(json.data(), json.size()).get(reader.object_))
+      return bad("a JSON object is expected");
+    name_fields(reader);
+    if (check != Check::none && !reader.wrong_.empty())
+      return bad("'" + std::string(reader.wrong_) + "' has the wrong type");
+    for (const auto entry : reader.object_)
+      if (check == Check::names && std::ranges::count(reader.names_, entry.key) == 0)
+        return bad("there is no field '" + std::string(entry.key.substr(0, 100)) + "'");
+    return {};
+  }
+  template <class T>
+  static Result<T> parse(std::string_view json, Check check = Check::none) {
+    T out;
+    TRY(parse(json, check, [&](FieldReader& reader) { out.fields(reader); }));
+    return out;
+  }
+
+  /// `into` is const only because `fields()` also serves the writer.
+  template <class T>
+  FieldReader& field(std::string_view name, const T& into) {
+    names_.push_back(name);
+    Element value;
+    if (!object_[name].get(value) && !value.is_null() && !read(value, const_cast<T&>(into))) wrong_ = name;
+    return *this;
+  }
+
+ private:
+  using Element = simdjson::dom::element;
+  static bool read(Element from, bool& to) { return !from.get(to); }
+  static bool read(Element from, int64_t& to) { return !from.get(to); }
+  static bool read(Element from, int32_t& to) {
+    int64_t wide = 0;
+    return read(from, wide) && std::in_range<int32_t>(wide) && (to = static_cast<int32_t>(wide), true);
+  }
+  static bool read(Element from, std::string& to) {
+    std::string_view text;
+    return !from.get(text) && (to = text, true);
+  }
+  template <class T>
+  static bool read(Element from, std::optional<T>& to) {
+    T value{};
+    return read(from, value) && (to = std::move(value), true);
+  }
+  template <class T>
+  static bool read(Element from, std::vector<T>& to) {
+    simdjson::dom::array list;
+    if (from.get(list)) return false;
+    for (const Element element : list)
+      if (T value{}; read(element, value)) to.push_back(std::move(value));
+    return true;
+  }
+  template <class T>
+  static bool read(Element from, T& to) {
+    FieldReader inner;
+    return !from.get(inner.object_) && (to.fields(inner), true);
+  }
+
+  simdjson::dom::object object_;
+  std::vector<std::string_view> names_;
+  std::string_view wrong_;
+};
+
+}  // namespace weir::processor::host

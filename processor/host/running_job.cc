@@ -1,0 +1,186 @@
+#include "processor/host/running_job.h"
+
+#include "base/util/process_memory.h"
+#include "processor/host/job_sink.h"
+#include "processor/sql/stored_script.h"
+
+namespace weir::processor::host {
+namespace {
+
+constexpr Duration kPauseTimeout = std::chrono::seconds(1);  // for a job that calls functions
+constexpr Duration kStuckAfter = std::chrono::seconds(5);
+
+}  // namespace
+
+/// What both threads use. The bridges keep it, because the node may call them back after the run has ended.
+struct RunningJob::Link : std::enable_shared_from_this<Link> {
+  Link(Setup given, processor::JobThread& thread, RunningJob* job)
+      : setup(std::move(given)), runtime(setup.subject->on(thread.runtime())), owner(job) {
+    setup.threads = nullptr;  // or a thread could come to destroy itself
+    // A function that hangs must not keep threads that other jobs borrow.
+    if (setup.calls_functions) return;
+    workers = thread.workers();
+    if (thread.pool()) pool = setup.subject->on(*thread.pool());
+  }
+  /// Runs `task` on the event loop, unless the run has ended by then.
+  void to_owner(std::function<void(RunningJob&)> task) {
+    setup.node.runtime.post([self = shared_from_this(), task = std::move(task)] {
+      if (!self->ended) task(*self->owner);
+    });
+  }
+
+  Setup setup;
+  const std::unique_ptr<io::Runtime> runtime;
+  std::unique_ptr<io::WorkerPool> pool;
+  int workers = processor::JobCoreOptions().workers;
+  RunningJob* const owner;
+  bool ended = false;  // used on the event loop
+};
+
+/// Belongs to the job's thread.
+struct RunningJob::Place {
+  struct Parts {
+    Parts(const BridgeEnds& ends, const Setup& setup, const processor::CompiledJob& job)
+        : source(ends, setup.scanned), sink(ends, job, setup.access), store(ends) {}
+    BridgeSource source;
+    JobSink sink;
+    BridgeStore store;
+    std::unique_ptr<processor::JobRunner> runner;
+  };
+
+  void start(Link& link) {
+    const Setup& setup = link.setup;
+    const JobDefinition& d = setup.definition;
+    // A plan of its own, because a run changes the name and the limit.
+    auto compiled = processor::compile_stored(d.sql);
+    if (!compiled) return setup.subject->fail(compiled.error().message(), [] {});
+    compiled->name = d.name;
+    if (d.state_bytes_max > 0) compiled->state_bytes_max = d.state_bytes_max;
+    const auto job = std::make_shared<const processor::CompiledJob>(std::move(*compiled));
+    processor::JobRunnerOptions options;
+    options.core.workers = link.workers;
+    options.core.pool = link.pool.get();
+    options.core.ignore_errors = d.ignore_errors;
+    options.core.skip = setup.left_out;
+    options.skip_lost = d.skip_lost;
+    options.state_dir = setup.state_dir;
+    for (size_t i = 0; i < job->inputs.size(); ++i)
+      for (const SkippedRecords& s : d.skip)
+        if (s.topic == job->inputs[i].table.topic)
+          options.core.skip.push_back({static_cast<int32_t>(i), s.partition, s.from, s.end});
+    processor::JobRunner::Observer observer;
+    observer.on_state = [&link](const processor::JobInfo& info) {
+      link.to_owner([info](RunningJob& run) { run.report(info); });
+    };
+    observer.on_restart = [&link](const processor::JobRunner::Restart& why) {
+      link.to_owner([why](RunningJob& run) { run.link_->setup.on_restart(why); });
+    };
+    const BridgeEnds ends{setup.node, setup.partitions, setup.checkpoints, *link.runtime,
+                          std::shared_ptr<const bool>(link.shared_from_this(), &link.ended)};
+    parts = std::make_unique<Parts>(ends, setup, *job);
+    parts->runner = std::make_unique<processor::JobRunner>(*link.runtime, d.id, job, parts->source, parts->sink,
+                                                           parts->store, options, observer);
+    parts->runner->start();
+    if (d.paused) parts->runner->pause();
+  }
+  void leave() {
+    left = true;
+    if (!parts) return;
+    parts.reset();
+    give_back_memory();  // the state of a job may be most of the node's memory
+  }
+
+  std::unique_ptr<Parts> parts;
+  bool left = false;
+};
+
+RunningJob::RunningJob(Setup setup)
+    : loop_(setup.node.runtime),
+      threads_(setup.threads),
+      thread_(setup.threads->assign()),
+      link_(std::make_shared<Link>(std::move(setup), thread_, this)),
+      place_(std::make_shared<Place>()),
+      paused_(link_->setup.definition.paused) {
+  last_.state = processor::JobState::starting;
+  if (link_->setup.prepare) thread_.runtime().post(link_->setup.prepare);
+  link_->runtime->post([link = link_, place = place_] {
+    if (!place->left) place->start(*link);
+  });
+}
+
+RunningJob::~RunningJob() {
+  if (std::exchange(link_->ended, true)) return;
+  // Not in the subject's name: that does nothing once it has failed.
+  thread_.runtime().post([place = place_, &loop = loop_, threads = threads_, &thread = thread_] {
+    place->leave();
+    loop.post([threads, &thread] {
+      if (const auto all = threads.lock()) all->release(thread);
+    });
+  });
+}
+
+void RunningJob::end_now() {
+  link_->ended = true;
+  thread_.call([this] { place_->leave(); });
+  threads_.lock()->release(thread_);
+}
+
+void RunningJob::set_paused(bool paused) {
+  if (std::exchange(paused_, paused) == paused) return;
+  pause_due_.reset();
+  if (paused && link_->setup.calls_functions) pause_due_ = loop_.now() + kPauseTimeout;
+  link_->runtime->post([link = link_, place = place_, paused] {
+    if (!place->parts) return;
+    if (!paused) return place->parts->runner->resume();
+    place->parts->runner->pause();
+    link->to_owner([](RunningJob& run) { run.pause_due_.reset(); });
+  });
+}
+
+void RunningJob::checkpoint(const std::function<void()>& done) {
+  link_->runtime->post([link = link_, place = place_, done] {
+    if (!place->parts) return;
+    place->parts->runner->savepoint([link, done](const Status&) { link->to_owner([done](RunningJob&) { done(); }); });
+  });
+}
+
+void RunningJob::look() {
+  if (asked_) {
+    if (loop_.now() < *asked_ + kStuckAfter) return;
+    processor::JobInfo info = last_;
+    info.waiting_for = "its thread, which is busy with one long step";
+    const std::shared_ptr<Link> link = link_;
+    return link->setup.on_info(std::move(info));
+  }
+  asked_ = loop_.now();
+  link_->runtime->post([link = link_, place = place_] {
+    if (!place->parts) return;
+    processor::JobInfo info = place->parts->runner->info();
+    // A sink in trouble matters more than a silent input.
+    if (std::string sink = place->parts->sink.waiting_for(); !sink.empty()) info.waiting_for = std::move(sink);
+    link->to_owner([info = std::move(info)](RunningJob& run) {
+      run.asked_.reset();
+      run.report(info);
+    });
+  });
+}
+
+/// Notices an output that takes no rows although its sink has no error, such as a topic without enough replicas.
+void RunningJob::report(processor::JobInfo info) {
+  outputs_.resize(info.outputs.size());
+  for (size_t i = 0; i < outputs_.size(); ++i) {
+    const processor::JobOutputInfo& now = info.outputs[i];
+    Progress& seen = outputs_[i];
+    const bool moved = std::exchange(seen.acknowledged, now.acknowledged) != now.acknowledged;
+    if (moved || now.rows <= now.acknowledged || info.state != processor::JobState::running)
+      seen.stuck_since.reset();
+    else if (!seen.stuck_since)
+      seen.stuck_since = loop_.now();
+    else if (loop_.now() >= *seen.stuck_since + kStuckAfter && info.waiting_for.empty())
+      info.waiting_for = "`" + now.topic + "`, which takes no rows";
+  }
+  last_ = info;
+  link_->setup.on_info(std::move(info));
+}
+
+}  // namespace weir::processor::host

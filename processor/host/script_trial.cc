@@ -1,0 +1,100 @@
+#include "processor/host/script_trial.h"
+
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <iostream>
+#include <new>
+#include <thread>
+
+#include <fmt/format.h>
+
+#include "base/util/contain.h"
+#include "base/util/diag.h"
+#include "processor/expr/base64.h"
+#include "processor/functions/child_process.h"
+#include "processor/plan/explain.h"
+#include "processor/plan/values.h"
+#include "processor/sql/parser.h"
+#include "processor/sql/stored_script.h"
+
+namespace weir::processor::host {
+namespace {
+
+// The process gets each script as a line of base64, and answers with an empty line or with the limit that it has hit.
+constexpr std::string_view kPassed = "\n", kOutOfTime = "time\n", kOutOfMemory = "memory\n";
+
+void answer_trial(std::string_view line) {
+  if (::write(STDOUT_FILENO, line.data(), line.size()) < 0 || line != kPassed) ::_exit(1);
+}
+
+std::vector<service::JobStepView> steps_of(const processor::CompiledJob& job) {
+  std::vector<service::JobStepView> out;
+  for (processor::PlanStep& s : processor::explain(job))
+    out.push_back({std::move(s.title), std::move(s.details), std::move(s.keeps), std::move(s.inputs)});
+  for (size_t n = 0; n < job.nodes.size(); ++n) {
+    const auto* scan = job.nodes[n].as<processor::ScanNode>();
+    if (!scan) continue;
+    const auto input = static_cast<size_t>(scan->input);
+    if (job.inputs[input].table.topic == processor::kValuesTopic) continue;
+    out[n].topic = job.inputs[input].table.topic;
+    const auto plan = processor::scan_plan(job, input);
+    if (plan && plan->filter >= 0 &&
+        job.nodes[static_cast<size_t>(plan->filter)].as<processor::CalcNode>()->columns.empty())
+      out[static_cast<size_t>(plan->filter)].topic = out[n].topic;
+  }
+  return out;
+}
+
+}  // namespace
+
+Result<ScriptPtr> compile_and_explain(const std::string& stored) {
+  return contain("job", [&]() -> Result<ScriptPtr> {
+    TRY_ASSIGN(processor::CompiledJob job, processor::compile_stored(stored));
+    CompiledScript script{nullptr, steps_of(job), processor::declares_functions(stored)};
+    if (!script.calls_functions) {
+      script.fingerprint = processor::scan_fingerprint(job);
+      for (size_t i = 0; i < job.inputs.size(); ++i) script.scans.push_back(processor::scan_plan(job, i));
+    }
+    script.job = std::make_shared<const processor::CompiledJob>(std::move(job));
+    return std::make_shared<const CompiledScript>(std::move(script));
+  });
+}
+
+Status ScriptTrial::run(const std::string& stored) const {
+  if (command.empty()) return {};
+  // The limit on elapsed time is generous, because a busy or paused machine is not the script's fault.
+  auto child = processor::ChildProcess::start(command, {.time = std::chrono::minutes(5), .memory_bytes = kMemoryBytes});
+  if (const auto ready = child ? (*child)->exchange("\n") : child.error(); !ready) {
+    WEIR_WARN("a script is compiled without limits, because the process for that does not start: {}",
+              ready.error().message());
+    return {};
+  }
+  std::string line;
+  processor::append_base64(line, stored);
+  const auto answer = (*child)->exchange(line + '\n');
+  if (answer && answer->empty()) return {};
+  const auto refuse = [](const std::string& why) { return Error(ErrorCode::invalid_argument, "sql", why); };
+  if (!answer)
+    return refuse("the compiler " + answer.error().detail + "; write the script differently, and report the bug");
+  return refuse(fmt::format("compiling the script takes more than {}; make it simpler, or split it",
+                            *answer + '\n' == kOutOfTime ? fmt::format("{} s of CPU time", kCpuSeconds)
+                                                         : fmt::format("{} GiB of memory", kMemoryBytes >> 30)));
+}
+
+int serve_script_trial() {
+  const rlimit cpu{ScriptTrial::kCpuSeconds, ScriptTrial::kCpuSeconds + 1};
+  (void)::setrlimit(RLIMIT_CPU, &cpu);
+  (void)std::signal(SIGXCPU, [](int) { answer_trial(kOutOfTime); });
+  std::set_new_handler([] { answer_trial(kOutOfMemory); });
+  for (std::string line; std::getline(std::cin, line); answer_trial(kPassed)) {
+    std::string script;
+    // On a thread, whose stack is as large as that of the node's threads.
+    if (!line.empty() && processor::decode_base64(line, script))
+      std::thread([&] { (void)compile_and_explain(script); }).join();
+  }
+  return 0;
+}
+
+}  // namespace weir::processor::host

@@ -1,0 +1,110 @@
+#include "tools/cli/job_client.h"
+
+#include <chrono>
+#include <random>
+#include <thread>
+
+#include <fmt/format.h>
+
+#include "base/text/json_writer.h"
+#include "base/text/url_text.h"
+#include "base/util/uuid.h"
+#include "processor/host/json_reader.h"
+#include "processor/sql/stored_script.h"
+#include "tools/cli/session.h"
+
+namespace weir::cli {
+namespace {
+
+std::string job_path(const JobDetails& job) { return "/v1/jobs/" + url_encoded(job.name); }
+std::string job_id_query(const JobDetails& job) { return "id=" + url_encoded(job.id); }
+
+}  // namespace
+
+std::string stored_text(const processor::host::ShownScript& script) {
+  return script.older_rules ? script.text : processor::script_to_store(script.text);
+}
+
+Result<std::string> JobClient::call(const client::RouteCall& call) {
+  return client::call_route(client_, processor::host::kJobsTopic, call);
+}
+
+void JobClient::pause() {
+  std::this_thread::sleep_for(std::chrono::milliseconds(pause_ms_));
+  pause_ms_ = std::min(pause_ms_ + 5, 100);
+}
+
+Result<JobListing> JobClient::list(bool with_scripts, const std::string& job, const std::string& savepoint) {
+  const std::string query = fmt::format("scripts={}&job={}&savepoint={}", with_scripts, url_encoded(job),
+                                        url_encoded(savepoint));
+  TRY_ASSIGN(const std::string body, call({"GET", "/v1/job-details", query}));
+  return processor::host::FieldReader::parse<JobListing>(body);
+}
+
+Result<JobDetails> JobClient::find(const std::string& name, bool with_script) {
+  TRY_ASSIGN(JobListing found, list(with_script, name));
+  if (!found.jobs.empty() && found.jobs[0].name == name) return std::move(found.jobs[0]);
+  TRY_ASSIGN(found, list(false));
+  std::string names;
+  for (const JobDetails& job : found.jobs) names += (names.empty() ? "" : ", ") + job.name;
+  return failed(
+      fmt::format("there is no job {}; {}", name, names.empty() ? "`weir sql` starts one" : "there are " + names),
+      ErrorCode::not_found);
+}
+
+Result<JobDetails> JobClient::poll(const JobDetails& job) {
+  pause();
+  TRY_ASSIGN(JobListing found, list(false, job.name));
+  if (!found.jobs.empty() && found.jobs[0].id == job.id) return std::move(found.jobs[0]);
+  return failed(fmt::format("job {} was dropped or replaced meanwhile", job.name));
+}
+
+Result<JobDetails> JobClient::submit(processor::host::NewJob job) {
+  std::random_device device;
+  const auto draw = [&] { return uint64_t{device()} << 32 | device(); };
+  const uint64_t high = draw(), low = draw();
+  job.id = Uuid::from_random(high, low).to_string();
+  const auto body = call({"POST", "/v1/jobs", "wait=false", JsonWriter().value(job).take()});
+  // The script has compiled here, so a node that refuses it is not a usage error.
+  if (body.code() == ErrorCode::invalid_argument)
+    return failed(fmt::format("job {} is refused by the cluster: {}", job.name, body.error().detail));
+  if (!body) return body.error();
+  return processor::host::FieldReader::parse<JobDetails>(*body);
+}
+
+Result<JobDetails> JobClient::change(const JobDetails& job,
+                                     const std::optional<processor::host::ResumeOptions>& resume) {
+  const auto said = call({"POST", job_path(job) + (resume ? "/resume" : "/pause"),
+                          fmt::format("{}&revision={}", job_id_query(job), job.revision),
+                          resume ? JsonWriter().value(*resume).take() : ""});
+  if (!said && said.code() != ErrorCode::already_exists) return said.error();
+  // The change that came between may be this one, whose response was lost.
+  TRY_ASSIGN(JobDetails now, poll(job));
+  if (!said && now.paused == resume.has_value()) return said.error();
+  return now;
+}
+
+Status JobClient::drop(const JobDetails& job) {
+  const auto said = call({"DELETE", job_path(job), job_id_query(job)});
+  return said || said.code() == ErrorCode::not_found ? Status() : said.error();
+}
+
+Result<WallMillis> JobClient::take_savepoint(const JobDetails& job, const std::string& name, int timeout_s) {
+  TRY(call({"POST", job_path(job) + "/savepoints/" + url_encoded(name), job_id_query(job) + "&wait=false"}));
+  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(timeout_s);
+  for (; std::chrono::steady_clock::now() <= until; pause()) {
+    TRY_ASSIGN(const JobListing found, list(false, "", name));
+    if (found.savepoints.empty()) return failed("savepoint " + name + " was dropped meanwhile");
+    const processor::host::SavepointDetails& savepoint = found.savepoints[0];
+    if (savepoint.error) return failed(fmt::format("job {}: {}", job.name, *savepoint.error));
+    if (savepoint.taken_ms) return *savepoint.taken_ms;
+  }
+  return failed(fmt::format("job {} has not taken it after {} s", job.name, timeout_s), ErrorCode::request_timed_out);
+}
+
+Status JobClient::drop_savepoint(const std::string& name) {
+  TRY(call({"DELETE", "/v1/savepoints/" + url_encoded(name)}));
+  return {};
+}
+
+}  // namespace weir::cli

@@ -1,0 +1,47 @@
+#pragma once
+#include <optional>
+#include <string>
+
+#include "processor/host/job_definition.h"
+#include "processor/host/job_messages.h"
+#include "tools/client/route_call.h"
+
+namespace weir::cli {
+
+using processor::host::JobDetails;
+using processor::host::JobListing;
+using processor::host::JobStatus;
+
+/// The script as nodes compile it, but for its passwords.
+std::string stored_text(const processor::host::ShownScript& script);
+
+/// The jobs of a cluster, through the API of its nodes (docs/http.md). Errors: those of client::call_route().
+class JobClient {
+ public:
+  explicit JobClient(client::Client& client) : client_(client) {}
+
+  /// All jobs and savepoints, or those of these names.
+  Result<JobListing> list(bool with_scripts, const std::string& job = "", const std::string& savepoint = "");
+  /// Errors: not_found, with the names of the jobs that exist.
+  Result<JobDetails> find(const std::string& name, bool with_script = false);
+  /// The same job a moment later. Errors: it was dropped or replaced.
+  Result<JobDetails> poll(const JobDetails& job);
+
+  /// Returns when a node has compiled and stored the job.
+  Result<JobDetails> submit(processor::host::NewJob job);
+  /// Pauses the job or, with `resume`, resumes it. Returns it as it is then.
+  Result<JobDetails> change(const JobDetails& job, const std::optional<processor::host::ResumeOptions>& resume);
+  Status drop(const JobDetails& job);
+  /// Requests the savepoint, and waits up to `timeout_s` for it. Returns its time.
+  Result<WallMillis> take_savepoint(const JobDetails& job, const std::string& name, int timeout_s);
+  Status drop_savepoint(const std::string& name);
+
+ private:
+  Result<std::string> call(const client::RouteCall& call);
+  void pause();
+
+  client::Client& client_;
+  int pause_ms_ = 5;  // between polls; it grows
+};
+
+}  // namespace weir::cli
