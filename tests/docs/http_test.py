@@ -31,6 +31,7 @@ INPUTS = {
     "POST /v1/alerts/silences": ("", {"matchers": 'alertname="Slow"', "ends_ms": int(time.time() + 3600) * 1000}),
     "POST /v1/alerts/acknowledge/FINGERPRINT": ("", {"by": "test"}),
     "POST /api/v2/alerts": ("", [{"labels": {"alertname": "Raised"}}]),
+    "POST /api/v2/silences": ("", {"matchers": [{"name": "alertname", "value": "Slow"}], "endsAt": "2100-01-01T00:00:00Z"}),
     "POST /v1/events/TOPIC/KEY": ("", {"events": [{"type": "Placed", "data": {"n": 1}}]}),
     "POST /v1/events/TOPIC/KEY/snapshot": ("", {"version": 0, "data": {}}),
 }

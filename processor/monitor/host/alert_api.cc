@@ -151,8 +151,12 @@ ApiReply apply(const ApiCall& call, CheckExpression check) {
   const Result<std::string> text = clean_yaml(call.body);
   if (!text) return fail(text.error());
   if (call.name == "notifications") {
-    if (auto parsed = NotifyConfig::parse(*text); !parsed) return fail(parsed.error());
-    return write({.notifications = *text});
+    const auto parsed = NotifyConfig::parse(*text);
+    if (!parsed) return fail(parsed.error());
+    if (!(*parsed)->lacks_templates) return write({.notifications = *text});
+    return write({.notifications = *text},
+                 R"({"ok":true,"warnings":["no file that `templates` names came with the configuration; )"
+                 R"(`weir alert apply` sends those that it finds"]})");
   }
   if (!is_record_name(call.name))
     return fail(400, "invalid_argument", "name the file with ?file=NAME: letters, digits, `-`, `_` and `.`");

@@ -14,6 +14,7 @@
 #include "base/text/url_text.h"
 #include "base/util/version.h"
 #include "processor/monitor/alert/json_fields.h"
+#include "processor/monitor/notify/template_files.h"
 
 namespace weir::processor::alert {
 namespace {
@@ -272,7 +273,7 @@ ApiReply get_status(const Notifier& notifier) {
   JsonWriter w;
   w.begin_object().field("uptime", rfc3339(kProcessStart.time_since_epoch() / std::chrono::milliseconds(1)));
   w.key("cluster").begin_object().field("status", "disabled").key("peers").begin_array().end_array().end_object();
-  w.key("config").begin_object().field("original", notifier.config_text()).end_object();
+  w.key("config").begin_object().field("original", without_template_files(notifier.config_text())).end_object();
   w.key("versionInfo").begin_object().field("version", "0.25.0").field("branch", "weir").field("revision", kVersion);
   for (const char* required : {"buildUser", "buildDate", "goVersion"}) w.field(required, "");
   return {200, w.end_object().end_object().take()};

@@ -1,190 +1,257 @@
 #include "processor/monitor/notify/channel_sender.h"
 
+#include <sys/resource.h>
+
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
-#include <boost/asio/thread_pool.hpp>
 #include <chrono>
-#include <cstdlib>
-#include <optional>
+#include <deque>
 #include <set>
-#include <sstream>
 #include <thread>
 
 #include <fmt/format.h>
 
 #include "base/http/http_pool.h"
-#include "base/text/secret_file.h"
+#include "base/service/subject.h"
+#include "base/text/printable.h"
+#include "base/util/contain.h"
+#include "base/util/diag.h"
 #include "base/util/types.h"
 #include "processor/functions/child_process.h"
-#include "processor/monitor/notify/channels.h"
+#include "processor/monitor/notify/chat_text.h"
 #include "processor/monitor/notify/mail_sender.h"
 #include "processor/monitor/notify/record_sender.h"
+#include "processor/monitor/notify/secrets.h"
 
 namespace weir::processor::monitor {
 namespace {
 
 namespace asio = boost::asio;
-using boost::system::error_code;
 using processor::alert::ChannelRequest;
 using processor::alert::Notification;
 using processor::alert::Outcome;
+using processor::alert::Transport;
 
-constexpr auto kAttemptTimeout = std::chrono::seconds(10);
-constexpr auto kPauseFirst = std::chrono::milliseconds(500), kPauseMax = std::chrono::milliseconds(60'000);
-constexpr size_t kInFlightMax = 1000;
-constexpr size_t kWorkers = 4;
+constexpr int64_t kPauseFirstMs = 500, kPauseMaxMs = 60'000;
+constexpr std::chrono::seconds kRetryAfterMax = std::chrono::hours(1);
+// For each channel: notifications that are not yet delivered, and attempts at the same time.
+constexpr size_t kDeliveriesMax = 1000, kRequestsMax = 32, kBlockingAttemptsMax = 4;
 constexpr auto kCommandTimeout = std::chrono::seconds(30);
+constexpr processor::alert::TextLimit kProblemText{400};
 
 WallMillis wall_now() {
   using namespace std::chrono;
   return duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count();
 }
 
-/// A setting of a channel. Secrets are read for every attempt, so a new one needs no restart.
-Result<std::string> value_of(const processor::alert::Channel& channel, const std::string& name) {
-  auto find = [&channel](const std::string& key) {
-    auto it = channel.settings.find(key);
-    return it == channel.settings.end() ? std::string() : it->second;
-  };
-  if (const std::string file = find(name + "_file"); !file.empty()) {
-    const char* folder = std::getenv("WEIR_SECRETS_DIR");
-    if (!folder)
-      return Error(ErrorCode::not_found, "channel", fmt::format("`{}_file`: WEIR_SECRETS_DIR is not set", name));
-    auto line = read_secret_file(fmt::format("{}/{}", folder, file));
-    if (line) return line;
-    return Error(
-        line.code(), "channel",
-        fmt::format("`{}_file`: {} in the folder that WEIR_SECRETS_DIR names {}", name, file, line.error().detail));
-  }
-  if (const std::string variable = find(name + "_env"); !variable.empty()) {
-    if (const char* value = std::getenv(variable.c_str())) return std::string(value);
-    return Error(ErrorCode::not_found, "channel", fmt::format("`{}_env`: {} is not set", name, variable));
-  }
-  return find(name);
-}
-
 /// The program gets the notification on its standard input, and its id, by which it can drop what comes twice.
 Attempt run_command(const std::string& program, const std::string& id, const std::string& body,
                     const std::atomic<bool>& stopped) {
-  auto child = processor::ChildProcess::start({program, id}, {.time = kCommandTimeout});
+  if (program.empty()) return {"its program is missing: set weir.alert.command on all nodes"};
+  // The operator chose the program, so it may have as much address space as the node: a JVM reserves gigabytes.
+  rlimit own{RLIM_INFINITY, RLIM_INFINITY};
+  ::getrlimit(RLIMIT_AS, &own);
+  auto child = processor::ChildProcess::start(
+      {program, id}, {.time = kCommandTimeout, .memory_bytes = static_cast<int64_t>(own.rlim_cur)});
   if (!child) return {child.error().detail, true};
   const Status ended = (*child)->finish(body, stopped);
   return ended ? Attempt{} : Attempt{"its program " + ended.error().detail, true};
 }
 
+/// With the settings, so that a channel that is given another URL starts afresh.
+std::string lane_key(const Notification& n) {
+  std::string key = n.receiver + '\n' + n.settings.id;
+  for (const auto& [name, value] : n.settings.settings) key += '\n' + value;
+  return key;
+}
+
 }  // namespace
 
+/// The notifications for one channel of a receiver.
+struct ChannelSender::Lane {
+  std::set<std::shared_ptr<Delivery>> deliveries;
+  std::deque<std::shared_ptr<Delivery>> waiting;  // for an attempt to end
+  size_t attempts = 0;
+  WallMillis paused_until = 0;  // as the receiver has asked
+  std::string why_paused;
+};
+
+/// Belongs to its thread, except for what is constant or atomic.
 struct ChannelSender::Core {
   explicit Core(service::Node& node) : command(node.config.weir_alert_command), records(node) {}
 
   const std::string command;
-  std::atomic<size_t> in_flight = 0;
+  std::atomic<bool> stopped = false;
   uint64_t withdrawn = 0;  // grows with each withdrawal; earlier deliveries end
   asio::io_context context{1};
   asio::executor_work_guard<asio::io_context::executor_type> work{context.get_executor()};
   std::string external_url;
-  std::atomic<bool> stopped = false;
   std::thread thread;
-  std::optional<asio::thread_pool> workers;  // for attempts that block; from the first one on
+  std::map<std::string, Lane> lanes;
   HttpPool http;
-  std::set<std::shared_ptr<Delivery>> writing;  // to topics: the node may drop their callbacks, even after our end
   RecordSender records;
 };
 
-/// One notification, attempt after attempt. Its pending operation keeps it alive.
+/// One notification, attempt after attempt. Its lane keeps it alive. Lives on the core's thread.
 class ChannelSender::Delivery : public std::enable_shared_from_this<Delivery> {
  public:
-  Delivery(Core& core, Notification n, std::function<void(Outcome)> done)
+  Delivery(Core& core, Lane& lane, Notification n, std::shared_ptr<service::Subject> subject,
+           std::function<void(Outcome)> done)
       : core_(core),
+        lane_(lane),
         withdrawn_(core.withdrawn),
         notification_(std::move(n)),
+        external_url_(core.external_url),
+        transport_(processor::alert::channel_kind(notification_.settings.kind).transport),
+        subject_(std::move(subject)),
         done_(std::move(done)),
-        timer_(core.context) {
-    ++core_.in_flight;
-  }
-  ~Delivery() { --core_.in_flight; }
+        timer_(core.context) {}
 
-  void attempt() {
-    auto request = processor::alert::channel_request(
-        notification_, core_.external_url,
-        [this](const std::string& name) { return value_of(notification_.settings, name); }, wall_now());
-    if (!request) return finish(request.error().detail);
-    switch (request->transport) {
-      case processor::alert::Transport::http:
-        return attempt_http(std::move(*request));
-      case processor::alert::Transport::smtp:
-        return attempt_on_worker(
-            [mail = std::move(*request)](const std::atomic<bool>& stopped) { return send_mail(mail, stopped); });
-      case processor::alert::Transport::topic:
-        core_.writing.insert(shared_from_this());
-        return core_.records.send(std::move(*request), notification_.group_key, [weak = weak_from_this()](Attempt a) {
-          if (auto self = weak.lock()) self->conclude(std::move(a));
-        });
-      case processor::alert::Transport::command:
-        if (core_.command.empty()) return finish("its program is missing: set weir.alert.command on all nodes");
-        return attempt_on_worker([program = core_.command, id = notification_.id,
-                                  body = std::move(request->body)](const std::atomic<bool>& stopped) {
-          return run_command(program, id, body, stopped);
-        });
-    }
+  /// Makes an attempt as soon as the lane allows it.
+  void proceed() {
+    if (withdrawn_ != core_.withdrawn) return finish("");
+    if (lane_.paused_until > wall_now()) return retry_at(lane_.paused_until, lane_.why_paused);
+    if (lane_is_full()) return lane_.waiting.push_back(shared_from_this());
+    ++lane_.attempts;
+    const Status started = contain("channel", [this] {
+      worker_ = std::thread([this] { work(); });
+      return Status();
+    });
+    if (!started) conclude({"the node cannot start a thread for it", true});
+  }
+
+  void join() {
+    if (worker_.joinable()) worker_.join();
   }
 
  private:
-  using BlockingAttempt = std::function<Attempt(const std::atomic<bool>& stopped)>;
+  bool blocks() const { return transport_ == Transport::smtp || transport_ == Transport::command; }
+  bool lane_is_full() const { return lane_.attempts >= (blocks() ? kBlockingAttemptsMax : kRequestsMax); }
 
-  void attempt_on_worker(BlockingAttempt attempt) {
-    if (!core_.workers) core_.workers.emplace(kWorkers);
-    asio::post(*core_.workers, [self = shared_from_this(), attempt = std::move(attempt)] {
-      self->conclude(attempt(self->core_.stopped));
+  /// From any thread. The caller's reference moves along, so that the delivery ends on the core's thread.
+  template <class Step>
+  static void then(std::shared_ptr<Delivery> self, Step step) {
+    if (!self) return;
+    asio::io_context& context = self->core_.context;
+    asio::post(context, [self = std::move(self), step = std::move(step)]() mutable { step(*self); });
+  }
+
+  /// On the attempt's own thread. Secrets are read for every attempt, so a new one needs no restart.
+  void work() {
+    const Status worked = subject_->attempt([this] {
+      Result<ChannelRequest> request = build();
+      if (request && !blocks())
+        return then(shared_from_this(), [r = std::move(*request)](Delivery& d) mutable { d.transmit(std::move(r)); });
+      Attempt attempt = !request ? Attempt{request.error().detail}
+                        : transport_ == Transport::smtp
+                            ? send_mail(*request, core_.stopped)
+                            : run_command(core_.command, notification_.id, request->body, core_.stopped);
+      then(shared_from_this(), [attempt = std::move(attempt)](Delivery& d) { d.conclude(attempt); });
     });
+    if (!worked) then(shared_from_this(), [worked](Delivery& d) { d.conclude({worked.error().detail}); });
   }
 
-  /// From any thread.
-  void conclude(Attempt attempt) {
-    asio::post(core_.context, [self = shared_from_this(), attempt = std::move(attempt)] {
-      self->core_.writing.erase(self);
-      attempt.temporary ? self->retry(attempt.problem) : self->finish(attempt.problem);
+  Result<ChannelRequest> build() {
+    const processor::alert::Channel& channel = notification_.settings;
+    const processor::alert::SettingValue setting = [&](const std::string& name) {
+      Result<std::string> value = processor::alert::setting_value(channel, name);
+      if (value && !value->empty() && !channel.settings.contains(name)) secrets_.insert(*value);
+      return value;
+    };
+    TRY_ASSIGN(ChannelRequest request,
+               processor::alert::channel_request(notification_, external_url_, setting, wall_now()));
+    TRY(processor::alert::add_access(channel, setting, request));
+    return request;
+  }
+
+  void transmit(ChannelRequest request) {
+    const Status sent = subject_->attempt([&] {
+      if (transport_ == Transport::topic) {
+        return core_.records.send(std::move(request), notification_.group_key, [weak = weak_from_this()](Attempt a) {
+          then(weak.lock(), [a = std::move(a)](Delivery& d) { d.conclude(a); });
+        });
+      }
+      core_.http.send({.url = *HttpUrl::parse(request.url),
+                       .headers = std::move(request.headers),
+                       .body = std::move(request.body),
+                       .timeout = std::chrono::milliseconds(notification_.settings.timeout_ms),
+                       .config = std::move(request.config)},
+                      [weak = weak_from_this()](Result<HttpReply> reply) {
+                        then(weak.lock(), [reply = std::move(reply)](Delivery& d) { d.judge(reply); });
+                      });
     });
+    if (!sent) conclude({sent.error().detail});
   }
 
-  void attempt_http(ChannelRequest request) {
-    const auto url = HttpUrl::parse(request.url);
-    if (!url) return finish("its URL does not have the form http://HOST/… or https://HOST/…");
-    core_.http.send({*url, request.headers, std::move(request.body), kAttemptTimeout},
-                    [self = shared_from_this()](const Result<HttpReply>& reply) { self->conclude(judge(reply)); });
+  void judge(const Result<HttpReply>& reply) {
+    Attempt attempt;
+    const Status judged = subject_->attempt([&] { attempt = judge_reply(notification_.settings.kind, reply); });
+    conclude(judged ? attempt : Attempt{judged.error().detail});
   }
 
-  static Attempt judge(const Result<HttpReply>& reply) {
-    if (!reply) return {reply.error().detail, reply.code() == ErrorCode::connection_failed};
-    const unsigned status = reply->status;
-    if (status / 100 == 2) return {};
-    return {fmt::format("it answered {}", status), status == 429 || status / 100 == 5};
+  void conclude(const Attempt& attempt) {
+    const std::shared_ptr<Delivery> self = shared_from_this();
+    join();
+    --lane_.attempts;
+    std::string problem = presentable(attempt.problem);
+    if (attempt.wait.count() > 0) {
+      const int64_t seconds = std::min(attempt.wait, kRetryAfterMax).count();
+      lane_.paused_until = wall_now() + seconds * 1000;
+      lane_.why_paused = problem += fmt::format(" and asked for a pause of {} s", seconds);
+    }
+    const int64_t pause_ms = std::exchange(pause_ms_, std::min(pause_ms_ * 3 / 2, kPauseMaxMs));
+    attempt.temporary ? retry_at(std::max(wall_now() + pause_ms, lane_.paused_until), problem) : finish(problem);
+    while (!lane_.waiting.empty() && !lane_is_full()) {
+      const std::shared_ptr<Delivery> next = std::move(lane_.waiting.front());
+      lane_.waiting.pop_front();
+      const bool late = wall_now() >= next->notification_.give_up_ms;
+      late ? next->finish("it is still busy with earlier notifications") : next->proceed();
+    }
   }
 
-  void retry(const std::string& why) {
-    if (wall_now() + pause_.count() >= notification_.give_up_ms) return finish(why);
-    timer_.expires_after(pause_);
-    pause_ = std::min(pause_ * 3 / 2, kPauseMax);
-    timer_.async_wait([self = shared_from_this()](error_code e) {
-      if (!e && self->withdrawn_ == self->core_.withdrawn) self->attempt();
+  /// A receiver may repeat a secret in its reply, or say anything else.
+  std::string presentable(std::string problem) const {
+    constexpr size_t kSecretBytesMin = 4;  // shorter ones occur in ordinary words
+    for (const std::string& secret : secrets_) {
+      for (size_t at = 0; secret.size() >= kSecretBytesMin && (at = problem.find(secret, at)) != std::string::npos;
+           at += 3)
+        problem.replace(at, secret.size(), "***");
+    }
+    return kProblemText.cut(printable(problem));
+  }
+
+  void retry_at(WallMillis time, const std::string& why) {
+    if (time >= notification_.give_up_ms || withdrawn_ != core_.withdrawn) return finish(why);
+    if (std::exchange(reported_, why) != why) done_({notification_.channel, notification_.id, why, true});
+    timer_.expires_after(std::chrono::milliseconds(time - wall_now()));
+    timer_.async_wait([self = shared_from_this()](boost::system::error_code e) {
+      if (!e) self->proceed();
     });
   }
 
   void finish(const std::string& problem) {
     if (withdrawn_ == core_.withdrawn) done_({notification_.channel, notification_.id, problem});
+    lane_.deliveries.erase(shared_from_this());
   }
 
   Core& core_;
+  Lane& lane_;
   const uint64_t withdrawn_;
-  Notification notification_;
-  std::function<void(Outcome)> done_;
+  const Notification notification_;
+  const std::string external_url_;
+  const Transport transport_;
+  const std::shared_ptr<service::Subject> subject_;
+  const std::function<void(Outcome)> done_;
   asio::steady_timer timer_;
-  std::chrono::milliseconds pause_ = kPauseFirst;
+  int64_t pause_ms_ = kPauseFirstMs;
+  std::string reported_;           // why the last attempt failed
+  std::set<std::string> secrets_;  // the worker's, until it is joined
+  std::thread worker_;
 };
 
-ChannelSender::ChannelSender(service::Node& node) : core_(std::make_unique<Core>(node)) {}
+ChannelSender::ChannelSender(service::Node& node) : node_(node), core_(std::make_unique<Core>(node)) {}
 
 void ChannelSender::stop(std::function<void()> done) {
   core_->records.stop();
@@ -192,21 +259,40 @@ void ChannelSender::stop(std::function<void()> done) {
 }
 
 ChannelSender::~ChannelSender() {
+  *alive_ = false;
   core_->stopped = true;
   core_->context.stop();
   if (core_->thread.joinable()) core_->thread.join();
-}
-
-/// Most nodes never send, so they do not have the thread.
-void ChannelSender::start_threads() {
-  core_->thread = std::thread([core = core_.get()] { core->context.run(); });
+  for (auto& [key, lane] : core_->lanes)
+    for (const std::shared_ptr<Delivery>& delivery : lane.deliveries) delivery->join();
 }
 
 void ChannelSender::send(Notification notification, std::function<void(Outcome)> done) {
-  if (!core_->thread.joinable()) start_threads();
-  asio::post(core_->context, [core = core_.get(), n = std::move(notification), done = std::move(done)]() mutable {
-    if (core->in_flight >= kInFlightMax) return done({n.channel, n.id, "too many notifications are being sent"});
-    std::make_shared<Delivery>(*core, std::move(n), std::move(done))->attempt();
+  if (node_.safe_mode) return done({notification.channel, notification.id, "the node runs in safe mode"});
+  if (!core_->thread.joinable()) {  // most nodes never send
+    core_->thread = std::thread([core = core_.get()] {
+      while (!core->stopped) {
+        const Status ran = contain("channel", [core] { return core->context.run(), Status(); });
+        if (!ran) WEIR_ERROR("alerts: a notification was lost until the next change of leader: {}", ran.error().detail);
+      }
+    });
+  }
+  auto subject = service::Subject::make(
+      node_.runtime, "receiver " + notification.receiver,
+      [this, alive = alive_, receiver = notification.receiver](const std::string& why, std::function<void()> marked) {
+        *alive&& disable_ ? disable_(receiver, why, std::move(marked)) : marked();
+      });
+  asio::post(core_->context, [core = core_.get(), n = std::move(notification), subject = std::move(subject),
+                              done = std::move(done)]() mutable {
+    std::erase_if(core->lanes, [now = wall_now()](const auto& lane) {
+      return lane.second.deliveries.empty() && lane.second.paused_until <= now;
+    });
+    Lane& lane = core->lanes[lane_key(n)];
+    if (lane.deliveries.size() >= kDeliveriesMax)
+      return done({n.channel, n.id, "too many notifications are waiting for it"});
+    const auto delivery = std::make_shared<Delivery>(*core, lane, std::move(n), std::move(subject), std::move(done));
+    lane.deliveries.insert(delivery);
+    delivery->proceed();
   });
 }
 

@@ -9,9 +9,10 @@
 
 namespace weir::processor::monitor {
 
-/// Delivers notifications over HTTP and SMTP, to topics and to a program, on threads of its own, because receivers may
-/// be slow. What may pass, like network errors and the HTTP statuses 429 and 5xx, is retried with growing pauses. Lives
-/// on the shard's thread.
+/// Delivers notifications over HTTP and SMTP, to topics and to a program. Each attempt is built on a thread of its own,
+/// in the name of its receiver (service::Subject), and each channel has its own limits, so a slow or broken receiver
+/// delays no other. What may pass, like network errors and the HTTP statuses 429 and 5xx, is retried with growing
+/// pauses. Lives on the event loop.
 class ChannelSender final : public NotificationSender, public service::Service {
  public:
   explicit ChannelSender(service::Node& node);
@@ -26,9 +27,11 @@ class ChannelSender final : public NotificationSender, public service::Service {
 
  private:
   struct Core;
+  struct Lane;
   class Delivery;
-  void start_threads();
+  service::Node& node_;
   std::unique_ptr<Core> core_;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
 }  // namespace weir::processor::monitor

@@ -1,179 +1,93 @@
 #include "processor/monitor/notify/channels.h"
 
-#include <openssl/evp.h>
-#include <openssl/hmac.h>
 #include <re2/re2.h>
 #include <algorithm>
 
 #include <fmt/format.h>
 
-#include "base/text/json_text.h"
+#include "base/text/json_writer.h"
 #include "base/text/time_text.h"
-#include "base/text/url_text.h"
-#include "processor/expr/base64.h"
-#include "processor/expr/date_time.h"
+#include "base/util/check.h"
+#include "processor/monitor/notify/chat_channels.h"
 #include "processor/monitor/notify/mail.h"
 #include "processor/monitor/notify/message_template.h"
+#include "processor/sql/diagnostic.h"
 
 namespace weir::processor::alert {
 namespace {
 
-constexpr const char *kTitleSetting = "title", *kTextSetting = "text";
-constexpr size_t kLinesMax = 20;  // of alerts in a text for people
 // Alertmanager ends an alert by itself if it does not hear of it. Ours come at their start, their end and every
 // repeat_interval, which may not be longer in Alertmanager either.
 constexpr int64_t kAlertmanagerHoldMs = int64_t{5} * 24 * 3'600'000;
+/// With its key, such a record stays below the megabyte that topics take by default.
+constexpr size_t kNotificationRecordBytesMax = 900'000;
 
-/// JSON as Go writes it: the fields in order, and `<`, `>` and `&` escaped.
-std::string go_text(std::string_view text) {
-  std::string out;
-  for (char c : json_text(text)) {
-    if (c == '<' || c == '>' || c == '&')
-      out += fmt::format("\\u{:04x}", static_cast<int>(c));
-    else
-      out += c;
-  }
-  return out;
+void write_alert_fields(JsonWriter& w, const Alert& alert, const std::string& ends_at) {
+  w.key("labels").raw(labels_json(alert.labels)).key("annotations").raw(labels_json(alert.annotations));
+  w.field("startsAt", rfc3339(alert.starts_ms)).field("endsAt", ends_at).field("generatorURL", alert.generator_url);
 }
 
-std::string go_labels(const Labels& labels) {
-  std::string out = "{";
-  for (const Label& l : labels)
-    out += fmt::format("{}{}:{}", out.size() > 1 ? "," : "", go_text(l.name), go_text(l.value));
-  return out + "}";
-}
-
-/// Alertmanager's payload, version 4.
-std::string webhook_body(const Notification& n, const std::string& external_url) {
+/// Alertmanager's payload, version 4, with at most `alerts_max` alerts unless that is 0.
+std::string webhook_body(const Wording& words, int64_t alerts_max) {
+  const Notification& n = words.notification;
   std::vector<Notification::Item> shown = n.alerts;
-  if (n.settings.alerts_max > 0 && shown.size() > static_cast<size_t>(n.settings.alerts_max))
-    shown.resize(static_cast<size_t>(n.settings.alerts_max));
-  std::string alerts;
+  if (alerts_max > 0 && std::ssize(shown) > alerts_max) shown.resize(static_cast<size_t>(alerts_max));
+  const bool firing = std::ranges::count(shown, false, &Notification::Item::resolved) > 0;
+  JsonWriter w;
+  w.begin_object().field("receiver", n.receiver).field("status", firing ? "firing" : "resolved");
+  w.key("alerts").begin_array();
   for (const auto& [alert, resolved] : shown) {
-    alerts += fmt::format(
-        R"({}{{"status":"{}","labels":{},"annotations":{},"startsAt":"{}","endsAt":"{}","generatorURL":{},"fingerprint":"{}"}})",
-        alerts.empty() ? "" : ",", resolved ? "resolved" : "firing", go_labels(alert.labels),
-        go_labels(alert.annotations), rfc3339(alert.starts_ms),
-        resolved ? rfc3339(alert.ends_ms) : "0001-01-01T00:00:00Z", go_text(alert.generator_url),
-        fingerprint_text(fingerprint(alert.labels)));
+    w.begin_object().field("status", resolved ? "resolved" : "firing");
+    write_alert_fields(w, alert, resolved ? rfc3339(alert.ends_ms) : "0001-01-01T00:00:00Z");
+    w.field("fingerprint", fingerprint_text(fingerprint(alert.labels))).end_object();
   }
-  Notification part = n;
-  part.alerts = shown;
-  return fmt::format(
-      R"({{"receiver":{},"status":"{}","alerts":[{}],"groupLabels":{},"commonLabels":{},"commonAnnotations":{},"externalURL":{},"version":"4","groupKey":{},"truncatedAlerts":{}}})"
-      "\n",
-      go_text(n.receiver), fires(part) ? "firing" : "resolved", alerts, go_labels(n.group_labels),
-      go_labels(common(shown, &Alert::labels)), go_labels(common(shown, &Alert::annotations)), go_text(external_url),
-      go_text(n.group_key), n.alerts.size() - shown.size());
+  w.end_array().key("groupLabels").raw(labels_json(n.group_labels));
+  w.key("commonLabels").raw(labels_json(common(shown, &Alert::labels)));
+  w.key("commonAnnotations").raw(labels_json(common(shown, &Alert::annotations)));
+  w.field("externalURL", words.external_url).field("version", "4").field("groupKey", n.group_key);
+  w.field("truncatedAlerts", n.alerts.size() - shown.size()).end_object();
+  std::string out;  // with the escapes that Go adds
+  for (const char c : w.text())
+    c == '<' || c == '>' || c == '&' ? out += fmt::format("\\u{:04x}", static_cast<int>(c)) : out += c;
+  return out;
 }
 
-/// "CRITICAL: HighErrorRate (2 firing)", in plain words for people.
-std::string title(const Notification& n) {
-  const Labels all = common(n.alerts, &Alert::labels);
-  std::string name(label_value(all, kAlertName));
-  if (name.empty()) name = fmt::format("{} alerts", n.alerts.size());
-  const auto firing = std::count_if(n.alerts.begin(), n.alerts.end(), [](const auto& a) { return !a.resolved; });
-  if (firing == 0) return "RESOLVED: " + name;
-  auto worst = Severity::other;
-  for (const auto& a : n.alerts)
-    if (!a.resolved) worst = std::max(worst, severity(a.alert.labels));
-  const char* words[] = {"FIRING", "INFO", "WARNING", "CRITICAL"};
-  const std::string count = n.alerts.size() > 1 ? fmt::format(" ({} firing)", firing) : "";
-  return fmt::format("{}: {}{}", words[static_cast<int>(worst)], name, count);
+ChannelRequest command(Wording& words) {
+  return {.body = webhook_body(words, words.notification.settings.alerts_max) + "\n"};
 }
 
-/// A line for each alert: its summary, or else its labels.
-std::string lines(const Notification& n, const char* bullet) {
-  std::string out;
-  for (size_t i = 0; i < n.alerts.size() && i < kLinesMax; ++i) {
-    const auto& [alert, resolved] = n.alerts[i];
-    std::string text(label_value(alert.annotations, "summary"));
-    const std::string_view description = label_value(alert.annotations, "description");
-    if (!description.empty()) text += (text.empty() ? "" : ": ") + std::string(description);
-    if (text.empty()) text = labels_text(alert.labels);
-    for (const char* more : {"reason", "flapping"})
-      if (const auto v = label_value(alert.annotations, more); !v.empty()) text += fmt::format(" ({})", v);
-    out += fmt::format("{}{}{}{}", out.empty() ? "" : "\n", bullet, resolved ? "resolved: " : "", text);
+ChannelRequest webhook(Wording& words) {
+  ChannelRequest r = command(words);
+  r.url = words.value("url");
+  if (const std::string secret = words.value("secret"); !secret.empty()) {
+    std::string& signature = r.headers.emplace_back("X-Weir-Signature", "sha256=").second;
+    for (const unsigned char c : hmac_sha256(secret, r.body)) signature += fmt::format("{:02x}", c);
   }
-  if (n.alerts.size() > kLinesMax) out += fmt::format("\n{}{} more", bullet, n.alerts.size() - kLinesMax);
-  return out;
-}
-
-std::string hmac_sha256(const std::string& key, const std::string& text) {
-  unsigned char digest[EVP_MAX_MD_SIZE];
-  unsigned size = 0;
-  HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()), reinterpret_cast<const unsigned char*>(text.data()),
-       text.size(), digest, &size);
-  return {reinterpret_cast<char*>(digest), size};
-}
-
-std::string hex(const std::string& bytes) {
-  std::string out;
-  for (unsigned char c : bytes) out += fmt::format("{:02x}", c);
-  return out;
-}
-
-/// What a channel's writer works with.
-struct Context {
-  const Notification& notification;
-  const std::string& external_url;
-  const SettingValue& setting;
-  int64_t now_ms;
-};
-
-/// What people read. `title` and `text` may be templates of the channel.
-struct Message {
-  std::string title, text;
-};
-
-Result<std::string> worded(const Context& c, const char* setting, std::string otherwise) {
-  TRY_ASSIGN(const std::string text, c.setting(setting));
-  if (text.empty()) return otherwise;
-  TRY_ASSIGN(const MessageTemplate words, MessageTemplate::parse(text));
-  return words.render(c.notification, c.external_url);
-}
-
-Result<Message> message(const Context& c, const char* bullet) {
-  Message out;
-  TRY_ASSIGN(out.title, worded(c, kTitleSetting, title(c.notification)));
-  TRY_ASSIGN(out.text, worded(c, kTextSetting, lines(c.notification, bullet)));
-  return out;
-}
-
-Result<ChannelRequest> webhook(const Context& c) {
-  ChannelRequest r;
-  TRY_ASSIGN(r.url, c.setting("url"));
-  r.body = webhook_body(c.notification, c.external_url);
-  TRY_ASSIGN(const std::string secret, c.setting("secret"));
-  if (!secret.empty()) r.headers.emplace_back("X-Weir-Signature", "sha256=" + hex(hmac_sha256(secret, r.body)));
   return r;
 }
 
 /// Hands the alerts themselves to an Alertmanager, as Prometheus does.
-Result<ChannelRequest> alertmanager(const Context& c) {
-  ChannelRequest r;
-  TRY_ASSIGN(r.url, c.setting("url"));
-  while (r.url.ends_with('/')) r.url.pop_back();
-  r.url += "/api/v2/alerts";
-  for (const auto& [alert, resolved] : c.notification.alerts)
-    r.body += fmt::format(R"({}{{"labels":{},"annotations":{},"startsAt":"{}","endsAt":"{}","generatorURL":{}}})",
-                          r.body.empty() ? "[" : ",", go_labels(alert.labels), go_labels(alert.annotations),
-                          rfc3339(alert.starts_ms), rfc3339(resolved ? alert.ends_ms : c.now_ms + kAlertmanagerHoldMs),
-                          json_text(alert.generator_url));
-  r.body += "]";
+ChannelRequest alertmanager(Wording& words) {
+  std::string url = words.value("url");
+  while (url.ends_with('/')) url.pop_back();
+  JsonWriter w;
+  w.begin_array();
+  for (const auto& [alert, resolved] : words.notification.alerts) {
+    write_alert_fields(w.begin_object(), alert, rfc3339(resolved ? alert.ends_ms : words.now_ms + kAlertmanagerHoldMs));
+    w.end_object();
+  }
+  return {.url = url + "/api/v2/alerts", .body = w.end_array().take()};
+}
+
+ChannelRequest topic(Wording& words) {
+  const int64_t limit = words.notification.settings.alerts_max, all = std::ssize(words.notification.alerts);
+  int64_t count = limit > 0 ? std::min(limit, all) : all;
+  ChannelRequest r{.url = words.value("topic"), .body = webhook_body(words, count)};
+  while (r.body.size() > kNotificationRecordBytesMax && count > 1) r.body = webhook_body(words, count = count * 3 / 4);
   return r;
 }
 
-Result<ChannelRequest> topic(const Context& c) {
-  ChannelRequest r;
-  r.transport = Transport::topic;
-  TRY_ASSIGN(r.url, c.setting("topic"));
-  r.body = webhook_body(c.notification, c.external_url);
-  r.body.pop_back();  // the line feed
-  return r;
-}
-
-std::string topic_problem(const ChannelValues& values) {
+std::string topic_problem(const ChannelValues& values, const Channel&) {
   const std::optional<std::string>& known = values.at("topic");
   if (!known) return "";
   const std::string& name = *known;
@@ -182,250 +96,204 @@ std::string topic_problem(const ChannelValues& values) {
   return name.starts_with("__") ? "`topic` cannot begin with __: such topics are internal" : "";
 }
 
-Result<ChannelRequest> command(const Context& c) {
-  ChannelRequest r;
-  r.transport = Transport::command;
-  r.body = webhook_body(c.notification, c.external_url);
-  return r;
-}
-
-Result<ChannelRequest> slack(const Context& c) {
-  ChannelRequest r;
-  TRY_ASSIGN(r.url, c.setting("api_url"));
-  TRY_ASSIGN(const std::string channel, c.setting("channel"));
-  TRY_ASSIGN(const std::string username, c.setting("username"));
-  TRY_ASSIGN(const Message m, message(c, "• "));
-  r.body = "{";
-  if (!channel.empty()) r.body += fmt::format(R"("channel":{},)", json_text(channel));
-  if (!username.empty()) r.body += fmt::format(R"("username":{},)", json_text(username));
-  r.body += fmt::format(
-      R"("attachments":[{{"title":{},"title_link":{},"text":{},"fallback":{},"mrkdwn_in":["fallback","pretext","text"],"color":"{}"}}]}})",
-      json_text(m.title), json_text(c.external_url), json_text(m.text), json_text(m.title + "\n" + m.text),
-      fires(c.notification) ? "danger" : "good");
-  return r;
-}
-
-Result<ChannelRequest> dingtalk(const Context& c) {
-  ChannelRequest r;
-  TRY_ASSIGN(r.url, c.setting("url"));
-  TRY_ASSIGN(const std::string secret, c.setting("secret"));
-  if (!secret.empty()) {
-    const std::string signature = base64_of(hmac_sha256(secret, fmt::format("{}\n{}", c.now_ms, secret)));
-    r.url += fmt::format("&timestamp={}&sign={}", c.now_ms, url_encoded(signature));
-  }
-  TRY_ASSIGN(const Message m, message(c, "- "));
-  r.body = fmt::format(R"({{"msgtype":"markdown","markdown":{{"title":{},"text":{}}}}})", json_text(m.title),
-                       json_text(fmt::format("### {}\n{}", m.title, m.text)));
-  return r;
-}
-
-Result<ChannelRequest> wecom(const Context& c) {
-  ChannelRequest r;
-  TRY_ASSIGN(r.url, c.setting("url"));
-  TRY_ASSIGN(const Message m, message(c, "> "));
-  r.body = fmt::format(R"({{"msgtype":"markdown","markdown":{{"content":{}}}}})",
-                       json_text(fmt::format("### {}\n{}", m.title, m.text)));
-  return r;
-}
-
-Result<ChannelRequest> feishu(const Context& c) {
-  ChannelRequest r;
-  TRY_ASSIGN(r.url, c.setting("url"));
-  TRY_ASSIGN(const std::string secret, c.setting("secret"));
-  r.body = "{";
-  if (!secret.empty()) {
-    const int64_t seconds = c.now_ms / 1000;
-    const std::string signature = base64_of(hmac_sha256(fmt::format("{}\n{}", seconds, secret), ""));
-    r.body += fmt::format(R"("timestamp":"{}","sign":"{}",)", seconds, signature);
-  }
-  TRY_ASSIGN(const Message m, message(c, "• "));
-  r.body += fmt::format(R"("msg_type":"text","content":{{"text":{}}}}})", json_text(m.title + "\n" + m.text));
-  return r;
-}
-
-Result<ChannelRequest> telegram(const Context& c) {
-  ChannelRequest r;
-  TRY_ASSIGN(const std::string api, c.setting("api_url"));
-  TRY_ASSIGN(const std::string token, c.setting("bot_token"));
-  TRY_ASSIGN(const std::string chat, c.setting("chat_id"));
-  r.url = fmt::format("{}/bot{}/sendMessage", api.empty() ? "https://api.telegram.org" : api, token);
-  TRY_ASSIGN(const Message m, message(c, "• "));
-  r.body = fmt::format(R"({{"chat_id":{},"text":{},"disable_web_page_preview":true}})", json_text(chat),
-                       json_text(m.title + "\n" + m.text));
-  return r;
-}
-
-Result<ChannelRequest> pagerduty(const Context& c) {
-  ChannelRequest r;
-  TRY_ASSIGN(r.url, c.setting("url"));
-  if (r.url.empty()) r.url = "https://events.pagerduty.com/v2/enqueue";
-  TRY_ASSIGN(const std::string key, c.setting("routing_key"));
-  const Notification& n = c.notification;
-  auto worst = Severity::other;
-  for (const auto& a : n.alerts) worst = std::max(worst, severity(a.alert.labels));
-  const char* words[] = {"error", "info", "warning", "critical"};
-  TRY_ASSIGN(const Message m, message(c, ""));
-  // The same key for all notifications of a group, so that they are one incident.
-  const std::string incident = fingerprint_text(fingerprint({{n.group_key, n.receiver}}));
-  r.body = fmt::format(
-      R"({{"routing_key":{},"event_action":"{}","dedup_key":"{}","client":"Weir","client_url":{},"payload":{{"summary":{},"source":"Weir","severity":"{}","custom_details":{{"alerts":{}}}}}}})",
-      json_text(key), fires(n) ? "trigger" : "resolve", incident, json_text(c.external_url),
-      json_text(m.title.substr(0, 1024)), words[static_cast<int>(worst)], json_text(m.text));
-  return r;
-}
-
 constexpr std::string_view kImplicitTlsPort = ":465";
 
-Result<ChannelRequest> email(const Context& c) {
-  ChannelRequest r;
-  SmtpOptions smtp;
-  TRY_ASSIGN(Message m, message(c, "- "));
-  Mail mail{.subject = std::move(m.title), .id = c.notification.id, .time_ms = c.now_ms};
-  mail.text = fmt::format("{}\n\n{}\n", m.text, c.external_url);
-  TRY_ASSIGN(const std::string server, c.setting("smarthost"));
-  TRY_ASSIGN(mail.from, c.setting("from"));
-  TRY_ASSIGN(mail.to, c.setting("to"));
-  TRY_ASSIGN(smtp.username, c.setting("auth_username"));
-  TRY_ASSIGN(smtp.password, c.setting("auth_password"));
-  TRY_ASSIGN(const std::string require_tls, c.setting("require_tls"));
-  smtp.require_tls = require_tls != "false";
-  const auto from = mail_addresses(mail.from), to = mail_addresses(mail.to);
-  if (!from || !to) return Error(ErrorCode::invalid_argument, "channel", "an address in `from` or `to` is malformed");
-  smtp.from = from->front();
-  smtp.to = *to;
-  r.url = (server.ends_with(kImplicitTlsPort) ? "smtps://" : "smtp://") + server;
-  r.transport = Transport::smtp;
-  r.smtp = std::move(smtp);
-  r.body = mail.message();
-  return r;
-}
-
-std::string email_problem(const ChannelValues& values) {
-  const auto &server = values.at("smarthost"), &from = values.at("from"), &to = values.at("to"),
-             &require_tls = values.at("require_tls"), &user = values.at("auth_username");
-  static const RE2 kServer(R"((?:\[[0-9a-fA-F:.]+\]|[A-Za-z0-9._-]+):[0-9]{1,5})");
-  if (server && !RE2::FullMatch(*server, kServer)) return "`smarthost` has to have the form HOST:PORT";
+std::string addresses_problem(const std::optional<std::string>& from, const std::optional<std::string>& to) {
   if (from && mail_addresses(*from).value_or(std::vector<std::string>()).size() != 1)
     return "`from` has to be an address: weir@example.org or Weir <weir@example.org>";
-  if (to && !mail_addresses(*to)) return "`to` has to be addresses with commas between them: ops@example.org";
-  if (require_tls && require_tls != "" && require_tls != "true" && require_tls != "false")
-    return "`require_tls` has to be true or false";
+  return to && !mail_addresses(*to) ? "`to` has to be addresses with commas between them: ops@example.org" : "";
+}
+
+ChannelRequest email(Wording& words) {
+  Mail mail{words.text("from"),
+            words.text("to"),
+            words.title(),
+            words.body("", "- ", Dialect::plain, {}),
+            words.notification.id,
+            words.now_ms,
+            words.text("html", Dialect::html)};
+  mail.text += fmt::format("\n\n{}\n", words.external_url);
+  for (const Channel::Fields& headers : words.list("headers"))
+    for (const auto& [name, source] : headers) mail.headers.emplace_back(name, words.expand(source));
+  if (std::string problem = addresses_problem(mail.from, mail.to); !problem.empty()) {
+    words.fail({ErrorCode::invalid_argument, "channel", std::move(problem)});
+    return {};
+  }
+  const std::string server = words.value("smarthost"), hello = words.value("hello");
+  return {.url = (server.ends_with(kImplicitTlsPort) ? "smtps://" : "smtp://") + server +
+                 (hello.empty() ? "" : "/" + hello),
+          .body = mail.message(),
+          .smtp = {mail_addresses(mail.from)->front(), *mail_addresses(mail.to), words.value("auth_username"),
+                   words.value("auth_password"), words.value("auth_identity"), words.value("require_tls") != "false"}};
+}
+
+std::string headers_problem(const Channel::Fields& headers, bool has_title) {
+  static const RE2 kName("[!-9;-~]{1,70}"), kOurs("(?i)content-type|content-transfer-encoding|mime-version");
+  for (const auto& header : headers) {
+    const std::string& name = header.first;
+    if (!RE2::FullMatch(name, kName)) return fmt::format("`{}` cannot be the name of a mail's header", name);
+    if (RE2::FullMatch(name, kOurs))
+      return fmt::format("the header `{}` follows from `text` and `html`: remove it", name);
+    if (has_title && equals_ignore_case(name, "Subject")) return "use either `title` or the header `Subject`";
+    if (std::ranges::count_if(headers, [&](const auto& other) { return equals_ignore_case(other.first, name); }) > 1)
+      return fmt::format("the header `{}` occurs twice", name);
+  }
+  return "";
+}
+
+std::string email_problem(const ChannelValues& values, const Channel& channel) {
+  const auto &server = values.at("smarthost"), &hello = values.at("hello"), &require_tls = values.at("require_tls"),
+             &user = values.at("auth_username");
+  static const RE2 kServer(R"((?:\[[0-9a-fA-F:.]+\]|[A-Za-z0-9._-]+):[0-9]{1,5})"), kHello("[A-Za-z0-9._-]*");
+  if (server && !RE2::FullMatch(*server, kServer)) return "`smarthost` has to have the form HOST:PORT";
+  if (hello && !RE2::FullMatch(*hello, kHello)) return "`hello` has to be a host name";
+  const auto literal = [&values](const char* name) {
+    const std::optional<std::string>& v = values.at(name);
+    return v && v->find("{{") == std::string::npos ? v : std::nullopt;
+  };
+  if (std::string problem = addresses_problem(literal("from"), literal("to")); !problem.empty()) return problem;
   const bool password = values.at("auth_password") != "";
   if (user && password == user->empty())
     return "`auth_username` needs `auth_password_file` or `auth_password_env`, and the other way round";
   if (password && require_tls == "false" && server && !server->ends_with(kImplicitTlsPort))
     return "a password is sent only over TLS: remove `require_tls: false`, or `auth_username` and the password";
-  return "";
+  const auto headers = channel.lists.find("headers");
+  return headers == channel.lists.end() ? "" : headers_problem(headers->second[0], values.at("title") != "");
 }
 
-struct ChannelRow {
-  ChannelKind kind;
-  Result<ChannelRequest> (*write)(const Context&);
-};
+std::string telegram_problem(const ChannelValues& values, const Channel&) {
+  static const RE2 kMode("|HTML|Markdown|MarkdownV2"), kThread("[0-9]{0,18}");
+  if (!RE2::FullMatch(values.at("parse_mode").value_or(""), kMode))
+    return "`parse_mode` has to be HTML, MarkdownV2, Markdown or empty";
+  if (!RE2::FullMatch(values.at("message_thread_id").value_or(""), kThread))
+    return "`message_thread_id` has to be a number";
+  const bool both = values.at("message") != "" && (values.at("title") != "" || values.at("text") != "");
+  return both ? "use either `message`, or `title` and `text`" : "";
+}
 
-const std::vector<ChannelRow>& rows() {
-  constexpr ChannelSetting kSecret{"secret", false, true}, kSecretUrl{"url", true, true};  // such a URL holds a token
-  constexpr ChannelSetting kTitle{kTitleSetting}, kText{kTextSetting};
-  static const std::vector<ChannelRow> kRows = {
-      {{"webhook", true, {{"url", true}, kSecret}, nullptr, true}, webhook},
-      {{"alertmanager", true, {{"url", true}}}, alertmanager},
-      {{"topic", true, {{"topic", true}}, topic_problem, true}, topic},
-      {{"command", true, {}, nullptr, true}, command},
-      {{"email",
-        false,
-        {{"to", true},
-         {"from", true},
-         {"smarthost", true},
-         {"auth_username"},
-         {"auth_password", false, true},
-         {"require_tls"},
-         kTitle,
-         kText},
-        email_problem},
-       email},
-      {{"slack", false, {{"api_url", true, true}, {"channel"}, {"username"}, kTitle, kText}}, slack},
-      {{"dingtalk", true, {kSecretUrl, kSecret, kTitle, kText}}, dingtalk},
-      {{"wecom", true, {kSecretUrl, kTitle, kText}}, wecom},
-      {{"feishu", true, {kSecretUrl, kSecret, kTitle, kText}}, feishu},
-      {{"telegram", true, {{"bot_token", true, true}, {"chat_id", true}, {"api_url"}, kTitle, kText}}, telegram},
-      {{"pagerduty", true, {{"routing_key", true, true}, {"url"}, kTitle, kText}}, pagerduty},
+std::string pagerduty_problem(const ChannelValues& values, const Channel&) {
+  if ((values.at("routing_key") != "") == (values.at("service_key") != ""))
+    return "a channel needs `routing_key` or `service_key`, and only one of them";
+  return values.at("description") != "" && values.at("title") != "" ? "use either `description` or `title`" : "";
+}
+
+std::vector<ChannelKind> make_channel_kinds() {
+  using Type = ChannelSetting::Type;
+  using Settings = std::vector<ChannelSetting>;
+  const auto and_texts = [](Settings settings, std::initializer_list<const char*> names) {
+    for (const char* name : names) settings.push_back({name, Type::text});
+    return settings;
   };
-  return kRows;
+  const auto needed = [](const char* name) { return ChannelSetting{name, Type::text, true}; };
+  const ChannelSetting url{"url", Type::address, true}, secret{.name = "secret", .secret = true};
+  const ChannelSetting secret_url{"url", Type::address, true, true};  // such a URL holds a token
+  const Settings mail = {{"to", Type::text, true},
+                         {"from", Type::text, true, false, "smtp_from"},
+                         {"smarthost", Type::address, true, false, "smtp_smarthost"},
+                         {.name = "hello", .global = "smtp_hello"},
+                         {.name = "auth_username", .global = "smtp_auth_username"},
+                         {.name = "auth_password", .secret = true, .global = "smtp_auth_password"},
+                         {.name = "auth_identity", .global = "smtp_auth_identity"},
+                         {.name = "require_tls", .type = Type::flag, .global = "smtp_require_tls"},
+                         {"headers", Type::mapping},
+                         {"html", Type::html}};
+  const ChannelSetting confirm{.name = "confirm",
+                               .type = Type::record,
+                               .parts = and_texts({needed("text")}, {"title", "ok_text", "dismiss_text"})};
+  const Settings slack = {
+      {"api_url", Type::address, true, true, "slack_api_url"},
+      {"short_fields", Type::flag},
+      {"link_names", Type::flag},
+      {"mrkdwn_in", Type::words},
+      {.name = "fields", .type = Type::records, .parts = {needed("title"), needed("value"), {"short", Type::flag}}},
+      {.name = "actions",
+       .type = Type::records,
+       .parts = and_texts({needed("type"), needed("text"), confirm}, {"url", "style", "name", "value"})}};
+  const Settings telegram = {{"bot_token", Type::plain, true, true},
+                             {"chat_id", Type::plain, true},
+                             {.name = "api_url", .type = Type::address, .global = "telegram_api_url"},
+                             {"parse_mode"},
+                             {"message_thread_id"},
+                             {"disable_notifications", Type::flag}};
+  const Settings pagerduty = {
+      {.name = "routing_key", .secret = true},
+      {.name = "service_key", .secret = true},
+      {.name = "url", .type = Type::address, .global = "pagerduty_url"},
+      {"details", Type::mapping},
+      {.name = "links", .type = Type::records, .parts = and_texts({needed("href")}, {"text"})},
+      {.name = "images", .type = Type::records, .parts = and_texts({needed("src")}, {"alt", "href"})}};
+  constexpr Transport kHttp = Transport::http;
+  return {
+      {"webhook", kHttp, true, {url, secret}, webhook, nullptr, true},
+      {"alertmanager", kHttp, true, {url}, alertmanager},
+      {"topic", Transport::topic, true, {{"topic", Type::plain, true}}, topic, topic_problem, true},
+      {"command", Transport::command, true, {}, command, nullptr, true},
+      {"email", Transport::smtp, false, and_texts(mail, {"title", "text"}), email, email_problem},
+      {"slack", kHttp, false,
+       and_texts(slack, {"channel", "username", "color", "title", "title_link", "pretext", "text", "footer", "fallback",
+                         "callback_id", "icon_emoji", "icon_url", "image_url", "thumb_url"}),
+       slack_request},
+      {"dingtalk", kHttp, true, and_texts({secret_url, secret}, {"title", "text"}), dingtalk_request},
+      {"wecom", kHttp, true, and_texts({secret_url}, {"title", "text"}), wecom_request},
+      {"feishu", kHttp, true, and_texts({secret_url, secret}, {"title", "text"}), feishu_request},
+      {"telegram", kHttp, true, and_texts(telegram, {"message", "title", "text"}), telegram_request, telegram_problem},
+      {"pagerduty", kHttp, true,
+       and_texts(pagerduty, {"description", "title", "text", "severity", "source", "client", "client_url", "class",
+                             "component", "group"}),
+       pagerduty_request, pagerduty_problem},
+  };
 }
 
 /// Values from files and variables obey the same rules as those in the configuration, but are known only now.
-Status check_values(const ChannelKind& kind, const SettingValue& setting) {
+std::string values_problem(const ChannelKind& kind, Wording& words) {
   ChannelValues values;
   for (const ChannelSetting& s : kind.settings) {
-    TRY_ASSIGN(values[s.name], setting(s.name));
+    if (!s.is_single()) continue;
+    const std::string& value = values[s.name].emplace(words.value(s.name));
+    if (s.type == ChannelSetting::Type::flag && !value.empty() && value != "true" && value != "false")
+      return fmt::format("`{}` has to be true or false", s.name);
   }
-  std::string problem = kind.problem(values);
-  return problem.empty() ? Status() : Error(ErrorCode::invalid_argument, "channel", std::move(problem));
+  return kind.problem ? kind.problem(values, words.notification.settings) : "";
 }
 
 }  // namespace
 
 const std::vector<ChannelKind>& channel_kinds() {
-  static const std::vector<ChannelKind> kKinds = [] {
-    std::vector<ChannelKind> out;
-    for (const ChannelRow& row : rows()) out.push_back(row.kind);
-    return out;
-  }();
+  static const std::vector<ChannelKind> kKinds = make_channel_kinds();
   return kKinds;
 }
 
-Channel parse_channel(const ChannelKind& kind, const YAML::Node& node, Mistake& mistake) {
-  YamlFields fields(node, "a channel", mistake);
-  Channel channel;
-  channel.kind = kind.name;
-  channel.send_resolved = fields.flag("send_resolved", kind.send_resolved);
-  channel.alerts_max = static_cast<int64_t>(fields.number("max_alerts", 0));
-  if (channel.alerts_max != 0 && !kind.limits_alerts)
-    fields.mistake("max_alerts", fmt::format("`max_alerts` has no effect in `{}_configs`: remove it", kind.name));
-  ChannelValues values;
-  for (const ChannelSetting& setting : kind.settings) {
-    const std::string name = setting.name;
-    values[name] = "";
-    bool given = false;
-    for (const std::string& form : {name, name + "_file", name + "_env"}) {
-      if (!fields.has(form.c_str())) continue;
-      if (given) fields.mistake(form.c_str(), fmt::format("`{}` is there in two ways", name));
-      given = true;
-      if (form == name && setting.secret)
-        fields.mistake(form.c_str(),
-                       fmt::format("`{0}` is a secret: name a file or an environment variable of the nodes "
-                                   "that holds it, as `{0}_file` or `{0}_env`",
-                                   name));
-      channel.settings[form] = fields.text(form.c_str());
-      values[name] = form == name ? std::optional(channel.settings[form]) : std::nullopt;
-      // Or else everybody who may configure receivers could read any file and variable of the nodes.
-      if (form.ends_with("_env") && !channel.settings[form].starts_with("WEIR_SECRET_"))
-        fields.mistake(form.c_str(), fmt::format("`{}` has to name a variable that begins with WEIR_SECRET_", form));
-      if (form.ends_with("_file") && !is_record_name(channel.settings[form]))
-        fields.mistake(form.c_str(), fmt::format("`{}` has to be the name of a file in WEIR_SECRETS_DIR", form));
-    }
-    if (!given && setting.required) fields.require(name.c_str());
-  }
-  for (const char* name : {kTitleSetting, kTextSetting})
-    if (const auto text = channel.settings.find(name); text != channel.settings.end())
-      if (auto parsed = MessageTemplate::parse(text->second); !parsed) fields.mistake(name, parsed.error().detail);
-  fields.done();
-  if (kind.problem && !mistake.found())
-    if (std::string problem = kind.problem(values); !problem.empty()) mistake.add(node, std::move(problem));
-  return channel;
+const ChannelKind& channel_kind(std::string_view name) {
+  const auto kind = std::ranges::find(channel_kinds(), name, &ChannelKind::name);
+  CHECK(kind != channel_kinds().end(), "there is no such kind of channel");
+  return *kind;
+}
+
+std::string url_problem(const std::string& name, const std::string& url) {
+  static const RE2 kHost(R"([^\x00-\x20"$%&'()*+,;<=>\\^`{|}!]+)");
+  const auto parsed = HttpUrl::parse(url);
+  if (!parsed || !RE2::FullMatch(parsed->host, kHost))
+    return fmt::format("`{}` has to have the form http://HOST/… or https://HOST/…, without spaces and #", name);
+  const int port = std::stoi(parsed->port);
+  return port < 1 || port > 65'535 ? fmt::format("the port in `{}` has to be from 1 to 65535", name) : "";
 }
 
 Result<ChannelRequest> channel_request(const Notification& n, const std::string& external_url,
                                        const SettingValue& setting, int64_t now_ms) {
-  for (const ChannelRow& row : rows()) {
-    if (row.kind.name != n.settings.kind) continue;
-    if (row.kind.problem) TRY(check_values(row.kind, setting));
-    TRY_ASSIGN(ChannelRequest r, row.write({n, external_url, setting, now_ms}));
-    r.headers.emplace_back("Content-Type", "application/json");
-    r.headers.emplace_back("Idempotency-Key", n.id);
-    return r;
-  }
-  return Error(ErrorCode::not_found, "channel", n.settings.kind);
+  const ChannelKind& kind = channel_kind(n.settings.kind);
+  Wording words(n, external_url, setting, now_ms);
+  if (std::string problem = values_problem(kind, words); !problem.empty())
+    words.fail({ErrorCode::invalid_argument, "channel", std::move(problem)});
+  TRY(words.status());
+  ChannelRequest r = kind.write(words);
+  TRY(words.status());
+  if (kind.transport == Transport::http && !url_problem("url", r.url).empty())
+    return Error(ErrorCode::invalid_argument, "channel",
+                 "its URL does not have the form http://HOST/… or https://HOST/…, or has a space or # in it");
+  r.transport = kind.transport;
+  r.headers.emplace_back("Content-Type", "application/json");
+  r.headers.emplace_back("Idempotency-Key", n.id);
+  return r;
 }
 
 }  // namespace weir::processor::alert

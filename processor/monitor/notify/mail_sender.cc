@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include "base/http/libcurl.h"
+#include "processor/monitor/notify/secrets.h"
 
 namespace weir::processor::monitor {
 namespace {
@@ -31,12 +32,30 @@ Attempt send_mail(const processor::alert::ChannelRequest& mail, const std::atomi
   const auto& smtp = mail.smtp;
   std::string_view rest = mail.body;
 
-  handle.set(CURLOPT_URL, mail.url.c_str());
+  const HttpConfig& tls = mail.config;
+  std::string url = mail.url;
+  if (const auto server = HttpUrl::parse(processor::alert::as_http_url(url)); server && !tls.server_name.empty()) {
+    const size_t host = url.find("://") + 3, port = url.rfind(':');
+    handle.set_list(CURLOPT_CONNECT_TO, {"::" + url.substr(host, port - host) + ":" + server->port});
+    url.replace(host, port - host, tls.server_name);
+  }
+  handle.set(CURLOPT_URL, url.c_str());
+  if (!tls.ca_file.empty()) {
+    handle.set(CURLOPT_CAINFO, tls.ca_file.c_str());
+    handle.set(CURLOPT_CAPATH, nullptr);
+  }
+  if (!tls.cert_file.empty()) {
+    handle.set(CURLOPT_SSLCERT, tls.cert_file.c_str());
+    handle.set(CURLOPT_SSLKEY, tls.key_file.c_str());
+  }
+  handle.set(CURLOPT_SSL_VERIFYPEER, tls.insecure_skip_verify ? 0L : 1L);
+  handle.set(CURLOPT_SSL_VERIFYHOST, tls.insecure_skip_verify ? 0L : 2L);
   handle.set(CURLOPT_TIMEOUT_MS, kTimeoutMs);
   handle.set(CURLOPT_USE_SSL, static_cast<long>(smtp.require_tls ? CURLUSESSL_ALL : CURLUSESSL_NONE));
   if (!smtp.username.empty()) {
     handle.set(CURLOPT_USERNAME, smtp.username.c_str());
     handle.set(CURLOPT_PASSWORD, smtp.password.c_str());
+    if (!smtp.identity.empty()) handle.set(CURLOPT_SASL_AUTHZID, smtp.identity.c_str());
   }
   handle.set(CURLOPT_MAIL_FROM, smtp.from.c_str());
   handle.set_list(CURLOPT_MAIL_RCPT, smtp.to);
@@ -50,7 +69,8 @@ Attempt send_mail(const processor::alert::ChannelRequest& mail, const std::atomi
   const CURLcode code = handle.perform();
   if (code == CURLE_OK) return {};
   // RFC 5321 §4.2.1: after 5yz, the same mail is refused again.
-  const bool refused = handle.status() / 100 == 5 || code == CURLE_LOGIN_DENIED || code == CURLE_USE_SSL_FAILED;
+  const bool refused = handle.status() / 100 == 5 || code == CURLE_LOGIN_DENIED || code == CURLE_USE_SSL_FAILED ||
+                       code == CURLE_PEER_FAILED_VERIFICATION;
   return {"the mail server: " + handle.explain(code), !refused};
 }
 

@@ -124,7 +124,8 @@ void Notifier::replay_group(const std::string& key, const std::optional<std::str
 }
 
 void Notifier::replay_config(const std::optional<std::string>& text) {
-  auto config = text ? NotifyConfig::parse(*text) : std::make_shared<const NotifyConfig>();
+  auto config = text ? NotifyConfig::parse(*text, NotifyConfig::Origin::stored)
+                     : std::make_shared<const NotifyConfig>();
   if (!config) return;  // a newer version wrote it
   config_ = std::move(*config);
   config_text_ = text.value_or("");

@@ -5,7 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "processor/monitor/notify/channels.h"
+#include "processor/monitor/notify/channel_reader.h"
+#include "processor/monitor/notify/template_files.h"
 #include "processor/sql/diagnostic.h"
 
 namespace weir::processor::alert {
@@ -14,28 +15,20 @@ namespace {
 constexpr int kRouteDepthMax = 20;
 constexpr size_t kRoutesMax = 1000;
 
-// What all mails may share, as in Alertmanager: a field of `global`, and of `email_configs`.
-constexpr std::pair<const char*, const char*> kSharedByMails[] = {
-    {"smtp_from", "from"},
-    {"smtp_smarthost", "smarthost"},
-    {"smtp_auth_username", "auth_username"},
-    {"smtp_auth_password_file", "auth_password_file"},
-    {"smtp_auth_password_env", "auth_password_env"},
-    {"smtp_require_tls", "require_tls"},
-};
-
 class ConfigReader {
  public:
-  ConfigReader(const YAML::Node& root, Mistake& mistake) : file_(root, "the file", mistake), mistake_(mistake) {}
+  ConfigReader(const YAML::Node& root, const std::vector<TemplateFile>& files, NotifyConfig::Origin origin,
+               Mistake& mistake)
+      : file_(root, "the file", mistake),
+        global_(file_.has("global") ? file_.node("global") : YAML::Node(YAML::NodeType::Map), "`global`", mistake),
+        mistake_(mistake),
+        channels_(global_, files, origin, mistake) {
+    config_.lacks_templates = !file_.texts("templates").empty() && files.empty();
+  }
 
   NotifyConfig read() {
-    if (file_.has("global")) {
-      YamlFields global(file_.node("global"), "`global`", mistake_);
-      config_.resolve_timeout_ms = global.duration_ms("resolve_timeout", config_.resolve_timeout_ms);
-      for (const auto& [name, setting] : kSharedByMails)
-        if (global.has(name)) shared_by_mails_[setting] = global.text(name);
-      global.done();
-    }
+    config_.resolve_timeout_ms = global_.duration_ms("resolve_timeout", config_.resolve_timeout_ms);
+    global_.done();
     for (const char* list : {"time_intervals", "mute_time_intervals"})
       for (const YAML::Node& node : file_.list(list)) read_time_interval(node);
     file_.require("receivers");
@@ -74,8 +67,7 @@ class ConfigReader {
     for (const ChannelKind& kind : channel_kinds()) {
       int count = 0;
       for (const YAML::Node& one : fields.list((std::string(kind.name) + "_configs").c_str())) {
-        if (kind.name == std::string_view("email")) add_shared(one);
-        Channel& channel = receiver.channels.emplace_back(parse_channel(kind, one, mistake_));
+        Channel& channel = receiver.channels.emplace_back(channels_.read(kind, one));
         channel.id = fmt::format("{}[{}]", kind.name, count++);
       }
     }
@@ -83,15 +75,6 @@ class ConfigReader {
     const std::string name = receiver.name;
     if (!config_.receivers.emplace(name, std::move(receiver)).second)
       fields.mistake("name", fmt::format("there are two receivers with the name `{}`", name));
-  }
-
-  void add_shared(YAML::Node mail) const {
-    const YAML::Node& given = mail;  // looking up a field in `mail` would add it
-    if (!given.IsMap()) return;
-    for (const auto& [setting, value] : shared_by_mails_) {
-      const std::string name = setting.starts_with("auth_password") ? "auth_password" : setting;
-      if (!given[name] && !given[name + "_file"] && !given[name + "_env"]) mail[setting] = value;
-    }
   }
 
   /// `matchers`, and the older `match` and `match_re`.
@@ -176,10 +159,10 @@ class ConfigReader {
     return names;
   }
 
-  YamlFields file_;
+  YamlFields file_, global_;
   Mistake& mistake_;
+  ChannelReader channels_;
   NotifyConfig config_;
-  std::map<std::string, std::string> shared_by_mails_;
   std::map<std::pair<std::string, std::string>, int64_t> twins_;  // by key and receiver
   size_t routes_ = 0;
 };
@@ -205,10 +188,11 @@ Labels Route::group_labels(const Labels& labels) const {
   return out;
 }
 
-Result<std::shared_ptr<const NotifyConfig>> NotifyConfig::parse(const std::string& text) {
-  TRY_ASSIGN(YAML::Node root, parse_yaml(text, "notifications"));
+Result<std::shared_ptr<const NotifyConfig>> NotifyConfig::parse(const std::string& text, Origin origin) {
+  TRY_ASSIGN(YAML::Node root, parse_yaml(without_template_files(text), "notifications"));
+  TRY_ASSIGN(const std::vector<TemplateFile> files, template_files_in(text));
   Mistake mistake;
-  auto config = std::make_shared<const NotifyConfig>(ConfigReader(root, mistake).read());
+  auto config = std::make_shared<const NotifyConfig>(ConfigReader(root, files, origin, mistake).read());
   if (mistake.found()) return Error(ErrorCode::invalid_argument, "notifications", mistake.text());
   return config;
 }

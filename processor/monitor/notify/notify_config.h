@@ -5,17 +5,26 @@
 #include <string>
 #include <vector>
 
+#include "base/http/http_client.h"
 #include "processor/monitor/alert/alert_labels.h"
 #include "processor/monitor/notify/time_interval.h"
 
 namespace weir::processor::alert {
 
+class TemplateSet;
+
 /// One way to reach a receiver: a webhook, a Slack channel, … Its settings are strings. For a secret, they have only
-/// the name of the file or environment variable that holds it (channels.h).
+/// the name of the file or environment variable that holds it (secrets.h).
 struct Channel {
   std::string kind;  // "webhook"
   std::string id;    // within its receiver: "webhook[0]"
-  std::map<std::string, std::string> settings;
+  using Fields = std::map<std::string, std::string>;
+  Fields settings;
+  std::map<std::string, std::vector<Fields>> lists;  // a mapping is a list of one
+  std::shared_ptr<const TemplateSet> templates;      // null: only the built-in ones
+  HttpConfig http;                                   // without the password; files by their names. Mails use its TLS
+  std::string authorization_scheme;
+  int64_t timeout_ms = 10'000;  // of a request
   bool send_resolved = true;
   int64_t alerts_max = 0;  // in one notification; 0: all
 };
@@ -66,9 +75,13 @@ struct NotifyConfig {
   std::map<std::string, std::vector<TimeInterval>> time_intervals;
   Flapping flapping;
   int64_t resolve_timeout_ms = 5 * 60'000;  // ends alerts that other programs no longer report
+  bool lacks_templates = false;             // it names files in `templates`, and none came with it
 
+  /// A stored configuration stays in force even if it has a URL or a template that would be refused today; only that
+  /// channel fails.
+  enum class Origin : uint8_t { applied, stored };
   /// Errors: invalid_argument, with line and column.
-  static Result<std::shared_ptr<const NotifyConfig>> parse(const std::string& text);
+  static Result<std::shared_ptr<const NotifyConfig>> parse(const std::string& text, Origin origin = Origin::applied);
   bool in_time(const std::vector<std::string>& names, int64_t time_ms) const;
 };
 

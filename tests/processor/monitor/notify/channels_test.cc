@@ -63,15 +63,16 @@ TEST(Channels, SlackGetsAColourAndALineForEachAlert) {
   EXPECT_EQ(
       r.body,
       R"j({"channel":"#ops","attachments":[{"title":"CRITICAL: Slow (1 firing)","title_link":"http://weir:8081/alerts",)j"
-      R"("text":"• p95 > 1 s & rising\n• resolved: p95 > 1 s & rising",)"
-      R"j("fallback":"CRITICAL: Slow (1 firing)\n• p95 > 1 s & rising\n• resolved: p95 > 1 s & rising",)j"
+      R"("text":"• p95 &gt; 1 s &amp; rising\n• resolved: p95 &gt; 1 s &amp; rising",)"
+      R"j("fallback":"CRITICAL: Slow (1 firing)\n• p95 &gt; 1 s &amp; rising\n• resolved: p95 &gt; 1 s &amp; rising",)j"
       R"("mrkdwn_in":["fallback","pretext","text"],"color":"danger"}]})");
 }
 
 TEST(Channels, TitleAndTextMayBeTemplates) {
   const ChannelRequest r = request(
       example("telegram"),
-      {{"bot_token", "t"},
+      {{"api_url", "http://127.0.0.1:1"},
+       {"bot_token", "t"},
        {"chat_id", "1"},
        {"title", "[{{ .Status | toUpper }}] {{ .CommonLabels.alertname }}{{ .CommonLabels.host }}"},
        {"text",
@@ -96,9 +97,9 @@ TEST(Channels, DingTalkAndFeishuAreSigned) {
 
 TEST(Channels, PagerDutyKeepsOneIncidentPerGroup) {
   Notification n = example("pagerduty");
-  const std::string fired = request(n, {{"routing_key", "k"}}).body;
+  const std::string fired = request(n, {{"routing_key", "k"}, {"url", "http://127.0.0.1:1"}}).body;
   n.alerts.erase(n.alerts.begin());
-  const std::string ended = request(n, {{"routing_key", "k"}}).body;
+  const std::string ended = request(n, {{"routing_key", "k"}, {"url", "http://127.0.0.1:1"}}).body;
   auto incident = [](const std::string& body) { return body.substr(body.find("dedup_key"), 30); };
   EXPECT_NE(fired.find(R"("event_action":"trigger")"), std::string::npos);
   EXPECT_NE(ended.find(R"("event_action":"resolve")"), std::string::npos);
@@ -189,10 +190,33 @@ TEST(Channels, ALimitOfAlertsIsRefusedWhereItHasNoEffect) {
 }
 
 TEST(Channels, AWrongTemplateIsRefused) {
-  EXPECT_NE(mistake("wecom_configs: [{url_env: WEIR_SECRET_W, text: '{{ .Alerts.Firing | len }}'}]")
-                .find("`.Alerts.Firing` is not supported here"),
+  EXPECT_NE(mistake("wecom_configs: [{url_env: WEIR_SECRET_W, text: '{{ .Status | shout }}'}]").find("shout"),
             std::string::npos);
+  EXPECT_NE(mistake("slack_configs: [{api_url_env: WEIR_SECRET_W, fields: [{title: a, value: '{{ end }}'}]}]"), "");
   EXPECT_EQ(mistake("wecom_configs: [{url_env: WEIR_SECRET_W, text: '{{ .CommonLabels.host }}'}]"), "");
+}
+
+TEST(Channels, AUrlThatCannotWorkIsRefusedUnlessItIsStored) {
+  for (const std::string url : {"", "hook/x", "ftp://hook/", "http://", "http://hook/a b", "http://hook:70000/",
+                                "http://hook:0/", "http://${HOST}/", "http://a:hunter2@hook/"}) {
+    const std::string text = "route: {receiver: r}\nreceivers: [{name: r, webhook_configs: [{url: '" + url + "'}]}]";
+    const auto applied = NotifyConfig::parse(text);
+    ASSERT_FALSE(applied) << url;
+    EXPECT_NE(applied.error().detail.find("`url`"), std::string::npos) << applied.error().detail;
+    EXPECT_EQ(applied.error().detail.find("hunter2"), std::string::npos);
+    Notifier notifier;
+    notifier.replay({"notifications", text});
+    EXPECT_TRUE(notifier.config().receivers.contains("r")) << url;
+  }
+}
+
+TEST(Channels, ARecordIsKeptSmallEnoughForItsTopic) {
+  Notification n = example("topic");
+  n.alerts[0].alert.annotations = {{"summary", std::string(50'000, 'x')}};
+  n.alerts.resize(30, n.alerts[0]);
+  const std::string body = request(n, {{"topic", "pages"}}).body;
+  EXPECT_LT(body.size(), 1'000'000u);
+  EXPECT_TRUE(body.ends_with(R"("truncatedAlerts":14})")) << body.substr(body.size() - 30);
 }
 
 TEST(Channels, SecretsDoNotStandInTheFile) {
@@ -211,7 +235,11 @@ TEST(Channels, EverySettingMayComeFromAFileOrAVariable) {
   for (const ChannelKind& kind : channel_kinds()) {
     for (const char* form : {"_env: WEIR_SECRET_X", "_file: x"}) {
       std::string fields;
-      for (const ChannelSetting& s : kind.settings) fields += std::string(fields.empty() ? "" : ", ") + s.name + form;
+      for (const ChannelSetting& s : kind.settings) {
+        const std::string name = s.name;
+        const bool excludes_another = name == "message" || name == "description" || name == "service_key";
+        if (s.is_single() && !excludes_another) fields += (fields.empty() ? "" : ", ") + name + form;
+      }
       EXPECT_EQ(mistake(std::string(kind.name) + "_configs: [{" + fields + "}]"), "") << kind.name;
     }
   }

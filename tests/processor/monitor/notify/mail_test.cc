@@ -10,7 +10,9 @@ using Addresses = std::vector<std::string>;
 TEST(Mail, AddressesHaveNamesOrNot) {
   EXPECT_EQ(mail_addresses("a@b"), Addresses{"a@b"});
   EXPECT_EQ(mail_addresses("Ops team <ops@example.org>,a@b"), (Addresses{"ops@example.org", "a@b"}));
-  for (const char* wrong : {"", "ops", "a@b,", "a@b c@d", "Ops <a@b", "a@b\r\nBcc: c@d", "\"Last, First\" <a@b>"})
+  EXPECT_EQ(mail_addresses("\"Last, First\" <a@b>,\n 运维 <c+d@e>, f@g (Ops), <h@i>,\n"),
+            (Addresses{"a@b", "c+d@e", "f@g", "h@i"}));
+  for (const char* wrong : {"", ",", "ops", "a@b c@d", "Ops <a@b", "a@b\r\nBcc: c@d", "a@b\r\nBcc: <c@d>", "ü@b"})
     EXPECT_EQ(mail_addresses(wrong), std::nullopt) << wrong;
 }
 
@@ -25,7 +27,21 @@ TEST(Mail, HasTheFormOfRfc5322) {
 
 TEST(Mail, ASubjectCannotAddHeaders) {
   const Mail mail{"w@x", "a@b", "Slow\r\nBcc: c@d", "", "0123", 0};
-  EXPECT_NE(mail.message().find("\r\nSubject: =?utf-8?B?U2xvdw0KQmNjOiBjQGQ=?=\r\nDate: "), std::string::npos);
+  EXPECT_NE(mail.message().find("\r\nSubject: Slow  Bcc: c@d\r\nDate: "), std::string::npos);
+}
+
+TEST(Mail, NamesAreQuotedOrEncoded) {
+  const std::string text = Mail{"运维 <w@x>", "\"Doe, \\\"Jo\\\"\" <a@b>,\nc@d (J. Doe)", "", "", "0123", 0}.message();
+  EXPECT_TRUE(
+      text.starts_with("From: =?utf-8?B?6L+Q57u0?= <w@x>\r\nTo: \"Doe, \\\"Jo\\\"\" <a@b>,\r\n \"J. Doe\" <c@d>\r\n"))
+      << text;
+}
+
+TEST(Mail, GivenHeadersReplaceOursAndStayOneLine) {
+  const Mail mail{"w@x", "a@b", "ours", "", "0123", 0, "", {{"subject", "theirs\n"}, {"X-Team", "a\r\nBcc: \xfc"}}};
+  const std::string text = mail.message();
+  EXPECT_EQ(text.find("ours"), std::string::npos);
+  EXPECT_NE(text.find("\r\nsubject: theirs\r\nX-Team: a  Bcc: \\xfc\r\n"), std::string::npos) << text;
 }
 
 TEST(Mail, LongSubjectsAreCutBetweenCharacters) {

@@ -271,6 +271,74 @@ TEST_F(NotifierTest, ChannelsKeepTheirLogWhenOthersAreAdded) {
   EXPECT_EQ(on_the_way_[0].settings.kind, "dingtalk");
 }
 
+/// Two routes with the same matchers and receiver. `before` stands in front of them.
+std::string twin_routes(const std::string& first, const std::string& second, const std::string& before = "") {
+  return "route: {receiver: ops, group_wait: 10s, group_interval: 60s, routes: [" + before +
+         "{matchers: [alertname=Down], continue: true, " + first + "}, {matchers: [alertname=Down], " + second + R"(}]}
+receivers: [{name: ops, webhook_configs: [{url: "http://127.0.0.1/"}]}]
+time_intervals: [{name: night, time_intervals: [{times: [{start_time: "00:00", end_time: "06:00"}]}]}])";
+}
+
+TEST_F(NotifierTest, OfTwinRoutesTheActiveOneNotifies) {
+  const std::string active = "active_time_intervals: [night]", muted = "mute_time_intervals: [night]";
+  for (const std::string& config : {twin_routes(active, muted), twin_routes(muted, active)}) {
+    notifier_ = Notifier();
+    apply(*notifier_.configure(config, 0));
+    fire("a", 0);
+    EXPECT_EQ(until(200), "10: a; ");
+  }
+}
+
+TEST_F(NotifierTest, TwinRoutesKeepTheirGroupsWhenAnotherRouteIsAdded) {
+  apply(*notifier_.configure(twin_routes("", "group_wait: 30s"), 0));
+  fire("a", 0);
+  EXPECT_EQ(until(100), "10: a; 30: a; ");
+  apply(*notifier_.configure(twin_routes("", "group_wait: 30s", "{matchers: [team=x]}, "), 100'000));
+  fail_over(100'000);
+  EXPECT_EQ(until(1000), "");
+}
+
+TEST_F(NotifierTest, TheGroupThatAReleasedNodeKeptForTwinRoutesIsNotAnnouncedAgain) {
+  // With one route, the records are those that a released node writes for two.
+  apply(*notifier_.configure(twin_routes("", "match: {team: x}"), 0));
+  fire("a", 0);
+  EXPECT_EQ(until(100), "10: a; ");
+  log_.push_back({"notifications", twin_routes("", "repeat_interval: 5m")});
+  fail_over(100'000);
+  EXPECT_EQ(until(400), "310: a; ") << "only the second route's repeat";
+}
+
+TEST_F(NotifierTest, SaysWhyANotificationIsTriedAgain) {
+  fire("a", 0);
+  until(10, false);
+  apply(notifier_.finished({on_the_way_.at(0).channel, on_the_way_.at(0).id, "it answered 429", true}, 11'000));
+  EXPECT_EQ(notifier_.status(12'000).at(0).why,
+            "being sent to `ops` (webhook) for 2s, after a failed attempt: it answered 429");
+  EXPECT_EQ(deliver(13'000), "13: a; ");
+  EXPECT_EQ(notifier_.status(13'000).at(0).why, "sent to `ops` (webhook) 3s ago");
+}
+
+TEST_F(NotifierTest, ADisabledReceiverGetsNothingUntilTheConfigurationIsApplied) {
+  fire("a", 0);
+  until(10, false);
+  apply(notifier_.disable("ops", "it crashed the node"));
+  fail_over(20'000);
+  EXPECT_TRUE(on_the_way_.empty());
+  EXPECT_EQ(until(200), "");
+  EXPECT_EQ(notifier_.status(200'000).at(0).why,
+            "`ops` (webhook) is disabled until the configuration is applied again: it crashed the node");
+  apply(*notifier_.configure(kConfig, 200'000));
+  fail_over(200'000);
+  EXPECT_EQ(until(300), "250: a; ");
+}
+
+TEST_F(NotifierTest, LabelsThatAreNotUtf8KeepTheirGroups) {
+  apply(*notifier_.configure(twin_routes("group_by: [host]", "match: {team: x}"), 0));
+  fire("M\xfcller", 0);
+  fire("M\xf6ller", 1);
+  EXPECT_EQ(until(100), "10: M\\xfcller; 11: M\\xf6ller; ");
+}
+
 TEST_F(NotifierTest, LargeAlertsAreRefused) {
   Alert a = alert("a", 0);
   a.labels[1].value = std::string(10 << 20, 'x');

@@ -1,0 +1,34 @@
+#pragma once
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+/// Text for services that read markup in it, and that refuse what is too long.
+namespace weir::processor::alert {
+
+enum class Dialect : uint8_t { plain, html, slack, dingtalk, wecom, feishu, telegram_markdown, telegram_markdown_v2 };
+
+/// `text` in a form that the service shows and does not obey.
+std::string as_text(std::string_view text, Dialect dialect);
+
+/// Replaces the characters that as_text() would escape with stand-ins. They keep their place while a template works on
+/// the text, and tell the values' markup from the template's afterwards.
+std::string with_stand_ins(std::string_view text, Dialect dialect);
+/// Puts the characters back, escaped. With Dialect::plain, this undoes with_stand_ins().
+std::string without_stand_ins(std::string_view text, Dialect dialect);
+
+/// What a reader of the HTML sees.
+std::string visible_text(std::string html);
+
+struct TextLimit {
+  /// `characters` are UTF-16 units, which is the stricter reading; `json_bytes` are those of the escaped string.
+  enum class Unit : uint8_t { characters, bytes, json_bytes };
+  size_t max = SIZE_MAX;
+  Unit unit = Unit::characters;
+
+  bool allows(std::string_view text) const;
+  /// The text, or as many whole characters as fit and "…".
+  std::string cut(std::string_view text) const;
+};
+
+}  // namespace weir::processor::alert

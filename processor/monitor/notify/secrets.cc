@@ -1,0 +1,120 @@
+#include "processor/monitor/notify/secrets.h"
+
+#include <re2/re2.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <sstream>
+
+#include <fmt/format.h>
+
+#include "base/text/secret_file.h"
+#include "processor/sql/diagnostic.h"
+
+namespace weir::processor::alert {
+namespace {
+
+Result<std::string> path_among_secrets(const std::string& field, const std::string& file) {
+  const char* folder = std::getenv("WEIR_SECRETS_DIR");
+  if (!folder) return Error(ErrorCode::not_found, "channel", fmt::format("`{}`: WEIR_SECRETS_DIR is not set", field));
+  return fmt::format("{}/{}", folder, file);
+}
+
+/// The hosts that the operator trusts with secrets; empty if there is no such list.
+std::string trusted_hosts() {
+  const char* hosts = std::getenv("WEIR_SECRETS_HOSTS");
+  return hosts ? hosts : "";
+}
+
+bool is_trusted(const HttpUrl& url) {
+  std::string list = trusted_hosts();
+  std::ranges::replace(list, ',', ' ');
+  std::istringstream hosts(list);
+  for (std::string host; hosts >> host;)
+    if (equals_ignore_case(host, url.host) || equals_ignore_case(host, url.host + ":" + url.port)) return true;
+  return false;
+}
+
+/// An address from a file or variable is the operator's choice, and so is a service's own. One that the configuration
+/// names, for the server or a proxy, may belong to whoever wrote it.
+Status check_destination(const Channel& channel, ChannelRequest& request) {
+  const auto refuse = [](std::string why) { return Error(ErrorCode::permission_denied, "channel", std::move(why)); };
+  const bool restricted = !trusted_hosts().empty();
+  bool named = false;
+  for (const ChannelSetting& s : channel_kind(channel.kind).settings) {
+    const std::string name = s.name;
+    const bool address = s.type == ChannelSetting::Type::address;
+    named |= address && channel.settings.contains(name) && !channel.settings.at(name).empty();
+    if (restricted && !address && !s.secret &&
+        (channel.settings.contains(name + "_file") || channel.settings.contains(name + "_env")))
+      return refuse(fmt::format(
+          "with WEIR_SECRETS_HOSTS, `{}` cannot come from a file or variable, since it would show a secret", name));
+  }
+  if (request.transport != Transport::http && request.transport != Transport::smtp) return {};
+  const auto server = HttpUrl::parse(as_http_url(request.url));
+  if (restricted && named && !(server && is_trusted(*server)))
+    return refuse("it has a secret, and its host is not in the nodes' WEIR_SECRETS_HOSTS");
+  HttpConfig& config = request.config;
+  if (restricted) config.follow_redirects = false;
+  const bool sealed = server && server->tls && !config.insecure_skip_verify && config.server_name.empty();
+  if (config.proxy_url.empty() || sealed || (named && !restricted)) return {};
+  if (const auto proxy = HttpUrl::parse(as_http_url(config.proxy_url)); proxy && is_trusted(*proxy)) return {};
+  return refuse(
+      "its proxy could read its secret: use https with a verified certificate, or add the proxy to the nodes' "
+      "WEIR_SECRETS_HOSTS");
+}
+
+}  // namespace
+
+std::string secret_name_problem(const std::string& field, const std::string& name) {
+  if (field.ends_with("_env") && !name.starts_with("WEIR_SECRET_"))
+    return fmt::format("`{}` has to name a variable that begins with WEIR_SECRET_", field);
+  if (field.ends_with("_file") && !is_record_name(name))
+    return fmt::format("`{}` has to be the name of a file in WEIR_SECRETS_DIR", field);
+  return "";
+}
+
+Result<std::string> setting_value(const Channel& channel, const std::string& name) {
+  const auto find = [&channel](const std::string& key) {
+    const auto it = channel.settings.find(key);
+    return it == channel.settings.end() ? std::string() : it->second;
+  };
+  if (const std::string file = find(name + "_file"); !file.empty()) {
+    TRY_ASSIGN(const std::string path, path_among_secrets(name + "_file", file));
+    auto line = read_secret_file(path);
+    if (line) return line;
+    return Error(
+        line.code(), "channel",
+        fmt::format("`{}_file`: {} in the folder that WEIR_SECRETS_DIR names {}", name, file, line.error().detail));
+  }
+  if (const std::string variable = find(name + "_env"); !variable.empty()) {
+    const char* set = std::getenv(variable.c_str());
+    if (!set) return Error(ErrorCode::not_found, "channel", fmt::format("`{}_env`: {} is not set", name, variable));
+    const std::string value = set;
+    return value.substr(0, value.find_last_not_of("\r\n") + 1);
+  }
+  return find(name);
+}
+
+Status add_access(const Channel& channel, const SettingValue& setting, ChannelRequest& request) {
+  HttpConfig& config = request.config = channel.http;
+  TRY_ASSIGN(config.password, setting("password"));
+  TRY_ASSIGN(const std::string credentials, setting("credentials"));
+  if (!credentials.empty())
+    request.headers.emplace_back("Authorization", channel.authorization_scheme + " " + credentials);
+  for (std::string* file : {&config.ca_file, &config.cert_file, &config.key_file}) {
+    if (file->empty()) continue;
+    TRY_ASSIGN(*file, path_among_secrets("tls_config", *file));
+  }
+  const bool has_secret = std::ranges::any_of(
+      channel.settings, [](const auto& s) { return s.first.ends_with("_file") || s.first.ends_with("_env"); });
+  return has_secret ? check_destination(channel, request) : Status();
+}
+
+std::string as_http_url(std::string url) {
+  static const RE2 kOtherScheme("^(?:socks5h?|smtps?)://");
+  RE2::Replace(&url, kOtherScheme, "http://");
+  return url;
+}
+
+}  // namespace weir::processor::alert

@@ -1,0 +1,24 @@
+#pragma once
+#include <string>
+
+#include "processor/monitor/notify/channels.h"
+
+/// The files and variables of a node that channels may use, and where their contents may go.
+namespace weir::processor::alert {
+
+/// What is wrong with `name` as the value of a field that ends in _file or _env; "" if nothing, and for other fields.
+/// Without this rule, everybody who may configure receivers could read any file and variable of the nodes.
+std::string secret_name_problem(const std::string& field, const std::string& name);
+
+/// A setting of a channel, from the configuration, a file or a variable; "" if it is not set. Blocks. Errors:
+/// not_found.
+Result<std::string> setting_value(const Channel& channel, const std::string& name);
+
+/// Adds the channel's login, proxy and TLS files to its request. Errors: those of `setting`; permission_denied if a
+/// secret would reach a host that it is not meant for.
+Status add_access(const Channel& channel, const SettingValue& setting, ChannelRequest& request);
+
+/// The URL of a proxy or a mail server with a scheme that HttpUrl reads.
+std::string as_http_url(std::string url);
+
+}  // namespace weir::processor::alert

@@ -1,0 +1,124 @@
+#include "processor/monitor/notify/wording.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "processor/monitor/notify/message_template.h"
+
+namespace weir::processor::alert {
+namespace {
+
+constexpr size_t kAlertLinesMax = 20;
+
+std::string default_title(const Notification& n) {
+  std::string name(label_value(common(n.alerts, &Alert::labels), kAlertName));
+  if (name.empty()) name = fmt::format("{} alerts", n.alerts.size());
+  const auto firing = std::ranges::count(n.alerts, false, &Notification::Item::resolved);
+  if (firing == 0) return "RESOLVED: " + name;
+  auto worst = Severity::other;
+  for (const auto& a : n.alerts)
+    if (!a.resolved) worst = std::max(worst, severity(a.alert.labels));
+  const char* words[] = {"FIRING", "INFO", "WARNING", "CRITICAL"};
+  const std::string count = n.alerts.size() > 1 ? fmt::format(" ({} firing)", firing) : "";
+  return fmt::format("{}: {}{}", words[static_cast<int>(worst)], name, count);
+}
+
+/// Its summary, or else its labels.
+std::string alert_line(const Notification::Item& item) {
+  const Labels& annotations = item.alert.annotations;
+  std::string text(label_value(annotations, "summary"));
+  const std::string_view description = label_value(annotations, "description");
+  if (!description.empty()) text += (text.empty() ? "" : ": ") + std::string(description);
+  if (text.empty()) text = labels_text(item.alert.labels);
+  for (const char* more : {"reason", "flapping"})
+    if (const auto v = label_value(annotations, more); !v.empty()) text += fmt::format(" ({})", v);
+  return (item.resolved ? "resolved: " : "") + text;
+}
+
+Notification with_stand_ins_in(Notification n, Dialect dialect) {
+  const auto replace_in = [dialect](Labels& labels) {
+    for (Label& l : labels) {
+      if (!is_label_name(l.name)) l.name = with_stand_ins(l.name, dialect);
+      l.value = with_stand_ins(l.value, dialect);
+    }
+    std::sort(labels.begin(), labels.end());
+  };
+  replace_in(n.group_labels);
+  for (auto& [alert, resolved] : n.alerts) {
+    replace_in(alert.labels);
+    replace_in(alert.annotations);
+    alert.generator_url = with_stand_ins(alert.generator_url, dialect);
+  }
+  return n;
+}
+
+Result<std::string> expand_for(const std::string& source, const Notification& n, const std::string& external_url,
+                               Dialect dialect) {
+  const TemplateSet set = n.settings.templates ? *n.settings.templates : TemplateSet();
+  TRY_ASSIGN(const MessageTemplate words,
+             MessageTemplate::parse(source, set, dialect == Dialect::html ? Markup::html : Markup::text));
+  TRY_ASSIGN(std::string meant, words.expand(n, external_url));
+  if (dialect == Dialect::plain || dialect == Dialect::html) return meant;
+  const std::string marked = words.render(with_stand_ins_in(n, dialect), external_url);
+  std::string escaped = without_stand_ins(marked, dialect);
+  if (escaped == meant || without_stand_ins(marked, Dialect::plain) == meant) return escaped;
+  // The template has looked at the characters that were replaced, so its own markup cannot be told from theirs.
+  return as_text(meant, dialect);
+}
+
+}  // namespace
+
+void Wording::fail(Error error) {
+  if (status_) status_ = std::move(error);
+}
+
+std::string Wording::value(const std::string& name) {
+  auto found = setting_(name);
+  if (!found) fail(found.error());
+  return found ? std::move(*found) : "";
+}
+
+const std::vector<Channel::Fields>& Wording::list(const std::string& name) const {
+  static const std::vector<Channel::Fields> kNoElements;
+  const auto it = notification.settings.lists.find(name);
+  return it == notification.settings.lists.end() ? kNoElements : it->second;
+}
+
+std::string Wording::expand(const std::string& source, Dialect dialect) {
+  if (source.find("{{") == std::string::npos) return source;
+  auto out = expand_for(source, notification, external_url, dialect);
+  if (!out) fail({ErrorCode::invalid_argument, "channel", "its template failed: " + out.error().detail});
+  return out ? std::move(*out) : "";
+}
+
+std::string Wording::text(const std::string& name, Dialect dialect, std::string otherwise) {
+  std::string out = expand(value(name), dialect);
+  return out.find_first_not_of(" \t\n") == std::string::npos ? std::move(otherwise) : std::move(out);
+}
+
+std::string Wording::title(Dialect dialect) {
+  return text("title", dialect, as_text(default_title(notification), dialect));
+}
+
+std::string Wording::body(const std::string& head, const char* bullet, Dialect dialect, TextLimit limit) {
+  if (const std::string source = value("text"); !source.empty()) return limit.cut(head + expand(source, dialect));
+  const size_t count = notification.alerts.size();
+  const auto more = [&](size_t shown) {
+    return shown < count ? fmt::format("\n{}{} more", bullet, count - shown) : "";
+  };
+  std::string out = head;
+  size_t shown = 0;
+  for (; shown < std::min(count, kAlertLinesMax); ++shown) {
+    std::string longer = out + (shown == 0 ? "" : "\n") + bullet +
+                         as_text(alert_line(notification.alerts[shown]), dialect);
+    if (shown > 0 && !limit.allows(longer + more(shown + 1))) break;
+    out = std::move(longer);
+  }
+  const std::string tail = more(shown);
+  if (limit.allows(out + tail)) return out + tail;
+  limit.max -= tail.size();
+  return limit.cut(out) + tail;
+}
+
+}  // namespace weir::processor::alert

@@ -1,0 +1,238 @@
+"""Receivers in their bad cases, and what users of Alertmanager bring along. All receivers are servers on loopback.
+
+receivers_test.py [-k refusals|http_config|slow_receiver|alertmanager_files|amtool]
+"""
+
+import base64
+import email
+import email.policy
+import http.server
+import json
+import os
+import tempfile
+import threading
+import urllib.error
+import urllib.request
+from pathlib import Path
+from types import SimpleNamespace
+
+from aiosmtpd.controller import Controller
+from harness import WEIR, Cluster, free_base, main, run, wait_for
+
+
+class Receiver:
+    """An HTTP server. `answer(request)` gives the status, the body and the headers."""
+
+    def __init__(self, answer=lambda _: (200, "", {})):
+        requests = self.requests = []
+
+        class Handler(http.server.BaseHTTPRequestHandler):
+            protocol_version = "HTTP/1.1"
+
+            def do_POST(self):
+                body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+                request = SimpleNamespace(path=self.path, headers=self.headers, body=body)
+                requests.append(request)
+                self.wfile.write(b"HTTP/1.1 100 Continue\r\n\r\n")  # nobody asked for it, but clients have to take it
+                status, text, headers = answer(request)
+                self.send_response(status)
+                for name, value in {"Content-Length": len(text), **headers}.items():
+                    self.send_header(name, str(value))
+                self.end_headers()
+                self.wfile.write(text.encode())
+
+            def log_message(self, *_):
+                pass
+
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.url = f"http://127.0.0.1:{server.server_port}"
+
+    def at(self, path):
+        return [r for r in self.requests if r.path == path]
+
+
+def call(cluster, path, body=None):
+    data = None if body is None else json.dumps(body).encode()
+    request = urllib.request.Request(cluster.http(1) + path, data, {"Content-Type": "application/json"})
+    with urllib.request.urlopen(request, timeout=30) as reply:
+        return json.load(reply)
+
+
+def configure(cluster, receivers):
+    """An alert goes to the receiver that its label `to` names, in a group of its own."""
+    routes = [{"receiver": name, "matchers": [f"to={name}"]} for name in receivers]
+    config = {
+        "route": {"receiver": "none", "group_by": ["..."], "group_wait": "0s", "routes": routes},
+        "receivers": [{"name": "none"}] + [{"name": name, **channels} for name, channels in receivers.items()],
+    }
+    call(cluster, "/v1/alerts/rules?file=notifications", config)
+
+
+def fire(cluster, *receivers, **labels):
+    call(cluster, "/api/v2/alerts", [{"labels": {"alertname": "Down", "to": to, **labels}} for to in receivers])
+
+
+def wait_until_it_says(cluster, receiver, words):
+    def why():
+        return "".join(a["why"] for a in call(cluster, "/v1/alerts")["alerts"] if a["labels"]["to"] == receiver)
+
+    try:
+        wait_for(words, 30, lambda: words in why())
+    except TimeoutError as e:
+        raise AssertionError(f"{receiver}: `{words}` is not in `{why()}`") from e
+
+
+def refusals():
+    """Refusals are shown with their reasons, Retry-After is obeyed, and only redirects that keep the body are followed."""
+    answers = {
+        "/ding": (200, '{"errcode":310000,"errmsg":"sign not match: hunter2"}', {}),
+        "/paused": (429, "", {"Retry-After": 200}),
+        "/moved": (308, "", {"Location": "/here"}),
+        "/found": (302, "", {"Location": "/lost"}),
+        "/here": (200, "", {}),
+    }
+    server = Receiver(lambda r: answers[r.path.split("?")[0]])
+    os.environ.update(WEIR_SECRET_DING=server.url + "/ding", WEIR_SECRET_SIGN="hunter2")
+    with Cluster(1) as cluster:
+        hooks = {name: {"webhook_configs": [{"url": f"{server.url}/{name}"}]} for name in ("paused", "moved", "found")}
+        ding = {"dingtalk_configs": [{"url_env": "WEIR_SECRET_DING", "secret_env": "WEIR_SECRET_SIGN"}]}
+        configure(cluster, {"ding": ding, **hooks})
+        fire(cluster, "ding", *hooks)
+        wait_until_it_says(cluster, "ding", "it answered 200: sign not match: *** (code 310000); next attempt in")
+        wait_until_it_says(cluster, "moved", " ago")
+        assert "not delivered to `moved`" not in json.dumps(call(cluster, "/v1/alerts"))
+        wait_until_it_says(cluster, "found", "a redirect that is not followed")
+        wait_until_it_says(cluster, "paused", "it answered 429 and asked for a pause of 200 s")
+        fire(cluster, "paused", host="second")
+        wait_for("the second group", 30, lambda: json.dumps(call(cluster, "/v1/alerts")).count("pause of 200 s") == 2)
+        assert [len(server.at(path)) for path in ("/paused", "/here", "/lost")] == [1, 1, 0], server.requests
+
+
+def http_config():
+    """Logins come from the secrets' folder, and a proxy gets only what it may read."""
+    server, proxy = Receiver(), Receiver()
+    with tempfile.TemporaryDirectory() as folder:
+        Path(folder, "password").write_text("open sesame\n")
+        os.environ.update(WEIR_SECRETS_DIR=folder, WEIR_SECRET_SLACK=server.url + "/slack")
+        basic = {"basic_auth": {"username": "weir", "password_file": "password"}}
+        by_proxy = {"proxy_url": proxy.url}
+        with Cluster(1) as cluster:
+            receivers = {
+                "basic": {"webhook_configs": [{"url": server.url + "/basic", "http_config": basic}]},
+                "proxied": {"webhook_configs": [{"url": server.url + "/proxied", "http_config": by_proxy}]},
+                "secret": {"slack_configs": [{"api_url_env": "WEIR_SECRET_SLACK", "http_config": by_proxy}]},
+            }
+            configure(cluster, receivers)
+            fire(cluster, *receivers)
+            wait_until_it_says(cluster, "secret", "its proxy could read its secret")
+            wait_for("the others", 30, lambda: server.requests and proxy.requests)
+            assert [r.path for r in proxy.requests] == [server.url + "/proxied"], proxy.requests
+            login = server.at("/basic")[0].headers["Authorization"]
+            assert login == "Basic " + base64.b64encode(b"weir:open sesame").decode(), login
+            try:
+                configure(cluster, {"wrong": {"webhook_configs": [{"url": "127.0.0.1:1/"}]}})
+                raise AssertionError("a URL without a scheme was taken")
+            except urllib.error.HTTPError as e:
+                assert e.code == 400 and "`url` has to have the form" in e.read().decode()
+
+
+def slow_receiver():
+    """While all programs of one receiver hang, that of another one runs."""
+    with tempfile.TemporaryDirectory() as folder:
+        program = Path(folder, "program")
+        program.write_text(f"#!/bin/sh\ngrep -q slow && touch {folder}/slow.$$ && sleep 60\nulimit -v > {folder}/quick\n")
+        program.chmod(0o755)
+        with Cluster(1, settings={"weir.alert.command": program}) as cluster:
+            configure(cluster, {name: {"command_configs": [{}]} for name in ("slow", "quick")})
+            for host in range(8):
+                fire(cluster, "slow", host=str(host))
+            wait_for("four programs", 20, lambda: len(list(Path(folder).glob("slow.*"))) == 4)
+            fire(cluster, "quick")
+            wait_for("the other receiver", 20, lambda: Path(folder, "quick").exists() and Path(folder, "quick").read_text())
+            assert len(list(Path(folder).glob("slow.*"))) == 4
+            assert Path(folder, "quick").read_text() == run(["sh", "-c", "ulimit -v"]).stdout
+
+
+FILES = {
+    "alertmanager.yml": """
+global: {smtp_smarthost: 'SMARTHOST', smtp_from: 'Überwachung <weir@example.org>', smtp_require_tls: False, pagerduty_url: 'URL/v2/enqueue'}
+templates: ['templates/*.tmpl']
+"route": {receiver: team, group_wait: 0s}
+receivers:
+- name: team
+  email_configs:
+  - to: '"Doe, Jo" <{{ .CommonLabels.to }}@example.org>'
+    headers: {Subject: '{{ template "shop.subject" . }}', Reply-To: ops@example.org}
+    html: '<b>{{ .CommonLabels.host }}</b>'
+  pagerduty_configs:
+  - service_key_env: WEIR_SECRET_PAGER
+""",
+    "templates/shop.tmpl": """
+{{ define "shop.subject" }}{{ .Alerts.Firing | len }} on {{ .CommonLabels.host }}{{ end }}
+{{ define "pagerduty.default.description" }}{{ template "shop.subject" . }}!{{ end }}
+""",
+}
+
+
+def alertmanager_files():
+    """A configuration with template files: the nodes have them when the files are gone, and after a restart."""
+    mails, pager, port = [], Receiver(), free_base()
+
+    class Mailbox:
+        async def handle_DATA(self, _server, _session, envelope):
+            mails.append((envelope.rcpt_tos, email.message_from_bytes(envelope.content, policy=email.policy.default)))
+            return "250 OK"
+
+    smtp = Controller(Mailbox(), "127.0.0.1", port)
+    smtp.start()
+    os.environ.update(WEIR_SECRET_PAGER="key")
+    with Cluster(1) as cluster:
+        with tempfile.TemporaryDirectory() as folder:
+            Path(folder, "templates").mkdir()
+            for name, text in FILES.items():
+                Path(folder, name).write_text(text.replace("SMARTHOST", f"127.0.0.1:{port}").replace("URL", pager.url))
+            run([WEIR, "alert", "apply", Path(folder, "alertmanager.yml"), "-b", cluster.bootstrap])
+        cluster.kill(1)
+        cluster.start(1)
+        run([WEIR, "alert", "raise", 'alertname=Down, to=jo, host="<a>\\nBcc: x@example.org"', "-b", cluster.bootstrap])
+        wait_for("the mail and the page", 60, lambda: mails and pager.requests)
+    smtp.stop()
+    recipients, mail = mails[0]
+    assert recipients == ["jo@example.org"] and mail["Subject"] == "1 on <a> Bcc: x@example.org" and not mail["Bcc"], mail
+    assert [mail[name].addresses[0].display_name for name in ("From", "To")] == ["Überwachung", "Doe, Jo"], mail
+    assert mail.get_body(["html"]).get_content().startswith("<b>&lt;a&gt;") and mail.get_body(["plain"]), mail
+    page = pager.at("/generic/2010-04-15/create_event.json")[0].body
+    assert (page["service_key"], page["description"]) == ("key", "1 on <a>\nBcc: x@example.org!"), page
+
+
+def amtool():
+    """Debian's amtool adds and lists alerts, and adds, lists, updates and expires silences."""
+    with Cluster(1) as cluster:
+
+        def tool(*words, check=True):
+            return run(["amtool", f"--alertmanager.url={cluster.http(1)}", "--no-version-check", *words], check=check).stdout
+
+        def listed(*words):
+            return json.loads(tool("--output=json", *words))
+
+        configure(cluster, {"ops": {}})
+        for host in "ab":
+            tool("alert", "add", "alertname=Down", "to=ops", f"host={host}", "--annotation=summary=gone")
+        assert tool("alert").count("gone") == 2
+        assert [a["labels"]["host"] for a in listed("alert", "query", "host=~b|c", "--receiver=ops")] == ["b"]
+        silence = tool("silence", "add", "host=a", "to!~x.*", "--comment=moving", "--author=test").strip()
+        assert [a["labels"]["host"] for a in listed("alert")] == ["b"]
+        assert [a["status"]["silencedBy"] for a in listed("alert", "--silenced")] == [[silence]]
+        assert 'to!~"x.*"' in tool("silence", "query", "host=a")
+        tool("silence", "update", silence, "--end=2100-01-01T00:00:00Z", "--comment=moved")
+        assert [(s["id"], s["comment"], s["endsAt"][:4]) for s in listed("silence")] == [(silence, "moved", "2100")]
+        assert silence in run([WEIR, "alert", "silence", "ls", "-b", cluster.bootstrap]).stdout
+        tool("silence", "expire", silence)
+        assert not listed("silence") and len(listed("silence", "query", "--expired")) == 1 and len(listed("alert")) == 2
+        assert "would match every alert" in tool("silence", "add", "host=~.*", "--comment=all", "--author=test", check=False)
+        assert "receiver: ops" in tool("config", "routes")
+
+
+if __name__ == "__main__":
+    main([refusals, http_config, slow_receiver, alertmanager_files, amtool])
