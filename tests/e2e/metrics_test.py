@@ -1,17 +1,20 @@
 """Metrics on their way to the topics: those of the nodes, and those that programs send or offer. Prometheus itself is among them.
 
-  metrics_test.py [-k own|records|hostile|collected|prometheus]
+  metrics_test.py [-k own|records|hostile|collected|prometheus|scraping|several_nodes]
 """
+import gzip
 import http.server
 import json
 import os
 import socket
+import ssl
 import subprocess
 import sys
 import tempfile
 import threading
 import time
 import urllib.error
+import urllib.parse
 import urllib.request
 
 import snappy
@@ -43,8 +46,8 @@ class Records:
         return [r for (n, _), r in self.newest.items() if n == name and labels.items() <= r.get("labels", {}).items()]
 
 
-def post(cluster, path, body, content_type="application/json", **headers):
-    request = urllib.request.Request(cluster.http(1) + path, body, {"Content-Type": content_type, **headers})
+def post(cluster, path, body, content_type="application/json", node=1, **headers):
+    request = urllib.request.Request(cluster.http(node) + path, body, {"Content-Type": content_type, **headers})
     try:
         with urllib.request.urlopen(request, timeout=20) as reply:
             return reply.status, reply.read().decode()
@@ -104,7 +107,7 @@ def hostile():
         series = write_request([({"__name__": "flood", "user": "#######"}, [(now, 1)])])
         for first in range(0, 10**6, 10_000):
             status, why = write(snappy.compress(b"".join(series.replace(b"#######", b"%07d" % i) for i in range(first, first + 10_000))))
-            assert status // 100 == 2, (status, why)
+            assert status == 204 or (status == 400 and "no room" in why), (status, why)
         assert post(cluster, "/v1/metrics", b'{"name":"modest","value":7}')[0] == 200
         wait_for("another metric", 120, lambda: values("modest") == [7], 0.5)
 
@@ -174,5 +177,133 @@ def prometheus():
         assert not complaints, complaints[:5]
 
 
+class OddPages(http.server.BaseHTTPRequestHandler):
+    """Keeps its connections open, and responds in another way at each path."""
+    protocol_version = "HTTP/1.1"
+    TEXT = (b'# TYPE orders_total counter\norders_total{job="own",exported_job="x",dir="C:\\data"} 5000000\n'
+            b'go_threads 7\ntwice 1\ntwice 2\nancient 1 1500000000\nlevel{path="/a/b"} -Inf\n')
+    OPEN = b'# TYPE t histogram\nt_bucket{le="+Inf"} 2 # {trace="a"} 0.5\nt_count 2\nt_sum 1.5\n'
+    OPEN_TYPE = b"Content-Type: application/openmetrics-text; version=1.0.0\r\n"
+
+    def do_GET(self):
+        def whole(body, headers=b"", status=b"200 OK"):
+            return b"HTTP/1.1 %s\r\n%sContent-Length: %d\r\n\r\n%s" % (status, headers, len(body), body)
+        path, _, query = self.path[1:].partition("?")
+        chunks = b"".join(b"%x\r\n%s\r\n" % (len(part), part) for part in (self.TEXT[:50], self.TEXT[50:]))
+        chunked = b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n" + chunks
+        self.close_connection = path.startswith("cut")
+        self.wfile.write({
+            "metrics": whole(self.TEXT), "cut": whole(self.TEXT)[:-30], "chunks": chunked + b"0\r\n\r\n", "cut_chunks": chunked,
+            "gzip": whole(gzip.compress(self.TEXT), b"Content-Encoding: gzip\r\n"),
+            "bomb": whole(gzip.compress(b"a 1\n" * 10000), b"Content-Encoding: gzip\r\n"),
+            "moved": whole(b"", b"Location: /metrics\r\n", b"307 Moved"), "hints": b"HTTP/1.1 103 Early Hints\r\n\r\n" + whole(self.TEXT),
+            "error": whole(self.TEXT, status=b"500 No"), "html": whole(b"<html>\n"), "empty": whole(b""),
+            "open": whole(self.OPEN + b"# EOF\n", self.OPEN_TYPE), "open_without_end": whole(self.OPEN, self.OPEN_TYPE),
+            "echo": whole(f'asked{{query="{query}",login="{self.headers["Authorization"]}"}} 1\n'.encode()),
+        }[path])
+
+    def log_message(self, *args):
+        pass
+
+
+def serve(handler, context=None):
+    """Returns the server's address."""
+    server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler)
+    server.handle_error = lambda *_: None  # a client that hangs up
+    if context:
+        server.socket = context.wrap_socket(server.socket, server_side=True)
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    return f"127.0.0.1:{server.server_port}"
+
+
+def ask(url, path, **parameters):
+    with urllib.request.urlopen(f"{url}/api/v1/{path}?{urllib.parse.urlencode(parameters)}", timeout=60) as reply:
+        return json.load(reply)["data"]
+
+
+def scrape_jobs(plain, secure):
+    def job(name, address=plain, **fields):
+        return {"job_name": name, "static_configs": [{"targets": [address], "labels": {"zone": "a"}}], **fields}
+    paths = "metrics cut chunks cut_chunks gzip moved hints error html empty open open_without_end".split()
+    return [*(job(path, metrics_path="/" + path) for path in paths),
+            job("stays", metrics_path="/moved", follow_redirects=False), job("honor", honor_labels=True, static_configs=[{"targets": [plain]}]),
+            job("bomb", metrics_path="/bomb", body_size_limit="1KB"), job("labels", label_limit=4),
+            job("basic", metrics_path="/echo", params={"m": ["a", "b"]}, basic_auth={"username": "ann", "password_file": "secret"}),
+            job("token", metrics_path="/echo", authorization={"credentials_file": "secret"}),
+            job("trusted", secure, scheme="https", tls_config={"ca_file": "cert.pem", "server_name": "target.test"}),
+            job("untrusted", secure, scheme="https"),
+            job("relabeled", metric_relabel_configs=[
+                {"source_labels": ["__name__"], "regex": "go_.*", "action": "drop"}, {"regex": "exported_.*", "action": "labeldrop"},
+                {"source_labels": ["path"], "regex": "/(.)/(?P<last>.)", "target_label": "in_$1", "replacement": "${last}_$1_x"},
+                {"source_labels": ["__name__", "zone"], "target_label": "shard", "action": "hashmod", "modulus": 1000}]),
+            {"job_name": "files", "metrics_path": "/echo", "file_sd_configs": [{"files": ["*.json"]}], "relabel_configs": [
+                {"source_labels": ["__address__"], "regex": "skip.*", "action": "drop"},
+                {"regex": "__meta_(team)", "action": "labelmap"}, {"source_labels": ["team"], "target_label": "__param_t", "action": "uppercase"},
+                {"source_labels": ["__address__"], "target_label": "instance"}, {"target_label": "__address__", "replacement": plain}]}]
+
+
+def scraping():
+    """With the same prometheus.yml, Weir has the targets and the series that Prometheus has."""
+    with tempfile.TemporaryDirectory() as folder:
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=target.test",
+                        "-addext", "subjectAltName=DNS:target.test", "-keyout", "key.pem", "-out", "cert.pem"], cwd=folder, capture_output=True, check=True)
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(f"{folder}/cert.pem", f"{folder}/key.pem")
+        jobs = scrape_jobs(serve(OddPages), serve(OddPages, context))
+        for name, content in (("prometheus.yml", {"global": {"scrape_interval": "2s"}, "scrape_configs": jobs}), ("secret", 1234),
+                              ("targets.json", [{"targets": ["shop", "skipped"], "labels": {"__meta_team": "web"}}])):
+            with open(f"{folder}/{name}", "w") as f:
+                print(json.dumps(content), file=f)
+        peer = f"127.0.0.1:{free_base(1)}"
+        process = subprocess.Popen(["prometheus", f"--config.file={folder}/prometheus.yml", f"--storage.tsdb.path={folder}/data",
+                                    f"--web.listen-address={peer}"], stderr=subprocess.DEVNULL)
+
+        def seen_by(url):
+            """Nothing until each target has been scraped twice."""
+            try:
+                if len(ask(url, "query", query="count_over_time(up[5m]) > 1")["result"]) < len(jobs):
+                    return None
+            except OSError:
+                return None
+            targets = ask(url, "targets")
+            series = ask(url, "query", query='{job!="",__name__!="scrape_duration_seconds"}')["result"]
+            rows = [*([t["labels"], t["scrapeUrl"], t["health"], bool(t["lastError"]), t["scrapeTimeout"]] for t in targets["activeTargets"]),
+                    *(t["discoveredLabels"] for t in targets["droppedTargets"]), *([s["metric"], s["value"][1]] for s in series)]
+            return {json.dumps(row, sort_keys=True) for row in rows}
+
+        try:
+            with Cluster(1, settings={"weir.scrape.config.file": f"{folder}/prometheus.yml"}) as cluster:
+                theirs = wait_for("Prometheus' scrapes", 90, lambda: seen_by("http://" + peer), 0.5)
+                ours = wait_for("Weir's scrapes", 90, lambda: seen_by(cluster.http(1)), 0.5)
+                assert len(theirs) > 150 and ours == theirs, "\n".join(["only Weir:", *sorted(ours - theirs), "only Prometheus:", *sorted(theirs - ours)])
+        finally:
+            process.terminate()
+            process.wait(30)
+
+
+def several_nodes():
+    """Any node knows the health of a target, refuses what another node's samples rule out, and adds to its deltas, also after a restart."""
+    def delta(node, ago):
+        points = [{"asInt": "5", "timeUnixNano": str((now - ago * 1000) * 10**6)}]
+        metric = {"name": "jobs", "sum": {"aggregationTemporality": 1, "isMonotonic": True, "dataPoints": points}}
+        reply = post(cluster, "/v1/metrics", json.dumps({"resourceMetrics": [{"scopeMetrics": [{"metrics": [metric]}]}]}).encode(), node=node)
+        assert reply == (200, '{"samples":1}\n'), reply
+        return float(ask(cluster.http(node), "query", query="jobs_total")["result"][0]["value"][1])
+
+    def write(node, seconds_ago):
+        body = snappy.compress(write_request([({"__name__": "level"}, [(now - 1000 * s, 1) for s in seconds_ago])]))
+        return post(cluster, "/api/v1/write", body, "application/x-protobuf", node, **{"Content-Encoding": "snappy"})[0]
+
+    with Cluster(3, settings={"weir.scrape.targets": f"a=http://{serve(OddPages)}/error", "weir.scrape.interval.ms": "1000"}) as cluster:
+        now = int(time.time() * 1000)
+        for node in 1, 2, 3:
+            wait_for("the target's error", 60, lambda node=node: "500" in ask(cluster.http(node), "targets")["activeTargets"][0]["lastError"])
+        assert (write(1, range(40, 0, -1)), write(2, range(80, 40, -1)), write(3, range(40, 0, -1))) == (204, 400, 204)
+        assert [delta(1, 50), delta(2, 40), delta(3, 40), delta(3, 30)] == [5, 10, 10, 15]
+        cluster.kill(2)
+        cluster.start(2)
+        assert (write(2, range(80, 40, -1)), delta(2, 20)) == (400, 20)
+
+
 if __name__ == "__main__":
-    main([own, records, hostile, collected, prometheus])
+    main([own, records, hostile, collected, prometheus, scraping, several_nodes])

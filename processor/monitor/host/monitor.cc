@@ -134,8 +134,11 @@ void Monitor::take(RecordFeed::Records records, std::shared_ptr<const void> done
                   sink = sink_, meaning = std::move(meaning), records = std::move(records), done = std::move(done)] {
     std::vector<service::SeriesRow> rows = replay->add(records, meaning, here.wall_now());
     if (sink && !rows.empty()) sink->rows(std::move(rows));
-    shard.post([this, alive, usage = series->store().usage()] {
-      if (*alive) on_usage(usage);
+    shard.post([this, alive, usage = series->store().usage(), read = replay->take_read()]() mutable {
+      if (!*alive) return;
+      on_usage(usage);
+      read_ = std::move(read);
+      readers_.call();
     });
   });
 }

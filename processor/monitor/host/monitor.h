@@ -50,6 +50,14 @@ class Monitor final : public host::JobWatcher {
   /// On the monitor thread: whether a sample that is about to be written to a topic will be kept; refusal_text() says
   /// why not. See SeriesStore::admit(). Until loaded(), the answer rests on a part of the series only.
   processor::SampleOutcome admit(const processor::Labels& labels, processor::Sample sample);
+  /// On the monitor thread: see SeriesStore::last_sample().
+  std::optional<Sample> last_sample(const Labels& labels, int64_t start_ms, int64_t end_ms) const {
+    return series_->store().last_sample(labels, start_ms, end_ms);
+  }
+  /// On the shard's thread: tells `read` whenever the store has taken records.
+  [[nodiscard]] Subscription on_read(std::function<void(const RecordsRead&)> read) {
+    return readers_.add([this, read = std::move(read)] { read(read_); });
+  }
 
   /// How long samples are kept.
   int64_t retention_ms() const { return options_.limits.retention_ms; }
@@ -99,6 +107,8 @@ class Monitor final : public host::JobWatcher {
   std::vector<KeptSeries::Progress> progress_;     // before the start
   std::map<std::string, Replay::Tables> results_;  // by job
   std::shared_ptr<service::SeriesSink> sink_;
+  Listeners readers_;
+  RecordsRead read_;  // the latest
   RecordFeed feed_;
 };
 

@@ -1,4 +1,6 @@
 #include "processor/monitor/host/monitoring.h"
+
+#include "base/http/http_pool.h"
 #include "base/metrics/exposition.h"
 
 namespace weir::processor::monitor {
@@ -25,21 +27,59 @@ Monitor::Options monitor_options(const config::BrokerConfig& config, std::string
   return out;
 }
 
+/// Nobody queries the series on a node without a dashboard.
+bool keeps_series(const config::BrokerConfig& config) { return !config.weir_http_listeners.empty(); }
+
+/// For a node that does not read the topic to which it writes.
+SampleStore absent_store(io::Runtime& monitor_thread) {
+  const auto judge = [&monitor_thread](const MetricRecord& r) {
+    const bool ahead = r.sample.time_ms > monitor_thread.wall_now() + SeriesStore::kFutureMs;
+    return SampleVerdict{ahead ? SampleOutcome::too_new : SampleOutcome::added};
+  };
+  return {judge, [] { return Status(); }, nullptr};
+}
+
+/// All but the judge.
+Result<Scraper::Options> scrape_options(const config::BrokerConfig& config) {
+  Scraper::Options out;
+  for (const std::string& text : config.weir_scrape_targets) {
+    TRY_ASSIGN(ScrapeTarget target, ScrapeTarget::parse(text, config.weir_scrape_interval_ms));
+    out.targets.push_back(std::move(target));
+  }
+  if (!config.weir_scrape_config_file.empty()) {
+    TRY_ASSIGN(out.files, TargetFiles::open(config.weir_scrape_config_file));
+  }
+  out.fetch = [pool = std::make_shared<HttpPool>()](HttpRequest request, HttpPool::Done done) {
+    pool->send(std::move(request), std::move(done));
+  };
+  return out;
+}
+
 }  // namespace
+
+SampleStore sample_store_of(Monitor& monitor) {
+  const auto judge = [&monitor](const MetricRecord& r) {
+    SampleVerdict out{monitor.admit(r.labels, r.sample)};
+    const int64_t time_ms = r.sample.time_ms;
+    const auto latest = monitor.last_sample(r.labels, time_ms, INT64_MAX);
+    out.late = latest && latest->time_ms > time_ms;
+    if (const auto same = out.late ? monitor.last_sample(r.labels, time_ms, time_ms) : latest)
+      out.present = same->value;
+    return out;
+  };
+  return {judge, [&monitor] { return monitor.loaded(); },
+          [&monitor](std::function<void(const RecordsRead&)> read) { return monitor.on_read(std::move(read)); }};
+}
 
 Result<std::unique_ptr<Monitoring>> Monitoring::open(service::Node& node, std::unique_ptr<processor::JobThread> thread,
                                                      Telemetry::Page page, std::string directory) {
   const config::BrokerConfig& config = node.config;
-  std::vector<ScrapeTarget> targets;
-  for (const std::string& text : config.weir_scrape_targets) {
-    TRY_ASSIGN(ScrapeTarget target, ScrapeTarget::parse(text));
-    targets.push_back(std::move(target));
-  }
+  TRY_ASSIGN(Scraper::Options scrapes, node.safe_mode ? Scraper::Options() : scrape_options(config));
   std::unique_ptr<Monitoring> out(
-      new Monitoring(node, std::move(thread), std::move(page), std::move(directory), std::move(targets)));
-  if (config.weir_statsd_listener.empty()) return out;
+      new Monitoring(node, std::move(thread), std::move(page), std::move(directory), std::move(scrapes)));
+  if (config.weir_statsd_listener.empty() || node.safe_mode) return out;
   TRY_ASSIGN(const io::Endpoint at, io::Endpoint::parse(config.weir_statsd_listener));
-  TRY_ASSIGN(out->statsd_, StatsdListener::open(at, node.node_id(), milliseconds(config.weir_scrape_interval_ms),
+  TRY_ASSIGN(out->statsd_, StatsdListener::open(at, node, milliseconds(config.weir_scrape_interval_ms),
                                                 [&writer = out->writer_](Metrics metrics) {
                                                   writer.write(std::move(metrics), [](Status) {});
                                                 }));
@@ -47,17 +87,26 @@ Result<std::unique_ptr<Monitoring>> Monitoring::open(service::Node& node, std::u
 }
 
 Monitoring::Monitoring(service::Node& node, std::unique_ptr<processor::JobThread> thread, Telemetry::Page page,
-                       std::string directory, std::vector<ScrapeTarget> targets)
+                       std::string directory, Scraper::Options scrapes)
     : node_(node),
       monitor_(node, std::move(thread), monitor_options(node.config, std::move(directory))),
+      store_(keeps_series(node.config) && !node.config.weir_series_topics.empty() ? sample_store_of(monitor_)
+                                                                                  : absent_store(monitor_.runtime())),
       writer_(node, monitor_.runtime(), default_topic(node.config)),
-      intake_(node, monitor_.runtime(), writer_),
-      scraper_(node, monitor_.runtime(), writer_, default_topic(node.config), std::move(targets),
-               milliseconds(node.config.weir_scrape_interval_ms)),
+      intake_(node, monitor_.runtime(), writer_, store_),
+      scraper_(node, monitor_.runtime(), writer_,
+               {std::move(scrapes.targets), std::move(scrapes.files), store_.judge, std::move(scrapes.fetch)}),
+      target_api_(node, scraper_),
       telemetry_(node, monitor_.runtime(), milliseconds(node.config.weir_metrics_interval_ms), std::move(page)) {}
 
+void Monitoring::add_routes(service::RouteTable& routes) {
+  intake_.add_routes(routes);
+  target_api_.add_routes(routes);
+}
+
 void Monitoring::start() {
-  if (!node_.config.weir_http_listeners.empty()) monitor_.start();  // nobody else queries the series here
+  if (node_.safe_mode) return;
+  if (keeps_series(node_.config)) monitor_.start();
   scraper_.start();
   telemetry_.start();
 }
@@ -65,6 +114,7 @@ void Monitoring::start() {
 void Monitoring::stop(std::function<void()> done) {
   statsd_.reset();
   telemetry_.stop();
+  target_api_.stop();
   scraper_.stop();
   intake_.stop();
   writer_.stop();
@@ -77,7 +127,8 @@ void Monitoring::add_metrics(metrics::Exposition& out) {
   out.add(metrics::Metric::series, static_cast<int64_t>(usage.series));
   out.add(metrics::Metric::series_memory, static_cast<int64_t>(usage.bytes));
   for (size_t i = 0; i < usage.samples.size(); ++i)
-    out.add(metrics::Metric::samples, static_cast<int64_t>(usage.samples[i]), {kSampleOutcomes[i]});
+    out.add(metrics::Metric::samples, static_cast<int64_t>(usage.samples[i] + intake_.refused()[i]),
+            {kSampleOutcomes[i]});
 }
 
 }  // namespace weir::processor::monitor

@@ -6,20 +6,24 @@
 #include "processor/monitor/ingest/metric_intake.h"
 #include "processor/monitor/ingest/scraper.h"
 #include "processor/monitor/ingest/statsd_listener.h"
+#include "processor/monitor/ingest/target_api.h"
 #include "processor/monitor/ingest/telemetry.h"
 
 namespace weir::processor::monitor {
+
+/// For the writers of a topic that the monitor follows.
+SampleStore sample_store_of(Monitor& monitor);
 
 /// Everything that a node does with metrics: it writes its own and those of other programs to their topics, and keeps
 /// the series of all topics in memory. Lives on the shard's thread.
 class Monitoring final : public service::Service {
  public:
   /// `thread` becomes the monitor thread; `page`: see Telemetry; `directory`: see Monitor. Errors: those of the
-  /// settings weir.scrape.targets and weir.statsd.listener.
+  /// settings weir.scrape.targets, weir.scrape.config.file and weir.statsd.listener.
   static Result<std::unique_ptr<Monitoring>> open(service::Node& node, std::unique_ptr<processor::JobThread> thread,
                                                   Telemetry::Page page, std::string directory);
 
-  void add_routes(service::RouteTable& routes) override { intake_.add_routes(routes); }
+  void add_routes(service::RouteTable& routes) override;
   void start() override;
   void stop(std::function<void()> done) override;
   void add_metrics(metrics::Exposition& out) override;
@@ -29,13 +33,15 @@ class Monitoring final : public service::Service {
 
  private:
   Monitoring(service::Node& node, std::unique_ptr<processor::JobThread> thread, Telemetry::Page page,
-             std::string directory, std::vector<ScrapeTarget> targets);
+             std::string directory, Scraper::Options scrapes);
 
   const service::Node& node_;
   Monitor monitor_;
+  const SampleStore store_;
   MetricWriter writer_;
   MetricIntake intake_;
   Scraper scraper_;
+  TargetApi target_api_;
   Telemetry telemetry_;
   std::unique_ptr<StatsdListener> statsd_;  // calls the writer
 };

@@ -4,7 +4,6 @@
 #include <fmt/ranges.h>
 
 #include "base/util/diag.h"
-#include "processor/monitor/series/record_reader.h"
 
 namespace weir::processor::monitor {
 
@@ -39,13 +38,16 @@ std::vector<service::SeriesRow> Replay::add(const RecordFeed::Records& records, 
   };
   const bool for_series = records.from != RecordFeed::kNone;
   std::vector<service::SeriesRow> shown;
+  read_ = {records.target.tp, for_series ? records.next : 0};
   if (for_series) attempt(records.from, records.next, [&] { series_->begin(records.target, now); });
   for (const Buffer& bytes : records.batches) {
     wire::BatchIterator batches(bytes);
     while (const auto batch = batches.next()) {
       if (batch->is_control()) continue;
-      if (!attempt(batch->base_offset(), batch->end_offset(), [&] { add_batch(*batch, records, meaning, shown); }))
-        series_->store().count_malformed();
+      if (attempt(batch->base_offset(), batch->end_offset(), [&] { add_batch(*batch, records, meaning, shown); }))
+        continue;
+      series_->store().count_malformed();
+      read_.failed.push_back(batch->base_offset());
     }
   }
   if (for_series)
@@ -67,7 +69,9 @@ void Replay::add_batch(const wire::RecordBatchView& batch, const RecordFeed::Rec
     if (!record->value) continue;
     const std::string_view json = as_string(*record->value);
     const bool is_new = record->offset >= records.from, is_shown = record->offset >= records.shown_from;
-    if (is_new && meaning.metrics) add_record(store, json, record->timestamp);
+    if (is_new && meaning.metrics)
+      if (const SampleOutcome outcome = add_record(store, json, record->timestamp); outcome != SampleOutcome::added)
+        read_.left_out.emplace_back(record->offset, outcome);
     const bool has_samples = is_new && !meaning.metrics;
     const ResultRow* row = has_samples || is_shown ? ResultRow::parse(json, record->timestamp) : nullptr;
     if (!row) continue;

@@ -6,6 +6,7 @@
 #include "processor/monitor/host/kept_series.h"
 #include "processor/monitor/host/record_feed.h"
 #include "processor/monitor/host/result_series.h"
+#include "processor/monitor/series/record_reader.h"
 
 namespace weir::processor::monitor {
 
@@ -30,6 +31,8 @@ class Replay {
   std::vector<KeptSeries::Progress> load(WallMillis now);
   /// Returns the rows for the dashboard.
   std::vector<service::SeriesRow> add(const RecordFeed::Records& records, const Meaning& meaning, WallMillis now);
+  /// What the last add() did with records of metrics.
+  RecordsRead take_read() { return std::move(read_); }
 
  private:
   void add_batch(const wire::RecordBatchView& batch, const RecordFeed::Records& records, const Meaning& meaning,
@@ -37,6 +40,7 @@ class Replay {
 
   const std::shared_ptr<service::Subject> subject_;
   const std::shared_ptr<KeptSeries> series_;
+  RecordsRead read_;
   uint64_t failures_ = 0;
   WallMillis next_report_ms_ = 0;
 };

@@ -1,133 +1,231 @@
 #include "processor/monitor/ingest/metric_intake.h"
 
+#include <algorithm>
+#include <map>
+#include <numeric>
+#include <unordered_map>
+
 #include <fmt/format.h>
 
-#include "base/wire/compress.h"
-#include "processor/monitor/ingest/otlp.h"
-#include "processor/monitor/ingest/remote_write.h"
-#include "processor/monitor/series/series_store.h"
+#include "base/text/json_text.h"
+#include "base/util/diag.h"
 
 namespace weir::processor::monitor {
+
+/// A request after its one visit to the monitor thread.
+struct DecodedPush {
+  PushFormat format;
+  Status status{};
+  PushedMetrics metrics{};
+  MetricWriter::Batches batches{};
+  MetricIntake::Counts refused{};
+};
+
 namespace {
 
-constexpr size_t kDecompressedMax = 32 << 20;
-constexpr size_t kJsonMax = 8 << 20;  // the parser needs several times as much
+constexpr Duration kLoadingPoll = std::chrono::milliseconds(20), kRefusalWarning = std::chrono::minutes(10);
 
-/// OpenTelemetry's request has one field.
-bool is_otlp(std::string_view json) {
-  const size_t name = json.find('"');
-  return name != json.npos && json.substr(name).starts_with("\"resourceMetrics\"");
-}
-
-Result<processor::PushedMetrics> json_metrics(std::string_view body, WallMillis now) {
-  if (is_otlp(body)) return processor::parse_otlp_json(body);
-  processor::PushedMetrics out;
-  TRY(processor::parse_metric_records(body, now, [&](processor::MetricRecord r) { return out.add(std::move(r)); }));
+/// Refuses what the store would not keep. Returns the records to write, in order of time.
+std::vector<uint32_t> admit(DecodedPush& push, const SampleStore::Judge& judge) {
+  const Metrics& records = push.metrics.records();
+  std::vector<uint32_t> order(records.size()), out;
+  std::iota(order.begin(), order.end(), 0U);
+  std::ranges::stable_sort(order, {}, [&](uint32_t i) { return records[i].sample.time_ms; });
+  std::unordered_map<uint64_t, uint32_t> newest;  // that is written of a series, by its hash
+  for (const uint32_t i : order) {
+    const MetricRecord& r = records[i];
+    SampleVerdict verdict = judge(r);
+    const uint64_t hash = hash_labels(r.labels);
+    const auto before = newest.find(hash);
+    const bool twice = before != newest.end() && records[before->second].sample.time_ms == r.sample.time_ms &&
+                       records[before->second].labels == r.labels;
+    if (twice) verdict.present = records[before->second].sample.value;
+    const auto refuse = [&](const std::string& why) {
+      // The client is told only the first reason, and that text is long.
+      push.metrics.refuse(i, push.metrics.why().empty() ? why + ". The first is " + labels_text(r.labels) : "");
+    };
+    if (r.delta_since_ms && !twice) {
+      if (verdict.present) verdict.outcome = SampleOutcome::added;  // the store tells a repetition from a conflict
+      if (verdict.late && !verdict.present) {
+        ++push.refused[static_cast<size_t>(SampleOutcome::too_old)];
+        refuse("a delta comes after a later one of its series; send them in order, from one sender per `instance`");
+        continue;
+      }
+    } else if (!r.delta_since_ms && push.format == PushFormat::records) {
+      // Jobs count records, so each goes to the topic. The store tells afterwards which of them it has left out.
+      if (verdict.outcome != SampleOutcome::too_new) verdict.outcome = SampleOutcome::added;
+    } else if (verdict.present) {
+      if (r.delta_since_ms || !is_same_value(*verdict.present, r.sample.value))
+        refuse("a series already has another value at the time of a sample; give each sender its own `instance`");
+      continue;
+    }
+    if (verdict.outcome == SampleOutcome::added) {
+      out.push_back(newest[hash] = i);
+    } else {
+      ++push.refused[static_cast<size_t>(verdict.outcome)];
+      refuse(why_left_out(verdict.outcome));
+    }
+  }
   return out;
 }
 
-Result<processor::PushedMetrics> parse_push(const MetricPush& push, WallMillis now) {
-  using Format = MetricPush::Format;
-  std::string_view body = push.body;
-  Buffer storage;
-  if (!push.encoding.empty() && push.encoding != "identity") {
-    const auto codec = wire::parse_compression(push.encoding);
-    if (!codec || *codec == wire::Compression::none)
-      return Error(ErrorCode::invalid_request, "metrics", "Content-Encoding must be gzip, snappy or zstd");
-    const size_t most = push.format == Format::json ? kJsonMax : kDecompressedMax;
-    auto plain = wire::decompress(*codec, as_bytes(body), most);
-    if (plain.code() == ErrorCode::limit_reached)
-      return Error(ErrorCode::message_too_large, "metrics",
-                   fmt::format("more than {} bytes after decompression; send fewer samples at a time", most));
-    if (!plain) return Error(ErrorCode::malformed, "metrics", "the body is not valid " + push.encoding);
-    storage = std::move(*plain);
-    body = as_string(storage.bytes());
-  }
-  switch (push.format) {
-    case Format::json:
-      return json_metrics(body, now);
-    case Format::otlp:
-      return processor::parse_otlp(body);
-    case Format::remote_write:
-      return processor::parse_remote_write(body);
-    case Format::remote_write_2:
-      return processor::parse_remote_write_2(body);
-  }
-  return ErrorCode::unsupported;
-}
+Error unavailable(const char* why) { return Error(ErrorCode::broker_not_available, "metrics", why); }
 
 }  // namespace
 
-Result<processor::PushedMetrics> decode_push(const MetricPush& push, WallMillis now) {
-  TRY_ASSIGN(processor::PushedMetrics out, parse_push(push, now));
-  out.refuse_after(now + processor::SeriesStore::kFutureMs);
-  return out;
-}
+struct MetricIntake::Push : std::enable_shared_from_this<Push> {
+  Push(MetricIntake& intake, service::Request r, PushFormat format, service::Respond reply)
+      : bytes(r.body.size()),
+        request(std::move(r)),
+        respond(std::move(reply)),
+        decoded{format},
+        history_deadline(intake.node_.runtime.now() + kStoreWait),
+        timer([this, &intake] { intake.on_timer(shared_from_this()); }) {}
+
+  const size_t bytes;
+  service::Request request;
+  service::Respond respond;  // null once it has been called
+  DecodedPush decoded;
+  const MonoTime history_deadline;
+  io::Timer timer;
+  std::optional<std::vector<Offset>> offsets;  // of the batches, once they are written
+  // The store may read records before their offsets are known here.
+  Subscription reading;
+  std::map<PartitionId, Offset> read_to;
+  std::set<std::pair<PartitionId, Offset>> failed;
+  std::map<std::pair<PartitionId, Offset>, SampleOutcome> left_out;
+};
+
+MetricIntake::MetricIntake(service::Node& node, io::Runtime& decoder, MetricWriter& writer, SampleStore store)
+    : node_(node),
+      decoder_(decoder),
+      writer_(writer),
+      store_(std::move(store)),
+      subject_(service::Subject::make(node.runtime, "metrics push")) {}
 
 void MetricIntake::add_routes(service::RouteTable& routes) {
-  using Format = MetricPush::Format;
-  constexpr const char* kProtobuf = "application/x-protobuf";
-  const auto handle = [this](service::Request r, service::Respond respond) {
-    Format format = r.content_type.starts_with(kProtobuf) ? Format::otlp : Format::json;
-    if (r.path == "/api/v1/write") {
-      if (format == Format::json)
-        return respond(service::error_reply(415, "invalid_request", "remote write is application/x-protobuf"));
-      const bool second = r.content_type.find("io.prometheus.write.v2.Request") != std::string::npos;
-      format = second ? Format::remote_write_2 : Format::remote_write;
+  const auto handle = [this, alive = alive_, &node = node_](service::Request request, service::Respond respond) {
+    const std::optional<PushFormat> format = push_format(request);
+    if (!format) {
+      return respond(service::error_reply(415, "invalid_request",
+                                          "remote write is application/x-protobuf, with proto=prometheus.WriteRequest "
+                                          "or proto=io.prometheus.write.v2.Request"));
     }
-    push({format, std::move(r.content_encoding), std::move(r.body)}, [format, respond](Result<size_t> result) {
-      if (!result) return respond(service::error_reply(result.error()));
-      const std::string samples = std::to_string(*result);
-      if (format == Format::json) return respond(service::json_reply("{\"samples\":" + samples + "}"));
-      if (format == Format::otlp) return respond({200, "", kProtobuf});
-      // Version 2.0 requires these; what Weir does not take counts as zero.
-      respond({204,
-               "",
-               "text/plain",
-               {{"X-Prometheus-Remote-Write-Samples-Written", samples},
-                {"X-Prometheus-Remote-Write-Histograms-Written", "0"},
-                {"X-Prometheus-Remote-Write-Exemplars-Written", "0"}}});
+    if (node.safe_mode)
+      return respond(push_reply(*format, unavailable("this node is in safe mode and takes no metrics")));
+    node.runtime.post([this, alive, format, request = std::move(request), respond = std::move(respond)]() mutable {
+      *alive ? take(std::move(request), *format, respond)
+             : respond(push_reply(*format, unavailable("this node stops")));
     });
   };
+  constexpr const char *kProtobuf = "application/x-protobuf", *kJson = "application/json";
   const auto write = service::Permission::write;
-  routes.add({"POST", "/v1/metrics", write, handle, {"application/json", "application/x-ndjson", kProtobuf}, true});
+  routes.add({"POST", "/v1/metrics", write, handle, {kJson, "application/x-ndjson", kProtobuf}, true});
+  routes.add({"POST", "/api/v1/otlp/v1/metrics", write, handle, {kJson, kProtobuf}, true});
   routes.add({"POST", "/api/v1/write", write, handle, {kProtobuf}, true});
 }
 
-void MetricIntake::push(MetricPush push, Done done) {
-  runtime_.post([this, alive = alive_, push = std::move(push), done = std::move(done)]() mutable {
-    *alive ? take(std::move(push), std::move(done)) : done(ErrorCode::broker_not_available);
+void MetricIntake::stop() {
+  *alive_ = false;
+  while (!pushes_.empty()) finish(PushPtr(*pushes_.begin()), unavailable("this node stops"));
+}
+
+void MetricIntake::take(service::Request request, PushFormat format, const service::Respond& respond) {
+  if (bytes_in_progress_ > 0 && bytes_in_progress_ + request.body.size() > kBytesMax) {
+    return respond(push_reply(
+        format, Error(ErrorCode::throttling_quota_exceeded, "metrics", "too many requests at once; try again")));
+  }
+  const auto push = std::make_shared<Push>(*this, std::move(request), format, respond);
+  bytes_in_progress_ += push->bytes;
+  pushes_.insert(push);
+  on_timer(push);
+}
+
+void MetricIntake::on_timer(const PushPtr& push) {
+  if (push->offsets)
+    return finish(push, unavailable("the samples are written, but this node has not read them yet; send them again"));
+  if (const Status loaded = store_.loaded(); !loaded) {
+    if (node_.runtime.now() < push->history_deadline) return node_.runtime.arm_in(push->timer, kLoadingPoll);
+    return finish(push, loaded);
+  }
+  writer_.open([this, push](const Result<size_t>& partitions) {
+    if (push->respond) partitions ? decode(push, *partitions) : finish(push, partitions.error());
   });
 }
 
-void MetricIntake::take(MetricPush push, Done done) {
-  const size_t bytes = push.body.size();
-  if (bytes_in_progress_ > 0 && bytes_in_progress_ + bytes > kBytesMax)
-    return done(Error(ErrorCode::throttling_quota_exceeded, "metrics", "too many requests at once; try again"));
-  bytes_in_progress_ += bytes;
-  done = [this, alive = alive_, bytes, done = std::move(done)](Result<size_t> result) {
-    if (*alive) bytes_in_progress_ -= bytes;
-    done(std::move(result));
-  };
-  decoder_.post([this, alive = alive_, &shard = runtime_, now = runtime_.wall_now(), push = std::move(push), done] {
-    shard.post([this, alive, done, metrics = decode_push(push, now)]() mutable {
-      if (!metrics) return done(metrics.error());
-      if (*alive) write(std::move(*metrics), done);
+void MetricIntake::decode(const PushPtr& push, size_t partitions) {
+  decoder_.post([this, push, partitions, request = std::move(push->request), format = push->decoded.format,
+                 subject = subject_, judge = store_.judge, &loop = node_.runtime, now = node_.runtime.wall_now()] {
+    DecodedPush decoded{format};
+    const Status done = subject->attempt([&] {
+      Result<PushedMetrics> metrics = decode_push(request, decoded.format, now);
+      if (!metrics) return void(decoded.status = metrics.error());
+      decoded.metrics = std::move(*metrics);
+      const std::vector<uint32_t> chosen = admit(decoded, judge);
+      decoded.batches = MetricWriter::encode(decoded.metrics.records(), partitions, now, &chosen);
+    });
+    if (!done) decoded.status = done;
+    decoded.metrics.drop_records();
+    loop.post([this, push, decoded = std::move(decoded)]() mutable {
+      if (!push->respond) return;
+      push->decoded = std::move(decoded);
+      push->decoded.status ? append(push) : finish(push, push->decoded.status);
     });
   });
 }
 
-void MetricIntake::write(processor::PushedMetrics metrics, Done done) {
-  const size_t samples = metrics.records().size();
-  Result<size_t> result = samples;
-  if (metrics.refused() > 0) {
-    result = Error(ErrorCode::invalid_request, "metrics",
-                   fmt::format("{} of {} samples were refused: {}", metrics.refused(), metrics.refused() + samples,
-                               metrics.why()));
+void MetricIntake::append(const PushPtr& push) {
+  for (size_t i = 0; i < refused_.size(); ++i) refused_[i] += push->decoded.refused[i];
+  if (store_.on_read) {
+    push->reading = store_.on_read([this, &p = *push](const RecordsRead& read) {
+      if (read.tp.topic != writer_.topic()) return;
+      p.read_to[read.tp.partition] = read.next;
+      for (const auto& [offset, outcome] : read.left_out) p.left_out[{read.tp.partition, offset}] = outcome;
+      for (const Offset base : read.failed) p.failed.emplace(read.tp.partition, base);
+      if (p.offsets) finish_if_read(p.shared_from_this());
+    });
   }
-  writer_.write(metrics.take_records(), [done = std::move(done), result](Status written) {
-    done(written ? result : Result<size_t>(written.error()));
+  writer_.append(push->decoded.batches, [this, push](Result<std::vector<Offset>> offsets) {
+    if (!push->respond) return;
+    if (!offsets) return finish(push, offsets.error());
+    push->offsets = std::move(*offsets);
+    node_.runtime.arm_in(push->timer, kStoreWait);
+    finish_if_read(push);
   });
+}
+
+void MetricIntake::finish_if_read(const PushPtr& push) {
+  const MetricWriter::Batches& batches = push->decoded.batches;
+  const auto end_of = [&](size_t i) { return (*push->offsets)[i] + static_cast<Offset>(batches[i].records.size()); };
+  for (size_t i = 0; i < batches.size() && store_.on_read; ++i)
+    if (push->read_to[batches[i].partition] < end_of(i)) return;
+  for (size_t i = 0; i < batches.size(); ++i) {
+    const Offset base = (*push->offsets)[i];
+    if (push->failed.contains({batches[i].partition, base}))
+      return finish(push, unavailable("the samples are written, but this node failed to read them; send them again"));
+    const auto end = push->left_out.lower_bound({batches[i].partition, end_of(i)});
+    for (auto at = push->left_out.lower_bound({batches[i].partition, base}); at != end; ++at) {
+      PushedMetrics& metrics = push->decoded.metrics;
+      metrics.refuse(batches[i].records[static_cast<size_t>(at->first.second - base)],
+                     metrics.why().empty() ? why_left_out(at->second) : "");
+    }
+  }
+  finish(push, {});
+}
+
+void MetricIntake::finish(const PushPtr& push, const Status& status) {
+  const DecodedPush& decoded = push->decoded;
+  // Many senders do not show why their samples were refused.
+  if (status && !decoded.metrics.why().empty() && node_.runtime.now() >= next_warning_) {
+    next_warning_ = node_.runtime.now() + kRefusalWarning;
+    WEIR_WARN("metrics over HTTP: {}", json_text(push_refusal(decoded.format, decoded.metrics)));
+  }
+  node_.runtime.disarm(push->timer);
+  push->reading.reset();
+  bytes_in_progress_ -= push->bytes;
+  pushes_.erase(push);
+  std::exchange(push->respond, nullptr)(status ? push_reply(decoded.format, decoded.metrics)
+                                               : push_reply(decoded.format, status.error()));
 }
 
 }  // namespace weir::processor::monitor

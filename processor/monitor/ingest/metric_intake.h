@@ -1,52 +1,55 @@
 #pragma once
-#include <functional>
+#include <array>
 #include <memory>
+#include <set>
 
 #include "base/service/routes.h"
+#include "base/service/subject.h"
 #include "processor/monitor/ingest/metric_writer.h"
-#include "processor/monitor/ingest/pushed_metrics.h"
+#include "processor/monitor/ingest/push_protocol.h"
+#include "processor/monitor/ingest/sample_store.h"
 
 namespace weir::processor::monitor {
 
-/// Metrics that another program sends: the body of POST /v1/metrics or /api/v1/write.
-struct MetricPush {
-  enum class Format : uint8_t {
-    json,  // our records, or OpenTelemetry's JSON
-    otlp,  // OpenTelemetry's protobuf
-    remote_write,
-    remote_write_2,
-  } format = Format::json;
-  std::string encoding;  // Content-Encoding: "gzip", "snappy", …; empty: none
-  std::string body;
-};
-
-/// Decompresses and decodes what a client has pushed. Errors: malformed, message_too_large, invalid_request.
-Result<processor::PushedMetrics> decode_push(const MetricPush& push, WallMillis now);
-
-/// Takes metrics that other programs push over HTTP. Lives on the shard's thread.
+/// Takes metrics that other programs push over HTTP. What the store would not keep is refused. Other
+/// requests and nodes write at the same time, so that verdict is not final: the response waits until this node's store
+/// has read the records, and tells what it did with them. Lives on the event loop.
 class MetricIntake {
  public:
   /// While requests with this many bytes are in progress, others are refused.
   static constexpr size_t kBytesMax = 32 << 20;
-  /// Requests are decoded on the thread of `decoder`.
-  MetricIntake(service::Node& node, io::Runtime& decoder, MetricWriter& writer)
-      : runtime_(node.runtime), decoder_(decoder), writer_(writer) {}
+  /// How long a request waits for the store to load its history, and then to read the request's records.
+  static constexpr Duration kStoreWait = std::chrono::seconds(10);
+  using Counts = std::array<uint64_t, kSampleOutcomes.size()>;
 
-  /// `done` gets the number of samples once all are written. From any thread; `done` is called on the shard's. Errors:
-  /// those of decode_push(); invalid_request if some samples were refused and the others are written; retriable ones.
-  void push(MetricPush push, std::function<void(Result<size_t>)> done);
+  /// Requests are decoded on the thread of `decoder`, which is that of the store.
+  MetricIntake(service::Node& node, io::Runtime& decoder, MetricWriter& writer, SampleStore store);
+
   void add_routes(service::RouteTable& routes);
-  void stop() { *alive_ = false; }
+  /// Requests in progress get 503.
+  void stop();
+  /// Samples that were refused before they reached the store, by outcome.
+  const Counts& refused() const { return refused_; }
 
  private:
-  using Done = std::function<void(Result<size_t>)>;
-  void take(MetricPush push, Done done);
-  void write(processor::PushedMetrics metrics, Done done);
+  struct Push;
+  using PushPtr = std::shared_ptr<Push>;
+  void take(service::Request request, PushFormat format, const service::Respond& respond);
+  void on_timer(const PushPtr& push);
+  void decode(const PushPtr& push, size_t partitions);
+  void append(const PushPtr& push);
+  void finish_if_read(const PushPtr& push);
+  void finish(const PushPtr& push, const Status& status);
 
-  io::Runtime& runtime_;
+  service::Node& node_;
   io::Runtime& decoder_;
   MetricWriter& writer_;
+  const SampleStore store_;
+  const std::shared_ptr<service::Subject> subject_;
+  std::set<PushPtr> pushes_;  // in progress
   size_t bytes_in_progress_ = 0;
+  Counts refused_{};
+  MonoTime next_warning_{};
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -28,39 +28,47 @@ void MetricWriter::stop() {
   partitions_->close();
 }
 
-void MetricWriter::write(Metrics metrics, Done done) {
-  node_.runtime.post([this, alive = alive_, done = std::move(done),
-                      shared = std::make_shared<const Metrics>(std::move(metrics))]() mutable {
-    *alive ? begin(std::move(shared), std::move(done)) : done(ErrorCode::broker_not_available);
-  });
-}
-
-void MetricWriter::begin(std::shared_ptr<const Metrics> metrics, Done done) {
-  node_.ensure_topic(topic_, [this, alive = alive_, metrics, done = std::move(done)](ErrorCode code) {
-    if (!*alive) return;
-    const auto topic = node_.topic(topic_);
-    if (code != ErrorCode::none || !topic) return done(topic ? code : ErrorCode::leader_not_available);
-    encoder_.post([this, alive, metrics, done, &shard = node_.runtime, now = node_.runtime.wall_now(),
-                   partitions = topic->partitions] {
-      shard.post([this, alive, done, batches = encode(*metrics, partitions, now)]() mutable {
-        if (*alive) append(std::move(batches), done);
+void MetricWriter::write(Metrics metrics, std::function<void(Status)> done) {
+  const auto shared = std::make_shared<const Metrics>(std::move(metrics));
+  node_.runtime.post([this, alive = alive_, shared, done = std::move(done)] {
+    if (!*alive) return done(ErrorCode::broker_not_available);
+    open([this, alive, shared, done](const Result<size_t>& partitions) {
+      if (!partitions) return done(partitions.error());
+      encoder_.post([this, alive, shared, done, &shard = node_.runtime, now = node_.runtime.wall_now(),
+                     partitions = *partitions] {
+        shard.post([this, alive, done, batches = encode(*shared, partitions, now)] {
+          if (*alive) append(batches, [done](const auto& written) { done(written ? Status() : written.error()); });
+        });
       });
     });
   });
 }
 
-MetricWriter::Batches MetricWriter::encode(const Metrics& metrics, size_t partitions, WallMillis now) {
+void MetricWriter::open(std::function<void(Result<size_t>)> done) {
+  node_.ensure_topic(topic_, [this, alive = alive_, done = std::move(done)](ErrorCode code) {
+    if (!*alive) return;
+    const auto topic = node_.topic(topic_);
+    if (code != ErrorCode::none || !topic) return done(topic ? code : ErrorCode::leader_not_available);
+    done(topic->partitions);
+  });
+}
+
+MetricWriter::Batches MetricWriter::encode(const Metrics& metrics, size_t partitions, WallMillis now,
+                                           const std::vector<uint32_t>* chosen) {
   const wire::RecordBatchBuilder::Options options{.compression = wire::Compression::zstd};
   std::vector<wire::RecordBatchBuilder> open(partitions, wire::RecordBatchBuilder(options));
+  std::vector<std::vector<uint32_t>> places(partitions);
   Batches out;
   auto close = [&](size_t partition) {
-    out.emplace_back(static_cast<PartitionId>(partition), open[partition].build());
+    out.push_back({static_cast<PartitionId>(partition), open[partition].build(), std::exchange(places[partition], {})});
     open[partition] = wire::RecordBatchBuilder(options);
   };
-  for (const processor::MetricRecord& r : metrics) {
-    const std::string key = key_of(r.labels);
+  for (uint32_t i = 0; i < (chosen ? chosen->size() : metrics.size()); ++i) {
+    const uint32_t place = chosen ? (*chosen)[i] : i;
+    const std::string key = key_of(metrics[place].labels);
     const size_t partition = partition_of_key(as_bytes(key), partitions);
-    open[partition].append(now, as_bytes(key), as_bytes(to_json(r)));
+    open[partition].append(now, as_bytes(key), as_bytes(to_json(metrics[place])));
+    places[partition].push_back(place);
     if (open[partition].size_in_bytes() >= kBatchBytes) close(partition);
   }
   for (size_t p = 0; p < partitions; ++p)
@@ -68,19 +76,23 @@ MetricWriter::Batches MetricWriter::encode(const Metrics& metrics, size_t partit
   return out;
 }
 
-void MetricWriter::append(Batches batches, Done done) {
+void MetricWriter::append(const Batches& batches, std::function<void(Result<std::vector<Offset>>)> done) {
   struct Progress {
     size_t open;
-    Status status;
+    Result<std::vector<Offset>> offsets;
+    std::function<void(Result<std::vector<Offset>>)> done;
   };
-  auto progress = std::make_shared<Progress>(Progress{batches.size() + 1, {}});
-  auto on_written = [progress, done = std::move(done)](Result<Offset> written) {
-    if (!written) progress->status = written.error();
-    if (--progress->open == 0) done(progress->status);
-  };
-  for (auto& [partition, batch] : batches)
-    partitions_->append(TopicPartition{topic_, partition}, std::move(batch), kTimeout, on_written);
-  on_written(kNoOffset);
+  if (batches.empty()) return done(std::vector<Offset>());
+  const auto progress = std::make_shared<Progress>(
+      Progress{batches.size(), std::vector<Offset>(batches.size()), std::move(done)});
+  for (size_t i = 0; i < batches.size(); ++i) {
+    const auto on_written = [progress, i](const Result<Offset>& written) {
+      if (!written) progress->offsets = written.error();
+      if (progress->offsets) (*progress->offsets)[i] = *written;
+      if (--progress->open == 0) progress->done(std::move(progress->offsets));
+    };
+    partitions_->append(TopicPartition{topic_, batches[i].partition}, batches[i].bytes, kTimeout, on_written);
+  }
 }
 
 }  // namespace weir::processor::monitor

@@ -21,16 +21,26 @@ class MetricWriter {
 
   /// From any thread. `done` is called on the shard's, once all metrics are written or some could not be.
   void write(Metrics metrics, std::function<void(Status)> done);
-  /// Some calls of `done` may never come after this.
+  /// Some callbacks may never come after this.
   void stop();
+  const std::string& topic() const { return topic_; }
+
+  // The three steps of write(), for callers that are on the encoder's thread anyway.
+  struct Batch {
+    PartitionId partition = 0;
+    Buffer bytes;
+    std::vector<uint32_t> records;  // their places in the metrics
+  };
+  using Batches = std::vector<Batch>;
+  /// `done` gets the number of partitions.
+  void open(std::function<void(Result<size_t>)> done);
+  /// On any thread. `chosen`: which of the metrics to write, in which order; null: all.
+  static Batches encode(const Metrics& metrics, size_t partitions, WallMillis now,
+                        const std::vector<uint32_t>* chosen = nullptr);
+  /// `done` gets the base offset of each batch.
+  void append(const Batches& batches, std::function<void(Result<std::vector<Offset>>)> done);
 
  private:
-  using Done = std::function<void(Status)>;
-  using Batches = std::vector<std::pair<PartitionId, Buffer>>;
-  static Batches encode(const Metrics& metrics, size_t partitions, WallMillis now);
-  void begin(std::shared_ptr<const Metrics> metrics, Done done);
-  void append(Batches batches, Done done);
-
   service::Node& node_;
   io::Runtime& encoder_;
   const std::string topic_;

@@ -6,9 +6,8 @@
 
 namespace weir::processor {
 
-/// The samples of an OpenTelemetry ExportMetricsServiceRequest (OTLP 1.x) in protobuf or JSON, with the names that
-/// Prometheus would give them (docs/monitoring.md). Refuses points with delta temporality and exponential histograms.
-/// Errors: malformed, message_too_large.
+/// The points of an OpenTelemetry ExportMetricsServiceRequest (OTLP 1.x) in protobuf or JSON, as the series that
+/// Prometheus makes of them (docs/monitoring.md). Errors: malformed, message_too_large.
 Result<PushedMetrics> parse_otlp(std::string_view request);
 Result<PushedMetrics> parse_otlp_json(std::string_view request);
 

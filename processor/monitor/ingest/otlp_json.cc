@@ -1,118 +1,229 @@
 #include <simdjson.h>
 
+#include <algorithm>
 #include <charconv>
+#include <cmath>
 
+#include <protozero/pbf_writer.hpp>
+
+#include "processor/expr/base64.h"
 #include "processor/monitor/ingest/otlp.h"
-#include "processor/monitor/ingest/otlp_metric.h"
 
-// OTLP's JSON has names in lowerCamelCase and 64-bit integers as strings, but decoders must also accept numbers.
+// JSON is translated to protobuf, so that one reader decides what both mean. It follows protobuf's JSON mapping:
+// numbers may be strings, null stands for a missing field, and unknown fields are skipped.
 namespace weir::processor {
 namespace {
+namespace otlp_json {
 
 using simdjson::dom::element;
 
-std::string text_of(element e, const char* key) {
-  std::string_view text;
-  return e[key].get(text) ? std::string() : std::string(text);
+enum class Type : uint8_t {
+  string,
+  bytes,
+  boolean,
+  temporality,
+  int64,
+  uint64,
+  sint32,
+  fixed64,
+  sfixed64,
+  real,
+  // Messages.
+  request,
+  resource_metrics,
+  resource,
+  scope_metrics,
+  metric,
+  numbers,
+  histograms,
+  exponentials,
+  summaries,
+  number,
+  histogram,
+  exponential,
+  summary,
+  buckets,
+  quantile,
+  key_value,
+  any_value,
+  list,
+  map,
+  // Stand for the fields that all of `numbers` to `summaries`, and all of `number` to `summary`, have.
+  any_data,
+  any_point,
+};
+
+struct Field {
+  Type in;
+  std::string_view name;
+  uint32_t number;
+  Type type;
+};
+
+constexpr Field kFields[] = {
+    {Type::key_value, "key", 1, Type::string},
+    {Type::key_value, "value", 2, Type::any_value},
+    {Type::any_value, "stringValue", 1, Type::string},
+    {Type::any_value, "boolValue", 2, Type::boolean},
+    {Type::any_value, "intValue", 3, Type::int64},
+    {Type::any_value, "doubleValue", 4, Type::real},
+    {Type::any_value, "arrayValue", 5, Type::list},
+    {Type::any_value, "kvlistValue", 6, Type::map},
+    {Type::any_value, "bytesValue", 7, Type::bytes},
+    {Type::list, "values", 1, Type::any_value},
+    {Type::map, "values", 1, Type::key_value},
+    {Type::request, "resourceMetrics", 1, Type::resource_metrics},
+    {Type::resource_metrics, "resource", 1, Type::resource},
+    {Type::resource_metrics, "scopeMetrics", 2, Type::scope_metrics},
+    {Type::resource, "attributes", 1, Type::key_value},
+    {Type::scope_metrics, "metrics", 2, Type::metric},
+    {Type::metric, "name", 1, Type::string},
+    {Type::metric, "unit", 3, Type::string},
+    {Type::metric, "gauge", 5, Type::numbers},
+    {Type::metric, "sum", 7, Type::numbers},
+    {Type::metric, "histogram", 9, Type::histograms},
+    {Type::metric, "exponentialHistogram", 10, Type::exponentials},
+    {Type::metric, "summary", 11, Type::summaries},
+    {Type::any_data, "aggregationTemporality", 2, Type::temporality},
+    {Type::numbers, "isMonotonic", 3, Type::boolean},
+    {Type::numbers, "dataPoints", 1, Type::number},
+    {Type::histograms, "dataPoints", 1, Type::histogram},
+    {Type::exponentials, "dataPoints", 1, Type::exponential},
+    {Type::summaries, "dataPoints", 1, Type::summary},
+    {Type::any_point, "startTimeUnixNano", 2, Type::fixed64},
+    {Type::any_point, "timeUnixNano", 3, Type::fixed64},
+    {Type::number, "asDouble", 4, Type::real},
+    {Type::number, "asInt", 6, Type::sfixed64},
+    {Type::number, "attributes", 7, Type::key_value},
+    {Type::number, "flags", 8, Type::uint64},
+    {Type::histogram, "count", 4, Type::fixed64},
+    {Type::histogram, "sum", 5, Type::real},
+    {Type::histogram, "bucketCounts", 6, Type::fixed64},
+    {Type::histogram, "explicitBounds", 7, Type::real},
+    {Type::histogram, "attributes", 9, Type::key_value},
+    {Type::histogram, "flags", 10, Type::uint64},
+    {Type::exponential, "attributes", 1, Type::key_value},
+    {Type::exponential, "count", 4, Type::fixed64},
+    {Type::exponential, "sum", 5, Type::real},
+    {Type::exponential, "scale", 6, Type::sint32},
+    {Type::exponential, "zeroCount", 7, Type::fixed64},
+    {Type::exponential, "positive", 8, Type::buckets},
+    {Type::exponential, "negative", 9, Type::buckets},
+    {Type::exponential, "flags", 10, Type::uint64},
+    {Type::exponential, "zeroThreshold", 14, Type::real},
+    {Type::buckets, "offset", 1, Type::sint32},
+    {Type::buckets, "bucketCounts", 2, Type::uint64},
+    {Type::summary, "count", 4, Type::fixed64},
+    {Type::summary, "sum", 5, Type::real},
+    {Type::summary, "quantileValues", 6, Type::quantile},
+    {Type::summary, "attributes", 7, Type::key_value},
+    {Type::summary, "flags", 8, Type::uint64},
+    {Type::quantile, "quantile", 1, Type::real},
+    {Type::quantile, "value", 2, Type::real},
+};
+
+/// `key`: in lowerCamelCase, or with underscores as in the .proto file.
+const Field* find_field(Type message, std::string_view key) {
+  std::string name;
+  for (size_t i = 0; i < key.size(); ++i)
+    name += key[i] == '_' && i + 1 < key.size() ? static_cast<char>(key[++i] & ~0x20) : key[i];
+  const Type any = message >= Type::numbers && message <= Type::summaries ? Type::any_data
+                   : message >= Type::number && message <= Type::summary  ? Type::any_point
+                                                                          : message;
+  const Field* found = std::ranges::find_if(
+      kFields, [&](const Field& f) { return (f.in == message || f.in == any) && f.name == name; });
+  return found == std::end(kFields) ? nullptr : found;
 }
 
-uint64_t integer_of(element value) {
-  uint64_t number = 0;
-  std::string_view text;
-  if (!value.get(number)) return number;
-  if (!value.get(text)) std::from_chars(text.data(), text.data() + text.size(), number);
-  return number;
-}
-
-double number_of(element value) {
-  double number = 0;
-  std::string_view text;
-  if (!value.get(number)) return number;
-  // "NaN", "Infinity" and 64-bit integers.
-  if (!value.get(text)) std::from_chars(text.data(), text.data() + text.size(), number);
-  return number;
-}
-
-/// Calls `use` for each element of the array, if there is one. Stops at the first error.
-template <class Use>
-Status each(element e, const char* key, Use use) {
-  simdjson::dom::array array;
-  if (e[key].get(array)) return {};
-  for (element item : array) TRY(use(item));
-  return {};
-}
-
-Labels attributes_of(element e) {
-  Labels out;
-  (void)each(e, "attributes", [&](element attribute) -> Status {
-    simdjson::dom::object value;
-    if (attribute["value"].get(value)) return {};
-    for (auto [kind, v] : value) {
-      std::string_view text;
-      if (v.is_array() || v.is_object()) continue;
-      out.push_back({text_of(attribute, "key"), v.get(text) ? simdjson::minify(v) : std::string(text)});
-    }
-    return {};
-  });
-  return out;
-}
-
-OtlpMetric::Point point_of(element e) {
-  OtlpMetric::Point p;
-  p.attributes = attributes_of(e);
-  element value;
-  if (!e["timeUnixNano"].get(value)) p.time_ns = integer_of(value);
-  if (!e["flags"].get(value)) p.no_value = integer_of(value) & 1;
-  if (!e["asDouble"].get(value) || !e["asInt"].get(value)) p.value = number_of(value);
-  if (!e["count"].get(value)) p.count = integer_of(value);
-  if (!e["sum"].get(value)) p.sum = number_of(value);
-  (void)each(e, "bucketCounts", [&](element n) { return p.bucket_counts.push_back(integer_of(n)), Status(); });
-  (void)each(e, "explicitBounds", [&](element n) { return p.bounds.push_back(number_of(n)), Status(); });
-  (void)each(e, "quantileValues", [&](element q) {
-    auto& at = p.quantiles.emplace_back();
-    if (element n; !q["quantile"].get(n)) at.first = number_of(n);
-    if (element n; !q["value"].get(n)) at.second = number_of(n);
-    return Status();
-  });
-  return p;
-}
-
-OtlpMetric metric_of(element e) {
-  using Kind = OtlpMetric::Kind;
-  constexpr std::pair<const char*, Kind> kKinds[] = {
-      {"gauge", Kind::gauge}, {"sum", Kind::sum}, {"histogram", Kind::histogram}, {"summary", Kind::summary}};
-  OtlpMetric out;
-  out.name = text_of(e, "name");
-  out.unit = text_of(e, "unit");
-  for (const auto& [key, kind] : kKinds) {
-    element data;
-    if (e[key].get(data)) continue;
-    out.kind = kind;
-    if (element t; !data["aggregationTemporality"].get(t))
-      out.delta = integer_of(t) == 1 || text_of(data, "aggregationTemporality").ends_with("_DELTA");
-    if (bool monotonic; !data["isMonotonic"].get(monotonic)) out.monotonic = monotonic;
-    (void)each(data, "dataPoints", [&](element point) { return out.points.push_back(point_of(point)), Status(); });
+template <class Number>
+bool read_number(element value, Number& out) {
+  if (std::string_view text; !value.get(text)) {
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
+    return error == std::errc() && end == text.data() + text.size();
   }
-  return out;
+  if (!value.get(out)) return true;
+  // An integer may be written as 1.7e18.
+  double real = 0;
+  if (value.get(real) || real != std::floor(real) || real < 0 || real > 9e18) return false;
+  out = static_cast<Number>(real);
+  return true;
 }
 
+/// False if the value is not of the field's type.
+bool add_scalar(const Field& field, element value, protozero::pbf_writer& out) {
+  std::string_view text;
+  std::string bytes;
+  bool flag = false;
+  int64_t integer = 0;
+  uint64_t natural = 0;
+  double real = 0;
+  const uint32_t n = field.number;
+  switch (field.type) {
+    case Type::string:
+      return !value.get(text) && (out.add_string(n, text.data(), text.size()), true);
+    case Type::bytes:
+      return !value.get(text) && decode_base64(text, bytes) && (out.add_bytes(n, bytes), true);
+    case Type::boolean:
+      return !value.get(flag) && (out.add_bool(n, flag), true);
+    case Type::temporality:
+      if (!value.get(text) && text.starts_with("AGGREGATION_TEMPORALITY_"))
+        return out.add_enum(n, text.ends_with("_DELTA") ? 1 : 2), true;
+      [[fallthrough]];
+    case Type::int64:
+      return read_number(value, integer) && (out.add_int64(n, integer), true);
+    case Type::sint32:
+      return read_number(value, integer) && integer == static_cast<int32_t>(integer) &&
+             (out.add_sint64(n, integer), true);
+    case Type::sfixed64:
+      return read_number(value, integer) && (out.add_sfixed64(n, integer), true);
+    case Type::uint64:
+      return read_number(value, natural) && (out.add_uint64(n, natural), true);
+    case Type::fixed64:
+      return read_number(value, natural) && (out.add_fixed64(n, natural), true);
+    default:
+      return read_number(value, real) && (out.add_double(n, real), true);
+  }
+}
+
+Error wrong_value(std::string_view name) {
+  return Error(ErrorCode::malformed, "otlp", "`" + std::string(name) + "` has a value of the wrong type");
+}
+
+Result<std::string> translate(element json, const Field& message) {
+  simdjson::dom::object object;
+  if (json.get(object)) return wrong_value(message.name);
+  std::string bytes;
+  protozero::pbf_writer out(bytes);
+  for (const auto [key, value] : object) {
+    const Field* field = find_field(message.type, key);
+    if (!field || value.is_null()) continue;
+    const auto add = [&](element one) -> Status {
+      if (field->type < Type::request) return add_scalar(*field, one, out) ? Status() : wrong_value(field->name);
+      TRY_ASSIGN(const std::string inner, translate(one, *field));
+      return out.add_message(field->number, inner), Status();
+    };
+    if (simdjson::dom::array many; !value.get(many)) {
+      for (const element one : many) TRY(add(one));
+    } else {
+      TRY(add(value));
+    }
+  }
+  return bytes;
+}
+
+}  // namespace otlp_json
 }  // namespace
 
 Result<PushedMetrics> parse_otlp_json(std::string_view request) {
+  constexpr size_t kDepthMax = 64;
   simdjson::dom::parser parser;
-  element root;
-  if (auto error = parser.parse(request.data(), request.size()).get(root))
-    return Error(ErrorCode::malformed, "otlp", simdjson::error_message(error));
-  PushedMetrics out;
-  TRY(each(root, "resourceMetrics", [&](element of_resource) -> Status {
-    element resource;
-    const Labels service = otlp_service_labels(of_resource["resource"].get(resource) ? Labels()
-                                                                                     : attributes_of(resource));
-    return each(of_resource, "scopeMetrics", [&](element scope) {
-      return each(scope, "metrics", [&](element metric) { return add_otlp_metric(metric_of(metric), service, out); });
-    });
-  }));
-  return out;
+  simdjson::dom::element root;
+  auto error = parser.allocate(std::max<size_t>(request.size(), 32), kDepthMax);
+  if (!error) error = parser.parse(request.data(), request.size()).get(root);
+  if (error) return Error(ErrorCode::malformed, "otlp", simdjson::error_message(error));
+  constexpr auto kRequest = otlp_json::Type::request;
+  TRY_ASSIGN(const std::string bytes, otlp_json::translate(root, {kRequest, "request", 0, kRequest}));
+  return parse_otlp(bytes);
 }
 
 }  // namespace weir::processor

@@ -1,38 +1,41 @@
 #include "processor/monitor/ingest/pushed_metrics.h"
 
-#include "processor/monitor/series/series_store.h"
+#include <algorithm>
+
+#include "processor/monitor/ingest/sample_store.h"
 
 namespace weir::processor {
+
+size_t memory_bytes(const MetricRecord& record) {
+  return sizeof record + record.labels.size() * sizeof(Label) + text_bytes(record.labels);
+}
 
 Error PushedMetrics::too_large() {
   return Error(ErrorCode::message_too_large, "metrics", "too many samples or too long labels; send fewer at a time");
 }
 
 Status PushedMetrics::add(MetricRecord record) {
-  if (const char* why = refuse_record(record)) {
-    refuse(1, why);
-    return {};
-  }
-  if (!SeriesStore::accepts(record.labels)) {
-    refuse(1, "a series has at most " + std::to_string(SeriesStore::kLabelsMax) + " labels of " +
-                  std::to_string(SeriesStore::kLabelBytesMax) + " bytes in total");
-    return {};
-  }
-  bytes_ += sizeof(MetricRecord);
-  for (const Label& l : record.labels) bytes_ += sizeof(Label) + l.name.size() + l.value.size();
+  bytes_ += memory_bytes(record);  // also if it is refused: making it took as long
   if (bytes_ > kBytesMax) return too_large();
-  records_.push_back(std::move(record));
+  if (const char* why = refuse_record(record)) {
+    refuse(why);
+  } else if (!SeriesStore::accepts(record.labels)) {
+    refuse(why_left_out(SampleOutcome::too_long));
+  } else {
+    records_.push_back(std::move(record));
+    point_of_.push_back(static_cast<uint32_t>(points_.size() - 1));
+  }
   return {};
 }
 
-void PushedMetrics::refuse(size_t samples, std::string why) {
-  if (samples > 0 && why_.empty()) why_ = std::move(why);
-  refused_ += samples;
+void PushedMetrics::refuse_point(size_t point, std::string_view why) {
+  if (why_.empty()) why_ = why;
+  points_[point].refused = true;
 }
 
-void PushedMetrics::refuse_after(int64_t latest_ms) {
-  const size_t later = std::erase_if(records_, [=](const MetricRecord& r) { return r.sample.time_ms > latest_ms; });
-  refuse(later, "they are more than 10 minutes ahead of this node's clock; check the sender's clock");
+size_t PushedMetrics::count(Kind kind, bool refused) const {
+  return static_cast<size_t>(
+      std::ranges::count_if(points_, [=](const Point& p) { return p.kind == kind && p.refused == refused; }));
 }
 
 }  // namespace weir::processor

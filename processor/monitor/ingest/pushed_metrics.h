@@ -1,4 +1,5 @@
 #pragma once
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -7,29 +8,53 @@
 
 namespace weir::processor {
 
-/// The samples of one request and the number of those refused. Some formats store labels once for many samples, so a
-/// small request could take much memory here: hence the limit.
+/// Memory that a record takes.
+size_t memory_bytes(const MetricRecord& record);
+
+/// The points of one request, and which of them are refused. A point is what the sender counts: a sample, or a
+/// histogram that becomes many records. Some formats store labels once for many points, so a small request could take
+/// much memory here: hence the limit.
 class PushedMetrics {
  public:
   static constexpr size_t kBytesMax = 64 << 20;  // records with their labels
+  /// Readers collect no more labels than this for a series; the store takes far fewer.
+  static constexpr size_t kLabelsReadMax = 1000;
 
-  /// Refuses records as refuse_record() says, and those with too many or too long labels (SeriesStore::accepts).
+  /// `derived`: Weir has made it from other parts of the request.
+  enum class Kind : uint8_t { sample, histogram, exemplar, derived };
+  /// The records that follow belong to a new point.
+  void begin(Kind kind) { points_.push_back({kind, false}); }
+  /// Refuses the point if refuse_record() does, or if the labels are too many or too long (SeriesStore::accepts).
   /// Errors: message_too_large beyond kBytesMax.
   Status add(MetricRecord record);
-  /// `why`: for the client, which is told the first reason.
-  void refuse(size_t samples, std::string why);
-  /// Refuses the samples after this time, which no query would find.
-  void refuse_after(int64_t latest_ms);
+  /// Refuses the newest point. The client is told the first reason.
+  void refuse(std::string_view why) { refuse_point(points_.size() - 1, why); }
+  /// Refuses the point of records()[index].
+  void refuse(size_t index, std::string_view why) { refuse_point(point_of_[index], why); }
   static Error too_large();
 
   const std::vector<MetricRecord>& records() const { return records_; }
-  std::vector<MetricRecord> take_records() { return std::move(records_); }
-  size_t refused() const { return refused_; }
+  /// Frees the records; their points can still be refused.
+  void drop_records() { records_ = std::vector<MetricRecord>(); }
+  size_t taken(Kind kind) const { return count(kind, false); }
+  /// Samples and histograms.
+  size_t taken() const { return taken(Kind::sample) + taken(Kind::histogram); }
+  size_t refused() const { return count(Kind::sample, true) + count(Kind::histogram, true); }
+  /// Empty if no point of any kind is refused.
   const std::string& why() const { return why_; }
 
  private:
+  struct Point {
+    Kind kind;
+    bool refused;
+  };
+  void refuse_point(size_t point, std::string_view why);
+  size_t count(Kind kind, bool refused) const;
+
+  std::vector<Point> points_;
   std::vector<MetricRecord> records_;
-  size_t bytes_ = 0, refused_ = 0;
+  std::vector<uint32_t> point_of_;  // by record
+  size_t bytes_ = 0;
   std::string why_;
 };
 

@@ -1,137 +1,249 @@
 #include "processor/monitor/ingest/scraper.h"
 
-#include "base/http/http_client.h"
+#include <algorithm>
+
+#include "base/service/subject.h"
+#include "base/text/json_text.h"
+#include "base/util/contain.h"
 #include "base/util/diag.h"
 #include "base/util/murmur2.h"
-#include "processor/monitor/ingest/exposition_reader.h"
-#include "processor/monitor/ingest/target_series.h"
+#include "processor/monitor/ingest/scraped_series.h"
 
 namespace weir::processor::monitor {
 namespace {
 
-constexpr size_t kPageBytesMax = 16 << 20;
-constexpr Duration kTimeoutMax = std::chrono::seconds(10);
+constexpr Duration kFilesPoll = std::chrono::seconds(1);
 
-}  // namespace
-
-Result<ScrapeTarget> ScrapeTarget::parse(std::string_view text) {
-  ScrapeTarget out;
-  // The URL may have a `=`, too.
-  const size_t equals = text.find('=');
-  const bool named = equals < text.find("://");
-  out.job = named ? text.substr(0, equals) : "scrape";
-  TRY_ASSIGN(const HttpUrl url, HttpUrl::parse(std::string(named ? text.substr(equals + 1) : text)));
-  if (url.tls) return Error(ErrorCode::invalid_argument, "URL", "targets are scraped over http:// only");
-  const std::string port = ":" + url.port;
-  TRY_ASSIGN(out.server,
-             io::Endpoint::parse((url.host.find(':') == std::string::npos ? url.host : "[" + url.host + "]") + port));
-  out.path = url.target == "/" ? "/metrics" : url.target;
-  return out;
+/// Decides which node scrapes a target, and when. Nodes of all releases must agree on it.
+std::string placement_key(const HttpUrl& url) {
+  return (url.host.find(':') == std::string::npos ? url.host : "[" + url.host + "]") + ":" + url.port + url.target;
 }
 
-/// One target. Shared with its request in progress.
-class Scraper::Job : public std::enable_shared_from_this<Job> {
- public:
-  Job(Scraper& scraper, ScrapeTarget target)
-      : scraper_(&scraper),
-        target_(std::move(target)),
-        url_(target_.server.to_string() + target_.path),
-        timer_([this] { tick(); }) {}
+/// One scrape, from the request to the batches. Lives on the parser's thread.
+struct Scrape : std::enable_shared_from_this<Scrape> {
+  using Done = std::function<void(const TargetHealth&, const MetricWriter::Batches&)>;
+  io::Runtime *parser = nullptr, *loop = nullptr;
+  std::shared_ptr<const ScrapeTarget> target;
+  std::shared_ptr<service::Subject> subject;
+  std::shared_ptr<ScrapedSeries> series;
+  std::shared_ptr<const std::atomic<bool>> wanted;  // false once the target is removed or the scraper has stopped
+  SampleStore::Judge judge;
+  size_t partitions = 0;
+  ScrapedPage page;
+  Done done;  // called on the event loop
 
-  /// Targets take turns within the interval.
-  void arm() {
-    io::Runtime& runtime = scraper_->node_.runtime;
-    const int64_t interval = scraper_->interval_ms_, turn = murmur2(as_bytes(url_)) % interval;
-    runtime.arm_in(timer_, std::chrono::milliseconds(interval - (runtime.wall_now() + turn) % interval));
-  }
-  void stop() {
-    scraper_->node_.runtime.disarm(timer_);
-    scraper_ = nullptr;
-  }
-
- private:
-  void tick() {
-    arm();
-    if (busy_) return;
-    if (!scraper_->is_ours(url_)) return series_.reset();
-    if (!series_) {
-      series_ = std::make_shared<processor::TargetSeries>(
-          processor::Labels{{"instance", target_.server.to_string()}, {"job", target_.job}});
-    }
-    busy_ = true;
-    io::Runtime& runtime = scraper_->node_.runtime;
-    const Duration timeout = std::min<Duration>(kTimeoutMax, std::chrono::milliseconds(scraper_->interval_ms_));
-    http_get(runtime, target_.server, target_.path, kPageBytesMax, timeout,
-             [self = shared_from_this(), began = runtime.now(), time = runtime.wall_now()](Result<std::string> page) {
-               if (self->scraper_) self->parse(std::move(page), time, self->scraper_->node_.runtime.now() - began);
-             });
-  }
-
-  void parse(Result<std::string> page, WallMillis time, Duration took) {
-    scraper_->parser_.post([self = shared_from_this(), &shard = scraper_->node_.runtime, series = series_,
-                            page = std::move(page), time, took] {
-      Result<Metrics> samples = page ? processor::parse_exposition(*page, time) : Result<Metrics>(page.error());
-      Metrics metrics = samples ? *samples : Metrics();
-      const auto count = static_cast<double>(metrics.size());
-      auto add = [&](const char* name, double value) {
-        metrics.push_back({{{processor::kMetricName, name}}, {time, value}, "gauge"});
-      };
-      add("up", samples ? 1 : 0);
-      add("scrape_duration_seconds", static_cast<double>(took.count()) / 1e9);
-      add("scrape_samples_scraped", count);
-      shard.post([self, metrics = series->update(std::move(metrics), time),
-                  status = samples ? Status() : Status(samples.error())]() mutable {
-        self->write(std::move(metrics), status);
+  void begin(const Scraper::Fetch& fetch) {
+    if (!*wanted || !page.error.empty()) return end();
+    Result<HttpRequest> request = target->request();
+    if (!request) return read(request.error());
+    fetch(std::move(*request), [self = shared_from_this(), began = parser->now()](Result<HttpReply> reply) {
+      self->parser->post([self, began, reply = std::move(reply)] {
+        self->page.seconds = std::chrono::duration<double>(self->parser->now() - began).count();
+        self->read(reply);
       });
     });
   }
 
-  void write(Metrics metrics, const Status& status) {
-    if (!scraper_) return;
-    if (!status && up_) WEIR_WARN("{} cannot be scraped: {}", url_, status.error().message());
-    if (status && !up_) WEIR_INFO("{} can be scraped again", url_);
-    up_ = status.ok();
-    scraper_->writer_.write(std::move(metrics), [self = shared_from_this()](Status) { self->busy_ = false; });
+  void read(const Result<HttpReply>& reply) {
+    if (!*wanted) return;
+    if (const Status read = subject->attempt([&] { page.read(*target, reply); }); !read)
+      page.error = read.error().detail;
+    end();
   }
 
-  Scraper* scraper_;  // nullptr once it has stopped
-  const ScrapeTarget target_;
-  const std::string url_;
-  io::Timer timer_;
-  std::shared_ptr<processor::TargetSeries> series_;  // belongs to the parser's thread
-  bool busy_ = false, up_ = true;
+  /// Not the subject's work: a paused target gets its `up`, too.
+  void end() {
+    if (!*wanted) return;
+    TargetHealth health{page.time_ms, page.seconds, page.error};
+    MetricWriter::Batches batches;
+    const Status made = contain("scrape", [&] {
+      ScrapedSeries::Records records = series->update(*target, std::move(page), judge);
+      health.warning = std::move(records.warning);
+      batches = MetricWriter::encode(records.records, partitions, health.time_ms);
+      return Status();
+    });
+    if (!made) health.error = made.error().detail;
+    loop->post([done = std::move(done), health, batches = std::move(batches)] { done(health, batches); });
+  }
 };
 
-Scraper::Scraper(service::Node& node, io::Runtime& parser, MetricWriter& writer, std::string topic,
-                 std::vector<ScrapeTarget> targets, Duration interval)
-    : node_(node),
-      parser_(parser),
-      writer_(writer),
-      topic_(std::move(topic)),
-      interval_ms_(interval / std::chrono::milliseconds(1)) {
-  for (ScrapeTarget& t : targets) jobs_.push_back(std::make_shared<Job>(*this, std::move(t)));
-}
+}  // namespace
+
+/// The scrapes of one target.
+class Scraper::Loop : public std::enable_shared_from_this<Loop> {
+ public:
+  Loop(Scraper& scraper, const ScrapeTarget& target)
+      : scraper_(scraper),
+        runtime_(scraper.node_.runtime),
+        url_(target.url_text()),
+        turn_(murmur2(as_bytes(placement_key(target.url)))),
+        timer_([this] { tick(); }) {}
+
+  /// It has the same id as before.
+  void set_target(const ScrapeTarget& target) {
+    const bool same_interval = target_ && target_->interval_ms == target.interval_ms;
+    target_ = std::make_shared<const ScrapeTarget>(target);
+    if (!same_interval) arm();
+  }
+  void stop() {
+    *wanted_ = false;
+    runtime_.disarm(timer_);
+  }
+  /// Also ends the target's series.
+  void remove() {
+    stop();
+    if (!series_) return;
+    scraper_.parser_.post([series = series_, now = runtime_.wall_now(), &loop = runtime_, &writer = scraper_.writer_,
+                           alive = scraper_.alive_] {
+      loop.post([&writer, alive, ends = series->end(now)]() mutable {
+        if (*alive) writer.write(std::move(ends), [](const Status&) {});
+      });
+    });
+  }
+  const TargetHealth& health() const { return health_; }
+
+ private:
+  /// Targets take turns within the interval. Returns whether a new interval has begun.
+  bool arm() {
+    const int64_t interval = target_->interval_ms, time = runtime_.wall_now() + turn_ % interval;
+    runtime_.arm_in(timer_, std::chrono::milliseconds(interval - time % interval));
+    return std::exchange(slot_, time / interval) != time / interval;
+  }
+
+  void tick() {
+    due_ |= arm();
+    if (due_ && !busy_) begin();
+  }
+
+  void begin() {
+    due_ = false;
+    if (scraper_.node_of(*target_) != scraper_.node_.node_id()) {
+      // Not already at the start: when a cluster starts, the first node would be the only one to have a replica.
+      if (!scraper_.node_.topic(scraper_.writer_.topic())) scraper_.writer_.open([](const Result<size_t>&) {});
+      series_.reset();
+      health_ = {};
+      return;
+    }
+    busy_ = true;
+    scraper_.paused_.refresh([self = shared_from_this()](const Status& read) {
+      if (*self->wanted_) self->scrape(read);
+    });
+  }
+
+  /// Why the page must not be fetched, or "".
+  std::string obstacle(const Status& pauses_read) const {
+    if (!pauses_read) return "it is not known whether the target is paused: " + pauses_read.error().message();
+    const std::string why = scraper_.paused_.why(url_);
+    return why.empty() ? target_->problem : "it is paused because " + why + "; POST /v1/targets/resume tries it again";
+  }
+
+  void scrape(const Status& pauses_read) {
+    const auto topic = scraper_.node_.topic(scraper_.writer_.topic());
+    if (!topic) return void(busy_ = false);
+    if (!series_) series_ = std::make_shared<ScrapedSeries>();
+    const auto s = std::make_shared<Scrape>();
+    s->parser = &scraper_.parser_;
+    s->loop = &runtime_;
+    s->target = target_;
+    s->subject = service::Subject::make(
+        runtime_, "target " + url_,
+        [&paused = scraper_.paused_, alive = scraper_.alive_, url = url_](const std::string& why, const auto& done) {
+          *alive ? paused.pause(url, why, [done](const Status&) { done(); }) : done();
+        });
+    s->series = series_;
+    s->wanted = wanted_;
+    s->judge = scraper_.options_.judge;
+    s->partitions = topic->partitions;
+    s->page = {.time_ms = runtime_.wall_now(), .error = obstacle(pauses_read)};
+    s->done = [self = shared_from_this()](const TargetHealth& health, const MetricWriter::Batches& batches) {
+      if (!*self->wanted_) return;
+      self->scraper_.writer_.append(batches, [self, health](const Result<std::vector<Offset>>& written) {
+        if (*self->wanted_) self->on_written(health, written ? Status() : written.error());
+      });
+    };
+    scraper_.parser_.post([s, fetch = scraper_.options_.fetch] { s->begin(fetch); });
+  }
+
+  void on_written(TargetHealth health, const Status& written) {
+    if (!written) health.error = "its samples cannot be written: " + written.error().message();
+    if (!health.error.empty() && health_.error.empty())
+      WEIR_WARN("{} cannot be scraped: {}", url_, json_text(health.error));
+    if (health.error.empty() && !health_.error.empty()) WEIR_INFO("{} can be scraped again", url_);
+    if (!health.warning.empty() && health_.warning.empty()) WEIR_WARN("{}: {}", url_, json_text(health.warning));
+    health_ = std::move(health);
+    busy_ = false;
+    if (due_) begin();  // a scrape that times out ends just after the next one is due
+  }
+
+  Scraper& scraper_;  // only while `wanted_`
+  io::Runtime& runtime_;
+  const std::string url_;
+  const int64_t turn_;
+  std::shared_ptr<const ScrapeTarget> target_;
+  io::Timer timer_;
+  std::shared_ptr<ScrapedSeries> series_;  // belongs to the parser's thread
+  const std::shared_ptr<std::atomic<bool>> wanted_ = std::make_shared<std::atomic<bool>>(true);
+  TargetHealth health_;
+  int64_t slot_ = 0;
+  bool due_ = false, busy_ = false;
+};
+
+Scraper::Scraper(service::Node& node, io::Runtime& parser, MetricWriter& writer, Options options)
+    : node_(node), parser_(parser), writer_(writer), options_(std::move(options)), paused_(node) {}
 
 Scraper::~Scraper() { stop(); }
 
 void Scraper::start() {
-  for (const auto& job : jobs_) job->arm();
+  set_targets({});
+  if (options_.files) look_at_files();
 }
 
 void Scraper::stop() {
-  for (const auto& job : jobs_) job->stop();
-  jobs_.clear();
+  if (!alive_->exchange(false)) return;
+  node_.runtime.disarm(files_timer_);
+  for (const auto& [id, loop] : std::exchange(loops_, {})) loop->stop();
+  paused_.stop();
 }
 
-bool Scraper::is_ours(const std::string& url) const {
-  const auto topic = node_.topic(topic_);
-  if (!topic) {
-    // Not already at the start: when a cluster starts, the first node would be the only one to have a replica.
-    node_.ensure_topic(topic_, [](ErrorCode) {});
-    return false;
+void Scraper::look_at_files() {
+  parser_.post([this, alive = alive_, files = options_.files, &loop = node_.runtime] {
+    auto changed = contain("targets", [&]() -> Result<std::optional<TargetList>> { return files->changed(); });
+    if (!changed) WEIR_WARN("the files of targets cannot be read: {}", changed.error().detail);
+    loop.post([this, alive, list = changed ? std::move(*changed) : std::nullopt]() mutable {
+      if (!*alive) return;
+      if (list) set_targets(std::move(*list));
+      node_.runtime.arm_in(files_timer_, kFilesPoll);
+    });
+  });
+}
+
+void Scraper::set_targets(TargetList list) {
+  for (const std::string& warning : list.warnings)
+    if (std::ranges::find(list_.warnings, warning) == list_.warnings.end()) WEIR_WARN("{}", warning);
+  list_ = std::move(list);
+  list_.targets.insert(list_.targets.begin(), options_.targets.begin(), options_.targets.end());
+  auto gone = std::exchange(loops_, {});
+  for (const ScrapeTarget& target : list_.targets) {
+    if (target.dropped) continue;
+    const std::string id = target.id();
+    loops_.insert(gone.extract(id));
+    std::shared_ptr<Loop>& loop = loops_[id];
+    if (!loop) loop = std::make_shared<Loop>(*this, target);
+    loop->set_target(target);
   }
-  const size_t partition = partition_of_key(as_bytes(url), topic->partitions);
-  return node_.leader({topic_, static_cast<PartitionId>(partition)}) == node_.node_id();
+  for (const auto& [id, loop] : gone) loop->remove();
+}
+
+BrokerId Scraper::node_of(const ScrapeTarget& target) const {
+  const auto topic = node_.topic(writer_.topic());
+  if (!topic) return kNoBroker;
+  const size_t partition = partition_of_key(as_bytes(placement_key(target.url)), topic->partitions);
+  return node_.leader({writer_.topic(), static_cast<PartitionId>(partition)});
+}
+
+TargetHealth Scraper::health(const ScrapeTarget& target) const {
+  const auto found = loops_.find(target.id());
+  return found == loops_.end() ? TargetHealth() : found->second->health();
 }
 
 }  // namespace weir::processor::monitor

@@ -1,44 +1,64 @@
 #pragma once
+#include <atomic>
+#include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "processor/monitor/ingest/http_get.h"
 #include "processor/monitor/ingest/metric_writer.h"
+#include "processor/monitor/ingest/paused_targets.h"
+#include "processor/monitor/ingest/sample_store.h"
+#include "processor/monitor/ingest/target_files.h"
 
 namespace weir::processor::monitor {
 
-/// A page of metrics in Prometheus' text format.
-struct ScrapeTarget {
-  std::string job;
-  io::Endpoint server;
-  std::string path;
-  /// "JOB=URL", or a URL alone for the job "scrape". Errors: invalid_argument.
-  static Result<ScrapeTarget> parse(std::string_view text);
+/// The last scrape of a target by this node.
+struct TargetHealth {
+  WallMillis time_ms = 0;  // 0: there was none
+  double seconds = 0;
+  std::string error{}, warning{};
 };
 
-/// Scrapes targets at regular times, each from one node of the cluster: the one that leads the partition of `topic` to
-/// which the target's URL belongs. Lives on the shard's thread.
+/// Scrapes targets at regular times, each from one node of the cluster: the one that leads the partition of the
+/// writer's topic to which the target's URL belongs. Lives on the event loop.
 class Scraper {
  public:
-  /// Pages are parsed on the thread of `parser`.
-  Scraper(service::Node& node, io::Runtime& parser, MetricWriter& writer, std::string topic,
-          std::vector<ScrapeTarget> targets, Duration interval);
+  /// Sends a request, on the parser's thread. The callback may come on any.
+  using Fetch = std::function<void(HttpRequest, std::function<void(Result<HttpReply>)>)>;
+  struct Options {
+    std::vector<ScrapeTarget> targets;   // that never change
+    std::shared_ptr<TargetFiles> files;  // may be null
+    SampleStore::Judge judge;
+    Fetch fetch;
+  };
+  /// Files are read and pages parsed on the thread of `parser`.
+  Scraper(service::Node& node, io::Runtime& parser, MetricWriter& writer, Options options);
   ~Scraper();
 
   void start();
   void stop();
 
+  const TargetList& list() const { return list_; }
+  /// kNoBroker if no node can scrape it now.
+  BrokerId node_of(const ScrapeTarget& target) const;
+  TargetHealth health(const ScrapeTarget& target) const;
+  PausedTargets& paused() { return paused_; }
+
  private:
-  class Job;
-  bool is_ours(const std::string& url) const;
+  class Loop;
+  void look_at_files();
+  void set_targets(TargetList list);
 
   service::Node& node_;
   io::Runtime& parser_;
   MetricWriter& writer_;
-  const std::string topic_;
-  const int64_t interval_ms_;
-  std::vector<std::shared_ptr<Job>> jobs_;
+  const Options options_;
+  PausedTargets paused_;
+  TargetList list_;
+  std::map<std::string, std::shared_ptr<Loop>> loops_;  // by ScrapeTarget::id()
+  io::Timer files_timer_{[this] { look_at_files(); }};
+  const std::shared_ptr<std::atomic<bool>> alive_ = std::make_shared<std::atomic<bool>>(true);
 };
 
 }  // namespace weir::processor::monitor

@@ -47,7 +47,9 @@ void StatsdSeries::add(std::string_view packet) {
   while (!packet.empty()) {
     std::string_view line = take(packet, '\n');
     if (line.ends_with('\r')) line.remove_suffix(1);
-    if (!line.empty() && !add_line(line)) ++refused_;
+    if (line.empty() || add_line(line)) continue;
+    ++refused_;
+    last_refused_ = line.substr(0, 100);
   }
 }
 
@@ -64,9 +66,11 @@ bool StatsdSeries::add_line(std::string_view line) {
                                                                                 : std::nullopt;
   if (!kind || values.empty() || labels[0].value.empty()) return false;
   double rate = 1;
+  bool dogstatsd = false;  // StatsD itself has no other part than the rate
   while (!line.empty()) {
     std::string_view part = take(line, '|');
     if (part.starts_with('@')) rate = number(part.substr(1)).value_or(0);
+    dogstatsd |= !part.empty() && !part.starts_with('@');
     if (!part.starts_with('#')) continue;
     for (part.remove_prefix(1); !part.empty();) {
       std::string_view tag = take(part, ',');
@@ -79,18 +83,20 @@ bool StatsdSeries::add_line(std::string_view line) {
   normalize(labels);
   auto found = series_.find(labels);
   if (found == series_.end()) {
+    needs_room_ |= series_.size() >= kSeriesMax;
     if (series_.size() >= kSeriesMax || !SeriesStore::accepts(labels)) return false;
+    if (std::string_view first = values; *kind != Kind::set && !number(take(first, ':'))) return false;
     found = series_.try_emplace(std::move(labels)).first;
     found->second.kind = *kind;
   }
   if (found->second.kind != *kind) return false;
   found->second.idle_flushes = 0;
   bool ok = true;
-  while (!values.empty()) ok &= add_value(found->second, take(values, ':'), rate);
+  while (!values.empty()) ok &= add_value(found->second, take(values, ':'), rate, dogstatsd);
   return ok;
 }
 
-bool StatsdSeries::add_value(Series& s, std::string_view text, double rate) {
+bool StatsdSeries::add_value(Series& s, std::string_view text, double rate, bool dogstatsd) {
   if (s.kind == Kind::set) {
     s.distinct.add(XXH3_64bits(text.data(), text.size()));
     return true;
@@ -98,11 +104,13 @@ bool StatsdSeries::add_value(Series& s, std::string_view text, double rate) {
   const auto value = number(text);
   if (!value) return false;
   if (s.kind == Kind::gauge) {
-    const bool change = text.starts_with('+') || text.starts_with('-');
+    // To StatsD a sign means a change. DogStatsD has no changes, and never sends a `+`.
+    s.has_risen |= text.starts_with('+');
+    const bool change = text.starts_with('+') || (text.starts_with('-') && (s.has_risen || !dogstatsd));
     s.value = change ? s.value + *value : *value;
     return true;
   }
-  if (s.kind == Kind::counter && *value < 0) return false;
+  s.has_fallen |= *value < 0;
   s.value += *value / rate;
   if (s.kind == Kind::counter) return true;
   s.count += 1 / rate;
@@ -117,12 +125,17 @@ bool StatsdSeries::add_value(Series& s, std::string_view text, double rate) {
 }
 
 std::vector<MetricRecord> StatsdSeries::flush(int64_t now_ms) {
-  for (auto at = series_.begin(); at != series_.end();)
-    at = at->second.idle_flushes++ < kIdleFlushesMax ? std::next(at) : series_.erase(at);
+  const bool keep_gauges = !std::exchange(needs_room_, false);
+  for (auto at = series_.begin(); at != series_.end();) {
+    Series& s = at->second;
+    const bool idle = s.idle_flushes == kIdleFlushesMax;
+    s.idle_flushes += idle ? 0 : 1;
+    at = !idle || (s.kind == Kind::gauge && keep_gauges) ? std::next(at) : series_.erase(at);
+  }
   std::vector<MetricRecord> out;
   auto add = [&](Labels of, double value, const char* type) { out.push_back({std::move(of), {now_ms, value}, type}); };
   for (auto& [labels, s] : series_) {
-    if (s.kind == Kind::counter) add(labels, s.value, "counter");
+    if (s.kind == Kind::counter) add(labels, s.value, s.has_fallen ? "gauge" : "counter");
     if (s.kind == Kind::gauge) add(labels, s.value, "gauge");
     if (s.kind == Kind::set) add(labels, static_cast<double>(std::exchange(s.distinct, {}).estimate()), "gauge");
     if (s.kind != Kind::timer) continue;

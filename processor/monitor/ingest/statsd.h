@@ -1,6 +1,7 @@
 #pragma once
 #include <cstdint>
 #include <map>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -15,7 +16,7 @@ class StatsdSeries {
   static constexpr size_t kSeriesMax = 20'000;
   /// Values of a timer that are kept between two flushes: if there are more, a random sample.
   static constexpr size_t kValuesMax = 1000;
-  /// A series without new values is dropped after this many flushes.
+  /// A series without new values is dropped after this many flushes; a gauge only when the room is needed.
   static constexpr int kIdleFlushesMax = 60;
 
   /// Takes the lines of one packet.
@@ -25,6 +26,8 @@ class StatsdSeries {
 
   /// Lines that are malformed, have another type than their series, or would exceed kSeriesMax.
   uint64_t refused() const { return refused_; }
+  /// The beginning of the last of them.
+  const std::string& last_refused() const { return last_refused_; }
 
  private:
   enum class Kind : uint8_t { counter, gauge, timer, set };
@@ -36,12 +39,16 @@ class StatsdSeries {
     uint64_t values_seen = 0;
     HyperLogLog distinct;
     int idle_flushes = 0;
+    bool has_fallen = false;  // a counter: it is no counter to PromQL then
+    bool has_risen = false;   // a gauge, by a value with `+`
   };
   bool add_line(std::string_view line);
-  static bool add_value(Series& series, std::string_view value, double rate);
+  static bool add_value(Series& series, std::string_view value, double rate, bool dogstatsd);
 
   std::map<Labels, Series> series_;
   uint64_t refused_ = 0;
+  std::string last_refused_;
+  bool needs_room_ = false;
 };
 
 }  // namespace weir::processor

@@ -12,6 +12,8 @@
 #include <chrono>
 #include <cstring>
 
+#include "base/text/json_text.h"
+#include "base/util/diag.h"
 #include "processor/monitor/ingest/statsd.h"
 #include "processor/monitor/ingest/target_series.h"
 
@@ -20,6 +22,7 @@ namespace {
 
 constexpr size_t kPacketBytesMax = 64 << 10;
 constexpr int kPacketsPerTurn = 1000;
+constexpr int64_t kStatsdWarningMs = 600'000;
 constexpr int kSocketBufferBytes = 4 << 20;  // packets that come while the thread has to wait for a processor
 
 WallMillis wall_now() {
@@ -54,19 +57,21 @@ Result<int> bind_udp(const io::Endpoint& at) {
 
 }  // namespace
 
-Result<std::unique_ptr<StatsdListener>> StatsdListener::open(const io::Endpoint& at, BrokerId node, Duration interval,
-                                                             std::function<void(Metrics)> write) {
+Result<std::unique_ptr<StatsdListener>> StatsdListener::open(const io::Endpoint& at, service::Node& node,
+                                                             Duration interval, std::function<void(Metrics)> write) {
   TRY_ASSIGN(const int socket, bind_udp(at));
   const int stop = ::eventfd(0, EFD_CLOEXEC);
   return std::unique_ptr<StatsdListener>(new StatsdListener(socket, stop, node, interval, std::move(write)));
 }
 
-StatsdListener::StatsdListener(int socket, int stop, BrokerId node, Duration interval,
+StatsdListener::StatsdListener(int socket, int stop, service::Node& node, Duration interval,
                                std::function<void(Metrics)> write)
     : socket_(socket),
       stop_(stop),
       write_(std::move(write)),
-      thread_([this, node, interval] { run(node, interval / std::chrono::milliseconds(1)); }) {}
+      thread_([this, subject = service::Subject::make(node.runtime, "metrics statsd"), id = node.node_id(), interval] {
+        run(*subject, id, interval / std::chrono::milliseconds(1));
+      }) {}
 
 StatsdListener::~StatsdListener() {
   ::eventfd_write(stop_, 1);
@@ -83,16 +88,32 @@ uint16_t StatsdListener::port() const {
   return ntohs(reinterpret_cast<const sockaddr_in&>(at).sin_port);
 }
 
-void StatsdListener::run(BrokerId node, int64_t interval_ms) {
+void StatsdListener::run(service::Subject& subject, BrokerId node, int64_t interval_ms) {
   processor::StatsdSeries series;
   processor::TargetSeries target(processor::Labels{{"node", std::to_string(node)}});
   std::string packet(kPacketBytesMax, '\0');
   WallMillis next = wall_now() / interval_ms * interval_ms + interval_ms;
+  WallMillis next_warning = 0;
+  uint64_t warned_of = 0;
+  const auto warn = [&](const std::string& what) {
+    if (wall_now() < next_warning) return;
+    next_warning = wall_now() + kStatsdWarningMs;
+    WEIR_WARN("StatsD: {}", what);
+  };
+  const auto attempt = [&](const std::function<void()>& work) {
+    if (const Status done = subject.attempt(work); !done) warn(done.error().detail);
+  };
   for (;;) {
     const WallMillis now = wall_now();
     if (now >= next || next - now > interval_ms) {  // or the clock was set back
       const WallMillis time = now / interval_ms * interval_ms;
-      if (Metrics metrics = target.update(series.flush(time), time); !metrics.empty()) write_(std::move(metrics));
+      attempt([&] {
+        if (Metrics metrics = target.update(series.flush(time), time); !metrics.empty()) write_(std::move(metrics));
+      });
+      if (std::exchange(warned_of, series.refused()) != series.refused()) {
+        warn(fmt::format("{} lines so far were malformed, changed the type of a series, or found no room; the last: {}",
+                         series.refused(), json_text(series.last_refused())));
+      }
       next = time + interval_ms;
     }
     pollfd fds[] = {{socket_, POLLIN, 0}, {stop_, POLLIN, 0}};
@@ -101,7 +122,7 @@ void StatsdListener::run(BrokerId node, int64_t interval_ms) {
     for (int i = 0; i < kPacketsPerTurn; ++i) {
       const ssize_t size = ::recv(socket_, packet.data(), packet.size(), 0);
       if (size < 0) break;
-      series.add({packet.data(), static_cast<size_t>(size)});
+      attempt([&] { series.add({packet.data(), static_cast<size_t>(size)}); });
     }
   }
 }

@@ -4,6 +4,7 @@
 #include <thread>
 
 #include "base/io/net.h"
+#include "base/service/subject.h"
 #include "base/util/types.h"
 #include "processor/monitor/ingest/metric_writer.h"
 
@@ -14,15 +15,15 @@ class StatsdListener {
  public:
   /// `write` is called on the listener's thread; each series has the label `node`. Errors: busy_address,
   /// permission_denied, invalid_argument.
-  static Result<std::unique_ptr<StatsdListener>> open(const io::Endpoint& at, BrokerId node, Duration interval,
+  static Result<std::unique_ptr<StatsdListener>> open(const io::Endpoint& at, service::Node& node, Duration interval,
                                                       std::function<void(Metrics)> write);
   ~StatsdListener();
   /// The port that it listens on, if the endpoint's was 0.
   uint16_t port() const;
 
  private:
-  StatsdListener(int socket, int stop, BrokerId node, Duration interval, std::function<void(Metrics)> write);
-  void run(BrokerId node, int64_t interval_ms);
+  StatsdListener(int socket, int stop, service::Node& node, Duration interval, std::function<void(Metrics)> write);
+  void run(service::Subject& subject, BrokerId node, int64_t interval_ms);
 
   const int socket_, stop_;
   const std::function<void(Metrics)> write_;

@@ -69,6 +69,8 @@ Result<MetricRecord> read_record(element json, int64_t default_ms) {
   // If "metric" has the metric's name, "name" is a label like any other.
   const bool has_metric = !object["metric"].get(metric);
   bool has_value = false;
+  std::optional<double> delta;
+  int64_t since_ms = 0;
   for (auto [key, value] : object) {
     std::string_view text;
     const bool is_text = !value.get(text);
@@ -78,6 +80,10 @@ Result<MetricRecord> read_record(element json, int64_t default_ms) {
     } else if (key == "value") {
       TRY_ASSIGN(out.sample.value, read_value(value));
       has_value = true;
+    } else if (double number = 0; key == "delta" && !value.get(number)) {
+      delta = number;
+    } else if (key == "since" && !value.get(number)) {
+      since_ms = metric_time(number).value_or(0);
     } else if (key == "timestamp") {
       TRY_ASSIGN(out.sample.time_ms, read_time(value));
     } else if (key == "labels") {
@@ -95,7 +101,13 @@ Result<MetricRecord> read_record(element json, int64_t default_ms) {
     }
   }
   if (name.empty()) return wrong("the field \"name\" (or \"metric\") is missing");
-  if (!has_value) return wrong("the field \"value\" is missing");
+  if (!has_value && !delta) return wrong("the field \"value\" is missing");
+  if (!has_value) {
+    // Deltas with the same time count once, so the sender has to choose it.
+    if (object["timestamp"].error()) return wrong("a record with \"delta\" needs a \"timestamp\"");
+    out.sample.value = *delta;
+    out.delta_since_ms = since_ms;
+  }
   std::erase_if(out.labels, [](const Label& l) { return l.name == kMetricName; });
   out.labels.push_back({kMetricName, std::string(name)});
   normalize(out.labels);
@@ -107,16 +119,35 @@ simdjson::dom::parser& parser() {
   return one;
 }
 
-/// Whether Prometheus allows the character at this position; `:` is only for names of metrics.
+/// Whether a name keeps the byte at this position; `:` is only for names of metrics.
 bool allowed(char c, bool first, bool metric) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || (c == ':' && metric) ||
-         (c >= '0' && c <= '9' && !first);
+         (c >= '0' && c <= '9' && !first) || static_cast<unsigned char>(c) >= 0x80;
 }
 
-void make_allowed(std::string& name, bool metric) {
-  if (!name.empty() && name[0] >= '0' && name[0] <= '9') name.insert(name.begin(), '_');
-  for (size_t i = 0; i < name.size(); ++i)
-    if (!allowed(name[i], i == 0, metric)) name[i] = '_';
+/// Returns whether the name has changed.
+bool make_allowed(std::string& name, bool metric) {
+  bool changed = !name.empty() && name[0] >= '0' && name[0] <= '9';
+  if (changed) name.insert(name.begin(), '_');
+  for (size_t i = 0; i < name.size(); ++i) {
+    if (allowed(name[i], i == 0, metric)) continue;
+    name[i] = '_';
+    changed = true;
+  }
+  return changed;
+}
+
+void append_number(std::string& out, double value) {
+  if (!std::isfinite(value)) {
+    out += is_stale(value) ? "null" : std::isnan(value) ? "\"NaN\"" : value > 0 ? "\"+Inf\"" : "\"-Inf\"";
+    return;
+  }
+  char text[32];
+  // Parsers take a number without an exponent for an integer, which may not fit in 64 bits.
+  const auto end = std::abs(value) < 1e18
+                       ? std::to_chars(text, text + sizeof text, value)
+                       : std::to_chars(text, text + sizeof text, value, std::chars_format::scientific);
+  out.append(text, end.ptr);
 }
 
 }  // namespace
@@ -125,11 +156,15 @@ bool is_metric_type(std::string_view type) { return std::find(kTypes.begin(), kT
 
 const char* refuse_record(const MetricRecord& record) {
   if (metric_name(record.labels).empty()) return "a metric needs a name";
-  const auto time = static_cast<double>(record.sample.time_ms);
-  if (time < kLeastMillis || time >= kMostMillis) return "a sample has no time, or one in the wrong unit";
+  if (!is_metric_time(record.sample.time_ms)) return "a sample has no time, or one in the wrong unit";
+  if (record.delta_since_ms && !std::isfinite(record.sample.value)) return "a delta is not a finite number";
   for (const Label& l : record.labels)
-    if (!simdjson::validate_utf8(l.value)) return "a label is not valid UTF-8";
+    if (!simdjson::validate_utf8(l.name) || !simdjson::validate_utf8(l.value)) return "a label is not valid UTF-8";
   return nullptr;
+}
+
+bool is_metric_time(int64_t time_ms) {
+  return static_cast<double>(time_ms) >= kLeastMillis && static_cast<double>(time_ms) < kMostMillis;
 }
 
 std::optional<int64_t> metric_time(double timestamp) {
@@ -140,11 +175,30 @@ std::optional<int64_t> metric_time(double timestamp) {
 
 void normalize(Labels& labels) {
   std::erase_if(labels, [](const Label& l) { return l.value.empty() || l.name.empty(); });
-  for (Label& l : labels) l.name == kMetricName ? make_allowed(l.value, true) : make_allowed(l.name, false);
-  std::stable_sort(labels.begin(), labels.end(), [](const Label& a, const Label& b) { return a.name < b.name; });
-  labels.erase(
-      std::unique(labels.begin(), labels.end(), [](const Label& a, const Label& b) { return a.name == b.name; }),
-      labels.end());
+  const auto sort = [&] {
+    const auto by_name = [](const Label& a, const Label& b) { return a.name < b.name; };
+    if (!std::is_sorted(labels.begin(), labels.end(), by_name)) std::stable_sort(labels.begin(), labels.end(), by_name);
+  };
+  const auto remove_doubles = [&] {
+    const auto same_name = [](const Label& a, const Label& b) { return a.name == b.name; };
+    labels.erase(std::unique(labels.begin(), labels.end(), same_name), labels.end());
+  };
+  sort();
+  remove_doubles();
+  bool renamed = false;
+  for (Label& l : labels) renamed |= make_allowed(l.name, false);
+  if (renamed) {
+    sort();
+    for (size_t first = 0, i = 1; i < labels.size(); ++i) {
+      if (labels[i].name == labels[first].name)
+        labels[first].value.append(";").append(labels[i].value);
+      else
+        first = i;
+    }
+    remove_doubles();
+  }
+  for (Label& l : labels)
+    if (l.name == kMetricName) make_allowed(l.value, true);
 }
 
 Result<MetricRecord> parse_metric_record(std::string_view json, int64_t default_ms) {
@@ -196,18 +250,11 @@ std::string to_json(const MetricRecord& record) {
     out += "\":\"";
     append_json_escaped(out, l.value);
   }
-  out += any ? "\"},\"value\":" : "\",\"value\":";
-  const double value = record.sample.value;
-  if (std::isfinite(value)) {
-    char text[32];
-    // Parsers take a number without an exponent for an integer, which may not fit in 64 bits.
-    const auto end = std::abs(value) < 1e18
-                         ? std::to_chars(text, text + sizeof text, value)
-                         : std::to_chars(text, text + sizeof text, value, std::chars_format::scientific);
-    out.append(text, end.ptr);
-  } else {
-    out += is_stale(value) ? "null" : std::isnan(value) ? "\"NaN\"" : value > 0 ? "\"+Inf\"" : "\"-Inf\"";
-  }
+  out += any ? "\"}," : "\",";
+  if (record.delta_since_ms && is_metric_time(*record.delta_since_ms))
+    out.append("\"since\":").append(std::to_string(*record.delta_since_ms)).append(",");
+  out += record.delta_since_ms ? "\"delta\":" : "\"value\":";
+  append_number(out, record.sample.value);
   return out + ",\"timestamp\":" + std::to_string(record.sample.time_ms) + "}";
 }
 

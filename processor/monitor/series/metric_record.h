@@ -16,6 +16,8 @@ struct MetricRecord {
   Labels labels;  // as in series.h
   Sample sample;
   std::string type;  // "counter", "gauge", "histogram" or "summary"; empty if unknown
+  /// Set: the value is an increase since this time (0: unknown), which the store adds to the series' total.
+  std::optional<int64_t> delta_since_ms{};
 };
 
 /// `default_ms`: the time of a record without "timestamp". Errors: malformed, with the reason.
@@ -27,6 +29,8 @@ Status parse_metric_records(std::string_view json, int64_t default_ms, const std
 /// Why to_json() would not give a record that can be read again, or nullptr.
 const char* refuse_record(const MetricRecord& record);
 
+/// Whether a record can have this time.
+bool is_metric_time(int64_t time_ms);
 /// The time of a "timestamp" that is a number: milliseconds, or seconds if it is small. nullopt if it is too large.
 std::optional<int64_t> metric_time(double timestamp);
 
@@ -35,8 +39,9 @@ std::string to_json(const MetricRecord& record);
 /// Whether a record may have this type.
 bool is_metric_type(std::string_view type);
 
-/// Sorts the labels and replaces characters in their names that Prometheus does not allow by `_`. Removes empty labels,
-/// and all but the first of those with the same name.
+/// Sorts the labels. In their names and the metric's, ASCII characters that need quotes in PromQL become `_`; those
+/// outside ASCII stay. Removes empty labels, and all but the first of those with the same name. Labels that only get
+/// the same name here become one, with `;` between the values, so that their series stay apart.
 void normalize(Labels& labels);
 
 }  // namespace weir::processor

@@ -3,6 +3,7 @@
 #include <xxhash.h>
 
 #include <charconv>
+#include <cmath>
 #include <cstring>
 #include <optional>
 
@@ -57,8 +58,32 @@ std::optional<SplitRecord> split(std::string_view json) {
 
 /// Whether the record cannot have a value, told without parsing it: a topic of metrics may hold other records too.
 bool has_no_value(std::string_view json) {
-  constexpr std::string_view kValue = "\"value\"";
-  return !memmem(json.data(), json.size(), kValue.data(), kValue.size()) && !memchr(json.data(), '\\', json.size());
+  const auto has = [&](std::string_view text) { return memmem(json.data(), json.size(), text.data(), text.size()); };
+  return !has("\"value\"") && !has("\"delta\"") && !has("\\");
+}
+
+/// The total of a series of deltas at a time, or 0 before its first sample.
+double total_until(const SeriesStore& store, const Labels& labels, int64_t time_ms) {
+  std::optional<Sample> last = store.last_sample(labels, 0, time_ms);
+  if (last && is_stale(last->value)) last = store.last_sample(labels, 0, last->time_ms - 1);
+  return last && std::isfinite(last->value) ? last->value : 0;
+}
+
+/// All nodes read the records of a series in the same order, so they all add up the same deltas. A delta that is read
+/// again, after a restart or because its sender repeated it, counts once.
+SampleOutcome add_delta(SeriesStore& store, const MetricRecord& r) {
+  const int64_t time_ms = r.sample.time_ms, since_ms = *r.delta_since_ms;
+  const std::optional<Sample> latest = store.last_sample(r.labels, 0, INT64_MAX);
+  if (latest && latest->time_ms >= time_ms) {
+    const std::optional<Sample> same = store.last_sample(r.labels, time_ms, time_ms);
+    if (same && same->value == total_until(store, r.labels, time_ms - 1) + r.sample.value) return SampleOutcome::added;
+    return store.count_too_old(1), SampleOutcome::too_old;
+  }
+  const double total = total_until(store, r.labels, time_ms);
+  // Senders are silent while nothing happens, and rate() needs a sample from before the increase.
+  if (since_ms < time_ms && (!latest || latest->time_ms < since_ms) && !store.is_too_old(since_ms))
+    store.append(r.labels, {since_ms, total});
+  return store.append(r.labels, {time_ms, total + r.sample.value});
 }
 
 }  // namespace
@@ -74,6 +99,7 @@ SampleOutcome add_record(SeriesStore& store, std::string_view json, int64_t writ
   if (!parts && has_no_value(json)) return store.count_malformed();
   const auto record = parse_metric_record(json, written_ms);
   if (!record) return store.count_malformed();
+  if (record->delta_since_ms) return add_delta(store, *record);
   const SampleOutcome outcome = store.append(record->labels, record->sample);
   if (parts) store.remember(alias, record->labels, outcome);
   return outcome;

@@ -1,10 +1,21 @@
 #pragma once
 #include <cstdint>
 #include <string_view>
+#include <utility>
+#include <vector>
 
+#include "base/util/topic_partition.h"
 #include "processor/monitor/series/series_store.h"
 
 namespace weir::processor {
+
+/// The store has read a partition up to `next`.
+struct RecordsRead {
+  TopicPartition tp;
+  Offset next = 0;
+  std::vector<std::pair<Offset, SampleOutcome>> left_out{};  // of the records since the last time
+  std::vector<Offset> failed{};  // batches, by base offset, at which an exception was thrown
+};
 
 /// Adds records of metrics (metric_record.h) to a store. Most records end with their value and timestamp, and the
 /// records of a series are equal up to there. So only the first one is parsed, which makes this several times as fast.

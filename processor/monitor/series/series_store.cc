@@ -129,6 +129,20 @@ void SeriesStore::remember(const Alias& alias, const Labels& labels, SampleOutco
   }
 }
 
+std::optional<Sample> SeriesStore::last_sample(const Labels& labels, int64_t start_ms, int64_t end_ms) const {
+  const Stored* series = find_series(labels);
+  if (!series || series->latest.time_ms < start_ms) return std::nullopt;
+  if (series->latest.time_ms <= end_ms) return series->latest;
+  for (auto at = series->recent.rbegin(); at != series->recent.rend(); ++at)
+    if (at->time_ms <= end_ms) return at->time_ms >= start_ms ? std::optional(*at) : std::nullopt;
+  Packed packed;
+  if (!copy(series->id, start_ms, end_ms, packed)) return std::nullopt;
+  std::vector<Sample> found;
+  for (auto at = packed.blocks.rbegin(); at != packed.blocks.rend() && found.empty(); ++at)
+    at->read(start_ms, end_ms, found);
+  return found.empty() ? std::nullopt : std::optional(found.back());
+}
+
 SampleOutcome SeriesStore::count(SampleOutcome outcome) {
   ++samples_[static_cast<size_t>(outcome)];
   return outcome;

@@ -104,6 +104,8 @@ class SeriesStore final : public SeriesSource {
   /// Counts a record that is not a sample.
   SampleOutcome count_malformed() { return count(SampleOutcome::malformed); }
 
+  /// The latest sample of a series in [start_ms, end_ms].
+  std::optional<Sample> last_sample(const Labels& labels, int64_t start_ms, int64_t end_ms) const;
   Result<std::vector<Series>> select(const std::vector<LabelMatcher>& matchers, int64_t start_ms, int64_t end_ms,
                                      size_t samples_max) const override;
   Result<std::vector<Labels>> find(const std::vector<LabelMatcher>& matchers, int64_t start_ms,

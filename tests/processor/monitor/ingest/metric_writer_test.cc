@@ -19,5 +19,12 @@ TEST(MetricWriter, ItsTopicSurvivesTheLossOfANode) {
   EXPECT_EQ(node.services().image().partition({"metrics", 0})->replicas.size(), 3u);
 }
 
+TEST(MetricWriter, ManyMetricsBecomeBatchesOfModestSize) {
+  const Metrics metrics(20'000, {{{"__name__", "up"}}, {1'700'000'000'000, 1}, ""});
+  const MetricWriter::Batches batches = MetricWriter::encode(metrics, 1, 0);
+  ASSERT_GT(batches.size(), 1u);
+  EXPECT_EQ(batches.back().records.back(), 19'999u);
+}
+
 }  // namespace
 }  // namespace weir::processor::monitor

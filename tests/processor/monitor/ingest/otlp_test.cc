@@ -2,12 +2,12 @@
 
 #include <gtest/gtest.h>
 
-#include "processor/monitor/ingest/protobuf_message.h"
+#include "tests/processor/monitor/ingest/sent_metrics.h"
 
 namespace weir::processor {
 namespace {
 
-using M = ProtobufMessage;
+using M = Proto;
 using Lines = std::vector<std::string>;
 
 constexpr uint64_t kTimeNs = 1'700'000'000'123'000'000;
@@ -49,10 +49,7 @@ TEST(Otlp, ReadsProtobuf) {
   const M sum = M().message(1, point).number(2, 2).number(3, 1);
   EXPECT_EQ(lines(parse_otlp(request(M().bytes(1, "http.requests").message(7, sum)))), kCounter);
 
-  M counts, bounds;
-  for (uint64_t n : {3, 2, 1}) counts.append_fixed(n);
-  for (double b : {0.5, 1.0}) bounds.append_fixed(std::bit_cast<uint64_t>(b));
-  const M buckets = M().fixed(3, kTimeNs).fixed(4, 6).real(5, 4.5).bytes(6, counts.text()).bytes(7, bounds.text());
+  const M buckets = M().fixed(3, kTimeNs).fixed(4, 6).real(5, 4.5).fixeds(6, {3, 2, 1}).reals(7, {0.5, 1});
   const M histogram = M().message(1, buckets).number(2, 2);
   EXPECT_EQ(lines(parse_otlp(request(M().bytes(1, "latency").bytes(3, "s").message(9, histogram)))), kHistogram);
 }
@@ -90,17 +87,85 @@ TEST(Otlp, ReadsGaugesAndSummaries) {
             R"({"name":"t","type":"summary","labels":{)" + kService + R"(,"quantile":"0.5"},"value":1.5)" + kSuffix);
 }
 
+std::string json_request(const std::string& metric) {
+  return R"({"resourceMetrics":[{"scopeMetrics":[{"metrics":[)" + metric + "]}]}]}";
+}
+
 TEST(Otlp, SaysWhatItDoesNotTake) {
   const M point = M().fixed(3, kTimeNs).fixed(6, 12);
-  auto delta = parse_otlp(request(M().bytes(1, "d").message(7, M().message(1, point).message(1, point).number(2, 1))));
-  ASSERT_TRUE(delta);
-  EXPECT_EQ(delta->refused(), 2u);
-  EXPECT_NE(delta->why().find("delta"), std::string::npos);
-  auto exponential = parse_otlp(request(M().bytes(1, "e").message(10, M().message(1, point))));
-  ASSERT_TRUE(exponential);
-  EXPECT_EQ(exponential->refused(), 1u);
+  const auto refused = [](uint32_t field, const M& data) {
+    const auto r = parse_otlp(request(M().bytes(1, "d").message(field, data)));
+    return std::to_string(r->refused()) + " " + r->why().substr(0, 20);
+  };
+  EXPECT_EQ(refused(7, M().message(1, point).message(1, point).number(2, 1)), "2 a sum that may fall ");
+  EXPECT_EQ(refused(5, M().message(1, M().fixed(3, kTimeNs)).message(1, point)), "1 a point has no value");
+  EXPECT_EQ(refused(9, M().message(1, M().fixed(3, kTimeNs).reals(7, {1, 2}))), "1 a histogram does not");
+  EXPECT_EQ(refused(9, M().message(1, M().fixeds(6, {1, 2}).reals(7, {1}))), "1 a sample has no time");
   EXPECT_EQ(parse_otlp("hello").code(), ErrorCode::malformed);
   EXPECT_EQ(parse_otlp(M().bytes(1, "hello").text()).code(), ErrorCode::malformed);
+  EXPECT_EQ(parse_otlp_json(json_request(R"({"name":"a","gauge":{"dataPoints":[{"asInt":"12x"}]}})")).error().detail,
+            "`asInt` has a value of the wrong type");
+}
+
+TEST(Otlp, AttributesOfEveryTypeBecomeLabels) {
+  const auto label = [](const std::string& value) {
+    const auto r = parse_otlp_json(json_request(
+        R"({"name":"m","gauge":{"data_points":[{"timeUnixNano":1.7e18,"asDouble":"NaN","attributes":[{"key":"a","value":{)" +
+        value + "}}]}]}}"));
+    return r ? std::string(label_value(r->records().at(0).labels, "a")) : r.error().detail;
+  };
+  EXPECT_EQ(label(R"("doubleValue":0.25)"), "0.25");
+  EXPECT_EQ(label(R"("doubleValue":1e-7)"), "1e-7");
+  EXPECT_EQ(label(R"("doubleValue":2e6)"), "2000000");
+  EXPECT_EQ(label(R"("intValue":"-9007199254740993")"), "-9007199254740993");
+  EXPECT_EQ(label(R"("boolValue":false)"), "false");
+  EXPECT_EQ(label(R"("bytesValue":"AAE=")"), "AAE=");
+  EXPECT_EQ(label(R"("arrayValue":{"values":[{"stringValue":"x\""},{"intValue":1},{}]})"), R"(["x\"",1,null])");
+  EXPECT_EQ(
+      label(
+          R"("kvlistValue":{"values":[{"key":"z","value":{"boolValue":true}},{"key":"b","value":{"arrayValue":{}}}]})"),
+      R"({"b":[],"z":true})");
+}
+
+TEST(Otlp, TheOtherAttributesOfAResourceGoToTargetInfo) {
+  M point = M().fixed(3, kTimeNs).real(4, 1);
+  for (const char* key : {"job", "k8s.pod", "k8s-pod", "__name__", "9"}) point.message(7, attribute(key, key));
+  const M gauge = M().bytes(1, "g").message(5, M().message(1, point));
+  const M more = resource().message(1, attribute("service.namespace", "shop")).message(1, attribute("host.name", "w1"));
+  const auto r = parse_otlp(M().message(1, M().message(2, M().message(2, gauge)).message(1, more)).text());
+  EXPECT_EQ(values_by_labels(r->records()),
+            (ValuesByLabels{{R"(g{instance="i1", job="shop/cart", k8s_pod="k8s-pod;k8s.pod", key_9="9"})", 1},
+                            {R"(target_info{host_name="w1", instance="i1", job="shop/cart"})", 1}}));
+  EXPECT_EQ(r->taken(), 1u);
+}
+
+const std::string kExponential = json_request(
+    R"({"name":"size","unit":"By","exponentialHistogram":{"aggregationTemporality":"AGGREGATION_TEMPORALITY_DELTA",)"
+    R"("dataPoints":[{"startTimeUnixNano":"1699999999000000000","timeUnixNano":"1700000000123000000","count":"10",)"
+    R"("sum":20,"scale":1,"zeroCount":"1","positive":{"offset":-1,"bucketCounts":["1","2","0","4"]},)"
+    R"("negative":{"bucketCounts":["2"]}}]}})");
+
+TEST(Otlp, ExponentialHistogramsGetFixedBuckets) {
+  const auto r = parse_otlp_json(kExponential);
+  ASSERT_TRUE(r) << r.error().detail;
+  const ValuesByLabels values = values_by_labels(r->records());
+  for (const auto& [le, count] : ValuesByLabels{{"0", 3}, {"0.5", 3}, {"1", 4}, {"2", 6}, {"4", 10}, {"+Inf", 10}})
+    EXPECT_EQ(values.at("size_bytes_bucket{le=\"" + le + "\"}"), count) << le;
+  EXPECT_EQ(to_json(r->records().back()),
+            R"({"name":"size_bytes_count","type":"histogram","since":1699999999000,"delta":10)" + kSuffix);
+}
+
+TEST(Otlp, DamagedRequestsGiveAnErrorOrValidRecords) {
+  const M point = M().fixed(3, kTimeNs).fixed(4, 6).fixeds(6, {3, 3}).reals(7, {0.5}).message(9, attribute("a", "é"));
+  const std::string protobuf = request(M().bytes(1, "t").bytes(3, "By/s").message(9, M().message(1, point)));
+  SplitMix64 rng(2);
+  int read = 0;
+  for (int i = 0; i < 2000; ++i) {
+    const auto r = i % 8 == 0 ? parse_otlp_json(damaged(kExponential, rng)) : parse_otlp(damaged(protobuf, rng));
+    ASSERT_TRUE(r ? survive_their_topic(r->records()) : r.code() == ErrorCode::malformed) << i;
+    read += r && !r->records().empty() ? 1 : 0;
+  }
+  EXPECT_GT(read, 100);
 }
 
 }  // namespace

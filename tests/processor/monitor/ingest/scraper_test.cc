@@ -1,45 +1,145 @@
 #include "processor/monitor/ingest/scraper.h"
 
+#include <gmock/gmock.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "processor/monitor/host/monitoring.h"
 #include "tests/processor/monitor/host/monitor_world.h"
-#include "tests/processor/monitor/ingest/page_server.h"
 
 namespace weir::processor::monitor {
 namespace {
 
-TEST(ScrapeTarget, HasAJobAndAUrl) {
-  auto parts = [](std::string_view text) {
-    auto target = ScrapeTarget::parse(text);
-    return target ? target->job + " " + target->server.to_string() + target->path : "refused";
-  };
-  EXPECT_EQ(parts("node=http://a:9100/metrics"), "node a:9100/metrics");
-  EXPECT_EQ(parts("http://a:9100"), "scrape a:9100/metrics");
-  EXPECT_EQ(parts("http://a:9100/m?name=x"), "scrape a:9100/m?name=x");
-  EXPECT_EQ(parts("http://[::1]/m"), "scrape [::1]:80/m");
-  EXPECT_EQ(parts("https://a/"), "refused");
-  EXPECT_EQ(parts("http://a:b/"), "refused");
-  EXPECT_EQ(parts("a:9100"), "refused");
-}
+using ::testing::HasSubstr;
 
-TEST(Scraper, RecordsTheSeriesOfATargetAndWhetherItIsUp) {
+/// Scrapes the job `a` of a prometheus.yml every two seconds. All targets give `reply`.
+struct ScraperTest : ::testing::Test {
+  ScraperTest() { EXPECT_TRUE(::mkdtemp(folder.data())); }
+  ~ScraperTest() override {
+    service::g_inject_fault = nullptr;
+    scraper.reset();
+    writer.stop();
+    std::filesystem::remove_all(folder);
+  }
+  void put(const std::string& name, const std::string& text) const { std::ofstream(folder + "/" + name) << text; }
+  void start(const std::string& fields = "static_configs: [{targets: ['a:1']}]") {
+    put("p.yml", "scrape_configs: [{job_name: a, scrape_interval: 2s, " + fields + "}]");
+    const auto fetch = [this](const HttpRequest&, const auto& done) { ++requests, done(reply); };
+    scraper = std::make_unique<Scraper>(
+        node, node.runtime, writer,
+        Scraper::Options{{}, *TargetFiles::open(folder + "/p.yml"), sample_store_of(*w.monitor).judge, fetch});
+    scraper->start();
+  }
+  /// Waits for the next scrape of the first target, and for its samples.
+  TargetHealth next() {
+    const auto health = [&] {
+      return scraper->list().targets.empty() ? TargetHealth() : scraper->health(scraper->list().targets[0]);
+    };
+    const WallMillis before = health().time_ms;
+    EXPECT_TRUE(w.nodes.world.run_until([&] { return health().time_ms > before; }));
+    w.nodes.world.run_for(500ms);
+    return health();
+  }
+
+  std::string folder = std::filesystem::temp_directory_path() / "weir-scrape-XXXXXX";
   MonitorWorld w;
   service::Node& node = *w.local;
-  const io::Endpoint at{sim::SimCluster::host(0), 9100};
-  auto server = std::make_unique<PageServer>(node.runtime, at);
-  server->response = "HTTP/1.0 200 OK\r\n\r\n# TYPE requests counter\nrequests{code=\"200\"} 7\n";
-  MetricWriter writer(node, node.runtime, "metrics");
-  Scraper scraper(node, node.runtime, writer, "metrics", {{"mail", at, "/metrics"}}, 2s);
-  scraper.start();
-  ASSERT_TRUE(w.wait_for("requests", {7}));
-  EXPECT_EQ(w.values("up"), std::vector<double>{1});
-  EXPECT_EQ(w.values("scrape_samples_scraped"), std::vector<double>{1});
+  MetricWriter writer{node, node.runtime, "metrics"};
+  Result<HttpReply> reply = HttpReply{200, "requests{job=\"own\"} 7\n"};
+  int requests = 0;
+  std::unique_ptr<Scraper> scraper;
+};
 
-  server.reset();
-  ASSERT_TRUE(w.wait_for("up", {1, 0}));
-  const std::vector<double> requests = w.values("requests");
-  ASSERT_EQ(requests.size(), 2u);
-  EXPECT_TRUE(processor::is_stale(requests[1])) << "the series ends with its target";
-  scraper.stop();
-  writer.stop();
+TEST_F(ScraperTest, RecordsTheSeriesOfATargetAndWhetherItIsUp) {
+  start();
+  EXPECT_EQ(next().error, "");
+  reply = Error(ErrorCode::connection_failed, "HTTP", "the page is cut off");
+  EXPECT_EQ(next().error, "the page is cut off");
+  reply = HttpReply{200, "requests{job=\"own\"} 8\nbroken{ 1\n"};
+  EXPECT_THAT(next().error, HasSubstr("line 2"));
+  reply = HttpReply{503, "requests 9\n"};
+  EXPECT_THAT(next().error, HasSubstr("503"));
+  reply = HttpReply{200, "requests 9\n", true};
+  EXPECT_THAT(next().error, HasSubstr("body_size_limit"));
+  EXPECT_EQ(w.values("up"), (std::vector<double>{1, 0, 0, 0, 0}));
+  EXPECT_EQ(w.values("scrape_series_added").at(0), 1);
+  const std::vector<double> values = w.values("requests");
+  ASSERT_EQ(values.size(), 2u);
+  EXPECT_EQ(values[0], 7);
+  EXPECT_TRUE(is_stale(values[1])) << "the series ends with its target";
+}
+
+TEST_F(ScraperTest, AnOddSampleIsLeftOutAlone) {
+  const std::string time = std::to_string(w.nodes.node_wall_now());
+  reply = HttpReply{200, "good 1\ngood 2\nold 1 1500000000000\nseconds 1 1700000000\nown 3 " + time + "\n"};
+  start();
+  next();
+  const TargetHealth health = next();
+  EXPECT_EQ(health.error, "");
+  EXPECT_THAT(health.warning, HasSubstr("3 samples were left out"));
+  reply = HttpReply{200, ""};
+  next();
+  EXPECT_EQ(w.values("up"), (std::vector<double>{1, 1, 1}));
+  EXPECT_EQ(w.values("good").at(1), 1);
+  EXPECT_TRUE(is_stale(w.values("good").at(2)));
+  EXPECT_EQ(w.values("own"), std::vector<double>{3}) << "a series with its own times gets no stale marker";
+}
+
+TEST_F(ScraperTest, LimitsCountAfterRelabeling) {
+  reply = HttpReply{200, "a 1\nb 1\ngo_c 1\n"};
+  start(
+      "static_configs: [{targets: ['a:1']}], sample_limit: 2, label_limit: 4,"
+      " metric_relabel_configs: [{source_labels: [__name__], regex: 'go_.*', action: drop}]");
+  EXPECT_EQ(next().error, "");
+  reply = HttpReply{200, "a 2\nb 2\nc 2\n"};
+  EXPECT_THAT(next().error, HasSubstr("sample limit"));
+  reply = HttpReply{200, "a{job=\"x\",y=\"z\"} 3\n"};
+  EXPECT_EQ(next().error, "label_limit exceeded by a");
+  EXPECT_EQ(w.values("scrape_samples_post_metric_relabeling"), (std::vector<double>{2, 3, 0}));
+  EXPECT_EQ(w.values("c"), std::vector<double>());
+}
+
+TEST_F(ScraperTest, FollowsItsFiles) {
+  put("t.json", R"([{"targets": ["a:1", "a:1"]}])");
+  start("file_sd_configs: [{files: ['*.json']}]");
+  next();
+  put("t.json", R"([{"targets": ["a:)");
+  next();
+  ASSERT_EQ(scraper->list().targets.size(), 1u);
+  EXPECT_THAT(scraper->list().warnings.at(0), HasSubstr("its last valid targets stay in use"));
+  put("p.yml", "scrape_configs: 5");
+  put("t.json", R"([{"targets": ["b:22"]}])");
+  w.nodes.world.run_for(5s);
+  EXPECT_EQ(scraper->list().targets.at(0).url_text(), "http://b:22/metrics");
+  EXPECT_THAT(scraper->list().warnings.at(0), HasSubstr("the last valid configuration stays in use"));
+  const std::vector<double> up = w.values("up");
+  EXPECT_EQ(std::ranges::count_if(up, is_stale), 1) << "that of the target that is gone";
+  EXPECT_EQ(up.back(), 1);
+}
+
+TEST_F(ScraperTest, AnExceptionFailsOneScrapeAndACrashPausesTheTarget) {
+  static std::shared_ptr<service::Subject> culprit;
+  service::g_inject_fault = [](const service::Subject& subject) {
+    if (subject.name() != "target http://a:1/metrics") return;
+    culprit = service::Subject::current();
+    throw std::bad_alloc();
+  };
+  start();
+  EXPECT_THAT(next().error, HasSubstr("out of memory"));
+  service::g_inject_fault = nullptr;
+  EXPECT_EQ(next().error, "");
+
+  bool done = false;
+  std::exchange(culprit, nullptr)->fail("it crashed the node", [&] { done = true; });
+  ASSERT_TRUE(w.nodes.world.run_until([&] { return done; }));
+  requests = 0;
+  start();  // as the next node would
+  EXPECT_THAT(next().error, HasSubstr("paused because it crashed the node"));
+  EXPECT_EQ(requests, 0);
+  EXPECT_EQ(w.values("up").back(), 0);
+  scraper->paused().resume_all([](const Result<size_t>& count) { EXPECT_EQ(*count, 1u); });
+  EXPECT_EQ(next().error, "");
 }
 
 }  // namespace

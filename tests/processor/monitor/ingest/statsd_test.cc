@@ -66,12 +66,13 @@ TEST(Statsd, SetsCountDifferentValues) {
 
 TEST(Statsd, RefusesMalformedLines) {
   StatsdSeries series;
-  for (const char* line : {"hits", "hits:1", "hits:1|x", "hits:one|c", "hits:-1|c", ":1|c", "hits:1|c|@0", "hits:nan|c",
-                           "hits:1|c|#a:\xff"})
+  for (const char* line : {"hits", "hits:1", "hits:1|x", "hits:one|c", "hits:1|c|@2", ":1|c", "hits:1|c|@0",
+                           "hits:nan|c", "hits:1|c|#a:\xff"})
     series.add(line);
   EXPECT_EQ(series.refused(), 9u);
   series.add("hits:1|c\nhits:1|g");
   EXPECT_EQ(series.refused(), 10u);
+  EXPECT_EQ(series.last_refused(), "hits:1|g");
 }
 
 TEST(Statsd, IdleSeriesMakeRoom) {
@@ -82,6 +83,32 @@ TEST(Statsd, IdleSeriesMakeRoom) {
   EXPECT_TRUE(series.flush(1000).empty());
   series.add("another:1|c");
   EXPECT_EQ(series.refused(), 1u);
+}
+
+TEST(Statsd, ACounterThatFallsBecomesAGauge) {
+  StatsdSeries series;
+  series.add("open:5|c\nopen:-2|c");
+  const MetricRecord record = series.flush(1).at(0);
+  EXPECT_EQ(record.sample.value, 3);
+  EXPECT_EQ(record.type, "gauge");
+}
+
+TEST(Statsd, AnIdleGaugeKeepsItsValueUntilItsRoomIsNeeded) {
+  StatsdSeries series;
+  series.add("level:100|g\nidle:1|g");
+  for (int i = 0; i < 2 * StatsdSeries::kIdleFlushesMax; ++i) series.flush(i);
+  series.add("level:+1|g");
+  EXPECT_EQ(flush(series), (Values{{"idle{}", 1}, {"level{}", 101}}));
+  for (size_t i = 0; i < StatsdSeries::kSeriesMax; ++i) series.add("m" + std::to_string(i) + ":1|c");
+  const Values values = flush(series);
+  EXPECT_FALSE(values.contains("idle{}"));
+  EXPECT_TRUE(values.contains("level{}"));
+}
+
+TEST(Statsd, ANegativeGaugeOfDogStatsdIsNoChange) {
+  StatsdSeries series;
+  for (int i = 0; i < 3; ++i) series.add("cold:-4|g|#city:oslo\nplain:-4|g\nbusy:+2|g|#a:b\nbusy:-1|g|#a:b");
+  EXPECT_EQ(flush(series), (Values{{"cold{city=oslo}", -4}, {"plain{}", -12}, {"busy{a=b}", 3}}));
 }
 
 }  // namespace

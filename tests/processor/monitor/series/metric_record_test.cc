@@ -72,7 +72,12 @@ TEST(MetricRecord, NamesWhatIsWrong) {
 TEST(MetricRecord, ReplacesCharactersThatPrometheusDoesNotAllow) {
   EXPECT_EQ(
       read(R"({"name":"http.server duration:p99","value":1,"labels":{"k8s.pod":"a","k8s-pod":"b","9":"x","e":""}})"),
-      "http_server_duration:p99{_9=x,k8s_pod=a} 1. at 1700000000000");
+      "http_server_duration:p99{_9=x,k8s_pod=b;a} 1. at 1700000000000");
+}
+
+TEST(MetricRecord, KeepsCharactersOutsideAscii) {
+  EXPECT_EQ(read(R"({"name":"温度.max","value":1,"labels":{"城市":"a","门店":"b"}})"),
+            "温度_max{城市=a,门店=b} 1. at 1700000000000");
 }
 
 TEST(MetricRecord, WritesWhatItReads) {

@@ -42,6 +42,26 @@ TEST(RecordReader, GivesWhatParsingEachRecordGives) {
   }
 }
 
+TEST(RecordReader, AddsUpDeltasAndCountsEachOnce) {
+  SeriesStore store({});
+  store.advance(kNow);
+  const auto add = [&](double delta, int64_t since_s, int64_t time_s) {
+    return add_record(store, to_json({{{kMetricName, "a"}}, {kNow + time_s * 1000, delta}, "", kNow + since_s * 1000}),
+                      0);
+  };
+  for (int round = 0; round < 2; ++round)  // the second as after a restart
+    for (int64_t i = 0; i < 100; ++i) ASSERT_EQ(add(0.1, i, i + 1), SampleOutcome::added) << round << " " << i;
+  EXPECT_EQ(add(5, 110, 120), SampleOutcome::added);
+  EXPECT_EQ(add(7, 110, 120), SampleOutcome::too_old) << "another sender with the same labels";
+  EXPECT_EQ(add(7, 100, 110), SampleOutcome::too_old) << "it was overtaken";
+  const std::vector<Sample> samples = store.select({}, 0, INT64_MAX, SIZE_MAX)->at(0).samples;
+  ASSERT_EQ(samples.size(), 103u);
+  EXPECT_EQ(samples[0].value, 0);
+  EXPECT_NEAR(samples[101].value, 10, 1e-9);
+  EXPECT_EQ(samples[101].time_ms, kNow + 110'000);
+  EXPECT_NEAR(samples[102].value, 15, 1e-9);
+}
+
 TEST(RecordReader, CountsWhatIsMalformed) {
   SeriesStore store({});
   store.advance(kNow);

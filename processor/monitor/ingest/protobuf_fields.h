@@ -1,0 +1,39 @@
+#pragma once
+#include <string>
+#include <string_view>
+
+#include <protozero/pbf_reader.hpp>
+
+#include "base/util/result.h"
+
+/// Shorthands for protozero. Readers switch on tag_and_type(), so a field of another wire type counts as unknown.
+namespace weir::processor::proto {
+
+using Reader = protozero::pbf_reader;
+
+constexpr uint32_t varint(uint32_t field) { return protozero::tag_and_type(field, protozero::pbf_wire_type::varint); }
+constexpr uint32_t fixed(uint32_t field) { return protozero::tag_and_type(field, protozero::pbf_wire_type::fixed64); }
+/// Also messages and packed numbers.
+constexpr uint32_t bytes(uint32_t field) {
+  return protozero::tag_and_type(field, protozero::pbf_wire_type::length_delimited);
+}
+
+inline std::string_view text(Reader& in) {
+  const protozero::data_view view = in.get_view();
+  return {view.data(), view.size()};
+}
+
+/// Goes to the next field with this number that is a message or a string.
+inline bool next(Reader& in, uint32_t field) { return in.next(field, protozero::pbf_wire_type::length_delimited); }
+
+/// Calls `read` with a reader of the message. Errors: its own; malformed.
+template <class Read>
+Status read(std::string_view message, const char* what, const Read& read) {
+  try {
+    return read(Reader(message.data(), message.size()));
+  } catch (const protozero::exception& e) {
+    return Error(ErrorCode::malformed, what, std::string("the request is not valid protobuf: ") + e.what());
+  }
+}
+
+}  // namespace weir::processor::proto

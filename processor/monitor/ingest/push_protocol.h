@@ -1,0 +1,27 @@
+#pragma once
+#include <optional>
+#include <string>
+
+#include "base/service/routes.h"
+#include "processor/monitor/ingest/pushed_metrics.h"
+
+/// How the protocols that push metrics name their formats, and which responses they prescribe.
+namespace weir::processor::monitor {
+
+enum class PushFormat : uint8_t { records, otlp_json, otlp, remote_write, remote_write_2 };
+
+/// By path and Content-Type; OTLP's JSON at the path of records is only found by decode_push(). Nothing: unknown.
+std::optional<PushFormat> push_format(const service::Request& request);
+
+/// Decompresses and decodes a body, and corrects the format. Errors: malformed, message_too_large,
+/// unsupported_compression_type.
+Result<PushedMetrics> decode_push(const service::Request& request, PushFormat& format, WallMillis now);
+
+/// The response once the points that are not refused are stored.
+service::Reply push_reply(PushFormat format, const PushedMetrics& metrics);
+/// The response if the request has failed as a whole.
+service::Reply push_reply(PushFormat format, const Error& error);
+/// "2 of 5 samples were refused: …". Precondition: something is refused.
+std::string push_refusal(PushFormat format, const PushedMetrics& metrics);
+
+}  // namespace weir::processor::monitor

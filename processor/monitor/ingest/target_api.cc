@@ -1,0 +1,110 @@
+#include "processor/monitor/ingest/target_api.h"
+
+#include <set>
+#include <sstream>
+
+#include <fmt/format.h>
+
+#include "base/text/duration.h"
+#include "base/text/json_writer.h"
+#include "base/text/time_text.h"
+#include "base/text/url_text.h"
+
+namespace weir::processor::monitor {
+namespace {
+
+/// Nodes ask each other here. The reply has two lines for each target that the node scrapes: its id and its JSON.
+constexpr const char* kOwnTargetsPath = "/v1/targets/own";
+
+std::string target_json(const ScrapeTarget& target, BrokerId node, const TargetHealth& health) {
+  JsonWriter json;
+  json.begin_object().key("discoveredLabels").raw(labels_json(target.discovered));
+  json.field("scrapePool", target.job->name);
+  if (target.dropped) return json.end_object().take();
+  json.key("labels").raw(labels_json(target.labels));
+  json.field("scrapeUrl", target.url_text()).field("globalUrl", target.url_text());
+  json.field("health", health.time_ms == 0 ? "unknown" : health.error.empty() ? "up" : "down");
+  json.field("lastError", health.error).field("lastWarning", health.warning);
+  json.field("lastScrape", health.time_ms == 0 ? "0001-01-01T00:00:00Z" : rfc3339(health.time_ms));
+  json.field("lastScrapeDuration", health.seconds).field("scrapeInterval", duration_text(target.interval_ms));
+  json.field("scrapeTimeout", duration_text(target.timeout_ms));
+  return json.field("node", node == kNoBroker ? std::nullopt : std::optional(node)).end_object().take();
+}
+
+/// `told`: the JSON of targets by their ids.
+std::string targets_document(const Scraper& scraper, const std::string& query,
+                             const std::map<std::string, std::string>& told) {
+  const std::string state = query_value(query, "state"), job = query_value(query, "scrapePool");
+  JsonWriter json;
+  json.begin_object().field("status", "success").key("data").begin_object();
+  for (const bool dropped : {false, true}) {
+    json.key(dropped ? "droppedTargets" : "activeTargets").begin_array();
+    for (const ScrapeTarget& target : scraper.list().targets) {
+      if (target.dropped != dropped || state == (dropped ? "active" : "dropped")) continue;
+      if (!job.empty() && job != target.job->name) continue;
+      const auto found = dropped ? told.end() : told.find(target.id());
+      json.raw(found == told.end() ? target_json(target, scraper.node_of(target), {}) : found->second);
+    }
+    json.end_array();
+  }
+  json.end_object();
+  if (!scraper.list().warnings.empty()) json.field("warnings", scraper.list().warnings);
+  return json.end_object().take();
+}
+
+}  // namespace
+
+void TargetApi::add_routes(service::RouteTable& routes) {
+  const auto on_loop = [this](void (TargetApi::*handle)(const service::Request&, const service::Respond&)) {
+    return [this, handle, alive = alive_, &node = node_](service::Request request, service::Respond respond) {
+      node.runtime.post([this, handle, alive, &node, request = std::move(request), respond = std::move(respond)] {
+        if (*alive && !node.safe_mode) return (this->*handle)(request, respond);
+        respond(service::error_reply(503, "broker_not_available",
+                                     *alive ? "this node is in safe mode and scrapes nothing" : "this node stops"));
+      });
+    };
+  };
+  routes.add({"GET", "/api/v1/targets", service::Permission::read, on_loop(&TargetApi::list)});
+  routes.add({.method = "GET",
+              .path = kOwnTargetsPath,
+              .permission = service::Permission::read,
+              .handle = on_loop(&TargetApi::list_own),
+              .for_commands = true});
+  routes.add({"POST", "/v1/targets/resume", service::Permission::write, on_loop(&TargetApi::resume)});
+}
+
+void TargetApi::list(const service::Request& request, const service::Respond& respond) {
+  std::set<BrokerId> nodes;
+  for (const ScrapeTarget& target : scraper_.list().targets)
+    if (!target.dropped) nodes.insert(scraper_.node_of(target));
+  nodes.erase(kNoBroker);
+  if (nodes.empty()) return respond(service::json_reply(targets_document(scraper_, request.query, {})));
+  const auto told = std::make_shared<std::map<std::string, std::string>>();
+  const auto open = std::make_shared<size_t>(nodes.size());
+  const auto on_reply = [this, alive = alive_, query = request.query, respond, told,
+                         open](const Result<service::Reply>& reply) {
+    std::istringstream lines(reply && reply->status == 200 ? reply->body : "");
+    for (std::string id, json; std::getline(lines, id) && std::getline(lines, json);) (*told)[id] = json;
+    if (--*open > 0) return;
+    respond(*alive ? service::json_reply(targets_document(scraper_, query, *told))
+                   : service::error_reply(503, "broker_not_available", "this node stops"));
+  };
+  for (const BrokerId node : nodes) node_.call(node, {"GET", kOwnTargetsPath}, std::chrono::seconds(3), on_reply);
+}
+
+void TargetApi::list_own(const service::Request&, const service::Respond& respond) {
+  std::string text;
+  for (const ScrapeTarget& target : scraper_.list().targets)
+    if (!target.dropped && scraper_.node_of(target) == node_.node_id())
+      text += target.id() + '\n' + target_json(target, node_.node_id(), scraper_.health(target)) + '\n';
+  respond(service::text_reply(200, std::move(text)));
+}
+
+void TargetApi::resume(const service::Request&, const service::Respond& respond) {
+  scraper_.paused().resume_all([respond](const Result<size_t>& count) {
+    respond(count ? service::json_reply(fmt::format("{{\"resumed\":{}}}", *count))
+                  : service::error_reply(count.error()));
+  });
+}
+
+}  // namespace weir::processor::monitor

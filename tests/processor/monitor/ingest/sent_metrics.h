@@ -1,0 +1,68 @@
+#pragma once
+#include <map>
+#include <string>
+#include <vector>
+
+#include <protozero/pbf_writer.hpp>
+
+#include "base/util/rng.h"
+#include "processor/monitor/ingest/pushed_metrics.h"
+
+/// Builds what senders of metrics send, and shows what was made of it.
+namespace weir::processor {
+
+/// A protobuf message, field by field.
+class Proto {
+ public:
+  Proto& number(uint32_t field, uint64_t value) { return writer().add_uint64(field, value), *this; }
+  Proto& zigzag(uint32_t field, int64_t value) { return writer().add_sint64(field, value), *this; }
+  Proto& fixed(uint32_t field, uint64_t value) { return writer().add_fixed64(field, value), *this; }
+  Proto& real(uint32_t field, double value) { return writer().add_double(field, value), *this; }
+  Proto& bytes(uint32_t field, const std::string& value) { return writer().add_bytes(field, value), *this; }
+  Proto& message(uint32_t field, const Proto& value) { return bytes(field, value.text_); }
+  Proto& numbers(uint32_t field, const std::vector<uint64_t>& all) {
+    return writer().add_packed_uint64(field, all.begin(), all.end()), *this;
+  }
+  Proto& fixeds(uint32_t field, const std::vector<uint64_t>& all) {
+    return writer().add_packed_fixed64(field, all.begin(), all.end()), *this;
+  }
+  Proto& reals(uint32_t field, const std::vector<double>& all) {
+    return writer().add_packed_double(field, all.begin(), all.end()), *this;
+  }
+  const std::string& text() const { return text_; }
+
+ private:
+  protozero::pbf_writer writer() { return protozero::pbf_writer(text_); }
+  std::string text_;
+};
+
+/// The values of records by labels_text().
+using ValuesByLabels = std::map<std::string, double>;
+inline ValuesByLabels values_by_labels(const std::vector<MetricRecord>& records) {
+  ValuesByLabels out;
+  for (const MetricRecord& r : records) out[labels_text(r.labels)] = r.sample.value;
+  return out;
+}
+
+/// The text with a few bytes changed, repeated or left out.
+inline std::string damaged(std::string text, Random& rng) {
+  for (uint64_t changes = 1 + rng.next() % 3; changes > 0 && !text.empty(); --changes) {
+    const size_t at = rng.next() % text.size();
+    const uint64_t how = rng.next() % 4;
+    if (how == 0) text.erase(at, 1 + rng.next() % 4);
+    if (how == 1) text.insert(at, text.substr(rng.next() % text.size(), 1 + rng.next() % 8));
+    if (how >= 2) text[at] = static_cast<char>(how == 2 ? rng.next() : text[at] ^ (1 << rng.next() % 8));
+  }
+  return text;
+}
+
+/// Whether each record comes back from its topic as it is.
+inline bool survive_their_topic(const std::vector<MetricRecord>& records) {
+  for (const MetricRecord& r : records) {
+    const auto read = parse_metric_record(to_json(r), 0);
+    if (!read || read->labels != r.labels || to_json(*read) != to_json(r)) return false;
+  }
+  return true;
+}
+
+}  // namespace weir::processor
