@@ -72,6 +72,7 @@ set_property(TEST e2e.mirror_three_nodes APPEND PROPERTY ENVIRONMENT WEIR_E2E_NO
 weir_e2e(schema_registry full 600 schema_registry_test.py)
 weir_e2e(differential full 420 differential_test.py)
 weir_e2e(dump_log full 420 dump_log_test.py)
+weir_e2e(rules e2e 300 rules_test.py)
 weir_e2e(bad_input e2e 300 bad_input_test.py)
 weir_e2e(footprint e2e 120 footprint_test.py)
 weir_e2e(alerts e2e 300 alerts_test.py)

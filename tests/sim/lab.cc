@@ -114,7 +114,9 @@ int run_seeds(const SimArgs& args) {
                           .coordinators = args.coordinators,
                           .voters = args.voters,
                           .compaction = args.compaction,
-                          .controllers = args.controllers};
+                          .controllers = args.controllers,
+                          .alerts = args.alerts,
+                          .events = args.events};
   if (args.seed == "now") {
     first.seed = static_cast<uint64_t>(::time(nullptr)) * 1000;
     fmt::print("seeds from {}\n", first.seed);

@@ -34,6 +34,8 @@ SimulationOptions mixed(SimulationOptions options) {
     options.controllers = quorum == 1 ? 1 : quorum == 2 || quorum == 3 ? 3 : 0;
   }
   if (options.faults == defaults.faults) options.faults = draw_faults(random, options);
+  options.alerts = random.chance(1, 4) || options.alerts;
+  options.events = random.chance(1, 4) || options.events;
   return options;
 }
 

@@ -4,7 +4,7 @@
 #include "log/faults.h"
 #include "processor/faults.h"
 #include "processor/host/faults.h"
-#include "processor/monitor/host/faults.h"
+#include "processor/monitor/alert/faults.h"
 #include "replication/faults.h"
 
 namespace weir::sim {
@@ -98,9 +98,11 @@ const std::vector<Mutation>& mutations() {
       {"notified-before-record", "a notification leaves before the record that names it is committed",
        +[]() -> bool& { return processor::monitor::alert_faults().notified_before_record; }, kAlertTest},
       {"silences-forgotten", "the node that decides about alerts does not know the silences of the one before it",
-       +[]() -> bool& { return processor::monitor::alert_faults().silences_forgotten; }, kAlertTest},
+       +[]() -> bool& { return processor::monitor::alert_faults().silences_forgotten; }},
       {"alerts-forgotten", "the node that decides about alerts does not know which ones are firing",
        +[]() -> bool& { return processor::monitor::alert_faults().alerts_forgotten; }, kAlertTest},
+      {"emptied-group-forgotten", "an alert that joins a group which has just become empty is dropped with the group",
+       +[]() -> bool& { return processor::monitor::alert_faults().emptied_group_forgotten; }},
       {"respond-before-commit", "a coordinator responds before its records are committed",
        +[]() -> bool& { return broker::faults().respond_before_commit; }},
       {"load-to-high-watermark", "a new coordinator loads only what it knows to be committed",

@@ -6,21 +6,12 @@
 #include "base/util/diag.h"
 #include "broker/log_dir.h"
 #include "processor/host/job_host.h"
+#include "tests/sim/loop_thread.h"
 #include "tests/sim/sim_runtime.h"
 
 namespace weir::sim {
 namespace {
 constexpr const char* kClusterId = "c2ltdWxhdGVkLWNsdXN0ZQ";
-
-class SameThread final : public processor::JobThread {
- public:
-  explicit SameThread(io::Runtime& runtime) : runtime_(runtime) {}
-  io::Runtime& runtime() override { return runtime_; }
-  void call(const std::function<void()>& task) override { task(); }
-
- private:
-  io::Runtime& runtime_;
-};
 }  // namespace
 
 SimCluster::SimCluster(SimWorld& world, ClusterOptions options) : world_(world), options_(std::move(options)) {
@@ -42,6 +33,7 @@ SimCluster::~SimCluster() {
 
 void SimCluster::bury(Member& m) {
   m.companion.reset();
+  m.services.clear();
   m.jobs.reset();
   m.node.reset();
   m.local.reset();
@@ -93,7 +85,14 @@ config::BrokerConfig SimCluster::config_of(int i) const {
   return std::move(*config);
 }
 
-Status SimCluster::open(Member& m, int i, SimRuntime& runtime) {
+service::ServiceList SimCluster::services_of(const Member& m) {
+  service::ServiceList all;
+  if (m.jobs) all.push_back(m.jobs.get());
+  for (const auto& more : m.services) all.push_back(more.get());
+  return all;
+}
+
+Status SimCluster::open(Member& m, int i, SimRuntime& runtime, bool safe_mode) {
   broker::NodeOptions options;
   options.config = config_of(i);
   options.log_dir = kLogDir;
@@ -119,33 +118,36 @@ Status SimCluster::open(Member& m, int i, SimRuntime& runtime) {
   options.cluster_id = meta->cluster_id;
   options.directory_id = meta->directory_id;
   TRY_ASSIGN(m.node, broker::Node::open(runtime, std::move(options)));
-  m.local = std::make_unique<broker::LocalNode>(m.node->services());
+  m.local = std::make_unique<broker::LocalNode>(m.node->services(), safe_mode);
   if (options_.jobs && i < brokers()) {
     // Leaders read all records for the jobs, however few there are at a time.
     m.jobs = std::make_unique<processor::host::JobHost>(
-        *m.local, [&runtime] { return std::make_unique<SameThread>(runtime); }, "", 0);
-    m.jobs->add_routes(m.local->routes);
+        *m.local, [&runtime] { return std::make_unique<LoopThread>(runtime); }, "", 0);
   }
+  for (const auto& make : options_.services)
+    if (i < brokers()) m.services.push_back(make(*m.local));
+  for (service::Service* service : services_of(m)) service->add_routes(m.local->routes);
   return m.node->start([this, &m, i] {
-    if (m.jobs) m.jobs->start();
+    for (service::Service* service : services_of(m))
+      if (!m.stopped) service->start();
     if (options_.companion) m.companion = options_.companion(i, *m.local);
   });
 }
 
-bool SimCluster::start(int i) {
+bool SimCluster::start(int i, bool safe_mode) {
   Member& m = members_[static_cast<size_t>(i)];
   CHECK(!m.node && !m.machine->running(), "the node runs already", i);
   SimRuntime& runtime = m.machine->start_shard();
   ++m.life;
+  m.stopped.reset();
   world_.trace(0x73746172 ^ static_cast<uint64_t>(i));
-  if (Status opened = open(m, i, runtime); !opened) {
+  if (Status opened = open(m, i, runtime, safe_mode); !opened) {
     start_error_ = opened.error().message();
     WEIR_WARN("sim: node {} does not start: {}", i + 1, start_error_);
     m.machine->kill();
     bury(m);
     return false;
   }
-  m.stopped.reset();
   return true;
 }
 
@@ -170,12 +172,7 @@ void SimCluster::stop(int i) {
   if (!m.node || m.stopped) return;
   m.stopped = std::make_shared<bool>(false);
   auto stop_node = [node = m.node.get(), stopped = m.stopped] { node->stop([stopped](Status) { *stopped = true; }); };
-  m.machine->shard(0).post([jobs = m.jobs.get(), stop_node] {
-    if (jobs)
-      jobs->stop(stop_node);
-    else
-      stop_node();
-  });
+  m.machine->shard(0).post([all = services_of(m), stop_node] { service::stop_all(all, stop_node); });
 }
 
 void SimCluster::reap() {

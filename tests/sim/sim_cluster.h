@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "base/service/service.h"
 #include "broker/local/local_node.h"
 #include "broker/node.h"
 #include "tests/sim/sim_node.h"
@@ -28,6 +29,8 @@ struct ClusterOptions {
   uint64_t journal_bytes = 1 << 20;  // small, so that the ring wraps often
   int controllers = 0;               // separate ones, on the machines after `nodes`, which are then only brokers
   bool jobs = false;                 // nodes run SQL jobs, on their shard's runtime
+  /// Make further services of each broker, which start and stop with it.
+  std::vector<std::function<std::unique_ptr<service::Service>(broker::LocalNode& node)>> services{};
   /// Makes what else runs in the process of machine i, when its node serves clients. It ends with the process.
   std::function<std::shared_ptr<void>(int i, broker::LocalNode& node)> companion;
 };
@@ -57,7 +60,7 @@ class SimCluster {
   bool stopping(int i) { return up(i) && members_[static_cast<size_t>(i)].stopped; }
 
   /// Formats the log directory if it is new, then opens and starts the node. False if that fails, and nothing runs.
-  bool start(int i);
+  bool start(int i, bool safe_mode = false);
   void start_all();
   void kill(int i);
   void power_off(int i);
@@ -78,13 +81,15 @@ class SimCluster {
     std::unique_ptr<broker::Node> node;
     std::unique_ptr<broker::LocalNode> local;
     std::unique_ptr<processor::host::JobHost> jobs;
+    std::vector<std::unique_ptr<service::Service>> services;
     std::shared_ptr<void> companion;
     uint64_t life = 0;
     std::shared_ptr<bool> stopped;  // set once stop() was called; true when the node is done
   };
   /// Destroys what is left of a process that ended.
   static void bury(Member& m);
-  Status open(Member& m, int i, SimRuntime& runtime);
+  Status open(Member& m, int i, SimRuntime& runtime, bool safe_mode);
+  static service::ServiceList services_of(const Member& m);
   config::BrokerConfig config_of(int i) const;
 
   SimWorld& world_;

@@ -16,7 +16,9 @@
 #include "tests/sim/sim_cluster.h"
 #include "tests/sim/sim_runtime.h"
 #include "tests/sim/workload/admin.h"
+#include "tests/sim/workload/alert_load.h"
 #include "tests/sim/workload/consumer_members.h"
+#include "tests/sim/workload/event_load.h"
 #include "tests/sim/workload/fetch_loop.h"
 #include "tests/sim/workload/group_member.h"
 #include "tests/sim/workload/job_load.h"
@@ -98,6 +100,10 @@ class Simulation {
     o.config["log.retention.check.interval.ms"] = "1000";
     o.config["log.segment.delete.delay.ms"] = options_.seed % 4 == 0 ? "3000" : "0";
     o.jobs = options_.job;
+    if (options_.alerts)
+      o.services.emplace_back([this](broker::LocalNode& node) { return make_alerting(node, receiver_); });
+    if (options_.events)
+      o.services.emplace_back([this](broker::LocalNode& node) { return events_.make_service(node.services()); });
     // Static voters that are upgraded, or two, which the others join.
     if (options_.voters && options_.seed % 3 > 0) o.initial_controllers = std::min(2, options_.nodes);
     for (const std::string kind : {"consumer", "share"}) {
@@ -133,6 +139,8 @@ class Simulation {
   const SimulationOptions options_;
   const bool damages_files_;           // files, which the nodes must notice
   const char* table_segment_ms_ = "";  // set by cluster_options()
+  AlertReceiver receiver_;
+  EventLoad events_;
   SimWorld world_;
   SimCluster cluster_;
   Ledger ledger_;
@@ -163,6 +171,9 @@ void Simulation::make_clients() {
     topics.push_back({JobLoad::kOutput, JobLoad::kOutputPartitions});
     topics.push_back({JobLoad::kJobs, 1});
   }
+  for (const char* topic : AlertLoad::kTopics)
+    if (options_.alerts) topics.push_back({topic, 1});
+  if (options_.events) topics.push_back({EventLoad::kTopic, 1, {{"retention.ms", "-1"}}});
   if (options_.coordinators || options_.compaction) topics.push_back({Transactor::kTopic, Transactor::kPartitions});
   if (options_.compaction)
     topics.push_back({table::kTopic, 1, {{"cleanup.policy", "compact"}, {"segment.ms", table_segment_ms_}}});
@@ -198,6 +209,11 @@ void Simulation::make_clients() {
     auto changer = std::make_unique<VoterChanger>(world_, ledger_, "voters", options_.nodes);
     scripted_.push_back(changer.get());
     clients_.push_back(std::move(changer));
+  }
+  if (options_.alerts) {
+    auto alerts = std::make_unique<AlertLoad>(world_, ledger_, "alerts", options_.nodes, receiver_);
+    scripted_.push_back(alerts.get());
+    clients_.push_back(std::move(alerts));
   }
   if (!options_.job) return;
   auto job = std::make_unique<JobLoad>(world_, cluster_, ledger_, "job");
@@ -278,9 +294,11 @@ SimulationReport Simulation::run() {
     for (Producer* p : producers_) p->finish();
     if (job_) job_->finish();
     for (ScriptedClient* c : scripted_) c->finish();
+    events_.finish();
+    const Duration limit = kConvergeMax + (options_.alerts ? AlertLoad::kSettleMax : Duration(0));
     std::string why = "?";
     MonoTime report_at = world_.now() + 10s;
-    if (!until(kConvergeMax,
+    if (!until(limit,
                [&] {
                  if (world_.now() >= report_at) {
                    WEIR_INFO("sim: not converged yet: {}", why);
@@ -294,10 +312,10 @@ SimulationReport Simulation::run() {
         !world_.failed()) {
       blocked = waits_for_operator();
       if (!blocked)
-        world_.fail(
-            fmt::format("not converged {} s after all faults ended: {}", kConvergeMax.count() / 1'000'000'000, why));
+        world_.fail(fmt::format("not converged {} s after all faults ended: {}", limit.count() / 1'000'000'000, why));
     }
     if (!world_.failed() && !blocked && job_) job_->check();
+    if (!world_.failed() && !blocked && options_.events) events_.check(world_);
     if (!world_.failed() && !blocked && options_.compaction) checkers_.check_table(expected_table());
     if (!world_.failed() && !blocked) checkers_.compare_logs();
     if (!world_.failed() && ledger_.records_acknowledged() == 0)
@@ -317,6 +335,8 @@ SimulationReport Simulation::run() {
   report.checks = checkers_.checks();
   if (job_) report.job_rows = job_->rows();
   for (Transactor* t : transactors_) report.transactions += static_cast<uint64_t>(t->committed());
+  report.notifications = receiver_.ids.size();
+  report.entity_events = events_.acknowledged();
   report.faults = nemesis_.counts();
   return report;
 }
@@ -328,6 +348,8 @@ std::string SimulationReport::summary() const {
   for (const auto& [kind, n] : faults) f += fmt::format("{}{} {}", f.empty() ? "" : ", ", n, kind);
   std::string more = transactions > 0 ? fmt::format(", {} transactions", transactions) : "";
   if (job_rows > 0) more += fmt::format(", {} rows of a job", job_rows);
+  if (notifications > 0) more += fmt::format(", {} notifications", notifications);
+  if (entity_events > 0) more += fmt::format(", {} events of an entity", entity_events);
   if (blocked) more += ", a partition waits for an unclean election";
   return fmt::format(
       "trace {:016x}, {:.1f} virtual s, {} events, {} checks, {} records acknowledged, {} seen, {} retries, {} "
@@ -358,6 +380,8 @@ std::string replay_command(const SimulationOptions& o) {
   if (o.minutes != 1) text += fmt::format(" --minutes {}", o.minutes);
   if (o.faults != "all") text += " --faults " + o.faults;
   if (o.job) text += " --job";
+  if (o.alerts) text += " --alerts";
+  if (o.events) text += " --events";
   if (o.coordinators) text += " --coordinators";
   if (o.compaction) text += " --compaction";
   if (o.voters) text += " --voters";

@@ -21,6 +21,8 @@ struct SimulationOptions {
   bool voters = false;        // voters are added and removed (KIP-853)
   bool compaction = false;    // transactions write to a compacted topic; the faults "all" include "away"
   int controllers = 0;        // separate ones, besides `nodes`, which are then only brokers
+  bool alerts = false;        // the nodes evaluate rules and notify a receiver
+  bool events = false;        // the nodes append events to an entity
 };
 
 struct SimulationReport {
@@ -31,6 +33,7 @@ struct SimulationReport {
   uint64_t events = 0;
   double virtual_seconds = 0;
   uint64_t acknowledged = 0, seen = 0, commits = 0, retries = 0, checks = 0, job_rows = 0, transactions = 0;
+  uint64_t notifications = 0, entity_events = 0;
   std::map<std::string, int> faults;
   std::string summary() const;  // one line
 };

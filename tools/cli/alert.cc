@@ -3,30 +3,31 @@
 
 #include <fmt/format.h>
 
+#include "base/text/printable.h"
 #include "base/text/saved_text.h"
 #include "base/text/time_text.h"
+#include "base/text/url_text.h"
 #include "processor/monitor/alert/json_fields.h"
+#include "processor/monitor/alert/yaml_fields.h"
+#include "processor/monitor/host/alert_host.h"
 #include "processor/monitor/host/backtest.h"
-#include "processor/monitor/host/promql_expressions.h"
 #include "processor/monitor/host/result_series.h"
 #include "processor/monitor/ingest/telemetry.h"
-#include "processor/monitor/notify/channels.h"
 #include "processor/monitor/series/metric_record.h"
 #include "processor/monitor/series/series_store.h"
 #include "processor/sql/stored_script.h"
-#include "tools/cli/alert_topic.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/job_topic.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
+#include "tools/client/route_call.h"
 
 /// `weir alert`: rules, alerts and silences of the cluster.
 namespace weir::cli {
 namespace {
 
 using namespace processor::alert;
-using processor::monitor::PromqlExpressions;
 
 struct AlertArgs {
   ClusterOptions cluster;
@@ -52,101 +53,116 @@ std::string other_labels(processor::Labels labels) {
   return labels_text(labels);
 }
 
-/// Prints the reply's JSON, or else what `show` makes of the topic.
-template <class Show>
-Status read(const AlertArgs& args, const char* path, Show show) {
-  TRY_ASSIGN(client::Client client, connect(args.cluster));
-  AlertTopic topic(client);
-  TRY(topic.open(false));
-  if (!args.cluster.json) return show(topic.desk());
-  TRY_ASSIGN(const std::string json, topic.call({"GET", path, "", ""}, 0));
-  fmt::print("{}\n", json);
-  return {};
-}
+/// The fields of all replies that this command reads (docs/http.md).
+struct AlertReply {
+  struct Row {
+    std::string fingerprint, state, why;
+    processor::Labels labels;
+    int64_t starts_ms = 0, ends_ms = 0, active_ms = 0;
+    bool flapping = false;
+    template <class V>
+    void fields(V& v) {
+      v.field("fingerprint", fingerprint);
+      v.field("state", state);
+      v.field("why", why);
+      v.field("labels", labels);
+      v.field("starts_ms", starts_ms);
+      v.field("ends_ms", ends_ms);
+      v.field("active_ms", active_ms);
+      v.field("flapping", flapping);
+    }
+  };
+  std::vector<Row> alerts, pending, ended;
+  std::vector<Silence> silences;
+  std::vector<std::string> problems, warnings;
+  int64_t rule_files = 0;
 
-/// Carries out a change and prints `said`, or the reply's JSON.
-Status change(const AlertArgs& args, const ApiCall& call, const std::string& said) {
-  TRY_ASSIGN(client::Client client, connect(args.cluster));
-  AlertTopic topic(client);
-  TRY(topic.open(true));
-  TRY_ASSIGN(const std::string json, topic.call(call, args.cluster.timeout_s));
-  fmt::print("{}\n", args.cluster.json || said.empty() ? json : said);
-  return {};
-}
-
-void show_problems(const AlertDesk& desk) {
-  for (const auto& group : desk.groups())
-    for (const auto& rule : group.rules)
-      if (!rule->problem.empty())
-        fmt::print("The rule `{}` cannot be evaluated, so its alerts stay as they are: {}\n", rule->state.rule().name,
-                   rule->problem);
-}
-
-/// `since_ms`: when it got into this state.
-void add_alert_row(Table& table, const processor::Labels& labels, const char* state, int64_t since_ms,
-                   const std::string& fingerprint, const std::string& why) {
-  table.add({std::string(label_value(labels, kAlertName)), std::string(label_value(labels, "severity")), state,
-             age(wall_now_ms() - since_ms), fingerprint, other_labels(labels), why});
-}
-
-void add_pending(Table& table, const AlertDesk& desk) {
-  for (const auto& group : desk.groups())
-    for (const auto& rule : group.rules)
-      for (const auto& [id, a] : rule->state.alerts())
-        if (a.phase == RuleAlert::Phase::pending)
-          add_alert_row(table, a.labels, "pending", a.active_ms, fingerprint_text(id), "");
-}
-
-Status show_alerts(const AlertDesk& desk) {
-  constexpr size_t kEndedMax = 10;
-  const int64_t now = wall_now_ms();
-  Table table({"ALERT", "SEVERITY", "STATE", ">SINCE", "FINGERPRINT", "LABELS", "NOTIFICATIONS"});
-  std::vector<Notifier::Status> ended = desk.notifier().ended();
-  for (const Notifier::Status& s : desk.notifier().status(now)) {
-    const Alert& a = *s.alert;
-    if (a.resolved(now))
-      ended.push_back(s);
-    else
-      add_alert_row(table, a.labels, a.flapping ? "flapping" : "firing", a.starts_ms, s.fingerprint, s.why);
+  template <class V>
+  void fields(V& v) {
+    v.field("alerts", alerts);
+    v.field("pending", pending);
+    v.field("ended", ended);
+    v.field("silences", silences);
+    v.field("problems", problems);
+    v.field("warnings", warnings);
+    v.field("rule_files", rule_files);
   }
-  add_pending(table, desk);
-  std::sort(ended.begin(), ended.end(),
-            [](const auto& a, const auto& b) { return a.alert->ends_ms > b.alert->ends_ms; });
-  for (size_t i = 0; i < std::min(ended.size(), kEndedMax); ++i)
-    add_alert_row(table, ended[i].alert->labels, "resolved", ended[i].alert->ends_ms, ended[i].fingerprint,
-                  ended[i].why);
+};
+
+/// Sends the request to a node. Prints the reply's JSON, or else what `show` makes of it.
+Status ask_node(const AlertArgs& args, const client::RouteCall& call, const std::function<void(AlertReply&)>& show) {
+  TRY_ASSIGN(client::Client client, connect(args.cluster));
+  const Result<std::string> json = client::call_route(client, processor::monitor::kAlertsTopic, call);
+  if (json.code() == ErrorCode::not_found || json.code() == ErrorCode::limit_reached) return usage(json.error().detail);
+  if (!json) return json.error();
+  AlertReply reply;
+  if (!from_json(*json, reply)) return failed("the node's reply cannot be read; use the `weir` of its release");
+  if (args.cluster.json || !show)
+    fmt::print("{}\n", *json);
+  else
+    show(reply);
+  return {};
+}
+
+/// Has a change carried out, and prints `said`.
+Status change(const AlertArgs& args, const client::RouteCall& call, const std::string& said) {
+  return ask_node(args, call, [&](const AlertReply& reply) {
+    fmt::print("{}\n", printable(said));
+    for (const std::string& warning : reply.warnings) fmt::print(stderr, "weir: {}\n", printable(warning));
+  });
+}
+
+void show_alerts(AlertReply& reply) {
+  constexpr size_t kEndedMax = 10;
+  Table table({"ALERT", "SEVERITY", "STATE", ">SINCE", "FINGERPRINT", "LABELS", "NOTIFICATIONS"});
+  const auto add = [&](const AlertReply::Row& a, const char* state, int64_t since_ms) {
+    table.add({std::string(label_value(a.labels, kAlertName)), std::string(label_value(a.labels, "severity")), state,
+               age(std::max<int64_t>(wall_now_ms() - since_ms, 0)), a.fingerprint, other_labels(a.labels), a.why});
+  };
+  std::vector<AlertReply::Row>& ended = reply.ended;
+  for (const AlertReply::Row& a : reply.alerts)
+    a.state == "resolved" ? ended.push_back(a) : add(a, a.flapping ? "flapping" : "firing", a.starts_ms);
+  for (const AlertReply::Row& a : reply.pending) add(a, "pending", a.active_ms);
+  std::ranges::sort(ended, std::greater(), &AlertReply::Row::ends_ms);
+  for (size_t i = 0; i < std::min(ended.size(), kEndedMax); ++i) add(ended[i], "resolved", ended[i].ends_ms);
   if (!table.empty())
     table.print();
-  else if (desk.files().empty())
+  else if (reply.rule_files == 0)
     fmt::print("{}\n", runnable("There are no rules; `weir alert apply FILE` adds some."));
   else
     fmt::print("No alert is firing.\n");
   if (ended.size() > kEndedMax)
     fmt::print("{} more were resolved within a day; --json lists them.\n", ended.size() - kEndedMax);
-  show_problems(desk);
-  return {};
+  for (const std::string& problem : reply.problems) fmt::print("{}\n", printable(problem));
 }
 
-Status show_silences(const AlertDesk& desk) {
+void show_silences(const AlertReply& reply) {
   Table table({"ID", "MATCHERS", "ENDS (UTC)", "BY", "COMMENT"});
-  for (const Silence& s : desk.notifier().silences().list())
+  for (const Silence& s : reply.silences)
     if (s.ends_ms > wall_now_ms()) table.add({s.id, s.matchers, format_time(s.ends_ms), s.created_by, s.comment});
   if (table.empty())
     fmt::print("Nothing is silenced.\n");
   else
     table.print();
-  return {};
 }
 
-/// Files with a `route` configure the notifications; all others hold rules.
+/// Whether the text is Alertmanager's kind of file. Anything else is taken for rules, whose reader names the mistake.
+bool configures_notifications(const std::string& saved) {
+  const Result<std::string> text = clean_yaml(saved);
+  if (!text) return false;
+  const Result<YAML::Node> root = parse_yaml(*text, "file");
+  const auto has = [&](const char* field) { return (*root)[field].IsDefined(); };
+  return root && !has("groups") && (has("route") || has("receivers"));
+}
+
 Status apply(const AlertArgs& args) {
   TRY_ASSIGN(const std::string text, file_text(args.file));
-  const bool notifications = text.find("\nroute:") != std::string::npos || text.starts_with("route:");
+  const bool notifications = configures_notifications(text);
   const std::string name = notifications       ? "notifications"
                            : args.name.empty() ? std::filesystem::path(args.file).stem().string()
                                                : args.name;
   const Status done = change(
-      args, {"POST", "/v1/alerts/rules", name, text},
+      args, {"POST", "/v1/alerts/rules", "file=" + url_encoded(name), text, "application/yaml"},
       notifications ? "The notifications are configured." : fmt::format("The rules `{}` are in force.", name));
   if (!done && done.code() == ErrorCode::invalid_argument)
     return failed(fmt::format("{}:{}", args.file, done.error().detail), done.code());
@@ -160,7 +176,8 @@ Status add_silence(const AlertArgs& args) {
   s.ends_ms = wall_now_ms() + duration;
   s.comment = args.comment;
   s.created_by = args.by;
-  return change(args, {"POST", "/v1/alerts/silences", "", to_json(s)}, "");
+  s.id = fingerprint_text(fingerprint({{"silence", to_json(s)}}));  // so that a repeated request adds no second one
+  return ask_node(args, {"POST", "/v1/alerts/silences", "", to_json(s)}, nullptr);
 }
 
 /// Raises an alert by hand: to try out routes and receivers, or from a script.
@@ -235,21 +252,18 @@ Status test(const AlertArgs& args) {
   store.advance(now);
   TRY_ASSIGN(const int64_t first, load_samples(args, now - over, store));
   const int64_t from = std::max(now - over, first);
-  PromqlExpressions expressions;
-  expressions.read_from(store);
-  auto found = Backtest::start(text, PromqlExpressions::check, from, now);
+  BacktestOptions options{from, now};
+  options.recorded_bytes_max = size_t{1} << 30;
+  const Result<Backtest> found = run_backtest(text, store, options);
   if (!found) return failed(fmt::format("{}:{}", args.file, found.error().detail), found.code());
-  for (std::vector<processor::Series> recorded; found->step(expressions, recorded); recorded.clear())
-    for (const processor::Series& s : recorded)
-      for (const processor::Sample& sample : s.samples) store.append(s.labels, sample);
-  for (const std::string& problem : found->problems())
-    fmt::print(stderr, "weir: a rule cannot be evaluated: {}\n", problem);
+  for (const std::string& problem : found->problems)
+    fmt::print(stderr, "weir: a rule cannot be evaluated: {}\n", printable(problem));
   Table table({"FIRED (UTC)", ">LASTED", "ALERT", "LABELS", "SUMMARY"});
-  for (const PastAlert& a : found->alerts())
+  for (const PastAlert& a : found->alerts)
     table.add({format_time(a.fired_ms), a.resolved_ms == 0 ? "until now" : age(a.resolved_ms - a.fired_ms),
                std::string(label_value(a.labels, kAlertName)), other_labels(a.labels),
                std::string(label_value(a.annotations, "summary"))});
-  const size_t count = found->alerts().size();
+  const size_t count = found->alerts.size();
   fmt::print("{} {} within {}.\n", count, count == 1 ? "alert" : "alerts", age(now - from));
   if (!table.empty()) table.print();
   return {};
@@ -267,7 +281,7 @@ void add_alert(Command& app) {
     return sub;
   };
   add(cmd, "ls", "List the alerts, and why notifications were or were not sent", [args] {
-    return read(*args, "/v1/alerts", show_alerts);
+    return ask_node(*args, {"GET", "/v1/alerts"}, show_alerts);
   })->alias("list");
   auto* applied = add(cmd, "apply", "Apply a rule file or a notification configuration",
                       [args] { return apply(*args); });
@@ -276,14 +290,15 @@ void add_alert(Command& app) {
   applied->add_option("--as", &args->name, "Name of the rule set (default: the file's name)")->value_name("NAME");
   add(cmd, "drop", "Delete a rule set",
       [args] {
-        return change(*args, {"DELETE", "/v1/alerts/rules", args->name, ""},
+        return change(*args, {"DELETE", "/v1/alerts/rules", "file=" + url_encoded(args->name)},
                       fmt::format("The rules `{}` are deleted.", args->name));
       })
       ->add_option("NAME", &args->name, "Name of the rule set")
       ->required();
   auto* acknowledged = add(cmd, "ack", "Acknowledge an alert, so that it is not repeated", [args] {
-    return change(*args, {"POST", "/v1/alerts/acknowledge/" + args->id, "", to_json(AlertRequest{.by = args->by})},
-                  "The alert is acknowledged.");
+    return change(
+        *args, {"POST", "/v1/alerts/acknowledge/" + url_encoded(args->id), "", to_json(AlertRequest{.by = args->by})},
+        "The alert is acknowledged.");
   });
   acknowledged->add_option("FINGERPRINT", &args->id, "The alert's fingerprint, from `weir alert ls`")->required();
   acknowledged->add_option("--by", &args->by, "Author to record");
@@ -305,11 +320,11 @@ void add_alert(Command& app) {
   added->add_option("--comment", &args->comment, "Reason for the silence");
   added->add_option("--by", &args->by, "Author to record");
   add(silence, "ls", "List the silences", [args] {
-    return read(*args, "/v1/alerts/silences", show_silences);
+    return ask_node(*args, {"GET", "/v1/alerts/silences"}, show_silences);
   })->alias("list");
   add(silence, "expire", "End a silence",
       [args] {
-        return change(*args, {"DELETE", "/v1/alerts/silences/" + args->id, "", ""}, "The silence has ended.");
+        return change(*args, {"DELETE", "/v1/alerts/silences/" + url_encoded(args->id)}, "The silence has ended.");
       })
       ->add_option("ID", &args->id, "The silence's id, from `weir alert silence ls`")
       ->required();

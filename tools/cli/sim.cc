@@ -27,6 +27,8 @@ void add_sim(Command& app, const Lab& lab) {
   cmd->add_option("--faults", &args->faults, "Faults to inject: all, none, or names separated by commas (see --list)")
       ->show_default();
   cmd->add_flag("--job", &args->job, "Also run a SQL job and check its rows against its input");
+  cmd->add_flag("--alerts", &args->alerts, "Also evaluate rules, and check that every alert and its end is notified");
+  cmd->add_flag("--events", &args->events, "Also append events to entities, and check that none is lost or forked");
   cmd->add_flag("--voters", &args->voters, "Also add and remove voters of the metadata quorum");
   cmd->add_flag("--coordinators", &args->coordinators,
                 "Clients also use transactions, and consumer, share and streams groups; with more than 3 nodes, "

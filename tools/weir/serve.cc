@@ -388,6 +388,7 @@ int serve(ServeOptions options) {
     http_url = fmt::format("http://{}:{}", host.find(':') == std::string::npos ? host : "[" + host + "]", e.port);
     status.set_http_url(http_url);
     notifications.set_external_url(http_url);
+    alerts.set_external_url(http_url);
   }
 
   bool stopping = false;

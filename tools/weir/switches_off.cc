@@ -11,5 +11,5 @@ extern "C" const std::array<bool, 64> kWeirSwitchesOff{};
 #include "log/faults.h"
 #include "processor/faults.h"
 #include "processor/host/faults.h"
-#include "processor/monitor/host/faults.h"
+#include "processor/monitor/alert/faults.h"
 #include "replication/faults.h"

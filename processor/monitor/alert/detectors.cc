@@ -27,14 +27,14 @@ double median(std::vector<double>& values) {
   return (*middle + *std::max_element(values.begin(), middle)) / 2;
 }
 
-struct Band {
+struct Normal {
   double center = 0, deviation = 0;
 };
 
-Band robust(std::span<const Sample> history) {
+Normal robust(std::span<const Sample> history) {
   std::vector<double> values;
   for (const Sample& s : history) values.push_back(s.value);
-  Band b;
+  Normal b;
   b.center = median(values);
   for (double& v : values) v = std::abs(v - b.center);
   // 0.6745: the median deviation of a normal distribution is so much of its standard deviation.
@@ -44,8 +44,8 @@ Band robust(std::span<const Sample> history) {
 
 /// The moving average and deviation. They start from the median of all values, and do not learn from those outside the
 /// band. So an outage stays one until it has lasted for most of the history, and what follows it is normal again.
-Band moving(std::span<const Sample> history, double limit) {
-  const Band start = robust(history);
+Normal moving(std::span<const Sample> history, double limit) {
+  const Normal start = robust(history);
   double mean = start.center, variance = start.deviation * start.deviation;
   const double weight = 2.0 / (static_cast<double>(history.size()) / 4 + 1);
   for (const Sample& s : history) {
@@ -92,6 +92,11 @@ std::vector<HistoryRange> history_of(const Detector& d, int64_t interval_ms) {
   return out;
 }
 
+int64_t history_needed_ms(const Detector& d) {
+  if (d.kind == Detector::Kind::seasonal) return 2 * d.over_ms;
+  return d.kind == Detector::Kind::ewma || d.kind == Detector::Kind::robust_z ? d.over_ms / 2 : d.over_ms;
+}
+
 Verdict judge(const Detector& d, std::span<const Sample> samples) {
   Verdict v;
   if (samples.empty()) return v;
@@ -116,7 +121,7 @@ Verdict judge(const Detector& d, std::span<const Sample> samples) {
   v.ready = std::min(1.0, static_cast<double>(history.size()) / static_cast<double>(needed));
   if (!seasonal && history.size() >= kPointsMin && history[0].time_ms <= half) v.ready = 1;
   if (v.ready < 1 || std::isnan(value)) return v;
-  const Band band = d.kind == Detector::Kind::ewma ? moving(history, d.limit) : robust(history);
+  const Normal band = d.kind == Detector::Kind::ewma ? moving(history, d.limit) : robust(history);
   v.low = band.center - d.limit * band.deviation;
   v.high = band.center + d.limit * band.deviation;
   decide(d, value,

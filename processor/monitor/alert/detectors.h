@@ -26,5 +26,7 @@ struct HistoryRange {
   int64_t start_ms = 0, end_ms = 0, step_ms = 0;
 };
 std::vector<HistoryRange> history_of(const Detector& detector, int64_t interval_ms);
+/// How far back there have to be samples, or else the detector never fires.
+int64_t history_needed_ms(const Detector& detector);
 
 }  // namespace weir::processor::alert

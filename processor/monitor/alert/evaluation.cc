@@ -14,8 +14,9 @@
 namespace weir::processor::alert {
 namespace {
 
-constexpr int64_t kMissedMs = 86'400'000;  // a series that ended earlier is no longer missed
+constexpr int64_t kMissedMs = 86'400'000;  // for this long a series is missed, or for twice the rule's duration
 constexpr int64_t kMissedSteps = 1000;
+constexpr int64_t kRecordedSeriesMax = 100'000;
 
 /// Whether a finding or an alert has all labels of a series, but for its name.
 bool has_labels_of(const Labels& finding, const Labels& series, const Labels& but = {}) {
@@ -59,12 +60,13 @@ class Evaluation {
     return {};
   }
 
-  /// Looks for series of the last day whose latest sample is too old. `timestamp` tells its age, whereas the value of
+  /// Looks for recent series whose latest sample is too old. `timestamp` tells its age, whereas the value of
   /// an expression stays for five more minutes.
   Status find_absent() {
     const int64_t step = std::max(interval_, kMissedMs / kMissedSteps);
     const std::string times = "timestamp(" + rule_.expr + ")";
-    TRY_ASSIGN(const std::vector<Series> before, expressions_.evaluate(times, {now_ - kMissedMs, now_, step}));
+    const int64_t from = now_ - std::max(kMissedMs, 2 * rule_.detector.over_ms);
+    TRY_ASSIGN(const std::vector<Series> before, expressions_.evaluate(times, {from, now_, step}));
     TRY_ASSIGN(const std::vector<Series> present, now(times));
     std::map<Labels, int64_t> newest;
     for (const auto* list : {&before, &present}) {
@@ -114,13 +116,38 @@ Result<std::vector<Finding>> evaluate(const Rule& rule, int64_t time_ms, int64_t
   return Evaluation(rule, time_ms, interval_ms, expressions).run();
 }
 
-Result<std::vector<Series>> record_rule(const Rule& rule, int64_t time_ms, Expressions& expressions) {
+Result<std::vector<Series>> record_rule(const Rule& rule, int64_t time_ms, int64_t limit, Expressions& expressions) {
   TRY_ASSIGN(std::vector<Series> found, expressions.evaluate(rule.expr, {time_ms, time_ms, 1}));
+  limit = limit > 0 ? std::min(limit, kRecordedSeriesMax) : kRecordedSeriesMax;
+  if (std::ssize(found) > limit)
+    return Error(ErrorCode::limit_reached, "recording rule",
+                 fmt::format("`{}` has exceeded the limit of {} series; aggregate them", rule.name, limit));
   for (Series& s : found) {
     for (const Label& l : rule.labels) set_label(s.labels, l.name, l.value);
     set_label(s.labels, kMetricName, rule.name);
   }
+  std::ranges::sort(found, {}, &Series::labels);
+  if (const auto twice = std::ranges::adjacent_find(found, {}, &Series::labels); twice != found.end())
+    return Error(ErrorCode::invalid_argument, "recording rule",
+                 fmt::format("two series have the same labelset after applying the rule's name and labels: {}; "
+                             "aggregate them, or keep the label that tells them apart",
+                             labels_text(twice->labels)));
   return found;
+}
+
+std::vector<Series> alert_series(const RuleState& state) {
+  std::vector<Series> out;
+  for (const auto& [id, a] : state.alerts()) {
+    if (a.phase == RuleAlert::Phase::resolved) continue;
+    Labels labels = a.labels;
+    set_label(labels, kMetricName, kAlertsForStateMetric);
+    const int64_t active_seconds = a.active_ms / 1000;
+    out.push_back({labels, {{0, static_cast<double>(active_seconds)}}});
+    set_label(labels, kMetricName, kAlertsMetric);
+    set_label(labels, "alertstate", a.phase == RuleAlert::Phase::firing ? "firing" : "pending");
+    out.push_back({std::move(labels), {{0, 1}}});
+  }
+  return out;
 }
 
 Result<std::set<uint64_t>> ended_without_samples(const RuleState& state, const std::set<uint64_t>& ended,

@@ -7,6 +7,9 @@
 
 namespace weir::processor::alert {
 
+inline constexpr const char* kAlertsMetric = "ALERTS";
+inline constexpr const char* kAlertsForStateMetric = "ALERTS_FOR_STATE";
+
 /// Where rules get the values of their expressions: PromQL over the node's series, or a test.
 class Expressions {
  public:
@@ -16,12 +19,17 @@ class Expressions {
   };
   /// The values at each step, as in a range query; one step for an instant. Errors: invalid_argument, with the reason.
   virtual Result<std::vector<Series>> evaluate(const std::string& expr, Range range) = 0;
+  /// From now on, evaluations fail with request_timed_out once they have taken this long together.
+  virtual void limit_time(int64_t /*ms*/) {}
 };
 
 /// What a rule finds at a time. The result depends only on the samples up to that time.
 Result<std::vector<Finding>> evaluate(const Rule& rule, int64_t time_ms, int64_t interval_ms, Expressions& expressions);
-/// The series of a recording rule at a time.
-Result<std::vector<Series>> record_rule(const Rule& rule, int64_t time_ms, Expressions& expressions);
+/// The series of a recording rule at a time. Errors: also invalid_argument if two have the same labels, and
+/// limit_reached if there are more than `limit`, unless that is 0.
+Result<std::vector<Series>> record_rule(const Rule& rule, int64_t time_ms, int64_t limit, Expressions& expressions);
+/// `ALERTS` and `ALERTS_FOR_STATE` for the pending and firing alerts of a rule.
+std::vector<Series> alert_series(const RuleState& state);
 /// Names the ended alerts whose series has no more samples: nobody knows whether their cause is gone. Gives nothing for
 /// rules whose expression does not tell (Rule::compared_expr).
 Result<std::set<uint64_t>> ended_without_samples(const RuleState& state, const std::set<uint64_t>& ended,

@@ -12,12 +12,14 @@ using Phase = RuleAlert::Phase;
 
 constexpr int64_t kResolvedKeptMs = 15 * 60'000;
 constexpr int64_t kAlertsMax = 10'000;
-constexpr size_t kTextBytesMax = 10'000;
+/// The defaults of Prometheus' --rules.alert.for-outage-tolerance and --rules.alert.for-grace-period.
+constexpr int64_t kOutageToleranceMs = 3'600'000, kForGraceMs = 600'000;
 
-std::vector<std::pair<std::string, Template>> compiled(const Labels& texts) {
+std::vector<std::pair<std::string, Template>> compiled(const Labels& texts, const Rule& rule) {
   std::vector<std::pair<std::string, Template>> out;
+  if (rule.records) return out;  // its labels are no templates
   for (const Label& t : texts) {
-    auto parsed = Template::parse(t.value);
+    auto parsed = Template::parse(t.value, rule.name);
     CHECK(parsed.ok(), "a rule with an unchecked template", t.name);
     out.emplace_back(t.name, std::move(*parsed));
   }
@@ -29,16 +31,20 @@ std::vector<std::pair<std::string, Template>> compiled(const Labels& texts) {
 RuleState::RuleState(Rule rule, int64_t alerts_max)
     : rule_(std::move(rule)),
       alerts_max_(static_cast<size_t>(alerts_max > 0 ? std::min(alerts_max, kAlertsMax) : kAlertsMax)),
-      labels_(compiled(rule_.labels)),
-      annotations_(compiled(rule_.annotations)) {}
+      labels_(compiled(rule_.labels, rule_)),
+      annotations_(compiled(rule_.annotations, rule_)) {}
 
 void RuleState::restore(uint64_t fingerprint, RuleAlert a) {
   last_ms_ = std::max({last_ms_, a.active_ms, a.fired_ms, a.resolved_ms, a.keep_firing_since});
   alerts_[fingerprint] = std::move(a);
 }
 
-RuleAlert RuleState::describe(const Finding& f) const {
-  auto render = [&f](const Template& t) { return t.render(f.labels, f.value).substr(0, kTextBytesMax); };
+bool RuleState::has_pending() const {
+  return std::ranges::any_of(alerts_, [](const auto& a) { return a.second.phase == Phase::pending; });
+}
+
+RuleAlert RuleState::describe(const Finding& f, const TemplateContext& context) const {
+  auto render = [&](const Template& t) { return t.render(f.labels, f.value, context); };
   RuleAlert a;
   a.labels = f.labels;
   set_label(a.labels, kMetricName, "");
@@ -51,10 +57,21 @@ RuleAlert RuleState::describe(const Finding& f) const {
 }
 
 /// The alerts that the findings start or keep.
-Result<RuleAlerts> RuleState::describe_all(const std::vector<Finding>& findings) const {
+Result<RuleAlerts> RuleState::describe_all(const std::vector<Finding>& findings, const TemplateContext& given) const {
+  // A label with the text of such an error would end its alert and start another one.
+  Status in_time;
+  TemplateContext context = given;
+  if (given.query) {
+    context.query = [&](const std::string& expr) {
+      auto found = given.query(expr);
+      if (found.code() == ErrorCode::request_timed_out) in_time = found.error();
+      return found;
+    };
+  }
   RuleAlerts out;
   for (const Finding& f : findings) {
-    RuleAlert a = describe(f);
+    RuleAlert a = describe(f, context);
+    TRY(in_time);
     const uint64_t id = fingerprint(a.labels);
     const auto known = alerts_.find(id);
     if (!f.starts && (known == alerts_.end() || known->second.phase == Phase::resolved)) continue;
@@ -69,11 +86,30 @@ Result<RuleAlerts> RuleState::describe_all(const std::vector<Finding>& findings)
   return out;
 }
 
-Result<std::set<uint64_t>> RuleState::step(int64_t time_ms, const std::vector<Finding>& findings) {
+/// Takes the time in which the rule was not evaluated out of `for`. Returns whether the alert has changed.
+bool RuleState::postpone(RuleAlert& a, int64_t now, const Circumstances& circumstances) const {
+  const bool outage = circumstances.resumed_ms > evaluated_ms_;
+  const int64_t gap = now - std::max(evaluated_ms_, a.active_ms) - circumstances.interval_ms;
+  if (gap <= 0 || !(outage || circumstances.after_failure)) return false;
+  int64_t active_ms = a.active_ms;
+  // Release 5c46bfa recorded no times of evaluations, so its alerts get only the grace period.
+  if (evaluated_ms_ != 0) active_ms = gap > kOutageToleranceMs ? now : active_ms + gap;
+  // The samples are as old as the outage, so fresh ones get time to arrive.
+  if (outage) active_ms = std::max(active_ms, now + std::min({rule_.for_ms, gap, kForGraceMs}) - rule_.for_ms);
+  return std::exchange(a.active_ms, active_ms) != active_ms;
+}
+
+Result<std::set<uint64_t>> RuleState::step(int64_t time_ms, const std::vector<Finding>& findings,
+                                           const Circumstances& circumstances) {
   std::set<uint64_t> changed;
   if (time_ms <= last_ms_) return changed;
-  TRY_ASSIGN(RuleAlerts seen, describe_all(findings));
+  TRY_ASSIGN(RuleAlerts seen, describe_all(findings, circumstances.templates));
+  // Evaluations that are made up for after an outage do not count.
+  const int64_t counted_ms = std::max(time_ms, circumstances.resumed_ms);
+  for (auto& [id, a] : alerts_)
+    if (a.phase == Phase::pending && postpone(a, counted_ms, circumstances)) changed.insert(id);
   last_ms_ = time_ms;
+  evaluated_ms_ = counted_ms;
   for (auto it = alerts_.begin(); it != alerts_.end();) {
     const auto next = std::next(it);
     if (!seen.contains(it->first) && not_found(it->second, time_ms)) {
@@ -84,19 +120,19 @@ Result<std::set<uint64_t>> RuleState::step(int64_t time_ms, const std::vector<Fi
     it = next;
   }
   for (auto& [id, a] : seen)
-    if (found(id, std::move(a), time_ms)) changed.insert(id);
+    if (found(id, std::move(a), time_ms, rule_.for_ms > 0 ? counted_ms : time_ms)) changed.insert(id);
   return changed;
 }
 
 /// Returns whether the alert has changed.
-bool RuleState::found(uint64_t id, RuleAlert&& seen, int64_t time_ms) {
+bool RuleState::found(uint64_t id, RuleAlert&& seen, int64_t time_ms, int64_t counts_from_ms) {
   auto [it, starts] = alerts_.try_emplace(id);
   RuleAlert& a = it->second;
   starts |= a.phase == Phase::resolved;
   bool changed = starts;
   if (starts) {
     a = std::move(seen);
-    a.active_ms = time_ms;
+    a.active_ms = counts_from_ms;
   } else {
     a.value = seen.value;
     a.annotations = std::move(seen.annotations);

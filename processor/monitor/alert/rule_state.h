@@ -48,8 +48,16 @@ struct RuleAlert {
 };
 using RuleAlerts = std::map<uint64_t, RuleAlert>;  // by the fingerprint of their labels
 
+/// What an evaluation needs to know besides its findings.
+struct Circumstances {
+  int64_t interval_ms = 0;
+  int64_t resumed_ms = 0;      // the end of the last outage, during which no rule was evaluated
+  bool after_failure = false;  // the evaluation before this one has failed
+  TemplateContext templates{};
+};
+
 /// The alerts of one rule from evaluation to evaluation. All times are those of the evaluations, so the same findings
-/// give the same alerts at any speed.
+/// give the same alerts at any speed. `for` counts only the time in which the rule is evaluated.
 class RuleState {
  public:
   /// Precondition: parse_rules() checked the templates of the rule.
@@ -57,27 +65,36 @@ class RuleState {
 
   /// Applies the findings of one evaluation. Returns the fingerprints of the alerts whose phase changed, and of those
   /// that were removed. A time that is not after the last one changes nothing. Errors, which leave the state as it is:
-  /// invalid_argument if two findings have the same labels, limit_reached if there are too many.
-  Result<std::set<uint64_t>> step(int64_t time_ms, const std::vector<Finding>& findings);
+  /// invalid_argument if two findings have the same labels, limit_reached if there are too many; request_timed_out
+  /// from the `query` of a template.
+  Result<std::set<uint64_t>> step(int64_t time_ms, const std::vector<Finding>& findings,
+                                  const Circumstances& circumstances = {});
 
   const Rule& rule() const { return rule_; }
   const RuleAlerts& alerts() const { return alerts_; }
+  bool has_pending() const;
+  /// Up to when `for` has been counted; 0: unknown.
+  int64_t evaluated_ms() const { return evaluated_ms_; }
+  /// Evaluations up to this time change nothing.
+  int64_t last_ms() const { return last_ms_; }
 
   /// Continue where another node or process stopped.
   void restore(uint64_t fingerprint, RuleAlert alert);
+  void restore_time(int64_t evaluated_ms) { evaluated_ms_ = evaluated_ms; }
   void forget(uint64_t fingerprint) { alerts_.erase(fingerprint); }
 
  private:
-  RuleAlert describe(const Finding& finding) const;
-  Result<RuleAlerts> describe_all(const std::vector<Finding>& findings) const;
-  bool found(uint64_t fingerprint, RuleAlert&& seen, int64_t time_ms);
+  RuleAlert describe(const Finding& finding, const TemplateContext& context) const;
+  Result<RuleAlerts> describe_all(const std::vector<Finding>& findings, const TemplateContext& given) const;
+  bool postpone(RuleAlert& pending, int64_t now, const Circumstances& circumstances) const;
+  bool found(uint64_t fingerprint, RuleAlert&& seen, int64_t time_ms, int64_t counts_from_ms);
   bool not_found(RuleAlert& alert, int64_t time_ms) const;
 
   Rule rule_;
   size_t alerts_max_;
   std::vector<std::pair<std::string, Template>> labels_, annotations_;
   RuleAlerts alerts_;
-  int64_t last_ms_ = INT64_MIN;
+  int64_t last_ms_ = INT64_MIN, evaluated_ms_ = 0;
 };
 
 }  // namespace weir::processor::alert

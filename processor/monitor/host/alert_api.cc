@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/text/json_writer.h"
-#include "processor/monitor/alert/bands.h"
 #include "processor/monitor/alert/json_fields.h"
 #include "processor/monitor/alert/yaml_fields.h"
 #include "processor/monitor/host/alertmanager_api.h"
@@ -60,6 +59,7 @@ std::string alerts_json(const AlertDesk& desk, int64_t now) {
     }
   });
   write_alerts(w.end_array().key("ended"), notifier.ended(), now);
+  w.field("rule_files", desk.files().size()).field("problems", desk.problems());
   w.field("dropped", notifier.alerts_dropped()).key("disabled_receivers").begin_array();
   for (const auto& [name, why] : notifier.disabled())
     w.begin_object().field("name", name).field("why", why).end_object();
@@ -103,7 +103,8 @@ std::string files_json(const AlertDesk& desk) {
     }
     w.end_array().end_object();
   }
-  return w.end_array().field("notifications", desk.notifier().config_text()).end_object().take();
+  w.end_array().field("notifications", desk.config_text());
+  return w.field("problems", desk.problems()).end_object().take();
 }
 
 std::string silences_json(const AlertDesk& desk, int64_t now) {
@@ -115,32 +116,6 @@ std::string silences_json(const AlertDesk& desk, int64_t now) {
     w.field("created_by", s.created_by).field("comment", s.comment).end_object();
   }
   return w.end_array().end_object().take();
-}
-
-/// `place`: "RULE/SECONDS".
-ApiReply bands_reply(const std::string& place, const AlertDesk& desk, int64_t now, Expressions* expressions) {
-  constexpr int64_t kSecondsMax = 7 * 86'400;
-  const size_t slash = place.find('/');
-  const int64_t seconds = slash == std::string::npos ? 0 : std::atoll(place.c_str() + slash + 1);
-  if (!expressions || seconds <= 0 || seconds > kSecondsMax)
-    return fail(400, "invalid_argument", "ask for /v1/alerts/bands/RULE/SECONDS, of at most seven days");
-  const AlertDesk::ActiveRule* found = nullptr;
-  int64_t interval_ms = 0;
-  each_rule(desk, [&](const AlertDesk::ActiveGroup& g, const AlertDesk::ActiveRule& rule) {
-    if (rule.id == place.substr(0, slash)) found = &rule, interval_ms = g.interval_ms();
-  });
-  if (!found) return fail(404, "not_found", "there is no such rule");
-  auto bands = find_bands(found->state.rule(), now - seconds * 1000, now, interval_ms, *expressions);
-  if (!bands) return fail(bands.error());
-  JsonWriter w;
-  w.begin_object().key("bands").begin_array();
-  for (const Band& b : *bands) {
-    w.begin_object().key("labels").raw(labels_json(b.labels)).key("points").begin_array();
-    for (const Band::Point& p : b.points)
-      w.begin_array().value(static_cast<double>(p.time_ms) / 1000).value(p.low).value(p.high).end_array();
-    w.end_array().end_object();
-  }
-  return {200, w.end_array().end_object().take()};
 }
 
 std::optional<std::string> rest_of(const std::string& text, std::string_view prefix) {
@@ -186,12 +161,10 @@ ApiReply refusal(const Error& why) {
   return why.code == ErrorCode::unknown_server_error ? fail(500, "internal", why.detail) : fail(why);
 }
 
-ApiReply answer(const ApiCall& call, const AlertDesk& desk, CheckExpression check, int64_t now,
-                Expressions* expressions) {
+ApiReply answer(const ApiCall& call, const AlertDesk& desk, CheckExpression check, int64_t now) {
   const std::string route = call.method + " " + call.path;
   if (route == "GET /v1/alerts") return {200, alerts_json(desk, now)};
   if (route == "GET /v1/alerts/latest") return {200, latest_json(desk, now)};
-  if (const auto place = rest_of(route, "GET /v1/alerts/bands/")) return bands_reply(*place, desk, now, expressions);
   if (route == "GET /v1/alerts/rules") return {200, files_json(desk)};
   if (route == "POST /v1/alerts/rules") return apply(call, check);
   if (route == "DELETE /v1/alerts/rules") {

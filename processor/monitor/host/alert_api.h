@@ -22,9 +22,8 @@ struct ApiReply {
 };
 
 /// Handles requests for /v1/alerts…, /api/v1/rules, /api/v1/alerts and /api/v2/… (docs/http.md). Any node can do
-/// that, because all follow the topic. Without `expressions`, there are no bands.
-ApiReply answer(const ApiCall& call, const AlertDesk& desk, CheckExpression check, int64_t now,
-                Expressions* expressions = nullptr);
+/// that, because all follow the topic. RuleTests has the routes that evaluate rules.
+ApiReply answer(const ApiCall& call, const AlertDesk& desk, CheckExpression check, int64_t now);
 /// The reply to a call that has failed, or whose request the leader has refused.
 ApiReply refusal(const Error& why);
 

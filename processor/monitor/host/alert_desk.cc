@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/util/diag.h"
 #include "processor/monitor/alert/json_fields.h"
 
 namespace weir::processor::alert {
@@ -11,12 +12,14 @@ namespace {
 
 /// How often the notifier gets all alerts, not only those that changed. Repeated notifications thus have recent values.
 constexpr int64_t kReportMs = 60'000;
-
-/// The rule's identity across restarts and edits of its file. Several rules may share a name.
-std::string rule_id(const std::string& file, const std::string& group, const std::string& name, int number) {
-  return fingerprint_text(
-      fingerprint({{"file", file}, {"group", group}, {"name", name}, {"n", std::to_string(number)}}));
-}
+/// How often `ALERTS` is written while nothing changes.
+constexpr int64_t kAlertSeriesMs = 15'000;
+constexpr int64_t kEvaluationTurnMs = 20;
+/// For how long a sample counts. Those of the previous leader may still be on their way, so a new one looks for them
+/// again and again during that time.
+constexpr int64_t kSampleCountsMs = 5 * 60'000, kAdoptEveryMs = 15'000;
+constexpr size_t kUnreadConfigsMax = 4;
+constexpr const char* kConfigKey = "notifications";
 
 Alert report_of(const RuleAlert& a) {
   Alert out;
@@ -25,6 +28,14 @@ Alert report_of(const RuleAlert& a) {
   out.starts_ms = a.fired_ms;
   if (a.phase == RuleAlert::Phase::resolved) out.ends_ms = a.resolved_ms;
   return out;
+}
+
+/// Whether a record is one of the notifier's that hold a JSON object, and holds something else.
+bool is_garbled(const AlertRecord& record) {
+  const auto begins = [&](const char* kind) { return record.key.starts_with(kind); };
+  return record.value &&
+         std::ranges::any_of(std::array{"alert/", "group/", "channel/", "ended/", "silence/"}, begins) &&
+         !JsonIn::parse(*record.value, nullptr, [](void*, JsonIn&) {});
 }
 
 }  // namespace
@@ -36,86 +47,86 @@ void append(AlertDesk::Decision& decision, AlertDesk::Decision more) {
 
 // Replaying.
 
-void AlertDesk::replay(const AlertRecord& record) {
-  const size_t slash = record.key.find('/');
-  const std::string kind = record.key.substr(0, slash);
-  const std::string name = slash == std::string::npos ? "" : record.key.substr(slash + 1);
-  if (kind == "rules") {
-    replay_file(name, record.value);
-  } else if (kind == "state") {
-    replay_state(name, record.value);
-  } else if (kind == "health") {
-    record.value ? (void)(healths_[name] = *record.value) : (void)healths_.erase(name);
-    if (auto rule = rules_.find(name); rule != rules_.end()) {
-      rule->second->evaluated = record.value.has_value();
-      rule->second->problem = record.value.value_or("");
-    }
+Status AlertDesk::replay(const AlertRecord& record) {
+  const auto garbled = [] {
+    return Error(ErrorCode::malformed, "alerts", "it is not the JSON that its key calls for");
+  };
+  if (RuleSet::has_records_like(record.key)) return rules_.replay(record);
+  if (record.key == kConfigKey) {
+    config_text_ = record.value.value_or("");
+    if (unread_configs_.size() == kUnreadConfigsMax) unread_configs_.erase(unread_configs_.begin());
+    unread_configs_.push_back(record.value);
+  } else if (record.key.starts_with("retired/")) {
+    retired_.erase(record.key);
+    if (!record.value) return {};
+    SeriesPattern series;
+    if (!from_json(*record.value, series) || series.interval_ms <= 0 || series.offset_ms < 0 ||
+        series.offset_ms > INT64_MAX / 2)
+      return garbled();
+    retired_[record.key] = std::move(series);
   } else {
+    if (is_garbled(record)) return garbled();
     notifier_.replay(record);
   }
+  return {};
 }
 
-void AlertDesk::emit(std::string key, std::optional<std::string> value, Decision& out) {
-  out.records.push_back({std::move(key), std::move(value)});
-  replay(out.records.back());
+void AlertDesk::read_files() {
+  rules_.read_files();
+  if (!unread_configs_.empty() && rules_.options().safe_mode.empty()) read_config();
 }
 
-void AlertDesk::replay_file(const std::string& file, const std::optional<std::string>& text) {
-  std::erase_if(groups_, [&](const ActiveGroup& g) {
-    if (g.file != file) return false;
-    for (const auto& rule : g.rules) {
-      if (!rule->state.alerts().empty()) orphans_[rule->id] = rule->state.alerts();
-      rules_.erase(rule->id);
-    }
-    return true;
-  });
-  files_.erase(file);
-  if (!text) return;
-  files_[file] = *text;
-  auto groups = parse_rules(*text, check_);
-  if (!groups) return;  // a newer version wrote it; files() still shows it
-  for (RuleGroup& group : *groups) load(file, std::move(group));
-  std::stable_sort(groups_.begin(), groups_.end(),
-                   [](const ActiveGroup& a, const ActiveGroup& b) { return a.file < b.file; });
-}
-
-void AlertDesk::load(const std::string& file, RuleGroup group) {
-  ActiveGroup active;
-  active.file = file;
-  std::map<std::string, int> seen;
-  for (Rule& rule : std::exchange(group.rules, {})) {
-    const std::string id = rule_id(file, group.name, rule.name, seen[rule.name]++);
-    ActiveRule& added = *active.rules.emplace_back(new ActiveRule{id, RuleState(std::move(rule), group.alerts_max)});
-    if (auto known = orphans_.extract(id))
-      for (auto& [fingerprint, a] : known.mapped()) added.state.restore(fingerprint, std::move(a));
-    if (auto health = healths_.find(id); health != healths_.end())
-      added.evaluated = true, added.problem = health->second;
-    rules_[id] = &added;
+/// One that cannot be read is skipped, so the one before it stays in force.
+void AlertDesk::read_config() {
+  const std::vector<std::optional<std::string>> texts = std::exchange(unread_configs_, {});
+  const std::string* crash = rules_.failure(kConfigKey);
+  config_problem_ = crash ? *crash : "";
+  for (auto text = texts.rbegin(); !crash && text != texts.rend(); ++text) {
+    const Status read = rules_.options().run("alert configuration", "failed/notifications", [&]() -> Status {
+      if (*text) TRY(NotifyConfig::parse(**text));
+      notifier_.replay({kConfigKey, *text});
+      return {};
+    });
+    if (read) break;
+    if (config_problem_.empty()) config_problem_ = read.error().detail;
   }
-  active.group = std::move(group);
-  groups_.push_back(std::move(active));
+  if (!config_problem_.empty()) WEIR_ERROR("alerts: the configuration is skipped: {}", config_problem_);
 }
 
-void AlertDesk::replay_state(const std::string& key, const std::optional<std::string>& json) {
-  const size_t slash = key.find('/');
-  const std::string id = key.substr(0, slash);
-  const uint64_t fingerprint = slash == std::string::npos ? 0 : std::strtoull(key.c_str() + slash + 1, nullptr, 16);
-  RuleAlert alert;
-  const bool there = json && from_json(*json, alert);
-  if (auto rule = rules_.find(id); rule != rules_.end()) {
-    there ? rule->second->state.restore(fingerprint, std::move(alert)) : rule->second->state.forget(fingerprint);
-  } else if (there) {
-    orphans_[id][fingerprint] = std::move(alert);
-  } else if (auto alerts = orphans_.find(id); alerts != orphans_.end()) {
-    alerts->second.erase(fingerprint);
-    if (alerts->second.empty()) orphans_.erase(alerts);
-  }
+std::vector<std::string> AlertDesk::problems() const {
+  std::vector<std::string> out = rules_.problems();
+  if (!config_problem_.empty())
+    out.push_back("The stored configuration of notifications is not in force; apply it again: " + config_problem_);
+  for (const auto& [receiver, why] : notifier_.disabled())
+    out.push_back(fmt::format("The receiver `{}` is off until the configuration is applied again: {}", receiver, why));
+  return out;
 }
 
 // Requests.
 
+AlertDesk::Decision AlertDesk::take_over(int64_t now) {
+  read_files();
+  Decision out = pause(rules_.options().safe_mode);
+  if (!rules_.options().safe_mode.empty()) return out;
+  append(out, notifier_.take_over(now));
+  schedule_.take_over();
+  RuleSchedule::begin(rules_.groups(), now - RuleSchedule::kCatchUpMs);
+  adopt_ms_ = now - RuleSchedule::kCatchUpMs;
+  adoptions_left_ = kSampleCountsMs / kAdoptEveryMs;
+  RuleSet::Change change;
+  rules_.drop_orphans(change);
+  append(out, carry_out(std::move(change), now));
+  return out;
+}
+
+AlertDesk::Decision AlertDesk::pause(const std::string& why) {
+  Decision out;
+  if (why != rules_.paused()) rules_.emit("paused", why.empty() ? std::nullopt : std::optional(why), out.records);
+  return out;
+}
+
 Result<AlertDesk::Decision> AlertDesk::request(const AlertRequest& r, int64_t now) {
-  if (!r.notifications.empty()) return notifier_.configure(r.notifications, now);
+  if (!r.notifications.empty()) return configure(r.notifications, now);
   if (!r.apply.empty()) return apply(r.apply, r.text, now);
   if (!r.silence.matchers.empty()) return notifier_.silence(r.silence, now);
   if (!r.expire_silence.empty()) return notifier_.expire_silence(r.expire_silence, now);
@@ -123,77 +134,150 @@ Result<AlertDesk::Decision> AlertDesk::request(const AlertRequest& r, int64_t no
   return notifier_.receive(r.alerts, now);
 }
 
-Result<AlertDesk::Decision> AlertDesk::apply(const std::string& file, const std::string& text, int64_t now) {
-  if (!text.empty()) {
-    if (auto parsed = parse_rules(text, check_); !parsed) return parsed.error();
-    if (files_.size() >= kFilesMax && !files_.contains(file))
-      return Error(ErrorCode::limit_reached, "alert rules",
-                   fmt::format("there are already {} rule files; delete one first", kFilesMax));
-  }
-  Decision out;
-  emit("rules/" + file, text.empty() ? std::nullopt : std::optional(text), out);
-  end_orphans(now, out);
+Result<AlertDesk::Decision> AlertDesk::configure(const std::string& text, int64_t now) {
+  TRY_ASSIGN(Decision out, notifier_.configure(text, now));
+  config_text_ = text;
+  config_problem_.clear();
+  unread_configs_.clear();
+  if (rules_.failure(kConfigKey)) rules_.emit("failed/notifications", std::nullopt, out.records);
   return out;
 }
 
-/// Ends the alerts of rules that no longer exist.
-void AlertDesk::end_orphans(int64_t now, Decision& out) {
-  std::vector<Alert> ended;
-  for (const auto& [id, alerts] : std::map(orphans_)) {
-    for (const auto& [fingerprint, a] : alerts) {
-      if (a.phase == RuleAlert::Phase::firing) {
-        Alert report = report_of(a);
-        report.ends_ms = now;
-        set_label(report.annotations, "reason", "its rule was deleted");
-        ended.push_back(std::move(report));
-      }
-      emit("state/" + id + "/" + fingerprint_text(fingerprint), std::nullopt, out);
+Result<AlertDesk::Decision> AlertDesk::apply(const std::string& file, const std::string& text, int64_t now) {
+  if (!text.empty() && (!is_record_name(file) || file == kConfigKey))
+    return Error(ErrorCode::invalid_argument, "alert rules", "a rule file cannot have this name");
+  if (!text.empty() && files().size() >= kFilesMax && !files().contains(file))
+    return Error(ErrorCode::limit_reached, "alert rules",
+                 fmt::format("there are already {} rule files; delete one first", kFilesMax));
+  TRY_ASSIGN(RuleSet::Change change, rules_.apply(file, text));
+  RuleSchedule::begin(rules_.groups(), now);
+  return carry_out(std::move(change), now);
+}
+
+/// Ends the series and the alerts of rules that no longer exist.
+AlertDesk::Decision AlertDesk::carry_out(RuleSet::Change change, int64_t now) {
+  Decision out{std::move(change.records), {}};
+  std::erase_if(retired_, [&](const auto& series) {
+    if (series.second.until_ms < now) out.records.push_back({series.first, std::nullopt});
+    return series.second.until_ms < now;
+  });
+  for (RuleSet::Change::Removed& rule : change.removed) {
+    recorded_.end(rule.owner, now - rule.offset_ms);
+    for (SeriesPattern& series : rule.series) {
+      series.until_ms = now + kSampleCountsMs;
+      const std::string key = "retired/" + fingerprint_text(fingerprint(series.labels));
+      out.records.push_back({key, to_json(series)});
+      retired_[key] = std::move(series);
     }
   }
-  for (const auto& [id, problem] : std::map(healths_))
-    if (!rules_.contains(id)) emit("health/" + id, std::nullopt, out);
+  std::vector<Alert> ended;
+  for (const RuleAlert& a : change.ended) {
+    if (rules_.fires(a.labels)) continue;
+    Alert& report = ended.emplace_back(report_of(a));
+    report.ends_ms = now;
+    set_label(report.annotations, "reason", "its rule was deleted");
+  }
   append(out, notifier_.receive(std::move(ended), now));
+  return out;
 }
 
 // Evaluation.
 
-int64_t AlertDesk::next_evaluation_ms(int64_t now) const {
-  int64_t next = INT64_MAX;
-  for (const ActiveGroup& g : groups_)
-    if (!g.rules.empty()) next = std::min(next, (now / g.interval_ms() + 1) * g.interval_ms());
-  return next;
+int64_t AlertDesk::next_evaluation_ms() const {
+  return std::min(RuleSchedule::next_ms(groups()), retired_.empty() ? INT64_MAX : adopt_ms_);
 }
 
-AlertDesk::Decision AlertDesk::evaluate(int64_t time_ms, Expressions& expressions, std::vector<Series>& recorded) {
+/// Takes over the series that an earlier leader has written, so that they get their stale markers.
+void AlertDesk::adopt_series(int64_t now, Expressions& expressions) {
+  adopt_ms_ = --adoptions_left_ > 0 ? now + kAdoptEveryMs : INT64_MAX;
+  std::vector<std::pair<RecordedSeries::Owner, SeriesPattern>> owners;
+  for (const ActiveGroup& group : groups())
+    for (const auto& rule : group.rules)
+      for (SeriesPattern& series : group.series_of(rule->state.rule()))
+        owners.emplace_back(rule->owner, std::move(series));
+  const size_t in_force = owners.size();
+  for (const auto& [key, series] : retired_) owners.emplace_back(UINT64_MAX - owners.size(), series);
+  expressions.limit_time(RuleSchedule::kCatchUpMs);
+  recorded_.adopt(owners, now, expressions);
+  for (size_t i = in_force; i < owners.size(); ++i) recorded_.end(owners[i].first, now - owners[i].second.offset_ms);
+}
+
+AlertDesk::Decision AlertDesk::evaluate(int64_t time_ms, Expressions& expressions,
+                                        const std::function<int64_t()>& clock) {
+  const auto read_clock = [&] { return clock ? clock() : time_ms; };
+  const int64_t begun_ms = read_clock();
+  schedule_.wake(rules_.groups(), begun_ms);
+  if (adopt_ms_ <= time_ms) adopt_series(begun_ms, expressions);
   Decision out;
   std::vector<Alert> reports;
-  for (ActiveGroup& g : groups_) {
-    if (time_ms % g.interval_ms() != 0) continue;
-    for (auto& rule : g.rules) {
-      Status status;
-      if (rule->state.rule().records) {
-        auto found = record_rule(rule->state.rule(), time_ms, expressions);
-        if (found)
-          std::move(found->begin(), found->end(), std::back_inserter(recorded));
-        else
-          status = found.error();
-      } else {
-        status = evaluate(*rule, g.interval_ms(), time_ms, expressions, reports, out);
-      }
-      rule->evaluated_ms = time_ms;
-      set_health(*rule, status, out);
-    }
+  int64_t evaluated_ms = 0;
+  for (int64_t now = read_clock(); ActiveGroup* group = schedule_.pick(rules_.groups(), time_ms, now);) {
+    // The notifier is to see each start before its end.
+    if (evaluated_ms != 0 && (group->time_ms != evaluated_ms || now - begun_ms >= kEvaluationTurnMs)) break;
+    evaluated_ms = group->time_ms;
+    ActiveRule& rule = *group->rules[group->next_rule];
+    if (now >= rule.rest_until_ms) evaluate(*group, rule, expressions, reports, out);
+    const int64_t start_ms = std::exchange(now, read_clock());
+    schedule_.finished(rules_.groups(), *group, start_ms, now);
   }
-  if (!reports.empty()) append(out, notifier_.receive(std::move(reports), time_ms));
+  // Rules whose alerts have the same labels share them, and the last one ends them.
+  std::erase_if(reports, [this](const Alert& a) { return a.ends_ms != 0 && rules_.fires(a.labels); });
+  if (!reports.empty()) append(out, notifier_.receive(std::move(reports), evaluated_ms));
   return out;
 }
 
 /// If the rule cannot be evaluated, its alerts stay as they are: no news is not good news.
-Status AlertDesk::evaluate(ActiveRule& rule, int64_t interval_ms, int64_t time_ms, Expressions& expressions,
-                           std::vector<Alert>& reports, Decision& out) {
+void AlertDesk::evaluate(const ActiveGroup& group, ActiveRule& rule, Expressions& expressions,
+                         std::vector<Alert>& reports, Decision& out) {
+  const Rule& r = rule.state.rule();
+  if (group.time_ms <= rule.state.last_ms()) return;  // an earlier leader got further
+  const size_t records = out.records.size();
+  if (!rule.off) {
+    expressions.limit_time(RuleSchedule::time_max_ms(group));
+    const Status done = rules_.options().run("rule " + r.name, "failed/" + group.file + "/" + rule.id, [&] {
+      return r.records ? record(group, rule, expressions) : find_alerts(group, rule, expressions, reports, out);
+    });
+    const std::string error = done ? "" : done.error().detail.empty() ? done.error().message() : done.error().detail;
+    if (!done && rule.error.empty() && rules_.options().logs)
+      WEIR_WARN("alerts: the rule `{}` cannot be evaluated: {}", r.name, error);
+    if (!rule.has_health || rule.error != error) rules_.emit("health/" + rule.id, error, out.records);
+    rule.reported = done.ok();
+    rule.evaluated_ms = group.time_ms;
+  }
+  const int64_t sample_ms = group.time_ms - group.group.query_offset_ms;
+  if (r.records || (out.records.size() == records && sample_ms / kAlertSeriesMs == rule.series_ms / kAlertSeriesMs))
+    return;
+  rule.series_ms = sample_ms;
+  recorded_.update(rule.owner, alert_series(rule.state), sample_ms, kAlertSeriesMs);
+}
+
+Status AlertDesk::record(const ActiveGroup& group, const ActiveRule& rule, Expressions& expressions) {
+  const int64_t sample_ms = group.time_ms - group.group.query_offset_ms;
+  TRY_ASSIGN(std::vector<Series> found, record_rule(rule.state.rule(), sample_ms, group.group.alerts_max, expressions));
+  std::string problem = written_ || found.empty() ? "" : written_.error().message();
+  for (const Series& s : found)
+    if (const auto& refuses = rules_.options().refuses; refuses && problem.empty())
+      problem = refuses(s.labels, {sample_ms, s.samples.back().value});
+  recorded_.update(rule.owner, std::move(found), sample_ms);
+  if (problem.empty()) return {};
+  return Error(ErrorCode::limit_reached, "recording rule", "not all of its series are kept: " + problem);
+}
+
+Status AlertDesk::find_alerts(const ActiveGroup& group, ActiveRule& rule, Expressions& expressions,
+                              std::vector<Alert>& reports, Decision& out) {
+  const int64_t time_ms = group.time_ms, sample_ms = time_ms - group.group.query_offset_ms;
+  Circumstances circumstances{group.interval_ms(), schedule_.resumed_ms(), !rule.error.empty()};
+  circumstances.templates.external_url = rules_.options().external_url;
+  circumstances.templates.query = [&](const std::string& expr) -> Result<std::vector<TemplateSample>> {
+    TRY_ASSIGN(std::vector<Series> found, expressions.evaluate(expr, {sample_ms, sample_ms, 1}));
+    std::vector<TemplateSample> samples;
+    samples.reserve(found.size());
+    for (Series& s : found) samples.push_back({std::move(s.labels), s.samples.back().value});
+    return samples;
+  };
   TRY_ASSIGN(const std::vector<Finding> findings,
-             alert::evaluate(rule.state.rule(), time_ms, interval_ms, expressions));
-  TRY_ASSIGN(const std::set<uint64_t> changed, rule.state.step(time_ms, findings));
+             alert::evaluate(rule.state.rule(), sample_ms, group.interval_ms(), expressions));
+  TRY_ASSIGN(const std::set<uint64_t> changed, rule.state.step(time_ms, findings, circumstances));
   const RuleAlerts& alerts = rule.state.alerts();
   std::set<uint64_t> ended;
   for (uint64_t id : changed) {
@@ -202,21 +286,20 @@ Status AlertDesk::evaluate(ActiveRule& rule, int64_t interval_ms, int64_t time_m
     out.records.push_back({"state/" + rule.id + "/" + fingerprint_text(id), json});
     if (a != alerts.end() && a->second.phase == RuleAlert::Phase::resolved) ended.insert(id);
   }
-  const auto blind = ended_without_samples(rule.state, ended, time_ms, expressions);
-  const bool all = time_ms % kReportMs < interval_ms;
+  // A failover costs a pending alert the time since this record.
+  const int64_t note_every_ms = std::clamp<int64_t>(rule.state.rule().for_ms / 20, 1000, 30'000);
+  if (rule.state.evaluated_ms() - rule.noted_ms >= note_every_ms && rule.state.has_pending()) {
+    rule.noted_ms = rule.state.evaluated_ms();
+    rules_.emit("evaluated/" + rule.id, std::to_string(rule.noted_ms), out.records);
+  }
+  const auto blind = ended_without_samples(rule.state, ended, sample_ms, expressions);
+  const bool all = !rule.reported || time_ms / kReportMs != rule.evaluated_ms / kReportMs;
   for (const auto& [id, a] : alerts) {
     if (a.fired_ms == 0 || (!all && !changed.contains(id))) continue;
     Alert& report = reports.emplace_back(report_of(a));
     if (blind && blind->contains(id)) set_label(report.annotations, "reason", "its series has no more samples");
   }
   return {};
-}
-
-void AlertDesk::set_health(ActiveRule& rule, const Status& status, Decision& out) {
-  const std::string problem = status                          ? ""
-                              : status.error().detail.empty() ? status.error().message()
-                                                              : status.error().detail;
-  if (!rule.evaluated || rule.problem != problem) emit("health/" + rule.id, problem, out);
 }
 
 }  // namespace weir::processor::alert

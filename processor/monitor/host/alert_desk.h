@@ -1,11 +1,11 @@
 #pragma once
+#include <functional>
 #include <map>
-#include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
-#include "processor/monitor/alert/evaluation.h"
-#include "processor/monitor/alert/rule_file.h"
+#include "processor/monitor/alert/rule_schedule.h"
 #include "processor/monitor/notify/notifier.h"
 
 namespace weir::processor::alert {
@@ -34,64 +34,70 @@ struct AlertRequest {
   }
 };
 
-/// Everything a cluster knows about its alerts: the rule files, the alerts of each rule, and the notifier. A decider
+/// Everything a cluster knows about its alerts: the rules (rule_set.h has their records) and the notifier. A decider
 /// like the notifier, with the same contract. Its own records:
-///   rules/FILE               the text of a rule file
-///   state/RULE/FINGERPRINT   an alert of a rule
-///   health/RULE              why the rule cannot be evaluated; empty: it can
+///   retired/HASH           the series of a rule that was removed, in case their stale markers were not written
+///   failed/notifications   why reading the configuration has crashed a node
 class AlertDesk {
  public:
   using Decision = Notifier::Decision;
-  static constexpr int64_t kIntervalMs = 500;  // of groups without one
+  using ActiveRule = alert::ActiveRule;
+  using ActiveGroup = alert::ActiveGroup;
   static constexpr size_t kFilesMax = 1000;
 
-  explicit AlertDesk(CheckExpression check) : check_(check) {}
+  explicit AlertDesk(CheckExpression check, RuleOptions options = {}) : rules_(check, std::move(options)) {}
 
-  void replay(const AlertRecord& record);
+  /// Errors: malformed.
+  Status replay(const AlertRecord& record);
+  /// Parses the rule files and the configuration that were replayed since the last call.
+  void read_files();
+  /// Call it once after replaying the log, before any other decision.
+  Decision take_over(int64_t now);
   /// Errors: those of the notifier and of parse_rules().
   Result<Decision> request(const AlertRequest& request, int64_t now);
+  /// Records why no rule is evaluated; empty: they are.
+  Decision pause(const std::string& why);
 
-  /// When the next group of rules is due, after `now`; INT64_MAX if there are no rules.
-  int64_t next_evaluation_ms(int64_t now) const;
-  /// Evaluates the groups that are due at `time_ms`, a value of next_evaluation_ms(). The caller stores the series of
-  /// recording rules, which are appended to `recorded`.
-  Decision evaluate(int64_t time_ms, Expressions& expressions, std::vector<Series>& recorded);
+  /// When evaluate() has something to do; INT64_MAX: never.
+  int64_t next_evaluation_ms() const;
+  /// Evaluates rules that are due at `time_ms` or before, all for one and the same time. With a `clock`, it returns
+  /// after some milliseconds, and the next call continues. `expressions` has to read through recorded(), whose new
+  /// samples the caller stores afterwards.
+  Decision evaluate(int64_t time_ms, Expressions& expressions, const std::function<int64_t()>& clock = nullptr);
+  RecordedSeries& recorded() { return recorded_; }
+  /// Recording rules report this until the next call.
+  void set_write_status(Status written) { written_ = std::move(written); }
 
-  struct ActiveRule {
-    std::string id;  // in its records
-    RuleState state;
-    std::string problem;       // why it cannot be evaluated. Its alerts stay as they were.
-    bool evaluated = false;    // since it is in force
-    int64_t evaluated_ms = 0;  // known only to the leader
-  };
-  struct ActiveGroup {
-    std::string file;
-    RuleGroup group;  // its rules are in `rules`
-    std::vector<std::unique_ptr<ActiveRule>> rules;
-    int64_t interval_ms() const { return group.interval_ms > 0 ? group.interval_ms : kIntervalMs; }
-  };
-  const std::vector<ActiveGroup>& groups() const { return groups_; }
-  const std::map<std::string, std::string>& files() const { return files_; }
+  /// What keeps rules or notifications from working, in sentences for people.
+  std::vector<std::string> problems() const;
+  const RuleSet& rules() const { return rules_; }
+  const std::vector<ActiveGroup>& groups() const { return rules_.groups(); }
+  const std::map<std::string, std::string>& files() const { return rules_.files(); }
+  /// As it is stored, also if it is not in force.
+  const std::string& config_text() const { return config_text_; }
   Notifier& notifier() { return notifier_; }
   const Notifier& notifier() const { return notifier_; }
 
  private:
-  void emit(std::string key, std::optional<std::string> value, Decision& out);
-  void replay_file(const std::string& file, const std::optional<std::string>& text);
-  void replay_state(const std::string& key, const std::optional<std::string>& json);
-  void load(const std::string& file, RuleGroup group);
+  void read_config();
+  Result<Decision> configure(const std::string& text, int64_t now);
   Result<Decision> apply(const std::string& file, const std::string& text, int64_t now);
-  void end_orphans(int64_t now, Decision& out);
-  Status evaluate(ActiveRule& rule, int64_t interval_ms, int64_t time_ms, Expressions& expressions,
-                  std::vector<Alert>& reports, Decision& out);
-  void set_health(ActiveRule& rule, const Status& status, Decision& out);
+  Decision carry_out(RuleSet::Change change, int64_t now);
+  void adopt_series(int64_t now, Expressions& expressions);
+  void evaluate(const ActiveGroup& group, ActiveRule& rule, Expressions& expressions, std::vector<Alert>& reports,
+                Decision& out);
+  Status record(const ActiveGroup& group, const ActiveRule& rule, Expressions& expressions);
+  Status find_alerts(const ActiveGroup& group, ActiveRule& rule, Expressions& expressions, std::vector<Alert>& reports,
+                     Decision& out);
 
-  CheckExpression check_;
-  std::map<std::string, std::string> files_;
-  std::vector<ActiveGroup> groups_;             // by file
-  std::map<std::string, ActiveRule*> rules_;    // by id
-  std::map<std::string, RuleAlerts> orphans_;   // by the id of a rule that is not in force, or not yet
-  std::map<std::string, std::string> healths_;  // records of all rules
+  RuleSet rules_;
+  RuleSchedule schedule_;
+  RecordedSeries recorded_;
+  std::map<std::string, SeriesPattern> retired_;  // by key
+  int64_t adopt_ms_ = INT64_MAX, adoptions_left_ = 0;
+  Status written_;
+  std::string config_text_, config_problem_;
+  std::vector<std::optional<std::string>> unread_configs_;  // the last few
   Notifier notifier_;
 };
 

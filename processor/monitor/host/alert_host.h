@@ -1,5 +1,6 @@
 #pragma once
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <string>
@@ -16,56 +17,78 @@ namespace weir::processor::monitor {
 
 inline constexpr const char* kAlertsTopic = "__weir_alerts";
 
+class AlertDriver;
+
 /// The alerts of the cluster. Each node follows `__weir_alerts` and can show them; the one that leads the topic
-/// evaluates the rules, decides who is notified, and sends. It decides on the monitor thread, where the series are.
+/// evaluates the rules, decides who is notified, and sends. This is the part on the event loop: it reads and writes
+/// the topic. AlertDriver decides on the monitor thread, where the series are.
 class AlertHost final : public service::Service, private service::StateLog::Follower {
  public:
   /// `writer` gets the series of recording rules.
   AlertHost(service::Node& node, Monitor& monitor, MetricWriter& writer, NotificationSender& sender);
-  /// On the shard's thread, or after its runtime has stopped.
+  /// On the event loop, or after it has stopped.
   ~AlertHost() override;
 
+  /// What templates get as `$externalURL`. Before start().
+  void set_external_url(std::string url);
   void add_routes(service::RouteTable& routes) override;
-  void start() override { log_->start(); }
+  void start() override;
   void stop(std::function<void()> done) override;
   void add_metrics(metrics::Exposition& out) override;
 
-  /// Handles a request of the API. From any thread; `done` is called on any. Changes are answered when they are carried
-  /// out.
+  /// Handles a request of the API. From any thread; `done` is called on any. It sees every change that was carried out
+  /// before, if the leader can be reached. Changes are answered when they are carried out.
   void call(processor::alert::ApiCall call, std::function<void(processor::alert::ApiReply)> done);
 
-  /// Recent ones. On the shard's thread.
-  const AlertFigures& figures() const { return figures_; }
-
  private:
-  class Desk;
+  friend class AlertDriver;
+  using Records = std::vector<processor::alert::AlertRecord>;
+  /// Waits until this node has replayed what the leader had committed when it arrived.
+  struct Call {
+    processor::alert::ApiCall call;
+    std::function<void(processor::alert::ApiReply)> done;
+    MonoTime until{};
+    std::optional<Offset> needs{};  // none: the leader has not told yet
+    bool asking = false;
+  };
+
   void on_reset() override;
   Status replay(const wire::RecordView& record, bool again) override;
   void on_replayed() override;
-  void on_elected() override { on_reset(); }
+  void on_elected() override;
   void on_lead() override;
   void on_resigned() override { log_->start_over(); }  // it may have decided what was never committed
   void write_state(std::function<void(Status)> done) override;
-  /// Writes the records of the deciding node. If that fails, it starts over.
-  void write(uint64_t term, const std::vector<processor::alert::AlertRecord>& records,
-             std::function<void(Status)> done);
+
+  /// Writes the records of the deciding node, and sends the notifications when they are committed. If writing fails,
+  /// it starts over.
+  void commit(uint64_t term, processor::alert::Notifier::Decision decision);
+  void send(uint64_t term, std::vector<processor::alert::Notification> notifications);
+  /// Writes the records in order, from any node and without the monitor thread. Tries until it succeeds.
+  void mark(Records records, const std::function<void()>& done);
   /// Runs `task` on the monitor thread.
-  void run(std::function<void(Desk&)> task);
-  void wait_for_series();
+  void run(std::function<void(AlertDriver&)> task);
+  void admit_calls();
+  void ask_leader(const std::shared_ptr<Call>& call);
 
   service::Node& node_;
   Monitor& monitor_;
   MetricWriter& writer_;
-  const std::unique_ptr<service::StateLog> log_;
-  std::vector<processor::alert::AlertRecord> replayed_;  // that the desk has not had yet
-  std::map<std::string, Buffer> current_;                // the newest value of each key
+  MetricWriter own_writer_;  // for ALERTS
   NotificationSender& sender_;
+  const std::unique_ptr<service::StateLog> log_;
+  const std::unique_ptr<service::Partitions> partitions_;
+  Records replayed_;                       // that the driver has not had yet
+  std::map<std::string, Buffer> current_;  // the newest value of each key
   uint64_t term_ = 0, terms_ = 0;  // the number of the present one, 0 if this node does not lead; how many there were
+  bool started_ = false, elected_ = false;
+  std::list<std::shared_ptr<Call>> calls_;
+  io::Timer calls_timer_{[this] { admit_calls(); }};
+  std::vector<std::function<void()>> mark_again_;
+  io::Timer mark_timer_;
   AlertFigures figures_;
-  io::Timer series_wait_;
-  MonoTime series_due_{};
-  std::shared_ptr<Desk> desk_;  // belongs to the monitor thread
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  std::shared_ptr<AlertDriver> driver_;  // belongs to the monitor thread
 };
 
 }  // namespace weir::processor::monitor

@@ -1,36 +1,48 @@
 #include "processor/monitor/host/backtest.h"
 
 #include <algorithm>
+#include <map>
 
 #include "processor/monitor/alert/json_fields.h"
-
 #include "processor/monitor/alert/yaml_fields.h"
+#include "processor/monitor/host/alert_desk.h"
+#include "processor/monitor/host/promql_expressions.h"
+#include "processor/monitor/series/series_overlay.h"
+#include "processor/monitor/series/series_store.h"
 
 namespace weir::processor::alert {
 
-Result<Backtest> Backtest::start(const std::string& rules, CheckExpression check, int64_t from_ms, int64_t to_ms) {
-  Backtest out(check, from_ms, to_ms);
+Result<Backtest> run_backtest(const std::string& rules, const SeriesSource& source, const BacktestOptions& options) {
+  AlertDesk desk(monitor::PromqlExpressions::check, options.rules);
   TRY_ASSIGN(const std::string text, clean_yaml(rules));
-  TRY(out.desk_.request({.apply = "backtest", .text = text}, from_ms));
-  return out;
-}
+  TRY(parse_rules(text, monitor::PromqlExpressions::check));
+  TRY(desk.request({.apply = "backtest", .text = text}, options.from_ms - 1));
+  SeriesStore recorded({.retention_ms = options.to_ms, .bytes_max = options.recorded_bytes_max});
+  recorded.advance(options.to_ms);
+  const SeriesOverlay stored(source, recorded);
+  const RecordedSeries::Over all(desk.recorded(), stored);
+  monitor::PromqlExpressions expressions(options.limits);
+  expressions.read_from(all);
 
-bool Backtest::step(Expressions& expressions, std::vector<Series>& recorded) {
-  const int64_t now = desk_.next_evaluation_ms(evaluated_ms_);
-  if (now > to_ms_) return false;
-  evaluated_ms_ = now;
-  for (const AlertRecord& r : desk_.evaluate(now, expressions, recorded).records) {
-    if (r.key.starts_with("health/") && !r.value->empty() &&
-        std::find(problems_.begin(), problems_.end(), *r.value) == problems_.end())
-      problems_.push_back(*r.value);
-    RuleAlert a;
-    if (!r.key.starts_with("state/") || !r.value || !from_json(*r.value, a)) continue;
-    if (a.phase == RuleAlert::Phase::firing && firing_.try_emplace(r.key, alerts_.size()).second)
-      alerts_.push_back({a.labels, a.annotations, now, 0});
-    else if (a.phase == RuleAlert::Phase::resolved)
-      if (auto ended = firing_.extract(r.key)) alerts_[ended.mapped()].resolved_ms = now;
+  Backtest out{{}, desk.rules().warnings("backtest")};
+  std::map<std::string, size_t> firing;  // index in `out.alerts`, by the key of their record
+  for (int64_t now = 0; (now = desk.next_evaluation_ms()) <= options.to_ms;) {
+    const AlertDesk::Decision decision = desk.evaluate(now, expressions);
+    if (options.limits.proceed) TRY(options.limits.proceed(0));
+    for (const Series& s : desk.recorded().take_unwritten(now)) recorded.append(s.labels, s.samples.back());
+    for (const AlertRecord& r : decision.records) {
+      if (!r.value) continue;
+      if (r.key.starts_with("health/") && !r.value->empty() && std::ranges::count(out.problems, *r.value) == 0)
+        out.problems.push_back(*r.value);
+      RuleAlert a;
+      if (!r.key.starts_with("state/") || !from_json(*r.value, a)) continue;
+      if (a.phase == RuleAlert::Phase::firing && firing.try_emplace(r.key, out.alerts.size()).second)
+        out.alerts.push_back({a.labels, a.annotations, now, 0});
+      else if (a.phase == RuleAlert::Phase::resolved)
+        if (auto ended = firing.extract(r.key)) out.alerts[ended.mapped()].resolved_ms = now;
+    }
   }
-  return true;
+  return out;
 }
 
 }  // namespace weir::processor::alert

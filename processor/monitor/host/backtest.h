@@ -1,10 +1,9 @@
 #pragma once
-#include <functional>
-#include <map>
 #include <string>
 #include <vector>
 
-#include "processor/monitor/host/alert_desk.h"
+#include "processor/monitor/alert/rule_set.h"
+#include "processor/monitor/promql/query.h"
 
 namespace weir::processor::alert {
 
@@ -24,32 +23,21 @@ struct PastAlert {
   }
 };
 
-/// Evaluates the rules of a file over the past, at the times at which they would have been evaluated.
-class Backtest {
- public:
-  /// Errors: those of parse_rules().
-  static Result<Backtest> start(const std::string& rules, CheckExpression check, int64_t from_ms, int64_t to_ms);
-
-  /// Evaluates the rules that are due next; false if none are left. The caller stores the series of recording rules,
-  /// which are appended to `recorded` and which later evaluations may read.
-  bool step(Expressions& expressions, std::vector<Series>& recorded);
-
-  int64_t from_ms() const { return from_ms_; }
-  int64_t to_ms() const { return to_ms_; }
-  /// By the time at which they fired.
-  const std::vector<PastAlert>& alerts() const { return alerts_; }
-  /// Of rules that could not be evaluated, each once.
-  const std::vector<std::string>& problems() const { return problems_; }
-
- private:
-  Backtest(CheckExpression check, int64_t from_ms, int64_t to_ms)
-      : desk_(check), from_ms_(from_ms), to_ms_(to_ms), evaluated_ms_(from_ms - 1) {}
-
-  AlertDesk desk_;
-  int64_t from_ms_, to_ms_, evaluated_ms_;
-  std::vector<PastAlert> alerts_;
-  std::vector<std::string> problems_;
-  std::map<std::string, size_t> firing_;  // index in `alerts_` by the key of their record
+/// What the rules of a file would have done.
+struct Backtest {
+  std::vector<PastAlert> alerts;      // by the time at which they fired
+  std::vector<std::string> problems;  // of rules that could not be evaluated, each once
 };
+
+struct BacktestOptions {
+  int64_t from_ms = 0, to_ms = 0;
+  RuleOptions rules{};
+  promql::QueryLimits limits{};
+  size_t recorded_bytes_max = 32 << 20;
+};
+
+/// Evaluates the rules of a file over the past, at the times at which they would have been evaluated. What they record
+/// hides the same series of `source`. Errors: those of parse_rules(), and those of QueryLimits::proceed.
+Result<Backtest> run_backtest(const std::string& rules, const SeriesSource& source, const BacktestOptions& options);
 
 }  // namespace weir::processor::alert

@@ -3,97 +3,113 @@
 #include <algorithm>
 #include <utility>
 
-#include <fmt/format.h>
-
+#include "base/text/json_writer.h"
+#include "processor/monitor/alert/bands.h"
 #include "processor/monitor/alert/json_fields.h"
 #include "processor/monitor/host/backtest.h"
 #include "processor/monitor/host/promql_expressions.h"
-#include "processor/monitor/series/series_overlay.h"
 
 namespace weir::processor::monitor {
 
 using namespace processor::alert;
-using processor::SeriesStore;
 
 namespace {
 
-constexpr std::string_view kPath = "/v1/alerts/test/";
-constexpr int64_t kSecondsMax = 30 * 86'400;
-/// Rules that are in force wait for no longer than a turn.
-constexpr Duration kTurn = std::chrono::milliseconds(20), kPatience = std::chrono::seconds(30);
-constexpr size_t kAlertsMax = 1000;  // in the reply
-constexpr size_t kRecordedBytes = 32 << 20;
+constexpr std::string_view kTestPath = "/v1/alerts/test/", kBandsPath = "/v1/alerts/bands/";
+constexpr int64_t kTestSecondsMax = 30 * 86'400, kBandsSecondsMax = 7 * 86'400;
+constexpr size_t kPastAlertsMax = 1000;  // in the reply
 
-ApiReply refuse(int status, const char* code, const std::string& why) {
-  return {status, fmt::format(R"({{"error":{{"code":"{}","message":{}}}}})", code, json_text(why))};
+std::string backtest_json(const Backtest& test, const BacktestOptions& options) {
+  JsonWriter w;
+  w.begin_object().field("from_ms", options.from_ms).field("to_ms", options.to_ms).field("count", test.alerts.size());
+  w.key("alerts").begin_array();
+  for (size_t i = 0; i < std::min(test.alerts.size(), kPastAlertsMax); ++i) w.raw(to_json(test.alerts[i]));
+  return w.end_array().field("problems", test.problems).end_object().take();
 }
 
-std::string report(const Backtest& test) {
-  std::string alerts, problems;
-  for (size_t i = 0; i < std::min(test.alerts().size(), kAlertsMax); ++i)
-    alerts += (i == 0 ? "" : ",") + to_json(test.alerts()[i]);
-  for (const std::string& p : test.problems()) problems += (problems.empty() ? "" : ",") + json_text(p);
-  return fmt::format(R"({{"from_ms":{},"to_ms":{},"count":{},"alerts":[{}],"problems":[{}]}})", test.from_ms(),
-                     test.to_ms(), test.alerts().size(), alerts, problems);
+std::string bands_json(const std::vector<Band>& bands) {
+  JsonWriter w;
+  w.begin_object().key("bands").begin_array();
+  for (const Band& b : bands) {
+    w.begin_object().key("labels").raw(labels_json(b.labels)).key("points").begin_array();
+    for (const Band::Point& p : b.points)
+      w.begin_array().value(static_cast<double>(p.time_ms) / 1000).value(p.low).value(p.high).end_array();
+    w.end_array().end_object();
+  }
+  return w.end_array().end_object().take();
+}
+
+ApiReply reply_of_query(Result<std::string> json) {
+  if (json) return {200, std::move(*json)};
+  const Error& why = json.error();
+  if (why.code == ErrorCode::request_timed_out) return {503, error_json("limit_reached", why.detail)};
+  if (why.code == ErrorCode::throttling_quota_exceeded) return {429, error_json("limit_reached", why.detail)};
+  return why.code == ErrorCode::broker_not_available ? ApiReply{503, error_json("unavailable", why.detail)}
+                                                     : refusal(why);
 }
 
 }  // namespace
 
-struct RuleTests::Run {
-  Run(Backtest t, MonoTime until, Done d) : test(std::move(t)), deadline(until), done(std::move(d)) {
-    recorded.advance(test.to_ms());
-  }
-  Backtest test;
-  PromqlExpressions expressions;
-  SeriesStore recorded{{.retention_ms = kSecondsMax * 1000, .bytes_max = kRecordedBytes}};
-  const MonoTime deadline;
-  const Done done;
-};
+bool RuleTests::is_for(const ApiCall& call) {
+  return (call.method == "POST" && call.path.starts_with(kTestPath)) ||
+         (call.method == "GET" && call.path.starts_with(kBandsPath));
+}
 
-bool RuleTests::take(const ApiCall& call, const Done& done) {
-  if (call.method != "POST" || !call.path.starts_with(kPath)) return false;
-  const int64_t seconds = std::atoll(call.path.c_str() + kPath.size());
-  if (seconds <= 0 || seconds > kSecondsMax) {
-    done(refuse(400, "invalid_argument", "post the rules to /v1/alerts/test/SECONDS, of at most 30 days"));
-    return true;
-  }
+void RuleTests::handle(const ApiCall& call, const AlertDesk& desk, const Done& done) {
+  call.method == "POST" ? test(call, desk, done) : bands(call.path.substr(kBandsPath.size()), desk, done);
+}
+
+void RuleTests::test(const ApiCall& call, const AlertDesk& desk, const Done& done) {
+  const int64_t seconds = std::atoll(call.path.c_str() + kTestPath.size());
+  if (seconds <= 0 || seconds > kTestSecondsMax)
+    return done({400, error_json("invalid_argument", "post the rules to /v1/alerts/test/SECONDS, of at most 30 days")});
+  if (runs_.use_count() > kRunsMax)
+    return done({429, error_json("limit_reached", "other rules are being tested; try again in a moment")});
   const WallMillis now = monitor_.runtime().wall_now();
-  auto test = Backtest::start(call.body, PromqlExpressions::check,
-                              now - std::min(seconds * 1000, monitor_.retention_ms()), now);
-  if (!test) {
-    done(refuse(400, "invalid_argument", test.error().detail));
-  } else if (runs_ >= kRunsMax) {
-    done(refuse(429, "limit_reached", "other rules are being tested; try again in a moment"));
-  } else {
-    ++runs_;
-    schedule(std::make_shared<Run>(std::move(*test), monitor_.runtime().now() + kPatience, done));
-  }
-  return true;
+  BacktestOptions options{now - std::min(seconds * 1000, monitor_.retention_ms()), now, desk.rules().options()};
+  options.rules.logs = false;
+  options.rules.refuses = nullptr;
+  options.rules.guard = nullptr;  // a crash is the query's, and marks no rule
+  auto run = std::make_shared<std::shared_ptr<const bool>>(runs_);
+  monitor_.query(
+      [rules = call.body, options](const SeriesSource& source,
+                                   const promql::QueryLimits& limits) mutable -> Result<std::string> {
+        options.limits = limits;
+        TRY_ASSIGN(const Backtest test, run_backtest(rules, source, options));
+        return backtest_json(test, options);
+      },
+      [run = std::move(run), done](Result<std::string> json) {
+        run->reset();
+        if (json.code() == ErrorCode::request_timed_out)
+          json = Error(json.code(), "alerts",
+                       "the test takes too long: choose a shorter time, or give the groups a longer `interval`");
+        done(reply_of_query(std::move(json)));
+      });
 }
 
-void RuleTests::schedule(const std::shared_ptr<Run>& run) {
-  monitor_.run([weak = weak_from_this(), run](const processor::SeriesSource& source) {
-    if (const auto self = weak.lock()) self->advance(run, source);
-  });
-}
-
-void RuleTests::advance(const std::shared_ptr<Run>& run, const processor::SeriesSource& source) {
-  const processor::SeriesOverlay all(source, run->recorded);
-  run->expressions.read_from(all);
-  io::Runtime& runtime = monitor_.runtime();
-  for (const MonoTime end = runtime.now() + kTurn; runtime.now() <= end;) {
-    std::vector<processor::Series> recorded;
-    if (!run->test.step(run->expressions, recorded)) {
-      --runs_;
-      return run->done({200, report(run->test)});
+/// `place`: "RULE/SECONDS".
+void RuleTests::bands(const std::string& place, const AlertDesk& desk, const Done& done) {
+  const size_t slash = place.find('/');
+  const int64_t seconds = slash == std::string::npos ? 0 : std::atoll(place.c_str() + slash + 1);
+  if (seconds <= 0 || seconds > kBandsSecondsMax)
+    return done({400, error_json("invalid_argument", "ask for /v1/alerts/bands/RULE/SECONDS, of at most seven days")});
+  for (const ActiveGroup& group : desk.groups()) {
+    for (const auto& rule : group.rules) {
+      if (rule->id != place.substr(0, slash)) continue;
+      if (rule->off) return done({503, error_json("unavailable", "the rule cannot be evaluated: " + rule->error)});
+      const WallMillis end_ms = monitor_.runtime().wall_now() - group.group.query_offset_ms;
+      return monitor_.query(
+          [rule = rule->state.rule(), seconds, end_ms, interval_ms = group.interval_ms()](
+              const SeriesSource& source, const promql::QueryLimits& limits) -> Result<std::string> {
+            PromqlExpressions expressions(limits);
+            expressions.read_from(source);
+            TRY_ASSIGN(const auto found, find_bands(rule, end_ms - seconds * 1000, end_ms, interval_ms, expressions));
+            return bands_json(found);
+          },
+          [done](Result<std::string> json) { done(reply_of_query(std::move(json))); });
     }
-    for (const processor::Series& s : recorded)
-      for (const processor::Sample& sample : s.samples) run->recorded.append(s.labels, sample);
   }
-  if (runtime.now() < run->deadline) return schedule(run);
-  --runs_;
-  run->done(refuse(503, "limit_reached",
-                   "the test takes too long: choose a shorter time, or give the groups a longer `interval`"));
+  done({404, error_json("not_found", "there is no such rule")});
 }
 
 }  // namespace weir::processor::monitor

@@ -1,31 +1,32 @@
 #pragma once
 #include <functional>
 #include <memory>
-#include <string>
 
 #include "processor/monitor/host/alert_api.h"
 #include "processor/monitor/host/monitor.h"
 
 namespace weir::processor::monitor {
 
-/// Evaluates rules over the past, for `POST /v1/alerts/test/SECONDS` (docs/alerts.md). Takes turns with alerts and
-/// queries. Lives on the monitor thread.
-class RuleTests : public std::enable_shared_from_this<RuleTests> {
+/// The requests that evaluate rules over the past: `POST /v1/alerts/test/SECONDS` and `GET
+/// /v1/alerts/bands/RULE/SECONDS` (docs/http.md). They run as queries, so they delay no alert. Lives on the monitor
+/// thread.
+class RuleTests {
  public:
-  static constexpr int kRunsMax = 2;  // at a time
+  static constexpr int kRunsMax = 2;  // tests at a time
   /// `monitor` must outlive this.
   explicit RuleTests(Monitor& monitor) : monitor_(monitor) {}
 
   using Done = std::function<void(processor::alert::ApiReply)>;
-  /// Whether the call is such a request. If so, `done` is called later, but not after this is gone.
-  bool take(const processor::alert::ApiCall& call, const Done& done);
+  static bool is_for(const processor::alert::ApiCall& call);
+  /// Precondition: is_for(call). `done` is called on any thread.
+  void handle(const processor::alert::ApiCall& call, const processor::alert::AlertDesk& desk, const Done& done);
 
  private:
-  struct Run;
-  void advance(const std::shared_ptr<Run>& run, const processor::SeriesSource& source);
-  void schedule(const std::shared_ptr<Run>& run);
+  void test(const processor::alert::ApiCall& call, const processor::alert::AlertDesk& desk, const Done& done);
+  void bands(const std::string& place, const processor::alert::AlertDesk& desk, const Done& done);
+
   Monitor& monitor_;
-  int runs_ = 0;
+  const std::shared_ptr<const bool> runs_ = std::make_shared<const bool>();  // each run holds a reference
 };
 
 }  // namespace weir::processor::monitor

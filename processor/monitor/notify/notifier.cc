@@ -10,6 +10,7 @@
 #include "base/text/duration.h"
 #include "base/text/printable.h"
 #include "base/text/utf8.h"
+#include "processor/monitor/alert/faults.h"
 #include "processor/monitor/alert/json_fields.h"
 
 namespace weir::processor::alert {
@@ -223,6 +224,7 @@ void Notifier::join_groups(const std::string& id, Alert& alert, int64_t now, Dec
     const bool has_waited = alert.starts_ms + route->group_wait_ms < now;
     if (group.flushed_ms == 0 && has_waited) group.next_ms = std::min(group.next_ms, now);
     const int64_t was_forgotten_ms = std::exchange(group.forget_ms, 0);
+    if (monitor::alert_faults().emptied_group_forgotten) group.forget_ms = was_forgotten_ms;
     if (known == groups_.end() || known->second.next_ms != group.next_ms || was_forgotten_ms != 0 || lost_twin)
       emit("group/" + key, to_json(group), out);
     keys.insert(key);

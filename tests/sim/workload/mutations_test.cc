@@ -16,10 +16,14 @@ struct Case {
   bool job = false;
   bool coordinators = false;
   bool compaction = false;
+  bool alerts = false;
 };
 
 Case of_coordinators(const char* mutation) { return {mutation, "all", 1, 20, false, true}; }
 Case of_compaction(const char* mutation) { return {mutation, "away", 1, 10, false, false, true}; }
+Case of_alerts(const char* mutation, const char* faults) {
+  return {mutation, faults, 1, 10, false, false, false, true};
+}
 
 class Mutated : public ::testing::TestWithParam<Case> {};
 
@@ -32,7 +36,8 @@ TEST_P(Mutated, IsCaught) {
                               .mutation = c.mutation,
                               .job = c.job,
                               .coordinators = c.coordinators,
-                              .compaction = c.compaction};
+                              .compaction = c.compaction,
+                              .alerts = c.alerts};
     auto broken = simulate_isolated(options);
     ASSERT_TRUE(broken.ok()) << broken.error().message();
     if (broken->ok) continue;
@@ -71,7 +76,8 @@ INSTANTIATE_TEST_SUITE_P(
         of_coordinators("aborted-offsets-applied"), of_coordinators("unstable-offsets-served"),
         of_coordinators("assign-before-revoked"), of_coordinators("member-never-expires"),
         of_coordinators("acknowledgement-not-stored"), of_coordinators("release-acknowledges"),
-        of_compaction("compact-ignores-replicas"), of_compaction("compact-marker-before-records")),
+        of_compaction("compact-ignores-replicas"), of_compaction("compact-marker-before-records"),
+        of_alerts("emptied-group-forgotten", "none"), of_alerts("silences-forgotten", "kill")),
     [](const auto& info) {
       std::string name = info.param.mutation;
       for (char& c : name) {

@@ -9,6 +9,7 @@
 #include "base/util/diag.h"
 #include "tests/sim/mix.h"
 #include "tests/sim/nemesis.h"
+#include "tests/sim/workload/event_load.h"
 
 namespace weir::sim {
 namespace {
@@ -90,6 +91,25 @@ TEST_F(Simulation, AJobsRowsFollowFromItsInputWhateverHappensToItsHost) {
     SimulationReport r = run({.seed = seed, .minutes = 0.5, .faults = "cut,kill,pause", .job = true});
     EXPECT_GT(r.job_rows, 3u);
   }
+}
+
+TEST_F(Simulation, AlertsAreNotifiedAndEventsKeptWithAllFaults) {
+  uint64_t notifications = 0, events = 0;
+  for (uint64_t seed = 1; seed <= 4; ++seed) {
+    const SimulationReport r = run({.seed = seed, .alerts = true, .events = true});
+    notifications += r.notifications;
+    events += r.entity_events;
+  }
+  EXPECT_GT(notifications, 40u);
+  EXPECT_GT(events, 200u);
+}
+
+TEST(EventLoad, NoticesEventsThatAreLostDoubledOrForked) {
+  const std::vector<EventLoad::Event> sound = {{0, "a", "-1"}, {3, "", ""}, {4, "b", "3"}};
+  EXPECT_EQ(EventLoad::judge(sound, {{0, "a"}, {4, "b"}}), "");
+  EXPECT_EQ(EventLoad::judge(sound, {{4, "b"}, {4, "c"}}), "the event c, acknowledged as version 4, is lost");
+  EXPECT_EQ(EventLoad::judge({{0, "a", "-1"}, {1, "a", "0"}}, {}), "the event a was appended twice");
+  EXPECT_EQ(EventLoad::judge({{0, "a", "-1"}, {1, "b", "-1"}}, {}), "the event at 1 was to follow -1, but follows 0");
 }
 
 TEST_F(Simulation, TransactionsAndGroupsKeepTheirPromisesWithAllFaults) {

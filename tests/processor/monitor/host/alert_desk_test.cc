@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include "processor/monitor/host/alert_api.h"
-#include "processor/monitor/host/backtest.h"
 
 namespace weir::processor::alert {
 namespace {
@@ -42,9 +41,9 @@ class AlertDeskTest : public testing::Test {
     for (const AlertRecord& r : d.records) log_[r.key] = r.value;
   }
   void until(int64_t second) {
-    for (int64_t t = desk_.next_evaluation_ms(now_); t <= second * 1000; t = desk_.next_evaluation_ms(now_)) {
-      now_ = t;
-      keep(desk_.evaluate(t, value_, recorded_));
+    while (desk_.next_evaluation_ms() <= second * 1000) {
+      now_ = desk_.next_evaluation_ms();
+      keep(desk_.evaluate(now_, value_));
     }
   }
   std::string call(const char* method, const char* path, const char* name = "", const std::string& body = "") {
@@ -57,7 +56,6 @@ class AlertDeskTest : public testing::Test {
   AlertDesk desk_{accept};
   std::map<std::string, std::optional<std::string>> log_;
   Value value_;
-  std::vector<Series> recorded_;
   int64_t now_ = 0;
 };
 
@@ -65,8 +63,8 @@ TEST_F(AlertDeskTest, EvaluatesRulesAtTheirTimes) {
   value_.a = 7;
   until(14);
   EXPECT_TRUE(desk_.notifier().status(now_).empty()) << "it is pending";
-  EXPECT_EQ(recorded_.size(), 2u);
-  EXPECT_EQ(recorded_[0].labels, (Labels{{kMetricName, "rate:5m"}, {"host", "x"}, {"source", "rule"}}));
+  const Labels recorded{{kMetricName, "rate:5m"}, {"host", "x"}, {"source", "rule"}};
+  EXPECT_EQ(std::ranges::count(desk_.recorded().take_unwritten(now_), recorded, &Series::labels), 2);
   until(15);
   EXPECT_EQ(desk_.notifier().status(now_).size(), 1u);
   value_.a = 1;
@@ -78,7 +76,8 @@ TEST_F(AlertDeskTest, AnotherNodeContinuesFromTheLog) {
   value_.a = 7;
   until(10);
   desk_ = AlertDesk(accept);
-  for (const auto& [key, value] : log_) desk_.replay({key, value});  // states come before or after their rules
+  for (const auto& [key, value] : log_) ASSERT_TRUE(desk_.replay({key, value}));
+  keep(desk_.take_over(now_));
   until(15);
   EXPECT_EQ(desk_.notifier().status(now_).size(), 1u) << "the time of `for` did not begin again";
 }
@@ -121,7 +120,7 @@ TEST_F(AlertDeskTest, AlertsOfDeletedRulesEnd) {
   EXPECT_TRUE(says(call("DELETE", "/v1/alerts/rules", "file"), "200"));
   EXPECT_TRUE(desk_.notifier().status(now_).at(0).alert->resolved(now_));
   EXPECT_GT(desk_.notifier().status(now_).at(0).alert->starts_ms, 0);
-  EXPECT_EQ(desk_.next_evaluation_ms(now_), INT64_MAX);
+  EXPECT_EQ(desk_.next_evaluation_ms(), INT64_MAX);
   for (const auto& [key, value] : log_)
     EXPECT_FALSE(value && (key.starts_with("state/") || key.starts_with("health/"))) << key << " is left over";
 }
@@ -154,24 +153,6 @@ TEST_F(AlertDeskTest, TheDashboardHasTheLatestAlerts) {
   EXPECT_TRUE(says(latest, R"("metric":"New","severity":"critical","message":"It is on fire","timestamp":2000,)"
                            R"("resolved":false})"));
   EXPECT_LT(latest.find("New"), latest.find("Old"));
-}
-
-TEST(Backtest, SaysWhenARuleWouldHaveFired) {
-  class Wave final : public Expressions {
-    Result<std::vector<Series>> evaluate(const std::string&, Range r) override {
-      if (r.end_ms / 30'000 % 2 == 0) return std::vector<Series>();
-      return std::vector<Series>{{{{"host", "x"}}, {{r.end_ms, 1}}}};
-    }
-  } wave;
-  auto test = Backtest::start(kRules, accept, 0, 100'000);
-  ASSERT_TRUE(test);
-  for (std::vector<Series> recorded; test->step(wave, recorded);) {
-  }
-  const std::vector<PastAlert>& alerts = test->alerts();
-  ASSERT_EQ(alerts.size(), 2u);
-  EXPECT_EQ(alerts[0].fired_ms, 40'000);
-  EXPECT_EQ(alerts[0].resolved_ms, 60'000);
-  EXPECT_EQ(alerts[1].resolved_ms, 0);
 }
 
 }  // namespace

@@ -2,16 +2,17 @@
 
 #include <gtest/gtest.h>
 #include <map>
-#include <set>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/service/subject.h"
 #include "base/util/diag.h"
 #include "base/wire/record_batch.h"
 #include "broker/topic_creator.h"
 #include "tests/sim/mutations.h"
 #include "tests/sim/sim_cluster.h"
+#include "tests/sim/workload/alert_load.h"
 
 namespace weir::processor::monitor {
 namespace {
@@ -31,85 +32,63 @@ receivers: [{name: ops, webhook_configs: [{url: "http://127.0.0.1/"}]}]
 flapping: {starts: 0}
 )";
 
-class SameThread final : public processor::JobThread {
- public:
-  explicit SameThread(io::Runtime& runtime) : runtime_(runtime) {}
-  io::Runtime& runtime() override { return runtime_; }
-  void call(const std::function<void()>& task) override { task(); }
-
- private:
-  io::Runtime& runtime_;
-};
-
-/// Drops notifications whose id it knows, as docs/alerts.md advises.
-struct Receiver {
-  std::set<std::string> ids;
-  std::map<std::string, std::vector<std::string>> told;  // by service
-  int repeated = 0;
-
-  void take(const Notification& n) {
-    if (!ids.insert(n.id).second) return (void)++repeated;
-    for (const auto& [alert, resolved] : n.alerts)
-      told[std::string(label_value(alert.labels, "service"))].push_back(resolved ? "resolved" : "firing");
-  }
-};
-
-/// A request reaches the receiver at once or just before the response. If its node dies in between, nobody knows.
-class SlowSender final : public NotificationSender {
- public:
-  SlowSender(io::Runtime& runtime, Receiver& receiver) : runtime_(runtime), receiver_(receiver) {}
-  void send(Notification n, std::function<void(Outcome)> done) override {
-    const bool at_once = runtime_.random().chance(1, 2);
-    if (at_once) receiver_.take(n);
-    auto& timer = timers_.emplace_back();
-    timer = std::make_unique<io::Timer>([this, at_once, n = std::move(n), done = std::move(done)] {
-      if (!at_once) receiver_.take(n);
-      done({n.channel, n.id, ""});
-    });
-    runtime_.arm_in(*timer, std::chrono::milliseconds(runtime_.random().below(2000)));
-  }
-  void withdraw_all() override {}
-
- private:
-  io::Runtime& runtime_;
-  Receiver& receiver_;
-  std::vector<std::unique_ptr<io::Timer>> timers_;
-};
-
-/// The parts of a process that deal with alerts.
-struct Alerting {
-  Alerting(service::Node& node, Receiver& receiver)
-      : monitor(node, std::make_unique<SameThread>(node.runtime), {{"metrics"}, {}}),
-        writer(node, node.runtime, "metrics"),
-        sender(node.runtime, receiver),
-        host(node, monitor, writer, sender) {
-    host.start();
-  }
-  Monitor monitor;
-  MetricWriter writer;
-  SlowSender sender;
-  AlertHost host;
-};
-
 class AlertCluster {
  public:
   AlertCluster(uint64_t seed, int nodes) : world_(seed), cluster_(world_, options(nodes)) {
     diag::set_level(diag::Level::off);
-    cluster_.start_all();
-    EXPECT_TRUE(world_.run_until([&] { return alerting_.size() == static_cast<size_t>(nodes); }, 60s));
+    for (int i = 0; i < nodes; ++i) cluster_.start(i);
+    for (int i = 0; i < nodes; ++i) EXPECT_TRUE(world_.run_until([&] { return cluster_.node(i)->ready(); }, 60s));
     std::optional<ErrorCode> made;
     cluster_.node(0)->services().topics.ensure("metrics", [&](ErrorCode code) { made = code; });
     EXPECT_TRUE(world_.run_until([&] { return made.has_value(); }, 60s));
     EXPECT_EQ(call("POST", "/v1/alerts/rules", "notifications", kNotifications).status, 200);
     EXPECT_EQ(call("POST", "/v1/alerts/rules", "rules", kRules).status, 200);
   }
+  ~AlertCluster() { service::g_inject_fault = nullptr; }
 
+  /// `node` -1: the first one that is up.
   ApiReply call(const std::string& method, const std::string& path, const std::string& name = "",
-                const std::string& body = "") {
-    std::optional<ApiReply> reply;
-    alerting_.begin()->second->host.call({method, path, name, body}, [&](ApiReply r) { reply = std::move(r); });
-    EXPECT_TRUE(world_.run_until([&] { return reply.has_value(); }, 60s)) << method << " " << path;
-    return reply.value_or(ApiReply{0, "no reply"});
+                const std::string& body = "", int node = -1) {
+    if (node < 0)
+      for (node = 0; !up(node);) ++node;
+    const auto reply = std::make_shared<ApiReply>(ApiReply{0, "no reply"});
+    cluster_.local(node).routes.call({method, path, "file=" + name, body, "application/json"},
+                                     [reply](const service::Reply& r) {
+                                       *reply = {r.status, r.body};
+                                     });
+    EXPECT_TRUE(world_.run_until([&] { return reply->status != 0; }, 60s)) << method << " " << path;
+    return *reply;
+  }
+  testing::AssertionResult shows(const std::string& path, const std::string& part, int node = -1) {
+    const std::string json = call("GET", path, "", "", node).json;
+    return json.find(part) != std::string::npos ? testing::AssertionSuccess() : testing::AssertionFailure() << json;
+  }
+  /// Writes to the topic of alerts, as any Kafka client can.
+  void write(const std::string& key, const std::string& value) {
+    wire::RecordBatchBuilder batch;
+    batch.append(cluster_.machine(0).wall(), as_bytes(key), as_bytes(value));
+    produce(kAlertsTopic, batch);
+    second();
+  }
+  /// From now on, work for these subjects throws. The first time, the subject also fails as after a crash.
+  static void break_subjects(const std::string& beginning, bool crashes) {
+    broken = {beginning, crashes};
+    service::g_inject_fault = [](const service::Subject& subject) {
+      if (!subject.name().starts_with(broken.beginning)) return;
+      if (++broken.attempts == 1 && broken.crashes)
+        service::Subject::current()->fail("it crashed the node", [] { broken.marked = true; });
+      throw std::bad_alloc();
+    };
+  }
+  struct Broken {
+    std::string beginning;
+    bool crashes;
+    bool marked;
+    int attempts;
+  };
+  static inline Broken broken;
+  void until_marked() {
+    EXPECT_TRUE(world_.run_until([] { return broken.marked; }, 60s));
   }
 
   /// Writes the error rates and lets some time pass.
@@ -119,12 +98,7 @@ class AlertCluster {
       const std::string json = fmt::format(R"({{"service":"{}","metric":"error_rate","value":{}}})", service, rate);
       batch.append(cluster_.machine(0).wall(), std::nullopt, as_bytes(json));
     }
-    const int node = leader("metrics");
-    if (node >= 0 && !batch.empty())
-      cluster_.node(node)
-          ->services()
-          .replicas.find({"metrics", 0})
-          ->produce(batch.build(), -1, 5s, log::PartitionLog::Origin::client, [](const auto&) {});
+    if (!batch.empty()) produce("metrics", batch);
     world_.run_for(pause);
   }
   /// Returns as soon as the receiver gets something: its response has not arrived yet.
@@ -148,30 +122,50 @@ class AlertCluster {
     }
     return -1;
   }
-  void kill(int i) {
-    cluster_.kill(i);
-    alerting_.erase(i);
+  void kill(int i) { cluster_.kill(i); }
+  void start(int i, bool safe_mode = false) { cluster_.start(i, safe_mode); }
+  void restart(int i, bool safe_mode = false) {
+    kill(i);
+    start(i, safe_mode);
+    EXPECT_TRUE(world_.run_until([&] { return cluster_.node(i)->ready(); }, 60s));
   }
-  void start(int i) { cluster_.start(i); }
+  /// The series of this name that the topic of metrics holds, with their last value or "stale".
+  std::map<std::string, std::string> written(const std::string& name) {
+    std::map<std::string, std::string> out;
+    bool done = false;
+    const auto partitions = cluster_.local(leader("metrics")).partitions();
+    partitions->read(TopicPartition{"metrics", 0}, 0, 1 << 24, [&](const Result<service::ReadBatches>& read) {
+      service::each_record(read->buffers, 0, [&](const wire::RecordView& r) {
+        const auto m = parse_metric_record(as_string(*r.value), 0);
+        if (metric_name(m->labels) == name)
+          out[labels_text(m->labels)] = is_stale(m->sample.value) ? "stale" : fmt::format("{}", m->sample.value);
+      });
+      done = true;
+    });
+    EXPECT_TRUE(world_.run_until([&] { return done; }));
+    partitions->close();
+    return out;
+  }
   bool up(int i) { return cluster_.up(i); }
 
   std::map<std::string, double> rates;
-  Receiver receiver;
+  sim::AlertReceiver receiver;
 
  private:
+  void produce(const std::string& topic, wire::RecordBatchBuilder& batch) {
+    const int node = leader(topic);
+    if (node < 0) return;
+    replication::Partition& partition = *cluster_.node(node)->services().replicas.find({topic, 0});
+    partition.produce(batch.build(), -1, 5s, log::PartitionLog::Origin::client, [](const auto&) {});
+  }
   sim::ClusterOptions options(int nodes) {
     sim::ClusterOptions o;
     o.nodes = nodes;
-    o.companion = [this](int i, service::Node& node) {
-      auto made = std::make_shared<Alerting>(node, receiver);
-      alerting_[i] = made.get();
-      return made;
-    };
+    o.services.emplace_back([this](service::Node& node) { return sim::make_alerting(node, receiver); });
     return o;
   }
 
   sim::SimWorld world_;
-  std::map<int, Alerting*> alerting_;  // of the nodes that serve
   sim::SimCluster cluster_;
 };
 
@@ -239,6 +233,139 @@ TEST(AlertHost, EveryNodeRepliesWithTheVerdictOfTheLeader) {
   }
 }
 
+TEST(AlertHost, EveryNodeShowsAChangeAsSoonAsItIsAcknowledged) {
+  AlertCluster c(5, 3);
+  for (int i = 0; i < 6; ++i) {
+    const std::string name = fmt::format("file{}", i);
+    ASSERT_EQ(c.call("POST", "/v1/alerts/rules", name, "groups: []", i % 3).status, 200);
+    EXPECT_TRUE(c.shows("/v1/alerts/rules", name, (i + 1) % 3));
+  }
+  c.restart(2);
+  EXPECT_TRUE(c.shows("/v1/alerts/rules", "file5", 2)) << "a node that has just started has to read the topic first";
+}
+
+TEST(AlertHost, RecordedSeriesEndAcrossAFailover) {
+  AlertCluster c(6, 3);
+  const std::string rules = "groups: [{name: g, interval: 1s, rules: [{record: high, expr: error_rate > 0.05}]}]";
+  ASSERT_EQ(c.call("POST", "/v1/alerts/rules", "rules", rules).status, 200);
+  c.rates = {{"cart", 0.5}, {"pay", 0.5}};
+  for (int i = 0; i < 5; ++i) c.second();
+  const int first = c.leader(kAlertsTopic);
+  c.kill(first);
+  c.rates["cart"] = 0;
+  for (int i = 0; i < 10; ++i) c.second();
+  using Written = std::map<std::string, std::string>;
+  EXPECT_EQ(c.written("high"), (Written{{R"(high{service="cart"})", "stale"}, {R"(high{service="pay"})", "0.5"}}));
+  ASSERT_EQ(c.call("DELETE", "/v1/alerts/rules", "rules").status, 200);
+  c.second();
+  EXPECT_EQ(c.written("high").at(R"(high{service="pay"})"), "stale");
+}
+
+TEST(AlertHost, SaysWhenARuleNeedsMoreThanTheRetention) {
+  AlertCluster c(7, 1);
+  const ApiReply reply = c.call("POST", "/v1/alerts/rules", "old",
+                                "groups: [{name: g, rules: [{alert: Old, expr: x offset 1w}]}]");
+  EXPECT_EQ(reply.status, 200);
+  EXPECT_NE(reply.json.find(R"("warnings":["The rule `Old` cannot work)"), std::string::npos) << reply.json;
+  c.second();
+  EXPECT_TRUE(c.shows("/api/v1/rules", "weir.series.retention.ms"));
+}
+
+TEST(AlertHost, AnExceptionFailsOnlyItsRuleAndOnlyWhileItOccurs) {
+  AlertCluster c(8, 1);
+  AlertCluster::break_subjects("rule Broken", false);
+  ASSERT_EQ(
+      c.call("POST", "/v1/alerts/rules", "more", "groups: [{name: g, rules: [{alert: Broken, expr: up}]}]").status,
+      200);
+  c.rates = {{"cart", 0.5}};
+  EXPECT_TRUE(c.wait_for("cart", {"firing"}));
+  EXPECT_TRUE(c.shows("/v1/alerts", "`Broken` cannot be evaluated, so its alerts stay as they are: the node ran out"));
+  service::g_inject_fault = nullptr;
+  c.second();
+  EXPECT_TRUE(c.shows("/v1/alerts", R"("problems":[])"));
+}
+
+TEST(AlertHost, ARuleThatHasCrashedANodeStaysOffUntilItsFileIsAppliedAgain) {
+  AlertCluster c(9, 3);
+  AlertCluster::break_subjects("rule ErrorsHigh", true);
+  c.until_marked();
+  c.kill(c.leader(kAlertsTopic));
+  const int attempts = AlertCluster::broken.attempts;
+  c.rates = {{"cart", 0.5}};
+  for (int i = 0; i < 20; ++i) c.second();
+  EXPECT_EQ(AlertCluster::broken.attempts, attempts);
+  EXPECT_TRUE(c.shows("/api/v1/rules", "it crashed the node; it is off until its file is applied again"));
+  service::g_inject_fault = nullptr;
+  ASSERT_EQ(c.call("POST", "/v1/alerts/rules", "rules", kRules).status, 200);
+  EXPECT_TRUE(c.wait_for("cart", {"firing"}));
+}
+
+TEST(AlertHost, AStoredFileThatHasCrashedANodeIsNotReadAgain) {
+  for (const auto& [subject, name, text] : {std::tuple("alert file", "rules", kRules),
+                                            std::tuple("alert configuration", "notifications", kNotifications)}) {
+    AlertCluster c(10, 1);
+    AlertCluster::break_subjects(subject, true);
+    c.restart(0);
+    c.until_marked();
+    c.restart(0);
+    EXPECT_TRUE(c.shows("/v1/alerts", "it crashed the node"));
+    EXPECT_EQ(AlertCluster::broken.attempts, 1);
+    service::g_inject_fault = nullptr;
+    ASSERT_EQ(c.call("POST", "/v1/alerts/rules", name, text).status, 200);
+    c.restart(0);
+    c.rates = {{"cart", 0.5}};
+    EXPECT_TRUE(c.wait_for("cart", {"firing"})) << name;
+  }
+}
+
+TEST(AlertHost, ARequestThatThrowsIsRefusedAndGone) {
+  AlertCluster c(11, 1);
+  AlertCluster::break_subjects("alert request", false);
+  EXPECT_EQ(c.call("DELETE", "/v1/alerts/rules", "rules").status, 500);
+  c.rates = {{"cart", 0.5}};
+  EXPECT_TRUE(c.wait_for("cart", {"firing"}));
+  EXPECT_EQ(AlertCluster::broken.attempts, 1);
+}
+
+TEST(AlertHost, SkipsRecordsThatCannotBeReadAndHonoursThoseOfReleasedCommands) {
+  AlertCluster c(12, 1);
+  for (const char* key : {"request/x", "rules/garbled", "state/a/b", "notifications", "alert/0123456789abcdef",
+                          "retired/x", "evaluated/x", "other"})
+    c.write(key, "{\xff");
+  c.write("request/cli-1", R"({"apply":"released","text":"groups: [{name: g, rules: [{alert: R, expr: up}]}]"})");
+  c.restart(0);
+  c.rates = {{"cart", 0.5}};
+  EXPECT_TRUE(c.wait_for("cart", {"firing"}));
+  EXPECT_TRUE(c.shows("/api/v1/rules", R"("file":"released")"));
+  EXPECT_TRUE(c.shows("/v1/alerts", "The rules `garbled` are not in force"));
+  EXPECT_TRUE(c.shows("/v1/alerts", "The stored configuration of notifications is not in force"));
+}
+
+TEST(AlertHost, SafeModeReadsEvaluatesAndSendsNothingButTakesChanges) {
+  AlertCluster c(13, 1);
+  c.rates = {{"cart", 0.5}};
+  ASSERT_TRUE(c.wait_for("cart", {"firing"}));
+  for (const char* subjects : {"alert file", "alert configuration", "rule"}) {
+    AlertCluster::break_subjects(subjects, false);
+    c.restart(0, true);
+    c.rates["pay"] = 0.5;
+    for (int i = 0; i < 10; ++i) c.second();
+    EXPECT_TRUE(c.shows("/v1/alerts", "Node 1 runs in safe mode"));
+    EXPECT_EQ(AlertCluster::broken.attempts, 0) << subjects;
+  }
+  service::g_inject_fault = nullptr;
+  EXPECT_TRUE(c.shows("/v1/alerts/rules", "ErrorsHigh"));
+  EXPECT_TRUE(c.shows("/v1/alerts/rules", "webhook_configs"));
+  EXPECT_EQ(c.call("GET", "/api/v1/rules").status, 503);
+  EXPECT_EQ(c.call("POST", "/api/v2/alerts", "", R"([{"labels":{"service":"raised"}}])").status, 503);
+  EXPECT_EQ(c.call("POST", "/v1/alerts/rules", "other", "groups: []").status, 200);
+  EXPECT_EQ(c.call("DELETE", "/v1/alerts/rules", "rules").status, 200);
+  EXPECT_EQ(c.receiver.ids.size(), 1u);
+  c.restart(0);
+  EXPECT_TRUE(c.wait_for("cart", {"firing", "resolved"})) << "its rule was deleted";
+  EXPECT_TRUE(c.shows("/v1/alerts", R"("problems":[])"));
+}
+
 /// Kills the node that decides again and again while alerts start and end. Returns what went wrong, or "".
 std::string with_failovers(uint64_t seed) {
   AlertCluster c(seed, 3);
@@ -273,7 +400,7 @@ TEST(AlertHost, FailoversLoseAndRepeatNothing) {
 }
 
 TEST(AlertHost, TheSimulationFindsDeliberateBugs) {
-  for (const char* name : {"notified-before-record", "silences-forgotten", "alerts-forgotten"}) {
+  for (const char* name : {"notified-before-record", "alerts-forgotten"}) {
     ASSERT_TRUE(sim::set_mutation(name));
     uint64_t seed = 10;
     while (seed < 20 && with_failovers(seed).empty()) ++seed;

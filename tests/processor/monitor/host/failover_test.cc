@@ -103,11 +103,7 @@ class Simulation {
   void second() {
     if (rng_.chance(1, 60)) lead();
     if (rng_.chance(1, 200)) now_ += 20'000;  // nobody leads for a while
-    for (int64_t due; (due = desk_->next_evaluation_ms(evaluated_ms_)) <= now_;) {
-      evaluated_ms_ = due;
-      std::vector<Series> recorded;
-      write(desk_->evaluate(due, load_, recorded));
-    }
+    while (desk_->next_evaluation_ms() <= now_) write(desk_->evaluate(now_, load_));
     write(desk_->notifier().tick(now_));
     deliver();
     commit(now_);
@@ -171,9 +167,9 @@ class Simulation {
     for (const auto& [key, value] : log_) {
       if (bug_ == Bug::forgets_silences && key.starts_with("silence/")) continue;
       if (bug_ == Bug::forgets_states && key.starts_with("state/")) continue;
-      desk_->replay({key, value});
+      EXPECT_TRUE(desk_->replay({key, value}));
     }
-    write(desk_->notifier().take_over(now_));
+    write(desk_->take_over(now_));
   }
 
   SplitMix64 rng_;
@@ -185,7 +181,7 @@ class Simulation {
   std::vector<Delivery> deliveries_;
   std::set<std::string> ids_;                                 // that the receiver knows
   std::map<std::string, std::vector<std::string>> received_;  // by host: whether it was an end
-  int64_t now_ = 1, evaluated_ms_ = 0;
+  int64_t now_ = 1;
   int failovers_ = 0;
 };
 

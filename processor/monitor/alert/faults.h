@@ -1,0 +1,15 @@
+#pragma once
+#include "base/util/switches.h"
+
+namespace weir::processor::monitor {
+
+/// Deliberate bugs for the simulator to catch (log/faults.h has the rules).
+struct AlertFaults {
+  bool notified_before_record = false;   // a notification leaves before the record that names it is committed
+  bool silences_forgotten = false;       // a new leader does not know the silences
+  bool alerts_forgotten = false;         // a new leader does not know which alerts of the rules are firing
+  bool emptied_group_forgotten = false;  // although an alert has joined it since
+};
+WEIR_SWITCHES(AlertFaults, alert_faults)
+
+}  // namespace weir::processor::monitor

@@ -1,0 +1,154 @@
+#pragma once
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "processor/monitor/alert/alert.h"
+#include "processor/monitor/alert/recorded_series.h"
+#include "processor/monitor/alert/rule_file.h"
+#include "processor/monitor/alert/rule_state.h"
+
+namespace weir::processor::alert {
+
+/// What rules need to know about their node.
+struct RuleOptions {
+  int64_t interval_ms = 500;  // of groups without one
+  int64_t retention_ms = 86'400'000;
+  /// The age of the oldest sample that an expression reads, and of the newest one that one of its selectors reads.
+  struct Reach {
+    int64_t oldest_ms = 0, newest_ms = 0;
+  };
+  Reach (*reach)(const std::string& expr) = nullptr;
+  /// Why the node has no room for a recorded series; empty if it has.
+  std::function<std::string_view(const Labels&, Sample)> refuses{};
+  std::string external_url{};
+  bool logs = false;  // whether a rule that fails is worth a log line
+  /// Not empty: the node runs in safe mode and reads no stored file. The sentence that says so.
+  std::string safe_mode{};
+  /// Does `work` for a subject (base/service/subject.h), and returns an exception as an error. If it crashes, the
+  /// record `mark` has to be written with the reason. Null: `work` is simply called.
+  std::function<Status(const std::string& subject, const std::string& mark, const std::function<void()>& work)> guard{};
+
+  Status run(const std::string& subject, const std::string& mark, const std::function<Status()>& work) const;
+};
+
+struct ActiveRule {
+  std::string id;  // in its records
+  RuleState state;
+  std::string problem{};     // what its health shows; empty: nothing is wrong
+  bool evaluated = false;    // its health is known
+  int64_t evaluated_ms = 0;  // known only to the leader
+  std::string error{};       // of its last evaluation. Its alerts stay as they were.
+  std::string warning{};     // it is evaluated, but needs more history than is kept
+  bool has_health = false;   // there is such a record
+  bool off = false;          // it has crashed a node
+
+  // Known only to the leader.
+  RecordedSeries::Owner owner = 0;
+  bool reported = false;                // the notifier has all its alerts
+  int64_t noted_ms = 0, series_ms = 0;  // when `evaluated/` and ALERTS were last written
+  int64_t rest_until_ms = 0;
+};
+
+struct ActiveGroup {
+  std::string file;
+  RuleGroup group;  // its rules are in `rules`
+  std::vector<std::unique_ptr<ActiveRule>> rules{};
+  int64_t interval_ms() const { return group.interval_ms; }
+  std::vector<SeriesPattern> series_of(const Rule& rule) const;
+
+  // For RuleSchedule.
+  int64_t time_ms = 0;  // of the evaluation that is under way or next
+  size_t next_rule = 0;
+  int64_t begun_ms = 0, rest_until_ms = 0, used_ms = 0;
+};
+
+/// The rule files of a cluster and the state of their rules, as these records describe them:
+///   rules/FILE               the text of a rule file
+///   state/RULE/FINGERPRINT   an alert of a rule
+///   health/RULE              why the rule cannot be evaluated; empty: it can
+///   evaluated/RULE           a recent time at which the rule was evaluated, while it has pending alerts
+///   failed/FILE              why reading the file has crashed a node
+///   failed/FILE/RULE         why evaluating the rule has crashed a node
+///   paused                   why the leader evaluates no rule
+///
+/// RULE stands for the file, the group, the name, and the number of rules of that name before it in the group. When a
+/// file changes, apply() moves the records of each rule to its new place.
+class RuleSet {
+ public:
+  RuleSet(CheckExpression check, RuleOptions options) : check_(check), options_(std::move(options)) {}
+
+  static bool has_records_like(const std::string& key);
+  /// Errors: malformed; the record then counts as a deletion.
+  Status replay(const AlertRecord& record);
+  /// Replays a record and adds it to `out`.
+  void emit(std::string key, std::optional<std::string> value, std::vector<AlertRecord>& out);
+  /// Parses the files that have changed. This is not part of replay(), because the record which says that a file
+  /// crashes the parser comes after the file.
+  void read_files();
+
+  struct Change {
+    std::vector<AlertRecord> records;
+    std::vector<RuleAlert> ended;  // the firing alerts of rules that no longer exist
+    struct Removed {
+      RecordedSeries::Owner owner;
+      std::vector<SeriesPattern> series;  // none if it has had none lately
+      int64_t offset_ms;
+    };
+    std::vector<Removed> removed;
+  };
+  /// Without a text, the file is deleted. Errors: those of parse_stored_rules().
+  Result<Change> apply(const std::string& file, const std::string& text);
+  /// Deletes the records of rules that are not in any file. Does nothing while a file cannot be read.
+  void drop_orphans(Change& change);
+
+  /// Whether a rule has a firing alert with these labels.
+  bool fires(const Labels& labels) const;
+  /// What keeps rules from working, in sentences for people.
+  std::vector<std::string> problems() const;
+  /// Only those that concern the retention, of one file.
+  std::vector<std::string> warnings(const std::string& file) const;
+  /// The value of `failed/NAME`, or null.
+  const std::string* failure(const std::string& name) const;
+  size_t unreadable_files() const { return unreadable_.size(); }
+  const std::string& paused() const { return paused_; }
+
+  std::vector<ActiveGroup>& groups() { return groups_; }
+  const std::vector<ActiveGroup>& groups() const { return groups_; }
+  const std::map<std::string, std::string>& files() const { return files_; }
+  const RuleOptions& options() const { return options_; }
+
+ private:
+  struct Former;
+  void replay_file(const std::string& file, const std::optional<std::string>& text);
+  Status replay_state(const std::string& key, const std::optional<std::string>& json);
+  void load(const std::string& file, std::vector<RuleGroup> groups);
+  std::string retention_warning(const Rule& rule, int64_t offset_ms) const;
+  void refresh(const std::string& file, ActiveRule& rule) const;
+  void refresh(const std::string& id);
+  void find_successors(const std::string& file, std::vector<Former>& former);
+  void delete_records(const std::string& id, const RuleAlerts& alerts, std::vector<AlertRecord>& out);
+
+  CheckExpression check_;
+  RuleOptions options_;
+  std::map<std::string, std::string> files_;
+  std::set<std::string> unread_;
+  std::map<std::string, std::string> unreadable_;  // why, by file
+  std::vector<ActiveGroup> groups_;                // by file
+  struct Place {
+    std::string file;
+    ActiveRule* rule;
+  };
+  std::map<std::string, Place> rules_;                      // by id
+  std::map<std::string, RuleAlerts> orphans_;               // by the id of a rule that is not in force, or not yet
+  std::map<std::string, std::string> healths_, evaluated_;  // records of all rules
+  std::map<std::string, std::string> failed_;
+  std::string paused_;
+  RecordedSeries::Owner owners_ = 0;
+};
+
+}  // namespace weir::processor::alert

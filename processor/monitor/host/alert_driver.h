@@ -1,0 +1,84 @@
+#pragma once
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "processor/monitor/host/alert_host.h"
+#include "processor/monitor/host/promql_expressions.h"
+#include "processor/monitor/host/rule_tests.h"
+
+namespace weir::processor::monitor {
+
+/// The part of AlertHost on the monitor thread. It gives the AlertDesk its records, requests, time and series, and
+/// hands its decisions to the event loop. While this node does not lead, it only replays and answers.
+class AlertDriver : public std::enable_shared_from_this<AlertDriver> {
+ public:
+  using Done = std::function<void(processor::alert::ApiReply)>;
+  explicit AlertDriver(AlertHost& host);
+
+  void set_external_url(const std::string& url);
+  /// Forgets everything that was replayed.
+  void reset();
+  /// Before the host is destroyed.
+  void close();
+  void take(std::vector<processor::alert::AlertRecord> records);
+  void lead(uint64_t term);
+  /// After a crash, `done` may be called twice.
+  void call(const processor::alert::ApiCall& call, const Done& done);
+  void finished(uint64_t term, const std::string& receiver, const processor::alert::Outcome& outcome);
+
+ private:
+  /// A call of the API whose request has not been carried out yet.
+  struct Waiting {
+    processor::alert::ApiReply reply;
+    Done done;
+    MonoTime until;
+  };
+  using Marks = std::function<AlertHost::Records(const std::string& why)>;
+
+  processor::alert::RuleOptions rule_options();
+  /// Does `work` for a subject. If it crashes, the event loop writes the marks and tells the caller; either may be
+  /// null.
+  Status guard(const std::string& subject, Marks marks, Done caller, const std::function<void()>& work);
+  void on_loop(std::function<void(AlertHost&)> task);
+  /// Hands what the desk decides to the event loop.
+  void decide(const std::function<processor::alert::AlertDesk::Decision()>& step);
+
+  void replay(const processor::alert::AlertRecord& record);
+  void submit(processor::alert::ApiReply reply, const Done& done);
+  void carry_out(const std::string& key, const std::string& json);
+  void refuse(const std::string& key, const processor::alert::ApiReply& reply);
+  void respond(const std::string& key);
+  void give_up(const std::string& key);
+  void lose_patience();
+
+  void schedule();
+  void tick(const SeriesSource& source);
+  processor::alert::AlertDesk::Decision evaluate(const SeriesSource& source, int64_t now);
+  void write_series(std::vector<Series> series);
+  void write_series(MetricWriter& writer, Metrics metrics);
+  void tell_figures(int64_t now);
+
+  AlertHost& host_;
+  service::Node& node_;
+  Monitor& monitor_;
+  io::Runtime& runtime_;                     // of the monitor thread
+  const std::shared_ptr<const bool> alive_;  // whether host_ is; belongs to the event loop
+  processor::alert::RuleOptions options_;
+  processor::alert::AlertDesk desk_;
+  PromqlExpressions expressions_;
+  RuleTests tests_;
+  std::vector<std::pair<std::string, std::string>> requests_;  // not carried out yet, in order
+  std::map<std::string, Waiting> waiting_;                     // by the key of their request
+  uint64_t term_ = 0;                                          // 0: this node does not decide
+  int64_t told_ms_ = 0;
+  std::optional<MonoTime> explain_at_;  // while series are missing: when to record that
+  std::vector<Series> unwritten_markers_;
+  bool writes_fail_ = false;
+  AlertFigures figures_;
+  io::Timer timer_, patience_, markers_timer_;
+};
+
+}  // namespace weir::processor::monitor
