@@ -2,6 +2,7 @@
 #include <optional>
 #include <string>
 
+#include "base/util/types.h"
 #include "base/service/routes.h"
 #include "processor/monitor/ingest/pushed_metrics.h"
 

@@ -5,7 +5,7 @@
 #include <thread>
 #include <vector>
 
-namespace weir::processor {
+namespace weir::service {
 namespace {
 
 Buffer batch(Offset base, wire::Compression compression) {
@@ -73,4 +73,4 @@ TEST(SharedRecords, NothingIsSharedOfWhatIsNotCompressedOrDamaged) {
 }
 
 }  // namespace
-}  // namespace weir::processor
+}  // namespace weir::service
