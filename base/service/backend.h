@@ -44,9 +44,6 @@ class SeriesSink {
   virtual ~SeriesSink() = default;
   virtual void table(SeriesTable table) = 0;
   virtual void rows(std::vector<SeriesRow> rows) = 0;
-  /// About `count` rows, which the web thread gets by calling `parse`. If rows are dropped, it may not be called.
-  using Parse = std::function<std::vector<SeriesRow>()>;
-  virtual void unparsed_rows(size_t count, Parse parse) = 0;
   virtual void drop(std::string job) = 0;  // removes the series of a job that no longer exists
 };
 

@@ -6,15 +6,18 @@
 
 namespace weir::processor {
 
-Result<std::vector<JsonField>> parse_flat_json(std::string_view json) {
+Result<std::span<const JsonField>> parse_flat_json(std::string_view json) {
   using simdjson::ondemand::json_type;
   static thread_local simdjson::ondemand::parser parser;
-  const simdjson::padded_string padded(json);
-  std::vector<JsonField> out;
+  static thread_local std::string padded;
+  static thread_local std::vector<JsonField> out;
+  padded.assign(json).append(simdjson::SIMDJSON_PADDING, ' ');
+  out.clear();
   simdjson::ondemand::document document;
   simdjson::ondemand::object object;
-  const Error malformed(ErrorCode::malformed, "json", "not a JSON object");
-  if (parser.iterate(padded).get(document) || document.get_object().get(object)) return malformed;
+  const ErrorCode malformed = ErrorCode::malformed;
+  if (parser.iterate(padded.data(), json.size(), padded.size()).get(document) || document.get_object().get(object))
+    return malformed;
   for (auto field : object) {
     std::string_view name, text;
     json_type type{};
@@ -32,7 +35,7 @@ Result<std::vector<JsonField>> parse_flat_json(std::string_view json) {
              : type == json_type::string  ? JsonField::Kind::string
                                           : JsonField::Kind::nested;
   }
-  return out;
+  return std::span<const JsonField>(out);
 }
 
 }  // namespace weir::processor

@@ -4,12 +4,12 @@
 
 #include <fmt/format.h>
 
+#include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
 #include "base/text/shell_word.h"
 #include "base/text/url_text.h"
 #include "base/util/contain.h"
 #include "base/util/diag.h"
-#include "processor/host/json_reader.h"
 #include "processor/sql/passwords.h"
 #include "processor/sql/stored_script.h"
 
@@ -94,7 +94,7 @@ void JobApi::list(const Request& request, const Respond& respond) {
 }
 
 void JobApi::submit(const Request& request, const Respond& respond) {
-  const auto asked = FieldReader::parse<NewJob>(request.body, FieldReader::Check::names);
+  const auto asked = JsonFields::parse<NewJob>(request.body, JsonFields::Check::names);
   if (!asked) return respond(service::error_reply(asked.error()));
   if (asked->sql.empty()) return respond(job_refusal(ErrorCode::invalid_request, "'sql' must hold the script"));
   if (asked->id.size() > kJobIdBytesMax || url_encoded(asked->id) != asked->id)
@@ -190,7 +190,7 @@ void JobApi::pause(const Request& request, const Respond& respond) {
 void JobApi::resume(const Request& request, const Respond& respond) {
   const auto again = [&]() -> Result<JobDefinition> {
     const std::string body = request.body.empty() ? "{}" : request.body;
-    TRY_ASSIGN(const auto options, FieldReader::parse<ResumeOptions>(body, FieldReader::Check::types));
+    TRY_ASSIGN(const auto options, JsonFields::parse<ResumeOptions>(body, JsonFields::Check::types));
     if (options.skip < 0 || options.skip > kSkipMax || options.state_bytes_max < 0)
       return Error(ErrorCode::invalid_request, "job", "'skip' and 'state_bytes_max' must be from 0 to 2^62");
     TRY_ASSIGN(const JobDefinition job, find(request.names[0], request));

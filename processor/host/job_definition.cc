@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
 #include "base/text/shell_word.h"
-#include "processor/host/json_reader.h"
 
 namespace weir::processor::host {
 
@@ -26,7 +26,7 @@ std::string JobDefinition::to_json() const {
 Result<JobDefinition> JobDefinition::parse(std::string_view json) {
   JobDefinition d;
   std::string state;
-  (void)FieldReader::parse(json, FieldReader::Check::none, [&](FieldReader& r) {
+  (void)JsonFields::parse(json, JsonFields::Check::none, [&](JsonFields& r) {
     r.field("id", d.id).field("name", d.name).field("sql", d.sql).field("state", state);
     r.field("created_ms", d.created_ms).field("attempt", d.attempt).field("revision", d.revision).field("skip", d.skip);
     r.field("ignore_errors", d.ignore_errors).field("skip_lost", d.skip_lost);

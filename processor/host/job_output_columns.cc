@@ -55,18 +55,12 @@ OutputColumns output_columns(const processor::CompiledJob& job, size_t output) {
   return c;
 }
 
-OutputColumns::Window OutputColumns::window_of(const std::vector<processor::JsonField>& row,
-                                               WallMillis written_ms) const {
+OutputColumns::Window OutputColumns::window_of(std::span<const JsonField> row, WallMillis written_ms) const {
   std::string_view start, end;
   for (const processor::JsonField& f : row) {
     if (f.name == window_start) start = f.text;
     if (f.name == window_end) end = f.text;
   }
-  return window_of(start, end, written_ms);
-}
-
-OutputColumns::Window OutputColumns::window_of(std::string_view start, std::string_view end,
-                                               WallMillis written_ms) const {
   Window w{time_of(start), time_of(end)};
   if (window_end.empty()) w.end_ms = window_start.empty() ? written_ms : w.start_ms + window_ms;
   if (window_start.empty()) w.start_ms = w.end_ms - window_ms;

@@ -21,9 +21,7 @@ struct OutputColumns {
     WallMillis start_ms = 0, end_ms = 0;
   };
   /// The window of a row. `written_ms` is its end if the row does not tell.
-  Window window_of(const std::vector<processor::JsonField>& row, WallMillis written_ms) const;
-  /// The same from the texts of both columns; empty if the row has none.
-  Window window_of(std::string_view start, std::string_view end, WallMillis written_ms) const;
+  Window window_of(std::span<const JsonField> row, WallMillis written_ms) const;
 };
 
 /// The outputs of a job whose rows are series: those that write windows to topics. Other rows would each be a series of

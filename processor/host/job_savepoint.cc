@@ -1,8 +1,8 @@
 #include "processor/host/job_savepoint.h"
 
+#include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
 #include "processor/expr/base64.h"
-#include "processor/host/json_reader.h"
 
 namespace weir::processor::host {
 
@@ -21,7 +21,7 @@ std::string JobSavepoint::to_json() const {
 Result<JobSavepoint> JobSavepoint::parse(std::string_view json) {
   JobSavepoint s;
   std::string encoded;
-  (void)FieldReader::parse(json, FieldReader::Check::none, [&](FieldReader& r) {
+  (void)JsonFields::parse(json, JsonFields::Check::none, [&](JsonFields& r) {
     r.field("job", s.job).field("id", s.job_id).field("sql", s.sql).field("error", s.error);
     r.field("taken_ms", s.taken_ms).field("checkpoint", encoded);
   });

@@ -2,13 +2,13 @@
 
 #include <algorithm>
 
+#include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
-#include "processor/host/json_reader.h"
 
 namespace weir::processor::host {
 
 Result<JobStatus> JobStatus::parse(std::string_view json) {
-  auto status = FieldReader::parse<JobStatus>(json);
+  auto status = JsonFields::parse<JobStatus>(json);
   if (status && !status->id.empty() && !status->state.empty()) return status;
   return Error(ErrorCode::malformed, "job status", "id and state are needed");
 }

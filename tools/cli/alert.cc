@@ -17,10 +17,11 @@
 #include "processor/monitor/series/series_store.h"
 #include "processor/sql/stored_script.h"
 #include "tools/cli/commands.h"
-#include "tools/cli/job_topic.h"
+#include "tools/cli/job_client.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
+#include "tools/client/consumer.h"
 #include "tools/client/route_call.h"
 
 /// `weir alert`: rules, alerts and silences of the cluster.
@@ -227,10 +228,10 @@ Result<int64_t> load_samples(const AlertArgs& args, int64_t from_ms, processor::
       if (record) store.append(record->labels, record->sample);
       if (record) first = std::min(first, record->sample.time_ms);
     }));
-  JobTopic jobs(client);
-  TRY(jobs.open(false));
-  for (const auto& [name, job] : jobs.definitions()) {
-    const auto compiled = processor::compile_stored(job.sql);
+  TRY_ASSIGN(const JobListing listing, JobClient(client).list(true));
+  for (const JobDetails& job : listing.jobs) {
+    if (!job.script) continue;
+    const auto compiled = processor::compile_stored(stored_text(*job.script));
     if (!compiled) continue;  // a newer version wrote it
     for (const processor::monitor::ResultTable& table : processor::monitor::ResultTable::of(*compiled)) {
       if (std::find(args.topics.begin(), args.topics.end(), table.topic) != args.topics.end()) continue;

@@ -6,10 +6,10 @@
 
 #include <fmt/format.h>
 
+#include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
 #include "base/text/url_text.h"
 #include "base/util/uuid.h"
-#include "processor/host/json_reader.h"
 #include "processor/sql/stored_script.h"
 #include "tools/cli/session.h"
 
@@ -38,7 +38,7 @@ Result<JobListing> JobClient::list(bool with_scripts, const std::string& job, co
   const std::string query = fmt::format("scripts={}&job={}&savepoint={}", with_scripts, url_encoded(job),
                                         url_encoded(savepoint));
   TRY_ASSIGN(const std::string body, call({"GET", "/v1/job-details", query}));
-  return processor::host::FieldReader::parse<JobListing>(body);
+  return JsonFields::parse<JobListing>(body);
 }
 
 Result<JobDetails> JobClient::find(const std::string& name, bool with_script) {
@@ -69,7 +69,7 @@ Result<JobDetails> JobClient::submit(processor::host::NewJob job) {
   if (body.code() == ErrorCode::invalid_argument)
     return failed(fmt::format("job {} is refused by the cluster: {}", job.name, body.error().detail));
   if (!body) return body.error();
-  return processor::host::FieldReader::parse<JobDetails>(*body);
+  return JsonFields::parse<JobDetails>(*body);
 }
 
 Result<JobDetails> JobClient::change(const JobDetails& job,

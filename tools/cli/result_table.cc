@@ -36,7 +36,7 @@ ResultTable::Cells ResultTable::cells_of(const std::string& json) const {
   if (!fields) return out;
   for (size_t c = 0; c < out.size() && c < fields->size(); ++c) {
     const processor::JsonField& f = (*fields)[c];
-    if (f.kind != processor::JsonField::Kind::null) out[c] = cut(on_one_line(f.text), kCellWidthMax);
+    if (f.kind != processor::JsonField::Kind::null) out[c] = cut(on_one_line(std::string(f.text)), kCellWidthMax);
   }
   return out;
 }

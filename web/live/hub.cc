@@ -19,7 +19,7 @@ constexpr std::string_view kSeriesChannel = "series";
 /// Passes result rows from the backend's threads to the web thread: a short lock, a bounded vector, one wake-up per
 /// batch.
 struct Hub::Inbox final : SeriesSink {
-  using Message = std::variant<SeriesTable, std::vector<SeriesRow>, Parse, std::string>;
+  using Message = std::variant<SeriesTable, std::vector<SeriesRow>, std::string>;
 
   Inbox(std::shared_ptr<Loop> loop_in) : loop(std::move(loop_in)) {}
 
@@ -28,7 +28,6 @@ struct Hub::Inbox final : SeriesSink {
     size_t count = rows.size();
     if (count > 0) push(std::move(rows), count);
   }
-  void unparsed_rows(size_t count, Parse parse) override { push(std::move(parse), count); }
   void drop(std::string job) override { push(std::move(job), 1); }
 
   void push(Message message, size_t weight) {
@@ -37,9 +36,7 @@ struct Hub::Inbox final : SeriesSink {
       std::lock_guard lock(mutex);
       if (weight_sum + weight > kInboxRowsMax) {  // the web thread is far behind: drop the queued rows, but not tables
                                                   // and removed jobs
-        std::erase_if(messages, [](const Message& m) {
-          return std::holds_alternative<std::vector<SeriesRow>>(m) || std::holds_alternative<Parse>(m);
-        });
+        std::erase_if(messages, [](const Message& m) { return std::holds_alternative<std::vector<SeriesRow>>(m); });
         weight_sum = messages.size();
         lost = true;
       }
@@ -302,8 +299,6 @@ void Hub::drain_series() {
       series_.table(std::move(*table));
     else if (auto* rows = std::get_if<std::vector<SeriesRow>>(&message))
       series_.rows(std::move(*rows));
-    else if (auto* parse = std::get_if<SeriesSink::Parse>(&message))
-      series_.rows((*parse)());
     else
       series_.drop(std::get<std::string>(message));
   }

@@ -1,16 +1,14 @@
 #pragma once
+#include <cmath>
 #include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/text/json_fields.h"
 #include "base/text/json_text.h"
 #include "base/text/json_writer.h"
-#include "processor/monitor/series/series.h"
-
-namespace simdjson::dom {
-class element;
-}
+#include "processor/monitor/series/labels.h"
 
 namespace weir::processor::alert {
 
@@ -21,8 +19,10 @@ class JsonOut {
   void field(const char* name, const std::string& v) { add_if(!v.empty(), name, v); }
   void field(const char* name, int64_t v) { add_if(v != 0, name, v); }
   void field(const char* name, bool v) { add_if(v, name, v); }
-  void field(const char* name, double v);
-  void field(const char* name, const Labels& v);
+  void field(const char* name, double v) { add_if(v != 0 && std::isfinite(v), name, v); }
+  void field(const char* name, const Labels& v) {
+    if (!v.empty()) writer_.key(name).raw(labels_json(v));
+  }
   void field(const char* name, const std::vector<std::string>& v) { add_if(!v.empty(), name, v); }
   template <class T>
   void field(const char* name, const std::vector<T>& list) {
@@ -52,41 +52,14 @@ class JsonOut {
   JsonWriter writer_;
 };
 
-/// Reads such an object. Fields that are missing or have another type keep their defaults.
-class JsonIn {
- public:
-  explicit JsonIn(const simdjson::dom::element& object) : object_(object) {}
-  void field(const char* name, std::string& v);
-  void field(const char* name, int64_t& v);
-  void field(const char* name, bool& v);
-  void field(const char* name, double& v);
-  void field(const char* name, Labels& v);
-  void field(const char* name, std::vector<std::string>& v);
-  template <class T>
-  void field(const char* name, std::vector<T>& list) {
-    each(name, &list, [](void* to, JsonIn& in) { static_cast<std::vector<T>*>(to)->emplace_back().fields(in); });
-  }
-  template <class T>
-  requires requires(T& v, JsonIn& in) { v.fields(in); }
-  void field(const char* name, T& v) {
-    inside(name, &v, [](void* to, JsonIn& in) { static_cast<T*>(to)->fields(in); });
-  }
-  /// False if the text is not a JSON object; then nothing is read.
-  static bool parse(std::string_view text, void* to, void (*read)(void* to, JsonIn& in));
-
- private:
-  void each(const char* name, void* to, void (*read)(void* to, JsonIn& in));
-  void inside(const char* name, void* to, void (*read)(void* to, JsonIn& in));
-  const simdjson::dom::element& object_;
-};
-
 template <class T>
 std::string to_json(const T& value) {
   return JsonOut::to_text(value);
 }
+/// False if the text is not a JSON object. Fields that are missing or have another type keep their values.
 template <class T>
 bool from_json(std::string_view text, T& value) {
-  return JsonIn::parse(text, &value, [](void* to, JsonIn& in) { static_cast<T*>(to)->fields(in); });
+  return JsonFields::parse(text, JsonFields::Check::none, [&](JsonFields& in) { value.fields(in); }).ok();
 }
 
 }  // namespace weir::processor::alert

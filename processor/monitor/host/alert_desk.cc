@@ -35,7 +35,7 @@ bool is_garbled(const AlertRecord& record) {
   const auto begins = [&](const char* kind) { return record.key.starts_with(kind); };
   return record.value &&
          std::ranges::any_of(std::array{"alert/", "group/", "channel/", "ended/", "silence/"}, begins) &&
-         !JsonIn::parse(*record.value, nullptr, [](void*, JsonIn&) {});
+         !JsonFields::parse(*record.value, JsonFields::Check::none, [](JsonFields&) {});
 }
 
 }  // namespace

@@ -24,7 +24,7 @@ const std::chrono::system_clock::time_point kProcessStart = std::chrono::system_
 Error bad_call(std::string why) { return {ErrorCode::invalid_argument, "API", std::move(why)}; }
 
 /// Milliseconds of an RFC 3339 time; 0 if there is none, or Go's zero time.
-Result<int64_t> posted_time(JsonIn& in, const char* name) {
+Result<int64_t> posted_time(JsonFields& in, const char* name) {
   std::string text;
   in.field(name, text);
   if (text.empty() || text.starts_with("0001-")) return 0;
@@ -53,7 +53,7 @@ Result<ApiReply> post_alerts(const std::string& body, int64_t resolve_timeout_ms
   for (const simdjson::dom::element e : list) {
     if (!e.is_object()) return bad_call("an alert has to be an object");
     Alert& a = request.alerts.emplace_back();
-    JsonIn in(e);
+    JsonFields in(e.get_object().value_unsafe());
     in.field("labels", a.labels);
     in.field("annotations", a.annotations);
     in.field("generatorURL", a.generator_url);
@@ -220,10 +220,9 @@ std::string silence_uuid(const std::string& body, int64_t now) {
 
 Result<ApiReply> post_silence(const std::string& body, const Silences& silences, int64_t now) {
   simdjson::dom::parser parser;
-  simdjson::dom::element object;
-  if (parser.parse(body).get(object) != simdjson::SUCCESS || !object.is_object())
-    return bad_call("the body has to be a JSON object");
-  JsonIn in(object);
+  simdjson::dom::object object;
+  if (parser.parse(body).get(object) != simdjson::SUCCESS) return bad_call("the body has to be a JSON object");
+  JsonFields in(object);
   Silence s;
   std::vector<PostedMatcher> matchers;
   in.field("id", s.id);

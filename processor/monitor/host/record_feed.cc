@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/wire/record_batch.h"
-#include "processor/host/row_allowance.h"
+#include "processor/monitor/host/row_allowance.h"
 
 namespace weir::processor::monitor {
 namespace {
@@ -32,7 +32,7 @@ struct RecordFeed::Rows {
   Offset next = 0;
   bool apart = true;  // the rows are read by themselves, or that pauses; otherwise they come with the reader's records
   bool flooded = false;
-  host::RowAllowance allowance;
+  RowAllowance allowance;
   io::Timer pause;
 };
 

@@ -73,7 +73,7 @@ void Replay::add_batch(const wire::RecordBatchView& batch, const RecordFeed::Rec
       if (const SampleOutcome outcome = add_record(store, json, record->timestamp); outcome != SampleOutcome::added)
         read_.left_out.emplace_back(record->offset, outcome);
     const bool has_samples = is_new && !meaning.metrics;
-    const ResultRow* row = has_samples || is_shown ? ResultRow::parse(json, record->timestamp) : nullptr;
+    const auto row = has_samples || is_shown ? ResultRow::parse(json, record->timestamp) : std::nullopt;
     if (!row) continue;
     for (const auto& table : meaning.tables) {
       if (has_samples) table->add(store, *row);

@@ -1,13 +1,11 @@
 #include "processor/monitor/host/result_series.h"
 
-#include <simdjson.h>
 #include <xxhash.h>
 
 #include <algorithm>
 #include <charconv>
 #include <optional>
 
-#include "processor/expr/text.h"
 #include "processor/monitor/series/metric_record.h"
 
 namespace weir::processor::monitor {
@@ -25,7 +23,7 @@ bool has_column(const std::vector<std::string>& names, std::string_view name) {
 }
 
 template <class Number>
-std::optional<Number> number_in(const ResultRow::Field& field) {
+std::optional<Number> number_in(const JsonField& field) {
   Number value = 0;
   const char* const end = field.text.data() + field.text.size();
   if (field.kind != JsonField::Kind::number) return std::nullopt;
@@ -33,45 +31,7 @@ std::optional<Number> number_in(const ResultRow::Field& field) {
   return error == std::errc() && stop == end ? std::optional(value) : std::nullopt;
 }
 
-host::OutputColumns::Window window_of_row(const host::OutputColumns& columns, const ResultRow& row) {
-  std::string_view start, end;
-  for (const ResultRow::Field& f : row.fields) {
-    if (f.name == columns.window_start) start = f.text;
-    if (f.name == columns.window_end) end = f.text;
-  }
-  return columns.window_of(start, end, row.written_ms);
-}
-
 }  // namespace
-
-const ResultRow* ResultRow::parse(std::string_view json, WallMillis written_ms) {
-  using simdjson::ondemand::json_type;
-  static thread_local simdjson::ondemand::parser parser;
-  static thread_local std::string padded;
-  static thread_local ResultRow row;
-  padded.assign(json).append(simdjson::SIMDJSON_PADDING, ' ');
-  row.fields.clear();
-  row.written_ms = written_ms;
-  simdjson::ondemand::document document;
-  simdjson::ondemand::object object;
-  if (parser.iterate(padded.data(), json.size(), padded.size()).get(document) || document.get_object().get(object))
-    return nullptr;
-  for (auto field : object) {
-    std::string_view name, text;
-    simdjson::ondemand::value value;
-    json_type type{};
-    if (field.unescaped_key().get(name) || field.value().get(value) || value.type().get(type)) return nullptr;
-    if (type == json_type::string ? value.get_string().get(text) : simdjson::to_json_string(value).get(text))
-      return nullptr;
-    const JsonField::Kind kind = type == json_type::string    ? JsonField::Kind::string
-                                 : type == json_type::number  ? JsonField::Kind::number
-                                 : type == json_type::null    ? JsonField::Kind::null
-                                 : type == json_type::boolean ? JsonField::Kind::boolean
-                                                              : JsonField::Kind::nested;
-    row.fields.push_back({name, type == json_type::string ? text : trim_blanks(text), kind});
-  }
-  return &row;
-}
 
 std::vector<ResultTable> ResultTable::of(const processor::CompiledJob& compiled, const std::string& job) {
   std::vector<ResultTable> out;
@@ -86,9 +46,9 @@ bool ResultTable::skip_if_too_old(SeriesStore& store, const wire::RecordBatchVie
   // Jobs do not compress, and decompressing twice would cost more than this saves.
   if (!columns.by_window_end || batch.compression() != wire::Compression::none) return false;
   auto too_old = [&](const std::optional<wire::RecordView>& record) {
-    const ResultRow* row = record && record->value ? ResultRow::parse(as_string(*record->value), record->timestamp)
-                                                   : nullptr;
-    return row && store.is_too_old(window_of_row(columns, *row).end_ms);
+    const auto row = record && record->value ? ResultRow::parse(as_string(*record->value), record->timestamp)
+                                             : std::nullopt;
+    return row && store.is_too_old(columns.window_of(row->fields, row->written_ms).end_ms);
   };
   auto rows = wire::RecordIterator::open(batch);
   if (!rows || !too_old(rows->next())) return false;
@@ -101,24 +61,24 @@ bool ResultTable::skip_if_too_old(SeriesStore& store, const wire::RecordBatchVie
 WallMillis ResultTable::add(SeriesStore& store, const ResultRow& row) const {
   static thread_local std::string identity;
   identity = name;
-  const auto is_label = [&](const ResultRow::Field& f) {
+  const auto is_label = [&](const JsonField& f) {
     return f.kind != JsonField::Kind::null && has_column(columns.keys, f.name);
   };
-  for (const ResultRow::Field& f : row.fields) {
+  for (const JsonField& f : row.fields) {
     if (!is_label(f)) continue;
     const size_t size = f.text.size();
     identity.append(1, '\0').append(f.name).append(reinterpret_cast<const char*>(&size), sizeof size).append(f.text);
   }
-  const int64_t end_ms = window_of_row(columns, row).end_ms;
+  const int64_t end_ms = columns.window_of(row.fields, row.written_ms).end_ms;
   const XXH128_hash_t hash = XXH3_128bits(identity.data(), identity.size());
-  for (const ResultRow::Field& f : row.fields) {
+  for (const JsonField& f : row.fields) {
     const auto number = has_column(columns.metrics, f.name) ? number_in<double>(f) : std::nullopt;
     if (!number) continue;
     const Sample sample{end_ms, *number};
     const SeriesStore::Alias alias{hash.high64, XXH3_64bits_withSeed(f.name.data(), f.name.size(), hash.low64)};
     if (store.refuse(sample) || store.append(alias, sample)) continue;
     Labels labels;
-    for (const ResultRow::Field& key : row.fields)
+    for (const JsonField& key : row.fields)
       if (is_label(key)) labels.push_back({std::string(key.name), std::string(key.text)});
     labels.push_back({kMetricName, name + "_" + std::string(f.name)});
     normalize(labels);
@@ -129,10 +89,10 @@ WallMillis ResultTable::add(SeriesStore& store, const ResultRow& row) const {
 
 service::SeriesRow ResultTable::shown(const ResultRow& row) const {
   constexpr int64_t kExactMax = int64_t{1} << 53;  // in a double
-  const host::OutputColumns::Window window = window_of_row(columns, row);
+  const host::OutputColumns::Window window = columns.window_of(row.fields, row.written_ms);
   service::SeriesRow out{job, name, std::vector<std::string>(columns.keys.size()), window.start_ms, window.end_ms, {}};
   out.metrics.resize(columns.metrics.size());
-  for (const ResultRow::Field& f : row.fields) {
+  for (const JsonField& f : row.fields) {
     if (const size_t key = column_of(columns.keys, f.name); key < out.keys.size())
       out.keys[key] = f.kind == JsonField::Kind::null ? "NULL" : f.text;
     const size_t metric = column_of(columns.metrics, f.name);

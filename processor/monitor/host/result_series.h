@@ -12,16 +12,15 @@
 
 namespace weir::processor::monitor {
 
-/// The fields of a row in JSON, as parse_flat_json() gives them, but without copies.
+/// A row of a job's output.
 struct ResultRow {
-  struct Field {
-    std::string_view name, text;
-    JsonField::Kind kind;
-  };
-  /// Null if it is not a JSON object. Valid until the next call on this thread.
-  static const ResultRow* parse(std::string_view json, WallMillis written_ms);
+  /// None if it is not a JSON object. Valid until the next call on this thread.
+  static std::optional<ResultRow> parse(std::string_view json, WallMillis written_ms) {
+    const auto fields = parse_flat_json(json);
+    return fields ? std::optional(ResultRow{*fields, written_ms}) : std::nullopt;
+  }
 
-  std::vector<Field> fields;
+  std::span<const JsonField> fields;
   WallMillis written_ms = 0;
 };
 
@@ -35,7 +34,7 @@ struct ResultTable {
   WallMillis add(processor::SeriesStore& store, const ResultRow& row) const;
   /// None if it is not JSON.
   std::optional<WallMillis> add(processor::SeriesStore& store, std::string_view json, WallMillis written_ms) const {
-    const ResultRow* row = ResultRow::parse(json, written_ms);
+    const auto row = ResultRow::parse(json, written_ms);
     return row ? std::optional(add(store, *row)) : std::nullopt;
   }
   /// A job that reads history writes millions of rows that are too old to keep. If that is true of all rows of the

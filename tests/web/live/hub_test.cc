@@ -178,18 +178,6 @@ TEST_F(HubTest, SeriesRowsAreGatheredAndPushedWithinTheInterval) {
   EXPECT_THAT(hub->next_message(&client), HasSubstr("[3,null]"));
 }
 
-TEST_F(HubTest, SeriesRowsAreParsedOnTheWebThread) {
-  ASSERT_TRUE(hub->subscribe(&client, sub("series")).ok());
-  hub->next_message(&client);
-  sink->table(sample_table());
-  bool parsed = false;
-  sink->unparsed_rows(1, [&] { return parsed = true, std::vector{sample_row("a", 1000, 1)}; });
-  EXPECT_FALSE(parsed);
-  loop->run_for(200);
-  EXPECT_TRUE(parsed);
-  EXPECT_THAT(hub->next_message(&client), HasSubstr("[\"a\"]"));
-}
-
 TEST_F(HubTest, SeriesFloodDropsRowsAndSaysSo) {
   ASSERT_TRUE(hub->subscribe(&client, sub("series")).ok());
   hub->next_message(&client);

@@ -125,7 +125,6 @@ class JobResults : public ::testing::Test {
     void rows(std::vector<service::SeriesRow> some) override {
       for (const service::SeriesRow& row : some) numbers.push_back(static_cast<int>(*row.metrics.at(0)));
     }
-    void unparsed_rows(size_t, Parse) override {}
     void drop(std::string job) override { tables.erase(job); }
     std::set<std::string> tables;
     std::vector<int> numbers;

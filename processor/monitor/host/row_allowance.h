@@ -3,7 +3,7 @@
 
 #include "base/util/types.h"
 
-namespace weir::processor::host {
+namespace weir::processor::monitor {
 
 /// How many result rows of one partition the dashboard takes. A burst passes at once; after it, only as many rows as
 /// charts can use, so that a job with millions of rows does not cost more on the dashboard than in the processor.
@@ -22,4 +22,4 @@ class RowAllowance {
   MonoTime full_at_{};  // when the whole burst may pass again
 };
 
-}  // namespace weir::processor::host
+}  // namespace weir::processor::monitor

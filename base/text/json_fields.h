@@ -10,21 +10,24 @@
 
 #include "base/util/result.h"
 
-namespace weir::processor::host {
+namespace weir {
 
 /// Reads the fields of a JSON object: the counterpart of JsonWriter for a struct that names them in `fields()`. A
 /// field that is missing, null or of another type keeps its value.
-class FieldReader {
+class JsonFields {
  public:
   /// What is an error besides: nothing, a field of another type, or also an unknown field.
   enum class Check : uint8_t { none, types, names };
 
+  JsonFields() = default;
+  explicit JsonFields(simdjson::dom::object object) : object_(object) {}
+
   /// Calls `name_fields` with a reader. Errors: invalid_request, also if `json` is not an object.
   template <class F>
   static Status parse(std::string_view json, Check check, const F& name_fields) {
-    const auto bad = [](const std::string& why) { return Error(ErrorCode::invalid_request, "job", why); };
+    const auto bad = [](const std::string& why) { return Error(ErrorCode::invalid_request, "JSON", why); };
     simdjson::dom::parser parser;
-    FieldReader reader;
+    JsonFields reader;
     if (json.empty() || parser.parse(json.data(), json.size()).get(reader.object_))
       return bad("a JSON object is expected");
     name_fields(reader);
@@ -38,13 +41,13 @@ class FieldReader {
   template <class T>
   static Result<T> parse(std::string_view json, Check check = Check::none) {
     T out;
-    TRY(parse(json, check, [&](FieldReader& reader) { out.fields(reader); }));
+    TRY(parse(json, check, [&](JsonFields& reader) { out.fields(reader); }));
     return out;
   }
 
   /// `into` is const only because `fields()` also serves the writer.
   template <class T>
-  FieldReader& field(std::string_view name, const T& into) {
+  JsonFields& field(std::string_view name, const T& into) {
     names_.push_back(name);
     Element value;
     if (!object_[name].get(value) && !value.is_null() && !read(value, const_cast<T&>(into))) wrong_ = name;
@@ -55,6 +58,7 @@ class FieldReader {
   using Element = simdjson::dom::element;
   static bool read(Element from, bool& to) { return !from.get(to); }
   static bool read(Element from, int64_t& to) { return !from.get(to); }
+  static bool read(Element from, double& to) { return !from.get(to); }
   static bool read(Element from, int32_t& to) {
     int64_t wide = 0;
     return read(from, wide) && std::in_range<int32_t>(wide) && (to = static_cast<int32_t>(wide), true);
@@ -64,22 +68,35 @@ class FieldReader {
     return !from.get(text) && (to = text, true);
   }
   template <class T>
-  static bool read(Element from, std::optional<T>& to) {
+  bool read(Element from, std::optional<T>& to) {
     T value{};
     return read(from, value) && (to = std::move(value), true);
   }
   template <class T>
-  static bool read(Element from, std::vector<T>& to) {
+  bool read(Element from, std::vector<T>& to) {
     simdjson::dom::array list;
     if (from.get(list)) return false;
     for (const Element element : list)
       if (T value{}; read(element, value)) to.push_back(std::move(value));
     return true;
   }
+  /// Labels are an object of strings.
   template <class T>
-  static bool read(Element from, T& to) {
-    FieldReader inner;
-    return !from.get(inner.object_) && (to.fields(inner), true);
+  requires requires(std::vector<T>& labels, std::string_view text) { set_label(labels, text, text); }
+  bool read(Element from, std::vector<T>& to) {
+    simdjson::dom::object members;
+    if (from.get(members)) return false;
+    for (const auto member : members)
+      if (std::string_view text; !member.value.get(text)) set_label(to, member.key, text);
+    return true;
+  }
+  template <class T>
+  bool read(Element from, T& to) {
+    JsonFields inner;
+    if (from.get(inner.object_)) return false;
+    to.fields(inner);
+    if (!inner.wrong_.empty()) wrong_ = inner.wrong_;
+    return true;
   }
 
   simdjson::dom::object object_;
@@ -87,4 +104,4 @@ class FieldReader {
   std::string_view wrong_;
 };
 
-}  // namespace weir::processor::host
+}  // namespace weir

@@ -1,8 +1,8 @@
-#include "processor/host/row_allowance.h"
+#include "processor/monitor/host/row_allowance.h"
 
 #include <gtest/gtest.h>
 
-namespace weir::processor::host {
+namespace weir::processor::monitor {
 namespace {
 
 using namespace std::chrono_literals;
@@ -38,4 +38,4 @@ TEST(RowAllowance, IsFullAgainAfterALongTimeAndNotMore) {
 }
 
 }  // namespace
-}  // namespace weir::processor::host
+}  // namespace weir::processor::monitor
