@@ -49,6 +49,7 @@ if(WEIR_SANITIZE)
   endif()
   target_compile_options(weir_flags INTERFACE ${sanitize} -w -O0)
   target_link_options(weir_flags INTERFACE ${sanitize})
+  target_compile_definitions(weir_flags INTERFACE WEIR_SANITIZED)
 endif()
 
 # weir_pch(TARGET [TEST]): the target uses the precompiled header of the libraries, or that of the unit tests.

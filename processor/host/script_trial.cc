@@ -25,6 +25,12 @@ namespace {
 // The process gets each script as a line of base64, and answers with an empty line or with the limit that it has hit.
 constexpr std::string_view kPassed = "\n", kOutOfTime = "time\n", kOutOfMemory = "memory\n";
 
+#ifdef WEIR_SANITIZED  // a sanitizer reserves terabytes
+constexpr int64_t kAddressSpace = INT64_MAX;
+#else
+constexpr int64_t kAddressSpace = ScriptTrial::kMemoryBytes;
+#endif
+
 void answer_trial(std::string_view line) {
   if (::write(STDOUT_FILENO, line.data(), line.size()) < 0 || line != kPassed) ::_exit(1);
 }
@@ -65,7 +71,8 @@ Result<ScriptPtr> compile_and_explain(const std::string& stored) {
 Status ScriptTrial::run(const std::string& stored) const {
   if (command.empty()) return {};
   // The limit on elapsed time is generous, because a busy or paused machine is not the script's fault.
-  auto child = processor::ChildProcess::start(command, {.time = std::chrono::minutes(5), .memory_bytes = kMemoryBytes});
+  auto child = processor::ChildProcess::start(command,
+                                              {.time = std::chrono::minutes(5), .memory_bytes = kAddressSpace});
   if (const auto ready = child ? (*child)->exchange("\n") : child.error(); !ready) {
     WEIR_WARN("a script is compiled without limits, because the process for that does not start: {}",
               ready.error().message());

@@ -13,11 +13,6 @@ thread_local int64_t t_allocations_left = -1;  // negative: no limit
 }
 
 // Where a sanitizer has its own, the tests of this program keep that one.
-#if defined(__has_feature)
-#if __has_feature(address_sanitizer) || __has_feature(thread_sanitizer)
-#define WEIR_SANITIZED
-#endif
-#endif
 #ifndef WEIR_SANITIZED
 [[gnu::noinline]] void* operator new(size_t bytes) {
   void* memory = t_allocations_left >= 0 && t_allocations_left-- == 0 ? nullptr : std::malloc(bytes);
