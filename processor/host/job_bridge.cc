@@ -7,6 +7,7 @@
 #include <charconv>
 #include <deque>
 #include <iterator>
+#include <set>
 
 #include "base/util/check.h"
 #include "base/wire/record_batch.h"
@@ -163,7 +164,8 @@ class BridgeSource::Scans : public std::enable_shared_from_this<Scans> {
 
   void read(const Scan& scan, const service::ReadTarget& target, Offset from, size_t bytes_max, FetchBack back) {
     Partition& partition = partitions_[{scan.input, target.tp.partition}];
-    if (partition.reads_left > 0 || partition.has_little || partition.within_batch) {
+    if (++partition.reads > kFirstReads) tried_inputs_.insert(scan.input);
+    if (!tried_inputs_.contains(scan.input) || partition.reads_left > 0 || partition.has_little || partition.within_batch) {
       partition.reads_left = std::max(0, partition.reads_left - 1);
       return read_here(partition, scan, target, from, bytes_max, std::move(back));
     }
@@ -191,9 +193,13 @@ class BridgeSource::Scans : public std::enable_shared_from_this<Scans> {
   }
 
  private:
+  /// The job decodes the first records of an input by itself, so that a script that crashes on any record ends one
+  /// node and not every leader. It asks for the next records before it has decoded the last ones.
+  static constexpr int kFirstReads = 2;
   static constexpr int kRefusalsMax = 6;
   static constexpr size_t kRecordBytes = 100;  // about
   struct Partition {
+    int64_t reads = 0;
     int refusals = 0;         // in a row
     int reads_left = 0;       // to be done here before the leader is asked again
     bool has_little = false;  // the last read brought few records
@@ -245,6 +251,7 @@ class BridgeSource::Scans : public std::enable_shared_from_this<Scans> {
   const BridgeEnds ends_;
   const ScannedJob job_;
   std::map<std::pair<size_t, PartitionId>, Partition> partitions_;  // by input
+  std::set<size_t> tried_inputs_;
 };
 
 BridgeSource::BridgeSource(BridgeEnds ends, ScannedJob job)

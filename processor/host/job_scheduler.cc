@@ -57,6 +57,7 @@ void JobScheduler::run(const JobDefinition& job, const CompiledScript& script, S
   if (const JobStatus& last = parts_.table.status(job.name); last.id == job.id && !last.refused_rows().empty())
     slot.refused_before = last.refused_rows();
   RunningJob::Setup setup{parts_.node, parts_.partitions, parts_.store, parts_.threads, subject(job), job};
+  setup.sink_subject = subject(job, " (sink)");
   setup.calls_functions = script.calls_functions;
   if (!script.calls_functions) setup.scanned = {&leaders_, job.id, script.fingerprint, scan_bytes_min_};
   setup.access = file_access;

@@ -40,10 +40,10 @@ struct RunningJob::Link : std::enable_shared_from_this<Link> {
 /// Belongs to the job's thread.
 struct RunningJob::Place {
   struct Parts {
-    Parts(const BridgeEnds& ends, const Setup& setup, const processor::CompiledJob& job)
-        : source(ends, setup.scanned), sink(ends, job, setup.access), store(ends) {}
+    Parts(const BridgeEnds& ends, const Setup& setup, std::unique_ptr<JobSink> made)
+        : source(ends, setup.scanned), sink(std::move(made)), store(ends) {}
     BridgeSource source;
-    JobSink sink;
+    const std::unique_ptr<JobSink> sink;
     BridgeStore store;
     std::unique_ptr<processor::JobRunner> runner;
   };
@@ -77,8 +77,11 @@ struct RunningJob::Place {
     };
     const BridgeEnds ends{setup.node, setup.partitions, setup.checkpoints, *link.runtime,
                           std::shared_ptr<const bool>(link.shared_from_this(), &link.ended)};
-    parts = std::make_unique<Parts>(ends, setup, *job);
-    parts->runner = std::make_unique<processor::JobRunner>(*link.runtime, d.id, job, parts->source, parts->sink,
+    std::unique_ptr<JobSink> sink;
+    setup.sink_subject->run([&] { sink = std::make_unique<JobSink>(ends, *job, setup.access); });
+    if (!sink) return;
+    parts = std::make_unique<Parts>(ends, setup, std::move(sink));
+    parts->runner = std::make_unique<processor::JobRunner>(*link.runtime, d.id, job, parts->source, *parts->sink,
                                                            parts->store, options, observer);
     parts->runner->start();
     if (d.paused) parts->runner->pause();
@@ -157,7 +160,7 @@ void RunningJob::look() {
     if (!place->parts) return;
     processor::JobInfo info = place->parts->runner->info();
     // A sink in trouble matters more than a silent input.
-    if (std::string sink = place->parts->sink.waiting_for(); !sink.empty()) info.waiting_for = std::move(sink);
+    if (std::string sink = place->parts->sink->waiting_for(); !sink.empty()) info.waiting_for = std::move(sink);
     link->to_owner([info = std::move(info)](RunningJob& run) {
       run.asked_.reset();
       run.report(info);

@@ -1,7 +1,9 @@
 """A service's fault costs at most one restart of one node. Faults are injected into `weir-lab` under an acks=all load.
 
-  containment_test.py [-k faults|safe_mode]
+  containment_test.py [-k jobs|alerts|requests|safe_mode]
 """
+import http.client
+import http.server
 import itertools
 import json
 import os
@@ -10,6 +12,7 @@ import tempfile
 import threading
 import urllib.error
 import urllib.parse
+import urllib.request
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -20,56 +23,106 @@ from harness import Cluster, get, gone, main, port_open, run, say, wait_for
 harness.WEIR = LAB = str(Path(harness.WEIR).with_name("weir-lab"))
 # What the reason says, and whether a node has to exit.
 FAULTS = {"throw": ("an injected fault", False), "alloc": ("out of memory", False),
-          "segv": ("crashed the node", True), "loop": ("weir.service.step.max.ms", True)}
+          "segv": ("crashed", True), "loop": ("weir.service.step.max.ms", True)}
 NUMBERS = itertools.count()
+
+
+class Outside(http.server.BaseHTTPRequestHandler):
+    """The system outside the cluster: a page with metrics, and the receiver of rows and notifications."""
+    posts = []
+
+    def do_GET(self):
+        self.send_response(200)
+        self.send_header("Content-Length", "7")
+        self.end_headers()
+        self.wfile.write(b"page 1\n")
+
+    def do_POST(self):
+        self.posts.append(self.rfile.read(int(self.headers["Content-Length"])).decode())
+        self.do_GET()
+
+    def log_message(self, *_):
+        pass
+
+
+SERVER = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Outside)
+URL = f"http://127.0.0.1:{SERVER.server_port}/"
 
 
 def weir(cluster, *args, check=True):
     return run([LAB, *args, "-b", cluster.bootstrap], check=check).stdout
 
 
-def copy_of(topic):
-    return (f"CREATE TABLE a (n BIGINT) WITH ('connector' = 'kafka', 'topic' = '{topic}', 'format' = 'json');"
-            f"CREATE TABLE b WITH ('topic' = '{topic}-copy') LIKE a; INSERT INTO b SELECT n FROM a;")
+def ended(cluster):
+    return [node for node, pid in cluster.known.items() if gone(pid)]
 
 
-def status(cluster, job):
-    return json.loads(weir(cluster, "job", "show", job, "--json"))["status"] or {}
-
-
-def partitions(cluster, topic):
-    return json.loads(weir(cluster, "topic", "describe", topic, "--json"))[0]["partitions"]
-
-
-def select(cluster):
-    """The response to a query on node 1, also if it is an error."""
+def call(cluster, path, body=None):
+    """The status and body of one request to a running node; status 0 if there is no response."""
+    node = min(set(cluster.known) - set(ended(cluster)), default=1)
+    data = None if body is None else json.dumps(body).encode()
     try:
-        return get(cluster, 1, "/v1/query?sql=" + urllib.parse.quote("SELECT 1 AS one"))
+        with urllib.request.urlopen(urllib.request.Request(cluster.http(node) + path, data, {"Content-Type": "application/json"}), timeout=60) as reply:
+            return reply.status, reply.read().decode()
     except urllib.error.HTTPError as error:
-        return f"{error.code} {error.read().decode()}"
+        return error.code, error.read().decode()
+    except (OSError, http.client.HTTPException):
+        return 0, ""
+
+
+def succeed(cluster, path, body=None):
+    """The body of the first response that is no error. Nodes refuse requests for a moment after a restart."""
+    def attempt():
+        code, text = call(cluster, path, body)
+        return code // 100 == 2 and [text]
+
+    return wait_for(path, 60, attempt, 0.2)[0]
+
+
+def job(cluster, name):
+    return json.loads(succeed(cluster, f"/v1/job-details?job={name}"))["jobs"][0]["status"] or {}
+
+
+def copy_of(topic, options=None):
+    options = options or f"'connector' = 'kafka', 'topic' = '{topic}-copy', 'format' = 'json'"
+    return (f"CREATE TABLE a (n BIGINT) WITH ('connector' = 'kafka', 'topic' = '{topic}', 'format' = 'json');"
+            f"CREATE TABLE b (n BIGINT) WITH ({options}); INSERT INTO b SELECT n FROM a;")
 
 
 class Job:
-    """A kind of subject has its `name`, is made to work by reason(), and works again after recover()."""
-    suffix = ""
+    """A kind of subject. It has a `name`; provoke() makes it work and returns what its user is told; recover() shows that it
+    works again. If it `repeats`, a crash has to be recorded so that no other node tries it."""
+    repeats, suffix, sink = True, "", None
 
-    def __init__(self, cluster):
-        self.cluster = cluster
-        host = partitions(cluster, "__weir_jobs")[0]["leader"]
+    def __init__(self, cluster, producer):
+        self.cluster, self.producer = cluster, producer
+
+        def leader(topic):
+            return producer.list_topics(topic, 30).topics[topic].partitions[0].leader
+
         for number in NUMBERS:
             self.job = f"victim-{number:03}"
             weir(cluster, "topic", "create", self.job, "-p", 1, "-r", 3)
-            if partitions(cluster, self.job)[0]["leader"] not in (host, -1):
+            if leader(self.job) != leader("__weir_jobs"):
                 break
-        weir(cluster, "sql", "--name", self.job, "-e", copy_of(self.job))
+        weir(cluster, "sql", "--name", self.job, "-e", copy_of(self.job, self.sink))
         self.name = f"job {self.job}{self.suffix}"
+        self.sent = 0
 
-    def reason(self):
-        return status(self.cluster, self.job).get("error")
+    def feed(self, records=1, width=0):
+        for _ in range(records):
+            self.producer.produce(self.job, '{"n":1}' + " " * width)
+        self.sent += records
+
+    def provoke(self):
+        if not (error := job(self.cluster, self.job).get("error")):
+            self.feed()
+        return error or ""
 
     def recover(self):
-        assert status(self.cluster, self.job)["state"] == "failed"
+        assert job(self.cluster, self.job)["state"] == "failed"
         assert "is running" in weir(self.cluster, "job", "resume", self.job)
+        wait_for("its rows", 60, lambda: job(self.cluster, self.job)["rows_in"] == self.sent, 0.2)
         weir(self.cluster, "job", "drop", self.job, "--yes")
 
 
@@ -77,40 +130,110 @@ class Scan(Job):
     """The leader of the job's input decodes its records, if there are many."""
     suffix = " (scan)"
 
-    def reason(self):
-        if reason := super().reason():
-            return reason
-        run([LAB, "produce", self.job, "-b", self.cluster.bootstrap], input='{"n":1000000000000000000}\n' * 4000, check=False)
-        return None
+    def feed(self):
+        super().feed(1000, 100)
 
 
-class Query:
-    name = "query"
+class Sink(Job):
+    suffix, sink = " (sink)", f"'connector' = 'http', 'url' = '{URL}'"
 
-    def __init__(self, cluster):
+
+class Rule:
+    repeats, name = True, "rule Victim"
+
+    def __init__(self, cluster, _):
         self.cluster = cluster
+        self.recover()
 
-    def reason(self):
-        return select(self.cluster)
+    def provoke(self):
+        return call(self.cluster, "/api/v1/rules")[1]
 
     def recover(self):
-        assert '"one":1' in select(self.cluster)
+        mark = f"round-{next(NUMBERS)}"
+        rules = [{"alert": "Victim", "expr": "vector(1)", "labels": {"mark": mark}}]
+        succeed(self.cluster, "/v1/alerts/rules?file=victim", {"groups": [{"name": "g", "rules": rules}]})
+        wait_for("its alert", 60, lambda: mark in call(self.cluster, "/api/v1/alerts")[1], 0.2)
 
 
-SUBJECTS = [Job, Scan, Query]
+class Receiver:
+    repeats, name = True, "receiver victim"
+
+    def __init__(self, cluster, _):
+        self.cluster = cluster
+        self.recover()
+
+    def fire(self):
+        mark = f"page-{next(NUMBERS)}-"
+        call(self.cluster, "/api/v2/alerts", [{"labels": {"alertname": mark, "to": "victim"}}])
+        return mark
+
+    def provoke(self):
+        self.fire()
+        return call(self.cluster, "/v1/alerts")[1]
+
+    def recover(self):
+        route = {"receiver": "none", "group_by": ["..."], "group_wait": "0s", "routes": [{"receiver": "victim", "matchers": ["to=victim"]}]}
+        receivers = [{"name": "none"}, {"name": "victim", "webhook_configs": [{"url": URL}]}]
+        succeed(self.cluster, "/v1/alerts/rules?file=notifications", {"route": route, "receivers": receivers})
+        mark = self.fire()
+        wait_for("its notification", 60, lambda: any(mark in post for post in Outside.posts))
+
+
+class Target:
+    repeats, name = True, "target " + URL
+
+    def __init__(self, cluster, _):
+        self.cluster = cluster
+        self.recover()
+
+    def provoke(self):
+        return call(self.cluster, "/api/v1/targets")[1]
+
+    def recover(self):
+        succeed(self.cluster, "/v1/targets/resume", {})
+        wait_for("its scrape", 60, lambda: '"health":"up"' in self.provoke(), 0.2)
+
+
+class Request:
+    """Nothing but its sender would repeat it."""
+    repeats, body = False, None
+
+    def __init__(self, cluster, _):
+        self.cluster = cluster
+        self.recover()
+
+    def provoke(self):
+        return call(self.cluster, self.path, self.body)[1]
+
+    def recover(self):
+        succeed(self.cluster, self.path, self.body)
+
+
+class Select(Request):
+    name, path = "query", "/v1/query?sql=" + urllib.parse.quote("SELECT 1 AS one")
+
+
+class Promql(Request):
+    name, path = "query", "/api/v1/query?query=up"
+
+
+class Push(Request):
+    name, path, body = "metrics push", "/v1/metrics", {"name": "pushed", "value": 1}
+
+
+class Events(Request):
+    name, path, body = "events", "/v1/events/entities/one", {"events": [{"type": "added", "data": 1}]}
 
 
 @contextmanager
-def load(cluster, acknowledged):
-    producer = Producer({"bootstrap.servers": cluster.bootstrap, "enable.idempotence": True, "log_level": 0,
-                         "reconnect.backoff.max.ms": 300})
+def load(producer, acknowledged):
     stop = threading.Event()
 
     def send():
         for n in itertools.count():
             if stop.wait(0.02):
                 break
-            producer.produce("load", json.dumps({"n": n}), on_delivery=lambda error, _, n=n: error or acknowledged.append(n))
+            producer.produce("load", json.dumps({"n": n}), on_delivery=lambda error, _, n=n: acknowledged.append(error or n))
             producer.poll(0)
 
     thread = threading.Thread(target=send)
@@ -123,47 +246,57 @@ def load(cluster, acknowledged):
     assert producer.flush(60) == 0
 
 
-def inject(cluster, file, fault, subject, acknowledged):
+def inject(cluster, producer, fault, subject, acknowledged):
     said, exits = FAULTS[fault]
-    pids = dict(cluster.known)
-
-    def ended():
-        return [node for node, pid in cluster.known.items() if gone(pid)]
+    file, pids = Path(os.environ["WEIR_FAULTS"]), dict(cluster.known)
+    logged = {node: len(cluster.log_of(node)) for node in pids}
 
     def others_continue():
         sent = len(acknowledged) + 5
-        wait_for("the load and the other job", 60, lambda: (status(cluster, "other").get("rows_in") or 0) > sent, 0.5)
+        wait_for("the load and the other job", 60, lambda: (job(cluster, "other").get("rows_in") or 0) > sent, 0.2)
+
+    def in_sync():
+        return all(len(p.isrs) == 3 for t in producer.list_topics(timeout=30).topics.values() for p in t.partitions.values() if len(p.replicas) == 3)
+
+    def is_reported():
+        wait_for(f"the failure of {subject.name}", 60, lambda: said in subject.provoke(), 0.3)
 
     file.write_text(f"{fault} {subject.name}\n")
-    reason = wait_for(f"the failure of {subject.name}", 60, subject.reason, 0.5)
-    assert said in reason, reason
+    if subject.repeats or not exits:
+        is_reported()
+    else:
+        subject.provoke()
     if exits:
-        [node] = wait_for("a node to exit", 30, ended)
-        assert f"{subject.name} has failed" in cluster.log_of(node)
+        [node] = wait_for("a node to exit", 60, lambda: ended(cluster))
+        assert any(subject.name in line and said in line for line in cluster.log_of(node)[logged[node]:].splitlines())
+        weir(cluster, "topic", "create", f"quorum-{next(NUMBERS)}", "-p", 1, "-r", 2)
         others_continue()
-        run([LAB, "topic", "create", f"quorum-{next(NUMBERS)}", "-p", 1, "-r", 2, "-b", cluster.bootstrap])
         cluster.start(node)  # while the fault is still there
-        wait_for("all replicas", 90, lambda: all(len(p["isr"]) == 3 for t in ("load", "__weir_jobs") for p in partitions(cluster, t)), 0.5)
+        wait_for("all replicas", 90, in_sync, 0.2)
+        if subject.repeats:
+            is_reported()
     others_continue()
-    assert not ended()
+    assert not ended(cluster)
     assert sum(pids[node] != pid for node, pid in cluster.known.items()) == exits
     file.write_text("")
     subject.recover()
 
 
-def faults():
-    """The culprit is named, no acknowledged record is lost, the quorum holds and the other job continues."""
+def survive(*kinds):
+    """The culprit is named, no acknowledged record is lost, the quorum holds, the other job continues, and the node starts again."""
     acknowledged = []
+    settings = {"weir.service.step.max.ms": 2000, "weir.scrape.targets": "page=" + URL, "weir.scrape.interval.ms": 1000}
     with tempfile.TemporaryDirectory() as home:
-        file = Path(home, "faults")
-        os.environ["WEIR_FAULTS"] = str(file)
-        with Cluster(3, settings={"weir.service.step.max.ms": 4000}) as cluster:
-            weir(cluster, "topic", "create", "load", "-p", 3, "-r", 3)
+        os.environ["WEIR_FAULTS"] = f"{home}/faults"
+        with Cluster(3, settings=settings) as cluster:
+            for topic in ("load", "entities"):
+                weir(cluster, "topic", "create", topic, "-p", 3, "-r", 3)
             weir(cluster, "sql", "--name", "other", "-e", copy_of("load"))
-            with load(cluster, acknowledged):
-                for kind, fault in itertools.product(SUBJECTS, FAULTS):
+            producer = Producer({"bootstrap.servers": cluster.bootstrap, "enable.idempotence": True, "log_level": 0, "reconnect.backoff.max.ms": 300})
+            with load(producer, acknowledged):
+                for kind, fault in itertools.product(kinds, FAULTS):
                     say(kind.__name__, fault)
-                    inject(cluster, file, fault, kind(cluster), acknowledged)
+                    inject(cluster, producer, fault, kind(cluster, producer), acknowledged)
 
             def numbers(topic):
                 return sorted(json.loads(line)["n"] for line in weir(cluster, "consume", topic, "-e").splitlines())
@@ -172,30 +305,49 @@ def faults():
             wait_for("each row once", 60, lambda: numbers("load-copy") == sorted(acknowledged), 0.5)
 
 
+def jobs():
+    """A job, its scan on another node, and its sink."""
+    survive(Job, Scan, Sink)
+
+
+def alerts():
+    """A rule, a receiver and a scrape target."""
+    survive(Rule, Receiver, Target)
+
+
+def requests():
+    """Queries, metrics that are pushed, and events."""
+    survive(Select, Promql, Push, Events)
+
+
 def safe_mode():
     """Jobs are listed as stopped, can be paused and dropped, and continue after a normal start."""
     with Cluster(1) as cluster:
         weir(cluster, "topic", "create", "in")
-        for job in ("dropped", "kept", "paused"):
-            weir(cluster, "sql", "--name", job, "-e", copy_of("in"))
+        for name in ("dropped", "kept", "paused"):
+            weir(cluster, "sql", "--name", name, "-e", copy_of("in"))
         cluster.kill(1)
         with subprocess.Popen([LAB, "server", f"{cluster.dir}/node-1.properties", "--safe-mode"], stdout=subprocess.DEVNULL) as node:
             try:
                 wait_for("the node", 60, lambda: port_open(cluster.port(1)))
                 assert weir(cluster, "job", "ls").count("stopped by safe mode") == 3
-                assert [(job["state"], job["plan"]) for job in json.loads(get(cluster, 1, "/v1/jobs"))["jobs"]] == [("stopped", [])] * 3
+                assert [(shown["state"], shown["plan"]) for shown in json.loads(get(cluster, 1, "/v1/jobs"))["jobs"]] == [("stopped", [])] * 3
                 assert 'weir_job_waiting{job="kept",waiting_for="node 1 to leave safe mode"} 1' in get(cluster, 1, "/metrics")
                 assert "is paused" in weir(cluster, "job", "pause", "paused")
                 weir(cluster, "job", "drop", "dropped", "--yes")
                 assert "safe mode" in weir(cluster, "sql", "--detach", "-e", copy_of("in"), check=False)
                 assert "safe mode" in weir(cluster, "job", "resume", "paused", check=False)
-                assert select(cluster).startswith("503")
+                for kind in (Select, Promql, Push, Events):
+                    code, text = call(cluster, kind.path, kind.body)
+                    assert code == 503, text
+                    assert "safe mode" in text, text
             finally:
                 node.terminate()
         cluster.start(1)
-        wait_for("the job", 60, lambda: status(cluster, "kept")["state"] == "running", 0.2)
-        assert {job["name"]: job["state"] for job in json.loads(weir(cluster, "job", "ls", "--json"))} == {"kept": "running", "paused": "paused"}
+        wait_for("the job", 60, lambda: job(cluster, "kept")["state"] == "running", 0.2)
+        assert {shown["name"]: shown["state"] for shown in json.loads(weir(cluster, "job", "ls", "--json"))} == {"kept": "running", "paused": "paused"}
 
 
 if __name__ == "__main__":
-    main([faults, safe_mode])
+    threading.Thread(target=SERVER.serve_forever, daemon=True).start()
+    main([jobs, alerts, requests, safe_mode])

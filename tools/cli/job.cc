@@ -145,10 +145,10 @@ Status show(const JobArgs& args) {
       outputs.print();
     }
     if (!s->printed.empty()) fmt::print("\nThe last rows that it has printed:\n");
-    for (const std::string& row : s->printed) fmt::print("{}\n", row);
+    for (const std::string& row : s->printed) fmt::print("{}\n", printable(row));
   }
   const std::string script = job.script.value_or(processor::host::ShownScript()).text;
-  fmt::print("\n{}{}", script, script.ends_with('\n') ? "" : "\n");
+  fmt::print("\n{}{}", printable(script, "\n\t"), script.ends_with('\n') ? "" : "\n");
   return {};
 }
 

@@ -51,7 +51,7 @@ std::string outputs_text(const JobStatus& status) {
   for (const auto& o : status.outputs)
     out += fmt::format("  {} rows in {}\n", grouped(o.acknowledged.value_or(o.rows.value_or(0))), o.topic);
   if (!status.printed.empty()) out += "The last rows that it has printed; the node's log has all of them:\n";
-  for (const std::string& row : status.printed) out += row + '\n';
+  for (const std::string& row : status.printed) out += printable(row) + '\n';
   return out;
 }
 
