@@ -170,7 +170,8 @@ Result<Rows> best(const Aggregate& how, const std::vector<double>& k, Rows rows,
 }
 
 /// One row for each group and value, with the value as a label.
-Result<Rows> count_values(Grouping by, const std::string& label, const Rows& rows, size_t steps, size_t values_max) {
+Result<Rows> count_values(Grouping by, const std::string& label, const Rows& rows, size_t steps,
+                          const CountRow& count_row) {
   if (!is_utf8_name(label))
     return Error(ErrorCode::invalid_request, "promql", "count_values: `" + label + "` cannot be the name of a label");
   if (!by.without) by.labels.insert(std::upper_bound(by.labels.begin(), by.labels.end(), label), label);
@@ -183,11 +184,8 @@ Result<Rows> count_values(Grouping by, const std::string& label, const Rows& row
       set_label(labels, label, number_text(row.values[i]));
       reduce_labels(by, labels);
       auto [place, is_new] = places.emplace(std::move(labels), counts.size());
-      if (is_new) {
-        if ((counts.size() + 1) * steps > values_max)
-          return Error(ErrorCode::limit_reached, "promql", "count_values finds too many different values");
-        counts.push_back({place->first, std::vector<double>(steps, kAbsent)});
-      }
+      TRY(is_new ? count_row(2 * memory_bytes(place->first), steps) : count_row(0, 0));
+      if (is_new) counts.push_back({place->first, std::vector<double>(steps, kAbsent)});
       double& count = counts[place->second].values[i];
       count = is_absent(count) ? 1 : count + 1;
     }
@@ -198,9 +196,9 @@ Result<Rows> count_values(Grouping by, const std::string& label, const Rows& row
 }  // namespace
 
 Result<Rows> aggregate(const Aggregate& how, const AggregateParameter& parameter, Rows rows, const Steps& steps,
-                       size_t values_max) {
+                       const CountRow& count_row) {
   if (how.how == Aggregation::count_values)
-    return count_values(how.grouping, parameter.text, rows, steps.count, values_max);
+    return count_values(how.grouping, parameter.text, rows, steps.count, count_row);
   if (how.how == Aggregation::topk || how.how == Aggregation::bottomk)
     return best(how, parameter.numbers, std::move(rows), steps.count);
   Rows results;

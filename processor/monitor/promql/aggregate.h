@@ -5,13 +5,12 @@
 namespace weir::processor::promql {
 
 /// sum, topk and the other aggregations. `parameter` is the number at each step, `text` the label's name of
-/// count_values. Errors: invalid_request for a parameter that is out of range; limit_reached if count_values finds more
-/// than `values_max` values.
+/// count_values. Errors: invalid_request for a parameter that is out of range; those of `count_row`.
 struct AggregateParameter {
   std::vector<double> numbers;
   std::string text;
 };
 Result<Rows> aggregate(const Aggregate& how, const AggregateParameter& parameter, Rows rows, const Steps& steps,
-                       size_t values_max);
+                       const CountRow& count_row);
 
 }  // namespace weir::processor::promql

@@ -121,13 +121,12 @@ Result<std::vector<Labels>> find_series(const ApiRequest& request, const SeriesS
     if (!selector || selector->range_ms > 0)
       return wrong(name, "`" + text + "` is not a selector such as up{job=\"api\"}");
     TRY_ASSIGN(std::vector<Labels> fitting, source.find(selector->matchers, start_ms, end_ms));
-    found.insert(found.end(), std::make_move_iterator(fitting.begin()), std::make_move_iterator(fitting.end()));
-  }
-  if (selectors == 0) return source.find({}, start_ms, end_ms);
-  if (selectors > 1) {
-    std::sort(found.begin(), found.end());
+    const auto added = found.insert(found.end(), std::move_iterator(fitting.begin()),
+                                    std::move_iterator(fitting.end()));
+    std::inplace_merge(found.begin(), added, found.end());
     found.erase(std::unique(found.begin(), found.end()), found.end());
   }
+  if (selectors == 0) return source.find({}, start_ms, end_ms);
   return found;
 }
 

@@ -22,6 +22,9 @@ class Checker {
   }
 
  private:
+  /// In instructions of RE2. Compiling them takes time and memory that no deadline can interrupt.
+  static constexpr int kPatternCost = 1000, kPatternCostMax = 2'000'000;
+
   Error wrong(const Expr& e, std::string message) const { return error_at(query_, e.at, std::move(message)); }
 
   Status expect(Expr& e, Type type, std::string_view where) {
@@ -57,6 +60,9 @@ class Checker {
       bool by_pattern = m.kind == LabelMatcher::Kind::matches || m.kind == LabelMatcher::Kind::not_matches;
       re2::RE2 pattern(by_pattern ? m.value : "", re2::RE2::Quiet);
       if (!pattern.ok()) return wrong(e, in_backquotes(m.value) + " is not a regular expression: " + pattern.error());
+      if (by_pattern) pattern_cost_ += kPatternCost + pattern.ProgramSize();
+      if (pattern_cost_ > kPatternCostMax)
+        return wrong(e, "the regular expressions of the query are too many or too large; use fewer or simpler ones");
       bool equal = by_pattern ? re2::RE2::FullMatch("", pattern) : m.value.empty();
       bool negated = m.kind == LabelMatcher::Kind::not_equal || m.kind == LabelMatcher::Kind::not_matches;
       if (equal == negated) selective = true;
@@ -154,6 +160,7 @@ class Checker {
   }
 
   std::string_view query_;
+  int pattern_cost_ = 0;
 };
 
 }  // namespace

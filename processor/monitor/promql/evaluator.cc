@@ -93,10 +93,22 @@ Status Evaluator::count_samples(size_t count) {
   return proceed();
 }
 
+Status Evaluator::count_row(size_t label_bytes, size_t values) {
+  label_bytes_ += label_bytes;
+  if (label_bytes_ <= limits_.label_bytes_max) return count_samples(values);
+  return Error(ErrorCode::limit_reached, "promql",
+               "the labels of the query's series need more than " + std::to_string(limits_.label_bytes_max >> 20) +
+                   " MiB; select fewer series, or aggregate them first");
+}
+
+CountRow Evaluator::row_counter() {
+  return [this](size_t label_bytes, size_t values) { return count_row(label_bytes, values); };
+}
+
 Status Evaluator::proceed() {
   constexpr size_t kVisitsAtOnce = 1 << 16;
   proceed_at_ = visits_ + kVisitsAtOnce;
-  return limits_.proceed ? limits_.proceed(samples_ * sizeof(Sample)) : Status();
+  return limits_.proceed ? limits_.proceed(samples_ * sizeof(Sample) + label_bytes_) : Status();
 }
 
 Error Evaluator::too_many_samples() const {
@@ -115,7 +127,14 @@ Status Evaluator::count_visits(size_t count) {
 Result<Rows> Evaluator::rows(const Expr& e, const Steps& steps) {
   if (steps.count == 0) return Rows{};
   TRY(count_samples(steps.count));
-  if (!e.fixed || steps.count == 1) return std::visit([&](const auto& node) { return eval(node, steps); }, e.node);
+  if (!e.fixed || steps.count == 1) {
+    const size_t others = label_bytes_;
+    TRY_ASSIGN(Rows result, std::visit([&](const auto& node) { return eval(node, steps); }, e.node));
+    label_bytes_ = others;
+    for (const Row& row : result) label_bytes_ += memory_bytes(row.labels);
+    TRY(count_row(0, 0));
+    return result;
+  }
   TRY_ASSIGN(Rows once, rows(e, {steps.start_ms, steps.step_ms, 1}));
   TRY(count_samples(once.size() * steps.count));
   for (Row& row : once) row.values.resize(steps.count, row.values[0]);
@@ -150,8 +169,7 @@ Result<Rows> Evaluator::eval(const Operation& o, const Steps& steps) {
   TRY_ASSIGN(Rows left, rows(*o.left, steps));
   TRY_ASSIGN(Rows right, rows(*o.right, steps));
   TRY(count_samples(std::max(left.size(), right.size()) * steps.count));
-  return operate(o, std::move(left), std::move(right), steps,
-                 [&](bool kept) { return kept ? count_samples(steps.count) : count_visits(steps.count); });
+  return operate(o, std::move(left), std::move(right), steps, row_counter());
 }
 
 Result<Rows> Evaluator::eval(const Aggregate& a, const Steps& steps) {
@@ -163,7 +181,7 @@ Result<Rows> Evaluator::eval(const Aggregate& a, const Steps& steps) {
     parameter.numbers = std::move(numbers[0].values);
   }
   TRY_ASSIGN(Rows values, rows(*a.expr, steps));
-  return aggregate(a, parameter, std::move(values), steps, limits_.samples_max - samples_);
+  return aggregate(a, parameter, std::move(values), steps, row_counter());
 }
 
 Result<Rows> Evaluator::eval(const Call& c, const Steps& steps) {
@@ -177,7 +195,7 @@ Result<Rows> Evaluator::eval(const Call& c, const Steps& steps) {
       return times;
     }
   }
-  Arguments args{c, {}, steps};
+  Arguments args{c, {}, steps, row_counter()};
   for (const ExprPtr& arg : c.args) {
     TRY_ASSIGN(Rows values, rows(*arg, steps));
     args.rows.push_back(std::move(values));

@@ -41,6 +41,8 @@ class Evaluator {
   Result<std::vector<Series>> select(const Selector& s, int64_t start_ms, int64_t end_ms);
   Error too_many_samples() const;
   Status count_samples(size_t count);
+  Status count_row(size_t label_bytes, size_t values);
+  CountRow row_counter();
   Status count_visits(size_t count);
   Status proceed();
 
@@ -48,6 +50,7 @@ class Evaluator {
   const QueryLimits limits_;
   const int64_t start_ms_, end_ms_;
   size_t samples_ = 0, visits_ = 0, proceed_at_ = 0;  // the last one in visits
+  size_t label_bytes_ = 0;  // of the rows that are being worked on, or wait for another argument
 };
 
 }  // namespace weir::processor::promql

@@ -37,6 +37,7 @@ struct Arguments {
   const Call& call;
   std::vector<Rows> rows;  // empty for strings
   const Steps& steps;
+  CountRow count_row;
 
   const std::string& text(size_t i) const;
 };

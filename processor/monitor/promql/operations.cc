@@ -177,7 +177,8 @@ class Pairing {
       for (size_t r : ones[group]) {
         Row row = combine(many_[m], one_[r]);
         const bool kept = !std::all_of(row.values.begin(), row.values.end(), is_absent);
-        if (r != ones[group][0]) TRY(count_row(kept));
+        // Series that follow one another make a row meet several of the other side.
+        TRY(count_row(kept ? memory_bytes(row.labels) : 0, kept && r != ones[group][0] ? steps_.count : 0));
         // For other operators, merge_equal() finds those that are grouped.
         const bool may_repeat = many_count[group] > 1 && (!grouped || !drops_name(o_));
         std::vector<bool>* at = nullptr;

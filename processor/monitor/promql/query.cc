@@ -2,22 +2,12 @@
 
 #include <algorithm>
 
-#include "base/text/duration.h"
 #include "processor/monitor/promql/ast.h"
 #include "processor/monitor/promql/checker.h"
 #include "processor/monitor/promql/evaluator.h"
 #include "processor/monitor/promql/parser.h"
 
 namespace weir::processor::promql {
-
-QueryLimits QueryLimits::within(std::chrono::milliseconds timeout) {
-  return {.proceed = [timeout, deadline = std::chrono::steady_clock::now() + timeout](size_t) -> Status {
-    if (std::chrono::steady_clock::now() < deadline) return {};
-    return Error(ErrorCode::request_timed_out, "promql",
-                 "the query takes more than " + duration_text(timeout.count()) +
-                     "; select fewer series, shorter ranges or a longer step");
-  }};
-}
 
 Result<Query> Query::parse(std::string_view text) {
   TRY_ASSIGN(ExprPtr expr, promql::parse(text));

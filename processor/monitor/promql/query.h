@@ -1,5 +1,4 @@
 #pragma once
-#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -27,13 +26,11 @@ using Value = std::variant<double, std::string, std::vector<VectorSample>, std::
 
 /// A query that needs more fails with limit_reached.
 struct QueryLimits {
-  size_t samples_max = 20'000'000;    // read and computed, of all parts of the query; 16 bytes each
-  size_t visits_max = 2'000'000'000;  // samples looked at: each one counts again for every range that contains it
-  /// Called every few milliseconds with the memory that the query has taken so far. An error ends the query.
+  size_t samples_max = 20'000'000;     // read and computed, of all parts of the query; 16 bytes each
+  size_t visits_max = 2'000'000'000;   // samples looked at: each one counts again for every range that contains it
+  size_t label_bytes_max = 512 << 20;  // at one time
+  /// Called at least every few milliseconds with the memory that the query has taken so far. An error ends the query.
   std::function<Status(size_t bytes)> proceed{};
-
-  /// The default limits and a deadline, `timeout` from now. After it, evaluations fail with request_timed_out.
-  static QueryLimits within(std::chrono::milliseconds timeout);
 };
 
 /// How long a sample counts as the current value of its series, unless a stale marker ends it earlier.

@@ -150,9 +150,9 @@ Result<Rows> absent(Arguments& args) { return absence(args.rows[0], *args.call.a
 /// Each call of label_join or label_replace can multiply the size of labels.
 constexpr size_t kMadeLabelBytesMax = 16 << 10;
 
-Status set_made_label(Labels& labels, const std::string& name, const std::string& value) {
+Status set_made_label(const Arguments& args, Labels& labels, const std::string& name, const std::string& value) {
   set_label(labels, name, value);
-  if (text_bytes(labels) <= kMadeLabelBytesMax) return {};
+  if (text_bytes(labels) <= kMadeLabelBytesMax) return args.count_row(sizeof(Label) + name.size() + value.size(), 0);
   return Error(ErrorCode::limit_reached, "promql",
                "with `" + name + "`, the labels of a series would take more than 16 KiB; make it shorter");
 }
@@ -188,9 +188,10 @@ Result<Rows> label_replace(Arguments& args) {
   for (Row& row : args.rows[0]) {
     std::string value(label_value(row.labels, source));
     std::vector<re2::StringPiece> groups(static_cast<size_t>(pattern.NumberOfCapturingGroups()) + 1);
-    if (!pattern.Match(value, 0, value.size(), re2::RE2::ANCHOR_BOTH, groups.data(), static_cast<int>(groups.size())))
-      continue;
-    TRY(set_made_label(row.labels, target, expand(replacement, pattern, groups)));
+    const bool matches = pattern.Match(value, 0, value.size(), re2::RE2::ANCHOR_BOTH, groups.data(),
+                                       static_cast<int>(groups.size()));
+    TRY(matches ? set_made_label(args, row.labels, target, expand(replacement, pattern, groups))
+                : args.count_row(0, 0));
   }
   TRY(merge_equal(args.rows[0]));
   return std::move(args.rows[0]);
@@ -207,7 +208,7 @@ Result<Rows> label_join(Arguments& args) {
       if (i > 3) joined += separator;
       joined += label_value(row.labels, args.text(i));
     }
-    TRY(set_made_label(row.labels, target, joined));
+    TRY(set_made_label(args, row.labels, target, joined));
   }
   TRY(merge_equal(args.rows[0]));
   return std::move(args.rows[0]);

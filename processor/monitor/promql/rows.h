@@ -1,6 +1,7 @@
 #pragma once
 #include <bit>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,10 @@ struct Row {
   std::vector<double> values;
 };
 using Rows = std::vector<Row>;
+
+/// Work on labels calls this for each row, with the memory of the labels and the number of values that it has added to
+/// those of its input. An error ends the query.
+using CountRow = std::function<Status(size_t label_bytes, size_t values)>;
 
 void keep_labels(Labels& labels, const std::vector<std::string>& sorted_names);
 void remove_labels(Labels& labels, const std::vector<std::string>& sorted_names);

@@ -25,6 +25,8 @@ std::string label_name_text(std::string_view name);
 
 /// Bytes of all names and values.
 size_t text_bytes(const Labels& labels);
+/// About what a copy takes.
+inline size_t memory_bytes(const Labels& labels) { return labels.size() * sizeof(Label) + text_bytes(labels); }
 uint64_t hash_labels(const Labels& labels);
 
 /// `up{job="api", zone="a"}`, as Prometheus and Alertmanager write labels; without the metric's name if there is none.

@@ -37,12 +37,12 @@ class ValueTest {
 class TurnClock {
  public:
   explicit TurnClock(std::chrono::microseconds length) : end_(std::chrono::steady_clock::now() + length) {}
-  /// Asked before each small piece of work. Every turn does some.
-  bool is_over() { return ++asked_ % 16 == 0 && std::chrono::steady_clock::now() >= end_; }
+  /// Asked before each piece of work, since one match of a regular expression can be slow. Every turn does some.
+  bool is_over() { return std::exchange(asked_, true) && std::chrono::steady_clock::now() >= end_; }
 
  private:
   const std::chrono::steady_clock::time_point end_;
-  unsigned asked_ = 0;
+  bool asked_ = false;
 };
 
 /// The part of a selection that runs on the store's thread.
@@ -129,6 +129,7 @@ std::vector<Sample> unpack(SeriesStore::Packed packed, int64_t start_ms, int64_t
 Result<std::vector<Series>> SeriesReader::read(const std::vector<LabelMatcher>& matchers, int64_t start_ms,
                                                int64_t end_ms, std::optional<size_t> samples_max) const {
   constexpr size_t kProceedBytes = 1 << 20;
+  constexpr size_t kLabelCopyBytesMax = 512 << 20;  // the store holds each label once, and the result for each series
   std::vector<ValueTest> tests;
   for (const LabelMatcher& m : matchers) {
     TRY_ASSIGN(ValueTest test, ValueTest::of(m));
@@ -137,7 +138,7 @@ Result<std::vector<Series>> SeriesReader::read(const std::vector<LabelMatcher>& 
   std::stable_partition(tests.begin(), tests.end(), [](const ValueTest& t) { return t.is_lookup(); });
   const auto selection = std::make_shared<SeriesSelection>(std::move(tests), start_ms, end_ms, samples_max.has_value());
   std::vector<Series> out;
-  size_t samples = 0, bytes = 0, told_bytes = 0;
+  size_t samples = 0, label_bytes = 0, told_bytes = 0;
   while (!selection->done()) {
     TRY(options_.visit([selection, length = options_.turn_length](const SeriesStore& store) {
       return selection->turn(store, TurnClock(length));
@@ -150,7 +151,11 @@ Result<std::vector<Series>> SeriesReader::read(const std::vector<LabelMatcher>& 
         return Error(ErrorCode::limit_reached, "series",
                      "the query needs more than " + std::to_string(*samples_max) +
                          " samples; ask for fewer series or a shorter time");
-      bytes += found.samples.size() * sizeof(Sample) + found.labels.size() * sizeof(Label) + text_bytes(found.labels);
+      label_bytes += memory_bytes(found.labels);
+      if (label_bytes > kLabelCopyBytesMax)
+        return Error(ErrorCode::invalid_request, "series",
+                     "the labels of the series need more than 512 MiB; select fewer");
+      const size_t bytes = samples * sizeof(Sample) + label_bytes;
       if (options_.proceed && bytes >= told_bytes + kProceedBytes) TRY(options_.proceed(told_bytes = bytes));
       out.push_back(std::move(found));
     }

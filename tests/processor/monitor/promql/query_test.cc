@@ -210,8 +210,40 @@ TEST(PromqlQuery, EndsWhenItMayNotProceed) {
   int asked = 0;
   const QueryLimits limits{.proceed = [&](size_t) { return ++asked < 20 ? Status() : ErrorCode::request_timed_out; }};
   EXPECT_EQ(costly.over(source, 0, 2'000'000, 1000, limits).code(), ErrorCode::request_timed_out);
-  EXPECT_EQ(costly.at(source, 0, QueryLimits::within({})).code(), ErrorCode::request_timed_out);
-  EXPECT_TRUE(costly.at(source, 0, QueryLimits::within(std::chrono::hours(1))));
+}
+
+TEST(PromqlQuery, AsksToProceedForEachRowWhoseLabelsItWorksOn) {
+  SeriesList source;
+  for (int n = 0; n < 100; ++n) source.add(with_name("x", {{"n", std::to_string(n)}}), {1}, 1000);
+  for (const char* text : {R"(label_replace(x, "a", "", "n", "none"))", R"(label_replace(x, "a", "b", "n", ".*"))",
+                           R"(label_join(x, "a", "", "n"))", R"(count_values("v", x))", "x > x"}) {
+    int asked = 0;
+    at(source, 0, text, {.proceed = [&](size_t) { return ++asked, Status(); }});
+    EXPECT_GT(asked, 100) << text;
+  }
+}
+
+TEST(PromqlQuery, LimitsTheLabelsThatItHoldsAtOneTime) {
+  SeriesList source;
+  const std::string wide(4000, 'w');
+  for (int n = 0; n < 300; ++n) source.add(with_name("x", {{"n", std::to_string(n)}}), {1, 2, 3, 4}, 1000);
+  source.add(with_name("info", {{"wide", wide}}), {1, 2, 3, 4}, 1000);
+  const QueryLimits limits{.label_bytes_max = 1 << 20};
+  std::string in_turn = "x", at_once = "x";
+  for (int i = 0; i < 50; ++i) in_turn += " + x", at_once += " ^ x";  // `^` binds to the right
+  EXPECT_EQ(at(source, 0, "sum(" + in_turn + ")", limits), "{} 15300");
+  for (const std::string& text :
+       {at_once, std::string("x * on () group_left (wide) info"), R"(label_replace(x, "a", ")" + wide + R"(", "", ""))",
+        std::string(R"(count_over_time(count_values without () ("v", info * time())[200s:1s]))")})
+    EXPECT_EQ(at(source, 200, text, limits).substr(0, 54), "the labels of the query's series need more than 1 MiB;")
+        << text.substr(0, 40);
+}
+
+TEST(PromqlQuery, LimitsItsRegularExpressions) {
+  std::string many;
+  for (int i = 0; i < 2000; ++i) many += R"(a=~"b",)";
+  EXPECT_TRUE(Query::parse("x{" + many.substr(many.size() / 2) + "}"));
+  EXPECT_NE(Query::parse("x{" + many + "}").error().detail.find("too many or too large"), std::string::npos);
 }
 
 TEST(PromqlQuery, LabelsCannotGrowWithoutLimit) {
