@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/service/subject.h"
 #include "base/util/diag.h"
 
 namespace weir::processor::monitor {
@@ -62,7 +63,10 @@ Result<std::vector<KeptSeries::Progress>> KeptSeries::load_archive() {
   TRY_ASSIGN(auto archive, SeriesArchive::open(options_.directory));
   TRY_ASSIGN(const std::string note, archive->note());
   store_->keep_in(std::move(archive));
-  TRY(store_->load());
+  // Each block is a new piece of work, so large files are not taken for an endless loop.
+  TRY(store_->load([subject = service::Subject::current()] {
+    if (subject) (void)subject->attempt([] {});
+  }));
   std::vector<Progress> out;
   std::istringstream lines(note);
   std::string topic, id;

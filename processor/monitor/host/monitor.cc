@@ -20,7 +20,7 @@ Monitor::Monitor(service::Node& node, std::unique_ptr<processor::JobThread> thre
       options_(std::move(options)),
       thread_(std::move(thread)),
       series_(std::make_shared<KeptSeries>(KeptSeries::Options{options_.limits, options_.directory, damage_handler()})),
-      replay_(std::make_shared<Replay>(node.runtime, series_)),
+      replay_(std::make_shared<Replay>(node.runtime, series_, options_.directory)),
       queries_(node.runtime, runtime(), series_),
       feed_(node, std::chrono::milliseconds(options_.limits.retention_ms),
             [this](RecordFeed::Records records, std::shared_ptr<const void> done) {

@@ -1,5 +1,8 @@
 #include "processor/monitor/host/replay.h"
 
+#include <filesystem>
+#include <fstream>
+
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -16,6 +19,10 @@ uint64_t Replay::Meaning::hash() const {
 }
 
 std::vector<KeptSeries::Progress> Replay::load(WallMillis now) {
+  if (!directory_.empty()) {
+    std::ifstream file(directory_ + "/crashed");
+    for (std::string line; std::getline(file, line);) crashed_.insert(line);
+  }
   std::vector<KeptSeries::Progress> progress;
   if (const Status loaded = subject_->attempt([&] { progress = series_->load(now); }); !loaded) {
     WEIR_ERROR("metrics: their files were not loaded, so they are read from their topics: {}", loaded.error().detail);
@@ -26,8 +33,7 @@ std::vector<KeptSeries::Progress> Replay::load(WallMillis now) {
 
 std::vector<service::SeriesRow> Replay::add(const RecordFeed::Records& records, const Meaning& meaning,
                                             WallMillis now) {
-  const auto attempt = [&](Offset first, Offset end, const std::function<void()>& work) {
-    const Status done = subject_->attempt(work);
+  const auto succeeded = [&](Offset first, Offset end, const Status& done) {
     if (done) return true;
     ++failures_;
     if (now < next_report_ms_) return false;
@@ -39,20 +45,39 @@ std::vector<service::SeriesRow> Replay::add(const RecordFeed::Records& records, 
   const bool for_series = records.from != RecordFeed::kNone;
   std::vector<service::SeriesRow> shown;
   read_ = {records.target.tp, for_series ? records.next : 0};
-  if (for_series) attempt(records.from, records.next, [&] { series_->begin(records.target, now); });
+  if (for_series)
+    succeeded(records.from, records.next, subject_->attempt([&] { series_->begin(records.target, now); }));
   for (const Buffer& bytes : records.batches) {
     wire::BatchIterator batches(bytes);
     while (const auto batch = batches.next()) {
       if (batch->is_control()) continue;
-      if (attempt(batch->base_offset(), batch->end_offset(), [&] { add_batch(*batch, records, meaning, shown); }))
-        continue;
+      const Status done = attempt_batch(records.target, batch->base_offset(),
+                                        [&] { add_batch(*batch, records, meaning, shown); });
+      if (succeeded(batch->base_offset(), batch->end_offset(), done)) continue;
       series_->store().count_malformed();
       read_.failed.push_back(batch->base_offset());
     }
   }
   if (for_series)
-    attempt(records.from, records.next, [&] { series_->added({records.target, meaning.hash(), records.next}, now); });
+    succeeded(records.from, records.next, subject_->attempt([&] {
+      series_->added({records.target, meaning.hash(), records.next}, now);
+    }));
   return shown;
+}
+
+Status Replay::attempt_batch(const service::ReadTarget& target, Offset base_offset, const std::function<void()>& work) {
+  std::string name = fmt::format("metrics at offset {} of {}-{}", base_offset, target.tp.topic, target.tp.partition);
+  std::string line = name + " " + target.topic_id.to_string();
+  if (crashed_.contains(line))
+    return Error(ErrorCode::unknown_server_error, "metrics", "they are skipped, because they have crashed this node");
+  const auto note = [directory = directory_, line = std::move(line)](const std::string&,
+                                                                     const std::function<void()>& done) {
+    std::error_code failed;
+    std::filesystem::create_directories(directory, failed);
+    if (!directory.empty()) std::ofstream(directory + "/crashed", std::ios::app) << line << '\n';
+    done();
+  };
+  return service::Subject::make(loop_, std::move(name), note)->attempt(work);
 }
 
 void Replay::add_batch(const wire::RecordBatchView& batch, const RecordFeed::Records& records, const Meaning& meaning,

@@ -1,5 +1,7 @@
 #pragma once
 #include <memory>
+#include <set>
+#include <string>
 #include <vector>
 
 #include "base/service/subject.h"
@@ -11,7 +13,8 @@
 namespace weir::processor::monitor {
 
 /// Turns the records of a feed into samples and into rows for the dashboard, and parses each of them once. An exception
-/// costs one batch. Lives on the monitor thread.
+/// costs one batch. So does a crash: the batch is noted in the file `crashed`, and skipped after the restart. Lives on
+/// the monitor thread.
 class Replay {
  public:
   using Tables = std::vector<std::shared_ptr<const ResultTable>>;
@@ -23,9 +26,12 @@ class Replay {
     uint64_t hash() const;
   };
 
-  /// `loop`: the event loop.
-  Replay(io::Runtime& loop, std::shared_ptr<KeptSeries> series)
-      : subject_(service::Subject::make(loop, "metrics")), series_(std::move(series)) {}
+  /// `loop`: the event loop. `directory`: that of the series; empty: there is none.
+  Replay(io::Runtime& loop, std::shared_ptr<KeptSeries> series, std::string directory)
+      : loop_(loop),
+        subject_(service::Subject::make(loop, "metrics")),
+        series_(std::move(series)),
+        directory_(std::move(directory)) {}
 
   /// See KeptSeries::load().
   std::vector<KeptSeries::Progress> load(WallMillis now);
@@ -35,11 +41,15 @@ class Replay {
   RecordsRead take_read() { return std::move(read_); }
 
  private:
+  Status attempt_batch(const service::ReadTarget& target, Offset base_offset, const std::function<void()>& work);
   void add_batch(const wire::RecordBatchView& batch, const RecordFeed::Records& records, const Meaning& meaning,
                  std::vector<service::SeriesRow>& shown);
 
+  io::Runtime& loop_;
   const std::shared_ptr<service::Subject> subject_;
   const std::shared_ptr<KeptSeries> series_;
+  const std::string directory_;
+  std::set<std::string> crashed_;  // the lines of the file
   RecordsRead read_;
   uint64_t failures_ = 0;
   WallMillis next_report_ms_ = 0;

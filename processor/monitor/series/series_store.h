@@ -127,8 +127,9 @@ class SeriesStore final : public SeriesSource {
 
   /// From now on, save() copies series to this archive.
   void keep_in(std::unique_ptr<SeriesArchive> archive) { archive_ = std::move(archive); }
-  /// Loads the series of the archive. Precondition: the store is empty. After an error, it is of no use.
-  Status load();
+  /// Loads the series of the archive. Precondition: the store is empty. After an error, it is of no use. Calls
+  /// `progressed` for each block.
+  Status load(const std::function<void()>& progressed = [] {});
   /// Copies the next `series_max` series that have changed to the archive. Returns whether there are more. Whatever was
   /// appended before the first call of a round is in the archive after the last one.
   Result<bool> save(size_t series_max);

@@ -13,7 +13,7 @@ struct KeyHash {
 
 }  // namespace
 
-Status SeriesStore::load() {
+Status SeriesStore::load(const std::function<void()>& progressed) {
   using Key = SeriesArchive::SeriesKey;
   std::unordered_map<Key, Stored*, KeyHash> by_key;
   TRY(archive_->each_head([&](const Key& key, const SeriesArchive::Head& head) {
@@ -24,6 +24,7 @@ Status SeriesStore::load() {
     by_key[key] = &series;
   }));
   TRY(archive_->each_block([&](const Key& key, SampleBlock block) {
+    progressed();
     const auto found = by_key.find(key);
     // A block of a series without a head was written shortly before a crash: its samples come from the topics again.
     if (found == by_key.end() || block.last_ms() < now_ms_ - limits_.retention_ms) return;
