@@ -38,6 +38,8 @@ class JobHost final : public service::Service, private service::StateLog::Follow
   void stop(std::function<void()> done) override;
   void add_jobs(service::JobsView& out) override { out = view(); }
 
+  /// Whether the watcher has been told of every job that `__weir_jobs` has before this offset.
+  bool has_told_watcher(Offset end) const { return log_->replayed_offset() >= end && scripts_.all_compiled(); }
   service::JobsView view();
   /// The scripts that have compiled, without their passwords.
   std::vector<std::string> scripts() const;

@@ -1,4 +1,5 @@
 #pragma once
+#include <algorithm>
 #include <atomic>
 #include <functional>
 #include <map>
@@ -40,6 +41,9 @@ class JobScripts {
   void forget_errors();
   /// Null until the job's script has been compiled.
   const Result<ScriptPtr>* find(const std::string& name) const;
+  bool all_compiled() const {
+    return std::ranges::all_of(entries_, [](const auto& named) { return named.second.result.has_value(); });
+  }
   /// Compiles a script that is not stored yet, and checks the limits of new ones.
   void check(const std::string& stored, Done done) { compile(stored, true, std::move(done)); }
   /// No callback follows.

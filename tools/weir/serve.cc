@@ -363,6 +363,7 @@ int serve(ServeOptions options) {
   if (!opened_monitoring) return fail(opened_monitoring.error());
   processor::monitor::Monitoring& monitoring = **opened_monitoring;
   jobs.set_watcher(monitoring.monitor());
+  monitoring.monitor().wait_for_jobs([&jobs](Offset end) { return jobs.has_told_watcher(end); });
   processor::monitor::QueryApi queries(monitoring.monitor(), selects);
   processor::monitor::ChannelSender notifications(local);
   processor::monitor::AlertHost alerts(local, monitoring.monitor(), monitoring.writer(), notifications);
