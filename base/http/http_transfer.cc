@@ -88,10 +88,7 @@ Status HttpTransfer::prepare(HttpRequest request) {
   handle_.set(CURLOPT_URL, ((url.tls ? "https://" : "http://") + named.authority() + url.target).c_str());
   handle_.set_list(CURLOPT_HTTPHEADER, lines);
   handle_.set(CURLOPT_TIMEOUT_MS, static_cast<long>(request_.timeout.count()));
-  if (!request_.body) {
-    handle_.set(CURLOPT_ACCEPT_ENCODING, "gzip");
-    return {};
-  }
+  if (!request_.body) return {};
   handle_.set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request_.body->size()));
   handle_.set(CURLOPT_POSTFIELDS, request_.body->data());
   return {};
