@@ -429,10 +429,12 @@ def test_jobs():
         check([j["name"] for j in weir.json("job", "ls")], ["once"])
         has(weir.run("job", "show", "counts", code=1), "there is no job counts", "once")
         has(weir.run("job", "pause", "once", code=1), "finished already")
-        # --detach gives the node's verdict, or says what the job waits for.
-        has(weir.run("sql", "--detach", "-e", "SET 'execution.state-recovery.path' = 'S';" + COUNT, "--var", "BOUND=", code=1), "job counts failed")
-        weir.run("sql", "--detach", "-e", COUNT.replace("'events'", "'later'"), "--var", "BOUND=")
+        later = ("sql", "--detach", "-e", "-- \x1b[2J\n" + COUNT.replace("'events'", "'later'"), "--var", "BOUND=")
+        has(weir.run(*later), "handed over")
+        has(weir.run(*later, code=1), "a job named counts")
+        wait_for("the job to wait", 30, lambda: weir.json("job", "ls")[0]["state"] == "starting" and weir.json("job", "ls")[0]["status"]["waiting_for"])
         has(weir.run("job", "ls"), "starting, waiting", "Job counts waits for topic `later`")
+        has(weir.run("job", "show", "counts"), "-- \\x1")
 
 
 def test_jobs_topic_shrinks_under_a_command():

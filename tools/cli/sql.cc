@@ -148,7 +148,7 @@ void add_sql(Command& app) {
   cmd->add_option("-f,--file", &args->file, "File with the script; - is standard input");
   cmd->add_option("--var", &args->variables, "KEY=VALUE: replaces ${KEY} in the script; repeatable");
   cmd->add_option("--name", &args->name, "Name of the job (default: SET 'pipeline.name', else the table it writes to)");
-  cmd->add_flag("--detach", &args->detach, "Return once the job has started or says what it waits for");
+  cmd->add_flag("--detach", &args->detach, "Return once a node has compiled and stored the job");
   cmd->add_flag("--check", &args->check, "Only compile the script, and compare it with its savepoint if it names one");
   cmd->add_flag("--explain", &args->explain, "Print the steps of the job instead of running it");
   cmd->add_option("--docs", &args->docs, "Write the tables of functions and settings into this page (docs/sql.md)");

@@ -71,7 +71,7 @@ void print_result(const SubmitOptions& options, const JobDetails& job, const Job
   }
 }
 
-/// Waits until a bounded job has finished, an unbounded one runs, or a detached one has got as far as it can.
+/// Waits until a bounded job has finished, or an unbounded one runs.
 Result<JobDetails> await(const SubmitOptions& options, JobClient& jobs, JobDetails job, bool bounded) {
   // A bounded job may read for hours: without --timeout only its start is limited.
   auto limit = std::chrono::seconds(options.timeout_given ? options.cluster.timeout_s : kStartSeconds);
@@ -87,7 +87,7 @@ Result<JobDetails> await(const SubmitOptions& options, JobClient& jobs, JobDetai
     }
     if (status) {
       bool over = status->state == "finished" || (status->state == "running" && !bounded) || status->state == "paused";
-      if (over || (options.detach && status->waiting_for)) return job;
+      if (over) return job;
       if (status->state == "failed") {
         return failed(fmt::format("job {} failed{}: {}; `weir job drop {}` removes it\n{}", job.name,
                                   status->node ? fmt::format(" on node {}", *status->node) : "",
@@ -132,15 +132,15 @@ Status submit_job(const SubmitOptions& options, const std::string& script, const
                runnable(fmt::format("`weir topic create {}`", shell_word(input.table.topic))),
                options.detach ? "" : ", and this command for the job; --detach does not wait");
   }
-  TRY_ASSIGN(job, await(options, jobs, job, plan.bounded() && !options.detach));
-  show_progress("");
-  if (!options.detach) return print_result(options, job, *job.status), Status();
-  if (const auto& what = job.status->waiting_for)
-    fmt::print(stderr, "weir: job {} waits for {}\n", job.name, printable(*what));
-  if (options.cluster.json)
+  if (!options.detach) {
+    TRY_ASSIGN(job, await(options, jobs, job, plan.bounded()));
+    show_progress("");
+    print_result(options, job, *job.status);
+  } else if (options.cluster.json) {
     fmt::print("{}\n", processor::host::JobDefinition{job.id, job.name, script, job.paused, job.created_ms}.to_json());
-  else
+  } else {
     fmt::print("Job {} is handed over. {}\n", job.name, where_to_look(job));
+  }
   return {};
 }
 
