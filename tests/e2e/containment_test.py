@@ -24,6 +24,7 @@ harness.WEIR = LAB = str(Path(harness.WEIR).with_name("weir-lab"))
 # What the reason says, and whether a node has to exit.
 FAULTS = {"throw": ("an injected fault", False), "alloc": ("out of memory", False),
           "segv": ("crashed", True), "loop": ("weir.service.step.max.ms", True)}
+PATIENCE = 240  # services have a low priority, so on a busy machine a loop needs long for its second of CPU time
 NUMBERS = itertools.count()
 
 
@@ -98,12 +99,12 @@ class Job:
         self.cluster, self.producer = cluster, producer
 
         def leader(topic):
-            return producer.list_topics(topic, 30).topics[topic].partitions[0].leader
+            return json.loads(weir(cluster, "topic", "describe", topic, "--json"))[0]["partitions"][0]["leader"]
 
         for number in NUMBERS:
             self.job = f"victim-{number:03}"
             weir(cluster, "topic", "create", self.job, "-p", 1, "-r", 3)
-            if leader(self.job) != leader("__weir_jobs"):
+            if leader(self.job) not in (leader("__weir_jobs"), -1):
                 break
         weir(cluster, "sql", "--name", self.job, "-e", copy_of(self.job, self.sink))
         self.name = f"job {self.job}{self.suffix}"
@@ -246,7 +247,7 @@ def load(producer, acknowledged):
     assert producer.flush(60) == 0
 
 
-def inject(cluster, producer, fault, subject, acknowledged):
+def inject(cluster, fault, subject, acknowledged):
     said, exits = FAULTS[fault]
     file, pids = Path(os.environ["WEIR_FAULTS"]), dict(cluster.known)
     logged = {node: len(cluster.log_of(node)) for node in pids}
@@ -256,10 +257,11 @@ def inject(cluster, producer, fault, subject, acknowledged):
         wait_for("the load and the other job", 60, lambda: (job(cluster, "other").get("rows_in") or 0) > sent, 0.2)
 
     def in_sync():
-        return all(len(p.isrs) == 3 for t in producer.list_topics(timeout=30).topics.values() for p in t.partitions.values() if len(p.replicas) == 3)
+        succeed(cluster, "/readyz")  # before that, a node shows what it knew when it ended
+        return all(len(p["isr"]) == len(p["replicas"]) for p in json.loads(succeed(cluster, "/v1/partitions"))["partitions"])
 
     def is_reported():
-        wait_for(f"the failure of {subject.name}", 60, lambda: said in subject.provoke(), 0.3)
+        wait_for(f"the failure of {subject.name}", PATIENCE, lambda: said in subject.provoke(), 0.3)
 
     file.write_text(f"{fault} {subject.name}\n")
     if subject.repeats or not exits:
@@ -267,7 +269,7 @@ def inject(cluster, producer, fault, subject, acknowledged):
     else:
         subject.provoke()
     if exits:
-        [node] = wait_for("a node to exit", 60, lambda: ended(cluster))
+        [node] = wait_for("a node to exit", PATIENCE, lambda: ended(cluster))
         assert any(subject.name in line and said in line for line in cluster.log_of(node)[logged[node]:].splitlines())
         weir(cluster, "topic", "create", f"quorum-{next(NUMBERS)}", "-p", 1, "-r", 2)
         others_continue()
@@ -285,7 +287,8 @@ def inject(cluster, producer, fault, subject, acknowledged):
 def survive(*kinds):
     """The culprit is named, no acknowledged record is lost, the quorum holds, the other job continues, and the node starts again."""
     acknowledged = []
-    settings = {"weir.service.step.max.ms": 2000, "weir.scrape.targets": "page=" + URL, "weir.scrape.interval.ms": 1000}
+    settings = {"weir.service.step.max.ms": 1000, "weir.scrape.targets": "page=" + URL, "weir.scrape.interval.ms": 1000,
+                "auto.leader.rebalance.enable": "false"}  # a loop that moves before it is noticed ends a second node
     with tempfile.TemporaryDirectory() as home:
         os.environ["WEIR_FAULTS"] = f"{home}/faults"
         with Cluster(3, settings=settings) as cluster:
@@ -296,7 +299,7 @@ def survive(*kinds):
             with load(producer, acknowledged):
                 for kind, fault in itertools.product(kinds, FAULTS):
                     say(kind.__name__, fault)
-                    inject(cluster, producer, fault, kind(cluster, producer), acknowledged)
+                    inject(cluster, fault, kind(cluster, producer), acknowledged)
 
             def numbers(topic):
                 return sorted(json.loads(line)["n"] for line in weir(cluster, "consume", topic, "-e").splitlines())

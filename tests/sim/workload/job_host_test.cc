@@ -565,7 +565,8 @@ TEST_F(LargeStateTest, SurvivesItsHost) {
 }
 
 TEST_F(LargeStateTest, MovesWithTheStartOfTheLog) {
-  for (int i = 0; i < 68; ++i) put(kJobsTopic, "filler", std::string(1'000'000, 'x'));
+  // Keys of their own, or compaction could make the log small first.
+  for (int i = 0; i < 68; ++i) put(kJobsTopic, "filler" + std::to_string(i), std::string(1'000'000, 'x'));
   ASSERT_TRUE(world_.run_until([&] { return led(kJobsTopic).log_start_offset() > 68; }, 10s));
   restart();
   expect_all_rows();
@@ -768,6 +769,20 @@ TEST_F(JobClusterTest, JobThatFailsInAScanStaysFailedOnTheNextHost) {
   EXPECT_EQ(job(next)->state, "failed");
   ASSERT_TRUE(command("resume", "", next));
   EXPECT_TRUE(world_.run_until([&] { return job(next)->rows_in == 20; }, 20s));
+}
+
+/// Otherwise a script that crashes on any record would end every leader of its input.
+TEST_F(JobClusterTest, JobDecodesItsFirstRecordsByItself) {
+  const int host = leader(kJobsTopic);
+  std::string topic = "in";
+  for (int i = 0; leader(topic) == host; ++i) make_topic(topic = "in" + std::to_string(i)), led(topic);
+  put(topic, {}, R"({"ts":100})");
+  const Throwing fault("job j (scan)");
+  define({.id = "id-2", .name = "j", .sql = counting(topic, "2"), .paused = true});
+  world_.run_for(3s);  // the leader compiles the script
+  ASSERT_TRUE(command("resume"));
+  EXPECT_TRUE(world_.run_until([&] { return job(host)->rows_in == 1; }, 10s));
+  EXPECT_EQ(job(host)->state, "running");
 }
 
 TEST_F(JobClusterTest, JobSaysThatItsOutputTakesNoRows) {
