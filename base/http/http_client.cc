@@ -13,7 +13,7 @@ Result<HttpUrl> HttpUrl::parse(const std::string& text) {
   std::string scheme, address, name;
   if (!RE2::FullMatch(text, kForm, &scheme, &u.user_info, &address, &name, &u.port, &u.target))
     return Error(ErrorCode::invalid_argument, "URL",
-                 (text.find('@') == std::string::npos ? "`" + text + "`" : "it") +
+                 (text.find('@') == std::string::npos ? "`" + text + "`" : "the URL") +
                      " does not have the form http://HOST/… or https://…");
   u.tls = scheme == "https";
   u.host = address.empty() ? name : address;
