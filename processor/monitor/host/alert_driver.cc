@@ -283,7 +283,7 @@ void AlertDriver::lose_patience() {
 void AlertDriver::finished(uint64_t term, const std::string& receiver, const Outcome& outcome) {
   if (term != term_) return;
   auto& count = figures_.notifications[receiver];
-  ++(outcome.problem.empty() ? count.delivered : count.failed);
+  if (!outcome.retrying) ++(outcome.problem.empty() ? count.delivered : count.failed);
   if (!outcome.problem.empty())
     WEIR_WARN("alerts: a notification was not delivered: {} ({})", outcome.problem, outcome.channel);
   decide([&] { return desk_.notifier().finished(outcome, runtime_.wall_now()); });
