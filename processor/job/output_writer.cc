@@ -193,7 +193,9 @@ bool OutputWriter::is_written(Topic& out, size_t p, const OutputRow& r) const {
 
 void OutputWriter::on_appended(const Append& append, const Result<Offset>& end) {
   if (!end) {
-    const std::string why = "cannot write to topic `" + table(append.output).topic + "`: " + end.error().message();
+    const Table& to = table(append.output);
+    const std::string why = to.outside ? end.error().detail
+                                       : "cannot write to topic `" + to.topic + "`: " + end.error().message();
     return lost_output(end.code()) ? run_.restart({why}) : run_.fail(Error(end.code(), "job", why));
   }
   Topic& out = topics_[append.output];
