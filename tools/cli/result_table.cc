@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text/printable.h"
 #include "processor/expr/flat_json.h"
 #include "tools/cli/table.h"
 
@@ -25,7 +26,7 @@ std::string cut(const std::string& text, size_t width) {
 std::string on_one_line(std::string text) {
   for (char& c : text)
     if (static_cast<unsigned char>(c) < ' ') c = ' ';
-  return text;
+  return printable(text);
 }
 
 }  // namespace

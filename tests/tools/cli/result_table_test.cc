@@ -28,6 +28,11 @@ TEST(ResultTable, ColumnsGrowWithTheRows) {
   EXPECT_EQ(table.size(), 3u);
 }
 
+TEST(ResultTable, ValuesCannotControlTheTerminal) {
+  const processor::OutputPlan plan = output(false);
+  EXPECT_EQ(ResultTable(plan, {}).add(rows({R"({"name":"a\u001b\u009b","n":1})"})), "name        n\na \\xc2\\x9b  1\n");
+}
+
 TEST(ResultTable, RowsThatReplaceOthersAreDrawnAnewOnATerminal) {
   const processor::OutputPlan plan = output(true);
   ResultTable table(plan, {.screen_lines = 6, .screen_columns = 80});
