@@ -14,6 +14,20 @@ bool acts_on_terminal(uint32_t c) {
   return c < 0x20 || (c >= 0x7F && c < 0xA0) || (c >= 0x2028 && c <= 0x202E) || (c >= 0x2066 && c <= 0x2069);
 }
 
+void append_printable(std::string& out, std::string_view bytes) {
+  std::string text;
+  append_decoded(text, bytes);
+  for (std::string_view rest = text; !rest.empty();) {
+    const uint32_t c = take_character(rest);
+    if (c == '\n')
+      out += "\\n";
+    else if (acts_on_terminal(c))
+      out += fmt::format("\\u{:04X}", c);
+    else
+      append_utf8(out, c);
+  }
+}
+
 void append_printed_values(std::string& out, const std::vector<const Vector*>& values, size_t row) {
   out += '[';
   for (size_t c = 0; c < values.size(); ++c) {
@@ -36,20 +50,6 @@ void append_printed_values(std::string& out, const std::vector<const Vector*>& v
 }
 
 }  // namespace
-
-void append_printable(std::string& out, std::string_view bytes) {
-  std::string text;
-  append_decoded(text, bytes);
-  for (std::string_view rest = text; !rest.empty();) {
-    const uint32_t c = take_character(rest);
-    if (c == '\n')
-      out += "\\n";
-    else if (acts_on_terminal(c))
-      out += fmt::format("\\u{:04X}", c);
-    else
-      append_utf8(out, c);
-  }
-}
 
 PrintWriter::PrintWriter(const Table& table) {
   const std::string& identifier = table.outside->option("print-identifier");

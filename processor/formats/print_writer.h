@@ -1,15 +1,11 @@
 #pragma once
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "processor/formats/row_encoder.h"
 #include "processor/plan/table.h"
 
 namespace weir::processor {
-
-/// Appends text as one line of UTF-8, with escapes for whatever a terminal would act on.
-void append_printable(std::string& out, std::string_view bytes);
 
 /// Writes the rows of a table with 'connector' = 'print' for people: `NAME> +I[1, a, null]`. A row is one line of
 /// UTF-8, without anything that a terminal would act on.

@@ -12,9 +12,9 @@
 #include <fmt/format.h>
 
 #include "base/service/subject.h"
+#include "base/text/printable.h"
 #include "base/util/contain.h"
 #include "base/util/diag.h"
-#include "processor/formats/print_writer.h"
 #include "processor/plan/refused_rows.h"
 
 namespace weir::processor {
@@ -28,9 +28,7 @@ constexpr std::chrono::seconds kSlowCall(2), kRetryAfterMax(3600);
 /// Errors quote rows and the answers of servers, and end up in logs and on terminals.
 std::string printable_error(std::string_view text) {
   constexpr size_t kShownBytesMax = 2000;
-  std::string out;
-  append_printable(out, text.substr(0, kShownBytesMax));
-  return out;
+  return printable(text.substr(0, kShownBytesMax));
 }
 
 }  // namespace
@@ -44,11 +42,10 @@ struct TargetThread::Core : std::enable_shared_from_this<Core> {
 
   Core(std::string n, Make m, SetAside a) : name(std::move(n)), make(std::move(m)), set_aside(std::move(a)) {}
 
+  /// An exception outside the target may have lost an answer, so it fails the subject instead of a request.
   void run() {
     const Status served = contained([this] { return serve(), Status(); });
-    if (served) return;
-    end_with(served);
-    serve();  // only to give that answer
+    if (!served && subject) tell_owner([&] { subject->fail(served.error().detail, [] {}); });
   }
 
   void serve() {

@@ -3,9 +3,15 @@
 #include <gtest/gtest.h>
 
 #include <future>
+#include <optional>
 #include <set>
 #include <stdexcept>
 #include <thread>
+
+#include "base/service/subject.h"
+#include "tests/sim/sim_node.h"
+#include "tests/sim/sim_runtime.h"
+#include "tests/sim/sim_world.h"
 
 namespace weir::processor {
 namespace {
@@ -26,6 +32,7 @@ struct World {
   int connections = 0, writes = 0;
   size_t rows_max = 1000;  // more are too large
   bool throws = false;
+  std::shared_ptr<service::Subject> writes_for;
 };
 
 class FakeTarget final : public Target {
@@ -38,6 +45,7 @@ class FakeTarget final : public Target {
   }
   Status write(std::span<const OutputRow> rows) override {
     ++w_.writes;
+    w_.writes_for = service::Subject::current();
     if (w_.throws) throw std::runtime_error("thrown");
     if (rows.size() > w_.rows_max) return Error(ErrorCode::message_too_large, "fake", "too large");
     Status s;
@@ -206,12 +214,23 @@ TEST(TargetThread, AnExceptionBecomesTheErrorOfTheOutput) {
   EXPECT_NE(s.error().detail.find("thrown"), std::string::npos);
 }
 
+TEST(TargetThread, WorksForTheSubjectThatCreatesIt) {
+  sim::SimWorld cluster(1);
+  const auto subject = service::Subject::make(cluster.add_node("n").start_shard(), "job j");
+  World w;
+  std::optional<Driver> d;
+  ASSERT_TRUE(subject->attempt([&] { d.emplace(w); }).ok());
+  ASSERT_TRUE(d->take_over().ok());
+  EXPECT_TRUE(d->append({row(1)}).ok());
+  EXPECT_EQ(w.writes_for, subject);
+}
+
 TEST(TargetThread, ErrorsAreOneLineOfText) {
   World w;
   w.failures = {Error(ErrorCode::invalid_config, "fake", "a\n\x1B[2J")};
   Driver d(w);
   ASSERT_TRUE(d.take_over().ok());
-  EXPECT_EQ(d.append({row(1)}).error().detail, "a\\n\\u001B[2J");
+  EXPECT_EQ(d.append({row(1)}).error().detail, "a\\x0a\\x1b[2J");
 }
 
 TEST(TargetThread, EndsWhileItsTargetIsAway) {
