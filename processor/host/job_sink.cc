@@ -7,6 +7,16 @@ namespace weir::processor::host {
 
 using processor::WrittenRows;
 
+namespace {
+
+Error error_of_outside_table(const std::string& table, const Error& error) {
+  const std::string where = error.where, system = where == "job" || where.empty() ? "" : where + ": ";
+  return {error.code, "job",
+          "cannot write to table `" + table + "`: " + (error.detail.empty() ? error.message() : system + error.detail)};
+}
+
+}  // namespace
+
 JobSink::JobSink(BridgeEnds ends, const processor::CompiledJob& job, const processor::FileAccess& access)
     : worker_(ends.worker), topics_(ends), from_savepoint_(!savepoint_of(job).empty()) {
   const TargetJob rules{job.zone, job.released};
@@ -107,13 +117,13 @@ void JobSink::take_over_targets(const std::shared_ptr<Claim>& claim) {
   claim->open = claim->outside.size();
   if (claim->open == 0) return claim->done(std::move(claim->written));
   for (size_t i = 0; i < claim->outside.size(); ++i) {
-    auto found = [claim, place = claim->places[i]](const Result<processor::LastRows>& last) {
+    const Outside& out = *claim->outside[i];
+    auto found = [claim, &out, place = claim->places[i]](const Result<processor::LastRows>& last) {
       if (!claim->done) return;  // another one has failed
-      if (!last) return std::exchange(claim->done, nullptr)(last.error());
+      if (!last) return std::exchange(claim->done, nullptr)(error_of_outside_table(out.table, last.error()));
       for (auto [lane, sequence] : *last) claim->written[place][0].add_sequence(lane, sequence);
       if (--claim->open == 0) std::exchange(claim->done, nullptr)(std::move(claim->written));
     };
-    const Outside& out = *claim->outside[i];
     out.thread->take_over(
         {out.job_header, topics_.epoch(), out.updating, from_savepoint_ || !topics_.is_first_writer()},
         [&worker = worker_, alive = alive_, found](Result<processor::LastRows> last) {
@@ -133,7 +143,9 @@ void JobSink::append(const std::string& topic, PartitionId partition, const std:
   out.thread->append({rows.begin(), rows.end()},
                      [&out, &worker = worker_, alive = alive_, done = std::move(done)](Status s) {
                        worker.post([&out, alive, done, s = std::move(s)] {
-                         if (*alive) done(s ? Result<Offset>(out.error_end) : Result<Offset>(s.error()));
+                         if (!*alive) return;
+                         if (!s) return done(error_of_outside_table(out.table, s.error()));
+                         done(out.error_end);
                        });
                      });
 }

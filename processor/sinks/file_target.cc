@@ -53,8 +53,7 @@ class OpenFile {
 };
 
 /// The text of TABLE.jsonl.written. Each line has two words: "OUTPUT SIZE" begins the part of an output, "LANE
-/// SEQUENCE" is its last row of a lane, and "inode NUMBER" names the file. Releases 6ccb596 and 5c46bfa read up to that
-/// line.
+/// SEQUENCE" is its last row of a lane, and "inode NUMBER" names the file. Release 5c46bfa reads up to that line.
 struct FileProgress {
   std::vector<std::pair<std::string, LastRows>> outputs;  // the last writer is the first
   int64_t size = 0;                                       // of the file with all rows that are written for certain

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <cmath>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -202,6 +203,9 @@ class PostgresTarget final : public Target {
       if (job_.zone) time.millis = job_.zone->to_utc(time.millis);
       append_fine_time(out += '"', time, ' ');
       out += "Z\"";
+    } else if (v.type.is_float() && v.reals[0] == 0 && std::signbit(v.reals[0]) &&
+               (to == "double precision" || to == "real")) {
+      out += R"("-0")";  // a number of jsonb has no negative zero
     } else if (v.type.is_decimal() && to == "numeric") {
       append_json_value(out, v, 0, {.plain_decimals = true});
     } else if (v.type.kind == TypeKind::array && (to == "bytea[]" || to == "timestamp with time zone[]")) {

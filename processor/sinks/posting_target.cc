@@ -3,6 +3,7 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <re2/re2.h>
 
 #include "processor/expr/text.h"
 #include "processor/sql/passwords.h"
@@ -14,6 +15,13 @@ ErrorCode error_of_status(unsigned status) {
   if (status == 408 || status == 425 || status == 429 || status / 100 == 5) return ErrorCode::connection_failed;
   if (status == 413) return ErrorCode::message_too_large;
   return status == 400 || status == 409 || status == 422 ? ErrorCode::invalid_record : ErrorCode::invalid_config;
+}
+
+/// libcurl has the same codes for a connection that breaks and for a server that speaks no TLS or refuses the client.
+Error error_of_transfer(const Error& error) {
+  static const RE2 kRefusedTls("wrong version number|alert (certificate required|bad certificate|unknown ca)");
+  if (!RE2::PartialMatch(error.detail, kRefusedTls)) return error;
+  return {ErrorCode::invalid_config, "HTTP", error.detail + "; check the scheme of 'url', and 'cert-file'"};
 }
 
 }  // namespace
@@ -54,9 +62,11 @@ Status PostingTarget::post(std::string body, const HttpHeaders& headers, const s
   request.headers.insert(request.headers.end(), headers.begin(), headers.end());
   request.url.target += more_query;
   reply_ = {};
-  TRY_ASSIGN(reply_, client_.send(std::move(request)));
+  Result<HttpReply> reply = client_.send(std::move(request));
+  if (!reply) return error_of_transfer(reply.error());
+  reply_ = std::move(*reply);
   if (reply_.status / 100 == 2) return {};
-  std::string said = reply_.body;
+  std::string said(trim_blanks(reply_.body));
   if (reply_.status / 100 == 3) {
     said = "it redirects to `" + hide_url_passwords(reply_.location) +
            "`, and a POST follows only 307 and 308; if rows belong there, put that address into 'url'";
@@ -64,9 +74,9 @@ Status PostingTarget::post(std::string body, const HttpHeaders& headers, const s
   // Everybody may read the errors of jobs, and some servers quote what they were sent.
   for (size_t at = 0; !secret_.empty() && (at = said.find(secret_, at)) != std::string::npos; at += 3)
     said.replace(at, secret_.size(), "***");
-  return Error(
-      error_of_status(reply_.status), "HTTP",
-      fmt::format("{} answered {}: {}", request_.url.authority(), reply_.status, trim_blanks(said).substr(0, 400)));
+  return Error(error_of_status(reply_.status), "HTTP",
+               fmt::format("{} answered {}{}{}", request_.url.authority(), reply_.status, said.empty() ? "" : ": ",
+                           said.substr(0, 400)));
 }
 
 }  // namespace weir::processor

@@ -61,7 +61,7 @@ class Target {
 /// What a target has to know of its job.
 struct TargetJob {
   std::shared_ptr<const TimeZone> zone{};  // of TIMESTAMP values; null: UTC
-  /// Release 5c46bfa or 6ccb596 has stored the job, so its keys and types have to match what that release wrote.
+  /// Release 5c46bfa has stored the job, so its keys and types have to match what that release wrote.
   bool released = false;
 };
 

@@ -26,13 +26,13 @@ Path(SECRETS.name, "word").write_text("s3cret\n")
 class Job:
     """Passes the rows of a topic on to the table `t`. With `released`, it is stored as release 5c46bfa stores jobs."""
 
-    def __init__(self, cluster, name, columns, options, rows, key="", before="", released=False):
+    def __init__(self, cluster, name, columns, options, rows, key="", before="", released=False, query="SELECT * FROM s"):
         self.cluster, self.name = cluster, name
         create_topic(cluster, name, 1, 1)
         self.put(*rows)
         script = (f"{before} CREATE TABLE s ({columns}) WITH ('connector' = 'kafka', 'topic' = '{name}', 'format' = 'json');"
                   f"CREATE TABLE t ({columns}{key and f', PRIMARY KEY ({key}) NOT ENFORCED'}) WITH ("
-                  + ", ".join(f"'{k}' = '{v}'" for k, v in options.items()) + "); INSERT INTO t SELECT * FROM s;")
+                  + ", ".join(f"'{k}' = '{v}'" for k, v in options.items()) + f"); INSERT INTO t {query};")
         if released:
             producer = Producer({"bootstrap.servers": cluster.bootstrap})
             producer.produce("__weir_jobs", key=f"job/{name}", value=json.dumps({"id": "A" * 21 + "Q", "name": name, "sql": script, "created_ms": 1}))
@@ -98,13 +98,14 @@ def postgres():
         def options(table, url=server.url):
             return {"connector": "jdbc", "url": url, "table-name": table, "username": "weir"}
 
-        server.execute("CREATE SCHEMA shop; CREATE TABLE shop.Things (userId bigint PRIMARY KEY, b bytea, bs bytea[], at timestamptz, d numeric, f float8)")
-        row = {"userId": 2**53 + 1, "b": "AAEC/w==", "bs": ["/w==", None], "at": "2023-11-15 06:13:20.000001", "d": 100, "f": "-Infinity"}
-        job = Job(cluster, "values", "userId BIGINT, b BYTES, bs ARRAY<BYTES>, `at` TIMESTAMP(6), d DECIMAL(10, 2), f DOUBLE",
+        server.execute("CREATE SCHEMA shop")
+        server.execute("CREATE TABLE shop.Things (userId bigint PRIMARY KEY, b bytea, bs bytea[], at timestamptz, d numeric, f float8, z real)")
+        row = {"userId": 2**53 + 1, "b": "AAEC/w==", "bs": ["/w==", None], "at": "2023-11-15 06:13:20.000001", "d": 100, "f": "-Infinity", "z": -0.0}
+        job = Job(cluster, "values", "userId BIGINT, b BYTES, bs ARRAY<BYTES>, `at` TIMESTAMP(6), d DECIMAL(10, 2), f DOUBLE, z FLOAT",
                   options("Things", server.url + "?currentSchema=shop&reWriteBatchedInserts=true"), [row], key="userId",
                   before="SET 'table.local-time-zone' = 'Asia/Shanghai';")
-        arrives("the values", lambda: server.ask("SELECT userid, b, bs, extract(epoch FROM at)::text AS at, d::text, f FROM shop.things"),
-                [{"userid": 2**53 + 1, "b": "\\x000102ff", "bs": ["\\xff", None], "at": "1700000000.000001", "d": "100.00", "f": "-Infinity"}])
+        arrives("the values", lambda: server.ask("SELECT userid, b, bs, extract(epoch FROM at)::text AS at, d::text, f, z::text FROM shop.things"),
+                [{"userid": 2**53 + 1, "b": "\\x000102ff", "bs": ["\\xff", None], "at": "1700000000.000001", "d": "100.00", "f": "-Infinity", "z": "-0"}])
 
         psql = ["psql", "-h", "127.0.0.1", "-p", str(server.port), "-U", "weir", "-AtXq", "-d"]
         with subprocess.Popen([*psql, "postgres"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as locker:
@@ -124,13 +125,20 @@ def postgres():
         Job(cluster, "released", "k BYTES, v BYTES", options("keyed"), [{"k": "/w==", "v": "/w=="}], key="k", released=True)
         arrives("the row that a release wrote, replaced", lambda: server.ask("SELECT v FROM keyed"), [{"v": "\\xff"}])
 
+        # The key is not that of the query, so the job keeps the rows, as JSON.
+        server.execute("CREATE TABLE merged (n bigint PRIMARY KEY, b bytea)")
+        job = Job(cluster, "merged", "n BIGINT, b BYTES", options("merged"), [{"b": "/w=="}], key="n", query="SELECT COUNT(*), b FROM s GROUP BY b")
+        arrives("the kept row", lambda: server.ask("SELECT * FROM merged"), [{"n": 1, "b": "\\xff"}])
+        job.put({"b": "/w=="})
+        arrives("the row in its place", lambda: server.ask("SELECT * FROM merged"), [{"n": 2, "b": "\\xff"}])
+
         server.execute("CREATE USER guest PASSWORD 'other'")
         rules = Path(server.data, "pg_hba.conf")
         rules.write_text("host all guest 127.0.0.1/32 scram-sha-256\n" + rules.read_text())
         server.execute("SELECT pg_reload_conf()")
         for name, given, error in (("password", {"username": "guest", "password-file": "word"}, "password authentication failed"),
                                    ("database", {"url": server.url + "x"}, 'database "postgresx" does not exist'),
-                                   ("option", {"url": server.url + "?colour=red"}, "colour"),
+                                   ("option", {"url": server.url + "?colour=red"}, "cannot write to table `t`: PostgreSQL: 'url' does not have the form"),
                                    ("tls", {"url": server.url + "?sslmode=require"}, "does not support SSL")):
             Job(cluster, name, "v INT", options("t") | given, []).says("error", error)
 
@@ -202,14 +210,14 @@ def influx():
 
 
 def replies():
-    """Retry-After, redirects, long replies, size limits, slow answers and proxies."""
+    """Back-off, Retry-After, redirects, long replies, size limits, slow answers and proxies."""
     may_answer = threading.Event()
 
     def answer(path, body):
         if path == "/slow":
             may_answer.wait()
         return {"/busy": (503, {"Retry-After": 3600}, ""), "/moved": (301, {"Location": "/there"}, ""), "/kept": (308, {"Location": "/there"}, ""),
-                "/long": (201, {}, "x" * 100_000), "/small": (413 if len(body) > 40 else 204, {}, ""),
+                "/down": (502, {}, ""), "/long": (201, {}, "x" * 100_000), "/small": (413 if len(body) > 40 else 204, {}, ""),
                 "/denied": (401, {}, "s3cret is\x1b wrong")}.get(path, (204, {}, ""))
 
     server, rows = Service(answer), [{"v": v} for v in range(16)]
@@ -221,9 +229,11 @@ def replies():
             return [row for r in server.at(path) if len(r[3]) <= most for row in json.loads(r[3])]
 
         start("busy").says("waiting_for", "503")
+        start("down").says("waiting_for", "502")
         start("long")
-        start("moved").says("error", "redirects to `/there`")
-        start("denied", **{"token-file": "word"}).says("error", "401: *** is\\u001B wrong")
+        start("moved").says("error", f"cannot write to table `t`: HTTP: {server.url[7:]} answered 301: it redirects to `/there`")
+        start("plain", url=server.url.replace("http", "https")).says("error", "check the scheme")
+        start("denied", **{"token-file": "word"}).says("error", "401: *** is\\x1b wrong")
         start("kept")
         arrives("the redirected rows", lambda: taken("/there"), rows)
         start("small")
@@ -234,6 +244,8 @@ def replies():
         start("impatient", url=server.url + "/slow", timeout="100 ms").says("waiting_for", "timed out")
         may_answer.set()
         assert len(server.at("/busy")) == 1
+        tries = [r[0] for r in server.at("/down")]
+        assert len(tries) <= 8 + (tries[-1] - tries[0]) / 10, "the pauses double, and the eighth is the longest"
         assert taken("/long") == rows
 
 
@@ -249,7 +261,9 @@ def tls():
     with Cluster(1) as cluster:
         options = {"connector": "http", "url": server.url, "cert-file": "cert.pem", "key-file": "key.pem"}
         Job(cluster, "untrusted", "v INT", options, [{"v": 1}]).says("error", "certificate")
-        Job(cluster, "trusted", "v INT", options | {"ca-file": "cert.pem", "server-name": "localhost"}, [{"v": 2}])
+        options |= {"ca-file": "cert.pem", "server-name": "localhost"}
+        Job(cluster, "anonymous", "v INT", options | {"cert-file": "", "key-file": ""}, [{"v": 1}]).says("error", "certificate required")
+        Job(cluster, "trusted", "v INT", options, [{"v": 2}])
         arrives("the row", lambda: [r[3] for r in server.requests], ['[{"v":2}]'])
 
 
