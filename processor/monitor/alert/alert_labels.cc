@@ -22,30 +22,52 @@ std::string_view trimmed(std::string_view s) {
   return s;
 }
 
+/// The first of `signs` that is neither in quotes nor escaped.
+size_t find_unquoted(std::string_view text, std::string_view signs) {
+  bool quoted = false;
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (text[i] == '\\')
+      ++i;
+    else if (text[i] == '"')
+      quoted = !quoted;
+    else if (!quoted && signs.find(text[i]) != std::string_view::npos)
+      return i;
+  }
+  return std::string_view::npos;
+}
+
 /// The text before the next comma outside quotes; removes it and the comma from `rest`.
 std::string_view next_part(std::string_view& rest) {
-  bool quoted = false;
-  size_t i = 0;
-  for (; i < rest.size(); ++i) {
-    if (rest[i] == '\\')
-      ++i;
-    else if (rest[i] == '"')
-      quoted = !quoted;
-    else if (rest[i] == ',' && !quoted)
-      break;
-  }
-  std::string_view part = rest.substr(0, i);
-  rest.remove_prefix(std::min(rest.size(), i + 1));
+  const std::string_view part = rest.substr(0, find_unquoted(rest, ","));
+  rest.remove_prefix(std::min(rest.size(), part.size() + 1));
   return trimmed(part);
 }
 
+/// Resolves `\\`, `\"` and `\n`. Any other backslash stays, so that regular expressions need not double theirs.
+std::string without_escapes(std::string_view text) {
+  std::string out;
+  for (size_t i = 0; i < text.size(); ++i) {
+    const bool known = text[i] == '\\' && i + 1 < text.size() && std::string_view("\\\"n").find(text[i + 1]) < 3;
+    if (known) ++i;
+    out += known && text[i] == 'n' ? '\n' : text[i];
+  }
+  return out;
+}
+
+/// As in Alertmanager since 0.27, a name needs quotes only if it has white space or a sign of the notation.
+Result<std::string> matcher_name(std::string_view text) {
+  const bool quoted = text.size() > 2 && text.starts_with('"') && text.ends_with('"');
+  if (!is_utf8_name(text) || (!quoted && text.find_first_of(" \t\r\n{}~\\\"'`") != std::string_view::npos))
+    return bad_matcher(fmt::format("`{}` is not a label name", text));
+  return quoted ? without_escapes(text.substr(1, text.size() - 2)) : std::string(text);
+}
+
 Result<LabelMatcher> parse_one(std::string_view part) {
-  const size_t at = part.find_first_of("=!");
+  const size_t at = find_unquoted(part, "=!");
   if (at == std::string_view::npos)
     return bad_matcher(fmt::format("`{}` has no `=`, `!=`, `=~` or `!~`: write NAME=\"VALUE\"", part));
   LabelMatcher m;
-  m.name = trimmed(part.substr(0, at));
-  if (!is_label_name(m.name)) return bad_matcher(fmt::format("`{}` is not a label name", m.name));
+  TRY_ASSIGN(m.name, matcher_name(trimmed(part.substr(0, at))));
   std::string_view value = part.substr(at);
   if (value.starts_with("=~"))
     m.kind = LabelMatcher::Kind::matches;
@@ -59,12 +81,7 @@ Result<LabelMatcher> parse_one(std::string_view part) {
   const bool quoted = value.starts_with('"');
   if (quoted && (value.size() < 2 || !value.ends_with('"')))
     return bad_matcher(fmt::format("`{}` lacks the closing quote", part));
-  if (quoted) value = value.substr(1, value.size() - 2);
-  for (size_t i = 0; i < value.size(); ++i) {
-    const bool known = value[i] == '\\' && i + 1 < value.size() && std::string_view("\\\"n").find(value[i + 1]) < 3;
-    if (known) ++i;
-    m.value += known && value[i] == 'n' ? '\n' : value[i];
-  }
+  m.value = without_escapes(quoted ? value.substr(1, value.size() - 2) : value);
   return m;
 }
 
