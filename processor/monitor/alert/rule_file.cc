@@ -69,17 +69,17 @@ class RuleReader {
       : fields_(node, "a rule", mistake), mistake_(mistake), check_(check), tokens_(tokens) {}
 
   Rule read(std::map<std::string, std::string> group_labels) {
-    const bool alerts = fields_.has("alert"), records = fields_.has("record");
-    if (alerts == records) mistake_.add(fields_.map(), "a rule needs either `alert: NAME` or `record: NAME`");
-    rule_.records = records;
-    rule_.name = fields_.text(records ? "record" : "alert");
-    if (rule_.name.empty()) fields_.mistake(records ? "record" : "alert", "a rule needs a name");
+    const std::string alert = fields_.text("alert"), record = fields_.text("record");
+    if (alert.empty() == record.empty())
+      mistake_.add(fields_.map(), "a rule needs either `alert: NAME` or `record: NAME`");
+    rule_.records = !record.empty();
+    rule_.name = rule_.records ? record : alert;
     fields_.require("expr");
     rule_.expr = expression("expr", fields_.text("expr"));
     std::map<std::string, std::string> labels = fields_.named_texts("labels");
     labels.merge(group_labels);
     for (const auto& [name, value] : labels) rule_.labels.push_back({name, value});
-    if (records)
+    if (rule_.records)
       refuse_alert_fields();
     else
       read_alert();
@@ -215,10 +215,12 @@ class RuleReader {
 
 class RuleFileReader {
  public:
-  explicit RuleFileReader(CheckExpression check) : check_(check) {}
+  /// `as_released` reads only the first document, and takes every name for a recorded metric.
+  RuleFileReader(CheckExpression check, bool as_released) : check_(check), as_released_(as_released) {}
 
-  Result<std::vector<RuleGroup>> read(const std::string& text, Documents which) {
-    TRY_ASSIGN(const std::vector<YAML::Node> documents, parse_documents(text, "alert rules", which));
+  Result<std::vector<RuleGroup>> read(const std::string& text) {
+    TRY_ASSIGN(const std::vector<YAML::Node> documents,
+               parse_documents(text, "alert rules", as_released_ ? Documents::first : Documents::all));
     for (const YAML::Node& root : documents) {
       if (root["kind"])
         read_object(root);
@@ -249,7 +251,7 @@ class RuleFileReader {
 
   void read_groups(const YAML::Node& node, const char* what) {
     YamlFields fields(node, what, mistake_);
-    fields.require("groups");
+    if (!fields.map()["groups"]) fields.require("groups");  // it is null if all groups are commented out
     for (const YAML::Node& group : fields.list("groups")) read_group(group);
     fields.done();
   }
@@ -276,13 +278,16 @@ class RuleFileReader {
                                              "split the file",
                                              kCopiedBytesMax));
       if (mistake_.found()) break;
-      group.rules.push_back(RuleReader(rule, mistake_, check_, tokens_).read(labels));
+      const Rule& added = group.rules.emplace_back(RuleReader(rule, mistake_, check_, tokens_).read(labels));
+      if (added.records && !as_released_ && added.name.find_first_of("{}") != std::string::npos)
+        mistake_.add(rule["record"], "`record` takes only the name of a metric; put its labels into `labels`");
     }
     fields.done();
     groups_.push_back(std::move(group));
   }
 
   const CheckExpression check_;
+  const bool as_released_;
   Mistake mistake_;
   std::vector<RuleGroup> groups_;
   std::set<std::string> names_;
@@ -292,13 +297,13 @@ class RuleFileReader {
 }  // namespace
 
 Result<std::vector<RuleGroup>> parse_rules(const std::string& text, CheckExpression check) {
-  return RuleFileReader(check).read(text, Documents::all);
+  return RuleFileReader(check, false).read(text);
 }
 
 Result<std::vector<RuleGroup>> parse_stored_rules(const std::string& text, CheckExpression check) {
   Result<std::vector<RuleGroup>> groups = parse_rules(text, check);
   if (groups) return groups;
-  return RuleFileReader(check).read(text, Documents::first);
+  return RuleFileReader(check, true).read(text);
 }
 
 }  // namespace weir::processor::alert

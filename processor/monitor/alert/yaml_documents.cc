@@ -1,10 +1,14 @@
 #include "processor/monitor/alert/yaml_documents.h"
 
+#include <algorithm>
+#include <optional>
 #include <set>
 #include <sstream>
 
 #include <fmt/format.h>
 #include <yaml-cpp/eventhandler.h>
+
+#include "base/text/utf8.h"
 
 namespace weir::processor::alert {
 namespace {
@@ -17,6 +21,16 @@ constexpr int kYamlDepthMax = 200;
 /// yaml-cpp's LoadAll reads empty documents without end at a token that can begin none, such as a comma.
 class ProgressWatch final : public YAML::EventHandler {
  public:
+  /// Reads all documents, and returns where the last scalar begins.
+  static YAML::Mark read(const std::string& text) {
+    std::istringstream input(text);
+    YAML::Parser parser(input);
+    ProgressWatch watch;
+    while (parser.HandleNextDocument(watch)) {
+    }
+    return watch.last_scalar_;
+  }
+
   void OnDocumentStart(const YAML::Mark& mark) override {
     if (mark.pos == last_position_) throw YAML::ParserException(mark, "a document cannot begin like this");
     last_position_ = mark.pos;
@@ -24,7 +38,9 @@ class ProgressWatch final : public YAML::EventHandler {
   void OnDocumentEnd() override {}
   void OnNull(const YAML::Mark&, YAML::anchor_t) override {}
   void OnAlias(const YAML::Mark&, YAML::anchor_t) override {}
-  void OnScalar(const YAML::Mark&, const std::string&, YAML::anchor_t, const std::string&) override {}
+  void OnScalar(const YAML::Mark& mark, const std::string&, YAML::anchor_t, const std::string&) override {
+    last_scalar_ = mark;
+  }
   void OnSequenceStart(const YAML::Mark&, const std::string&, YAML::anchor_t, YAML::EmitterStyle::value) override {}
   void OnSequenceEnd() override {}
   void OnMapStart(const YAML::Mark&, const std::string&, YAML::anchor_t, YAML::EmitterStyle::value) override {}
@@ -32,21 +48,40 @@ class ProgressWatch final : public YAML::EventHandler {
 
  private:
   int last_position_ = -1;
+  YAML::Mark last_scalar_;
 };
 
 std::vector<YAML::Node> load_documents(const std::string& text, Documents which) {
   if (which == Documents::first || text.find("\n---") == std::string::npos) return {YAML::Load(text)};
-  std::istringstream input(text);
-  YAML::Parser parser(input);
-  for (ProgressWatch watch; parser.HandleNextDocument(watch);) {
-  }
+  ProgressWatch::read(text);
   return YAML::LoadAll(text);
+}
+
+/// yaml-cpp turns the escapes `\_` and `\N` into single bytes of Latin-1.
+void mend_escapes(YAML::Node scalar) {
+  std::string mended;
+  std::string_view rest = scalar.Scalar();
+  for (size_t at = 0; (at = find_invalid_utf8(rest)) != std::string_view::npos; rest.remove_prefix(at + 1)) {
+    mended += rest.substr(0, at);
+    if (rest[at] == '\xA0' || rest[at] == '\x85') mended += '\xC2';
+    mended += rest[at];
+  }
+  if (!mended.empty()) scalar = mended.append(rest);
+}
+
+/// The likely cause of a syntax error in that line, to append to its message.
+const char* syntax_hint(std::string_view text, int line) {
+  if (text.find("\n\t") != std::string_view::npos || text.find(" \t") != std::string_view::npos)
+    return "; the file has tabs, and YAML is indented with spaces";
+  for (; line > 0; --line) text.remove_prefix(text.find('\n') + 1);
+  return text.find("{{") < text.find('\n') ? "; put a text with `{{` in single quotes, and double those within it" : "";
 }
 
 /// Resolves merge keys (yaml.org/type/merge.html) in place. Throws as yaml-cpp does.
 class KeyMerger {
  public:
   void resolve(const YAML::Node& node, int depth) {
+    if (node.IsScalar()) mend_escapes(node);
     bytes_ += node.IsScalar() ? node.Scalar().size() : 0;
     if (depth > kYamlDepthMax)
       throw YAML::ParserException(node.Mark(),
@@ -105,14 +140,29 @@ Result<std::vector<YAML::Node>> parse_documents(const std::string& text, const c
       merger.resolve(root, 0);
       out.push_back(root);
     }
-    if (out.empty()) throw YAML::ParserException(YAML::Mark(), kNoMapping);
+    const bool commented_out = which == Documents::all && text.find('#') != std::string::npos;
+    if (out.empty() && !commented_out) throw YAML::ParserException(YAML::Mark(), kNoMapping);
     return out;
   } catch (const YAML::Exception& e) {
-    const bool tabs = text.find("\n\t") != std::string::npos || text.find(" \t") != std::string::npos;
     return Error(ErrorCode::invalid_argument, what,
-                 fmt::format("{}:{}: {}{}", e.mark.line + 1, e.mark.column + 1, e.msg,
-                             tabs ? "; the file has tabs, and YAML is indented with spaces" : ""));
+                 fmt::format("{}:{}: {}{}", e.mark.line + 1, e.mark.column + 1, e.msg, syntax_hint(text, e.mark.line)));
   }
+}
+
+Status check_quotes_closed(const std::string& text) {
+  if (text.size() > kYamlBytesMax) return {};
+  std::optional<YAML::Mark> last;
+  try {
+    last = ProgressWatch::read(text);
+    // yaml-cpp notices the end of the file in a quoted text only if the last line is not blank.
+    const std::string rest = text.substr(std::min(static_cast<size_t>(last->pos), text.size()));
+    if (rest.starts_with('"') || rest.starts_with('\'')) YAML::Load(rest + "\n#");
+  } catch (const YAML::Exception& e) {
+    if (last && e.msg == YAML::ErrorMsg::EOF_IN_SCALAR)
+      return Error(ErrorCode::invalid_argument, "YAML",
+                   fmt::format("{}:{}: this text lacks its closing quote", last->line + 1, last->column + 1));
+  }
+  return {};  // parse_documents() reports all other mistakes
 }
 
 }  // namespace weir::processor::alert

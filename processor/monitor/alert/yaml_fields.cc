@@ -17,6 +17,19 @@ namespace {
 
 constexpr size_t kListMax = 10'000;
 
+/// Whether series keep a label's name as it is: characters outside ASCII count as letters.
+bool is_series_label_name(std::string name) {
+  if (!is_utf8_name(name)) return false;
+  std::ranges::replace_if(
+      name, [](char c) { return static_cast<unsigned char>(c) >= 0x80; }, '_');
+  return is_label_name(name);
+}
+
+const char* quoting_hint(const YAML::Node& value) {
+  if (value.Style() != YAML::EmitterStyle::Flow) return "";
+  return value.IsMap() ? "; put a text that begins with `{` in quotes" : "; put a text that begins with `[` in quotes";
+}
+
 }  // namespace
 
 void Mistake::add(const YAML::Node& at, std::string text) {
@@ -40,6 +53,7 @@ Result<std::string> clean_yaml(std::string_view saved) {
     out += no_break ? (++i, ' ') : text[i];
     indenting = out.back() == '\n' || (indenting && (out.back() == ' ' || out.back() == '-'));
   }
+  TRY(check_quotes_closed(out));
   return out;
 }
 
@@ -69,7 +83,7 @@ std::string YamlFields::text(const char* name, std::string otherwise) {
   const YAML::Node v = node(name);
   if (!v.IsDefined()) return otherwise;
   if (v.IsScalar()) return v.Scalar();
-  mistake_.add(v, fmt::format("`{}` has to be a string", name));
+  mistake_.add(v, fmt::format("`{}` has to be a string{}", name, quoting_hint(v)));
   return otherwise;
 }
 
@@ -136,12 +150,11 @@ std::map<std::string, std::string> YamlFields::named_texts(const char* name) {
   if (!v.IsMap()) return out;
   for (const auto& entry : v) {
     const YAML::Node &key = entry.first, &value = entry.second;
-    if (!key.IsScalar() || !is_label_name(key.Scalar()))
+    if (!key.IsScalar() || !is_series_label_name(key.Scalar()))
       mistake_.add(key,
                    fmt::format("`{}` is not a name: use letters, digits and _", key.IsScalar() ? key.Scalar() : ""));
     else if (!value.IsScalar() && !value.IsNull())
-      mistake_.add(value, fmt::format("`{}` has to be a string{}", key.Scalar(),
-                                      value.IsMap() ? "; put a text that begins with `{{` in quotes" : ""));
+      mistake_.add(value, fmt::format("`{}` has to be a string{}", key.Scalar(), quoting_hint(value)));
     else
       out[key.Scalar()] = value.Scalar();
   }

@@ -25,7 +25,8 @@ class Mistake {
 
 /// The first document of a file; see parse_documents().
 Result<YAML::Node> parse_yaml(const std::string& text, const char* what);
-/// A file however it was saved (saved_text.h), and with spaces where a web page indents with no-break spaces.
+/// A file however it was saved (saved_text.h), and with spaces where a web page indents with no-break spaces. Errors:
+/// invalid_argument if it is not UTF-8, or a quote is not closed.
 Result<std::string> clean_yaml(std::string_view saved);
 
 /// Reads a mapping field by field. A missing field gives the default; a malformed one is a mistake. Call done() after

@@ -103,6 +103,25 @@ items: [{kind: PrometheusRule, spec: {groups: [{name: c}]}}]
   EXPECT_EQ(parse_stored_rules(mixed, accept)->size(), 1u);
 }
 
+TEST(RuleFile, MayBeCommentedOutButNotEmpty) {
+  for (const char* text : {"groups:\n# - name: g\n", "# groups:\n"}) {
+    const auto groups = parse_rules(text, accept);
+    EXPECT_TRUE(groups && groups->empty()) << text;
+  }
+  EXPECT_FALSE(parse_rules("\n", accept));
+  EXPECT_EQ(parse_rules("{}", accept).error().detail, "1:1: a rule file needs `groups`");
+}
+
+TEST(RuleFile, NamesAreThoseThatSeriesCanHave) {
+  EXPECT_EQ(only_rule("  - {alert: A, record: '', expr: up, labels: {城市: x}}").labels, (Labels{{"城市", "x"}}));
+  EXPECT_EQ(mistake("  - {alert: A, expr: up, labels: {a-b: x}}"),
+            "4:35: `a-b` is not a name: use letters, digits and _");
+  const std::string braces = "groups: [{name: g, rules: [{record: 'a{b=\"c\"}', expr: up}]}]";
+  EXPECT_EQ(parse_rules(braces, accept).error().detail,
+            "1:37: `record` takes only the name of a metric; put its labels into `labels`");
+  EXPECT_TRUE(parse_stored_rules(braces, accept));
+}
+
 TEST(RuleFile, AliasesCannotMultiplyTemplatesWithoutLimit) {
   std::string text;
   for (int i = 0; i < 2000; ++i) text += "{{1}}";
@@ -132,6 +151,8 @@ TEST(RuleFile, ReadsDetectors) {
 
 TEST(RuleFile, MistakesHaveAPlaceAndTheLikelyWord) {
   EXPECT_EQ(mistake("  - alert: A\n    exp: up == 0"), "5:5: a rule has no field `exp`; did you mean `expr`?");
+  EXPECT_EQ(mistake("  - alert: A\n    expr: {job=\"a\"}"),
+            "5:11: `expr` has to be a string; put a text that begins with `{` in quotes");
   EXPECT_EQ(mistake("  - alert: A"), "4:5: a rule needs `expr`");
   EXPECT_EQ(mistake("  - alert: A\n    exp: up == 0\n    expr: up"),
             "5:5: a rule has no field `exp`; did you mean `expr`?");

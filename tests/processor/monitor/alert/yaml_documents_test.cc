@@ -35,6 +35,24 @@ TEST(YamlDocuments, FlagsAreThoseOfYaml) {
   EXPECT_EQ(mistake.text(), "1:43: `f` has to be true or false");
 }
 
+TEST(YamlDocuments, AnOpenQuoteDoesNotSwallowTheRestOfTheFile) {
+  EXPECT_EQ(clean_yaml("a: ö\nb: 'c\nd: e\n").error().detail, "2:4: this text lacks its closing quote");
+  EXPECT_EQ(clean_yaml("a: 1\n---\nb: \"c\\\"\r\n  ").error().detail, "3:4: this text lacks its closing quote");
+  for (const char* text : {"a: 'b'\n", "a: \"b\" # it's\n", "{a: ['b']}\n", "a: |\n  'b\n", "a: b 'c\n", "'a':\n", ""})
+    EXPECT_TRUE(clean_yaml(text)) << text;
+  EXPECT_TRUE(parse_yaml("a: 'b\n", "test")) << "a stored file stays in force";
+}
+
+TEST(YamlDocuments, EscapesGiveUtf8) {
+  const auto root = parse_yaml(R"(a: "5\_% à\N\xa0")", "test");
+  EXPECT_EQ((*root)["a"].Scalar(), "5\u00A0% à\xC2\x85\u00A0");
+}
+
+TEST(YamlDocuments, ATemplateWithoutQuotesGetsAHint) {
+  EXPECT_NE(yaml_problem("a: b\nc: {{ $value }} errors\n").find("in single quotes"), std::string::npos);
+  EXPECT_EQ(yaml_problem("a: b: c\nd: '{{ $value }}'\n").find("in single quotes"), std::string::npos);
+}
+
 TEST(YamlDocuments, EndlessInputIsRefused) {
   EXPECT_NE(yaml_problem("a: &a [*a]").find("contains itself"), std::string::npos);
   EXPECT_NE(yaml_problem("a: &a {<<: *a}").find("contains itself"), std::string::npos);
