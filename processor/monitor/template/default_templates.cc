@@ -81,6 +81,7 @@ std::vector<SharedBody> shared_bodies() {
        {"pagerduty.default.client", "slack.default.username", "victorops.default.monitoring_tool"}},
       {R"({{template "__alertmanagerURL" .}})",
        {"opsgenie.default.source", "pagerduty.default.clientURL", "pushover.default.url", "slack.default.titlelink"}},
+      {R"({{if ne .Status "firing"}}good{{else}}danger{{end}})", {"slack.default.color"}},
       {R"({{template "__text_alert_list" .}})", {"pagerduty.default.instances"}},
       {R"({{template "slack.default.title" .}} | {{template "slack.default.titlelink" .}})",
        {"slack.default.fallback"}},

@@ -227,12 +227,17 @@ class TemplateParser {
 
   bool ends_pipeline() const { return peek().kind == Token::Kind::close || peek().is(")"); }
 
+  /// Stored rules may have no space between the format of `printf` and its value, although Go needs one.
+  bool after_format() const {
+    return tokens_[next_ - 1].kind == Token::Kind::quoted && tokens_[next_ - 2].is("printf");
+  }
+
   Status command(Term& c) {
     c.kind = Term::Kind::command;
     c.at = peek().at;
     if (ends_pipeline()) return fail(peek(), fmt::format("a value is missing before `{}`", peek().text));
     do {
-      if (!c.parts.empty() && !peek().spaced) return unexpected(peek());
+      if (!c.parts.empty() && !peek().spaced && !after_format()) return unexpected(peek());
       TRY(operand(c.parts.emplace_back()));
     } while (!ends_pipeline() && !peek().is("|"));
     return {};
@@ -242,7 +247,7 @@ class TemplateParser {
     const Token& token = peek();
     TRY(simple_operand(t));
     const auto at_field = [this] { return peek().kind == Token::Kind::field && !peek().spaced; };
-    if (!at_field()) return {};
+    if (!at_field() || after_format()) return {};
     if (t.kind == Term::Kind::constant || token.is(".")) return unexpected(peek());
     t.at = peek().at;
     while (at_field()) t.fields.emplace_back(take().text.substr(1));

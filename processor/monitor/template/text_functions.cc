@@ -10,6 +10,7 @@
 
 #include "base/text/json_text.h"
 #include "base/text/url_text.h"
+#include "processor/expr/base64.h"
 #include "processor/expr/utf8.h"
 #include "processor/monitor/template/functions.h"
 #include "processor/monitor/template/go_format.h"
@@ -177,6 +178,20 @@ Result<Value> as_json(Expansion&, Arguments a) {
   return Value::of_text(std::move(out));
 }
 
+/// With the alphabet for URLs.
+Result<Value> base64_encoded(Expansion&, Arguments a) {
+  std::string text = base64_of(a[0].text());
+  for (char& c : text) c = c == '+' ? '-' : c == '/' ? '_' : c;
+  return Value::of_text(std::move(text));
+}
+
+Result<Value> base64_decoded(Expansion&, Arguments a) {
+  std::string text = a[0].text(), bytes;
+  for (char& c : text) c = c == '-' ? '+' : c == '_' ? '/' : c;
+  if (!decode_base64(text, bytes)) return call_error("illegal base64 data");
+  return Value::of_text(std::move(bytes));
+}
+
 Result<Value> appended(Expansion&, Arguments a) {
   if (!a[0].is(Value::Kind::list)) return call_error(fmt::format("can't append to type {}", a[0].type()));
   std::vector<Value> items = a[0].items();
@@ -198,6 +213,8 @@ constexpr Function kTextFunctions[] = {
     {"urlUnescape", "s",
      [](Expansion&, Arguments a) -> Result<Value> { return Value::of_text(query_decode(a[0].text())); }},
     {"toJson", "a", as_json},
+    {"base64encode", "s", base64_encoded},
+    {"base64decode", "s", base64_decoded},
     {"stringSlice", "s*",
      [](Expansion&, Arguments a) -> Result<Value> {
        return Value::of_list(kStrings, {a.begin(), a.end()});

@@ -42,7 +42,8 @@ TEST(Template, PrintsAllLabelsAndWorksOnCharacters) {
   EXPECT_EQ(render(R"({{ slice "ö" 1 }})", 0), "\uFFFD");
 }
 
-TEST(Template, KeepsEscapesThatStoredRulesMayHave) {
+TEST(Template, TakesWhatOnlyStoredRulesMayHave) {
+  EXPECT_EQ(render(R"({{ printf "%.1f"$value }} {{ printf "%.0f".Value }})", 5), "5.0 5");
   EXPECT_EQ(render(R"({{ printf "%.0f\%%" $value }} {{ "a\d" }})", 5), "5% ad");
   EXPECT_NE(render(R"({{ reReplaceAll "\d" "" "a1" }})", 0).find("unknown escape"), std::string::npos);
 }

@@ -57,6 +57,9 @@ TEST(MessageTemplate, HasTheFunctionsOfLaterAlertmanagers) {
   EXPECT_NE(expanded(R"({{ now | tz "../../etc/localtime" }})").find("unknown time zone"), std::string::npos);
   EXPECT_EQ(expanded(R"({{ dict "b" (append (list 1) "x") "a" .GroupLabels | toJson }}{{ trimSpace " \n+ " }})"),
             R"({"a":{"alertname":"Down"},"b":[1,"x"]}+)");
+  EXPECT_EQ(expanded(R"({{ base64encode "a?>~~~?" }} {{ base64decode "YT8-fn5-Pw==" }} {{ base64encode "???" }})"),
+            "YT8-fn5-Pw== a?>~~~? Pz8_");
+  EXPECT_EQ(expanded(R"({{ template "slack.default.color" . }})"), "danger");
   EXPECT_EQ(expanded("{{ with .Status }}{{ len . }}{{ else with .Receiver }}{{ end }}"), "6");
 }
 
