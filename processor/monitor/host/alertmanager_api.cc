@@ -230,7 +230,7 @@ Result<ApiReply> post_silence(const std::string& body, const Silences& silences,
   in.field("comment", s.comment);
   in.field("matchers", matchers);
   for (const PostedMatcher& m : matchers) {
-    if (!is_label_name(m.name)) return bad_call(fmt::format("`{}` is not a label name", m.name));
+    if (!is_utf8_name(m.name)) return bad_call(fmt::format("`{}` is not a label name", m.name));
     s.matchers += (s.matchers.empty() ? "" : ", ") + matcher_text(m.matcher());
   }
   TRY_ASSIGN(s.starts_ms, posted_time(in, "startsAt"));

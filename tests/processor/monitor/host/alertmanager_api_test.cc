@@ -82,7 +82,7 @@ TEST_F(AlertmanagerApiTest, WrongSilencesAreRefusedWithAText) {
   EXPECT_EQ(silence("gone", R"("name":"a","value":"b")").status, 404);
   EXPECT_EQ(call("GET", "silence/gone").status, 404);
   EXPECT_EQ(silence("", R"("name":"a","value":"b","isEqual":false)").status, 400) << "it matches every alert";
-  EXPECT_EQ(silence("", R"("name":"a=b,c","value":"d")").json, "\"`a=b,c` is not a label name\"");
+  EXPECT_EQ(silence("", R"("name":"","value":"d")").json, "\"`` is not a label name\"");
   EXPECT_EQ(silence("", R"("name":"a","value":"b")", "1970-01-01T00:00:00.5Z").status, 400);
 }
 
