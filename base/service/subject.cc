@@ -27,6 +27,7 @@ struct ThreadWork {
   Subject* subject = nullptr;
   uint64_t pieces = 0;  // of work that were begun or ended
   std::atomic<int> signal{0};
+  const pid_t thread = ::gettid();
   clockid_t cpu_clock{};
   std::vector<char> signal_stack;  // the crash may be a stack overflow
   uint64_t seen_pieces = 0;        // by find_culprit(), which also noted the CPU time then
@@ -211,7 +212,8 @@ std::optional<Culprit> find_culprit(Duration cpu_max) {
     work->seen_cpu = cpu;
     return Culprit{work->subject->shared_from_this(),
                    fmt::format("one step of it did not end within {} ms of CPU time (weir.service.step.max.ms)",
-                               cpu_max / std::chrono::milliseconds(1))};
+                               cpu_max / std::chrono::milliseconds(1)),
+                   work->thread == threads.loop_thread};
   }
   return std::nullopt;
 }

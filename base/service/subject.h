@@ -59,6 +59,7 @@ void trace_crashes();
 struct Culprit {
   std::shared_ptr<Subject> subject;
   std::string why;
+  bool blocks_loop = false;  // the thread is the event loop, so Fail will never be called
 };
 /// Waits up to a second for a thread that has crashed, or has used `cpu_max` for one piece of work. For one thread.
 std::optional<Culprit> find_culprit(Duration cpu_max);

@@ -29,8 +29,9 @@ void CrashWatch::watch(Duration cpu_max) {
     if (!culprit) continue;
     // SIGALRM ends the process even if the crashed thread holds a lock that all others need.
     if (!std::exchange(ending, true)) ::alarm(kMarkSeconds);
-    WEIR_ERROR("{} has failed: {}. This node records that and exits; start it again, and report the bug",
-               culprit->subject->name(), culprit->why);
+    WEIR_ERROR("{} has failed: {}. This node {}exits; start it again, and report the bug", culprit->subject->name(),
+               culprit->why, culprit->blocks_loop ? "" : "records that and ");
+    if (culprit->blocks_loop) break;
     ++*unmarked;
     culprit->subject->fail(culprit->why, [unmarked] {
       --*unmarked;
