@@ -9,11 +9,11 @@ namespace {
 
 constexpr int kFixedBounds = 49;
 
-/// Without an exponent, as Prometheus writes `le` and `quantile`.
+/// The shortest form, such as 1e+05: it is a label of released series.
 std::string bound_text(double value) {
   if (!std::isfinite(value)) return std::isnan(value) ? "NaN" : value > 0 ? "+Inf" : "-Inf";
-  char text[400];
-  return {text, std::to_chars(text, text + sizeof text, value, std::chars_format::fixed).ptr};
+  char text[32];
+  return {text, std::to_chars(text, text + sizeof text, value).ptr};
 }
 
 }  // namespace

@@ -86,7 +86,7 @@ Labels read_attributes(proto::Reader in, uint32_t field) {
   Labels out;
   while (out.size() < PushedMetrics::kLabelsReadMax && proto::next(in, field)) {
     const auto [key, value] = key_and_value(in.get_message());
-    if (key != kMetricName) out.push_back({otlp_label_name(key), attribute_text(value)});
+    if (key != kMetricName) out.push_back({std::string(key), attribute_text(value)});
   }
   return out;
 }

@@ -109,9 +109,10 @@ TEST(Otlp, SaysWhatItDoesNotTake) {
 
 TEST(Otlp, AttributesOfEveryTypeBecomeLabels) {
   const auto label = [](const std::string& value) {
-    const auto r = parse_otlp_json(json_request(
-        R"({"name":"m","gauge":{"data_points":[{"timeUnixNano":1.7e18,"asDouble":"NaN","attributes":[{"key":"a","value":{)" +
-        value + "}}]}]}}"));
+    const auto r = parse_otlp_json(
+        json_request(R"({"name":"m","gauge":{"data_points":[{"timeUnixNano":1.7e18,"asDouble":"NaN",)"
+                     R"("attributes":[{"key":"a","value":{)" +
+                     value + "}}]}]}}"));
     return r ? std::string(label_value(r->records().at(0).labels, "a")) : r.error().detail;
   };
   EXPECT_EQ(label(R"("doubleValue":0.25)"), "0.25");
@@ -134,7 +135,7 @@ TEST(Otlp, TheOtherAttributesOfAResourceGoToTargetInfo) {
   const M more = resource().message(1, attribute("service.namespace", "shop")).message(1, attribute("host.name", "w1"));
   const auto r = parse_otlp(M().message(1, M().message(2, M().message(2, gauge)).message(1, more)).text());
   EXPECT_EQ(values_by_labels(r->records()),
-            (ValuesByLabels{{R"(g{instance="i1", job="shop/cart", k8s_pod="k8s-pod;k8s.pod", key_9="9"})", 1},
+            (ValuesByLabels{{R"(g{_9="9", instance="i1", job="shop/cart", k8s_pod="k8s-pod;k8s.pod"})", 1},
                             {R"(target_info{host_name="w1", instance="i1", job="shop/cart"})", 1}}));
   EXPECT_EQ(r->taken(), 1u);
 }

@@ -139,7 +139,7 @@ TEST(RemoteWrite, NativeHistogramsBecomeClassicOnes) {
   custom.message(11, M().zigzag(1, 1).number(2, 2)).reals(13, {2, 3});
   EXPECT_EQ(values_by_labels(parse_remote_write(with_histogram("c", custom))->records()),
             (ValuesByLabels{{R"(c_bucket{le="0.1"})", 0},
-                            {R"(c_bucket{le="100000"})", 2},
+                            {R"(c_bucket{le="1e+05"})", 2},
                             {R"(c_bucket{le="+Inf"})", 5},
                             {"c_sum{}", 0},
                             {"c_count{}", 5}}));
