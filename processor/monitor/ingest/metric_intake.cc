@@ -24,6 +24,7 @@ struct DecodedPush {
 namespace {
 
 constexpr Duration kLoadingPoll = std::chrono::milliseconds(20), kRefusalWarning = std::chrono::minutes(10);
+constexpr Duration kResponseWait = std::chrono::milliseconds(200);  // for a response to leave before the node exits
 
 /// Refuses what the store would not keep. Returns the records to write, in order of time.
 std::vector<uint32_t> admit(DecodedPush& push, const SampleStore::Judge& judge) {
@@ -31,7 +32,7 @@ std::vector<uint32_t> admit(DecodedPush& push, const SampleStore::Judge& judge) 
   std::vector<uint32_t> order(records.size()), out;
   std::iota(order.begin(), order.end(), 0U);
   std::ranges::stable_sort(order, {}, [&](uint32_t i) { return records[i].sample.time_ms; });
-  std::unordered_map<uint64_t, uint32_t> newest;  // that is written of a series, by its hash
+  std::unordered_map<uint64_t, uint32_t> newest;  // the last record of a series that counts, by its hash
   for (const uint32_t i : order) {
     const MetricRecord& r = records[i];
     SampleVerdict verdict = judge(r);
@@ -39,31 +40,37 @@ std::vector<uint32_t> admit(DecodedPush& push, const SampleStore::Judge& judge) 
     const auto before = newest.find(hash);
     const bool twice = before != newest.end() && records[before->second].sample.time_ms == r.sample.time_ms &&
                        records[before->second].labels == r.labels;
-    if (twice) verdict.present = records[before->second].sample.value;
-    const auto refuse = [&](const std::string& why) {
+    const auto refuse = [&](uint32_t record, const std::string& why) {
       // The client is told only the first reason, and that text is long.
-      push.metrics.refuse(i, push.metrics.why().empty() ? why + ". The first is " + labels_text(r.labels) : "");
+      push.metrics.refuse(record, push.metrics.why().empty() ? why + ". The first is " + labels_text(r.labels) : "");
     };
-    if (r.delta_since_ms && !twice) {
+    constexpr const char* kTwice = "a series has two values for one time; give each source labels of its own";
+    if (r.delta_since_ms) {
+      if (twice) {
+        refuse(i, kTwice);
+        continue;
+      }
       if (verdict.present) verdict.outcome = SampleOutcome::added;  // the store tells a repetition from a conflict
       if (verdict.late && !verdict.present) {
         ++push.refused[static_cast<size_t>(SampleOutcome::too_old)];
-        refuse("a delta comes after a later one of its series; send them in order, from one sender per `instance`");
+        refuse(i, "a delta comes after a later one of its series; send them in order, from one sender per `instance`");
         continue;
       }
-    } else if (!r.delta_since_ms && push.format == PushFormat::records) {
+    } else if (push.format == PushFormat::records) {
       // Jobs count records, so each goes to the topic. The store tells afterwards which of them it has left out.
       if (verdict.outcome != SampleOutcome::too_new) verdict.outcome = SampleOutcome::added;
-    } else if (verdict.present) {
-      if (r.delta_since_ms || !is_same_value(*verdict.present, r.sample.value))
-        refuse("a series already has another value at the time of a sample; give each sender its own `instance`");
+    } else if (const auto present = twice ? records[before->second].sample.value : verdict.present;
+               present && is_same_value(*present, r.sample.value)) {
+      newest[hash] = i;
       continue;
+    } else if (twice && verdict.outcome == SampleOutcome::added) {
+      refuse(before->second, kTwice);  // the later one counts
     }
     if (verdict.outcome == SampleOutcome::added) {
       out.push_back(newest[hash] = i);
     } else {
       ++push.refused[static_cast<size_t>(verdict.outcome)];
-      refuse(why_left_out(verdict.outcome));
+      refuse(i, why_left_out(verdict.outcome));
     }
   }
   return out;
@@ -97,11 +104,7 @@ struct MetricIntake::Push : std::enable_shared_from_this<Push> {
 };
 
 MetricIntake::MetricIntake(service::Node& node, io::Runtime& decoder, MetricWriter& writer, SampleStore store)
-    : node_(node),
-      decoder_(decoder),
-      writer_(writer),
-      store_(std::move(store)),
-      subject_(service::Subject::make(node.runtime, "metrics push")) {}
+    : node_(node), decoder_(decoder), writer_(writer), store_(std::move(store)) {}
 
 void MetricIntake::add_routes(service::RouteTable& routes) {
   const auto handle = [this, alive = alive_, &node = node_](service::Request request, service::Respond respond) {
@@ -127,6 +130,8 @@ void MetricIntake::add_routes(service::RouteTable& routes) {
 
 void MetricIntake::stop() {
   *alive_ = false;
+  node_.runtime.disarm(crash_timer_);
+  if (crash_told_) std::exchange(crash_told_, nullptr)();
   while (!pushes_.empty()) finish(PushPtr(*pushes_.begin()), unavailable("this node stops"));
 }
 
@@ -154,8 +159,16 @@ void MetricIntake::on_timer(const PushPtr& push) {
 }
 
 void MetricIntake::decode(const PushPtr& push, size_t partitions) {
-  decoder_.post([this, push, partitions, request = std::move(push->request), format = push->decoded.format,
-                 subject = subject_, judge = store_.judge, &loop = node_.runtime, now = node_.runtime.wall_now()] {
+  const auto on_crash = [this, alive = alive_, push](const std::string& why, std::function<void()> told) {
+    if (!*alive || !push->respond) return told();
+    // With 400, the sender does not try the same request on the next node.
+    finish(push, Error(ErrorCode::invalid_request, "metrics", "the request is refused because " + why));
+    crash_told_ = std::move(told);
+    node_.runtime.arm_in(crash_timer_, kResponseWait);
+  };
+  const auto subject = service::Subject::make(node_.runtime, "metrics push", on_crash);
+  decoder_.post([this, push, partitions, request = std::move(push->request), format = push->decoded.format, subject,
+                 judge = store_.judge, &loop = node_.runtime, now = node_.runtime.wall_now()] {
     DecodedPush decoded{format};
     const Status done = subject->attempt([&] {
       Result<PushedMetrics> metrics = decode_push(request, decoded.format, now);

@@ -2,6 +2,7 @@
 #include <array>
 #include <memory>
 #include <set>
+#include <utility>
 
 #include "base/service/routes.h"
 #include "base/service/subject.h"
@@ -45,11 +46,12 @@ class MetricIntake {
   io::Runtime& decoder_;
   MetricWriter& writer_;
   const SampleStore store_;
-  const std::shared_ptr<service::Subject> subject_;
   std::set<PushPtr> pushes_;  // in progress
   size_t bytes_in_progress_ = 0;
   Counts refused_{};
   MonoTime next_warning_{};
+  std::function<void()> crash_told_;  // lets the node exit after a request has crashed the decoder's thread
+  io::Timer crash_timer_{[this] { std::exchange(crash_told_, nullptr)(); }};
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/util/contain.h"
 #include "base/util/murmur2.h"
 #include "base/wire/record_batch.h"
 
@@ -36,8 +37,10 @@ void MetricWriter::write(Metrics metrics, std::function<void(Status)> done) {
       if (!partitions) return done(partitions.error());
       encoder_.post([this, alive, shared, done, &shard = node_.runtime, now = node_.runtime.wall_now(),
                      partitions = *partitions] {
-        shard.post([this, alive, done, batches = encode(*shared, partitions, now)] {
-          if (*alive) append(batches, [done](const auto& written) { done(written ? Status() : written.error()); });
+        auto batches = contain("metrics", [&]() -> Result<Batches> { return encode(*shared, partitions, now); });
+        shard.post([this, alive, done, batches = std::move(batches)] {
+          if (!batches) return done(batches.error());
+          if (*alive) append(*batches, [done](const auto& written) { done(written ? Status() : written.error()); });
         });
       });
     });

@@ -56,6 +56,9 @@ struct MetricIntakeTest : ::testing::Test {
       sum.message(1, Proto().fixed(3, static_cast<uint64_t>(now - ago * 1000) * 1'000'000).real(4, 5));
     return Proto().message(1, Proto().message(2, Proto().message(2, Proto().bytes(1, "d").message(7, sum)))).text();
   }
+  Offset end_offset(PartitionId partition) const {
+    return node.partitions()->led({{"metrics", partition}, node.topic("metrics")->id})->high_watermark;
+  }
 
   MonitorWorld w;
   service::Node& node = *w.local;
@@ -81,7 +84,7 @@ TEST_F(MetricIntakeTest, MetricsAreSeriesWhenTheResponseComes) {
 TEST_F(MetricIntakeTest, EachRecordReachesTheTopicForJobs) {
   const std::string same = R"({"name":"a","value":1})";
   EXPECT_THAT(post(same + same + R"({"name":"a","value":1,"timestamp":1000000000})").body, HasSubstr("1 of 3"));
-  EXPECT_EQ(node.partitions()->led(TopicPartition{"metrics", 0})->high_watermark, 3);
+  EXPECT_EQ(end_offset(0), 3);
 }
 
 TEST_F(MetricIntakeTest, SeriesStayInTheirPartition) {
@@ -92,9 +95,8 @@ TEST_F(MetricIntakeTest, SeriesStayInTheirPartition) {
       body += "{\"name\":\"m\",\"i\":\"" + std::to_string(i) + "\",\"value\":" + std::to_string(round) + "}\n";
     ASSERT_EQ(post(body).status, 200);
   }
-  const auto partitions = node.partitions();
   for (PartitionId p = 0; p < 3; ++p) {
-    const Offset end = partitions->led(TopicPartition{"metrics", p})->high_watermark;
+    const Offset end = end_offset(p);
     EXPECT_GT(end, 0);
     EXPECT_EQ(end % 3, 0) << "each series has a record of each round";
   }
@@ -128,12 +130,12 @@ TEST_F(MetricIntakeTest, WhatTheStoreWouldNotKeepIsRefused) {
   EXPECT_EQ(write(series("a", 1, 100)).status, 204) << "the samples of a request may be in any order";
   EXPECT_EQ(write(series("a", 100, 1)).status, 204) << "a sender may repeat a request";
   EXPECT_THAT(write(series("a", 140, 101)).body, HasSubstr("40 of 40 samples"));
-  EXPECT_THAT(write(series("a", 1, 1, 2)).body, HasSubstr("another value"));
+  EXPECT_THAT(write(series("a", 90, 90, 2)).body, HasSubstr("1 of 1 samples")) << "it is too late to replace it";
   EXPECT_THAT(write(series("b", 1, 1, 2) + series("b", 1, 1, 3)).body, HasSubstr("1 of 2 samples"));
   EXPECT_EQ(w.values("a"), std::vector<double>(100, 1));
-  EXPECT_EQ(w.values("b"), std::vector<double>{2});
-  EXPECT_EQ(post(R"({"name":"b","value":4,"timestamp":)" + std::to_string(now - 1000) + "}").status, 200);
-  EXPECT_EQ(w.values("b"), std::vector<double>{4}) << "a record replaces the value";
+  EXPECT_EQ(w.values("b"), std::vector<double>{3});
+  EXPECT_EQ(write(series("b", 1, 1, 4)).status, 204);
+  EXPECT_EQ(w.values("b"), std::vector<double>{4}) << "the later request counts";
 }
 
 TEST_F(MetricIntakeTest, SamplesThatAreStillOnTheirWayCount) {
@@ -196,6 +198,31 @@ TEST_F(MetricIntakeTest, AnExceptionFailsOneRequest) {
   EXPECT_EQ(write(series("a", 1, 1)).status, 500);
   service::g_inject_fault = nullptr;
   EXPECT_EQ(write(series("a", 1, 1)).status, 204);
+}
+
+TEST_F(MetricIntakeTest, ARequestThatCrashesTheNodeIsNotToBeSentAgain) {
+  static bool may_exit;
+  may_exit = false;
+  service::g_inject_fault = [](const service::Subject& subject) {
+    if (subject.name() == "metrics push") service::Subject::current()->fail("it crashed", [] { may_exit = true; });
+  };
+  const Reply reply = write(series("a", 1, 1));
+  EXPECT_EQ(reply.status, 400);
+  EXPECT_THAT(reply.body, HasSubstr("because it crashed"));
+  EXPECT_FALSE(may_exit) << "the response has yet to leave";
+  EXPECT_TRUE(w.nodes.world.run_until([] { return may_exit; }));
+}
+
+TEST_F(MetricIntakeTest, NoRoomForASeriesIsToldToItsSender) {
+  MonitorWorld small({"metrics"}, {}, {.series_max = 2});
+  MetricWriter to(*small.local, small.local->runtime, "metrics");
+  MetricIntake full(*small.local, small.local->runtime, to, sample_store_of(*small.monitor));
+  full.add_routes(routes = {});
+  Reply reply{0};
+  routes.call({"POST", "/api/v1/write", "", series("a", 1, 1) + series("b", 1, 1) + series("c", 1, 1), kProtobuf},
+              [&](const Reply& r) { reply = r; });
+  ASSERT_TRUE(small.nodes.world.run_until([&] { return reply.status != 0; }));
+  EXPECT_THAT(reply.body, HasSubstr("1 of 3 samples were refused: a sample begins a series for which there is no"));
 }
 
 TEST_F(MetricIntakeTest, NothingIsTakenInSafeMode) {

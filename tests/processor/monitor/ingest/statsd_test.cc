@@ -77,10 +77,12 @@ TEST(Statsd, RefusesMalformedLines) {
 
 TEST(Statsd, IdleSeriesMakeRoom) {
   StatsdSeries series;
-  for (size_t i = 0; i <= StatsdSeries::kSeriesMax; ++i) series.add("m" + std::to_string(i) + ":1|c");
+  series.add("idle:1|c");
+  for (int i = 1; i < StatsdSeries::kIdleFlushesMax; ++i) ASSERT_EQ(series.flush(i).size(), 1u);
+  for (size_t i = 0; i < StatsdSeries::kSeriesMax; ++i) series.add("m" + std::to_string(i) + ":1|c");
   EXPECT_EQ(series.refused(), 1u);
-  for (int i = 0; i < StatsdSeries::kIdleFlushesMax; ++i) ASSERT_EQ(series.flush(i).size(), StatsdSeries::kSeriesMax);
-  EXPECT_TRUE(series.flush(1000).empty());
+  EXPECT_EQ(series.flush(1000).size(), StatsdSeries::kSeriesMax);
+  EXPECT_EQ(series.flush(1001).size(), StatsdSeries::kSeriesMax - 1);
   series.add("another:1|c");
   EXPECT_EQ(series.refused(), 1u);
 }
