@@ -142,7 +142,7 @@ def collected():
     with Cluster(1, settings=settings) as cluster:
         found = Records(cluster, "metrics")
         wait_for("the target's metrics", 20, lambda: found.find("mails_total", to="ann", job="mail", instance=f"127.0.0.1:{pages.server_port}"))
-        assert found.find("up", job="mail")[0]["value"] == 1
+        wait_for("its `up`", 20, lambda: [r["value"] for r in found.find("up", job="mail")] == [1])
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as udp:
             for _ in range(10):
                 udp.sendto(b"web.hits:1|c|#code:200\nweb.time:12|ms", ("127.0.0.1", port))
@@ -188,18 +188,20 @@ class OddPages(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         def whole(body, headers=b"", status=b"200 OK"):
             return b"HTTP/1.1 %s\r\n%sContent-Length: %d\r\n\r\n%s" % (status, headers, len(body), body)
-        path, _, query = self.path[1:].partition("?")
+        path = urllib.parse.urlsplit(self.path).path[1:]
         chunks = b"".join(b"%x\r\n%s\r\n" % (len(part), part) for part in (self.TEXT[:50], self.TEXT[50:]))
         chunked = b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n" + chunks
         self.close_connection = path.startswith("cut")
         self.wfile.write({
             "metrics": whole(self.TEXT), "cut": whole(self.TEXT)[:-30], "chunks": chunked + b"0\r\n\r\n", "cut_chunks": chunked,
             "gzip": whole(gzip.compress(self.TEXT), b"Content-Encoding: gzip\r\n"),
+            "cut_gzip": b"HTTP/1.0 200 OK\r\nContent-Encoding: gzip\r\n\r\n" + gzip.compress(self.TEXT)[:-12],
+            "loop": whole(b"", b"Location: /loop\r\n", b"302 Found"),
             "bomb": whole(gzip.compress(b"a 1\n" * 10000), b"Content-Encoding: gzip\r\n"),
             "moved": whole(b"", b"Location: /metrics\r\n", b"307 Moved"), "hints": b"HTTP/1.1 103 Early Hints\r\n\r\n" + whole(self.TEXT),
             "error": whole(self.TEXT, status=b"500 No"), "html": whole(b"<html>\n"), "empty": whole(b""),
             "open": whole(self.OPEN + b"# EOF\n", self.OPEN_TYPE), "open_without_end": whole(self.OPEN, self.OPEN_TYPE),
-            "echo": whole(f'asked{{query="{query}",login="{self.headers["Authorization"]}"}} 1\n'.encode()),
+            "echo": whole(f'asked{{url="{self.path}",login="{self.headers["Authorization"]}"}} 1\n'.encode()),
         }[path])
 
     def log_message(self, *args):
@@ -209,6 +211,7 @@ class OddPages(http.server.BaseHTTPRequestHandler):
 def serve(handler, context=None):
     """Returns the server's address."""
     server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler)
+    server.socket.listen(64)
     server.handle_error = lambda *_: None  # a client that hangs up
     if context:
         server.socket = context.wrap_socket(server.socket, server_side=True)
@@ -224,14 +227,15 @@ def ask(url, path, **parameters):
 def scrape_jobs(plain, secure):
     def job(name, address=plain, **fields):
         return {"job_name": name, "static_configs": [{"targets": [address], "labels": {"zone": "a"}}], **fields}
-    paths = "metrics cut chunks cut_chunks gzip moved hints error html empty open open_without_end".split()
+    trust, identity = {"ca_file": "cert.pem", "server_name": "target.test"}, {"cert_file": "cert.pem", "key_file": "key.pem"}
+    paths = "metrics cut chunks cut_chunks gzip cut_gzip loop moved hints error html empty open open_without_end".split()
     return [*(job(path, metrics_path="/" + path) for path in paths),
             job("stays", metrics_path="/moved", follow_redirects=False), job("honor", honor_labels=True, static_configs=[{"targets": [plain]}]),
             job("bomb", metrics_path="/bomb", body_size_limit="1KB"), job("labels", label_limit=4),
             job("basic", metrics_path="/echo", params={"m": ["a", "b"]}, basic_auth={"username": "ann", "password_file": "secret"}),
             job("token", metrics_path="/echo", authorization={"credentials_file": "secret"}),
-            job("trusted", secure, scheme="https", tls_config={"ca_file": "cert.pem", "server_name": "target.test"}),
-            job("untrusted", secure, scheme="https"),
+            job("trusted", secure, scheme="https", tls_config={**trust, **identity}), job("anonymous", secure, scheme="https", tls_config=trust),
+            job("untrusted", secure, scheme="https", tls_config=identity), job("proxied", secure, metrics_path="/echo", proxy_url="http://" + plain),
             job("relabeled", metric_relabel_configs=[
                 {"source_labels": ["__name__"], "regex": "go_.*", "action": "drop"}, {"regex": "exported_.*", "action": "labeldrop"},
                 {"source_labels": ["path"], "regex": "/(.)/(?P<last>.)", "target_label": "in_$1", "replacement": "${last}_$1_x"},
@@ -249,8 +253,10 @@ def scraping():
                         "-addext", "subjectAltName=DNS:target.test", "-keyout", "key.pem", "-out", "cert.pem"], cwd=folder, capture_output=True, check=True)
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(f"{folder}/cert.pem", f"{folder}/key.pem")
+        context.load_verify_locations(f"{folder}/cert.pem")
+        context.verify_mode = ssl.CERT_REQUIRED
         jobs = scrape_jobs(serve(OddPages), serve(OddPages, context))
-        for name, content in (("prometheus.yml", {"global": {"scrape_interval": "2s"}, "scrape_configs": jobs}), ("secret", 1234),
+        for name, content in (("prometheus.yml", {"global": {"scrape_interval": "3s"}, "scrape_configs": jobs}), ("secret", 1234),
                               ("targets.json", [{"targets": ["shop", "skipped"], "labels": {"__meta_team": "web"}}])):
             with open(f"{folder}/{name}", "w") as f:
                 print(json.dumps(content), file=f)
@@ -273,9 +279,15 @@ def scraping():
 
         try:
             with Cluster(1, settings={"weir.scrape.config.file": f"{folder}/prometheus.yml"}) as cluster:
-                theirs = wait_for("Prometheus' scrapes", 90, lambda: seen_by("http://" + peer), 0.5)
-                ours = wait_for("Weir's scrapes", 90, lambda: seen_by(cluster.http(1)), 0.5)
-                assert len(theirs) > 150 and ours == theirs, "\n".join(["only Weir:", *sorted(ours - theirs), "only Prometheus:", *sorted(theirs - ours)])
+                deadline = time.monotonic() + 90
+                while True:  # on a busy machine, a single scrape may time out
+                    theirs = wait_for("Prometheus' scrapes", 90, lambda: seen_by("http://" + peer), 0.5)
+                    ours = wait_for("Weir's scrapes", 90, lambda: seen_by(cluster.http(1)), 0.5)
+                    if ours == theirs or time.monotonic() > deadline:
+                        break
+                    time.sleep(1)
+                assert len(theirs) > 5 * len(jobs), theirs
+                assert ours == theirs, "\n".join(["only Weir:", *sorted(ours - theirs), "only Prometheus:", *sorted(theirs - ours)])
         finally:
             process.terminate()
             process.wait(30)
@@ -298,7 +310,9 @@ def several_nodes():
         now = int(time.time() * 1000)
         for node in 1, 2, 3:
             wait_for("the target's error", 60, lambda node=node: "500" in ask(cluster.http(node), "targets")["activeTargets"][0]["lastError"])
-        assert (write(1, range(40, 0, -1)), write(2, range(80, 40, -1)), write(3, range(40, 0, -1))) == (204, 400, 204)
+        assert (write(1, range(40, 0, -1)), write(2, range(80, 40, -1))) == (204, 400)
+        wait_for("the samples on node 3", 60, lambda: ask(cluster.http(3), "query", query="count_over_time(level[1h]) == 40")["result"])
+        assert write(3, range(40, 0, -1)) == 204
         assert [delta(1, 50), delta(2, 40), delta(3, 40), delta(3, 30)] == [5, 10, 10, 15]
         cluster.kill(2)
         cluster.start(2)

@@ -115,7 +115,7 @@ class ScrapeConfigReader {
       fields.mistake(
           "scrape_protocols",
           "Weir reads OpenMetricsText1.0.0, OpenMetricsText0.0.1, PrometheusText1.0.0 and "
-          "PrometheusText0.0.4: name one of them in `scrape_protocols`, and nothing but PrometheusProto else");
+          "PrometheusText0.0.4, and skips PrometheusProto: name one of those that it reads, and no unknown one");
     }
     ignore(fields,
            {"scrape_native_histograms", "convert_classic_histograms_to_nhcb", "always_scrape_classic_histograms",
@@ -160,7 +160,7 @@ class ScrapeConfigReader {
       for (const std::string& file : header.texts("files")) job.header_files.emplace_back(name, beside(file));
       header.done();
     });
-    if (!fields.flag("enable_compression", true)) job.headers.emplace_back("Accept-Encoding", "identity");
+    job.compression = fields.flag("enable_compression", true);
     const std::string fallback = fields.text("fallback_scrape_protocol", "PrometheusText0.0.4");
     if (accept_header({fallback}).empty())
       fields.mistake("fallback_scrape_protocol", "Weir does not read the protocol `" + fallback + "`");

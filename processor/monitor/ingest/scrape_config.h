@@ -33,7 +33,7 @@ struct ScrapeDefaults {
 struct ScrapeJob : ScrapeDefaults {
   std::string name, scheme = "http", path = "/metrics";
   std::map<std::string, std::vector<std::string>> params;
-  bool honor_labels = false, honor_timestamps = true, track_timestamps_staleness = false;
+  bool honor_labels = false, honor_timestamps = true, track_timestamps_staleness = false, compression = true;
   PageFormat fallback = PageFormat::prometheus;  // for an unknown Content-Type
   alert::HttpFields http;
   HttpHeaders headers, header_files;

@@ -48,7 +48,8 @@ Result<ScrapeTarget> ScrapeTarget::parse(std::string_view text, int64_t interval
   const bool named = equals < text.find("://");
   const auto job = std::make_shared<ScrapeJob>();
   job->name = named ? text.substr(0, equals) : "scrape";
-  job->protocols = {"PrometheusText0.0.4"};  // in OpenMetrics, some clients name their series differently
+  // In OpenMetrics, some clients name their series differently.
+  job->protocols = {"PrometheusText1.0.0", "PrometheusText0.0.4"};
   ScrapeTarget out{job, {}};
   TRY_ASSIGN(out.url, HttpUrl::parse(std::string(named ? text.substr(equals + 1) : text)));
   if (out.url.target == "/") out.url.target = job->path;
@@ -107,6 +108,7 @@ Result<HttpRequest> ScrapeTarget::request() const {
   const alert::HttpFields& http = job->http;
   HttpRequest out{url, job->headers, {}, std::chrono::milliseconds(timeout_ms), job->body_bytes_max, http.config};
   out.headers.emplace_back("Accept", accept_header(job->protocols));
+  out.headers.emplace_back("Accept-Encoding", job->compression ? "gzip" : "identity");
   out.headers.emplace_back("X-Prometheus-Scrape-Timeout-Seconds",
                            fmt::format("{}", static_cast<double>(timeout_ms) / 1000));
   for (const auto& [name, file] : job->header_files) {

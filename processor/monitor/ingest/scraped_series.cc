@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/wire/compress.h"
 #include "processor/monitor/ingest/pushed_metrics.h"
 
 namespace weir::processor {
@@ -37,25 +38,34 @@ const char* exceeded_label_limit(const ScrapeJob& job, const Labels& labels) {
   return nullptr;
 }
 
-/// Why the reply has no page, or "".
-std::string missing_page(const ScrapeJob& job, const Result<HttpReply>& reply) {
-  if (!reply) return reply.error().detail;
-  if (reply->status != 200) return fmt::format("server returned HTTP status {}", reply->status);
-  if (reply->cut) return fmt::format("the page has more than {} bytes (body_size_limit)", job.body_bytes_max);
-  return {};
+/// The page in a reply; `storage` holds it if it was compressed. Not libcurl's job, which takes a gzip stream that is
+/// cut off for a whole one.
+Result<std::string_view> page_text(const ScrapeJob& job, const Result<HttpReply>& reply, Buffer& storage) {
+  const auto failure = [](std::string why) { return Error(ErrorCode::malformed, "scrape", std::move(why)); };
+  if (!reply) return reply.error();
+  if (reply->status != 200) return failure(fmt::format("server returned HTTP status {}", reply->status));
+  if (!reply->cut) {
+    if (!reply->body.starts_with("\x1f\x8b")) return std::string_view(reply->body);
+    auto plain = wire::decompress(wire::Compression::gzip, as_bytes(reply->body), job.body_bytes_max);
+    if (plain) return as_string((storage = std::move(*plain)).bytes());
+    if (plain.code() != ErrorCode::limit_reached) return failure("the page's gzip stream is cut off or damaged");
+  }
+  return failure(fmt::format("the page has more than {} bytes (body_size_limit)", job.body_bytes_max));
 }
 
 }  // namespace
 
 void ScrapedPage::read(const ScrapeTarget& target, const Result<HttpReply>& reply) {
   const ScrapeJob& job = *target.job;
-  if (error = missing_page(job, reply); !error.empty()) return;
+  Buffer storage;
+  const Result<std::string_view> text = page_text(job, reply, storage);
+  if (!text) return void(error = text.error().detail);
   const PageFormat format = reply->content_type.starts_with("application/openmetrics-text") ? PageFormat::open_metrics
                             : reply->content_type.starts_with("text/plain")                 ? PageFormat::prometheus
                                                                                             : job.fallback;
   const auto failure = [](std::string why) { return Error(ErrorCode::limit_reached, "scrape", std::move(why)); };
   size_t bytes = 0;
-  const Status read = read_exposition(reply->body, format, time_ms, [&](MetricRecord r, bool has_time) -> Status {
+  const Status read = read_exposition(*text, format, time_ms, [&](MetricRecord r, bool has_time) -> Status {
     ++scraped;
     if (!job.honor_timestamps) r.sample.time_ms = time_ms;
     add_target_labels(target.labels, job.honor_labels, r.labels);
@@ -93,8 +103,8 @@ ScrapedSeries::Records ScrapedSeries::update(const ScrapeTarget& target, Scraped
     const SampleVerdict verdict = judge(record);
     if (verdict.outcome != SampleOutcome::added && !verdict.present) {
       leave_out(why_left_out(verdict.outcome));
-      if (verdict.outcome != SampleOutcome::too_many)
-        continue;  // the store counts those, and other nodes may have room
+      // The store counts those without room, and other nodes may have it.
+      if (verdict.outcome != SampleOutcome::too_many) continue;
     }
     const auto [entry, is_new] = seen_.try_emplace(record.labels);
     Seen& seen = entry->second;

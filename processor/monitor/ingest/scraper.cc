@@ -13,6 +13,8 @@ namespace weir::processor::monitor {
 namespace {
 
 constexpr Duration kFilesPoll = std::chrono::seconds(1);
+/// While the list of paused targets gets a new leader, scrapes are skipped rather than reported as failed.
+constexpr Duration kPausesWait = std::chrono::seconds(30);
 
 /// Decides which node scrapes a target, and when. Nodes of all releases must agree on it.
 std::string placement_key(const HttpUrl& url) {
@@ -33,37 +35,44 @@ struct Scrape : std::enable_shared_from_this<Scrape> {
   Done done;  // called on the event loop
 
   void begin(const Scraper::Fetch& fetch) {
-    if (!*wanted || !page.error.empty()) return end();
-    Result<HttpRequest> request = target->request();
-    if (!request) return read(request.error());
-    fetch(std::move(*request), [self = shared_from_this(), began = parser->now()](Result<HttpReply> reply) {
-      self->parser->post([self, began, reply = std::move(reply)] {
-        self->page.seconds = std::chrono::duration<double>(self->parser->now() - began).count();
-        self->read(reply);
+    if (!*wanted) return;
+    if (!page.error.empty()) return fail(page.error);
+    const Status sent = contain("scrape", [&]() -> Status {
+      TRY_ASSIGN(HttpRequest request, target->request());
+      fetch(std::move(request), [self = shared_from_this(), began = parser->now()](Result<HttpReply> reply) {
+        self->parser->post([self, began, reply = std::move(reply)] {
+          self->page.seconds = std::chrono::duration<double>(self->parser->now() - began).count();
+          self->read(reply);
+        });
       });
+      return {};
     });
+    if (!sent) fail(sent.error().detail);
   }
 
   void read(const Result<HttpReply>& reply) {
     if (!*wanted) return;
-    if (const Status read = subject->attempt([&] { page.read(*target, reply); }); !read)
-      page.error = read.error().detail;
-    end();
+    const Status read = subject->attempt([&] {
+      ScrapedPage whole = page;
+      whole.read(*target, reply);
+      end(std::move(whole));
+    });
+    if (!read) fail(read.error().detail);
   }
 
   /// Not the subject's work: a paused target gets its `up`, too.
-  void end() {
-    if (!*wanted) return;
-    TargetHealth health{page.time_ms, page.seconds, page.error};
-    MetricWriter::Batches batches;
-    const Status made = contain("scrape", [&] {
-      ScrapedSeries::Records records = series->update(*target, std::move(page), judge);
-      health.warning = std::move(records.warning);
-      batches = MetricWriter::encode(records.records, partitions, health.time_ms);
-      return Status();
+  void fail(const std::string& why) {
+    if (!contain("scrape", [&] { return end({page.time_ms, page.seconds, why}), Status(); }))
+      loop->post([done = done, health = TargetHealth{page.time_ms, page.seconds, why}] { done(health, {}); });
+  }
+
+  void end(ScrapedPage outcome) {
+    TargetHealth health{outcome.time_ms, outcome.seconds, outcome.error};
+    ScrapedSeries::Records records = series->update(*target, std::move(outcome), judge);
+    health.warning = std::move(records.warning);
+    loop->post([done = done, health, batches = MetricWriter::encode(records.records, partitions, health.time_ms)] {
+      done(health, batches);
     });
-    if (!made) health.error = made.error().detail;
-    loop->post([done = std::move(done), health, batches = std::move(batches)] { done(health, batches); });
   }
 };
 
@@ -95,8 +104,9 @@ class Scraper::Loop : public std::enable_shared_from_this<Loop> {
     if (!series_) return;
     scraper_.parser_.post([series = series_, now = runtime_.wall_now(), &loop = runtime_, &writer = scraper_.writer_,
                            alive = scraper_.alive_] {
-      loop.post([&writer, alive, ends = series->end(now)]() mutable {
-        if (*alive) writer.write(std::move(ends), [](const Status&) {});
+      auto ends = contain("scrape", [&]() -> Result<Metrics> { return series->end(now); });
+      loop.post([&writer, alive, ends = std::move(ends)]() mutable {
+        if (*alive && ends) writer.write(std::move(*ends), [](const Status&) {});
       });
     });
   }
@@ -139,7 +149,9 @@ class Scraper::Loop : public std::enable_shared_from_this<Loop> {
 
   void scrape(const Status& pauses_read) {
     const auto topic = scraper_.node_.topic(scraper_.writer_.topic());
-    if (!topic) return void(busy_ = false);
+    pauses_deadline_ = pauses_read ? std::nullopt
+                                   : std::optional(pauses_deadline_.value_or(runtime_.now() + kPausesWait));
+    if (!topic || (pauses_deadline_ && runtime_.now() < *pauses_deadline_)) return void(busy_ = false);
     if (!series_) series_ = std::make_shared<ScrapedSeries>();
     const auto s = std::make_shared<Scrape>();
     s->parser = &scraper_.parser_;
@@ -184,6 +196,7 @@ class Scraper::Loop : public std::enable_shared_from_this<Loop> {
   std::shared_ptr<ScrapedSeries> series_;  // belongs to the parser's thread
   const std::shared_ptr<std::atomic<bool>> wanted_ = std::make_shared<std::atomic<bool>>(true);
   TargetHealth health_;
+  std::optional<MonoTime> pauses_deadline_;
   int64_t slot_ = 0;
   bool due_ = false, busy_ = false;
 };

@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "base/wire/compress.h"
 #include "processor/monitor/host/monitoring.h"
 #include "tests/processor/monitor/host/monitor_world.h"
 
@@ -68,6 +69,22 @@ TEST_F(ScraperTest, RecordsTheSeriesOfATargetAndWhetherItIsUp) {
   ASSERT_EQ(values.size(), 2u);
   EXPECT_EQ(values[0], 7);
   EXPECT_TRUE(is_stale(values[1])) << "the series ends with its target";
+}
+
+TEST_F(ScraperTest, ACompressedPageCountsOnlyIfItIsWhole) {
+  const auto gzip = [](const std::string& text) {
+    return std::string(as_string(wire::compress(wire::Compression::gzip, as_bytes(text))->bytes()));
+  };
+  const std::string page = gzip("a 1\n") + gzip("b 5000000\n");
+  reply = HttpReply{200, page};
+  start("static_configs: [{targets: ['a:1']}], body_size_limit: 1KB");
+  EXPECT_EQ(next().error, "");
+  reply = HttpReply{200, page.substr(0, page.size() - 12)};
+  EXPECT_THAT(next().error, HasSubstr("cut off"));
+  reply = HttpReply{200, gzip(std::string(2000, '\n'))};
+  EXPECT_THAT(next().error, HasSubstr("body_size_limit"));
+  EXPECT_EQ(w.values("up"), (std::vector<double>{1, 0, 0}));
+  EXPECT_EQ(w.values("b").at(0), 5'000'000);
 }
 
 TEST_F(ScraperTest, AnOddSampleIsLeftOutAlone) {
