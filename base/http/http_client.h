@@ -41,7 +41,7 @@ struct HttpRequest {
   HttpHeaders headers{};
   std::optional<std::string> body{};  // with one it is a POST, without one a GET
   std::chrono::milliseconds timeout = std::chrono::seconds(15);
-  size_t reply_bytes_max = size_t{64} << 10;  // after decompression
+  size_t reply_bytes_max = size_t{64} << 10;
   HttpConfig config{};
 };
 
