@@ -76,7 +76,7 @@ int main() {
   std::puts(
       "ids per set, range | hash table | bitmap | DistinctSet: bytes per value, ns per insert, ns per merged value");
   const std::pair<size_t, uint64_t> cases[] = {
-      {10, 1000},         {1000, 10'000},        {10'000, 10'000},        {10'000, 1'000'000},
+      {10, 1000},         {1000, 10'000},        {10'000, 10'000},        {10'000, 100'000},    {10'000, 1'000'000},
       {100'000, 100'000}, {100'000, 10'000'000}, {10'000, 4'000'000'000}, {100'000, UINT64_MAX}};
   for (const auto& [per_set, range] : cases) {
     weir::SplitMix64 random(1);

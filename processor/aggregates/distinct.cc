@@ -119,13 +119,16 @@ void save(const AggregateContext&, const uint64_t* s, StateWriter& out) {
 
 void load(const AggregateContext& context, uint64_t* s, StateReader& in) {
   bool text = context.call->argument->type.is_string();
+  bool was_bitmap = true;
+  uint32_t last = 0;
   for (uint64_t n = in.count(8); n > 0 && in.ok(); --n) {
     uint64_t v = in.u64();
     if (text && v >= context.texts->size()) return in.fail();
     insert(context, set_of(context, s), v);
+    was_bitmap &= std::exchange(last, static_cast<uint32_t>(v)) <= static_cast<uint32_t>(v);
   }
   // It must not need more memory than before the checkpoint.
-  if (auto* set = pointer<DistinctSet>(s)) *context.external_bytes += set->condense();
+  if (auto* set = pointer<DistinctSet>(s); set && was_bitmap) *context.external_bytes += set->condense();
 }
 
 void release(const AggregateContext& context, uint64_t* s) {
@@ -149,6 +152,7 @@ void renumber_texts(const AggregateContext& context, uint64_t* s, const std::vec
   if (!set) return;
   DistinctSet next;
   set->each([&](uint64_t id) { next.insert(new_id[id]); });
+  if (next.bytes() > set->bytes()) next.condense();
   *context.external_bytes += next.bytes() - set->bytes();
   *set = std::move(next);
 }

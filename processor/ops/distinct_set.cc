@@ -1,7 +1,5 @@
 #include "processor/ops/distinct_set.h"
 
-#include <roaring/roaring.h>
-
 #include <array>
 #include <new>
 #include <numeric>
@@ -12,9 +10,10 @@ namespace {
 
 // Roaring keeps a chunk of 65,536 numbers as a sorted array of up to 4,096 values, and as bits beyond that.
 constexpr int64_t kRoaringChunkBytes = 96, kRoaringValueBytes = 3, kRoaringBitsBytes = 8192;
-// Bits are smaller than a hash table, and faster. Arrays are smaller too, but slow to insert into, so only large sets
-// become arrays. A gap is the mean distance between two values.
-constexpr uint64_t kGapForBitsMax = 16, kGapForArraysMax = 1024, kValuesForArraysMin = 65'536;
+// Both are much smaller than a hash table, and much faster to merge. Bits are about as fast to insert into, but arrays
+// are slow, so inserts make arrays only of large sets. A gap is the mean distance between two values; at 16, half of
+// the chunks would still be arrays.
+constexpr uint64_t kGapForBitsMax = 8, kGapForArraysMax = 1024, kValuesForArraysMin = 65'536;
 
 /// std::sort would take longer than all the inserts that came before.
 void radix_sort(std::vector<uint32_t>& values) {
@@ -29,9 +28,12 @@ void radix_sort(std::vector<uint32_t>& values) {
 
 }  // namespace
 
-bool DistinctSet::suits_bitmap(size_t size, Range range, bool to_save_memory) {
-  const uint64_t gap_max = to_save_memory && size >= kValuesForArraysMin ? kGapForArraysMax : kGapForBitsMax;
-  return range.span() <= UINT32_MAX && range.span() < gap_max * size;
+bool DistinctSet::suits_bitmap(size_t size, Range range) {
+  return size >= kDenseValuesMin && range.span() <= UINT32_MAX && range.span() < kGapForArraysMax * size;
+}
+
+bool DistinctSet::inserts_suit_bitmap() const {
+  return size() >= kValuesForArraysMin || range_.span() < kGapForBitsMax * size();
 }
 
 int64_t DistinctSet::bytes() const {
@@ -41,7 +43,7 @@ int64_t DistinctSet::bytes() const {
   return (chunks + 1) * kRoaringChunkBytes + std::min(values * kRoaringValueBytes, chunks * kRoaringBitsBytes);
 }
 
-void DistinctSet::make_dense() {
+DistinctSet::Dense DistinctSet::to_dense() const {
   std::vector<uint32_t> values;
   values.reserve(sparse_.size());
   sparse_.each([&](uint64_t v) { values.push_back(static_cast<uint32_t>(v)); });
@@ -49,14 +51,18 @@ void DistinctSet::make_dense() {
   Dense dense{{roaring_bitmap_create(), roaring_bitmap_free}, values.size()};
   if (!dense.bitmap) throw std::bad_alloc();
   roaring_bitmap_add_many(dense.bitmap.get(), values.size(), values.data());
-  dense_ = std::make_unique<Dense>(std::move(dense));
+  return dense;
+}
+
+void DistinctSet::make_dense() {
+  if (dense_) return;
+  dense_ = std::make_unique<Dense>(to_dense());
   sparse_ = {};
 }
 
-int64_t DistinctSet::condense(bool to_save_memory) {
-  if (dense_ || size() < kDenseValuesMin) return 0;
+int64_t DistinctSet::condense() {
   const int64_t before = bytes();
-  if (suits_bitmap(size(), range_, to_save_memory)) make_dense();
+  if (suits_bitmap(size(), range_)) make_dense();
   return bytes() - before;
 }
 
@@ -81,13 +87,14 @@ int64_t DistinctSet::insert_dense(uint64_t v) {
 int64_t DistinctSet::merge(const DistinctSet& other) {
   const int64_t before = bytes();
   const Range all = range_.with(other.range_);
-  if (other.dense_ && suits_bitmap(std::max(size(), other.size()), all)) {
-    if (!dense_) make_dense();
-    roaring_bitmap_or_inplace(dense_->bitmap.get(), other.dense_->bitmap.get());
+  if (other.size() >= kDenseValuesMin && suits_bitmap(std::max(size(), other.size()), all)) {
+    make_dense();
+    roaring_bitmap_or_inplace(dense_->bitmap.get(),
+                              other.dense_ ? other.dense_->bitmap.get() : other.to_dense().bitmap.get());
     dense_->size = roaring_bitmap_get_cardinality(dense_->bitmap.get());
     range_ = all;
   } else {
-    other.each([this](uint64_t v) { insert(v, false); });
+    other.each([this](uint64_t v) { insert(v); });
   }
   return bytes() - before;
 }

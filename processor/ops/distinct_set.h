@@ -1,4 +1,6 @@
 #pragma once
+#include <roaring/roaring.h>
+
 #include <algorithm>
 #include <bit>
 #include <cstdint>
@@ -7,8 +9,6 @@
 
 #include "processor/ops/value_set.h"
 
-struct roaring_bitmap_s;
-
 namespace weir::processor {
 
 /// A set of 64-bit values: the state of DISTINCT aggregates. It is a hash table, or a Roaring bitmap while it has many
@@ -16,17 +16,23 @@ namespace weir::processor {
 class DistinctSet {
  public:
   /// These three return by how much bytes() has changed.
-  int64_t insert(uint64_t v) { return insert(v, true); }
+  int64_t insert(uint64_t v) {
+    if (dense_) return insert_dense(v);
+    range_ = range_.with(v);
+    if (!sparse_.insert(v)) return 0;
+    const bool doubled = size() >= kDenseValuesMin && std::has_single_bit(size());
+    return kHashedBytes + (doubled && inserts_suit_bitmap() ? condense() : 0);
+  }
   int64_t merge(const DistinctSet& other);
-  /// Becomes a bitmap if that is faster, or with `to_save_memory` also if it is only smaller. The other two try this
-  /// whenever the size has doubled.
-  int64_t condense(bool to_save_memory = true);
+  /// Becomes a bitmap if that is much smaller, even if inserts are slower then.
+  int64_t condense();
 
   /// Starts to load the memory that insert(v) will need.
   void prefetch(uint64_t v) const { sparse_.prefetch(v); }
   size_t size() const { return dense_ ? dense_->size : sparse_.size(); }
   /// Approximate memory use of the values.
   int64_t bytes() const;
+  /// A bitmap gives its values in the order of their low 32 bits.
   template <class F>
   void each(const F& f) const {
     dense_ ? each_dense(f) : sparse_.each(f);
@@ -43,18 +49,13 @@ class DistinctSet {
   };
   /// The bitmap holds the low 32 bits of each value, which tell it from all others in the range.
   struct Dense {
-    std::unique_ptr<roaring_bitmap_s, void (*)(const roaring_bitmap_s*)> bitmap;
+    std::unique_ptr<roaring_bitmap_t, void (*)(const roaring_bitmap_t*)> bitmap;
     size_t size;
   };
 
-  int64_t insert(uint64_t v, bool to_save_memory) {
-    if (dense_) return insert_dense(v);
-    range_ = range_.with(v);
-    if (!sparse_.insert(v)) return 0;
-    const bool doubled = size() >= kDenseValuesMin && std::has_single_bit(size());
-    return kHashedBytes + (doubled ? condense(to_save_memory) : 0);
-  }
-  static bool suits_bitmap(size_t size, Range range, bool to_save_memory = true);
+  static bool suits_bitmap(size_t size, Range range);
+  bool inserts_suit_bitmap() const;
+  Dense to_dense() const;
   void make_dense();
   int64_t insert_dense(uint64_t v);
   void each_dense(const std::function<void(uint64_t)>& f) const;

@@ -31,7 +31,7 @@ struct CheckedSet {
     EXPECT_EQ(set.size(), wanted.size());
     EXPECT_EQ(set.bytes(), bytes);
   }
-  bool is_bitmap() const { return bytes < 4 * static_cast<int64_t>(set.size()); }
+  bool is_bitmap() const { return bytes < 5 * static_cast<int64_t>(set.size()); }
 
   DistinctSet set;
   std::vector<uint64_t> model;
@@ -92,6 +92,20 @@ TEST(DistinctSet, MergesEveryKindWithEveryOther) {
   }
 }
 
+TEST(DistinctSet, MergesLargeHashTablesIntoABitmapThatStaysOne) {
+  SplitMix64 random(1);
+  CheckedSet window;
+  for (int i = 0; i < 3; ++i) {
+    CheckedSet pane;
+    pane.add(-500'000, 1'000'000, 5000, random);
+    ASSERT_FALSE(pane.is_bitmap());
+    window.merge(pane);
+    window.add(0, 1'000'000, 10, random);
+    EXPECT_TRUE(window.is_bitmap());
+  }
+  window.check();
+}
+
 TEST(DistinctSet, GivesAJobItsResultsAcrossPanesAndACheckpoint) {
   const auto compiled = compile_job(
       "CREATE TABLE t (ts BIGINT, k STRING, v BIGINT, et AS TO_TIMESTAMP_LTZ(ts, 3), WATERMARK FOR et AS et) WITH "
@@ -102,17 +116,19 @@ TEST(DistinctSet, GivesAJobItsResultsAcrossPanesAndACheckpoint) {
   std::vector<std::string> values;
   for (int64_t pane = 0; pane < 2; ++pane)
     for (int64_t v = -2500; v < 2500; ++v) values.push_back(record(pane * 1000, v, v + pane * 1000));
+  // With this value first, the set would not have become a bitmap.
+  values.insert(values.begin() + 5000, record(0, 0, 1'000'000));
   std::vector<JobCore::Record> records;
   records.reserve(values.size());
   for (const std::string& value : values) records.push_back({std::ssize(records), value});
   JobCore before(compiled), after(compiled);
   before.set_partitions(0, {PartitionProgress{}});
   ASSERT_TRUE(before.add_records(0, 0, records).ok());
-  EXPECT_EQ(before.take_output().at(0).value, R"({"n":5000,"s":-2500,"texts":5000})");
+  EXPECT_EQ(before.take_output().at(0).value, R"({"n":5001,"s":997500,"texts":5000})");
   ASSERT_TRUE(after.restore(before.checkpoint()).ok());
   EXPECT_EQ(after.stats().state_bytes, before.stats().state_bytes);
   ASSERT_TRUE(after.end_partition(0, 0).ok());
-  EXPECT_EQ(after.take_output().at(0).value, R"({"n":6000,"s":2997000,"texts":5000})");
+  EXPECT_EQ(after.take_output().at(0).value, R"({"n":6001,"s":3997000,"texts":5000})");
 }
 
 }  // namespace
