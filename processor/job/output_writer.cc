@@ -78,6 +78,7 @@ void OutputWriter::open(size_t o) {
     out.id = topic->id;
     if (--awaited_ > 0) return;
     problem_.clear();
+    pause_ = {};
     take_over();
   }));
 }
