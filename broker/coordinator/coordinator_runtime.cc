@@ -77,6 +77,7 @@ void CoordinatorRuntime::tick() {
 }
 
 void CoordinatorRuntime::on_partition_moved() {
+  const auto self = shared_from_this();  // a response may drop the last reference
   if (loaded()) return decider_.committed(partition_->high_watermark());
   if (phase_ != Phase::waiting || partition_->high_watermark() < load_end_) return;
   phase_ = Phase::loading;
@@ -107,7 +108,7 @@ void CoordinatorRuntime::read_on(Offset end, size_t bytes, std::function<void(St
     if (partition_) decider_.committed(partition_->high_watermark());
     node_.runtime.post(guard([done] { done({}); }));
   };
-  partition_->log().read({next_offset_, end, bytes, true}, guard(std::move(take)));
+  partition_->log().read({next_offset_, end, bytes, true, /*sequential=*/loaded()}, guard(std::move(take)));
 }
 
 void CoordinatorRuntime::replay_batches(const Buffer& bytes) {
@@ -126,6 +127,9 @@ void CoordinatorRuntime::replay_batches(const Buffer& bytes) {
         replay(
             {Buffer::copy_of(*r->key), r->value ? std::optional(Buffer::copy_of(*r->value)) : std::nullopt, producer});
     }
+    if (const Status read = records ? records->status() : Status(records.error()); !read)
+      WEIR_ERROR("{}: records of the batch at offset {} are skipped: {}", partition_->tp().to_string(),
+                 batch->base_offset(), read.error().message());
   }
 }
 
