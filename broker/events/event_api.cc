@@ -38,6 +38,13 @@ bool number_in(std::string_view query, std::string_view name, std::optional<int6
 
 Error wrong(std::string what) { return {ErrorCode::invalid_request, "events", std::move(what)}; }
 
+/// A leader that does not serve gives 503, and so does one at a limit: that is the node's, not one client's.
+service::Reply refusal_of(const Error& error) {
+  service::Reply reply = service::error_reply(error);
+  if (error.code == ErrorCode::limit_reached || error.code == ErrorCode::broker_not_available) reply.status = 503;
+  return reply;
+}
+
 using service::error_reply;
 
 /// The value of an event: JSON as it is, anything else as a string.
@@ -237,7 +244,7 @@ void EventApi::attempt(const Done& done, const std::function<void()>& work) {
 /// Gives the leader's response to `then`, or its error to `done`.
 void EventApi::ask(wire::WeirEventsRequest request, const Done& done, Then then) {
   client_.call(std::move(request), [this, done, then = std::move(then)](const Result<wire::WeirEventsResponse>& r) {
-    attempt(done, [&] { r ? then(*r) : done(error_reply(r.error())); });
+    attempt(done, [&] { r ? then(*r) : done(refusal_of(r.error())); });
   });
 }
 
@@ -288,11 +295,12 @@ void EventApi::read(const EventCall& call, int64_t after, const std::string& sna
 }
 
 void EventApi::read_with_snapshot(const EventCall& call, const Done& done) {
+  if (client_.lacks(snapshot_topic(call.topic))) return read(call, -1, "null", done);
   wire::WeirEventsRequest newest = request_for(snapshot_topic(call.topic), call.key);
   newest.max_events = 1;
   newest.newest = true;
   client_.call(std::move(newest), [this, call, done](const Result<wire::WeirEventsResponse>& r) {
-    if (!r && r.code() != ErrorCode::unknown_topic_or_partition) return done(error_reply(r.error()));
+    if (!r && r.code() != ErrorCode::unknown_topic_or_partition) return done(refusal_of(r.error()));
     attempt(done, [&] {
       std::string snapshot = "null";
       int64_t version = -1;

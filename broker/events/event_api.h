@@ -24,6 +24,7 @@ class EventApi final : public service::Service {
       : node_(node), client_(node), safe_mode_(safe_mode) {}
 
   void add_routes(service::RouteTable& routes) override;
+  void start() override { client_.start(); }
   void stop(std::function<void()> done) override;
   /// From any thread; `done` is called on any.
   void call(EventCall call, service::Respond respond);

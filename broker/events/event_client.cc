@@ -9,16 +9,20 @@ namespace weir::broker {
 namespace {
 
 constexpr Duration kGiveUpAfter = std::chrono::seconds(10);
+constexpr Duration kWaitForTopic = std::chrono::milliseconds(300);  // that another node has just created
 constexpr Duration kPause = std::chrono::milliseconds(50);
 
-bool may_retry(ErrorCode code) { return error_is_retriable(code) && code != ErrorCode::limit_reached; }
+bool may_retry(ErrorCode code) {
+  if (code == ErrorCode::broker_not_available) return true;  // a leader that stops is about to have a successor
+  return error_is_retriable(code) && code != ErrorCode::limit_reached;
+}
 
 }  // namespace
 
 struct EventClient::Call {
   wire::WeirEventsRequest request;
   Done done;
-  MonoTime deadline;
+  MonoTime began;
   std::unique_ptr<io::Timer> timer;  // between two attempts
 };
 
@@ -26,7 +30,7 @@ void EventClient::call(wire::WeirEventsRequest request, Done done) {
   auto call = std::make_shared<Call>();
   call->request = std::move(request);
   call->done = std::move(done);
-  call->deadline = node_.runtime.now() + kGiveUpAfter;
+  call->began = node_.runtime.now();
   calls_.insert(call);
   attempt(call);
 }
@@ -62,7 +66,8 @@ void EventClient::send(const std::shared_ptr<Call>& call) {
 void EventClient::answered(const std::shared_ptr<Call>& call, Result<wire::WeirEventsResponse> response) {
   if (!calls_.contains(call)) return;
   const auto code = response ? static_cast<ErrorCode>(response->error_code) : response.code();
-  if (may_retry(code) && node_.runtime.now() + kPause < call->deadline) {
+  const MonoTime deadline = call->began + (lacks(call->request.topic) ? kWaitForTopic : kGiveUpAfter);
+  if (may_retry(code) && node_.runtime.now() + kPause < deadline) {
     call->timer = std::make_unique<io::Timer>([this, weak = std::weak_ptr(call)] {
       if (const auto open = weak.lock()) attempt(open);
     });

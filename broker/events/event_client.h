@@ -19,6 +19,10 @@ class EventClient {
   /// response (event_store.h), but retriable ones only after ten seconds, and invalid_update_version is no error here.
   using Done = std::function<void(Result<wire::WeirEventsResponse>)>;
   void call(wire::WeirEventsRequest request, Done done);
+  /// The node has caught up with the cluster's metadata. From then on, a request waits only a moment for its topic.
+  void start() { started_ = true; }
+  /// Whether the topic does not exist, or was created only just now.
+  bool lacks(const std::string& topic) const { return started_ && !node_.image().topic(topic); }
   /// What is open then has no response.
   void stop();
 
@@ -30,6 +34,7 @@ class EventClient {
 
   broker::Services& node_;
   std::set<std::shared_ptr<Call>> calls_;
+  bool started_ = false;
 };
 
 }  // namespace weir::broker

@@ -53,7 +53,7 @@ EventIndex::Verdict EventIndex::decide(Hash entity, Offset expected, const std::
 }
 
 EventIndex::Page EventIndex::find(Hash entity, Offset after, size_t count, bool newest, Range log) const {
-  const Slice events = in(entity, {std::max(log.start, after + 1), log.end});
+  const Slice events = in(entity, {std::max(log.start, std::min(after, log.end) + 1), log.end});
   const auto there = static_cast<size_t>(events.end - events.begin);
   const size_t taken = std::min(there, count);
   const auto begin = newest ? events.end - static_cast<ptrdiff_t>(taken) : events.begin;

@@ -13,6 +13,7 @@
 #include "broker/coordinator/coordinator_runtime.h"
 #include "broker/events/event_headers.h"
 #include "broker/events/event_index.h"
+#include "replication/metadata/internal_topics.h"
 
 namespace weir::broker {
 namespace {
@@ -108,11 +109,14 @@ class EventStore::Part final : public CoordinatorRuntime {
   void replay(const CoordinatorRecord&) override {}  // replay_batches() takes its place
   void replay_batches(const Buffer& batches) override {
     if (!indexed_) return;
-    indexed_ = store_.subject_->attempt([&] {
-      service::each_record(BufferChain{batches}, next_offset(), [&](const wire::RecordView& r) {
-        if (r.key) index_.add(hash(*r.key), id_of(r), r.offset);
-      });
-    });
+    const auto add = [this](const wire::RecordView& r) {
+      if (r.key) index_.add(hash(*r.key), id_of(r), r.offset);
+    };
+    const auto skip = [this](const wire::RecordBatchView& batch, const Error& why) {
+      WEIR_ERROR("{}: the events of the batch at offset {} are skipped: {}", tp_.to_string(), batch.base_offset(),
+                 why.message());
+    };
+    indexed_ = store_.subject_->attempt([&] { service::each_record(batches, next_offset(), add, skip); });
   }
 
   void on_read(const Status& read) {
@@ -259,6 +263,10 @@ void EventStore::handle(wire::WeirEventsRequest request, Reply reply) {
   if (options_.safe_mode) {
     return reply(failure({ErrorCode::broker_not_available, "events",
                           fmt::format("node {}, which leads the partition, is in safe mode", node_.node_id())}));
+  }
+  if (replication::is_internal_topic(request.topic) || replication::is_state_topic(request.topic)) {
+    return reply(failure({ErrorCode::invalid_topic_exception, "events",
+                          request.topic + " holds the cluster's own state; use another topic for events"}));
   }
   if (*requests_ >= options_.requests_max)
     return reply(failure(Error(ErrorCode::limit_reached, "events", "too many requests are in progress")));

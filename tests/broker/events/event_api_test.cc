@@ -6,6 +6,7 @@ namespace weir::broker {
 namespace {
 
 struct ApiWorld : EventWorld {
+  using EventWorld::EventWorld;
   service::Reply call(EventCall c) {
     c.topic = c.topic.empty() ? "orders" : c.topic;
     c.key = "42";
@@ -35,6 +36,7 @@ TEST(EventApi, AppendsAndReadsEvents) {
   EXPECT_TRUE(has(w.get(0), R"("events":[{"version":1,"id":"b")"));
   EXPECT_TRUE(has(w.get({}, 1), R"("more":true)"));
   EXPECT_TRUE(has(w.get(1), R"("events":[],"more":false)"));
+  EXPECT_TRUE(has(w.get(INT64_MAX), R"("events":[],"more":false)"));
 }
 
 TEST(EventApi, FindsTheEntityInThePath) {
@@ -125,6 +127,37 @@ TEST(EventApi, ServesNothingInSafeMode) {
     ASSERT_TRUE(w.world.run_until([&] { return reply.status != 0; }, 60s));
     EXPECT_EQ(reply.status, 503);
     EXPECT_TRUE(has(reply.body, "safe mode")) << reply.body;
+  }
+}
+
+TEST(EventApi, WaitsOnlyAMomentForATopic) {
+  ApiWorld w;
+  broker::Services& node = w.processes.begin()->second->node;
+  const std::string event = R"({"events":[{"type":"Seen","data":1}]})";
+  const MonoTime began = node.runtime.now();
+  EXPECT_EQ(w.call({.write = true, .topic = "bills", .body = event}).status, 404);
+  EXPECT_EQ(w.call({.snapshot = true, .topic = "bills"}).status, 404);
+  EXPECT_EQ(w.call({.snapshot = true}).status, 200) << "without a topic of snapshots";
+  EXPECT_LT(node.runtime.now() - began, 1s) << "simulated time";
+  node.topics.ensure("bills", [](ErrorCode) {});
+  EXPECT_EQ(w.call({.write = true, .topic = "bills", .body = event}).status, 201);
+}
+
+TEST(EventApi, IsUnavailableWithoutRoomForTheIndex) {
+  ApiWorld w(1, 1, {.index_bytes_max = 1});
+  ASSERT_EQ(w.post(R"({"events":[{"type":"Seen","data":1}]})").status, 201);
+  const service::Reply reply = w.call({});
+  EXPECT_EQ(reply.status, 503);
+  EXPECT_TRUE(has(reply.body, "limit_reached")) << reply.body;
+}
+
+TEST(EventApi, RefusesTheTopicsOfTheClusterItself) {
+  ApiWorld w;
+  for (const char* topic : {"__consumer_offsets", "__weir_jobs"}) {
+    w.processes.begin()->second->node.topics.ensure(topic, [](ErrorCode) {});
+    w.world.run_for(1s);
+    EXPECT_EQ(w.call({.write = true, .topic = topic, .body = R"({"events":[{"type":"A","data":1}]})"}).status, 400);
+    EXPECT_EQ(w.call({.topic = topic}).status, 400);
   }
 }
 

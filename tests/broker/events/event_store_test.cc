@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "base/util/bytes.h"
+#include "base/util/crc32c.h"
 #include "base/wire/record_batch.h"
 #include "broker/events/event_headers.h"
 #include "tests/broker/events/event_world.h"
@@ -150,6 +152,32 @@ TEST(EventStore, AConflictIsReportedOnlyWhenItsEventIsCommitted) {
   });
   ASSERT_TRUE(w.world.run_until([&] { return committed.has_value(); }, 60s));
   EXPECT_EQ(committed, 1);
+}
+
+TEST(EventStore, ABatchThatCannotBeReadIsReportedAndSkipped) {
+  namespace layout = wire::batch_layout;
+  EventWorld w;
+  EventWorld::Process& p = *w.processes.at(0);
+  const Buffer plain = event("2", "lost").front();
+  std::vector<uint8_t> bytes(plain.bytes().begin(), plain.bytes().end());
+  store_be<int16_t>(&bytes[layout::kAttributes], static_cast<int16_t>(wire::Compression::gzip));
+  store_be<uint32_t>(&bytes[layout::kCrc], crc32c(ConstBytes(bytes).subspan(layout::kAttributes)));
+  for (const Buffer& batch : {event("1", "first").front(), Buffer::copy_of(bytes), event("3", "last").front()}) {
+    p.node.replicas.find({"orders", 0})
+        ->produce(batch, -1, 5s, log::PartitionLog::Origin::coordinator,
+                  [](const auto& outcome) { EXPECT_TRUE(outcome.ok()); });
+  }
+  w.world.run_for(1s);
+  static std::string logged;
+  diag::set_sink([](diag::Level, std::string_view line) { logged += line; });
+  diag::set_level(diag::Level::error);
+  std::vector<Found> found;
+  p.client.call(to_read(10), [&](const Result<wire::WeirEventsResponse>& r) { found = events_of(*r); });
+  w.world.run_for(1s);
+  diag::set_sink(nullptr);
+  ASSERT_EQ(found.size(), 2U);
+  EXPECT_EQ(found[1].offset, 2);
+  EXPECT_NE(logged.find("the batch at offset 1 are skipped"), std::string::npos) << logged;
 }
 
 TEST(EventStore, AnIndexThatDoesNotFitIsRefused) {

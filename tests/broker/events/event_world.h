@@ -63,6 +63,7 @@ class EventWorld {
     o.companion = [this](int i, LocalNode& node) {
       auto made = std::make_shared<Process>(node.services(), store_options_);
       processes[i] = made.get();
+      made->api.start();
       if (begin_) begin_(*made);
       return made;
     };
