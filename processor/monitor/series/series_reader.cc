@@ -24,6 +24,8 @@ class ValueTest {
     const bool same = regex_ ? RE2::FullMatch({value.data(), value.size()}, *regex_) : value == matcher_.value;
     return same == (matcher_.kind == LabelMatcher::Kind::equal || matcher_.kind == LabelMatcher::Kind::matches);
   }
+  /// Grows with the time that one value may take.
+  int cost() const { return regex_ ? regex_->ProgramSize() : 1; }
   const LabelMatcher& matcher() const { return matcher_; }
   /// Whether the series with the matcher's value are the only ones that differ from those without the label.
   bool is_lookup() const { return !regex_ && !matcher_.value.empty(); }
@@ -36,13 +38,16 @@ class ValueTest {
 
 class TurnClock {
  public:
-  explicit TurnClock(std::chrono::microseconds length) : end_(std::chrono::steady_clock::now() + length) {}
-  /// Asked before each piece of work, since one match of a regular expression can be slow. Every turn does some.
-  bool is_over() { return std::exchange(asked_, true) && std::chrono::steady_clock::now() >= end_; }
+  /// `cost`: of all tests. Unless that is high, a look at the clock takes about as long as a piece of work.
+  TurnClock(std::chrono::microseconds length, int64_t cost)
+      : end_(std::chrono::steady_clock::now() + length), period_(cost > 500 ? 2 : 16) {}
+  /// Asked before each small piece of work. Every turn does some.
+  bool is_over() { return ++asked_ % period_ == 0 && std::chrono::steady_clock::now() >= end_; }
 
  private:
   const std::chrono::steady_clock::time_point end_;
-  bool asked_ = false;
+  const unsigned period_;
+  unsigned asked_ = 0;
 };
 
 /// The part of a selection that runs on the store's thread.
@@ -131,8 +136,10 @@ Result<std::vector<Series>> SeriesReader::read(const std::vector<LabelMatcher>& 
   constexpr size_t kProceedBytes = 1 << 20;
   constexpr size_t kLabelCopyBytesMax = 512 << 20;  // the store holds each label once, and the result for each series
   std::vector<ValueTest> tests;
+  int64_t cost = 0;
   for (const LabelMatcher& m : matchers) {
     TRY_ASSIGN(ValueTest test, ValueTest::of(m));
+    cost += test.cost();
     tests.push_back(std::move(test));
   }
   std::stable_partition(tests.begin(), tests.end(), [](const ValueTest& t) { return t.is_lookup(); });
@@ -140,8 +147,8 @@ Result<std::vector<Series>> SeriesReader::read(const std::vector<LabelMatcher>& 
   std::vector<Series> out;
   size_t samples = 0, label_bytes = 0, told_bytes = 0;
   while (!selection->done()) {
-    TRY(options_.visit([selection, length = options_.turn_length](const SeriesStore& store) {
-      return selection->turn(store, TurnClock(length));
+    TRY(options_.visit([selection, length = options_.turn_length, cost](const SeriesStore& store) {
+      return selection->turn(store, TurnClock(length, cost));
     }));
     for (SeriesSelection::Copy& copy : selection->take()) {
       Series found{std::move(copy.labels), unpack(std::move(copy.samples), start_ms, end_ms)};
