@@ -87,7 +87,9 @@ class Lexer {
     if (peek() == '$') return wrong(i_, "`$` begins a variable, which the sender of the query replaces by its value");
     size_t size = 1;
     while (i_ + size < s_.size() && is_continuation(s_[i_ + size])) ++size;
-    const char* hint = size > 1 || peek() == '.' ? R"(; such names need quotes: {"a.metric", "a.label"="x"})" : "";
+    const char* hint = size > 1        ? R"(; such names need quotes: {"größe", "straße"="x"})"
+                       : peek() == '.' ? "; a dot in a name is stored as `_`"
+                                       : "";
     return wrong(i_, "unexpected character `" + std::string(s_.substr(i_, size)) + "`" + hint);
   }
 

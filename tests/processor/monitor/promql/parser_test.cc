@@ -76,7 +76,8 @@ TEST(PromqlParser, NamesInQuotesMayBeAnyUtf8) {
   EXPECT_EQ(text(R"(a{"b"})"), "1:1: the metric's name is given twice, before the braces and as __name__");
   EXPECT_EQ(text(R"(sum by ("") (a))"), R"(1:9: expected the name of a label, found "")");
   EXPECT_EQ(Query::parse(R"({"\xff"="a"})").code(), ErrorCode::invalid_argument);
-  EXPECT_EQ(text("温度"), R"(1:1: unexpected character `温`; such names need quotes: {"a.metric", "a.label"="x"})");
+  EXPECT_EQ(text("温度"), R"(1:1: unexpected character `温`; such names need quotes: {"größe", "straße"="x"})");
+  EXPECT_EQ(text("http.requests"), "1:5: unexpected character `.`; a dot in a name is stored as `_`");
 }
 
 TEST(PromqlParser, NumbersAndDurationsStandForEachOther) {
