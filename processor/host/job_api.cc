@@ -17,7 +17,7 @@ namespace weir::processor::host {
 namespace {
 
 constexpr Duration kCatchUpTimeout = std::chrono::seconds(4), kVerdictTimeout = std::chrono::seconds(20);
-constexpr size_t kOpenRequestsMax = 1000, kSubmissionsMax = 64, kJobIdBytesMax = 64;
+constexpr size_t kOpenRequestsMax = 1000, kSubmissionsMax = 64, kJobIdBytesMax = 64, kJobNameBytesMax = 1024;
 constexpr int64_t kSkipMax = int64_t{1} << 62;
 
 service::Reply job_refusal(ErrorCode code, const std::string& why) {
@@ -131,6 +131,9 @@ void JobApi::submit(const Request& request, const Respond& respond) {
       return finish(job_refusal(ErrorCode::invalid_argument, text));
     }
     if (job.name.empty()) job.name = (*script)->job->name;
+    if (job.name.size() > kJobNameBytesMax)
+      return finish(job_refusal(ErrorCode::invalid_argument,
+                                fmt::format("a job's name may have up to {} bytes", kJobNameBytesMax)));
     catch_up(finish, [=, this] { store(job, waits, finish); });
   });
 }

@@ -648,6 +648,7 @@ TEST_F(JobHostTest, SubmissionGetsTheVerdict) {
   };
   expect({"SELEC"}, 400, "1:1");
   expect({kScript, "j"}, 409, "a job named j is running");
+  expect({kScript, std::string(1025, 'n')}, 400, "up to 1024 bytes");
   expect({kScript, "k", "a/b"}, 400, "'id'");
   expect({counting("in", "2"), "", "once"}, 201, R"("name":"out2")");
   expect({counting("in", "2"), "", "once"}, 201, R"("state":"running")");
