@@ -42,6 +42,9 @@ class Subject final : public io::TaskScope, public std::enable_shared_from_this<
   /// The subject that this thread works for, or null: for code that hands work to another thread.
   static std::shared_ptr<Subject> current();
 
+  /// Several nodes do this work at the same time, so no mark can stop them. If it crashes them, they exit in turn.
+  bool on_several_nodes = false;
+
  private:
   Subject(io::Runtime& loop, std::string name, Fail fail)
       : loop_(loop), name_(std::move(name)), fail_(std::move(fail)) {}

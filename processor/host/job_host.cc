@@ -139,7 +139,12 @@ std::optional<JobScanServer::Script> JobHost::script_to_scan(const std::string& 
     if (d.id != job_id) continue;
     const Result<ScriptPtr>* script = scripts_.find(name);
     if (!script || !*script || (**script)->calls_functions || d.has_ended(table_.status(name))) break;
-    return JobScanServer::Script{**script, d.attempt, [this, &d] { return scheduler_.subject(d, " (scan)"); }};
+    const auto make_subject = [this, &d] {
+      auto subject = scheduler_.subject(d, " (scan)");
+      subject->on_several_nodes = true;  // that leads one of its inputs
+      return subject;
+    };
+    return JobScanServer::Script{**script, d.attempt, make_subject};
   }
   return std::nullopt;
 }

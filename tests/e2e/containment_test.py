@@ -1,6 +1,6 @@
 """A service's fault costs at most one restart of one node. Faults are injected into `weir-lab` under an acks=all load.
 
-  containment_test.py [-k jobs|alerts|requests|safe_mode]
+  containment_test.py [-k jobs|alerts|requests|series|safe_mode]
 """
 import http.client
 import http.server
@@ -323,6 +323,30 @@ def requests():
     survive(Select, Promql, Push, Events)
 
 
+def series():
+    """Every node reads a batch of metrics. If it crashes them all, they exit one at a time, and skip it afterwards."""
+    with tempfile.TemporaryDirectory() as home:
+        os.environ["WEIR_FAULTS"] = f"{home}/faults"
+        Path(home, "faults").write_text("segv metrics at offset 0 of metrics-0\n")
+        with Cluster(3) as cluster:
+            def produce(value):
+                run([LAB, "produce", "metrics", "-b", cluster.bootstrap], input=json.dumps({"name": "kept", "value": value}))
+
+            weir(cluster, "topic", "create", "metrics", "-p", 1, "-r", 3)
+            produce(1)
+            for turn in (1, 2, 3):
+                assert wait_for("a node to exit", PATIENCE, lambda: ended(cluster)) == [turn]
+                assert "metrics at offset 0 of metrics-0 has failed" in cluster.log_of(turn)
+                if turn == 1:
+                    wait_for("node 2 to say that it is unfit", 60, lambda: "crashed" in call(cluster, "/-/ready")[1], 0.2)
+                    wait_for("the others to wait", 60, lambda: all("enough replicas" in cluster.log_of(node) for node in (2, 3)))
+                produce(2)
+                assert ended(cluster) == [turn]
+                cluster.start(turn)
+            wait_for("the later samples", 60, lambda: '"2"' in call(cluster, "/api/v1/query?query=kept")[1], 0.2)
+            assert not ended(cluster)
+
+
 def safe_mode():
     """Jobs are listed as stopped, can be paused and dropped, and continue after a normal start."""
     with Cluster(1) as cluster:
@@ -353,4 +377,4 @@ def safe_mode():
 
 if __name__ == "__main__":
     threading.Thread(target=SERVER.serve_forever, daemon=True).start()
-    main([jobs, alerts, requests, safe_mode])
+    main([jobs, alerts, requests, series, safe_mode])

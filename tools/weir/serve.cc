@@ -338,7 +338,7 @@ int serve(ServeOptions options) {
                                                     : "direct journal, buffered segments");
   }
 
-  CrashWatch crashes(std::chrono::milliseconds(options.config.weir_service_step_max_ms));
+  CrashWatch crashes(node.services());
   if (options.safe_mode) WEIR_WARN("safe mode: this node runs no jobs, rules, notifications, scrapes or queries");
   broker::LocalNode local(node.services(), options.safe_mode);
   service::ServiceList services;

@@ -110,6 +110,8 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     in.method = std::string(to_std(request.method_string()));
     in.path = std::string(to_std(request.target()));
     in.content_type = std::string(to_std(request[http::field::content_type]));
+    for (char& c : std::span(in.content_type).first(std::min(in.content_type.find(';'), in.content_type.size())))
+      c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
     in.content_encoding = std::string(to_std(request[http::field::content_encoding]));
 
     if (beast::websocket::is_upgrade(request) && in.path.substr(0, in.path.find('?')) == "/v1/live") {

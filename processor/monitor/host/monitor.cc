@@ -20,7 +20,12 @@ Monitor::Monitor(service::Node& node, std::unique_ptr<processor::JobThread> thre
       options_(std::move(options)),
       thread_(std::move(thread)),
       series_(std::make_shared<KeptSeries>(KeptSeries::Options{options_.limits, options_.directory, damage_handler()})),
-      replay_(std::make_shared<Replay>(node.runtime, series_, options_.directory)),
+      replay_(std::make_shared<Replay>(
+          node.runtime, series_, options_.directory,
+          [set_obstacle = set_obstacle_] {
+            (*set_obstacle)(
+                "metrics have crashed on this node, which is about to exit; see its log, and ask another node");
+          })),
       queries_(node.runtime, runtime(), series_),
       feed_(node, std::chrono::milliseconds(options_.limits.retention_ms),
             [this](RecordFeed::Records records, std::shared_ptr<const void> done) {

@@ -70,14 +70,21 @@ Status Replay::attempt_batch(const service::ReadTarget& target, Offset base_offs
   std::string line = name + " " + target.topic_id.to_string();
   if (crashed_.contains(line))
     return Error(ErrorCode::unknown_server_error, "metrics", "they are skipped, because they have crashed this node");
-  const auto note = [directory = directory_, line = std::move(line)](const std::string&,
-                                                                     const std::function<void()>& done) {
+  return make_subject(std::move(name), std::move(line))->attempt(work);
+}
+
+std::shared_ptr<service::Subject> Replay::make_subject(std::string name, std::string line) const {
+  const auto note = [directory = directory_, line = std::move(line), on_crash = on_crash_](
+                        const std::string&, const std::function<void()>& done) {
     std::error_code failed;
     std::filesystem::create_directories(directory, failed);
-    if (!directory.empty()) std::ofstream(directory + "/crashed", std::ios::app) << line << '\n';
+    if (!directory.empty() && !line.empty()) std::ofstream(directory + "/crashed", std::ios::app) << line << '\n';
+    on_crash();
     done();
   };
-  return service::Subject::make(loop_, std::move(name), note)->attempt(work);
+  auto subject = service::Subject::make(loop_, std::move(name), note);
+  subject->on_several_nodes = true;
+  return subject;
 }
 
 void Replay::add_batch(const wire::RecordBatchView& batch, const RecordFeed::Records& records, const Meaning& meaning,

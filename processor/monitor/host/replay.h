@@ -26,12 +26,13 @@ class Replay {
     uint64_t hash() const;
   };
 
-  /// `loop`: the event loop. `directory`: that of the series; empty: there is none.
-  Replay(io::Runtime& loop, std::shared_ptr<KeptSeries> series, std::string directory)
+  /// `loop`: the event loop, which calls `on_crash`. `directory`: that of the series; empty: there is none.
+  Replay(io::Runtime& loop, std::shared_ptr<KeptSeries> series, std::string directory, std::function<void()> on_crash)
       : loop_(loop),
-        subject_(service::Subject::make(loop, "metrics")),
         series_(std::move(series)),
-        directory_(std::move(directory)) {}
+        directory_(std::move(directory)),
+        on_crash_(std::move(on_crash)),
+        subject_(make_subject("metrics", "")) {}
 
   /// See KeptSeries::load().
   std::vector<KeptSeries::Progress> load(WallMillis now);
@@ -41,14 +42,17 @@ class Replay {
   RecordsRead take_read() { return std::move(read_); }
 
  private:
+  /// `line`: for the file `crashed`, unless it is empty.
+  std::shared_ptr<service::Subject> make_subject(std::string name, std::string line) const;
   Status attempt_batch(const service::ReadTarget& target, Offset base_offset, const std::function<void()>& work);
   void add_batch(const wire::RecordBatchView& batch, const RecordFeed::Records& records, const Meaning& meaning,
                  std::vector<service::SeriesRow>& shown);
 
   io::Runtime& loop_;
-  const std::shared_ptr<service::Subject> subject_;
   const std::shared_ptr<KeptSeries> series_;
   const std::string directory_;
+  const std::function<void()> on_crash_;
+  const std::shared_ptr<service::Subject> subject_;
   std::set<std::string> crashed_;  // the lines of the file
   RecordsRead read_;
   uint64_t failures_ = 0;
