@@ -550,7 +550,8 @@ Result<Notifier::Decision> Notifier::acknowledge(const std::string& id, const st
 }
 
 Result<Notifier::Decision> Notifier::configure(const std::string& text, int64_t now) {
-  if (auto parsed = NotifyConfig::parse(text); !parsed) return parsed.error();
+  // Released commands check a configuration by their own rules, and do not learn of a refusal.
+  if (auto parsed = NotifyConfig::parse(text, NotifyConfig::Origin::stored); !parsed) return parsed.error();
   Decision out;
   emit("notifications", text, out);
   while (!disabled_.empty()) emit("disabled/" + disabled_.begin()->first, std::nullopt, out);
