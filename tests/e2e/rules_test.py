@@ -36,16 +36,22 @@ def commands():
     """The commands tell files apart by what they hold, and print the node's verdict."""
     with Cluster(1, settings={"weir.alert.interval.ms": 200}) as cluster:
         assert "There are no rules" in alert(cluster, "ls").stdout
-        routes = save(cluster.dir, "routes.json", json.dumps({"receivers": [{"name": "nobody"}], "route": {"receiver": "nobody"}}))
+        save(cluster.dir, "mine.tmpl", '{{ define "my.title" }}Look{{ end }}')
+        routes = save(cluster.dir, "routes.json", json.dumps({"receivers": [{"name": "nobody"}], "route": {"receiver": "nobody"}, "templates": ["*.tmpl"]}))
         assert alert(cluster, "apply", routes).stdout == "The notifications are configured.\n"
+        assert "my.title" in get(cluster, 1, "/v1/alerts/rules")
         assert alert(cluster, "apply", save(cluster.dir, "mine.yml", RULES)).stdout == "The rules `mine` are in force.\n"
         wait_for("the alerts", 30, lambda: "Sound" in alert(cluster, "ls").stdout)
         assert "\x1b" not in alert(cluster, "ls").stdout
         assert json.loads(get(cluster, 1, "/api/v1/rules"))["data"]["groups"][0]["interval"] == 0.2
         wait_for("their series", 30, lambda: "Sound" in get(cluster, 1, "/api/v1/query?query=ALERTS"))
 
+        between = save(cluster.dir, "between.yml", "groups: [{name: g, rules: [{alert: Between, expr: 'abs(vector(time() % 1) - 0.2) < 0.01'}]}]")
+        wait_for("a test at the node's interval", 30, lambda: "Between" in alert(cluster, "test", between, "--over", "1m").stdout)
+
         wrong = alert(cluster, "apply", save(cluster.dir, "wrong.yml", "groups: [{nme: g}]"))
         assert wrong.returncode == 2 and "wrong.yml:1:" in wrong.stdout, wrong
+        assert "with --as" in alert(cluster, "apply", save(cluster.dir, "my rules.yml", RULES)).stdout
         old = alert(cluster, "apply", save(cluster.dir, "old.yml", "groups: [{name: g, rules: [{alert: Old, expr: up offset 1w}]}]"))
         assert old.returncode == 0 and "the retention is 1d" in old.stdout, old
         assert "the retention is 1d" in alert(cluster, "ls").stdout
@@ -75,7 +81,7 @@ def crashes():
                 alert(cluster, "apply", rules)
                 restart_the_one_that_ends()
                 wait_for("the other rule", 60, lambda: "Sound" in alert(cluster, "ls").stdout)
-                assert "it is off until its file is applied again" in alert(cluster, "ls").stdout
+                wait_for("the culprit", 60, lambda: "it is off until its file is applied again" in alert(cluster, "ls").stdout)
 
             for subject in "alert call", "alert request":
                 save(folder, "faults", f"segv {subject}\n")

@@ -13,9 +13,11 @@
 #include "processor/monitor/host/backtest.h"
 #include "processor/monitor/host/result_series.h"
 #include "processor/monitor/ingest/telemetry.h"
+#include "processor/monitor/notify/template_files.h"
 #include "processor/monitor/series/metric_record.h"
 #include "processor/monitor/series/series_store.h"
 #include "processor/sql/stored_script.h"
+#include "tools/cli/admin.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/job_client.h"
 #include "tools/cli/next_command.h"
@@ -157,11 +159,19 @@ bool configures_notifications(const std::string& saved) {
 }
 
 Status apply(const AlertArgs& args) {
-  TRY_ASSIGN(const std::string text, file_text(args.file));
+  TRY_ASSIGN(std::string text, file_text(args.file));
   const bool notifications = configures_notifications(text);
+  if (notifications) {
+    Result<std::string> whole = with_template_files(std::move(text), args.file);
+    if (!whole) return usage(fmt::format("{}: {}", args.file, whole.error().detail));
+    text = std::move(*whole);
+  }
   const std::string name = notifications       ? "notifications"
                            : args.name.empty() ? std::filesystem::path(args.file).stem().string()
                                                : args.name;
+  if (!notifications && !is_record_name(name))
+    return usage(
+        fmt::format("rules cannot be named `{}`; choose a name of letters, digits, `-`, `_` and `.` with --as", name));
   const Status done = change(
       args, {"POST", "/v1/alerts/rules", "file=" + url_encoded(name), text, "application/yaml"},
       notifications ? "The notifications are configured." : fmt::format("The rules `{}` are in force.", name));
@@ -219,8 +229,8 @@ Status read_since(client::Client& client, const std::string& name, int64_t from_
 
 /// Reads the samples of a time from the topics of metrics and from the results of jobs. Returns the time of the first
 /// one.
-Result<int64_t> load_samples(const AlertArgs& args, int64_t from_ms, processor::SeriesStore& store) {
-  TRY_ASSIGN(client::Client client, connect(args.cluster));
+Result<int64_t> load_samples(const AlertArgs& args, client::Client& client, int64_t from_ms,
+                             processor::SeriesStore& store) {
   int64_t first = INT64_MAX;
   for (const std::string& name : args.topics)
     TRY(read_since(client, name, from_ms, [&](std::string_view json, int64_t timestamp) {
@@ -244,6 +254,19 @@ Result<int64_t> load_samples(const AlertArgs& args, int64_t from_ms, processor::
   return first;
 }
 
+/// Takes the default interval from the node that evaluates the rules, or from any if there are none yet.
+Status read_default_interval(client::Client& client, RuleOptions& options) {
+  TRY_ASSIGN(const wire::MetadataResponse cluster, client.metadata(std::vector<std::string>()));
+  if (cluster.brokers.empty()) return {};
+  const Result<BrokerId> leader = client.leader({processor::monitor::kAlertsTopic, 0});
+  const std::string node = std::to_string(leader ? *leader : cluster.brokers[0].node_id);
+  TRY_ASSIGN(const std::vector<Setting> settings, describe_settings(client, Resource::broker, node));
+  for (const Setting& s : settings)
+    if (const int64_t ms = std::atoll(s.value.value_or("").c_str()); s.name == "weir.alert.interval.ms" && ms > 0)
+      options.interval_ms = ms;
+  return {};
+}
+
 /// Evaluates the rules of a file over metrics of the past.
 Status test(const AlertArgs& args) {
   TRY_ASSIGN(const std::string text, file_text(args.file));
@@ -251,10 +274,12 @@ Status test(const AlertArgs& args) {
   const int64_t now = wall_now_ms();
   processor::SeriesStore store({.retention_ms = over + 3'600'000, .bytes_max = size_t{1} << 30});
   store.advance(now);
-  TRY_ASSIGN(const int64_t first, load_samples(args, now - over, store));
+  TRY_ASSIGN(client::Client client, connect(args.cluster));
+  TRY_ASSIGN(const int64_t first, load_samples(args, client, now - over, store));
   const int64_t from = std::max(now - over, first);
   BacktestOptions options{from, now};
   options.recorded_bytes_max = size_t{1} << 30;
+  TRY(read_default_interval(client, options.rules));
   const Result<Backtest> found = run_backtest(text, store, options);
   if (!found) return failed(fmt::format("{}:{}", args.file, found.error().detail), found.code());
   for (const std::string& problem : found->problems)

@@ -23,7 +23,7 @@ void RuleSchedule::begin(Groups& groups, int64_t time_ms) {
 int64_t RuleSchedule::next_ms(const Groups& groups) {
   int64_t next = INT64_MAX;
   for (const ActiveGroup& g : groups)
-    if (!g.rules.empty()) next = std::min(next, g.time_ms);
+    if (!g.rules.empty() && !g.held) next = std::min(next, g.time_ms);
   return next;
 }
 
@@ -44,7 +44,7 @@ void RuleSchedule::wake(Groups& groups, int64_t now) {
 ActiveGroup* RuleSchedule::pick(Groups& groups, int64_t time_ms, int64_t now) {
   ActiveGroup* best = nullptr;
   for (ActiveGroup& g : groups) {
-    if (g.rules.empty() || g.time_ms > time_ms) continue;
+    if (g.rules.empty() || g.held || g.time_ms > time_ms) continue;
     g.used_ms = std::max(g.used_ms, used_ms_);  // waiting earns no credit
     if (!best || std::pair(g.used_ms, g.time_ms) < std::pair(best->used_ms, best->time_ms)) best = &g;
   }

@@ -14,6 +14,8 @@
 namespace weir::processor::alert {
 namespace {
 
+constexpr size_t kEarlierTextsMax = 3;
+
 std::string id_of_rule(const std::string& file, const std::string& group, const std::string& name, int number) {
   return fingerprint_text(
       fingerprint({{"file", file}, {"group", group}, {"name", name}, {"n", std::to_string(number)}}));
@@ -76,7 +78,7 @@ Status RuleSet::replay(const AlertRecord& record) {
       known->second.rule->state.restore_time(std::atoll(record.value->c_str()));
   } else if (kind == "failed") {
     put_record_text(failed_, name, record.value);
-    if (!record.value && unreadable_.erase(name) > 0) unread_.insert(name);
+    if (!record.value && unreadable_.contains(name)) replay_file(name, std::string(files_.at(name)));
     refresh(name.substr(name.rfind('/') + 1));
   } else {
     paused_ = record.value.value_or("");
@@ -99,6 +101,12 @@ void RuleSet::replay_file(const std::string& file, const std::optional<std::stri
     }
     return true;
   });
+  if (const auto before = files_.find(file); text && before != files_.end() && before->second != *text) {
+    std::vector<std::string>& earlier = earlier_[file];
+    earlier.insert(earlier.begin(), std::move(before->second));
+    earlier.resize(std::min(earlier.size(), kEarlierTextsMax));
+  }
+  if (!text) earlier_.erase(file);
   put_record_text(files_, file, text);
   unreadable_.erase(file);
   text ? (void)unread_.insert(file) : (void)unread_.erase(file);
@@ -109,33 +117,44 @@ Status RuleSet::replay_state(const std::string& key, const std::optional<std::st
   const std::string id = key.substr(0, slash);
   const uint64_t fingerprint = slash == std::string::npos ? 0 : std::strtoull(key.c_str() + slash + 1, nullptr, 16);
   RuleAlert alert;
-  const bool there = json && from_json(*json, alert) && !alert.labels.empty();
+  if (json && (!from_json(*json, alert) || alert.labels.empty()))
+    return Error(ErrorCode::malformed, "alerts", "it is not the JSON of an alert");
   if (const auto known = rules_.find(id); known != rules_.end()) {
     RuleState& state = known->second.rule->state;
-    there ? state.restore(fingerprint, std::move(alert)) : state.forget(fingerprint);
-  } else if (there) {
+    json ? state.restore(fingerprint, std::move(alert)) : state.forget(fingerprint);
+  } else if (json) {
     orphans_[id][fingerprint] = std::move(alert);
   } else if (const auto alerts = orphans_.find(id); alerts != orphans_.end()) {
     alerts->second.erase(fingerprint);
     if (alerts->second.empty()) orphans_.erase(alerts);
   }
-  return json && !there ? Error(ErrorCode::malformed, "alerts", "it is not the JSON of an alert") : Status();
+  return {};
 }
 
 void RuleSet::read_files() {
   while (options_.safe_mode.empty() && !unread_.empty()) {
     const std::string file = std::move(unread_.extract(unread_.begin()).value());
-    const auto read = [&]() -> Status {
-      TRY_ASSIGN(std::vector<RuleGroup> groups, parse_stored_rules(files_.at(file), check_));
-      load(file, std::move(groups));
-      return {};
-    };
-    if (const std::string* why = failure(file))
-      unreadable_[file] = *why;
-    else if (const Status done = options_.run("alert file " + file, "failed/" + file, read); !done)
-      unreadable_[file] = done.error().detail;
-    if (unreadable_.contains(file)) WEIR_ERROR("alerts: the rule file {} is skipped: {}", file, unreadable_[file]);
+    const std::string* crash = failure(file);
+    const Status read = crash ? Status() : read_file(file, files_.at(file));
+    if (!crash && read) {
+      earlier_.erase(file);
+      continue;
+    }
+    const auto reads = [&](const std::string& text) { return read_file(file, text).ok(); };
+    const bool falls_back = !crash && std::ranges::any_of(earlier_[file], reads);
+    unreadable_[file] = fmt::format("The rules `{}` {} until they are applied again: {}", file,
+                                    falls_back ? "keep their previous text" : "are not in force",
+                                    crash ? *crash : read.error().detail);
+    WEIR_ERROR("alerts: a stored rule file is skipped. {}", unreadable_[file]);
   }
+}
+
+Status RuleSet::read_file(const std::string& file, const std::string& text) {
+  return options_.run("alert file " + file, "failed/" + file, [&]() -> Status {
+    TRY_ASSIGN(std::vector<RuleGroup> groups, parse_stored_rules(text, check_));
+    load(file, std::move(groups));
+    return {};
+  });
 }
 
 void RuleSet::load(const std::string& file, std::vector<RuleGroup> groups) {
@@ -214,8 +233,7 @@ std::vector<std::string> RuleSet::problems() const {
   std::vector<std::string> out;
   if (!options_.safe_mode.empty()) out.push_back(options_.safe_mode);
   if (!paused_.empty() && paused_ != options_.safe_mode) out.push_back(paused_);
-  for (const auto& [file, why] : unreadable_)
-    out.push_back(fmt::format("The rules `{}` are not in force until they are applied again: {}", file, why));
+  for (const auto& [file, why] : unreadable_) out.push_back(why);
   for (const ActiveGroup& group : groups_) {
     for (const auto& rule : group.rules) {
       if (!rule->error.empty())
@@ -307,6 +325,7 @@ Result<RuleSet::Change> RuleSet::apply(const std::string& file, const std::strin
   }
   Change out;
   emit("rules/" + file, text.empty() ? std::nullopt : std::optional(text), out.records);
+  earlier_.erase(file);
   for (const auto& [name, why] : std::map(failed_))
     if (name == file || name.starts_with(file + "/")) emit("failed/" + name, {}, out.records);
   if (options_.safe_mode.empty() && unread_.erase(file) > 0) load(file, std::move(groups));

@@ -64,6 +64,7 @@ struct ActiveGroup {
   // For RuleSchedule.
   int64_t time_ms = 0;  // of the evaluation that is under way or next
   size_t next_rule = 0;
+  bool held = false;  // it is not evaluated for now
   int64_t begun_ms = 0, rest_until_ms = 0, used_ms = 0;
 };
 
@@ -83,12 +84,12 @@ class RuleSet {
   RuleSet(CheckExpression check, RuleOptions options) : check_(check), options_(std::move(options)) {}
 
   static bool has_records_like(const std::string& key);
-  /// Errors: malformed; the record then counts as a deletion.
+  /// Errors: malformed.
   Status replay(const AlertRecord& record);
   /// Replays a record and adds it to `out`.
   void emit(std::string key, std::optional<std::string> value, std::vector<AlertRecord>& out);
   /// Parses the files that have changed. This is not part of replay(), because the record which says that a file
-  /// crashes the parser comes after the file.
+  /// crashes the parser comes after the file. A text that cannot be read leaves the one before it in force.
   void read_files();
 
   struct Change {
@@ -126,6 +127,7 @@ class RuleSet {
   struct Former;
   void replay_file(const std::string& file, const std::optional<std::string>& text);
   Status replay_state(const std::string& key, const std::optional<std::string>& json);
+  Status read_file(const std::string& file, const std::string& text);
   void load(const std::string& file, std::vector<RuleGroup> groups);
   std::string retention_warning(const Rule& rule, int64_t offset_ms) const;
   void refresh(const std::string& file, ActiveRule& rule) const;
@@ -137,8 +139,9 @@ class RuleSet {
   RuleOptions options_;
   std::map<std::string, std::string> files_;
   std::set<std::string> unread_;
-  std::map<std::string, std::string> unreadable_;  // why, by file
-  std::vector<ActiveGroup> groups_;                // by file
+  std::map<std::string, std::vector<std::string>> earlier_;  // the last few texts of files that are not read yet
+  std::map<std::string, std::string> unreadable_;            // a sentence on each such file
+  std::vector<ActiveGroup> groups_;                          // by file
   struct Place {
     std::string file;
     ActiveRule* rule;

@@ -83,7 +83,7 @@ void AlertDesk::read_config() {
   config_problem_ = crash ? *crash : "";
   for (auto text = texts.rbegin(); !crash && text != texts.rend(); ++text) {
     const Status read = rules_.options().run("alert configuration", "failed/notifications", [&]() -> Status {
-      if (*text) TRY(NotifyConfig::parse(**text));
+      if (*text) TRY(NotifyConfig::parse(**text, NotifyConfig::Origin::stored));
       notifier_.replay({kConfigKey, *text});
       return {};
     });
@@ -182,6 +182,11 @@ AlertDesk::Decision AlertDesk::carry_out(RuleSet::Change change, int64_t now) {
 }
 
 // Evaluation.
+
+void AlertDesk::hold(const std::string& file, bool held) {
+  for (ActiveGroup& group : rules_.groups())
+    if (group.file == file) group.held = held;
+}
 
 int64_t AlertDesk::next_evaluation_ms() const {
   return std::min(RuleSchedule::next_ms(groups()), retired_.empty() ? INT64_MAX : adopt_ms_);

@@ -58,6 +58,9 @@ class AlertDesk {
   /// Records why no rule is evaluated; empty: they are.
   Decision pause(const std::string& why);
 
+  /// The rules of a file are not evaluated while it is held. Applying it ends that, too.
+  void hold(const std::string& file, bool held);
+
   /// When evaluate() has something to do; INT64_MAX: never.
   int64_t next_evaluation_ms() const;
   /// Evaluates rules that are due at `time_ms` or before, all for one and the same time. With a `clock`, it returns

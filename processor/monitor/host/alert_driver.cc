@@ -25,15 +25,11 @@ constexpr int64_t kMissingPollMs = 100;
 constexpr Duration kExplainEvery = std::chrono::seconds(5);
 /// For the response of a node that is about to exit.
 constexpr Duration kLastResponse = std::chrono::milliseconds(200);
-constexpr std::string_view kRequestKind = "request/", kRefusedKind = "refused/";
 
 bool is_forgotten(const std::string& key) {
   return (alert_faults().silences_forgotten && key.starts_with("silence/")) ||
          (alert_faults().alerts_forgotten && key.starts_with("state/"));
 }
-
-/// Any node writes these when something has crashed, so the leader has to read them.
-bool is_mark(const std::string& key) { return key.starts_with("failed/") || key.starts_with("disabled/"); }
 
 std::vector<AlertRecord> refusal_records(const std::string& request_key, const ApiReply& reply) {
   const std::string key = std::string(kRefusedKind) + request_key.substr(kRequestKind.size());
@@ -42,6 +38,13 @@ std::vector<AlertRecord> refusal_records(const std::string& request_key, const A
 
 ApiReply crash_reply(const std::string& why) {
   return {500, error_json("internal", "the request has failed: " + why + "; do not send it again, and report the bug")};
+}
+
+/// Whether the desk has the file that a request has brought, if any.
+bool is_stored(const AlertRequest& request, const AlertDesk& desk) {
+  if (!request.notifications.empty()) return desk.config_text() == request.notifications;
+  const auto file = desk.files().find(request.apply);
+  return request.text.empty() || (file != desk.files().end() && file->second == request.text);
 }
 
 /// Whether a call needs rules that are in force, or notifications.
@@ -99,6 +102,7 @@ void AlertDriver::set_external_url(const std::string& url) {
 void AlertDriver::reset() {
   desk_ = AlertDesk(PromqlExpressions::check, options_);
   requests_.clear();
+  held_.clear();
   term_ = 0;
   explain_at_.reset();
   unwritten_markers_.clear();
@@ -223,12 +227,14 @@ void AlertDriver::refuse(const std::string& key, const ApiReply& reply) {
 void AlertDriver::carry_out(const std::string& key, const std::string& json) {
   Result<AlertDesk::Decision> decision = Error(ErrorCode::invalid_argument, "alerts", "it is not a JSON object");
   bool raises = false;
+  std::string file;
   const auto marks = [key](const std::string& why) { return refusal_records(key, crash_reply(why)); };
   const Done caller = waiting_.contains(key) ? waiting_.at(key).done : nullptr;
   const Status attempted = guard("alert " + key.substr(0, 200), marks, caller, [&] {
     AlertRequest request;
     if (!from_json(json, request)) return;
     raises = !request.alerts.empty();
+    file = request.apply;
     if (!raises || !node_.safe_mode) decision = desk_.request(request, runtime_.wall_now());
   });
   if (!attempted) {
@@ -244,14 +250,25 @@ void AlertDriver::carry_out(const std::string& key, const std::string& json) {
   if (raises && node_.safe_mode) return refuse(key, {503, error_json("unavailable", options_.safe_mode)});
   if (!decision) return refuse(key, refusal(decision.error()));
   decision->records.push_back({key, std::nullopt});
+  // A rule that crashed this node before the response left would be applied again by a caller that retries.
+  if (!file.empty()) desk_.hold(held_[key] = file, true);
   decide([&] { return std::move(*decision); });
   schedule();
 }
 
 void AlertDriver::respond(const std::string& key) {
+  if (const auto file = held_.extract(key)) {
+    desk_.hold(file.mapped(), false);
+    schedule();
+  }
   auto waiting = waiting_.extract(key);
   if (!waiting) return;
   ApiReply& reply = waiting.mapped().reply;
+  // A leader of release 5c46bfa deletes a request that it refuses, and writes no `refused/` record.
+  if (term_ == 0 && reply.request && !is_stored(*reply.request, desk_))
+    reply = {409, error_json("unsupported_version",
+                             "the node that evaluates the rules runs an older release, and has refused the file; "
+                             "apply it again when all nodes are upgraded")};
   if (reply.request && !reply.request->text.empty() && desk_.files().contains(reply.request->apply)) {
     desk_.read_files();
     std::vector<std::string> warnings = desk_.rules().warnings(reply.request->apply);

@@ -11,6 +11,11 @@
 
 namespace weir::processor::monitor {
 
+inline constexpr std::string_view kRequestKind = "request/", kRefusedKind = "refused/";
+
+/// Any node writes these when something has crashed, so the leader has to read them.
+inline bool is_mark(std::string_view key) { return key.starts_with("failed/") || key.starts_with("disabled/"); }
+
 /// The part of AlertHost on the monitor thread. It gives the AlertDesk its records, requests, time and series, and
 /// hands its decisions to the event loop. While this node does not lead, it only replays and answers.
 class AlertDriver : public std::enable_shared_from_this<AlertDriver> {
@@ -72,7 +77,8 @@ class AlertDriver : public std::enable_shared_from_this<AlertDriver> {
   RuleTests tests_;
   std::vector<std::pair<std::string, std::string>> requests_;  // not carried out yet, in order
   std::map<std::string, Waiting> waiting_;                     // by the key of their request
-  uint64_t term_ = 0;                                          // 0: this node does not decide
+  std::map<std::string, std::string> held_;  // the same: rule files whose request is not committed yet
+  uint64_t term_ = 0;                        // 0: this node does not decide
   int64_t told_ms_ = 0;
   std::optional<MonoTime> explain_at_;  // while series are missing: when to record that
   std::vector<Series> unwritten_markers_;

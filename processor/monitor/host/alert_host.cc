@@ -137,8 +137,12 @@ void AlertHost::on_lead() {
 }
 
 Status AlertHost::replay(const wire::RecordView& record, bool) {
+  const std::string_view key = as_string(*record.key);
+  if (term_ != 0 && record.header_count == 0 && !key.starts_with(kRequestKind) && !key.starts_with(kRefusedKind) &&
+      !is_mark(key))
+    return Error(ErrorCode::invalid_record, "alerts", "only the leader writes such records; use `weir alert` instead");
   AlertRecord& r = replayed_.emplace_back();
-  r.key = as_string(*record.key);
+  r.key = key;
   if (record.value) r.value = as_string(*record.value);
   record.value ? (void)(current_[r.key] = Buffer::copy_of(*record.value)) : (void)current_.erase(r.key);
   return {};
@@ -151,18 +155,24 @@ void AlertHost::on_replayed() {
 
 // Writing.
 
+void AlertHost::write(std::vector<service::StateRecord> records, service::StateLog::Done done) {
+  for (service::StateRecord& record : records) record.headers = {{"leader", std::to_string(node_.node_id())}};
+  log_->write(records, std::move(done));
+}
+
 void AlertHost::commit(uint64_t term, Notifier::Decision decision) {
   if (term != term_) return;
   if (alert_faults().notified_before_record) send(term, std::exchange(decision.notifications, {}));
   std::vector<service::StateRecord> records;
   std::ranges::transform(decision.records, std::back_inserter(records), state_record);
-  log_->write(records, [this, alive = alive_, term, all = std::move(decision.notifications)](Status written) mutable {
-    if (!*alive || term != term_) return;
-    if (written) return send(term, std::move(all));
-    if (written.code() != ErrorCode::not_leader_or_follower)
-      WEIR_WARN("alerts: {} cannot be written, so nothing is sent: {}", kAlertsTopic, written.error().message());
-    log_->start_over();
-  });
+  write(std::move(records),
+        [this, alive = alive_, term, all = std::move(decision.notifications)](Status written) mutable {
+          if (!*alive || term != term_) return;
+          if (written) return send(term, std::move(all));
+          if (written.code() != ErrorCode::not_leader_or_follower)
+            WEIR_WARN("alerts: {} cannot be written, so nothing is sent: {}", kAlertsTopic, written.error().message());
+          log_->start_over();
+        });
 }
 
 void AlertHost::send(uint64_t term, std::vector<Notification> notifications) {
@@ -191,7 +201,7 @@ void AlertHost::mark(Records records, const std::function<void()>& done) {
 void AlertHost::write_state(std::function<void(Status)> done) {
   std::vector<service::StateRecord> all;
   for (const auto& [key, value] : current_) all.push_back({key, value});
-  log_->write(all, std::move(done));
+  write(std::move(all), std::move(done));
 }
 
 // Calls of the API.

@@ -60,6 +60,8 @@ class AlertHost final : public service::Service, private service::StateLog::Foll
   void on_resigned() override { log_->start_over(); }  // it may have decided what was never committed
   void write_state(std::function<void(Status)> done) override;
 
+  /// Gives the records a header, by which the leader tells its own from those of clients.
+  void write(std::vector<service::StateRecord> records, service::StateLog::Done done);
   /// Writes the records of the deciding node, and sends the notifications when they are committed. If writing fails,
   /// it starts over.
   void commit(uint64_t term, processor::alert::Notifier::Decision decision);

@@ -64,11 +64,10 @@ class AlertCluster {
     return json.find(part) != std::string::npos ? testing::AssertionSuccess() : testing::AssertionFailure() << json;
   }
   /// Writes to the topic of alerts, as any Kafka client can.
-  void write(const std::string& key, const std::string& value) {
+  void write(const std::string& key, const std::optional<std::string>& value) {
     wire::RecordBatchBuilder batch;
-    batch.append(cluster_.machine(0).wall(), as_bytes(key), as_bytes(value));
+    batch.append(cluster_.machine(0).wall(), as_bytes(key), value ? std::optional(as_bytes(*value)) : std::nullopt);
     produce(kAlertsTopic, batch);
-    second();
   }
   /// From now on, work for these subjects throws. The first time, the subject also fails as after a crash.
   static void break_subjects(const std::string& beginning, bool crashes) {
@@ -146,6 +145,7 @@ class AlertCluster {
     partitions->close();
     return out;
   }
+  void slow_down_disk(int i, uint32_t factor) { cluster_.machine(i).fs().slow_factor = factor; }
   bool up(int i) { return cluster_.up(i); }
 
   std::map<std::string, double> rates;
@@ -233,6 +233,19 @@ TEST(AlertHost, EveryNodeRepliesWithTheVerdictOfTheLeader) {
   }
 }
 
+TEST(AlertHost, ARequestThatAReleasedLeaderDropsIsNoSuccess) {
+  static AlertCluster* cluster = nullptr;
+  AlertCluster c(14, 3);
+  cluster = &c;
+  service::g_inject_fault = [](const service::Subject& subject) {
+    if (subject.name().starts_with("alert request/")) cluster->write(subject.name().substr(6), std::nullopt);
+  };
+  const int follower = (c.leader(kAlertsTopic) + 1) % 3;
+  EXPECT_EQ(c.call("POST", "/v1/alerts/rules", "rules", "groups: []", follower).status, 409);
+  EXPECT_EQ(c.call("POST", "/v1/alerts/rules", "notifications", std::string(kNotifications) + "#", follower).status,
+            409);
+}
+
 TEST(AlertHost, EveryNodeShowsAChangeAsSoonAsItIsAcknowledged) {
   AlertCluster c(5, 3);
   for (int i = 0; i < 6; ++i) {
@@ -300,6 +313,18 @@ TEST(AlertHost, ARuleThatHasCrashedANodeStaysOffUntilItsFileIsAppliedAgain) {
   EXPECT_TRUE(c.wait_for("cart", {"firing"}));
 }
 
+TEST(AlertHost, RespondsToAFileBeforeItsRulesCanCrashTheNode) {
+  AlertCluster c(16, 1);
+  c.second();
+  AlertCluster::break_subjects("rule Poison", true);
+  c.slow_down_disk(0, 5000);
+  const std::string rules = "groups: [{name: g, interval: 100ms, rules: [{alert: Poison, expr: up}]}]";
+  ASSERT_EQ(c.call("POST", "/v1/alerts/rules", "more", rules).status, 200);
+  EXPECT_EQ(AlertCluster::broken.attempts, 0);
+  c.slow_down_disk(0, 1);
+  c.until_marked();
+}
+
 TEST(AlertHost, AStoredFileThatHasCrashedANodeIsNotReadAgain) {
   for (const auto& [subject, name, text] : {std::tuple("alert file", "rules", kRules),
                                             std::tuple("alert configuration", "notifications", kNotifications)}) {
@@ -329,16 +354,38 @@ TEST(AlertHost, ARequestThatThrowsIsRefusedAndGone) {
 
 TEST(AlertHost, SkipsRecordsThatCannotBeReadAndHonoursThoseOfReleasedCommands) {
   AlertCluster c(12, 1);
-  for (const char* key : {"request/x", "rules/garbled", "state/a/b", "notifications", "alert/0123456789abcdef",
-                          "retired/x", "evaluated/x", "other"})
+  static std::string logged;
+  diag::set_level(diag::Level::error);
+  diag::set_sink([](diag::Level, std::string_view line) { logged += line; });
+  for (const char* key : {"request/x", "rules/garbled", "rules/rules", "state/a/b", "notifications",
+                          "alert/0123456789abcdef", "retired/x", "evaluated/x", "other"})
     c.write(key, "{\xff");
   c.write("request/cli-1", R"({"apply":"released","text":"groups: [{name: g, rules: [{alert: R, expr: up}]}]"})");
+  c.second();
+  diag::set_sink(nullptr);
+  diag::set_level(diag::Level::off);
+  EXPECT_NE(logged.find(R"(the record "rules/garbled" at offset)"), std::string::npos) << logged;
+  EXPECT_EQ(logged.find("rules/released"), std::string::npos) << logged;
   c.restart(0);
   c.rates = {{"cart", 0.5}};
   EXPECT_TRUE(c.wait_for("cart", {"firing"}));
   EXPECT_TRUE(c.shows("/api/v1/rules", R"("file":"released")"));
   EXPECT_TRUE(c.shows("/v1/alerts", "The rules `garbled` are not in force"));
+  EXPECT_TRUE(c.shows("/v1/alerts", "The rules `rules` keep their previous text"));
   EXPECT_TRUE(c.shows("/v1/alerts", "The stored configuration of notifications is not in force"));
+}
+
+TEST(AlertHost, KeepsAConfigurationThatOnlyReleasedCommandsAccept) {
+  AlertCluster c(15, 1);
+  const std::string text =
+      "{route: {receiver: released}, receivers: [{name: released, webhook_configs: [{url: "
+      "'http://127.0.0.1/'}]}, {name: other, webhook_configs: [{url: 'http://127.0.0.1:port/'}]}]}";
+  EXPECT_EQ(c.call("POST", "/v1/alerts/rules", "notifications", text).status, 400);
+  c.write("request/cli-1", fmt::format(R"({{"notifications":"{}"}})", text));
+  c.second();
+  c.restart(0);
+  EXPECT_TRUE(c.shows("/api/v2/receivers", "released"));
+  EXPECT_TRUE(c.shows("/v1/alerts", R"("problems":[])"));
 }
 
 TEST(AlertHost, SafeModeReadsEvaluatesAndSendsNothingButTakesChanges) {

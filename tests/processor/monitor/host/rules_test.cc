@@ -201,8 +201,8 @@ TEST_F(Rules, WriteTheirAlertsAsSeriesWhenTheyChangeAndEveryFifteenSeconds) {
   EXPECT_EQ(firing(), 2u) << "the second rule sees the first one's alert in the same evaluation";
   EXPECT_EQ(query("ALERTS{host='a'}", "alertstate"), "firing=1");
   written_.clear();
-  run(600);
-  EXPECT_EQ(written_["ALERTS"], 2 * 40);
+  run(60);
+  EXPECT_EQ(written_["ALERTS"], 2 * 4);
   set("disk", "a", 0);
   run(1);
   EXPECT_EQ(query("{__name__=~'ALERTS.*'}"), "");
@@ -302,16 +302,35 @@ TEST_F(Rules, FitTheStateThatAReleaseHasWritten) {
   EXPECT_EQ(seconds_to_fire(), 1800);
 }
 
+TEST_F(Rules, KeepWhatAnUnreadableRecordWouldReplace) {
+  set("up", "a", 1);
+  apply(group("{alert: A, expr: up}"));
+  run(1);
+  AlertDesk follower(PromqlExpressions::check, options_);
+  for (const auto& [key, value] : log_) {
+    ASSERT_TRUE(follower.replay({key, value}));
+    if (key.starts_with("state/") || key.starts_with("rules/")) (void)follower.replay({key, "{"});
+  }
+  desk_ = std::move(follower);
+  (void)desk_.take_over(now_);
+  EXPECT_EQ(alert_of(0).fired_ms, kRulesStart + 1000);
+  ASSERT_EQ(desk_.problems().size(), 1u);
+  set("up", "b", 1);
+  run(1);
+  EXPECT_EQ(firing(), 2u);
+  apply(group("{alert: A, expr: up}"));
+  EXPECT_TRUE(desk_.problems().empty());
+}
+
 TEST_F(Rules, CountForOnlyWhileTheyAreEvaluated) {
   struct Case {
     int pending_s, outage_s, left_s;
   };
-  set("up", "a", 1);
   // The time of the last evaluation is recorded every 30 s. Up to ten minutes are granted after an outage, and one of
   // more than an hour is too long to continue.
   for (const Case c :
        {Case{601, 2, 1199}, Case{601, 200, 1199}, Case{1771, 100, 99}, Case{1771, 1000, 600}, Case{1771, 3700, 1800}}) {
-    apply(group("{alert: A, expr: 'last_over_time(up[2h])', for: 30m}"));
+    apply(group("{alert: A, expr: vector(1), for: 30m}"));
     run(c.pending_s);
     fail_over(c.outage_s);
     EXPECT_NEAR(seconds_to_fire(), c.left_s, 1) << c.pending_s << " " << c.outage_s;

@@ -1,2 +1,0 @@
-#pragma once
-#include "processor/monitor/alert/faults.h"
