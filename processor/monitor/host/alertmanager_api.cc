@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
+#include <set>
 #include <tuple>
 
 #include <fmt/format.h>
@@ -128,11 +129,11 @@ Result<ApiReply> get_alerts(std::string_view query, const Notifier& notifier, in
 
 Result<ApiReply> get_alert_groups(std::string_view query, const Notifier& notifier, int64_t now) {
   TRY_ASSIGN(const AlertSelection selection, select_alerts(query, notifier, now));
-  std::map<std::tuple<Labels, std::string, std::string, int64_t>, std::vector<const Notifier::Status*>> groups;
+  std::map<std::tuple<Labels, std::string, std::string>, std::set<const Notifier::Status*>> groups;
   for (const Notifier::Status& s : selection.alerts) {
     for (const Route* route : notifier.config().route.match(s.alert->labels))
       if (selection.has_receiver(route->receiver))
-        groups[{route->group_labels(s.alert->labels), route->receiver, route->key, route->twin}].push_back(&s);
+        groups[{route->group_labels(s.alert->labels), route->receiver, route->key}].insert(&s);
   }
   JsonWriter w;
   w.begin_array();

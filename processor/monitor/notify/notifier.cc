@@ -183,7 +183,7 @@ void Notifier::take(Alert a, int64_t now, Decision& out) {
     for (const std::string& group : before.groups) add_told(id, group, before);
     keep_ended(id, std::move(before), out);
   }
-  join_groups(id, a, now, out);
+  join_groups(a, now, out);
   emit("alert/" + id, to_json(a), out);
 }
 
@@ -200,68 +200,24 @@ void Notifier::count_start(const std::string& id, Alert& alert, int64_t now, Dec
   emit("starts/" + id, fmt::format("{}", fmt::join(times, " ")), out);
 }
 
-Notifier::Group Notifier::Group::of(const Route& route, const Labels& alert) {
-  return {.route = route.key, .receiver = route.receiver, .twin = route.twin, .labels = route.group_labels(alert)};
-}
-
-std::string Notifier::Group::key_for(int64_t other_twin) const {
-  return fmt::format("{}{}:{}|{}", route, other_twin == 0 ? "" : fmt::format("#{}", other_twin), labels_text(labels),
-                     receiver);
-}
-
 /// Finds the groups of an alert, and creates those that do not exist.
-void Notifier::join_groups(const std::string& id, Alert& alert, int64_t now, Decision& out) {
+void Notifier::join_groups(Alert& alert, int64_t now, Decision& out) {
   std::set<std::string> keys;
   for (const Route* route : config_->route.match(alert.labels)) {
-    Group group = Group::of(*route, alert.labels);
-    group.next_ms = now + route->group_wait_ms;
+    Group group{route->key, route->receiver, route->group_labels(alert.labels), INT64_MAX};
     const std::string key = group.key();
     const auto known = groups_.find(key);
     if (known != groups_.end()) group = known->second;
-    if (known == groups_.end() && route->twin != 0) inherit(id, group, out);
-    const bool lost_twin = std::exchange(group.twin, route->twin) != route->twin;  // a released node wrote the record
     // An alert that has already waited elsewhere does not wait again.
     const bool has_waited = alert.starts_ms + route->group_wait_ms < now;
-    if (group.flushed_ms == 0 && has_waited) group.next_ms = std::min(group.next_ms, now);
+    if (group.flushed_ms == 0) group.next_ms = std::min(group.next_ms, has_waited ? now : now + route->group_wait_ms);
     const int64_t was_forgotten_ms = std::exchange(group.forget_ms, 0);
     if (monitor::alert_faults().emptied_group_forgotten) group.forget_ms = was_forgotten_ms;
-    if (known == groups_.end() || known->second.next_ms != group.next_ms || was_forgotten_ms != 0 || lost_twin)
+    if (known == groups_.end() || known->second.next_ms != group.next_ms || was_forgotten_ms != 0)
       emit("group/" + key, to_json(group), out);
     keys.insert(key);
   }
   alert.groups.assign(keys.begin(), keys.end());
-}
-
-/// A twin's new group continues where that of the first route stands, if the alert is in that one: the receiver is the
-/// same, and knows the alert.
-void Notifier::inherit(const std::string& id, Group& group, Decision& out) {
-  const std::string first = group.key_for(0);
-  const auto shared = groups_.find(first);
-  const auto members = members_.find(first);
-  if (shared == groups_.end() || members == members_.end() || !members->second.contains(id)) return;
-  group.next_ms = shared->second.next_ms;
-  group.flushed_ms = shared->second.flushed_ms;
-  for (const Channel& channel : channels_of(group)) {
-    Told known;
-    known.delivered = told(channel_key(first, channel)).delivered;
-    if (!known.delivered.id.empty()) emit("channel/" + channel_key(group.key(), channel), to_json(known), out);
-  }
-}
-
-void Notifier::regroup(const std::string& id, int64_t now, Decision& out) {
-  Alert alert = alerts_.at(id);
-  join_groups(id, alert, now, out);
-  if (alert.groups != alerts_.at(id).groups) emit("alert/" + id, to_json(alert), out);
-}
-
-/// Released nodes keep one group for all twins.
-bool Notifier::lacks_twin_group(const Alert& alert) const {
-  return std::ranges::any_of(config_->route.match(alert.labels), [&](const Route* route) {
-    if (route->twin == 0) return false;
-    const auto group = groups_.find(Group::of(*route, alert.labels).key());
-    return group == groups_.end() || group->second.twin != route->twin ||
-           std::ranges::find(alert.groups, group->first) == alert.groups.end();
-  });
 }
 
 // Notifications.
@@ -277,13 +233,18 @@ Notifier::Decision Notifier::tick(int64_t now) {
 
 void Notifier::flush(const std::string& key, int64_t now, Decision& out) {
   Group group = groups_.at(key);
-  const Route* route = find_route(group);
+  const Route* route = find_route(group, now);
   if (!route || (group.forget_ms != 0 && group.forget_ms <= now)) return forget_group(key, out);
-  group.next_ms = now + route->group_interval_ms;
+  const Pace pace = pace_of(key, *route, now);
+  group.next_ms = now + pace.interval_ms;
+  if (pace.due_ms > now) {
+    group.next_ms = std::min(group.next_ms, pace.due_ms);
+    return emit("group/" + key, to_json(group), out);
+  }
   group.flushed_ms = now;
   emit("group/" + key, to_json(group), out);
   const Notice notice = notice_of(key, *route, now);
-  for (const Channel& channel : channels_of(group)) tell(key, channel, notice, route->repeat_interval_ms, out);
+  for (const Channel& channel : channels_of(group)) tell(key, channel, notice, pace.repeat_ms, out);
   settle(key, out);
 }
 
@@ -335,10 +296,7 @@ Notifier::Decision Notifier::finished(const Outcome& outcome, int64_t now) {
 
 Notifier::Decision Notifier::take_over(int64_t now) {
   Decision out;
-  std::vector<std::string> misplaced, orphans;
-  for (const auto& [id, alert] : alerts_)
-    if (!alert.resolved(now) && lacks_twin_group(alert)) misplaced.push_back(id);
-  for (const std::string& id : misplaced) regroup(id, now, out);
+  std::vector<std::string> orphans;
   for (const auto& [key, told] : told_) {
     if (told.sending.id.empty()) continue;
     auto n = notification_of(key, told.sending, now);
@@ -355,9 +313,10 @@ Notifier::Decision Notifier::take_over(int64_t now) {
 /// Once every channel has been told, alerts that ended leave the group.
 void Notifier::settle(const std::string& key, Decision& out) {
   const auto group = groups_.find(key);
-  const Route* route = group == groups_.end() ? nullptr : find_route(group->second);
-  if (!route) return;
+  if (group == groups_.end()) return;
   const int64_t flushed_ms = group->second.flushed_ms;
+  const Route* route = find_route(group->second, flushed_ms);
+  if (!route) return;
   const Notice notice = notice_of(key, *route, flushed_ms);
   for (const Channel& channel : channels_of(group->second)) {
     const Told told = this->told(channel_key(key, channel));
@@ -439,15 +398,52 @@ bool Notifier::Notice::is_news_after(const Notice& before, bool send_resolved) c
 
 // Lookups.
 
-const Route* Notifier::find_route(const Group& group) const {
+/// Of twins, an active one if there is any.
+const Route* Notifier::find_route(const Group& group, int64_t now) const {
+  const Route* found = nullptr;
   std::vector<const Route*> open = {&config_->route};
   while (!open.empty()) {
     const Route* route = open.back();
     open.pop_back();
-    if (route->key == group.route && route->receiver == group.receiver && route->twin == group.twin) return route;
     for (const Route& child : route->routes) open.push_back(&child);
+    if (route->key != group.route || route->receiver != group.receiver) continue;
+    found = route;
+    if (!muted(*route, now)) break;
   }
-  return nullptr;
+  return found;
+}
+
+/// The routes that lead an alert into a group.
+std::vector<const Route*> Notifier::routes_to(const Group& group, const Alert& alert) const {
+  std::vector<const Route*> routes = config_->route.match(alert.labels);
+  std::erase_if(routes, [&](const Route* r) {
+    return r->key != group.route || r->receiver != group.receiver || r->group_labels(alert.labels) != group.labels;
+  });
+  return routes;
+}
+
+/// A group of twins is due as soon as one of the active ones would flush it. Any other may become active meanwhile, so
+/// it is looked at as often as the quickest asks for.
+Notifier::Pace Notifier::pace_of(const std::string& key, const Route& route, int64_t now) const {
+  if (!config_->has_twins(route)) return {now, route.group_interval_ms, route.repeat_interval_ms};
+  const Group& group = groups_.at(key);
+  const auto members = members_.find(key);
+  if (members == members_.end())
+    return {group.flushed_ms + route.group_interval_ms, route.group_interval_ms, route.repeat_interval_ms};
+  Pace pace{INT64_MAX, route.group_interval_ms, INT64_MAX};
+  for (const std::string& id : members->second) {
+    const Alert& alert = alerts_.at(id);
+    for (const Route* twin : routes_to(group, alert)) {
+      pace.interval_ms = std::min(pace.interval_ms, twin->group_interval_ms);
+      if (muted(*twin, now)) continue;
+      const int64_t waited_ms = alert.starts_ms > now ? now : alert.starts_ms + twin->group_wait_ms;
+      pace.due_ms = std::min(pace.due_ms,
+                             group.flushed_ms == 0 ? waited_ms : group.flushed_ms + twin->group_interval_ms);
+      pace.repeat_ms = std::min(pace.repeat_ms, twin->repeat_interval_ms);
+    }
+  }
+  if (pace.due_ms == INT64_MAX) pace.due_ms = now;  // all are muted, but alerts that ended have to leave
+  return pace;
 }
 
 const std::vector<Channel>& Notifier::channels_of(const Group& group) const {
@@ -472,14 +468,22 @@ bool Notifier::muted(const Route& route, int64_t now) const {
          (!route.active_times.empty() && !config_->in_time(route.active_times, now));
 }
 
-/// What there is to say about a group at a time; nothing while its route is muted.
+/// Whether time intervals mute every route that leads the alert into the group.
+bool Notifier::muted(const Group& group, const Route& route, const Alert& alert, int64_t now) const {
+  if (!config_->has_twins(route)) return muted(route, now);
+  return std::ranges::all_of(routes_to(group, alert), [&](const Route* twin) { return muted(*twin, now); });
+}
+
+/// What there is to say about a group at a time.
 Notifier::Notice Notifier::notice_of(const std::string& key, const Route& route, int64_t now) const {
   Notice notice;
   notice.time_ms = now;
   const auto members = members_.find(key);
-  if (members == members_.end() || muted(route, now)) return notice;
+  if (members == members_.end()) return notice;
+  const Group& group = groups_.at(key);
   for (const std::string& id : members->second) {
     const Alert& a = alerts_.at(id);
+    if (muted(group, route, a, now)) continue;
     if (!inhibition(now).muting(a.labels).empty() || !silences_.muting(a.labels, now).empty()) continue;
     (a.resolved(now) ? notice.resolved : notice.firing).push_back(id + (a.flapping ? "~" : ""));
   }
@@ -495,7 +499,7 @@ bool Notifier::all_acknowledged(const Notice& notice) const {
 std::optional<Notification> Notifier::notification_of(const std::string& channel, const Notice& notice,
                                                       int64_t now) const {
   const auto group = groups_.find(group_of(channel));
-  const Route* route = group == groups_.end() ? nullptr : find_route(group->second);
+  const Route* route = group == groups_.end() ? nullptr : find_route(group->second, now);
   if (!route || disabled_.contains(route->receiver)) return std::nullopt;
   const std::vector<Channel>& channels = channels_of(group->second);
   const auto settings = std::find_if(channels.begin(), channels.end(),
@@ -508,7 +512,7 @@ std::optional<Notification> Notifier::notification_of(const std::string& channel
   n.group_key = group->second.alertmanager_key();
   n.settings = *settings;
   n.group_labels = group->second.labels;
-  n.give_up_ms = now + std::max(route->group_interval_ms, kSendMsMin);
+  n.give_up_ms = std::max(group->second.next_ms, now + kSendMsMin);
   auto add = [&](const std::vector<std::string>& entries, bool resolved) {
     for (const std::string& entry : entries)
       if (auto it = alerts_.find(entry.substr(0, kFingerprintChars)); it != alerts_.end())
@@ -528,6 +532,7 @@ Result<Notifier::Decision> Notifier::silence(Silence silence, int64_t now) {
   TRY_ASSIGN(const Silence complete, silences_.complete(std::move(silence), now));
   Decision out;
   emit("silence/" + complete.id, to_json(complete), out);
+  for (const std::string& id : silences_.outdated(now)) emit("silence/" + id, std::nullopt, out);
   return out;
 }
 
@@ -556,17 +561,15 @@ Result<Notifier::Decision> Notifier::configure(const std::string& text, int64_t 
   emit("notifications", text, out);
   while (!disabled_.empty()) emit("disabled/" + disabled_.begin()->first, std::nullopt, out);
   // Groups that stay keep what they have sent.
-  for (const auto& [id, alert] : std::map(alerts_)) regroup(id, now, out);
+  for (const auto& [id, old] : std::map(alerts_)) {
+    Alert alert = old;
+    join_groups(alert, now, out);
+    if (alert.groups != old.groups) emit("alert/" + id, to_json(alert), out);
+  }
   std::vector<std::string> empty;
   for (const auto& [key, group] : groups_)
     if (!members_.contains(key)) empty.push_back(key);
   for (const std::string& key : empty) forget_group(key, out);
-  return out;
-}
-
-Notifier::Decision Notifier::disable(const std::string& receiver, const std::string& why) {
-  Decision out{{disabled_record(receiver, why)}, {}};
-  replay(out.records.back());
   return out;
 }
 
@@ -610,9 +613,10 @@ std::string Notifier::why(const Status& status, int64_t now) const {
   for (const std::string& id : status.inhibited_by) all.push_back("muted by " + labels_text(alerts_.at(id).labels));
   for (const std::string& key : status.alert->groups) {
     const auto group = groups_.find(key);
-    const Route* route = group == groups_.end() ? nullptr : find_route(group->second);
+    const Route* route = group == groups_.end() ? nullptr : find_route(group->second, now);
     if (!route) continue;
-    if (muted(*route, now)) all.push_back(fmt::format("the time intervals of its route mute `{}`", route->receiver));
+    if (muted(group->second, *route, *status.alert, now))
+      all.push_back(fmt::format("the time intervals of its route mute `{}`", route->receiver));
     const std::vector<Channel>& channels = channels_of(group->second);
     // Without a configuration, the only receiver has no name.
     if (channels.empty() && route->receiver.empty()) all.push_back("nobody: no receivers are configured");

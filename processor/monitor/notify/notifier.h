@@ -20,7 +20,7 @@ namespace weir::processor::alert {
 /// the notifier and replays the log into a new one. So every notification is on record before it leaves, and a node
 /// that takes over sends those with an unknown outcome once more, with the same id.
 ///
-/// docs/alerts.md lists the differences from Alertmanager.
+/// docs/notifications.md lists the differences from Alertmanager.
 class Notifier {
  public:
   struct Decision {
@@ -47,9 +47,8 @@ class Notifier {
   Result<Decision> acknowledge(const std::string& fingerprint, const std::string& by, int64_t now);
   /// Errors: invalid_argument, with line and column.
   Result<Decision> configure(const std::string& text, int64_t now);
-  /// Nothing more is sent to the receiver until a configuration is applied.
-  Decision disable(const std::string& receiver, const std::string& why);
-  /// The record of that decision, for a leader whose deciding thread may never return.
+  /// After this record, nothing is sent to the receiver until a configuration is applied. It is not a decision, because
+  /// the deciding thread may never return.
   static AlertRecord disabled_record(const std::string& receiver, const std::string& why) {
     return {"disabled/" + receiver, why};
   }
@@ -78,29 +77,30 @@ class Notifier {
   size_t alerts_dropped() const { return alerts_dropped_; }
 
  private:
-  /// Alerts that are announced together. Record `group/KEY`.
+  /// Alerts that are announced together. Record `group/KEY`. Twin routes share it, as they share Alertmanager's log of
+  /// notifications, so it may have several routes: see routes_to().
   struct Group {
     std::string route, receiver;
-    int64_t twin = 0;  // of its route
     Labels labels;
     int64_t next_ms = 0, flushed_ms = 0;
     int64_t forget_ms = 0;  // it has no alerts, and is forgotten then; 0: it has some
 
     int64_t due_ms() const { return forget_ms == 0 ? next_ms : std::min(next_ms, forget_ms); }
     std::string alertmanager_key() const { return route + ":" + labels_text(labels); }
-    std::string key() const { return key_for(twin); }
-    std::string key_for(int64_t other_twin) const;
-    static Group of(const Route& route, const Labels& alert);
+    std::string key() const { return alertmanager_key() + "|" + receiver; }
     template <class V>
     void fields(V& v) {
       v.field("route", route);
       v.field("receiver", receiver);
-      v.field("twin", twin);
       v.field("labels", labels);
       v.field("next_ms", next_ms);
       v.field("flushed_ms", flushed_ms);
       v.field("forget_ms", forget_ms);
     }
+  };
+  /// When a group is flushed, how often it is looked at, and when its notification is repeated.
+  struct Pace {
+    int64_t due_ms, interval_ms, repeat_ms;
   };
   /// What a notification says.
   struct Notice {
@@ -143,10 +143,7 @@ class Notifier {
 
   void take(Alert alert, int64_t now, Decision& out);
   void count_start(const std::string& id, Alert& alert, int64_t now, Decision& out);
-  void join_groups(const std::string& id, Alert& alert, int64_t now, Decision& out);
-  void inherit(const std::string& id, Group& group, Decision& out);
-  void regroup(const std::string& id, int64_t now, Decision& out);
-  bool lacks_twin_group(const Alert& alert) const;
+  void join_groups(Alert& alert, int64_t now, Decision& out);
 
   void flush(const std::string& key, int64_t now, Decision& out);
   void tell(const std::string& group, const Channel& channel, const Notice& notice, int64_t repeat_ms, Decision& out);
@@ -156,12 +153,15 @@ class Notifier {
   void forget_group(const std::string& key, Decision& out);
   void drop_old(int64_t now, Decision& out);
 
-  const Route* find_route(const Group& group) const;
+  const Route* find_route(const Group& group, int64_t now) const;
+  std::vector<const Route*> routes_to(const Group& group, const Alert& alert) const;
+  Pace pace_of(const std::string& key, const Route& route, int64_t now) const;
   const std::vector<Channel>& channels_of(const Group& group) const;
   Told told(const std::string& channel) const;
   void add_told(const std::string& id, const std::string& group, Alert& alert) const;
   const Inhibition& inhibition(int64_t now) const;
   bool muted(const Route& route, int64_t now) const;
+  bool muted(const Group& group, const Route& route, const Alert& alert, int64_t now) const;
   Notice notice_of(const std::string& key, const Route& route, int64_t now) const;
   bool all_acknowledged(const Notice& notice) const;
   std::optional<Notification> notification_of(const std::string& channel, const Notice& notice, int64_t now) const;

@@ -127,7 +127,7 @@ class ConfigReader {
       fields.mistake("receiver",
                      fmt::format("there is no receiver `{}`{}", route.receiver, name_hint(route.receiver, names)));
     }
-    route.twin = twins_[{route.key, route.receiver}]++;
+    ++config_.route_counts[{route.key, route.receiver}];
     if (fields.has("group_by")) {
       const std::vector<std::string> names = fields.texts("group_by");
       route.group_by_all = names == std::vector<std::string>{"..."};
@@ -163,7 +163,6 @@ class ConfigReader {
   Mistake& mistake_;
   ChannelReader channels_;
   NotifyConfig config_;
-  std::map<std::pair<std::string, std::string>, int64_t> twins_;  // by key and receiver
   size_t routes_ = 0;
 };
 
@@ -195,6 +194,11 @@ Result<std::shared_ptr<const NotifyConfig>> NotifyConfig::parse(const std::strin
   auto config = std::make_shared<const NotifyConfig>(ConfigReader(root, files, origin, mistake).read());
   if (mistake.found()) return Error(ErrorCode::invalid_argument, "notifications", mistake.text());
   return config;
+}
+
+bool NotifyConfig::has_twins(const Route& route) const {
+  const auto count = route_counts.find({route.key, route.receiver});
+  return count != route_counts.end() && count->second > 1;
 }
 
 bool NotifyConfig::in_time(const std::vector<std::string>& names, int64_t time_ms) const {

@@ -35,9 +35,10 @@ Result<Silence> Silences::complete(Silence s, int64_t now) const {
   s.updated_ms = now;
   if (s.starts_ms == 0) s.starts_ms = now;
   if (s.ends_ms <= std::max(now, s.starts_ms)) return refuse("`ends_ms` has to be in the future and after `starts_ms`");
-  if (!by_id_.contains(s.id) && by_id_.size() >= kCountMax)
+  const auto holds_room = [&](const auto& other) { return other.first != s.id && other.second.silence.ends_ms > now; };
+  if (static_cast<size_t>(std::ranges::count_if(by_id_, holds_room)) >= kCountMax)
     return Error(ErrorCode::limit_reached, "silence",
-                 fmt::format("there are already {} silences; those that ended go after five days", kCountMax));
+                 fmt::format("there are already {} silences that have not ended; expire one first", kCountMax));
   if (s.id.empty())
     s.id = fingerprint_text(
         fingerprint({{s.matchers, std::to_string(now)}, {s.created_by, std::to_string(s.ends_ms)}, {s.comment, ""}}));
@@ -68,9 +69,13 @@ std::vector<Silence> Silences::list() const {
 }
 
 std::vector<std::string> Silences::outdated(int64_t now) const {
-  std::vector<std::string> out;
+  std::vector<std::pair<int64_t, std::string>> ended;
   for (const auto& [id, s] : by_id_)
-    if (s.silence.ends_ms <= now - kKeptMs) out.push_back(id);
+    if (s.silence.ends_ms <= now) ended.emplace_back(s.silence.ends_ms, id);
+  std::ranges::sort(ended);
+  std::vector<std::string> out;
+  for (const auto& [ends_ms, id] : ended)
+    if (ends_ms <= now - kKeptMs || by_id_.size() - out.size() > kCountMax) out.push_back(id);
   return out;
 }
 

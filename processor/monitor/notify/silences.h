@@ -51,7 +51,7 @@ class Silences {
   std::vector<std::string> muting(const Labels& labels, int64_t now) const;
   std::vector<Silence> list() const;
   const std::map<std::string, Compiled>& by_id() const { return by_id_; }
-  /// The ids of those that ended days ago.
+  /// The ids of those that ended days ago, and of as many others that have ended as there are more than kCountMax.
   std::vector<std::string> outdated(int64_t now) const;
 
  private:

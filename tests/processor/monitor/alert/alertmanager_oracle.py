@@ -46,6 +46,14 @@ route:
     active_time_intervals: [always]
   - matchers: [kind="muted"]
     mute_time_intervals: [always]
+  - matchers: [kind="twins"]
+    active_time_intervals: [always]
+    continue: true
+  - matchers: [kind="twins"]
+    mute_time_intervals: [always]
+    group_wait: 0s
+    group_interval: 1s
+    repeat_interval: 1s
 receivers:
 - name: plain
   webhook_configs: [{url: "http://127.0.0.1:PORT/plain"}]
@@ -70,7 +78,7 @@ time_intervals:
 
 def timeline(run, rng):
     """Events of one run: (second, event). Nothing in a run changes twice in one second."""
-    kind = ["plain", "all", "quiet", "twice", "night", "muted"][run % 6]
+    kind = ["plain", "all", "quiet", "twice", "night", "muted", "twins"][run % 7]
     active, silences = {}, []
     for second in sorted(rng.sample(range(0, SECONDS - 4), rng.randint(4, 11))):
         choice = rng.random()

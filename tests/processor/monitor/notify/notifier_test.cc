@@ -271,41 +271,90 @@ TEST_F(NotifierTest, ChannelsKeepTheirLogWhenOthersAreAdded) {
   EXPECT_EQ(on_the_way_[0].settings.kind, "dingtalk");
 }
 
-/// Two routes with the same matchers and receiver. `before` stands in front of them.
-std::string twin_routes(const std::string& first, const std::string& second, const std::string& before = "") {
-  return "route: {receiver: ops, group_wait: 10s, group_interval: 60s, routes: [" + before +
-         "{matchers: [alertname=Down], continue: true, " + first + "}, {matchers: [alertname=Down], " + second + R"(}]}
-receivers: [{name: ops, webhook_configs: [{url: "http://127.0.0.1/"}]}]
-time_intervals: [{name: night, time_intervals: [{times: [{start_time: "00:00", end_time: "06:00"}]}]}])";
+/// Two routes with the same matchers and receiver. The night ends at second 600.
+std::string twin_routes(const std::string& first, const std::string& second) {
+  return "route: {receiver: ops, group_wait: 10s, group_interval: 60s, routes: ["
+         "{matchers: [alertname=Down], continue: true, " +
+         first + "}, {matchers: [alertname=Down], " + second + R"(}]}
+receivers: [{name: ops, webhook_configs: [{url: "http://127.0.0.1/"}]}, {name: none}]
+time_intervals: [{name: night, time_intervals: [{times: [{start_time: "00:00", end_time: "00:10"}]}]}])";
 }
 
-TEST_F(NotifierTest, OfTwinRoutesTheActiveOneNotifies) {
-  const std::string active = "active_time_intervals: [night]", muted = "mute_time_intervals: [night]";
-  for (const std::string& config : {twin_routes(active, muted), twin_routes(muted, active)}) {
+TEST_F(NotifierTest, OfTwinRoutesTheActiveOneSetsThePace) {
+  const std::string night = "active_time_intervals: [night], group_wait: 100s, group_interval: 200s",
+                    day = "mute_time_intervals: [night], repeat_interval: 10m";
+  for (const std::string& config : {twin_routes(night, day), twin_routes(day, night)}) {
     notifier_ = Notifier();
     apply(*notifier_.configure(config, 0));
     fire("a", 0);
-    EXPECT_EQ(until(200), "10: a; ");
+    EXPECT_EQ(until(110), "100: a; ");
+    EXPECT_EQ(notifier_.status(110'000).at(0).why, "sent to `ops` (webhook) 10s ago");
+    fire("b", 110);
+    EXPECT_EQ(until(510), "300: a b; ");
+    resolve("b", 510);
+    EXPECT_EQ(until(1300), "620: a ended b; 1220: a; ") << "the day continues from what the night has sent";
   }
 }
 
-TEST_F(NotifierTest, TwinRoutesKeepTheirGroupsWhenAnotherRouteIsAdded) {
-  apply(*notifier_.configure(twin_routes("", "group_wait: 30s"), 0));
+TEST_F(NotifierTest, TwinRoutesThatAreBothActiveNotifyOnce) {
+  apply(*notifier_.configure(twin_routes("group_wait: 30s, repeat_interval: 5m", ""), 0));
   fire("a", 0);
-  EXPECT_EQ(until(100), "10: a; 30: a; ");
-  apply(*notifier_.configure(twin_routes("", "group_wait: 30s", "{matchers: [team=x]}, "), 100'000));
-  fail_over(100'000);
-  EXPECT_EQ(until(1000), "");
+  EXPECT_EQ(until(400), "10: a; 310: a; ");
 }
 
-TEST_F(NotifierTest, TheGroupThatAReleasedNodeKeptForTwinRoutesIsNotAnnouncedAgain) {
-  // With one route, the records are those that a released node writes for two.
-  apply(*notifier_.configure(twin_routes("", "match: {team: x}"), 0));
+TEST_F(NotifierTest, AMutedTwinRouteDoesNotShiftAnEmptyGroup) {
+  apply(*notifier_.configure(twin_routes("", "mute_time_intervals: [night], group_interval: 7s"), 0));
   fire("a", 0);
-  EXPECT_EQ(until(100), "10: a; ");
-  log_.push_back({"notifications", twin_routes("", "repeat_interval: 5m")});
-  fail_over(100'000);
-  EXPECT_EQ(until(400), "310: a; ") << "only the second route's repeat";
+  EXPECT_EQ(until(20), "10: a; ");
+  resolve("a", 20);
+  EXPECT_EQ(until(90), "70: ended a; ");
+  fire("b", 90);
+  EXPECT_EQ(until(200), "130: b; ");
+}
+
+TEST_F(NotifierTest, TwinRoutesMayGroupDifferently) {
+  apply(*notifier_.configure(twin_routes("group_by: [host], group_wait: 20s", "mute_time_intervals: [night]"), 0));
+  fire("a", 0);
+  fire("b", 0);
+  EXPECT_EQ(until(700), "20: a; 20: b; 610: a b; ");
+}
+
+TEST_F(NotifierTest, ATwinRouteCountsOnlyForTheAlertsThatItLeadsToTheGroup) {
+  apply(*notifier_.configure(
+      twin_routes("routes: [{match: {host: b}, receiver: none}]", "mute_time_intervals: [night]"), 0));
+  fire("a", 0);
+  fire("b", 0);
+  EXPECT_EQ(until(700), "10: a; 610: a b; ");
+}
+
+TEST_F(NotifierTest, ContinuesFromTheRecordsOfAReleasedNode) {
+  const std::string id = fingerprint_text(fingerprint(alert("a", 0).labels));
+  log_ = {
+      {"notifications", twin_routes("mute_time_intervals: [night]", "active_time_intervals: [night]")},
+      {"alert/" + id, R"({"labels":{"alertname":"Down","host":"a","severity":"warning"},"starts_ms":1,"updated_ms":1,)"
+                      R"("groups":["{}/{alertname=\"Down\"}:{}|ops"]})"},
+      {R"(group/{}/{alertname="Down"}:{}|ops)",
+       R"({"route":"{}/{alertname=\"Down\"}","receiver":"ops","next_ms":70000,"flushed_ms":10000})"},
+      {R"(channel/{}/{alertname="Down"}:{}|ops|webhook[0])",
+       R"({"delivered":{"id":"1","time_ms":10000,"firing":[")" + id + R"("]}})"}};
+  fail_over(20'000);
+  EXPECT_EQ(until(700), "") << "nothing is repeated";
+  resolve("a", 700);
+  EXPECT_EQ(until(800), "730: ended a; ");
+}
+
+TEST_F(NotifierTest, SilencesThatHaveEndedMakeRoom) {
+  const auto add = [this](size_t number, int64_t ends_ms, int64_t now) {
+    return notifier_.silence({.id = std::to_string(number), .matchers = "host=a", .ends_ms = ends_ms}, now).code();
+  };
+  for (size_t i = 0; i < Silences::kCountMax; ++i)
+    notifier_.replay(
+        {"silence/" + std::to_string(i), R"({"matchers":"host=a","ends_ms":)" + std::to_string(5000 - i) + "}"});
+  EXPECT_EQ(add(Silences::kCountMax, 9000, 1000), ErrorCode::limit_reached);
+  EXPECT_EQ(add(0, 9000, 1000), ErrorCode::none) << "a change needs no room";
+  EXPECT_EQ(add(Silences::kCountMax, 9000, 6000), ErrorCode::none);
+  EXPECT_EQ(notifier_.silences().by_id().size(), Silences::kCountMax);
+  EXPECT_FALSE(notifier_.silences().by_id().contains("999")) << "it was the first to end";
 }
 
 TEST_F(NotifierTest, SaysWhyANotificationIsTriedAgain) {
@@ -321,7 +370,7 @@ TEST_F(NotifierTest, SaysWhyANotificationIsTriedAgain) {
 TEST_F(NotifierTest, ADisabledReceiverGetsNothingUntilTheConfigurationIsApplied) {
   fire("a", 0);
   until(10, false);
-  apply(notifier_.disable("ops", "it crashed the node"));
+  log_.push_back(Notifier::disabled_record("ops", "it crashed the node"));
   fail_over(20'000);
   EXPECT_TRUE(on_the_way_.empty());
   EXPECT_EQ(until(200), "");
