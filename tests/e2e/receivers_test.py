@@ -1,6 +1,6 @@
 """Receivers in their bad cases, and what users of Alertmanager bring along. All receivers are servers on loopback.
 
-receivers_test.py [-k refusals|http_config|slow_receiver|alertmanager_files|amtool]
+receivers_test.py [-k refusals|http_config|certificates|slow_receiver|topic_from_variable|alertmanager_files|amtool]
 """
 
 import base64
@@ -8,7 +8,10 @@ import email
 import email.policy
 import http.server
 import json
+import logging
 import os
+import re
+import ssl
 import tempfile
 import threading
 import urllib.error
@@ -17,13 +20,15 @@ from pathlib import Path
 from types import SimpleNamespace
 
 from aiosmtpd.controller import Controller
-from harness import WEIR, Cluster, free_base, main, run, wait_for
+from harness import WEIR, Cluster, free_base, get, main, run, wait_for
+
+logging.getLogger("mail.log").disabled = True  # it prints the handshakes that are meant to fail
 
 
 class Receiver:
     """An HTTP server. `answer(request)` gives the status, the body and the headers."""
 
-    def __init__(self, answer=lambda _: (200, "", {})):
+    def __init__(self, answer=lambda _: (200, "", {}), tls=None):
         requests = self.requests = []
 
         class Handler(http.server.BaseHTTPRequestHandler):
@@ -45,11 +50,26 @@ class Receiver:
                 pass
 
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        if tls:
+            server.socket = tls.wrap_socket(server.socket, server_side=True)
         threading.Thread(target=server.serve_forever, daemon=True).start()
-        self.url = f"http://127.0.0.1:{server.server_port}"
+        self.url = f"{'https' if tls else 'http'}://127.0.0.1:{server.server_port}"
 
     def at(self, path):
         return [r for r in self.requests if r.path == path]
+
+
+class Mailbox:
+    """An SMTP server. `mails` has the recipients and the message of each."""
+
+    def __init__(self, **options):
+        self.mails, port = [], free_base()
+        self.address = f"127.0.0.1:{port}"
+        Controller(self, "127.0.0.1", port, **options).start()
+
+    async def handle_DATA(self, _server, _session, envelope):
+        self.mails.append((envelope.rcpt_tos, email.message_from_bytes(envelope.content, policy=email.policy.default)))
+        return "250 OK"
 
 
 def call(cluster, path, body=None):
@@ -73,14 +93,14 @@ def fire(cluster, *receivers, **labels):
     call(cluster, "/api/v2/alerts", [{"labels": {"alertname": "Down", "to": to, **labels}} for to in receivers])
 
 
-def wait_until_it_says(cluster, receiver, words):
+def wait_until_it_says(cluster, receiver, pattern):
     def why():
         return "".join(a["why"] for a in call(cluster, "/v1/alerts")["alerts"] if a["labels"]["to"] == receiver)
 
     try:
-        wait_for(words, 30, lambda: words in why())
+        wait_for(pattern, 30, lambda: re.search(pattern, why()))
     except TimeoutError as e:
-        raise AssertionError(f"{receiver}: `{words}` is not in `{why()}`") from e
+        raise AssertionError(f"{receiver}: `{pattern}` is not in `{why()}`") from e
 
 
 def refusals():
@@ -99,13 +119,14 @@ def refusals():
         ding = {"dingtalk_configs": [{"url_env": "WEIR_SECRET_DING", "secret_env": "WEIR_SECRET_SIGN"}]}
         configure(cluster, {"ding": ding, **hooks})
         fire(cluster, "ding", *hooks)
-        wait_until_it_says(cluster, "ding", "it answered 200: sign not match: *** (code 310000); next attempt in")
-        wait_until_it_says(cluster, "moved", " ago")
-        assert "not delivered to `moved`" not in json.dumps(call(cluster, "/v1/alerts"))
+        wait_until_it_says(cluster, "ding", re.escape("it answered 200: sign not match: *** (code 310000); next attempt in"))
+        wait_until_it_says(cluster, "moved", "^sent to")
         wait_until_it_says(cluster, "found", "a redirect that is not followed")
         wait_until_it_says(cluster, "paused", "it answered 429 and asked for a pause of 200 s")
         fire(cluster, "paused", host="second")
         wait_for("the second group", 30, lambda: json.dumps(call(cluster, "/v1/alerts")).count("pause of 200 s") == 2)
+        metrics = get(cluster, 1, "/metrics")
+        assert not re.search(r'receiver="paused",outcome="failed"} [^0]', metrics), "it has not been given up"
         assert [len(server.at(path)) for path in ("/paused", "/here", "/lost")] == [1, 1, 0], server.requests
 
 
@@ -137,6 +158,37 @@ def http_config():
                 assert e.code == 400 and "`url` has to have the form" in e.read().decode()
 
 
+def certificates():
+    """`tls_config` decides whom webhooks and mails trust, and a token reaches only a server that is trusted."""
+    with tempfile.TemporaryDirectory() as folder:
+        certificate, key = Path(folder, "cert.pem"), Path(folder, "key.pem")
+        run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=localhost", "-keyout", key, "-out", certificate])
+        tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=certificate)
+        tls.load_cert_chain(certificate, key)
+        tls.verify_mode = ssl.CERT_REQUIRED
+        server, mailbox = Receiver(tls=tls), Mailbox(tls_context=tls, require_starttls=True)
+        os.environ.update(WEIR_SECRETS_DIR=folder, WEIR_SECRET_TOKEN="token")
+        own = {"cert_file": certificate.name, "key_file": key.name}
+        trust = {**own, "ca_file": certificate.name, "server_name": "localhost"}
+
+        def hook(path, config):
+            login = {"authorization": {"credentials_env": "WEIR_SECRET_TOKEN"}, "tls_config": config}
+            return {"webhook_configs": [{"url": server.url + path, "http_config": login}]}
+
+        def mail(config):
+            return {"email_configs": [{"to": "a@example.org", "from": "b@example.org", "smarthost": mailbox.address, "tls_config": config}]}
+
+        receivers = {"hook": hook("/trusted", trust), "mail": mail(trust), "other_hook": hook("/other", own), "other_mail": mail(own)}
+        with Cluster(1) as cluster:
+            configure(cluster, receivers)
+            fire(cluster, *receivers)
+            for name in ("hook", "mail"):
+                wait_until_it_says(cluster, name, "^sent to")
+                wait_until_it_says(cluster, "other_" + name, "^not delivered.*certificate")
+    assert [(r.path, r.headers["Authorization"]) for r in server.requests] == [("/trusted", "Bearer token")], server.requests
+    assert len(mailbox.mails) == 1, mailbox.mails
+
+
 def slow_receiver():
     """While all programs of one receiver hang, that of another one runs."""
     with tempfile.TemporaryDirectory() as folder:
@@ -152,6 +204,17 @@ def slow_receiver():
             wait_for("the other receiver", 20, lambda: Path(folder, "quick").exists() and Path(folder, "quick").read_text())
             assert len(list(Path(folder).glob("slow.*"))) == 4
             assert Path(folder, "quick").read_text() == run(["sh", "-c", "ulimit -v"]).stdout
+
+
+def topic_from_variable():
+    """A topic's name may come from the nodes' environment, but cannot be that of an internal topic."""
+    os.environ.update(WEIR_SECRET_TOPIC="pages", WEIR_SECRET_INTERNAL="__weir_alerts")
+    with Cluster(1) as cluster:
+        configure(cluster, {name: {"topic_configs": [{"topic_env": f"WEIR_SECRET_{name.upper()}"}]} for name in ("topic", "internal")})
+        fire(cluster, "topic", "internal")
+        wait_until_it_says(cluster, "topic", "^sent to")
+        wait_until_it_says(cluster, "internal", "such topics are internal")
+        assert json.loads(run([WEIR, "consume", "pages", "-e", "-b", cluster.bootstrap]).stdout)["receiver"] == "topic"
 
 
 FILES = {
@@ -177,28 +240,19 @@ receivers:
 
 def alertmanager_files():
     """A configuration with template files: the nodes have them when the files are gone, and after a restart."""
-    mails, pager, port = [], Receiver(), free_base()
-
-    class Mailbox:
-        async def handle_DATA(self, _server, _session, envelope):
-            mails.append((envelope.rcpt_tos, email.message_from_bytes(envelope.content, policy=email.policy.default)))
-            return "250 OK"
-
-    smtp = Controller(Mailbox(), "127.0.0.1", port)
-    smtp.start()
+    mailbox, pager = Mailbox(), Receiver()
     os.environ.update(WEIR_SECRET_PAGER="key")
     with Cluster(1) as cluster:
         with tempfile.TemporaryDirectory() as folder:
             Path(folder, "templates").mkdir()
             for name, text in FILES.items():
-                Path(folder, name).write_text(text.replace("SMARTHOST", f"127.0.0.1:{port}").replace("URL", pager.url))
+                Path(folder, name).write_text(text.replace("SMARTHOST", mailbox.address).replace("URL", pager.url))
             run([WEIR, "alert", "apply", Path(folder, "alertmanager.yml"), "-b", cluster.bootstrap])
         cluster.kill(1)
         cluster.start(1)
         run([WEIR, "alert", "raise", 'alertname=Down, to=jo, host="<a>\\nBcc: x@example.org"', "-b", cluster.bootstrap])
-        wait_for("the mail and the page", 60, lambda: mails and pager.requests)
-    smtp.stop()
-    recipients, mail = mails[0]
+        wait_for("the mail and the page", 60, lambda: mailbox.mails and pager.requests)
+    recipients, mail = mailbox.mails[0]
     assert recipients == ["jo@example.org"] and mail["Subject"] == "1 on <a> Bcc: x@example.org" and not mail["Bcc"], mail
     assert [mail[name].addresses[0].display_name for name in ("From", "To")] == ["Überwachung", "Doe, Jo"], mail
     assert mail.get_body(["html"]).get_content().startswith("<b>&lt;a&gt;") and mail.get_body(["plain"]), mail
@@ -211,7 +265,7 @@ def amtool():
     with Cluster(1) as cluster:
 
         def tool(*words, check=True):
-            return run(["amtool", f"--alertmanager.url={cluster.http(1)}", "--no-version-check", *words], check=check).stdout
+            return run(["amtool", f"--alertmanager.url={cluster.http(1)}", *words], check=check).stdout
 
         def listed(*words):
             return json.loads(tool("--output=json", *words))
@@ -235,4 +289,4 @@ def amtool():
 
 
 if __name__ == "__main__":
-    main([refusals, http_config, slow_receiver, alertmanager_files, amtool])
+    main([refusals, http_config, certificates, slow_receiver, topic_from_variable, alertmanager_files, amtool])

@@ -16,14 +16,14 @@ struct ReplyForm {
   const char* kind;
   std::vector<const char*> verdicts;  // fields that are 0 or true if it has
   std::vector<const char*> reasons;
-  std::vector<std::string> passing;  // codes for "too fast" and "busy"
+  std::vector<std::string> passing;  // codes and reasons for "too fast" and "busy"
 };
 
 const ReplyForm* reply_form(const std::string& kind) {
   static const std::vector<ReplyForm> kForms = {
-      {"dingtalk", {"errcode"}, {"errmsg"}, {"-1", "130101", "410100"}},
+      {"dingtalk", {"errcode"}, {"errmsg"}, {"-1", "130101", "410100", "660026"}},
       {"wecom", {"errcode"}, {"errmsg"}, {"-1", "45009"}},
-      {"feishu", {"code", "StatusCode"}, {"msg", "StatusMessage"}, {"11232"}},
+      {"feishu", {"code", "StatusCode"}, {"msg", "StatusMessage"}, {"11232", "too many request"}},
       {"telegram", {"error_code", "ok"}, {"description"}, {"429", "500", "502", "503"}},
       {"slack", {"ok"}, {"error"}, {"ratelimited", "rate_limited"}},
       {"pagerduty", {}, {"errors", "message"}, {}},

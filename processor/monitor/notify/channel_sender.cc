@@ -280,7 +280,8 @@ void ChannelSender::send(Notification notification, std::function<void(Outcome)>
   auto subject = service::Subject::make(
       node_.runtime, "receiver " + notification.receiver,
       [this, alive = alive_, receiver = notification.receiver](const std::string& why, std::function<void()> marked) {
-        *alive&& disable_ ? disable_(receiver, why, std::move(marked)) : marked();
+        if (!*alive || !disable_) return marked();
+        disable_(receiver, why, std::move(marked));
       });
   asio::post(core_->context, [core = core_.get(), n = std::move(notification), subject = std::move(subject),
                               done = std::move(done)]() mutable {

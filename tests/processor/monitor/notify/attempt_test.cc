@@ -43,6 +43,8 @@ TEST(Attempt, WhatMayPassIsTriedAgainWhenTheReceiverAllowsIt) {
   EXPECT_EQ(
       judged("telegram", 429, R"({"ok":false,"error_code":429,"description":"slow","parameters":{"retry_after":7}})"),
       "it answered 429: slow (code 429); again in 7");
+  EXPECT_EQ(judged("feishu", 400, R"({"code":9499,"msg":"too many request"})"),
+            "it answered 400: too many request (code 9499); again");
   EXPECT_EQ(judged("webhook", 302, ""),
             "it answered 302, a redirect that is not followed; configure the URL that it leads to");
 }

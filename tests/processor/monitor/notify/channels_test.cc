@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "processor/monitor/host/alert_desk.h"
+
 namespace weir::processor::alert {
 namespace {
 
@@ -204,10 +206,29 @@ TEST(Channels, AUrlThatCannotWorkIsRefusedUnlessItIsStored) {
     ASSERT_FALSE(applied) << url;
     EXPECT_NE(applied.error().detail.find("`url`"), std::string::npos) << applied.error().detail;
     EXPECT_EQ(applied.error().detail.find("hunter2"), std::string::npos);
-    Notifier notifier;
-    notifier.replay({"notifications", text});
-    EXPECT_TRUE(notifier.config().receivers.contains("r")) << url;
+    AlertDesk desk(nullptr);
+    ASSERT_TRUE(desk.replay({"notifications", text}));
+    desk.read_files();
+    EXPECT_TRUE(desk.notifier().config().receivers.contains("r")) << url;
   }
+}
+
+TEST(Channels, AlertmanagersUsualFieldsAreTaken) {
+  const auto config = NotifyConfig::parse(R"(
+"global": {"smtp_smarthost": "127.0.0.1:1", "smtp_from": "Überwachung <weir@example.org>", "smtp_require_tls": False}
+"templates": []
+"route": {"receiver": "r"}
+"receivers":
+- "name": "r"
+  "email_configs": [{"to": "ops@example.org,", "headers": {"Subject": "Alert"}, "send_resolved": True}]
+  "webhook_configs": [{"url": "http://127.0.0.1:1/", "http_config": {"follow_redirects": no}, "timeout": "3s"}]
+)");
+  ASSERT_TRUE(config) << config.error().detail;
+  const std::vector<Channel>& channels = (*config)->receivers.at("r").channels;
+  EXPECT_FALSE(channels.at(0).http.follow_redirects);
+  EXPECT_EQ(channels.at(0).timeout_ms, 3000);
+  EXPECT_TRUE(channels.at(1).send_resolved);
+  EXPECT_EQ(channels.at(1).settings.at("require_tls"), "false");
 }
 
 TEST(Channels, ARecordIsKeptSmallEnoughForItsTopic) {

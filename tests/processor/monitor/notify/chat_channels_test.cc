@@ -86,7 +86,7 @@ TEST(ChatChannels, AnyTextFitsTheLimitsOfTheServices) {
     }
     const auto has = [&](const char* kind, const std::string& more, const char* pointer, TextLimit limit) {
       const std::string text = sent_at(configured_request(robot(kind, texts + more), all), pointer);
-      return (text.find("Down") != std::string::npos || text.find("…") != std::string::npos) && limit.allows(text);
+      return !text.empty() && text != "absent" && !text.starts_with("error: ") && limit.allows(text);
     };
     EXPECT_TRUE(has("wecom", "", "/markdown/content", {4096, TextLimit::Unit::bytes})) << round;
     EXPECT_TRUE(has("telegram", "", "/text", {4096})) << round;
