@@ -1,5 +1,7 @@
 #include "broker/listen_plan.h"
 
+#include "base/text/ascii.h"
+
 #include <algorithm>
 #include <map>
 
@@ -10,12 +12,6 @@ namespace weir::broker {
 namespace {
 
 Error refused(std::string detail) { return {ErrorCode::invalid_config, "config", std::move(detail)}; }
-
-std::string upper(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c;
-  return out;
-}
 
 bool is_loopback(const std::string& host) { return host == "localhost" || host == "::1" || host.starts_with("127."); }
 bool is_plain(const std::string& protocol) { return protocol == "PLAINTEXT"; }
@@ -30,8 +26,8 @@ Result<Protocols> protocols_of(const config::BrokerConfig& config) {
   Protocols out;
   for (const std::string& item : config.listener_security_protocol_map) {
     size_t colon = item.rfind(':');
-    std::string name = upper(item.substr(0, colon)),
-                protocol = colon == std::string::npos ? "" : upper(item.substr(colon + 1));
+    std::string name = ascii_upper(item.substr(0, colon)),
+                protocol = colon == std::string::npos ? "" : ascii_upper(item.substr(colon + 1));
     if (name.empty() || !is_protocol(protocol)) {
       return refused(fmt::format(
           "listener.security.protocol.map: '{}' is not NAME:PROTOCOL with PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL",
@@ -41,13 +37,13 @@ Result<Protocols> protocols_of(const config::BrokerConfig& config) {
       return refused(fmt::format("listener.security.protocol.map: {} is named twice", name));
   }
   if (!config.set.contains("listener.security.protocol.map")) {
-    for (const std::string& name : config.controller_listener_names) out.emplace(upper(name), "PLAINTEXT");
+    for (const std::string& name : config.controller_listener_names) out.emplace(ascii_upper(name), "PLAINTEXT");
   }
   return out;
 }
 
 Status require_plain(const Protocols& protocols, std::string_view key, const std::string& name) {
-  auto it = protocols.find(upper(name));
+  auto it = protocols.find(ascii_upper(name));
   if (it == protocols.end()) {
     return refused(
         fmt::format("{}: nothing says which security protocol the listener {} uses; add {}:PLAINTEXT to "
@@ -66,7 +62,8 @@ Status require_plain(const Protocols& protocols, std::string_view key, const std
 
 /// The listener with this name, in any letter case.
 const ListenerSpec* find_listener(const std::vector<ListenerSpec>& listeners, const std::string& name) {
-  const auto found = std::ranges::find(listeners, upper(name), [](const ListenerSpec& l) { return upper(l.name); });
+  const auto found = std::ranges::find(listeners, ascii_upper(name),
+                                       [](const ListenerSpec& l) { return ascii_upper(l.name); });
   return found == listeners.end() ? nullptr : &*found;
 }
 
@@ -170,7 +167,7 @@ std::string host_for_others(const std::vector<replication::Voter>& voters, Broke
 }
 
 bool ListenPlan::is_controller(const std::string& name) const {
-  return std::ranges::count(controller_names, upper(name), upper) > 0;
+  return std::ranges::count(controller_names, ascii_upper(name), ascii_upper) > 0;
 }
 
 bool ListenPlan::controllers_apart(const std::vector<replication::Voter>& voters, BrokerId self) const {

@@ -1,5 +1,6 @@
 #include "log/txn_marker.h"
 
+#include "base/util/varint.h"
 #include "base/wire/codec.h"
 #include "base/wire/record_batch.h"
 #include "base/wire/records/end_txn_marker.h"
@@ -10,15 +11,10 @@ namespace {
 /// A zigzag varint at *p; false when it does not end before `end`.
 bool take_varint(const uint8_t*& p, const uint8_t* end, int64_t& out) {
   uint64_t v = 0;
-  for (int shift = 0; shift < 64 && p < end; shift += 7) {
-    uint8_t b = *p++;
-    v |= uint64_t{b & 0x7fu} << shift;
-    if (b < 0x80) {
-      out = static_cast<int64_t>(v >> 1) ^ -static_cast<int64_t>(v & 1);
-      return true;
-    }
-  }
-  return false;
+  const size_t taken = get_uvarint<64>(p, end, v);
+  p += taken;
+  out = unzigzag64(v);
+  return taken > 0;
 }
 
 }  // namespace

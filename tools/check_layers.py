@@ -79,7 +79,7 @@ MAY_USE = {
     "processor/monitor/notify": f"{MONITOR} processor/functions processor/monitor/alert processor/monitor/template",
     "processor/monitor/host": f"{MONITOR} processor/job processor/host processor/monitor/*",
     "web/live": "base/service web/http",
-    "web/http": "base/service web/live",
+    "web/http": "base/io base/service web/live",
     "web/ui_off": "web/http",
     "tools/command": "",
     "tools/client": BASE,

@@ -10,6 +10,7 @@
 
 #include "base/config/providers.h"
 #include "base/config/relations.h"
+#include "base/text/ascii.h"
 
 namespace weir::config {
 namespace {
@@ -24,12 +25,6 @@ const char* const kAcceptedKeys[] = {
 #define ACCEPTED(name) name,
 #include "base/config/accepted_keys.def"
 };
-
-std::string lower_case(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return out;
-}
 
 std::optional<int64_t> to_integer(std::string_view s) {
   s = trim(s);
@@ -111,22 +106,6 @@ std::optional<Effective> set_broker_value(const std::string& name, const Layers&
   return std::nullopt;
 }
 
-size_t edit_distance(std::string_view a, std::string_view b) {
-  std::vector<std::vector<size_t>> d(a.size() + 1, std::vector<size_t>(b.size() + 1));
-  for (size_t i = 0; i <= a.size(); ++i) {
-    for (size_t j = 0; j <= b.size(); ++j) {
-      if (i == 0 || j == 0) {
-        d[i][j] = i + j;
-        continue;
-      }
-      d[i][j] = std::min({d[i - 1][j] + 1, d[i][j - 1] + 1, d[i - 1][j - 1] + (a[i - 1] != b[j - 1])});
-      if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1])
-        d[i][j] = std::min(d[i][j], d[i - 2][j - 2] + 1);
-    }
-  }
-  return d[a.size()][b.size()];
-}
-
 /// Refuses settings that promise protection we do not have: otherwise the node would be open while its owner believes
 /// it to be protected.
 Status refuse_unprotected(const std::string& name, std::string_view value) {
@@ -180,7 +159,7 @@ std::string assignor_names(std::string_view list) {
   std::vector<std::string> names = split_list(list);
   for (std::string& name : names)
     if (name.starts_with(kPackage) && name.ends_with(kSuffix))
-      name = lower_case(name.substr(kPackage.size(), name.size() - kPackage.size() - kSuffix.size()));
+      name = ascii_lower(name.substr(kPackage.size(), name.size() - kPackage.size() - kSuffix.size()));
   return fmt::format("{}", fmt::join(names, ","));
 }
 
@@ -290,7 +269,7 @@ const KeyInfo* find_topic_key(std::string_view name) {
 
 std::string canonical(const KeyInfo& key, std::string_view value) {
   value = trim(value);
-  const std::string lower = lower_case(value);
+  const std::string lower = ascii_lower(value);
   switch (key.type) {
     case ValueType::Bool:
       if (lower == "true" || lower == "false") return lower;

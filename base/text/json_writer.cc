@@ -11,10 +11,9 @@ namespace weir {
 namespace {
 
 template <class T>
-void append_number(std::string& out, T number) {
+std::string number_text(T number) {
   char buffer[32];
-  auto end = std::to_chars(buffer, buffer + sizeof(buffer), number).ptr;
-  out.append(buffer, end);
+  return {buffer, std::to_chars(buffer, buffer + sizeof(buffer), number).ptr};
 }
 
 }  // namespace
@@ -24,37 +23,15 @@ void JsonWriter::separate() {
   first_ = false;
 }
 
-JsonWriter& JsonWriter::begin_object() {
-  separate();
-  out_ += '{';
-  first_ = true;
-  return *this;
-}
-
-JsonWriter& JsonWriter::end_object() {
-  out_ += '}';
-  first_ = false;
-  return *this;
-}
-
-JsonWriter& JsonWriter::begin_array() {
-  separate();
-  out_ += '[';
-  first_ = true;
-  return *this;
-}
-
-JsonWriter& JsonWriter::end_array() {
-  out_ += ']';
-  first_ = false;
+JsonWriter& JsonWriter::mark(char sign, bool opens) {
+  if (opens) separate();
+  out_ += sign;
+  first_ = opens;
   return *this;
 }
 
 JsonWriter& JsonWriter::key(std::string_view name) {
-  separate();
-  out_ += '"';
-  append_json_escaped(out_, name);
-  out_ += "\":";
+  value(name).out_ += ':';
   first_ = true;
   return *this;
 }
@@ -67,36 +44,9 @@ JsonWriter& JsonWriter::value(std::string_view text) {
   return *this;
 }
 
-JsonWriter& JsonWriter::value(bool flag) {
-  separate();
-  out_ += flag ? "true" : "false";
-  return *this;
-}
-
-JsonWriter& JsonWriter::value(double number) {
-  if (!std::isfinite(number)) return null();
-  separate();
-  append_number(out_, number);
-  return *this;
-}
-
-JsonWriter& JsonWriter::value(int64_t number) {
-  separate();
-  append_number(out_, number);
-  return *this;
-}
-
-JsonWriter& JsonWriter::value(uint64_t number) {
-  separate();
-  append_number(out_, number);
-  return *this;
-}
-
-JsonWriter& JsonWriter::null() {
-  separate();
-  out_ += "null";
-  return *this;
-}
+JsonWriter& JsonWriter::value(double number) { return std::isfinite(number) ? raw(number_text(number)) : null(); }
+JsonWriter& JsonWriter::value(int64_t number) { return raw(number_text(number)); }
+JsonWriter& JsonWriter::value(uint64_t number) { return raw(number_text(number)); }
 
 JsonWriter& JsonWriter::raw(std::string_view json) {
   separate();

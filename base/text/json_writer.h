@@ -14,16 +14,16 @@ namespace weir {
 /// become null.
 class JsonWriter {
  public:
-  JsonWriter& begin_object();
-  JsonWriter& end_object();
-  JsonWriter& begin_array();
-  JsonWriter& end_array();
+  JsonWriter& begin_object() { return mark('{', true); }
+  JsonWriter& end_object() { return mark('}', false); }
+  JsonWriter& begin_array() { return mark('[', true); }
+  JsonWriter& end_array() { return mark(']', false); }
   JsonWriter& key(std::string_view name);
 
   JsonWriter& value(std::string_view text);
   JsonWriter& value(const char* text) { return value(std::string_view(text)); }
   JsonWriter& value(const std::string& text) { return value(std::string_view(text)); }
-  JsonWriter& value(bool flag);
+  JsonWriter& value(bool flag) { return raw(flag ? "true" : "false"); }
   JsonWriter& value(double number);
   JsonWriter& value(int64_t number);
   JsonWriter& value(int32_t number) { return value(static_cast<int64_t>(number)); }
@@ -35,7 +35,7 @@ class JsonWriter {
     const char c = static_cast<char>(letter);
     return value(std::string_view(&c, 1));
   }
-  JsonWriter& null();
+  JsonWriter& null() { return raw("null"); }
   /// Writes a value that already is JSON.
   JsonWriter& raw(std::string_view json);
 
@@ -67,6 +67,7 @@ class JsonWriter {
 
  private:
   void separate();
+  JsonWriter& mark(char sign, bool opens);
   std::string out_;
   bool first_ = true;
 };

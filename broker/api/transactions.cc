@@ -1,7 +1,7 @@
 #include <set>
 
+#include "base/util/gather.h"
 #include "broker/api/handlers.h"
-#include "broker/gather.h"
 #include "broker/group/offset_requests.h"
 #include "broker/topic_creator.h"
 #include "broker/txn/txn_coordinator.h"

@@ -3,10 +3,10 @@
 #include <algorithm>
 
 #include "base/util/check.h"
+#include "base/util/gather.h"
 #include "base/wire/messages/describe_topic_partitions.h"
 #include "base/wire/record_batch.h"
 #include "broker/faults.h"
-#include "broker/gather.h"
 #include "replication/call.h"
 
 namespace weir::broker {

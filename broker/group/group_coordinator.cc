@@ -4,19 +4,15 @@
 
 #include <fmt/format.h>
 
+#include "base/text/ascii.h"
+#include "base/util/gather.h"
 #include "base/wire/messages/consumer_protocol_assignment.h"
-#include "broker/gather.h"
 #include "broker/group/share_offset_requests.h"
 #include "broker/group/streams_requests.h"
 #include "broker/topic_settings.h"
 
 namespace weir::broker {
 namespace {
-
-std::string lower(std::string text) {
-  for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return text;
-}
 
 /// The partitions that the group's leader assigned to a member, as far as they exist. Only assignments of consumers can
 /// be parsed.
@@ -106,11 +102,11 @@ void GroupCoordinator::end_transaction(PartitionId partition, ProducerIdAndEpoch
 wire::ListGroupsResponse GroupCoordinator::list(const wire::ListGroupsRequest& request) const {
   auto filter = [](const std::vector<std::string>& names) {
     std::set<std::string> out;
-    for (const std::string& name : names) out.insert(lower(name));
+    for (const std::string& name : names) out.insert(ascii_lower(name));
     return out;
   };
   auto wanted = [](const std::set<std::string>& names, const char* value) {
-    return names.empty() || names.contains(lower(value));
+    return names.empty() || names.contains(ascii_lower(value));
   };
   const std::set<std::string> states = filter(request.states_filter), types = filter(request.types_filter);
   wire::ListGroupsResponse response;

@@ -1,9 +1,9 @@
 #include "broker/group/offset_requests.h"
 
+#include "base/util/gather.h"
 #include "base/wire/records/group_metadata_key.h"
 #include "base/wire/records/offset_commit_key.h"
 #include "broker/faults.h"
-#include "broker/gather.h"
 #include "broker/txn/txn_participant.h"
 
 namespace weir::broker {

@@ -1,7 +1,7 @@
 #include "broker/group/share_offset_requests.h"
 
+#include "base/util/gather.h"
 #include "base/wire/messages/list_offsets.h"
-#include "broker/gather.h"
 #include "broker/share/share_state_client.h"
 
 namespace weir::broker {

@@ -3,7 +3,7 @@
 #include <memory>
 #include <utility>
 
-#include "broker/gather.h"
+#include "base/util/gather.h"
 
 namespace weir::broker {
 

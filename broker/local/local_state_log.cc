@@ -5,8 +5,8 @@
 #include "base/text/json_text.h"
 #include "base/util/contain.h"
 #include "base/util/diag.h"
+#include "base/util/gather.h"
 #include "broker/coordinator/coordinator_runtime.h"
-#include "broker/gather.h"
 
 namespace weir::broker {
 namespace {
@@ -199,10 +199,7 @@ void LocalStateLog::write(const std::vector<service::StateRecord>& records, Done
     while (record != records.end() && batch.size_in_bytes() < kStateBatchBytes)
       add_state_record(batch, *record++, node_.runtime.wall_now());
     partition.produce(batch.build(), -1, kStateWriteTimeout, log::PartitionLog::Origin::coordinator,
-                      [part = all.part()](const Result<replication::ProduceOutcome>& outcome) {
-                        if (!outcome) *part = outcome.error();
-                        part.done();
-                      });
+                      [part = status_part(all)](const auto& outcome) { part(outcome ? Status() : outcome.error()); });
   }
   all.seal();
 }

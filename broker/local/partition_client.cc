@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/util/check.h"
+#include "base/util/gather.h"
 #include "base/wire/aborted_filter.h"
 #include "base/wire/messages/fetch.h"
 #include "base/wire/messages/list_offsets.h"
@@ -220,42 +221,25 @@ void PartitionClient::bounds(const TopicPartition& tp, WallMillis timestamp, std
   }
   if (image->leader == kNoBroker || image->leader == node_.node_id()) return done(ErrorCode::leader_not_available);
   // A request may name a partition only once, so up to three requests are needed.
-  struct Asked {
-    Bounds bounds;
-    ErrorCode failed = ErrorCode::none;
-    int open = 0;
-  };
-  auto asked = std::make_shared<Asked>();
-  auto ask = [this, tp, leader = image->leader, asked, done](int64_t what, Offset Bounds::*into) {
-    ++asked->open;
+  const std::array<int64_t, 3> wanted{-2, -1, timestamp};
+  const auto ask = [&](size_t i, auto answered) {
     wire::ListOffsetsRequest request;
     request.replica_id = -1;
-    request.topics.push_back({tp.topic, {{tp.partition, -1, what}}});
+    request.topics.push_back({tp.topic, {{tp.partition, -1, wanted[i]}}});
     replication::call<wire::ListOffsetsResponse>(
-        node_.peers, leader, Lane::append, request, kListOffsetsVersion, kCallTimeout,
-        [alive = alive_, asked, into, done](Result<wire::ListOffsetsResponse> r) {
+        node_.peers, image->leader, Lane::append, request, kListOffsetsVersion, kCallTimeout,
+        [alive = alive_, answered](const Result<wire::ListOffsetsResponse>& r) {
           if (!*alive) return;
-          ErrorCode code = r.code();
-          if (r && (r->topics.size() != 1 || r->topics[0].partitions.size() != 1))
-            code = ErrorCode::unknown_server_error;
-          else if (r)
-            code = static_cast<ErrorCode>(r->topics[0].partitions[0].error_code);
-          if (code == ErrorCode::none)
-            asked->bounds.*into = r->topics[0].partitions[0].offset;
-          else
-            asked->failed = code;
-          if (--asked->open > 0) return;
-          if (asked->failed != ErrorCode::none)
-            done(asked->failed);
-          else
-            done(asked->bounds);
+          if (!r) return answered(r.code());
+          if (r->topics.size() != 1 || r->topics[0].partitions.size() != 1)
+            return answered(ErrorCode::unknown_server_error);
+          const auto& p = r->topics[0].partitions[0];
+          p.error_code == 0 ? answered(p.offset) : answered(static_cast<ErrorCode>(p.error_code));
         });
   };
-  asked->open = 1;
-  ask(-2, &Bounds::log_start_offset);
-  if (timestamp >= 0) ask(timestamp, &Bounds::timestamp_offset);
-  --asked->open;
-  ask(-1, &Bounds::high_watermark);
+  gather<Offset>(timestamp < 0 ? 2 : 3, ask, [done](const Result<std::vector<Offset>>& at) {
+    at ? done(Bounds{(*at)[0], (*at)[1], at->size() > 2 ? (*at)[2] : kNoOffset}) : done(at.error());
+  });
 }
 
 Result<const replication::TopicImage*> PartitionClient::find(const Target& target) const {

@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "base/util/gather.h"
 #include "base/wire/records/share_snapshot_key.h"
-#include "broker/gather.h"
 #include "broker/share/record_ranges.h"
 
 namespace weir::broker {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "base/util/gather.h"
 #include "broker/api/api.h"
-#include "broker/gather.h"
 
 namespace weir::broker {
 namespace {

@@ -1,8 +1,8 @@
 #include "broker/txn/txn_participant.h"
 
+#include "base/util/gather.h"
 #include "broker/api/api.h"
 #include "broker/faults.h"
-#include "broker/gather.h"
 #include "broker/group/group_coordinator.h"
 #include "broker/topic_creator.h"
 #include "broker/txn/txn_coordinator.h"

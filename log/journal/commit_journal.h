@@ -65,7 +65,6 @@ class CommitJournal {
   void fail(const Error& error);
 
   bool idle() const { return pending_.empty() && in_flight_.empty(); }
-  bool has_io_in_flight() const { return ios_ > 0; }
   /// When the write of the oldest group in flight began, if there is one.
   std::optional<MonoTime> oldest_write() const;
   bool in_memory() const { return file_ < 0; }

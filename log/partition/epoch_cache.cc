@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "log/recovery/checkpoint_text.h"
-
 namespace weir::log {
 
 bool EpochCache::assign(LeaderEpoch epoch, Offset start) {
@@ -65,26 +63,6 @@ std::string EpochCache::to_text() const {
   std::string out = "0\n" + std::to_string(entries_.size()) + "\n";
   for (const Entry& e : entries_) out += std::to_string(e.epoch) + " " + std::to_string(e.start) + "\n";
   return out;
-}
-
-Result<EpochCache> EpochCache::from_text(std::string_view text) {
-  TRY_ASSIGN(auto lines, checkpoint_lines(text, "leader-epoch-checkpoint"));
-  EpochCache cache;
-  for (const auto& fields : lines) {
-    Entry e;
-    if (fields.size() != 2)
-      return Error(ErrorCode::malformed, "leader-epoch-checkpoint", "two numbers a line expected");
-    TRY_ASSIGN(int64_t epoch, parse_number(fields[0]));
-    TRY_ASSIGN(e.start, parse_number(fields[1]));
-    if (epoch < 0 || epoch > INT32_MAX || e.start < 0)
-      return Error(ErrorCode::malformed, "leader-epoch-checkpoint", "number out of range");
-    e.epoch = static_cast<LeaderEpoch>(epoch);
-    if (e.epoch <= cache.latest() || (!cache.entries_.empty() && cache.entries_.back().start >= e.start)) {
-      return Error(ErrorCode::malformed, "leader-epoch-checkpoint", "entries do not grow");
-    }
-    cache.entries_.push_back(e);
-  }
-  return cache;
 }
 
 void EpochCache::check_invariants() const {

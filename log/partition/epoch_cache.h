@@ -38,7 +38,6 @@ class EpochCache {
 
   /// Kafka's `leader-epoch-checkpoint`: version, count, "epoch start" lines.
   std::string to_text() const;
-  static Result<EpochCache> from_text(std::string_view text);
   void check_invariants() const;
 
  private:

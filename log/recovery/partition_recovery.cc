@@ -1,12 +1,12 @@
 #include "log/recovery/partition_recovery.h"
 
 #include <algorithm>
+#include <charconv>
 #include <set>
 
 #include "base/util/diag.h"
 #include "log/batch.h"
 #include "log/faults.h"
-#include "log/recovery/checkpoint_text.h"
 #include "log/segment/txn_index.h"
 #include "log/strays.h"
 #include "log/upkeep/segment_check.h"
@@ -18,8 +18,8 @@ constexpr uint64_t kReplayDirtyMax = 64 << 10;  // per log
 /// The offset in a file name like "00000000000000000042.log"; -1 if it has another form.
 Offset offset_of_file(const std::string& name, std::string_view suffix) {
   if (name.size() != 20 + suffix.size() || !name.ends_with(suffix)) return -1;
-  auto number = parse_number(std::string_view(name).substr(0, 20));
-  return number ? *number : -1;
+  Offset offset = -1;
+  return std::from_chars(name.data(), name.data() + 20, offset).ptr == name.data() + 20 ? offset : -1;
 }
 
 /// Takes the segment's file of `size` bytes, and its index files, as they are.

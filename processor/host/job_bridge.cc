@@ -10,6 +10,7 @@
 #include <set>
 
 #include "base/util/check.h"
+#include "base/util/gather.h"
 #include "base/wire/record_batch.h"
 #include "log/partition_log.h"
 #include "log/producer_fence.h"
@@ -44,26 +45,6 @@ void on_shard(const BridgeEnds& ends, F task) {
   ends.node.runtime.post([over = ends.over, task = std::move(task)]() mutable {
     if (!over || !*over) task();
   });
-}
-
-/// Makes `n` requests; `done` gets all results in order, or the first error. ask(i, answered) must call `answered`
-/// once. `n` must not be 0.
-template <class T, class Ask>
-void gather(size_t n, const Ask& ask, std::function<void(Result<std::vector<T>>)> done) {
-  struct Gathered {
-    std::vector<T> answers;
-    size_t open;
-    std::function<void(Result<std::vector<T>>)> done;
-  };
-  auto all = std::make_shared<Gathered>(Gathered{std::vector<T>(n), n, std::move(done)});
-  for (size_t i = 0; i < n; ++i) {
-    ask(i, [all, i](Result<T> answer) {
-      if (!all->done) return;  // another one has failed
-      if (!answer) return std::exchange(all->done, nullptr)(answer.error());
-      all->answers[i] = *answer;
-      if (--all->open == 0) std::exchange(all->done, nullptr)(std::move(all->answers));
-    });
-  }
 }
 
 struct KnownTopic {
@@ -165,7 +146,8 @@ class BridgeSource::Scans : public std::enable_shared_from_this<Scans> {
   void read(const Scan& scan, const service::ReadTarget& target, Offset from, size_t bytes_max, FetchBack back) {
     Partition& partition = partitions_[{scan.input, target.tp.partition}];
     if (++partition.reads > kFirstReads) tried_inputs_.insert(scan.input);
-    if (!tried_inputs_.contains(scan.input) || partition.reads_left > 0 || partition.has_little || partition.within_batch) {
+    if (!tried_inputs_.contains(scan.input) || partition.reads_left > 0 || partition.has_little ||
+        partition.within_batch) {
       partition.reads_left = std::max(0, partition.reads_left - 1);
       return read_here(partition, scan, target, from, bytes_max, std::move(back));
     }
@@ -418,7 +400,6 @@ class BridgeSink::Writer : public std::enable_shared_from_this<Writer> {
         if (found && self->writer_.epoch == kLastEpoch) return self->take_over(job_id, *shared, done);
         done(found ? Result<Taken>(Taken{std::move(*found), self->writer_}) : Result<Taken>(found.error()));
       };
-      if (shared->empty()) return all(std::vector<std::vector<processor::WrittenRows>>());
       gather<std::vector<processor::WrittenRows>>(shared->size(), ask, std::move(all));
     });
   }

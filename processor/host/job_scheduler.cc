@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/util/diag.h"
+#include "base/util/gather.h"
 #include "processor/host/job_view.h"
 #include "processor/sql/passwords.h"
 #include "processor/state/checkpoint_version.h"
@@ -188,16 +189,10 @@ bool JobScheduler::checkpoint(const std::string& name) {
 
 void JobScheduler::drain(const std::function<void()>& done) {
   draining_ = true;
-  const auto open = std::make_shared<size_t>(1);
-  const auto saved = [open, done] {
-    if (--*open == 0) done();
-  };
-  for (const auto& [name, slot] : slots_) {
-    if (!slot.running) continue;
-    ++*open;
-    slot.running->checkpoint(saved);
-  }
-  saved();
+  const Gather<bool> all([done](bool) { done(); });
+  for (const auto& [name, slot] : slots_)
+    if (slot.running) slot.running->checkpoint([part = all.part()] { part.done(); });
+  all.seal();
 }
 
 void JobScheduler::end_all(bool wait) {

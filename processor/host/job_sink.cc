@@ -1,5 +1,6 @@
 #include "processor/host/job_sink.h"
 
+#include "base/util/gather.h"
 #include "processor/expr/utf8.h"
 #include "processor/sql/settings.h"
 
@@ -83,7 +84,6 @@ struct JobSink::Claim {
   std::vector<const Outside*> outside;
   std::vector<size_t> places;  // among all outputs
   std::vector<std::vector<WrittenRows>> written;
-  size_t open = 0;
   TakenOver done;
 };
 
@@ -114,24 +114,22 @@ void JobSink::take_over(const std::string& job_id, std::vector<Output> outputs, 
 }
 
 void JobSink::take_over_targets(const std::shared_ptr<Claim>& claim) {
-  claim->open = claim->outside.size();
-  if (claim->open == 0) return claim->done(std::move(claim->written));
-  for (size_t i = 0; i < claim->outside.size(); ++i) {
+  const auto ask = [&](size_t i, auto found) {
     const Outside& out = *claim->outside[i];
-    auto found = [claim, &out, place = claim->places[i]](const Result<processor::LastRows>& last) {
-      if (!claim->done) return;  // another one has failed
-      if (!last) return std::exchange(claim->done, nullptr)(error_of_outside_table(out.table, last.error()));
-      for (auto [lane, sequence] : *last) claim->written[place][0].add_sequence(lane, sequence);
-      if (--claim->open == 0) std::exchange(claim->done, nullptr)(std::move(claim->written));
-    };
     out.thread->take_over(
         {out.job_header, topics_.epoch(), out.updating, from_savepoint_ || !topics_.is_first_writer()},
-        [&worker = worker_, alive = alive_, found](Result<processor::LastRows> last) {
-          worker.post([alive, found, last = std::move(last)] {
-            if (*alive) found(last);
+        [&out, &worker = worker_, alive = alive_, found](Result<processor::LastRows> last) {
+          worker.post([&out, alive, found, last = std::move(last)] {
+            if (*alive) last ? found(last) : found(error_of_outside_table(out.table, last.error()));
           });
         });
-  }
+  };
+  gather<processor::LastRows>(claim->outside.size(), ask, [claim](const Result<std::vector<processor::LastRows>>& all) {
+    if (!all) return claim->done(all.error());
+    for (size_t i = 0; i < all->size(); ++i)
+      for (auto [lane, sequence] : (*all)[i]) claim->written[claim->places[i]][0].add_sequence(lane, sequence);
+    claim->done(std::move(claim->written));
+  });
 }
 
 void JobSink::append(const std::string& topic, PartitionId partition, const std::string& job_header,

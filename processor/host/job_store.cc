@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/util/gather.h"
 #include "processor/host/faults.h"
 
 namespace weir::processor::host {
@@ -175,13 +176,10 @@ void JobStore::write_state(std::vector<service::StateRecord> records, const std:
   for (const auto& [name, savepoint] : table_.savepoints()) records.push_back(record_of(name, savepoint));
   for (const auto& [id, writer] : writers_) records.push_back(writer_record(id, writer));
   // One batch each: two large records together could exceed max.message.bytes.
-  const auto open = std::make_shared<size_t>(records.size() + 1);
-  const auto finish = [open, all = std::make_shared<Status>(), done](const Status& written) {
-    if (!written) *all = written;
-    if (--*open == 0) done(*all);
-  };
-  for (const service::StateRecord& record : records) log_.write({record}, finish);
-  copy_parts(checkpoints_.parts(), finish);
+  const Gather<Status> all(done);
+  for (const service::StateRecord& record : records) log_.write({record}, status_part(all));
+  copy_parts(checkpoints_.parts(), status_part(all));
+  all.seal();
 }
 
 /// Appends the parts once more, one by one, unless they are no longer needed when their turn comes.

@@ -26,7 +26,6 @@ class SideRecords {
 
   /// Whether there is a topic for such records of the input.
   bool takes(int input, Kind kind) const { return output(input, kind) >= 0; }
-  bool takes_any(int input) const { return takes(input, Kind::unreadable) || takes(input, Kind::late); }
   /// A record with several rows may be added more than once. Precondition: takes().
   void add(int input, PartitionId partition, Offset offset, Kind kind, const std::string& reason);
   /// Writes the partition's records that were added and are in `batches`. Precondition: so were earlier ones.

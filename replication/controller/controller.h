@@ -48,8 +48,6 @@ class Controller {
   void on_disconnect(BrokerId broker);
   /// Whether this controller is active and another broker waits for permission to stop.
   bool others_leave() const { return term_ && sessions_.any_leaving(term_->state.image(), self_); }
-  /// The metadata including uncommitted changes; nullptr when not active.
-  const MetadataImage* speculative() const { return term_ ? &term_->state.image() : nullptr; }
 
   void handle(const wire::BrokerRegistrationRequest& r, RequestContext, Reply<wire::BrokerRegistrationResponse> reply);
   void handle(const wire::BrokerHeartbeatRequest& r, RequestContext, Reply<wire::BrokerHeartbeatResponse> reply);

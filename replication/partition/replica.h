@@ -108,7 +108,6 @@ class Replica final : public Partition, public std::enable_shared_from_this<Repl
   void watch(PartitionWatcher& watcher) override;
   void unwatch(PartitionWatcher& watcher) override;
 
-  const IsrState* isr_state() const { return isr_ ? &*isr_ : nullptr; }
   PartitionEpoch partition_epoch() const { return isr_ ? isr_->partition_epoch() : partition_epoch_; }
 
  private:

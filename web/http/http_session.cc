@@ -3,6 +3,7 @@
 #include <boost/beast/websocket/rfc6455.hpp>
 #include <optional>
 
+#include "base/text/ascii.h"
 #include "base/util/check.h"
 #include "web/http/server_core.h"
 
@@ -109,9 +110,8 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     if (fetch_site != request.end()) access.fetch_site = to_std(fetch_site->value());
     in.method = std::string(to_std(request.method_string()));
     in.path = std::string(to_std(request.target()));
-    in.content_type = std::string(to_std(request[http::field::content_type]));
-    for (char& c : std::span(in.content_type).first(std::min(in.content_type.find(';'), in.content_type.size())))
-      c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    const std::string_view type = to_std(request[http::field::content_type]), media = type.substr(0, type.find(';'));
+    in.content_type = ascii_lower(media).append(type.substr(media.size()));
     in.content_encoding = std::string(to_std(request[http::field::content_encoding]));
 
     if (beast::websocket::is_upgrade(request) && in.path.substr(0, in.path.find('?')) == "/v1/live") {

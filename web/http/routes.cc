@@ -10,18 +10,23 @@
 namespace weir::web {
 namespace {
 
-/// One element of a channel by its key, or 404.
-Reply item_reply(const Items& items, const std::string& key, std::string_view what) {
-  auto found = items.find(key);
-  return found == items.end() ? error_reply(404, "not_found", "no such " + std::string(what))
-                              : json_reply(found->second);
-}
-
 template <class View, class Make>
 ViewCallback<View> reply_with(std::function<void(HttpReply)> done, Make make) {
   return [done = std::move(done), make = std::move(make)](Result<std::shared_ptr<const View>> view) {
     done(view.ok() ? HttpReply(make(**view)) : HttpReply(error_reply(view.error())));
   };
+}
+
+/// Responds with the list of all `kind`s, or with the one that is named, or 404.
+template <class View>
+ViewCallback<View> reply_with_items(std::function<void(HttpReply)> done, Items (*items_of)(const View&),
+                                    const std::string& kind, const std::string& name) {
+  return reply_with<View>(std::move(done), [=](const View& view) {
+    const Items items = items_of(view);
+    if (name.empty()) return json_reply(items_document(items, kind + "s", kind + "/"));
+    const auto found = items.find(kind + "/" + name);
+    return found == items.end() ? error_reply(404, "not_found", "no such " + kind) : json_reply(found->second);
+  });
 }
 
 std::optional<int64_t> to_int(std::string_view text) {
@@ -104,38 +109,15 @@ void Routes::get_v1(std::string_view path, std::string_view query, Done done) {
     return hub_.get<ClusterView>(reply_with<ClusterView>(
         std::move(done), [](const auto& view) { return json_reply(cluster_document(cluster_items(view))); }));
   }
-  if (what == "nodes") {
-    return hub_.get<ClusterView>(reply_with<ClusterView>(std::move(done), [name](const auto& view) {
-      auto items = cluster_items(view);
-      return name.empty() ? json_reply(items_document(items, "nodes", "node/"))
-                          : item_reply(items, "node/" + name, "node");
-    }));
-  }
-  if (what == "topics") {
-    return hub_.get<ClusterView>(reply_with<ClusterView>(std::move(done), [name](const auto& view) {
-      auto items = topic_items(view);
-      return name.empty() ? json_reply(items_document(items, "topics", "topic/"))
-                          : item_reply(items, "topic/" + name, "topic");
-    }));
-  }
+  if (what == "nodes") return hub_.get<ClusterView>(reply_with_items(done, cluster_items, "node", name));
+  if (what == "topics") return hub_.get<ClusterView>(reply_with_items(done, topic_items, "topic", name));
+  if (what == "groups") return hub_.get<GroupsView>(reply_with_items(done, group_items, "group", name));
+  if (what == "jobs") return hub_.get<JobsView>(reply_with_items(done, job_items, "job", name));
   if (what == "partitions" && rest.empty()) {
     return hub_.get<ClusterView>(
         reply_with<ClusterView>(std::move(done), [topic = query_value(query, "topic")](const auto& view) {
           return json_reply(items_document(replication_items(view), "partitions", topic.empty() ? "" : topic + "/"));
         }));
-  }
-  if (what == "groups") {
-    return hub_.get<GroupsView>(reply_with<GroupsView>(std::move(done), [name](const auto& view) {
-      auto items = group_items(view);
-      return name.empty() ? json_reply(items_document(items, "groups", "group/"))
-                          : item_reply(items, "group/" + name, "group");
-    }));
-  }
-  if (what == "jobs") {
-    return hub_.get<JobsView>(reply_with<JobsView>(std::move(done), [name](const auto& view) {
-      auto items = job_items(view);
-      return name.empty() ? json_reply(items_document(items, "jobs", "job/")) : item_reply(items, "job/" + name, "job");
-    }));
   }
   if (what == "dashboard" && rest.empty()) {
     return table_.call({"GET", "/v1/alerts/latest"}, on_web_thread([this, done](const Reply& alerts) {

@@ -7,16 +7,14 @@
 #include <string>
 #include <vector>
 
+#include "base/io/net.h"
 #include "base/service/routes.h"
 #include "base/util/result.h"
 #include "web/live/views.h"
 
 namespace weir::web {
 
-struct Endpoint {
-  std::string host;   // an address or a name: "127.0.0.1", "::1", "0.0.0.0", "localhost"
-  uint16_t port = 0;  // 0: the system chooses
-};
+using io::Endpoint;
 
 /// "http://127.0.0.1:8080", "127.0.0.1:8080", "[::1]:0", ":8080" (all addresses) → Endpoint. One element of
 /// weir.http.listeners.

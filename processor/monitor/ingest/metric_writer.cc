@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/util/contain.h"
+#include "base/util/gather.h"
 #include "base/util/murmur2.h"
 #include "base/wire/record_batch.h"
 
@@ -80,22 +81,10 @@ MetricWriter::Batches MetricWriter::encode(const Metrics& metrics, size_t partit
 }
 
 void MetricWriter::append(const Batches& batches, std::function<void(Result<std::vector<Offset>>)> done) {
-  struct Progress {
-    size_t open;
-    Result<std::vector<Offset>> offsets;
-    std::function<void(Result<std::vector<Offset>>)> done;
+  const auto ask = [&](size_t i, auto answered) {
+    partitions_->append(TopicPartition{topic_, batches[i].partition}, batches[i].bytes, kTimeout, std::move(answered));
   };
-  if (batches.empty()) return done(std::vector<Offset>());
-  const auto progress = std::make_shared<Progress>(
-      Progress{batches.size(), std::vector<Offset>(batches.size()), std::move(done)});
-  for (size_t i = 0; i < batches.size(); ++i) {
-    const auto on_written = [progress, i](const Result<Offset>& written) {
-      if (!written) progress->offsets = written.error();
-      if (progress->offsets) (*progress->offsets)[i] = *written;
-      if (--progress->open == 0) progress->done(std::move(progress->offsets));
-    };
-    partitions_->append(TopicPartition{topic_, batches[i].partition}, batches[i].bytes, kTimeout, on_written);
-  }
+  gather<Offset>(batches.size(), ask, std::move(done));
 }
 
 }  // namespace weir::processor::monitor

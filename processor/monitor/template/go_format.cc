@@ -9,6 +9,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text/ascii.h"
 #include "processor/expr/utf8.h"
 #include "processor/monitor/template/go_text.h"
 #include "processor/monitor/template/go_time.h"
@@ -29,11 +30,6 @@ struct Directive {
   bool go_syntax() const { return verb == 'v' && sharp; }
   std::string sign(bool negative) const { return negative ? "-" : plus && !plus_names ? "+" : space ? " " : ""; }
 };
-
-std::string ascii_upper(std::string text) {
-  for (char& c : text) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-  return text;
-}
 
 /// The result of a value's method String; nullopt if it has none.
 std::optional<std::string> own_text(const Value& v) {

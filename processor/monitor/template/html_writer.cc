@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text/ascii.h"
 #include "processor/monitor/template/value.h"
 #include "processor/sql/diagnostic.h"
 
@@ -20,12 +21,6 @@ bool is_ascii_alnum(char c) { return std::isalnum(static_cast<unsigned char>(c))
 bool is_ascii_hex(char c) { return std::isxdigit(static_cast<unsigned char>(c)) != 0; }
 bool begins_with(std::string_view text, std::string_view word) {
   return equals_ignore_case(text.substr(0, word.size()), word);
-}
-
-std::string ascii_lower(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return out;
 }
 
 /// `markup` keeps the entities that the text has.

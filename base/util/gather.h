@@ -7,7 +7,9 @@
 #include <utility>
 #include <vector>
 
-namespace weir::broker {
+#include "base/util/result.h"
+
+namespace weir {
 
 /// The names without duplicates, in order: repeating a name a thousand times must not enlarge the response.
 inline std::vector<std::string> distinct(const std::vector<std::string>& names) {
@@ -46,4 +48,32 @@ class Gather {
   std::shared_ptr<Shared> shared_;
 };
 
-}  // namespace weir::broker
+/// Announces a part, whose error becomes that of the whole.
+inline std::function<void(Status)> status_part(const Gather<Status>& all) {
+  return [part = all.part()](const Status& status) {
+    if (!status) *part = status;
+    part.done();
+  };
+}
+
+/// Makes `n` requests; `done` gets all results in order, or the first error as soon as there is one. ask(i, answered)
+/// must call `answered` once.
+template <class T, class Ask>
+void gather(size_t n, const Ask& ask, std::function<void(Result<std::vector<T>>)> done) {
+  const auto once = std::make_shared<decltype(done)>(std::move(done));
+  const auto finish = [once](Result<std::vector<T>> all) {
+    if (*once) std::exchange(*once, nullptr)(std::move(all));
+  };
+  const Gather<std::vector<T>> all(finish);
+  all->resize(n);
+  for (size_t i = 0; i < n; ++i) {
+    ask(i, [part = all.part(), finish, i](Result<T> answer) {
+      if (!answer) return finish(answer.error());
+      (*part)[i] = std::move(*answer);
+      part.done();
+    });
+  }
+  all.seal();
+}
+
+}  // namespace weir
