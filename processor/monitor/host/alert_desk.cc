@@ -51,6 +51,7 @@ Status AlertDesk::replay(const AlertRecord& record) {
   const auto garbled = [] {
     return Error(ErrorCode::malformed, "alerts", "it is not the JSON that its key calls for");
   };
+  if (record.key == kConfigCrashKey && record.value && unread_configs_.empty()) unread_configs_.emplace_back();
   if (RuleSet::has_records_like(record.key)) return rules_.replay(record);
   if (record.key == kConfigKey) {
     config_text_ = record.value.value_or("");
@@ -81,8 +82,9 @@ void AlertDesk::read_config() {
   const std::vector<std::optional<std::string>> texts = std::exchange(unread_configs_, {});
   const std::string* crash = rules_.failure(kConfigKey);
   config_problem_ = crash ? *crash : "";
+  if (crash) notifier_.replay({kConfigKey, std::nullopt});
   for (auto text = texts.rbegin(); !crash && text != texts.rend(); ++text) {
-    const Status read = rules_.options().run("alert configuration", "failed/notifications", [&]() -> Status {
+    const Status read = rules_.options().run("alert configuration", kConfigCrashKey, [&]() -> Status {
       if (*text) TRY(NotifyConfig::parse(**text, NotifyConfig::Origin::stored));
       notifier_.replay({kConfigKey, *text});
       return {};
@@ -139,7 +141,7 @@ Result<AlertDesk::Decision> AlertDesk::configure(const std::string& text, int64_
   config_text_ = text;
   config_problem_.clear();
   unread_configs_.clear();
-  if (rules_.failure(kConfigKey)) rules_.emit("failed/notifications", std::nullopt, out.records);
+  if (rules_.failure(kConfigKey)) rules_.emit(kConfigCrashKey, std::nullopt, out.records);
   return out;
 }
 
@@ -190,6 +192,13 @@ void AlertDesk::hold(const std::string& file, bool held) {
 
 int64_t AlertDesk::next_evaluation_ms() const {
   return std::min(RuleSchedule::next_ms(groups()), retired_.empty() ? INT64_MAX : adopt_ms_);
+}
+
+int64_t AlertDesk::last_evaluation_ms() const {
+  int64_t last = 0;
+  for (const ActiveGroup& group : groups())
+    for (const auto& rule : group.rules) last = std::max({last, rule->evaluated_ms, rule->state.last_ms()});
+  return last;
 }
 
 /// Takes over the series that an earlier leader has written, so that they get their stale markers.

@@ -37,13 +37,14 @@ struct AlertRequest {
 /// Everything a cluster knows about its alerts: the rules (rule_set.h has their records) and the notifier. A decider
 /// like the notifier, with the same contract. Its own records:
 ///   retired/HASH           the series of a rule that was removed, in case their stale markers were not written
-///   failed/notifications   why reading the configuration has crashed a node
+///   failed/notifications   why reading or following the configuration has crashed a node
 class AlertDesk {
  public:
   using Decision = Notifier::Decision;
   using ActiveRule = alert::ActiveRule;
   using ActiveGroup = alert::ActiveGroup;
   static constexpr size_t kFilesMax = 1000;
+  static constexpr const char* kConfigCrashKey = "failed/notifications";
 
   explicit AlertDesk(CheckExpression check, RuleOptions options = {}) : rules_(check, std::move(options)) {}
 
@@ -63,6 +64,8 @@ class AlertDesk {
 
   /// When evaluate() has something to do; INT64_MAX: never.
   int64_t next_evaluation_ms() const;
+  /// The latest time for which a rule was evaluated. No rule is evaluated for an earlier time than before.
+  int64_t last_evaluation_ms() const;
   /// Evaluates rules that are due at `time_ms` or before, all for one and the same time. With a `clock`, it returns
   /// after some milliseconds, and the next call continues. `expressions` has to read through recorded(), whose new
   /// samples the caller stores afterwards.

@@ -4,6 +4,7 @@
 
 #include "base/service/subject.h"
 #include "base/text/json_writer.h"
+#include "base/text/time_text.h"
 #include "base/util/contain.h"
 #include "base/util/diag.h"
 #include "processor/monitor/alert/faults.h"
@@ -137,15 +138,17 @@ Status AlertDriver::guard(const std::string& subject, Marks marks, Done caller, 
 }
 
 void AlertDriver::decide(const std::function<AlertDesk::Decision()>& step) {
-  auto decision = contain("alerts", [&]() -> Result<AlertDesk::Decision> { return step(); });
-  if (!decision) {
+  // A rule's work has a subject of its own. What remains follows from the configuration of notifications.
+  const auto marks = [](const std::string& why) { return AlertHost::Records{{AlertDesk::kConfigCrashKey, why}}; };
+  AlertDesk::Decision decision;
+  if (const Status decided = guard("alert routing", marks, nullptr, [&] { decision = step(); }); !decided) {
     // The desk may have replayed records that will never be written.
-    WEIR_ERROR("alerts: this node reads {} again: {}", kAlertsTopic, decision.error().detail);
+    WEIR_ERROR("alerts: this node reads {} again: {}", kAlertsTopic, decided.error().detail);
     reset();
     return on_loop([](AlertHost& host) { host.log_->start_over(); });
   }
-  if (!decision->records.empty() || !decision->notifications.empty())
-    on_loop([term = term_, d = std::move(*decision)](AlertHost& host) mutable { host.commit(term, std::move(d)); });
+  if (!decision.records.empty() || !decision.notifications.empty())
+    on_loop([term = term_, d = std::move(decision)](AlertHost& host) mutable { host.commit(term, std::move(d)); });
   write_series(desk_.recorded().take_unwritten(runtime_.wall_now()));
 }
 
@@ -341,7 +344,13 @@ AlertDesk::Decision AlertDriver::evaluate(const SeriesSource& source, int64_t no
     return desk_.pause(fmt::format("No rule is evaluated on node {}: {}", node_.node_id(), complete.error().detail));
   }
   explain_at_.reset();
-  AlertDesk::Decision out = desk_.pause("");
+  const int64_t last_ms = desk_.last_evaluation_ms();
+  AlertDesk::Decision out = desk_.pause(
+      last_ms <= now + RuleSchedule::kCatchUpMs
+          ? ""
+          : fmt::format(
+                "Rules were evaluated for {}, and wait until the clock of node {} gets there. Check the clocks.",
+                rfc3339(last_ms), node_.node_id()));
   if (due > now - kArrivalMs) return out;
   const RecordedSeries::Over all(desk_.recorded(), source);
   expressions_.read_from(all);

@@ -146,6 +146,7 @@ class AlertCluster {
     return out;
   }
   void slow_down_disk(int i, uint32_t factor) { cluster_.machine(i).fs().slow_factor = factor; }
+  void skew_clock(int i, Duration skew) { cluster_.machine(i).set_clock(0, skew); }
   bool up(int i) { return cluster_.up(i); }
 
   std::map<std::string, double> rates;
@@ -341,6 +342,31 @@ TEST(AlertHost, AStoredFileThatHasCrashedANodeIsNotReadAgain) {
     c.rates = {{"cart", 0.5}};
     EXPECT_TRUE(c.wait_for("cart", {"firing"})) << name;
   }
+}
+
+TEST(AlertHost, AfterACrashInRoutingTheNextLeaderLeavesTheConfigurationOff) {
+  AlertCluster c(17, 3);
+  for (int node = 0; node < 3; ++node) EXPECT_TRUE(c.shows("/v1/alerts", R"("problems":[])", node));
+  AlertCluster::break_subjects("alert routing", true);
+  c.until_marked();
+  c.kill(c.leader(kAlertsTopic));
+  service::g_inject_fault = nullptr;
+  c.rates = {{"cart", 0.5}};
+  for (int i = 0; i < 20; ++i) c.second();
+  EXPECT_TRUE(c.shows("/v1/alerts", "is not in force; apply it again: it crashed the node"));
+  EXPECT_TRUE(c.receiver.ids.empty());
+  ASSERT_EQ(c.call("POST", "/v1/alerts/rules", "notifications", kNotifications).status, 200);
+  EXPECT_TRUE(c.wait_for("cart", {"firing"}));
+}
+
+TEST(AlertHost, SaysThatRulesWaitForAClockThatHasGoneBack) {
+  AlertCluster c(18, 1);
+  c.second(3s);
+  c.skew_clock(0, -60s);
+  c.second(3s);
+  EXPECT_TRUE(c.shows("/v1/alerts", "wait until the clock of node"));
+  c.second(60s);
+  EXPECT_TRUE(c.shows("/v1/alerts", R"("problems":[])"));
 }
 
 TEST(AlertHost, ARequestThatThrowsIsRefusedAndGone) {
