@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <future>
 
+#include "base/util/diag.h"
+
 namespace weir::processor {
 
 namespace {
@@ -15,6 +17,18 @@ namespace {
 void lower_priority() { (void)setpriority(PRIO_PROCESS, static_cast<id_t>(syscall(SYS_gettid)), 10); }
 
 int processors() { return static_cast<int>(std::clamp(std::thread::hardware_concurrency(), 1u, 64u)); }
+
+class SharedJobThread final : public JobThread {
+ public:
+  explicit SharedJobThread(std::shared_ptr<JobThread> thread) : thread_(std::move(thread)) {}
+  io::Runtime& runtime() override { return thread_->runtime(); }
+  void call(const std::function<void()>& task) override { thread_->call(task); }
+  io::WorkerPool* pool() override { return thread_->pool(); }
+  int workers() const override { return thread_->workers(); }
+
+ private:
+  const std::shared_ptr<JobThread> thread_;
+};
 
 }  // namespace
 
@@ -26,18 +40,20 @@ JobWorker::JobWorker(std::function<std::unique_ptr<io::Runtime>()> make, std::sh
     : pool_(std::move(pool)) {
   std::promise<void> made;
   std::future<void> ready = made.get_future();
-  thread_ = std::thread([this, make = std::move(make), made = std::move(made)]() mutable {
-    lower_priority();
-    try {
-      runtime_ = make();
-    } catch (...) {
-      return made.set_exception(std::current_exception());
-    }
-    io::Runtime* runtime = runtime_.get();
-    made.set_value();
-    runtime->run();
-    runtime_.reset();  // on the thread that made it
-  });
+  thread_ = std::thread(
+      [this, make = std::move(make), made = std::move(made), stopped = stopped_.get_future()]() mutable {
+        lower_priority();
+        try {
+          runtime_ = make();
+        } catch (...) {
+          return made.set_exception(std::current_exception());
+        }
+        io::Runtime* runtime = runtime_.get();
+        made.set_value();
+        runtime->run();
+        stopped.wait();    // stop() may still be using it
+        runtime_.reset();  // on the thread that made it
+      });
   ready.wait();
   if (!runtime_) thread_.join(), ready.get();
 }
@@ -46,6 +62,7 @@ int JobWorker::workers() const { return processors(); }
 
 JobWorker::~JobWorker() {
   runtime_->stop();
+  stopped_.set_value();
   thread_.join();
 }
 
@@ -57,6 +74,20 @@ void JobWorker::call(const std::function<void()>& task) {
     done.set_value();
   });
   wait.wait();
+}
+
+std::function<std::unique_ptr<JobThread>()> job_worker_maker(std::function<std::unique_ptr<io::Runtime>()> make) {
+  return [make = std::move(make), pool = make_job_pool(), first = std::make_shared<std::weak_ptr<JobThread>>()] {
+    std::shared_ptr<JobThread> thread = first->lock();
+    try {
+      thread = std::make_shared<JobWorker>(make, pool);
+    } catch (const std::exception& e) {
+      if (!thread) throw;
+      WEIR_WARN("services share a thread, because there is no room for another: {}. Check `ulimit -n -u`", e.what());
+    }
+    if (first->expired()) *first = thread;
+    return std::make_unique<SharedJobThread>(thread);
+  };
 }
 
 }  // namespace weir::processor

@@ -1,5 +1,6 @@
 #pragma once
 #include <functional>
+#include <future>
 #include <memory>
 #include <thread>
 
@@ -43,7 +44,12 @@ class JobWorker final : public JobThread {
  private:
   const std::shared_ptr<io::WorkerPool> pool_;
   std::unique_ptr<io::Runtime> runtime_;
+  std::promise<void> stopped_;
   std::thread thread_;
 };
+
+/// Returns a function that makes JobWorkers with one pool. If the system has no threads or files left for another,
+/// that function shares the first one instead.
+std::function<std::unique_ptr<JobThread>()> job_worker_maker(std::function<std::unique_ptr<io::Runtime>()> make);
 
 }  // namespace weir::processor

@@ -343,14 +343,11 @@ int serve(ServeOptions options) {
   broker::LocalNode local(node.services(), options.safe_mode);
   service::ServiceList services;
   broker::NodeStatus status(rt, node, services, options.safe_mode);
-  auto make_job_thread = [pool = processor::make_job_pool()] {
-    auto make_runtime = [] {
-      std::string why;
-      auto made = io::make_runtime(io::IoChoice::auto_, why);
-      return made ? std::move(*made) : nullptr;
-    };
-    return std::make_unique<processor::JobWorker>(make_runtime, pool);
-  };
+  const auto make_job_thread = processor::job_worker_maker([] {
+    std::string why;
+    auto made = io::make_runtime(io::IoChoice::auto_, why);
+    return made ? std::move(*made) : throw std::runtime_error(made.error().message());
+  });
   const std::string log_dir = broker::log_dir_of(options.config);
   processor::host::JobHost jobs(local, make_job_thread, options.memory_only ? "" : log_dir + "/job-state");
   const char* secrets_dir = std::getenv("WEIR_SECRETS_DIR");
