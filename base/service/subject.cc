@@ -12,12 +12,15 @@
 #include <fmt/format.h>
 
 #include "base/util/contain.h"
+#include "base/util/long_step.h"
 
 namespace weir::service {
 
 void (*g_inject_fault)(const Subject&) = nullptr;
 
 namespace {
+
+constexpr const char* kStepTooLong = "one step of it took more CPU time than weir.service.step.max.ms allows";
 
 /// What a thread works on. The thread writes it, and find_culprit() reads it.
 struct ThreadWork {
@@ -78,6 +81,7 @@ class PieceOfWork {
     thread_local ThreadWork work;
     const std::lock_guard lock(work.mutex);
     ++work.pieces;
+    t_step_overdue = subject ? &subject->overdue : nullptr;
     return std::exchange(work.subject, subject);
   }
   Subject* outer_;
@@ -155,11 +159,12 @@ std::shared_ptr<Subject> Subject::make(io::Runtime& loop, std::string name) {
 Status Subject::attempt(const std::function<void()>& work) {
   const std::shared_ptr<Subject> keep = shared_from_this();
   const PieceOfWork piece(*this);
-  return contain("service", [&] {
+  const Status done = contain("service", [&] {
     if (g_inject_fault) g_inject_fault(*this);
     work();
     return Status();
   });
+  return done || !overdue ? done : Error(ErrorCode::limit_reached, "service", kStepTooLong);
 }
 
 void Subject::run(const std::function<void()>& work) {
@@ -209,11 +214,10 @@ std::optional<Culprit> find_culprit(Duration cpu_max) {
     const Duration cpu = std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
     if (std::exchange(work->seen_pieces, work->pieces) != work->pieces) work->seen_cpu = cpu;
     if (cpu - work->seen_cpu < cpu_max) continue;
+    work->subject->overdue = true;
+    if (cpu - work->seen_cpu < cpu_max + std::chrono::seconds(1)) continue;
     work->seen_cpu = cpu;
-    return Culprit{work->subject->shared_from_this(),
-                   fmt::format("one step of it did not end within {} ms of CPU time (weir.service.step.max.ms)",
-                               cpu_max / std::chrono::milliseconds(1)),
-                   work->thread == threads.loop_thread};
+    return Culprit{work->subject->shared_from_this(), kStepTooLong, work->thread == threads.loop_thread};
   }
   return std::nullopt;
 }

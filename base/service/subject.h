@@ -44,6 +44,8 @@ class Subject final : public io::TaskScope, public std::enable_shared_from_this<
 
   /// Several nodes do this work at the same time, so no mark can stop them. If it crashes them, they exit in turn.
   bool on_several_nodes = false;
+  /// Set by find_culprit(): see stop_if_overdue().
+  std::atomic<bool> overdue{false};
 
  private:
   Subject(io::Runtime& loop, std::string name, Fail fail)
@@ -64,7 +66,8 @@ struct Culprit {
   std::string why;
   bool blocks_loop = false;  // the thread is the event loop, so Fail will never be called
 };
-/// Waits up to a second for a thread that has crashed, or has used `cpu_max` for one piece of work. For one thread.
+/// Waits up to a second for a thread that has crashed, or has used `cpu_max` for one piece of work and does not stop
+/// within a further second. For one thread.
 std::optional<Culprit> find_culprit(Duration cpu_max);
 /// Makes find_culprit() return now.
 void interrupt_find_culprit();

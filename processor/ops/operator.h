@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "base/util/long_step.h"
 #include "processor/expr/evaluator.h"
 #include "processor/state/codec.h"
 
@@ -104,6 +105,7 @@ class Operator {
 
  protected:
   void prepare_next(const RowBatch& rows, EvalContext& context) {
+    stop_if_overdue();
     for (const Edge& e : next_) {
       context.watermark_before = rows.watermark_before;
       e.to->prepare(e.port, rows, context);
