@@ -69,7 +69,7 @@ Status HttpTransfer::prepare(HttpRequest request) {
   }
   request_ = std::move(request);
   reply_ = {};
-  ended_here_ = false;
+  ended_here_ = head_complete_ = false;
   HttpUrl& url = request_.url;
   HttpConfig& config = request_.config;
   if (!url.user_info.empty()) {
@@ -96,6 +96,8 @@ Status HttpTransfer::prepare(HttpRequest request) {
 
 Result<HttpReply> HttpTransfer::outcome(CURLcode code) {
   request_.body.reset();
+  if (code == CURLE_OK && !head_complete_)
+    return Error(ErrorCode::connection_failed, "HTTP", "the reply breaks off in its headers");
   if (code == CURLE_OK || ended_here_) {
     reply_.status = static_cast<unsigned>(handle_.status());
     reply_.retry_after = handle_.retry_after();
@@ -125,6 +127,7 @@ size_t HttpTransfer::on_header(char* data, size_t size, size_t count, void* self
     (type.empty() ? transfer.reply_.location : transfer.reply_.content_type) = type + location;
   const long status = transfer.handle_.status();
   const bool last = line == "\r\n" || line == "\n";
+  if (last || line.starts_with("HTTP/")) transfer.head_complete_ = last && status / 100 != 1;
   transfer.ended_here_ = last && transfer.request_.body && status / 100 == 3 && status != 307 && status != 308;
   return transfer.ended_here_ ? 0 : line.size();
 }

@@ -25,7 +25,8 @@ class HttpTransfer {
   CurlHandle handle_;
   HttpRequest request_;
   HttpReply reply_;
-  bool ended_here_ = false;  // the rest of the reply is not wanted
+  bool ended_here_ = false;     // the rest of the reply is not wanted
+  bool head_complete_ = false;  // libcurl does not mind if it is not
 };
 
 }  // namespace weir

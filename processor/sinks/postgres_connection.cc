@@ -200,7 +200,7 @@ Result<PostgresConnection::Rows> PostgresConnection::run(const std::string& comm
     }
     out.changed = parse_int(pq_->PQcmdTuples(result.get())).value_or(0);
   }
-  TRY(outcome);
+  if (!outcome) return outcome.error();
   return out;
 }
 

@@ -67,7 +67,9 @@ Status PostingTarget::post(std::string body, const HttpHeaders& headers, const s
   reply_ = std::move(*reply);
   if (reply_.status / 100 == 2) return {};
   std::string said(trim_blanks(reply_.body));
-  if (reply_.status / 100 == 3) {
+  if (reply_.status / 100 == 3 && reply_.location.empty()) {
+    said = "it is a redirect without an address; check 'url'";
+  } else if (reply_.status / 100 == 3) {
     said = "it redirects to `" + hide_url_passwords(reply_.location) +
            "`, and a POST follows only 307 and 308; if rows belong there, put that address into 'url'";
   }

@@ -111,9 +111,12 @@ TEST(HttpClient, LogsInWithTheUserOfTheUrl) {
 }
 
 TEST(HttpClient, AReplyThatBreaksOffIsAFailedConnection) {
-  OneShotServer server;
-  auto seen = server.answer("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf");
-  EXPECT_EQ(HttpClient().send({server.url(), {}, "END"}).code(), ErrorCode::connection_failed);
+  for (const char* reply : {"HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nhalf", "HTTP/1.1 200 OK\r\nContent-Le",
+                            "HTTP/1.1 200 OK\r\n", "HTTP/1.1 100 Continue\r\n\r\n"}) {
+    OneShotServer server;
+    auto seen = server.answer(reply);
+    EXPECT_EQ(HttpClient().send({server.url(), {}, "END"}).code(), ErrorCode::connection_failed) << reply;
+  }
 }
 
 TEST(HttpClient, RefusesALineBreakInsideAHeader) {
