@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/service/partitions.h"
+#include "base/text/ascii.h"
 #include "base/text/json_text.h"
 #include "base/text/json_writer.h"
 #include "base/text/url_text.h"
@@ -144,6 +145,11 @@ Result<EventApi::Append> EventApi::parse_append(const EventCall& call) {
   simdjson::dom::element body, expected;
   simdjson::dom::array events;
   if (auto error = parser.parse(call.body).get(body)) return wrong(simdjson::error_message(error));
+  if (!body.is_object()) return wrong("the body must be an object");
+  // Other unknown fields do no harm, but this one would turn the check off.
+  for (const auto field : simdjson::dom::object(body))
+    if (field.key != "expected_version" && edit_distance(ascii_lower(field.key.substr(0, 30)), "expected_version") <= 2)
+      return wrong(json_text(field.key) + R"( is unknown; write "expected_version")");
   if (!body["expected_version"].get(expected) && (expected.get(out.expected_version) || out.expected_version < -1))
     return wrong("\"expected_version\" must be the version of the newest event, or -1 if there must be none yet");
   if (body["events"].get(events) || events.size() == 0 || events.size() > kEventsMax)

@@ -165,6 +165,7 @@ TEST(EventApi, SaysWhatIsWrong) {
   ApiWorld w;
   const std::pair<const char*, const char*> kWrong[] = {
       {"{", "error"},
+      {R"({"expectedVersion":7,"events":[{"type":"A","data":1}]})", "is unknown; write"},
       {R"({"events":[]})", "an array of 1 to 1000 events"},
       {R"({"events":[{"type":"A","data":1},{"data":1}]})", "events[1]: \\\"type\\\" is missing"},
       {R"({"events":[{"type":"A"}]})", "events[0]: \\\"data\\\" is missing"},
