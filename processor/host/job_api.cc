@@ -48,6 +48,7 @@ ShownScript shown_script(const std::string& stored, std::string shown) {
 SavepointDetails savepoint_details(const std::string& name, const JobSavepoint& s, bool with_script) {
   SavepointDetails out{name, s.job};
   if (!s.error.empty()) out.error = s.error;
+  out.pending = s.wanted().has_value();
   if (s.checkpoint.empty()) return out;
   out.taken_ms = s.taken_ms;
   if (with_script) out.script = shown_script(s.sql, processor::hide_passwords(processor::script_as_written(s.sql)));
@@ -218,16 +219,22 @@ void JobApi::take_savepoint(const Request& request, const Respond& respond) {
     const auto found = table_.savepoints().find(name);
     return !waits || found == table_.savepoints().end() || !found->second.wanted();
   };
-  const auto answer = [this, name, respond](bool) {
+  const auto answer = [this, name, respond, of = job->name](bool) {
     const auto found = table_.savepoints().find(name);
     if (found == table_.savepoints().end())
       return respond(job_refusal(ErrorCode::not_found, "savepoint " + name + " was dropped meanwhile"));
     const JobSavepoint& s = found->second;
-    if (!s.error.empty()) return respond(service::error_reply(422, "no_savepoint", "job " + s.job + ": " + s.error));
+    if (!s.error.empty()) return respond(service::error_reply(422, "no_savepoint", "job " + of + ": " + s.error));
     respond(job_document(savepoint_details(name, s, false), s.wanted() ? 202 : 201));
   };
-  write(record_of(name, {.job = job->name, .job_id = job->id}), respond,
-        [=, this] { wait(decided, kVerdictTimeout, answer); });
+  JobSavepoint asked{.job = job->name, .job_id = job->id};
+  const auto old = table_.savepoints().find(name);
+  if (old != table_.savepoints().end() && !old->second.checkpoint.empty() &&
+      !table_.status(job->name).by_released_node) {
+    asked = old->second;
+    asked.next_job = job->name, asked.next_job_id = job->id, asked.error.clear();
+  }
+  write(record_of(name, asked), respond, [=, this] { wait(decided, kVerdictTimeout, answer); });
 }
 
 void JobApi::drop_savepoint(const Request& request, const Respond& respond) {

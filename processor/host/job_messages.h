@@ -47,11 +47,13 @@ struct JobDetails {
 struct SavepointDetails {
   std::string name, job;
   std::optional<WallMillis> taken_ms;
-  std::optional<std::string> error;  // without either, the job has yet to take it
+  std::optional<std::string> error;  // of the last request; an earlier state stays
   std::optional<ShownScript> script;
+  bool pending = false;  // a job has yet to take it
   template <class V>
   void fields(V& v) const {
     v.field("name", name).field("job", job).field("taken_ms", taken_ms).field("error", error).field("script", script);
+    v.field("pending", pending);
   }
 };
 

@@ -14,6 +14,7 @@ std::string JobSavepoint::to_json() const {
   if (!sql.empty()) w.field("sql", sql);
   if (taken_ms > 0) w.field("taken_ms", taken_ms);
   if (!error.empty()) w.field("error", error);
+  if (!next_job_id.empty()) w.field("next_job", next_job).field("next_id", next_job_id);
   if (!encoded.empty()) w.field("checkpoint", encoded);
   return w.end_object().take();
 }
@@ -24,6 +25,7 @@ Result<JobSavepoint> JobSavepoint::parse(std::string_view json) {
   (void)JsonFields::parse(json, JsonFields::Check::none, [&](JsonFields& r) {
     r.field("job", s.job).field("id", s.job_id).field("sql", s.sql).field("error", s.error);
     r.field("taken_ms", s.taken_ms).field("checkpoint", encoded);
+    r.field("next_job", s.next_job).field("next_id", s.next_job_id);
   });
   if (processor::decode_base64(encoded, s.checkpoint) && !s.job.empty() && !s.job_id.empty()) return s;
   return Error(ErrorCode::malformed, "savepoint", "it is not one");

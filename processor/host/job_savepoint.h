@@ -1,4 +1,5 @@
 #pragma once
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -13,10 +14,15 @@ struct JobSavepoint {
   std::string job, job_id;
   std::string sql;         // the job's script
   std::string checkpoint;  // bytes; empty: not taken yet
-  std::string error;       // why it cannot be taken
+  std::string error;       // why it cannot be taken, or replaced
   WallMillis taken_ms = 0;
+  std::string next_job{}, next_job_id{};  // whose state is to replace this one, which stays until then
 
-  bool wanted() const { return checkpoint.empty() && error.empty(); }
+  /// What has yet to be taken.
+  std::optional<JobSavepoint> wanted() const {
+    if (!next_job_id.empty()) return JobSavepoint{.job = next_job, .job_id = next_job_id};
+    return checkpoint.empty() && error.empty() ? std::optional(*this) : std::nullopt;
+  }
   std::string to_json() const;
   /// Errors: malformed.
   static Result<JobSavepoint> parse(std::string_view json);

@@ -106,14 +106,16 @@ void JobStore::write_checkpoint(const std::string& job_id, Buffer bytes, std::fu
 
 void JobStore::take_savepoints(const std::function<bool(const std::string& job)>& checkpoint) {
   for (const auto& [name, savepoint] : table_.savepoints()) {
-    if (!savepoint.wanted()) continue;
-    const JobTable::Job* job = table_.find(savepoint.job);
-    const bool there = job && job->definition.id == savepoint.job_id;
-    if (there && checkpoint(savepoint.job)) continue;
-    if (const auto last = checkpoints_.last(savepoint.job_id); there && last) {
-      write_savepoints(savepoint.job_id, *last);
+    const auto wanted = savepoint.wanted();
+    if (!wanted) continue;
+    const JobTable::Job* job = table_.find(wanted->job);
+    const bool there = job && job->definition.id == wanted->job_id;
+    if (there && checkpoint(wanted->job)) continue;
+    if (const auto last = checkpoints_.last(wanted->job_id); there && last) {
+      write_savepoints(wanted->job_id, *last);
     } else {
       JobSavepoint refused = savepoint;
+      refused.next_job = refused.next_job_id = "";
       refused.error = there ? "the job has no state yet" : "there is no such job";
       log_.write({record_of(name, refused)}, [](const Status&) {});
     }
@@ -121,10 +123,11 @@ void JobStore::take_savepoints(const std::function<bool(const std::string& job)>
 }
 
 void JobStore::write_savepoints(const std::string& job_id, ConstBytes checkpoint) {
-  for (const auto& [name, wanted] : table_.savepoints()) {
-    const JobTable::Job* job = table_.find(wanted.job);
-    if (!wanted.wanted() || wanted.job_id != job_id || !job) continue;
-    JobSavepoint taken = wanted;
+  for (const auto& [name, savepoint] : table_.savepoints()) {
+    const auto wanted = savepoint.wanted();
+    const JobTable::Job* job = wanted && wanted->job_id == job_id ? table_.find(wanted->job) : nullptr;
+    if (!job) continue;
+    JobSavepoint taken = *wanted;
     taken.sql = job->definition.sql;
     taken.checkpoint = as_string(checkpoint);
     taken.taken_ms = node_.runtime.wall_now();

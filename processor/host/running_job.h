@@ -24,7 +24,7 @@ class RunningJob {
     std::shared_ptr<service::Subject> subject;
     JobDefinition definition;
     std::shared_ptr<service::Subject> sink_subject{};  // the threads that write to other systems work for it
-    bool calls_functions = false;  // which may keep the thread busy for long
+    bool calls_functions = false;                      // which may keep the thread busy for long
     ScannedJob scanned{};
     processor::FileAccess access{};
     std::vector<processor::RecordRange> left_out{};  // records that failed earlier runs and are skipped

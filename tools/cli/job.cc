@@ -186,7 +186,7 @@ Status drop(const JobArgs& args) {
   if (args.cluster.json)
     fmt::print("{{\"dropped\":true}}\n");
   else
-    fmt::print("Job {} is dropped.\n", job.name);
+    fmt::print("Job {} is dropped.\n", printable(job.name));
   return {};
 }
 
@@ -235,7 +235,7 @@ Status change_state(JobArgs args, bool pause) {
   if (args.cluster.json)
     fmt::print("{{\"state\":\"{}\"}}\n", state);
   else
-    fmt::print("Job {} is {}{}.\n", job.name, state, state == "running" ? reads_again : "");
+    fmt::print("Job {} is {}{}.\n", printable(job.name), state, state == "running" ? reads_again : "");
   return {};
 }
 
@@ -246,7 +246,7 @@ Status take_savepoint(const JobArgs& args) {
   const std::string name = args.savepoint.empty() ? args.name : args.savepoint;
   if (args.drop_savepoint) {
     TRY(jobs.drop_savepoint(name));
-    fmt::print("{}\n", args.cluster.json ? "{\"dropped\":true}" : "Savepoint " + name + " is dropped.");
+    fmt::print("{}\n", args.cluster.json ? "{\"dropped\":true}" : "Savepoint " + printable(name) + " is dropped.");
     return {};
   }
   TRY_ASSIGN(JobDetails job, jobs.find(args.name));
@@ -255,7 +255,7 @@ Status take_savepoint(const JobArgs& args) {
     fmt::print("{{\"taken_ms\":{}}}\n", taken_ms);
   else
     fmt::print("Savepoint {0} is taken. A script with SET 'execution.state-recovery.path' = '{0}' starts from it.\n",
-               name);
+               printable(name));
   return {};
 }
 

@@ -97,9 +97,15 @@ Result<WallMillis> JobClient::take_savepoint(const JobDetails& job, const std::s
     if (found.savepoints.empty()) return failed("savepoint " + name + " was dropped meanwhile");
     const processor::host::SavepointDetails& savepoint = found.savepoints[0];
     if (savepoint.error) return failed(fmt::format("job {}: {}", job.name, *savepoint.error));
-    if (savepoint.taken_ms) return *savepoint.taken_ms;
+    if (savepoint.taken_ms && !savepoint.pending) return *savepoint.taken_ms;
   }
-  return failed(fmt::format("job {} has not taken it after {} s", job.name, timeout_s), ErrorCode::request_timed_out);
+  TRY_ASSIGN(const JobDetails now, poll(job));
+  const auto waits = now.status ? now.status->waiting_for : std::nullopt;
+  return failed(
+      fmt::format("job {} has not taken it after {} s{}. It takes it as soon as it can, so do not drop the job "
+                  "yet; an earlier savepoint of this name stays until then",
+                  job.name, timeout_s, waits ? ": it waits for " + *waits : ""),
+      ErrorCode::request_timed_out);
 }
 
 Status JobClient::drop_savepoint(const std::string& name) {

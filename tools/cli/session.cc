@@ -142,7 +142,7 @@ Status confirm(const std::string& what, bool yes) {
   if (yes) return {};
   if (!::isatty(STDIN_FILENO) || !::isatty(STDERR_FILENO))
     return failed(fmt::format("this would {}; --yes allows it", what), ErrorCode::cancelled);
-  fmt::print(stderr, "This will {}. Continue? [y/N] ", what);
+  fmt::print(stderr, "This will {}. Continue? [y/N] ", printable(what));
   std::fflush(stderr);
   char answer[16] = {};
   if (std::fgets(answer, sizeof answer, stdin) && (answer[0] == 'y' || answer[0] == 'Y')) return {};
@@ -157,7 +157,7 @@ bool shows_progress() {
 void show_progress(const std::string& line) {
   static bool shown = false;
   if (!shows_progress() || (line.empty() && !shown)) return;
-  fmt::print(stderr, "\r\x1b[K{}", line);
+  fmt::print(stderr, "\r\x1b[K{}", printable(line));
   std::fflush(stderr);
   shown = !line.empty();
 }

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text/printable.h"
 #include "base/text/saved_text.h"
 #include "processor/plan/explain.h"
 #include "processor/sql/binder.h"
@@ -90,8 +91,9 @@ void print_check(const SqlArgs& args, const processor::CompiledJob& plan) {
   }
   const auto inserts = std::count_if(plan.outputs.begin(), plan.outputs.end(),
                                      [](const auto& o) { return o.is_insert(); });
-  fmt::print("The script is valid: job {}, {} statement{} to run, {}.\n", args.name.empty() ? plan.name : args.name,
-             inserts, inserts == 1 ? "" : "s", plan.bounded() ? "ends by itself" : "runs until it is dropped");
+  fmt::print("The script is valid: job {}, {} statement{} to run, {}.\n",
+             printable(args.name.empty() ? plan.name : args.name), inserts, inserts == 1 ? "" : "s",
+             plan.bounded() ? "ends by itself" : "runs until it is dropped");
 }
 
 /// Does what the script asks for: runs a job, or prints rows or a plan.

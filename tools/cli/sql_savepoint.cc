@@ -37,7 +37,7 @@ Result<SavedScript> find_saved_script(client::Client& client, const SubmitOption
         return SavedScript{stored_text(*old.script),
                            fmt::format("a savepoint of job {} (`{}` is not taken yet)", name, savepoint)};
   return failed(fmt::format("there is no savepoint `{}`; {} takes it", savepoint,
-                            runnable("`weir job savepoint JOB --as " + shell_word(savepoint) + "`")),
+                            "`weir job savepoint JOB --as " + shell_word(savepoint) + "`"),
                 ErrorCode::not_found);
 }
 

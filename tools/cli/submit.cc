@@ -48,25 +48,28 @@ void show_job_progress(const JobDetails& job, bool bounded) {
 
 std::string outputs_text(const JobStatus& status) {
   std::string out;
-  for (const auto& o : status.outputs)
-    out += fmt::format("  {} rows in {}\n", grouped(o.acknowledged.value_or(o.rows.value_or(0))), o.topic);
+  for (const auto& o : status.outputs) {
+    const int64_t refused = o.refused.value_or(0), rows = o.acknowledged.value_or(o.rows.value_or(0)) - refused;
+    out += fmt::format("  {} rows in {}{}\n", grouped(rows), printable(o.topic),
+                       refused > 0 ? fmt::format(", which has refused {} more", grouped(refused)) : "");
+  }
   if (!status.printed.empty()) out += "The last rows that it has printed; the node's log has all of them:\n";
   for (const std::string& row : status.printed) out += printable(row) + '\n';
   return out;
 }
 
 std::string where_to_look(const JobDetails& job) {
-  return runnable(fmt::format("`weir job show {}` shows its progress.", shell_word(job.name)));
+  return printable(runnable(fmt::format("`weir job show {}` shows its progress.", shell_word(job.name))));
 }
 
 void print_result(const SubmitOptions& options, const JobDetails& job, const JobStatus& status) {
   if (options.cluster.json) {
     fmt::print("{}\n", status.to_json());
   } else if (status.state == "finished") {
-    fmt::print("Job {} has finished: {} rows read, {} late.\n{}", job.name, grouped(status.rows_in.value_or(0)),
-               grouped(status.late.value_or(0)), outputs_text(status));
+    fmt::print("Job {} has finished: {} rows read, {} late.\n{}", printable(job.name),
+               grouped(status.rows_in.value_or(0)), grouped(status.late.value_or(0)), outputs_text(status));
   } else {
-    fmt::print("Job {} is {}{}. {}\n", job.name, status.state,
+    fmt::print("Job {} is {}{}. {}\n", printable(job.name), status.state,
                status.node ? fmt::format(" on node {}", *status.node) : "", where_to_look(job));
   }
 }
@@ -139,7 +142,7 @@ Status submit_job(const SubmitOptions& options, const std::string& script, const
   } else if (options.cluster.json) {
     fmt::print("{}\n", processor::host::JobDefinition{job.id, job.name, script, job.paused, job.created_ms}.to_json());
   } else {
-    fmt::print("Job {} is handed over. {}\n", job.name, where_to_look(job));
+    fmt::print("Job {} is handed over. {}\n", printable(job.name), where_to_look(job));
   }
   return {};
 }

@@ -668,6 +668,21 @@ TEST_F(JobHostTest, RepeatedCommandChangesNothingTwice) {
   EXPECT_TRUE(reaches("running"));
 }
 
+TEST_F(JobHostTest, SavepointStaysUntilItsReplacementIsTaken) {
+  ASSERT_TRUE(reaches("running"));
+  ASSERT_EQ(call({"POST", "/v1/jobs/j/savepoints/s"}).status, 201);
+  const auto saved = [&] { return *JobSavepoint::parse(*newest("savepoint/s")); };
+  const JobSavepoint first = saved();
+  put(kJobsTopic, "job/broken", JobDefinition{"id-broken", "broken", "no script"}.to_json());
+  EXPECT_EQ(call({"POST", "/v1/jobs/broken/savepoints/s"}).status, 422);
+  EXPECT_EQ(saved().job, "j");
+  EXPECT_EQ(saved().checkpoint, first.checkpoint);
+  world_.run_for(1s);
+  EXPECT_EQ(call({"POST", "/v1/jobs/j/savepoints/s"}).status, 201);
+  EXPECT_GT(saved().taken_ms, first.taken_ms);
+  EXPECT_EQ(saved().error, "");
+}
+
 TEST_F(JobHostTest, SavepointIsTakenListedAndDropped) {
   EXPECT_EQ(call({"POST", "/v1/jobs/j/savepoints/s"}).status, 201);
   EXPECT_NE(call({"GET", "/v1/job-details", "savepoint=s&scripts=true"}).body.find("TUMBLE"), std::string::npos);
