@@ -59,13 +59,17 @@ void LocalNode::call_route(service::Request request, service::Respond respond) {
 void LocalNode::call(BrokerId node, service::Request request, Duration timeout,
                      std::function<void(Result<service::Reply>)> done) {
   if (node == node_id()) return call_route(std::move(request), std::move(done));
-  wire::WeirCallRequest sent{std::move(request.method), std::move(request.path), std::move(request.query),
-                             std::move(request.content_type), {request.body.begin(), request.body.end()}};
-  replication::call<wire::WeirCallResponse>(node_.peers, node, replication::Lane::call, std::move(sent), 0, timeout,
-                                            [done = std::move(done)](Result<wire::WeirCallResponse> r) {
-                                              if (!r) return done(r.error());
-                                              done(service::Reply{r->status, std::string(r->body.begin(), r->body.end())});
-                                            });
+  wire::WeirCallRequest sent{std::move(request.method),
+                             std::move(request.path),
+                             std::move(request.query),
+                             std::move(request.content_type),
+                             {request.body.begin(), request.body.end()}};
+  replication::call<wire::WeirCallResponse>(
+      node_.peers, node, replication::Lane::call, std::move(sent), 0, timeout,
+      [done = std::move(done)](Result<wire::WeirCallResponse> r) {
+        if (!r) return done(r.error());
+        done(service::Reply{r->status, std::string(r->body.begin(), r->body.end())});
+      });
 }
 
 void LocalNode::scan(BrokerId node, wire::WeirScanRequest request, Duration timeout,

@@ -101,7 +101,7 @@ TEST(NodeSettings, TheLargestValuesKeepAClusterHealthyAndIdle) {
   Settings largest;
   for (const config::KeyInfo& key : config::broker_keys()) {
     if (key.type == config::ValueType::Long && key.name != "weir.free.bytes.floor")
-      largest[key.name] = "9223372036854775807";
+      largest[key.name] = std::to_string(key.check.high > 0 ? key.check.high : INT64_MAX);
     if (key.type == config::ValueType::Int && key.name.ends_with(".bytes")) largest[key.name] = "2147483647";
   }
   EXPECT_LT(idle_events_of_a_healthy_cluster(largest), 2 * idle_events_of_a_healthy_cluster({}));

@@ -52,6 +52,7 @@ def page_lists_the_source():
     named |= {"/v1/" + name for name in re.findall(r'what == "(\w+)"', source("web/http/routes.cc"))}
     named |= {"/api/v1/" + name for name in re.findall(r'path == "(\w[\w/]+)"', source("processor/monitor/promql/api.cc"))}
     named |= set(re.findall(r'"((?:GET|POST|DELETE) /[\w/]+)"', source("processor/monitor/host/alert_api.cc")))
+    named.discard("/topics/")  # the `source` of an event
     assert len(named) > 40, f"only {len(named)} paths were found: has the routing code moved?"
     listed = [text for method, path, _ in ROUTES for text in (path, f"{method} {path}")]
     missing = sorted(name for name in named if not any((text + "/").startswith(name.rstrip("/") + "/") for text in listed))

@@ -69,7 +69,7 @@ TEST(BrokerConfig, ACommentBehindAValueGetsAWarning) {
 TEST(BrokerConfig, TheLargestValuesLeaveRoomForArithmetic) {
   Values values;
   for (const KeyInfo& key : broker_keys())
-    if (key.type == ValueType::Long) values[key.name] = "9223372036854775807";
+    if (key.type == ValueType::Long) values[key.name] = std::to_string(key.check.high > 0 ? key.check.high : INT64_MAX);
   Warnings warnings;
   const auto c = make_broker_config(values, warnings);
   ASSERT_TRUE(c.ok()) << c.error().message();
