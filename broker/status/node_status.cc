@@ -268,6 +268,7 @@ NodeStatus::NodeState NodeStatus::local_state() {
   }
   replication::QuorumView q = s.quorum.view();
   v.starting = !node_.ready();
+  v.safe_mode = safe_mode_;
   v.leaderless = q.leader == kNoBroker;
   for (const auto& problem : q.voter_problems) v.voter_problems.push_back({problem.id, problem.kind, problem.text});
   if (q.leader == v.node_id) {

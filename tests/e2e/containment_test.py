@@ -1,6 +1,6 @@
 """A service's fault costs at most one restart of one node. Faults are injected into `weir-lab` under an acks=all load.
 
-  containment_test.py [-k jobs|alerts|requests|series|safe_mode]
+  containment_test.py [-k jobs|alerts|requests|series|long_step|safe_mode]
 """
 import http.client
 import http.server
@@ -347,9 +347,21 @@ def series():
             assert not ended(cluster)
 
 
+def long_step():
+    """A script that doubles its rows thirty times fails, and the node stays."""
+    views = "".join(f"CREATE VIEW v{n + 1} AS SELECT n FROM v{n} UNION ALL SELECT n FROM v{n};" for n in range(30))
+    script = copy_of("in").replace("INSERT INTO b SELECT n FROM a", f"CREATE VIEW v0 AS SELECT n FROM a; {views} INSERT INTO b SELECT n FROM v30")
+    with Cluster(1, settings={"weir.service.step.max.ms": 1000}) as cluster:
+        run([LAB, "produce", "in", "-b", cluster.bootstrap], input='{"n":1}')
+        weir(cluster, "sql", "--detach", "--name", "doubles", "-e", script)
+        assert "weir.service.step.max.ms" in wait_for("its failure", PATIENCE, lambda: job(cluster, "doubles").get("error"), 0.2)
+        weir(cluster, "sql", "--name", "other", "-e", copy_of("in"))
+        assert "exits" not in cluster.log_of(1)
+
+
 def safe_mode():
     """Jobs are listed as stopped, can be paused and dropped, and continue after a normal start."""
-    with Cluster(1) as cluster:
+    with Cluster(1, settings={"weir.scrape.targets": "page=" + URL, "weir.scrape.interval.ms": 200, "weir.metrics.interval.ms": 200}) as cluster:
         weir(cluster, "topic", "create", "in")
         for name in ("dropped", "kept", "paused"):
             weir(cluster, "sql", "--name", name, "-e", copy_of("in"))
@@ -364,6 +376,11 @@ def safe_mode():
                 weir(cluster, "job", "drop", "dropped", "--yes")
                 assert "safe mode" in weir(cluster, "sql", "--detach", "-e", copy_of("in"), check=False)
                 assert "safe mode" in weir(cluster, "job", "resume", "paused", check=False)
+                assert "Node 1 is in safe mode" in weir(cluster, "info")
+                wait_for("the target to be down", 60, lambda: "is in safe mode" in succeed(cluster, "/api/v1/targets"), 0.2)
+                wait_for("the node's own metric", 60, lambda: any(
+                    (r["name"], r["value"]) == ("weir_safe_mode", 1)
+                    for r in map(json.loads, weir(cluster, "consume", "__weir_metrics", "-e").splitlines())), 0.2)
                 for kind in (Select, Promql, Push, Events):
                     code, text = call(cluster, kind.path, kind.body)
                     assert code == 503, text
@@ -377,4 +394,4 @@ def safe_mode():
 
 if __name__ == "__main__":
     threading.Thread(target=SERVER.serve_forever, daemon=True).start()
-    main([jobs, alerts, requests, series, safe_mode])
+    main([jobs, alerts, requests, series, long_step, safe_mode])

@@ -23,6 +23,7 @@ std::string state_text(const NodeStorage& storage, BrokerId node) {
   const auto problem = storage.problems.find(node);
   if (problem == storage.problems.end()) return "unknown";
   std::vector<std::string> parts;
+  if (std::ranges::count(storage.in_safe_mode, node) > 0) parts.emplace_back("safe mode");
   if (problem->second) parts.push_back("cannot write: " + *problem->second);
   if (const int64_t damaged = storage.damaged_on(node)) parts.push_back(counted(damaged, "damaged replica"));
   return parts.empty() ? "ok" : fmt::format("{}", fmt::join(parts, ", "));
@@ -40,6 +41,8 @@ void print_faults(const NodeStorage& storage, int64_t under, const std::vector<s
   if (const auto& silent = storage.silent; !silent.empty())
     fmt::print("Node{} {} do{} not respond\n", silent.size() == 1 ? "" : "s", fmt::join(silent, ", "),
                silent.size() == 1 ? "es" : "");
+  for (const BrokerId node : storage.in_safe_mode)
+    fmt::print("Node {} is in safe mode, so its share of jobs, rules and scrapes stands still\n", node);
   if (under > 0) fmt::print("{} {} under-replicated\n", counted(under, "partition"), under == 1 ? "is" : "are");
   if (!leaderless.empty())
     fmt::print("{} {} no leader ({}). Start the nodes of the replicas; if they are lost, see `weir elect --help`\n",
@@ -96,6 +99,7 @@ Status run(const ClusterOptions& options) {
       w.field("leaders", load[b.node_id].first).field("replicas", load[b.node_id].second);
       const bool known = storage.problems.contains(b.node_id);
       w.field("responds", !std::ranges::count(storage.silent, b.node_id));
+      w.field("safe_mode", std::ranges::count(storage.in_safe_mode, b.node_id) > 0);
       w.field("storage_problem", known ? storage.problems.at(b.node_id) : std::nullopt);
       w.field("damaged_replicas", known ? std::optional(storage.damaged_on(b.node_id)) : std::nullopt).end_object();
     }

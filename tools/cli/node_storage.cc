@@ -33,6 +33,7 @@ NodeStorage ask_for_storage(client::ClientOptions options) {
     if (view ? view->version == "0.1" : view.code() == ErrorCode::unsupported_version)
       out.outdated.push_back(b.node_id);
     if (!view || view->error_code != 0) continue;
+    if (view->safe_mode) out.in_safe_mode.push_back(b.node_id);
     out.problems[b.node_id] = view->storage_problem.empty() ? std::nullopt : std::optional(view->storage_problem);
     for (const auto& p : view->partitions)
       if (p.damaged) out.damaged[{p.topic, p.partition}].push_back(b.node_id);

@@ -195,6 +195,7 @@ struct WeirNodeViewResponse {
   std::vector<VoterProblem> voter_problems;
   bool starting = false;    // it is not ready yet
   bool leaderless = false;  // it knows of no leader of the metadata quorum
+  bool safe_mode = false;
   bool operator==(const WeirNodeViewResponse&) const = default;
   template <class V>
   void fields(V& v) {
@@ -220,6 +221,7 @@ struct WeirNodeViewResponse {
     v.field("VoterProblems", voter_problems, always().tagged(2));
     v.field("Starting", starting, always().tagged(3));
     v.field("Leaderless", leaderless, always().tagged(4));
+    v.field("SafeMode", safe_mode, always().tagged(5));
   }
 };
 

@@ -19,6 +19,8 @@ namespace {
 /// How long samples of the time of an evaluation may take to arrive.
 constexpr int64_t kArrivalMs = 200;
 constexpr int64_t kFiguresMs = 1000;
+/// Prometheus' default interval.
+constexpr int64_t kUsualScrapeMs = 60'000;
 /// How long a request may take.
 constexpr Duration kPatience = std::chrono::seconds(30);
 /// While series are missing: how often to look, and how often to record why.
@@ -48,6 +50,14 @@ bool is_stored(const AlertRequest& request, const AlertDesk& desk) {
   return request.text.empty() || (file != desk.files().end() && file->second == request.text);
 }
 
+std::set<std::string> rule_names(const AlertDesk& desk, const std::string& file) {
+  std::set<std::string> names;
+  for (const ActiveGroup& group : desk.groups())
+    if (group.file == file)
+      for (const auto& rule : group.rules) names.insert(rule->state.rule().name);
+  return names;
+}
+
 /// Whether a call needs rules that are in force, or notifications.
 bool asks_for_work(const ApiCall& call) {
   return RuleTests::is_for(call) || call.path.starts_with("/api/v1/") ||
@@ -62,6 +72,8 @@ AlertDriver::AlertDriver(AlertHost& host)
       monitor_(host.monitor_),
       runtime_(monitor_.runtime()),
       alive_(host.alive_),
+      started_(node_.runtime.now()),
+      started_ms_(node_.runtime.wall_now()),
       options_(rule_options()),
       desk_(PromqlExpressions::check, options_),
       // On simulated time, the real clock must decide nothing.
@@ -212,7 +224,8 @@ void AlertDriver::call(const ApiCall& call, const Done& done) {
 void AlertDriver::submit(ApiReply reply, const Done& done) {
   const std::string key = std::string(kRequestKind) + fingerprint_text(runtime_.random().next());
   const service::StateRecord record{key, Buffer::copy_of(as_bytes(to_json(*reply.request)))};
-  waiting_[key] = {std::move(reply), done, runtime_.now() + kPatience};
+  std::set<std::string> former = rule_names(desk_, reply.request->apply);
+  waiting_[key] = {std::move(reply), done, runtime_.now() + kPatience, std::move(former)};
   if (!patience_.armed()) runtime_.arm_in(patience_, kPatience);
   on_loop([record](AlertHost& host) {
     host.log_->request(record, [&host, alive = host.alive_, key = record.key](const Status& written) {
@@ -275,6 +288,13 @@ void AlertDriver::respond(const std::string& key) {
   if (reply.request && !reply.request->text.empty() && desk_.files().contains(reply.request->apply)) {
     desk_.read_files();
     std::vector<std::string> warnings = desk_.rules().warnings(reply.request->apply);
+    const std::set<std::string>& former = waiting.mapped().former_rules;
+    const std::set<std::string> now = rule_names(desk_, reply.request->apply);
+    if (!former.empty() && std::ranges::find_first_of(former, now) == former.end())
+      warnings.push_back(
+          fmt::format("This has replaced all earlier rules of that name, such as `{}`. To keep both files, "
+                      "apply the other one again under a name of its own (--as).",
+                      *former.begin()));
     if (!desk_.rules().paused().empty()) warnings.push_back(desk_.rules().paused());
     if (!warnings.empty())
       reply.json = JsonWriter().begin_object().field("ok", true).field("warnings", warnings).end_object().take();
@@ -333,10 +353,32 @@ void AlertDriver::tick(const SeriesSource& source) {
   schedule();
 }
 
+/// Whether the node has started so long after the last scrape that `up` ends before the next round is over, and it
+/// is not over yet.
+bool AlertDriver::awaits_scrapes(const SeriesSource& source) {
+  const config::BrokerConfig& config = node_.config;
+  if (!scrape_wait_) {
+    const auto had_up = [&](int64_t since_ms) {
+      const auto found = source.find({{kMetricName, LabelMatcher::Kind::equal, "up"}}, since_ms, started_ms_);
+      return found && !found->empty();
+    };
+    const bool has_file = !config.weir_scrape_config_file.empty(),
+               scrapes = has_file || !config.weir_scrape_targets.empty();
+    const int64_t round_ms = has_file ? kUsualScrapeMs : std::min(config.weir_scrape_interval_ms, kUsualScrapeMs);
+    const int64_t wait_ms = round_ms + RuleSchedule::kCatchUpMs + kFiguresMs;
+    const bool outage = scrapes && !had_up(started_ms_ + wait_ms - promql::kLookbackMs) && had_up(0);
+    scrape_wait_ = std::chrono::milliseconds(outage ? wait_ms : 0);
+  }
+  return runtime_.now() < started_ + *scrape_wait_;
+}
+
 /// Without all the series, alerts would seem to have ended.
 AlertDesk::Decision AlertDriver::evaluate(const SeriesSource& source, int64_t now) {
   const int64_t due = desk_.next_evaluation_ms();
-  if (const Status complete = monitor_.loaded(); !complete && due != INT64_MAX) {
+  Status complete = monitor_.loaded();
+  if (complete && awaits_scrapes(source))
+    complete = Error(ErrorCode::not_found, "alerts", "after an outage, its targets have to be scraped first");
+  if (!complete && due != INT64_MAX) {
     if (!explain_at_) explain_at_ = runtime_.now() + kExplainEvery;
     if (runtime_.now() < *explain_at_) return {};
     explain_at_ = runtime_.now() + kExplainEvery;

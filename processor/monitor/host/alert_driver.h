@@ -2,6 +2,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -40,6 +41,7 @@ class AlertDriver : public std::enable_shared_from_this<AlertDriver> {
     processor::alert::ApiReply reply;
     Done done;
     MonoTime until;
+    std::set<std::string> former_rules;  // of the file that it applies
   };
   using Marks = std::function<AlertHost::Records(const std::string& why)>;
 
@@ -60,6 +62,7 @@ class AlertDriver : public std::enable_shared_from_this<AlertDriver> {
   void lose_patience();
 
   void schedule();
+  bool awaits_scrapes(const SeriesSource& source);
   void tick(const SeriesSource& source);
   processor::alert::AlertDesk::Decision evaluate(const SeriesSource& source, int64_t now);
   void write_series(std::vector<Series> series);
@@ -71,6 +74,8 @@ class AlertDriver : public std::enable_shared_from_this<AlertDriver> {
   Monitor& monitor_;
   io::Runtime& runtime_;                     // of the monitor thread
   const std::shared_ptr<const bool> alive_;  // whether host_ is; belongs to the event loop
+  const MonoTime started_;
+  const WallMillis started_ms_;
   processor::alert::RuleOptions options_;
   processor::alert::AlertDesk desk_;
   PromqlExpressions expressions_;
@@ -80,7 +85,8 @@ class AlertDriver : public std::enable_shared_from_this<AlertDriver> {
   std::map<std::string, std::string> held_;  // the same: rule files whose request is not committed yet
   uint64_t term_ = 0;                        // 0: this node does not decide
   int64_t told_ms_ = 0;
-  std::optional<MonoTime> explain_at_;  // while series are missing: when to record that
+  std::optional<MonoTime> explain_at_;   // while series are missing: when to record that
+  std::optional<Duration> scrape_wait_;  // from the start; none: not known yet
   std::vector<Series> unwritten_markers_;
   bool writes_fail_ = false;
   AlertFigures figures_;

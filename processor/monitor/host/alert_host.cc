@@ -89,6 +89,7 @@ void AlertHost::add_routes(service::RouteTable& routes) {
                 .permission = service::Permission::read,
                 .handle = handle,
                 .for_commands = true});
+    if (!std::string_view(path).ends_with('*')) continue;
     for (const char* method : {"POST", "DELETE"})
       routes.add(
           {method, path, service::Permission::write, handle, {"application/json", "application/yaml"}, false, true});

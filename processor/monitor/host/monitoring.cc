@@ -74,9 +74,11 @@ SampleStore sample_store_of(Monitor& monitor) {
 Result<std::unique_ptr<Monitoring>> Monitoring::open(service::Node& node, std::unique_ptr<processor::JobThread> thread,
                                                      Telemetry::Page page, std::string directory) {
   const config::BrokerConfig& config = node.config;
-  TRY_ASSIGN(Scraper::Options scrapes, node.safe_mode ? Scraper::Options() : scrape_options(config));
+  Result<Scraper::Options> scrapes = scrape_options(config);
+  if (!scrapes && node.safe_mode) scrapes = Scraper::Options();
+  if (!scrapes) return scrapes.error();
   std::unique_ptr<Monitoring> out(
-      new Monitoring(node, std::move(thread), std::move(page), std::move(directory), std::move(scrapes)));
+      new Monitoring(node, std::move(thread), std::move(page), std::move(directory), std::move(*scrapes)));
   if (config.weir_statsd_listener.empty() || node.safe_mode) return out;
   TRY_ASSIGN(const io::Endpoint at, io::Endpoint::parse(config.weir_statsd_listener));
   TRY_ASSIGN(out->statsd_, StatsdListener::open(at, node, milliseconds(config.weir_scrape_interval_ms),
@@ -105,7 +107,7 @@ void Monitoring::add_routes(service::RouteTable& routes) {
 }
 
 void Monitoring::start() {
-  if (node_.safe_mode) return;
+  // Also in safe mode, so that the other nodes' rules learn of it and of the targets that are not scraped.
   if (keeps_series(node_.config)) monitor_.start();
   scraper_.start();
   telemetry_.start();

@@ -189,6 +189,7 @@ std::optional<OtlpPoint> read_point(const proto::Reader& message, OtlpData data,
   auto& buckets = p.distribution.buckets;
   // The last count is that of +Inf, which the point's own count makes redundant.
   if (!p.ended && (counts.size() < buckets.size() || counts.size() > buckets.size() + 1)) return std::nullopt;
+  if (!std::ranges::is_sorted(buckets)) return std::nullopt;
   for (size_t i = 0; i < buckets.size() && i < counts.size(); ++i) buckets[i].second = counts[i];
   if (data == OtlpData::exponential) buckets = exponential_buckets(message, name);
   return p;
@@ -271,7 +272,7 @@ class OtlpResource {
   Status add_point(const proto::Reader& message, const Metric& metric) {
     const std::optional<OtlpPoint> p = read_point(message, metric.data, metric.name);
     const bool number = metric.data <= OtlpData::sum;
-    if (!p) return out_.refuse("a histogram does not have a count for each of its buckets"), Status();
+    if (!p) return out_.refuse("a histogram needs rising bounds and a count for each of its buckets"), Status();
     if (number && !p->value && !p->ended) return out_.refuse("a point has no value"), Status();
     const uint32_t attributes = metric.data == OtlpData::histogram ? 9 : metric.data == OtlpData::exponential ? 1 : 7;
     MetricRecord record{labels_of(read_attributes(message, attributes), metric.name),

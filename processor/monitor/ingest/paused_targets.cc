@@ -58,6 +58,7 @@ void PausedTargets::resume_all(const std::function<void(Result<size_t>)>& done) 
     if (!read) return done(read.error());
     if (paused_.empty()) return done(size_t{0});
     std::vector<std::string> urls;
+    urls.reserve(paused_.size());
     for (const auto& [url, why] : paused_) urls.push_back(url);
     write(urls, "", [done, count = urls.size()](const Status& s) { done(s ? Result<size_t>(count) : s.error()); });
   });

@@ -2,8 +2,8 @@
 #include <optional>
 #include <string>
 
-#include "base/util/types.h"
 #include "base/service/routes.h"
+#include "base/util/types.h"
 #include "processor/monitor/ingest/pushed_metrics.h"
 
 /// How the protocols that push metrics name their formats, and which responses they prescribe.

@@ -142,6 +142,7 @@ class Scraper::Loop : public std::enable_shared_from_this<Loop> {
 
   /// Why the page must not be fetched, or "".
   std::string obstacle(const Status& pauses_read) const {
+    if (scraper_.node_.safe_mode) return "its node is in safe mode and scrapes nothing; start that node normally";
     if (!pauses_read) return "it is not known whether the target is paused: " + pauses_read.error().message();
     const std::string why = scraper_.paused_.why(url_);
     return why.empty() ? target_->problem : "it is paused because " + why + "; POST /v1/targets/resume tries it again";

@@ -57,10 +57,9 @@ std::string targets_document(const Scraper& scraper, const std::string& query,
 void TargetApi::add_routes(service::RouteTable& routes) {
   const auto on_loop = [this](void (TargetApi::*handle)(const service::Request&, const service::Respond&)) {
     return [this, handle, alive = alive_, &node = node_](service::Request request, service::Respond respond) {
-      node.runtime.post([this, handle, alive, &node, request = std::move(request), respond = std::move(respond)] {
-        if (*alive && !node.safe_mode) return (this->*handle)(request, respond);
-        respond(service::error_reply(503, "broker_not_available",
-                                     *alive ? "this node is in safe mode and scrapes nothing" : "this node stops"));
+      node.runtime.post([this, handle, alive, request = std::move(request), respond = std::move(respond)] {
+        *alive ? (this->*handle)(request, respond)
+               : respond(service::error_reply(503, "broker_not_available", "this node stops"));
       });
     };
   };

@@ -158,6 +158,8 @@ const char* refuse_record(const MetricRecord& record) {
   if (metric_name(record.labels).empty()) return "a metric needs a name";
   if (!is_metric_time(record.sample.time_ms)) return "a sample has no time, or one in the wrong unit";
   if (record.delta_since_ms && !std::isfinite(record.sample.value)) return "a delta is not a finite number";
+  if (record.delta_since_ms && record.type == "counter" && record.sample.value < 0)
+    return "a counter's delta is negative";
   for (const Label& l : record.labels)
     if (!simdjson::validate_utf8(l.name) || !simdjson::validate_utf8(l.value)) return "a label is not valid UTF-8";
   return nullptr;

@@ -66,7 +66,7 @@ class Executor final : public Expansion {
     if (outer.html) output_.html.emplace();
     const Status done = call_template(name, dot, {});
     std::swap(outer, output_);
-    TRY(done);
+    if (!done) return done.error();
     return Value::of_text(std::move(outer.text), outer.html ? kSafeHtml : kString);
   }
 

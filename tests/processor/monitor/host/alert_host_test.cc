@@ -94,7 +94,7 @@ class AlertCluster {
   void second(Duration pause = 1s) {
     wire::RecordBatchBuilder batch;
     for (const auto& [service, rate] : rates) {
-      const std::string json = fmt::format(R"({{"service":"{}","metric":"error_rate","value":{}}})", service, rate);
+      const std::string json = fmt::format(R"({{"service":"{}","metric":"{}","value":{}}})", service, metric, rate);
       batch.append(cluster_.machine(0).wall(), std::nullopt, as_bytes(json));
     }
     if (!batch.empty()) produce("metrics", batch);
@@ -149,6 +149,7 @@ class AlertCluster {
   void skew_clock(int i, Duration skew) { cluster_.machine(i).set_clock(0, skew); }
   bool up(int i) { return cluster_.up(i); }
 
+  std::string metric = "error_rate";
   std::map<std::string, double> rates;
   sim::AlertReceiver receiver;
 
@@ -162,6 +163,7 @@ class AlertCluster {
   sim::ClusterOptions options(int nodes) {
     sim::ClusterOptions o;
     o.nodes = nodes;
+    o.config["weir.scrape.targets"] = "unused=http://127.0.0.1/";  // there is no scraper
     o.services.emplace_back([this](service::Node& node) { return sim::make_alerting(node, receiver); });
     return o;
   }
@@ -357,6 +359,32 @@ TEST(AlertHost, AfterACrashInRoutingTheNextLeaderLeavesTheConfigurationOff) {
   EXPECT_TRUE(c.receiver.ids.empty());
   ASSERT_EQ(c.call("POST", "/v1/alerts/rules", "notifications", kNotifications).status, 200);
   EXPECT_TRUE(c.wait_for("cart", {"firing"}));
+}
+
+TEST(AlertHost, AfterALongOutageRulesWaitForTheFirstScrapes) {
+  AlertCluster c(19, 1);
+  ASSERT_EQ(
+      c.call("POST", "/v1/alerts/rules", "up", "groups: [{name: g, rules: [{alert: Down, expr: up == 0}]}]").status,
+      200);
+  c.metric = "up";
+  c.rates = {{"cart", 0}};
+  ASSERT_TRUE(c.wait_for("cart", {"firing"}));
+  c.kill(0);
+  c.second(360s);
+  c.start(0);
+  for (int i = 0; i < 4; ++i) c.second(14s);
+  EXPECT_EQ(c.receiver.told["cart"], std::vector<std::string>{"firing"});
+  c.rates = {{"cart", 1}};
+  EXPECT_TRUE(c.wait_for("cart", {"firing", "resolved"}));
+}
+
+TEST(AlertHost, WarnsWhenAFileReplacesOneWithOtherRules) {
+  AlertCluster c(20, 1);
+  EXPECT_EQ(c.call("POST", "/v1/alerts/rules", "rules", kRules).json.find("replaced"), std::string::npos);
+  const ApiReply reply = c.call("POST", "/v1/alerts/rules", "rules",
+                                "groups: [{name: g, rules: [{alert: A, expr: up}]}]");
+  EXPECT_NE(reply.json.find("replaced all earlier rules of that name, such as `ErrorsHigh`"), std::string::npos)
+      << reply.json;
 }
 
 TEST(AlertHost, SaysThatRulesWaitForAClockThatHasGoneBack) {

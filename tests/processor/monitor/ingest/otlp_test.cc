@@ -156,6 +156,19 @@ TEST(Otlp, ExponentialHistogramsGetFixedBuckets) {
             R"({"name":"size_bytes_count","type":"histogram","since":1699999999000,"delta":10)" + kSuffix);
 }
 
+TEST(Otlp, RefusesFallingBoundsAndCounters) {
+  for (
+      const std::string data :
+      {R"("histogram":{"dataPoints":[{"timeUnixNano":"1700000000000000000","bucketCounts":[1,1,1],"explicitBounds":[2,1]}]})",
+       R"("sum":{"isMonotonic":true,"aggregationTemporality":1,"dataPoints":[{"timeUnixNano":"1700000000000000000","asInt":-1}]})"}) {
+    const auto r = parse_otlp_json(R"({"resourceMetrics":[{"scopeMetrics":[{"metrics":[{"name":"m",)" + data +
+                                   "}]}]}]}");
+    ASSERT_TRUE(r) << r.error().detail;
+    EXPECT_TRUE(r->records().empty()) << data;
+    EXPECT_FALSE(r->why().empty()) << data;
+  }
+}
+
 TEST(Otlp, DamagedRequestsGiveAnErrorOrValidRecords) {
   const M point = M().fixed(3, kTimeNs).fixed(4, 6).fixeds(6, {3, 3}).reals(7, {0.5}).message(9, attribute("a", "é"));
   const std::string protobuf = request(M().bytes(1, "t").bytes(3, "By/s").message(9, M().message(1, point)));
