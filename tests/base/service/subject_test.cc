@@ -83,7 +83,7 @@ TEST_F(SubjectTest, AThreadThatComputesWithoutEndIsFoundButNotOneThatWaits) {
   waits.join();
   loops.join();
   EXPECT_EQ(culprit->subject, subject);
-  EXPECT_THAT(culprit->why, HasSubstr("did not end within 50 ms"));
+  EXPECT_THAT(culprit->why, HasSubstr("weir.service.step.max.ms"));
 }
 
 }  // namespace

@@ -99,7 +99,7 @@ TEST(Otlp, SaysWhatItDoesNotTake) {
   };
   EXPECT_EQ(refused(7, M().message(1, point).message(1, point).number(2, 1)), "2 a sum that may fall ");
   EXPECT_EQ(refused(5, M().message(1, M().fixed(3, kTimeNs)).message(1, point)), "1 a point has no value");
-  EXPECT_EQ(refused(9, M().message(1, M().fixed(3, kTimeNs).reals(7, {1, 2}))), "1 a histogram does not");
+  EXPECT_EQ(refused(9, M().message(1, M().fixed(3, kTimeNs).reals(7, {1, 2}))), "1 a histogram needs ri");
   EXPECT_EQ(refused(9, M().message(1, M().fixeds(6, {1, 2}).reals(7, {1}))), "1 a sample has no time");
   EXPECT_EQ(parse_otlp("hello").code(), ErrorCode::malformed);
   EXPECT_EQ(parse_otlp(M().bytes(1, "hello").text()).code(), ErrorCode::malformed);
