@@ -189,7 +189,7 @@ bool JobScheduler::checkpoint(const std::string& name) {
 
 void JobScheduler::drain(const std::function<void()>& done) {
   draining_ = true;
-  const Gather<bool> all([done](bool) { done(); });
+  const Gather<Status> all([done](const Status&) { done(); });
   for (const auto& [name, slot] : slots_)
     if (slot.running) slot.running->checkpoint([part = all.part()] { part.done(); });
   all.seal();
