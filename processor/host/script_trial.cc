@@ -14,6 +14,7 @@
 #include "base/util/diag.h"
 #include "processor/expr/base64.h"
 #include "processor/functions/child_process.h"
+#include "processor/host/job_output_columns.h"
 #include "processor/plan/explain.h"
 #include "processor/plan/values.h"
 #include "processor/sql/parser.h"
@@ -63,6 +64,7 @@ Result<ScriptPtr> compile_and_explain(const std::string& stored) {
       script.fingerprint = processor::scan_fingerprint(job);
       for (size_t i = 0; i < job.inputs.size(); ++i) script.scans.push_back(processor::scan_plan(job, i));
     }
+    (void)series_outputs(job);  // the event loop will ask for them, so they are within the trial's limits
     script.job = std::make_shared<const processor::CompiledJob>(std::move(job));
     return std::make_shared<const CompiledScript>(std::move(script));
   });

@@ -1,6 +1,7 @@
 #include "processor/plan/output_shape.h"
 
 #include <algorithm>
+#include <map>
 
 namespace weir::processor {
 
@@ -30,7 +31,14 @@ class Roles {
  public:
   Roles(const CompiledJob& job, OutputShape& shape) : job_(job), shape_(shape) {}
 
+  /// Looks at each node once: with views that are used twice, the paths to it can be billions.
   std::vector<ColumnRole> of(int index) {
+    const auto known = known_.find(index);
+    return known != known_.end() ? known->second : known_[index] = find(index);
+  }
+
+ private:
+  std::vector<ColumnRole> find(int index) {
     const PlanNode& node = job_.nodes[static_cast<size_t>(index)];
     std::vector<ColumnRole> inputs;  // of all inputs, one after the other
     for (int input : node.inputs) {
@@ -58,7 +66,6 @@ class Roles {
     return inputs;
   }
 
- private:
   std::vector<ColumnRole> of_groups(const WindowAggregateNode& w, size_t columns) {
     enter(w.window);
     std::vector<ColumnRole> roles(columns, ColumnRole::value);
@@ -74,6 +81,7 @@ class Roles {
 
   const CompiledJob& job_;
   OutputShape& shape_;
+  std::map<int, std::vector<ColumnRole>> known_;
 };
 
 /// Whether the node only passes on what one GROUP BY gives when its windows close.
