@@ -42,7 +42,7 @@ class Gather {
   struct Shared {
     explicit Shared(std::function<void(Response)> r) : reply(std::move(r)) {}
     std::function<void(Response)> reply;
-    Response response;
+    Response response{};
     size_t open = 1;
   };
   std::shared_ptr<Shared> shared_;

@@ -9,6 +9,7 @@
 #include "base/text/json_writer.h"
 #include "base/text/time_text.h"
 #include "base/text/url_text.h"
+#include "base/util/gather.h"
 
 namespace weir::processor::monitor {
 namespace {
@@ -77,18 +78,20 @@ void TargetApi::list(const service::Request& request, const service::Respond& re
   for (const ScrapeTarget& target : scraper_.list().targets)
     if (!target.dropped) nodes.insert(scraper_.node_of(target));
   nodes.erase(kNoBroker);
-  if (nodes.empty()) return respond(service::json_reply(targets_document(scraper_, request.query, {})));
-  const auto told = std::make_shared<std::map<std::string, std::string>>();
-  const auto open = std::make_shared<size_t>(nodes.size());
-  const auto on_reply = [this, alive = alive_, query = request.query, respond, told,
-                         open](const Result<service::Reply>& reply) {
-    std::istringstream lines(reply && reply->status == 200 ? reply->body : "");
-    for (std::string id, json; std::getline(lines, id) && std::getline(lines, json);) (*told)[id] = json;
-    if (--*open > 0) return;
-    respond(*alive ? service::json_reply(targets_document(scraper_, query, *told))
+  using Told = std::map<std::string, std::string>;
+  const Gather<Told> all([this, alive = alive_, query = request.query, respond](const Told& told) {
+    respond(*alive ? service::json_reply(targets_document(scraper_, query, told))
                    : service::error_reply(503, "broker_not_available", "this node stops"));
-  };
-  for (const BrokerId node : nodes) node_.call(node, {"GET", kOwnTargetsPath}, std::chrono::seconds(3), on_reply);
+  });
+  for (const BrokerId node : nodes) {
+    const auto on_reply = [part = all.part()](const Result<service::Reply>& reply) {
+      std::istringstream lines(reply && reply->status == 200 ? reply->body : "");
+      for (std::string id, json; std::getline(lines, id) && std::getline(lines, json);) (*part)[id] = json;
+      part.done();
+    };
+    node_.call(node, {"GET", kOwnTargetsPath}, std::chrono::seconds(3), on_reply);
+  }
+  all.seal();
 }
 
 void TargetApi::list_own(const service::Request&, const service::Respond& respond) {
