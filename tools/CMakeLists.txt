@@ -1,4 +1,4 @@
-foreach(folder command client cluster drill cli loadgen)
+foreach(folder command client cluster manage drill console cli loadgen)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()

@@ -84,11 +84,13 @@ MAY_USE = {
     "tools/command": "",
     "tools/client": BASE,
     "tools/cluster": BASE,  # local processes, for the command line and the drills
-    "tools/drill": f"{BASE} tools/client tools/cluster",
+    "tools/manage": f"{BASE} tools/client tools/cluster",
+    "tools/drill": f"{BASE} tools/client tools/cluster tools/manage",
+    "tools/console": f"{SERVICE} tools/client tools/cluster tools/drill tools/manage",
     "tools/loadgen": f"{BASE} tools/client tools/command",
     # Commands format and dump log directories, and check scripts and rules, without a node.
     "tools/cli": "base/* log log/journal broker processor/* tools/*",
-    "tools/cli/demo": "base/* processor/monitor/alert tools/cli tools/cluster tools/loadgen",
+    "tools/cli/demo": "base/* processor/monitor/alert tools/cli tools/cluster tools/loadgen tools/manage",
 }
 EXEMPT = ("tools/weir/", "tests/", "bench/")  # tools/weir assembles the process
 

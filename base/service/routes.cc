@@ -13,33 +13,6 @@
 namespace weir::service {
 namespace {
 
-int http_status_of(ErrorCode code) {
-  switch (code) {
-    case ErrorCode::invalid_request:
-    case ErrorCode::invalid_argument:
-    case ErrorCode::malformed:
-    case ErrorCode::invalid_config:
-    case ErrorCode::invalid_topic_exception:
-      return 400;
-    case ErrorCode::not_found:
-    case ErrorCode::unknown_topic_or_partition:
-    case ErrorCode::resource_not_found:
-      return 404;
-    case ErrorCode::already_exists:
-      return 409;
-    case ErrorCode::message_too_large:
-      return 413;
-    case ErrorCode::limit_reached:
-      return 429;
-    case ErrorCode::unsupported:
-      return 501;
-    case ErrorCode::request_timed_out:
-      return 504;
-    default:
-      return error_is_retriable(code) ? 503 : 500;
-  }
-}
-
 /// Removes "/a" from "/a/b" and returns "a".
 std::string_view take_segment(std::string_view& path) {
   const std::string_view segment = path.substr(1, path.find('/', 1) - 1);
@@ -63,6 +36,43 @@ std::optional<std::vector<std::string>> match_path(std::string_view pattern, std
 }
 
 }  // namespace
+
+int http_status_of(ErrorCode code) {
+  switch (code) {
+    case ErrorCode::invalid_request:
+    case ErrorCode::invalid_argument:
+    case ErrorCode::malformed:
+    case ErrorCode::invalid_config:
+    case ErrorCode::invalid_topic_exception:
+    case ErrorCode::invalid_partitions:
+    case ErrorCode::invalid_replication_factor:
+    case ErrorCode::invalid_replica_assignment:
+    case ErrorCode::invalid_record:
+    case ErrorCode::invalid_timestamp:
+      return 400;
+    case ErrorCode::not_found:
+    case ErrorCode::unknown_topic_or_partition:
+    case ErrorCode::resource_not_found:
+    case ErrorCode::group_id_not_found:
+    case ErrorCode::transactional_id_not_found:
+      return 404;
+    case ErrorCode::already_exists:
+    case ErrorCode::topic_already_exists:
+    case ErrorCode::non_empty_group:
+    case ErrorCode::policy_violation:
+      return 409;
+    case ErrorCode::message_too_large:
+      return 413;
+    case ErrorCode::limit_reached:
+      return 429;
+    case ErrorCode::unsupported:
+      return 501;
+    case ErrorCode::request_timed_out:
+      return 504;
+    default:
+      return error_is_retriable(code) ? 503 : 500;
+  }
+}
 
 Reply json_reply(std::string json, int status) { return {status, std::move(json) + '\n'}; }
 

@@ -1,6 +1,7 @@
 #pragma once
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -20,11 +21,21 @@ struct Request {
   std::vector<std::string> names{};  // what the capitals in the route's path stand for, decoded
 };
 
+/// A body that is made while it is sent. Destroying it cancels the work.
+class BodyStream {
+ public:
+  enum class State : uint8_t { more, ended, failed };
+  virtual ~BodyStream() = default;
+  /// Calls `take` once, on any thread, with the next bytes. Not called again before that.
+  virtual void next(std::function<void(std::string, State)> take) = 0;
+};
+
 struct Reply {
   int status = 200;
   std::string body{};
   std::string content_type = "application/json; charset=utf-8";
   std::vector<std::pair<std::string, std::string>> headers{};
+  std::shared_ptr<BodyStream> stream{};  // instead of the body; only over HTTP
 };
 /// Called once, on any thread.
 using Respond = std::function<void(Reply)>;
@@ -36,6 +47,7 @@ Reply text_reply(int status, std::string text);
 Reply error_reply(int status, std::string_view code, std::string_view message);
 /// The same, with the status that fits the error's code.
 Reply error_reply(const Error& error);
+int http_status_of(ErrorCode code);
 
 enum class Permission : uint8_t { read, write };
 

@@ -6,6 +6,13 @@ if(WEIR_UI)
   add_test(NAME weir_web_ui COMMAND ${WEIR_NODE} ${CMAKE_CURRENT_SOURCE_DIR}/ui_test.mjs $<TARGET_FILE:weir_web_demo> ${CMAKE_SOURCE_DIR}/web/ui)
   add_test(NAME weir_web_ui_walk COMMAND ${WEIR_NODE} ${CMAKE_CURRENT_SOURCE_DIR}/ui_walk.mjs $<TARGET_FILE:weir_web_demo> ${CMAKE_SOURCE_DIR}/web/ui)
   set_tests_properties(weir_web_ui weir_web_ui_walk PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 RUN_SERIAL ON LABELS long)
+  # What people do on the page and with the commands, against three real nodes.
+  file(GLOB tasks CONFIGURE_DEPENDS tasks/*.mjs)
+  foreach(task ${tasks})
+    get_filename_component(name ${task} NAME_WE)
+    add_test(NAME weir_web_tasks.${name} COMMAND ${WEIR_NODE} ${task} $<TARGET_FILE:weir> ${CMAKE_SOURCE_DIR}/web/ui)
+    set_tests_properties(weir_web_tasks.${name} PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77 RUN_SERIAL ON LABELS long)
+  endforeach()
   # The dashboard's pure modules, its types, and prettier's opinion of all of it.
   add_test(NAME weir_web_ui_unit COMMAND ${WEIR_NODE} scripts/unit.mjs WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}/web/ui)
   add_test(NAME weir_web_ui_types COMMAND ${WEIR_NODE} node_modules/typescript/bin/tsc --noEmit WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}/web/ui)

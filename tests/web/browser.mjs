@@ -18,18 +18,15 @@ if (!existsSync(chromiumPath)) {
 const { chromium } = require('playwright-core');
 const axe = readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8');
 
-/** The page as a vite server gives it that forwards to port 8081, while one works on the page: no need to link it in. */
-const devUrl = process.env.WEIR_UI_URL;
-
 /** weir_web_demo with these arguments; `say` writes a command to it. */
 export async function startDemo(...args) {
-  const demo = spawn(demoBinary, devUrl ? [...args, '--port', '8081'] : args, { stdio: ['pipe', 'pipe', 'inherit'] });
+  const demo = spawn(demoBinary, args, { stdio: ['pipe', 'pipe', 'inherit'] });
   const line = await new Promise((done, reject) => {
     createInterface({ input: demo.stdout }).once('line', done);
     demo.once('exit', (code) => reject(new Error(`demo ended with ${code}`)));
   });
   return {
-    url: devUrl ?? JSON.parse(line).http,
+    url: JSON.parse(line).http,
     say: (text) => demo.stdin.write(text + '\n'),
     stop: () =>
       new Promise((done) => {
@@ -50,6 +47,13 @@ export async function launch() {
     locale: 'en-GB',
     args: ['--headless', '--no-sandbox', '--disable-gpu', '--disable-quic', ...quiet],
   });
+  // While one works on the page, WEIR_UI_DIST is a folder that `vite build` has written: no need to link it in.
+  const dist = process.env.WEIR_UI_DIST;
+  if (dist)
+    await context.route(/^http:[/][/][^/]+[/](?!v1[/]|api[/]|metrics|healthz|readyz)/, (route) => {
+      const file = join(dist, new URL(route.request().url()).pathname);
+      return route.fulfill({ path: file.match(/[.](js|css|svg)$/) ? file : join(dist, 'index.html') });
+    });
   const close = async () => {
     await context.close();
     rmSync(profile, { recursive: true, force: true });

@@ -17,7 +17,6 @@
 #include "processor/monitor/series/metric_record.h"
 #include "processor/monitor/series/series_store.h"
 #include "processor/sql/stored_script.h"
-#include "tools/cli/admin.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/job_client.h"
 #include "tools/cli/next_command.h"
@@ -25,6 +24,7 @@
 #include "tools/cli/table.h"
 #include "tools/client/consumer.h"
 #include "tools/client/route_call.h"
+#include "tools/manage/settings.h"
 
 /// `weir alert`: rules, alerts and silences of the cluster.
 namespace weir::cli {

@@ -15,10 +15,10 @@
 #include "base/wire/messages/offset_fetch.h"
 #include "base/wire/messages/share_group_describe.h"
 #include "base/wire/messages/streams_group_describe.h"
-#include "tools/cli/admin.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
+#include "tools/manage/settings.h"
 
 /// `weir group`: consumer groups and their offsets.
 namespace weir::cli {

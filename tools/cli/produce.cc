@@ -10,10 +10,10 @@
 
 #include "base/text/saved_text.h"
 #include "base/text/utf8.h"
-#include "tools/cli/admin.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/session.h"
 #include "tools/client/producer.h"
+#include "tools/manage/settings.h"
 
 /// `weir produce`: each line of standard input is a record.
 namespace weir::cli {

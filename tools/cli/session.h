@@ -5,11 +5,14 @@
 #include "base/util/result.h"
 #include "tools/client/client.h"
 #include "tools/command/command.h"
+#include "tools/manage/errors.h"
+#include "tools/manage/quantities.h"
 
-/// Shared by the commands that talk to a cluster: connection options, errors and exit codes, confirmation, formatting.
+/// Shared by the commands that talk to a cluster: connection options, exit codes, confirmation, progress.
 namespace weir::cli {
 
 using command::Command;
+using namespace manage;
 
 struct ClusterOptions {
   std::string bootstrap, dir;
@@ -27,13 +30,8 @@ Result<client::Client> connect(const ClusterOptions& options);
 int report_status(const Status& status);
 /// Makes `run` the command's action, and reports its result.
 void set_action(Command& command, std::function<Status()> run);
-/// "NOT_ENOUGH_REPLICAS (19): phrase: detail; next step", as shown to the user.
-std::string explain(const Error& error);
 /// 0 ok, 1 failed, 2 usage, 3 not reachable, 4 refused as unsafe.
 int exit_code_of(const Error& error);
-/// An error whose message is `text` and nothing else.
-Error failed(std::string text, ErrorCode code = ErrorCode::unknown_server_error);
-Error usage(std::string text);
 
 /// Asks for confirmation on a terminal; elsewhere `yes` (--yes) must be set. Error: cancelled, exit code 4.
 Status confirm(const std::string& what, bool yes);
@@ -42,18 +40,5 @@ Status confirm(const std::string& what, bool yes);
 bool shows_progress();
 /// Replaces the progress line; "" removes it.
 void show_progress(const std::string& line);
-
-/// "2026-01-31 12:00:00.000", UTC.
-std::string format_time(int64_t wall_ms);
-int64_t wall_now_ms();
-/// "90", "90s", "5m", "2h", "7d" or "250ms", in milliseconds. Errors: invalid_argument.
-Result<int64_t> parse_duration_ms(const std::string& text);
-/// Milliseconds since 1970, or "2026-01-31", "2026-01-31T12:00:00Z", "2026-01-31 12:00:00.000" (UTC). Errors:
-/// invalid_argument.
-Result<int64_t> parse_time_ms(const std::string& text);
-/// "12,345,678".
-std::string grouped(int64_t n);
-/// "1.5 MiB".
-std::string size_text(int64_t bytes);
 
 }  // namespace weir::cli

@@ -8,12 +8,12 @@
 #include "base/wire/messages/create_partitions.h"
 #include "base/wire/messages/create_topics.h"
 #include "base/wire/messages/delete_topics.h"
-#include "tools/cli/admin.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/node_storage.h"
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
+#include "tools/manage/settings.h"
 
 /// `weir topic`: lists, creates, describes, alters and deletes topics.
 namespace weir::cli {

@@ -112,6 +112,7 @@ Result<Connection*> Client::any() {
 }
 
 Result<Connection*> Client::node(BrokerId id) {
+  if (const auto known = options_.addresses.find(id); known != options_.addresses.end()) return at(known->second);
   if (!brokers_.contains(id)) TRY(metadata(std::vector<std::string>{}));
   auto it = brokers_.find(id);
   if (it == brokers_.end())

@@ -17,6 +17,8 @@ using TopicMetadata = wire::MetadataResponse::MetadataResponseTopic;
 struct ClientOptions {
   std::vector<io::Endpoint> bootstrap;
   ConnectionOptions connection;
+  /// Where these brokers are reached, whatever they advertise.
+  std::map<BrokerId, io::Endpoint> addresses{};
   /// How long an operation is retried while its error may be temporary (a leader is moving, a node is starting).
   int retry_ms = 30'000;
   /// Upper limit of the growing pause between two attempts.

@@ -1,1 +1,1 @@
-weir_library(weir_drill COLD . DEPS weir_client weir_cluster ${WEIR_SIMDJSON})
+weir_library(weir_drill COLD . DEPS weir_manage ${WEIR_SIMDJSON})

@@ -33,6 +33,7 @@
 #include "processor/monitor/host/monitoring.h"
 #include "processor/monitor/host/query_api.h"
 #include "processor/monitor/notify/channel_sender.h"
+#include "tools/console/client_routes.h"
 #include "tools/weir/crash_watch.h"
 #include "tools/weir/loop_watchdog.h"
 #include "tools/weir/machine_memory.h"
@@ -243,6 +244,25 @@ void keep_literal_log_dir(config::Values literal, config::BrokerConfig& config) 
   config.log_dirs = {used};
 }
 
+/// The listeners through which brokers reach each other. The node's own advertised address may only work from outside.
+client::ClientOptions way_to_cluster(broker::Node& node, const broker::ListenPlan& plan) {
+  client::ClientOptions way;
+  const auto for_peers = [&](const std::vector<replication::ListenerImage>& all) {
+    const auto named = std::ranges::find_if(
+        all, [&](const auto& l) { return ::strcasecmp(l.name.c_str(), plan.peer_name.c_str()) == 0; });
+    return (named == all.end() ? all.front() : *named).endpoint;
+  };
+  const config::BrokerConfig& config = node.services().config;
+  if (const auto own = node.listeners(); !plan.is_controller(own.front().name)) {
+    io::Endpoint at = for_peers(own);
+    if (broker::is_open_host(at.host)) at.host = "localhost";
+    way.bootstrap.push_back(way.addresses[config.node_id] = at);
+  }
+  for (const auto& [id, other] : node.services().image().brokers)
+    if (id != config.node_id && !other->listeners.empty()) way.bootstrap.push_back(for_peers(other->listeners));
+  return way;
+}
+
 }  // namespace
 
 Result<config::BrokerConfig> load_config(const std::string& path, const std::vector<std::string>& overrides) {
@@ -367,6 +387,12 @@ int serve(ServeOptions options) {
   broker::EventStore event_store(node.services(), {.safe_mode = options.safe_mode});
   broker::EventApi events(node.services(), options.safe_mode);
   services = {&jobs, &selects, &monitoring, &queries, &notifications, &event_store, &events, &alerts};
+  console::ClientWork client_work(rt, [&] { return way_to_cluster(node, *plan); });
+  services.push_back(&client_work);
+  console::add_topic_routes(local.routes, client_work);
+  console::add_group_routes(local.routes, client_work);
+  console::add_record_routes(local.routes, client_work);
+  console::add_move_routes(local.routes, client_work);
   for (service::Service* service : services) service->add_routes(local.routes);
   web::WebServer server;
   std::string http_url;

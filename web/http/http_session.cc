@@ -3,6 +3,8 @@
 #include <boost/beast/websocket/rfc6455.hpp>
 #include <optional>
 
+#include <fmt/format.h>
+
 #include "base/text/ascii.h"
 #include "base/util/check.h"
 #include "web/http/server_core.h"
@@ -13,6 +15,7 @@ namespace asio = boost::asio;
 namespace beast = boost::beast;
 namespace http = beast::http;
 using boost::system::error_code;
+using service::BodyStream;
 
 // The page may load from and connect to this server only (data: URLs are allowed for images); nobody may frame it.
 constexpr const char* kContentSecurityPolicy =
@@ -168,15 +171,20 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
       response.set(http::field::cache_control, "no-store");
       response.body() = std::move(out.body);
     }
+    const bool streams = out.stream != nullptr;
+    keep_alive_ = keep_alive_ && !streams;
     response.keep_alive(keep_alive_);
     size_t length = response.body().size();
     if (head_) response.body().clear();
-    if (response.result() != http::status::not_modified) response.content_length(length);
+    if (streams) response.chunked(http_version_ >= 11);
+    if (!streams && response.result() != http::status::not_modified) response.content_length(length);
+    if (!head_) body_ = std::move(out.stream);
+    if (body_) end_when_peer_leaves();
     response_ = std::make_unique<http::response<http::string_body>>(std::move(response));
     serializer_.emplace(*response_);
     stream_.expires_after(core_.options.request_timeout);
     auto done = [self = shared_from_this()](error_code error, size_t) { self->on_written(error); };
-    if (head_)
+    if (head_ || streams)
       http::async_write_header(stream_, *serializer_, std::move(done));
     else
       http::async_write(stream_, *serializer_, std::move(done));
@@ -186,10 +194,38 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     serializer_.reset();
     response_.reset();
     if (error) return finish();
+    if (body_) return pull();
     if (keep_alive_ && !core_.closing) return read_header();
     error_code ignored;
     stream_.socket().shutdown(asio::ip::tcp::socket::shutdown_send, ignored);
     linger();
+  }
+
+  /// A search may have nothing to write for minutes, so a failed write cannot be the only sign.
+  void end_when_peer_leaves() {
+    stream_.socket().async_wait(asio::socket_base::wait_read, [self = shared_from_this()](error_code) {
+      if (self->body_) self->finish();
+    });
+  }
+
+  void pull() {
+    waiting_since_ms_.reset();
+    body_->next([loop = core_.loop, weak = weak_from_this()](std::string bytes, BodyStream::State state) {
+      loop->post([weak, bytes = std::move(bytes), state]() mutable {
+        if (const auto self = weak.lock(); self && self->body_) self->write_piece(std::move(bytes), state);
+      });
+    });
+  }
+
+  void write_piece(std::string bytes, BodyStream::State state) {
+    const bool chunked = http_version_ >= 11;
+    piece_ = chunked && !bytes.empty() ? fmt::format("{:x}\r\n{}\r\n", bytes.size(), bytes) : std::move(bytes);
+    // A body that failed lacks the last chunk, so that nobody takes it for complete.
+    if (chunked && state == BodyStream::State::ended) piece_ += "0\r\n\r\n";
+    if (state != BodyStream::State::more) body_.reset();
+    stream_.expires_after(core_.options.request_timeout);
+    asio::async_write(stream_, asio::buffer(piece_),
+                      [self = shared_from_this()](error_code error, size_t) { self->on_written(error); });
   }
 
   /// After the last response, reads what the peer still sends, within limits: a reset could destroy the response.
@@ -204,6 +240,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
   }
 
   void finish() {
+    body_.reset();
     close();
     core_.remove(id_);
   }
@@ -215,7 +252,8 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
   std::optional<Parser> parser_;
   std::unique_ptr<http::response<http::string_body>> response_;
   std::optional<http::response_serializer<http::string_body>> serializer_;
-  std::string none_match_, sink_;
+  std::shared_ptr<BodyStream> body_;  // while more of it follows
+  std::string none_match_, sink_, piece_;
   size_t lingered_ = 0;
   std::optional<int64_t> waiting_since_ms_;
   unsigned http_version_ = 11;

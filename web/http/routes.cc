@@ -64,8 +64,12 @@ void Routes::handle(Request request, const AccessRequest& access, Done done) {
     return done(backend_.ready() ? text_reply(200, "ready\n") : text_reply(503, "starting\n"));
   const Route* route = table_.find(request.method, request.path);
   const bool reads = route ? route->permission == Permission::read : gets;
-  if (auto why = reads ? refuse_read(access, rules_) : refuse_write(access, rules_); !why.empty())
-    return done(error_reply(403, "permission_denied", why));
+  if (auto why = reads ? refuse_read(access, rules_) : refuse_write(access, rules_); !why.empty()) {
+    Reply reply = error_reply(403, "permission_denied", why);
+    if (!reads && rules_.token && refuse_live(access, rules_).empty())
+      reply.headers.emplace_back("WWW-Authenticate", "Bearer");
+    return done(std::move(reply));
+  }
   if (gets && !route) return get(request.path, request.query, std::move(done));
   request.principal = access.authorization ? "HTTP, token" : "HTTP, loopback";
   table_.call(std::move(request), on_web_thread(std::move(done)));

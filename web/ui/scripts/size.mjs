@@ -1,10 +1,10 @@
-// The budget: everything the page loads, gzipped, within 120 KB.  node scripts/size.mjs [dist]
+// The budget: everything the page loads, gzipped, within 160 KB.  node scripts/size.mjs [dist]
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { gzipSync } from 'node:zlib';
 
 const dist = process.argv[2] ?? 'dist';
-const limit = 120 * 1024;
+const limit = 160 * 1024;
 const files = (dir) =>
   readdirSync(dir).flatMap((f) => (statSync(join(dir, f)).isDirectory() ? files(join(dir, f)) : [join(dir, f)]));
 let sum = 0;

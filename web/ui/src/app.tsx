@@ -2,6 +2,7 @@ import { Component, type ComponentChildren } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { alertPoll } from './poll';
 import { help, kiosk, onKey } from './keys';
+import { TokenDialog } from './parts/forms';
 import { Help } from './parts/help';
 import { Alert, Connection } from './parts/status';
 import { pages, pathOf, route, type Page } from './router';
@@ -19,6 +20,8 @@ import { Groups } from './pages/groups';
 import { Jobs } from './pages/jobs';
 import { Alerts } from './pages/alerts';
 import { Query } from './pages/query';
+import { Drills } from './pages/drills';
+import { History } from './pages/history';
 
 const views: Record<Page, () => ComponentChildren> = {
   wall: Wall,
@@ -29,6 +32,8 @@ const views: Record<Page, () => ComponentChildren> = {
   jobs: Jobs,
   alerts: Alerts,
   query: Query,
+  drills: Drills,
+  history: History,
 };
 
 const themeIcon = {
@@ -154,6 +159,7 @@ export function App() {
         </Guard>
       </main>
       {help.value && <Help />}
+      <TokenDialog />
     </div>
   );
 }

@@ -1,33 +1,12 @@
 // Questions to the node: queries, and the names that they may use.
 import type { Labels } from './alerts';
 import type { Option, Place } from './completion';
-import { parseExact } from './live';
+import { read, request } from './request';
 import type { PromResult, SqlResult } from './results';
-import { t } from './strings';
 
-/** An answer, or why there is none. */
-async function request<T>(path: string, init: RequestInit): Promise<T> {
-  let response: Response;
-  try {
-    response = await fetch(path, init);
-  } catch {
-    throw new Error(t('notReached'));
-  }
-  const answer = parseExact(await response.text()) as T & { error?: { message: string } };
-  if (!response.ok) throw new Error(answer.error?.message ?? String(response.status));
-  return answer;
-}
 /** As a form: long queries do not fit into a URL. */
 const ask = <T>(path: string, parameters: Record<string, string> = {}) =>
   request<T>(path, { method: 'POST', body: new URLSearchParams(parameters) });
-/** For what is asked again and again: a node that hangs must not keep the page waiting. */
-export const read = <T>(path: string) => request<T>(path, { signal: AbortSignal.timeout(10_000) });
-export const change = (method: 'POST' | 'DELETE', path: string, body?: object) =>
-  request<unknown>(path, {
-    method,
-    headers: { 'Content-Type': 'application/json' },
-    body: body && JSON.stringify(body),
-  });
 
 export interface PastAlert {
   labels: Labels;

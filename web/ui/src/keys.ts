@@ -25,6 +25,8 @@ const goKeys: Record<string, Page> = {
   j: 'jobs',
   a: 'alerts',
   q: 'query',
+  d: 'drills',
+  h: 'history',
 };
 let goUntil = 0;
 
@@ -43,7 +45,7 @@ const actions: Record<string, () => void> = {
 };
 
 export function onKey(event: KeyboardEvent) {
-  if (help.value) return; // the dialog has its own
+  if (document.querySelector('dialog[open]')) return; // a dialog has its own
   const typing = /^(INPUT|TEXTAREA|SELECT)$/.test((event.target as Element).tagName);
   if (event.key === 'Escape') {
     if (typing) (event.target as HTMLElement).blur();

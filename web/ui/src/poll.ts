@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { AlertList, RuleGroups, Silence } from './alerts';
-import { read } from './ask';
+import { read } from './request';
 import { paused } from './store';
 
 const periodMs = 3000;

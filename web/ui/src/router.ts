@@ -3,7 +3,18 @@ import { computed, signal } from '@preact/signals';
 
 const here = () => location.pathname + location.search;
 export const url = signal(here());
-export const pages = ['wall', 'cluster', 'replication', 'topics', 'groups', 'jobs', 'alerts', 'query'] as const;
+export const pages = [
+  'wall',
+  'cluster',
+  'replication',
+  'topics',
+  'groups',
+  'jobs',
+  'alerts',
+  'query',
+  'drills',
+  'history',
+] as const;
 export type Page = (typeof pages)[number];
 
 /** A path that was typed or cut off may hold a "%" that escapes nothing: it then stands for itself. */

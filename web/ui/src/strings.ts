@@ -1,6 +1,15 @@
-// Every word on the page, in both languages. fill() replaces the placeholders.
+// Every word on the page, in both languages; strings/ has those of single features. fill() replaces the placeholders.
 import { signal } from '@preact/signals';
 import { fill } from './fmt';
+import * as actions from './strings/actions';
+import * as authoring from './strings/authoring';
+import * as drills from './strings/drills';
+import * as forms from './strings/forms';
+import * as health from './strings/health';
+import * as history from './strings/history';
+import * as moves from './strings/moves';
+import * as records from './strings/records';
+import * as wall from './strings/wall';
 
 const en = {
   wall: 'Wall',
@@ -200,7 +209,7 @@ const en = {
   backfilling: 'backfilling',
   keysTitle: 'Keyboard',
   keySearch: 'Filter the list',
-  keyGo: 'Go to wall, cluster, replication, topics, groups, jobs, alerts, query',
+  keyGo: 'Go to wall, cluster, replication, topics, groups, jobs, alerts, query, drills, history',
   keyKiosk: 'Full screen wall',
   keyPause: 'Pause and resume',
   keyTheme: 'Change theme',
@@ -373,6 +382,15 @@ const en = {
   alertFiresWhy: '{a}: {why}',
   alertsFire: '{n} alerts are firing: {a}.',
   allAlerts: 'All alerts',
+  ...actions.en,
+  ...authoring.en,
+  ...drills.en,
+  ...forms.en,
+  ...health.en,
+  ...history.en,
+  ...moves.en,
+  ...records.en,
+  ...wall.en,
 };
 export type Key = keyof typeof en;
 
@@ -567,7 +585,7 @@ const zh: Partial<Record<Key, string>> = {
   backfilling: '回填中',
   keysTitle: '键盘',
   keySearch: '筛选列表',
-  keyGo: '前往大屏、集群、副本、主题、消费组、作业、告警、查询',
+  keyGo: '前往大屏、集群、副本、主题、消费组、作业、告警、查询、演练、历史',
   keyKiosk: '全屏大屏',
   keyPause: '暂停与继续',
   keyTheme: '切换主题色',
@@ -739,6 +757,15 @@ const zh: Partial<Record<Key, string>> = {
   alertFiresWhy: '{a}：{why}',
   alertsFire: '{n} 个告警正在触发：{a}。',
   allAlerts: '全部告警',
+  ...actions.zh,
+  ...authoring.zh,
+  ...drills.zh,
+  ...forms.zh,
+  ...health.zh,
+  ...history.zh,
+  ...moves.zh,
+  ...records.zh,
+  ...wall.zh,
 };
 
 const saved = (() => {

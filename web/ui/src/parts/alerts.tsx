@@ -1,7 +1,7 @@
 // What the wall and the page of alerts share, and the silence one can add there.
 import { useState } from 'preact/hooks';
 import { firing, isQuiet, levelOf, nameOf, otherLabels, sentenceOf, type Labels } from '../alerts';
-import { change } from '../ask';
+import { change } from '../request';
 import { duration } from '../fmt';
 import { silencePoll, alertPoll } from '../poll';
 import { nodeTime } from '../status';

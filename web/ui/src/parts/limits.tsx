@@ -1,7 +1,7 @@
 // A chart with the limits of the alert rules for its series.
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { rulesOf, type Labels } from '../alerts';
-import { read } from '../ask';
+import { read } from '../request';
 import { rulesAbout, thresholdsOf, type Band } from '../limits';
 import { rulePoll, usePoll } from '../poll';
 import { paused } from '../store';

@@ -5,23 +5,7 @@
 
 #include "tools/client/client.h"
 
-namespace weir::cli {
-
-/// Retries `attempt` (which returns a Status or Result) while the controller or the coordinator is moving, and only
-/// then: in these cases the request has had no effect.
-template <class F>
-auto admin(client::Client& client, F attempt) -> decltype(attempt()) {
-  client::Patience patience(client.options().retry_ms);
-  for (;;) {
-    auto result = attempt();
-    if (result) return result;
-    ErrorCode code = result.code();
-    bool moving = code == ErrorCode::not_controller || code == ErrorCode::not_coordinator ||
-                  code == ErrorCode::coordinator_load_in_progress || code == ErrorCode::coordinator_not_available;
-    if (!moving || !patience.pause()) return result;
-    client.forget_leaders();  // the coordinator too
-  }
-}
+namespace weir::manage {
 
 /// Types of resources in DescribeConfigs and IncrementalAlterConfigs.
 enum class Resource : int8_t { topic = 2, broker = 4, group = 32 };
@@ -42,4 +26,4 @@ Status alter_settings(client::Client& client, Resource type, const std::string& 
 /// Splits "KEY=VALUE". Errors: invalid_argument.
 Result<std::pair<std::string, std::string>> parse_pair(const std::string& text);
 
-}  // namespace weir::cli
+}  // namespace weir::manage

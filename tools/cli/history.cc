@@ -1,0 +1,7 @@
+#include "tools/cli/commands.h"
+
+namespace weir::cli {
+
+void add_history(Command&) {}
+
+}  // namespace weir::cli

@@ -1,0 +1,81 @@
+#include "tools/console/client_work.h"
+
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/util/contain.h"
+
+namespace weir::console {
+
+ClientWork::~ClientWork() {
+  stop([] {});
+  for (Work& work : running_) work.thread.join();
+}
+
+void ClientWork::stop(std::function<void()> done) {
+  serving_ = false;
+  for (const Work& work : running_) work.output->cancel();
+  done();  // the threads may be waiting for this event loop, so they are joined after it has stopped
+}
+
+service::Route ClientWork::route(std::string method, std::string path, service::Permission permission,
+                                 Handler handler) {
+  auto run = [handler = std::move(handler)](client::Client& client, const service::Request& request,
+                                            Output& output) -> Status {
+    TRY_ASSIGN(service::Reply reply, handler(client, request));
+    output.begin(std::move(reply), false);
+    return {};
+  };
+  return {std::move(method), std::move(path), permission, on_thread(std::move(run), false)};
+}
+
+service::Route ClientWork::stream(std::string method, std::string path, service::Permission permission,
+                                  Streamer streamer) {
+  return {std::move(method), std::move(path), permission, on_thread(std::move(streamer), true)};
+}
+
+std::function<void(service::Request, service::Respond)> ClientWork::on_thread(Streamer run, bool streams) {
+  return [this, run = std::move(run), streams](service::Request request, service::Respond respond) {
+    loop_.post([this, run, streams, request = std::move(request), respond = std::move(respond)]() mutable {
+      begin(run, streams, std::move(request), respond);
+    });
+  };
+}
+
+void ClientWork::begin(const Streamer& run, bool streams, service::Request request, const service::Respond& respond) {
+  client::ClientOptions options = way_();
+  if (!serving_ || options.bootstrap.empty())
+    return respond(service::error_reply(503, "unavailable", "this node is not serving yet; use another one"));
+  if (std::cmp_greater_equal(std::ranges::count(running_, streams, &Work::streams), kRequestsMax)) {
+    return respond(service::error_reply(429, "limit_reached",
+                                        "this node is busy with other requests like this one; try again in a moment"));
+  }
+  const auto output = std::make_shared<Output>(respond);
+  options.connection = {.connect_timeout_ms = 2'000, .request_timeout_ms = 10'000, .client_id = "weir-dashboard"};
+  options.retry_ms = 10'000;
+  options.stop = &output->cancelled();
+  const auto work = running_.insert(running_.end(), {streams, output});
+  auto serve = [this, work, output, run, streams, options = std::move(options), request = std::move(request)] {
+    if (streams) (void)::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), 19);  // this thread alone, on Linux
+    output->end(contain("request", [&] {
+      client::Client client(options);
+      return run(client, request, *output);
+    }));
+    loop_.post([this, work] {
+      work->thread.join();
+      running_.erase(work);
+    });
+  };
+  const Status started = contain("request", [&] {
+    work->thread = std::thread(std::move(serve));
+    return Status();
+  });
+  if (started) return;
+  running_.erase(work);
+  output->end(started);
+}
+
+}  // namespace weir::console

@@ -1,0 +1,51 @@
+#pragma once
+#include <functional>
+#include <list>
+#include <memory>
+#include <string>
+#include <thread>
+
+#include "base/io/runtime.h"
+#include "base/service/service.h"
+#include "tools/client/client.h"
+#include "tools/console/output.h"
+
+namespace weir::console {
+
+/// Serves routes whose work is that of a Kafka client. Each request gets a thread and a client of the node's own
+/// cluster, so it passes the same checks as any other client, and an idle node pays nothing.
+class ClientWork final : public service::Service {
+ public:
+  /// Of each kind, at a time. Streams are counted apart, so that searches cannot keep actions out.
+  static constexpr size_t kRequestsMax = 16;
+  using Handler = std::function<Result<service::Reply>(client::Client&, const service::Request&)>;
+  /// Calls Output::begin() unless it fails, and returns soon after Output::cancelled() is set.
+  using Streamer = std::function<Status(client::Client&, const service::Request&, Output&)>;
+
+  /// `way` is called on the event loop, and says where the brokers are.
+  ClientWork(io::Runtime& loop, std::function<client::ClientOptions()> way) : loop_(loop), way_(std::move(way)) {}
+  ~ClientWork() override;
+
+  service::Route route(std::string method, std::string path, service::Permission permission, Handler handler);
+  /// The thread has a low priority.
+  service::Route stream(std::string method, std::string path, service::Permission permission, Streamer streamer);
+
+  void start() override { serving_ = true; }
+  void stop(std::function<void()> done) override;
+
+ private:
+  struct Work {
+    bool streams;
+    std::shared_ptr<Output> output;
+    std::thread thread{};
+  };
+  std::function<void(service::Request, service::Respond)> on_thread(Streamer run, bool streams);
+  void begin(const Streamer& run, bool streams, service::Request request, const service::Respond& respond);
+
+  io::Runtime& loop_;
+  const std::function<client::ClientOptions()> way_;
+  bool serving_ = false;
+  std::list<Work> running_;
+};
+
+}  // namespace weir::console

@@ -1,0 +1,7 @@
+#include "tools/console/client_routes.h"
+
+namespace weir::console {
+
+void add_move_routes(service::RouteTable&, ClientWork&) {}
+
+}  // namespace weir::console

@@ -1,0 +1,61 @@
+#include "tools/manage/quantities.h"
+
+#include <charconv>
+#include <chrono>
+#include <ctime>
+#include <iterator>
+
+#include <fmt/format.h>
+
+#include "base/text/duration.h"
+#include "base/text/time_text.h"
+#include "tools/manage/errors.h"
+
+namespace weir::manage {
+
+int64_t wall_now_ms() {
+  return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch())
+      .count();
+}
+
+std::string format_time(int64_t wall_ms) {
+  int64_t seconds = wall_ms / 1000, ms = wall_ms % 1000;
+  if (ms < 0) ms += 1000, --seconds;
+  auto t = static_cast<time_t>(seconds);
+  tm parts{};
+  if (!::gmtime_r(&t, &parts)) return std::to_string(wall_ms);
+  return fmt::format("{:04}-{:02}-{:02} {:02}:{:02}:{:02}.{:03}", parts.tm_year + 1900, parts.tm_mon + 1, parts.tm_mday,
+                     parts.tm_hour, parts.tm_min, parts.tm_sec, ms);
+}
+
+Result<int64_t> parse_duration_ms(const std::string& text) {
+  if (const auto ms = parse_duration(text, DurationStyle::command)) return *ms;
+  return usage(fmt::format("`{}` is not a duration; expected 250ms, 90s, 5m, 2h or 7d", text));
+}
+
+Result<int64_t> parse_time_ms(const std::string& text) {
+  int64_t ms = 0;
+  auto [rest, code] = std::from_chars(text.data(), text.data() + text.size(), ms);
+  if (code == std::errc() && rest == text.data() + text.size()) return ms;
+  if (const auto time = parse_time(text)) return *time;
+  return usage(fmt::format("`{}` is not a time; expected milliseconds since 1970 or 2026-01-31T12:00:00Z", text));
+}
+
+std::string grouped(int64_t n) {
+  std::string digits = std::to_string(n < 0 ? -n : n), out;
+  for (size_t i = 0; i < digits.size(); ++i) {
+    if (i > 0 && (digits.size() - i) % 3 == 0) out += ',';
+    out += digits[i];
+  }
+  return n < 0 ? "-" + out : out;
+}
+
+std::string size_text(int64_t bytes) {
+  double v = static_cast<double>(bytes);
+  const char* units[] = {"B", "KiB", "MiB", "GiB", "TiB"};
+  size_t u = 0;
+  while (v >= 1024 && u + 1 < std::size(units)) v /= 1024, ++u;
+  return u == 0 ? fmt::format("{} B", bytes) : fmt::format("{:.1f} {}", v, units[u]);
+}
+
+}  // namespace weir::manage

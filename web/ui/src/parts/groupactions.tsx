@@ -1,0 +1,3 @@
+import type { GroupView } from '../types';
+
+export const GroupActions = (_: { group: GroupView }) => null;

@@ -1,0 +1,1 @@
+export const Records = (_: { topic: string; partitions: number }) => null;

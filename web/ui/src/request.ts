@@ -1,0 +1,52 @@
+// HTTP requests to the node that serves the page.
+import { signal } from '@preact/signals';
+import { parseExact } from './live';
+import { t } from './strings';
+
+/** The node's refusal. `answer` is its whole document, which may say more than the message. */
+export class Refusal extends Error {
+  constructor(
+    message: string,
+    readonly status: number,
+    readonly answer: unknown,
+  ) {
+    super(message);
+  }
+}
+
+/** Set while the page asks for weir.http.token. Call it with the token, or with '' to give up. */
+export const tokenWanted = signal<((token: string) => void) | undefined>(undefined);
+let token = '';
+
+async function refusalOf(response: Response): Promise<Refusal> {
+  const answer = await response.json().catch(() => ({}));
+  return new Refusal(answer.error?.message ?? answer.error ?? `HTTP ${response.status}`, response.status, answer);
+}
+
+/** A response of status 2xx, whose body is still unread. Throws a Refusal, or an Error if the node is not reached. */
+export async function send(path: string, init: RequestInit = {}): Promise<Response> {
+  for (;;) {
+    const headers = new Headers(init.headers);
+    if (token) headers.set('Authorization', `Bearer ${token}`);
+    const response = await fetch(path, { ...init, headers }).catch(() => {
+      throw new Error(t('notReached'));
+    });
+    if (response.ok) return response;
+    const refusal = await refusalOf(response);
+    if (!response.headers.has('WWW-Authenticate') || tokenWanted.value) throw refusal;
+    token = await new Promise<string>((done) => (tokenWanted.value = done));
+    tokenWanted.value = undefined;
+    if (!token) throw refusal;
+  }
+}
+
+export const request = async <T>(path: string, init?: RequestInit) =>
+  parseExact(await (await send(path, init)).text()) as T;
+/** For what is asked again and again: a node that hangs must not keep the page waiting. */
+export const read = <T>(path: string) => request<T>(path, { signal: AbortSignal.timeout(10_000) });
+export const change = <T = unknown>(method: 'POST' | 'DELETE', path: string, body?: object) =>
+  request<T>(path, { method, headers: { 'Content-Type': 'application/json' }, body: body && JSON.stringify(body) });
+
+/** A tag for paths: api`/v1/topics/${name}` encodes the name. */
+export const api = (parts: TemplateStringsArray, ...names: (string | number)[]) =>
+  String.raw(parts, ...names.map(encodeURIComponent));

@@ -1,0 +1,15 @@
+export const en = {
+  working: 'Working …',
+  tokenTitle: 'Changes need the token',
+  tokenLabel: 'Token',
+  tokenHint: 'The value of weir.http.token. It is kept until you reload the page.',
+  proceed: 'Continue',
+};
+
+export const zh: Record<keyof typeof en, string> = {
+  working: '处理中…',
+  tokenTitle: '更改需要令牌',
+  tokenLabel: '令牌',
+  tokenHint: 'weir.http.token 的值。重新加载页面前会一直保留。',
+  proceed: '继续',
+};
