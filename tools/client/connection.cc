@@ -149,8 +149,9 @@ Status Connection::wait_for(short events, int64_t deadline_ms) {
     if (left <= 0)
       return fail(ErrorCode::request_timed_out,
                   "no answer within " + std::to_string(options_.request_timeout_ms) + " ms");
+    if (options_.abandon && *options_.abandon) return fail(ErrorCode::cancelled, "the request was abandoned");
     pollfd wait{fd_, events, 0};
-    int n = ::poll(&wait, 1, static_cast<int>(std::min<int64_t>(left, 1'000'000)));
+    int n = ::poll(&wait, 1, static_cast<int>(std::min<int64_t>(left, options_.abandon ? 100 : 1'000'000)));
     if (n > 0) return {};
     if (n < 0 && errno != EINTR) return fail(ErrorCode::connection_failed, os_error(errno));
   }

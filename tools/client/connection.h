@@ -1,4 +1,5 @@
 #pragma once
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -17,6 +18,8 @@ struct ConnectionOptions {
   /// For one response, counted from the request.
   int request_timeout_ms = 30'000;
   std::string client_id = "weir";
+  /// If another thread sets it, a wait for the broker ends within 100 ms, with `cancelled`.
+  const std::atomic<bool>* abandon = nullptr;
 };
 
 /// One TCP connection to a broker with blocking calls and time limits. Requests may be pipelined; responses come in the
