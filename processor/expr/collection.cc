@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "processor/expr/base64.h"
+#include "base/text/base64.h"
 #include "processor/expr/date_time.h"
 #include "processor/expr/decimal.h"
 #include "processor/expr/fine_time.h"

@@ -1,6 +1,6 @@
 #include "processor/formats/table_reader.h"
 
-#include "processor/expr/base64.h"
+#include "base/text/base64.h"
 #include "processor/expr/text.h"
 #include "processor/expr/time_range.h"
 #include "processor/formats/avro/avro_format.h"

@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <array>
 
-#include "processor/expr/base64.h"
+#include "base/text/base64.h"
 #include "processor/expr/utf8.h"
 #include "processor/functions/each_row.h"
 #include "processor/functions/registry.h"

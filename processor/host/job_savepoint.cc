@@ -1,14 +1,14 @@
 #include "processor/host/job_savepoint.h"
 
+#include "base/text/base64.h"
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
-#include "processor/expr/base64.h"
 
 namespace weir::processor::host {
 
 std::string JobSavepoint::to_json() const {
   std::string encoded;
-  processor::append_base64(encoded, checkpoint);
+  append_base64(encoded, checkpoint);
   JsonWriter w;
   w.begin_object().field("job", job).field("id", job_id);
   if (!sql.empty()) w.field("sql", sql);
@@ -27,7 +27,7 @@ Result<JobSavepoint> JobSavepoint::parse(std::string_view json) {
     r.field("taken_ms", s.taken_ms).field("checkpoint", encoded);
     r.field("next_job", s.next_job).field("next_id", s.next_job_id);
   });
-  if (processor::decode_base64(encoded, s.checkpoint) && !s.job.empty() && !s.job_id.empty()) return s;
+  if (decode_base64(encoded, s.checkpoint) && !s.job.empty() && !s.job_id.empty()) return s;
   return Error(ErrorCode::malformed, "savepoint", "it is not one");
 }
 

@@ -10,9 +10,9 @@
 
 #include <fmt/format.h>
 
+#include "base/text/base64.h"
 #include "base/util/contain.h"
 #include "base/util/diag.h"
-#include "processor/expr/base64.h"
 #include "processor/functions/child_process.h"
 #include "processor/host/job_output_columns.h"
 #include "processor/plan/explain.h"
@@ -81,7 +81,7 @@ Status ScriptTrial::run(const std::string& stored) const {
     return {};
   }
   std::string line;
-  processor::append_base64(line, stored);
+  append_base64(line, stored);
   const auto answer = (*child)->exchange(line + '\n');
   if (answer && answer->empty()) return {};
   const auto refuse = [](const std::string& why) { return Error(ErrorCode::invalid_argument, "sql", why); };
@@ -100,8 +100,7 @@ int serve_script_trial() {
   for (std::string line; std::getline(std::cin, line); answer_trial(kPassed)) {
     std::string script;
     // On a thread, whose stack is as large as that of the node's threads.
-    if (!line.empty() && processor::decode_base64(line, script))
-      std::thread([&] { (void)compile_and_explain(script); }).join();
+    if (!line.empty() && decode_base64(line, script)) std::thread([&] { (void)compile_and_explain(script); }).join();
   }
   return 0;
 }

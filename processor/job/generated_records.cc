@@ -5,10 +5,10 @@
 
 #include <xxhash.h>
 
+#include "base/text/base64.h"
 #include "base/util/bytes.h"
 #include "base/util/rng.h"
 #include "base/wire/record_batch.h"
-#include "processor/expr/base64.h"
 #include "processor/expr/date_time.h"
 #include "processor/expr/decimal.h"
 #include "processor/expr/text.h"

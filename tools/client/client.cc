@@ -212,13 +212,14 @@ Result<std::vector<TopicPartition>> Client::partitions_of(const std::string& nam
 }
 
 Result<std::map<TopicPartition, Offset>> Client::list_offsets(const std::vector<TopicPartition>& partitions,
-                                                              int64_t timestamp) {
+                                                              int64_t timestamp, bool committed) {
   return retry([&]() -> Result<std::map<TopicPartition, Offset>> {
     std::map<BrokerId, wire::ListOffsetsRequest> by_leader;
     for (const TopicPartition& tp : partitions) {
       TRY_ASSIGN(BrokerId id, leader(tp));
       wire::ListOffsetsRequest& request = by_leader[id];
       request.replica_id = -1;
+      request.isolation_level = committed ? 1 : 0;
       if (request.topics.empty() || request.topics.back().name != tp.topic)
         request.topics.emplace_back().name = tp.topic;
       auto& p = request.topics.back().partitions.emplace_back();

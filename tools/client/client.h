@@ -99,9 +99,9 @@ class Client {
   /// Errors: unknown_topic_or_partition, leader_not_available.
   Result<BrokerId> leader(const TopicPartition& tp);
   /// Offsets of each partition for a timestamp; -1: the end, -2: the start (ListOffsets). A result of -1 means that
-  /// there is no record at or after the timestamp.
+  /// there is no record at or after the timestamp. With `committed`, the end is the last stable offset.
   Result<std::map<TopicPartition, Offset>> list_offsets(const std::vector<TopicPartition>& partitions,
-                                                        int64_t timestamp);
+                                                        int64_t timestamp, bool committed = false);
   /// All partitions of a topic, in order.
   Result<std::vector<TopicPartition>> partitions_of(const std::string& topic);
 

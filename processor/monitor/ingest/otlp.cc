@@ -6,8 +6,8 @@
 #include <cmath>
 #include <map>
 
+#include "base/text/base64.h"
 #include "base/text/json_text.h"
-#include "processor/expr/base64.h"
 #include "processor/monitor/ingest/histogram_series.h"
 #include "processor/monitor/ingest/otlp_names.h"
 #include "processor/monitor/ingest/protobuf_fields.h"

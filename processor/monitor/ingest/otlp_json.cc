@@ -6,7 +6,7 @@
 
 #include <protozero/pbf_writer.hpp>
 
-#include "processor/expr/base64.h"
+#include "base/text/base64.h"
 #include "processor/monitor/ingest/otlp.h"
 
 // JSON is translated to protobuf, so that one reader decides what both mean. It follows protobuf's JSON mapping:

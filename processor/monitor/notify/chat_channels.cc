@@ -8,9 +8,9 @@
 
 #include <fmt/format.h>
 
+#include "base/text/base64.h"
 #include "base/text/json_writer.h"
 #include "base/text/url_text.h"
-#include "processor/expr/base64.h"
 #include "processor/monitor/notify/message_template.h"
 #include "processor/sql/diagnostic.h"
 

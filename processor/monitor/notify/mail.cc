@@ -7,8 +7,8 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
+#include "base/text/base64.h"
 #include "base/text/printable.h"
-#include "processor/expr/base64.h"
 #include "processor/monitor/notify/chat_text.h"
 #include "processor/sql/diagnostic.h"
 

@@ -1,12 +1,12 @@
-#include "processor/expr/base64.h"
+#include "base/text/base64.h"
 
 #include <cstdint>
 
-namespace weir::processor {
+namespace weir {
 
 namespace {
 
-constexpr std::string_view kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+constexpr std::string_view kBase64Alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
 }  // namespace
 
@@ -14,10 +14,10 @@ void append_base64(std::string& out, std::string_view bytes) {
   for (size_t i = 0; i < bytes.size(); i += 3) {
     auto at = [&](size_t k) { return i + k < bytes.size() ? static_cast<uint8_t>(bytes[i + k]) : uint8_t{0}; };
     uint32_t v = static_cast<uint32_t>(at(0) << 16 | at(1) << 8 | at(2));
-    out += kAlphabet[v >> 18];
-    out += kAlphabet[v >> 12 & 63];
-    out += i + 1 < bytes.size() ? kAlphabet[v >> 6 & 63] : '=';
-    out += i + 2 < bytes.size() ? kAlphabet[v & 63] : '=';
+    out += kBase64Alphabet[v >> 18];
+    out += kBase64Alphabet[v >> 12 & 63];
+    out += i + 1 < bytes.size() ? kBase64Alphabet[v >> 6 & 63] : '=';
+    out += i + 2 < bytes.size() ? kBase64Alphabet[v & 63] : '=';
   }
 }
 
@@ -33,7 +33,7 @@ bool decode_base64(std::string_view text, std::string& out) {
   int characters = 0, padding = 0;
   for (char c : text) {
     if (static_cast<unsigned char>(c) <= ' ') continue;
-    size_t k = kAlphabet.find(c);
+    size_t k = kBase64Alphabet.find(c);
     if (c == '=') {
       if (characters < 2 || ++padding > 2) return false;
       k = 0;
@@ -48,4 +48,4 @@ bool decode_base64(std::string_view text, std::string& out) {
   return characters == 0;
 }
 
-}  // namespace weir::processor
+}  // namespace weir
