@@ -43,6 +43,23 @@ log::FlushPolicy flush_policy(const config::TopicConfig& topic) {
   return topic.weir_flush == "os" && !limited ? log::FlushPolicy::os : log::FlushPolicy::ack;
 }
 
+namespace {
+
+constexpr const char* kMoveRate = "weir.move.bytes.per.second";
+
+/// Adds the replicas that move to this node to a list of throttled ones, if such moves are limited.
+config::List with_arrivals(config::List throttled, const MetadataImage& image, const config::BrokerConfig& broker,
+                           const std::string& name) {
+  const replication::TopicImage* topic = image.topic(name);
+  if (!topic || throttled == config::List{"*"} || broker_number(image, broker, kMoveRate) == INT64_MAX)
+    return throttled;
+  for (size_t p = 0; p < topic->partitions.size(); ++p)
+    for (const BrokerId node : topic->partitions[p].adding_replicas) throttled.push_back(fmt::format("{}:{}", p, node));
+  return throttled;
+}
+
+}  // namespace
+
 replication::TopicSettings topic_settings(const MetadataImage& image, const config::BrokerConfig& broker,
                                           const std::string& topic) {
   config::TopicConfig t = config::make_topic_config(layers_of_topic(image, broker, topic));
@@ -54,7 +71,7 @@ replication::TopicSettings topic_settings(const MetadataImage& image, const conf
     return parsed ? *parsed : replication::ThrottledReplicas{};
   };
   s.leader_throttled = throttled(t.leader_replication_throttled_replicas);
-  s.follower_throttled = throttled(t.follower_replication_throttled_replicas);
+  s.follower_throttled = throttled(with_arrivals(t.follower_replication_throttled_replicas, image, broker, topic));
   if (const auto codec = wire::parse_compression(t.compression_type == "uncompressed" ? "none" : t.compression_type))
     s.log.compression = *codec;
   s.log.compression_level = t.compression_type == "gzip" ? t.compression_gzip_level : t.compression_zstd_level;
@@ -95,7 +112,8 @@ int64_t broker_number(const MetadataImage& image, const config::BrokerConfig& br
 replication::ThrottleRates throttle_rates(const MetadataImage& image, const config::BrokerConfig& broker) {
   // 0 stops the copying, as good as a byte per second does.
   const auto rate = [&](const char* name) { return std::max<int64_t>(broker_number(image, broker, name), 1); };
-  return {rate("leader.replication.throttled.rate"), rate("follower.replication.throttled.rate")};
+  return {rate("leader.replication.throttled.rate"),
+          std::min(rate("follower.replication.throttled.rate"), rate(kMoveRate))};
 }
 
 namespace {

@@ -46,6 +46,8 @@ class Reconciler {
       warnings_.push_back(
           fmt::format("broker.id={} is ignored, because node.id={}; remove it", c_.broker_id, c_.node_id));
     if (c_.process_roles.empty()) return conflict("process.roles is empty; set it to broker, controller or both");
+    if (!c_.weir_drained_nodes.empty())
+      return conflict("weir.drained.nodes has no effect in a file; remove it, and use `weir node drain ID`");
     if (c_.connections_max_idle_ms == 0)
       return conflict("connections.max.idle.ms is 0, which would close every connection; use -1 for no limit");
     if (c_.connections_max_idle_ms < 0) c_.connections_max_idle_ms = kLongestMs;
