@@ -43,6 +43,8 @@ class JobHost final : public service::Service, private service::StateLog::Follow
   service::JobsView view();
   /// The scripts that have compiled, without their passwords.
   std::vector<std::string> scripts() const;
+  /// Null if there is no such job, or its script has not been compiled yet.
+  const Result<ScriptPtr>* script_of(const std::string& job) const { return scripts_.find(job); }
   const ScriptTrial& script_trial() const { return scripts_.trial; }
   CheckpointLog& checkpoints() { return store_; }
 

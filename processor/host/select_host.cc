@@ -14,6 +14,7 @@ struct SelectHost::Query {
   std::unique_ptr<io::Runtime> runtime;
   std::unique_ptr<io::WorkerPool> pool;
   std::unique_ptr<SelectRun> run;  // belongs to the thread
+  std::shared_ptr<void> reader;    // so does this
 };
 
 SelectHost::SelectHost(service::Node& node, JobHost& jobs, processor::JobThreads::Make make_thread)
@@ -52,6 +53,12 @@ void SelectHost::names(std::function<void(Result<std::string>)> done) {
   submit(false, std::move(done), [](const QueryPtr& q, const SelectRun::Done& end) { end(select_names(q->scripts)); });
 }
 
+void SelectHost::read(Start start, SelectRun::Done done) {
+  submit(true, std::move(done), [this, start = std::move(start)](const QueryPtr& q, const SelectRun::Done& end) {
+    q->reader = start({node_, *partitions_, jobs_.checkpoints(), *q->runtime, {q, &q->over}}, end);
+  });
+}
+
 void SelectHost::submit(bool counts, SelectRun::Done done, Work work) {
   node_.runtime.post([this, alive = alive_, counts, done = std::move(done), work = std::move(work)] {
     *alive ? begin(counts, done, work) : done(ErrorCode::broker_not_available);
@@ -88,7 +95,7 @@ void SelectHost::begin(bool counts, SelectRun::Done done, Work work) {
 void SelectHost::finish(const QueryPtr& query, Result<std::string> result) {
   if (std::erase(open_, query) == 0) return;
   query->over = true;
-  thread_->runtime().post([query] { query->run.reset(); });
+  thread_->runtime().post([query] { query->run.reset(), query->reader.reset(); });
   std::exchange(query->done, nullptr)(std::move(result));
 }
 

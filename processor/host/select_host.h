@@ -26,6 +26,10 @@ class SelectHost final : public service::Service {
   void run(std::string sql, WallMillis since_ms, SelectRun::Done done);
   /// See select_names(). From any thread; `done` is called on the shard's.
   void names(std::function<void(Result<std::string>)> done);
+  /// Runs other work that reads topics as a query. `start` is called on the queries' thread, and returns what has to
+  /// live there until it has called its `done`. From any thread.
+  using Start = std::function<std::shared_ptr<void>(const BridgeEnds& ends, const SelectRun::Done& done)>;
+  void read(Start start, SelectRun::Done done);
   /// Ends the queries; their `done` gets an error.
   void stop(std::function<void()> done) override;
 
