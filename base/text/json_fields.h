@@ -2,6 +2,7 @@
 #include <simdjson.h>
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -76,8 +77,26 @@ class JsonFields {
   bool read(Element from, std::vector<T>& to) {
     simdjson::dom::array list;
     if (from.get(list)) return false;
-    for (const Element element : list)
-      if (T value{}; read(element, value)) to.push_back(std::move(value));
+    bool all = true;
+    for (const Element element : list) {
+      if (T value{}; read(element, value))
+        to.push_back(std::move(value));
+      else
+        all = false;
+    }
+    return all;
+  }
+  /// An object of strings, in which numbers and booleans count as their text.
+  static bool read(Element from, std::map<std::string, std::string>& to) {
+    simdjson::dom::object members;
+    if (from.get(members)) return false;
+    for (const auto member : members) {
+      std::string& text = to[std::string(member.key)];
+      if (member.value.is_number() || member.value.is_bool())
+        text = simdjson::minify(member.value);
+      else if (!read(member.value, text))
+        return false;
+    }
     return true;
   }
   /// Labels are an object of strings.

@@ -1,5 +1,6 @@
 #include "tools/manage/quantities.h"
 
+#include <algorithm>
 #include <charconv>
 #include <chrono>
 #include <ctime>
@@ -38,7 +39,20 @@ Result<int64_t> parse_time_ms(const std::string& text) {
   auto [rest, code] = std::from_chars(text.data(), text.data() + text.size(), ms);
   if (code == std::errc() && rest == text.data() + text.size()) return ms;
   if (const auto time = parse_time(text)) return *time;
-  return usage(fmt::format("`{}` is not a time; expected milliseconds since 1970 or 2026-01-31T12:00:00Z", text));
+  if (text == "now") return wall_now_ms();
+  std::string_view ago = text;
+  if (ago.ends_with(" ago"))
+    ago.remove_suffix(4);
+  else if (ago.starts_with('-'))
+    ago.remove_prefix(1);
+  if (const auto age = parse_duration(ago)) return std::max<int64_t>(0, wall_now_ms() - *age);
+  return usage(fmt::format(
+      "`{}` is not a time; expected 5m or 1h for that long ago, 2026-01-31T12:00:00Z, or milliseconds since 1970",
+      text));
+}
+
+std::string count_text(int64_t n, std::string_view noun) {
+  return fmt::format("{} {}{}", grouped(n), noun, n == 1 ? "" : "s");
 }
 
 std::string grouped(int64_t n) {

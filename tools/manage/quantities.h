@@ -1,6 +1,7 @@
 #pragma once
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "base/util/result.h"
 
@@ -12,9 +13,11 @@ std::string format_time(int64_t wall_ms);
 int64_t wall_now_ms();
 /// "90", "90s", "5m", "2h", "7d" or "250ms", in milliseconds. Errors: invalid_argument.
 Result<int64_t> parse_duration_ms(const std::string& text);
-/// Milliseconds since 1970, or "2026-01-31", "2026-01-31T12:00:00Z", "2026-01-31 12:00:00.000" (UTC). Errors:
-/// invalid_argument.
+/// Milliseconds since 1970, or "2026-01-31", "2026-01-31T12:00:00Z", "2026-01-31 12:00:00.000" (UTC), or "now", or
+/// a time before now: "5m", "-5m" or "5m ago". Errors: invalid_argument.
 Result<int64_t> parse_time_ms(const std::string& text);
+/// "1 record", "1,200 records".
+std::string count_text(int64_t n, std::string_view noun);
 /// "12,345,678".
 std::string grouped(int64_t n);
 /// "1.5 MiB".
