@@ -24,8 +24,20 @@ std::string default_title(const Notification& n) {
   return fmt::format("{}: {}{}", words[static_cast<int>(worst)], name, count);
 }
 
+/// Its name and labels. Its annotations describe the failure, except for a reason that says why it has ended.
+std::string resolved_line(const Alert& alert) {
+  std::string text = "resolved:";
+  if (const auto name = label_value(alert.labels, kAlertName); !name.empty()) text += fmt::format(" {}", name);
+  for (const Label& l : alert.labels)
+    if (l.name != kAlertName && l.name != "severity") text += fmt::format(" {}={}", l.name, l.value);
+  if (const auto v = label_value(alert.annotations, "reason"); v.starts_with("its ")) text += fmt::format(" ({})", v);
+  if (const auto v = label_value(alert.annotations, "flapping"); !v.empty()) text += fmt::format(" ({})", v);
+  return text;
+}
+
 /// Its summary, or else its labels.
 std::string alert_line(const Notification::Item& item) {
+  if (item.resolved) return resolved_line(item.alert);
   const Labels& annotations = item.alert.annotations;
   std::string text(label_value(annotations, "summary"));
   const std::string_view description = label_value(annotations, "description");
@@ -33,7 +45,7 @@ std::string alert_line(const Notification::Item& item) {
   if (text.empty()) text = labels_text(item.alert.labels);
   for (const char* more : {"reason", "flapping"})
     if (const auto v = label_value(annotations, more); !v.empty()) text += fmt::format(" ({})", v);
-  return (item.resolved ? "resolved: " : "") + text;
+  return text;
 }
 
 Notification with_stand_ins_in(Notification n, Dialect dialect) {

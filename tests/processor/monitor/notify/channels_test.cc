@@ -65,8 +65,8 @@ TEST(Channels, SlackGetsAColourAndALineForEachAlert) {
   EXPECT_EQ(
       r.body,
       R"j({"channel":"#ops","attachments":[{"title":"CRITICAL: Slow (1 firing)","title_link":"http://weir:8081/alerts",)j"
-      R"("text":"• p95 &gt; 1 s &amp; rising\n• resolved: p95 &gt; 1 s &amp; rising",)"
-      R"j("fallback":"CRITICAL: Slow (1 firing)\n• p95 &gt; 1 s &amp; rising\n• resolved: p95 &gt; 1 s &amp; rising",)j"
+      R"("text":"• p95 &gt; 1 s &amp; rising\n• resolved: Slow host=b",)"
+      R"j("fallback":"CRITICAL: Slow (1 firing)\n• p95 &gt; 1 s &amp; rising\n• resolved: Slow host=b",)j"
       R"("mrkdwn_in":["fallback","pretext","text"],"color":"danger"}]})");
 }
 
