@@ -130,6 +130,8 @@ void add_jobs(Exposition& out, const service::JobsView& jobs, BrokerId self) {
     if (job.lag_ms) out.add(Metric::job_lag_time, static_cast<double>(*job.lag_ms) / 1000, {job.name});
     add(Metric::job_state_size, job.state_bytes);
     add(Metric::job_checkpoints, job.checkpoints);
+    if (job.watermark_ms)
+      out.add(Metric::job_watermark_delay, static_cast<double>(jobs.time_ms - *job.watermark_ms) / 1000, {job.name});
     if (job.emit_p99_ms) out.add(Metric::job_emit_p99, *job.emit_p99_ms / 1000, {job.name});
   }
 }

@@ -339,6 +339,16 @@ JobStats JobCore::stats() const {
   return s;
 }
 
+std::vector<StepStats> JobCore::step_stats() const {
+  std::vector<StepStats> out;
+  out.reserve(job_->nodes.size());
+  for (size_t n = 0; n < job_->nodes.size(); ++n) {
+    const OperatorStats s = graph_->stats(n);
+    out.push_back({s.late_rows, s.groups, s.state_bytes, graph_->due(n)});
+  }
+  return out;
+}
+
 int64_t JobCore::row_sequence(int output, int64_t lane) const { return graph_->sink(output).sequence(lane); }
 int64_t JobCore::rows(int output) const { return graph_->sink(output).rows(); }
 

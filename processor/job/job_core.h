@@ -53,6 +53,12 @@ struct JobStats {
   int64_t rows_grouped = 0;  // how many of rows_in the workers grouped; not checkpointed
 };
 
+/// Of one node of the plan.
+struct StepStats {
+  int64_t rows_late = 0, groups = 0, state_bytes = 0;
+  int64_t due = INT64_MAX;  // the watermark, or time of the clock, at which it next gives rows
+};
+
 /// Whole record batches of one partition, in the order of the log, or the rows that its leader has read from them.
 struct FetchedBatches {
   int input = 0;
@@ -174,6 +180,7 @@ class JobCore {
   void commit();
 
   JobStats stats() const;
+  std::vector<StepStats> step_stats() const;
   /// The sequence of the last row of an output's lane; 0 before the first.
   int64_t row_sequence(int output, int64_t lane) const;
   /// How many rows an output has had.

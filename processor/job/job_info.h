@@ -56,7 +56,8 @@ struct JobInfo {
   std::vector<JobOutputInfo> outputs;
   std::vector<std::string> printed;  // the last rows of tables with 'connector' = 'print'
   JobStats stats;
-  int workers = 1;  // that share its records
+  std::vector<StepStats> steps;  // by node of the plan
+  int workers = 1;               // that share its records
   WallMillis started_ms = 0;
   WallMillis last_checkpoint_ms = 0;  // 0: none yet
   int64_t last_checkpoint_bytes = 0;

@@ -225,6 +225,7 @@ JobInfo JobRunner::info() const {
   out.state = over_ ? JobState::starting : state_;
   out.catching_up = state_ == JobState::running && !caught_up_ && inputs_.lag() > 0;
   out.stats = core->stats();
+  out.steps = core->step_stats();
   out.workers = core->workers();
   inputs_.add_to(out);
   if (state_ != JobState::running && state_ != JobState::starting) out.waiting_for.clear();

@@ -74,6 +74,9 @@ class OperatorGraph {
 
   SinkRows& sink(int output) const { return *sinks_[static_cast<size_t>(output)]; }
   OperatorStats stats() const;
+  OperatorStats stats(size_t node) const { return operators_[node]->stats(); }
+  /// The watermark of the inputs, in UTC, at which the node next releases rows; see Operator.
+  int64_t due(size_t node) const;
   /// Whether aggregates take twice their budget. Only new keys are refused, and the state of a key may grow, too.
   bool has_outgrown() const;
 
@@ -89,8 +92,7 @@ class OperatorGraph {
   Operator& scan(int input) const { return *scans_[static_cast<size_t>(input)]; }
   /// Sends what `from` gives through the converter.
   Operator& convert_after(Operator& from, std::unique_ptr<Operator> converter);
-  /// Like those of the operator, but with the watermark of the inputs, in UTC.
-  int64_t due(size_t node) const;
+  /// Like that of the operator, but with the watermark of the inputs, in UTC.
   void advance(size_t node, int64_t w, EvalContext& context);
   Error result_row_error(size_t node, const std::string& why) const;
 
