@@ -2,6 +2,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "base/config/config.h"
@@ -33,6 +34,7 @@ class Node {
   BrokerId node_id() const { return config.node_id; }
 
   virtual std::optional<Topic> topic(const std::string& name) const = 0;
+  virtual std::set<std::string> topic_names() const = 0;
   /// kNoBroker if there is no such partition, or it has no leader.
   virtual BrokerId leader(const TopicPartition& tp) const = 0;
   /// Calls `changed` at the end of each turn in which topic() or leader() may have changed.

@@ -25,6 +25,12 @@ std::optional<service::Topic> LocalNode::topic(const std::string& name) const {
   return found ? std::optional(service::Topic{found->id, found->partitions.size()}) : std::nullopt;
 }
 
+std::set<std::string> LocalNode::topic_names() const {
+  std::set<std::string> out;
+  for (const auto& [name, topic] : node_.image().topics) out.insert(out.end(), name);
+  return out;
+}
+
 BrokerId LocalNode::leader(const TopicPartition& tp) const {
   const replication::PartitionImage* found = node_.image().partition(tp);
   return found ? found->leader : kNoBroker;
