@@ -91,6 +91,8 @@ struct JsonFormat {
   Envelope envelope = Envelope::none;
   bool schema_included = false;
   std::optional<std::string> databases{}, tables{};  // regular expressions: events of others are skipped
+  // No option sets it: a fraction is no integer, and only true and false are BOOLEAN. For tables that were inferred.
+  bool exact_types = false;
 
   bool operator==(const JsonFormat&) const = default;
 };

@@ -47,7 +47,7 @@ bool JsonValues::store_number(std::string_view token, bool real, Vector& out, si
     auto v = parse_double(token);
     double low = kind == TypeKind::integer ? INT32_MIN : -9223372036854775808.0;
     double high = kind == TypeKind::integer ? INT32_MAX : 9223372036854775808.0;
-    if (!v || *v < low || *v > high) return false;
+    if (!v || *v < low || *v > high || (format_.exact_types && *v != std::trunc(*v))) return false;
     out.ints[row] = saturating_int(*v);
   } else if (out.type.is_integer()) {
     auto v = parse_int(token);
@@ -60,6 +60,7 @@ bool JsonValues::store_number(std::string_view token, bool real, Vector& out, si
   } else if (out.type.is_text()) {
     out.strings[row] = token;
   } else if (out.type.is_boolean()) {
+    if (format_.exact_types) return false;
     out.ints[row] = 0;  // Boolean.parseBoolean("1")
   } else {
     return kind == TypeKind::decimal && store_decimal_text(token, out, row, arena_);
@@ -107,7 +108,7 @@ bool JsonValues::store_string(std::string_view s, Vector& out, size_t row) {
       return true;
     }
     case TypeKind::boolean:
-      v = parse_boolean_text(s);
+      if (!format_.exact_types) v = parse_boolean_text(s);
       break;
     case TypeKind::timestamp:
     case TypeKind::timestamp_ltz:
