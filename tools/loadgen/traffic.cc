@@ -33,8 +33,6 @@ constexpr std::array<Service, 6> kShop{{
 constexpr int kSuccessesBetweenErrors = 15;
 constexpr double kRateForErrorsMin = 10;  // requests per second of one service
 
-constexpr double kSpellGapSeconds = 45;  // on average
-
 /// The traffic level: between 0.35 and 1.65, with a smaller second hump, and 1 on average.
 double wave(double seconds, double day_s) {
   const double angle = 2 * std::numbers::pi * seconds / day_s;
@@ -49,10 +47,7 @@ std::string Request::json(int64_t wall_ms) const {
 }
 
 Traffic::Traffic(TrafficOptions options)
-    : options_(std::move(options)), random_(options_.seed), services_(kShop.size()) {
-  next_spell_s_ = 20 + std::exponential_distribution<double>(1 / kSpellGapSeconds)(random_);
-  if (!options_.failing.empty()) next_spell_s_ += options_.fail_at_s + kFailureSeconds;
-}
+    : options_(std::move(options)), random_(options_.seed), since_error_(kShop.size()) {}
 
 std::vector<std::string> Traffic::service_names() {
   std::vector<std::string> names(kShop.size());
@@ -71,13 +66,11 @@ size_t Traffic::pick_service() {
   return 0;
 }
 
-int Traffic::pick_status(size_t service, bool slow, bool failing) {
-  int& since_error = services_[service].since_error;
+int Traffic::pick_status(size_t service, bool failing) {
+  int& since_error = since_error_[service];
   const bool may_fail = failing || (since_error >= kSuccessesBetweenErrors &&
                                     options_.rate * kShop[service].share >= kRateForErrorsMin);
-  double server_errors = kShop[service].error_ratio;
-  if (slow) server_errors = 0.1;
-  if (failing) server_errors = 0.4;
+  const double server_errors = failing ? 0.4 : kShop[service].error_ratio;
   const double u = uniform();
   if (may_fail && u < server_errors + 0.02) {
     since_error = 0;
@@ -90,21 +83,15 @@ int Traffic::pick_status(size_t service, bool slow, bool failing) {
 
 Request Traffic::next() {
   clock_s_ += 1 / (options_.rate * wave(clock_s_, options_.day_s));
-  if (clock_s_ > next_spell_s_) {
-    const double seconds = 5 + 10 * uniform();
-    services_[random_() % services_.size()].slow_until_s = clock_s_ + seconds;
-    next_spell_s_ = clock_s_ + std::exponential_distribution<double>(1 / kSpellGapSeconds)(random_);
-  }
   const size_t index = pick_service();
   const Service& service = kShop[index];
   const bool failing = service.name == options_.failing && clock_s_ >= options_.fail_at_s &&
                        clock_s_ < options_.fail_at_s + kFailureSeconds;
-  const bool slow = failing || clock_s_ < services_[index].slow_until_s;
-  std::lognormal_distribution<double> latency(std::log(service.median_ms * (slow ? 6 : 1)), service.sigma);
+  std::lognormal_distribution<double> latency(std::log(service.median_ms * (failing ? 6 : 1)), service.sigma);
   return {.at_s = clock_s_,
           .service = service.name,
           .endpoint = service.endpoints[random_() % service.endpoints.size()],
-          .status = pick_status(index, slow, failing),
+          .status = pick_status(index, failing),
           .duration_ms = static_cast<int64_t>(std::fmin(latency(random_) + 1, 60'000)),
           .user = static_cast<unsigned>(random_() % 20'000)};
 }

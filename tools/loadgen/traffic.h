@@ -28,8 +28,8 @@ struct Request {
 };
 
 /// The requests of a small web shop, determined by the options alone. Each service has its own share of the traffic and
-/// its own lognormal latency, and occasionally one is slow for a few seconds. Errors stay below the threshold of
-/// examples/alerts/rules.yml, except in the failure that the options ask for.
+/// its own lognormal latency. The only incident is the failure that the options ask for; otherwise errors stay below
+/// the threshold of examples/alerts/rules.yml.
 class Traffic {
  public:
   explicit Traffic(TrafficOptions options);
@@ -39,18 +39,14 @@ class Traffic {
   static std::vector<std::string> service_names();
 
  private:
-  struct ServiceState {
-    double slow_until_s = 0;
-    int since_error = 0;  // requests
-  };
   double uniform();
   size_t pick_service();
-  int pick_status(size_t service, bool slow, bool failing);
+  int pick_status(size_t service, bool failing);
 
   TrafficOptions options_;
   std::mt19937_64 random_;
-  std::vector<ServiceState> services_;
-  double clock_s_ = 0, next_spell_s_ = 0;
+  std::vector<int> since_error_;  // requests, by service
+  double clock_s_ = 0;
 };
 
 }  // namespace weir::loadgen

@@ -58,6 +58,17 @@ TEST(Traffic, TheAnnouncedFailureFiresOnceAndEnds) {
   EXPECT_LE(payment.at(92), clear);
 }
 
+TEST(Traffic, NoServiceIsSlowUnlessItWasAskedToFail) {
+  std::map<std::pair<std::string_view, int>, std::pair<double, double>> windows;  // of 5 s: sum and count
+  Traffic traffic({});
+  for (Request r = traffic.next(); r.at_s < 600; r = traffic.next()) {
+    auto& [sum, count] = windows[{r.service, static_cast<int>(r.at_s / 5)}];
+    sum += static_cast<double>(r.duration_ms), ++count;
+  }
+  const auto mean = [](const auto& window) { return window.first / window.second; };
+  for (const auto& [key, window] : windows) EXPECT_LT(mean(window), 2 * mean(windows.at({key.first, 0}))) << key.first;
+}
+
 TEST(Traffic, KeepsItsRateOverADay) {
   Traffic traffic({.rate = 100, .day_s = 60});
   int count = 0;

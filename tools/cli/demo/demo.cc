@@ -36,7 +36,7 @@ using std::chrono::milliseconds;
 
 struct DemoArgs {
   int seconds = 0;  // 0: until a signal
-  bool once = false;
+  bool once = false, healthy = false;
 };
 
 /// The signal that ends the demo; 0 until one arrives.
@@ -114,7 +114,10 @@ class Demo {
 
  private:
   Status start_nodes() {
-    TRY(launch_nodes({.kafka_port = settings_.kafka_port, .http_port = settings_.http_port, .dir = nodes_.dir()},
+    TRY(launch_nodes({.kafka_port = settings_.kafka_port,
+                      .http_port = settings_.http_port,
+                      .dir = nodes_.dir(),
+                      .set = {"weir.drills.dir=" + nodes_.dir()}},
                      nodes_));
     bootstrap_ = nodes_.bootstrap(nodes_.nodes());
     const auto until = Clock::now() + std::chrono::seconds(60);
@@ -179,7 +182,8 @@ class Demo {
   void start_load() {
     load_ = std::async(std::launch::async, [this]() -> Status {
       TRY_ASSIGN(client::Client client, loadgen::make_client(bootstrap_, stop_load_));
-      TRY(loadgen::feed(client, {.traffic = {.rate = settings_.rate, .failing = "payment", .fail_at_s = 60}}));
+      const char* failing = args_.healthy ? "" : "payment";
+      TRY(loadgen::feed(client, {.traffic = {.rate = settings_.rate, .failing = failing, .fail_at_s = 60}}));
       return {};
     });
   }
@@ -220,7 +224,7 @@ class Demo {
 
   Status show_alerts() {
     say(args_.seconds == 0 ? "demo: Ctrl-C ends it" : fmt::format("demo: ends in {} s", args_.seconds));
-    say("demo: in a minute, the payments fail for half a minute; the alerts appear here");
+    if (!args_.healthy) say("demo: in a minute, the payments fail for half a minute; the alerts appear here");
     const auto until = Clock::now() + std::chrono::seconds(args_.seconds);
     while (g_demo_signal == 0 && (args_.seconds == 0 || Clock::now() < until)) {
       TRY(check_load());
@@ -281,6 +285,7 @@ void add_demo(Command& app) {
                                  "Run three nodes with load, a SQL job, an alert and the dashboard, until Ctrl-C");
   cmd->details(
       "After a minute, one service fails for half a minute: an alert fires, is printed and is resolved.\n"
+      "Nothing else goes wrong by itself. Drills can be started on the dashboard.\n"
       "The data is in a temporary directory that is removed at the end.\n"
       "Kafka ports count up from WEIR_DEMO_KAFKA_PORT (19092); the controllers' ports are 10 higher.\n"
       "Dashboard ports count up from WEIR_DEMO_HTTP_PORT (8081); the alert receiver's port is 9 higher.\n"
@@ -288,6 +293,7 @@ void add_demo(Command& app) {
   auto args = std::make_shared<demo::DemoArgs>();
   cmd->add_option("--seconds", &args->seconds, "Stop after N seconds")->value_name("N")->non_negative();
   cmd->add_flag("--once", &args->once, "Print the dashboard's first closed window and stop; overrides --seconds");
+  cmd->add_flag("--healthy", &args->healthy, "Leave out the failure, so that no alert fires");
   cmd->on_run([args] { return demo::run_demo(*args); });
 }
 
