@@ -1,0 +1,286 @@
+#include "processor/job/window_search.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "base/service/partitions.h"
+#include "processor/expr/flat_json.h"
+#include "processor/formats/table_writer.h"
+#include "processor/functions/user_function.h"
+#include "processor/job/piece_reader.h"
+#include "processor/ops/calc.h"
+#include "processor/plan/output_shape.h"
+#include "processor/sql/parser.h"
+
+namespace weir::processor {
+namespace {
+
+/// How the key and the time of an output's rows come from one input.
+struct WindowTrace {
+  int input = 0;
+  std::vector<CalcNode> to_window{};  // from the input's columns to those that `time` reads
+  ExprPtr time{};
+  std::vector<CalcNode> to_key{};  // from there to the output's columns
+  std::vector<bool> known{};       // by column of the output: whether `to_key` gives it
+  std::vector<std::string> caveats{};
+};
+
+/// Adds the columns of a step that depend on the group's key alone.
+void trace_keys(const CalcNode& calc, WindowTrace& trace) {
+  CalcNode& step = trace.to_key.emplace_back();
+  for (const ExprPtr& e : calc.columns) {
+    std::vector<int> reads;
+    if (e) collect_columns(*e, reads);
+    const bool known = std::ranges::all_of(reads, [&](int c) { return trace.known[static_cast<size_t>(c)]; });
+    step.columns.push_back(known ? e : nullptr);
+  }
+  trace.known.clear();
+  for (const ExprPtr& e : step.columns) trace.known.push_back(e != nullptr);
+}
+
+/// Follows the steps from the scan to the sink. False unless they are one GROUP BY over windows in event time, with
+/// nothing but expressions before it, and expressions and ranks behind it.
+bool trace_steps(const std::vector<const PlanNode*>& path, WindowTrace& trace) {
+  for (const PlanNode* node : path) {
+    const auto* calc = node->as<CalcNode>();
+    const auto* groups = node->as<WindowAggregateNode>();
+    if (calc && !trace.time) {
+      trace.to_window.push_back(*calc);
+    } else if (groups && !trace.time && groups->time && groups->window.kind != WindowKind::rows) {
+      trace.time = groups->time;
+      std::vector<ExprPtr>& columns = trace.to_key.emplace_back().columns;
+      columns.resize(node->types.size());
+      std::ranges::copy(groups->keys, columns.begin() + kFirstKeyColumn);
+      for (const ExprPtr& e : columns) trace.known.push_back(e != nullptr);
+      if (groups->window.kind == WindowKind::session) trace.caveats = {"lateness"};
+    } else if (calc) {
+      if (!calc->columns.empty()) trace_keys(*calc, trace);
+    } else if (node->as<WindowRankNode>() && trace.time) {
+      trace.known.push_back(false);
+    } else if (!node->as<ScanNode>() && !node->as<SinkNode>()) {
+      return false;
+    }
+  }
+  return trace.time != nullptr;
+}
+
+Result<WindowTrace> trace_window(const CompiledJob& job, const OutputPlan& output) {
+  std::vector<const PlanNode*> path = {&job.nodes[static_cast<size_t>(output.node)]};
+  while (!path.back()->inputs.empty()) path.push_back(&job.nodes[static_cast<size_t>(path.back()->inputs[0])]);
+  std::ranges::reverse(path);
+  WindowTrace trace{.input = path[0]->as<ScanNode>()->input};
+  const Table& table = job.inputs[static_cast<size_t>(trace.input)].table;
+  if (!table.time || !table.watermark ||
+      std::ranges::any_of(path, [](const PlanNode* node) { return node->as<ClockNode>(); }))
+    return Error(ErrorCode::unsupported, "window", "these windows are in processing time, which records do not hold");
+  if (table.generated) return Error(ErrorCode::unsupported, "window", "the job's input is generated, and not kept");
+  const auto inserts = std::ranges::count(job.outputs, output.table.name, [](const auto& o) { return o.table.name; });
+  // Each evaluation of a user's function would start a process.
+  if (inserts > 1 || declares_functions(job.sql) || !trace_steps(path, trace))
+    return WindowTrace{.input = trace.input, .time = table.time, .caveats = {"time_only"}};
+  if (table.source.idle_timeout_ms > 0) trace.caveats = {"lateness"};
+  if (table.source.startup != StartupMode::earliest) trace.caveats.emplace_back("job_start");
+  return trace;
+}
+
+/// A CalcNode that leaves its rows with the caller.
+class WindowStep {
+ public:
+  explicit WindowStep(const CalcNode& node) {
+    if (node.where) where_.emplace(node.where);
+    for (const ExprPtr& e : node.columns) e ? columns_.emplace_back(e) : columns_.emplace_back();
+  }
+  void apply(Columns& columns, Selection& rows, EvalContext& context) {
+    if (where_ && !context.failed) rows = where_true(where_->eval(columns, rows, context), rows, passing_);
+    if (columns_.empty() || context.failed) return;
+    Columns out;
+    for (auto& e : columns_) out.at.push_back(e ? &e->eval(columns, rows, context) : nullptr);
+    columns = std::move(out);
+  }
+
+ private:
+  std::optional<Evaluator> where_;
+  std::vector<std::optional<Evaluator>> columns_;
+  std::vector<uint16_t> passing_;
+};
+
+class WindowSearch final : public TopicSearch {
+ public:
+  /// `keys` has the columns of the output that are compared, and `key_columns` their places in it.
+  WindowSearch(std::shared_ptr<const CompiledJob> job, SoughtWindow window, const WindowTrace& trace, Table keys,
+               std::vector<size_t> key_columns)
+      : TopicSearch(job->inputs[static_cast<size_t>(trace.input)].table.topic, window.start_ms),
+        job_(std::move(job)),
+        window_(std::move(window)),
+        reader_(trace.input, job_->inputs[static_cast<size_t>(trace.input)], job_->zone.get(), no_skips_,
+                PieceReader::OnError::set_aside),
+        input_time_(job_->inputs[static_cast<size_t>(trace.input)].table.time),
+        time_(trace.time),
+        keys_(std::move(keys)),
+        key_columns_(std::move(key_columns)),
+        key_writer_(keys_),
+        caveats_(trace.caveats) {
+    for (const CalcNode& calc : trace.to_window) to_window_.emplace_back(calc);
+    for (const CalcNode& calc : trace.to_key) to_key_.emplace_back(calc);
+    context_.zone = job_->zone.get();
+    context_.watermark_before = watermark_before_.data();
+  }
+
+ private:
+  static constexpr size_t kValueBytesMax = 500;
+  struct Found {
+    int64_t count = 0;
+    std::map<std::tuple<WallMillis, PartitionId, Offset>, std::string> earliest;
+  };
+
+  void read(PartitionId partition, const Buffer& batches, Partition& at) override {
+    Piece piece{.partition = partition, .from = at.next, .end = at.end};
+    piece.buffer_end = batches.data() + batches.size();
+    wire::BatchIterator each(batches.bytes());
+    while (const auto batch = each.next()) piece.batches.push_back(*batch);
+    const int64_t found_before = counted_.count + late_.count;
+    for (reader_.begin(piece); reader_.more();) {
+      reader_.read(1);
+      for (size_t i = 0; i < reader_.size(); ++i) take_rows(partition, reader_.rows(i), at);
+    }
+    if (reader_.failure() && std::ranges::count(caveats_, "unreadable") == 0) caveats_.emplace_back("unreadable");
+    if (counted_.count + late_.count > found_before) copy_values(partition, batches);
+  }
+
+  void take_rows(PartitionId partition, const DecodedRows& decoded, Partition& at) {
+    int64_t& watermark = watermarks_.try_emplace(partition, kNoWatermark).first->second;
+    decoded.readable.each([&](size_t i) {
+      watermark_before_[i] = watermark;
+      if (decoded.watermark->null[i]) return;
+      watermark = std::max(watermark, decoded.watermark->ints[i]);
+      if (at.first_ms) return;
+      const auto row = static_cast<uint16_t>(i);
+      at.first_ms = input_time_.eval({decoded.reader.columns()}, {&row, 1}, context_).ints[i];
+    });
+    // The job has not counted a row on which an expression fails.
+    Selection rows = decoded.readable;
+    while (rows.count > 0 && !match(partition, decoded, rows) && context_.failed_row != kNoRow)
+      rows = without(rows, context_.failed_row, readable_);
+  }
+
+  /// Notes the rows of the window and key. False if an expression has failed; nothing was noted then.
+  bool match(PartitionId partition, const DecodedRows& decoded, Selection rows) {
+    context_.arena.clear();
+    context_.failed = false;
+    Columns columns{decoded.reader.columns()};
+    for (WindowStep& step : to_window_) step.apply(columns, rows, context_);
+    if (context_.failed) return false;
+    const Vector& time = time_.eval(columns, rows, context_);
+    std::vector<uint16_t> inside;
+    rows.each([&](size_t i) {
+      if (!time.null[i] && time.ints[i] >= window_.start_ms && time.ints[i] < window_.end_ms)
+        inside.push_back(static_cast<uint16_t>(i));
+    });
+    if (inside.empty()) return !context_.failed;
+    rows = {inside.data(), inside.size()};
+    for (WindowStep& step : to_key_) step.apply(columns, rows, context_);
+    if (context_.failed) return false;
+    std::vector<const Vector*> key;
+    for (const size_t c : key_columns_) key.push_back(columns.at[c]);
+    for (const size_t i : inside) {
+      if (!has_key(key, i)) continue;
+      Found& found = watermark_before_[i] >= window_.end_ms - 1 ? late_ : counted_;
+      ++found.count;
+      found.earliest.try_emplace({time.ints[i], partition, decoded.offsets[i]});
+      if (found.earliest.size() > window_.limit) found.earliest.erase(std::prev(found.earliest.end()));
+    }
+    return true;
+  }
+
+  bool has_key(const std::vector<const Vector*>& key, size_t row) const {
+    std::string json;
+    key_writer_.append(json, key, row);
+    const auto fields = parse_flat_json(json);
+    return fields && std::ranges::all_of(*fields, [&](const JsonField& f) {
+             return window_.key.at(std::string(f.name)) == (f.kind == JsonField::Kind::null ? "NULL" : f.text);
+           });
+  }
+
+  void copy_values(PartitionId partition, const Buffer& batches) {
+    std::multimap<Offset, std::string*> wanted;
+    for (Found* found : {&counted_, &late_})
+      for (auto& [place, value] : found->earliest)
+        if (std::get<1>(place) == partition) wanted.emplace(std::get<2>(place), &value);
+    const auto copy = [&](const wire::RecordView& record) {
+      const std::string_view value = record.value ? as_string(*record.value) : "";
+      for (auto [it, end] = wanted.equal_range(record.offset); it != end; ++it)
+        *it->second = std::string(value.substr(0, kValueBytesMax)) + (value.size() > kValueBytesMax ? "…" : "");
+    };
+    service::each_record(batches.bytes(), 0, copy, [](const auto&, const Error&) {});
+  }
+
+  void write(JsonWriter& out, std::vector<std::string>& caveats) override {
+    for (const auto& [name, found] : {std::pair("counted", &counted_), std::pair("late", &late_)}) {
+      out.key(name).begin_object().field("count", found->count).key("records").begin_array();
+      for (const auto& [place, value] : found->earliest) {
+        const auto [time_ms, partition, offset] = place;
+        out.begin_object().field("partition", partition).field("offset", offset);
+        out.field("event_time_ms", time_ms).field("value", value).end_object();
+      }
+      out.end_array().end_object();
+    }
+    // Behind a partition's watermark, only late records can follow.
+    bool closed = true;
+    for (size_t p = 0; p < partitions().size(); ++p) {
+      const auto watermark = watermarks_.find(static_cast<PartitionId>(p));
+      closed &= partitions()[p].done() || (watermark != watermarks_.end() && watermark->second >= window_.end_ms - 1);
+    }
+    if (closed) std::ranges::replace(caveats, std::string("end"), std::string("late_end"));
+    if (std::ranges::any_of(partitions(), [](const Partition& p) { return p.begin > p.log_start; }))
+      caveats.emplace_back("watermark");
+    caveats.insert(caveats.end(), caveats_.begin(), caveats_.end());
+  }
+
+  const std::shared_ptr<const CompiledJob> job_;
+  const SoughtWindow window_;
+  const std::vector<RecordRange> no_skips_;
+  PieceReader reader_;
+  std::vector<WindowStep> to_window_, to_key_;
+  Evaluator input_time_, time_;  // before and behind to_window_
+  const Table keys_;
+  const std::vector<size_t> key_columns_;
+  const TableWriter key_writer_;
+  std::vector<std::string> caveats_;
+  EvalContext context_;
+  std::map<PartitionId, int64_t> watermarks_;
+  std::vector<int64_t> watermark_before_ = std::vector<int64_t>(kBatchRows);  // by row
+  std::vector<uint16_t> readable_;
+  Found counted_, late_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<TopicSearch>> search_window(std::shared_ptr<const CompiledJob> job, const SoughtWindow& window) {
+  const auto output = std::ranges::find_if(
+      job->outputs, [&](const OutputPlan& o) { return o.is_insert() && o.table.name == window.table; });
+  const OutputShape shape = output == job->outputs.end()
+                                ? OutputShape()
+                                : shape_of(*job, static_cast<size_t>(output - job->outputs.begin()));
+  if (!shape.windowed)
+    return Error(ErrorCode::not_found, "window", "the job writes no windows to a table `" + window.table + "`");
+  TRY_ASSIGN(WindowTrace trace, trace_window(*job, *output));
+
+  Table keys;
+  if (const auto* json = std::get_if<JsonFormat>(&output->table.format))
+    keys.format = JsonFormat{.timestamps = json->timestamps, .plain_decimals = json->plain_decimals};
+  std::vector<size_t> key_columns;
+  const std::vector<TableColumn>& columns = output->table.columns;
+  for (const auto& [name, value] : window.key) {
+    const auto c = static_cast<size_t>(std::ranges::find(columns, name, &TableColumn::name) - columns.begin());
+    if (c == columns.size() || shape.roles[c] != ColumnRole::key)
+      return Error(ErrorCode::invalid_argument, "window", "`" + window.table + "` has no key column `" + name + "`");
+    if (c >= trace.known.size() || !trace.known[c]) continue;
+    keys.columns.push_back(columns[c]);
+    key_columns.push_back(c);
+  }
+  if (!trace.known.empty() && key_columns.size() < window.key.size()) trace.caveats.emplace_back("key");
+  return std::unique_ptr<TopicSearch>(
+      std::make_unique<WindowSearch>(std::move(job), window, trace, std::move(keys), std::move(key_columns)));
+}
+
+}  // namespace weir::processor

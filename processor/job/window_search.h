@@ -1,0 +1,29 @@
+#pragma once
+#include <map>
+#include <memory>
+#include <string>
+
+#include "processor/job/topic_search.h"
+#include "processor/plan/plan.h"
+
+namespace weir::processor {
+
+/// A window of a job's output.
+struct SoughtWindow {
+  std::string table;
+  WallMillis start_ms = 0, end_ms = 0;
+  /// Values of key columns of the table, as its JSON has them; "NULL" for null. Without any, every key matches.
+  std::map<std::string, std::string> key{};
+  size_t limit = 100;  // of each list of records
+};
+
+/// Finds the input records of a window by evaluating the job's own expressions once more. A record is late if the
+/// watermark of its own partition had passed the window, so the log alone tells it from those that were counted, and
+/// the running job has to remember nothing. docs/dashboard.md lists the caveats.
+///
+/// The result has `counted` and `late`, each {"count","records":[{"partition","offset","event_time_ms","value"}]} with
+/// the earliest records. Errors: not_found for another table; invalid_argument for another key; unsupported if the
+/// windows are not in event time.
+Result<std::unique_ptr<TopicSearch>> search_window(std::shared_ptr<const CompiledJob> job, const SoughtWindow& window);
+
+}  // namespace weir::processor
