@@ -1,0 +1,67 @@
+#pragma once
+#include <memory>
+#include <vector>
+
+#include "base/service/node.h"
+#include "base/service/service.h"
+#include "tools/console/panels.h"
+
+namespace weir::console {
+
+/// The service for the wall's panels. Every node follows `__weir_panels` and appends to it; of two changes to one
+/// panel, the later one counts. A request first waits until its node has caught up with the leader, and a write waits
+/// for that again, so each sees all that were answered before it. Lives on the event loop.
+class PanelStore final : public service::Service, private service::StateLog::Follower {
+ public:
+  explicit PanelStore(service::Node& node);
+  ~PanelStore() override {
+    PanelStore::stop([] {});
+  }
+
+  /// A query is tried through the table's `/v1/query` before it is pinned.
+  void add_routes(service::RouteTable& routes) override;
+  void start() override;
+  void stop(std::function<void()> done) override;
+
+ private:
+  using Done = service::StateLog::Done;
+  using Handler = Status (PanelStore::*)(const service::Request&, const service::Respond&);
+  struct Waiter {
+    Done done;
+    MonoTime until;
+    std::optional<Offset> end{};  // of the log, as its leader has told
+    bool asking = false;
+  };
+
+  /// Each responds, now or later, unless it returns an error.
+  Status list(const service::Request& request, const service::Respond& respond);
+  Status add(const service::Request& request, const service::Respond& respond);
+  Status edit(const service::Request& request, const service::Respond& respond);
+  Status move(const service::Request& request, const service::Respond& respond);
+  Status remove(const service::Request& request, const service::Respond& respond);
+  void handle(Handler handler, const service::Request& request, const service::Respond& respond);
+  void try_query(const Panel& panel, const service::Respond& respond, std::function<Status()> then);
+  void write(service::StateRecord record, const Panel& panel, const service::Respond& respond);
+  void catch_up(Done done);
+  void wake_waiters();
+
+  void on_reset() override;
+  Status replay(const wire::RecordView& record, bool again) override;
+  void on_replayed() override;
+  void on_elected() override { on_reset(); }
+  void on_lead() override { on_replayed(); }
+  void on_resigned() override {}
+  void write_state(Done done) override { log_->write(panels_.records(), std::move(done)); }
+
+  service::Node& node_;
+  const std::unique_ptr<service::Partitions> partitions_;
+  const std::unique_ptr<service::StateLog> log_;
+  const service::RouteTable* routes_ = nullptr;
+  Panels panels_;
+  std::vector<std::shared_ptr<Waiter>> waiters_;
+  io::Timer timer_{[this] { wake_waiters(); }};
+  bool started_ = false;
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+};
+
+}  // namespace weir::console
