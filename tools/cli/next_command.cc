@@ -10,9 +10,9 @@ constexpr std::string_view kStart = "`weir ";
 
 /// The commands that take -b and --dir.
 bool talks_to_cluster(std::string_view command) {
-  constexpr std::array<std::string_view, 13> kNames = {"topic", "group",   "config", "quorum",  "elect",
-                                                       "info",  "sql",     "job",    "produce", "consume",
-                                                       "bench", "monitor", "alert"};
+  constexpr std::array<std::string_view, 19> kNames = {
+      "topic", "group",   "config", "quorum",      "elect",  "info",    "sql",  "job",     "produce", "consume",
+      "bench", "monitor", "alert",  "transaction", "health", "history", "node", "balance", "panel"};
   if (command.starts_with("quorum admit")) return false;
   return std::find(kNames.begin(), kNames.end(), command.substr(0, command.find(' '))) != kNames.end();
 }
