@@ -130,6 +130,11 @@ class DemoBackend final : public Backend {
       for (const char* path : {"/v1/query/*", "/api/v1/*"}) routes.add({method, path, Permission::read, query});
     }
     for (const char* method : {"POST", "DELETE"}) routes.add({method, "/v1/jobs/*", Permission::write, command});
+    const auto nothing = [](const Request&, const Respond& respond) {
+      respond(json_reply(R"({"panels":[],"rows":[],"caveats":[]})"));
+    };
+    for (const char* path : {"/v1/panels", "/v1/jobs/NAME/results"})
+      routes.add({"GET", path, Permission::read, nothing});
   }
   static Reply query_reply(const Request& request) {
     auto parameter = [&](std::string_view name) { return query_value(request.body + "&" + request.query, name); };

@@ -32,8 +32,10 @@
 #include "processor/monitor/host/alert_host.h"
 #include "processor/monitor/host/monitoring.h"
 #include "processor/monitor/host/query_api.h"
+#include "processor/monitor/host/window_api.h"
 #include "processor/monitor/notify/channel_sender.h"
 #include "tools/console/client_routes.h"
+#include "tools/console/panel_store.h"
 #include "tools/weir/crash_watch.h"
 #include "tools/weir/loop_watchdog.h"
 #include "tools/weir/machine_memory.h"
@@ -389,6 +391,9 @@ int serve(ServeOptions options) {
   services = {&jobs, &selects, &monitoring, &queries, &notifications, &event_store, &events, &alerts};
   console::ClientWork client_work(rt, [&] { return way_to_cluster(node, *plan); });
   services.push_back(&client_work);
+  console::PanelStore panels(local);
+  services.push_back(&panels);
+  processor::monitor::add_window_routes(local.routes, rt, jobs, selects);
   console::add_topic_routes(local.routes, client_work);
   console::add_group_routes(local.routes, client_work);
   console::add_record_routes(local.routes, client_work);
