@@ -108,11 +108,16 @@ void RouteTable::call(Request request, const Respond& respond) const {
         error_reply(415, "invalid_request", fmt::format("the body must be {}", fmt::join(route->body_types, " or "))));
   }
   request.names = match_path(route->path, request.path).value_or(std::vector<std::string>());
-  const Status handled = contain("request", [&] {
-    route->handle(std::move(request), respond);
-    return Status();
-  });
-  if (!handled) respond(error_reply(handled.error()));
+  const auto proceed = [route](Request checked, const Respond& done) {
+    const Status handled = contain("request", [&] {
+      route->handle(std::move(checked), done);
+      return Status();
+    });
+    if (!handled) done(error_reply(handled.error()));
+  };
+  if (auditor_ && route->permission == Permission::write)
+    return auditor_->audit(*route, std::move(request), respond, proceed);
+  proceed(std::move(request), respond);
 }
 
 }  // namespace weir::service

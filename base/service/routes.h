@@ -19,6 +19,7 @@ struct Request {
   std::string content_type{}, content_encoding{};
   std::string principal{};           // who sent it, for the log
   std::vector<std::string> names{};  // what the capitals in the route's path stand for, decoded
+  std::string address{};             // of the sender's host, for the audit log
 };
 
 /// A body that is made while it is sent. Destroying it cancels the work.
@@ -64,11 +65,22 @@ struct Route {
   bool for_commands = false;  // also served over the Kafka protocol, to the commands of `weir` and to other nodes
 };
 
+/// Keeps the audit log.
+class Auditor {
+ public:
+  /// Calls the route's handler.
+  using Proceed = std::function<void(Request, Respond)>;
+  virtual ~Auditor() = default;
+  /// Gets every request to a route that writes, on any thread. Calls `proceed` once, now or later.
+  virtual void audit(const Route& route, Request request, Respond respond, Proceed proceed) = 0;
+};
+
 /// The routes of a node's services. Filled before the node starts; from then on, any thread may use it.
 class RouteTable {
  public:
   /// If two routes fit a request, the earlier one gets it.
   void add(Route route) { routes_.push_back(std::move(route)); }
+  void set_auditor(Auditor& auditor) { auditor_ = &auditor; }
 
   const Route* find(std::string_view method, std::string_view path) const;
   /// Hands the request to its route, whose permission the caller has checked. Responds with 404 if there is none, 415
@@ -77,6 +89,7 @@ class RouteTable {
 
  private:
   std::vector<Route> routes_;
+  Auditor* auditor_ = nullptr;
 };
 
 }  // namespace weir::service

@@ -26,6 +26,12 @@ std::string_view event_kind_name(EventKind kind) {
       return "log_dir_offline";
     case EventKind::replica_damaged:
       return "replica_damaged";
+    case EventKind::replica_moved:
+      return "replica_moved";
+    case EventKind::topic_changed:
+      return "topic_changed";
+    case EventKind::quorum_lost:
+      return "quorum_lost";
     case EventKind::other:
       break;
   }

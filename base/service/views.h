@@ -209,26 +209,38 @@ enum class EventKind : uint8_t {
   job_state,
   log_dir_offline,
   replica_damaged,
+  replica_moved,
+  topic_changed,
+  quorum_lost,
   other,
 };
 
 std::string_view event_kind_name(EventKind kind);
 
-/// One line of the event log (event_log.h). `seq` grows with each event and is unique while the node runs: the server
-/// uses it as the event's key. The text may change while more partitions make the same change.
+/// One line of the history (event_log.h). `seq` is unique in a view: the server uses it as the event's key. A line may
+/// change while more partitions or topics make the same change. The fields say all that `text` does.
 struct EventView {
   uint64_t seq = 0;
   WallMillis time_ms = 0;
   EventKind kind = EventKind::other;
-  std::string text;  // one plain sentence: "orders-3: leader 1 → 2"
-  std::optional<std::string> topic;
+  std::string text;                  // one plain sentence: "orders-3: leader 1 → 2"
+  std::optional<std::string> topic;  // if there is only one
   std::optional<PartitionId> partition;
-  std::optional<BrokerId> node;
+  std::optional<BrokerId> node;           // for leader_change, the new leader
+  std::optional<BrokerId> former_node{};  // the leader before
+  std::string state{};                    // tells the changes of one kind apart: "stopped", "failed", "added", …
+  int32_t count = 1;                      // how many partitions or topics the line stands for
+  std::vector<std::string> topics{};      // up to 20, those of users first
+  std::optional<int32_t> partitions{};    // of a topic that was created or has grown
+  std::optional<std::string> job{};
+  std::optional<std::string> reason{};  // why the job failed
 
   template <class V>
   void fields(V& v) const {
     v.field("seq", seq).field("time_ms", time_ms).field("kind", event_kind_name(kind)).field("text", text);
-    v.field("topic", topic).field("partition", partition).field("node", node);
+    v.field("topic", topic).field("partition", partition).field("node", node).field("former_node", former_node);
+    v.field("state", state).field("count", count).field("topics", topics).field("partitions", partitions);
+    v.field("job", job).field("reason", reason);
   }
 };
 

@@ -12,7 +12,8 @@ WEIR_API(WeirCall, weir_call) {
                            .query = std::move(body.query),
                            .body = std::string(body.body.begin(), body.body.end()),
                            .content_type = std::move(body.content_type),
-                           .principal = request.from_peer ? "another node" : "a Kafka client"},
+                           .principal = request.from_peer ? "another node" : "a Kafka client",
+                           .address = request.connection->peer().host},
                           std::move(respond));
 }
 

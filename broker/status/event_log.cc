@@ -1,60 +1,207 @@
 #include "broker/status/event_log.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
+
+#include <fmt/format.h>
+
+#include "base/text/json_fields.h"
+#include "base/text/json_writer.h"
 
 namespace weir::broker {
 namespace {
 
-constexpr size_t kTopicsNamed = 3;
+using service::EventKind;
+using service::EventView;
 
-std::string list_of(const std::set<std::string>& topics) {
+constexpr size_t kTopicsNamed = 3;
+constexpr size_t kOpenLinesMax = 64;  // how far back an event looks for its line
+
+bool is_about_partitions(EventKind kind) {
+  return kind == EventKind::leader_change || kind == EventKind::isr_shrink || kind == EventKind::isr_expand ||
+         kind == EventKind::replica_damaged || kind == EventKind::replica_moved;
+}
+
+bool is_about_topics(EventKind kind) {
+  return kind == EventKind::topic_created || kind == EventKind::topic_deleted || kind == EventKind::topic_changed;
+}
+
+std::pair<bool, std::string_view> users_first(const std::string& topic) { return {topic.starts_with("__"), topic}; }
+
+std::string topics_of(const EventView& e) {
+  const bool counted = is_about_topics(e.kind);
+  const size_t all = counted ? std::max(e.topics.size(), static_cast<size_t>(e.count)) : e.topics.size();
+  const size_t named = std::min(e.topics.size(), all > kTopicsNamed + 1 ? kTopicsNamed : all);
   std::string out;
-  size_t named = 0;
-  for (const auto& topic : topics) {
-    if (named == kTopicsNamed && topics.size() > named + 1)
-      return out + " and " + std::to_string(topics.size() - named) + " more topics";
-    bool last = named + 1 == topics.size();
-    out += (named++ == 0 ? "" : last ? " and " : ", ") + topic;
+  for (size_t i = 0; i < named; ++i) out += (i == 0 ? "" : i + 1 == all ? " and " : ", ") + e.topics[i];
+  if (named == all) return out;
+  if (counted) return fmt::format("{} and {} more", out, all - named);
+  return fmt::format("{} and {}{} more topics", out, all == EventLog::kTopicsKept ? "at least " : "", all - named);
+}
+
+std::string node_or_none(const std::optional<BrokerId>& id) { return id ? std::to_string(*id) : "none"; }
+
+std::string partitions_text(const EventView& e) {
+  const std::string which = e.topic && e.partition ? fmt::format("{}-{}", *e.topic, *e.partition)
+                                                   : fmt::format("{} partitions of {}", e.count, topics_of(e));
+  const std::string node = node_or_none(e.node);
+  switch (e.kind) {
+    case EventKind::leader_change:
+      return fmt::format("{}: leader {} → {}", which, node_or_none(e.former_node), node);
+    case EventKind::isr_shrink:
+      return fmt::format("{}: node {} left the ISR", which, node);
+    case EventKind::isr_expand:
+      return fmt::format("{}: node {} is in the ISR again", which, node);
+    case EventKind::replica_moved:
+      return fmt::format("{}: the replica on node {} was {}", which, node, e.state);
+    default:
+      return fmt::format("{}: records were damaged on the disk of node {}", which, node);
   }
-  return out;
+}
+
+std::string topics_text(const EventView& e) {
+  const bool grew = e.state == "partitions";
+  if (e.count > 1) {
+    const char* what = e.kind == EventKind::topic_created   ? "were created"
+                       : e.kind == EventKind::topic_deleted ? "were deleted"
+                       : grew                               ? "have more partitions"
+                                                            : "have new settings";
+    return fmt::format("{} topics {}: {}", e.count, what, topics_of(e));
+  }
+  const std::string topic = "topic " + topics_of(e);
+  const int32_t partitions = e.partitions.value_or(0);
+  if (e.kind == EventKind::topic_created)
+    return fmt::format("{} was created with {} partition{}", topic, partitions, partitions == 1 ? "" : "s");
+  if (e.kind == EventKind::topic_deleted) return topic + " was deleted";
+  return grew ? fmt::format("{} has grown to {} partitions", topic, partitions) : topic + " has new settings";
+}
+
+std::string sentence_of(const EventView& e) {
+  if (is_about_partitions(e.kind)) return partitions_text(e);
+  if (is_about_topics(e.kind)) return topics_text(e);
+  const std::string node = "node " + node_or_none(e.node), job = "job " + e.job.value_or("");
+  switch (e.kind) {
+    case EventKind::node_up:
+      return node + " is up";
+    case EventKind::node_down:
+      return node + (e.state == "stopped"     ? " is down: it was stopped"
+                     : e.state == "restarted" ? " was down and has restarted"
+                     : e.state == "removed"   ? " was removed from the cluster"
+                                              : " is down");
+    case EventKind::controller_change:
+      return node + " is the controller";
+    case EventKind::quorum_lost:
+      return node + " finds no controller: the quorum is lost, or the node is cut off";
+    case EventKind::log_dir_offline:
+      return node + (e.state == "recovered" ? " can write again" : " cannot write to its log directory");
+    case EventKind::job_state:
+      if (e.state == "failed") return job + " has failed: " + e.reason.value_or("no reason given");
+      return job + (e.state == "created" || e.state == "dropped" ? " was " : " is ") + e.state;
+    default:
+      return e.state;
+  }
 }
 
 }  // namespace
 
-void EventLog::add(service::EventView event) {
-  event.seq = next_seq_++;
-  single_.push_back(std::move(event));
-  if (single_.size() > kept_max_) single_.pop_front();
-}
-
-void EventLog::add_partition(WallMillis now, service::EventKind kind, const std::string& change,
-                             const TopicPartition& tp) {
-  auto open = std::find_if(shared_.rbegin(), shared_.rend(), [&](const Shared& s) {
-    return s.view.kind == kind && s.change == change && now - s.view.time_ms < kJoinMs;
-  });
-  if (open == shared_.rend()) {
-    service::EventView view{.seq = next_seq_++, .time_ms = now, .kind = kind};
-    view.text = tp.topic + "-" + std::to_string(tp.partition) + ": " + change;
-    view.topic = tp.topic;
-    view.partition = tp.partition;
-    shared_.push_back({std::move(view), change, 1, {tp.topic}});
-    if (shared_.size() > kept_max_) shared_.pop_front();
-    return;
+EventLog::Line* EventLog::line_for(const Event& event) {
+  const bool partitions = is_about_partitions(event.kind);
+  if (event.topics.empty() || (!partitions && !is_about_topics(event.kind))) return nullptr;
+  const auto change = [](const Event& e) { return std::tie(e.kind, e.state, e.node, e.former_node); };
+  for (size_t back = 1; back <= std::min(lines_.size(), kOpenLinesMax); ++back) {
+    Line& line = lines_[lines_.size() - back];
+    const Event& e = line.event;
+    // What follows a node's loss or return has that as its cause.
+    if (partitions && (e.kind == EventKind::node_up || e.kind == EventKind::node_down)) return nullptr;
+    if (!partitions && is_about_topics(e.kind) && std::ranges::count(e.topics, event.topics[0]) > 0) return nullptr;
+    if (change(e) != change(event) || e.topics.empty()) continue;
+    if (!partitions && users_first(e.topics[0]).first != users_first(event.topics[0]).first) continue;
+    const WallMillis after_ms = event.time_ms - (partitions ? e.time_ms : line.grown_ms);
+    return std::abs(after_ms) < kJoinMs ? &line : nullptr;
   }
-  ++open->partitions;
-  open->topics.insert(tp.topic);
-  open->view.partition.reset();
-  if (open->topics.size() > 1) open->view.topic.reset();
-  open->view.text = std::to_string(open->partitions) + " partitions of " + list_of(open->topics) + ": " + change;
+  return nullptr;
 }
 
-std::vector<service::EventView> EventLog::events() const {
-  std::vector<service::EventView> out(single_.begin(), single_.end());
-  for (const auto& s : shared_) out.push_back(s.view);
-  std::sort(out.begin(), out.end(),
-            [](const service::EventView& a, const service::EventView& b) { return a.seq < b.seq; });
+void EventLog::add(Event event) {
+  last_seq_ = event.seq = event.seq > 0 ? event.seq : last_seq_ + 1;
+  if (event.topic && event.topics.empty()) event.topics = {*event.topic};
+  const WallMillis time_ms = event.time_ms;
+  Line* line = line_for(event);
+  if (!line) return lines_.push_back({std::move(event), time_ms});
+  Event& e = line->event;
+  line->grown_ms = time_ms;
+  e.count = static_cast<int32_t>(std::min<int64_t>(int64_t{e.count} + event.count, INT32_MAX));
+  for (std::string& topic : event.topics) {
+    const auto at = std::ranges::lower_bound(e.topics, users_first(topic), {}, users_first);
+    if (at == e.topics.end() || *at != topic) e.topics.insert(at, std::move(topic));
+  }
+  if (e.topics.size() > kTopicsKept) e.topics.resize(kTopicsKept);
+  if (e.topics.size() > 1) e.topic.reset();
+  e.partition = e.partitions = std::nullopt;
+  e.text.clear();
+}
+
+void EventLog::trim(uint64_t first_seq) {
+  while (!lines_.empty() && lines_.front().event.seq < first_seq) lines_.pop_front();
+}
+
+template <class Wanted>
+std::vector<EventLog::Event> EventLog::select(const std::vector<Event>& pending, const Wanted& wanted) const {
+  const auto open = lines_.end() - static_cast<ptrdiff_t>(std::min(lines_.size(), kOpenLinesMax));
+  EventLog newest;
+  newest.lines_.assign(open, lines_.end());
+  newest.last_seq_ = last_seq_;
+  for (const Event& event : pending) newest.add(event);
+  std::vector<const Event*> all;
+  for (auto line = lines_.begin(); line != open; ++line) all.push_back(&line->event);
+  for (const Line& line : newest.lines_) all.push_back(&line.event);
+  // What a node has kept while it could not write comes late in the log.
+  std::ranges::stable_sort(all, {}, &Event::time_ms);
+  std::vector<Event> out;
+  for (auto event = all.rbegin(); event != all.rend(); ++event) {
+    if (!wanted(**event)) continue;
+    Event& copy = out.emplace_back(**event);
+    if (copy.text.empty()) copy.text = sentence_of(copy);
+  }
+  std::ranges::reverse(out);
   return out;
+}
+
+std::vector<EventLog::Event> EventLog::between(WallMillis from_ms, WallMillis to_ms, size_t limit,
+                                               const std::vector<Event>& pending) const {
+  size_t found = 0;
+  return select(pending, [&](const Event& e) { return e.time_ms >= from_ms && e.time_ms <= to_ms && found++ < limit; });
+}
+
+std::vector<EventLog::Event> EventLog::recent(size_t each_max, const std::vector<Event>& pending) const {
+  size_t partitions = 0, others = 0;
+  return select(pending,
+                [&](const Event& e) { return (is_about_partitions(e.kind) ? partitions : others)++ < each_max; });
+}
+
+std::string event_json(const EventView& event) {
+  EventView stored = event;
+  stored.seq = 0;  // the record's offset takes its place
+  if (stored.text.empty()) stored.text = sentence_of(stored);
+  return JsonWriter().value(stored).take();
+}
+
+std::optional<EventView> parse_event(std::string_view json) {
+  constexpr WallMillis kYear10000 = 253'402'300'800'000;
+  EventView e;
+  std::string kind;
+  const Status parsed = JsonFields::parse(json, JsonFields::Check::types, [&](JsonFields& v) {
+    v.field("time_ms", e.time_ms).field("kind", kind).field("text", e.text).field("topic", e.topic);
+    v.field("partition", e.partition).field("node", e.node).field("former_node", e.former_node);
+    v.field("state", e.state).field("count", e.count).field("topics", e.topics).field("partitions", e.partitions);
+    v.field("job", e.job).field("reason", e.reason);
+  });
+  if (!parsed || e.text.empty() || e.count < 1 || e.time_ms < 0 || e.time_ms >= kYear10000) return std::nullopt;
+  for (uint8_t k = 0; k < static_cast<uint8_t>(EventKind::other); ++k)
+    if (service::event_kind_name(static_cast<EventKind>(k)) == kind) e.kind = static_cast<EventKind>(k);
+  std::ranges::sort(e.topics, {}, users_first);
+  return e;
 }
 
 }  // namespace weir::broker

@@ -1,44 +1,54 @@
 #pragma once
 #include <cstdint>
 #include <deque>
-#include <set>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
-#include "base/service/backend.h"
-#include "base/util/topic_partition.h"
+#include "base/service/views.h"
 
 namespace weir::broker {
 
 /// What happened in the cluster, as lines for people. One cause is one line: when a thousand partitions change their
-/// leader, that is "1000 partitions of …: leader 3 → 1" and not a thousand lines that displace all others. Events of
-/// partitions are kept apart from those of the cluster, topics and jobs, so that neither evicts the other. Pure: time
-/// comes in as a parameter. Lives on the shard's thread.
+/// leader, that is "1000 partitions of …: leader 3 → 1" and not a thousand lines that displace all others. Pure: the
+/// same events in the same order give the same lines.
 class EventLog {
  public:
-  explicit EventLog(size_t kept_max = 150) : kept_max_(kept_max) {}
-
-  void add(service::EventView event);  // `seq` is set here
-  /// Adds a change of a partition, such as "leader 3 → 1". It joins the line of the same change, if that is not older
-  /// than kJoinMs.
-  void add_partition(WallMillis now, service::EventKind kind, const std::string& change, const TopicPartition& tp);
-
-  /// Oldest first.
-  std::vector<service::EventView> events() const;
-
+  using Event = service::EventView;
+  /// A change of a partition joins the line of the same change if that began less than kJoinMs ago; a change of a topic
+  /// if that has grown within this time.
   static constexpr WallMillis kJoinMs = 5000;
+  static constexpr size_t kTopicsKept = 20;
+
+  /// `seq` must grow; 0 stands for the next one. An event without a text gets it from its fields.
+  void add(Event event);
+  /// Forgets the lines that began before this event.
+  void trim(uint64_t first_seq);
+
+  /// The last `limit` lines from `from_ms` up to and including `to_ms`, oldest first. `pending` count as if they were
+  /// added.
+  std::vector<Event> between(WallMillis from_ms, WallMillis to_ms, size_t limit,
+                             const std::vector<Event>& pending = {}) const;
+  /// The last lines about partitions and the last other ones, so that neither displace the others. Oldest first.
+  std::vector<Event> recent(size_t each_max = 150, const std::vector<Event>& pending = {}) const;
 
  private:
-  struct Shared {  // a line for partitions, and what it was made from
-    service::EventView view;
-    std::string change;
-    size_t partitions = 0;
-    std::set<std::string> topics;
+  struct Line {
+    Event event;
+    WallMillis grown_ms = 0;
   };
-  size_t kept_max_;
-  uint64_t next_seq_ = 1;
-  std::deque<service::EventView> single_;
-  std::deque<Shared> shared_;
+  Line* line_for(const Event& event);
+  /// The lines that `wanted` accepts; it is asked about the newest first.
+  template <class Wanted>
+  std::vector<Event> select(const std::vector<Event>& pending, const Wanted& wanted) const;
+
+  std::deque<Line> lines_;
+  uint64_t last_seq_ = 0;
 };
+
+std::string event_json(const service::EventView& event);
+/// Nothing if `json` is not an event. One of a kind that a later release has added keeps its text.
+std::optional<service::EventView> parse_event(std::string_view json);
 
 }  // namespace weir::broker

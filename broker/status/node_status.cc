@@ -19,10 +19,6 @@ namespace {
 constexpr Duration kGatherTimeout = std::chrono::milliseconds(400);
 constexpr Duration kFirstGatherTimeout = std::chrono::milliseconds(1500);  // no earlier state can replace a late one
 constexpr Duration kStateKept = std::chrono::seconds(3);
-constexpr Duration kJobsTick = std::chrono::seconds(1);
-constexpr WallMillis kJobIsNewMs = 10'000;
-
-std::string name_of(BrokerId id) { return id == kNoBroker ? "none" : std::to_string(id); }
 
 }  // namespace
 
@@ -35,13 +31,6 @@ NodeStatus::NodeStatus(io::Runtime& runtime, Node& node, const service::ServiceL
       lag_times_(node.services()) {
   node_.services().quorum.add_listener(*this);
   node_.services().node_view = [this] { return local_state(); };
-}
-
-void NodeStatus::set_ready() {
-  ready_ = true;
-  BrokerId id = node_.services().node_id();
-  event(service::EventKind::node_up, fmt::format("node {} has started", id), {}, {}, id);
-  runtime_.arm_in(jobs_timer_, kJobsTick);
 }
 
 service::JobsView NodeStatus::jobs_view() {
@@ -103,108 +92,10 @@ void NodeStatus::metrics(std::function<void(std::string)> done) {
 }
 
 void NodeStatus::on_metadata(const replication::ImagePtr& image, const replication::MetadataDelta&) {
-  if (image_ && ready_) note_changes(*image_, *image);
-  image_ = image;
   if (image->controller != kNoBroker)
     leaderless_since_.reset();
   else if (!leaderless_since_)
     leaderless_since_ = runtime_.now();
-}
-
-void NodeStatus::event(service::EventKind kind, std::string text, std::optional<std::string> topic,
-                       std::optional<PartitionId> partition, std::optional<BrokerId> node) {
-  service::EventView e{.time_ms = runtime_.wall_now(), .kind = kind, .text = std::move(text)};
-  e.topic = std::move(topic);
-  e.partition = partition;
-  e.node = node;
-  events_.add(std::move(e));
-}
-
-void NodeStatus::note_changes(const replication::MetadataImage& before, const replication::MetadataImage& after) {
-  using service::EventKind;
-  for (const auto& [id, broker] : after.brokers) {
-    const auto* old = before.broker(id);
-    bool was = old && !old->fenced, is = !broker->fenced;
-    if (is && was && broker->read_only != old->read_only) {
-      const char* what = broker->read_only ? "cannot write to its log directory" : "can write again";
-      event(EventKind::log_dir_offline, fmt::format("node {} {}", id, what), {}, {}, id);
-    }
-    if (id == node_.services().node_id()) continue;
-    if (is && !was) event(EventKind::node_up, fmt::format("node {} is up", id), {}, {}, id);
-    if (!is && was) event(EventKind::node_down, fmt::format("node {} is down", id), {}, {}, id);
-  }
-  if (before.controller != after.controller && after.controller != kNoBroker) {
-    event(EventKind::controller_change, fmt::format("node {} is the controller", after.controller), {}, {},
-          after.controller);
-  }
-  for (const auto& [name, topic] : before.topics) {
-    if (!after.topics.contains(name)) event(EventKind::topic_deleted, fmt::format("topic {} was deleted", name), name);
-  }
-  for (const auto& [name, topic] : after.topics) {
-    const auto* old = before.topic(name);
-    if (!old || old->id != topic->id) {
-      event(EventKind::topic_created,
-            fmt::format("topic {} was created with {} partition{}", name, topic->partitions.size(),
-                        topic->partitions.size() == 1 ? "" : "s"),
-            name);
-      continue;
-    }
-    if (old == topic.get()) continue;  // shared: nothing changed
-    for (size_t i = 0; i < topic->partitions.size() && i < old->partitions.size(); ++i)
-      note_partition({name, static_cast<PartitionId>(i)}, old->partitions[i], topic->partitions[i]);
-  }
-}
-
-void NodeStatus::note_partition(const TopicPartition& tp, const replication::PartitionImage& was,
-                                const replication::PartitionImage& is) {
-  using service::EventKind;
-  WallMillis now = runtime_.wall_now();
-  if (was.leader != is.leader) {
-    events_.add_partition(now, EventKind::leader_change,
-                          fmt::format("leader {} → {}", name_of(was.leader), name_of(is.leader)), tp);
-  }
-  for (BrokerId id : was.isr) {
-    if (!is.in_sync(id)) events_.add_partition(now, EventKind::isr_shrink, fmt::format("node {} left the ISR", id), tp);
-  }
-  for (BrokerId id : is.isr) {
-    if (!was.in_sync(id))
-      events_.add_partition(now, EventKind::isr_expand, fmt::format("node {} is in the ISR again", id), tp);
-  }
-}
-
-void NodeStatus::note_damages(BrokerId node, const NodeState& state) {
-  for (const auto& p : state.partitions) {
-    const TopicPartition tp{p.topic, p.partition};
-    if (p.damages == 0 && !damages_.contains({node, tp})) continue;
-    const int32_t told = std::exchange(damages_[{node, tp}], p.damages);
-    if (p.damages <= told) continue;  // fewer: the node was started again
-    events_.add_partition(runtime_.wall_now(), service::EventKind::replica_damaged,
-                          fmt::format("records were damaged on the disk of node {}", node), tp);
-  }
-}
-
-void NodeStatus::note_jobs() {
-  runtime_.arm_in(jobs_timer_, kJobsTick);
-  service::JobsView view = jobs_view();
-  std::map<std::string, std::string> states;
-  for (const service::JobView& job : view.jobs) {
-    states[job.name] = job.state;
-    auto known = job_states_.find(job.name);
-    if (known == job_states_.end()) {
-      if (view.time_ms - job.created_ms.value_or(0) < kJobIsNewMs)
-        event(service::EventKind::job_state, fmt::format("job {} was created", job.name));
-      if (job.state != "failed") continue;
-    } else if (known->second == job.state || job.state == "starting") {
-      continue;
-    }
-    event(service::EventKind::job_state,
-          job.state == "failed" ? fmt::format("job {} has failed: {}", job.name, job.error.value_or("no reason given"))
-                                : fmt::format("job {} is {}", job.name, job.state));
-  }
-  for (const auto& [name, state] : job_states_) {
-    if (!states.contains(name)) event(service::EventKind::job_state, fmt::format("job {} was dropped", name));
-  }
-  job_states_ = std::move(states);
 }
 
 NodeStatus::NodeState NodeStatus::local_state() {
@@ -307,7 +198,6 @@ void NodeStatus::gather(std::function<void()> then) {
   bool first = gathered_at_.ns == 0 || now - gathered_at_ > kStateKept;
   gathered_at_ = now;
   states_[s.node_id()] = {local_state(), now};
-  note_damages(s.node_id(), states_[s.node_id()].state);
   const std::map<BrokerId, service::NodeView> nodes = known_nodes();
   std::erase_if(contacts_, [&](const auto& e) { return !nodes.contains(e.first) || !nodes.at(e.first).alive; });
   answers_due_ = 1;
@@ -329,7 +219,6 @@ void NodeStatus::ask(BrokerId id, bool wait, Duration timeout) {
                                  // An address may lead to another node.
                                  if (state && state->error_code == 0 && state->node_id == id) {
                                    contact.silent_since.reset();
-                                   note_damages(id, *state);
                                    states_[id] = {std::move(*state), runtime_.now()};
                                  } else if (!contact.silent_since) {
                                    // Without earlier states, the longer timeout of the first request is added.
@@ -522,7 +411,7 @@ service::ClusterView NodeStatus::cluster_view() {
   for (const auto& [name, topic] : image.topics) {
     for (size_t i = 0; i < topic->partitions.size(); ++i) add_partition(v, name, i, topic->partitions[i], all);
   }
-  v.events = events_.events();
+  if (recent_events_) v.events = recent_events_();
   return v;
 }
 

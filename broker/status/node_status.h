@@ -9,7 +9,6 @@
 #include "base/service/service.h"
 #include "base/wire/messages/weir_node_view.h"
 #include "broker/node.h"
-#include "broker/status/event_log.h"
 #include "broker/status/lag_times.h"
 #include "broker/status/rate_window.h"
 
@@ -21,8 +20,9 @@ class NodeStatus final : public service::Backend, public replication::MetadataLi
   /// `services` may still grow until the node starts.
   NodeStatus(io::Runtime& runtime, Node& node, const service::ServiceList& services, bool safe_mode);
 
-  /// Called when the node serves clients. Metadata changes are events from now on; earlier ones were replayed history.
-  void set_ready();
+  /// Called when the node serves clients.
+  void set_ready() { ready_ = true; }
+  void set_recent_events(std::function<std::vector<service::EventView>()> get) { recent_events_ = std::move(get); }
   void set_http_url(std::string url) { http_url_ = std::move(url); }
 
   bool ready() override { return ready_; }
@@ -57,15 +57,6 @@ class NodeStatus final : public service::Backend, public replication::MetadataLi
                      const replication::PartitionImage& image, const AllSaid& all);
   /// The topics of the latest metadata, rebuilt only when that has changed.
   const std::vector<service::TopicView>& topics();
-  void note_changes(const replication::MetadataImage& before, const replication::MetadataImage& after);
-  void note_partition(const TopicPartition& tp, const replication::PartitionImage& was,
-                      const replication::PartitionImage& is);
-  /// Damaged records are repaired within moments, so nodes count how often they found any.
-  void note_damages(BrokerId node, const NodeState& state);
-  /// Jobs change without a change of metadata, so they are checked every second.
-  void note_jobs();
-  void event(service::EventKind kind, std::string text, std::optional<std::string> topic = {},
-             std::optional<PartitionId> partition = {}, std::optional<BrokerId> node = {});
 
   io::Runtime& runtime_;
   broker::Node& node_;
@@ -74,12 +65,9 @@ class NodeStatus final : public service::Backend, public replication::MetadataLi
   std::atomic<bool> ready_{false};
   std::string http_url_;
   MonoTime started_;
-  replication::ImagePtr image_;
   replication::ImagePtr topics_of_;
   std::vector<service::TopicView> topics_;
-  EventLog events_;
-  std::map<std::string, std::string> job_states_;
-  io::Timer jobs_timer_{[this] { note_jobs(); }};
+  std::function<std::vector<service::EventView>()> recent_events_;
   std::optional<MonoTime> leaderless_since_;  // set while no leader of the metadata quorum is known
 
   struct Heard {
@@ -87,7 +75,6 @@ class NodeStatus final : public service::Backend, public replication::MetadataLi
     MonoTime at;
   };
   std::map<BrokerId, Heard> states_;
-  std::map<std::pair<BrokerId, TopicPartition>, int32_t> damages_;  // that events were made of
   struct Contact {
     bool asked = false;  // a request is in flight
     std::optional<MonoTime> silent_since;

@@ -100,6 +100,7 @@ class Node final : public QuorumNode, private QuorumListener {
   }
 
   void add_listener(MetadataListener& listener) override { publisher_.add_listener(listener); }
+  void on_batch(BatchListener heard) override { on_batch_ = std::move(heard); }
   const ImagePtr& image() const override { return publisher_.image(); }
   bool is_leader() const override { return controller_.active() && driver_.state().leads(); }
   void on_broker_epoch(std::function<void(BrokerEpoch)> heard) override { lifecycle_.on_epoch(std::move(heard)); }
@@ -311,6 +312,9 @@ class Node final : public QuorumNode, private QuorumListener {
   }
 
   // QuorumListener
+  void on_logged(const wire::RecordBatchView& batch, const MetadataRecords& records) override {
+    if (on_batch_) on_batch_(batch, records, publisher_.replayed());
+  }
   void on_committed(const MetadataRecords& records, LeaderEpoch epoch, Offset end_offset) override {
     loss_.on_committed(records, epoch);
     publisher_.replay(records);
@@ -452,6 +456,7 @@ class Node final : public QuorumNode, private QuorumListener {
   Transport& transport_;
   QuorumNodeOptions options_;
   Publisher publisher_;
+  BatchListener on_batch_;
   QuorumDriver driver_;
   Controller controller_;
   ControllerChannel channel_;

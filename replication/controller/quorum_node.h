@@ -32,6 +32,7 @@
 #include "log/log_set.h"
 #include "replication/controller/controller_options.h"
 #include "replication/metadata/image.h"
+#include "replication/metadata/metadata_records.h"
 #include "replication/partition/replica_manager.h"
 #include "replication/quorum/identity.h"
 #include "replication/quorum/quorum_options.h"
@@ -106,6 +107,10 @@ class QuorumNode : public IsrChanger {
   /// Listeners receive each new image in order, beginning at once with the current one if it is not empty. They must
   /// outlive this object.
   virtual void add_listener(MetadataListener& listener) = 0;
+  /// `heard` gets each committed batch after the last snapshot, with the metadata before it. An image may skip states;
+  /// these calls are the same on every node.
+  using BatchListener = std::function<void(const wire::RecordBatchView&, const MetadataRecords&, const MetadataImage&)>;
+  virtual void on_batch(BatchListener heard) = 0;
   /// The newest committed image; never null (empty before the first).
   virtual const ImagePtr& image() const = 0;
   /// Whether this node leads the quorum and its controller is active.

@@ -23,6 +23,8 @@ class Publisher {
   /// If there is anything in the current image, the listener receives all of it at once.
   void add_listener(MetadataListener& listener);
   const ImagePtr& image() const { return image_; }
+  /// Includes the records that are not published yet.
+  const MetadataImage& replayed() const { return (loaded_ ? *loaded_ : builder_).state(); }
 
  private:
   ImageBuilder builder_;

@@ -558,6 +558,7 @@ void QuorumDriver::delivered(Result<log::ReadResult> read) {
     told_timestamp_ = batch->max_timestamp();
     bytes_since_snapshot_ += batch->size_in_bytes();
     told_ = batch->end_offset();
+    listener_.on_logged(*batch, *records);
     listener_.on_committed(*records, told_epoch_, told_);
   }
   if (!batches.status()) return on_storage_failed(batches.status().error());

@@ -39,6 +39,8 @@ class QuorumListener {
   virtual ~QuorumListener() = default;
   /// The records of one committed batch. Batches come in order, each one once since the start.
   virtual void on_committed(const MetadataRecords& records, LeaderEpoch epoch, Offset end_offset) = 0;
+  /// Precedes on_committed() for a batch of the log, but not for one of a snapshot.
+  virtual void on_logged(const wire::RecordBatchView&, const MetadataRecords&) {}
   /// A snapshot follows, delivered like committed batches: it replaces everything that came before.
   virtual void on_snapshot() = 0;
   /// Whether a leader's snapshot may belong to the same history as everything delivered so far.

@@ -294,26 +294,26 @@ class DemoBackend final : public Backend {
   void event(EventKind kind, std::string text) {
     events_.add({.time_ms = wall_ms(), .kind = kind, .text = std::move(text)});
   }
-  void event(EventKind kind, const PartitionView& p, const std::string& change) {
-    events_.add_partition(wall_ms(), kind, change, {p.topic, p.partition});
+  void event(EventKind kind, const PartitionView& p, std::optional<BrokerId> node,
+             std::optional<BrokerId> former = {}) {
+    events_.add({0, wall_ms(), kind, "", p.topic, p.partition, node, former});
   }
 
   void leave(PartitionView& p, ReplicaView& r) {
     r.in_sync = false;
     std::erase(p.isr, r.broker);
-    event(EventKind::isr_shrink, p, "node " + std::to_string(r.broker) + " left the ISR");
+    event(EventKind::isr_shrink, p, r.broker);
     if (p.leader == r.broker) {
       p.leader = p.isr.empty() ? std::nullopt : std::optional<BrokerId>(p.isr[0]);
       ++p.leader_epoch;
-      event(EventKind::leader_change, p,
-            "leader " + std::to_string(r.broker) + " → " + (p.leader ? std::to_string(*p.leader) : "none"));
+      event(EventKind::leader_change, p, p.leader, r.broker);
     }
   }
 
   void join(PartitionView& p, ReplicaView& r) {
     r.in_sync = true;
     p.isr.push_back(r.broker);
-    event(EventKind::isr_expand, p, "node " + std::to_string(r.broker) + " is in the ISR again");
+    event(EventKind::isr_expand, p, r.broker);
     if (p.replicas[0] == r.broker || !p.leader) p.leader = r.broker, ++p.leader_epoch;
   }
 
@@ -411,7 +411,7 @@ class DemoBackend final : public Backend {
     }
     view.topics = topics_;
     view.partitions = partitions_;
-    view.events = events_.events();
+    view.events = events_.recent();
     return view;
   }
 

@@ -31,6 +31,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     peer_loopback_ = peer.address().is_loopback() ||
                      (peer.address().is_v6() && peer.address().to_v6().is_v4_mapped() &&
                       asio::ip::make_address_v4(asio::ip::v4_mapped, peer.address().to_v6()).is_loopback());
+    peer_address_ = peer.address().to_string();
     stream_.socket().set_option(asio::ip::tcp::no_delay(true), ignored);
   }
 
@@ -129,6 +130,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
       stream_.expires_never();
       return core_.add_ws(id_, stream_.release_socket(), parser_->release());
     }
+    in.address = peer_address_;
     in.body = std::move(parser_->get().body());
     answered_ = false;
     core_.routes.handle(std::move(in), access, [&core = core_, id = id_, weak = weak_from_this()](HttpReply out) {
@@ -255,6 +257,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
   std::shared_ptr<BodyStream> body_;  // while more of it follows
   std::string none_match_, sink_, piece_;
   size_t lingered_ = 0;
+  std::string peer_address_;
   std::optional<int64_t> waiting_since_ms_;
   unsigned http_version_ = 11;
   bool peer_loopback_ = false, keep_alive_ = false, head_ = false, gzip_ = false, answered_ = true;

@@ -76,6 +76,13 @@ export interface EventView {
   topic: Maybe<string>;
   partition: Maybe<number>;
   node: Maybe<number>;
+  former_node: Maybe<number>;
+  state: string;
+  count: number;
+  topics: string[];
+  partitions: Maybe<number>;
+  job: Maybe<string>;
+  reason: Maybe<string>;
 }
 export interface ReplicaView {
   broker: number;
