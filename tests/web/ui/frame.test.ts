@@ -9,6 +9,7 @@ import {
   shownKeysMax,
   thin,
   withGaps,
+  withPast,
   type Row,
   type TableSeries,
 } from '../../../web/ui/src/frame';
@@ -121,4 +122,29 @@ test('a line does not lead over windows that never came', () => {
   assert.deepEqual([...frame.exact.get(ownColumn('ledger'))!.keys()], ['0/0', '0/1', '0/2', '0/4', '0/5']);
   const whole = frameOf(tableOf(['ledger'], { a: rows.slice(0, 3) }), 60_000);
   assert.equal(withGaps(whole), whole);
+});
+
+test('rows from the topic come before those of the page, and no window counts twice', () => {
+  const own = [18_000, 20_000, 22_000, 24_000].map((end) => served(end, 10, 0, 1, 5));
+  const table = tableOf(demo, { '["a"]': own });
+  const past = (key: string, end_ms: number) => ({
+    ...{ key: [key], start_ms: end_ms - 2000, end_ms, windows: 5 },
+    mean: [20, 5, 1, 30, 15, 10, 0.9],
+    max: [40, 9, 2, 70, 31, 20, 1],
+  });
+  const rows = [past('a', 10_000), past('a', 20_000), past('a', 30_000), past('gone', 10_000)];
+  const frame = frameOf(withPast(table, rows, 10_000, 0, 22_000), 22_000);
+  assert.deepEqual(frame.xs, [10, 20, 22]);
+  assert.deepEqual(frame.columns.get('p95'), [
+    [70, 70, 5],
+    [70, null, null],
+  ]);
+  assert.deepEqual(frame.columns.get('error_rate')![0], [0.25, 0.25, 0]);
+  assert.equal(own.length, 4);
+});
+
+test('with a step, points lie at fixed times; a time without rows keeps its charts', () => {
+  const table = tableOf(['x'], { a: [2, 4, 6, 8, 10].map((s) => row(1.8e12 + s * 1000, s)) });
+  assert.deepEqual(thin(frameOf(table, 60_000), 100, 4000).columns.get(ownColumn('x')), [[3, 7, 10]]);
+  assert.deepEqual([...frameOf(withPast(table, [], 1, 0, 5), 5).columns.keys()], [ownColumn('x')]);
 });

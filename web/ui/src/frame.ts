@@ -11,6 +11,8 @@ export interface Row {
 }
 export interface KeySeries {
   label: string;
+  /** The values of the key columns. */
+  key?: string[];
   rows: Row[];
 }
 export interface TableSeries {
@@ -59,6 +61,8 @@ export interface Frame {
   /** The keys that are drawn; `keyCount` is how many there are. */
   labels: string[];
   keyCount: number;
+  /** By label: the values of the key columns. */
+  keys: string[][];
   /** Ends of windows, seconds. */
   xs: number[];
   windowMs: number;
@@ -79,16 +83,49 @@ export function metricOf({ table }: Pick<Frame, 'table'>, id: string): string {
 
 export const shownKeysMax = 8;
 
-/** The table's rows of the last `rangeMs`: the largest keys as aligned columns, and the totals of all. */
-export function frameOf(table: TableSeries, rangeMs: number): Frame {
+/** The windows of one key that end in one step of time (GET /v1/jobs/NAME/results). Long integers come as text. */
+export interface PastRow {
+  key: string[];
+  start_ms: number;
+  end_ms: number;
+  windows: number;
+  mean: (Value | string)[];
+  max: (Value | string)[];
+}
+
+/** The table's rows that end in (from, to]: its own as far back as they go, and before them those of `past`. */
+export function withPast(table: TableSeries, past: PastRow[], step: number, from: number, to: number): TableSeries {
+  const [requests, , errors, , p95, , errorRate] = readerOf(table.schema).places;
+  const keys = new Map<string, KeySeries>();
+  for (const { key, start_ms: start, end_ms: end, mean, max } of past) {
+    const id = JSON.stringify(key);
+    if (!keys.has(id)) keys.set(id, { label: key.length ? key.join(' · ') : table.schema.table, key, rows: [] });
+    const metrics = mean.map((v, m) => (v === null ? v : Number(m === p95 ? max[m] : v)));
+    if (metrics[requests]) metrics[errorRate] = (metrics[errors] ?? 0) / metrics[requests];
+    // The table may lack the first windows of the step in which its own rows begin.
+    const own = table.keys.get(id)?.rows[0]?.end ?? Infinity;
+    if (Math.ceil(end / step) <= Math.ceil(own / step)) keys.get(id)!.rows.push({ start, end, metrics });
+  }
+  for (const [id, own] of table.keys) {
+    const older = keys.get(id)?.rows ?? [];
+    const last = older.at(-1)?.end ?? -Infinity;
+    keys.set(id, { ...own, rows: [...older, ...own.rows.filter((row) => row.end > last)] });
+  }
+  for (const series of keys.values()) series.rows = series.rows.filter((row) => row.end > from && row.end <= to);
+  return { schema: table.schema, keys, newestEnd: to };
+}
+
+/** The table's rows of the last `rangeMs`: the largest keys or those of `labels` as aligned columns, and the totals of all. */
+export function frameOf(table: TableSeries, rangeMs: number, labels?: string[]): Frame {
   const { schema } = table;
   const from = table.newestEnd - rangeMs;
   const reader = readerOf(schema);
   const recent = [...table.keys.values()].filter((s) => s.rows.length && s.rows[s.rows.length - 1].end > from);
   // With many keys the largest are drawn: by the requests (or the first metric) of their newest window.
   const weight = (s: KeySeries) => s.rows[s.rows.length - 1].metrics[reader.places[0] ?? 0] ?? 0;
-  const shown =
-    recent.length > shownKeysMax ? [...recent].sort((a, b) => weight(b) - weight(a)).slice(0, shownKeysMax) : recent;
+  const shown: KeySeries[] =
+    labels?.map((label) => recent.find((s) => s.label === label) ?? { label, rows: [] }) ??
+    (recent.length > shownKeysMax ? [...recent].sort((a, b) => weight(b) - weight(a)).slice(0, shownKeysMax) : recent);
   shown.sort((a, b) => a.label.localeCompare(b.label));
 
   const ends = new Set<number>();
@@ -110,6 +147,9 @@ export function frameOf(table: TableSeries, rangeMs: number): Frame {
     if (!c) columns.set(name, (c = shown.map(() => new Array<Value>(endList.length).fill(null))));
     c[k][i] = v;
   };
+  // A time without rows has empty charts.
+  if (!endList.length)
+    schema.metrics.forEach((name, m) => columns.set(roles[reader.places.indexOf(m)] ?? ownColumn(name), []));
   shown.forEach((series, k) => {
     for (const row of series.rows) {
       const i = position.get(row.end);
@@ -129,6 +169,7 @@ export function frameOf(table: TableSeries, rangeMs: number): Frame {
     table: schema,
     labels: shown.map((s) => s.label),
     keyCount: recent.length,
+    keys: shown.map((s) => s.key ?? []),
     xs: endList.map((e) => e / 1000),
     windowMs,
     columns,
@@ -196,20 +237,22 @@ function totalsOf(all: KeySeries[], read: (row: Row) => Figures, position: Map<n
 /**
  * The frame for a chart: where windows lie closer than lines can show, neighbours become one point, cut at fixed times
  * so that points do not wander. Counts and rates become means, the error rate that of all requests, p95 the largest.
+ * With `stepMs`, each such step of time becomes one point.
  */
-export function thin(frame: Frame, pointsMax: number): Frame {
+export function thin(frame: Frame, pointsMax: number, stepMs?: number): Frame {
   const { xs } = frame;
   const per = Math.ceil(xs.length / pointsMax);
-  if (per <= 1 || !frame.windowMs) return frame;
-  const width = (per * (xs[xs.length - 1] - xs[0])) / (xs.length - 1);
+  if (!stepMs && (per <= 1 || !frame.windowMs)) return frame;
+  const width = stepMs ? stepMs / 1000 : (per * (xs[xs.length - 1] - xs[0])) / (xs.length - 1);
   const groups: number[][] = [];
   let last = NaN;
   xs.forEach((x, i) => {
-    const bucket = Math.ceil(x / width - 1e-9);
+    const bucket = Math.ceil(Math.round(x * 1000) / (width * 1000));
     if (bucket !== last) groups.push([]);
     last = bucket;
     groups[groups.length - 1].push(i);
   });
+  if (groups.length === xs.length) return frame;
   const requests = frame.columns.get('requests'),
     errors = frame.columns.get('errors');
   const merge = (name: string, values: Value[], k: number, group: number[]): Value => {

@@ -1,50 +1,57 @@
-// The cluster's figures since the page was opened, by node: what the wall draws besides (or without) the results of jobs.
+// The cluster's figures while the wall is open: what it draws besides (or without) the results of jobs.
 import { signal } from '@preact/signals';
 import { channel } from './store';
-import type { HealthView, MetaView, NodeView } from './types';
+import type { MetaView, NodeView, TopicView } from './types';
 
 type Value = number | null;
 const kept = 900;
-const stepMs = 1000;
-const figures = ['bytes_in_rate', 'bytes_out_rate', 'requests_rate', 'cpu_ratio'] as const;
-export type Figure = (typeof figures)[number];
+const stepMs = 1000,
+  gapMs = 5000;
+/** Of the user's topics: Weir's own metrics would outweigh them. */
+const topicFigures = ['bytes_in_rate', 'bytes_out_rate', 'records_in_rate'] as const;
+export type TopicFigure = (typeof topicFigures)[number];
+export type NodeFigure = 'requests_rate' | 'cpu_ratio';
 
 interface Sample {
   at: number;
-  nodes: Map<number, Record<Figure, Value>>;
-  writes: Value;
-  records: Value;
+  nodes: Map<number, Record<NodeFigure, Value>>;
+  topics: Value[];
 }
 const samples: Sample[] = [];
 export const historyVersion = signal(0);
 
-/** Takes a sample when the channel brought something new and the last one is a second old. */
+/** Null if there are values, and none of them is known. */
+const sum = (values: Value[]) =>
+  values.reduce<Value>((all, v) => (v === null ? all : (all ?? 0) + v), values.length ? null : 0);
+
+/** Takes a sample when the topics brought something new and the last one is a second old. */
 function sample() {
-  const store = channel('cluster');
-  const at = store.get<MetaView>('meta')?.time_ms,
-    health = store.get<HealthView>('health');
-  if (!at || !health || at < (samples.at(-1)?.at ?? 0) + stepMs) return;
-  const nodes = store.list<NodeView>('node/').map((n): [number, Record<Figure, Value>] => [n.id, n]);
-  samples.push({ at, nodes: new Map(nodes), writes: health.bytes_in_rate, records: health.records_in_rate });
+  const at = channel('topics').get<MetaView>('meta')?.time_ms;
+  const last = samples.at(-1)?.at ?? 0;
+  if (!at || (at >= last && at < last + stepMs)) return;
+  if (at < last || at > last + gapMs) samples.length = 0;
+  const nodes = channel('cluster').list<NodeView>('node/');
+  const topics = channel('topics').list<TopicView>('topic/');
+  samples.push({
+    at,
+    nodes: new Map(nodes.map((n) => [n.id, n])),
+    topics: topicFigures.map((figure) => sum(topics.filter((o) => !o.internal).map((o) => o[figure]))),
+  });
   if (samples.length > kept) samples.shift();
   historyVersion.value++;
 }
-channel('cluster').version.subscribe(sample);
+channel('topics').version.subscribe(sample);
 
 export function clusterHistory(rangeMs: number) {
   historyVersion.value;
   const from = (samples.at(-1)?.at ?? 0) - rangeMs;
   const shown = samples.filter((s) => s.at > from);
-  const ids = [...new Set(shown.flatMap((s) => [...s.nodes.keys()]))].sort((a, b) => a - b);
-  const sum = (s: Sample, figure: Figure) =>
-    [...s.nodes.values()].reduce<Value>((all, n) => (n[figure] === null ? all : (all ?? 0) + n[figure]), null);
   return {
     xs: shown.map((s) => s.at / 1000),
-    ids,
-    byNode: (figure: Figure) => ids.map((id) => shown.map((s) => s.nodes.get(id)?.[figure] ?? null)),
-    total: (figure: Figure) => shown.map((s) => sum(s, figure)),
-    writes: shown.map((s) => s.writes),
-    records: shown.map((s) => s.records),
+    ids: [...new Set(shown.flatMap((s) => [...s.nodes.keys()]))].sort((a, b) => a - b),
+    ofNode: (figure: NodeFigure, id: number) => shown.map((s) => s.nodes.get(id)?.[figure] ?? null),
+    ofNodes: (figure: NodeFigure) => shown.map((s) => sum([...s.nodes.values()].map((n) => n[figure]))),
+    ofTopics: (figure: TopicFigure) => shown.map((s) => s.topics[topicFigures.indexOf(figure)]),
   };
 }
 export type History = ReturnType<typeof clusterHistory>;

@@ -1,19 +1,23 @@
 // The keyboard, and what it opens.
-import { signal } from '@preact/signals';
-import { navigate, pathOf, type Page } from './router';
+import { computed, signal } from '@preact/signals';
+import { navigate, pathOf, route, setQuery, type Page } from './router';
 import { paused, setPaused } from './store';
 import { cycleTheme } from './theme';
+import { resetZoom, zoom } from './zoom';
 
 export const help = signal(false);
-export const kiosk = signal(false);
+/** In the URL, so that a wall display can open it. The browser gives the whole screen only after a key or a click. */
+export const kiosk = computed(() => route.value.query.has('fullscreen'));
 
-function setKiosk(on: boolean) {
-  kiosk.value = on;
+export function setKiosk(on: boolean) {
+  setQuery('fullscreen', on ? '1' : '');
   if (on) void document.documentElement.requestFullscreen?.().catch(() => {});
-  else if (document.fullscreenElement) void document.exitFullscreen();
 }
+kiosk.subscribe((on) => {
+  if (!on && document.fullscreenElement) void document.exitFullscreen();
+});
 document.addEventListener('fullscreenchange', () => {
-  if (!document.fullscreenElement) kiosk.value = false;
+  if (!document.fullscreenElement) setKiosk(false);
 });
 
 const goKeys: Record<string, Page> = {
@@ -49,7 +53,8 @@ export function onKey(event: KeyboardEvent) {
   const typing = /^(INPUT|TEXTAREA|SELECT)$/.test((event.target as Element).tagName);
   if (event.key === 'Escape') {
     if (typing) (event.target as HTMLElement).blur();
-    setKiosk(false);
+    else if (zoom.value) resetZoom();
+    else if (kiosk.value) setKiosk(false);
     return;
   }
   if (typing || event.metaKey || event.ctrlKey || event.altKey) return;

@@ -1,4 +1,5 @@
 // Results of queries as what charts and tables need. Pure.
+import { byteRate, bytes, compact, duration, ms, num } from './fmt';
 import type { TableSeries } from './frame';
 
 type Value = number | null;
@@ -83,6 +84,21 @@ export function unitOfQuery(text: string): Unit {
     return /\brate\b/.test(text) && !/quantile/.test(text) ? 'none' : 'seconds';
   if (/_bytes(_total)?\b/.test(text)) return /\bi?rate\s*\(/.test(text) ? 'bytes/s' : 'bytes';
   return 'none';
+}
+
+const formats: Record<Unit, (v: Value) => string> = {
+  seconds: (v) => (v === null ? num(v) : v < 60 ? ms(v * 1000) : duration(v * 1000)),
+  bytes,
+  'bytes/s': byteRate,
+  none: (v) => (v !== null && Number.isInteger(v) ? compact(v) : num(v)),
+};
+/** How a chart writes a query's values, and its axis: 40 MiB, not 40.0 MiB; 0.5, not 1. */
+export function lookOfQuery(text: string) {
+  const unit = unitOfQuery(text);
+  const format = formats[unit];
+  const axis = (v: number) =>
+    unit === 'none' && Math.abs(v) < 1000 ? String(+v.toPrecision(3)) : format(v).replace(/\.0+(?= )/, '');
+  return { format, axis, bytes: unit.startsWith('bytes') };
 }
 
 export interface SqlColumn {

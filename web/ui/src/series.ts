@@ -4,9 +4,8 @@ import { subscribe, type Message, type SeriesRow, type SeriesTable } from './liv
 import type { Row, TableSeries } from './frame';
 import { paused } from './store';
 
-export const ranges = { '5m': 300_000, '15m': 900_000, '1h': 3_600_000 } as const;
-export type Range = keyof typeof ranges;
-const keepMs = ranges['1h'];
+/** Older rows are read from the job's topic (past.ts). */
+export const keepMs = 3_600_000;
 
 export const tables = new Map<number, TableSeries>();
 export const seriesVersion = signal(0);
@@ -48,7 +47,7 @@ function putRow([t, keys, start, end, metrics]: SeriesRow) {
   let series = table.keys.get(id);
   if (!series) {
     forgetKeys(table);
-    series = { label: keys.length ? keys.join(' · ') : table.schema.table, rows: [] };
+    series = { label: keys.length ? keys.join(' · ') : table.schema.table, key: keys, rows: [] };
     table.keys.set(id, series);
   }
   const { rows } = series;

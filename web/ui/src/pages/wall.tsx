@@ -1,22 +1,29 @@
-import { useEffect, useMemo } from 'preact/hooks';
+import { useEffect, useMemo, useState } from 'preact/hooks';
 import { FiringPanel } from '../parts/alerts';
-import { Empty, Events, Incomplete, Panel, newest } from '../parts/bits';
-import { ClusterCharts, JobCharts } from '../parts/charts';
+import { Empty, Events, Incomplete, Panel, Prose, newest } from '../parts/bits';
+import { ClusterCharts, JobCharts, chartCounts } from '../parts/charts';
 import { KeyTable } from '../parts/keytable';
+import { PinnedPanel } from '../parts/panel';
+import { PanelDialog, panelPoll } from '../parts/pin';
 import { Headline } from '../parts/status';
 import { IsrStrip } from '../parts/strip';
 import { Tiles } from '../parts/tiles';
 import { exampleCommands } from '../examples';
-import { duration, int, moment } from '../fmt';
-import { frameOf, hasRequestLayout, type TableSeries } from '../frame';
+import { clock, duration, int, moment } from '../fmt';
+import { frameOf, hasRequestLayout, withPast, type TableSeries } from '../frame';
 import { oldAge } from '../headline';
 import { clusterHistory } from '../history';
+import { kiosk, setKiosk } from '../keys';
+import { caveatText, usePast } from '../past';
+import { usePoll } from '../poll';
+import { rangeMs, stepOf, wallRanges } from '../ranges';
 import { route, setQuery } from '../router';
-import { ranges, seriesLoaded, seriesVersion, tables, type Range } from '../series';
+import { keepMs, seriesLoaded, seriesVersion, tables } from '../series';
 import { figuresAge, isIncomplete, nodeTime } from '../status';
 import { channel, paused, setPaused, useChannel } from '../store';
 import { t } from '../strings';
 import type { EventView, HealthView, JobView, TopicView } from '../types';
+import { resetZoom, zoom } from '../zoom';
 
 /** Request figures first, then the oldest job: one that is added later does not take the wall over. */
 function ranked(): TableSeries[] {
@@ -32,31 +39,85 @@ function ranked(): TableSeries[] {
     );
 }
 
-function Controls({ range, job, jobs }: { range: Range; job?: string; jobs: string[] }) {
+const Button = (props: { label: string; icon: string; solid?: boolean; pressed?: boolean; onClick: () => void }) => (
+  <button class="control" aria-pressed={props.pressed} title={props.label} onClick={props.onClick}>
+    <svg viewBox="0 0 16 16" aria-hidden="true">
+      <path d={props.icon} class={props.solid ? 'solid' : ''} />
+    </svg>
+    <span class="text">{props.label}</span>
+  </button>
+);
+
+function Controls({ range, shown, all }: { range: string; shown?: TableSeries; all: TableSeries[] }) {
+  const [adding, setAdding] = useState(false);
+  const zoomed = zoom.value;
+  const hasSeveral = (job: string) => all.filter((s) => s.schema.job === job).length > 1;
+  const nameOf = ({ schema: { job, table } }: TableSeries) => (hasSeveral(job) ? `${job} · ${table}` : job);
+  const show = ({ schema: { job, table } }: TableSeries) => {
+    setQuery('job', job);
+    setQuery('table', hasSeveral(job) ? table : '');
+  };
+  const choose = (r: string) => {
+    resetZoom();
+    setQuery('range', r === '15m' ? '' : r);
+  };
   return (
     <div class="controls">
-      {jobs.length > 1 && (
-        <select aria-label={t('job')} value={job} onChange={(e) => setQuery('job', e.currentTarget.value)}>
-          {jobs.map((j) => (
-            <option key={j}>{j}</option>
-          ))}
-        </select>
+      {zoomed && (
+        <button class="control zoomed" onClick={resetZoom}>
+          {t('zoomReset')}
+          <span>
+            {moment(zoomed.from)} – {(zoomed.to - zoomed.from < 86_400_000 ? clock : moment)(zoomed.to)}
+          </span>
+        </button>
       )}
       <div class="segments" role="group" aria-label={t('range')}>
-        {(Object.keys(ranges) as Range[]).map((r) => (
-          <button key={r} aria-pressed={r === range} onClick={() => setQuery('range', r === '15m' ? '' : r)}>
-            {r}
+        {[...new Set([...wallRanges, range])].map((r) => (
+          <button key={r} aria-pressed={r === range && !zoomed} onClick={() => choose(r)}>
+            {r === 'all' ? t('allTime') : r}
           </button>
         ))}
       </div>
-      <button class="control" aria-pressed={paused.value} onClick={() => setPaused(!paused.value)}>
-        <svg viewBox="0 0 16 16" aria-hidden="true">
-          {paused.value ? <path d="M4.500 2.500v11l9-5.500z" class="solid" /> : <path d="M5.500 3v10M10.500 3v10" />}
-        </svg>
-        <span class="text">{paused.value ? t('resume') : t('pause')}</span>
-      </button>
+      {shown && all.length > 1 && (
+        <select aria-label={t('job')} value={nameOf(shown)} onChange={(e) => show(all[e.currentTarget.selectedIndex])}>
+          {all.map((s) => (
+            <option key={s.schema.t}>{nameOf(s)}</option>
+          ))}
+        </select>
+      )}
+      <Button
+        label={t(paused.value ? 'resume' : 'pause')}
+        icon={paused.value ? 'M4.500 2.500v11l9-5.500z' : 'M5.500 3v10M10.500 3v10'}
+        solid={paused.value}
+        pressed={paused.value}
+        onClick={() => setPaused(!paused.value)}
+      />
+      {!kiosk.value && <Button label={t('panelAdd')} icon="M8 2.500v11M2.500 8h11" onClick={() => setAdding(true)} />}
+      <Button
+        label={t(kiosk.value ? 'kioskLeave' : 'kiosk')}
+        icon={kiosk.value ? 'M2 6h4V2M14 6h-4V2M2 10h4v4M14 10h-4v4' : 'M2 6V2h4M14 6V2h-4M2 10v4h4M14 10v4h-4'}
+        onClick={() => setKiosk(!kiosk.value)}
+      />
+      {adding && <PanelDialog panel={{}} onClose={() => setAdding(false)} />}
     </div>
   );
+}
+
+/** What the charts show of a table: its rows of the range or the zoom, and what may be missing of them. */
+function useCharted(table: TableSeries | undefined, spanMs: number) {
+  const zoomed = zoom.value;
+  const { value: past, error } = usePast(table, spanMs, zoomed);
+  const charted = useMemo(() => {
+    if (!table) return null;
+    const { from, to } = zoomed ?? { from: table.newestEnd - spanMs, to: table.newestEnd };
+    const frame = frameOf(withPast(table, past?.value.rows ?? [], past?.step ?? 1, from, to), to - from);
+    const step = Math.max(past?.step ?? 0, stepOf(zoomed ? to - from : to - (frame.xs[0] ?? Infinity) * 1000));
+    // It does not matter what the topic lacks, if the page has these rows by itself.
+    const whole = [...table.keys.values()].some((s) => s.rows[0].start <= from);
+    return { frame, step, whole };
+  }, [seriesVersion.value, table, spanMs, zoomed, past]);
+  const missing = error ? t('pastUnread', { why: error }) : (past?.value.caveats.map(caveatText).join(' ') ?? '');
+  return charted && { ...charted, missing: charted.whole ? '' : missing };
 }
 
 /** How old the newest results are, when they are older than those of a job at work. */
@@ -72,15 +133,22 @@ function ageOf(table: TableSeries | undefined, windowMs: number, job?: JobView):
 export function Wall() {
   const cluster = useChannel('cluster');
   const topics = useChannel('topics').list<TopicView>('topic/');
-  const version = seriesVersion.value;
+  const panels = usePoll(panelPoll)?.panels;
   const { query } = route.value;
-  const wantedRange = query.get('range') ?? '15m';
-  const range = (wantedRange in ranges ? wantedRange : '15m') as Range;
+  const range = rangeMs(query.get('range') ?? '') >= 1000 ? query.get('range')! : '15m';
+  const spanMs = rangeMs(range);
   const list = ranked();
-  const table = list.find((s) => s.schema.job === query.get('job')) ?? list[0];
-  const frame = useMemo(() => (table ? frameOf(table, ranges[range]) : null), [version, table, range]);
+  const ofJob = list.filter((s) => s.schema.job === query.get('job'));
+  const table = ofJob.find((s) => s.schema.table === query.get('table')) ?? ofJob[0] ?? list[0];
+  const charted = useCharted(table, spanMs);
+  // Tiles and the table of keys show the newest window, whatever the charts show.
+  const frame = useMemo(
+    () =>
+      charted && frameOf(table, Math.min(spanMs, keepMs), charted.frame.xs.length ? charted.frame.labels : undefined),
+    [charted?.frame],
+  );
   const health = cluster.get<HealthView>('health');
-  const history = clusterHistory(ranges[range]);
+  const history = clusterHistory(zoom.value ? Infinity : spanMs);
   const age = ageOf(table, frame?.windowMs ?? 0, channel('jobs').get<JobView>(`job/${table?.schema.job}`));
   useEffect(() => {
     figuresAge.value = age;
@@ -89,16 +157,23 @@ export function Wall() {
     };
   }, [age]);
   const events = newest(cluster.list<EventView>('event/'), 80);
-  const started = topics.some((topic) => !topic.internal);
+  const started = !!panels?.length || topics.some((topic) => !topic.internal);
   const nothing = seriesLoaded.value && !frame;
+  const counts = chartCounts(charted?.frame ?? null, panels?.length ?? 0);
+  const unread = !panels && panelPoll.problem.value && t('panelsUnread', { why: panelPoll.problem.value });
 
   return (
     <div class={`wall ${age === null ? '' : 'old'}`}>
       <h1 class="sr">{t('wall')}</h1>
       <div class="bar">
         <Headline />
-        <Controls range={range} job={table?.schema.job} jobs={[...new Set(list.map((s) => s.schema.job))]} />
+        <Controls range={range} shown={table} all={list} />
       </div>
+      {(unread || charted?.missing) && (
+        <p class="age" role="status">
+          <Prose text={[unread, charted?.missing].filter(Boolean).join(' ')} />
+        </p>
+      )}
       {nothing && isIncomplete() && <Incomplete />}
       {(frame || started) && (
         <div class="figures">
@@ -110,11 +185,19 @@ export function Wall() {
       )}
       {frame || started ? (
         <div class="main">
-          <div class="charts">
-            {frame && (
-              <JobCharts frame={frame} range={ranges[range] / 1000} until={age === null ? null : nodeTime() / 1000} />
+          <div class="charts" style={{ '--columns': Math.ceil(Math.sqrt(counts.own + counts.cluster - 2)) }}>
+            {panels?.map((panel) => (
+              <PinnedPanel key={panel.id} panel={panel} wallRange={range} />
+            ))}
+            {charted && (
+              <JobCharts
+                frame={charted.frame}
+                step={charted.step}
+                range={spanMs / 1000}
+                until={age === null ? null : nodeTime() / 1000}
+              />
             )}
-            <ClusterCharts frame={frame} history={history} range={ranges[range] / 1000} />
+            <ClusterCharts count={counts.cluster} history={history} range={spanMs / 1000} />
           </div>
           <aside>
             <FiringPanel />
@@ -137,7 +220,7 @@ export function Wall() {
           </aside>
         </div>
       ) : null}
-      {nothing && !isIncomplete() && <NoResults />}
+      {nothing && !isIncomplete() && !panels?.length && !(kiosk.value && started) && <NoResults />}
     </div>
   );
 }

@@ -1,12 +1,17 @@
-// One trend chart: uPlot lines, a crosshair shared by all charts, values under the cursor, and the same as a table.
+// One trend chart: uPlot lines, a crosshair and a zoom shared by all charts, values and events under the cursor, and the same as a table.
 import { signal } from '@preact/signals';
+import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
 import { t } from '../strings';
 import { isDark } from '../theme';
 import { clock, moment } from '../fmt';
+import { marks, wantMarks } from '../marks';
+import type { EventView } from '../types';
+import { resetZoom, zoom } from '../zoom';
 import { drawAreas, drawThresholds, withLimits, type Limits } from './drawlimits';
+import { drawMarks, followPointer, moveByKey, nearestLine } from './pointing';
 
 // Okabe and Ito's palette, in an order whose neighbours differ most; the second round of every pair differs by its dashes too.
 export const palettes = {
@@ -36,7 +41,9 @@ function widest(u: uPlot, values: string[] | null, font: string) {
 }
 
 // Seconds between two labels of the time axis. uPlot's own steps jump from one minute to five, which leaves one label.
-const timeSteps = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 14400, 43200, 86400, 604800];
+const timeSteps = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 14400, 21600, 43200].concat(
+  [1, 2, 7, 30, 90, 365, 1825].map((days) => days * 86400),
+);
 // 1, 2, 5, 10, …: ticks people can read.
 const steps = Array.from(
   { length: 18 * 3 },
@@ -44,12 +51,39 @@ const steps = Array.from(
 );
 /** The same for bytes: 512, 1 KiB, 2 KiB, … */
 const binarySteps = Array.from({ length: 50 }, (_, i) => 2 ** i);
+/** The points that get a dot: those without a neighbour, which no line shows, or all if they lie far apart. */
+function dotted(u: uPlot, line: number): number[] {
+  const [xs, values] = [u.data[0], u.data[line]];
+  const far = xs.length > 1 && u.valToPos(xs[1], 'x') - u.valToPos(xs[0], 'x') > 24;
+  const has = (i: number) => typeof values[i] === 'number';
+  return [...xs].map((_, i) => i).filter((i) => has(i) && (far || !(has(i - 1) || has(i + 1))));
+}
 const sync = uPlot.sync('weir');
 const css = (name: string) => getComputedStyle(document.documentElement).getPropertyValue(name).trim();
 
-export interface ChartProps {
+/** The plot that has the tooltip. */
+const pointed = signal<Element | null>(null);
+
+interface FrameProps {
   title: string;
-  unit: string;
+  unit: ComponentChildren;
+  /** Buttons in the header. */
+  tools?: ComponentChildren;
+  children?: ComponentChildren;
+}
+
+export const ChartFrame = ({ title, unit, tools, children, points }: FrameProps & { points?: number }) => (
+  <figure class="chart panel" data-chart={title} data-points={points}>
+    <header title={title}>
+      <h2>{title}</h2>
+      <small>{unit}</small>
+      <div class="chart-tools">{tools}</div>
+    </header>
+    {children}
+  </figure>
+);
+
+export interface ChartProps extends FrameProps {
   xs: number[];
   labels: string[];
   columns: (number | null)[][];
@@ -67,18 +101,74 @@ export interface ChartProps {
   exact?: Map<string, string>;
   /** Of alert rules. */
   limits?: Limits;
+  /** Called for a click on a point, with the indices of its row and its label. */
+  onPick?: (i: number, k: number) => void;
+}
+
+/** The seconds that a chart shows. */
+function shownTime({ end, xs, span }: ChartProps): [number, number] {
+  const zoomed = zoom.peek();
+  const last = end ?? xs[xs.length - 1] ?? Date.now() / 1000;
+  return zoomed ? [zoomed.from / 1000, zoomed.to / 1000] : [last - span, last];
+}
+const marksBetween = (from: number, to: number) =>
+  marks.peek().filter((e) => e.time_ms >= from * 1000 && e.time_ms <= to * 1000);
+
+interface Cursor {
+  i: number;
+  /** The line that a click would pick. */
+  k: number;
+  left: boolean;
+  events: EventView[];
+}
+const tipEventsMax = 3;
+
+function Tip({
+  cursor: { i, k: near, left, events },
+  xs,
+  labels,
+  columns,
+  format,
+  onPick,
+}: ChartProps & { cursor: Cursor }) {
+  // The loss of a node is the cause of the events around it.
+  const told = [...events].sort((a, b) => +(b.kind === 'node_down') - +(a.kind === 'node_down')).slice(0, tipEventsMax);
+  return (
+    <div class={`tip ${left ? 'left' : 'right'}`} role="status">
+      <b>{moment(xs[i] * 1000)}</b>
+      {labels.map(
+        (l, k) =>
+          !hidden.value.has(l) && (
+            <span key={l} class={k === near ? 'near' : ''}>
+              <Swatch k={k} />
+              <em>{l}</em>
+              <i>{format(columns[k]?.[i] ?? null)}</i>
+            </span>
+          ),
+      )}
+      {told.map((e) => (
+        <p key={e.seq}>
+          {clock(e.time_ms)} {e.text}
+        </p>
+      ))}
+      {events.length > told.length && <p>{t('chartMoreEvents', { n: events.length - told.length })}</p>}
+      {onPick && near >= 0 && <small>{t('chartPick')}</small>}
+    </div>
+  );
 }
 
 export function Chart(props: ChartProps) {
-  const { title, unit, xs, labels, columns, format } = props;
+  const { title, xs, labels, columns, format, onPick } = props;
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | null>(null);
   const latest = useRef(props);
   latest.current = props;
   const [table, setTable] = useState(false);
-  const [cursor, setCursor] = useState<number | null>(null);
+  const [cursor, setCursor] = useState<Cursor | null>(null);
   const dark = isDark.value,
     off = hidden.value;
+  const zoomed = zoom.value;
+  const [from, to] = shownTime(props);
   const shape = labels.join('\n') + dark + table;
 
   useEffect(() => {
@@ -98,15 +188,16 @@ export function Chart(props: ChartProps) {
         height: Math.max(80, host.clientHeight),
         padding: [rem * 0.5, rem * 1.75, 0, 0],
         legend: { show: false },
-        cursor: { sync: { key: sync.key }, drag: { x: false, y: false }, points: { size: 6, width: 0 } },
+        cursor: {
+          sync: { key: sync.key },
+          // uPlot's own drag knows no touch: see followPointer().
+          bind: { mousedown: () => null, dblclick: () => null },
+          points: { size: 6, width: 0 },
+        },
         scales: {
           x: {
             time: true,
-            range: () => {
-              const p = latest.current;
-              const end = p.end ?? p.xs[p.xs.length - 1] ?? Date.now() / 1000;
-              return [end - p.span, end];
-            },
+            range: () => shownTime(latest.current),
           },
           y: {
             range: (_u, min, max) => {
@@ -132,6 +223,8 @@ export function Chart(props: ChartProps) {
                 // The label at the left edge would lie on the lowest one of the other axis.
                 if (u.valToPos(s, 'x') < rem * 1.5) return '';
                 const d = new Date(s * 1000);
+                if (d.toTimeString().startsWith('00:00:00'))
+                  return d.toLocaleDateString('en-GB', { day: 'numeric', month: 'short' });
                 return d.getSeconds()
                   ? d.toLocaleTimeString('en-GB')
                   : d.toLocaleTimeString('en-GB', { hour: '2-digit', minute: '2-digit' });
@@ -154,14 +247,32 @@ export function Chart(props: ChartProps) {
             stroke: palettes[dark ? 'dark' : 'light'][k % 8],
             width: 1.75,
             dash: dashes[k % 8],
-            points: { show: false },
+            points: { show: false, filter: dotted, size: 5, width: 0, fill: seriesColor(k) },
             spanGaps: false,
             show: !hidden.peek().has(label),
           })),
         ],
         hooks: {
-          setCursor: [(self) => setCursor(self.cursor.idx ?? null)],
-          drawAxes: [(self) => drawAreas(self, latest.current.limits?.areas ?? [], seriesColor)],
+          setCursor: [
+            (self) => {
+              const { idx, left = -1 } = self.cursor;
+              if (pointed.peek() !== host || typeof idx !== 'number') return setCursor(null);
+              const events = marksBetween(self.posToVal(left - 6, 'x'), self.posToVal(left + 6, 'x'));
+              // The keys put the cursor at the top, and choose the line by themselves.
+              const byKey = self.cursor.top === 0;
+              const k = nearestLine(self);
+              setCursor((was) => ({
+                i: idx,
+                k: byKey ? (was?.k ?? k) : k,
+                left: left > self.over.clientWidth / 2,
+                events,
+              }));
+            },
+          ],
+          drawAxes: [
+            (self) => drawAreas(self, latest.current.limits?.areas ?? [], seriesColor),
+            (self) => drawMarks(self, marksBetween(...shownTime(latest.current)), css('--fg-3'), css('--crit')),
+          ],
           draw: [
             (self) => {
               const { limits, axis, format } = latest.current;
@@ -174,6 +285,7 @@ export function Chart(props: ChartProps) {
       host,
     );
     plot.current = u;
+    followPointer(u, () => nearestLine(u) >= 0 && latest.current.onPick?.(u.cursor.idx!, nearestLine(u)));
     const watcher = new ResizeObserver(() => {
       if (host.clientWidth > 0) u.setSize({ width: host.clientWidth, height: Math.max(80, host.clientHeight) });
     });
@@ -187,7 +299,8 @@ export function Chart(props: ChartProps) {
 
   useEffect(() => {
     plot.current?.setData([xs, ...columns] as uPlot.AlignedData);
-  }, [xs, columns, shape, JSON.stringify(props.limits)]);
+  }, [xs, columns, shape, zoomed, marks.value, JSON.stringify(props.limits)]);
+  useEffect(() => wantMarks(Math.floor(from * 1000), zoomed?.to), [from, zoomed]);
   useEffect(() => {
     labels.forEach((l, k) => {
       const u = plot.current;
@@ -206,17 +319,34 @@ export function Chart(props: ChartProps) {
     max: format(max),
   });
   const thresholds = (props.limits?.thresholds ?? []).map((l) => ` ${l.name} ${format(l.value)}.`).join('');
-  const at = cursor !== null && cursor < xs.length ? cursor : null;
-  return (
-    <figure class="chart panel" data-chart={title} data-points={xs.length}>
-      <header>
-        <h2>
-          {title} <small>{unit}</small>
-        </h2>
-        <button class="quiet" aria-pressed={table} onClick={() => setTable(!table)}>
-          {table ? t('viewChart') : t('viewTable')}
+  const onKeyDown = (event: KeyboardEvent) => {
+    const way = { ArrowUp: -1, ArrowDown: 1 }[event.key];
+    if (!plot.current || event.ctrlKey || event.metaKey || event.altKey) return;
+    pointed.value = box.current;
+    if (cursor && way) setCursor({ ...cursor, k: (cursor.k + way + labels.length) % labels.length });
+    else if (cursor && event.key === 'Enter' && typeof columns[cursor.k]?.[cursor.i] === 'number')
+      onPick?.(cursor.i, cursor.k);
+    else if (!moveByKey(plot.current, event.key)) return;
+    event.preventDefault();
+  };
+  const point = (on: boolean) => {
+    if (on || pointed.peek() === box.current) pointed.value = on ? box.current : null;
+  };
+  const tools = (
+    <>
+      {zoomed && (
+        <button class="quiet unzoom" onClick={resetZoom}>
+          {t('zoomReset')}
         </button>
-      </header>
+      )}
+      {props.tools}
+      <button class="quiet" aria-pressed={table} onClick={() => setTable(!table)}>
+        {table ? t('viewChart') : t('viewTable')}
+      </button>
+    </>
+  );
+  return (
+    <ChartFrame title={title} unit={props.unit} tools={tools} points={xs.length}>
       {table ? (
         <div class="scroll tall" tabIndex={0} role="region" aria-label={title}>
           <table>
@@ -233,6 +363,7 @@ export function Chart(props: ChartProps) {
             <tbody>
               {xs
                 .map((_, i) => i)
+                .filter((i) => !zoomed || (xs[i] >= from && xs[i] <= to))
                 .reverse()
                 .slice(0, 100)
                 .map((i) => (
@@ -249,24 +380,27 @@ export function Chart(props: ChartProps) {
           </table>
         </div>
       ) : (
-        <div class="plot" ref={box} role="img" aria-label={summary + thresholds} />
+        <div
+          class="plot"
+          ref={box}
+          role="img"
+          tabIndex={0}
+          aria-label={`${summary}${thresholds} ${t('chartKeys')}`}
+          onPointerEnter={() => point(true)}
+          onPointerLeave={(e) => e.pointerType !== 'touch' && point(false)}
+          onBlur={() => point(false)}
+          onFocus={(e) => {
+            if (!plot.current || !e.currentTarget.matches(':focus-visible')) return;
+            point(true);
+            moveByKey(plot.current, 'End');
+          }}
+          onKeyDown={onKeyDown}
+        />
       )}
-      {at !== null && !table && (
-        <div class={`tip ${at > xs.length / 2 ? 'left' : 'right'}`} aria-hidden="true">
-          <b>{clock(xs[at] * 1000)}</b>
-          {labels.map((l, k) =>
-            off.has(l) ? null : (
-              <span key={l}>
-                <Swatch k={k} />
-                <em>{l}</em>
-                <i>{format(columns[k]?.[at] ?? null)}</i>
-              </span>
-            ),
-          )}
-        </div>
-      )}
+      {!table && props.children}
+      {cursor && cursor.i < xs.length && !table && pointed.value === box.current && <Tip {...props} cursor={cursor} />}
       <figcaption class="sr">{summary + thresholds}</figcaption>
-    </figure>
+    </ChartFrame>
   );
 }
 

@@ -1,26 +1,34 @@
 // The wall's trends: the figures of the job's table by key, then those of the cluster by node.
-import { useMemo } from 'preact/hooks';
-import { byteRate, compact, duration, ms, num, pct, plain, rate } from '../fmt';
+import { useMemo, useState } from 'preact/hooks';
+import { byteRate, compact, duration, moment, ms, num, pct, plain, rate } from '../fmt';
 import type { Labels } from '../alerts';
 import { metricOf, ownColumn, thin, withGaps, type Frame } from '../frame';
-import type { Figure, History } from '../history';
+import type { History, NodeFigure, TopicFigure } from '../history';
+import { readSeries, useAnswer } from '../refresh';
+import { align, linesOf } from '../results';
+import { nodeTime } from '../status';
 import { t } from '../strings';
+import { zoom } from '../zoom';
 import { Chart, type ChartProps } from './chart';
 import { LimitedChart } from './limits';
+import { WindowDialog, type Point } from './window';
 
 const pointsMax = 160;
 /** Fewer charts than this leave the wall empty: the cluster's fill it up. */
 const chartsMin = 4;
 
-/** Rows that do not fill the range yet are shown as far as they go, in whole minutes. */
-function spanOf(xs: number[], range: number): number {
-  return xs.length ? Math.min(range, Math.max(60, Math.ceil((xs[xs.length - 1] - xs[0]) / 60) * 60)) : range;
+/** Values that do not fill the range are shown as far as they go, in whole minutes, and `since` says so. In seconds. */
+export function extentOf(xs: number[], range: number, end = xs[xs.length - 1]) {
+  const span = xs.length ? Math.min(range, Math.max(60, Math.ceil((end - xs[0]) / 60) * 60)) : range;
+  const short = span < 0.95 * range && !zoom.value;
+  return { span, since: short ? t('chartSince', { t: moment(xs[0] * 1000) }) : '' };
 }
+const joined = (...notes: string[]) => notes.filter(Boolean).join(' · ');
 
 /** "4.00 KiB" → "4 KiB" */
 const round = (text: string) => text.replace(/\.0+ /, ' ');
 
-type Look = Pick<ChartProps, 'title' | 'unit' | 'format'> & Partial<ChartProps>;
+type Look = Pick<ChartProps, 'title' | 'format'> & Partial<ChartProps> & { unit: string };
 
 function looks(frame: Frame): [string, Look][] {
   const unit = frame.windowMs > 0 ? t('perWindow', { w: duration(frame.windowMs).replace(/\.0| 0 s$/, '') }) : '';
@@ -45,19 +53,35 @@ function looks(frame: Frame): [string, Look][] {
   return known.filter(([id]) => frame.columns.has(id));
 }
 
-/** `until`: the node's time where rows have stopped coming, so that the gap is seen. */
-export function JobCharts({ frame: all, range, until }: { frame: Frame; range: number; until: number | null }) {
-  const frame = useMemo(() => withGaps(thin(all, pointsMax)), [all]);
+interface JobChartsProps {
+  frame: Frame;
+  range: number;
+  /** The node's time where rows have stopped coming, so that the gap is seen. */
+  until: number | null;
+  /** Milliseconds that a point stands for. With it, the frame is a job's, and a point can be opened. */
+  step?: number;
+}
+
+export function JobCharts({ frame: all, range, until, step }: JobChartsProps) {
+  const frame = useMemo(() => withGaps(thin(all, pointsMax, step)), [all, step]);
+  const [point, setPoint] = useState<Point | null>(null);
+  const { table } = frame;
   const last = frame.xs[frame.xs.length - 1] ?? 0;
-  const span = spanOf(frame.xs, range);
+  const { span, since } = extentOf(frame.xs, range);
   const end = until !== null && until - last < range / 2 ? until : last;
-  const keyOf = (labels: Labels) => frame.table.keys.map((key) => labels[key]).join(' · ') || frame.table.table;
+  const keyOf = (labels: Labels) => table.keys.map((key) => labels[key]).join(' · ') || table.table;
+  const pick = (id: string, i: number, k: number) => {
+    const to = Math.round(frame.xs[i] * 1000);
+    const metric = table.metrics.findIndex((name) => `${table.table}_${name}` === metricOf(frame, id));
+    setPoint({ table, key: frame.keys[k], metric, from: (Math.ceil(to / step!) - 1) * step!, to });
+  };
   return (
     <>
       {looks(frame).map(([id, look]) => (
         <LimitedChart
           key={id}
           {...look}
+          unit={joined(look.unit, since)}
           expr={metricOf(frame, id)}
           lineOf={(labels) => frame.labels.indexOf(keyOf(labels))}
           xs={frame.xs}
@@ -66,41 +90,99 @@ export function JobCharts({ frame: all, range, until }: { frame: Frame; range: n
           exact={frame.exact.get(id)}
           span={span + end - last}
           end={end}
+          onPick={step ? (i, k) => pick(id, i, k) : undefined}
         />
       ))}
+      {point && <WindowDialog point={point} onClose={() => setPoint(null)} />}
     </>
   );
 }
 
-/** How many of the cluster's charts follow those of the job: as many as complete the rows of two. */
-function clusterChartCount(frame: Frame | null) {
-  const own = frame ? looks(frame).length : 0;
-  return own < chartsMin ? chartsMin - (own % 2) : 0;
+/** How many charts the wall has of its own, and how many of the cluster's complete its rows of two. */
+export function chartCounts(frame: Frame | null, panels: number) {
+  const own = panels + (frame ? looks(frame).length : 0);
+  return { own, cluster: own < chartsMin ? chartsMin - (own % 2) : own % 2 };
 }
 
-export function ClusterCharts({ frame, history, range }: { frame: Frame | null; history: History; range: number }) {
-  const labels = history.ids.map((id) => `${t('node')} ${id}`);
-  const figures: [Figure, string, (v: number | null) => string, Partial<ChartProps>][] = [
-    ['bytes_in_rate', t('logWrites'), byteRate, { bytes: true, axis: (v) => round(byteRate(v)) }],
-    ['bytes_out_rate', t('logReads'), byteRate, { bytes: true, axis: (v) => round(byteRate(v)) }],
-    ['requests_rate', t('kafkaRequests'), rate, { whole: true, axis: compact }],
-    ['cpu_ratio', t('cpu'), (v) => pct(v, 1), { axis: (v) => `${+(v * 100).toFixed(1)} %` }],
+type ClusterLook = Look & { metric: string } & ({ topics: TopicFigure } | { nodes: NodeFigure });
+
+/** The kept metrics up to where the page's own samples begin. */
+function ClusterChart({ look, history, range }: { look: ClusterLook; history: History; range: number }) {
+  const byNode = 'nodes' in look;
+  const query = (step: number) => {
+    const rates = `rate(${look.metric}${byNode ? '' : '{topic!~"__.*"}'}[${Math.max(20, step / 1000)}s])`;
+    return `sum ${byNode ? 'by (node) ' : ''}(${rates})`;
+  };
+  const ask = async () => {
+    const to = Math.min(zoom.peek()?.to ?? Infinity, nodeTime());
+    const lines = linesOf(
+      (await readSeries(query, Math.min(to - 1, zoom.peek()?.from ?? to - range * 1000), to)).value,
+    );
+    return { ...align(lines), nodes: lines.map((l) => Number(l.metric.node)) };
+  };
+  const past = useAnswer(JSON.stringify(zoom.value ?? range), ask, () => 60_000).value;
+  const older = past?.xs.filter((x) => x < (history.xs[0] ?? Infinity)) ?? [];
+  const before = (k: number) => older.map((_, i) => past!.columns[k]?.[i] ?? null);
+  const xs = [...older, ...history.xs];
+  const { span, since } = extentOf(xs, range);
+  return (
+    <Chart
+      {...look}
+      unit={joined(look.unit, since)}
+      xs={xs}
+      labels={byNode ? history.ids.map((id) => `${t('node')} ${id}`) : [t('topics')]}
+      columns={
+        byNode
+          ? history.ids.map((id) => [...before(past?.nodes.indexOf(id) ?? -1), ...history.ofNode(look.nodes, id)])
+          : [[...before(0), ...history.ofTopics(look.topics)]]
+      }
+      span={span}
+    />
+  );
+}
+
+export function ClusterCharts({ count, history, range }: { count: number; history: History; range: number }) {
+  const all: ClusterLook[] = [
+    {
+      title: t('logWrites'),
+      unit: t('ownTopicsRecords'),
+      format: rate,
+      whole: true,
+      axis: compact,
+      topics: 'records_in_rate',
+      metric: 'weir_partition_high_watermark',
+    },
+    {
+      title: t('logReads'),
+      unit: t('ownTopics'),
+      format: byteRate,
+      bytes: true,
+      topics: 'bytes_out_rate',
+      metric: 'weir_partition_consumed_bytes_total',
+      axis: (v) => round(byteRate(v)),
+    },
+    {
+      title: t('kafkaRequests'),
+      unit: t('byNode'),
+      format: rate,
+      whole: true,
+      axis: compact,
+      nodes: 'requests_rate',
+      metric: 'weir_requests_total',
+    },
+    {
+      title: t('cpu'),
+      unit: t('byNode'),
+      nodes: 'cpu_ratio',
+      metric: 'process_cpu_seconds_total',
+      format: (v) => pct(v, 1),
+      axis: (v) => `${+(v * 100).toFixed(1)} %`,
+    },
   ];
   return (
     <>
-      {figures.slice(0, clusterChartCount(frame)).map(([figure, title, format, more]) => (
-        <Chart
-          key={figure}
-          {...more}
-          title={title}
-          unit={t('byNode')}
-          xs={history.xs}
-          labels={labels}
-          columns={history.byNode(figure)}
-          format={format}
-          span={spanOf(history.xs, range)}
-          end={history.xs[history.xs.length - 1]}
-        />
+      {all.slice(0, count).map((look) => (
+        <ClusterChart key={look.metric} look={look} history={history} range={range} />
       ))}
     </>
   );

@@ -82,23 +82,19 @@ export function Tiles({ frame, health, history }: { frame: Frame | null; health?
       for (const name of frame.extra) add(frame.columns.get(ownColumn(name))?.[0] ?? null, plain, { label: name });
   }
   const { xs } = history;
-  const records = health?.records_in_rate ?? null;
-  const writes = { label: t('logWrites'), text: byteRate(health?.bytes_in_rate), trend: history.writes, xs };
+  const records = last(history.ofTopics('records_in_rate'));
   const recordsNote = records === null ? undefined : `${compact(Math.round(records))} ${t('records').toLowerCase()}/s`;
-  const cluster: TileProps[] = [
-    { ...writes, note: recordsNote },
-    {
-      label: t('logReads'),
-      text: byteRate(last(history.total('bytes_out_rate'))),
-      trend: history.total('bytes_out_rate'),
-      xs,
-    },
-    {
-      label: t('kafkaRequests'),
-      text: perSecond(last(history.total('requests_rate'))),
-      trend: history.total('requests_rate'),
-      xs,
-    },
+  const figure = (label: string, trend: Trend, format: (v: number | null) => string, note?: string): TileProps => ({
+    label,
+    trend,
+    xs,
+    note,
+    text: format(last(trend)),
+  });
+  const cluster = [
+    figure(t('logWrites'), history.ofTopics('bytes_in_rate'), byteRate, recordsNote),
+    figure(t('logReads'), history.ofTopics('bytes_out_rate'), byteRate),
+    figure(t('kafkaRequests'), history.ofNodes('requests_rate'), perSecond),
   ];
   if (health) {
     const of = (n: number) => t('ofTotal', { n: compact(n) });

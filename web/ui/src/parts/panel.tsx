@@ -1,0 +1,204 @@
+// A pinned query on the wall: a chart, a figure or a table, whichever its result makes.
+import type { ComponentChildren } from 'preact';
+import { useMemo, useState } from 'preact/hooks';
+import { int, moment, plain, unknown } from '../fmt';
+import { frameOf, metricOf, shownKeysMax, thin, withGaps } from '../frame';
+import { hasLabels } from '../limits';
+import { rangeMs } from '../ranges';
+import { readSeries, readTopics, useAnswer } from '../refresh';
+import { api } from '../request';
+import { align, isNumber, linesOf, lookOfQuery, tableOf, type PromResult, type SqlResult } from '../results';
+import { nodeTime } from '../status';
+import { t } from '../strings';
+import { now } from '../time';
+import { zoom } from '../zoom';
+import { Waiting } from './bits';
+import { ChartFrame, type ChartProps } from './chart';
+import { extentOf } from './charts';
+import { Failure, FormDialog } from './forms';
+import { Legend } from './keytable';
+import { LimitedChart } from './limits';
+import { PanelDialog, changePanel, type PanelView } from './pin';
+
+type Lines = Pick<ChartProps, 'xs' | 'labels' | 'columns' | 'format'> & {
+  count: number;
+  metrics?: Record<string, string>[];
+};
+interface Outcome {
+  series?: PromResult;
+  rows?: SqlResult;
+  end: number;
+  everyMs: number;
+}
+const rowsMax = 100;
+
+async function run({ language, query }: PanelView, range: string): Promise<Outcome> {
+  const end = (language === 'promql' && zoom.peek()?.to) || nodeTime();
+  if (language === 'sql') {
+    const rows = await readTopics<SqlResult>('/v1/query', range === 'all' ? { sql: query } : { sql: query, range });
+    return { rows, end, everyMs: 10_000 };
+  }
+  // Beyond the present, the last sample would be repeated.
+  const to = Math.min(end, nodeTime());
+  const { value, step } = await readSeries(() => query, Math.min(to - 1, zoom.peek()?.from ?? to - rangeMs(range)), to);
+  return { series: value, end, everyMs: Math.min(Math.max(5000, step), 60_000) };
+}
+
+function linesOfSeries(result: PromResult, query: string): Lines {
+  const all = linesOf(result);
+  // By name, so that a line keeps its colour.
+  const drawn = all.slice(0, shownKeysMax).sort((a, b) => a.label.localeCompare(b.label));
+  const labels = drawn.map((l) => l.label || t('value'));
+  return { ...align(drawn), ...lookOfQuery(query), labels, count: all.length, metrics: drawn.map((l) => l.metric) };
+}
+
+/** A line for each key and column; none unless the rows are values over time. */
+function linesOfRows(result: SqlResult): Lines | undefined {
+  const table = tableOf(result);
+  if (!table?.keys.size) return;
+  const frame = withGaps(thin(frameOf(table, Infinity), 240));
+  const { keys } = table.schema;
+  const all = [...frame.columns].flatMap(([id, columns]) =>
+    columns.map((values, k) => {
+      const column = keys.length && frame.columns.size === 1 ? '' : metricOf(frame, id).slice(1);
+      return { values, label: [keys.length && frame.labels[k], column].filter(Boolean).join(' · ') };
+    }),
+  );
+  const drawn = all.slice(0, shownKeysMax);
+  const count = frame.keyCount * frame.columns.size;
+  return { xs: frame.xs, labels: drawn.map((l) => l.label), columns: drawn.map((l) => l.values), format: plain, count };
+}
+
+function Rows({ result: { columns, rows }, title }: { result: SqlResult; title: string }) {
+  const text = (v: unknown) =>
+    typeof v === 'number' && !Number.isInteger(v)
+      ? plain(v)
+      : v && typeof v === 'object'
+        ? JSON.stringify(v)
+        : String(v ?? unknown);
+  if (!rows.length) return <p class="muted">{t('noRows')}</p>;
+  const only = rows.length === 1 && columns.length === 1 ? rows[0][columns[0].name] : undefined;
+  if (typeof only === 'number') return <p class="figure">{Number.isInteger(only) ? int(only) : plain(only)}</p>;
+  return (
+    <div class="scroll tall" tabIndex={0} role="group" aria-label={title}>
+      <table>
+        <thead>
+          <tr>
+            {columns.map(({ name, type }) => (
+              <th key={name} class={isNumber(type) ? 'n' : ''}>
+                {name}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {rows.slice(0, rowsMax).map((row, i) => (
+            <tr key={i}>
+              {columns.map(({ name, type }) => (
+                <td key={name} class={isNumber(type) ? 'n' : ''}>
+                  {text(row[name])}
+                </td>
+              ))}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
+/** Says when the values were read, once newer ones are overdue. */
+const Age = ({ at, everyMs }: { at: number; everyMs: number }) =>
+  now.value - at > everyMs + 10_000 ? <span class="dated"> {t('panelAsOf', { t: moment(at) })}</span> : null;
+
+export function PinnedPanel({ panel, wallRange }: { panel: PanelView; wallRange: string }) {
+  const { title, query, language } = panel;
+  const range = panel.range || wallRange;
+  const key = JSON.stringify([language, query, range, language === 'promql' && zoom.value]);
+  const { value, error, at } = useAnswer(
+    key,
+    () => run(panel, range),
+    (outcome) => outcome.everyMs,
+  );
+  const lines = useMemo(
+    () => (value?.series ? linesOfSeries(value.series, query) : value?.rows && linesOfRows(value.rows)),
+    [value],
+  );
+  const [dialog, setDialog] = useState('');
+  const close = () => setDialog('');
+  const tools = (['panelEdit', 'panelRemove'] as const).map((what) => (
+    <button key={what} class="quiet" aria-label={`${t(what)}: ${title}`} onClick={() => setDialog(what)}>
+      {t(what)}
+    </button>
+  ));
+  const rows = value?.rows;
+  const cut = rows && (!rows.complete || (!lines && rows.rows.length > rowsMax));
+  const notes = [
+    (panel.range || language === 'sql') && (range === 'all' ? t('allTime') : range),
+    lines && lines.count > lines.labels.length && t('panelSomeLines', { n: lines.labels.length, all: lines.count }),
+    cut && t('panelFirstRows', { n: int(lines ? rows.rows.length : Math.min(rowsMax, rows.rows.length)) }),
+  ];
+  const unit = (...more: string[]) => (
+    <>
+      {[...notes, ...more].filter(Boolean).join(' · ')}
+      {value && <Age at={at!} everyMs={value.everyMs} />}
+    </>
+  );
+  let shown: ComponentChildren;
+  if (lines?.xs.length) {
+    // The event time of rows may be any.
+    const end = rows ? lines.xs[lines.xs.length - 1] : value!.end / 1000;
+    const { span, since } = extentOf(lines.xs, rows ? Infinity : rangeMs(range) / 1000, end);
+    shown = (
+      <LimitedChart
+        {...lines}
+        {...{ title, tools, span, end }}
+        unit={unit(rows ? '' : since)}
+        expr={rows ? '' : query}
+        lineOf={(of) => lines.metrics!.findIndex((m) => hasLabels(m, of) && hasLabels(of, m))}
+      >
+        {lines.labels.length > 1 && (
+          <div class="legends">
+            {lines.labels.map((label, k) => (
+              <Legend key={label} label={label} k={k} />
+            ))}
+          </div>
+        )}
+      </LimitedChart>
+    );
+  } else {
+    shown = (
+      <ChartFrame title={title} unit={unit()} tools={tools}>
+        {error ? (
+          <div class="scroll tall" tabIndex={0} role="group" aria-label={title}>
+            <Failure text={t('panelFails', { why: error })} />
+          </div>
+        ) : rows ? (
+          <Rows result={rows} title={title} />
+        ) : value ? (
+          <p class="muted">{t('noSeries')}</p>
+        ) : (
+          <Waiting />
+        )}
+      </ChartFrame>
+    );
+  }
+  return (
+    <div class="pin">
+      {shown}
+      {dialog === 'panelEdit' && <PanelDialog panel={panel} onClose={close} />}
+      {dialog === 'panelRemove' && (
+        <FormDialog
+          danger
+          title={t('panelRemoveTitle', { title })}
+          submit={t('panelRemove')}
+          onSubmit={() => changePanel('DELETE', api`/${panel.id}`)}
+          onClose={close}
+        >
+          <p>{t('panelRemoveText')}</p>
+          <pre class="sql">{query}</pre>
+        </FormDialog>
+      )}
+    </div>
+  );
+}
