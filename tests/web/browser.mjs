@@ -39,6 +39,10 @@ export async function startDemo(...args) {
 export async function launch() {
   const profile = mkdtempSync(join(tmpdir(), 'weir-ui-'));
   const quiet = ['--disable-background-networking', '--disable-component-update', '--disable-sync', '--no-first-run'];
+  // While one works on the page, WEIR_UI_DIST is a folder that `vite build` has written: no need to link it in.
+  const dist = process.env.WEIR_UI_DIST;
+  // To Chromium, a page that is served from there has no address, and so may not connect to this machine.
+  if (dist) quiet.push('--disable-features=LocalNetworkAccessChecks,LocalNetworkAccessChecksWebSockets');
   const context = await chromium.launchPersistentContext(profile, {
     executablePath: chromiumPath,
     headless: true,
@@ -47,8 +51,6 @@ export async function launch() {
     locale: 'en-GB',
     args: ['--headless', '--no-sandbox', '--disable-gpu', '--disable-quic', ...quiet],
   });
-  // While one works on the page, WEIR_UI_DIST is a folder that `vite build` has written: no need to link it in.
-  const dist = process.env.WEIR_UI_DIST;
   if (dist)
     await context.route(/^http:[/][/][^/]+[/](?!v1[/]|api[/]|metrics|healthz|readyz)/, (route) => {
       const file = join(dist, new URL(route.request().url()).pathname);
