@@ -130,6 +130,12 @@ function ageOf(table: TableSeries | undefined, windowMs: number, job?: JobView):
     : oldAge({ job: table.schema.job, newestEnd: table.newestEnd, windowMs }, now);
 }
 
+/** On a full screen, the charts lie in a grid that is about square. The last one fills up its row. */
+function fullGrid(charts: number) {
+  const columns = Math.ceil(Math.sqrt(charts - 2));
+  return { '--columns': String(columns), '--last': String(columns - ((charts - 1) % columns)) };
+}
+
 export function Wall() {
   const cluster = useChannel('cluster');
   const topics = useChannel('topics').list<TopicView>('topic/');
@@ -185,7 +191,7 @@ export function Wall() {
       )}
       {frame || started ? (
         <div class="main">
-          <div class="charts" style={{ '--columns': Math.ceil(Math.sqrt(counts.own + counts.cluster - 2)) }}>
+          <div class="charts" style={fullGrid(counts.own + counts.cluster)}>
             {panels?.map((panel) => (
               <PinnedPanel key={panel.id} panel={panel} wallRange={range} />
             ))}

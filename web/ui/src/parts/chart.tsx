@@ -118,13 +118,15 @@ interface Cursor {
   i: number;
   /** The line that a click would pick. */
   k: number;
+  /** Pixels from the chart's left edge; the tooltip goes to the side that has more room. */
+  x: number;
   left: boolean;
   events: EventView[];
 }
 const tipEventsMax = 3;
 
 function Tip({
-  cursor: { i, k: near, left, events },
+  cursor: { i, k: near, x, left, events },
   xs,
   labels,
   columns,
@@ -134,7 +136,7 @@ function Tip({
   // The loss of a node is the cause of the events around it.
   const told = [...events].sort((a, b) => +(b.kind === 'node_down') - +(a.kind === 'node_down')).slice(0, tipEventsMax);
   return (
-    <div class={`tip ${left ? 'left' : 'right'}`} role="status">
+    <div class={`tip ${left ? 'left' : 'right'}`} style={{ '--x': `${x}px` }} role="status">
       <b>{moment(xs[i] * 1000)}</b>
       {labels.map(
         (l, k) =>
@@ -224,7 +226,11 @@ export function Chart(props: ChartProps) {
                 if (u.valToPos(s, 'x') < rem * 1.5) return '';
                 const d = new Date(s * 1000);
                 if (d.toTimeString().startsWith('00:00:00'))
-                  return d.toLocaleDateString('en-GB', { day: 'numeric', month: 'short' });
+                  return d.toLocaleDateString('en-GB', {
+                    day: 'numeric',
+                    month: 'short',
+                    year: d.getFullYear() === new Date().getFullYear() ? undefined : '2-digit',
+                  });
                 return d.getSeconds()
                   ? d.toLocaleTimeString('en-GB')
                   : d.toLocaleTimeString('en-GB', { hour: '2-digit', minute: '2-digit' });
@@ -264,7 +270,8 @@ export function Chart(props: ChartProps) {
               setCursor((was) => ({
                 i: idx,
                 k: byKey ? (was?.k ?? k) : k,
-                left: left > self.over.clientWidth / 2,
+                x: host.offsetLeft + self.over.offsetLeft + left,
+                left: self.over.offsetLeft + left > host.clientWidth / 2,
                 events,
               }));
             },

@@ -53,8 +53,10 @@ function linesOfSeries(result: PromResult, query: string): Lines {
 }
 
 /** A line for each key and column; none unless the rows are values over time. */
-function linesOfRows(result: SqlResult): Lines | undefined {
-  const table = tableOf(result);
+function linesOfRows(result: SqlResult, query: string): Lines | undefined {
+  const grouped = /\bGROUP\s+BY\b/i.test(query) || result.columns.some((c) => /window/i.test(c.name));
+  // Whole records have a time and numbers, too.
+  const table = grouped || result.columns.length <= 3 ? tableOf(result) : null;
   if (!table?.keys.size) return;
   const frame = withGaps(thin(frameOf(table, Infinity), 240));
   const { keys } = table.schema;
@@ -121,7 +123,7 @@ export function PinnedPanel({ panel, wallRange }: { panel: PanelView; wallRange:
     (outcome) => outcome.everyMs,
   );
   const lines = useMemo(
-    () => (value?.series ? linesOfSeries(value.series, query) : value?.rows && linesOfRows(value.rows)),
+    () => (value?.series ? linesOfSeries(value.series, query) : value?.rows && linesOfRows(value.rows, query)),
     [value],
   );
   const [dialog, setDialog] = useState('');
