@@ -1,8 +1,5 @@
 #include "tools/console/client_work.h"
 
-#include <sys/resource.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <utility>
 
@@ -54,12 +51,13 @@ void ClientWork::begin(const Streamer& run, bool streams, service::Request reque
                                         "this node is busy with other requests like this one; try again in a moment"));
   }
   const auto output = std::make_shared<Output>(respond);
-  options.connection = {.connect_timeout_ms = 2'000, .request_timeout_ms = 10'000, .client_id = "weir-dashboard"};
+  // A read that waits for a frozen node leaves time for another attempt, at the next leader.
+  options.connection = {
+      .connect_timeout_ms = 2'000, .request_timeout_ms = streams ? 4'000 : 10'000, .client_id = "weir-dashboard"};
   options.retry_ms = 10'000;
-  options.stop = &output->cancelled();
+  options.stop = options.connection.abandon = &output->cancelled();
   const auto work = running_.insert(running_.end(), {streams, output});
-  auto serve = [this, work, output, run, streams, options = std::move(options), request = std::move(request)] {
-    if (streams) (void)::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), 19);  // this thread alone, on Linux
+  auto serve = [this, work, output, run, options = std::move(options), request = std::move(request)] {
     output->end(contain("request", [&] {
       client::Client client(options);
       return run(client, request, *output);

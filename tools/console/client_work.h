@@ -27,7 +27,6 @@ class ClientWork final : public service::Service {
   ~ClientWork() override;
 
   service::Route route(std::string method, std::string path, service::Permission permission, Handler handler);
-  /// The thread has a low priority.
   service::Route stream(std::string method, std::string path, service::Permission permission, Streamer streamer);
 
   void start() override { serving_ = true; }

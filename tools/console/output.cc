@@ -41,6 +41,8 @@ void Output::end(const Status& status) {
     const Error& e = status.error();
     begin(service::error_reply(service::http_status_of(e.code), error_name(e.code), manage::explain(e)), false);
   }
+  // Only work that was cancelled ends without an error before it has begun.
+  begin(service::error_reply(503, "unavailable", "this node is stopping; use another one"), false);
   std::unique_lock lock(mutex_);
   state_ = status && !cancelled_ ? State::ended : State::failed;
   hand_over(lock);
