@@ -1,13 +1,20 @@
-#include <algorithm>
-#include <charconv>
+#include <unistd.h>
+
+#include <cerrno>
 #include <cstdio>
+#include <cstring>
+#include <map>
+#include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "tools/cli/commands.h"
+#include "tools/cli/next_command.h"
 #include "tools/cli/record_format.h"
 #include "tools/cli/session.h"
-#include "tools/client/consumer.h"
+#include "tools/manage/record_search.h"
+#include "tools/manage/record_text.h"
 
 /// `weir consume`: prints records of a topic.
 namespace weir::cli {
@@ -15,88 +22,125 @@ namespace {
 
 struct ConsumeArgs {
   ClusterOptions cluster;
-  std::string topic, from = "start", format = "%s\\n";
+  std::string topic, from = "start", to, order, key, format = "%s\\n";
+  const command::Option* key_option = nullptr;
+  RecordConditions conditions;
   std::vector<int> partitions;
   int64_t count = 0;
-  bool exit_at_end = false, uncommitted = false;
+  bool exit_at_end = false, uncommitted = false, all_partitions = false;
 };
 
-Result<std::vector<TopicPartition>> chosen(const ConsumeArgs& args, client::Client& client) {
-  TRY_ASSIGN(auto all, client.partitions_of(args.topic));
-  if (args.partitions.empty()) return all;
-  std::vector<TopicPartition> out;
-  for (int p : args.partitions) {
-    if (std::find(all.begin(), all.end(), TopicPartition{args.topic, p}) == all.end()) {
-      return usage(fmt::format("topic {} has partitions 0 to {}, not {}", args.topic, all.size() - 1, p));
-    }
-    out.push_back({args.topic, p});
+Result<RecordQuery> record_query_of(const ConsumeArgs& args) {
+  RecordQuery query{args.topic, args.partitions, args.all_partitions};
+  TRY_ASSIGN(query.from, RecordBound::parse("-o", args.from));
+  if (!args.to.empty()) {
+    TRY_ASSIGN(query.to, RecordBound::parse("--to", args.to));
   }
-  return out;
+  if (query.from.kind == query.to.kind && query.from.value > query.to.value)
+    return usage("-o lies after --to; it is the older end in either order");
+  query.conditions = args.conditions;
+  if (args.key_option->given()) query.conditions.key = args.key;
+  query.seeks = args.to.empty() && args.order.empty();
+  query.order = args.order == "newest"                           ? RecordOrder::newest
+                : args.order.empty() && query.conditions.empty() ? RecordOrder::fetched
+                                                                 : RecordOrder::oldest;
+  if (args.count > 0) query.limit = args.count;
+  query.live = !args.exit_at_end && args.to.empty() && query.order != RecordOrder::newest;
+  query.uncommitted = args.uncommitted;
+  return query;
 }
 
-/// Where to start in each partition: -o start, end, N, -N (the last N of each partition), @TIME.
-Result<std::map<TopicPartition, Offset>> starts(const ConsumeArgs& args, client::Client& client,
-                                                const std::vector<TopicPartition>& partitions) {
-  const std::string& from = args.from;
-  if (from == "start" || from == "beginning" || from == "earliest") return client.list_offsets(partitions, -2);
-  if (from == "end" || from == "latest") return client.list_offsets(partitions, -1);
-  if (from.starts_with("@")) {
-    TRY_ASSIGN(int64_t ms, parse_time_ms(from.substr(1)));
-    TRY_ASSIGN(auto at, client.list_offsets(partitions, ms));
-    TRY_ASSIGN(auto end, client.list_offsets(partitions, -1));
-    for (auto& [tp, offset] : at) {
-      if (offset < 0) offset = end[tp];
+/// Tells on stderr what a search leaves out, each thing once.
+class SearchNotes {
+ public:
+  explicit SearchNotes(const std::string& topic) : topic_(topic) {}
+
+  void tell(const RecordSearch::Progress& progress) {
+    if (progress.by_key && !std::exchange(told_of_key_, true)) {
+      note(fmt::format(
+          "searched partition{} {} of {}, where the usual clients put this key; --all-partitions reads all",
+          progress.partitions.size() == 1 ? "" : "s", fmt::join(progress.partitions, ", "), progress.partition_count));
     }
-    return at;
+    for (const ScanRange& held : progress.held_back) {
+      if (std::exchange(told_of_.try_emplace(held.partition, -1).first->second, held.from) == held.from) continue;
+      note(
+          fmt::format("an open transaction holds back offsets {} to {} of {}-{}; `weir transaction ls` shows it, and "
+                      "--read-uncommitted reads past it",
+                      held.from, held.end - 1, topic_, held.partition));
+    }
   }
-  int64_t n = 0;
-  auto [rest, code] = std::from_chars(from.data(), from.data() + from.size(), n);
-  if (code != std::errc() || rest != from.data() + from.size())
-    return usage(fmt::format("-o {}: expected start, end, an offset, -N for the last N, or @TIME", from));
-  TRY_ASSIGN(auto low, client.list_offsets(partitions, -2));
-  TRY_ASSIGN(auto high, client.list_offsets(partitions, -1));
-  std::map<TopicPartition, Offset> out;
-  for (const auto& [tp, start] : low) out[tp] = n >= 0 ? n : std::max(start, high[tp] + n);
-  return out;
-}
+
+ private:
+  static void note(const std::string& text) {
+    show_progress("");
+    fmt::print(stderr, "weir: {}\n", runnable(text));
+  }
+
+  const std::string& topic_;
+  std::map<PartitionId, Offset> told_of_;
+  bool told_of_key_ = false;
+};
 
 Status run(const ConsumeArgs& args) {
-  TRY_ASSIGN(RecordFormat format, RecordFormat::parse(args.format));
+  TRY_ASSIGN(const RecordFormat format, RecordFormat::parse(args.format));
+  TRY_ASSIGN(const RecordQuery query, record_query_of(args));
   TRY_ASSIGN(client::Client client, connect(args.cluster));
-  TRY_ASSIGN(auto partitions, chosen(args, client));
-  TRY_ASSIGN(auto from, starts(args, client, partitions));
-  client::ConsumerOptions options;
-  options.read_committed = !args.uncommitted;
-  client::Consumer consumer(client, options);
-  for (const auto& [tp, offset] : from) consumer.assign(tp, offset);
+  RecordSearch search(client, query);
+  SearchNotes notes(args.topic);
+  const bool terminal = ::isatty(STDOUT_FILENO);
+  TopicPartition at{args.topic, 0};
   std::string out;
-  int64_t left = args.count > 0 ? args.count : INT64_MAX;
-  for (;;) {
-    auto got = consumer.poll([&](const TopicPartition& tp, const wire::RecordView& record) {
-      if (args.cluster.json)
-        out.append(record_json(tp, record)).append("\n");
-      else
-        format.append(out, tp, record);
-      if (out.size() > 64 << 10) std::fwrite(out.data(), 1, out.size(), stdout), out.clear();
-      return --left > 0;
-    });
-    std::fwrite(out.data(), 1, out.size(), stdout);
+  Status printed;
+  const auto flush = [&] {
+    if (out.empty() || !printed) return;
+    show_progress("");
+    if (std::fwrite(out.data(), 1, out.size(), stdout) != out.size() || std::fflush(stdout) != 0)
+      printed = failed(fmt::format("standard output: {}", std::strerror(errno)), ErrorCode::io_error);
     out.clear();
-    std::fflush(stdout);
-    if (!got) return got.error();
-    if (left <= 0 || (args.exit_at_end && consumer.at_end())) return {};
-  }
+  };
+  const auto print = [&](PartitionId partition, const wire::RecordView& record) {
+    at.partition = partition;
+    if (args.cluster.json)
+      out.append(record_json(args.topic, partition, record)).append("\n");
+    else
+      format.append(out, at, record, terminal);
+    if (out.size() > 64 << 10) flush();
+    return printed.ok();
+  };
+  // The progress line would overwrite a line of records that is not ended.
+  const bool shows = !query.conditions.empty() && (args.cluster.json || args.format.ends_with("\\n"));
+  const Status status = search.run(print, [&] {
+    flush();
+    const RecordSearch::Progress& progress = search.progress();
+    if (progress.live) notes.tell(progress);
+    if (!shows || !shows_progress() || progress.bytes < RecordSearch::kQuickBytes) return;
+    show_progress(progress.live ? ""
+                                : fmt::format("{:.0f} % searched, {} read, {} found", 100 * search.share_done(),
+                                              size_text(progress.bytes), grouped(progress.found)));
+  });
+  flush();
+  notes.tell(search.progress());
+  return status ? printed : status;
 }
 
 }  // namespace
 
 void add_consume(Command& app) {
-  auto* cmd = app.add_subcommand("consume", "Print the records of a topic");
+  auto* cmd = app.add_subcommand("consume", "Print or search the records of a topic");
+  cmd->details(
+      "The last ten records: `weir consume orders --order newest -n 10`\n"
+      "Those of the last five minutes: `weir consume orders -o 5m -e`\n"
+      "An exact copy: `weir consume orders -e --json | weir produce copy --json`");
   auto args = std::make_shared<ConsumeArgs>();
   cmd->add_option("TOPIC", &args->topic, "Topic to read")->required();
-  cmd->add_option("-o,--offset", &args->from,
-                  "Where to begin: start, end, an offset, -N (the last N of each partition) or @TIME")
+  cmd->add_option("-o,--offset,--from", &args->from,
+                  "Where to begin: start, end, an offset, -N (the last N of each partition), an age such as 5m or 1h, "
+                  "or @TIME")
       ->show_default();
+  cmd->add_option("--to", &args->to, "Stop before this offset, age or @TIME, or at the end of the topic");
+  cmd->add_option("--order", &args->order,
+                  "Merge the partitions by time: oldest first, or newest first and without waiting for new records")
+      ->choices({"oldest", "newest"});
   cmd->add_option("-n,--count", &args->count, "Stop after this many records")->range(1, INT64_MAX);
   cmd->add_flag("-e,--exit", &args->exit_at_end, "Stop at the end of the topic");
   cmd->add_option("-f,--format", &args->format,
@@ -105,6 +149,21 @@ void add_consume(Command& app) {
   cmd->add_option("-p,--partition", &args->partitions, "Read only these partitions, separated by commas")
       ->separator(',')
       ->one_value_each();
+  args->key_option = cmd->add_option(
+      "--key", &args->key, "Only records with this key; reads the key's partitions, and the others if it is not there");
+  cmd->add_flag("--all-partitions", &args->all_partitions, "Look for the key in every partition")
+      ->needs("--key")
+      ->excludes("--partition");
+  cmd->add_option("-H,--header", &args->conditions.headers,
+                  "Only records with this header, NAME or NAME=VALUE; repeatable")
+      ->one_value_each();
+  cmd->add_option("--field", &args->conditions.fields,
+                  "Only JSON values with this path, such as user.id=7, items[*].price>9.5 or error; repeatable")
+      ->one_value_each();
+  cmd->add_option("--contains", &args->conditions.contains,
+                  "Only records with this text in the key, the value or a header's value, in any case");
+  cmd->add_option("--pattern", &args->conditions.pattern,
+                  "Only records in whose key, value or a header's value this regular expression (RE2) is found");
   cmd->add_flag("--read-uncommitted", &args->uncommitted, "Include records of open and aborted transactions");
   add_cluster_options(*cmd, args->cluster);
   set_action(*cmd, [args] { return run(*args); });

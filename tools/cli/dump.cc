@@ -16,8 +16,8 @@
 #include "base/wire/record_batch.h"
 #include "base/wire/records/metadata_record.h"
 #include "tools/cli/commands.h"
-#include "tools/cli/record_format.h"
 #include "tools/cli/session.h"
+#include "tools/manage/record_text.h"
 
 /// `weir dump`: what a segment file holds, without a server.
 namespace weir::cli {
@@ -99,7 +99,7 @@ Status print_records(const wire::RecordBatchView& batch, const DumpOptions& opti
                         ? wire::decode_metadata_record(*r->value)
                         : Result<wire::MetadataRecord>(ErrorCode::not_found);
     if (options.json)
-      line = record_json({}, *r);
+      line = manage::record_json("", 0, *r);
     else if (batch.is_control())
       line += fmt::format(" {}", control_name(*r));
     else if (metadata)

@@ -8,11 +8,13 @@
 
 #include <fmt/format.h>
 
+#include "base/text/printable.h"
 #include "base/text/saved_text.h"
 #include "base/text/utf8.h"
 #include "tools/cli/commands.h"
+#include "tools/cli/produce_input.h"
 #include "tools/cli/session.h"
-#include "tools/client/producer.h"
+#include "tools/manage/record_writer.h"
 #include "tools/manage/settings.h"
 
 /// `weir produce`: each line of standard input is a record.
@@ -21,93 +23,25 @@ namespace {
 
 struct ProduceArgs {
   ClusterOptions cluster;
-  std::string topic, key_separator, acks = "all", codec = "none";
+  std::string topic, input, key, key_separator, acks = "all", codec = "none";
+  const command::Option* key_option = nullptr;
   std::vector<std::string> headers;
   int partition = -1;
   int skip_lines = 0;
-  bool empty_is_null = false, no_create = false, binary = false;
+  bool empty_is_null = false, no_create = false, binary = false, repartition = false;
 };
 
-constexpr size_t kBatchBytes = 256 << 10, kBatchRecords = 5'000;
-
-class LineProducer {
- public:
-  LineProducer(const ProduceArgs& args, client::Client& client, client::ProducerOptions options)
-      : args_(args), client_(client), producer_(client_, options) {}
-
-  Status init() {
-    for (const std::string& h : args_.headers) {
-      TRY_ASSIGN(auto pair, parse_pair(h));
-      headers_.push_back(std::move(pair));
-    }
-    return {};
-  }
-
-  Status line(std::string_view text) {
-    client::OutRecord record;
-    record.timestamp = wall_now_ms();
-    record.headers = headers_;
-    if (!args_.key_separator.empty()) {
-      if (size_t at = text.find(args_.key_separator); at != std::string_view::npos) {
-        record.key = text.substr(0, at);
-        text.remove_prefix(at + args_.key_separator.size());
-      }
-    }
-    if (!text.empty() || !args_.empty_is_null) record.value = text;
-    TRY_ASSIGN(PartitionId partition, partition_of(record));
-    Batch& batch = batches_[partition];
-    batch.bytes += text.size() + (record.key ? record.key->size() : 0) + 20;
-    batch.records.push_back(std::move(record));
-    if (batch.bytes < kBatchBytes && batch.records.size() < kBatchRecords) return {};
-    return send(partition, batch);
-  }
-
-  Status flush() {
-    for (auto& [partition, batch] : batches_) {
-      if (!batch.records.empty()) TRY(send(partition, batch));
-    }
-    return {};
-  }
-
-  int64_t written() const { return written_; }
-
- private:
-  struct Batch {
-    std::vector<client::OutRecord> records;
-    size_t bytes = 0;
-  };
-
-  /// Records without a key go to one partition until its batch is sent, so that batches get large. They share the
-  /// partition's batch with records that have a key, so all records keep the order of their lines.
-  Result<PartitionId> partition_of(const client::OutRecord& record) {
-    if (args_.partition >= 0) return args_.partition;
-    if (record.key) return producer_.partition_for(args_.topic, record.key);
-    if (!keyless_) {
-      TRY_ASSIGN(keyless_, producer_.partition_for(args_.topic, std::nullopt));
-    }
-    return *keyless_;
-  }
-
-  Status send(PartitionId partition, Batch& batch) {
-    if (partition == keyless_) keyless_.reset();
-    TRY(producer_.send({args_.topic, partition}, batch.records));
-    written_ += static_cast<int64_t>(batch.records.size());
-    batch.records.clear();
-    batch.bytes = 0;
-    // Do not disturb the text that the user is typing.
-    if (!typed_) show_progress(fmt::format("{} records written", grouped(written_)));
-    return {};
-  }
-
-  const ProduceArgs& args_;
-  client::Client& client_;
-  client::Producer producer_;
-  std::vector<std::pair<std::string, std::string>> headers_;
-  std::map<PartitionId, Batch> batches_;
-  std::optional<PartitionId> keyless_;  // where the next record without a key goes
-  const bool typed_ = ::isatty(STDIN_FILENO);
-  int64_t written_ = 0;
-};
+Result<InputOptions> input_options_of(const ProduceArgs& args) {
+  using Kind = InputOptions::Kind;
+  InputOptions options{Kind::lines, args.key_separator, args.empty_is_null, !args.input.empty()};
+  if (args.input == "csv") options.kind = Kind::csv;
+  if (args.input == "records" || (args.input.empty() && args.repartition)) options.kind = Kind::records;
+  if (options.kind == Kind::records && !args.key_separator.empty())
+    return usage("exported records have their own keys, so -k has no use; --key replaces them");
+  if (args.repartition && options.kind != Kind::records) return usage("--repartition is for `--input records`");
+  if (args.input.empty() && args.cluster.json && args.key_separator.empty() && !args.repartition) options.kind.reset();
+  return options;
+}
 
 /// Whether reading standard input would block; collected records are then sent first.
 bool input_pauses() {
@@ -115,15 +49,17 @@ bool input_pauses() {
   return ::poll(&p, 1, 0) == 0;
 }
 
-/// Calls `line` for each line of standard input, and `pause` before it waits for more.
-Status read_lines(const ProduceArgs& args, const std::function<Status(std::string_view)>& line,
-                  const std::function<Status()>& pause) {
+/// Gives each line of standard input to `input`, and calls `pause` before it waits for more.
+Status read_lines(const ProduceArgs& args, ProduceInput& input, const std::function<Status()>& pause) {
   TextDecoder decoder;
   std::string pending;
   std::vector<char> chunk(64 << 10);
   int64_t number = 0;
   for (bool more = true; more;) {
-    if (input_pauses()) TRY(pause());
+    if (input_pauses()) {
+      TRY(input.pause());
+      TRY(pause());
+    }
     ssize_t n = ::read(STDIN_FILENO, chunk.data(), chunk.size());
     if (n < 0 && errno == EINTR) continue;
     if (n < 0) return failed(fmt::format("standard input: {}", std::strerror(errno)), ErrorCode::io_error);
@@ -141,20 +77,21 @@ Status read_lines(const ProduceArgs& args, const std::function<Status(std::strin
       if (!args.binary && find_invalid_utf8(text) != std::string_view::npos)
         return failed(check_utf8(text, number).error().detail + ", or pass --binary to write the bytes as they are",
                       ErrorCode::invalid_argument);
-      TRY(line(text));
+      TRY(input.line(text, number));
     }
     pending.erase(0, from);
   }
-  return {};
+  return input.finish();
 }
 
 /// A file is read once before anything is written, so that it can be sent again when it is mended.
-Status check_file(const ProduceArgs& args) {
+Status check_file(const ProduceArgs& args, const InputOptions& options) {
   struct stat input {};
-  if (args.binary || ::fstat(STDIN_FILENO, &input) != 0 || !S_ISREG(input.st_mode)) return {};
+  if (::fstat(STDIN_FILENO, &input) != 0 || !S_ISREG(input.st_mode)) return {};
   const off_t start = ::lseek(STDIN_FILENO, 0, SEEK_CUR);
-  const auto nothing = [](auto...) { return Status(); };
-  TRY(read_lines(args, nothing, nothing));
+  const auto nothing = [](const auto&...) { return Status(); };
+  ProduceInput trial(options, nothing);
+  TRY(read_lines(args, trial, nothing));
   ::lseek(STDIN_FILENO, start, SEEK_SET);
   return {};
 }
@@ -170,26 +107,45 @@ Status run(const ProduceArgs& args) {
   auto codec = wire::parse_compression(args.codec);
   if (!codec) return usage(fmt::format("-z {}: expected none, gzip, snappy, lz4 or zstd", args.codec));
   options.compression = *codec;
-  TRY(check_file(args));
+  std::vector<std::pair<std::string, std::string>> headers;
+  for (const std::string& header : args.headers) {
+    TRY_ASSIGN(headers.emplace_back(), parse_pair(header));
+  }
+  TRY_ASSIGN(const InputOptions input_options, input_options_of(args));
+  TRY(check_file(args, input_options));
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   options.delivery_timeout_ms = args.cluster.timeout_s * 1000;
   TRY(client.topic(args.topic, !args.no_create));
-  LineProducer producer(args, client, options);
-  TRY(producer.init());
-  if (shows_progress() && ::isatty(STDIN_FILENO))
-    fmt::print(stderr, "Each line becomes a record of {}; Ctrl-D ends.\n", args.topic);
-  Status status = read_lines(
-      args, [&](std::string_view text) { return producer.line(text); }, [&] { return producer.flush(); });
-  // The lines before one that is no text are written, so that the count says where to go on.
+  const bool typed = ::isatty(STDIN_FILENO);
+  int64_t written = 0;
+  RecordWriter writer(client, options, args.topic, [&](size_t, PartitionId, Offset) {
+    // Do not disturb the text that the user is typing.
+    if (++written % 1000 == 0 && !typed) show_progress(fmt::format("{} records written", grouped(written)));
+  });
+  ProduceInput input(input_options, [&](IncomingRecord incoming) {
+    if (args.key_option->given()) incoming.record.key = args.key;
+    incoming.record.headers.insert(incoming.record.headers.end(), headers.begin(), headers.end());
+    if (args.repartition || args.key_option->given()) incoming.partition.reset();
+    if (args.partition >= 0) incoming.partition = args.partition, incoming.offset.reset();
+    return writer.add(std::move(incoming));
+  });
+  if (shows_progress() && typed) fmt::print(stderr, "Each line becomes a record of {}; Ctrl-D ends.\n", args.topic);
+  Status status = read_lines(args, input, [&] { return writer.flush(); });
+  // The lines before one that is wrong are written, so that the count says where to go on.
   if (status || status.code() == ErrorCode::invalid_argument)
-    if (Status flushed = producer.flush(); !flushed) status = flushed;
+    if (Status flushed = writer.flush(); !flushed) status = flushed;
   show_progress("");
   if (args.cluster.json)
-    fmt::print("{{\"records\":{}}}\n", producer.written());
+    fmt::print("{{\"records\":{}}}\n", written);
   else if (shows_progress() || !status)
-    fmt::print(stderr, "{} record{} written to {}{}.\n", grouped(producer.written()),
-               producer.written() == 1 ? "" : "s", args.topic,
+    fmt::print(stderr, "{} record{} written to {}{}.\n", grouped(written), written == 1 ? "" : "s", args.topic,
                options.acks == 0 ? " (nobody acknowledged them: --acks 0)" : "");
+  if (const std::string doubt = input.doubt(); status && !doubt.empty())
+    fmt::print(stderr, "weir: {}\n", printable(doubt));
+  if (status && writer.displaced() > 0) {
+    fmt::print(stderr, "weir: {} has fewer partitions than the source, so {} of the records changed their partition\n",
+               args.topic, grouped(static_cast<int64_t>(writer.displaced())));
+  }
   return status;
 }
 
@@ -197,11 +153,22 @@ Status run(const ProduceArgs& args) {
 
 void add_produce(Command& app) {
   auto* cmd = app.add_subcommand("produce", "Write each line of standard input as a record");
+  cmd->details(
+      "With --json, input that comes from `weir consume --json` is copied with its keys, headers, timestamps and "
+      "partitions; any other line is a value.");
   auto args = std::make_shared<ProduceArgs>();
   cmd->add_option("TOPIC", &args->topic, "Topic to write to; created if it does not exist")->required();
-  cmd->add_option("-k,--key-separator", &args->key_separator, "Text that separates a line's key from its value");
+  args->key_option = cmd->add_option("--key", &args->key, "Key of every record");
+  cmd->add_option("-k,--key-separator", &args->key_separator, "Text that separates a line's key from its value")
+      ->excludes("--key");
+  cmd->add_option("--input", &args->input,
+                  "What the input is: lines (the default), csv (quotes may hold line breaks), or records as `weir "
+                  "consume --json` prints them")
+      ->choices({"lines", "csv", "records"});
   cmd->add_option("-p,--partition", &args->partition, "Partition to write to (default: by key, else round-robin)")
       ->range(0, 1'000'000);
+  cmd->add_flag("--repartition", &args->repartition, "Copy exported records by their keys, not to their old partitions")
+      ->excludes("--partition");
   cmd->add_option("-H,--header", &args->headers, "NAME=VALUE header for every record; repeatable")->one_value_each();
   cmd->add_option("-z,--compression", &args->codec, "Codec: none, gzip, snappy, lz4 or zstd")->show_default();
   cmd->add_option("--acks", &args->acks, "Acknowledgements to wait for: all (idempotent), 1 or 0")->show_default();

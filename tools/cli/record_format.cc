@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "base/text/json_writer.h"
+#include "base/text/printable.h"
 
 namespace weir::cli {
 namespace {
@@ -62,7 +62,9 @@ Result<RecordFormat> RecordFormat::parse(std::string_view text) {
   return out;
 }
 
-void RecordFormat::append(std::string& out, const TopicPartition& tp, const wire::RecordView& record) const {
+void RecordFormat::append(std::string& out, const TopicPartition& tp, const wire::RecordView& record,
+                          bool terminal) const {
+  const auto add = [&](std::string_view text) { terminal ? out += printable(text, "\n\t") : out += text; };
   auto length = [](const std::optional<ConstBytes>& b) { return b ? std::to_string(b->size()) : "-1"; };
   for (const Piece& piece : pieces_) {
     switch (piece.letter) {
@@ -76,13 +78,13 @@ void RecordFormat::append(std::string& out, const TopicPartition& tp, const wire
         out += std::to_string(record.offset);
         break;
       case 'k':
-        out += record.key ? as_string(*record.key) : "";
+        if (record.key) add(as_string(*record.key));
         break;
       case 'K':
         out += length(record.key);
         break;
       case 's':
-        out += record.value ? as_string(*record.value) : "";
+        if (record.value) add(as_string(*record.value));
         break;
       case 'S':
         out += length(record.value);
@@ -94,7 +96,9 @@ void RecordFormat::append(std::string& out, const TopicPartition& tp, const wire
         bool first = true;
         for (const auto& h : record.headers()) {
           if (!std::exchange(first, false)) out += ',';
-          out.append(h.key).append("=").append(h.value ? as_string(*h.value) : "NULL");
+          add(h.key);
+          out += '=';
+          add(h.value ? as_string(*h.value) : "NULL");
         }
         break;
       }
@@ -102,35 +106,6 @@ void RecordFormat::append(std::string& out, const TopicPartition& tp, const wire
         out += piece.text;
     }
   }
-}
-
-std::string record_json(const TopicPartition& tp, const wire::RecordView& record) {
-  JsonWriter w;
-  auto bytes = [&](const char* name, const std::optional<ConstBytes>& b) {
-    w.key(name);
-    if (b)
-      w.value(as_string(*b));
-    else
-      w.null();
-  };
-  w.begin_object()
-      .field("topic", tp.topic)
-      .field("partition", tp.partition)
-      .field("offset", record.offset)
-      .field("timestamp", record.timestamp);
-  bytes("key", record.key);
-  bytes("value", record.value);
-  w.key("headers").begin_array();
-  for (const auto& h : record.headers()) {
-    w.begin_array().value(h.key);
-    if (h.value)
-      w.value(as_string(*h.value));
-    else
-      w.null();
-    w.end_array();
-  }
-  w.end_array().end_object();
-  return w.take();
 }
 
 }  // namespace weir::cli

@@ -14,7 +14,8 @@ class RecordFormat {
  public:
   /// Errors: invalid_argument naming the letter.
   static Result<RecordFormat> parse(std::string_view text);
-  void append(std::string& out, const TopicPartition& tp, const wire::RecordView& record) const;
+  /// For a `terminal`, whatever it would obey in the record is escaped, apart from line feeds and tabs.
+  void append(std::string& out, const TopicPartition& tp, const wire::RecordView& record, bool terminal = false) const;
 
  private:
   /// A letter, or 0 for literal text.
@@ -24,8 +25,5 @@ class RecordFormat {
   };
   std::vector<Piece> pieces_;
 };
-
-/// One record as a JSON object; bytes that are not valid UTF-8 become U+FFFD.
-std::string record_json(const TopicPartition& tp, const wire::RecordView& record);
 
 }  // namespace weir::cli

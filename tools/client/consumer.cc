@@ -62,7 +62,7 @@ Result<size_t> Consumer::round(const Take& take) {
     // Responses are received one after another, so with several leaders each may wait only briefly.
     request.max_wait_ms = by_leader.size() == 1 ? options_.max_wait_ms : std::min(options_.max_wait_ms, 50);
     request.min_bytes = 1;
-    request.max_bytes = 64 << 20;
+    request.max_bytes = options_.bytes_max;
     request.isolation_level = options_.read_committed ? 1 : 0;
     TRY_ASSIGN(Connection * c, client_.node(id));
     // Version 12 is the last one with topic names (KIP-516).
@@ -105,6 +105,7 @@ Status Consumer::meet(const TopicPartition& tp, const Fetched& data) {
   position.end = options_.read_committed && data.last_stable_offset >= 0 ? data.last_stable_offset
                                                                          : data.high_watermark;
   position.log_start = data.log_start_offset;
+  position.high_watermark = data.high_watermark;
   return {};
 }
 

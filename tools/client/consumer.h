@@ -15,6 +15,8 @@ struct ConsumerOptions {
   int32_t partition_bytes_max = 1 << 20;
   /// Skip records of open and aborted transactions.
   bool read_committed = true;
+  /// For all partitions of one leader.
+  int32_t bytes_max = 64 << 20;
 };
 
 /// Reads partitions from given offsets, without a group.
@@ -26,6 +28,7 @@ class Consumer {
     /// first response.
     Offset end = -1;
     Offset log_start = -1;
+    Offset high_watermark = -1;
   };
   /// Returning false ends the poll; the record counts as read.
   using Each = std::function<bool(const TopicPartition&, const wire::RecordView&)>;
@@ -33,7 +36,7 @@ class Consumer {
   Consumer(Client& client, ConsumerOptions options) : client_(client), options_(options) {}
 
   /// `from` is an offset, such as list_offsets() returns.
-  void assign(const TopicPartition& tp, Offset from) { positions_[tp] = {from, -1, -1}; }
+  void assign(const TopicPartition& tp, Offset from) { positions_[tp] = {from, -1, -1, -1}; }
   void unassign(const TopicPartition& tp) { positions_.erase(tp); }
   /// Sends one fetch to each leader and returns the number of records; each partition's records come in order. Errors:
   /// offset_out_of_range, corrupt_message, and temporary errors that outlast the client's retry time.

@@ -41,8 +41,8 @@ Result<Offset> Producer::send(const TopicPartition& to, std::span<const OutRecor
   std::vector<wire::RecordHeaderView> headers;
   for (const OutRecord& r : records) {
     headers.clear();
-    for (const auto& [name, value] : r.headers) headers.push_back({name, as_bytes(value)});
     auto bytes = [](const std::optional<std::string>& s) { return s ? std::optional(as_bytes(*s)) : std::nullopt; };
+    for (const auto& [name, value] : r.headers) headers.push_back({name, bytes(value)});
     builder.append(r.timestamp, bytes(r.key), bytes(r.value), headers);
   }
   if (builder.empty()) return Error(ErrorCode::invalid_argument, "client", "an empty batch");

@@ -14,7 +14,7 @@ namespace weir::client {
 struct OutRecord {
   std::optional<std::string> key, value;
   WallMillis timestamp = 0;
-  std::vector<std::pair<std::string, std::string>> headers;
+  std::vector<std::pair<std::string, std::optional<std::string>>> headers;
 };
 
 struct ProducerOptions {

@@ -1,7 +1,181 @@
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/text/json_writer.h"
 #include "tools/console/client_routes.h"
+#include "tools/console/record_request.h"
+#include "tools/manage/errors.h"
+#include "tools/manage/quantities.h"
+#include "tools/manage/record_search.h"
+#include "tools/manage/record_writer.h"
 
 namespace weir::console {
+namespace {
 
-void add_record_routes(service::RouteTable&, ClientWork&) {}
+void write_route_error(JsonWriter& w, ErrorCode code, const std::string& message) {
+  w.key("error").begin_object().field("code", error_name(code)).field("message", message).end_object();
+}
+
+/// Runs one search and writes its response, in which each record has a line of its own.
+class SearchResponse {
+ public:
+  SearchResponse(client::Client& client, RecordRequest request, Output& output)
+      : request_(std::move(request)), search_(client, request_.query), output_(output) {}
+
+  Status run() {
+    const Status status = search_.run(
+        [this](PartitionId partition, const wire::RecordView& record) { return write(partition, record); },
+        [this] { step(); });
+    if (!begun_ || request_.is_download()) return status;
+    JsonWriter w = summary();
+    if (!status) write_route_error(w, status.code(), manage::explain(status.error()));
+    if (request_.format == Format::progress) {
+      output_.write(w.field("ended", true).end_object().take() + "\n");
+      return {};  // a browser may drop the last lines of a body that is broken off
+    }
+    output_.write("\n]," + w.end_object().take().substr(1) + "\n");
+    return status;
+  }
+
+ private:
+  using Format = RecordRequest::Format;
+  using Clock = std::chrono::steady_clock;
+
+  void begin() {
+    service::Reply reply;
+    const bool csv = request_.format == Format::csv;
+    if (request_.format != Format::json)
+      reply.content_type = csv ? "text/csv; charset=utf-8" : "application/x-ndjson; charset=utf-8";
+    if (request_.is_download()) {  // the topic exists, so its name needs no escapes
+      reply.headers.emplace_back("Content-Disposition", fmt::format(R"(attachment; filename="{}.{}")",
+                                                                    request_.query.topic, csv ? "csv" : "jsonl"));
+    }
+    reply.headers.emplace_back("X-Accel-Buffering", "no");  // for nginx
+    output_.begin(std::move(reply));
+    if (csv) output_.write(manage::kRecordCsvHeader);
+    if (request_.format == Format::json) output_.write(R"({"records":[)");
+  }
+
+  bool write(PartitionId partition, const wire::RecordView& record) {
+    if (request_.format == Format::csv) return output_.write(manage::record_csv(partition, record));
+    const auto topic = request_.is_download() ? std::optional<std::string_view>(request_.query.topic) : std::nullopt;
+    const std::string json = manage::record_json(topic, partition, record);
+    if (request_.format != Format::json) return output_.write(json + "\n");
+    return output_.write((search_.progress().found == 1 ? "\n" : ",\n") + json);
+  }
+
+  void step() {
+    if (!std::exchange(begun_, true)) begin();
+    const manage::RecordSearch::Progress& progress = search_.progress();
+    // Not from the start: on a busy machine, the first page would wait for everything else.
+    if (progress.bytes > manage::RecordSearch::kQuickBytes && !std::exchange(yields_, true))
+      (void)::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), 19);  // this thread alone, on Linux
+    const bool turned_live = std::exchange(live_, progress.live) != progress.live;
+    if (Clock::now() < next_report_ && !turned_live) return;
+    next_report_ = Clock::now() + std::chrono::milliseconds(live_ || request_.format == Format::json ? 1000 : 250);
+    if (request_.format == Format::progress) output_.write(summary().end_object().take() + "\n");
+    if (request_.format == Format::json) output_.write(" ");  // readers and proxies give up on a silent connection
+  }
+
+  /// An object that is still open.
+  JsonWriter summary() const {
+    const manage::RecordSearch::Progress& progress = search_.progress();
+    const std::string cursor = request_.query.live ? "" : search_.cursor();
+    JsonWriter w;
+    w.begin_object().field("next", cursor.empty() ? std::nullopt : std::optional(cursor));
+    w.key("search").begin_object().field("found", progress.found).field("bytes", progress.bytes);
+    w.field("done", search_.share_done()).field("live", progress.live).field("partitions", progress.partitions);
+    w.field("partition_count", uint64_t{progress.partition_count}).field("by_key", progress.by_key);
+    w.key("held_back").begin_array();
+    for (const manage::ScanRange& held : progress.held_back)
+      w.begin_object().field("partition", held.partition).field("from", held.from).field("to", held.end).end_object();
+    w.end_array().end_object();
+    return w;
+  }
+
+  const RecordRequest request_;
+  manage::RecordSearch search_;
+  Output& output_;
+  Clock::time_point next_report_;
+  bool begun_ = false, yields_ = false, live_ = false;
+};
+
+Status get_records(client::Client& client, const service::Request& request, Output& output) {
+  TRY_ASSIGN(RecordRequest asked, RecordRequest::parse(request.names[0], request.query));
+  return SearchResponse(client, std::move(asked), output).run();
+}
+
+/// Whether these are copies whose offsets fall in every partition, as a search lists them by default.
+bool is_newest_first(const std::vector<manage::IncomingRecord>& records) {
+  std::map<PartitionId, Offset> previous;
+  for (const manage::IncomingRecord& record : records) {
+    if (!record.partition || !record.offset) return false;
+    const auto [entry, is_first] = previous.try_emplace(*record.partition, *record.offset);
+    if (!is_first && std::exchange(entry->second, *record.offset) <= *record.offset) return false;
+  }
+  return previous.size() < records.size();
+}
+
+Status check_records_fit(client::Client& client, const std::string& name,
+                         const std::vector<manage::IncomingRecord>& records) {
+  TRY_ASSIGN(const client::TopicMetadata* topic, client.topic(name));
+  if (topic->is_internal)
+    return manage::usage(fmt::format("{} holds the cluster's own state; choose another topic", name));
+  for (const manage::IncomingRecord& record : records)
+    if (record.partition && !record.offset)
+      TRY(manage::check_topic_has(name, topic->partitions.size(), *record.partition));
+  return {};
+}
+
+Result<service::Reply> post_records(client::Client& client, const service::Request& request) {
+  const std::string& topic = request.names[0];
+  if (!request.query.empty()) return manage::usage("this takes no parameters; each record may name its `partition`");
+  TRY_ASSIGN(auto records, manage::parse_record_list(request.body, manage::wall_now_ms()));
+  TRY(check_records_fit(client, topic, records));
+  const bool reversed = is_newest_first(records);
+  if (reversed) std::ranges::reverse(records);
+  std::vector<std::optional<std::pair<PartitionId, Offset>>> places(records.size());
+  uint64_t written = 0;
+  manage::RecordWriter writer(client, {.delivery_timeout_ms = 25'000}, topic,
+                              [&](size_t number, PartitionId partition, Offset offset) {
+                                places[reversed ? places.size() - 1 - number : number] = {partition, offset};
+                                ++written;
+                              });
+  Status status;
+  for (size_t i = 0; i < records.size() && status; ++i) status = writer.add(std::move(records[i]));
+  if (status) status = writer.flush();
+
+  JsonWriter w;
+  w.begin_object().field("written", written).key("records").begin_array();
+  for (const auto& place : places) {
+    if (place)
+      w.begin_object().field("partition", place->first).field("offset", place->second).end_object();
+    else
+      w.null();
+  }
+  w.end_array();
+  if (status) return service::json_reply(w.end_object().take());
+  write_route_error(w, status.code(),
+                    fmt::format("{} of {} records were acknowledged{}: {}", written, places.size(),
+                                error_is_retriable(status.code()) ? ", and others may have been written" : "",
+                                manage::explain(status.error())));
+  return service::json_reply(w.end_object().take(), service::http_status_of(status.code()));
+}
+
+}  // namespace
+
+void add_record_routes(service::RouteTable& routes, ClientWork& work) {
+  routes.add(work.stream("GET", "/v1/topics/NAME/records", service::Permission::read, get_records));
+  service::Route post = work.route("POST", "/v1/topics/NAME/records", service::Permission::write, post_records);
+  post.large_body = true;
+  routes.add(std::move(post));
+}
 
 }  // namespace weir::console

@@ -48,11 +48,13 @@ TEST(RecordFormat, UnknownLettersAreNamed) {
   EXPECT_NE(formatted("\\x4", "k", "v").find("is not known"), std::string::npos);
 }
 
-TEST(RecordJson, NullsAndBadBytes) {
-  with_record(std::nullopt, "\xff\"", [](const wire::RecordView& r) {
-    EXPECT_EQ(record_json(kAt, r),
-              "{\"topic\":\"t\",\"partition\":3,\"offset\":17,\"timestamp\":1234,\"key\":null,\"value\":"
-              "\"\xef\xbf\xbd\\\"\",\"headers\":[[\"h\",\"1\"],[\"n\",null]]}");
+TEST(RecordFormat, EscapesForATerminalOnly) {
+  const std::string value = "\x1b[2J\r\xff\xe2\x80\x8f\tü\n";
+  EXPECT_EQ(formatted("%s", "k", value), value);
+  with_record("\a", value, [](const wire::RecordView& r) {
+    std::string out;
+    RecordFormat::parse("\\x1b[1m%k %s")->append(out, kAt, r, true);
+    EXPECT_EQ(out, "\x1b[1m\\x07 \\x1b[2J\\x0d\\xff\\xe2\\x80\\x8f\tü\n");
   });
 }
 

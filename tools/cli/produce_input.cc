@@ -1,0 +1,108 @@
+#include "tools/cli/produce_input.h"
+
+#include <algorithm>
+#include <cctype>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "base/text/shell_word.h"
+#include "tools/manage/errors.h"
+#include "tools/manage/quantities.h"
+
+namespace weir::cli {
+namespace {
+
+/// Whether a field is still quoted at the end of `line`. A quote opens only at the start of a field (RFC 4180 §2).
+bool ends_in_quotes(std::string_view line, bool quoted) {
+  bool may_open = !quoted;
+  for (const char c : line) {
+    if (c == '"' && (quoted || may_open)) {
+      quoted = !quoted;
+      may_open = true;  // two quotes stand for one
+    } else {
+      may_open = c == ',' || c == ';' || c == '\t' || c == '|' || (c == ' ' && may_open);
+    }
+  }
+  return quoted;
+}
+
+}  // namespace
+
+Status ProduceInput::line(std::string_view text, int64_t number) {
+  using Kind = InputOptions::Kind;
+  if (!std::exchange(begun_, true)) {
+    const bool exported = manage::is_exported_record(text);
+    if (!options_.kind) options_.kind = exported ? Kind::records : Kind::lines;
+    wraps_export_ = exported && options_.kind == Kind::lines && !options_.kind_was_named;
+  }
+  if (options_.kind == Kind::lines) return value(text);
+  if (options_.kind == Kind::csv) return csv_line(text, number);
+  if (text.find_first_not_of(" \t\r") == std::string_view::npos) return {};
+  auto incoming = manage::parse_record_json(text, manage::wall_now_ms());
+  if (!incoming) {
+    return manage::usage(
+        fmt::format("line {} is not a record as `weir consume --json` prints it: {}. `--input lines` "
+                    "writes each line as it is",
+                    number, incoming.error().detail));
+  }
+  if (options_.empty_is_null && incoming->record.value == "") incoming->record.value.reset();
+  return take_(std::move(*incoming));
+}
+
+Status ProduceInput::csv_line(std::string_view text, int64_t number) {
+  const bool quoted = ends_in_quotes(text, !row_.empty());
+  if (row_.empty()) row_number_ = number;
+  row_ += text;
+  if (!quoted) return value(std::exchange(row_, {}));
+  row_ += '\n';
+  return row_.size() > kHeldBytesMax ? finish() : Status();
+}
+
+Status ProduceInput::value(std::string_view text) {
+  const std::string& separator = options_.key_separator;
+  const size_t at = separator.empty() ? std::string_view::npos : text.find(separator);
+  if (at == std::string_view::npos && !separated_ && separator_is_word()) {
+    held_bytes_ += held_.emplace_back(text).size() + sizeof(std::string);
+    return held_bytes_ > kHeldBytesMax ? pause() : Status();
+  }
+  manage::IncomingRecord incoming;
+  if (at != std::string_view::npos) {
+    separated_ = true;
+    for (const std::string& earlier : std::exchange(held_, {})) TRY(value(earlier));
+    incoming.record.key = text.substr(0, at);
+    text.remove_prefix(at + separator.size());
+  }
+  if (!text.empty() || !options_.empty_is_null) incoming.record.value = text;
+  incoming.record.timestamp = manage::wall_now_ms();
+  return take_(std::move(incoming));
+}
+
+bool ProduceInput::separator_is_word() const {
+  return std::ranges::any_of(options_.key_separator, [](unsigned char c) { return std::isalnum(c) != 0; });
+}
+
+Status ProduceInput::pause() const {
+  if (held_.empty()) return {};
+  return manage::usage(
+      fmt::format("-k is the text between a line's key and its value, and no line contains `{}`; --key {} sets the key "
+                  "of every record",
+                  options_.key_separator, shell_word(options_.key_separator)));
+}
+
+Status ProduceInput::finish() const {
+  if (!row_.empty()) return manage::usage(fmt::format("the quote that opens in line {} is not closed", row_number_));
+  return pause();
+}
+
+std::string ProduceInput::doubt() const {
+  const std::string& separator = options_.key_separator;
+  if (begun_ && !separator.empty() && !separated_)
+    return fmt::format("no line contained the separator `{}`, so no record has a key; --key sets one", separator);
+  if (separated_ && separator_is_word())
+    return fmt::format("-k split the lines into key and value at `{}`; --key sets the key of every record", separator);
+  return wraps_export_ ? "the lines look like an export, and were written as values; `--input records` copies records"
+                       : "";
+}
+
+}  // namespace weir::cli

@@ -1,0 +1,56 @@
+#pragma once
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "tools/manage/record_text.h"
+
+namespace weir::cli {
+
+struct InputOptions {
+  enum class Kind : uint8_t {
+    lines,
+    csv,      // a line break inside quotes does not end a record
+    records,  // as `weir consume --json` prints them
+  };
+  /// Nothing: the first line decides between lines and records.
+  std::optional<Kind> kind = Kind::lines;
+  std::string key_separator{};
+  bool empty_is_null = false;
+  bool kind_was_named = false;  // by the user, who then needs no hint
+};
+
+/// Turns the lines that `weir produce` reads into records.
+class ProduceInput {
+ public:
+  using Take = std::function<Status(manage::IncomingRecord)>;
+  static constexpr size_t kHeldBytesMax = 16 << 20;
+
+  ProduceInput(InputOptions options, Take take) : options_(std::move(options)), take_(std::move(take)) {}
+
+  /// `number` is for messages. Errors of all three: invalid_argument, and those of `take`.
+  Status line(std::string_view text, int64_t number);
+  /// No further line is there at the moment.
+  Status pause() const;
+  Status finish() const;
+  /// After the end: what the user may not have meant, or nothing.
+  std::string doubt() const;
+
+ private:
+  Status value(std::string_view text);
+  Status csv_line(std::string_view text, int64_t number);
+  /// Whether the separator looks like what kcat's -k takes.
+  bool separator_is_word() const;
+
+  InputOptions options_;
+  const Take take_;
+  bool begun_ = false, separated_ = false, wraps_export_ = false;
+  std::vector<std::string> held_;  // until it is clear that a separator like a word is one
+  size_t held_bytes_ = 0;
+  std::string row_;         // of CSV, while a quote is open
+  int64_t row_number_ = 0;  // the line where it began
+};
+
+}  // namespace weir::cli

@@ -1,0 +1,21 @@
+#pragma once
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "tools/manage/record_query.h"
+
+namespace weir::console {
+
+/// What `GET /v1/topics/NAME/records` was asked for.
+struct RecordRequest {
+  enum class Format : uint8_t { json, progress, jsonl, csv };
+  Format format = Format::json;
+  manage::RecordQuery query;
+
+  bool is_download() const { return format == Format::jsonl || format == Format::csv; }
+  /// A parameter without a value is taken as missing. Errors: invalid_argument.
+  static Result<RecordRequest> parse(const std::string& topic, std::string_view parameters);
+};
+
+}  // namespace weir::console

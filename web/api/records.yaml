@@ -1,0 +1,101 @@
+paths:
+  /v1/topics/{topic}/records:
+    get:
+      operationId: searchRecords
+      tags: [Records]
+      x-access: read
+      description: >-
+        Searches a topic on the node and streams what it finds: by default the newest 100 records, and with `from` the oldest from there on.
+        A parameter without a value is ignored, and an unknown one is refused. See [records.md](records.md#over-http).
+      parameters:
+        - {name: topic, in: path, required: true, schema: {type: string}, example: orders}
+        - {name: partition, in: query, schema: {type: string}, description: 'Partitions, separated by commas.'}
+        - {name: from, in: query, schema: {type: string}, description: 'An offset, `-N` (before the end), an age such as `5m`, or `@` and a time or milliseconds since 1970.'}
+        - {name: to, in: query, schema: {type: string}, description: 'Like `from`; exclusive.'}
+        - {name: key, in: query, schema: {type: string}, description: 'Reads the partitions where the usual clients put this key, and the others if it is not there.'}
+        - {name: key_base64, in: query, schema: {type: string}, description: 'Like `key`, for any bytes.'}
+        - {name: all_partitions, in: query, schema: {type: boolean}, description: Looks for the key in every partition.}
+        - {name: header, in: query, schema: {type: array, items: {type: string}}, description: '`NAME` or `NAME=VALUE`.'}
+        - {name: field, in: query, schema: {type: array, items: {type: string}}, description: 'A JSON path and a comparison, such as `user.id=7`.'}
+        - {name: contains, in: query, schema: {type: string}, description: "Text in the key, the value or a header's value, in any case."}
+        - {name: pattern, in: query, schema: {type: string}, description: 'A regular expression (RE2) for the same places.'}
+        - {name: order, in: query, schema: {type: string, enum: [newest, oldest]}}
+        - {name: limit, in: query, schema: {type: integer, minimum: 1}, example: 10, description: 'By default 100; downloads have none.'}
+        - {name: cursor, in: query, schema: {type: string}, description: The `next` of a response to the same search.}
+        - {name: live, in: query, schema: {type: boolean}, description: 'Goes on with new records, until the limit is reached or the reader leaves.'}
+        - {name: uncommitted, in: query, schema: {type: boolean}, description: Includes records of open and aborted transactions.}
+        - {name: format, in: query, schema: {type: string, enum: [json, progress, jsonl, csv], default: json}}
+      responses:
+        '200':
+          description: The records. A search that fails after it has begun breaks the body off; with `format=progress`, the last line has the error instead.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [records, next, search]
+                properties:
+                  records: {type: array, items: {$ref: '#/components/schemas/TopicRecord'}}
+                  next: {type: [string, 'null'], description: 'The cursor for the rest; null if nothing is left.'}
+                  search:
+                    type: object
+                    properties:
+                      found: {type: integer}
+                      bytes: {type: integer, description: Bytes read.}
+                      done: {type: number, description: 'How much is read, from 0 to 1.'}
+                      live: {type: boolean}
+                      partitions: {type: array, items: {type: integer}, description: The partitions that were searched.}
+                      partition_count: {type: integer}
+                      by_key: {type: boolean, description: Partitions were left out because the key is unlikely to be there.}
+                      held_back:
+                        type: array
+                        description: The offsets that open transactions hide.
+                        items: {type: object, properties: {partition: {type: integer}, from: {type: integer}, to: {type: integer}}}
+            application/x-ndjson: {schema: {type: string}}
+            text/csv: {schema: {type: string}}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      operationId: writeRecords
+      tags: [Records]
+      x-access: write
+      description: >-
+        Writes records to an existing topic, and responds when all in-sync replicas have them. It takes what a search gave.
+        If only some were written, the error comes with `records`, in which the others are null.
+      parameters:
+        - {name: topic, in: path, required: true, schema: {type: string}, example: orders}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [records]
+              properties:
+                records: {type: array, items: {$ref: '#/components/schemas/TopicRecord'}}
+            example: {records: [{key: order-1, value: '{"total":12}', headers: [[source, web]]}]}
+      responses:
+        '200':
+          description: Where each record was written, in the order of the request.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [written, records]
+                properties:
+                  written: {type: integer}
+                  records: {type: array, items: {type: object, properties: {partition: {type: integer}, offset: {type: integer}}}}
+        default: {$ref: '#/components/responses/Error'}
+components:
+  schemas:
+    TopicRecord:
+      type: object
+      description: To write one, `value` or `value_base64` is enough.
+      properties:
+        partition: {type: integer}
+        offset: {type: integer}
+        timestamp: {type: integer, description: Milliseconds since 1970.}
+        key: {type: [string, 'null']}
+        value: {type: [string, 'null']}
+        headers: {type: array, items: {type: array, items: {type: [string, 'null']}, minItems: 2, maxItems: 2}}
+        key_base64: {type: string, description: 'The exact bytes, if they are not UTF-8.'}
+        value_base64: {type: string}
+        headers_base64: {type: array, items: {type: array, items: {type: [string, 'null']}}}
