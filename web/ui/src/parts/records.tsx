@@ -1,1 +1,188 @@
-export const Records = (_: { topic: string; partitions: number }) => null;
+// The records of a topic, on its page.
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { bytes, int } from '../fmt';
+import type { TopicRecord } from '../records';
+import { RecordSearch, pageRecords, recordsPath } from '../recordsearch';
+import { route, setQuery } from '../router';
+import { paused } from '../store';
+import { t, type Key } from '../strings';
+import { Panel, Prose } from './bits';
+import { Failure, Opens } from './forms';
+import { RecordForm } from './recordform';
+import { RecordList } from './recordlist';
+import { ProduceDialog, SendDialog } from './recordsend';
+
+type Query = Record<string, string>;
+
+const conditions = 'contains pattern key key_base64 all_partitions header field partition from to'.split(' ');
+const noConditions = Object.fromEntries(conditions.map((name) => [name, '']));
+const modes: [string, Key, Query][] = [
+  ['newest', 'recNewest', { order: 'newest', live: '' }],
+  ['oldest', 'recOldest', { order: 'oldest', live: '' }],
+  ['live', 'live', { order: '', live: 'true', from: '', to: '' }],
+];
+
+export function Records({ topic, partitions }: { topic: string; partitions: number }) {
+  const query = Object.fromEntries(
+    [...route.value.query].filter(
+      ([name, value]) => value && [...conditions, 'order', 'live', 'uncommitted'].includes(name),
+    ),
+  );
+  const { live, ...stored } = query;
+  const mode = live ? 'live' : (query.order ?? (query.from ? 'oldest' : 'newest'));
+  const filtered = conditions.some((name) => query[name]);
+  const [round, setRound] = useState(0);
+  const search = useMemo(() => {
+    const from = `-${Math.ceil(pageRecords / (query.partition ? 1 : partitions))}`;
+    return new RecordSearch(topic, live ? { ...query, from } : query);
+  }, [topic, JSON.stringify(query), round]);
+  const form = useRef<HTMLFormElement>(null);
+  const [opened, setOpened] = useState(0);
+  const [done, setDone] = useState('');
+  const [sending, setSending] = useState<{ records: TopicRecord[]; search?: Query }>();
+  useEffect(() => {
+    void search.run();
+    setOpened(0);
+    return search.stop;
+  }, [search]);
+
+  const { records: latest, report, running, error, skipped } = search.state.value;
+  // New records must not push away the one that is being read.
+  const held = !!live && (opened > 0 || paused.value);
+  const shown = useRef({ search, records: latest });
+  if (!held || shown.current.search !== search) shown.current = { search, records: latest };
+  const { records } = shown.current;
+
+  const change = (changes: Query) => {
+    for (const name in changes) setQuery(name, changes[name]);
+    setRound(round + 1);
+    setDone('');
+  };
+  const switchTo = (changes: Query) => {
+    form.current!.requestSubmit(); // what was typed counts, too
+    change(changes);
+  };
+  const written = (text: string, target: string) => {
+    setDone(text);
+    if (target === topic && !live) setRound(round + 1);
+  };
+  const progress = report?.search;
+  const unfinished = !report?.ended || !!report.next || !!error;
+  const count = { n: int(records.length) };
+  const status = () => {
+    if (live) return t(!running ? 'recStopped' : held ? 'recHeld' : skipped ? 'recSkipping' : 'recFollowing', count);
+    const read = { ...count, percent: Math.floor(100 * (progress?.done ?? 0)), bytes: bytes(progress?.bytes ?? 0) };
+    if (running) return t('recSearching', read);
+    return t(!unfinished ? 'recFoundAll' : report?.ended && !error ? 'recFoundSome' : 'recStopped', count);
+  };
+  const quiet = (label: Key, onClick: () => void) => (
+    <button class="quiet" onClick={onClick}>
+      {t(label)}
+    </button>
+  );
+  const sameKey = ({ key, key_base64 }: TopicRecord) =>
+    change({ ...noConditions, ...(key_base64 ? { key_base64 } : { key: key! }) });
+  const sendAll = () =>
+    setSending({
+      records: mode === 'oldest' ? records : [...records].reverse(),
+      search: unfinished ? stored : undefined,
+    });
+
+  return (
+    <Panel
+      class="records"
+      title={t('records')}
+      side={
+        <Opens
+          label={t('recProduceOne')}
+          dialog={(close) => <ProduceDialog {...{ topic, partitions }} onClose={close} onDone={written} />}
+        />
+      }
+    >
+      <RecordForm {...{ form, query, partitions }} onSearch={change} />
+      <div class="record-tools">
+        <div class="segments" role="group" aria-label={t('recOrder')}>
+          {modes.map(([id, label, changes]) => (
+            <button key={id} aria-pressed={mode === id} onClick={() => switchTo(changes)}>
+              {t(label)}
+            </button>
+          ))}
+        </div>
+        <span class="grow">
+          <span class="muted" role="status" aria-busy={running && !live}>
+            {status()}
+          </span>{' '}
+          {running && quiet('recStop', search.stop)}
+          {!running && unfinished && (!report?.ended || !!error) && quiet('proceed', search.run)}
+          {filtered && quiet('recClear', () => change(noConditions))}
+        </span>
+        {records.length > 0 && (
+          <span>
+            {quiet('recSendAgain', sendAll)}
+            {(['jsonl', 'csv'] as const).map((format) => (
+              <a key={format} class="quiet" href={recordsPath(topic, { ...stored, order: 'oldest', format })} download>
+                {t(format === 'csv' ? 'recDownloadCsv' : 'recDownloadJson')}
+              </a>
+            ))}
+          </span>
+        )}
+      </div>
+      <div class="record-progress">
+        {running && !live && <i style={{ transform: `scaleX(${progress?.done ?? 0})` }} />}
+      </div>
+      <div role="status">{done && <p class="record-note done">{done}</p>}</div>
+      <Failure text={error} />
+      {progress?.by_key && (
+        <p class="record-note">
+          {t('recByKeyNote', { list: progress.partitions.join(', '), n: progress.partition_count })}{' '}
+          {quiet('recAllPartitions', () => change({ all_partitions: 'true' }))}
+        </p>
+      )}
+      {!!progress?.held_back.length && (
+        <p class="record-note warn">
+          <Prose
+            text={t('recHeldBack', {
+              list: progress.held_back
+                .slice(0, 5)
+                .map((h) => `${h.partition} / ${h.from}`)
+                .join(', '),
+            })}
+          />{' '}
+          {quiet('recUncommitted', () => change({ uncommitted: 'true' }))}
+        </p>
+      )}
+      {query.uncommitted && (
+        <p class="record-note warn">
+          {t('recUncommittedNote')} {quiet('recCommitted', () => change({ uncommitted: '' }))}
+        </p>
+      )}
+      {records.length > 0 ? (
+        <RecordList
+          key={round}
+          records={records}
+          onToggle={(open) => setOpened((n) => n + (open ? 1 : -1))}
+          actions={(record) => (
+            <>
+              {record.key && quiet('recSameKey', () => sameKey(record))}
+              <a class="quiet" href={`?partition=${record.partition}&from=${record.offset}`}>
+                {t('recFromHere')}
+              </a>
+              {quiet('recSendThis', () => setSending({ records: [record] }))}
+            </>
+          )}
+        />
+      ) : (
+        !error &&
+        (live || !unfinished) && (
+          <p class="muted pad record-none">{t(live ? 'recAwaiting' : filtered ? 'recNoMatch' : 'recNone')}</p>
+        )
+      )}
+      {report?.ended && report.next && (
+        <button class="control more" disabled={running} onClick={search.run}>
+          {t('recMore')}
+        </button>
+      )}
+      {sending && <SendDialog topic={topic} {...sending} onClose={() => setSending(undefined)} onDone={written} />}
+    </Panel>
+  );
+}

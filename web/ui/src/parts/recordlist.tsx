@@ -1,0 +1,92 @@
+// Records, one to a line; a line opens to show all of its record.
+import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import { unknown } from '../fmt';
+import { hex, localTime, placeOf, visible, type TopicRecord } from '../records';
+import { t } from '../strings';
+import { LongText, RecordValue } from './recordvalue';
+
+export type { TopicRecord };
+
+interface Extras {
+  /** Buttons for a record that is open. */
+  actions?: (record: TopicRecord) => ComponentChildren;
+  onToggle?: (open: boolean) => void;
+}
+
+function Preview({ text, base64, none, kind }: { text: string | null; base64?: string; none: string; kind: string }) {
+  const shown = base64 ? hex(base64, 80) : visible(text?.slice(0, 240) ?? '');
+  return (
+    <span class={`record-cut ${kind}`} title={shown}>
+      {base64 && <span class="mark soft">{t('recBinary')}</span>}
+      {shown || <span class="muted">{text === null ? none : '""'}</span>}
+    </span>
+  );
+}
+
+/** A key or the value of a header, in full. */
+const Exact = ({ text, base64 }: { text: string | null; base64?: string | null }) =>
+  text === null ? (
+    <span class="muted">null</span>
+  ) : (
+    <LongText text={base64 && text.includes('\ufffd') ? hex(base64) : text || '""'} max={400} />
+  );
+
+function Row({ record, actions, onToggle }: { record: TopicRecord } & Extras) {
+  const [open, setOpen] = useState(false);
+  const toggle = (now: boolean) => {
+    setOpen(now);
+    onToggle?.(now);
+  };
+  return (
+    <details class="record" onToggle={(e) => toggle(e.currentTarget.open)}>
+      <summary class="record-line">
+        <span class="record-time">{record.timestamp < 0 ? unknown : localTime(record.timestamp)}</span>
+        <span class="record-place">
+          {record.partition} <span class="muted">/</span> {record.offset}
+        </span>
+        <Preview kind="of-key" text={record.key} base64={record.key_base64} none={unknown} />
+        <Preview kind="of-value" text={record.value} base64={record.value_base64} none={t('recTombstone')} />
+        <span class="record-count muted">{record.headers.length || ''}</span>
+      </summary>
+      {open && (
+        <div class="record-body">
+          <RecordValue record={record} />
+          <div>
+            <div class="record-bar">
+              <span class="muted grow">{t('recKey')}</span>
+              {actions?.(record)}
+            </div>
+            <p class="record-text">
+              <Exact text={record.key} base64={record.key_base64} />
+            </p>
+            <div class="record-bar muted">{t(record.headers.length ? 'recHeaders' : 'recNoHeaders')}</div>
+            {record.headers.map(([name, value], i) => (
+              <p key={i} class="record-text">
+                <bdi class="json-name">{visible(name)}</bdi>:{' '}
+                <bdi>
+                  <Exact text={value} base64={record.headers_base64?.[i][1]} />
+                </bdi>
+              </p>
+            ))}
+          </div>
+        </div>
+      )}
+    </details>
+  );
+}
+
+export const RecordList = ({ records, ...extras }: { records: TopicRecord[] } & Extras) => (
+  <div class="record-list">
+    <div class="record-line record-head">
+      <span>{t('time')}</span>
+      <span>{t('recPlace')}</span>
+      <span>{t('recKey')}</span>
+      <span>{t('recValue')}</span>
+      <span class="record-count">{t('recHeaders')}</span>
+    </div>
+    {records.map((record) => (
+      <Row key={placeOf(record)} record={record} {...extras} />
+    ))}
+  </div>
+);

@@ -1,0 +1,92 @@
+// Records as the node gives them, and what the page derives from their text.
+
+export interface TopicRecord {
+  partition: number;
+  offset: number;
+  timestamp: number;
+  key: string | null;
+  value: string | null;
+  headers: [string, string | null][];
+  /** These three are there if the bytes are not UTF-8. */
+  key_base64?: string;
+  value_base64?: string;
+  headers_base64?: [string, string | null][];
+}
+export const placeOf = (record: TopicRecord) => `${record.partition}/${record.offset}`;
+
+/** With escapes for the characters that are invisible or reorder their neighbours. Line feeds and tabs stay. */
+export const visible = (text: string) =>
+  text.replace(
+    /(?![\n\t])[\p{Cc}\p{Bidi_Control}\u200b\ufeff]/gu,
+    (c) => '\\u' + c.charCodeAt(0).toString(16).padStart(4, '0'),
+  );
+
+/** The first `count` bytes, as "ff 00 1b". */
+export const hex = (base64: string, count = Infinity) =>
+  Array.from(atob(base64).slice(0, count), (c) => c.charCodeAt(0).toString(16).padStart(2, '0')).join(' ');
+
+/** A scalar as it is written, or an opening bracket with what it holds. */
+export interface JsonNode {
+  name?: string;
+  token: string;
+  children?: JsonNode[];
+}
+
+/** The tree of a JSON object or array. Numbers keep their digits, and members their order and repeats. */
+export function jsonTree(text: string): JsonNode | undefined {
+  if (!/^\s*[{[]/.test(text)) return;
+  try {
+    JSON.parse(text);
+  } catch {
+    return;
+  }
+  const open: JsonNode[] = [{ token: '[', children: [] }];
+  let name: string | undefined;
+  for (const [token] of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\]]|[^\s{}[\],:"]+/g)) {
+    const parent = open.at(-1)!;
+    if (token === '}' || token === ']') open.pop();
+    else if (parent.token === '{' && name === undefined) name = JSON.parse(token);
+    else {
+      const node: JsonNode = { name, token: token[0] === '"' ? JSON.stringify(JSON.parse(token)) : token };
+      name = undefined;
+      parent.children!.push(node);
+      if (token === '{' || token === '[') open.push(Object.assign(node, { children: [] }));
+    }
+  }
+  return open[0].children![0];
+}
+
+/** The headers in which Weir's jobs, Kafka Connect, Kafka Streams and Spring name the topic of a dead letter. */
+const originHeader = /^(weir|__connect|__streams)\.errors\.topic$|original[-_.]topic$/i;
+export const originsOf = (records: TopicRecord[]) => [
+  ...new Set(records.flatMap((r) => r.headers.filter(([name]) => originHeader.test(name)).at(-1)?.[1] || [])),
+];
+
+/** What is posted to write `record` again. */
+export function copyOf(record: TopicRecord, keep: { timestamps: boolean; partitions: boolean }): object {
+  const exact = (name: 'key' | 'value' | 'headers') => {
+    const bytes = record[`${name}_base64`];
+    return bytes ? { [`${name}_base64`]: bytes } : { [name]: record[name] };
+  };
+  return {
+    ...exact('key'),
+    ...exact('value'),
+    ...exact('headers'),
+    ...(keep.timestamps && { timestamp: record.timestamp }),
+    ...(keep.partitions && { partition: record.partition, offset: record.offset }),
+  };
+}
+
+/** The local time with its milliseconds: 2026-01-31 12:00:00.000. */
+export function localTime(ms: number): string {
+  const shifted = new Date(ms - new Date(ms).getTimezoneOffset() * 60_000);
+  return ms < 0 || isNaN(+shifted) ? String(ms) : shifted.toISOString().replace('T', ' ').slice(0, -1);
+}
+/** `from` or `to` of a search as it is shown, and back. A typed time without a zone is local, like those shown. */
+export const shownBound = (bound: string) =>
+  /^@\d+$/.test(bound) ? localTime(+bound.slice(1)).replace(/\.000$/, '') : bound;
+export function typedBound(text: string, now = Date.now()): string {
+  const dated = /^\d\d:\d\d/.test(text) ? `${localTime(now).slice(0, 10)} ${text}` : text;
+  const ms = /^\d{4}-\d\d-\d\d/.test(dated) ? Date.parse(dated[10] ? dated.replace(' ', 'T') : dated + 'T00:00') : NaN;
+  return isNaN(ms) ? text : `@${ms}`;
+}
