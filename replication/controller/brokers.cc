@@ -7,6 +7,7 @@
 #include "base/util/check.h"
 #include "base/util/diag.h"
 #include "replication/controller/partition_change.h"
+#include "replication/controller/planned_moves.h"
 #include "replication/quorum/identity.h"
 
 namespace weir::replication {
@@ -15,6 +16,7 @@ namespace {
 
 int16_t number(ErrorCode code) { return static_cast<int16_t>(code); }
 
+using replication::without;  // the overload below must not hide it from later sources of a unity build
 std::vector<BrokerId> without(const std::vector<BrokerId>& v, BrokerId id) {
   std::vector<BrokerId> out;
   for (BrokerId b : v)
@@ -359,6 +361,7 @@ Result<ControllerDecision<wire::UnregisterBrokerResponse>> decide(const Controll
   }
   // The next broker with this id may come with an empty directory, and nothing would reveal it.
   loss_moves(c, r.broker_id, d.records);
+  forget_drained(c.image, r.broker_id, d.records);
   wire::UnregisterBrokerRecord record;
   record.broker_id = b->id;
   record.broker_epoch = b->epoch;

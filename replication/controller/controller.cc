@@ -8,6 +8,7 @@
 #include "base/util/diag.h"
 #include "replication/controller/internal_topic_growth.h"
 #include "replication/controller/metadata_loss.h"
+#include "replication/controller/planned_moves.h"
 #include "replication/controller/refusals.h"
 #include "replication/partition/replica_manager.h"
 #include "replication/quorum/identity.h"
@@ -18,6 +19,7 @@ namespace {
 constexpr Duration kProbeTimeout{200'000'000};
 constexpr Duration kSessionStep{50'000'000};     // sessions are checked at most this often
 constexpr Duration kGrowthDelay{1'000'000'000};  // brokers that start together are added together
+constexpr Duration kMovesCheckInterval{1'000'000'000};
 constexpr size_t kRebalanceMax = 1000;
 constexpr ptrdiff_t kSkippedPerBatch = 1000;  // partitions
 // A client whose connection was refused tries again after its back-off, up to 10 s in librdkafka: until then a broker
@@ -70,7 +72,7 @@ void Controller::activate(const MetadataImage& committed, BrokerId former, bool 
   if (former != self_) sessions_.suspect(former, runtime_.now());
   arm_sessions();
   runtime_.arm_in(growth_timer_, kGrowthDelay);
-  if (options_.auto_leader_rebalance) runtime_.arm_in(rebalance_timer_, options_.leader_imbalance_check_interval);
+  arm_rebalance();
 }
 
 void Controller::deactivate() {
@@ -290,11 +292,22 @@ void Controller::arm_sessions() {
 
 void Controller::rebalance() {
   if (!active()) return;
-  MetadataRecords records = rebalance_leaders(context(), kRebalanceMax);
-  if (!records.empty()) {
-    change(records, fmt::format("{} partitions go back to their preferred leaders", records.size()));
+  if (MetadataRecords records = finish_planned_moves(context(), kRebalanceMax); !records.empty()) {
+    change(records, "the planned moves have ended, so their throttle is lifted and preferred replicas lead");
+  } else if (options_.auto_leader_rebalance) {
+    records = rebalance_leaders(context(), kRebalanceMax);
+    if (!records.empty())
+      change(records, fmt::format("{} partitions go back to their preferred leaders", records.size()));
   }
-  runtime_.arm_in(rebalance_timer_, options_.leader_imbalance_check_interval);
+  arm_rebalance();
+}
+
+void Controller::arm_rebalance() {
+  if (!active()) return;
+  const bool moves = has_planned_moves(term_->state.image());
+  if (!moves && !options_.auto_leader_rebalance) return;
+  const MonoTime due = runtime_.now() + (moves ? kMovesCheckInterval : options_.leader_imbalance_check_interval);
+  if (!rebalance_timer_.armed() || due < rebalance_timer_.due()) runtime_.arm(rebalance_timer_, due);
 }
 
 void Controller::grow_topics() {
@@ -348,10 +361,12 @@ void Controller::handle(const wire::IncrementalAlterConfigsRequest& r, RequestCo
   run<wire::IncrementalAlterConfigsResponse>(r, std::move(reply),
                                              [&](const ControllerContext& c) { return decide(c, r); });
   clear_elrs();
+  arm_rebalance();
 }
 void Controller::handle(const wire::AlterConfigsRequest& r, RequestContext, Reply<wire::AlterConfigsResponse> reply) {
   run<wire::AlterConfigsResponse>(r, std::move(reply), [&](const ControllerContext& c) { return decide(c, r); });
   clear_elrs();
+  arm_rebalance();
 }
 void Controller::handle(const wire::ElectLeadersRequest& r, RequestContext, Reply<wire::ElectLeadersResponse> reply) {
   run<wire::ElectLeadersResponse>(r, std::move(reply), [&](const ControllerContext& c) { return decide(c, r); });

@@ -96,8 +96,11 @@ class Controller {
   void ask(BrokerId broker);
   void check_sessions();
   void arm_sessions();
+  /// Gives leadership back to preferred replicas, and finishes planned moves.
   void rebalance();
-  /// Runs after a broker has joined, and after an election. An operator who drains a broker is not overruled before.
+  /// Arms the timer of rebalance(), which runs every second while there are planned moves.
+  void arm_rebalance();
+  /// Runs after a broker has joined, and after an election. An operator's reassignment is not overruled before.
   void grow_topics();
   /// Call this when settings may have changed: eligible leader replicas keep a partition from committing.
   void clear_elrs();

@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "replication/controller/placement.h"
+#include "replication/controller/planned_moves.h"
 #include "replication/controller/reassignment.h"
 
 namespace weir::replication {
@@ -36,10 +38,15 @@ void grow_topic(const ControllerContext& c, const TopicImage& topic, const std::
   moves.name = topic.name;
   for (size_t i = 0; i < topic.partitions.size(); ++i) {
     std::vector<BrokerId> replicas = without(topic.partitions[i].replicas, topic.partitions[i].removing_replicas);
-    const std::vector<BrokerId> spare = without(active, replicas);
+    std::vector<BrokerId> spare = without(active, replicas);
+    if (!spare.empty()) std::ranges::rotate(spare, spare.begin() + static_cast<ptrdiff_t>(i % spare.size()));
     const size_t before = replicas.size();
-    for (size_t n = 0; n < spare.size() && replicas.size() < wanted.factor; ++n)
-      replicas.push_back(spare[(i + n) % spare.size()]);
+    while (!spare.empty() && replicas.size() < wanted.factor) {
+      const auto next = std::ranges::min_element(spare, {},
+                                                 [&](BrokerId id) { return rack_neighbours(c.image, id, replicas); });
+      replicas.push_back(*next);
+      spare.erase(next);
+    }
     wanted.min_isr = std::min(wanted.min_isr, replicas.size());
     if (replicas.size() > before) moves.partitions.push_back({static_cast<PartitionId>(i), std::move(replicas)});
   }
@@ -73,6 +80,7 @@ TopicGrowth grow_internal_topics(const ControllerContext& c, BrokerSessions& ses
   for (auto own = c.image.topics.lower_bound("__weir_");
        own != c.image.topics.end() && own->first.starts_with("__weir_"); ++own)
     wanted[own->first] = {kOwnTopicsFactor, 1};
+  active = without(active, drained_brokers(c.image));
   TopicGrowth out;
   for (const auto& [name, replicas] : wanted)
     if (const TopicImage* topic = c.image.topic(name)) grow_topic(c, *topic, active, replicas, out);

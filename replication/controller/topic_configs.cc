@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "replication/controller/planned_moves.h"
 #include "replication/controller/topics.h"
 #include "replication/metadata/internal_topics.h"
 
@@ -124,6 +125,8 @@ ControllerDecision<Response> alter(const ControllerContext& c, const Request& r,
     if (e.code == ErrorCode::none) e = validate_configs(c, type, resource.resource_name, after);
     if (e.code == ErrorCode::none && type == ConfigType::topic)
       e = check_state_topic(resource.resource_name, before, after);
+    if (e.code == ErrorCode::none && type == ConfigType::broker)
+      e = check_drained_brokers(resource.resource_name, after);
     typename Response::AlterConfigsResourceResponse a;
     a.error_code = static_cast<int16_t>(e.code);
     if (e.code == ErrorCode::none)

@@ -6,6 +6,7 @@
 
 #include "base/util/check.h"
 #include "replication/controller/partition_change.h"
+#include "replication/controller/placement.h"
 #include "replication/controller/topic_configs.h"
 #include "replication/metadata/internal_topics.h"
 
@@ -20,13 +21,6 @@ int16_t number(ErrorCode code) { return static_cast<int16_t>(code); }
 std::string normalized(std::string name) {
   std::replace(name.begin(), name.end(), '.', '_');
   return name;
-}
-
-/// Which brokers may hold new partitions: the active ones. If none of `ids` takes records, those that serve, since
-/// there may be space again when the first records arrive.
-std::function<bool(BrokerId)> usable(const MetadataImage& image, const std::vector<BrokerId>& ids) {
-  const bool any = std::any_of(ids.begin(), ids.end(), [&](BrokerId id) { return is_active(image, id); });
-  return [&image, any](BrokerId id) { return any ? is_active(image, id) : is_serving(image, id); };
 }
 
 wire::PartitionRecord new_partition(const ControllerContext& c, const Uuid& topic, PartitionId id,
@@ -129,7 +123,7 @@ PartError plan_topic(const ControllerContext& c, const wire::CreateTopicsRequest
   int32_t count = t.num_partitions == -1 ? c.options.num_partitions : t.num_partitions;
   int16_t factor = t.replication_factor == -1 ? c.options.default_replication_factor : t.replication_factor;
   if (count > room) return too_many;
-  auto placed = place_replicas(c, static_cast<size_t>(count), static_cast<size_t>(factor));
+  auto placed = place_replicas(c, t.name, static_cast<size_t>(count), static_cast<size_t>(factor));
   if (!placed) return {placed.code(), placed.error().detail};
   out.replicas = std::move(*placed);
   return {};
@@ -189,36 +183,6 @@ PartError check_topic_name(std::string_view name) {
       return bad("'" + std::string(name) +
                  "' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'");
   return {};
-}
-
-Result<std::vector<std::vector<BrokerId>>> place_replicas(const ControllerContext& c, size_t count, size_t factor) {
-  std::vector<BrokerId> live, fenced;
-  std::vector<BrokerId> all;
-  for (const auto& [id, b] : c.image.brokers) all.push_back(id);
-  const auto good = usable(c.image, all);
-  for (BrokerId id : all) (good(id) ? live : fenced).push_back(id);
-  auto refuse = [&](std::string why) {
-    return Error(ErrorCode::invalid_replication_factor, "placement",
-                 "Unable to replicate the partition " + std::to_string(factor) + " time(s): " + why);
-  };
-  if (live.size() + fenced.size() < factor)
-    return refuse("The target replication factor of " + std::to_string(factor) + " cannot be reached because only " +
-                  std::to_string(live.size() + fenced.size()) + " broker(s) are registered.");
-  if (live.empty()) return refuse("All brokers are currently fenced.");
-  size_t start = c.random.below(live.size());
-  std::vector<std::vector<BrokerId>> out(count);
-  for (size_t p = 0; p < count; p++) {
-    // Each full turn of the ring shifts the followers by one more, so that two brokers do not share all their
-    // partitions.
-    size_t shift = live.size() > 1 ? (p / live.size()) % (live.size() - 1) : 0;
-    auto& replicas = out[p];
-    size_t leader = (start + p) % live.size();
-    replicas.push_back(live[leader]);
-    for (size_t i = 0; replicas.size() < std::min(factor, live.size()); i++)
-      replicas.push_back(live[(leader + 1 + (shift + i) % (live.size() - 1)) % live.size()]);
-    for (size_t i = 0; replicas.size() < factor; i++) replicas.push_back(fenced[(p + i) % fenced.size()]);
-  }
-  return out;
 }
 
 Result<ControllerDecision<wire::CreateTopicsResponse>> decide(const ControllerContext& c,
@@ -362,7 +326,7 @@ PartError grow_topic(const ControllerContext& c, const wire::CreatePartitionsReq
       replicas.push_back(a.broker_ids);
     }
   } else {
-    auto placed = place_replicas(c, added, factor);
+    auto placed = place_replicas(c, t.name, added, factor);
     if (!placed) return {placed.code(), placed.error().detail};
     replicas = std::move(*placed);
   }

@@ -20,12 +20,6 @@ inline constexpr size_t kTopicNameMax = 249;
 /// Kafka's rules for topic names: 1-249 of [a-zA-Z0-9._-], not "." or "..".
 PartError check_topic_name(std::string_view name);
 
-/// Places the replicas of `count` new partitions on a ring of brokers. The ring starts at a random broker and advances
-/// by one per partition; live brokers come before fenced ones, and no partition gets only fenced ones. Errors:
-/// invalid_replication_factor, with Kafka's message.
-Result<std::vector<std::vector<BrokerId>>> place_replicas(const ControllerContext& c, size_t count,
-                                                          size_t replication_factor);
-
 /// Checks replicas that a client has chosen; `expected` is their number, or 0 for any. The messages are those of
 /// Kafka's ReplicationControlManager.validateManualPartitionAssignment.
 PartError check_assignment(const ControllerContext& c, const std::vector<BrokerId>& replicas, size_t expected);

@@ -25,7 +25,9 @@ struct ControllerWorld {
   LastChoice last_choice;
   MonoTime now{1};
 
-  explicit ControllerWorld(int brokers = 3) {
+  std::map<BrokerId, std::string> racks;
+
+  explicit ControllerWorld(int brokers = 3, std::map<BrokerId, std::string> rack_of = {}) : racks(std::move(rack_of)) {
     for (int i = 1; i <= brokers; i++) {
       enlist(i);
       beat(i);
@@ -57,6 +59,7 @@ struct ControllerWorld {
     r.cluster_id = "c";
     r.incarnation_id = Uuid::from_random(static_cast<uint64_t>(id), incarnation);
     r.listeners.push_back({"PLAINTEXT", "h" + std::to_string(incarnation), static_cast<uint16_t>(9092 + id), 0});
+    if (racks.contains(id)) r.rack = racks[id];
     r.log_dirs = {Uuid::from_random(static_cast<uint64_t>(id), 100 + directory)};
     auto a = did(decide(context(), r, session_alive));
     sessions.registered(id, now);
