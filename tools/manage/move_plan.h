@@ -1,0 +1,104 @@
+#pragma once
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/util/result.h"
+#include "base/util/topic_partition.h"
+
+/// Where replicas are, and where `weir balance` and `weir node drain` put them. No I/O.
+namespace weir::manage::moves {
+
+using NodeIds = std::vector<BrokerId>;
+
+struct Node {
+  BrokerId id = kNoBroker;
+  std::string rack{};
+  bool up = true, drained = false;
+  std::optional<int64_t> free_bytes{};
+};
+
+struct Partition {
+  TopicPartition id;
+  NodeIds replicas;  // the preferred leader first; of a moving partition, its target
+  BrokerId leader = kNoBroker;
+  NodeIds isr{};
+  NodeIds moves_from{};                 // empty unless it moves
+  std::map<BrokerId, int64_t> bytes{};  // on the nodes that are up
+
+  /// What a new replica has to copy.
+  int64_t size() const;
+};
+
+struct Layout {
+  std::vector<Node> nodes;  // by id; includes every node that has a replica
+  std::vector<Partition> partitions;
+  std::optional<int64_t> throttle{};  // bytes per second; set until the controller has finished the planned moves
+
+  const Node* node(BrokerId id) const;
+};
+
+struct Move {
+  TopicPartition id;
+  NodeIds from, to;
+  int64_t bytes = 0, bytes_left = 0;  // for all its new replicas
+  std::string waits_for{};            // what keeps it from making progress
+
+  template <class V>
+  void fields(V& v) const {
+    v.field("topic", id.topic).field("partition", id.partition).field("from", from).field("to", to);
+    v.field("bytes", bytes).field("bytes_left", bytes_left);
+    v.field("waits_for", waits_for.empty() ? std::nullopt : std::optional(waits_for));
+  }
+};
+
+/// What one node has.
+struct Share {
+  Node node;
+  int64_t replicas = 0, leaders = 0, bytes = 0;
+
+  template <class V>
+  void fields(V& v) const {
+    v.field("node", node.id).field("rack", node.rack.empty() ? std::nullopt : std::optional(node.rack));
+    v.field("up", node.up).field("drained", node.drained);
+    v.field("replicas", replicas).field("leaders", leaders).field("bytes", bytes);
+  }
+};
+
+struct Plan {
+  std::vector<Move> moves;     // they get new replicas
+  std::vector<Move> reorders;  // they only get another preferred leader
+  int64_t elections = 0;       // further partitions, whose preferred leader does not lead
+  int64_t under_way = 0;       // earlier moves; the plan starts from their targets
+  int64_t fewer_racks = 0;     // partitions that end up in fewer racks
+  std::vector<Share> before, after;
+  std::vector<std::string> stuck;  // partitions that cannot leave a drained node
+
+  bool changes_nothing() const { return moves.empty() && reorders.empty() && elections == 0; }
+  int64_t bytes() const;
+
+  template <class V>
+  void fields(V& v) const {
+    v.field("moves", moves).field("bytes", bytes()).field("reorders", reorders).field("elections", elections);
+    v.field("under_way", under_way).field("before", before).field("after", after).field("stuck", stuck);
+    v.field("fewer_racks", fewer_racks);
+  }
+};
+
+/// A moving partition counts on its old nodes.
+std::vector<Share> shares_of(const Layout& layout);
+std::vector<Move> moves_under_way(const Layout& layout);
+/// `ids` without those in `others`.
+NodeIds except(NodeIds ids, const NodeIds& others);
+
+/// Partitions × nodes that a plan can handle.
+inline constexpr size_t kPlanSizeMax = 1'000'000;
+
+/// Plans to balance the cluster or, with `drain`, to move that node's replicas and no others. Either plan also evens
+/// out the preferred leaders. spread.h has the goals. Nodes that are down or drained get nothing; those that are only
+/// down keep what they have, and so do partitions without a leader.
+/// Errors: not_found; policy_violation if a partition would lose a replica or a disk is too small.
+Result<Plan> plan_moves(Layout layout, std::optional<BrokerId> drain);
+
+}  // namespace weir::manage::moves
