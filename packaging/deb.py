@@ -53,6 +53,7 @@ def make(programs: Programs, root: Path, output: Path) -> Path:
     linked = programs.libraries & loaded_with((programs.installed / "bin").iterdir())
     programs.copy_to(root / "usr", {file for file in linked if file.name.startswith(CARRIED)})
     add_documents(root / "usr/share", programs.version)
+    (root / "usr/share/zsh/site-functions").rename(root / "usr/share/zsh/vendor-completions")  # where Debian's zsh looks
     for target, template in FILES.items():
         copy(TEMPLATES / template, root / target)
     for path in (root, *root.rglob("*")):  # whatever the umask of the checkout was

@@ -108,6 +108,10 @@ class Tarball(unittest.TestCase):
         self.assertTrue((self.top / "lib/weir/libpq.so.5").exists())
         self.assertNotIn(".symtab", run(["readelf", "--sections", self.weir]).stdout)
 
+    def test_has_completion_scripts(self):
+        for script in ("bash-completion/completions/weir", "zsh/site-functions/_weir", "fish/vendor_completions.d/weir.fish"):
+            self.assertIn("--candidates", (self.top / "share" / script).read_text())
+
     def test_has_licences(self):
         licences = self.top / "share/doc/weir/licenses"
         for name in ("libboost*-dev", "libcli11-dev", "librocksdb*", "libcurl4*", "libssl3*", "libstdc++6"):

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""How commands find a cluster without -b. Runs in a network namespace of its own, because it uses the default ports."""
+"""`weir cluster`, and how commands find a cluster without -b. Runs in a network namespace of its own, because it uses the default ports."""
 import contextlib
 import fcntl
 import json
@@ -84,6 +84,81 @@ def test_clusters_in_other_directories():
             assert "another one uses its ports" in weir("info", *first, code=3).stderr
 
 
+def nodes():
+    return {node["node"]: node for node in json.loads(weir("cluster", "ps", "--json").stdout)}
+
+
+def test_added_nodes():
+    """They have the others' settings and their own, and every subcommand knows them, also after one has left."""
+    with new_home() as home, cluster():
+        directory = f"{home}/.local/state/weir/cluster"
+        assert "cluster down" in weir("cluster", "up", "--allow-drills", code=1).stderr
+        weir("cluster", "down")
+        weir("cluster", "add", code=1)
+        weir("cluster", "up", "--allow-drills", "--racks", "a", "--set", "num.partitions=7")
+        weir("cluster", "add", "--set", "no.such.key=1", code=2)
+        weir("cluster", "add")
+        weir("cluster", "add", "--rack", "b", "--set", "num.partitions=9")
+        for node, partitions in ((1, 7), (2, 7), (3, 9)):
+            with open(f"{directory}/node-{node}.properties") as file:
+                assert {f"weir.drills.dir={os.path.realpath(directory)}\n", f"num.partitions={partitions}\n"} <= set(file)
+        assert [node["rack"] for node in nodes().values()] == ["a", None, "b"]
+        weir("cluster", "remove", "1", code=2)
+        weir("cluster", "down")
+        weir("cluster", "up", "--kafka-port", "20092")
+        assert [node["kafka"] for node in nodes().values()] == [f"127.0.0.1:{20092 + i}" for i in range(3)]
+        before = nodes()
+        weir("cluster", "pause", "2")
+        weir("cluster", "restart", "--timeout", "1m")
+        assert all(node["state"] == "running" and node["pid"] != before[n]["pid"] for n, node in nodes().items())
+        assert "under-replicated" not in weir("topic", "ls").stdout
+
+
+def test_removed_node():
+    with new_home(), cluster():
+        weir("topic", "create", "kept")
+        weir("cluster", "add")
+        weir("cluster", "add")
+        weir("cluster", "add")
+        weir("node", "drain", "2", "--yes")
+        assert "is running" in weir("node", "remove", "2", code=1).stderr
+        weir("cluster", "remove", "2")
+        assert "1, 3, 4" in weir("cluster", "stop", "2", code=2).stderr
+        weir("cluster", "down")
+        weir("cluster", "up")
+        assert list(nodes()) == [node["node"] for node in json.loads(weir("node", "ls", "--json").stdout)] == [1, 3, 4]
+
+
+def test_logs_and_nodes_started_by_hand():
+    with new_home() as home, cluster():
+        node = nodes()[1]
+        weir("cluster", "stop", "1")
+        with open(node["log_file"], "a") as log:
+            log.write("red \x1b[31m\n")
+        assert weir("cluster", "logs", "1", "-n", "1").stdout == "red \\x1b[31m\n"
+        with subprocess.Popen([WEIR, "cluster", "logs", "-f", "-n", "1"], stdout=subprocess.PIPE, text=True) as follower:
+            try:
+                assert follower.stdout.readline().startswith("node 1 | red")
+                weir("cluster", "start", "1")
+                assert follower.stdout.readline().startswith("node 1 | 2")
+            finally:
+                follower.kill()
+        weir("cluster", "add")
+        weir("cluster", "stop", "2")
+        own_file = node["log_file"].replace("1.log", "2.properties")
+        for file in (own_file, f"{home}/elsewhere.properties"):
+            os.rename(own_file, file)
+            with open(f"{home}/by-hand.log", "w") as log, subprocess.Popen([WEIR, "server", file], stdout=subprocess.PIPE, stderr=log) as server:
+                try:
+                    assert b"ready" in server.stdout.readline()
+                    assert (nodes()[2]["pid"], nodes()[2]["log_file"]) == (server.pid, os.path.realpath(log.name))
+                    if file == own_file:
+                        weir("cluster", "stop", "2")
+                        assert server.wait(30) == 0
+                finally:
+                    server.kill()
+
+
 def enter_network_namespace():
     if os.environ.pop("WEIR_OWN_NETWORK", None):
         with socket.socket() as s:
@@ -100,4 +175,5 @@ if __name__ == "__main__":
     enter_network_namespace()
     for name in ("WEIR_BROKERS", "XDG_STATE_HOME"):
         os.environ.pop(name, None)
-    main([test_default_cluster, test_order_of_addresses, test_clusters_in_other_directories])
+    main([test_default_cluster, test_order_of_addresses, test_clusters_in_other_directories, test_added_nodes, test_removed_node,
+          test_logs_and_nodes_started_by_hand])

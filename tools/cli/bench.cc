@@ -256,7 +256,9 @@ void add_bench(Command& app) {
   auto* e = add("e2e", "Measure each record's latency from producer to consumer", [args] { return bench_e2e(*args); });
   writes(e);
   e->add_option("--rate", &args->rate, "Records per second (default: 200)")->range(1, 100'000);
-  e->add_option("--seconds", &args->seconds, "How long to run")->show_default()->range(1, 86'400);
+  takes_time(e->add_option("--seconds", &args->seconds, "How long to run: seconds, or 5m or 1h"))
+      ->show_default()
+      ->range(1, 86'400);
 }
 
 }  // namespace weir::cli

@@ -7,14 +7,18 @@
 #include <fstream>
 #include <iterator>
 #include <optional>
+#include <set>
+#include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "base/text/shell_word.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/session.h"
 #include "tools/cluster/known_clusters.h"
 #include "tools/cluster/node_settings.h"
+#include "tools/cluster/server_processes.h"
 
 /// `weir cluster`: runs nodes as processes on this machine. tools/cluster/README.md describes the files in DIR.
 namespace weir::cli {
@@ -26,6 +30,8 @@ using cluster::LocalCluster;
 using cluster::NodeState;
 using cluster::Ports;
 using cluster::Settings;
+
+constexpr size_t kLocalNodesMax = 9;
 
 /// Names the clusters that a user who left out --dir may have meant.
 std::string running_elsewhere(const ClusterArgs& args) {
@@ -56,19 +62,26 @@ Result<int> controller_port_for(int kafka, int http, int nodes) {
                   kafka + 10, kafka + 100, nodes));
 }
 
-/// The settings to write to a node's file: all for a new node, otherwise only those given on the command line.
-Result<Settings> settings_of(const ClusterArgs& args, const Ports& ports, int id, int nodes, bool fresh) {
-  Settings out;
-  if (fresh) out = cluster::settings_of_new_node(args.dir, id, nodes);
-  if (ports.controller) std::ranges::move(cluster::listeners_of(ports, id, nodes), std::back_inserter(out));
-  if (fresh || args.http_port)
-    out.emplace_back("weir.http.listeners", fmt::format("127.0.0.1:{}", ports.http + id - 1));
+/// Adds what --set and --allow-drills ask for.
+Result<Settings> with_given(Settings out, const ClusterArgs& args) {
+  if (args.allow_drills) out.emplace_back("weir.drills.dir", fs::weakly_canonical(fs::absolute(args.dir)).string());
   for (const std::string& s : args.set) {
     size_t eq = s.find('=');
     if (eq == std::string::npos || eq == 0) return usage(fmt::format("--set {} is not key=value", s));
     out.emplace_back(s.substr(0, eq), s.substr(eq + 1));
   }
   return out;
+}
+
+/// The settings to write to a node's file: all for a new node, otherwise only those given on the command line.
+Result<Settings> settings_of(const ClusterArgs& args, const Ports& ports, int id, int voters, bool fresh) {
+  Settings out;
+  if (fresh) out = cluster::settings_of_new_node(args.dir, id, voters);
+  if (ports.controller) std::ranges::move(cluster::listeners_of(ports, id, voters), std::back_inserter(out));
+  if (fresh || args.http_port)
+    out.emplace_back("weir.http.listeners", fmt::format("127.0.0.1:{}", ports.http + id - 1));
+  if (!args.racks.empty()) out.emplace_back("broker.rack", args.racks[static_cast<size_t>(id - 1) % args.racks.size()]);
+  return with_given(std::move(out), args);
 }
 
 int port_of(const std::string& address) { return std::atoi(address.substr(address.rfind(':') + 1).c_str()); }
@@ -128,6 +141,9 @@ Status check_none_runs(const ClusterArgs& args, const LocalCluster& cluster, con
   std::vector<int> running, stopped;
   for (int id : ids) (cluster.pid(id) ? running : stopped).push_back(id);
   if (running.empty()) return {};
+  if (args.allow_drills)
+    return failed(fmt::format("a cluster already runs in {}; {} stops it, and {} then starts it on its data", args.dir,
+                              args.command("down"), args.command("up --allow-drills")));
   if (stopped.empty())
     return failed(fmt::format("a cluster already runs in {}; {} stops it", args.dir, args.command("down")));
   return failed(fmt::format("{} of the {} nodes in {} already run{}; {} starts another one, {} stops all",
@@ -139,25 +155,15 @@ Result<std::vector<int>> nodes_to_start(const ClusterArgs& args, const LocalClus
   std::vector<int> ids = cluster.nodes();
   if (ids.empty()) {
     const int nodes = args.nodes.value_or(kLocalNodes);
-    if (nodes < 1 || nodes > 9) return usage("-n must be between 1 and 9");
+    if (nodes < 1 || std::cmp_greater(nodes, kLocalNodesMax))
+      return usage(fmt::format("-n must be between 1 and {}", kLocalNodesMax));
     for (int id = 1; id <= nodes; ++id) ids.push_back(id);
   } else if (args.nodes && static_cast<int>(ids.size()) != *args.nodes) {
-    return usage(fmt::format("{} holds a cluster of {} node{}; leave -n out, or choose another --dir", args.dir,
-                             ids.size(), ids.size() == 1 ? "" : "s"));
+    return usage(fmt::format(
+        "{} holds a cluster of {} node{}; leave -n out, or choose another --dir. {} adds a node to a running cluster",
+        args.dir, ids.size(), ids.size() == 1 ? "" : "s", args.command("add")));
   }
   return ids;
-}
-
-std::string text_of(const fs::path& path) {
-  std::ifstream in(path);
-  return std::string(std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>());
-}
-
-/// The option that other commands need to reach this cluster; empty if they find it by themselves.
-std::string address_option(const ClusterArgs& args) {
-  const char* brokers = std::getenv("WEIR_BROKERS");
-  const bool found = args.dir_option().empty() && (brokers == nullptr || brokers[0] == '\0') && cluster::is_free(9092);
-  return found ? "" : " --dir " + shell_word(args.dir);
 }
 
 Status up(const ClusterArgs& args) {
@@ -184,86 +190,117 @@ Status up(const ClusterArgs& args) {
   return {};
 }
 
-Status ps(const ClusterArgs& args) {
-  const LocalCluster cluster = args.cluster();
-  TRY_ASSIGN(const std::vector<int> ids, nodes_of(args, cluster));
-  std::string json;
-  if (!args.json)
-    fmt::print("{:<5} {:<8} {:<9} {:<22} {:<24} {:<18} {}\n", "NODE", "PID", "STATE", "KAFKA", "HTTP", "ROLE",
-               "LOG DIR");
-  for (int id : ids) {
-    config::Values v = cluster.properties(id);
-    const pid_t pid = cluster.pid(id);
-    const auto word = cluster::name_of(cluster.state(id));
-    std::string kafka = cluster.kafka_address(id), http = v["weir.http.listeners"];
-    if (!http.empty()) http = "http://" + http;
-    if (args.json) {
-      json += fmt::format(
-          "{}{{\"node\":{},\"pid\":{},\"state\":\"{}\",\"kafka\":\"{}\",\"http\":\"{}\",\"role\":\"{}\",\"log_dir\":\"{"
-          "}\"}}",
-          json.empty() ? "" : ",", id, pid ? std::to_string(pid) : "null", word, kafka, http, v["process.roles"],
-          v["log.dirs"]);
-    } else {
-      fmt::print("{:<5} {:<8} {:<9} {:<22} {:<24} {:<18} {}\n", id, pid ? std::to_string(pid) : "-", word, kafka, http,
-                 v["process.roles"], v["log.dirs"]);
-    }
+/// `given`, or else the first port from `first` on that is free and that no node of the cluster has, running or not.
+int port_for_added_node(const LocalCluster& cluster, std::optional<int> given, int first) {
+  if (given) return *given;
+  std::set<int> taken;
+  for (const int id : cluster.nodes()) {
+    config::Values values = cluster.properties(id);
+    for (const char* key : {"listeners", "weir.http.listeners"})
+      for (const std::string& address : config::split_list(values[key])) taken.insert(port_of(address));
   }
-  if (args.json) fmt::print("[{}]\n", json);
-  return {};
+  while (first < 65'535 && (taken.contains(first) || !cluster::is_free(first))) ++first;
+  return first;
 }
 
-Status check_node(const ClusterArgs& args, const LocalCluster& cluster) {
+/// The file of a further broker: that of the first node, but for what tells nodes apart.
+Result<std::string> properties_of_added_node(const ClusterArgs& args, const LocalCluster& cluster, int first, int id) {
+  const int kafka = port_for_added_node(cluster, args.kafka_port, port_of(cluster.kafka_address(first)) + id - first);
+  const std::string listener = fmt::format("PLAINTEXT://127.0.0.1:{}", kafka);
+  Settings own = {{"process.roles", "broker"},
+                  {"node.id", std::to_string(id)},
+                  {"log.dirs", fs::absolute(fs::path(args.dir) / fmt::format("data-{}", id)).string()},
+                  {"listeners", listener},
+                  {"advertised.listeners", listener}};
+  if (const int http = port_of(cluster.properties(first)["weir.http.listeners"]); http != 0 || args.http_port) {
+    const int port = port_for_added_node(cluster, args.http_port, http + id - first);
+    own.emplace_back("weir.http.listeners", fmt::format("127.0.0.1:{}", port));
+  }
+  if (!args.rack.empty()) own.emplace_back("broker.rack", args.rack);
+  std::vector<std::string> dropped = {"broker.id", "broker.rack", "weir.http.advertised.url"};
+  for (const auto& [key, value] : own) dropped.push_back(key);
+  TRY_ASSIGN(const Settings settings, with_given(std::move(own), args));
+  return cluster::with_settings(
+      cluster::without_settings(cluster::properties_text(cluster.file(first, ".properties")), dropped), settings);
+}
+
+Status add_broker(const ClusterArgs& args) {
+  LocalCluster cluster = args.cluster();
   TRY_ASSIGN(const std::vector<int> ids, nodes_of(args, cluster));
-  if (std::ranges::find(ids, args.node) != ids.end()) return {};
-  return usage(fmt::format("there is no node {} in {}, whose nodes are 1 to {}", args.node, args.dir, ids.size()));
+  if (ids.size() >= kLocalNodesMax) return usage(fmt::format("a local cluster has at most {} nodes", kLocalNodesMax));
+  if (cluster.running_nodes().empty())
+    return failed(fmt::format("the cluster in {} is stopped; {} starts it", args.dir, args.command("up")));
+  int id = ids.back() + 1;
+  for (const auto& other : cluster::other_servers(cluster)) id = std::max(id, other.node + 1);
+  while (fs::exists(fs::path(args.dir) / fmt::format("data-{}", id))) ++id;
+  const fs::path path = cluster.file(id, ".properties");
+  TRY_ASSIGN(const std::string text, properties_of_added_node(args, cluster, ids.front(), id));
+  TRY(cluster::check_properties(path.string(), text));
+  if ((*config::parse_properties(text))["node.id"] != std::to_string(id))
+    return usage(fmt::format("the new node gets the id {}; leave node.id out", id));
+  TRY(check_ports_are_free(id, text));
+  if (!(std::ofstream(path) << text << std::flush)) return failed(fmt::format("{} cannot be written", path.string()));
+  TRY(cluster.start(id));
+  if (Status ready = args.no_wait ? Status() : cluster.await_ready(id); !ready) {
+    return failed(fmt::format("{}\nThe node stays in the cluster, with its settings in {}; {} takes it out",
+                              explain(ready.error()), path.string(), args.command(fmt::format("remove {}", id))),
+                  ready.code());
+  }
+  config::Values values = cluster.properties(id);
+  if (values["broker.rack"].empty() != cluster.properties(ids.front())["broker.rack"].empty())
+    fmt::print(stderr, "weir: only some nodes have a rack; those without one count as one rack\n");
+  const std::string http = values["weir.http.listeners"];
+  fmt::print(
+      "Node {} {}. It is a broker, and has no partitions yet.\n  Kafka      {}\n  Dashboard  {}\n"
+      "Next:\n  Give it its share of the partitions:  weir balance{}\n",
+      id, args.no_wait ? "is starting" : "serves", cluster.kafka_address(id), http.empty() ? "off" : "http://" + http,
+      address_option(args));
+  return {};
 }
 
 Status kill(const ClusterArgs& args) {
   const LocalCluster cluster = args.cluster();
-  TRY(check_node(args, cluster));
-  TRY(cluster.signal(args.node, SIGKILL));
-  cluster.await_end(args.node, std::chrono::seconds(5));
-  fmt::print("Node {} is killed; {} starts it again.\n", args.node, args.command(fmt::format("start {}", args.node)));
+  TRY(chosen_nodes(args, cluster));
+  TRY(cluster.signal(*args.node, SIGKILL));
+  cluster.await_end(*args.node, std::chrono::seconds(5));
+  fmt::print("Node {} is killed; {} starts it again.\n", *args.node, args.command(fmt::format("start {}", *args.node)));
   return {};
 }
 
 Status pause(const ClusterArgs& args) {
   const LocalCluster cluster = args.cluster();
-  TRY(check_node(args, cluster));
-  TRY(cluster.signal(args.node, SIGSTOP));
-  fmt::print("Node {} is frozen; {} lets it continue.\n", args.node, args.command(fmt::format("resume {}", args.node)));
+  TRY(chosen_nodes(args, cluster));
+  TRY(cluster.signal(*args.node, SIGSTOP));
+  fmt::print("Node {} is frozen; {} lets it continue.\n", *args.node,
+             args.command(fmt::format("resume {}", *args.node)));
   return {};
 }
 
 Status resume(const ClusterArgs& args) {
   const LocalCluster cluster = args.cluster();
-  TRY(check_node(args, cluster));
-  const bool was_paused = cluster.state(args.node) == NodeState::paused;
-  TRY(cluster.signal(args.node, SIGCONT));
-  fmt::print("Node {} {}.\n", args.node, was_paused ? "continues" : "was not frozen");
+  TRY(chosen_nodes(args, cluster));
+  const bool was_paused = cluster.state(*args.node) == NodeState::paused;
+  TRY(cluster.signal(*args.node, SIGCONT));
+  fmt::print("Node {} {}.\n", *args.node, was_paused ? "continues" : "was not frozen");
   return {};
 }
 
 Status stop(const ClusterArgs& args) {
   const LocalCluster cluster = args.cluster();
-  TRY(check_node(args, cluster));
-  TRY(cluster.signal(args.node, SIGTERM));
-  TRY(cluster.signal(args.node, SIGCONT));  // a frozen node gets the first signal only when it continues
-  if (!cluster.await_end(args.node, std::chrono::seconds(15))) {
-    return failed(fmt::format("node {} did not end within 15 s; {} ends it at once", args.node,
-                              args.command(fmt::format("kill {}", args.node))));
-  }
-  fmt::print("Node {} is stopped; {} starts it again.\n", args.node, args.command(fmt::format("start {}", args.node)));
+  TRY(chosen_nodes(args, cluster));
+  TRY(stop_node(args, cluster, *args.node));
+  fmt::print("Node {} is stopped; {} starts it again.\n", *args.node,
+             args.command(fmt::format("start {}", *args.node)));
   return {};
 }
 
 Status start(const ClusterArgs& args) {
   LocalCluster cluster = args.cluster();
-  TRY(check_node(args, cluster));
-  TRY(cluster.start(args.node));
+  TRY(chosen_nodes(args, cluster));
+  TRY(cluster.start(*args.node));
   KnownClusters::of_user().remember(args.dir);
-  if (!args.no_wait) TRY(cluster.await_ready(args.node));
-  fmt::print("Node {} {}.\n", args.node, args.no_wait ? "is starting" : "serves");
+  if (!args.no_wait) TRY(cluster.await_ready(*args.node));
+  fmt::print("Node {} {}.\n", *args.node, args.no_wait ? "is starting" : "serves");
   return {};
 }
 
@@ -295,18 +332,43 @@ std::string ClusterArgs::command(std::string_view what) const {
   return fmt::format("`weir cluster {}{}`", what, dir_option());
 }
 
+Result<std::vector<int>> chosen_nodes(const ClusterArgs& args, const LocalCluster& cluster) {
+  TRY_ASSIGN(std::vector<int> ids, nodes_of(args, cluster));
+  if (!args.node) return ids;
+  if (std::ranges::count(ids, *args.node) > 0) return std::vector{*args.node};
+  const bool in_a_row = std::cmp_equal(ids.back(), ids.size());
+  return usage(fmt::format("there is no node {} in {}, whose nodes are {}", *args.node, args.dir,
+                           in_a_row ? fmt::format("1 to {}", ids.size()) : fmt::format("{}", fmt::join(ids, ", "))));
+}
+
+Status stop_node(const ClusterArgs& args, const LocalCluster& cluster, int node) {
+  TRY(cluster.signal(node, SIGTERM));
+  (void)cluster.signal(node, SIGCONT);  // a frozen node gets the first signal only when it continues
+  if (cluster.await_end(node, std::chrono::seconds(15))) return {};
+  return failed(fmt::format("node {} did not end within 15 s; {} ends it at once", node,
+                            args.command(fmt::format("kill {}", node))));
+}
+
+std::string address_option(const ClusterArgs& args) {
+  const char* brokers = std::getenv("WEIR_BROKERS");
+  const bool found = args.dir_option().empty() && (brokers == nullptr || brokers[0] == '\0') && cluster::is_free(9092);
+  return found ? "" : " --dir " + shell_word(args.dir);
+}
+
 Status launch_nodes(const ClusterArgs& args, LocalCluster& cluster) {
   const bool fresh = cluster.nodes().empty();
   TRY_ASSIGN(const std::vector<int> ids, nodes_to_start(args, cluster));
-  const int count = static_cast<int>(ids.size());
+  const int voters = static_cast<int>(fresh ? ids.size() : cluster.voters().size());
+  if (args.racks.size() > ids.size()) return usage("--racks names more racks than there are nodes");
   TRY(check_none_runs(args, cluster, ids));
-  TRY_ASSIGN(const Ports ports, ports_of(args, cluster, count, fresh));
+  TRY_ASSIGN(const Ports ports, ports_of(args, cluster, ids.back(), fresh));
   // Check everything before anything is written.
   std::vector<std::string> texts;
   for (int id : ids) {
     const fs::path path = cluster.file(id, ".properties");
-    TRY_ASSIGN(const Settings settings, settings_of(args, ports, id, count, fresh));
-    texts.push_back(settings.empty() ? text_of(path) : cluster::with_settings(text_of(path), settings));
+    TRY_ASSIGN(const Settings settings, settings_of(args, ports, id, voters, fresh));
+    texts.push_back(settings.empty() ? cluster::properties_text(path)
+                                     : cluster::with_settings(cluster::properties_text(path), settings));
     TRY(cluster::check_properties(path.string(), texts.back()));
     TRY(check_ports_are_free(id, texts.back()));
   }
@@ -350,8 +412,36 @@ void add_cluster(Command& app) {
       ->show_default("10 above --kafka-port, or the next free port in steps of 10")
       ->range(1, 65'535);
   u->add_option("--set", &args->set, "KEY=VALUE for every node's server.properties, kept for later starts; repeatable");
+  u->add_option("--racks", &args->racks, "Racks, such as a,b,c, which the nodes get in turn; kept for later starts")
+      ->separator(',')
+      ->one_value_each();
+  u->add_flag("--allow-drills", &args->allow_drills,
+              "Let the dashboard start drills, which kill and freeze these nodes; kept for later starts");
   u->add_flag("--no-wait", &args->no_wait, "Return without waiting");
-  add("ps", "List the nodes", false, [args] { return ps(*args); })->add_flag("--json", &args->json, "Print JSON");
+  auto* a = add("add", "Start a further broker, with the settings of node 1", false,
+                [args] { return add_broker(*args); });
+  a->add_option("--rack", &args->rack, "Its rack (broker.rack)");
+  a->add_option("--set", &args->set, "KEY=VALUE for its server.properties; repeatable");
+  a->add_option("--kafka-port", &args->kafka_port, "Its Kafka port (default: the next free one)")->range(1, 65'535);
+  a->add_option("--http-port", &args->http_port, "Its dashboard port (default: the next free one)")->range(1, 65'535);
+  a->add_flag("--no-wait", &args->no_wait, "Return without waiting");
+  add("remove", "Stop an added node that `weir node drain` has emptied, and take it out of the cluster", true,
+      [args] { return remove_local_node(*args); });
+  auto* r = add("restart", "Restart a node, or all: one at a time, each when the last is back in sync", false,
+                [args] { return restart_nodes(*args); });
+  r->add_option("NODE", &args->node, "Id of the node (default: all)");
+  takes_time(r->add_option("--timeout", &args->timeout_s, "How long to wait for each node: seconds, or 5m or 1h"))
+      ->show_default()
+      ->range(1, 86'400);
+  auto* l = add("logs", "Print what a node has logged, or all nodes in the order of time", false,
+                [args] { return print_node_logs(*args); });
+  l->add_option("NODE", &args->node, "Id of the node (default: all)");
+  l->add_flag("-f,--follow", &args->follow, "Keep printing new lines, until Ctrl-C");
+  l->add_option("-n,--lines,--tail", &args->lines, "Only this many of each node's last lines (default: all)")
+      ->non_negative();
+  add("ps", "List the nodes, with their data directories and log files", false, [args] {
+    return list_local_nodes(*args);
+  })->add_flag("--json", &args->json, "Print JSON");
   add("kill", "Kill a node (SIGKILL)", true, [args] { return kill(*args); });
   add("pause", "Freeze a node (SIGSTOP)", true, [args] { return pause(*args); });
   add("resume", "Let a frozen node continue (SIGCONT)", true, [args] { return resume(*args); });

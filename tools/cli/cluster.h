@@ -13,11 +13,12 @@ inline constexpr int kLocalNodes = 3, kLocalKafkaPort = 19092, kLocalHttpPort = 
 
 /// The options of `weir cluster`.
 struct ClusterArgs {
-  int node = 0;
-  std::optional<int> nodes, kafka_port, http_port, controller_port;  // empty if not given
-  std::string dir;
-  std::vector<std::string> set;
-  bool json = false, no_wait = false;
+  std::optional<int> node, nodes, kafka_port, http_port, controller_port;  // empty if not given
+  std::optional<int64_t> lines;
+  int timeout_s = 300;
+  std::string dir, rack;
+  std::vector<std::string> set, racks;
+  bool json = false, no_wait = false, allow_drills = false, follow = false;
 
   cluster::LocalCluster cluster() const;
   /// " --dir DIR"; empty for the default directory.
@@ -28,5 +29,18 @@ struct ClusterArgs {
 
 /// Checks and writes the nodes' settings, and starts the nodes. Does not wait for them.
 Status launch_nodes(const ClusterArgs& args, cluster::LocalCluster& cluster);
+
+/// The node that the command line names, or all if it names none. Errors: there is no such node or cluster.
+Result<std::vector<int>> chosen_nodes(const ClusterArgs& args, const cluster::LocalCluster& cluster);
+/// Sends SIGTERM, and waits for the node's end.
+Status stop_node(const ClusterArgs& args, const cluster::LocalCluster& cluster, int node);
+/// The option that other commands need to reach this cluster; empty if they find it by themselves.
+std::string address_option(const ClusterArgs& args);
+
+// Subcommands that have other files.
+Status list_local_nodes(const ClusterArgs& args);
+Status print_node_logs(const ClusterArgs& args);
+Status restart_nodes(const ClusterArgs& args);
+Status remove_local_node(const ClusterArgs& args);
 
 }  // namespace weir::cli

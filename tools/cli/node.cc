@@ -1,7 +1,62 @@
+#include <fmt/format.h>
+
+#include "base/text/json_writer.h"
+#include "tools/cli/balance.h"
 #include "tools/cli/commands.h"
+#include "tools/cli/next_command.h"
+#include "tools/manage/moves.h"
 
+/// `weir node`: what the brokers hold, and how one leaves the cluster.
 namespace weir::cli {
+namespace {
 
-void add_node(Command&) {}
+Status list_brokers(const MoveArgs& args) {
+  TRY_ASSIGN(client::Client client, connect(args.cluster));
+  TRY_ASSIGN(const moves::Layout layout, moves::read_layout(client));
+  const std::vector<moves::Share> shares = moves::shares_of(layout);
+  if (args.cluster.json)
+    fmt::print("{}\n", JsonWriter().value(shares).text());
+  else
+    print_shares(shares, shares);
+  return {};
+}
+
+Status remove_broker(const MoveArgs& args) {
+  TRY_ASSIGN(client::Client client, connect(args.cluster));
+  TRY(moves::unregister(client, *args.node));
+  if (args.cluster.json)
+    fmt::print("{}\n", JsonWriter().begin_object().field("removed", *args.node).end_object().text());
+  else
+    fmt::print("{}\n",
+               runnable(fmt::format("Node {0} is no longer a broker of the cluster. If it was also a controller, "
+                                    "`weir quorum remove {0}` ends that.",
+                                    *args.node)));
+  return {};
+}
+
+}  // namespace
+
+void add_node(Command& app) {
+  auto* cmd = app.add_subcommand("node", "List the brokers; drain one, and remove it");
+  const auto args = std::make_shared<MoveArgs>();
+  const auto for_one = [&](const char* name, const char* help) {
+    Command* sub = cmd->add_subcommand(name, help);
+    sub->add_option("ID", &args->node, "Id of the node")->required()->non_negative();
+    return sub;
+  };
+  const auto plain = [&](Command* sub, Status (*run)(const MoveArgs&)) {
+    add_cluster_options(*sub, args->cluster);
+    set_action(*sub, [args, run] { return run(*args); });
+  };
+  plain(cmd->add_subcommand("ls", "List the brokers with their racks, replicas, leaders and sizes")->alias("list"),
+        list_brokers);
+  Command* drain = for_one("drain", "Move all replicas off a node, and keep new ones away from it");
+  drain->details(
+      "Shows its plan and asks first. The node may be down. Afterwards, stop it and run `weir node remove ID`.");
+  add_move_options(*drain, args);
+  drain->option("--cancel")->help("Cancel the moves off this node, and put it back in service");
+  plain(for_one("undrain", "Let a drained node get replicas again; cancels the moves off it"), cancel_moves);
+  plain(for_one("remove", "Take a drained and stopped broker out of the cluster"), remove_broker);
+}
 
 }  // namespace weir::cli

@@ -3,19 +3,38 @@
 #include <unistd.h>
 
 #include <cstdio>
+#include <cstdlib>
 
 #include <fmt/format.h>
 
+#include "base/text/duration.h"
 #include "base/text/printable.h"
 #include "tools/cli/next_command.h"
 
 namespace weir::cli {
+
+command::Option* takes_time(command::Option* option, int64_t unit_ms) {
+  const bool whole = !std::holds_alternative<double*>(option->declared().target);
+  return option->value_name("TIME")->rewrite([unit_ms, whole](std::string& text) -> std::string {
+    char* end = nullptr;
+    (void)std::strtod(text.c_str(), &end);
+    if (*end == '\0') return "";
+    const auto ms = parse_duration(text);
+    if (!ms) return fmt::format("`{}` is not a time; expected a number, or 90s, 5m, 1h or 1h30m", printable(text));
+    text = whole ? std::to_string((*ms + unit_ms - 1) / unit_ms)
+                 : fmt::format("{}", static_cast<double>(*ms) / static_cast<double>(unit_ms));
+    return "";
+  });
+}
+
 void add_cluster_options(Command& command, ClusterOptions& options) {
   command.add_option("-b,--bootstrap,--bootstrap-server", &options.bootstrap,
                      "HOST:PORT,… of any nodes (default: $WEIR_BROKERS, else localhost:9092 if a broker is there, else "
                      "the running local cluster)");
   command.add_option("--dir", &options.dir, "Directory of a local cluster (`weir cluster`), instead of --bootstrap");
-  command.add_option("--timeout", &options.timeout_s, "Seconds to keep trying")->show_default()->range(1, 86'400);
+  takes_time(command.add_option("--timeout", &options.timeout_s, "How long to keep trying: seconds, or 5m or 1h"))
+      ->show_default()
+      ->range(1, 86'400);
   command.add_flag("--json", &options.json, "Print JSON");
 }
 

@@ -1,6 +1,7 @@
 #include <memory>
 
 #include "tools/cli/commands.h"
+#include "tools/cli/session.h"
 
 namespace weir::cli {
 
@@ -22,7 +23,9 @@ void add_sim(Command& app, const Lab& lab) {
   cmd->add_option("--controllers", &args->controllers,
                   "Number of separate controllers; with any, the nodes of --nodes are only brokers")
       ->show_default();
-  cmd->add_option("--minutes", &args->minutes, "Virtual minutes with faults; then everything heals and must converge")
+  takes_time(cmd->add_option("--minutes", &args->minutes,
+                             "Virtual minutes with faults, or 30s or 1h; then everything heals and must converge"),
+             60'000)
       ->show_default();
   cmd->add_option("--faults", &args->faults, "Faults to inject: all, none, or names separated by commas (see --list)")
       ->show_default();

@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <fstream>
 #include <sstream>
@@ -13,6 +14,8 @@
 
 #include "base/text/shell_word.h"
 #include "base/util/uuid.h"
+#include "tools/cluster/node_settings.h"
+#include "tools/cluster/server_processes.h"
 
 namespace weir::cluster {
 namespace {
@@ -71,7 +74,19 @@ fs::path LocalCluster::file(int node, std::string_view suffix) const {
 std::vector<int> LocalCluster::nodes() const {
   std::vector<int> ids;
   std::error_code unreadable;
-  for (int id = 1; fs::exists(file(id, ".properties"), unreadable); ++id) ids.push_back(id);
+  for (fs::directory_iterator it(dir_, unreadable); !unreadable && it != fs::directory_iterator();
+       it.increment(unreadable)) {
+    const std::string name = it->path().filename();
+    const int id = name.starts_with("node-") ? std::atoi(name.substr(5, 4).c_str()) : 0;
+    if (id > 0 && file(id, ".properties").filename() == name) ids.push_back(id);
+  }
+  std::ranges::sort(ids);
+  return ids;
+}
+
+std::vector<int> LocalCluster::voters() const {
+  std::vector<int> ids = nodes();
+  std::erase_if(ids, [&](int id) { return properties(id)["process.roles"] == "broker"; });
   return ids;
 }
 
@@ -80,12 +95,7 @@ config::Values LocalCluster::properties(int node) const {
   return v ? *v : config::Values{};
 }
 
-std::string LocalCluster::kafka_address(int node) const {
-  std::string kafka = properties(node)["listeners"];
-  kafka.resize(std::min(kafka.size(), kafka.find(',')));
-  size_t scheme = kafka.find("://");
-  return scheme == std::string::npos ? kafka : kafka.substr(scheme + 3);
-}
+std::string LocalCluster::kafka_address(int node) const { return client_address(properties(node)["listeners"]); }
 
 std::string LocalCluster::bootstrap(const std::vector<int>& nodes) const {
   std::string out;
@@ -113,9 +123,15 @@ LocalCluster::Process LocalCluster::process(int node) const {
   pid_t pid = 0;
   unsigned long long recorded = 0, start = 0;
   char state = '?';
-  if (!(in >> pid >> recorded) || !stat_of(pid, start, state) || start != recorded || state == 'Z' || state == 'X')
-    return {};
-  return {pid, state};
+  if (in >> pid >> recorded && stat_of(pid, start, state) && start == recorded && state != 'Z' && state != 'X')
+    return {pid, state};
+  if (options_.end_with_caller) return {};  // nobody else starts these nodes
+  for (const ServerProcess& server : server_processes()) {
+    std::error_code other;
+    if (fs::equivalent(server.properties, file(node, ".properties"), other) && stat_of(server.pid, start, state))
+      return {server.pid, state, true};
+  }
+  return {};
 }
 
 pid_t LocalCluster::pid(int node) const { return process(node).pid; }
@@ -124,7 +140,12 @@ NodeState LocalCluster::state(int node) const {
   const Process p = process(node);
   if (!p.pid) return NodeState::stopped;
   if (p.state == 'T' || p.state == 't') return NodeState::paused;
-  return says_ready(file(node, ".out")) ? NodeState::running : NodeState::starting;
+  return p.by_hand || says_ready(file(node, ".out")) ? NodeState::running : NodeState::starting;
+}
+
+fs::path LocalCluster::log_file(int node) const {
+  const Process p = process(node);
+  return p.by_hand ? log_file_of(p.pid) : fs::absolute(file(node, ".log"));
 }
 
 std::string LocalCluster::cluster_id() const {
@@ -176,10 +197,11 @@ Status LocalCluster::start(int node) {
 
 /// What a node that is not ready is most likely waiting for.
 std::string LocalCluster::why_not_ready(int node) const {
-  const std::vector<int> ids = nodes();
+  const std::vector<int> ids = voters();
   const auto running = std::count_if(ids.begin(), ids.end(), [&](int id) { return pid(id) != 0; });
   const size_t majority = ids.size() / 2 + 1;
-  if (static_cast<size_t>(running) >= majority) return fmt::format("see {}", file(node, ".log").string());
+  if (ids.empty() || static_cast<size_t>(running) >= majority)
+    return fmt::format("see {}", file(node, ".log").string());
   const auto missing = std::find_if(ids.begin(), ids.end(), [&](int id) { return pid(id) == 0; });
   return fmt::format(
       "it serves once {} of the {} nodes run, and {} does; `weir cluster start {} --dir {}` starts another", majority,

@@ -37,8 +37,10 @@ class LocalCluster {
       : dir_(std::move(dir)), options_(std::move(options)) {}
 
   const std::string& dir() const { return dir_; }
-  /// Ids of the nodes, starting at 1; empty if the directory holds no cluster.
+  /// Ids of the nodes, in order; empty if the directory holds no cluster.
   std::vector<int> nodes() const;
+  /// Those that are controllers: the nodes that the cluster was founded with.
+  std::vector<int> voters() const;
   /// `suffix` is ".properties", ".log", ".out" or ".pid".
   std::filesystem::path file(int node, std::string_view suffix) const;
   config::Values properties(int node) const;
@@ -50,9 +52,11 @@ class LocalCluster {
   std::string stored_cluster_id() const;
   /// The nodes that have a process, frozen ones included.
   std::vector<int> running_nodes() const;
-  /// 0 when the node does not run.
+  /// 0 when the node does not run. A `weir server` that was started by hand with the node's file counts.
   pid_t pid(int node) const;
   NodeState state(int node) const;
+  /// Where the node logs to. Empty if it was started by hand, and its standard error is not a file.
+  std::filesystem::path log_file(int node) const;
 
   /// Starts a node that does not run and returns at once.
   Status start(int node);
@@ -69,6 +73,7 @@ class LocalCluster {
   struct Process {
     pid_t pid = 0;
     char state = '?';
+    bool by_hand = false;
   };
   Process process(int node) const;
   std::string cluster_id() const;

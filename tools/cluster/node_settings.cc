@@ -4,7 +4,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
+#include <fstream>
 #include <sstream>
 
 #include "base/config/config.h"
@@ -30,15 +32,29 @@ Settings settings_of_new_node(const std::string& dir, int node, int nodes) {
           {"group.initial.rebalance.delay.ms", "0"}};
 }
 
-Settings listeners_of(const Ports& ports, int node, int nodes) {
-  std::string voters;
-  for (int v = 1; v <= nodes; ++v) voters += fmt::format("{}{}@{}", v > 1 ? "," : "", v, loopback(ports.controller, v));
+Settings listeners_of(const Ports& ports, int node, int voters) {
+  std::string quorum;
+  for (int v = 1; v <= voters; ++v)
+    quorum += fmt::format("{}{}@{}", v > 1 ? "," : "", v, loopback(ports.controller, v));
   const std::string kafka = "PLAINTEXT://" + loopback(ports.kafka, node);
-  return {{"controller.quorum.voters", voters},
-          {"listeners", fmt::format("{},CONTROLLER://{}", kafka, loopback(ports.controller, node))},
-          {"advertised.listeners", kafka},
-          {"controller.listener.names", "CONTROLLER"},
-          {"listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT"}};
+  return {
+      {"controller.quorum.voters", quorum},
+      {"listeners", node > voters ? kafka : fmt::format("{},CONTROLLER://{}", kafka, loopback(ports.controller, node))},
+      {"advertised.listeners", kafka},
+      {"controller.listener.names", "CONTROLLER"},
+      {"listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT"}};
+}
+
+std::string client_address(const std::string& listeners) {
+  const std::string first = listeners.substr(0, listeners.find(','));
+  const size_t scheme = first.find("://");
+  return scheme == std::string::npos ? first : first.substr(scheme + 3);
+}
+
+std::string properties_text(const std::filesystem::path& file) {
+  std::stringstream text;
+  text << std::ifstream(file).rdbuf();
+  return text.str();
 }
 
 std::string with_settings(const std::string& text, const Settings& settings) {
@@ -62,6 +78,16 @@ std::string with_settings(const std::string& text, const Settings& settings) {
   }
   std::string out;
   for (const std::string& line : lines) out.append(line).append("\n");
+  return out;
+}
+
+std::string without_settings(const std::string& text, const std::vector<std::string>& keys) {
+  std::string out;
+  std::istringstream in(clean_text(text));
+  for (std::string line; std::getline(in, line);) {
+    const size_t from = std::min(line.find_first_not_of(" \t"), line.size());
+    if (std::ranges::count(keys, line.substr(from, line.find_first_of("=: \t", from) - from)) == 0) out += line + "\n";
+  }
   return out;
 }
 

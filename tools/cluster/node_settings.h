@@ -1,4 +1,5 @@
 #pragma once
+#include <filesystem>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,11 +19,19 @@ struct Ports {
   int kafka = 0, http = 0, controller = 0;
 };
 /// Listeners of one node: the first for clients, a separate one for controllers, because on a shared listener any
-/// client could start elections.
-Settings listeners_of(const Ports& ports, int node, int nodes);
+/// client could start elections. Nodes 1 to `voters` are controllers; later ones have only the first listener.
+Settings listeners_of(const Ports& ports, int node, int voters);
 
+/// HOST:PORT of the first of a node's `listeners`, which is the one for clients.
+std::string client_address(const std::string& listeners);
+
+/// Empty if the file cannot be read.
+std::string properties_text(const std::filesystem::path& file);
 /// The file's text with the lines of these keys changed and the missing ones added; every other line stays as it is.
 std::string with_settings(const std::string& text, const Settings& settings);
+
+/// The file's text without the lines of these keys.
+std::string without_settings(const std::string& text, const std::vector<std::string>& keys);
 
 /// Errors: invalid_argument if a node would not start with this text; the error names `path`.
 Status check_properties(const std::string& path, const std::string& text);

@@ -1,5 +1,6 @@
 #include "tools/command/command.h"
 
+#include <algorithm>
 #include <stdexcept>
 
 #include <fmt/format.h>
@@ -93,6 +94,22 @@ Option* Option::check(std::function<std::string(const std::string&)> problem) {
   return this;
 }
 
+Option* Option::rewrite(std::function<std::string(std::string&)> rewrite) {
+  declared_.rewrite = std::move(rewrite);
+  return this;
+}
+
+std::vector<std::string> Option::names() const {
+  std::vector<std::string> out(1);
+  for (const char c : declared_.names) {
+    if (c == ',')
+      out.emplace_back();
+    else
+      out.back() += c;
+  }
+  return out;
+}
+
 Option* Option::excludes(std::string name) {
   declared_.excludes.push_back(std::move(name));
   return this;
@@ -123,10 +140,16 @@ Command* Command::alias(std::string name) {
 
 Option* Command::option(std::string_view name) {
   for (Option& candidate : options_) {
-    if (("," + candidate.declared().names + ",").find(fmt::format(",{},", name)) != std::string::npos)
-      return &candidate;
+    if (std::ranges::count(candidate.names(), name) > 0) return &candidate;
   }
   throw std::out_of_range(fmt::format("the command {} has no option {}", name_, name));
+}
+
+const Command* Command::subcommand(std::string_view word) const {
+  for (const Command& candidate : subcommands_) {
+    if (candidate.name() == word || std::ranges::count(candidate.aliases(), word) > 0) return &candidate;
+  }
+  return nullptr;
 }
 
 }  // namespace weir::command

@@ -29,6 +29,7 @@ class Option {
     std::optional<std::pair<double, double>> real_range;
     std::vector<std::string> choices, excludes, needs;
     std::function<std::string(const std::string&)> check;
+    std::function<std::string(std::string&)> rewrite;
   };
   explicit Option(Declaration declaration) : declared_(std::move(declaration)) {}
 
@@ -52,10 +53,14 @@ class Option {
   Option* choices(std::vector<std::string> values);
   /// `problem` returns what is wrong with a value, or an empty string.
   Option* check(std::function<std::string(const std::string&)> problem);
+  /// Like check(), but `rewrite` may change the value, and runs before all checks.
+  Option* rewrite(std::function<std::string(std::string&)> rewrite);
   /// `name` is an option that was declared before this one.
   Option* excludes(std::string name);
   Option* needs(std::string name);
 
+  /// "-t" and "--topic".
+  std::vector<std::string> names() const;
   const Declaration& declared() const { return declared_; }
   /// Whether the command line has this option.
   bool given() const { return given_; }
@@ -83,6 +88,8 @@ class Command {
 
   /// Finds an option by one of its names. Throws std::out_of_range if it was not declared.
   Option* option(std::string_view name);
+  /// Finds a subcommand by its name or an alias; null if there is none.
+  const Command* subcommand(std::string_view word) const;
   const std::string& name() const { return name_; }
   const std::string& help() const { return help_; }
   const std::string& details() const { return details_; }

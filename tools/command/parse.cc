@@ -40,6 +40,7 @@ CLI::Option* declare_option(CLI::App& app, const Option::Declaration& declared) 
   if (declared.non_negative) option->check(CLI::NonNegativeNumber);
   if (!declared.choices.empty()) option->check(CLI::IsMember(declared.choices));
   if (declared.check) option->check(declared.check);
+  if (declared.rewrite) option->transform(CLI::Validator(declared.rewrite, ""));
   for (const std::string& name : declared.excludes) option->excludes(app.get_option(name));
   for (const std::string& name : declared.needs) option->needs(app.get_option(name));
   return option;
@@ -56,20 +57,13 @@ void declare_command(CLI::App& app, Command& command, Bindings& bindings) {
   if (!command.subcommands().empty()) app.require_subcommand(command.action() ? 0 : 1, 1);
 }
 
-const Command* find_subcommand(const Command& command, const std::string& word) {
-  for (const Command& subcommand : command.subcommands()) {
-    if (subcommand.name() == word || std::ranges::count(subcommand.aliases(), word) > 0) return &subcommand;
-  }
-  return nullptr;
-}
-
 /// Reports a mistyped command; the parser would only say that one is missing.
 bool commands_exist(const Command& program, std::span<const char* const> words) {
   std::string said = program.name();
   const Command* in = &program;
   for (const std::string word : words) {
     if (word.starts_with('-') || in->subcommands().empty()) break;
-    in = find_subcommand(*in, word);
+    in = in->subcommand(word);
     if (in == nullptr) {
       fmt::print(stderr, "{}: there is no command '{}'; `{} --help` lists them\n", program.name(), word, said);
       return false;
@@ -103,7 +97,7 @@ std::variant<const Command*, int> parse(Command& program, int argc, const char* 
   for (const auto& [parsed, option] : bindings) option->set_given(parsed->count() > 0);
   const Command* named = &program;
   for (auto parsed = app.get_subcommands(); !parsed.empty(); parsed = parsed.front()->get_subcommands())
-    named = find_subcommand(*named, parsed.front()->get_name());
+    named = named->subcommand(parsed.front()->get_name());
   return named;
 }
 

@@ -61,5 +61,27 @@ TEST(Numbers, AreGrouped) {
   EXPECT_EQ(size_text(1536), "1.5 KiB");
 }
 
+TEST(TakesTime, ANumberKeepsItsUnit) {
+  int seconds = 0;
+  double minutes = 0;
+  const auto run = [&](const char* option, const char* value) {
+    Command app("program", "");
+    takes_time(app.add_option("--seconds", &seconds, ""))->range(1, 86'400);
+    takes_time(app.add_option("--minutes", &minutes, ""), 60'000);
+    app.on_run([] { return 0; });
+    const char* const words[] = {"program", option, value};
+    return command::run(app, 3, words);
+  };
+  for (const auto& [text, wanted] : {std::pair("45", 45), {"5m", 300}, {"1h30m", 5400}, {"1500ms", 2}}) {
+    EXPECT_EQ(run("--seconds", text), 0);
+    EXPECT_EQ(seconds, wanted);
+  }
+  for (const auto& [text, wanted] : {std::pair("0.25", 0.25), {"30s", 0.5}, {"1h", 60.0}}) {
+    EXPECT_EQ(run("--minutes", text), 0);
+    EXPECT_EQ(minutes, wanted);
+  }
+  for (const char* bad : {"soon", "5x", "0s", "2d", "1.5"}) EXPECT_EQ(run("--seconds", bad), 2) << bad;
+}
+
 }  // namespace
 }  // namespace weir::cli

@@ -44,6 +44,16 @@ TEST_F(CommandLine, FillsTheTargets) {
   EXPECT_FALSE(sub->option("--all")->given());
 }
 
+TEST_F(CommandLine, AValueIsRewrittenBeforeItIsChecked) {
+  sub->option("--count")->rewrite([](std::string& text) {
+    text = std::to_string(text.size());
+    return "";
+  });
+  ASSERT_EQ(run_words({"top", "sub", "x", "-n", "four"}), 11);
+  EXPECT_EQ(count, 4);
+  EXPECT_EQ(run_words({"top", "sub", "x", "-n", "more than nine"}), 2);
+}
+
 TEST_F(CommandLine, UsageErrorsRunNothing) {
   EXPECT_EQ(run_words({}), 2);
   EXPECT_EQ(run_words({"top", "sup"}), 2);

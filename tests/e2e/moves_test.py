@@ -1,0 +1,149 @@
+"""`weir cluster add`, `weir balance` and `weir node drain` against real nodes."""
+import collections
+import itertools
+import json
+import subprocess
+import threading
+
+from confluent_kafka import KafkaException, Producer
+from harness import WEIR, Cluster, main, wait_for
+from load import committed_reader, controller_of, partitions_of
+
+PARTITIONS = 8
+SETTINGS = {"offsets.topic.num.partitions": 5, "transaction.state.log.num.partitions": 5}
+
+
+def weir(cluster, *args, code=0):
+    r = subprocess.run([WEIR, *map(str, args), "--dir", cluster.dir], input="", capture_output=True, text=True, timeout=300, check=False)
+    assert r.returncode == code, f"weir {args}: exit {r.returncode}\n{r.stdout}{r.stderr}"
+    return r.stdout + r.stderr * bool(code)
+
+
+def ask(cluster, *args):
+    return json.loads(weir(cluster, *args, "--json"))
+
+
+def assert_even(cluster, topic, nodes):
+    """By the metadata that clients get: those nodes hold everything, evenly, and preferred replicas lead."""
+    metadata = Producer({"bootstrap.servers": cluster.bootstrap}).list_topics(timeout=30)
+    everything = [p for t in metadata.topics.values() for p in t.partitions.values()]
+    for partitions in (everything, metadata.topics[topic].partitions.values()):
+        for counts in (collections.Counter(r for p in partitions for r in p.replicas), collections.Counter(p.leader for p in partitions)):
+            assert set(counts) == nodes and max(counts.values()) - min(counts.values()) <= 1, counts
+    assert all(p.leader == p.replicas[0] for p in everything)
+    assert "weir.move" not in weir(cluster, "config", "describe", "broker", "default")
+
+
+class Transactions(threading.Thread):
+    """Writes each transaction's number to every partition, and aborts every third."""
+
+    def __init__(self, cluster, topic):
+        super().__init__(daemon=True)
+        self.topic, self.committed, self.ending = topic, [], threading.Event()
+        self.producer = Producer({"bootstrap.servers": cluster.bootstrap, "transactional.id": "load"})
+        self.producer.init_transactions(60)
+        self.complete = False
+
+    def run(self):
+        for number in itertools.count():
+            self.producer.begin_transaction()
+            for partition in range(PARTITIONS):
+                self.producer.produce(self.topic, b"x" * 2000, str(number), partition=partition)
+            self.producer.flush(60)
+            if number % 3 == 2 or not self.commit():
+                self.producer.abort_transaction(60)
+            else:
+                self.committed.append(number)
+            if self.ending.wait(0.02):
+                self.complete = True
+                return
+
+    def commit(self):
+        try:
+            self.producer.commit_transaction(60)
+        except KafkaException as error:
+            if not error.args[0].txn_requires_abort():
+                raise
+            return False
+        return True
+
+    def advance(self):
+        wanted = len(self.committed) + 20
+        wait_for("further commits", 120, lambda: len(self.committed) >= wanted)
+
+
+def draining_under_transactions_loses_nothing():
+    with Cluster(3, settings=SETTINGS) as cluster:
+        weir(cluster, "topic", "create", "paid", "-p", PARTITIONS)
+        weir(cluster, "topic", "create", "pairs", "-p", 5, "-r", 2)
+        load = Transactions(cluster, "paid")
+        load.start()
+        load.advance()
+        assert "weir cluster add" in weir(cluster, "node", "drain", 1, "--yes", code=1)
+        assert "weir balance" in weir(cluster, "cluster", "add")
+        weir(cluster, "balance", code=4)
+        assert ask(cluster, "node", "ls")[3]["replicas"] == 0
+        weir(cluster, "balance", "--yes")
+        load.advance()
+        assert_even(cluster, "paid", {1, 2, 3, 4})
+        weir(cluster, "node", "drain", 1, "--yes")
+        load.advance()
+        assert_even(cluster, "paid", {2, 3, 4})
+        load.ending.set()
+        load.join(120)
+        assert load.complete
+
+        weir(cluster, "topic", "create", "later", "-p", 6)
+        weir(cluster, "balance", "--yes")
+        assert_even(cluster, "later", {2, 3, 4})
+        cluster.kill(1)
+        reader = committed_reader(cluster.address(2), ["paid"], PARTITIONS)
+        seen = collections.defaultdict(list)
+
+        def read_to_the_last_commit():
+            for record in reader.consume(1000, 0.2):
+                if not record.error():
+                    seen[record.partition()].append(int(record.key()))
+            return all(seen[p][-1:] >= load.committed[-1:] for p in range(PARTITIONS))
+        wait_for("the last commit", 120, read_to_the_last_commit)
+        reader.close()
+        assert all(seen[p] == load.committed for p in range(PARTITIONS))
+
+
+def the_cluster_finishes_moves_by_itself():
+    """Throttled moves can be cancelled, and end in order although their controller dies; a dead node can be drained and removed."""
+    with Cluster(3, settings={"auto.leader.rebalance.enable": "false"}) as cluster:
+        weir(cluster, "topic", "create", "big", "-p", 4)
+        weir(cluster, "bench", "produce", "-t", "big", "-n", 8000, "-s", 1000, "--batch", 50)
+        weir(cluster, "cluster", "add")
+        before = [set(p["replicas"]) for p in partitions_of(cluster, "big").values()]
+
+        def start_slowly():
+            assert ask(cluster, "balance", "--yes", "--no-wait", "--throttle", "1KB")["state"] == "started"
+            assert sum(m["bytes_left"] > 0 for m in ask(cluster, "balance", "--status")["moves"] if m["topic"] == "big") == 3
+        start_slowly()
+        assert ask(cluster, "balance", "--cancel")["cancelled"] >= 3
+        status = ask(cluster, "balance", "--status")
+        assert (status["moves"], status["throttle"]) == ([], None), status
+        assert [set(p["replicas"]) for p in partitions_of(cluster, "big").values()] == before
+
+        start_slowly()
+        controller = controller_of(cluster)
+        cluster.kill(controller)
+        weir(cluster, "cluster", "restart", controller)
+        assert ask(cluster, "balance", "--status")["throttle"] == 1000
+        assert ask(cluster, "balance", "--yes", "--no-wait", "--throttle", "100MiB")["moves"] == []
+        wait_for("the end", 120, lambda: ask(cluster, "balance", "--status")["throttle"] is None, 0.3)
+        assert_even(cluster, "big", {1, 2, 3, 4})
+
+        assert "weir node drain 4" in weir(cluster, "cluster", "remove", 4, code=1)
+        weir(cluster, "cluster", "kill", 4)
+        weir(cluster, "node", "drain", 4, "--yes")
+        assert_even(cluster, "big", {1, 2, 3})
+        weir(cluster, "node", "remove", 4)
+        assert [node["node"] for node in ask(cluster, "node", "ls")] == [1, 2, 3]
+        assert weir(cluster, "consume", "big", "-e", "-f", "x") == "x" * 8000
+
+
+if __name__ == "__main__":
+    main([draining_under_transactions_loses_nothing, the_cluster_finishes_moves_by_itself])

@@ -1,0 +1,24 @@
+#pragma once
+#include <optional>
+#include <string>
+
+#include "tools/cli/session.h"
+#include "tools/manage/move_plan.h"
+
+/// What `weir balance` and `weir node` share.
+namespace weir::cli {
+
+struct MoveArgs {
+  ClusterOptions cluster;
+  std::optional<int> node;  // the one to drain
+  std::string throttle;
+  bool dry_run = false, yes = false, no_wait = false, status = false, cancel = false;
+};
+
+/// The options of both commands, and their action.
+void add_move_options(Command& command, const std::shared_ptr<MoveArgs>& args);
+Status cancel_moves(const MoveArgs& args);
+/// One row for each node. With `after`, a number that changes reads "12 → 9".
+void print_shares(const std::vector<moves::Share>& before, const std::vector<moves::Share>& after);
+
+}  // namespace weir::cli
