@@ -1,15 +1,20 @@
 import { memo } from '../memo';
 import { useState } from 'preact/hooks';
-import { Empty, Events, Panel, Tag, Waiting, newest, stateLevel, stateText } from '../parts/bits';
+import { Empty, Events, Panel, Prose, Tag, Waiting, newest, stateLevel, stateText } from '../parts/bits';
+import { MovesPanel, Fraction, PlanButton, UndrainButton, movePoll, type MoveStatus } from '../parts/moves';
+import { usePoll } from '../poll';
+import { isSilent } from '../headline';
+import { allNodes } from '../status';
 import { Search } from '../parts/table';
-import { byteRate, compact, int, unknown } from '../fmt';
+import { byteRate, bytes, compact, int, unknown } from '../fmt';
 import { route, setQuery } from '../router';
 import { paused, setPaused, useChannel } from '../store';
 import { t } from '../strings';
-import type { EventView, PartitionView, ReplicaView } from '../types';
+import type { EventView, PartitionState, PartitionView, ReplicaView } from '../types';
 import { exampleCommands } from '../examples';
 
-const rank = { l: 0, m: 1, u: 2, o: 3 };
+const rank = { l: 0, m: 1, u: 2, v: 3, o: 4 };
+const isIll = (p: PartitionView) => rank[p.state] < rank.v;
 export const byTrouble = (a: PartitionView, b: PartitionView) =>
   rank[a.state] - rank[b.state] ||
   Number(a.topic.startsWith('__')) - Number(b.topic.startsWith('__')) ||
@@ -122,9 +127,9 @@ const PartitionRow = memo(function PartitionRow({ p }: { p: PartitionView }) {
   );
 });
 
-export function Lens({ partitions }: { partitions: PartitionView[] }) {
+export function Lens({ partitions, first = 60 }: { partitions: PartitionView[]; first?: number }) {
   const [all, setAll] = useState(false);
-  const shown = all ? partitions : partitions.slice(0, 60);
+  const shown = all ? partitions : partitions.slice(0, first);
   return (
     <>
       <div class="lenses">
@@ -141,11 +146,98 @@ export function Lens({ partitions }: { partitions: PartitionView[] }) {
   );
 }
 
+/** What each broker holds. `status` says which are drained. */
+function Shares({ partitions, status }: { partitions: PartitionView[]; status?: MoveStatus }) {
+  const rows = allNodes()
+    .filter((node) => node.broker)
+    .map((node) => {
+      const held = partitions.filter((p) => p.replicas.includes(node.id));
+      return {
+        node,
+        replicas: held.length,
+        leaders: held.filter((p) => leaderOf(p) === node.id).length,
+        size: held.some((p) => p.size_bytes === null) ? null : held.reduce((sum, p) => sum + p.size_bytes!, 0),
+        lagging: held.filter((p) => isIll(p) && !p.isr.includes(node.id)).length,
+        drained: status?.nodes.some((share) => share.node === node.id && share.drained),
+      };
+    });
+  const most = Math.max(1, ...rows.map((row) => row.replicas));
+  const racks = rows.some((row) => row.node.rack);
+  return (
+    <Panel title={t('nodes')} class="shares" side={<PlanButton />}>
+      <div class="scroll" tabIndex={0} role="region" aria-label={t('nodes')}>
+        <table>
+          <thead>
+            <tr>
+              <th>{t('node')}</th>
+              {racks && <th class="minor">{t('shareRack')}</th>}
+              <th>{t('state')}</th>
+              <th class="n">{t('shareReplicas')}</th>
+              <th class="n">{t('leaders')}</th>
+              <th class="n minor">{t('size')}</th>
+              <th class="n">{t('shareActions')}</th>
+            </tr>
+          </thead>
+          <tbody>
+            {rows.map(({ node, replicas, leaders, size, lagging, drained }) => {
+              const down = !node.alive || node.fenced || isSilent(node);
+              const emptied = drained && !replicas;
+              return (
+                <tr key={node.id}>
+                  <td>{node.id}</td>
+                  {racks && <td class="minor">{node.rack ?? unknown}</td>}
+                  <td>
+                    {down ? (
+                      <Tag level="crit">{t('down')}</Tag>
+                    ) : lagging ? (
+                      <Tag level="warn">{t('shareLagging', { n: int(lagging) })}</Tag>
+                    ) : (
+                      !drained && <Tag level="ok">{t('inSync')}</Tag>
+                    )}
+                    {drained && <Tag level="idle">{t(emptied ? 'nodeDrained' : 'nodeDraining')}</Tag>}
+                  </td>
+                  <td class="n gauge">
+                    <Fraction of={replicas / most} />
+                    <span>{int(replicas)}</span>
+                  </td>
+                  <td class="n">{int(leaders)}</td>
+                  <td class="n minor">{bytes(size)}</td>
+                  <td class="n">{drained ? <UndrainButton node={node.id} /> : <PlanButton drain={node.id} />}</td>
+                </tr>
+              );
+            })}
+          </tbody>
+        </table>
+      </div>
+    </Panel>
+  );
+}
+
+/** How many partitions are in each state, the worst first. */
+function StateCounts({ partitions }: { partitions: PartitionView[] }) {
+  const counts = new Map<PartitionState, number>();
+  for (const p of partitions) counts.set(p.state, (counts.get(p.state) ?? 0) + 1);
+  return (
+    <>
+      {[...counts]
+        .sort(([a], [b]) => rank[a] - rank[b])
+        .map(([state, n]) => (
+          <Tag key={state} level={stateLevel[state]}>
+            {int(n)} {t(stateText[state])}
+          </Tag>
+        ))}
+    </>
+  );
+}
+
 const replicationKinds = new Set(['leader_change', 'isr_shrink', 'isr_expand', 'node_up', 'node_down']);
 
 export function Replication() {
   const store = useChannel('replication');
   const cluster = useChannel('cluster');
+  const answer = usePoll(movePoll);
+  const problem = movePoll.problem.value;
+  const status = problem ? undefined : answer;
   const { query } = route.value;
   if (store.version.value === 0) return <Waiting />;
   const all = store.list<PartitionView>('');
@@ -164,8 +256,8 @@ export function Replication() {
   const list = all
     .filter(
       (p) =>
-        (internal || !p.topic.startsWith('__')) &&
-        (!problems || p.state !== 'o') &&
+        (internal || isIll(p) || !p.topic.startsWith('__')) &&
+        (!problems || isIll(p)) &&
         (!q || `${p.topic}-${p.partition}`.toLowerCase().includes(q)),
     )
     .sort(byTrouble);
@@ -177,8 +269,15 @@ export function Replication() {
     <>
       <div class="title">
         <h1>{t('replication')}</h1>
-        <p class="muted">{t('scale')}</p>
+        <StateCounts partitions={all} />
       </div>
+      {problem && (
+        <p class="notice">
+          <Prose text={t('moveUnknown', { why: problem })} />
+        </p>
+      )}
+      <Shares partitions={all} status={status} />
+      {!!status?.moves.length && <MovesPanel status={status} />}
       <div class="tools">
         <Search />
         <label class="check">
@@ -205,10 +304,11 @@ export function Replication() {
           {paused.value ? t('resume') : t('pause')}
         </button>
       </div>
+      <p class="muted scalenote">{t('scale')}</p>
       <div class="withfeed">
         <div>
           {list.length ? (
-            <Lens partitions={list} />
+            <Lens partitions={list} first={8} />
           ) : (
             <p class="muted pad">
               {q
