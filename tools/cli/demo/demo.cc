@@ -291,7 +291,8 @@ void add_demo(Command& app) {
       "Dashboard ports count up from WEIR_DEMO_HTTP_PORT (8081); the alert receiver's port is 9 higher.\n"
       "WEIR_DEMO_RATE (500) is the number of events per second.");
   auto args = std::make_shared<demo::DemoArgs>();
-  cmd->add_option("--seconds", &args->seconds, "Stop after N seconds")->value_name("N")->non_negative();
+  takes_time(cmd->add_option("--seconds", &args->seconds, "Stop after this time: seconds, or 5m or 1h"))
+      ->non_negative();
   cmd->add_flag("--once", &args->once, "Print the dashboard's first closed window and stop; overrides --seconds");
   cmd->add_flag("--healthy", &args->healthy, "Leave out the failure, so that no alert fires");
   cmd->on_run([args] { return demo::run_demo(*args); });
