@@ -5,98 +5,118 @@
 
 #include <fmt/ranges.h>
 
-#include "base/wire/messages/create_topics.h"
-#include "base/wire/messages/delete_topics.h"
+#include "base/text/duration.h"
 #include "tools/client/consumer.h"
 #include "tools/client/producer.h"
+#include "tools/drill/belongings.h"
 #include "tools/drill/faults.h"
 #include "tools/drill/job_check.h"
-#include "tools/drill/observer.h"
+#include "tools/drill/load.h"
+#include "tools/drill/operator_faults.h"
 #include "tools/drill/own_cluster.h"
 #include "tools/drill/record.h"
-#include "tools/drill/transaction_load.h"
-#include "tools/drill/workload.h"
+#include "tools/manage/errors.h"
+#include "tools/manage/quantities.h"
 
 namespace weir::drill {
 namespace {
 
 using namespace std::chrono_literals;
+using manage::failed;
 
-constexpr int64_t kSettleMs = 1000;       // load without a fault before each fault
-constexpr int64_t kRecoveryMs = 120'000;  // limit for all partitions to recover after a fault
-constexpr int64_t kJobMs = 60'000;        // limit for the job to write its last window
+constexpr int64_t kSettleMs = 1000;    // load without a fault before each fault, and after the last
+constexpr int64_t kStartMs = 120'000;  // limit for the first acknowledgements
+constexpr int64_t kJobMs = 60'000;     // limit for the job to write its last window
+constexpr int64_t kNoLimit = INT64_MAX;
 constexpr int kTransactionPartitions = 3;
-
-Error failed(std::string text, ErrorCode code = ErrorCode::unknown_server_error) {
-  return Error(code, "drill", std::move(text));
-}
 
 std::string random_run() {
   std::random_device random;
   return fmt::format("{:08x}", random());
 }
 
-/// One drill, from its topic to its report.
+/// One drill, from its topic to its report. Without a `kind`, its operator causes the faults.
 class Drill {
  public:
-  Drill(const DrillOptions& options, const FaultKind& kind, Stage stage)
-      : options_(options), kind_(kind), stage_(std::move(stage)), client_(client_options()) {}
-
-  ~Drill() {
-    if (options_.dir.empty()) return;  // the whole cluster is the drill's own
-    // What is left in a shared cluster does not count against the drill.
-    if (!target_.run.empty()) delete_topic(transactions_topic());
-    if (!job_started_) return;
-    [[maybe_unused]] Status dropped = options_.jobs->drop(client_, job_name());
-    delete_topic(job_topic());
-  }
+  Drill(const DrillOptions& options, const FaultKind* kind, Stage stage, const KeptRun* kept)
+      : options_(options), kind_(kind), stage_(std::move(stage)), kept_(kept), client_(client_options()) {}
 
   Result<Report> run() {
-    TRY(prepare());
-    Observer observer(target_, watch_);
-    Workload workload(target_, watch_);
-    workload.start();
-    TRY(create_topic(transactions_topic(), kTransactionPartitions));
-    TransactionLoad transactions({target_.bootstrap, transactions_topic(), target_.run, kTransactionPartitions, {}});
-    TRY(await(kRecoveryMs, "the first acknowledgements", workload,
-              [&] { return observer.whole_since(0) && workload.all_acknowledge_since(0) && transactions.commits(); }));
-    if (options_.jobs) TRY(start_job());
-    if (Status s = faults(observer, workload); !s) {
-      if (s.code() == ErrorCode::cancelled) return s.error();
-      add_problem(s.error().detail);
+    report_ = first_report(options_, kept_);
+    target_.run = report_.run = random_run();
+    stage_.topic = target_.topic = report_.topic = options_.topic.empty() ? name_of_run(target_.run) : options_.topic;
+    belongings_ = {target_.topic, target_.run, options_.topic.empty()};
+    (void)save();
+    const Status done = carry_out();
+    end_load();
+    load_.reset();
+    clean_up();
+    const bool cancelled = !done && interrupted();
+    if (!done && !cancelled) add_problem(manage::explain(done.error()));
+    report_.state = cancelled ? Report::State::interrupted : Report::State::finished;
+    report_.phase.clear();
+    if (!options_.mutation.empty() && report_.passed()) {
+      note(fmt::format(
+          "the deliberate bug {} was NOT found: this fault does not expose it. `weir drill run cut --mutate "
+          "ack-before-isr` shows a drill that fails",
+          options_.mutation));
     }
-    progress("the faults are over; reading back what is there");
-    workload.finish();
-    for (const std::string& problem : workload.problems()) add_problem(problem);
-    Ledger ledger;
-    workload.account(ledger);
-    Status read = read_back(ledger);
-    report_.records = ledger.verdict();
-    if (!read) {
-      add_problem(fmt::format("the records cannot be read back: {}", read.error().message()));
-      report_.read_back = false;
-    }
-    if (const auto verdict = transactions.finish(client_))
-      report_.transactions = *verdict;
-    else
-      add_problem(fmt::format("the transactions cannot be read back: {}", verdict.error().message()));
-    report_.commits = workload.commits().commits();
-    report_.commits_went_back = workload.commits().went_back();
-    if (options_.jobs) {
-      if (Status s = check_job(); !s) {
-        if (s.code() == ErrorCode::cancelled) return s.error();
-        add_problem(fmt::format("the job cannot be checked: {}", s.error().message()));
-      }
-    }
-    report_.changes = observer.changes();
-    report_.duration_ms = watch_.ms();
-    return std::move(report_);
+    if (Status saved = save(); !saved) note(saved.error().detail);
+    if (done) return std::move(report_);
+    for (const std::string& line : report_.notes) say(line);
+    return done.error();
   }
 
  private:
+  Status carry_out() {
+    TRY(prepare());
+    load_.emplace(target_, watch_, kind_ ? 300 : 1000);
+    TRY(start_transactions());
+    TRY(await(kStartMs, "preparing", "the first acknowledgements", [&] {
+      const bool commits = !load_->transactions || load_->transactions->commits();
+      return stopping() || (load_->healed_since(0) && load_->clients_back_since(0) && commits);
+    }));
+    if (!stopping()) TRY(start_job());
+    if (Status s = kind_ ? cause_faults() : watch_for_faults(); !s) {
+      if (s.code() == ErrorCode::cancelled || abandoned()) return s;
+      add_problem(s.error().detail);
+    }
+    if (report_.rounds.empty() && report_.problems.empty())
+      note(kind_ ? "it was stopped before its first fault, so it proves nothing"
+                 : "no fault was seen, so it proves nothing");
+    end_load();
+    progress("checking", "the faults are over; reading back what is there");
+    return judge();
+  }
+
+  Status judge() {
+    Workload& workload = load_->workload;
+    workload.finish();
+    for (const std::string& problem : workload.problems()) add_problem(problem);
+    report_.commits = workload.commits().commits();
+    report_.commits_went_back = workload.commits().went_back();
+    Ledger ledger;
+    workload.account(ledger);
+    const Status read = read_back(ledger);
+    report_.records = ledger.verdict();
+    report_.read_back = static_cast<bool>(read);
+    if (!read) add_problem(fmt::format("the records cannot be read back: {}", read.error().message()));
+    if (read && load_->transactions) {
+      if (const auto verdict = load_->transactions->finish(client_))
+        report_.transactions = *verdict;
+      else
+        add_problem(fmt::format("the transactions cannot be read back: {}", verdict.error().message()));
+    }
+    if (Status s = read && job_started_ ? check_job() : Status(); !s)
+      add_problem(fmt::format("the job cannot be checked: {}", s.error().message()));
+    if (!interrupted()) return {};
+    report_.problems.clear();
+    return interruption();
+  }
+
   client::ClientOptions client_options() const {
-    client::ClientOptions out;
-    for (int node : stage_.cluster->nodes()) {
+    client::ClientOptions out{.bootstrap = options_.bootstrap, .stop = options_.interrupted};
+    for (int node : kind_ ? stage_.cluster->nodes() : std::vector<int>()) {
       auto endpoint = io::Endpoint::parse(stage_.cluster->kafka_address(node));
       if (endpoint) out.bootstrap.push_back(*endpoint);
     }
@@ -107,129 +127,229 @@ class Drill {
   void add_problem(const std::string& text) {
     if (!std::ranges::count(report_.problems, text)) report_.problems.push_back(text);
   }
+  void note(std::string text) { report_.notes.push_back(std::move(text)); }
+  void say(const std::string& text) const {
+    if (options_.say) options_.say(text);
+  }
   bool interrupted() const { return options_.interrupted && *options_.interrupted; }
   Error interruption() const { return failed("the drill was interrupted", ErrorCode::cancelled); }
-  void progress(const std::string& text) const {
+  bool stopping() {
+    stopping_ = stopping_ || (kept_ && kept_->asked_to_stop()) || (options_.asked_to_stop && options_.asked_to_stop());
+    return stopping_;
+  }
+  /// True if somebody has stopped the nodes that the fault spares. The drill must not bring its victim back then.
+  bool abandoned() const {
+    return kind_ && !options_.dir.empty() && kind_->victims == Victims::one && report_.nodes > 1 &&
+           stage_.cluster->running_nodes().empty();
+  }
+
+  Status save() {
+    report_.duration_ms = watch_.ms();
+    if (!kept_) return {};
+    if (load_ && !load_ended_) load_->draw(report_, watch_.ms());
+    saved_ms_ = watch_.ms();
+    return kept_->save(report_);
+  }
+
+  void progress(const char* phase, const std::string& text) {
+    const bool is_new = std::exchange(report_.phase, phase) != phase;
+    // A failure to save must not disturb a fault; the last attempt reports it.
+    if (is_new || watch_.ms() - saved_ms_ >= 2 * report_.throughput.step_ms) (void)save();
     if (options_.progress)
       options_.progress(fmt::format("{:.0f} s: {}", static_cast<double>(watch_.ms()) / 1000, text));
   }
 
-  Status create_topic(const std::string& name, int partitions) {
-    wire::CreateTopicsRequest request;
-    request.timeout_ms = 5000;
-    auto& topic = request.topics.emplace_back();
-    const size_t nodes = client_.options().bootstrap.size();
-    topic.name = name;
-    topic.num_partitions = partitions;
-    topic.replication_factor = static_cast<int16_t>(std::min<size_t>(nodes, 3));
-    if (nodes >= 3) topic.configs.push_back({"min.insync.replicas", "2"});
-    return client_.retry([&]() -> Status {
-      TRY_ASSIGN(auto response, (client_.call_any<wire::CreateTopicsRequest, wire::CreateTopicsResponse>(request)));
-      if (response.topics.size() != 1) return ErrorCode::malformed;
-      // An earlier attempt whose response was lost may have created it.
-      if (response.topics[0].error_code == static_cast<int16_t>(ErrorCode::topic_already_exists)) return {};
-      return client::answered(response.topics[0].error_code, name, response.topics[0].error_message);
-    });
+  void end_load() {
+    if (!load_ || std::exchange(load_ended_, true)) return;
+    load_->draw(report_, watch_.ms());
+    for (const StandardClient* client : {&load_->standard, &load_->tuned}) {
+      if (client->failure() != ErrorCode::none)
+        note(fmt::format("a writer that behaves like librdkafka gave up: {}", error_name(client->failure())));
+    }
+  }
+
+  void clean_up() {
+    if ((kind_ && options_.dir.empty()) || !has_belongings_ || abandoned()) return;
+    client::ClientOptions options = client_options();
+    options.stop = nullptr;  // also after Ctrl-C
+    options.retry_ms = 10'000;
+    options.bootstrap = target_.bootstrap;
+    client::Client client(std::move(options));
+    // What is left in a shared cluster does not count against the drill.
+    for (std::string& left : belongings_.remove(client, job_started_ ? options_.jobs : nullptr)) note(std::move(left));
+  }
+
+  /// A run that did not get to its end may have left a job, a group and topics behind.
+  void clean_up_after_last_run() {
+    const auto last = kept_ ? kept_->store().load(kept_->id() - 1) : Result<Report>(ErrorCode::not_found);
+    if (!last || last->run.empty() || last->read_back) return;
+    Belongings{last->topic, last->run, last->topic == name_of_run(last->run)}.remove(client_, options_.jobs);
   }
 
   Status prepare() {
-    progress("making the topic");
+    progress("preparing", "making the topic");
     target_.bootstrap = client_.options().bootstrap;
-    target_.topic = options_.topic;
-    target_.run = random_run();
-    if (auto known = client_.topic(options_.topic); !known) {
-      if (known.code() != ErrorCode::unknown_topic_or_partition) return known.error();
-      TRY(create_topic(options_.topic, options_.partitions));
+    if (!kind_) {
+      TRY(client_.metadata(std::vector<std::string>()));
+      target_.bootstrap.clear();
+      for (const auto& [id, endpoint] : client_.brokers()) target_.bootstrap.push_back(endpoint);
     }
-    client::Patience patience(30'000);
-    auto partitions = client_.partitions_of(options_.topic);
-    for (; !partitions && patience.pause(); partitions = client_.partitions_of(options_.topic))
-      client_.forget_leaders();
+    report_.nodes = static_cast<int>(target_.bootstrap.size());
+    clean_up_after_last_run();
+    if (auto known = client_.topic(target_.topic); !known) {
+      if (known.code() != ErrorCode::unknown_topic_or_partition) return known.error();
+      const int partitions = options_.partitions.value_or(std::clamp(report_.nodes, 6, 100));
+      TRY(create_topic(client_, {target_.topic, partitions, report_.nodes}));
+      if (!kind_) belongings_.owns_topic = true;
+    }
+    has_belongings_ = true;
+    client::Patience patience(30'000, 500, options_.interrupted);
+    auto partitions = client_.partitions_of(target_.topic);
+    for (; !partitions && patience.pause(); partitions = client_.partitions_of(target_.topic)) client_.forget_leaders();
     if (!partitions) return partitions.error();
-    target_.partitions = static_cast<int>(partitions->size());
+    report_.partitions = target_.partitions = static_cast<int>(partitions->size());
     TRY_ASSIGN(auto ends, client_.list_offsets(*partitions, -1));
     for (const auto& [tp, end] : ends) target_.start.push_back(end);
-    report_.drill = kind_.name;
-    report_.topic = target_.topic;
-    report_.nodes = static_cast<int>(target_.bootstrap.size());
-    report_.partitions = target_.partitions;
     return {};
+  }
+
+  Status start_transactions() {
+    const std::string topic = belongings_.transactions_topic();
+    // Kafka has none, for example, while it has fewer brokers than transaction.state.log.replication.factor.
+    if (!kind_ && !client_.coordinator(topic, client::Client::KeyType::transaction)) {
+      note("transactions were not checked, because the cluster offers no coordinator for them");
+      return {};
+    }
+    TRY(create_topic(client_, {topic, kTransactionPartitions, report_.nodes}));
+    load_->transactions.emplace(Target{target_.bootstrap, topic, target_.run, kTransactionPartitions, {}});
+    return {};
+  }
+
+  Status start_job() {
+    if (!options_.with_job || !options_.jobs || !options_.jobs->can_run(client_)) return {};
+    progress("preparing", "starting a job that counts the records");
+    job_started_ = true;
+    TRY(create_topic(client_, {belongings_.job_topic(), 1, report_.nodes}));
+    return options_.jobs->start(client_, name_of_run(target_.run),
+                                job_sql(target_.topic, belongings_.job_topic(), target_.run));
   }
 
   /// Waits until `done` returns true. Errors: request_timed_out, cancelled.
   template <class Done>
-  Status await(int64_t limit_ms, const std::string& what, const Workload& workload, Done done) {
+  Status await(int64_t limit_ms, const char* phase, const std::string& what, Done done) {
     const int64_t since = watch_.ms();
     while (!done()) {
       if (interrupted()) return interruption();
-      if (auto problems = workload.problems(); !problems.empty()) return failed(problems[0]);
+      if (abandoned()) return failed("the cluster was shut down during the drill");
+      if (auto problems = load_->workload.problems(); !problems.empty()) return failed(problems[0]);
       if (watch_.ms() - since > limit_ms)
-        return failed(fmt::format("{}: not within {} s", what, limit_ms / 1000), ErrorCode::request_timed_out);
-      progress(fmt::format("{}, {} records acknowledged", what, workload.acknowledged()));
+        return failed(fmt::format("{}: not within {}", what, duration_text(limit_ms)), ErrorCode::request_timed_out);
+      progress(phase, fmt::format("{}, {} records acknowledged", what, load_->workload.acknowledged()));
       std::this_thread::sleep_for(20ms);
     }
     return {};
   }
 
-  Status pause(int64_t ms, const std::string& what, const Workload& workload) {
-    const int64_t until = watch_.ms() + ms;
-    return await(ms + 60'000, what, workload, [&] { return watch_.ms() >= until; });
+  /// Ends early on request.
+  Status pause(int64_t ms, const char* phase, const std::string& what) {
+    const int64_t since = watch_.ms();
+    return await(kNoLimit, phase, what, [&] { return stopping() || watch_.ms() - since >= ms; });
   }
 
   /// The nodes to hit: usually the one that leads the most partitions among those hit least often.
   std::vector<int> choose_victims(const std::vector<BrokerId>& leaders) {
     const std::vector<int> nodes = stage_.cluster->nodes();
-    if (kind_.victims == Victims::all) return nodes;
-    if (kind_.victims == Victims::none) return {};
-    if (kind_.needs == Needs::small_disk) return {1};
+    if (options_.node) return {*options_.node};
+    if (kind_->victims == Victims::all) return nodes;
+    if (kind_->victims == Victims::none) return {};
+    if (kind_->needs == Needs::small_disk) return {1};
     auto worth = [&](int node) { return std::pair(-hits_[node], std::ranges::count(leaders, node)); };
     const int victim = *std::ranges::max_element(nodes, {}, worth);
     ++hits_[victim];
     return {victim};
   }
 
-  Status faults(Observer& observer, const Workload& workload) {
+  Status cause_faults() {
     const int64_t start = watch_.ms();
-    const size_t least = kind_.every_node ? stage_.cluster->nodes().size() : 1;
-    while (report_.rounds.size() < least || watch_.ms() - start < options_.duration_ms) {
-      TRY(pause(kSettleMs, "all is well", workload));
-      const std::vector<BrokerId> leaders = observer.leaders();
-      const std::vector<int> victims = choose_victims(leaders);
-      std::vector<size_t> avoided;
-      for (int node : victims) avoided.push_back(static_cast<size_t>(node - 1));
-      observer.avoid(avoided);
-      Round round{.fault = fmt::format(fmt::runtime(kind_.record), fmt::join(victims, ", "))};
-      Status done = one_fault(round, victims, observer, workload);
-      if (round.begin_ms < 0) return done;
-      const int64_t until = round.healed_ms > 0 ? round.healed_ms : watch_.ms();
-      std::vector<bool> led;
-      for (BrokerId leader : leaders) led.push_back(std::ranges::count(victims, leader) > 0);
-      round.outage = outage_of(workload.acks(), led, round.begin_ms, until);
-      report_.rounds.push_back(std::move(round));
-      TRY(done);
+    const size_t least = kind_->every_node && !options_.node ? stage_.cluster->nodes().size() : 1;
+    for (bool more = true;;) {
+      // The pause after the last fault shows the recovery on the timeline.
+      if (more || kept_) TRY(pause(kSettleMs, "calm", "all is well"));
+      if (more && stopping() && !report_.rounds.empty()) note("it was stopped early, on request");
+      if (!more || stopping()) return {};
+      TRY(one_fault());
+      more = stopping() || report_.rounds.size() < least || watch_.ms() - start < options_.duration_ms;
     }
-    return {};
   }
 
-  /// Carries out one fault. begin_ms is negative if the fault could not be made.
-  Status one_fault(Round& round, const std::vector<int>& victims, Observer& observer, const Workload& workload) {
-    auto fault = kind_.make(stage_, victims);
+  Status one_fault() {
+    const std::vector<BrokerId> leaders = load_->observer.leaders();
+    const std::vector<int> victims = choose_victims(leaders);
+    std::vector<size_t> avoided;
+    for (int node : victims) avoided.push_back(static_cast<size_t>(node - 1));
+    load_->observer.avoid(avoided);
+    auto fault = kind_->make(stage_, victims);
+    report_.rounds.push_back({.fault = fmt::format(fmt::runtime(kind_->record), fmt::join(victims, ", ")),
+                              .begin_ms = watch_.ms(),
+                              .victims = victims});
+    Round& round = report_.rounds.back();
+    progress("fault", round.fault);  // saved before it happens, so that it is known if this process dies
     round.begin_ms = watch_.ms();
     Status begun = fault->begin();
-    Status held = begun ? pause(kind_.hold.count(), round.fault, workload) : Status();
+    Status done = begun ? pause(*report_.hold_ms, "fault", round.fault) : Status();
     // End the fault whatever happened, so that a shared cluster is left as it was.
-    Status ended = fault->end();
-    round.end_ms = watch_.ms();
+    Status ended = abandoned() ? failed("the cluster was shut down during the drill") : fault->end();
+    const int64_t end_ms = *(round.end_ms = watch_.ms());
     if (!begun) {
-      round.begin_ms = -1;
+      report_.rounds.pop_back();
       return failed(fmt::format("the fault could not be made: {}", begun.error().detail), begun.code());
     }
-    TRY(held);
-    TRY(ended);
-    TRY(await(kRecoveryMs, "waiting until every replica is in sync and every partition acknowledges", workload,
-              [&] { return observer.whole_since(round.end_ms) && workload.all_acknowledge_since(round.end_ms); }));
-    round.healed_ms = watch_.ms();
-    observer.avoid({});
+    if (done) done = ended;
+    if (done) {
+      done = await(options_.recovery_ms, "recovering",
+                   "waiting until every replica is in sync and every partition acknowledges", [&] {
+                     if (!round.healed_ms && load_->healed_since(end_ms)) round.healed_ms = watch_.ms();
+                     return round.healed_ms && load_->clients_back_since(end_ms);
+                   });
+    }
+    round.outages = load_->outages(round, leaders, round.begin_ms, watch_.ms());
+    load_->observer.avoid({});
+    return done;
+  }
+
+  Status watch_for_faults() {
+    say(fmt::format("The load is running on topic {}. Cause the fault now, and end it when you like.", target_.topic));
+    say(fmt::format("Press Enter or Ctrl-C when you are done; otherwise the drill ends after {}.",
+                    duration_text(options_.duration_ms)));
+    OperatorFaults faults(*load_, watch_, report_.rounds, [this](const std::string& line) { say(line); });
+    const int64_t start = watch_.ms();
+    Status done = await(kNoLimit, "watching", "watching for faults", [&] {
+      faults.follow();
+      return stopping() || watch_.ms() - start >= options_.duration_ms;
+    });
+    const int64_t end_ms = watch_.ms();
+    bool skipped = false;
+    if (done && faults.in_fault())
+      say(fmt::format("Waiting up to {} for the cluster to recover: end the fault now. Enter or Ctrl-C skips the wait.",
+                      duration_text(options_.recovery_ms)));
+    stopping_ = false;
+    if (done) {
+      done = await(options_.recovery_ms, "recovering", "waiting for the cluster to recover", [&] {
+        faults.follow();
+        return (skipped = stopping()) || (!faults.in_fault() && load_->healed_since(end_ms));
+      });
+    }
+    if (!faults.in_fault()) return done;
+    faults.measure();
+    if (!done && done.code() != ErrorCode::request_timed_out) return done;
+    // An operator may leave a node down. One that is back and does not catch up is the cluster's failure.
+    const Trouble trouble = load_->observer.trouble();
+    if (faults.is_silent() || trouble.unreachable)
+      return failed("the cluster did not recover: some partitions acknowledge nothing");
+    if (trouble.missing != trouble.down && !skipped) return done;
+    note("the fault had not ended when the drill did, so the recovery was not checked");
+    if (!load_->clients_back_since(watch_.ms() - FaultWatch::kSilentMs))
+      note("a writer that behaves like librdkafka was still waiting, so its outage is longer than shown");
     return {};
   }
 
@@ -262,23 +382,9 @@ class Drill {
     return {};
   }
 
-  std::string transactions_topic() const { return fmt::format("{}-transactions-{}", target_.topic, target_.run); }
-  std::string job_name() const { return "drill-" + target_.run; }
-  std::string job_topic() const { return fmt::format("{}-counts-{}", target_.topic, target_.run); }
-
-  Status start_job() {
-    progress("starting a job that counts the records");
-    TRY(create_topic(job_topic(), 1));
-    job_started_ = true;
-    return options_.jobs->start(client_, job_name(), job_sql(target_.topic, job_topic(), target_.run));
-  }
-
   /// Closes the last windows with a record of a later second in every partition.
   Status close_windows() {
-    const WallMillis later = std::chrono::duration_cast<std::chrono::milliseconds>(
-                                 std::chrono::system_clock::now().time_since_epoch())
-                                 .count() +
-                             1001;
+    const WallMillis later = manage::wall_now_ms() + 1001;
     client::Producer producer(client_, {.delivery_timeout_ms = 30'000});
     for (PartitionId p = 0; p < target_.partitions; ++p) {
       client::OutRecord record{"end", text_of({p, 0, later}, "end"), later, {}};
@@ -289,7 +395,7 @@ class Drill {
 
   Status check_job() {
     TRY(close_windows());
-    const TopicPartition rows{job_topic(), 0};
+    const TopicPartition rows{belongings_.job_topic(), 0};
     client::Consumer consumer(client_, {.max_wait_ms = 200});
     consumer.assign(rows, 0);
     const int64_t since = watch_.ms();
@@ -303,61 +409,43 @@ class Drill {
         return true;
       });
       if (!count) return count.error();
-      progress("waiting for the job's last windows");
+      progress("checking", "waiting for the job's last windows");
       if (complete_ms < 0 && job_.complete()) complete_ms = watch_.ms();
     }
     report_.job = job_.verdict();
     return {};
   }
 
-  void delete_topic(const std::string& name) {
-    wire::DeleteTopicsRequest request;
-    request.topic_names = {name};
-    request.timeout_ms = 5000;
-    // Version 5: by name.
-    [[maybe_unused]] auto deleted = client_.call_any<wire::DeleteTopicsRequest, wire::DeleteTopicsResponse>(request, 5);
-  }
-
   const DrillOptions& options_;
-  const FaultKind& kind_;
-  const Stage stage_;
+  const FaultKind* const kind_;
+  Stage stage_;
+  const KeptRun* const kept_;
   const Stopwatch watch_;
   client::Client client_;
   Target target_;
+  Belongings belongings_;
+  std::optional<Load> load_;
   std::map<int, int> hits_;
-  bool job_started_ = false;
+  bool has_belongings_ = false, job_started_ = false, stopping_ = false, load_ended_ = false;
+  int64_t saved_ms_ = 0;
   JobCheck job_;
   Report report_;
 };
 
 }  // namespace
 
-Result<Report> run_drill(const DrillOptions& options) {
+Result<Report> run_drill(const DrillOptions& options, const KeptRun* kept) {
+  TRY(check_options(options));
+  if (!options.bootstrap.empty()) return Drill(options, nullptr, {}, kept).run();
   const FaultKind* kind = find_fault_kind(options.name);
-  if (!kind)
-    return failed(fmt::format("there is no drill {}; `weir drill ls` lists them", options.name),
-                  ErrorCode::invalid_argument);
   if (!options.dir.empty()) {
-    if (kind->needs != Needs::nothing || !options.mutation.empty()) {
-      return failed(fmt::format("{} runs only on a cluster that it starts for itself; leave --dir out",
-                                options.mutation.empty() ? options.name : "--mutate"),
-                    ErrorCode::invalid_argument);
-    }
     cluster::LocalCluster cluster(options.dir);
-    if (cluster.nodes().empty())
-      return failed(fmt::format("{} holds no cluster", options.dir), ErrorCode::invalid_argument);
-    for (int node : cluster.nodes()) {
-      if (cluster.state(node) != cluster::NodeState::running) {
-        return failed(fmt::format("node {} is {}; a drill begins with a cluster whose nodes all run", node,
-                                  cluster::name_of(cluster.state(node))));
-      }
-    }
-    return Drill(options, *kind, {.cluster = &cluster, .topic = options.topic}).run();
+    return Drill(options, kind, {.cluster = &cluster}, kept).run();
   }
   if (options.progress) options.progress(fmt::format("starting {} nodes", kind->nodes));
   TRY_ASSIGN(auto own, OwnCluster::start(*kind, options.mutation));
-  const Stage stage{&own->nodes(), own->relay(), own->disk(), options.topic};
-  auto report = Drill(options, *kind, stage).run();
+  const Stage stage{&own->nodes(), own->relay(), own->disk()};
+  auto report = Drill(options, kind, stage, kept).run();
   if (report && !report->passed()) {
     own->keep();
     report->kept_dir = own->dir().string();

@@ -15,7 +15,7 @@ struct Stage {
   cluster::LocalCluster* cluster = nullptr;
   Relay* relay = nullptr;     // only when the kind needs it
   SmallDisk* disk = nullptr;  // node 1's, only when the kind needs it
-  std::string topic;
+  std::string topic{};
 };
 
 /// A failure that lasts for a while.
@@ -46,6 +46,8 @@ struct FaultKind {
   std::unique_ptr<Fault> (*make)(const Stage&, std::vector<int> victims) = nullptr;
   int nodes = 3;            // of the drill's own cluster
   bool every_node = false;  // each node is a victim at least once
+
+  bool takes_victim() const { return victims == Victims::one && needs != Needs::small_disk; }
 };
 const std::vector<FaultKind>& fault_kinds();
 /// nullptr if there is no drill of this name.

@@ -5,21 +5,17 @@
 #include "tools/client/consumer.h"
 #include "tools/client/producer.h"
 #include "tools/drill/record.h"
+#include "tools/manage/quantities.h"
 
 namespace weir::drill {
 namespace {
 
 using namespace std::chrono_literals;
 
-constexpr int kBatchRecords = 4;
 constexpr auto kBatchEvery = 10ms, kCommitEvery = 20ms;
-/// Longer than any fault of a drill; after that a writer reports a failure.
-constexpr int kDeliveryTimeoutMs = 120'000;
-
-WallMillis wall_ms() {
-  return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch())
-      .count();
-}
+/// The writers never give up: the drill decides how long the cluster may take to recover.
+constexpr int kDeliveryTimeoutMs = INT32_MAX;
+constexpr int kFinishMs = 10'000;
 
 }  // namespace
 
@@ -42,17 +38,23 @@ Workload::~Workload() {
 }
 
 void Workload::start() {
-  writers_.resize(static_cast<size_t>(target_.partitions));
-  for (PartitionId p = 0; p < target_.partitions; ++p) writer_threads_.emplace_back([this, p] { write(p); });
+  writing_ = target_.partitions;
+  for (PartitionId p = 0; p < target_.partitions; ++p)
+    writer_threads_.emplace_back([this, p] {
+      write(p);
+      --writing_;
+    });
   other_threads_.emplace_back([this] { read(); });
   other_threads_.emplace_back([this] { commit(); });
 }
 
 void Workload::finish() {
   writers_end_ = true;
+  for (client::Patience patience(kFinishMs, 20); writing_ > 0 && patience.pause();) {
+  }
+  stop_ = true;
   for (std::thread& t : writer_threads_) t.join();
   writer_threads_.clear();
-  stop_ = true;
   for (std::thread& t : other_threads_) t.join();
   other_threads_.clear();
 }
@@ -73,19 +75,13 @@ void Workload::write(PartitionId partition) {
     const auto due = std::chrono::steady_clock::now() + kBatchEvery;
     const int64_t sent_ms = watch_.ms();
     for (client::OutRecord& record : batch) {
-      record.timestamp = wall_ms();
+      record.timestamp = manage::wall_now_ms();
       record.key = target_.run;
       record.value = text_of({partition, next++, record.timestamp}, target_.run);
     }
     auto sent = producer.send({target_.topic, partition}, batch);
     if (!sent) return problem(fmt::format("the writer of partition {}", partition), sent.error());
-    {
-      std::lock_guard lock(mutex_);
-      Writer& writer = writers_[static_cast<size_t>(partition)];
-      writer.acks.push_back(watch_.ms());
-      writer.acknowledged_end = next;
-      writer.last_sent_ms = sent_ms;
-    }
+    acks_.add(partition, {.sent_ms = sent_ms, .acknowledged_ms = watch_.ms()});
     std::this_thread::sleep_until(due);
   }
 }
@@ -108,22 +104,25 @@ void Workload::read() {
     {
       std::lock_guard lock(mutex_);
       reads_.insert(reads_.end(), got.begin(), got.end());
+      for (const auto& [tp, at] : consumer.positions()) read_up_to_[static_cast<size_t>(tp.partition)] = at.next;
     }
     if (!count && !error_is_retriable(count.code())) return problem("the reader", count.error());
   }
 }
 
-Status Workload::commit_once(client::Client& client, const std::string& group, Offset offset) {
+Status Workload::commit_once(client::Client& client, const std::string& group, const std::vector<Offset>& offsets) {
   wire::OffsetCommitRequest request;
   request.group_id = group;
   auto& topic = request.topics.emplace_back();
   topic.name = target_.topic;
-  topic.partitions.emplace_back().committed_offset = offset;
+  for (size_t p = 0; p < offsets.size(); ++p)
+    topic.partitions.push_back({.partition_index = static_cast<PartitionId>(p), .committed_offset = offsets[p]});
   // Version 9 is the last one with topic names.
   TRY_ASSIGN(auto response,
              (client.call_coordinator<wire::OffsetCommitRequest, wire::OffsetCommitResponse>(group, request, 9)));
-  if (response.topics.size() != 1 || response.topics[0].partitions.size() != 1) return ErrorCode::malformed;
-  return client::answered(response.topics[0].partitions[0].error_code, "a commit");
+  if (response.topics.size() != 1 || response.topics[0].partitions.empty()) return ErrorCode::malformed;
+  for (const auto& partition : response.topics[0].partitions) TRY(client::answered(partition.error_code, "a commit"));
+  return {};
 }
 
 Result<Offset> Workload::committed(client::Client& client, const std::string& group) {
@@ -143,9 +142,14 @@ void Workload::commit() {
   client::ClientOptions options = client_options(target_, stop_);
   options.retry_ms = 2000;
   client::Client client(std::move(options));
-  const std::string group = "drill-" + target_.run;
-  for (Offset next = 1; !stop_; ++next) {
-    Status done = commit_once(client, group, next);
+  const std::string group = name_of_run(target_.run);
+  while (!stop_) {
+    // The group commits what the reader has read, so that it does not look like one that falls behind.
+    std::unique_lock lock(mutex_);
+    const std::vector<Offset> offsets = read_up_to_;
+    lock.unlock();
+    const Offset next = offsets[0];
+    Status done = commit_once(client, group, offsets);
     if (done)
       commits_.acknowledged(next);
     else
@@ -159,25 +163,6 @@ void Workload::commit() {
   }
 }
 
-std::vector<std::vector<int64_t>> Workload::acks() const {
-  std::lock_guard lock(mutex_);
-  std::vector<std::vector<int64_t>> out;
-  for (const Writer& w : writers_) out.push_back(w.acks);
-  return out;
-}
-
-bool Workload::all_acknowledge_since(int64_t ms) const {
-  std::lock_guard lock(mutex_);
-  return std::ranges::all_of(writers_, [&](const Writer& w) { return w.last_sent_ms >= ms; });
-}
-
-int64_t Workload::acknowledged() const {
-  std::lock_guard lock(mutex_);
-  int64_t sum = 0;
-  for (const Writer& w : writers_) sum += w.acknowledged_end;
-  return sum;
-}
-
 std::vector<std::string> Workload::problems() const {
   std::lock_guard lock(mutex_);
   return problems_;
@@ -185,8 +170,9 @@ std::vector<std::string> Workload::problems() const {
 
 void Workload::account(Ledger& ledger) const {
   std::lock_guard lock(mutex_);
-  for (size_t p = 0; p < writers_.size(); ++p)
-    ledger.acknowledged(static_cast<PartitionId>(p), writers_[p].acknowledged_end);
+  const AckTimes times = acks_.times();
+  for (size_t p = 0; p < times.size(); ++p)
+    ledger.acknowledged(static_cast<PartitionId>(p), std::ssize(times[p]) * kBatchRecords);
   for (const Read& r : reads_) ledger.read(r.partition, r.offset, r.sequence);
 }
 

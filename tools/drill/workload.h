@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "tools/client/client.h"
+#include "tools/drill/ack_log.h"
 #include "tools/drill/ledger.h"
 #include "tools/drill/stopwatch.h"
 
@@ -20,6 +21,9 @@ struct Target {
   std::vector<Offset> start;  // by partition: where this drill's records begin
 };
 
+/// The name of a drill's group and of its job.
+inline std::string name_of_run(const std::string& run) { return "drill-" + run; }
+
 /// Options of a client that moves on quickly from a node that does not respond, and gives up at once if `stop` is set.
 client::ClientOptions client_options(const Target& target, const std::atomic<bool>& stop);
 
@@ -27,21 +31,21 @@ client::ClientOptions client_options(const Target& target, const std::atomic<boo
 /// that commits offsets. Each has its own thread and connections.
 class Workload {
  public:
-  Workload(Target target, const Stopwatch& watch) : target_(std::move(target)), watch_(watch) {}
+  static constexpr int kBatchRecords = 4;
+
+  Workload(Target target, const Stopwatch& watch)
+      : target_(std::move(target)), watch_(watch), acks_(target_.partitions), read_up_to_(target_.start) {}
   /// Ends the threads, whatever they are waiting for.
   ~Workload();
   Workload(const Workload&) = delete;
   Workload& operator=(const Workload&) = delete;
 
   void start();
-  /// Lets the writers finish their current batches, then ends the other threads.
+  /// Gives the writers a few seconds to finish their current batches, then ends all threads.
   void finish();
 
-  /// Times of acknowledgements, by partition.
-  std::vector<std::vector<int64_t>> acks() const;
-  /// True if every partition has acknowledged a batch that was sent at or after this time.
-  bool all_acknowledge_since(int64_t ms) const;
-  int64_t acknowledged() const;
+  const AckLog& acks() const { return acks_; }
+  int64_t acknowledged() const { return acks_.count() * kBatchRecords; }
   /// Errors that ended a thread early.
   std::vector<std::string> problems() const;
   /// After finish(): adds the records that were acknowledged and those that were read to the ledger.
@@ -49,10 +53,6 @@ class Workload {
   const CommitLedger& commits() const { return commits_; }
 
  private:
-  struct Writer {
-    std::vector<int64_t> acks;
-    int64_t acknowledged_end = 0, last_sent_ms = -1;  // last_sent_ms: when the last acknowledged batch was sent
-  };
   struct Read {
     PartitionId partition;
     Offset offset;
@@ -62,15 +62,17 @@ class Workload {
   void write(PartitionId partition);
   void read();
   void commit();
-  Status commit_once(client::Client& client, const std::string& group, Offset offset);
+  Status commit_once(client::Client& client, const std::string& group, const std::vector<Offset>& offsets);
   Result<Offset> committed(client::Client& client, const std::string& group);
   void problem(const std::string& who, const Error& error);
 
   const Target target_;
   const Stopwatch& watch_;
   std::atomic<bool> writers_end_ = false, stop_ = false;
-  mutable std::mutex mutex_;  // guards the next three
-  std::vector<Writer> writers_;
+  std::atomic<int> writing_ = 0;  // writers that have not ended
+  AckLog acks_;
+  mutable std::mutex mutex_;        // guards the next three
+  std::vector<Offset> read_up_to_;  // by partition
   std::vector<Read> reads_;
   std::vector<std::string> problems_;
   CommitLedger commits_;  // used only by its thread until that has ended

@@ -1,0 +1,29 @@
+#pragma once
+#include <string>
+#include <vector>
+
+#include "tools/client/client.h"
+
+namespace weir::drill {
+
+class JobRunner;
+
+/// What a run puts into a cluster besides its records.
+struct Belongings {
+  std::string topic, run;
+  bool owns_topic = false;
+
+  std::string transactions_topic() const { return topic + "-transactions-" + run; }
+  std::string job_topic() const { return topic + "-counts-" + run; }
+  /// Removes whatever of it exists; the job only if `jobs` is given. Returns a sentence for each thing that is left.
+  std::vector<std::string> remove(client::Client& client, JobRunner* jobs) const;
+};
+
+struct NewTopic {
+  std::string name;
+  int partitions, brokers;
+};
+/// With up to three replicas. Succeeds if the topic exists.
+Status create_topic(client::Client& client, const NewTopic& topic);
+
+}  // namespace weir::drill
