@@ -35,6 +35,7 @@
 #include "processor/monitor/host/window_api.h"
 #include "processor/monitor/notify/channel_sender.h"
 #include "tools/console/client_routes.h"
+#include "tools/console/drill_routes.h"
 #include "tools/console/panel_store.h"
 #include "tools/weir/crash_watch.h"
 #include "tools/weir/loop_watchdog.h"
@@ -398,6 +399,7 @@ int serve(ServeOptions options) {
   console::add_group_routes(local.routes, client_work);
   console::add_record_routes(local.routes, client_work);
   console::add_move_routes(local.routes, client_work);
+  console::add_drill_routes(local.routes, client_work, options.config.weir_drills_dir, options.config.node_id);
   for (service::Service* service : services) service->add_routes(local.routes);
   web::WebServer server;
   std::string http_url;
