@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/service/problems.h"
 #include "base/service/views.h"
 #include "base/util/result.h"
 #include "base/util/types.h"
@@ -64,6 +65,7 @@ class Backend {
   virtual void poll_cluster(ViewCallback<ClusterView> done) = 0;
   virtual void poll_groups(ViewCallback<GroupsView> done) = 0;
   virtual void poll_jobs(ViewCallback<JobsView> done) = 0;
+  virtual void poll_health(ViewCallback<DiagnosisView> done) = 0;
 
   /// The server sets its sink at start and nullptr at stop, on the thread that calls those; using an old copy later
   /// does no harm. The backend first pushes the tables and the recent rows it has, then each row as soon as it is

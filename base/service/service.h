@@ -24,9 +24,10 @@ class Service {
   /// Called before the node stops, also if start() was not. Calls `done` once, now or later.
   virtual void stop(std::function<void()> done) = 0;
 
-  /// What the service adds to /metrics and to the dashboard.
+  /// What the service adds to /metrics, the dashboard and the diagnosis.
   virtual void add_metrics(metrics::Exposition&) {}
   virtual void add_jobs(JobsView&) {}
+  virtual void add_findings(Findings&) {}
   /// See Backend::set_series_sink().
   virtual void set_series_sink(const std::shared_ptr<SeriesSink>&) {}
 };

@@ -49,6 +49,8 @@ struct NodeView {
   std::optional<std::string> storage_problem;  // why it cannot write now ("disk full"); others lead meanwhile
   std::optional<int32_t> damaged_replicas;     // with unreadable records that are not yet replaced by another replica's
   std::optional<int32_t> sole_damaged;         // of these, without another replica in sync to copy from
+  bool safe_mode = false;
+  bool outdated = false;  // its release does not report all that the diagnosis needs
 
   template <class V>
   void fields(V& v) const {
@@ -62,6 +64,7 @@ struct NodeView {
     v.field("produce_p99_ms", produce_p99_ms).field("sync_p99_ms", sync_p99_ms).field("connections", connections);
     v.field("leaders", leaders).field("replicas", replicas).field("storage_problem", storage_problem);
     v.field("damaged_replicas", damaged_replicas).field("sole_damaged", sole_damaged).field("broker", broker);
+    v.field("safe_mode", safe_mode).field("outdated", outdated);
   }
 };
 
@@ -102,11 +105,40 @@ struct ReplicaView {
   bool in_sync = false;
   std::optional<int64_t> lag;     // records behind the leader's log end
   std::optional<int64_t> lag_ms;  // since it was last caught up
+  bool damaged = false;           // it has records that cannot be read; only for the diagnosis
 
   template <class V>
   void fields(V& v) const {
     v.field("broker", broker).field("log_end", log_end).field("in_sync", in_sync).field("lag", lag);
     v.field("lag_ms", lag_ms);
+  }
+};
+
+/// A reassignment that is under way.
+struct MoveView {
+  std::vector<BrokerId> from, to;
+  std::optional<double> progress;     // 0 to 1, of the new replica that has least
+  std::optional<int64_t> bytes_left;  // estimated, for all new replicas
+
+  template <class V>
+  void fields(V& v) const {
+    v.field("from", from).field("to", to).field("progress", progress).field("bytes_left", bytes_left);
+  }
+};
+
+/// A transaction becomes a problem when it has held readers back for so long.
+inline constexpr int64_t kLongTransactionMs = 7000;
+
+struct OpenTransactionView {
+  int64_t producer_id = -1;
+  Offset first_offset = 0;
+  WallMillis since_ms = 0;
+  std::optional<std::string> transactional_id;  // none: no coordinator has named it
+
+  template <class V>
+  void fields(V& v) const {
+    v.field("producer_id", producer_id).field("first_offset", first_offset).field("since_ms", since_ms);
+    v.field("transactional_id", transactional_id);
   }
 };
 
@@ -125,6 +157,9 @@ struct PartitionView {
   std::optional<double> bytes_out_rate;
   std::optional<double> records_in_rate;
   std::optional<int64_t> size_bytes;
+  std::optional<Offset> last_stable;              // where read_committed readers stop
+  std::vector<OpenTransactionView> transactions;  // those below the high watermark, oldest first
+  std::optional<MoveView> move;
 
   template <class V>
   void fields(V& v) const {
@@ -132,15 +167,22 @@ struct PartitionView {
     v.field("replicas", replicas).field("isr", isr).field("log_start", log_start);
     v.field("high_watermark", high_watermark).field("log_end", log_end).field("replica_states", replica_states);
     v.field("bytes_in_rate", bytes_in_rate).field("bytes_out_rate", bytes_out_rate);
-    v.field("records_in_rate", records_in_rate).field("size_bytes", size_bytes);
+    v.field("records_in_rate", records_in_rate).field("size_bytes", size_bytes).field("last_stable", last_stable);
+    v.field("transactions", transactions).field("move", move);
   }
 };
 
 /// How a partition is doing, as one letter over the wire.
-enum class PartitionState : char { in_sync = 'o', under_replicated = 'u', under_min_isr = 'm', leaderless = 'l' };
+enum class PartitionState : char {
+  in_sync = 'o',
+  moving = 'v',
+  under_replicated = 'u',
+  under_min_isr = 'm',
+  leaderless = 'l'
+};
 inline char letter_of(PartitionState state) { return static_cast<char>(state); }
 
-/// A partition with its state, which the web server judges (views_json.cc).
+/// A partition with its state, which PartitionJudge decides.
 struct PartitionItem {
   const PartitionView& partition;
   PartitionState state;
@@ -258,7 +300,7 @@ struct ClusterView {
 /// The state of the cluster in figures. Partitions and nodes that do not respond count as what they are known to be.
 struct HealthView {
   int64_t nodes = 0, nodes_alive = 0, topics = 0, partitions = 0;
-  int64_t under_replicated = 0, under_min_isr = 0, leaderless = 0;  // partitions
+  int64_t under_replicated = 0, under_min_isr = 0, leaderless = 0, moving = 0;  // partitions
   int64_t replicas = 0, in_sync = 0;
   std::optional<double> bytes_in_rate, records_in_rate;
 
@@ -267,7 +309,7 @@ struct HealthView {
     v.field("nodes", nodes).field("nodes_alive", nodes_alive).field("topics", topics).field("partitions", partitions);
     v.field("under_replicated", under_replicated).field("under_min_isr", under_min_isr);
     v.field("leaderless", leaderless).field("replicas", replicas).field("in_sync", in_sync);
-    v.field("bytes_in_rate", bytes_in_rate).field("records_in_rate", records_in_rate);
+    v.field("bytes_in_rate", bytes_in_rate).field("records_in_rate", records_in_rate).field("moving", moving);
   }
 };
 
@@ -286,16 +328,18 @@ struct MetaView {
 struct GroupOffsetView {
   std::string topic;
   PartitionId partition = 0;
-  std::optional<Offset> committed;  // nullopt: no commit
+  std::optional<Offset> committed;  // nullopt: no commit. Of a share group: its start offset
   std::optional<Offset> log_end;
   std::optional<int64_t> lag;     // records
   std::optional<int64_t> lag_ms;  // age of the first record not yet consumed
   std::string member_id;          // empty: unassigned
+  std::optional<Offset> log_start, last_stable;
 
   template <class V>
   void fields(V& v) const {
     v.field("topic", topic).field("partition", partition).field("committed", committed).field("log_end", log_end);
     v.field("lag", lag).field("lag_ms", lag_ms).field("member_id", member_id);
+    v.field("log_start", log_start).field("last_stable", last_stable);
   }
 };
 
@@ -313,6 +357,18 @@ struct GroupMemberView {
   }
 };
 
+/// Why records have been waiting for a group for long (broker/health/backlog_watch.h).
+struct BacklogView {
+  std::string kind;  // "behind", "catching_up", "stopped", "idle"
+  WallMillis since_ms = 0;
+  int64_t age_ms = 0;  // of the oldest one
+
+  template <class V>
+  void fields(V& v) const {
+    v.field("kind", kind).field("since_ms", since_ms).field("age_ms", age_ms);
+  }
+};
+
 struct GroupView {
   std::string group_id;
   std::string type;      // "classic", "consumer", "share"
@@ -326,6 +382,10 @@ struct GroupView {
   std::vector<GroupOffsetView> offsets;
   std::string rebalance_reason;  // of the last one; empty if it was before the coordinator took over
   std::optional<WallMillis> rebalance_ms;
+  bool lag_partial = false;                // `lag` leaves out partitions that may have unread records
+  int64_t uncommitted_records = 0;         // in partitions without a commit; any of them may be unread
+  std::optional<WallMillis> committed_ms;  // its latest commit
+  std::optional<BacklogView> backlog;      // none: it keeps up
 
   template <class V>
   void fields(V& v) const {
@@ -333,6 +393,8 @@ struct GroupView {
     v.field("coordinator", coordinator).field("generation", generation).field("lag", lag).field("lag_ms", lag_ms);
     v.field("members", members).field("offsets", offsets);
     v.field("rebalance_reason", rebalance_reason).field("rebalance_ms", rebalance_ms);
+    v.field("lag_partial", lag_partial).field("uncommitted_records", uncommitted_records);
+    v.field("committed_ms", committed_ms).field("backlog", backlog);
   }
 };
 
@@ -373,6 +435,27 @@ struct JobStepView {
   }
 };
 
+/// What only the course of a job's figures shows. Its host keeps it (processor/host/job_trends.h).
+struct JobTrendsView {
+  std::optional<WallMillis> waiting_since_ms;  // for something, without a break
+  std::optional<WallMillis> lagging_since_ms;  // it has had records to read ever since
+  std::optional<WallMillis> input_ms;          // when it last read any, or started
+  std::optional<WallMillis> refused_ms;        // when a sink last refused a row
+  /// The latest stretch in which it dropped rows as late and made no progress: when it began, when the last row was
+  /// dropped, and how many of how many.
+  std::optional<WallMillis> late_since_ms, late_last_ms;
+  int64_t late_rows = 0, late_of_rows = 0;
+
+  template <class V>
+  void fields(V& v) const {
+    v.field("waiting_since_ms", waiting_since_ms).field("lagging_since_ms", lagging_since_ms);
+    v.field("input_ms", input_ms).field("refused_ms", refused_ms).field("late_since_ms", late_since_ms);
+    v.field("late_last_ms", late_last_ms).field("late_rows", late_rows).field("late_of_rows", late_of_rows);
+  }
+};
+/// Such a stretch is over after so long without a late row.
+inline constexpr int64_t kLateStretchMs = 60'000;
+
 struct JobView {
   std::string name;
   std::string state;                 // "running", "paused", "failed", "starting", "finished", "backfilling"
@@ -406,6 +489,8 @@ struct JobView {
   std::string waiting_for;               // what the job is waiting for, if known: "topic `in`, which does not exist"
   std::vector<JobStepView> plan;         // empty: the script has an error
   std::string way_forward;               // after a failure: a sentence with the commands that get past it
+  std::vector<std::string> warnings;
+  JobTrendsView trends;
 
   template <class V>
   void fields(V& v) const {
@@ -420,12 +505,14 @@ struct JobView {
     v.field("emit_p50_ms", emit_p50_ms).field("emit_p99_ms", emit_p99_ms).field("guarantee", guarantee);
     v.field("node", node).field("workers", workers).field("since_ms", since_ms).field("lag", lag);
     v.field("lag_ms", lag_ms).field("waiting_for", waiting_for).field("plan", plan).field("way_forward", way_forward);
+    v.field("warnings", warnings).field("trends", trends);
   }
 };
 
 struct JobsView {
   WallMillis time_ms = 0;
   std::vector<JobView> jobs;
+  bool current = true;  // false: this node has not read the latest state of the jobs
 };
 
 }  // namespace weir::service

@@ -257,8 +257,12 @@ std::vector<GroupView> GroupCoordinator::view() const {
       view.generation = group->epoch();
       view.last_rebalance = group->last_rebalance;
       add_members(*group, *node_, view);
-      if (const auto* offsets = led->offsets().of(id))
-        for (const auto& [tp, value] : *offsets) view.offsets.push_back({tp, value.offset});
+      const auto* offsets = led->offsets().of(id);
+      if (!offsets) continue;
+      for (const auto& [tp, value] : *offsets) {
+        view.offsets.push_back({tp, value.offset});
+        view.committed_ms = std::max(view.committed_ms, value.commit_timestamp);
+      }
     }
   }
   return out;

@@ -26,6 +26,7 @@ struct GroupView {
   std::vector<MemberView> members;
   std::vector<std::pair<TopicPartition, Offset>> offsets;
   Group::Rebalance last_rebalance;  // without a reason if it was before this node became the coordinator
+  WallMillis committed_ms = 0;      // of the latest commit
 };
 
 /// The first of group.consumer.assignors.

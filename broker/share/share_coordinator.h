@@ -29,6 +29,7 @@ class LedShareStates final : public CoordinatorRuntime {
  public:
   using CoordinatorRuntime::CoordinatorRuntime;
   const wire::ShareSnapshotValue* find(const ShareKey& key) const;
+  const std::map<ShareKey, wire::ShareSnapshotValue>& states() const { return states_; }
   /// The record that stores `value`, or that deletes the state.
   CoordinatorRecord record_of(const ShareKey& key, std::optional<wire::ShareSnapshotValue> value) const;
   void replay(const CoordinatorRecord& record) override;
@@ -48,6 +49,7 @@ class ShareCoordinator {
   void attach(Services& node) { node_ = &node; }
   void on_leadership(replication::Partition& partition, bool leads) { led_.on_leadership(*node_, partition, leads); }
   void tick() { led_.tick(); }
+  const LedPartitions<LedShareStates>& led() const { return led_; }
 
   /// Stores a new leader epoch. If there is no state yet, it is created with the start offset -1 for a partition's
   /// leader; anybody else gets invalid_request, as in Kafka.

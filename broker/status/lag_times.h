@@ -12,32 +12,33 @@
 namespace weir::broker {
 
 /// Computes how far groups are behind in time: the age of the first record that they have not consumed. Its timestamp
-/// is read from the log, once for each committed offset. Lives on the shard's thread.
+/// is read from the log, once for each committed offset. Markers and aborted records do not count, because consumers
+/// need not commit past them. Lives on the shard's thread.
 class LagTimes {
  public:
   explicit LagTimes(broker::Services& node) : node_(node), partitions_(node) {}
 
-  /// Sets each lag_ms of `view` that can be found within kWait, then calls `done`. `log_starts` is needed because
-  /// records after a committed offset may have been deleted.
-  void fill(service::GroupsView view, std::map<TopicPartition, Offset> log_starts,
-            std::function<void(service::GroupsView)> done);
+  /// Sets each lag_ms of `view` that can be found within kWait, then calls `done`. It is 0 only if no record waits.
+  void fill(service::GroupsView view, std::function<void(service::GroupsView)> done);
 
  private:
   using Position = std::pair<TopicPartition, Offset>;
+  struct Search {
+    std::optional<WallMillis> found;
+    Offset next = 0;  // there is no record before it
+  };
   struct Filling;
-  void read(const Position& at, std::function<void()> done);
-  void apply(service::GroupsView& view, const std::map<TopicPartition, Offset>& log_starts);
+  void read(const Position& at, Offset from, bool committed_only, std::function<void()> done);
+  void apply(service::GroupsView& view);
 
   static constexpr size_t kReadsMax = 64;  // at a time; the rest follow with the next view
+  static constexpr size_t kReadBytes = 16 << 10;
   static constexpr Duration kWait = std::chrono::milliseconds(300);
 
   broker::Services& node_;
   PartitionClient partitions_;
-  std::map<Position, WallMillis> known_;  // timestamps of the records at these offsets
+  std::map<Position, Search> searches_;  // for the first record from these offsets on
   std::set<Position> reading_;
 };
-
-/// Timestamp of the first record at or after `offset` in fetched batches; compaction may have removed that very one.
-std::optional<WallMillis> timestamp_at(const BufferChain& batches, Offset offset);
 
 }  // namespace weir::broker

@@ -53,7 +53,7 @@ void add_storage(Exposition& out, broker::Node& node) {
 }
 
 void add_partitions(Exposition& out, broker::Services& s) {
-  int64_t under = 0, damaged = 0;
+  int64_t under = 0, moving = 0, damaged = 0;
   for (replication::Partition* p : s.replicas.all()) {
     const std::string number = std::to_string(p->tp().partition);
     const Exposition::Labels labels = {p->tp().topic, number};
@@ -66,12 +66,16 @@ void add_partitions(Exposition& out, broker::Services& s) {
     damaged += view.damaged;
     const replication::PartitionImage* image = s.image().partition(p->tp());
     if (!p->leads() || !image) continue;
-    if (p->high_watermark_known()) out.add(Metric::partition_high_watermark, p->high_watermark(), labels);
+    if (p->high_watermark_known()) {
+      out.add(Metric::partition_high_watermark, p->high_watermark(), labels);
+      out.add(Metric::partition_last_stable_offset, p->last_stable_offset(), labels);
+    }
     out.add(Metric::partition_log_end_offset, p->log_end_offset(), labels);
     out.add(Metric::partition_log_start_offset, view.log_start, labels);
     out.add(Metric::partition_consumed, static_cast<int64_t>(p->bytes_out()), labels);
     out.add(Metric::partition_isr_size, static_cast<int64_t>(image->isr.size()), labels);
-    under += image->isr.size() < image->replicas.size();
+    under += image->isr.size() + image->adding_replicas.size() < image->replicas.size();
+    moving += image->reassigning();
     for (const auto& r : view.replicas) {
       if (r.broker == s.node_id()) continue;
       const int64_t lag = std::max<int64_t>(0, view.log_end - std::max(r.durable_end, view.log_start));
@@ -79,6 +83,7 @@ void add_partitions(Exposition& out, broker::Services& s) {
     }
   }
   out.add(Metric::under_replicated_partitions, under);
+  out.add(Metric::moving_partitions, moving);
   out.add(Metric::damaged_replicas, damaged);
 }
 
@@ -108,6 +113,7 @@ void add_groups(Exposition& out, const service::GroupsView& groups, BrokerId sel
       const std::string number = std::to_string(o.partition);
       const Exposition::Labels labels = {g.group_id, o.topic, number};
       if (o.lag) out.add(Metric::group_lag, *o.lag, labels);
+      if (!o.committed && o.log_end) out.add(Metric::group_uncommitted, *o.log_end - *o.log_start, labels);
       if (o.lag_ms) out.add(Metric::group_lag_time, static_cast<double>(*o.lag_ms) / 1000, labels);
     }
   }
@@ -149,6 +155,12 @@ Exposition node_metrics(broker::Node& node, const service::GroupsView& groups, c
   add_groups(out, groups, node.services().node_id());
   add_jobs(out, jobs, node.services().node_id());
   return out;
+}
+
+void add_diagnosis(Exposition& out, const service::DiagnosisView& diagnosis) {
+  out.add(Metric::health_status, static_cast<int64_t>(diagnosis.worst()));
+  for (const service::ProblemView& p : diagnosis.problems)
+    out.add(Metric::health_problem, int64_t{1}, {p.kind, service::severity_name(p.severity), p.subject});
 }
 
 }  // namespace weir::broker

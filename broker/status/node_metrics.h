@@ -10,4 +10,6 @@ namespace weir::broker {
 metrics::Exposition node_metrics(broker::Node& node, const service::GroupsView& groups, const service::JobsView& jobs,
                                  MonoTime started);
 
+void add_diagnosis(metrics::Exposition& out, const service::DiagnosisView& diagnosis);
+
 }  // namespace weir::broker

@@ -28,6 +28,7 @@ class LedTransactions final : public CoordinatorRuntime {
   /// waits for them briefly, which saves its client a back-off.
   void run(const std::string& id, Decide decide, Decided done);
   const std::map<std::string, Transaction>& transactions() const { return transactions_; }
+  const std::set<std::string>& ongoing() const { return ongoing_; }
 
   void replay(const CoordinatorRecord& record) override;
   void check_invariants() const;

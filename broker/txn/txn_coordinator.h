@@ -27,6 +27,7 @@ class TxnCoordinator {
   }
   void tick() { led_.tick(); }
   void check_invariants() const { led_.check_invariants(); }
+  const LedPartitions<LedTransactions>& led() const { return led_; }
 
   /// Precondition: the request has a transactional id.
   void init(const wire::InitProducerIdRequest& request, Reply<wire::InitProducerIdResponse> reply);

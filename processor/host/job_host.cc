@@ -8,6 +8,7 @@ namespace {
 
 constexpr Duration kTick = std::chrono::seconds(1);
 constexpr Duration kStopTimeout = std::chrono::milliseconds(500);
+constexpr Duration kReplayTakes = std::chrono::seconds(3);
 
 }  // namespace
 
@@ -149,15 +150,28 @@ std::optional<JobScanServer::Script> JobHost::script_to_scan(const std::string& 
   return std::nullopt;
 }
 
+/// Running jobs write all the time, so this node only has to have reached an end that it was told of a moment ago.
+bool JobHost::is_current() {
+  const auto end = node_.ends ? node_.ends->end_of({kJobsTopic, 0}) : std::nullopt;
+  if (!end || log_->leads()) return true;  // a partition without a leader is a problem of its own
+  const MonoTime now = node_.runtime.now();
+  if (log_->replayed_offset() >= std::min(end->high_watermark, end_to_reach_)) {
+    end_to_reach_ = end->high_watermark;
+    current_until_ = now + kReplayTakes;
+  }
+  return now < current_until_;
+}
+
 service::JobsView JobHost::view() {
-  service::JobsView out{.time_ms = node_.runtime.wall_now()};
+  service::JobsView out{.time_ms = node_.runtime.wall_now(), .current = is_current()};
   const BrokerId leader = node_.leader({kJobsTopic, 0});
   const bool none_runs = node_.safe_mode && (leader == kNoBroker || leader == node_.node_id());
   for (const auto& [name, job] : table_.jobs()) {
     const JobDefinition& d = job.definition;
     const JobStatus& status = table_.status(name);
-    service::JobView& v = out.jobs.emplace_back(
-        job_view(d, none_runs && !d.has_ended(status) ? scheduler_.stopped_status(d) : status, out.time_ms));
+    JobStatus shown = none_runs && !d.has_ended(status) ? scheduler_.stopped_status(d) : status;
+    if (node_.ends) shown.count_waiting(*node_.ends);
+    service::JobView& v = out.jobs.emplace_back(job_view(d, shown, out.time_ms));
     rates_[name].look(v, out.time_ms);
     v.sql = job.shown_sql;
     if (const auto* script = scripts_.find(name); script && *script) v.plan = (**script)->steps;

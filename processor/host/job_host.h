@@ -62,6 +62,7 @@ class JobHost final : public service::Service, private service::StateLog::Follow
   void answer_records();
   void tick();
   void close();
+  bool is_current();
   std::optional<JobScanServer::Script> script_to_scan(const std::string& job_id);
 
   service::Node& node_;
@@ -78,6 +79,8 @@ class JobHost final : public service::Service, private service::StateLog::Follow
   bool elected_ = false;           // it runs the jobs once log_->leads()
   bool to_answer_ = false;         // there are new records of clients
   std::function<void()> stopped_;  // set while it stops
+  Offset end_to_reach_ = INT64_MAX;
+  MonoTime current_until_;
   io::Timer tick_timer_{[this] { tick(); }};
   io::Timer stop_timer_{[this] { close(); }};
 };

@@ -6,6 +6,7 @@
 
 #include "base/util/diag.h"
 #include "base/util/gather.h"
+#include "processor/host/job_trends.h"
 #include "processor/host/job_view.h"
 #include "processor/sql/passwords.h"
 #include "processor/state/checkpoint_version.h"
@@ -81,7 +82,9 @@ void JobScheduler::on_info(const std::string& name, processor::JobInfo info) {
       o.refused += before->second;
   info.failure = processor::hide_url_passwords(std::move(info.failure));
   info.waiting_for = processor::hide_url_passwords(std::move(info.waiting_for));
-  report(slot, status_of(parts_.table.find(name)->definition, info, parts_.node.node_id()));
+  JobStatus status = status_of(parts_.table.find(name)->definition, info, parts_.node.node_id());
+  status.trends = job_trends(parts_.table.status(name), status, loop_.wall_now());
+  report(slot, std::move(status));
 }
 
 /// The runner cannot continue, but the job can. Usually this node was deposed and is about to find out.

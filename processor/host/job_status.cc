@@ -22,6 +22,17 @@ JobStatus::Number JobStatus::Input::lag_ms(WallMillis now) const {
   return now - std::clamp<WallMillis>(*read_ms, 0, now);
 }
 
+void JobStatus::count_waiting(const service::PartitionEnds& ends) {
+  if (state == "finished") return;
+  for (Input& input : inputs) {
+    const auto end = ends.end_of({input.topic, input.partition});
+    if (!end || !input.position) continue;
+    if (state == "running" && (!end->held_at || *input.position > *end->held_at)) continue;
+    input.lag = std::max<int64_t>(
+        0, std::min(end->high_watermark, input.end_offset.value_or(INT64_MAX)) - *input.position);
+  }
+}
+
 JobStatus::Number JobStatus::lag() const {
   Number sum;
   for (const Input& input : inputs)

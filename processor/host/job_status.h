@@ -5,6 +5,8 @@
 #include <string_view>
 #include <vector>
 
+#include "base/service/partition_ends.h"
+#include "base/service/views.h"
 #include "base/util/result.h"
 #include "base/util/types.h"
 
@@ -41,12 +43,14 @@ struct JobStatus {
     Number position, lag, read_ms, watermark_ms;
     bool idle = false;
     std::optional<BrokerId> node;  // that reads it
+    Number end_offset{};           // of a bounded input
     /// Age at `now` of the newest record read; 0 without lag.
     Number lag_ms(WallMillis now) const;
     template <class V>
     void fields(V& v) const {
       v.field("topic", topic).field("partition", partition).field("position", position).field("lag", lag);
       v.field("read_ms", read_ms).field("watermark_ms", watermark_ms).field("idle", idle).field("node", node);
+      v.field("end_offset", end_offset);
     }
   };
   struct Output {
@@ -78,12 +82,15 @@ struct JobStatus {
   std::vector<Output> outputs;
   std::vector<std::string> printed;   // the last rows of tables with 'connector' = 'print'
   std::vector<std::string> warnings;  // what its user should know although it has not failed
+  service::JobTrendsView trends;
 
   /// Errors: malformed.
   static Result<JobStatus> parse(std::string_view json);
   std::string to_json() const;
 
   bool is_final() const { return state == "finished" || state == "failed"; }
+  /// Corrects the lag where the runner cannot know it: the job does not run, or an open transaction hides records.
+  void count_waiting(const service::PartitionEnds& ends);
   /// Of all inputs.
   Number lag() const;
   /// Of the input that is furthest behind.
@@ -103,7 +110,7 @@ struct JobStatus {
     v.field("checkpoints", checkpoints).field("last_checkpoint_ms", last_checkpoint_ms);
     v.field("last_checkpoint_bytes", last_checkpoint_bytes).field("checkpoint_us", checkpoint_us);
     v.field("emit_p50_us", emit_p50_us).field("emit_p99_us", emit_p99_us).field("state_full", state_full);
-    v.field("warnings", warnings).field("culprit", culprit);
+    v.field("warnings", warnings).field("trends", trends).field("culprit", culprit);
   }
 };
 

@@ -34,7 +34,8 @@ JobStatus status_of(const JobDefinition& job, const processor::JobInfo& info, Br
       s.inputs.push_back({in.topic, number++, part.progress.next_offset, part.lag,
                           unless(part.read_timestamp, part.read_timestamp < 0), unless(reached, reached == INT64_MIN),
                           part.progress.status == processor::PartitionStatus::idle,
-                          part.scanned_by == kNoBroker ? node : part.scanned_by});
+                          part.scanned_by == kNoBroker ? node : part.scanned_by,
+                          unless(part.progress.end_offset, part.progress.end_offset < 0)});
     }
   }
   s.watermark_ms = unless(watermark, watermark == INT64_MIN || watermark == INT64_MAX);
@@ -53,6 +54,7 @@ service::JobView job_view(const JobDefinition& job, const JobStatus& s, WallMill
   v.rows_in = s.rows_in, v.rows_out = s.rows_out, v.late_rows = s.late, v.dropped_rows = s.skipped;
   v.state_bytes = s.state_bytes, v.state_keys = s.keys, v.watermark_ms = s.watermark_ms;
   v.checkpoints = s.checkpoints, v.last_checkpoint_ms = s.last_checkpoint_ms;
+  v.warnings = s.warnings, v.trends = s.trends;
   v.lag = s.lag(), v.lag_ms = s.lag_ms(now);
   if (s.checkpoint_us) v.checkpoint_duration_ms = static_cast<double>(*s.checkpoint_us) / 1000;
   if (s.emit_p50_us) v.emit_p50_ms = static_cast<double>(*s.emit_p50_us) / 1000;

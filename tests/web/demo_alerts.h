@@ -25,6 +25,12 @@ class DemoAlerts {
     return {200, none ? R"({"alerts":[],"pending":[],"ended":[],"dropped":0})" : alerts(now)};
   }
 
+  /// Without the rule that cannot be evaluated, so that the demo can be healthy.
+  std::vector<Finding> findings() const {
+    if (!fires || silenced_) return {};
+    return {{"alert_firing", "ErrorsHigh", "payments fails 8.2% of its requests", Severity::critical}};
+  }
+
  private:
   static constexpr const char* kRules =
       R"j({"data":{"groups":[{"name":"shop","file":"rules","interval":5,"rules":[

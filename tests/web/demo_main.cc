@@ -16,6 +16,8 @@
 #include <thread>
 
 #include "base/text/url_text.h"
+#include "broker/health/diagnosis.h"
+#include "broker/health/problem_clock.h"
 #include "broker/status/event_log.h"
 #include "tests/web/demo_alerts.h"
 #include "web/http/server.h"
@@ -169,6 +171,12 @@ class DemoBackend final : public Backend {
   void poll_jobs(ViewCallback<JobsView> done) override {
     std::lock_guard lock(mutex_);
     done(std::make_shared<const JobsView>(jobs()));
+  }
+  void poll_health(ViewCallback<DiagnosisView> done) override {
+    std::lock_guard lock(mutex_);
+    DiagnosisView view = broker::health::diagnose({cluster(), groups(), jobs(), {alerts_.findings(), true}});
+    problems_ = broker::health::date_problems(view, {problems_}, wall_ms());
+    done(std::make_shared<const DiagnosisView>(std::move(view)));
   }
   void set_series_sink(std::shared_ptr<SeriesSink> sink) override {
     std::lock_guard lock(mutex_);
@@ -452,6 +460,7 @@ class DemoBackend final : public Backend {
           group->lag = group->lag.value_or(0) + *o.lag;
           group->lag_ms = std::max(group->lag_ms.value_or(0), *o.lag_ms);
         }
+        if (!o.committed) group->lag_partial = true, group->uncommitted_records += *p.log_end;
         if (members) o.member_id = group->members[static_cast<size_t>(p.partition % members)].member_id;
         group->offsets.push_back(o);
       }
@@ -518,6 +527,7 @@ class DemoBackend final : public Backend {
   const bool empty_, calm_;
   std::mutex mutex_;
   DemoAlerts alerts_;
+  broker::health::ProblemMemory problems_;
   std::mt19937_64 random_{7};
   std::shared_ptr<SeriesSink> sink_;
   std::vector<TopicView> topics_;

@@ -26,6 +26,7 @@ class FakeBackend final : public Backend {
   }
   void poll_groups(ViewCallback<GroupsView> done) override { done(std::make_shared<const GroupsView>(groups)); }
   void poll_jobs(ViewCallback<JobsView> done) override { done(std::make_shared<const JobsView>(jobs)); }
+  void poll_health(ViewCallback<DiagnosisView> done) override { done(std::make_shared<const DiagnosisView>()); }
   void set_series_sink(std::shared_ptr<SeriesSink> s) override { sink = std::move(s); }
   void set_cluster(ClusterView view) {
     std::lock_guard lock(mutex);

@@ -52,14 +52,15 @@ class TypeScript {
     return type(static_cast<const T*>(nullptr)) + "[]";
   }
   std::string type(const PartitionState*) const { return "PartitionState"; }
+  std::string type(const NamedValues*) const { return "Record<string, string | number>"; }
 
   std::map<std::type_index, std::string> names_;
   std::string out_ =
       "// Generated from base/service/views.h: WEIR_WRITE_DOCS=1 weir_web_tests --gtest_filter='Types.*'\n"
       "/** null: not known, shown as \"–\". */\n"
       "export type Maybe<T> = T | null;\n"
-      "/** o in order, u under-replicated, m fewer in sync than min.insync.replicas, l without leader. */\n"
-      "export type PartitionState = 'o' | 'u' | 'm' | 'l';\n";
+      "/** o in order, v moving, u under-replicated, m fewer in sync than min.insync.replicas, l without leader. */\n"
+      "export type PartitionState = 'o' | 'v' | 'u' | 'm' | 'l';\n";
 };
 
 TEST(Types, OfThePageAreThoseOfTheViews) {
@@ -71,6 +72,8 @@ TEST(Types, OfThePageAreThoseOfTheViews) {
   types.add("QuorumView", QuorumView{});
   types.add("EventView", EventView{});
   types.add("ReplicaView", ReplicaView{});
+  types.add("MoveView", MoveView{});
+  types.add("OpenTransactionView", OpenTransactionView{});
   const PartitionView partition;
   types.add("PartitionView", PartitionItem{partition, PartitionState::in_sync});
   const TopicView topic;
@@ -78,10 +81,16 @@ TEST(Types, OfThePageAreThoseOfTheViews) {
   types.add("TopicView", TopicItem{topic, sums});
   types.add("GroupMemberView", GroupMemberView{});
   types.add("GroupOffsetView", GroupOffsetView{});
+  types.add("BacklogView", BacklogView{});
   types.add("GroupView", GroupView{});
   types.add("JobInputView", JobInputView{});
   types.add("JobStepView", JobStepView{});
+  types.add("JobTrendsView", JobTrendsView{});
   types.add("JobView", JobView{});
+  types.add("BlockedView", BlockedView{});
+  types.add("ButtonView", ButtonView{});
+  types.add("ProblemView", ProblemView{});
+  types.add("DiagnosisView", DiagnosisView{});
 
   const std::string path = WEIR_SOURCE_DIR "/web/ui/src/types.ts";
   if (std::getenv("WEIR_WRITE_DOCS")) std::ofstream(path) << types.text();

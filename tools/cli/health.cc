@@ -1,7 +1,82 @@
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+#include <thread>
+
+#include <fmt/format.h>
+
+#include "base/text/duration.h"
 #include "tools/cli/commands.h"
+#include "tools/cli/diagnosis_report.h"
+#include "tools/cli/session.h"
 
+/// `weir health`: the diagnosis of the cluster, with an exit code for scripts.
 namespace weir::cli {
+namespace {
 
-void add_health(Command&) {}
+struct HealthArgs {
+  ClusterOptions cluster;
+  std::string wait = "0";
+};
+
+std::optional<int64_t> health_wait_ms(const std::string& text) { return parse_duration(text, DurationStyle::command); }
+
+/// Keeps the client for the next attempt, unless it has failed.
+Result<Diagnosis> try_diagnosis(const ClusterOptions& options, std::optional<client::Client>& client) {
+  if (!client) {
+    TRY_ASSIGN(client::Client connected, connect(options));
+    client.emplace(std::move(connected));
+  }
+  Result<Diagnosis> diagnosis = ask_for_diagnosis(*client);
+  if (!diagnosis) client.reset();
+  return diagnosis;
+}
+
+int show_health(const HealthArgs& args) {
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(*health_wait_ms(args.wait));
+  std::optional<client::Client> client;
+  Result<Diagnosis> diagnosis = try_diagnosis(args.cluster, client);
+  const auto is_final = [&] {
+    return diagnosis ? diagnosis->status == "ok" : diagnosis.code() == ErrorCode::invalid_argument;
+  };
+  while (!is_final() && std::chrono::steady_clock::now() < deadline) {
+    const bool has_problem = diagnosis && !diagnosis->problems.empty();
+    show_progress("Waiting: " + (has_problem ? diagnosis->problems[0].kind + " " + diagnosis->problems[0].subject
+                                             : "no node responds"));
+    std::this_thread::sleep_for(std::chrono::milliseconds(500));
+    diagnosis = try_diagnosis(args.cluster, client);
+  }
+  show_progress("");
+  if (!diagnosis) {
+    if (args.cluster.json && !is_final())
+      fmt::print("{}\n", own_diagnosis("no_diagnosis", "cluster", explain(diagnosis.error())).json);
+    const int code = report_status(diagnosis.error());
+    return diagnosis.code() == ErrorCode::request_timed_out ? exit_code_of(ErrorCode::connection_failed) : code;
+  }
+  const auto ill = std::ranges::count_if(diagnosis->problems, [](const auto& p) { return p.severity != "info"; });
+  if (args.cluster.json)
+    fmt::print("{}\n", diagnosis->json);
+  else
+    fmt::print("{}: {} problem{}\n{}{}", diagnosis->status, ill == 0 ? "no" : std::to_string(ill), ill == 1 ? "" : "s",
+               diagnosis->problems.empty() ? "" : "\n", problems_text(*diagnosis));
+  return is_final() ? 0 : 1;
+}
+
+}  // namespace
+
+void add_health(Command& app) {
+  auto* cmd = app.add_subcommand("health", "List the cluster's problems, each with its next step");
+  auto args = std::make_shared<HealthArgs>();
+  args->cluster.timeout_s = 2;  // a frozen node must not delay the answer for long
+  add_cluster_options(*cmd, args->cluster);
+  cmd->option("--timeout")->help("How long to wait for a node before the next one is asked: seconds, up to 8");
+  cmd->add_option("--wait", &args->wait, "Wait up to this long until the cluster is well: seconds, or 5m or 1h")
+      ->value_name("TIME")
+      ->check([](const std::string& text) {
+        return health_wait_ms(text) ? "" : "expected seconds, or a time such as 5m or 1h";
+      });
+  cmd->details("Exit code 0: the status is ok; 1: it is warning or critical; 3: no node can be reached.");
+  cmd->on_run([args] { return show_health(*args); });
+}
 
 }  // namespace weir::cli

@@ -5,6 +5,7 @@
 #include "base/text/json_writer.h"
 #include "base/wire/messages/describe_cluster.h"
 #include "tools/cli/commands.h"
+#include "tools/cli/diagnosis_report.h"
 #include "tools/cli/node_storage.h"
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
@@ -37,6 +38,7 @@ std::string first_few(std::vector<std::string> names) {
   return fmt::format("{}{}", fmt::join(names, ", "), more > 0 ? fmt::format(" and {} more", more) : "");
 }
 
+/// What can be said about a cluster whose nodes give no diagnosis.
 void print_faults(const NodeStorage& storage, int64_t under, const std::vector<std::string>& leaderless) {
   if (const auto& silent = storage.silent; !silent.empty())
     fmt::print("Node{} {} do{} not respond\n", silent.size() == 1 ? "" : "s", fmt::join(silent, ", "),
@@ -78,6 +80,15 @@ Status run(const ClusterOptions& options) {
   std::sort(metadata.brokers.begin(), metadata.brokers.end(),
             [](const auto& a, const auto& b) { return a.node_id < b.node_id; });
   const NodeStorage storage = ask_for_storage(client.options());
+  const Result<Diagnosis> diagnosis = ask_for_diagnosis(client);
+  std::vector<Diagnosis::Problem> down;
+  VoterProblems unlisted_voters = voters;
+  for (const Diagnosis::Problem& p : diagnosis ? diagnosis->problems : std::vector<Diagnosis::Problem>()) {
+    under -= std::min(under, p.values.copying);
+    if (p.kind == "node_down") down.push_back(p);
+    if (p.kind == "voter_cannot_vote")
+      std::erase_if(unlisted_voters, [&](const auto& voter) { return std::to_string(voter.id) == p.subject; });
+  }
   auto topics = static_cast<int64_t>(metadata.topics.size());
   if (options.json) {
     JsonWriter w;
@@ -89,6 +100,7 @@ Status run(const ClusterOptions& options) {
     w.field("under_replicated", under)
         .field("leaderless", uint64_t{leaderless.size()})
         .field("has_controller", current);
+    diagnosis ? w.key("health").raw(diagnosis->json) : w.key("health").null();
     w.key("voter_problems").begin_array();
     for (const auto& voter : voters)
       w.begin_object().field("node", voter.id).field("kind", voter.kind).field("message", voter.text).end_object();
@@ -108,14 +120,20 @@ Status run(const ClusterOptions& options) {
   }
   fmt::print("Cluster {}: {} up, {} ({} internal), {}{}\n", metadata.cluster_id.value_or("without id"),
              counted(std::ssize(metadata.brokers) - std::ssize(storage.silent), "node"), counted(topics, "topic"),
-             internal, counted(partitions, "partition"), problem_lines(voters));
+             internal, counted(partitions, "partition"), problem_lines(unlisted_voters));
   if (!current) fmt::print("The node that reports this has lost the controller, so all of it may be out of date\n");
-  print_faults(storage, under, leaderless);
+  if (!diagnosis) print_faults(storage, under, leaderless);
+  if (diagnosis && !diagnosis->problems.empty()) fmt::print("\n{}\n", problems_text(*diagnosis));
   Table table({">NODE", "ADDRESS", "RACK", ">LEADERS", ">REPLICAS", "STORAGE"});
   for (const auto& b : metadata.brokers) {
     table.add({std::to_string(b.node_id), fmt::format("{}:{}", b.host, b.port), b.rack.value_or("-"),
                std::to_string(load[b.node_id].first), std::to_string(load[b.node_id].second),
                state_text(storage, b.node_id)});
+  }
+  for (const Diagnosis::Problem& node : down) {
+    const BrokerId id = static_cast<BrokerId>(std::strtol(node.subject.c_str(), nullptr, 10));
+    if (std::ranges::any_of(metadata.brokers, [id](const auto& b) { return b.node_id == id; })) continue;
+    table.add({node.subject, node.values.address, "-", "0", std::to_string(load[id].second), "down"});
   }
   table.print();
   return {};

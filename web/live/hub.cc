@@ -74,6 +74,8 @@ Hub::Hub(std::shared_ptr<Loop> loop, Backend& backend, const WebOptions& options
   add_channel("groups", group_items, 1000);
   add_source(&Backend::poll_jobs);
   add_channel("jobs", job_items, 500);
+  add_source(&Backend::poll_health);
+  add_channel("health", health_items, 500);
 }
 
 template <class View>

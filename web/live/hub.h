@@ -121,7 +121,7 @@ class Hub : public std::enable_shared_from_this<Hub> {
   ResultRows series_;
   std::shared_ptr<Inbox> inbox_;
   std::map<LiveClient*, Client> clients_;
-  std::tuple<Source<ClusterView>, Source<GroupsView>, Source<JobsView>> sources_;
+  std::tuple<Source<ClusterView>, Source<GroupsView>, Source<JobsView>, Source<DiagnosisView>> sources_;
   uint64_t next_waiter_ = 1;
   bool ticking_ = false;
   bool series_flush_due_ = false;

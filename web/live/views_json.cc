@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <set>
 #include <unordered_map>
 
+#include "base/service/partition_judge.h"
 #include "base/text/json_writer.h"
 
 namespace weir::web {
@@ -27,53 +27,24 @@ void add(std::optional<T>& sum, const std::optional<T>& more) {
   if (more) sum = sum.value_or(T{}) + *more;
 }
 
-/// Judges partitions by the metadata and by what is known beyond it: a node that does not respond leads nothing and is
-/// in sync with nothing, even while the metadata cannot say so.
-class Judge {
- public:
-  explicit Judge(const ClusterView& view) {
-    for (const auto& topic : view.topics) min_isr_[topic.name] = topic.min_insync_replicas.value_or(1);
-    for (const auto& node : view.nodes) {
-      if (is_silent(node)) silent_.insert(node.id);
-    }
-  }
-  static bool is_silent(const NodeView& node) { return node.silent_ms.value_or(0) >= kSilentMs; }
-
-  int64_t in_sync(const PartitionView& p) const {
-    return std::count_if(p.isr.begin(), p.isr.end(), [&](BrokerId id) { return !silent_.contains(id); });
-  }
-  PartitionState state(const PartitionView& p) const {
-    if (!p.leader || *p.leader < 0 || silent_.contains(*p.leader)) return PartitionState::leaderless;
-    auto min_isr = min_isr_.find(p.topic);
-    auto replicas = static_cast<int64_t>(p.replicas.size());
-    if (in_sync(p) < std::min<int64_t>(min_isr == min_isr_.end() ? 1 : min_isr->second, replicas))
-      return PartitionState::under_min_isr;
-    return in_sync(p) < replicas ? PartitionState::under_replicated : PartitionState::in_sync;
-  }
-
- private:
-  static constexpr int64_t kSilentMs = 1000;  // a single late response does not count as silence
-  std::unordered_map<std::string_view, int32_t> min_isr_;
-  std::set<BrokerId> silent_;
-};
-
 HealthView health(const ClusterView& view) {
-  Judge judge(view);
+  const PartitionJudge judge(view);
   HealthView out;
   out.nodes = static_cast<int64_t>(view.nodes.size());
   out.topics = static_cast<int64_t>(view.topics.size());
   out.partitions = static_cast<int64_t>(view.partitions.size());
   for (const auto& p : view.partitions) {
     const PartitionState state = judge.state(p);
-    out.under_replicated += state != PartitionState::in_sync;
+    out.under_replicated += state != PartitionState::in_sync && state != PartitionState::moving;
+    out.moving += p.move.has_value();
     out.under_min_isr += state == PartitionState::under_min_isr;
     out.leaderless += state == PartitionState::leaderless;
-    out.replicas += static_cast<int64_t>(p.replicas.size());
+    out.replicas += PartitionJudge::replicas(p);
     out.in_sync += judge.in_sync(p);
     add(out.bytes_in_rate, p.bytes_in_rate);
     add(out.records_in_rate, p.records_in_rate);
   }
-  for (const auto& n : view.nodes) out.nodes_alive += n.alive && !n.fenced && !Judge::is_silent(n);
+  for (const auto& n : view.nodes) out.nodes_alive += n.alive && !n.fenced && !is_silent(n);
   return out;
 }
 
@@ -90,7 +61,7 @@ Items cluster_items(const ClusterView& view) {
 }
 
 Items replication_items(const ClusterView& view) {
-  Judge judge(view);
+  const PartitionJudge judge(view);
   Items items;
   items["meta"] = json(MetaView{view.time_ms, {}, {}});
   for (const auto& p : view.partitions)
@@ -99,7 +70,7 @@ Items replication_items(const ClusterView& view) {
 }
 
 Items topic_items(const ClusterView& view) {
-  Judge judge(view);
+  const PartitionJudge judge(view);
   std::unordered_map<std::string_view, TopicSums> sums;
   for (const auto& p : view.partitions) {
     auto& sum = sums[p.topic];
@@ -131,6 +102,8 @@ Items job_items(const JobsView& view) {
   for (const auto& job : view.jobs) items["job/" + job.name] = json(job);
   return items;
 }
+
+Items health_items(const DiagnosisView& view) { return {{"diagnosis", json(view)}}; }
 
 namespace {
 void list_field(JsonWriter& w, const Items& items, std::string_view list, std::string_view prefix) {

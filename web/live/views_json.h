@@ -15,6 +15,7 @@ Items replication_items(const ClusterView& view);  // meta, TOPIC/PARTITION (six
 Items topic_items(const ClusterView& view);        // meta, topic/NAME
 Items group_items(const GroupsView& view);         // meta, group/ID
 Items job_items(const JobsView& view);             // meta, job/NAME
+Items health_items(const DiagnosisView& view);     // diagnosis
 
 /// The items as one document for scripts: {"meta":…, LIST:[…]}.
 std::string items_document(const Items& items, std::string_view list, std::string_view prefix);

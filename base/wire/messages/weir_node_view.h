@@ -41,6 +41,19 @@ struct WeirNodeViewResponse {
       }
     };
 
+    struct OpenTransaction {
+      int64_t producer_id = 0;
+      int64_t first_offset = 0;
+      int64_t seen_ms = 0;  // since when it has held the last stable offset; 0: it does not
+      bool operator==(const OpenTransaction&) const = default;
+      template <class V>
+      void fields(V& v) {
+        v.field("ProducerId", producer_id);
+        v.field("FirstOffset", first_offset);
+        v.field("SeenMs", seen_ms);
+      }
+    };
+
     std::string topic;
     int32_t partition = 0;
     bool leads = false;
@@ -54,8 +67,10 @@ struct WeirNodeViewResponse {
     double bytes_in_rate = -1;
     double bytes_out_rate = -1;
     std::vector<ReplicaState> replicas;
-    bool damaged = false;  // of this node's replica
-    int32_t damages = 0;   // how often it was found to be damaged since the node started
+    bool damaged = false;      // of this node's replica
+    int32_t damages = 0;       // how often it was found to be damaged since the node started
+    int64_t last_stable = -1;  // only from the leader, and only if it is below the high watermark
+    std::vector<OpenTransaction> transactions;
     bool operator==(const PartitionState&) const = default;
     template <class V>
     void fields(V& v) {
@@ -74,6 +89,8 @@ struct WeirNodeViewResponse {
       v.field("Replicas", replicas);
       v.field("Damaged", damaged, always().tagged(0));
       v.field("Damages", damages, always().tagged(1));
+      v.field("LastStable", last_stable, always().tagged(2));
+      v.field("Transactions", transactions, always().tagged(3));
     }
   };
 
@@ -128,6 +145,10 @@ struct WeirNodeViewResponse {
     int64_t rebalance_ms = 0;
     std::vector<Member> members;
     std::vector<CommittedOffset> offsets;
+    int64_t committed_ms = 0;
+    std::string backlog;  // the kind of service::BacklogView; empty if it keeps up
+    int64_t backlog_since_ms = 0;
+    int64_t backlog_age_ms = 0;
     bool operator==(const GroupState&) const = default;
     template <class V>
     void fields(V& v) {
@@ -140,6 +161,10 @@ struct WeirNodeViewResponse {
       v.field("RebalanceMs", rebalance_ms);
       v.field("Members", members);
       v.field("Offsets", offsets);
+      v.field("CommittedMs", committed_ms, always().tagged(0));
+      v.field("Backlog", backlog, always().tagged(1));
+      v.field("BacklogSinceMs", backlog_since_ms, always().tagged(2));
+      v.field("BacklogAgeMs", backlog_age_ms, always().tagged(3));
     }
   };
 
@@ -173,6 +198,68 @@ struct WeirNodeViewResponse {
     }
   };
 
+  struct Transaction {
+    std::string transactional_id;
+    int64_t producer_id = 0;
+    int64_t started_ms = 0;
+    bool operator==(const Transaction&) const = default;
+    template <class V>
+    void fields(V& v) {
+      v.field("TransactionalId", transactional_id);
+      v.field("ProducerId", producer_id);
+      v.field("StartedMs", started_ms);
+    }
+  };
+
+  struct ShareOffset {
+    std::string group_id;
+    std::string topic;
+    int32_t partition = 0;
+    int64_t start_offset = 0;
+    int32_t complete = 0;  // records after it that need no more delivery
+    int64_t written_ms = 0;
+    bool operator==(const ShareOffset&) const = default;
+    template <class V>
+    void fields(V& v) {
+      v.field("GroupId", group_id);
+      v.field("Topic", topic);
+      v.field("Partition", partition);
+      v.field("StartOffset", start_offset);
+      v.field("Complete", complete);
+      v.field("WrittenMs", written_ms);
+    }
+  };
+
+  struct Finding {
+    std::string kind;
+    std::string subject;
+    std::string detail;
+    int8_t severity = 0;
+    int64_t since_ms = 0;
+    int64_t count = 0;
+    bool operator==(const Finding&) const = default;
+    template <class V>
+    void fields(V& v) {
+      v.field("Kind", kind);
+      v.field("Subject", subject);
+      v.field("Detail", detail);
+      v.field("Severity", severity);
+      v.field("SinceMs", since_ms);
+      v.field("Count", count);
+    }
+  };
+
+  struct KnownProblem {
+    std::string key;
+    int64_t since_ms = 0;
+    bool operator==(const KnownProblem&) const = default;
+    template <class V>
+    void fields(V& v) {
+      v.field("Key", key);
+      v.field("SinceMs", since_ms);
+    }
+  };
+
   int16_t error_code = 0;
   int32_t node_id = 0;
   int64_t rss_bytes = 0;
@@ -196,6 +283,14 @@ struct WeirNodeViewResponse {
   bool starting = false;    // it is not ready yet
   bool leaderless = false;  // it knows of no leader of the metadata quorum
   bool safe_mode = false;
+  /// When it last diagnosed the cluster; 0: never. -1: its release sends none of the fields from here on, and no last
+  /// stable offsets or backlogs.
+  int64_t diagnosed_ms = -1;
+  std::vector<KnownProblem> problems;     // of that diagnosis, if their facts do not say since when
+  std::vector<Transaction> transactions;  // that it coordinates, and that have been open for a while
+  std::vector<ShareOffset> share_offsets;
+  std::vector<Finding> findings;
+  bool evaluates_rules = false;
   bool operator==(const WeirNodeViewResponse&) const = default;
   template <class V>
   void fields(V& v) {
@@ -222,6 +317,12 @@ struct WeirNodeViewResponse {
     v.field("Starting", starting, always().tagged(3));
     v.field("Leaderless", leaderless, always().tagged(4));
     v.field("SafeMode", safe_mode, always().tagged(5));
+    v.field("DiagnosedMs", diagnosed_ms, always().tagged(6));
+    v.field("Problems", problems, always().tagged(7));
+    v.field("Transactions", transactions, always().tagged(8));
+    v.field("ShareOffsets", share_offsets, always().tagged(9));
+    v.field("Findings", findings, always().tagged(10));
+    v.field("EvaluatesRules", evaluates_rules, always().tagged(11));
   }
 };
 

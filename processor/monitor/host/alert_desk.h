@@ -81,6 +81,8 @@ class AlertDesk {
   const std::map<std::string, std::string>& files() const { return rules_.files(); }
   /// As it is stored, also if it is not in force.
   const std::string& config_text() const { return config_text_; }
+  /// Why that is not in force; empty if it is.
+  const std::string& config_problem() const { return config_problem_; }
   Notifier& notifier() { return notifier_; }
   const Notifier& notifier() const { return notifier_; }
 

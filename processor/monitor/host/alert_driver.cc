@@ -9,6 +9,7 @@
 #include "base/util/diag.h"
 #include "processor/monitor/alert/faults.h"
 #include "processor/monitor/alert/json_fields.h"
+#include "processor/monitor/host/alert_findings.h"
 
 namespace weir::processor::monitor {
 
@@ -205,6 +206,7 @@ void AlertDriver::lead(uint64_t term) {
     else if (term_ != 0)
       carry_out(key, json);
   }
+  tell_findings(runtime_.wall_now());
   schedule();
 }
 
@@ -447,6 +449,13 @@ void AlertDriver::tell_figures(int64_t now) {
   }
   on_loop([figures = figures_, term = term_](AlertHost& host) {
     if (term != 0 && host.term_ == term) host.figures_ = figures;
+  });
+  tell_findings(now);
+}
+
+void AlertDriver::tell_findings(int64_t now) {
+  on_loop([found = alert_findings(desk_, now), term = term_](AlertHost& host) {
+    if (term != 0 && host.term_ == term) host.findings_ = found;
   });
 }
 

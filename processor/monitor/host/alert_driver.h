@@ -68,6 +68,7 @@ class AlertDriver : public std::enable_shared_from_this<AlertDriver> {
   void write_series(std::vector<Series> series);
   void write_series(MetricWriter& writer, Metrics metrics);
   void tell_figures(int64_t now);
+  void tell_findings(int64_t now);
 
   AlertHost& host_;
   service::Node& node_;

@@ -108,6 +108,12 @@ void AlertHost::add_metrics(metrics::Exposition& out) {
   }
 }
 
+void AlertHost::add_findings(service::Findings& out) {
+  if (!findings_) return;
+  out.evaluates_rules = true;
+  out.found.insert(out.found.end(), findings_->begin(), findings_->end());
+}
+
 void AlertHost::run(std::function<void(AlertDriver&)> task) {
   monitor_.runtime().post([weak = std::weak_ptr(driver_), task = std::move(task)] {
     if (const auto driver = weak.lock()) task(*driver);
@@ -120,6 +126,7 @@ void AlertHost::on_reset() {
   term_ = 0;
   elected_ = false;
   figures_ = {};
+  findings_.reset();
   current_.clear();
   sender_.withdraw_all();
   run([](AlertDriver& d) { d.reset(); });
@@ -150,6 +157,7 @@ Status AlertHost::replay(const wire::RecordView& record, bool) {
 }
 
 void AlertHost::on_replayed() {
+  replayed_most_ = std::max(replayed_most_, log_->replayed_offset());
   run([records = std::exchange(replayed_, {})](AlertDriver& d) mutable { d.take(std::move(records)); });
   admit_calls();
 }
@@ -225,7 +233,9 @@ void AlertHost::admit_calls() {
     const bool current = term_ != 0 || (follows && (!node_.topic(kAlertsTopic) ||
                                                     (c->needs && log_->replayed_offset() >= *c->needs)));
     const bool late = node_.runtime.now() >= c->until;
-    if (current || (late && follows && !c->needs && !current_.empty())) {
+    // Without a leader, what this node knows is better than nothing, but not a part of it that may lack the rules.
+    const bool whole = !current_.empty() && log_->replayed_offset() >= replayed_most_;
+    if (current || (late && follows && !c->needs && whole)) {
       run([c](AlertDriver& d) { d.call(c->call, c->done); });
     } else if (late) {
       c->done(ask_again(ErrorCode::coordinator_load_in_progress,

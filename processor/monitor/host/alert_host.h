@@ -35,6 +35,7 @@ class AlertHost final : public service::Service, private service::StateLog::Foll
   void start() override;
   void stop(std::function<void()> done) override;
   void add_metrics(metrics::Exposition& out) override;
+  void add_findings(service::Findings& out) override;
 
   /// Handles a request of the API. From any thread; `done` is called on any. It sees every change that was carried out
   /// before, if the leader can be reached. Changes are answered when they are carried out.
@@ -89,6 +90,8 @@ class AlertHost final : public service::Service, private service::StateLog::Foll
   std::vector<std::function<void()>> mark_again_;
   io::Timer mark_timer_;
   AlertFigures figures_;
+  std::optional<std::vector<service::Finding>> findings_;  // only while it leads
+  Offset replayed_most_ = 0;                               // also before it started over
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   std::shared_ptr<AlertDriver> driver_;  // belongs to the monitor thread
 };

@@ -124,6 +124,11 @@ void Monitoring::stop(std::function<void()> done) {
   done();
 }
 
+void Monitoring::add_findings(service::Findings& out) {
+  if (const auto& refusals = scraper_.list().refusals; !refusals.empty())
+    out.found.push_back({"scrape_config_refused", std::to_string(node_.node_id()), refusals.front()});
+}
+
 void Monitoring::add_metrics(metrics::Exposition& out) {
   const SeriesUsage& usage = monitor_.usage();
   out.add(metrics::Metric::series, static_cast<int64_t>(usage.series));

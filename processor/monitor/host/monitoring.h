@@ -27,6 +27,7 @@ class Monitoring final : public service::Service {
   void start() override;
   void stop(std::function<void()> done) override;
   void add_metrics(metrics::Exposition& out) override;
+  void add_findings(service::Findings& out) override;
 
   Monitor& monitor() { return monitor_; }
   MetricWriter& writer() { return writer_; }

@@ -1,56 +1,33 @@
-// What headline.ts judges, gathered from the channels. Follows the clock, so that silence is noticed by itself.
+// What the headline is made of, gathered from the channels. Follows the clock, so that silence is noticed by itself.
 import { signal } from '@preact/signals';
-import { urgent } from './alerts';
-import { isSilent, problemsOf, type Result } from './headline';
+import { isSilent, problemsOf } from './headline';
 import { connection, lastMessageAt, shownAt } from './live';
-import { alertPoll } from './poll';
-import { seriesVersion, tables } from './series';
 import { channel } from './store';
 import { now } from './time';
-import type { HealthView, JobView, MetaView, NodeView, QuorumView } from './types';
+import type { DiagnosisView, HealthView, MetaView, NodeView } from './types';
 
 /** How old the wall's figures are, if they are not of now; null also on the other pages. */
 export const figuresAge = signal<number | null>(null);
 
 export const nodeTime = () => channel('cluster').get<MetaView>('meta')?.time_ms ?? Date.now();
 
-/** The newest window of each job, over its tables. */
-export function results(): Result[] {
-  seriesVersion.value;
-  const newest = new Map<string, Result>();
-  for (const { schema, keys, newestEnd } of tables.values()) {
-    if (!keys.size || (newest.get(schema.job)?.newestEnd ?? -Infinity) >= newestEnd) continue;
-    const row = keys.values().next().value!.rows.at(-1)!;
-    newest.set(schema.job, { job: schema.job, newestEnd, windowMs: row.end - row.start });
-  }
-  return [...newest.values()];
+export function diagnosis() {
+  const health = channel('health');
+  health.version.value;
+  return health.get<DiagnosisView>('diagnosis');
 }
-
-/** A leader that moves takes its time; after that, alerts that nobody can see are a problem. */
-const unreadMax = 15_000;
-const openedAt = Date.now();
-const alertProblem = () =>
-  now.value - Math.max(alertPoll.answeredAt, openedAt, shownAt.value) > unreadMax ? alertPoll.problem.value : '';
 
 /** Never empty; the first is the headline. */
 export function currentProblems() {
-  const cluster = channel('cluster'),
-    jobs = channel('jobs');
+  const cluster = channel('cluster');
   cluster.version.value;
-  jobs.version.value;
   return problemsOf({
     connection: connection.value,
     // A hidden page has no subscriptions, so silence means nothing.
     silenceMs: document.hidden ? 0 : Math.max(0, now.value - Math.max(lastMessageAt.value, shownAt.value)),
     localNode: cluster.get<MetaView>('meta')?.local_node,
-    now: nodeTime(),
     health: lastMessageAt.value < shownAt.value ? undefined : cluster.get<HealthView>('health'),
-    quorum: cluster.get<QuorumView>('quorum'),
-    nodes: allNodes(),
-    jobs: jobs.version.value ? jobs.list<JobView>('job/') : undefined,
-    results: results(),
-    alertProblem: alertProblem(),
-    alerts: alertPoll.answer.value && urgent(alertPoll.answer.value),
+    diagnosis: diagnosis(),
   });
 }
 

@@ -1,8 +1,8 @@
 // Generated from base/service/views.h: WEIR_WRITE_DOCS=1 weir_web_tests --gtest_filter='Types.*'
 /** null: not known, shown as "–". */
 export type Maybe<T> = T | null;
-/** o in order, u under-replicated, m fewer in sync than min.insync.replicas, l without leader. */
-export type PartitionState = 'o' | 'u' | 'm' | 'l';
+/** o in order, v moving, u under-replicated, m fewer in sync than min.insync.replicas, l without leader. */
+export type PartitionState = 'o' | 'v' | 'u' | 'm' | 'l';
 export interface MetaView {
   time_ms: number;
   cluster_id: Maybe<string>;
@@ -20,6 +20,7 @@ export interface HealthView {
   in_sync: number;
   bytes_in_rate: Maybe<number>;
   records_in_rate: Maybe<number>;
+  moving: number;
 }
 export interface NodeView {
   id: number;
@@ -52,6 +53,8 @@ export interface NodeView {
   damaged_replicas: Maybe<number>;
   sole_damaged: Maybe<number>;
   broker: boolean;
+  safe_mode: boolean;
+  outdated: boolean;
 }
 export interface QuorumVoterView {
   id: number;
@@ -91,6 +94,18 @@ export interface ReplicaView {
   lag: Maybe<number>;
   lag_ms: Maybe<number>;
 }
+export interface MoveView {
+  from: number[];
+  to: number[];
+  progress: Maybe<number>;
+  bytes_left: Maybe<number>;
+}
+export interface OpenTransactionView {
+  producer_id: number;
+  first_offset: number;
+  since_ms: number;
+  transactional_id: Maybe<string>;
+}
 export interface PartitionView {
   topic: string;
   partition: number;
@@ -106,6 +121,9 @@ export interface PartitionView {
   bytes_out_rate: Maybe<number>;
   records_in_rate: Maybe<number>;
   size_bytes: Maybe<number>;
+  last_stable: Maybe<number>;
+  transactions: OpenTransactionView[];
+  move: Maybe<MoveView>;
   state: PartitionState;
 }
 export interface TopicView {
@@ -141,6 +159,13 @@ export interface GroupOffsetView {
   lag: Maybe<number>;
   lag_ms: Maybe<number>;
   member_id: string;
+  log_start: Maybe<number>;
+  last_stable: Maybe<number>;
+}
+export interface BacklogView {
+  kind: string;
+  since_ms: number;
+  age_ms: number;
 }
 export interface GroupView {
   group_id: string;
@@ -155,6 +180,10 @@ export interface GroupView {
   offsets: GroupOffsetView[];
   rebalance_reason: string;
   rebalance_ms: Maybe<number>;
+  lag_partial: boolean;
+  uncommitted_records: number;
+  committed_ms: Maybe<number>;
+  backlog: Maybe<BacklogView>;
 }
 export interface JobInputView {
   topic: string;
@@ -172,6 +201,16 @@ export interface JobStepView {
   keeps: string;
   inputs: number[];
   topic: string;
+}
+export interface JobTrendsView {
+  waiting_since_ms: Maybe<number>;
+  lagging_since_ms: Maybe<number>;
+  input_ms: Maybe<number>;
+  refused_ms: Maybe<number>;
+  late_since_ms: Maybe<number>;
+  late_last_ms: Maybe<number>;
+  late_rows: number;
+  late_of_rows: number;
 }
 export interface JobView {
   name: string;
@@ -206,4 +245,33 @@ export interface JobView {
   waiting_for: string;
   plan: JobStepView[];
   way_forward: string;
+  warnings: string[];
+  trends: JobTrendsView;
+}
+export interface BlockedView {
+  kind: string;
+  name: string;
+}
+export interface ButtonView {
+  label: string;
+  method: Maybe<string>;
+  path: string;
+  body: Maybe<Record<string, string | number>>;
+  destructive: boolean;
+}
+export interface ProblemView {
+  kind: string;
+  severity: string;
+  subject: string;
+  since_ms: Maybe<number>;
+  message: string;
+  blocks: BlockedView[];
+  next: string;
+  button: ButtonView;
+  link: string;
+  values: Record<string, string | number>;
+}
+export interface DiagnosisView {
+  status: string;
+  problems: ProblemView[];
 }

@@ -7,7 +7,8 @@ import type { EventView, HealthView, MetaView, NodeView, QuorumView } from '../t
 
 function NodeCard({ node, local, noVote }: { node: NodeView; local: boolean; noVote?: string }) {
   const silent = isSilent(node);
-  const state = !node.alive || node.storage_problem ? 'crit' : node.fenced || silent || noVote ? 'warn' : 'ok';
+  const state =
+    !node.alive || node.storage_problem ? 'crit' : node.fenced || silent || noVote || node.safe_mode ? 'warn' : 'ok';
   const word = !node.alive
     ? 'down'
     : node.fenced
@@ -18,7 +19,9 @@ function NodeCard({ node, local, noVote }: { node: NodeView; local: boolean; noV
           ? 'writesNothing'
           : noVote
             ? 'noVote'
-            : 'up';
+            : node.safe_mode
+              ? 'nodeSafeMode'
+              : 'up';
   const facts: [string, string][] = [
     [t('cpu'), node.cpu_ratio === null ? unknown : pct(node.cpu_ratio, node.cpu_ratio < 0.1 ? 1 : 0)],
     [t('memory'), bytes(node.rss_bytes)],

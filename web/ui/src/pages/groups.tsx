@@ -1,15 +1,79 @@
+import { useEffect, useState } from 'preact/hooks';
 import { Empty, Incomplete, Missing, Panel, Tag, Waiting, type Level } from '../parts/bits';
+import { Chart } from '../parts/chart';
+import { GroupActions } from '../parts/groupactions';
+import { ProblemList } from '../parts/problems';
+import { troubleOf, troubleWord } from '../parts/status';
 import { DataTable, type Column } from '../parts/table';
 import { compact, duration, int, moment, unknown } from '../fmt';
+import { concerning, levelOfProblem } from '../headline';
+import { api, read } from '../request';
 import { route } from '../router';
-import { isIncomplete } from '../status';
+import { diagnosis, isIncomplete, nodeTime } from '../status';
 import { useChannel } from '../store';
-import { t } from '../strings';
+import { language, t } from '../strings';
+import { groupStatesZh } from '../strings/health';
 import type { GroupView } from '../types';
 import { exampleCommands } from '../examples';
 
 const levelOf = (state: string): Level =>
   /stable/i.test(state) ? 'ok' : /empty/i.test(state) ? 'idle' : /dead/i.test(state) ? 'crit' : 'warn';
+
+function State({ group }: { group: GroupView }) {
+  const state = (language.value === 'zh' && groupStatesZh[group.state]) || group.state;
+  const trouble = troubleOf('group', group.group_id);
+  if (trouble) return <Tag level={levelOfProblem(trouble)}>{`${state} · ${troubleWord(trouble, 'group')}`}</Tag>;
+  if (group.backlog?.kind === 'catching_up') return <Tag level="idle">{`${state} · ${t('groupCatchingUp')}`}</Tag>;
+  return <Tag level={levelOf(group.state)}>{state}</Tag>;
+}
+
+/** A total that leaves partitions out is a lower bound. */
+const Lag = ({ group }: { group: GroupView }) =>
+  group.lag_partial && group.lag !== null ? (
+    <span title={t('lagPartial')}>≥ {compact(group.lag)}</span>
+  ) : (
+    <>{compact(group.lag)}</>
+  );
+
+const trendSeconds = 900,
+  trendStep = 5;
+
+/** From the node's own metrics; nothing where it keeps none. */
+function LagTrend({ name }: { name: string }) {
+  const [points, setPoints] = useState(new Map<number, string>());
+  useEffect(() => {
+    const ask = async () => {
+      if (document.hidden) return;
+      const end = Math.floor(nodeTime() / 1000 / trendStep) * trendStep;
+      const query = `sum(weir_group_lag_records{group=${JSON.stringify(name)}})`;
+      const answer = await read<{ data: { result: { values: [number, string][] }[] } }>(
+        api`/api/v1/query_range?query=${query}&start=${end - trendSeconds}&end=${end}&step=${trendStep}`,
+      ).catch(() => null);
+      setPoints(new Map(answer?.data.result[0]?.values));
+    };
+    void ask();
+    const timer = setInterval(ask, 1000 * trendStep);
+    return () => clearInterval(timer);
+  }, [name]);
+  if (points.size < 2) return null;
+  const times = [...points.keys()];
+  const xs = Array.from({ length: (times.at(-1)! - times[0]) / trendStep + 1 }, (_, i) => times[0] + i * trendStep);
+  const lags = xs.map((x) => (points.has(x) ? Number(points.get(x)) : null));
+  return (
+    <div class="lag-trend">
+      <Chart
+        title={t('lag')}
+        unit={t('lagUnit')}
+        xs={xs}
+        labels={[t('lag')]}
+        columns={[lags]}
+        format={compact}
+        span={trendSeconds}
+        zero
+      />
+    </div>
+  );
+}
 
 function columns(): Column<GroupView>[] {
   return [
@@ -24,11 +88,11 @@ function columns(): Column<GroupView>[] {
       id: 'state',
       title: t('state'),
       value: (r) => r.state,
-      show: (r) => <Tag level={levelOf(r.state)}>{r.state}</Tag>,
+      show: (r) => <State group={r} />,
     },
     { id: 'type', title: t('type'), value: (r) => r.type, minor: true },
     { id: 'members', title: t('members'), value: (r) => r.members.length, number: true },
-    { id: 'lag', title: t('lag'), value: (r) => r.lag, show: (r) => compact(r.lag), number: true },
+    { id: 'lag', title: t('lag'), value: (r) => r.lag, show: (r) => <Lag group={r} />, number: true },
     { id: 'lagtime', title: t('lagTime'), value: (r) => r.lag_ms, show: (r) => duration(r.lag_ms), number: true },
     {
       id: 'topics',
@@ -83,9 +147,14 @@ export function Groups() {
 type OffsetRow = GroupView['offsets'][number];
 type Member = GroupView['members'][number];
 
+function lagOfRow({ lag, committed, log_start, log_end }: OffsetRow) {
+  const stored = committed === null && log_end !== null ? log_end - (log_start ?? 0) : 0;
+  return stored ? <span class="muted">{t('lagUpTo', { n: int(stored) })}</span> : int(lag);
+}
+
 function Group({ group }: { group: GroupView }) {
+  const notes = concerning(diagnosis()?.problems ?? [], 'group', group.group_id).filter((p) => p.severity === 'info');
   const facts: [string, string][] = [
-    [t('lag'), compact(group.lag)],
     [t('lagTime'), duration(group.lag_ms)],
     [t('members'), int(group.members.length)],
     [t('type'), group.type],
@@ -93,19 +162,17 @@ function Group({ group }: { group: GroupView }) {
     [t('generation'), int(group.generation)],
     [t('coordinator'), group.coordinator === null ? unknown : `${t('node')} ${group.coordinator}`],
   ];
-  if (group.rebalance_reason)
-    facts.push([t('lastRebalance'), `${moment(group.rebalance_ms)}: ${group.rebalance_reason}`]);
   const offsets: Column<OffsetRow>[] = [
     { id: 'topic', title: t('partition'), value: (r) => `${r.topic}-${r.partition}`, wide: true },
     {
       id: 'committed',
-      title: t('committedOffset'),
+      title: t(group.type === 'share' ? 'shareStartOffset' : 'committedOffset'),
       value: (r) => r.committed,
       show: (r) => (r.committed === null ? <span class="muted">{t('noCommit')}</span> : int(r.committed)),
       number: true,
     },
     { id: 'end', title: t('logEnd'), value: (r) => r.log_end, show: (r) => int(r.log_end), number: true },
-    { id: 'lag', title: t('lag'), value: (r) => r.lag, show: (r) => int(r.lag), number: true },
+    { id: 'lag', title: t('lag'), value: (r) => r.lag, show: lagOfRow, number: true },
     { id: 'lagtime', title: t('lagTime'), value: (r) => r.lag_ms, show: (r) => duration(r.lag_ms), number: true },
     {
       id: 'member',
@@ -128,9 +195,17 @@ function Group({ group }: { group: GroupView }) {
           {t('groups')}
         </a>
         <h1>{group.group_id}</h1>
-        <Tag level={levelOf(group.state)}>{group.state}</Tag>
+        <State group={group} />
+        <GroupActions group={group} />
       </div>
+      {notes.length > 0 && <ProblemList problems={notes} />}
       <dl class="facts row panel">
+        <div>
+          <dt>{t('lag')}</dt>
+          <dd>
+            <Lag group={group} />
+          </dd>
+        </div>
         {facts.map(([k, v]) => (
           <div key={k}>
             <dt>{k}</dt>
@@ -138,6 +213,15 @@ function Group({ group }: { group: GroupView }) {
           </div>
         ))}
       </dl>
+      <div class="group-notes muted">
+        {group.uncommitted_records > 0 && <p>{t('lagUncommitted', { n: int(group.uncommitted_records) })}</p>}
+        {group.rebalance_reason && (
+          <p>
+            {t('lastRebalance')} {moment(group.rebalance_ms)}: {group.rebalance_reason}
+          </p>
+        )}
+      </div>
+      <LagTrend key={group.group_id} name={group.group_id} />
       <DataTable
         id=""
         label={t('partitions')}

@@ -1,0 +1,92 @@
+#include "broker/health/backlog_watch.h"
+
+#include <algorithm>
+
+namespace weir::broker::health {
+namespace {
+
+constexpr int64_t kPatienceMsMin = 6000, kPatienceMsMax = 300'000;  // clients commit every five seconds by default
+constexpr int64_t kSampleEveryMs = 1000, kCaughtUpMs = 10'000, kMovingMs = 20'000;
+/// A group that is behind has to be twice as fast as that, so that the verdict does not flap.
+constexpr double kCatchUpTakesMs = 300'000;
+
+}  // namespace
+
+int64_t BacklogWatch::Partition::patience_ms() const {
+  return std::clamp(pause_ms + pause_ms / 2, kPatienceMsMin, kPatienceMsMax);
+}
+
+void BacklogWatch::Partition::step(Offset to, Offset end, WallMillis now) {
+  if (waiting.empty()) waits_since = now;
+  if (to < position) waiting.clear();  // its offset was reset
+  while (!waiting.empty() && waiting.front().end <= to) waiting.pop_front();
+  if (to != position) {
+    pause_ms = waiting.empty() || now - waiting.front().at < std::min(kCaughtUpMs, now - waits_since)
+                   ? now - waits_since
+                   : 0;
+    position = to, moved_ms = waits_since = now, lag_when_moved = end - to;
+  }
+  if (end > to && (waiting.empty() || now - waiting.back().at >= kSampleEveryMs))
+    waiting.push_back({now, end, end - to});
+  while (waiting.size() > 1 && now - waiting[1].at >= std::max(kOverdueMs, patience_ms())) waiting.pop_front();
+}
+
+BacklogWatch::Group BacklogWatch::step(Group before, const service::GroupView& group, WallMillis now) {
+  Group after;
+  int64_t age_ms = 0, lag = 0;
+  double gain_per_ms = 0;
+  bool moves = false, has_grown = false;
+  for (const service::GroupOffsetView& o : group.offsets) {
+    const TopicPartition tp{o.topic, o.partition};
+    auto known = before.partitions.extract(tp);
+    if (!o.log_end) {  // its leader is not known
+      after.partitions.insert(std::move(known));
+      continue;
+    }
+    if (!o.lag && o.member_id.empty()) continue;
+    // lag_ms is 0 if only markers and aborted records are left.
+    const Offset read_to = o.lag_ms == 0 ? *o.log_end
+                           : o.lag       ? *o.log_end - *o.lag
+                           : known       ? known.mapped().position
+                                         : *o.log_end;
+    const Offset position = std::min(std::max(read_to, o.log_start.value_or(0)), *o.log_end);
+    Partition& p = after.partitions[tp] = known ? std::move(known.mapped())
+                                                : Partition{position, 0, *o.log_end - position, now, 0, {}};
+    p.step(position, *o.log_end, now);
+    moves |= now - p.moved_ms <= kMovingMs;
+    if (p.waiting.empty()) continue;
+    const int64_t waited_ms = now - p.waiting.front().at, oldest_ms = std::max(waited_ms, o.lag_ms.value_or(0));
+    if (waited_ms < p.patience_ms() || oldest_ms < kOverdueMs) continue;
+    const int64_t left = *o.log_end - position;
+    age_ms = std::max(age_ms, oldest_ms);
+    lag += left;
+    gain_per_ms += static_cast<double>(p.waiting.front().lag - left) / static_cast<double>(waited_ms);
+    has_grown |= left > p.lag_when_moved;
+  }
+  if (lag == 0) return after;
+  const bool was_behind = before.backlog && before.backlog->kind == "behind";
+  const bool catches_up = gain_per_ms * kCatchUpTakesMs / (was_behind ? 2 : 1) >= static_cast<double>(lag);
+  const int64_t uncommitted_ms = now - group.committed_ms.value_or(0);
+  moves &= uncommitted_ms <= kMovingMs;  // retention moves a group, too
+  const char* kind = catches_up                                    ? "catching_up"
+                     : !group.members.empty() || moves             ? "behind"
+                     : has_grown && uncommitted_ms <= kAbandonedMs ? "stopped"
+                                                                   : "idle";
+  after.backlog = {kind, before.backlog && before.backlog->kind == kind ? before.backlog->since_ms : now, age_ms};
+  return after;
+}
+
+void BacklogWatch::look(const service::GroupsView& view) {
+  std::map<std::string, Group> before = std::exchange(groups_, {});
+  for (const service::GroupView& group : view.groups) {
+    const auto [entry, is_first] = groups_.try_emplace(group.group_id);  // two nodes may claim it for a moment
+    if (is_first) entry->second = step(std::move(before[group.group_id]), group, view.time_ms);
+  }
+}
+
+std::optional<service::BacklogView> BacklogWatch::backlog_of(const std::string& group) const {
+  const auto found = groups_.find(group);
+  return found == groups_.end() ? std::nullopt : found->second.backlog;
+}
+
+}  // namespace weir::broker::health

@@ -1,0 +1,54 @@
+#include "broker/health/diagnosis.h"
+
+#include <algorithm>
+
+#include "base/service/partition_judge.h"
+#include "broker/health/problem_list.h"
+
+namespace weir::broker::health {
+namespace {
+
+bool alerts_are_unknown(const Facts& f) {
+  return !f.findings.evaluates_rules &&
+         std::ranges::count(f.cluster.topics, "__weir_alerts", &service::TopicView::name) > 0;
+}
+
+void add_service_findings(const Facts& f, ProblemList& out) {
+  for (const service::Finding& found : f.findings.found) {
+    // A later release may know more kinds.
+    const auto kind = std::ranges::find(problem_kinds(), found.kind, &ProblemKind::name);
+    if (kind == problem_kinds().end() || !kind->from_service) continue;
+    const bool scrapes = found.kind == "scrape_config_refused";
+    ProblemView& p = out.add(found.kind, found.subject,
+                             scrapes ? ProblemList::Place{"/cluster", "weir health --wait 1m"}
+                                     : ProblemList::Place{"/alerts", "weir alert ls"},
+                             {{{"name", found.subject}, {"why", found.detail}, {"n", found.count}}});
+    p.severity = found.severity;
+    if (found.since_ms > 0) p.since_ms = found.since_ms;
+  }
+  if (alerts_are_unknown(f)) out.add("alerts_unknown", "alerts", {"/alerts", "weir alert ls"});
+}
+
+}  // namespace
+
+service::DiagnosisView diagnose(const Facts& facts) {
+  ProblemList out;
+  add_node_problems(facts, out);
+  if (facts.starting) return out.finish();
+  add_partition_problems(facts, out);
+  add_transaction_problems(facts, out);
+  add_group_problems(facts, out);
+  add_job_problems(facts, out);
+  add_service_findings(facts, out);
+  return out.finish();
+}
+
+bool may_be_incomplete(const Facts& facts) {
+  const auto is_in_doubt = [](const service::NodeView& n) {
+    return n.alive && !service::is_silent(n) && (n.silent_ms || !n.uptime_ms);
+  };
+  return !facts.starting &&
+         (!facts.jobs.current || alerts_are_unknown(facts) || std::ranges::any_of(facts.cluster.nodes, is_in_doubt));
+}
+
+}  // namespace weir::broker::health

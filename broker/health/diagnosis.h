@@ -1,0 +1,26 @@
+#pragma once
+#include "base/service/problems.h"
+#include "base/service/views.h"
+
+namespace weir::broker::health {
+
+struct Facts {
+  service::ClusterView cluster;  // its time is the present
+  service::GroupsView groups;
+  service::JobsView jobs;
+  service::Findings findings;  // of all nodes
+  bool starting = false;       // this node has not joined its cluster yet
+};
+
+/// What is wrong, worst first. Pure. Facts that are missing are problems, too.
+service::DiagnosisView diagnose(const Facts& facts);
+
+/// Whether facts are missing that may be there in a moment, as after the start of a node or a change of leader.
+bool may_be_incomplete(const Facts& facts);
+
+/// Whether a job reads its inputs, or would if it could.
+inline bool is_at_work(const service::JobView& job) {
+  return job.state == "running" || job.state == "backfilling" || job.state == "starting";
+}
+
+}  // namespace weir::broker::health

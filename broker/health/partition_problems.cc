@@ -1,0 +1,144 @@
+// Problems of partitions: their replicas, their moves, and the transactions that hold their readers back.
+#include <algorithm>
+#include <map>
+
+#include <fmt/ranges.h>
+
+#include "base/service/partition_judge.h"
+#include "base/text/url_text.h"
+#include "broker/health/problem_list.h"
+
+namespace weir::broker::health {
+namespace {
+
+using service::PartitionState;
+using service::PartitionView;
+using PartitionList = std::vector<const PartitionView*>;
+
+/// An open transaction that has blocked somebody for so long is critical.
+constexpr int64_t kBlockingMs = 60'000;
+
+/// People know their own topics best, so those come first.
+void put_internal_last(PartitionList& all) {
+  std::ranges::stable_partition(all, [](const PartitionView* p) { return !p->topic.starts_with("__"); });
+}
+
+std::string partition_names(const PartitionList& all) {
+  std::vector<std::string> names;
+  for (size_t i = 0; i < all.size() && i < 4; ++i)
+    names.push_back(fmt::format("{}-{}", all[i]->topic, all[i]->partition));
+  return first_names(names);
+}
+
+/// The groups and jobs that read one of the partitions, if `stops(partition, position)`.
+template <class Stops>
+std::vector<service::BlockedView> readers_of(const Facts& f, const PartitionList& all, const Stops& stops) {
+  std::map<std::pair<std::string_view, PartitionId>, const PartitionView*> named;
+  for (const PartitionView* p : all) named[{p->topic, p->partition}] = p;
+  const auto stands = [&](const auto& at, std::optional<Offset> position) {
+    const auto found = named.find({at.topic, at.partition});
+    return found != named.end() && stops(*found->second, position);
+  };
+  std::vector<service::BlockedView> out;
+  for (const service::GroupView& group : f.groups.groups) {
+    // Consumers that choose their partitions themselves are not members.
+    const auto is_held = [&](const service::GroupOffsetView& o) {
+      return (!o.member_id.empty() || (o.committed && o.committed == o.last_stable)) && stands(o, o.committed);
+    };
+    if (std::ranges::any_of(group.offsets, is_held)) out.push_back({"group", group.group_id});
+  }
+  for (const service::JobView& job : f.jobs.jobs) {
+    const auto is_held = [&](const service::JobInputView& in) { return stands(in, in.position); };
+    if (is_at_work(job) && std::ranges::any_of(job.inputs, is_held)) out.push_back({"job", job.name});
+  }
+  return out;
+}
+
+void add_moves(const Facts& f, ProblemList& out) {
+  PartitionList moving;
+  double copied = 0, size = 0;
+  int64_t copying = 0;
+  for (const PartitionView& p : f.cluster.partitions) {
+    if (!p.move) continue;
+    moving.push_back(&p);
+    const auto weight = static_cast<double>(p.size_bytes.value_or(0) + 1);
+    size += weight, copied += weight * p.move->progress.value_or(0);
+    copying += p.isr.size() >= p.move->from.size() && p.isr.size() < p.replicas.size();
+  }
+  if (moving.empty()) return;
+  put_internal_last(moving);
+  const auto nodes = [](const std::vector<BrokerId>& ids) { return fmt::format("{}", fmt::join(ids, ", ")); };
+  out.add("partitions_moving", "partitions", {"/replication", "weir balance --status"},
+          {{{"n", std::ssize(moving)},
+            {"percent", static_cast<int64_t>(100 * copied / size)},
+            {"names", partition_names({moving[0]})},
+            {"from", nodes(moving[0]->move->from)},
+            {"to", nodes(moving[0]->move->to)},
+            {"copying", copying}}});
+}
+
+}  // namespace
+
+void add_partition_problems(const Facts& f, ProblemList& out) {
+  const service::PartitionJudge judge(f.cluster);
+  std::map<PartitionState, PartitionList> by_state;
+  for (const PartitionView& p : f.cluster.partitions) by_state[judge.state(p)].push_back(&p);
+  for (const auto& [state, kind] : {std::pair{PartitionState::leaderless, "partitions_leaderless"},
+                                    std::pair{PartitionState::under_min_isr, "partitions_under_min_isr"},
+                                    std::pair{PartitionState::under_replicated, "partitions_under_replicated"}}) {
+    PartitionList& all = by_state[state];
+    if (all.empty()) continue;
+    put_internal_last(all);
+    ProblemView& p = out.add(
+        kind, "partitions", {"/replication?only=urp", command_on("topic describe", all[0]->topic)},
+        {{{"n", std::ssize(all)}, {"of", std::ssize(f.cluster.partitions)}, {"names", partition_names(all)}}});
+    if (state != PartitionState::under_replicated)
+      p.blocks = readers_of(f, all, [](const PartitionView&, std::optional<Offset>) { return true; });
+  }
+  add_moves(f, out);
+}
+
+void add_transaction_problems(const Facts& f, ProblemList& out) {
+  struct Open {
+    const service::OpenTransactionView* oldest = nullptr;
+    PartitionList partitions;
+    int64_t records = 0;
+  };
+  // One without an id is aborted partition by partition, so it is another problem than one with.
+  std::map<std::pair<int64_t, bool>, Open> by_producer;
+  for (const PartitionView& p : f.cluster.partitions) {
+    for (const service::OpenTransactionView& t : p.transactions) {
+      if (f.cluster.time_ms - t.since_ms < service::kLongTransactionMs) continue;
+      Open& open = by_producer[{t.producer_id, t.transactional_id.has_value()}];
+      if (!open.oldest || t.since_ms < open.oldest->since_ms) open.oldest = &t;
+      open.partitions.push_back(&p);
+      open.records += p.high_watermark.value_or(t.first_offset) - t.first_offset;
+    }
+  }
+  for (auto& [key, open] : by_producer) {
+    put_internal_last(open.partitions);
+    const PartitionView& first = *open.partitions[0];
+    const int64_t producer = key.first;
+    const std::optional<std::string>& id = open.oldest->transactional_id;
+    ProblemView& p = out.add(id ? "transaction_open" : "transaction_orphaned", id.value_or(std::to_string(producer)),
+                             {"/topics/" + url_encoded(first.topic),
+                              id ? command_on("transaction abort", *id)
+                                 : fmt::format("weir transaction abort --topic={} --partition {} --producer {}",
+                                               first.topic, first.partition, producer)},
+                             {{{"id", id.value_or("")},
+                               {"producer", producer},
+                               {"names", partition_names(open.partitions)},
+                               {"records", open.records}}});
+    p.since_ms = open.oldest->since_ms;
+    // A reader that is past the last stable offset reads uncommitted records.
+    p.blocks = readers_of(f, open.partitions, [](const PartitionView& in, std::optional<Offset> position) {
+      return position <= in.last_stable;
+    });
+    if (!p.blocks.empty() && f.cluster.time_ms - *p.since_ms >= kBlockingMs) p.severity = Severity::critical;
+    service::NamedValues body{{{"topic", first.topic}, {"partition", first.partition}, {"producer_id", producer}}};
+    if (id) body = {{{"transactional_id", *id}}};
+    p.button = {"abort", "POST", "/v1/transactions/abort", std::move(body), true};
+  }
+}
+
+}  // namespace weir::broker::health

@@ -1,0 +1,20 @@
+#pragma once
+#include <map>
+#include <string>
+#include <vector>
+
+#include "base/service/problems.h"
+
+namespace weir::broker::health {
+
+/// What a node remembers of its last diagnosis: since when it knows the problems whose facts have no time.
+struct ProblemMemory {
+  WallMillis time_ms = 0;
+  std::map<std::string, WallMillis> since_ms;  // by kind and subject
+};
+
+/// Gives each problem without a time the earliest one that some node remembers, so all nodes come to the same. A memory
+/// is void if a later one lacks the problem, or if it is a minute old. Returns this node's new memory. Pure.
+ProblemMemory date_problems(service::DiagnosisView& diagnosis, std::vector<ProblemMemory> memories, WallMillis now);
+
+}  // namespace weir::broker::health

@@ -1,0 +1,156 @@
+// Problems of those who read: groups and jobs.
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/service/partition_judge.h"
+#include "base/text/time_text.h"
+#include "base/text/url_text.h"
+#include "broker/health/problem_list.h"
+
+namespace weir::broker::health {
+namespace {
+
+using service::JobView;
+
+constexpr int64_t kJobWaitMs = 4000, kJobStartMs = 10'000, kJobLagMs = 30'000, kJobQuietMs = 30'000;
+constexpr int64_t kJobLaggingMs = 5000;  // a job that keeps up has nothing to read now and then
+constexpr int64_t kLateMs = 3000, kLateRowsMin = 5, kRefusedMs = 60'000;
+constexpr int64_t kWatermarkSkewMs = 60'000;  // between clocks, and between partitions
+constexpr int64_t kFirstCommitMs = 7000;      // clients commit every five seconds by default
+
+/// Finds the problems of one job.
+class JobProblems {
+ public:
+  JobProblems(const Facts& facts, const JobView& job, ProblemList& out) : facts_(facts), job_(job), out_(out) {}
+
+  void find() {
+    if (!job_.warnings.empty()) add("job_warning", job_.created_ms, {{{"why", job_.warnings[0]}}});
+    if (job_.state == "failed") return add_failure();
+    if (job_.state == "paused") return offer_resume(add("job_paused", job_.since_ms), "resume");
+    if (!is_at_work(job_)) return;  // safe mode is a problem of its node
+    const auto node = std::ranges::find(facts_.cluster.nodes, job_.node, &service::NodeView::id);
+    if (node != facts_.cluster.nodes.end() && (!node->alive || service::is_silent(*node))) {
+      add("job_stopped", std::nullopt, {{{"node", node->id}}});
+      return;
+    }
+    add_lost_rows();
+    job_.waiting_for.empty() ? add_slowness() : add_wait();
+  }
+
+ private:
+  int64_t age(std::optional<WallMillis> since) const { return since ? facts_.cluster.time_ms - *since : 0; }
+
+  ProblemView& add(std::string_view kind, std::optional<WallMillis> since, service::NamedValues values = {}) {
+    values.all.emplace_back("job", job_.name);
+    ProblemView& p = out_.add(kind, job_.name, {"/jobs/" + url_encoded(job_.name), command_on("job show", job_.name)},
+                              std::move(values));
+    p.since_ms = since;
+    return p;
+  }
+
+  void offer_resume(ProblemView& p, std::string label, std::string_view option = "", service::NamedValues body = {}) {
+    p.next = command_on(fmt::format("job resume{}", option), job_.name);
+    p.button = {std::move(label), "POST", "/v1/jobs/" + url_encoded(job_.name) + "/resume", std::move(body),
+                !option.empty()};
+  }
+
+  void add_failure() {
+    ProblemView& p = add("job_failed", job_.since_ms, {{{"why", job_.error.value_or("no reason is known")}}});
+    const auto offers = [&](std::string_view words) { return job_.way_forward.find(words) != std::string::npos; };
+    if (offers(" --skip 1` ")) return offer_resume(p, "skip", " --skip 1", {{{"skip", 1}}});
+    if (offers("` tries again")) offer_resume(p, "retry");
+  }
+
+  void add_lost_rows() {
+    const service::JobTrendsView& t = job_.trends;
+    if (t.late_rows >= kLateRowsMin && age(t.late_since_ms) >= kLateMs &&
+        age(t.late_last_ms) <= service::kLateStretchMs)
+      add("job_drops_late", t.late_since_ms,
+          {{{"late", t.late_rows},
+            {"rows", t.late_of_rows},
+            {"watermark", rfc3339(job_.watermark_ms.value_or(0) / 1000 * 1000)}}});
+    if (job_.watermark_ms > facts_.cluster.time_ms + kWatermarkSkewMs)
+      add("job_watermark_ahead", std::nullopt, {{{"ahead_ms", -age(job_.watermark_ms)}}});
+    if (t.refused_ms && age(t.refused_ms) <= kRefusedMs)
+      add("sink_refusing", std::nullopt, {{{"rows", job_.refused_rows.value_or(0)}}});
+  }
+
+  void add_wait() {
+    const std::optional<WallMillis> since = job_.trends.waiting_since_ms;
+    if (since && age(since) < kJobWaitMs) return;
+    if (job_.waiting_for.starts_with("table `")) {
+      add("sink_failing", since, {{{"why", job_.waiting_for}}});
+      return;
+    }
+    ProblemView& p = add("job_waiting", since, {{{"what", job_.waiting_for}}});
+    if (job_.rows_in == 0 && job_.waiting_for.starts_with("the first record")) p.severity = Severity::info;
+  }
+
+  /// The partition whose silence keeps the watermark far behind that of the others.
+  const service::JobInputView* silent_input() const {
+    for (const service::JobInputView& in : job_.inputs) {
+      if (in.idle || in.lag != 0 || !in.watermark_ms || in.watermark_ms != job_.watermark_ms) continue;
+      const auto is_ahead = [&](const service::JobInputView& other) {
+        return other.topic == in.topic && other.watermark_ms > *in.watermark_ms + kWatermarkSkewMs;
+      };
+      if (age(in.watermark_ms) > kWatermarkSkewMs && std::ranges::any_of(job_.inputs, is_ahead)) return &in;
+    }
+    return nullptr;
+  }
+
+  void add_slowness() {
+    const service::JobTrendsView& t = job_.trends;
+    if (job_.state == "starting") {
+      const std::optional<WallMillis> since = job_.since_ms > 0 ? job_.since_ms : std::nullopt;
+      if (age(since) > kJobStartMs) add("job_starting", since, {{{"age_ms", age(since)}}});
+      return;
+    }
+    const bool stuck = std::min(age(t.lagging_since_ms), age(t.input_ms)) > kJobLagMs;
+    const bool lags = job_.state == "running" && age(t.lagging_since_ms) > kJobLaggingMs && job_.lag_ms > kJobLagMs;
+    if (stuck || lags) {
+      add("job_behind", std::nullopt,
+          {{{"age_ms", std::max(job_.lag_ms.value_or(0), age(t.input_ms))}, {"records", job_.lag.value_or(0)}}});
+    } else if (age(t.input_ms) > kJobQuietMs) {
+      if (job_.watermark_ms && job_.lag == 0) add("job_quiet", t.input_ms, {{{"age_ms", age(t.input_ms)}}});
+    } else if (const service::JobInputView* in = job_.state == "running" ? silent_input() : nullptr) {
+      add("job_held_by_partition", std::nullopt, {{{"partition", fmt::format("{}-{}", in->topic, in->partition)}}});
+    }
+  }
+
+  const Facts& facts_;
+  const JobView& job_;
+  ProblemList& out_;
+};
+
+}  // namespace
+
+void add_job_problems(const Facts& f, ProblemList& out) {
+  if (!f.jobs.current) out.add("jobs_unknown", "jobs", {"/jobs", "weir job ls"}, {{{"node", f.cluster.local_node}}});
+  for (const JobView& job : f.jobs.jobs) JobProblems(f, job, out).find();
+}
+
+void add_group_problems(const Facts& f, ProblemList& out) {
+  for (const service::GroupView& g : f.groups.groups) {
+    const ProblemList::Place place{"/groups/" + url_encoded(g.group_id), command_on("group describe", g.group_id)};
+    int64_t partitions = 0, records = 0;  // that members read without a commit
+    for (const service::GroupOffsetView& o : g.offsets) {
+      if (o.committed || o.member_id.empty() || o.log_end <= o.log_start) continue;
+      ++partitions, records += *o.log_end - o.log_start.value_or(0);
+    }
+    if (g.backlog) {
+      ProblemView& p = out.add("group_" + g.backlog->kind, g.group_id, place,
+                               {{{"group", g.group_id},
+                                 {"age_ms", g.backlog->age_ms},
+                                 {"records", g.lag.value_or(0)},
+                                 {"uncommitted", records}}});
+      p.since_ms = g.backlog->since_ms;
+      if (records > 0) p.message += fmt::format(" Up to {} more wait in partitions without a commit.", records);
+    } else if (records > 0 && g.committed_ms && f.cluster.time_ms - g.rebalance_ms.value_or(0) > kFirstCommitMs) {
+      out.add("group_uncommitted", g.group_id, place,
+              {{{"group", g.group_id}, {"n", partitions}, {"records", records}}});
+    }
+  }
+}
+
+}  // namespace weir::broker::health

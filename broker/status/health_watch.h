@@ -1,0 +1,39 @@
+#pragma once
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "base/service/problems.h"
+#include "broker/health/diagnosis.h"
+#include "broker/health/problem_clock.h"
+#include "broker/status/node_states.h"
+
+namespace weir::broker {
+
+/// Diagnoses the cluster when somebody asks. Lives on the event loop.
+class HealthWatch {
+ public:
+  using Done = std::function<void(std::shared_ptr<const service::DiagnosisView>)>;
+  /// `facts` makes them from the states, without the findings.
+  HealthWatch(io::Runtime& runtime, NodeStates& states, std::function<health::Facts()> facts)
+      : runtime_(runtime), states_(states), facts_(std::move(facts)) {}
+
+  /// If facts may be on their way, it waits for them for a moment. Calls `done` within four seconds.
+  void diagnose(Done done);
+  /// Adds what other nodes need to date problems as this one does.
+  void add_memory(NodeState& out) const;
+
+ private:
+  void look();
+
+  io::Runtime& runtime_;
+  NodeStates& states_;
+  const std::function<health::Facts()> facts_;
+  std::vector<Done> waiting_;
+  MonoTime patient_until_;
+  bool was_incomplete_ = false;  // the last diagnosis, although it had waited
+  health::ProblemMemory memory_;
+  io::Timer timer_{[this] { states_.gather([this] { look(); }); }};
+};
+
+}  // namespace weir::broker

@@ -1,0 +1,107 @@
+#include "tools/cli/diagnosis_report.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/text/duration.h"
+#include "base/text/json_fields.h"
+#include "base/text/json_writer.h"
+#include "base/text/printable.h"
+#include "base/wire/messages/weir_call.h"
+#include "tools/cli/next_command.h"
+#include "tools/cli/session.h"
+#include "tools/cli/voter_report.h"
+
+namespace weir::cli {
+namespace {
+
+constexpr int kDiagnosisMs = 4000;  // a node may wait so long for others
+
+Result<Diagnosis> parse_diagnosis(std::string json) {
+  TRY_ASSIGN(Diagnosis out, JsonFields::parse<Diagnosis>(json));
+  out.json = std::move(json.erase(json.find_last_not_of('\n') + 1));
+  return out;
+}
+
+/// Sets `starting` instead if the node has not joined its cluster, because then it would hold the request back.
+Result<Diagnosis> ask_one_node(const io::Endpoint& at, const client::ConnectionOptions& options,
+                               std::optional<Diagnosis>& starting) {
+  TRY_ASSIGN(const auto node, client::Connection::open(at, options));
+  const Error outdated = failed(
+      "no node gives a diagnosis: they run an older release of Weir, or are not Weir; `weir info` shows what is known",
+      ErrorCode::unsupported_version);
+  if (!node->has_api(wire::WeirCallRequest::kApiKey)) return outdated;
+  TRY_ASSIGN(const auto view, (node->call<wire::WeirNodeViewRequest, wire::WeirNodeViewResponse>({})));
+  if (view.starting) {
+    std::string why = fmt::format("Node {} has not joined its cluster{}. See its log.", view.node_id,
+                                  view.leaderless ? ", because the metadata quorum has no leader" : "");
+    for (const auto& voter : view.voter_problems) why += fmt::format(" Node {} cannot vote: {}.", voter.id, voter.text);
+    starting = own_diagnosis("node_starting", std::to_string(view.node_id), std::move(why));
+    return ErrorCode::broker_not_available;
+  }
+  TRY_ASSIGN(auto sent, node->send(wire::WeirCallRequest{"GET", "/v1/health", "", "", {}}));
+  sent.deadline_ms += kDiagnosisMs;
+  TRY_ASSIGN(const auto response, node->receive<wire::WeirCallResponse>(sent));
+  if (response.status != 200) return outdated;
+  return parse_diagnosis({response.body.begin(), response.body.end()});
+}
+
+/// The command, for the cluster that this process talks to. The address goes before a name that may be anything.
+std::string addressed(const std::string& command) {
+  constexpr std::string_view kProbe = "`weir info";
+  std::string address = runnable(std::string(kProbe) + "`").substr(kProbe.size());
+  address.pop_back();
+  if (command.starts_with("weir cluster ") && !address.starts_with(" --dir ")) return command;
+  const size_t options_end = command.find(" -- ");
+  return std::string(command).insert(options_end < command.find('\'') ? options_end : command.size(), address);
+}
+
+}  // namespace
+
+Result<Diagnosis> ask_for_diagnosis(client::Client& client) {
+  TRY_ASSIGN(const client::Connection* first, client.any());
+  std::vector<io::Endpoint> nodes{first->peer()};
+  const auto add = [&](const io::Endpoint& at) {
+    if (std::ranges::count(nodes, at) == 0) nodes.push_back(at);
+  };
+  std::ranges::for_each(client.options().bootstrap, add);
+  std::optional<Diagnosis> starting;
+  Result<Diagnosis> answer = ErrorCode::connection_failed;
+  for (size_t i = 0; i < nodes.size() && !answer; ++i) {
+    answer = ask_one_node(nodes[i], client.options().connection, starting);
+    if (answer.code() == ErrorCode::unsupported_version && client.metadata(std::vector<std::string>()))
+      for (const auto& [id, at] : client.brokers()) add(at);
+  }
+  if (!answer && starting) return *starting;
+  return answer;
+}
+
+Diagnosis own_diagnosis(std::string kind, std::string subject, std::string message) {
+  const service::ProblemView problem{.kind = std::move(kind),
+                                     .severity = service::Severity::critical,
+                                     .subject = std::move(subject),
+                                     .since_ms = wall_now_ms(),
+                                     .message = std::move(message),
+                                     .next = "weir health --wait 1m",
+                                     .button = {.label = "open", .path = "/cluster"},
+                                     .link = "/cluster"};
+  return *parse_diagnosis(JsonWriter().value(service::DiagnosisView{{problem}}).take());
+}
+
+std::string problems_text(const Diagnosis& diagnosis) {
+  std::string out;
+  for (const Diagnosis::Problem& p : diagnosis.problems) {
+    const int64_t age_ms = std::max<int64_t>(0, wall_now_ms() - p.since_ms) / 1000 * 1000;
+    out += fmt::format("{:<9} {}\n", printable(p.severity), printable(runnable(p.message)));
+    out += fmt::format("          Since:  {} UTC ({})\n", format_time(p.since_ms).substr(0, 19),
+                       age_ms > 0 ? duration_text(age_ms) : "just now");
+    std::string blocked;
+    for (const service::BlockedView& b : p.blocks) blocked += (blocked.empty() ? "" : ", ") + b.kind + " " + b.name;
+    if (!blocked.empty()) out += fmt::format("          Blocks: {}\n", printable(blocked));
+    out += fmt::format("          Next:   {}\n", printable(addressed(p.next)));
+  }
+  return out;
+}
+
+}  // namespace weir::cli

@@ -1,0 +1,51 @@
+#pragma once
+#include <string>
+#include <vector>
+
+#include "base/service/problems.h"
+#include "tools/client/client.h"
+
+namespace weir::cli {
+
+/// The document of GET /v1/health, as far as commands read it.
+struct Diagnosis {
+  struct Values {
+    std::string address;  // of a node that is down
+    int64_t copying = 0;  // moving partitions that only seem under-replicated
+    template <class V>
+    void fields(V& v) const {
+      v.field("address", address).field("copying", copying);
+    }
+  };
+  struct Problem {
+    std::string kind, severity, subject, message, next;
+    int64_t since_ms = 0;
+    std::vector<service::BlockedView> blocks;
+    Values values;
+    template <class V>
+    void fields(V& v) const {
+      v.field("kind", kind).field("severity", severity).field("subject", subject).field("since_ms", since_ms);
+      v.field("message", message).field("blocks", blocks).field("next", next).field("values", values);
+    }
+  };
+  std::string status;
+  std::vector<Problem> problems;
+  std::string json;  // the whole document, on one line
+
+  template <class V>
+  void fields(V& v) const {
+    v.field("status", status).field("problems", problems);
+  }
+};
+
+/// Asks one node after the other until one gives the diagnosis. If all that respond
+/// are still starting, that is the diagnosis. Errors: those of the last connection; unsupported_version.
+Result<Diagnosis> ask_for_diagnosis(client::Client& client);
+
+/// A critical diagnosis with one problem that the command has found itself.
+Diagnosis own_diagnosis(std::string kind, std::string subject, std::string message);
+
+/// Each problem with its time, whom it blocks, and the next step. Safe for a terminal.
+std::string problems_text(const Diagnosis& diagnosis);
+
+}  // namespace weir::cli

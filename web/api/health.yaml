@@ -1,0 +1,50 @@
+paths:
+  /v1/health:
+    get:
+      operationId: getHealth
+      tags: [Health and metrics]
+      description: >-
+        The [diagnosis](health.md) of the cluster: its status, and its problems with their next steps, worst first.
+        The response is 200 also when the cluster is ill.
+      x-access: read
+      responses:
+        '200':
+          description: The diagnosis.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [status, problems]
+                properties:
+                  status: {type: string, enum: [ok, warning, critical]}
+                  problems: {type: array, items: {$ref: '#/components/schemas/Problem'}}
+        default: {$ref: '#/components/responses/Error'}
+components:
+  schemas:
+    Problem:
+      type: object
+      required: [kind, severity, subject, since_ms, message, blocks, next, button, link, values]
+      properties:
+        kind: {type: string}
+        severity: {type: string, enum: [info, warning, critical]}
+        subject: {type: string}
+        since_ms: {type: integer}
+        message: {type: string}
+        blocks:
+          type: array
+          items:
+            type: object
+            properties:
+              kind: {type: string, enum: [group, job]}
+              name: {type: string}
+        next: {type: string, description: A command.}
+        button:
+          type: object
+          properties:
+            label: {type: string}
+            method: {type: [string, 'null'], description: 'If null, the path is a page of the dashboard.'}
+            path: {type: string}
+            body: {type: [object, 'null']}
+            destructive: {type: boolean}
+        link: {type: string, description: The page that shows the cause.}
+        values: {type: object, description: What the message is made of.}
