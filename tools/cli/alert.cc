@@ -17,6 +17,7 @@
 #include "processor/monitor/series/metric_record.h"
 #include "processor/monitor/series/series_store.h"
 #include "processor/sql/stored_script.h"
+#include "tools/cli/alert_files.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/job_client.h"
 #include "tools/cli/next_command.h"
@@ -100,7 +101,7 @@ Status ask_node(const AlertArgs& args, const client::RouteCall& call, const std:
   if (!json) return json.error();
   AlertReply reply;
   if (!from_json(*json, reply)) return failed("the node's reply cannot be read; use the `weir` of its release");
-  if (args.cluster.json || !show)
+  if (args.cluster.json)
     fmt::print("{}\n", *json);
   else
     show(reply);
@@ -188,7 +189,10 @@ Status add_silence(const AlertArgs& args) {
   s.comment = args.comment;
   s.created_by = args.by;
   s.id = fingerprint_text(fingerprint({{"silence", to_json(s)}}));  // so that a repeated request adds no second one
-  return ask_node(args, {"POST", "/v1/alerts/silences", "", to_json(s)}, nullptr);
+  return change(args, {"POST", "/v1/alerts/silences", "", to_json(s)},
+                runnable(fmt::format("The alerts that match are silenced until {} UTC; `weir alert silence expire {}` "
+                                     "ends that.",
+                                     format_time(s.ends_ms).substr(0, 19), s.id)));
 }
 
 /// Raises an alert by hand: to try out routes and receivers, or from a script.
@@ -298,7 +302,7 @@ Status test(const AlertArgs& args) {
 }  // namespace
 
 void add_alert(Command& app) {
-  auto* cmd = app.add_subcommand("alert", "List and silence alerts; apply rules and test them on past metrics");
+  auto* cmd = app.add_subcommand("alert", "List and silence alerts; show, edit, apply and test rules");
   auto args = std::make_shared<AlertArgs>();
   auto add = [&](Command* to, const char* name, const char* help, std::function<Status()> run) {
     auto* sub = to->add_subcommand(name, help);
@@ -314,6 +318,13 @@ void add_alert(Command& app) {
   applied->add_option("FILE", &args->file, "A Prometheus rule file, or an Alertmanager file with a `route`")
       ->required();
   applied->add_option("--as", &args->name, "Name of the rule set (default: the file's name)")->value_name("NAME");
+  add(cmd, "show", "Print the rules or the notification configuration in force",
+      [args] { return show_alert_file(args->cluster, args->name); })
+      ->alias("rules")
+      ->add_option("NAME", &args->name, "Name of a rule set, or `notifications` (default: all rule sets)");
+  add(cmd, "edit", "Edit rules or the notification configuration in $VISUAL or $EDITOR, and apply them", [args] {
+    return edit_alert_file(args->cluster, args->name);
+  })->add_option("NAME", &args->name, "Name of a rule set, or `notifications` (default: the only rule set)");
   add(cmd, "drop", "Delete a rule set",
       [args] {
         return change(*args, {"DELETE", "/v1/alerts/rules", "file=" + url_encoded(args->name)},
@@ -336,13 +347,13 @@ void add_alert(Command& app) {
                      [args] { return raise(*args); });
   raised->add_option("LABELS", &args->labels, "Labels, such as 'alertname=Test, severity=critical'")->required();
   raised->add_option("--summary", &args->summary, "Summary that the receivers get");
-  raised->add_option("--for", &args->raised_for, "How long it fires")->show_default();
+  raised->add_option("--for", &args->raised_for, "How long it fires, such as 90s or 1h")->show_default();
 
   auto* silence = cmd->add_subcommand("silence", "Mute alerts for a time");
   auto* added = add(silence, "add", "Mute the alerts that match", [args] { return add_silence(*args); });
   added->add_option("MATCHERS", &args->matchers, "Label matchers, such as 'alertname=\"Slow\", host=~\"db.*\"'")
       ->required();
-  added->add_option("--for", &args->duration, "How long the silence lasts")->show_default();
+  added->add_option("--for", &args->duration, "How long the silence lasts, such as 30m or 1d")->show_default();
   added->add_option("--comment", &args->comment, "Reason for the silence");
   added->add_option("--by", &args->by, "Author to record");
   add(silence, "ls", "List the silences", [args] {

@@ -3,9 +3,11 @@
 #include <algorithm>
 
 #include "base/text/json_writer.h"
+#include "base/text/url_text.h"
 #include "processor/monitor/alert/json_fields.h"
 #include "processor/monitor/alert/yaml_fields.h"
 #include "processor/monitor/host/alertmanager_api.h"
+#include "processor/monitor/host/editable_file.h"
 #include "processor/monitor/host/prometheus_rules.h"
 
 namespace weir::processor::alert {
@@ -16,9 +18,10 @@ ApiReply fail(int status, std::string_view code, std::string_view message) {
 }
 
 ApiReply fail(const Error& e) {
-  return fail(e.code == ErrorCode::not_found       ? 404
-              : e.code == ErrorCode::limit_reached ? 429
-                                                   : 400,
+  return fail(e.code == ErrorCode::not_found        ? 404
+              : e.code == ErrorCode::limit_reached  ? 429
+              : e.code == ErrorCode::already_exists ? 409
+                                                    : 400,
               error_name(e.code), e.detail);
 }
 
@@ -92,7 +95,8 @@ std::string files_json(const AlertDesk& desk) {
   JsonWriter w;
   w.begin_object().key("files").begin_array();
   for (const auto& [name, text] : desk.files()) {
-    w.begin_object().field("name", name).field("text", text).key("rules").begin_array();
+    w.begin_object().field("name", name).field("text", text).field("version", version_of(text));
+    w.key("rules").begin_array();
     for (const AlertDesk::ActiveGroup& g : desk.groups()) {
       if (g.file != name) continue;
       for (const auto& rule : g.rules) {
@@ -103,7 +107,8 @@ std::string files_json(const AlertDesk& desk) {
     }
     w.end_array().end_object();
   }
-  w.end_array().field("notifications", desk.config_text());
+  const std::string config = hide_url_secrets(desk.config_text());
+  w.end_array().field("notifications", config).field("notifications_version", version_of(config));
   return w.field("problems", desk.problems()).end_object().take();
 }
 
@@ -122,21 +127,34 @@ std::optional<std::string> rest_of(const std::string& text, std::string_view pre
   return text.starts_with(prefix) ? std::optional(text.substr(prefix.size())) : std::nullopt;
 }
 
-ApiReply apply(const ApiCall& call, CheckExpression check) {
+/// With `check=true`, only says whether the change would be refused.
+ApiReply write_file(const ApiCall& call, const AlertDesk& desk, AlertRequest request,
+                    std::string json = R"({"ok":true})") {
+  request.version = query_value(call.query, "version");
+  if (const Status same = desk.check_unchanged(request); !same) return fail(same.error());
+  const std::string only_check = query_value(call.query, "check");
+  if (only_check == "true") return {200, std::move(json)};
+  if (!only_check.empty() && only_check != "false") return fail(400, "invalid_argument", "`check` is true or false");
+  return write(std::move(request), std::move(json));
+}
+
+ApiReply apply(const ApiCall& call, const AlertDesk& desk, CheckExpression check) {
   const Result<std::string> text = clean_yaml(call.body);
   if (!text) return fail(text.error());
   if (call.name == "notifications") {
-    const auto parsed = NotifyConfig::parse(*text);
+    const Result<std::string> whole = restore_url_secrets(*text, desk.config_text());
+    if (!whole) return fail(whole.error());
+    const auto parsed = NotifyConfig::parse(*whole);
     if (!parsed) return fail(parsed.error());
-    if (!(*parsed)->lacks_templates) return write({.notifications = *text});
-    return write({.notifications = *text},
-                 R"({"ok":true,"warnings":["no file that `templates` names came with the configuration; )"
-                 R"(`weir alert apply` sends those that it finds"]})");
+    if (!(*parsed)->lacks_templates) return write_file(call, desk, {.notifications = *whole});
+    return write_file(call, desk, {.notifications = *whole},
+                      R"({"ok":true,"warnings":["no file that `templates` names came with the configuration; )"
+                      R"(`weir alert apply` sends those that it finds"]})");
   }
   if (!is_record_name(call.name))
     return fail(400, "invalid_argument", "name the file with ?file=NAME: letters, digits, `-`, `_` and `.`");
   if (auto parsed = parse_rules(*text, check); !parsed) return fail(parsed.error());
-  return write({.apply = call.name, .text = *text});
+  return write_file(call, desk, {.apply = call.name, .text = *text});
 }
 
 ApiReply add_silence(const ApiCall& call, const AlertDesk& desk, int64_t now) {
@@ -166,10 +184,10 @@ ApiReply answer(const ApiCall& call, const AlertDesk& desk, CheckExpression chec
   if (route == "GET /v1/alerts") return {200, alerts_json(desk, now)};
   if (route == "GET /v1/alerts/latest") return {200, latest_json(desk, now)};
   if (route == "GET /v1/alerts/rules") return {200, files_json(desk)};
-  if (route == "POST /v1/alerts/rules") return apply(call, check);
+  if (route == "POST /v1/alerts/rules") return apply(call, desk, check);
   if (route == "DELETE /v1/alerts/rules") {
     if (!desk.files().contains(call.name)) return fail(404, "not_found", "there is no rule file " + call.name);
-    return write({.apply = call.name});
+    return write_file(call, desk, {.apply = call.name});
   }
   if (route == "GET /v1/alerts/silences") return {200, silences_json(desk, now)};
   if (route == "POST /v1/alerts/silences") return add_silence(call, desk, now);

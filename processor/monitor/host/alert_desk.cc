@@ -6,6 +6,7 @@
 
 #include "base/util/diag.h"
 #include "processor/monitor/alert/json_fields.h"
+#include "processor/monitor/host/editable_file.h"
 
 namespace weir::processor::alert {
 namespace {
@@ -127,7 +128,16 @@ AlertDesk::Decision AlertDesk::pause(const std::string& why) {
   return out;
 }
 
+Status AlertDesk::check_unchanged(const AlertRequest& r) const {
+  if (r.version.empty()) return {};
+  if (!r.notifications.empty())
+    return check_version(r.version, hide_url_secrets(config_text_), hide_url_secrets(r.notifications));
+  const auto file = files().find(r.apply);
+  return check_version(r.version, file == files().end() ? "" : file->second, r.text);
+}
+
 Result<AlertDesk::Decision> AlertDesk::request(const AlertRequest& r, int64_t now) {
+  TRY(check_unchanged(r));
   if (!r.notifications.empty()) return configure(r.notifications, now);
   if (!r.apply.empty()) return apply(r.apply, r.text, now);
   if (!r.silence.matchers.empty()) return notifier_.silence(r.silence, now);

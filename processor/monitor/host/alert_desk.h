@@ -16,6 +16,7 @@ namespace weir::processor::alert {
 struct AlertRequest {
   std::string notifications;    // the configuration of notifications
   std::string apply, text;      // a rule file and its name; without text, the file is deleted
+  std::string version;          // of the file or configuration that it replaces; empty: any
   Silence silence;              // new or changed
   std::string expire_silence;   // id
   std::string acknowledge, by;  // fingerprint
@@ -26,6 +27,7 @@ struct AlertRequest {
     v.field("notifications", notifications);
     v.field("apply", apply);
     v.field("text", text);
+    v.field("version", version);
     v.field("silence", silence);
     v.field("expire_silence", expire_silence);
     v.field("acknowledge", acknowledge);
@@ -54,7 +56,9 @@ class AlertDesk {
   void read_files();
   /// Call it once after replaying the log, before any other decision.
   Decision take_over(int64_t now);
-  /// Errors: those of the notifier and of parse_rules().
+  /// Errors: those of check_version() for the file or the configuration that the request replaces.
+  Status check_unchanged(const AlertRequest& request) const;
+  /// Errors: those of check_unchanged(), of the notifier and of parse_rules().
   Result<Decision> request(const AlertRequest& request, int64_t now);
   /// Records why no rule is evaluated; empty: they are.
   Decision pause(const std::string& why);

@@ -1,5 +1,7 @@
 #include "processor/monitor/host/query_api.h"
 
+#include <re2/re2.h>
+
 #include "processor/monitor/host/query_replies.h"
 
 namespace weir::processor::monitor {
@@ -35,6 +37,15 @@ void QueryApi::handle(promql::ApiRequest api, std::function<void(Result<std::str
   }
   const auto timeout_ms = promql::timeout_of(api, monitor_.query_timeout_ms());
   if (!timeout_ms) return done(timeout_ms.error());
+  static const RE2 kSql(R"((?i)^\s*(SELECT|WITH|CREATE|SHOW|DESCRIBE)\s)");
+  if (api.path == promql::kShortQuery && RE2::PartialMatch(std::string(api.get("query")), kSql)) {
+    done = [inner = std::move(done)](Result<std::string> result) {
+      if (result.code() != ErrorCode::invalid_argument) return inner(std::move(result));
+      Error why = result.error();
+      why.detail += "; `query` takes PromQL, and `sql` takes SQL";
+      inner(why);
+    };
+  }
   monitor_.query(
       [api = std::move(api), now_ms](const SeriesSource& source, const promql::QueryLimits& limits) {
         return promql::respond(api, source, now_ms, limits);
