@@ -259,6 +259,12 @@ JobDetails JobApi::details(const JobTable::Job& job, bool with_script) const {
   const JobDefinition& d = job.definition;
   JobDetails out{d.name, d.id, d.paused, d.created_ms, d.revision, d.state_bytes_max};
   if (const JobStatus& status = table_.status(d.name); d.owns(status)) out.status = status;
+  if (out.status && !d.paused) {
+    const auto watched = watches_.find(d.id);
+    FlowWatch watch = watched == watches_.end() ? FlowWatch() : watched->second;
+    watch.look(*out.status, node_.runtime.wall_now());
+    out.flow = watch.flow(*out.status, node_.runtime.wall_now());
+  }
   if (with_script) out.script = shown_script(d.sql, job.shown_sql);
   return out;
 }
@@ -307,7 +313,19 @@ void JobApi::wait(std::function<bool()> ready, Duration limit, std::function<voi
   waits_.push_back({std::move(ready), node_.runtime.now() + limit, std::move(then)});
 }
 
+void JobApi::watch_jobs() {
+  next_watch_ = node_.runtime.now() + std::chrono::milliseconds(500);
+  std::map<std::string, FlowWatch> before = std::exchange(watches_, {});
+  for (const auto& [name, job] : table_.jobs()) {
+    const JobStatus& status = table_.status(name);
+    if (!job.definition.owns(status) || status.is_final()) continue;
+    FlowWatch& watch = watches_[status.id] = std::move(before[status.id]);
+    watch.look(status, node_.runtime.wall_now());
+  }
+}
+
 void JobApi::look() {
+  if (node_.runtime.now() >= next_watch_) watch_jobs();
   for (Wait& w : std::exchange(waits_, {})) {
     const bool ready = serving_ && w.ready();
     if (ready || !serving_ || node_.runtime.now() >= w.until)

@@ -1,6 +1,7 @@
 #pragma once
 #include <functional>
 #include <list>
+#include <map>
 #include <set>
 #include <string>
 
@@ -54,6 +55,7 @@ class JobApi {
   JobDetails details(const JobTable::Job& job, bool with_script) const;
   void write(service::StateRecord record, const Respond& respond, const std::function<void()>& then);
   void change(const Request& request, service::StateRecord record, const std::string& said, const Respond& respond);
+  void watch_jobs();
   void catch_up(const Respond& respond, const std::function<void()>& then);
   void wait(std::function<bool()> ready, Duration limit, std::function<void(bool)> then);
 
@@ -65,7 +67,9 @@ class JobApi {
   bool serving_ = false;
   std::list<Wait> waits_;
   std::list<Submission> submissions_;
-  std::set<std::string> storing_;  // names
+  std::set<std::string> storing_;             // names
+  std::map<std::string, FlowWatch> watches_;  // by the job's id
+  MonoTime next_watch_{};
   const std::shared_ptr<const bool> alive_ = std::make_shared<const bool>();
 };
 

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "processor/host/job_status.h"
+#include "processor/host/job_flow.h"
 
 /// The documents of the jobs' API (docs/http.md), for the node and for the commands.
 namespace weir::processor::host {
@@ -36,11 +36,12 @@ struct JobDetails {
   int64_t revision = 0, state_bytes_max = 0;
   std::optional<JobStatus> status;  // none: no node has reported on this attempt yet
   std::optional<ShownScript> script;
+  std::optional<JobFlow> flow;  // of a job that is running or starting
   template <class V>
   void fields(V& v) const {
     v.field("name", name).field("id", id).field("paused", paused).field("created_ms", created_ms);
     v.field("revision", revision).field("state_bytes_max", state_bytes_max).field("status", status);
-    v.field("script", script);
+    v.field("script", script).field("flow", flow);
   }
 };
 

@@ -62,6 +62,17 @@ struct JobStatus {
       v.field("refused", refused);
     }
   };
+  /// A step of the plan that has state, or has dropped rows.
+  struct Step {
+    int64_t step = 0;  // its index
+    int64_t late = 0, keys = 0, state_bytes = 0;
+    Number due_ms;  // the watermark at which it next gives rows
+    template <class V>
+    void fields(V& v) const {
+      v.field("step", step).field("late", late).field("keys", keys).field("state_bytes", state_bytes);
+      v.field("due_ms", due_ms);
+    }
+  };
 
   std::string id;     // empty: there is no status
   std::string state;  // a JobState, or "stopped" by safe mode
@@ -80,6 +91,7 @@ struct JobStatus {
       watermark_ms, checkpoints, last_checkpoint_ms, last_checkpoint_bytes, checkpoint_us, emit_p50_us, emit_p99_us;
   std::vector<Input> inputs;
   std::vector<Output> outputs;
+  std::vector<Step> steps;
   std::vector<std::string> printed;   // the last rows of tables with 'connector' = 'print'
   std::vector<std::string> warnings;  // what its user should know although it has not failed
   service::JobTrendsView trends;
@@ -107,7 +119,7 @@ struct JobStatus {
     v.field("rows_out", rows_out).field("late", late).field("skipped", skipped).field("refused", refused);
     v.field("state_bytes", state_bytes).field("keys", keys).field("workers", workers);
     v.field("watermark_ms", watermark_ms).field("inputs", inputs).field("outputs", outputs).field("printed", printed);
-    v.field("checkpoints", checkpoints).field("last_checkpoint_ms", last_checkpoint_ms);
+    v.field("steps", steps).field("checkpoints", checkpoints).field("last_checkpoint_ms", last_checkpoint_ms);
     v.field("last_checkpoint_bytes", last_checkpoint_bytes).field("checkpoint_us", checkpoint_us);
     v.field("emit_p50_us", emit_p50_us).field("emit_p99_us", emit_p99_us).field("state_full", state_full);
     v.field("warnings", warnings).field("trends", trends).field("culprit", culprit);

@@ -39,6 +39,13 @@ JobStatus status_of(const JobDefinition& job, const processor::JobInfo& info, Br
     }
   }
   s.watermark_ms = unless(watermark, watermark == INT64_MIN || watermark == INT64_MAX);
+  constexpr size_t kStepsMax = 100;
+  for (size_t n = 0; n < info.steps.size() && s.steps.size() < kStepsMax; ++n) {
+    const processor::StepStats& step = info.steps[n];
+    if (step.rows_late == 0 && step.groups == 0 && step.due == INT64_MAX) continue;
+    s.steps.push_back({static_cast<int64_t>(n), step.rows_late, step.groups, step.state_bytes,
+                       unless(step.due, step.due == INT64_MAX)});
+  }
   for (const auto& o : info.outputs) s.outputs.push_back({o.table, o.topic, o.rows, o.acknowledged, o.refused});
   return s;
 }

@@ -1,3 +1,5 @@
+#include <unistd.h>
+
 #include <chrono>
 
 #include <fmt/format.h>
@@ -5,7 +7,10 @@
 #include "base/text/json_writer.h"
 #include "base/text/printable.h"
 #include "base/text/shell_word.h"
+#include "processor/plan/explain.h"
 #include "processor/sql/flink_script.h"
+#include "processor/sql/parser.h"
+#include "processor/sql/stored_script.h"
 #include "processor/sql/table_options.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/job_client.h"
@@ -56,7 +61,7 @@ void write_json(JsonWriter& w, const JobDetails& job) {
   w.begin_object().field("name", job.name).field("id", job.id).field("state", state_of(job));
   w.field("wanted", job.paused ? "paused" : "running").field("created_ms", job.created_ms);
   if (job.script) w.field("sql", job.script->text);
-  w.field("status", job.status).end_object();
+  w.field("status", job.status).field("flow", job.flow).end_object();
 }
 
 Status list(const JobArgs& args) {
@@ -75,7 +80,10 @@ Status list(const JobArgs& args) {
     const JobStatus s = job.status.value_or(JobStatus());
     table.add({job.name, shown_state(job), s.node ? std::to_string(*s.node) : "-", shown(s.rows_in), shown(s.rows_out),
                shown(s.late), shown_time(s.watermark_ms), shown(s.lag()), shown_age(s.lag_ms(wall_now_ms()))});
-    if (s.waiting_for) waits += fmt::format("Job {} waits for {}.\n", printable(job.name), printable(*s.waiting_for));
+    if (s.waiting_for)
+      waits += fmt::format("Job {} waits for {}.\n", printable(job.name), printable(*s.waiting_for));
+    else if (job.flow && job.flow->warns)
+      waits += printable(job.name + ": " + job.flow->message) + '\n';
   }
   if (table.empty())
     fmt::print("{}\n", runnable("There are no jobs; `weir sql -f FILE` starts one."));
@@ -83,6 +91,23 @@ Status list(const JobArgs& args) {
     table.print();
   if (!waits.empty()) fmt::print("\n{}", waits);
   return {};
+}
+
+/// The steps that have state. Their titles come from compiling the script here.
+void print_steps(const JobDetails& job) {
+  if (job.status->steps.empty() || !job.script) return;
+  const std::string script = stored_text(*job.script);
+  std::vector<processor::PlanStep> plan;
+  if (!processor::declares_functions(script))
+    if (const auto compiled = processor::compile_stored(script)) plan = processor::explain(*compiled);
+  Table steps({"STEP", ">KEYS", ">STATE", ">LATE", "NEXT ROWS AT WATERMARK (UTC)"});
+  for (const JobStatus::Step& s : job.status->steps) {
+    const auto index = static_cast<size_t>(s.step);
+    steps.add({index < plan.size() ? plan[index].title : std::to_string(s.step + 1), grouped(s.keys),
+               size_text(s.state_bytes), grouped(s.late), shown_time(s.due_ms)});
+  }
+  fmt::print("\n");
+  steps.print();
 }
 
 Status show(const JobArgs& args) {
@@ -101,6 +126,7 @@ Status show(const JobArgs& args) {
   line("Name", job.name);
   line("Id", job.id);
   line("State", shown_state(job));
+  if (job.flow) line("Flow", job.flow->message);
   line("Created", format_time(job.created_ms));
   if (s) {
     if (s->since_ms) line("Since", shown_time(s->since_ms));
@@ -134,10 +160,11 @@ Status show(const JobArgs& args) {
       Table inputs({"INPUT", ">PARTITION", ">NODE", ">POSITION", ">LAG", "WATERMARK (UTC)"});
       for (const auto& i : s->inputs)
         inputs.add({i.topic, std::to_string(i.partition), shown(i.node), shown(i.position), shown(i.lag),
-                    shown_time(i.watermark_ms)});
+                    shown_time(i.watermark_ms) + (i.idle ? " (idle)" : "")});
       fmt::print("\n");
       inputs.print();
     }
+    print_steps(job);
     if (!s->outputs.empty()) {
       Table outputs({"OUTPUT", ">ROWS", ">ACKNOWLEDGED", ">REFUSED"});
       for (const auto& o : s->outputs) outputs.add({o.topic, shown(o.rows), shown(o.acknowledged), shown(o.refused)});
@@ -173,7 +200,23 @@ Status export_script(const JobArgs& args) {
     fmt::print("{}\n", w.text());
     return {};
   }
+  if (::isatty(STDOUT_FILENO)) script = printable(script, "\n\t");
   fmt::print("{}{}", script, script.ends_with('\n') ? "" : "\n");
+  return {};
+}
+
+Status list_savepoints(const JobArgs& args) {
+  TRY_ASSIGN(client::Client client, connect(args.cluster));
+  TRY_ASSIGN(const JobListing all, JobClient(client).list(false));
+  Table table({"SAVEPOINT", "JOB", "TAKEN (UTC)", "NOTE"});
+  for (const auto& s : all.savepoints)
+    table.add({s.name, s.job, shown_time(s.taken_ms), s.pending ? "being taken" : s.error.value_or("")});
+  if (args.cluster.json)
+    fmt::print("{}\n", JsonWriter().value(all.savepoints).take());
+  else if (table.empty())
+    fmt::print("{}\n", runnable("There are no savepoints; `weir job savepoint NAME` takes one."));
+  else
+    table.print();
   return {};
 }
 
@@ -272,7 +315,9 @@ void add_job(Command& app) {
     return sub;
   };
   add("ls", "List the jobs", false, [args] { return list(*args); })->alias("list");
-  add("show", "Show a job's progress, latencies and SQL", true, [args] { return show(*args); })->alias("describe");
+  add("show", "Show a job's progress, why it is slow or silent, and its SQL", true, [args] {
+    return show(*args);
+  })->alias("describe");
   add("export", "Print the script of a job", true, [args] {
     return export_script(*args);
   })->add_flag("--flink", &args->flink, "Adapt the script so that Apache Flink produces the same rows");
@@ -284,6 +329,7 @@ void add_job(Command& app) {
   savepoint->add_option("--as", &args->savepoint, "Name of the savepoint (default: the job's name)")
       ->value_name("NAME");
   savepoint->add_flag("--drop", &args->drop_savepoint, "Delete the savepoint instead");
+  add("savepoints", "List the savepoints", false, [args] { return list_savepoints(*args); });
   add("pause", "Checkpoint a job and pause it", true, [args] {
     return change_state(*args, true);
   })->add_flag("--no-wait", &args->no_wait, "Return without waiting");
