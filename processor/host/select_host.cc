@@ -2,15 +2,26 @@
 
 #include <algorithm>
 
+#include "base/text/json_writer.h"
 #include "base/text/saved_text.h"
+#include "processor/host/sql_api.h"
+#include "processor/host/topic_sampler.h"
 
 namespace weir::processor::host {
+
+namespace {
+
+constexpr Duration kSampleTimeout = std::chrono::seconds(10);
+
+}  // namespace
 
 struct SelectHost::Query {
   bool counts = false;  // towards kAtOnceMax
   SelectRun::Done done;
   bool over = false;  // see BridgeEnds
   std::vector<std::string> scripts;
+  Found found;  // belongs to whichever thread the work is on
+  std::unique_ptr<io::Timer> sample_timeout;
   std::unique_ptr<io::Runtime> runtime;
   std::unique_ptr<io::WorkerPool> pool;
   std::unique_ptr<SelectRun> run;  // belongs to the thread
@@ -34,23 +45,38 @@ void SelectHost::stop(std::function<void()> done) {
   done();
 }
 
+void SelectHost::add_routes(service::RouteTable& routes) { add_sql_routes(routes, *this); }
+
 void SelectHost::run(std::string sql, WallMillis since_ms, SelectRun::Done done) {
-  submit(true, std::move(done), [this, sql = std::move(sql), since_ms](const QueryPtr& q, const SelectRun::Done& end) {
-    auto plan = compile_select(clean_text(sql), q->scripts, since_ms, jobs_.script_trial());
+  sql = clean_text(sql);
+  const auto start = [this, sql, since_ms](const QueryPtr& q, const SelectRun::Done& end) {
+    if (const auto inquiry = Inquiry::parse(sql)) {
+      const auto listing = q->found.tables.answer(*inquiry, {});
+      return listing ? end(listing_json(*listing)) : end(listing.error());
+    }
+    auto plan = compile_select(q->found.tables, since_ms, q->found.trial);
     if (!plan) return end(plan.error());
     processor::JobCoreOptions options;
     plan->state_bytes_max = options.state_bytes_max = SelectLimits().state_bytes;
     options.workers = thread_->workers();
     options.pool = q->pool.get();
     const BridgeEnds ends{node_, *partitions_, jobs_.checkpoints(), *q->runtime, {q, &q->over}};
+    std::vector<ClusterTable> assumed = q->found.tables.tables;
+    std::erase_if(assumed, [](const ClusterTable& t) { return !t.assumed; });
+    const auto with_assumed = [end, field = JsonWriter().value(assumed).take()](Result<std::string> result) {
+      if (result) result->insert(result->size() - 1, R"(,"assumed":)" + field);
+      end(std::move(result));
+    };
     q->run = std::make_unique<SelectRun>(ends, std::make_shared<const processor::CompiledJob>(std::move(*plan)),
-                                         options, SelectLimits(), end);
+                                         options, SelectLimits(), with_assumed);
     q->run->start();
-  });
+  };
+  submit(true, std::move(done), with_tables(sql, true, start));
 }
 
 void SelectHost::names(std::function<void(Result<std::string>)> done) {
-  submit(false, std::move(done), [](const QueryPtr& q, const SelectRun::Done& end) { end(select_names(q->scripts)); });
+  submit(false, std::move(done),
+         [](const QueryPtr& q, const SelectRun::Done& end) { end(select_names(q->scripts, q->found.topics)); });
 }
 
 void SelectHost::read(Start start, SelectRun::Done done) {
@@ -68,11 +94,13 @@ void SelectHost::submit(bool counts, SelectRun::Done done, Work work) {
 void SelectHost::begin(bool counts, SelectRun::Done done, Work work) {
   if (node_.safe_mode)
     return done(Error(ErrorCode::replica_not_available, "sql", "this node is in safe mode and runs no query"));
-  if (counts && std::ranges::count_if(open_, &Query::counts) == kAtOnceMax)
+  if (open_.size() == kOpenMax || (counts && std::ranges::count_if(open_, &Query::counts) == kAtOnceMax))
     return done(Error(ErrorCode::throttling_quota_exceeded, "sql", "other queries are running; try again"));
   if (!thread_) thread_ = make_thread_();
   const QueryPtr query = open_.emplace_back(std::make_shared<Query>(Query{counts, std::move(done)}));
   query->scripts = jobs_.scripts();
+  query->found.topics = node_.topic_names();
+  query->found.trial = jobs_.script_trial();
   const std::weak_ptr weak = query;
   const auto subject = service::Subject::make(
       node_.runtime, "query",
@@ -94,9 +122,60 @@ void SelectHost::begin(bool counts, SelectRun::Done done, Work work) {
 
 void SelectHost::finish(const QueryPtr& query, Result<std::string> result) {
   if (std::erase(open_, query) == 0) return;
+  query->sample_timeout.reset();
   query->over = true;
   thread_->runtime().post([query] { query->run.reset(), query->reader.reset(); });
   std::exchange(query->done, nullptr)(std::move(result));
+}
+
+void SelectHost::look_at(std::string sql, bool with_jobs, const service::Respond& respond,
+                         std::function<service::Reply(const Found&)> reply) {
+  const auto made = std::make_shared<service::Reply>();
+  const auto done = [made, respond](const Result<std::string>& ended) {
+    respond(ended ? std::move(*made) : service::error_reply(ended.error()));
+  };
+  const auto make = [made, reply = std::move(reply)](const QueryPtr& q, const SelectRun::Done& end) {
+    *made = reply(q->found);
+    end(std::string());
+  };
+  submit(false, done, with_tables(std::move(sql), with_jobs, make));
+}
+
+SelectHost::Work SelectHost::with_tables(std::string sql, bool with_jobs, Work then) {
+  return [this, alive = alive_, &loop = node_.runtime, sql = std::move(sql), with_jobs, then = std::move(then)](
+             const QueryPtr& q, const SelectRun::Done& end) {
+    if (!with_jobs) q->scripts.clear();
+    q->found.tables = ClusterTables::find(sql, q->scripts, q->found.topics);
+    const auto inquiry = Inquiry::parse(sql);
+    if (inquiry && inquiry->kind == Inquiry::Kind::tables) return then(q, end);
+    loop.post([this, alive, q, then, end] {
+      if (*alive) sample(q, 0, [q, then, end] { then(q, end); });
+    });
+  };
+}
+
+void SelectHost::sample(const QueryPtr& query, size_t next, const std::function<void()>& then) {
+  if (query->over) return;
+  std::vector<ClusterTable>& tables = query->found.tables.tables;
+  while (next < tables.size() && !tables[next].assumed) ++next;
+  if (next == tables.size()) return query->runtime->post(then);
+  const std::string topic = tables[next].name;
+  query->sample_timeout = std::make_unique<io::Timer>([this, weak = std::weak_ptr(query), topic] {
+    finish(weak.lock(), Error(ErrorCode::request_timed_out, "sql",
+                              "topic `" + topic + "` cannot be read; `weir health` says what is wrong"));
+  });
+  node_.runtime.arm_in(*query->sample_timeout, kSampleTimeout);
+  read_sample(node_, *partitions_, topic, [this, query, next, then](Result<std::vector<SampledBatches>> batches) {
+    if (query->over) return;
+    if (!batches) return finish(query, batches.error());
+    query->sample_timeout.reset();
+    query->runtime->post([this, alive = alive_, &loop = node_.runtime, query, next, then, read = std::move(*batches)] {
+      declare_from_sample(read, query->found.tables.tables[next]);
+      loop.post([this, alive, query, next, then] {
+        if (*alive) sample(query, next + 1, then);
+      });
+    });
+  });
 }
 
 }  // namespace weir::processor::host

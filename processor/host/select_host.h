@@ -15,12 +15,15 @@ class SelectHost final : public service::Service {
  public:
   /// More are refused until one is done.
   static constexpr int kAtOnceMax = 2;
+  /// The same with requests that run no query.
+  static constexpr size_t kOpenMax = 32;
   SelectHost(service::Node& node, JobHost& jobs, processor::JobThreads::Make make_thread);
   ~SelectHost() override {
     SelectHost::stop([] {});
   }
 
-  /// The tables that the cluster's jobs declare need not be declared again. `since_ms`, the result and errors: see
+  void add_routes(service::RouteTable& routes) override;
+  /// Runs a SELECT, which may use the cluster's tables, or answers an Inquiry. `since_ms`, the result and errors: see
   /// select_run.h; also throttling_quota_exceeded, and a retriable one in safe mode. From any thread; `done` is called
   /// on the shard's.
   void run(std::string sql, WallMillis since_ms, SelectRun::Done done);
@@ -33,11 +36,25 @@ class SelectHost final : public service::Service {
   /// Ends the queries; their `done` gets an error.
   void stop(std::function<void()> done) override;
 
+  struct Found {
+    ClusterTables tables;
+    std::set<std::string> topics;  // all that exist
+    ScriptTrial trial;
+  };
+  /// Finds the tables that a script lacks, among the topics and, `with_jobs`, the jobs' tables. Responds with what
+  /// `reply` returns, which is called on the thread of the queries. From any thread.
+  void look_at(std::string sql, bool with_jobs, const service::Respond& respond,
+               std::function<service::Reply(const Found&)> reply);
+
  private:
   struct Query;
   using QueryPtr = std::shared_ptr<Query>;
   /// Called on the thread. Sets Query::run, or calls `finish`.
   using Work = std::function<void(const QueryPtr& query, const SelectRun::Done& finish)>;
+  /// Work that sets Query::found, and then continues with `then`.
+  Work with_tables(std::string sql, bool with_jobs, Work then);
+  /// Samples the assumed tables one after the other, from the `next` on.
+  void sample(const QueryPtr& query, size_t next, const std::function<void()>& then);
   void submit(bool counts, SelectRun::Done done, Work work);
   void begin(bool counts, SelectRun::Done done, Work work);
   void finish(const QueryPtr& query, Result<std::string> result);

@@ -5,11 +5,11 @@
 #include <fmt/format.h>
 
 #include "base/text/json_text.h"
+#include "base/text/json_writer.h"
 #include "processor/aggregates/function.h"
 #include "processor/functions/registry.h"
 #include "processor/job/first_progress.h"
 #include "processor/plan/values.h"
-#include "processor/sql/binder.h"
 #include "processor/sql/parser.h"
 #include "processor/sql/script_limits.h"
 #include "processor/sql/session.h"
@@ -24,18 +24,6 @@ namespace {
 
 constexpr size_t kFetchBytes = 1 << 20;
 
-/// What the log holds now, instead of what is to come.
-void read_history(processor::Table& table, WallMillis since_ms) {
-  if (table.topic == processor::kValuesTopic || table.generated) return;
-  processor::SourceOptions& source = table.source;
-  if (source.bounded == BoundedMode::unbounded) source.bounded = BoundedMode::latest;
-  if (source.startup == StartupMode::latest) source.startup = StartupMode::earliest;
-  // The rows of an upsert table may be older than its last changes.
-  if (since_ms <= 0 || table.upsert || source.startup != StartupMode::earliest) return;
-  source.startup = StartupMode::timestamp;
-  source.startup_timestamp_ms = since_ms;
-}
-
 std::string columns_json(const std::vector<processor::TableColumn>& columns) {
   std::string out;
   for (const processor::TableColumn& c : columns) {
@@ -47,7 +35,29 @@ std::string columns_json(const std::vector<processor::TableColumn>& columns) {
 
 }  // namespace
 
-std::string select_names(const std::vector<std::string>& scripts) {
+void read_history(processor::Table& table, WallMillis since_ms) {
+  if (table.topic == processor::kValuesTopic || table.generated) return;
+  processor::SourceOptions& source = table.source;
+  if (source.bounded == BoundedMode::unbounded) source.bounded = BoundedMode::latest;
+  if (source.startup == StartupMode::latest) source.startup = StartupMode::earliest;
+  source.idle_timeout_ms = 0;  // a partition that is slow to read is not idle
+  // The rows of an upsert table may be older than its last changes.
+  if (since_ms <= 0 || table.upsert || source.startup != StartupMode::earliest) return;
+  source.startup = StartupMode::timestamp;
+  source.startup_timestamp_ms = since_ms;
+}
+
+std::string listing_json(const TableListing& listing) {
+  JsonWriter w;
+  w.begin_object().key("columns").begin_array();
+  for (const std::string& title : listing.titles)
+    w.begin_object().field("name", title).field("type", "STRING").end_object();
+  w.end_array().key("rows").begin_array();
+  for (size_t r = 0; r < listing.rows.size(); ++r) w.raw(listing.row_json(r));
+  return w.end_array().field("records", 0).field("complete", true).end_object().take();
+}
+
+std::string select_names(const std::vector<std::string>& scripts, const std::set<std::string>& topics) {
   processor::SqlSession session;
   for (const std::string& script : scripts) session.add_tables(script);
   std::string tables, functions;
@@ -59,7 +69,10 @@ std::string select_names(const std::vector<std::string>& scripts) {
   for (const std::string& name : processor::aggregate_names()) add(name);
   for (const processor::FunctionFamily& family : processor::function_families())
     for (const processor::Function& f : family.functions) add(f.name);
-  return "{\"tables\":[" + tables + "],\"functions\":[" + functions + "]}";
+  std::vector<std::string> own;
+  std::ranges::copy_if(topics, std::back_inserter(own), [](const std::string& t) { return !t.starts_with("__"); });
+  return fmt::format(R"({{"tables":[{}],"topics":{},"functions":[{}]}})", tables, JsonWriter().value(own).take(),
+                     functions);
 }
 
 namespace {
@@ -73,26 +86,26 @@ bool multiplies(const processor::PlanNode& node) {
 
 }  // namespace
 
-Result<processor::CompiledJob> compile_select(const std::string& sql, const std::vector<std::string>& scripts,
-                                              WallMillis since_ms, const ScriptTrial& trial) {
-  TRY(processor::check_script(sql));
-  processor::SqlSession session;
-  for (const std::string& script : scripts) session.add_tables(script);
-  session.drop_tables(sql);
-  const processor::SqlSession::Script script = session.script_for(sql);
-  if (processor::declares_functions(script.text))
+Result<processor::CompiledJob> compile_select(const ClusterTables& script, WallMillis since_ms,
+                                              const ScriptTrial& trial) {
+  TRY(processor::check_script(script.sql));
+  const std::string whole = script.script().text;
+  if (processor::declares_functions(whole))
     return Error(ErrorCode::unsupported, "sql", "functions of your own need a job, or `weir sql`");
-  TRY(trial.run(processor::script_to_store(script.text)));
-  auto query = processor::compile_any(script.text);
-  if (!query) return script.in_statement(query.error());
-  if (query->purpose != processor::ScriptPurpose::rows)
-    return Error(ErrorCode::unsupported, "sql", "only a SELECT can run here; `weir sql` runs jobs and explains them");
+  const Error no_select(ErrorCode::unsupported, "sql",
+                        "only a SELECT can run here; the page Jobs and `weir sql` run jobs and explain them");
+  if (script.writes) return no_select;
+  TRY(trial.run(processor::script_to_store(whole)));
+  auto query = script.compile();
+  if (!query) return query;
+  if (query->purpose != processor::ScriptPurpose::rows) return no_select;
   if (std::any_of(query->nodes.begin(), query->nodes.end(), multiplies))
     return Error(ErrorCode::unsupported, "sql", "joins can take long; run them with `weir sql`");
   for (processor::InputPlan& input : query->inputs) read_history(input.table, since_ms);
   if (!query->bounded())
     return Error(ErrorCode::unsupported, "sql",
                  "a generated table needs an end here; set 'number-of-rows', or use `weir sql`");
+  LeftOut::set_aside(script, *query);
   return query;
 }
 
@@ -202,6 +215,7 @@ void SelectRun::later(std::function<void()> step) {
 
 bool SelectRun::add(std::vector<processor::OutputRow> rows) {
   const size_t rows_max = std::min(limits_.rows, static_cast<size_t>(query_->rows_max.value_or(INT64_MAX)));
+  left_out_.take(rows);
   const bool replace = query_->outputs[0].updating;
   for (processor::OutputRow& row : rows) {
     if (full_) break;
@@ -232,7 +246,9 @@ std::string SelectRun::result() const {
     }
     out += (shown++ > 0 ? "," : "") + row;
   }
-  return out + fmt::format("],\"records\":{},\"complete\":{}}}", core_.stats().rows_in, complete);
+  const processor::JobStats stats = core_.stats();
+  return out + fmt::format(R"(],"skipped":{},"first_skipped":{},"late":{},"records":{},"complete":{}}})",
+                           stats.rows_skipped, json_text(left_out_.first()), stats.rows_late, stats.rows_in, complete);
 }
 
 void SelectRun::finish(Result<std::string> result) {

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "processor/host/cluster_tables.h"
 #include "processor/host/job_bridge.h"
 #include "processor/host/script_trial.h"
 #include "processor/job/job_core.h"
@@ -13,14 +14,19 @@
 
 namespace weir::processor::host {
 
-/// Compiles a SELECT over the records that its topics hold now. It may use the tables and views that `scripts` declare.
-/// Topics whose records do not replace each other are read from `since_ms` on. Errors: invalid_argument with the place
-/// in `sql`; unsupported for what only `weir sql` can do.
-Result<processor::CompiledJob> compile_select(const std::string& sql, const std::vector<std::string>& scripts,
-                                              WallMillis since_ms, const ScriptTrial& trial = {});
+/// Compiles a SELECT over the records that its topics hold now. Topics whose records do not replace each other are read
+/// from `since_ms` on. Errors: invalid_argument with the place in the script; unsupported for what only `weir sql` can
+/// do.
+Result<processor::CompiledJob> compile_select(const ClusterTables& script, WallMillis since_ms,
+                                              const ScriptTrial& trial = {});
+/// Makes a table read what its topic holds now, instead of what is to come.
+void read_history(processor::Table& table, WallMillis since_ms = 0);
 
-/// What a person can use in a SELECT: {"tables":[{"name","columns":[{"name","type"},…]},…],"functions":["ABS",…]}.
-std::string select_names(const std::vector<std::string>& scripts);
+/// What a person can use in a SELECT:
+/// {"tables":[{"name","columns":[{"name","type"},…]},…],"topics":["orders",…],"functions":["ABS",…]}.
+std::string select_names(const std::vector<std::string>& scripts, const std::set<std::string>& topics);
+/// In the form of SelectRun's result.
+std::string listing_json(const TableListing& listing);
 
 struct SelectLimits {
   size_t rows = 10'000, bytes = 8 << 20;  // of the result
@@ -32,9 +38,9 @@ struct SelectLimits {
 /// it can be ended at any time.
 class SelectRun {
  public:
-  /// The result is {"columns":[{"name","type"},…],"rows":[{…},…],"records":N,"complete":true}. Rows beyond the limits
-  /// are left out, and `complete` is false. Errors: unknown_topic_or_partition, limit_reached, request_timed_out, those
-  /// of JobCore::add(). May destroy the run.
+  /// The result is {"columns":[{"name","type"},…],"rows":[{…},…],"skipped":N,"first_skipped":"…","late":N,"records":N,
+  /// "complete":true}. Rows beyond the limits are left out, and `complete` is false. Errors:
+  /// unknown_topic_or_partition, limit_reached, request_timed_out, those of JobCore::add(). May destroy the run.
   using Done = std::function<void(Result<std::string>)>;
   SelectRun(BridgeEnds ends, std::shared_ptr<const processor::CompiledJob> query, processor::JobCoreOptions options,
             SelectLimits limits, Done done);
@@ -75,6 +81,7 @@ class SelectRun {
   bool clock_ended_ = false;  // windows over processing time have been told to end
   std::vector<std::string> rows_;
   std::map<std::string, size_t> row_of_key_;  // if rows replace each other
+  LeftOut left_out_;
   size_t bytes_ = 0;
   bool full_ = false;
   io::Timer timeout_;

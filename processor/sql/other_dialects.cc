@@ -62,15 +62,16 @@ constexpr Translation kWords[] = {{"&", "conditions are joined with AND"},
 
 constexpr std::string_view
     kNoUpdates = "a topic is only appended to; a table with a PRIMARY KEY follows the query that fills it";
-constexpr Translation kStatements[] = {{"ALTER", "change the CREATE TABLE, and start a new job"},
-                                       {"DELETE", kNoUpdates},
-                                       {"DESCRIBE", "EXPLAIN shows what a query reads"},
-                                       {"MERGE", kNoUpdates},
-                                       {"OR", "leave out OR REPLACE: tables and views end with their script"},
-                                       {"SHOW", "a script has the tables that it creates"},
-                                       {"STREAM", "write CREATE TABLE"},
-                                       {"TOPIC", "CREATE TABLE describes a topic"},
-                                       {"UPDATE", kNoUpdates}};
+constexpr Translation kStatements[] = {
+    {"ALTER", "change the CREATE TABLE, and start a new job"},
+    {"DELETE", kNoUpdates},
+    {"DESCRIBE", "DESCRIBE t cannot be part of a script; run it by itself"},
+    {"MERGE", kNoUpdates},
+    {"OR", "leave out OR REPLACE: tables and views end with their script"},
+    {"SHOW", "SHOW TABLES and SHOW CREATE TABLE t cannot be part of a script; run them by themselves"},
+    {"STREAM", "write CREATE TABLE"},
+    {"TOPIC", "CREATE TABLE describes a topic"},
+    {"UPDATE", kNoUpdates}};
 
 template <size_t kSize>
 std::string_view translate(const Translation (&table)[kSize], std::string_view name) {

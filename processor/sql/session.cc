@@ -7,6 +7,7 @@
 #include "processor/sql/binder.h"
 #include "processor/sql/lexer.h"
 #include "processor/sql/parser.h"
+#include "processor/sql/table_names.h"
 
 namespace weir::processor {
 
@@ -55,17 +56,22 @@ std::vector<std::string> SqlSession::statements(const std::string& text) {
   return in_set ? std::vector<std::string>() : out;
 }
 
-SqlSession::Script SqlSession::script_for(const std::string& statement) const {
+std::vector<SqlSession::Definition> SqlSession::definitions_for(const std::string& statement) const {
   std::set<std::string> needed;
   add_names(statement, needed);
-  std::vector<const Definition*> taken;
+  std::vector<Definition> taken;
   for (auto d = definitions_.rbegin(); d != definitions_.rend(); ++d) {
     if (!d->name.empty() && !needed.contains(d->name)) continue;
     add_names(d->text, needed);  // a view reads what was there before it
-    taken.push_back(&*d);
+    taken.push_back(*d);
   }
+  std::ranges::reverse(taken);
+  return taken;
+}
+
+SqlSession::Script SqlSession::script_for(const std::string& statement) const {
   Script out;
-  for (auto d = taken.rbegin(); d != taken.rend(); ++d) out.text += (*d)->text + "\n";
+  for (const Definition& d : definitions_for(statement)) out.text += d.text + "\n";
   out.lines_before = static_cast<size_t>(std::count(out.text.begin(), out.text.end(), '\n'));
   out.text += statement;
   return out;
@@ -102,7 +108,7 @@ void SqlSession::drop_tables(const std::string& script) {
 }
 
 std::vector<TableColumn> SqlSession::columns_of(const std::string& table) const {
-  auto query = compile_any(script_for("SELECT * FROM `" + table + "`").text);
+  auto query = compile_any(script_for("SELECT * FROM " + quoted_name(table)).text);
   return query ? query->outputs[0].table.columns : std::vector<TableColumn>();
 }
 
@@ -111,6 +117,13 @@ std::vector<std::string> SqlSession::names() const {
   for (const Definition& d : definitions_)
     if (!d.name.empty()) out.push_back(d.name);
   return out;
+}
+
+std::string described_type(const TableColumn& column) {
+  if (column.element && column.type.kind == TypeKind::array) return "ARRAY<" + described_type(*column.element) + ">";
+  std::string fields;
+  for (const TableColumn& f : column.fields) fields += (fields.empty() ? "" : ", ") + f.name + " " + described_type(f);
+  return fields.empty() ? type_name(column.type) : "ROW<" + fields + ">";
 }
 
 }  // namespace weir::processor

@@ -21,6 +21,12 @@ class SqlSession {
     Error in_statement(Error error) const;
   };
   Script script_for(const std::string& statement) const;
+  struct Definition {
+    std::string name;  // empty: of SET, which every script needs
+    std::string text;
+  };
+  /// Those that the statement needs, in their order.
+  std::vector<Definition> definitions_for(const std::string& statement) const;
 
   /// Keeps a CREATE or SET statement, which must be correct.
   void define(const std::string& statement);
@@ -35,11 +41,10 @@ class SqlSession {
   std::vector<TableColumn> columns_of(const std::string& table) const;
 
  private:
-  struct Definition {
-    std::string name;  // empty: of SET, which every script needs
-    std::string text;
-  };
   std::vector<Definition> definitions_;
 };
+
+/// A column's type with the fields of its ROWs.
+std::string described_type(const TableColumn& column);
 
 }  // namespace weir::processor

@@ -23,7 +23,7 @@ class LiveQuery {
   Result<std::vector<processor::OutputRow>> poll();
   /// True if the inputs have an end, and it is reached.
   bool finished() const { return core_.finished(); }
-  int64_t records() const { return core_.stats().rows_in; }
+  processor::JobStats stats() const { return core_.stats(); }
 
  private:
   struct Input {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include "base/text/printable.h"
 #include "processor/expr/flat_json.h"
 #include "tools/cli/table.h"
@@ -30,6 +32,20 @@ std::string on_one_line(std::string text) {
 }
 
 }  // namespace
+
+std::string json_without_controls(std::string_view json) {
+  std::string out;
+  out.reserve(json.size());
+  for (size_t i = 0; i < json.size(); ++i) {
+    const bool c1 = json[i] == '\xc2' && i + 1 < json.size() && static_cast<unsigned char>(json[i + 1]) < 0xa0;
+    if (c1) ++i;
+    if (c1 || json[i] == '\x7f')
+      out += fmt::format("\\u{:04x}", static_cast<unsigned char>(json[i]));
+    else
+      out += json[i];
+  }
+  return out;
+}
 
 ResultTable::Cells ResultTable::cells_of(const std::string& json) const {
   Cells out(output_.table.columns.size(), "NULL");
@@ -62,7 +78,7 @@ std::string ResultTable::line(const Cells& cells) const {
 
 std::string ResultTable::head() {
   Cells names;
-  for (const processor::TableColumn& c : output_.table.columns) names.push_back(c.name);
+  for (const processor::TableColumn& c : output_.table.columns) names.push_back(on_one_line(c.name));
   widen(names);
   return line(names);
 }
@@ -92,6 +108,7 @@ std::string ResultTable::add(const std::vector<processor::OutputRow>& rows) {
     else
       rows_[at->second] = added.back();
   }
+  out = json_without_controls(out);
   if (options_.json) return out;
   if (added.empty() && !replaces()) return out;
   const bool first = widths_.empty();

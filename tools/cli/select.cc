@@ -7,22 +7,55 @@
 
 #include <fmt/format.h>
 
+#include "base/text/printable.h"
+#include "processor/host/select_run.h"
+#include "tools/cli/final_rows.h"
 #include "tools/cli/live_query.h"
 #include "tools/cli/result_table.h"
 #include "tools/cli/session.h"
 
 namespace weir::cli {
+namespace {
 
-Status run_select(client::Client& client, std::shared_ptr<const processor::CompiledJob> query, bool json,
-                  const std::atomic<bool>& stop) {
-  ResultTable::Options options{.json = json};
-  if (winsize size{}; ::isatty(STDOUT_FILENO) && ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0)
-    options.screen_lines = size.ws_row, options.screen_columns = size.ws_col;
-  ResultTable table(query->outputs[0], options);
+void report_left_out(const processor::JobStats& stats, const std::string& first) {
+  if (stats.rows_skipped > 0)
+    fmt::print(stderr, "weir: left out {} record{} without a value, or with one that does not fit the columns{}\n",
+               grouped(stats.rows_skipped), stats.rows_skipped == 1 ? "" : "s",
+               first.empty() ? "" : "; the first is " + printable(first));
+  if (stats.rows_late > 0)
+    fmt::print(stderr, "weir: left out {} late record{}; a table with a longer WATERMARK delay waits for them\n",
+               grouped(stats.rows_late), stats.rows_late == 1 ? "" : "s");
+}
+
+}  // namespace
+
+Status run_select(client::Client& client, const processor::host::ClusterTables& tables, processor::CompiledJob plan,
+                  SelectOptions options, const std::atomic<bool>& stop) {
+  for (processor::InputPlan& input : plan.inputs)
+    if (!options.follow && tables.table(input.table.name)) processor::host::read_history(input.table);
+  processor::host::LeftOut::set_aside(tables, plan);
+  const auto query = std::make_shared<const processor::CompiledJob>(std::move(plan));
+  std::optional<FinalRows> final_rows;
+  if (!tables.tables.empty() && query->bounded() && query->outputs[0].updating) final_rows.emplace(*query);
+
+  ResultTable::Options look{.json = options.json};
+  if (winsize size{}; !final_rows && ::isatty(STDOUT_FILENO) && ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0)
+    look.screen_lines = size.ws_row, look.screen_columns = size.ws_col;
+  ResultTable table(query->outputs[0], look);
+  processor::host::LeftOut left_out;
   LiveQuery live(client, query);
   TRY(live.start());
   for (;;) {
     TRY_ASSIGN(auto rows, live.poll());
+    const bool none_yet = left_out.first().empty();
+    left_out.take(rows);
+    if (none_yet && !left_out.first().empty() && !query->bounded())  // such a query may never get to its report
+      fmt::print(stderr, "weir: records that do not fit the columns are left out; the first is {}\n",
+                 printable(left_out.first()));
+    if (final_rows) {
+      final_rows->add(std::exchange(rows, {}));
+      if (live.finished()) rows = final_rows->take();
+    }
     const bool complete = query->rows_max && table.size() + rows.size() >= static_cast<size_t>(*query->rows_max);
     if (!rows.empty()) show_progress("");
     const std::string text = table.add(rows);
@@ -30,11 +63,12 @@ Status run_select(client::Client& client, std::shared_ptr<const processor::Compi
     std::fflush(stdout);
     if (stop || complete || live.finished()) break;
     if (table.size() == 0)
-      show_progress(fmt::format("{} records read, no row yet; Ctrl-C ends the query", grouped(live.records())));
+      show_progress(fmt::format("{} records read, no row yet; Ctrl-C ends the query", grouped(live.stats().rows_in)));
   }
   show_progress("");
-  if (!json && shows_progress())
+  if (!options.json && shows_progress())
     fmt::print(stderr, "{} row{}\n", grouped(static_cast<int64_t>(table.size())), table.size() == 1 ? "" : "s");
+  if (!tables.tables.empty()) report_left_out(live.stats(), left_out.first());
   return {};
 }
 

@@ -1,14 +1,18 @@
 #pragma once
 #include <atomic>
-#include <memory>
 
-#include "processor/plan/plan.h"
+#include "processor/host/cluster_tables.h"
 #include "tools/client/client.h"
 
 namespace weir::cli {
 
-/// Prints the rows of a SELECT until its inputs end, or `stop` is set.
-Status run_select(client::Client& client, std::shared_ptr<const processor::CompiledJob> query, bool json,
-                  const std::atomic<bool>& stop);
+struct SelectOptions {
+  bool json = false;
+  bool follow = false;  // the tables of the cluster are also read beyond their present end
+};
+
+/// Prints the rows of a SELECT until its inputs end, or `stop` is set. `plan` is what `tables` compiles to.
+Status run_select(client::Client& client, const processor::host::ClusterTables& tables, processor::CompiledJob plan,
+                  SelectOptions options, const std::atomic<bool>& stop);
 
 }  // namespace weir::cli

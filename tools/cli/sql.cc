@@ -10,7 +10,6 @@
 #include "base/text/printable.h"
 #include "base/text/saved_text.h"
 #include "processor/plan/explain.h"
-#include "processor/sql/binder.h"
 #include "processor/sql/parser.h"
 #include "processor/sql/reference.h"
 #include "processor/sql/script_limits.h"
@@ -21,6 +20,7 @@
 #include "tools/cli/sql_report.h"
 #include "tools/cli/sql_savepoint.h"
 #include "tools/cli/sql_shell.h"
+#include "tools/cli/sql_tables.h"
 #include "tools/cli/submit.h"
 
 /// `weir sql`: compiles a script locally, so that errors are reported with their position, then submits it to the
@@ -31,7 +31,7 @@ namespace {
 struct SqlArgs : SubmitOptions {
   std::string text, file, docs;
   std::vector<std::string> variables;
-  bool check = false, explain = false;
+  bool check = false, explain = false, follow = false;
 };
 
 Result<std::string> read_script(const SqlArgs& args) {
@@ -59,13 +59,13 @@ bool has_query(const std::vector<processor::ast::Statement>& statements) {
   });
 }
 
-/// Compiles a script whose variables are already replaced. nullopt if it is correct but has nothing to run.
-Result<std::optional<processor::CompiledJob>> compile_script(const std::string& script) {
-  TRY(processor::check_script(script));
-  TRY_ASSIGN(auto statements, processor::parse_script(script));
+/// nullopt if the script is correct but has nothing to run.
+Result<std::optional<processor::CompiledJob>> compile_script(const ClusterTables& script) {
+  TRY(processor::check_script(script.sql));
+  TRY_ASSIGN(auto statements, processor::parse_script(script.sql));
   if (statements.empty()) return usage("the script is empty");
   bool runs = has_query(statements);
-  auto job = processor::compile_any(script);
+  auto job = script.compile();
   if (job) return std::optional(std::move(*job));
   // The binder reports a missing INSERT last, so everything else is correct.
   if (!runs && job.error().detail.find("has no INSERT") != std::string::npos)
@@ -84,9 +84,13 @@ Status update_docs(const std::string& path) {
   return out.flush() ? Status{} : failed(fmt::format("{} cannot be written", path));
 }
 
-void print_check(const SqlArgs& args, const processor::CompiledJob& plan) {
+void print_check(const SqlArgs& args, const ClusterTables& tables, const processor::CompiledJob& plan) {
   if (plan.purpose == processor::ScriptPurpose::rows) {
-    fmt::print("The script is valid: its SELECT {}.\n", plan.bounded() ? "ends by itself" : "runs until Ctrl-C");
+    const bool ends = std::ranges::all_of(plan.inputs, [&](const processor::InputPlan& in) {
+      return in.table.source.bounded != processor::BoundedMode::unbounded ||
+             (!args.follow && !in.table.generated && tables.table(in.table.name));
+    });
+    fmt::print("The script is valid: its SELECT {}.\n", ends ? "ends by itself" : "runs until Ctrl-C");
     return;
   }
   const auto inserts = std::count_if(plan.outputs.begin(), plan.outputs.end(),
@@ -97,9 +101,10 @@ void print_check(const SqlArgs& args, const processor::CompiledJob& plan) {
 }
 
 /// Does what the script asks for: runs a job, or prints rows or a plan.
-Status run_script(const SqlArgs& args, const std::string& script, const std::atomic<bool>& stop) {
-  auto compiled = compile_script(script);
-  if (!compiled) return usage(sql_report(compiled.error(), script, args.file));
+Status run_script(const SqlArgs& args, const ClusterTables& tables, const std::atomic<bool>& stop) {
+  const std::string& script = tables.sql;
+  auto compiled = compile_script(tables);
+  if (!compiled) return usage(compile_report(compiled.error(), tables, script, args.file));
   if (!*compiled) {
     fmt::print(
         "The script is valid, but only declares tables or settings: there is no INSERT INTO … SELECT to run, and "
@@ -109,12 +114,12 @@ Status run_script(const SqlArgs& args, const std::string& script, const std::ato
   processor::CompiledJob& plan = **compiled;
   if (args.explain || plan.purpose == processor::ScriptPurpose::plan) {
     fmt::print("{}\nAll steps run on the node that leads the topic __weir_jobs.\n",
-               processor::plan_text(processor::explain(plan)));
+               printable(processor::plan_text(processor::explain(plan)), "\n"));
     return {};
   }
   if (args.check) {
     TRY_ASSIGN(const std::string verdict, check_savepoint(args, plan));
-    print_check(args, plan);
+    print_check(args, tables, plan);
     fmt::print("{}", verdict);
     return {};
   }
@@ -123,21 +128,25 @@ Status run_script(const SqlArgs& args, const std::string& script, const std::ato
     return submit_job(args, script, plan);
   }
   TRY_ASSIGN(client::Client client, connect(args.cluster));
-  return run_select(client, std::make_shared<const processor::CompiledJob>(std::move(plan)), args.cluster.json, stop);
+  return run_select(client, tables, std::move(plan), {args.cluster.json, args.follow}, stop);
 }
 
 Status run(const SqlArgs& args) {
   if (!args.docs.empty()) return update_docs(args.docs);
-  auto with_args = [&](const std::string& script, const std::atomic<bool>& stop) {
-    return run_script(args, script, stop);
+  auto with_args = [&](const ClusterTables& tables, const std::atomic<bool>& stop) {
+    return run_script(args, tables, stop);
   };
-  if (args.text.empty() && args.file.empty() && ::isatty(STDIN_FILENO)) return run_sql_shell(with_args);
+  if (args.text.empty() && args.file.empty() && ::isatty(STDIN_FILENO)) return run_sql_shell(args.cluster, with_args);
   TRY_ASSIGN(std::string text, read_script(args));
   TRY_ASSIGN(auto variables, variables_of(args));
   auto script = processor::substitute_variables(text, variables);
   if (!script) return usage(sql_report(script.error(), text, args.file));
+  const auto inquiry = processor::Inquiry::parse(*script);
+  if (args.follow && (inquiry || processor::table_names(*script).writes)) return usage("--follow is for a SELECT");
+  if (inquiry) return print_inquiry(args.cluster, *inquiry, {});
+  TRY_ASSIGN(const ClusterTables tables, tables_for(args.cluster, *script));
   const std::atomic<bool> never{false};
-  return run_script(args, *script, never);
+  return run_script(args, tables, never);
 }
 
 }  // namespace
@@ -153,7 +162,12 @@ void add_sql(Command& app) {
   cmd->add_flag("--detach", &args->detach, "Return once a node has compiled and stored the job");
   cmd->add_flag("--check", &args->check, "Only compile the script, and compare it with its savepoint if it names one");
   cmd->add_flag("--explain", &args->explain, "Print the steps of the job instead of running it");
+  cmd->add_flag("--follow", &args->follow, "Keep reading topics and the tables of jobs after their present end");
   cmd->add_option("--docs", &args->docs, "Write the tables of functions and settings into this page (docs/sql.md)");
+  cmd->details(
+      "A SELECT may read any topic, and the tables of the cluster's jobs, without CREATE TABLE:\n"
+      "  weir sql -e 'SELECT * FROM orders LIMIT 10'\n"
+      "SHOW TABLES lists them, and DESCRIBE t and SHOW CREATE TABLE t print the columns that are inferred.");
   add_cluster_options(*cmd, args->cluster);
   cmd->option("--timeout")
       ->help(fmt::format("Seconds to wait: for the end of a bounded job, else for the start (default: {} for the "

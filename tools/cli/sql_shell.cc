@@ -10,37 +10,38 @@
 
 #include <fmt/format.h>
 
+#include "base/text/printable.h"
 #include "processor/aggregates/function.h"
 #include "processor/functions/registry.h"
-#include "processor/sql/binder.h"
 #include "processor/sql/lexer.h"
 #include "processor/sql/session.h"
 #include "tools/cli/session.h"
-#include "tools/cli/sql_report.h"
-#include "tools/cli/table.h"
 
 namespace weir::cli {
 
 namespace {
 
 constexpr const char* kHelp =
-    "Statements end with `;`. A SELECT prints its rows until Ctrl-C; an INSERT runs as a job of the cluster.\n"
-    "  CREATE TABLE …, CREATE VIEW …, SET …   kept for this session\n"
-    "  SELECT …, INSERT INTO …, EXPLAIN …     run with the tables that they need\n"
-    "  SHOW TABLES, DESCRIBE t, DROP TABLE t  what this session has\n"
+    "Statements end with `;`. A SELECT prints its rows, and an INSERT runs as a job of the cluster.\n"
+    "  SELECT * FROM topic                    topics and the tables of jobs need no CREATE TABLE\n"
+    "  CREATE TABLE …, CREATE VIEW …, SET …   kept for this session; DROP TABLE t forgets one\n"
+    "  SELECT …, INSERT INTO …, EXPLAIN …     run with the tables that they need; Ctrl-C ends a SELECT\n"
+    "  SHOW TABLES                            the tables of this session and of jobs, and the topics\n"
+    "  DESCRIBE t, SHOW CREATE TABLE t        the columns of one, and its declaration\n"
     "  QUIT                                   or Ctrl-D\n"
     "docs/sql.md describes the language.\n";
 
 std::atomic<bool> interrupted{false};
-std::vector<std::string>* completions = nullptr;  // sorted; only while the shell runs
+std::function<std::vector<std::string>()> completions;  // only while the shell runs
 
 /// libedit asks for the matches one by one; `state` is 0 for the first. The caller frees them.
 char* next_completion(const char* text, int state) {
   static size_t next = 0;
-  if (state == 0) next = 0;
+  static std::vector<std::string> words;
+  if (state == 0) next = 0, words = completions();
   const size_t size = std::strlen(text);
-  while (next < completions->size()) {
-    const std::string& word = (*completions)[next++];
+  while (next < words.size()) {
+    const std::string& word = words[next++];
     if (word.size() >= size && strncasecmp(word.c_str(), text, size) == 0) return ::strdup(word.c_str());
   }
   return nullptr;
@@ -51,22 +52,29 @@ std::string history_file() {
   return home ? std::string(home) + "/.weir_history" : "";
 }
 
+/// Whether the text ends with a semicolon, and has a mistake that no further line can mend.
+bool is_complete_mistake(const std::string& text) {
+  const auto tokens = processor::tokenize(text);
+  if (tokens || text[text.find_last_not_of(" \t\n")] != ';') return false;
+  const std::string& why = tokens.error().detail;
+  return why.find("never ends") == std::string::npos && why.find("without its") == std::string::npos;
+}
+
 class Shell {
  public:
-  explicit Shell(const RunScript& run) : run_(run) { update_completions(); }
+  Shell(const ClusterOptions& cluster, const RunScript& run) : cluster_(cluster), run_(run) {}
 
   /// False ends the session.
   bool take(const std::string& statement) {
+    if (const auto inquiry = processor::Inquiry::parse(statement))
+      return report(print_inquiry(cluster_, *inquiry, session_)), true;
     auto tokens = processor::tokenize(statement);
-    if (!tokens || tokens->size() < 2) return true;  // only comments
-    const processor::Token &first = (*tokens)[0], &second = (*tokens)[1];
+    if (!tokens) return run(statement), true;  // which says what is wrong
+    if (tokens->size() < 2) return true;       // only comments
+    const processor::Token& first = (*tokens)[0];
     if (first.is("QUIT") || first.is("EXIT")) return false;
     if (first.is("HELP")) {
       fmt::print("{}", kHelp);
-    } else if (first.is("SHOW") && second.is("TABLES")) {
-      for (const std::string& name : session_.names()) fmt::print("{}\n", name);
-    } else if (first.is("DESCRIBE") || first.is("DESC")) {
-      describe(second.text);
     } else if (first.is("DROP")) {
       drop((*tokens)[std::min<size_t>(2, tokens->size() - 1)].text);
     } else {
@@ -75,67 +83,65 @@ class Shell {
     return true;
   }
 
-  void update_completions() {
-    words_ = {"CREATE TABLE", "CREATE VIEW", "INSERT INTO",  "SELECT",     "FROM",       "WHERE",
-              "GROUP BY",     "HAVING",      "WITH",         "WATERMARK",  "INTERVAL",   "TUMBLE",
-              "HOP",          "CUMULATE",    "SESSION",      "DESCRIPTOR", "EXPLAIN",    "DESCRIBE",
-              "SHOW TABLES",  "DROP TABLE",  "window_start", "window_end", "window_time"};
-    for (const std::string& name : processor::aggregate_names()) words_.push_back(name);
+  std::vector<std::string> words() const {
+    std::vector<std::string> all_words = {"CREATE TABLE", "CREATE VIEW",  "INSERT INTO", "SELECT",
+                                          "FROM",         "WHERE",        "GROUP BY",    "HAVING",
+                                          "WITH",         "WATERMARK",    "INTERVAL",    "TUMBLE",
+                                          "HOP",          "CUMULATE",     "SESSION",     "DESCRIPTOR",
+                                          "EXPLAIN",      "DESCRIBE",     "SHOW TABLES", "SHOW CREATE TABLE",
+                                          "DROP TABLE",   "window_start", "window_end",  "window_time"};
+    for (const std::string& name : processor::aggregate_names()) all_words.push_back(name);
     for (const processor::FunctionFamily& family : processor::function_families())
-      for (const processor::Function& f : family.functions) words_.push_back(f.name);
+      for (const processor::Function& f : family.functions) all_words.push_back(f.name);
     for (const std::string& name : session_.names()) {
-      words_.push_back(name);
-      for (const processor::TableColumn& c : session_.columns_of(name)) words_.push_back(c.name);
+      all_words.push_back(name);
+      for (const processor::TableColumn& c : session_.columns_of(name)) all_words.push_back(c.name);
     }
-    std::sort(words_.begin(), words_.end());
-    words_.erase(std::unique(words_.begin(), words_.end()), words_.end());
-    completions = &words_;
+    ClusterOptions impatient = cluster_;
+    impatient.timeout_s = 1;
+    if (const auto all = all_tables(impatient))
+      for (const processor::host::ClusterTable& table : all->tables) all_words.push_back(printable(table.name));
+    std::sort(all_words.begin(), all_words.end());
+    all_words.erase(std::unique(all_words.begin(), all_words.end()), all_words.end());
+    return all_words;
   }
 
  private:
-  void run(const std::string& statement) {
-    const processor::SqlSession::Script script = session_.script_for(statement);
-    auto compiled = processor::compile_any(script.text);
-    if (!compiled && compiled.error().detail.find("has no INSERT") != std::string::npos) {
-      session_.define(statement);
-      update_completions();
-      return;
-    }
-    if (!compiled) {
-      fmt::print(stderr, "{}\n", sql_report(script.in_statement(compiled.error()), statement, ""));
-      return;
-    }
-    if (Status s = run_(script.text, interrupted); !s) fmt::print(stderr, "{}\n", explain(s.error()));
+  static void report(const Status& status) {
+    if (!status) fmt::print(stderr, "{}\n", printable(explain(status.error()), "\n\t"));
   }
 
-  void describe(const std::string& table) const {
-    Table out({"COLUMN", "TYPE"});
-    for (const processor::TableColumn& c : session_.columns_of(table)) out.add({c.name, processor::type_name(c.type)});
-    if (out.empty())
-      fmt::print(stderr, "There is no table {}; SHOW TABLES lists them.\n", table);
-    else
-      out.print();
+  void run(const std::string& typed) {
+    const processor::SqlSession::Script script = session_.script_for(typed);
+    const auto tables = tables_for(cluster_, script.text);
+    if (!tables) return report(tables.error());
+    // With backticks around its topics; the session's own statements have them already.
+    const std::string statement = tables->sql.substr(script.text.size() - typed.size());
+    const auto compiled = tables->compile();
+    if (compiled) return report(run_(*tables, interrupted));
+    if (compiled.error().detail.find("has no INSERT") != std::string::npos) return session_.define(statement);
+    report(usage(compile_report(script.in_statement(compiled.error()), *tables, statement, "")));
   }
 
   void drop(const std::string& name) {
-    if (!session_.drop(name)) fmt::print(stderr, "There is no table {}; SHOW TABLES lists them.\n", name);
-    update_completions();
+    if (!session_.drop(name)) report(usage(fmt::format("This session has not declared a table {}.", name)));
   }
 
+  const ClusterOptions& cluster_;
   const RunScript& run_;
   processor::SqlSession session_;
-  std::vector<std::string> words_;
 };
 
 }  // namespace
 
-Status run_sql_shell(const RunScript& run) {
+Status run_sql_shell(const ClusterOptions& cluster, const RunScript& run) {
   std::setlocale(LC_CTYPE, "");
   struct sigaction action {};
   action.sa_handler = [](int) { interrupted = true; };
   struct sigaction before {};
   ::sigaction(SIGINT, &action, &before);
-  Shell shell(run);
+  Shell shell(cluster, run);
+  completions = [&shell] { return shell.words(); };
   rl_readline_name = const_cast<char*>("weir");
   rl_initialize();
   rl_completion_entry_function = next_completion;
@@ -155,7 +161,8 @@ Status run_sql_shell(const RunScript& run) {
     typed += (typed.empty() ? "" : "\n") + std::string(line);
     std::free(line);
     if (typed.find_first_not_of(" \t\n") == std::string::npos) typed.clear();
-    const std::vector<std::string> statements = processor::SqlSession::statements(typed);
+    std::vector<std::string> statements = processor::SqlSession::statements(typed);
+    if (statements.empty() && is_complete_mistake(typed)) statements = {typed};
     if (statements.empty()) continue;
     std::string remembered = std::exchange(typed, {});
     std::replace(remembered.begin(), remembered.end(), '\n', ' ');

@@ -26,8 +26,8 @@ TEST(ScriptTrial, ScriptIsNotBlamedForAProcessThatCannotStart) {
 }
 
 TEST(ScriptTrial, GuardsQueries) {
-  EXPECT_TRUE(compile_select("SELECT 1", {}, 0, compiler_that("echo")).ok());
-  EXPECT_FALSE(compile_select("SELECT 1", {}, 0, compiler_that("echo time")).ok());
+  EXPECT_TRUE(compile_select({"SELECT 1"}, 0, compiler_that("echo")).ok());
+  EXPECT_FALSE(compile_select({"SELECT 1"}, 0, compiler_that("echo time")).ok());
 }
 
 }  // namespace

@@ -18,6 +18,15 @@ std::vector<processor::OutputRow> rows(const std::vector<std::string>& values) {
   return out;
 }
 
+TEST(ResultTable, NamesAndValuesCannotSteerATerminal) {
+  processor::OutputPlan plan = output(false);
+  plan.table.columns[0].name = "a\u009b";
+  const std::string row = "{\"name\":\"\\u001b[2J\u009b\x7fé\",\"n\":1}";
+  EXPECT_EQ(ResultTable(plan, {}).add(rows({row})), "a\\xc2\\x9b          n\n [2J\\xc2\\x9b\\x7fé  1\n");
+  EXPECT_EQ(ResultTable(plan, {.json = true}).add(rows({row})), R"({"name":"\u001b[2J\u009b\u007fé","n":1})"
+                                                                "\n");
+}
+
 TEST(ResultTable, ColumnsGrowWithTheRows) {
   const processor::OutputPlan plan = output(false);
   ResultTable table(plan, {});

@@ -1,0 +1,13 @@
+#pragma once
+#include "processor/host/select_host.h"
+
+namespace weir::processor::host {
+
+/// The routes under /v1/sql, which help to write a script and run nothing.
+void add_sql_routes(service::RouteTable& routes, SelectHost& host);
+
+/// The reply to /v1/sql/explain. `topics` are those that exist.
+service::Reply explain_script(const ClusterTables& tables, const std::set<std::string>& topics,
+                              const ScriptTrial& trial = {});
+
+}  // namespace weir::processor::host

@@ -1,0 +1,178 @@
+#include "processor/sql/topic_sample.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/text/printable.h"
+#include "processor/expr/text.h"
+#include "processor/formats/json/json_reader.h"
+#include "processor/sql/table_names.h"
+
+namespace weir::processor {
+namespace {
+
+using SampledKind = TopicSample::Shape::Kind;
+constexpr size_t kSampledNameBytesMax = 200;
+
+SampledKind sampled_kind(const JsonReader::Value& value) {
+  switch (value.kind) {
+    case JsonReader::Kind::null:
+      return SampledKind::unknown;
+    case JsonReader::Kind::boolean:
+      return SampledKind::boolean;
+    case JsonReader::Kind::integer:
+      return parse_int(value.text) ? SampledKind::integer : SampledKind::text;  // which keeps all digits
+    case JsonReader::Kind::real:
+      return SampledKind::real;
+    case JsonReader::Kind::string:
+      return SampledKind::text;
+    case JsonReader::Kind::object:
+      return SampledKind::object;
+    default:
+      return SampledKind::array;
+  }
+}
+
+SampledKind common_kind(SampledKind a, SampledKind b) {
+  if (a > b) std::swap(a, b);
+  if (a == SampledKind::unknown || a == b || (a == SampledKind::integer && b == SampledKind::real)) return b;
+  return b <= SampledKind::text ? SampledKind::text : SampledKind::mixed;
+}
+
+bool is_one_object(std::string_view text) {
+  JsonReader whole(text);
+  return find_invalid_utf8(text) == std::string_view::npos && JsonReader(text).accept('{') && whole.skip_value() &&
+         whole.at_end();
+}
+
+/// The text of the next value.
+std::string_view next_json(JsonReader& in, std::string_view json) {
+  const size_t from = in.position();
+  in.skip_value();
+  return json.substr(from, in.position() - from);
+}
+
+std::string sampled_type(const TopicSample::Shape& shape) {
+  if (shape.kind == SampledKind::boolean) return "BOOLEAN";
+  if (shape.kind == SampledKind::integer) return "BIGINT";
+  if (shape.kind == SampledKind::real) return "DOUBLE";
+  if (shape.kind == SampledKind::array) return "ARRAY<" + sampled_type(shape.parts[0]) + ">";
+  if (shape.kind != SampledKind::object || shape.parts.empty()) return "STRING";
+  std::vector<std::string> fields;
+  fields.reserve(shape.parts.size());
+  for (const TopicSample::Shape& field : shape.parts)
+    fields.push_back(quoted_name(field.name) + " " + sampled_type(field));
+  return fmt::format("ROW<{}>", fmt::join(fields, ", "));
+}
+
+struct ComputedField {
+  std::string expression, type;
+};
+
+/// Computes a field from the column `text`, which holds the whole record. Empty if no JSON path can name it.
+ComputedField computed_field(const TopicSample::Shape& shape, const std::string& text, const std::string& parent) {
+  if (shape.name.find_first_of("'\"\\[]") != std::string::npos) return {};
+  const bool plain = std::ranges::all_of(shape.name, [](unsigned char c) { return std::isalnum(c) || c == '_'; });
+  const std::string path = parent + (plain ? "." + shape.name : "[''" + shape.name + "'']");
+  const std::string scalar = fmt::format("JSON_VALUE({}, '{}')", text, path);
+  if (shape.kind == SampledKind::object) {
+    std::vector<std::string> values, types;
+    for (const TopicSample::Shape& part : shape.parts) {
+      ComputedField field = computed_field(part, text, path);
+      if (field.type.empty()) continue;
+      values.push_back(std::move(field.expression));
+      types.push_back(quoted_name(part.name) + " " + field.type);
+    }
+    const std::string type = fmt::format("ROW<{}>", fmt::join(types, ", "));
+    if (!values.empty()) return {fmt::format("CAST(ROW({}) AS {})", fmt::join(values, ", "), type), type};
+  }
+  if (shape.kind > SampledKind::text)
+    return {fmt::format("COALESCE({}, JSON_QUERY({}, '{}'))", scalar, text, path), "STRING"};
+  const std::string type = sampled_type(shape);
+  return {type == "STRING" ? scalar : fmt::format("TRY_CAST({} AS {})", scalar, type), type};
+}
+
+/// No record of the sample would be late.
+const char* watermark_delay_for(int64_t disorder_ms) {
+  if (disorder_ms < 5000) return "'5' SECOND";
+  if (disorder_ms < 60'000) return "'1' MINUTE";
+  return disorder_ms < 3'600'000 ? "'1' HOUR" : "'1' DAY";
+}
+
+}  // namespace
+
+void TopicSample::add(std::optional<std::string_view> value, int64_t timestamp_ms) {
+  ++records_;
+  newest_ms_ = std::max(newest_ms_, timestamp_ms);
+  if (timestamp_ms >= 0) disorder_ms_ = std::max(disorder_ms_, newest_ms_ - timestamp_ms);
+  if (!value || !is_one_object(*value) || !merge_fields(top_, *value, 0)) only_objects_ = false;
+}
+
+void TopicSample::merge(Shape& shape, std::string_view json, int depth) {
+  JsonReader::Value value;
+  JsonReader(json).value(value);
+  const SampledKind kind = sampled_kind(value);
+  shape.kind = common_kind(shape.kind, kind);
+  if (kind != shape.kind || kind < SampledKind::object) return;
+  if (depth == kDepthMax || (kind == SampledKind::object && !merge_fields(shape, json, depth))) {
+    shape.kind = SampledKind::mixed;
+  } else if (kind == SampledKind::array) {
+    shape.parts.resize(1);
+    JsonReader in(json);
+    for (in.accept('['); !in.accept(']'); in.accept(',')) merge(shape.parts[0], next_json(in, json), depth + 1);
+  }
+}
+
+bool TopicSample::merge_fields(Shape& object, std::string_view json, int depth) {
+  bool all = true;
+  JsonReader in(json);
+  for (in.accept('{'); !in.accept('}'); in.accept(',')) {
+    std::string name;
+    in.name(name);
+    const std::string_view value = next_json(in, json);
+    const auto at = static_cast<size_t>(std::ranges::find(object.parts, name, &Shape::name) - object.parts.begin());
+    if (at == object.parts.size()) {
+      if (at == kFieldsMax || fields_ == kAllFieldsMax || name.empty() || name.size() > kSampledNameBytesMax ||
+          printable(name) != name) {
+        all = false;
+        continue;
+      }
+      object.parts.push_back({name});
+      ++fields_;
+    }
+    merge(object.parts[at], value, depth + 1);
+  }
+  return all;
+}
+
+std::string TopicSample::free_name(std::string name) const {
+  while (std::ranges::count(top_.parts, name, &Shape::name) > 0) name.insert(0, "record_");
+  return name;
+}
+
+std::string TopicSample::declaration(const std::string& topic) const {
+  const bool json = only_objects_ && !top_.parts.empty();
+  const std::string value = quoted_name(free_name("value")), key = free_name("key");
+  std::string fields;
+  for (const Shape& field : top_.parts) {
+    const std::string definition = json ? sampled_type(field) : computed_field(field, value, "$").expression;
+    if (!definition.empty())
+      fields += fmt::format("  {} {}{},\n", quoted_name(field.name), json ? "" : "AS ", definition);
+  }
+  if (!json) fields += "  " + value + " STRING,\n";
+  const auto metadata = [this](const std::string& name, const char* type) {
+    const std::string column = free_name(name);
+    return fmt::format("  `{}` {} METADATA {}VIRTUAL,\n", column, type, column == name ? "" : "FROM '" + name + "' ");
+  };
+  fields += "  `" + key + "` STRING,\n" + metadata("partition", "INT") + metadata("offset", "BIGINT") +
+            metadata("timestamp", "TIMESTAMP_LTZ(3)");
+  return fmt::format(
+      "CREATE TABLE `{0}` (\n{1}  WATERMARK FOR `{2}` AS `{2}` - INTERVAL {3}\n) WITH (\n"
+      "  'connector' = 'kafka', 'topic' = '{0}', 'value.format' = '{4}',\n"
+      "  'key.format' = 'raw', 'key.fields' = '{5}', 'value.fields-include' = 'EXCEPT_KEY',\n"
+      "  'scan.watermark.idle-timeout' = '10 s'\n);",
+      topic, fields, time_column(), watermark_delay_for(disorder_ms_), json ? "json" : "raw", key);
+}
+
+}  // namespace weir::processor

@@ -1,0 +1,49 @@
+#pragma once
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace weir::processor {
+
+/// Infers a CREATE TABLE from some records of a topic (docs/sql.md, "Topics as tables"). Every record of the sample
+/// gives a row of that table, and none of its values is changed.
+class TopicSample {
+ public:
+  static constexpr size_t kFieldsMax = 200;  // of one object
+  static constexpr size_t kAllFieldsMax = 2000;
+  static constexpr int kDepthMax = 8;
+
+  /// The records that follow are consecutive ones of a partition.
+  void begin_run() { newest_ms_ = 0; }
+  void add(std::optional<std::string_view> value, int64_t timestamp_ms);
+  int64_t records() const { return records_; }
+
+  std::string declaration(const std::string& topic) const;
+  /// The name of the column with the record's timestamp.
+  std::string time_column() const { return free_name("timestamp"); }
+
+  /// What the values at one place of the records have in common.
+  struct Shape {
+    /// `mixed` values are read as text.
+    enum class Kind : uint8_t { unknown, boolean, integer, real, text, object, array, mixed };
+    std::string name;
+    Kind kind = Kind::unknown;
+    std::vector<Shape> parts{};  // the fields of an object, or the one element of an array
+  };
+
+ private:
+  void merge(Shape& shape, std::string_view json, int depth);
+  /// False if the object has fields that cannot be columns.
+  bool merge_fields(Shape& object, std::string_view json, int depth);
+  /// For a column that is no field of the records.
+  std::string free_name(std::string name) const;
+
+  Shape top_;
+  bool only_objects_ = true;
+  size_t fields_ = 0;
+  int64_t records_ = 0, newest_ms_ = 0, disorder_ms_ = 0;
+};
+
+}  // namespace weir::processor

@@ -1,0 +1,183 @@
+paths:
+  /v1/sql/tables:
+    post:
+      operationId: findTables
+      tags: [Queries]
+      description: The declarations of the [topics and jobs' tables](sql.md#topics-as-tables) that the script in `sql` uses without declaring them. `weir sql` asks this.
+      x-access: read
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/SqlScript'}
+            example: {sql: SELECT * FROM orders}
+      responses:
+        '200':
+          description: The script and what it lacks.
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  sql: {type: string, description: The script with backticks around the names of topics.}
+                  tables: {type: array, items: {$ref: '#/components/schemas/ClusterTable'}}
+                  problem: {type: string, description: Why the script cannot run; empty if nothing is known against it.}
+                  writes: {type: boolean, description: It is the script of a job.}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/sql/topics/{topic}:
+    get:
+      operationId: inferTable
+      tags: [Queries]
+      description: The CREATE TABLE that is inferred from a sample of the topic's records, also if a job declares a table of that name.
+      x-access: read
+      parameters:
+        - {name: topic, in: path, required: true, schema: {type: string}, example: orders}
+      responses:
+        '200':
+          description: The table.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/ClusterTable'}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/sql/explain:
+    post:
+      operationId: explainScript
+      tags: [Jobs]
+      description: Compiles the script in `sql` and returns its plan, without running it. A mistake gets 400 with `line` and `column` (in bytes) in its `error`; a job that lacks tables also gets their `declarations`, and the completed script in `sql`. A script with functions of your own gets 501.
+      x-access: read
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/SqlScript'}
+            example: {sql: SELECT COUNT(*) FROM orders}
+      responses:
+        '200':
+          description: The plan.
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  name: {type: string, description: The name that the job would get.}
+                  bounded: {type: boolean, description: It would end by itself.}
+                  plan:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        title: {type: string}
+                        details: {type: string}
+                        keeps: {type: string}
+                        inputs: {type: array, items: {type: integer}}
+                        topic: {type: string}
+                  missing_topics: {type: array, items: {type: string}}
+                  as_job: {type: string, description: 'For a SELECT, the script of a job that writes its rows to a topic.'}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/sql/flink:
+    post:
+      operationId: exportToFlink
+      tags: [Jobs]
+      description: The script in `sql` with the options that Apache Flink needs to give the same rows, as `weir job export --flink` prints it. `bootstrap` says where Flink reaches the nodes.
+      x-access: read
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [sql, bootstrap]
+              properties:
+                sql: {type: string}
+                bootstrap: {type: string}
+            example: {sql: SELECT * FROM orders, bootstrap: '127.0.0.1:9092'}
+      responses:
+        '200':
+          description: The script for Flink.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/SqlScript'}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/alerts/rules:
+    get:
+      operationId: listRuleFiles
+      tags: [Alerts]
+      description: The rule files and the configuration of notifications in force, each with its `version`. Passwords and tokens in the configuration's URLs are shown as `***`.
+      x-access: read
+      responses:
+        '200':
+          description: The files.
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  files:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        name: {type: string}
+                        text: {type: string}
+                        version: {type: string}
+                        rules: {type: array, items: {type: object}}
+                  notifications: {type: string}
+                  notifications_version: {type: string}
+                  problems: {type: array, items: {type: string}}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      operationId: applyRuleFile
+      tags: [Alerts]
+      description: Applies the body (`application/yaml` or JSON) under the name in `file`; `file=notifications` is the configuration of notifications, whose unchanged URLs with `***` keep their secrets. With `version` (`none` for a new file), the reply is 409 if the file has changed since. `check=true` only checks, and the reply may have `warnings`.
+      x-access: write
+      parameters:
+        - {name: file, in: query, required: true, schema: {type: string}, example: example}
+        - {name: version, in: query, schema: {type: string}}
+        - {name: check, in: query, schema: {type: boolean}}
+      requestBody:
+        required: true
+        content:
+          application/yaml:
+            schema: {type: string}
+            example: 'groups: [{name: example, rules: [{alert: Busy, expr: weir_connections > 1000}]}]'
+      responses:
+        '200':
+          description: The file is in force.
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  ok: {type: boolean}
+                  warnings: {type: array, items: {type: string}}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      operationId: deleteRuleFile
+      tags: [Alerts]
+      description: Deletes the rules named in `file`; with `version`, only if they have not changed since.
+      x-access: write
+      parameters:
+        - {name: file, in: query, required: true, schema: {type: string}, example: example}
+        - {name: version, in: query, schema: {type: string}}
+      responses:
+        '200':
+          description: The file is deleted.
+          content:
+            application/json:
+              schema: {type: object, properties: {ok: {type: boolean}}}
+        default: {$ref: '#/components/responses/Error'}
+components:
+  schemas:
+    SqlScript:
+      type: object
+      required: [sql]
+      properties:
+        sql: {type: string}
+    ClusterTable:
+      type: object
+      properties:
+        name: {type: string}
+        assumed: {type: boolean, description: It is a topic whose columns are inferred.}
+        sql: {type: string, description: Its CREATE statement.}
+        sampled: {type: integer, description: The records that it is inferred from.}
+        time_column: {type: string, description: The column with the timestamp of the record.}
