@@ -14,7 +14,10 @@ import {
   type Alert,
   type AlertList,
   type Rule,
+  translatedWhy,
 } from '../../../web/ui/src/alerts';
+import { fill } from '../../../web/ui/src/fmt';
+import { whyPhrases, zh } from '../../../web/ui/src/strings/authoring';
 
 const alert = (alertname: string, severity: string, more: Partial<Alert> = {}): Alert => ({
   fingerprint: alertname,
@@ -119,4 +122,13 @@ test('annotations give a sentence and a safe link', () => {
   assert.equal(sentenceOf({ description: 'long' }), 'long');
   assert.equal(runbookOf({ runbook_url: 'https://example.com/a' }), 'https://example.com/a');
   assert.equal(runbookOf({ runbook_url: 'javascript:alert(1)' }), undefined);
+});
+
+test('who was notified is told in Chinese, too', () => {
+  const chinese = (why: string) => translatedWhy(why, whyPhrases, (key, values) => fill(zh[key], values));
+  assert.equal(chinese('sent to `team` (webhook) 1 min 5 s ago'), '1 min 5 s 前已发送给 `team` (webhook)');
+  assert.equal(
+    chinese('silenced by ab; not delivered to `a` (email) 3 s ago: HTTP 500; next attempt in 9 s; other'),
+    '已被静默 ab 屏蔽; 3 s 前未能送达 `a` (email)：HTTP 500; 9 s 后重试; other',
+  );
 });

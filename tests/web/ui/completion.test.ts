@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { complete, promqlPlace, sqlPlace, suggest, type Option } from '../../../web/ui/src/completion';
+import { complete, mistakeIn, promqlPlace, sqlPlace, suggest, type Option } from '../../../web/ui/src/completion';
 
 /** `|` marks the cursor. */
 function at(marked: string) {
@@ -67,4 +67,15 @@ test('completing adds what must follow', () => {
   assert.equal(result('sum by (jo|)', { text: 'job', kind: 'label' }), 'sum by (job|)');
   assert.equal(result('up{job="a|}', { text: 'api', kind: 'value' }), 'up{job="api"|}');
   assert.equal(result('up{job="a|b"}', { text: 'api', kind: 'value' }), 'up{job="api|"}');
+});
+
+test('the name of a table may have dots, dashes and backticks', () => {
+  const { text, caret } = at('SELECT * FROM `shop.or|` LIMIT 1');
+  assert.deepEqual(sqlPlace(text, caret), { what: 'table', from: 14, to: 23 });
+  assert.equal(sqlPlace('SELECT EXTRACT(HOUR FROM ti', 27).what, 'expression');
+});
+
+test('the column of a mistake counts bytes', () => {
+  assert.equal(mistakeIn("a\n'订单' x", '2:10: unknown column'), 7);
+  assert.equal(mistakeIn('a', '3:1: in another text'), undefined);
 });

@@ -97,6 +97,25 @@ export const urgent = (list: AlertList) => firing(list).filter((a) => !isQuiet(a
 /** Without a configuration of notifications, the only receiver has no name. */
 export const hasReceiver = (a: Alert) => a.receivers.some((name) => name !== '');
 
+/** `why` with each phrase that fits one of `phrases` replaced by `say(key, the values of its placeholders)`. */
+export const translatedWhy = <K extends string>(
+  why: string,
+  phrases: Record<K, string>,
+  say: (key: K, values: Record<string, string>) => string,
+) =>
+  why
+    .split('; ')
+    .map((part) => {
+      for (const key in phrases) {
+        // A time is the only placeholder that follows another one.
+        const pattern = phrases[key].replace('{2} ago', '(\\d[\\w .]*?) ago').replace(/\{\d\}/g, '(.+?)');
+        const found = new RegExp(`^${pattern}$`, 's').exec(part);
+        if (found) return say(key, Object.fromEntries(found.entries()));
+      }
+      return part;
+    })
+    .join('; ');
+
 export const otherLabels = (labels: Labels) =>
   Object.entries(labels).filter(([name]) => name !== 'alertname' && name !== 'severity');
 

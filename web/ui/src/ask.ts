@@ -1,46 +1,33 @@
 // Questions to the node: queries, and the names that they may use.
-import type { Labels } from './alerts';
 import type { Option, Place } from './completion';
-import { read, request } from './request';
+import { api, change, request } from './request';
 import type { PromResult, SqlResult } from './results';
+import { sqlName, type AssumedTable } from './scripts';
+import type { JobStepView } from './types';
 
 /** As a form: long queries do not fit into a URL. */
 const ask = <T>(path: string, parameters: Record<string, string> = {}) =>
   request<T>(path, { method: 'POST', body: new URLSearchParams(parameters) });
 
-export interface PastAlert {
-  labels: Labels;
-  annotations?: Labels;
-  fired_ms: number;
-  /** Missing if it was still firing at the end. */
-  resolved_ms?: number;
-}
-export interface RuleTestResult {
-  from_ms: number;
-  to_ms: number;
-  /** `alerts` has the first thousand. */
-  count: number;
-  alerts: PastAlert[];
-  /** Why rules could not be evaluated. */
-  problems: string[];
-}
-export const testRules = (rules: string, seconds: number) =>
-  request<RuleTestResult>(`/v1/alerts/test/${seconds}`, {
-    method: 'POST',
-    headers: { 'Content-Type': 'application/yaml' },
-    body: rules,
-  });
-export const ruleFiles = async () =>
-  (await read<{ files: { name: string; text: string }[] }>('/v1/alerts/rules')).files;
-
 export const runPromql = (query: string, range: string) => ask<PromResult>('/v1/query', { query, range });
 export const runSql = (sql: string, range: string) => ask<SqlResult>('/v1/query', range ? { sql, range } : { sql });
 
+export interface Explained {
+  name: string;
+  bounded: boolean;
+  plan: JobStepView[];
+  missing_topics: string[];
+  /** Of a SELECT: the script of a job with its rows. */
+  as_job?: string;
+}
+export const explain = (sql: string) => change<Explained>('POST', '/v1/sql/explain', { sql });
+export const assumedTable = (topic: string) => request<AssumedTable>(api`/v1/sql/topics/${topic}`);
+
 const known = new Map<string, { at: number; names: Promise<unknown[]> }>();
-/** Names come anew after a minute. Without them, there is just no completion. */
-function remembered<T>(key: string, load: () => Promise<T[]>): Promise<T[]> {
+/** Names are asked for again after `maxMs`. Without them, there is just no completion. */
+function remembered<T>(key: string, load: () => Promise<T[]>, maxMs = 60_000): Promise<T[]> {
   const found = known.get(key);
-  if (found && Date.now() - found.at < 60_000) return found.names as Promise<T[]>;
+  if (found && Date.now() - found.at < maxMs) return found.names as Promise<T[]>;
   const names = load().catch((): T[] => []);
   known.set(key, { at: Date.now(), names });
   return names;
@@ -61,7 +48,7 @@ export const metricNames = () =>
   });
 
 export async function promqlOptions(place: Exclude<Place, { what: 'nothing' }>): Promise<Option[]> {
-  if (place.what === 'expression') {
+  if (place.what === 'expression' || place.what === 'table') {
     const functions = remembered('functions', async () =>
       options(await ask<string[]>('/v1/query/functions'), 'function'),
     );
@@ -83,23 +70,44 @@ export interface SqlTable {
   name: string;
   columns: { name: string; type: string }[];
 }
-/** Of the cluster's jobs. */
-export const sqlTables = () =>
-  remembered('tables', async () => (await ask<{ tables: SqlTable[] }>('/v1/query/tables')).tables);
+export interface SqlNames {
+  /** Of the cluster's jobs. */
+  tables: SqlTable[];
+  topics: string[];
+  functions: string[];
+}
+export async function sqlNames(): Promise<SqlNames> {
+  const [names] = await remembered('sql', async () => [await ask<SqlNames>('/v1/query/tables')], 5000);
+  const { tables = [], topics = [], functions = [] } = names ?? {};
+  return { tables, topics, functions };
+}
 const clauses =
   'SELECT FROM WHERE GROUP BY HAVING ORDER LIMIT DISTINCT JOIN ON AS AND OR NOT NULL IS IN BETWEEN LIKE CASE WHEN THEN ELSE END DESC INTERVAL MINUTE SECOND HOUR TABLE TUMBLE HOP DESCRIPTOR WITH';
 
-export const sqlOptions = () =>
-  remembered('sql', async () => {
-    const { tables, functions } = await ask<{ tables: SqlTable[]; functions: string[] }>('/v1/query/tables');
-    const columns = new Map(tables.flatMap((table) => table.columns.map((c) => [c.name, c.type])));
-    return [
-      ...options(
-        tables.map((table) => table.name),
-        'table',
-      ),
-      ...[...columns].map(([text, note]): Option => ({ text, kind: 'column', note })),
-      ...options(clauses.split(' '), 'keyword'),
-      ...options(functions, 'function'),
-    ];
-  });
+const topicColumns = (topic: string) =>
+  remembered(`columns ${topic}`, async () =>
+    [...(await assumedTable(topic)).sql.matchAll(/^ {2}`((?:[^`]|``)+)` (?:AS|([\w()]+))/gm)].map(([, name, type]) => ({
+      name: name.replaceAll('``', '`'),
+      type,
+    })),
+  );
+
+/** The columns are those of the jobs' tables, and of the topics that `text` reads. */
+export async function sqlOptions(place: Exclude<Place, { what: 'nothing' }>, text: string): Promise<Option[]> {
+  const { tables, topics, functions } = await sqlNames();
+  const declared = tables.map((table) => table.name);
+  const others = topics.filter((topic) => !declared.includes(topic));
+  const names = [...options(declared.map(sqlName), 'table'), ...options(others.map(sqlName), 'topic')];
+  if (place.what === 'table') return names;
+  const used = [...text.matchAll(/\b(?:FROM|JOIN|TABLE)\s+`?([\w.-]+)/gi)].map((found) => found[1]);
+  const inferred = await Promise.all(others.filter((topic) => used.includes(topic)).map(topicColumns));
+  const columns = new Map(
+    [...tables.flatMap((table) => table.columns), ...inferred.flat()].map((c) => [c.name, c.type]),
+  );
+  return [
+    ...names,
+    ...[...columns].map(([name, note]): Option => ({ text: sqlName(name), kind: 'column', note })),
+    ...options(clauses.split(' '), 'keyword'),
+    ...options(functions, 'function'),
+  ];
+}

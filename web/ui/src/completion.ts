@@ -1,5 +1,5 @@
 // What the word at the cursor of a query can become. Pure.
-export type Kind = 'metric' | 'function' | 'keyword' | 'label' | 'value' | 'table' | 'column';
+export type Kind = 'metric' | 'function' | 'keyword' | 'label' | 'value' | 'table' | 'topic' | 'column';
 export interface Option {
   text: string;
   kind: Kind;
@@ -9,6 +9,7 @@ export interface Option {
 /** A place in a query: what may stand there, and the part of it that is typed already, `[from, to)`. */
 export type Place =
   | { what: 'expression'; from: number; to: number }
+  | { what: 'table'; from: number; to: number }
   | { what: 'label'; metric: string; from: number; to: number }
   | { what: 'value'; metric: string; label: string; from: number; to: number }
   | { what: 'nothing' };
@@ -66,8 +67,25 @@ export function sqlPlace(text: string, caret: number): Place {
   // Within a text or a comment, nothing can be completed.
   const open = before.replace(/'[^']*'|--[^\n]*\n/g, '');
   if (/'|--/.test(open)) return { what: 'nothing' };
+  const table = /(?:\b(?:FROM|JOIN|DESCRIBE)|(?:\(|SHOW\s+CREATE)\s*TABLE)\s+(`?[\w.-]*)$/i.exec(before);
+  // EXTRACT(HOUR FROM t) and the like take an expression.
+  if (table && !/(?:EXTRACT|SUBSTRING|TRIM)\s*\([^()]*$|DISTINCT\s+$/i.test(before.slice(0, table.index)))
+    return {
+      what: 'table',
+      from: caret - table[1].length,
+      to: caret + /^[\w.-]*`?/.exec(text.slice(caret))![0].length,
+    };
   const from = before.search(/\w*$/);
   return /^\d/.test(text.slice(from)) ? { what: 'nothing' } : { what: 'expression', from, to: wordEnd(text, caret) };
+}
+
+/** The index in `text` of an error that begins with LINE:COLUMN. Columns count bytes. */
+export function mistakeIn(text: string, error: string): number | undefined {
+  const [, line, column] = /^(\d+):(\d+): /.exec(error)?.map(Number) ?? [];
+  const lines = text.split('\n');
+  if (!line || line > lines.length) return undefined;
+  const before = new TextDecoder().decode(new TextEncoder().encode(lines[line - 1]).slice(0, Math.max(0, column - 1)));
+  return lines.slice(0, line - 1).reduce((sum, one) => sum + one.length + 1, before.length);
 }
 
 /** Those that begin with what is typed, then those that contain it; the short ones first. */

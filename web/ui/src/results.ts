@@ -1,6 +1,7 @@
 // Results of queries as what charts and tables need. Pure.
 import { byteRate, bytes, compact, duration, ms, num } from './fmt';
 import type { TableSeries } from './frame';
+import type { AssumedTable } from './scripts';
 
 type Value = number | null;
 export interface PromSeries {
@@ -113,6 +114,11 @@ export interface SqlResult {
   records: number;
   /** False: there are more rows than are shown. */
   complete: boolean;
+  /** Records that gave no row. */
+  skipped?: number;
+  first_skipped?: string;
+  late?: number;
+  assumed?: AssumedTable[];
 }
 
 /** The column by which a query orders its rows, as tables name a sort: the rows of a Top-N come in no fixed order. */

@@ -12,6 +12,7 @@ import {
   runbookOf,
   sentenceOf,
   timelineOf,
+  translatedWhy,
   valuesOf,
   type Alert,
   type GroupedRule,
@@ -23,13 +24,15 @@ import { clock, duration, moment, num } from '../fmt';
 import { AlertName, LabelList, Severity, SilenceForm, useChange } from '../parts/alerts';
 import { AlertChart } from '../parts/alertchart';
 import { Empty, Panel, Prose, Tag, Waiting, type Level } from '../parts/bits';
-import { RuleTest } from '../parts/ruletest';
+import { RuleFiles } from '../parts/rulefiles';
 import { DataTable, type Column } from '../parts/table';
 import { alertPoll, rulePoll, silencePoll, usePoll } from '../poll';
 import { nodeTime } from '../status';
 import { useChannel } from '../store';
 import { t, type Key } from '../strings';
+import { whyPhrases } from '../strings/authoring';
 
+const whyOf = (alert: Alert) => translatedWhy<keyof typeof whyPhrases>(alert.why, whyPhrases, t);
 const minuteOf = (time: number) => clock(time).slice(0, 5);
 
 export function Alerts() {
@@ -39,7 +42,15 @@ export function Alerts() {
   const silences = usePoll(silencePoll)?.silences.filter((s) => s.state !== 'expired') ?? [];
   const problem = alertPoll.problem.value || rulePoll.problem.value || silencePoll.problem.value;
   const now = nodeTime();
-  if (!list || !groups) return problem ? <Unread problem={problem} /> : <Waiting />;
+  if (!problem && (!list || !groups)) return <Waiting />;
+  // In safe mode, the files can still be mended.
+  if (!list || !groups)
+    return (
+      <>
+        <Unread problem={problem} />
+        {list && <RuleFiles known="" />}
+      </>
+    );
   const rules = rulesOf(groups);
   const valueOf = valuesOf(rules);
   const active = firing(list);
@@ -108,7 +119,12 @@ export function Alerts() {
             />
           </Panel>
         )}
-        <RuleTest />
+        <RuleFiles
+          known={rules
+            .map((r) => r.file + r.name)
+            .sort()
+            .join()}
+        />
       </div>
     </>
   );
@@ -237,7 +253,7 @@ function Firing({ alert, rule, value, now }: FiringProps) {
         </p>
         <Text alert={alert} />
         <p class="why">
-          <Prose text={hasReceiver(alert) ? alert.why : t('nobodyNotified')} />
+          <Prose text={hasReceiver(alert) ? whyOf(alert) : t('nobodyNotified')} />
         </p>
         {problem && (
           <p class="error" role="alert">
@@ -311,8 +327,8 @@ const pastColumns = (now: number): Column<Alert>[] => [
   {
     id: 'why',
     title: t('notifications'),
-    value: (a) => a.why.replaceAll('`', ''),
-    show: (a) => <Prose text={a.why || '–'} />,
+    value: (a) => whyOf(a).replaceAll('`', ''),
+    show: (a) => <Prose text={whyOf(a) || '–'} />,
     minor: true,
   },
 ];

@@ -2,6 +2,7 @@ import { CopyButton, Empty, Incomplete, Missing, Panel, Prose, Tag, Waiting, typ
 import { DataTable, type Column } from '../parts/table';
 import { bytes, compact, duration, int, moment, ms, num, rate, unknown } from '../fmt';
 import { jobState } from '../headline';
+import { useJobDetails } from '../jobdetails';
 import { route } from '../router';
 import { allNodes, isIncomplete } from '../status';
 import { useChannel } from '../store';
@@ -10,7 +11,10 @@ import type { JobView, MetaView } from '../types';
 import { exampleCommands } from '../examples';
 import { Sql } from '../parts/code';
 import { JobActions } from '../parts/jobactions';
+import { JobEditor } from '../parts/jobeditor';
+import { FlowSentence, JobHistory } from '../parts/jobflow';
 import { Plan } from '../parts/plan';
+import { Savepoints } from '../parts/savepoints';
 
 const levelOf: Record<string, Level> = {
   running: 'ok',
@@ -21,11 +25,13 @@ const levelOf: Record<string, Level> = {
   silent: 'warn',
   failed: 'crit',
 };
-/** A job that stands still takes and gives nothing, whatever its last mean was. */
-const State = ({ job }: { job: JobView }) => {
-  const state = jobState(job, allNodes());
-  return <Tag level={levelOf[state] ?? 'idle'}>{word(state)}</Tag>;
+const levelOfJob = (job: JobView) => levelOf[jobState(job, allNodes())] ?? 'idle';
+const isAtWork = (job: JobView) => ['running', 'backfilling', 'starting'].includes(jobState(job, allNodes()));
+const State = ({ job, warns }: { job: JobView; warns?: boolean }) => {
+  const level = levelOfJob(job);
+  return <Tag level={warns && level === 'ok' ? 'warn' : level}>{word(jobState(job, allNodes()))}</Tag>;
 };
+/** A job that stands still takes and gives nothing, whatever its last mean was. */
 const atWork = (job: JobView, perSecond: number | null) =>
   job.state === 'running' || job.state === 'backfilling' ? perSecond : perSecond === null ? null : 0;
 const age = (at: number | null, now: number) => (at === null ? null : Math.max(0, now - at));
@@ -91,20 +97,24 @@ function columns(now: number): Column<JobView>[] {
 }
 
 export function Jobs() {
-  const { name } = route.value;
+  const { name, query } = route.value;
   const store = useChannel('jobs');
+  if (!name && query.has('new')) return <JobEditor />;
   if (store.version.value === 0) return <Waiting />;
   const all = store.list<JobView>('job/');
   const now = store.get<MetaView>('meta')?.time_ms ?? Date.now();
   if (name) {
     const job = all.find((x) => x.name === name);
-    if (job) return <Job job={job} now={now} />;
+    if (job) return <Job key={name} job={job} now={now} />;
     return isIncomplete() ? <Incomplete /> : <Missing what={t('job')} name={name} all={t('jobs')} href="/jobs" />;
   }
   return (
     <>
       <div class="title">
         <h1>{t('jobs')}</h1>
+        <a class="control primary title-end" href="/jobs?new=1">
+          {t('newJob')}
+        </a>
       </div>
       {all.length ? (
         <DataTable
@@ -124,6 +134,7 @@ export function Jobs() {
           commands={[exampleCommands().send, exampleCommands().sql]}
         />
       )}
+      <Savepoints />
     </>
   );
 }
@@ -131,6 +142,8 @@ export function Jobs() {
 type Input = JobView['inputs'][number];
 
 function Job({ job, now }: { job: JobView; now: number }) {
+  const details = useJobDetails(job.name);
+  const { flow, status } = details ?? {};
   const facts: [string, string, string?][] = [
     [
       t('watermarkDelay'),
@@ -189,7 +202,7 @@ function Job({ job, now }: { job: JobView; now: number }) {
           {t('jobs')}
         </a>
         <h1>{job.name}</h1>
-        <State job={job} />
+        <State job={job} warns={flow?.warns} />
         {job.node !== null && <span class="muted">{t('onNode', { n: job.node })}</span>}
         {job.workers !== null && <span class="muted">{t('workers', { n: job.workers })}</span>}
         {job.since_ms !== null && <span class="muted">{t('forTime', { t: duration(age(job.since_ms, now)) })}</span>}
@@ -213,12 +226,18 @@ function Job({ job, now }: { job: JobView; now: number }) {
           )}
         </p>
       )}
-      <JobActions job={job} />
-      {job.waiting_for && (
+      {job.waiting_for && !flow && (
         <p class="notice">
           <Prose text={t('waitingFor', { what: job.waiting_for })} />
         </p>
       )}
+      {flow && isAtWork(job) && <FlowSentence flow={flow} level={levelOfJob(job)} />}
+      {status?.warnings.map((text) => (
+        <p class="notice" key={text}>
+          <Prose text={text} />
+        </p>
+      ))}
+      <JobActions job={job} id={details?.id} />
       <dl class="facts row ten panel">
         {facts.map(([k, v, more]) => (
           <div key={k}>
@@ -230,9 +249,10 @@ function Job({ job, now }: { job: JobView; now: number }) {
           </div>
         ))}
       </dl>
+      <JobHistory job={job.name} />
       {job.plan.length > 0 && (
         <Panel title={t('plan')} class="steps">
-          <Plan steps={job.plan} from={job.inputs} />
+          <Plan steps={job.plan} from={job.inputs} figures={status?.steps} />
         </Panel>
       )}
       <div class="halves">
@@ -252,6 +272,12 @@ function Job({ job, now }: { job: JobView; now: number }) {
           </Panel>
         )}
       </div>
+      {!!status?.printed.length && (
+        <Panel title={t('jobPrinted')} class="spaced">
+          <pre class="sql">{status.printed.join('\n')}</pre>
+        </Panel>
+      )}
+      <Savepoints job={job.name} />
     </>
   );
 }

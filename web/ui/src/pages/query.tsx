@@ -1,16 +1,19 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { promqlOptions, runPromql, runSql, sqlOptions, sqlTables, type SqlTable } from '../ask';
+import { explain, promqlOptions, runPromql, runSql, sqlNames, sqlOptions, type SqlNames } from '../ask';
 import { promqlPlace, sqlPlace } from '../completion';
 import { byteRate, bytes, compact, duration, int, ms, num } from '../fmt';
 import { frameOf, shownKeysMax } from '../frame';
+import { writeJob } from '../jobdetails';
 import { hasLabels } from '../limits';
-import { Prose } from '../parts/bits';
+import { CopyButton, Panel, Prose } from '../parts/bits';
 import { Swatch } from '../parts/chart';
 import { JobCharts } from '../parts/charts';
-import type { Language } from '../parts/code';
+import { Sql, type Language } from '../parts/code';
 import { Editor } from '../parts/editor';
+import { Failure } from '../parts/forms';
 import { Legend } from '../parts/keytable';
 import { LimitedChart } from '../parts/limits';
+import { PinButton } from '../parts/pin';
 import { DataTable, type Column } from '../parts/table';
 import {
   align,
@@ -28,6 +31,7 @@ import {
   type Unit,
 } from '../results';
 import { route, setQuery } from '../router';
+import { looksLikeSql, sqlName } from '../scripts';
 import { paused } from '../store';
 import { t, type Key } from '../strings';
 
@@ -39,6 +43,8 @@ const rangesOf = (language: Language) =>
 /** How often a PromQL query runs again, in seconds: about when its chart moves by a pixel. */
 const refreshOf = (range: Range) => Math.max(5, ranges[range] / 300);
 
+/** Completion and SHOW TABLES have the other tables. */
+const examplesMax = 30;
 const examples: [Key, string][] = [
   ['exampleRecords', 'sum by (topic) (rate(weir_partition_high_watermark[1m]))'],
   ['exampleLatency', 'histogram_quantile(0.99, sum by (le, node) (rate(weir_produce_latency_seconds_bucket[1m])))'],
@@ -63,10 +69,10 @@ async function answerTo(language: Language, text: string, range: Range): Promise
 
 export function Query() {
   const { query } = route.value;
-  const language: Language = query.get('in') === 'sql' ? 'sql' : 'promql';
+  const asked = query.get('expr') ?? '';
+  const language: Language = query.get('in') === 'sql' || looksLikeSql(asked) ? 'sql' : 'promql';
   const wanted = query.get('range') ?? '1h';
   const range = rangesOf(language).find((r) => r === wanted) ?? '1h';
-  const asked = query.get('expr') ?? '';
   const [text, setText] = useState(asked);
   const [answer, setAnswer] = useState<Answer | null>(null);
   const [busy, setBusy] = useState(false);
@@ -82,6 +88,7 @@ export function Query() {
   };
   const run = () => {
     const same = text.trim() === asked;
+    if (looksLikeSql(text)) setQuery('in', 'sql');
     setQuery('expr', text.trim());
     if (same && asked) void ask();
   };
@@ -89,6 +96,8 @@ export function Query() {
     setText(example);
     setQuery('expr', example);
   };
+  // A script with a mistake goes to the editor as it is, which shows that, too.
+  const makeJob = async () => writeJob((await explain(text).catch(() => null))?.as_job ?? text);
   useEffect(() => setText(asked), [asked]);
   useEffect(() => {
     latest.current++;
@@ -113,12 +122,13 @@ export function Query() {
         <Editor
           value={text}
           language={language}
-          placeholder={t(language === 'sql' ? 'typeSql' : 'typePromql')}
+          label={t('query')}
+          placeholder={t(language === 'sql' ? 'typeSqlOfTopic' : 'typePromql')}
           onInput={setText}
           onRun={run}
-          mistakeAt={answer && 'error' in answer && answer.text === text ? mistakeIn(text, answer.error) : undefined}
+          mistake={answer && 'error' in answer && answer.text === text ? answer.error : ''}
           placeAt={language === 'sql' ? sqlPlace : promqlPlace}
-          optionsFor={language === 'sql' ? sqlOptions : promqlOptions}
+          optionsFor={language === 'sql' ? (place) => sqlOptions(place, text) : promqlOptions}
         />
         <div class="tools">
           <div class="segments" role="group" aria-label={t('queryLanguage')}>
@@ -145,50 +155,58 @@ export function Query() {
           </div>
           <span class="grow" />
           {answer && <span class="muted count">{summaryOf(answer)}</span>}
+          {answer && !('error' in answer) && !isInquiry(answer.text) && (
+            <PinButton language={language} query={answer.text} range={answer.range} />
+          )}
+          {language === 'sql' && text.trim() && !isInquiry(text) && (
+            <button class="control" onClick={makeJob}>
+              {t('makeAJob')}
+            </button>
+          )}
           <button class="control primary" disabled={!text.trim()} aria-busy={busy} onClick={run} title="Ctrl Enter">
             {t('run')}
           </button>
         </div>
       </section>
       {!answer && !asked && <Examples language={language} choose={choose} />}
-      {answer && 'error' in answer && (
-        <p class="error" role="alert">
-          <Prose text={answer.error} />
-        </p>
+      {answer && 'error' in answer && <Failure text={answer.error} />}
+      {answer && 'error' in answer && language === 'sql' && /^1:/.test(answer.error) && !looksLikeSql(asked) && (
+        <button class="control" onClick={() => setQuery('in', '')}>
+          {t('runAsPromql')}
+        </button>
       )}
       {answer && 'promql' in answer && <Series answer={answer} />}
-      {answer && 'sql' in answer && <Rows result={answer.sql} text={answer.text} />}
+      {answer && 'sql' in answer && <SqlAnswer result={answer.sql} text={answer.text} range={answer.range} />}
     </>
   );
 }
 
-/** Errors begin with LINE:COLUMN of the query. */
-function mistakeIn(text: string, error: string): number | undefined {
-  const place = /^(\d+):(\d+): /.exec(error);
-  if (!place) return undefined;
-  const before = text.split('\n').slice(0, Number(place[1]) - 1);
-  return before.reduce((sum, line) => sum + line.length + 1, 0) + Number(place[2]) - 1;
-}
+const isInquiry = (text: string) => /^\s*(show|desc)/i.test(text);
 
 function summaryOf(answer: Answer): string {
   const took = duration(answer.tookMs);
-  if ('sql' in answer)
+  if ('sql' in answer && !isInquiry(answer.text))
     return t('rowsOfRecords', { n: int(answer.sql.rows.length), r: compact(answer.sql.records), took });
   if ('promql' in answer) return t('seriesIn', { n: int(answer.promql.result.length), took });
   return '';
 }
 
 function Examples({ language, choose }: { language: Language; choose: (text: string) => void }) {
-  const [tables, setTables] = useState<SqlTable[] | null>(null);
+  const [names, setNames] = useState<SqlNames>();
   useEffect(() => {
-    if (language === 'sql') void sqlTables().then(setTables);
+    if (language === 'sql') void sqlNames().then(setNames);
   }, [language]);
-  if (language === 'sql' && tables?.length === 0) return <p class="muted pad">{t('noTables')}</p>;
-  const columns = (table: SqlTable) => table.columns.map((c) => c.name).join(', ');
+  const { tables = [], topics = [] } = names ?? {};
+  if (language === 'sql' && names && !tables.length && !topics.length)
+    return <p class="muted pad">{t('noTopicsToQuery')}</p>;
+  const columns = new Map(tables.map((table) => [table.name, table.columns.map((c) => c.name).join(', ')]));
   const shown =
     language === 'promql'
       ? examples.map(([key, text]) => ({ title: t(key), text, query: text }))
-      : (tables ?? []).map((o) => ({ title: o.name, text: columns(o), query: `SELECT * FROM ${o.name} LIMIT 100` }));
+      : [...new Set([...columns.keys(), ...topics])].slice(0, examplesMax).map((title) => {
+          const query = `SELECT * FROM ${sqlName(title)} LIMIT 100`;
+          return { title, text: columns.get(title) ?? query, query };
+        });
   return (
     <ul class="examples">
       {shown.map(({ title, text, query }) => (
@@ -283,11 +301,49 @@ function Series({ answer }: { answer: Answer & { promql: PromResult } }) {
   );
 }
 
+function SqlAnswer({ result, text, range }: { result: SqlResult; text: string; range: Range }) {
+  const declaration = (title: string, sql: string) => (
+    <Panel title={title} side={<CopyButton text={() => sql} />}>
+      <Sql text={sql} />
+    </Panel>
+  );
+  if (/^\s*show\s+create/i.test(text)) return declaration(t('sql'), String(result.rows[0].sql));
+  return (
+    <>
+      {!!result.skipped && (
+        <p class="notice">
+          {t('recordsSkipped', { n: int(result.skipped) })}{' '}
+          {result.first_skipped && <Prose text={t('firstSkipped', { what: result.first_skipped })} />}
+        </p>
+      )}
+      {!!result.late && <p class="notice">{t('recordsLate', { n: int(result.late) })}</p>}
+      {result.rows.length ? (
+        <Rows result={result} text={text} />
+      ) : (
+        <p class="muted pad">
+          {t('noRows')}{' '}
+          {range !== 'all' && (
+            <button class="quiet" onClick={() => setQuery('range', 'all')}>
+              {t('queryAllTime')}
+            </button>
+          )}
+        </p>
+      )}
+      {result.assumed?.map(({ name, sql, sampled }) => (
+        <details class="assumed" key={name}>
+          <summary>{t('assumedFrom', { name, n: int(sampled) })}</summary>
+          {declaration(name, sql)}
+        </details>
+      ))}
+    </>
+  );
+}
+
 function Rows({ result, text }: { result: SqlResult; text: string }) {
-  const series = useMemo(() => tableOf(result), [result]);
+  // Single records are no series, although they have times and numbers.
+  const series = useMemo(() => (result.columns.some((c) => c.name === 'offset') ? null : tableOf(result)), [result]);
   const span = series ? series.newestEnd - Math.min(...[...series.keys.values()].map((s) => s.rows[0].end)) + 1000 : 0;
   const frame = useMemo(() => (series ? frameOf(series, span) : null), [series]);
-  if (!result.rows.length) return <p class="muted pad">{t('noRows')}</p>;
   const cell = (value: unknown) =>
     value === null || value === undefined
       ? null
@@ -305,7 +361,11 @@ function Rows({ result, text }: { result: SqlResult; text: string }) {
   const place = new Map(result.rows.map((row, i) => [row, String(i)]));
   return (
     <>
-      {!result.complete && <p class="notice">{t('moreRows', { n: int(result.rows.length) })}</p>}
+      {!result.complete && (
+        <p class="notice">
+          <Prose text={t('moreRows', { n: int(result.rows.length) })} />
+        </p>
+      )}
       {frame && (
         <>
           {frame.labels.length > 1 && (

@@ -1,19 +1,20 @@
-// A text field for queries: in colour, with completion. The text that is seen lies below a transparent one that is edited.
+// A text field for queries, scripts and rules: in colour, with completion. The text that is seen lies below a transparent one that is edited.
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { complete, suggest, type Option, type Place } from '../completion';
+import { complete, mistakeIn, suggest, type Option, type Place } from '../completion';
 import { t } from '../strings';
-import { colored, type Language } from './code';
+import { colored, type Syntax } from './code';
 
 export interface EditorProps {
   value: string;
-  language: Language;
-  placeholder: string;
-  /** Where the node has found a mistake. */
-  mistakeAt?: number;
+  language: Syntax;
+  label: string;
+  placeholder?: string;
+  /** The node's error about this text. Its place is marked. */
+  mistake: string;
   onInput: (text: string) => void;
   onRun: () => void;
-  placeAt: (text: string, caret: number) => Place;
-  optionsFor: (place: Exclude<Place, { what: 'nothing' }>) => Promise<Option[]>;
+  placeAt?: (text: string, caret: number) => Place;
+  optionsFor?: (place: Exclude<Place, { what: 'nothing' }>) => Promise<Option[]>;
 }
 
 /** Where a character of the drawn text is, from the field's corner. */
@@ -22,7 +23,7 @@ function spotOf(drawn: HTMLElement, at: number) {
   let left = at;
   for (let node = walker.nextNode(); node; node = walker.nextNode()) {
     const length = node.textContent!.length;
-    if (left > length) {
+    if (left >= length) {
       left -= length;
       continue;
     }
@@ -37,9 +38,10 @@ function spotOf(drawn: HTMLElement, at: number) {
 }
 
 export function Editor(props: EditorProps) {
-  const { value, language, placeholder } = props;
+  const { value, language, placeholder, placeAt = (): Place => ({ what: 'nothing' }) } = props;
   const field = useRef<HTMLTextAreaElement>(null);
   const drawn = useRef<HTMLPreElement>(null);
+  const marked = useRef<HTMLElement>(null);
   const caretNext = useRef<number | null>(null);
   const asked = useRef(0);
   const [mistake, setMistake] = useState<{ left: number; top: number; length: number } | null>(null);
@@ -50,12 +52,12 @@ export function Editor(props: EditorProps) {
   };
 
   async function open(text: string, caret: number, wanted = false) {
-    const place = props.placeAt(text, caret);
+    const place = placeAt(text, caret);
     const mine = ++asked.current;
     if (place.what === 'nothing') return setMenu(null);
     const typed = text.slice(place.from, caret);
-    if (place.what === 'expression' && !typed && !wanted) return setMenu(null);
-    const options = suggest(await props.optionsFor(place), typed);
+    if ((place.what === 'expression' || place.what === 'table') && !typed && !wanted) return setMenu(null);
+    const options = suggest(await props.optionsFor!(place), typed);
     if (mine !== asked.current || !drawn.current) return;
     const room = drawn.current.clientWidth - 320;
     const spot = spotOf(drawn.current, place.from);
@@ -63,7 +65,7 @@ export function Editor(props: EditorProps) {
   }
 
   function take(option: Option) {
-    const place = props.placeAt(value, field.current!.selectionStart);
+    const place = placeAt(value, field.current!.selectionStart);
     if (place.what === 'nothing') return close();
     const done = complete(value, place, option);
     caretNext.current = done.caret;
@@ -79,10 +81,15 @@ export function Editor(props: EditorProps) {
   });
   useEffect(close, [language]);
   useLayoutEffect(() => {
-    const at = props.mistakeAt;
-    const length = at === undefined ? 0 : (value.slice(at).match(/^(\w+|.)/)?.[0].length ?? 1);
-    setMistake(at === undefined ? null : { ...spotOf(drawn.current!, at), length });
-  }, [props.mistakeAt, value]);
+    const at = mistakeIn(value, props.mistake);
+    if (at === undefined) return setMistake(null);
+    const length = value.slice(at).match(/^(`[^`\n]*`|\w+|.)/)?.[0].length ?? 1;
+    // It moves when the lines wrap in another way.
+    const sizes = new ResizeObserver(() => drawn.current && setMistake({ ...spotOf(drawn.current, at), length }));
+    sizes.observe(drawn.current!);
+    return () => sizes.disconnect();
+  }, [props.mistake, value]);
+  useEffect(() => marked.current?.scrollIntoView({ block: 'nearest' }), [!mistake]);
 
   function onKeyDown(event: KeyboardEvent) {
     const move = { ArrowDown: 1, ArrowUp: -1 }[event.key];
@@ -115,7 +122,8 @@ export function Editor(props: EditorProps) {
         spellcheck={false}
         autocapitalize="off"
         autocomplete="off"
-        aria-label={t('query')}
+        aria-label={props.label}
+        aria-invalid={!!mistake}
         aria-autocomplete="list"
         aria-controls={menu ? 'completions' : undefined}
         aria-activedescendant={menu ? `completion-${menu.chosen}` : undefined}
@@ -127,6 +135,7 @@ export function Editor(props: EditorProps) {
         onClick={close}
         onBlur={close}
       />
+      {mistake && <i class="mistake-line" ref={marked} style={{ top: mistake.top }} />}
       {mistake && (
         <i class="mistake" style={{ left: mistake.left, top: mistake.top, inlineSize: `${mistake.length}ch` }} />
       )}

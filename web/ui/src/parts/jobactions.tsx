@@ -1,39 +1,82 @@
-import { useState } from 'preact/hooks';
-import { actionsFor, type JobAction } from '../jobactions';
+import { useEffect, useState } from 'preact/hooks';
+import { actionsFor } from '../jobactions';
+import { writeJob } from '../jobdetails';
+import { api, change } from '../request';
+import { navigate } from '../router';
+import { allNodes } from '../status';
 import { t } from '../strings';
 import type { JobView } from '../types';
+import { CopyButton } from './bits';
+import { Sql } from './code';
+import { Action, Dialog, Failure, Opens, useAction } from './forms';
+import { TakeSavepoint } from './savepoints';
 
-/** Buttons that pause and resume a job, and what the node answered. */
-export function JobActions({ job }: { job: JobView }) {
-  const [answer, setAnswer] = useState('');
-  const [busy, setBusy] = useState(false);
-  const actions = actionsFor(job);
-  if (!actions.length) return null;
-  const run = async (action: JobAction) => {
-    setBusy(true);
-    try {
-      const response = await fetch(`/v1/jobs/${encodeURIComponent(job.name)}/${action.verb}`, {
-        method: 'POST',
-        headers: { 'Content-Type': 'application/json' },
-        body: action.body ? JSON.stringify(action.body) : '',
-      });
-      const said = await response.json();
-      setAnswer(said.message ?? said.error?.message ?? said.error ?? String(response.status));
-    } catch {
-      setAnswer(t('notReached'));
-    }
-    setBusy(false);
+/** `id` keeps a request from reaching a later job of the same name. */
+export function JobActions({ job, id = '' }: { job: JobView; id?: string }) {
+  const { busy, error, run } = useAction();
+  const { name } = job;
+  const drop = async () => {
+    await change('DELETE', api`/v1/jobs/${name}?id=${id}`);
+    navigate('/jobs');
   };
   return (
-    <p class="actions">
-      {actions.map((action) => (
-        <button key={action.label} class="control" disabled={busy} onClick={() => run(action)}>
-          {t(action.label)}
+    <>
+      <div class="job-tools">
+        <p class="actions">
+          {actionsFor(job).map(({ label, verb, body }) => (
+            <button
+              key={label}
+              class="control"
+              disabled={busy}
+              onClick={() => run(() => change('POST', api`/v1/jobs/${name}/${verb}?id=${id}`, body))}
+            >
+              {t(label)}
+            </button>
+          ))}
+        </p>
+        <TakeSavepoint job={name} />
+        <button class="control" onClick={() => writeJob(job.sql)}>
+          {t('editAsNewJob')}
         </button>
-      ))}
-      <span class="muted" role="status">
-        {answer}
-      </span>
-    </p>
+        <Opens label={t('exportToFlink')} dialog={(close) => <FlinkScript job={job} close={close} />} />
+        <Action label={t('dropJob')} title={t('dropJobTitle', { name })} submit={t('dropJob')} danger onSubmit={drop}>
+          <p>{t('dropJobText')}</p>
+        </Action>
+      </div>
+      <Failure text={error} />
+    </>
+  );
+}
+
+function FlinkScript({ job, close }: { job: JobView; close: () => void }) {
+  const [script, setScript] = useState('');
+  const { error, run } = useAction();
+  useEffect(() => {
+    const bootstrap = allNodes()
+      .filter((node) => node.broker)
+      .map(({ host, port }) => `${host.includes(':') ? `[${host}]` : host}:${port}`)
+      .join();
+    void run(async () =>
+      setScript((await change<{ sql: string }>('POST', '/v1/sql/flink', { sql: job.sql, bootstrap })).sql),
+    );
+  }, []);
+  return (
+    <Dialog title={t('exportToFlink')} wide onClose={close}>
+      <div class="form">
+        <p>
+          {t('exportToFlinkText')} {script.includes('***') && t('passwordsHidden')}
+        </p>
+        <Failure text={error} />
+        <div class="listing" tabIndex={0} role="region" aria-label={t('jobScript')}>
+          <Sql text={script} />
+        </div>
+        <div class="form-end">
+          <CopyButton text={() => script} />
+          <button class="control" onClick={close}>
+            {t('close')}
+          </button>
+        </div>
+      </div>
+    </Dialog>
   );
 }

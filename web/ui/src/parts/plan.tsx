@@ -1,4 +1,6 @@
 // The steps of a job's plan as trees: each output first, below it the steps whose rows it takes.
+import { bytes, int, moment } from '../fmt';
+import type { StepFigures } from '../jobdetails';
 import type { JobStepView, JobView } from '../types';
 import { t } from '../strings';
 
@@ -10,7 +12,16 @@ function nodesOf(step: JobStepView, inputs: Inputs): number[] {
   return [...new Set(nodes)].filter((n) => n !== null).sort((a, b) => a - b);
 }
 
-export function Plan({ steps, from }: { steps: JobStepView[]; from: Inputs }) {
+const figuresOf = ({ keys, state_bytes, late, due_ms }: StepFigures) =>
+  [
+    t('stepState', { n: int(keys), size: bytes(state_bytes) }),
+    late && t('stepLate', { n: int(late) }),
+    due_ms !== null && t('stepDue', { at: moment(due_ms + 1) }),
+  ]
+    .filter(Boolean)
+    .join(' · ');
+
+export function Plan({ steps, from, figures }: { steps: JobStepView[]; from: Inputs; figures?: StepFigures[] }) {
   const readers = steps.map((_, i) => steps.filter((s) => s.inputs.includes(i)).length);
   const shown = new Set<number>();
   const step = (i: number) => {
@@ -18,12 +29,14 @@ export function Plan({ steps, from }: { steps: JobStepView[]; from: Inputs }) {
     if (shown.has(i)) return <li key={i}>{t('sameRows', { n: i + 1 })}</li>;
     shown.add(i);
     const nodes = nodesOf(steps[i], from);
+    const own = figures?.find((f) => f.step === i);
     return (
       <li key={i}>
         {readers[i] > 1 && <span class="number">{i + 1}</span>}
         <b>{title}</b> <span>{details}</span>
         {nodes.length > 0 && <small>{t(nodes.length === 1 ? 'onNode' : 'onNodes', { n: nodes.join(', ') })}</small>}
         {keeps && <small>{t('keeps', { what: keeps })}</small>}
+        {own && <small class="figures">{figuresOf(own)}</small>}
         {inputs.length > 0 && <ul>{inputs.map(step)}</ul>}
       </li>
     );

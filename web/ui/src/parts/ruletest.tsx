@@ -1,100 +1,42 @@
 // Says when rules would have fired, before they are in force or after they have been edited.
-import { useState } from 'preact/hooks';
-import { nameOf, otherLabels, sentenceOf } from '../alerts';
-import { ruleFiles, testRules, type PastAlert, type RuleTestResult } from '../ask';
+import { nameOf, otherLabels, sentenceOf, type Labels } from '../alerts';
 import { duration, moment } from '../fmt';
+import { request } from '../request';
 import { t } from '../strings';
 import { LabelList } from './alerts';
-import { Panel, Prose } from './bits';
+import { Prose } from './bits';
 import { DataTable, type Column } from './table';
 
-const times: [string, number][] = [
+export const testTimes: [string, number][] = [
   ['1 h', 3600],
   ['6 h', 21_600],
   ['1 d', 86_400],
 ];
-const example = `groups:
-- name: example
-  interval: 5s
-  rules:
-  - alert: GroupBehind
-    expr: sum by (group) (weir_group_lag_records) > 1000
-    for: 1m
-`;
 
-export function RuleTest() {
-  const [files, setFiles] = useState<{ name: string; text: string }[]>();
-  const [text, setText] = useState(example);
-  const [seconds, setSeconds] = useState(times[0][1]);
-  const [busy, setBusy] = useState(false);
-  const [result, setResult] = useState<RuleTestResult>();
-  const [problem, setProblem] = useState('');
-  const open = async () => {
-    const found = await ruleFiles().catch(() => []);
-    setFiles(found);
-    if (found.length) setText(found[0].text);
-  };
-  const run = async (event: SubmitEvent) => {
-    event.preventDefault();
-    setBusy(true);
-    setProblem('');
-    try {
-      setResult(await testRules(text, seconds));
-    } catch (error) {
-      setResult(undefined);
-      setProblem((error as Error).message);
-    }
-    setBusy(false);
-  };
-  return (
-    <Panel
-      title={t('testRules')}
-      side={
-        <button class="quiet" aria-expanded={!!files} onClick={() => (files ? setFiles(undefined) : open())}>
-          {t(files ? 'cancel' : 'testSome')}
-        </button>
-      }
-    >
-      {!files && <p class="muted">{t('testRulesText')}</p>}
-      {files && (
-        <form class="rule-test" onSubmit={run}>
-          <textarea
-            class="field code"
-            aria-label={t('rules')}
-            value={text}
-            spellcheck={false}
-            onInput={(e) => setText(e.currentTarget.value)}
-          />
-          <div class="buttons">
-            {files.map((f) => (
-              <button class="control" type="button" key={f.name} onClick={() => setText(f.text)}>
-                {f.name}
-              </button>
-            ))}
-            <select aria-label={t('testOver')} onChange={(e) => setSeconds(Number(e.currentTarget.value))}>
-              {times.map(([name, value]) => (
-                <option key={name} value={value} selected={value === seconds}>
-                  {name}
-                </option>
-              ))}
-            </select>
-            <button class="control primary" disabled={busy}>
-              {t('test')}
-            </button>
-          </div>
-          {problem && (
-            <p class="error" role="alert">
-              {problem}
-            </p>
-          )}
-        </form>
-      )}
-      {files && result && <Result result={result} />}
-    </Panel>
-  );
+interface PastAlert {
+  labels: Labels;
+  annotations?: Labels;
+  fired_ms: number;
+  /** Missing if it was still firing at the end. */
+  resolved_ms?: number;
 }
+export interface RuleTestResult {
+  from_ms: number;
+  to_ms: number;
+  /** `alerts` has the first thousand. */
+  count: number;
+  alerts: PastAlert[];
+  /** Why rules could not be evaluated. */
+  problems: string[];
+}
+export const testRules = (rules: string, seconds: number) =>
+  request<RuleTestResult>(`/v1/alerts/test/${seconds}`, {
+    method: 'POST',
+    headers: { 'Content-Type': 'application/yaml' },
+    body: rules,
+  });
 
-function Result({ result }: { result: RuleTestResult }) {
+export function TestResult({ result }: { result: RuleTestResult }) {
   const { from_ms, to_ms, count, alerts, problems } = result;
   return (
     <>
