@@ -4,7 +4,7 @@
 
 #include "base/text/json_writer.h"
 #include "tools/cli/commands.h"
-#include "tools/cli/session.h"
+#include "tools/cli/preview.h"
 #include "tools/cli/table.h"
 #include "tools/manage/settings.h"
 
@@ -14,6 +14,7 @@ namespace {
 
 struct ConfigArgs {
   ClusterOptions cluster;
+  Consent consent;
   std::string type, name;
   std::vector<std::string> pairs;
   bool all = false, docs = false;
@@ -50,24 +51,30 @@ Status describe(const ConfigArgs& args) {
   }
   Table table(args.docs ? std::vector<std::string>{"NAME", "VALUE", "FROM", "MEANING"}
                         : std::vector<std::string>{"NAME", "VALUE", "FROM"});
-  for (const Setting& s : settings) table.add({s.name, s.value.value_or("(hidden)"), s.source, s.documentation});
+  for (const Setting& s : settings) table.add({s.name, setting_text(s.name, s.value), s.source, s.documentation});
   table.print();
   return {};
 }
 
 Status alter(const ConfigArgs& args, bool set) {
   TRY_ASSIGN(Resource type, parse_resource(args.type));
-  const std::vector<std::string> none;
+  SettingsEdit edit;
   if (set) {
-    for (const std::string& pair : args.pairs) TRY(parse_pair(pair));
+    TRY_ASSIGN(edit.set, parse_settings(args.pairs));
+  } else {
+    edit.unset = args.pairs;
   }
   TRY_ASSIGN(client::Client client, connect(args.cluster));
-  TRY(alter_settings(client, type, resource_name(args, type), set ? args.pairs : none, set ? none : args.pairs));
-  if (args.cluster.json)
-    fmt::print("{{\"changed\":{}}}\n", args.pairs.size());
-  else
-    fmt::print("{} setting{} of {} {} changed.\n", args.pairs.size(), args.pairs.size() == 1 ? "" : "s", args.type,
-               args.name);
+  TRY_ASSIGN(const auto changes,
+             change_settings(client, type, resource_name(args, type), edit, args.consent, args.cluster.json));
+  if (args.cluster.json) {
+    JsonWriter w;
+    w.begin_object().field("changed", uint64_t{args.pairs.size()}).field("changes", changes);
+    fmt::print("{}\n", w.field("dry_run", args.consent.dry_run).end_object().text());
+  } else {
+    fmt::print("{} of {} {} {}.\n", count_text(std::ssize(changes), "setting"), args.type, args.name,
+               args.consent.dry_run ? "would change" : "changed");
+  }
   return {};
 }
 
@@ -83,6 +90,7 @@ void add_config(Command& app) {
         ->required();
     if (pairs) sub->add_option(pairs, &args->pairs, "One or more settings")->required();
     add_cluster_options(*sub, args->cluster);
+    if (pairs) add_consent_options(*sub, args->consent);
     set_action(*sub, std::move(run));
     return sub;
   };
@@ -90,7 +98,8 @@ void add_config(Command& app) {
   d->alias("get");
   d->add_flag("-a,--all", &args->all, "Include default values");
   d->add_flag("--docs", &args->docs, "Explain each setting");
-  add("set", "Change settings, each given as KEY=VALUE", "SETTING", [args] { return alter(*args, true); });
+  add("set", "Change settings, each given as KEY=VALUE; times may be 5m or 7d, and sizes 1GiB", "SETTING",
+      [args] { return alter(*args, true); });
   add("unset", "Reset settings to their defaults", "KEY", [args] { return alter(*args, false); });
 }
 

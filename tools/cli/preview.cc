@@ -1,0 +1,73 @@
+#include "tools/cli/preview.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/text/printable.h"
+#include "tools/cli/next_command.h"
+#include "tools/cli/table.h"
+#include "tools/manage/topic_usage.h"
+
+namespace weir::cli {
+namespace {
+
+/// An interactive shell gives each command a process group of its own, and keeps the session. A script does neither,
+/// and under `ssh -t` or `docker run -t` the command leads the session.
+bool typed_into_shell() {
+  return ::isatty(STDIN_FILENO) != 0 && ::isatty(STDOUT_FILENO) != 0 && ::isatty(STDERR_FILENO) != 0 &&
+         ::tcgetpgrp(STDIN_FILENO) == ::getpid() && ::getsid(0) != ::getpid();
+}
+
+}  // namespace
+
+void add_consent_options(Command& command, Consent& consent) {
+  command.add_flag("--dry-run", &consent.dry_run, "Only show what would be done");
+  command.add_flag("-y,--yes", &consent.yes, "Do not ask for confirmation");
+}
+
+Status confirm_if_typed(const std::string& what, bool yes) { return confirm(what, yes || !typed_into_shell()); }
+
+Result<std::vector<SettingChange>> change_settings(client::Client& client, Resource type, const std::string& name,
+                                                   const SettingsEdit& edit, Consent consent, bool json) {
+  TRY_ASSIGN(auto changes, preview_settings(client, type, name, edit));
+  Table table({"SETTING", "FROM", "TO"});
+  for (const SettingChange& change : changes) {
+    const auto cell = [&](const std::optional<std::string>& value, bool is_default) {
+      if (!value) return std::string(is_default ? "default" : "(hidden)");
+      return (is_default ? "default: " : "") + setting_text(change.name, value);
+    };
+    table.add({change.name, cell(change.from, change.was_default), cell(change.to, change.is_default)});
+  }
+  if (!json && !table.empty()) table.print();
+  if (std::ranges::any_of(changes, &SettingChange::removes_records)) {
+    std::string what = "let retention or compaction remove records that have been kept so far";
+    const bool asks = !consent.dry_run && !consent.yes && typed_into_shell();
+    if (Survey survey(client); type == Resource::topic && (asks || consent.dry_run)) {
+      TRY_ASSIGN(const TopicUsage usage, topic_usage(survey, name));
+      if (const std::string users = usage.users_text(); !users.empty()) what += fmt::format(" ({})", users);
+    }
+    std::fflush(stdout);
+    if (consent.dry_run && !json) fmt::print("This would {}.\n", printable(what));
+    TRY(confirm(what, !asks));
+  }
+  if (!consent.dry_run) TRY(alter_settings(client, type, name, edit, changes));
+  return changes;
+}
+
+std::string setting_text(const std::string& name, const std::optional<std::string>& value) {
+  if (!value) return "(hidden)";
+  const std::string shown = *shown_value(name, value);
+  return shown == *value ? shown : fmt::format("{} ({})", *value, shown);
+}
+
+std::string number_cell(const std::optional<int64_t>& number) { return number ? std::to_string(*number) : "-"; }
+
+void print_gaps(const Survey& survey) {
+  std::fflush(stdout);
+  for (const std::string& gap : survey.gaps()) fmt::print(stderr, "weir: {}\n", printable(runnable(gap)));
+}
+
+}  // namespace weir::cli

@@ -1,0 +1,263 @@
+#include "tools/manage/groups.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/wire/messages/consumer_group_describe.h"
+#include "base/wire/messages/consumer_protocol_assignment.h"
+#include "base/wire/messages/delete_groups.h"
+#include "base/wire/messages/describe_groups.h"
+#include "base/wire/messages/describe_share_group_offsets.h"
+#include "base/wire/messages/list_groups.h"
+#include "base/wire/messages/offset_fetch.h"
+#include "base/wire/messages/share_group_describe.h"
+#include "base/wire/messages/streams_group_describe.h"
+#include "tools/manage/errors.h"
+#include "tools/manage/quantities.h"
+
+namespace weir::manage {
+namespace {
+
+/// Reads one group from its coordinator.
+class GroupReader {
+ public:
+  GroupReader(client::Connection& coordinator, Group& group) : coordinator_(coordinator), group_(group) {}
+
+  Status read() {
+    TRY(read_members());
+    TRY(group_.is_share() ? read_start_offsets() : read_commits());
+    if (group_.state == "Dead" && partitions_.empty())
+      return Error(ErrorCode::group_id_not_found, "client", group_.name);
+    for (auto& [tp, partition] : partitions_) group_.partitions.push_back(std::move(partition));
+    group_.described = true;
+    return {};
+  }
+
+ private:
+  GroupPartition& partition(const std::string& topic, PartitionId index) {
+    const TopicPartition tp{topic, index};
+    return partitions_.try_emplace(tp, GroupPartition{tp}).first->second;
+  }
+  void assign(const std::string& topic, const std::vector<int32_t>& indexes, const std::string& client_id) {
+    for (const PartitionId index : indexes) partition(topic, index).client_id = client_id;
+  }
+
+  template <class Found, class Member>
+  void assign_to(const Found& /*group*/, const Member& member) {
+    for (const auto& t : member.assignment.topic_partitions) assign(t.topic_name, t.partitions, member.client_id);
+  }
+  /// The input partitions of the member's active tasks.
+  void assign_to(const wire::StreamsGroupDescribeResponse::DescribedGroup& group,
+                 const wire::StreamsGroupDescribeResponse::Member& member) {
+    if (!group.topology || !group.topology->subtopologies) return;
+    for (const auto& subtopology : *group.topology->subtopologies) {
+      for (const wire::StreamsTaskIds& tasks : member.assignment.active_tasks) {
+        if (tasks.subtopology_id != subtopology.subtopology_id) continue;
+        for (const std::string& topic : subtopology.source_topics) assign(topic, tasks.partitions, member.client_id);
+        for (const wire::StreamsTopicInfo& topic : subtopology.repartition_source_topics)
+          assign(topic.name, tasks.partitions, member.client_id);
+      }
+    }
+  }
+
+  template <class Request, class Response>
+  auto ask_about_group(const Request& request) -> Result<typename decltype(Response::groups)::value_type> {
+    TRY_ASSIGN(auto response, (coordinator_.call<Request, Response>(request)));
+    if (response.groups.size() != 1) return failed("the response names no group", ErrorCode::malformed);
+    TRY(client::answered(response.groups[0].error_code, "group " + group_.name, response.groups[0].error_message));
+    return std::move(response.groups[0]);
+  }
+
+  /// A consumer, share or streams group.
+  template <class Request, class Response>
+  Status read_as(const char* protocol_type) {
+    TRY_ASSIGN(const auto found, (ask_about_group<Request, Response>(Request{{group_.name}})));
+    group_.state = found.group_state;
+    group_.protocol_type = protocol_type;
+    if constexpr (requires { found.assignor_name; }) group_.protocol = found.assignor_name;
+    for (const auto& m : found.members) {
+      group_.members.push_back({m.member_id, m.client_id, m.client_host, {}});
+      if constexpr (requires { m.instance_id; }) group_.members.back().instance_id = m.instance_id;
+      assign_to(found, m);
+    }
+    return {};
+  }
+
+  Status read_members() {
+    wire::DescribeGroupsRequest request;
+    request.groups = {group_.name};
+    const auto classic = ask_about_group<wire::DescribeGroupsRequest, wire::DescribeGroupsResponse>(request);
+    if (classic.code() == ErrorCode::group_id_not_found) {
+      Status other = read_as<wire::ConsumerGroupDescribeRequest, wire::ConsumerGroupDescribeResponse>("consumer");
+      if (other.code() == ErrorCode::group_id_not_found)
+        other = read_as<wire::ShareGroupDescribeRequest, wire::ShareGroupDescribeResponse>("share");
+      if (other.code() == ErrorCode::group_id_not_found)
+        other = read_as<wire::StreamsGroupDescribeRequest, wire::StreamsGroupDescribeResponse>("streams");
+      if (other || error_is_retriable(other.code())) return other;
+    }
+    if (!classic) return classic.error();
+    group_.state = classic->group_state;
+    group_.protocol_type = classic->protocol_type;
+    group_.protocol = classic->protocol_data;
+    for (const auto& m : classic->members) {
+      group_.members.push_back({m.member_id, m.client_id, m.client_host, m.group_instance_id});
+      if (classic->protocol_type != "consumer") continue;
+      if (const auto assignment = wire::decode_versioned<wire::ConsumerProtocolAssignment>(m.member_assignment))
+        for (const auto& t : assignment->assigned_partitions) assign(t.topic, t.partitions, m.client_id);
+    }
+    return {};
+  }
+
+  Status read_commits() {
+    wire::OffsetFetchRequest request;
+    request.group_id = group_.name;
+    request.topics.reset();
+    // Version 7: one group, topics by name; no list means all.
+    TRY_ASSIGN(const auto response,
+               (coordinator_.call<wire::OffsetFetchRequest, wire::OffsetFetchResponse>(request, 7)));
+    TRY(client::answered(response.error_code, "group " + group_.name));
+    for (const auto& t : response.topics) {
+      for (const auto& p : t.partitions) {
+        TRY(client::answered(p.error_code, TopicPartition{t.name, p.partition_index}.to_string()));
+        if (p.committed_offset >= 0) partition(t.name, p.partition_index).committed = p.committed_offset;
+      }
+    }
+    return {};
+  }
+
+  Status read_start_offsets() {
+    using Request = wire::DescribeShareGroupOffsetsRequest;
+    if (!coordinator_.has_api(Request::kApiKey)) return {};
+    const Request request{{{group_.name, std::nullopt}}};
+    TRY_ASSIGN(const auto found, (ask_about_group<Request, wire::DescribeShareGroupOffsetsResponse>(request)));
+    for (const auto& t : found.topics) {
+      for (const auto& p : t.partitions) {
+        TRY(client::answered(p.error_code, TopicPartition{t.topic_name, p.partition_index}.to_string()));
+        GroupPartition& own = partition(t.topic_name, p.partition_index);
+        if (p.start_offset >= 0) own.committed = p.start_offset;
+        if (own.committed && p.lag >= 0)
+          own.lag = p.lag;  // it leaves out what was acknowledged beyond the start offset
+      }
+    }
+    return {};
+  }
+
+  client::Connection& coordinator_;
+  Group& group_;
+  std::map<TopicPartition, GroupPartition> partitions_;
+};
+
+void add_lag(Survey& survey, std::vector<Group>& groups) {
+  Survey::Partitions all;
+  for (Group& group : groups) {
+    Survey::Partitions known;
+    for (const GroupPartition& p : group.partitions) known.insert(p.tp);
+    for (const std::string& topic : group.topics()) {
+      // A deleted topic has no partitions, but its commits are still shown.
+      const auto partitions = survey.client().partitions_of(topic);
+      if (!partitions) continue;
+      all.insert(partitions->begin(), partitions->end());
+      for (const TopicPartition& tp : *partitions)
+        if (!known.contains(tp)) group.partitions.push_back({tp});
+    }
+    std::ranges::sort(group.partitions, {}, &GroupPartition::tp);
+  }
+  const Offsets starts = survey.offsets(all, Survey::Position::start);
+  const Offsets ends = survey.offsets(all, Survey::Position::end);
+  for (Group& group : groups) {
+    for (GroupPartition& p : group.partitions) {
+      p.end = offset_in(ends, p.tp);
+      const auto start = offset_in(starts, p.tp);
+      if (!start || !p.end) continue;
+      const int64_t unread = std::max<int64_t>(0, *p.end - std::max(*start, p.committed.value_or(0)));
+      (p.committed ? p.lag : p.uncommitted) = std::min(unread, p.lag.value_or(unread));
+    }
+  }
+}
+
+}  // namespace
+
+std::string LagTotal::text() const {
+  std::string known = incomplete ? "unknown" : "-";
+  if (records) known = (incomplete ? "at least " : "") + grouped(*records);
+  if (uncommitted == 0) return known;
+  return fmt::format("{}up to {} in {} without a commit", known == "-" ? "" : known + " + ", grouped(uncommitted),
+                     count_text(without_commit, "partition"));
+}
+
+LagTotal Group::lag() const {
+  LagTotal total;
+  total.incomplete = !described;
+  for (const GroupPartition& p : partitions) {
+    if (p.lag) total.records = total.records.value_or(0) + *p.lag;
+    total.without_commit += p.committed ? 0 : 1;
+    total.uncommitted += p.uncommitted.value_or(0);
+    total.incomplete = total.incomplete || !(p.lag || p.uncommitted);
+  }
+  return total;
+}
+
+std::vector<std::string> Group::topics() const {
+  std::set<std::string> names;
+  for (const GroupPartition& p : partitions) names.insert(p.tp.topic);
+  return {names.begin(), names.end()};
+}
+
+Result<Group> find_group(client::Client& client, const std::string& name) {
+  return admin(client, [&]() -> Result<Group> {
+    TRY_ASSIGN(client::Connection * coordinator, client.coordinator(name));
+    Group group;
+    group.name = name;
+    TRY(GroupReader(*coordinator, group).read());
+    return group;
+  });
+}
+
+Result<Group> describe_group(Survey& survey, const std::string& name) {
+  std::vector<Group> one(1);
+  TRY_ASSIGN(one[0], find_group(survey.client(), name));
+  add_lag(survey, one);
+  return std::move(one[0]);
+}
+
+Result<std::vector<Group>> list_groups(Survey& survey, const std::string& topic) {
+  std::vector<Group> groups;
+  TRY_ASSIGN(const auto nodes, survey.nodes());
+  for (const BrokerId node : nodes) {
+    auto listed = survey.ask<wire::ListGroupsRequest, wire::ListGroupsResponse>(node, {});
+    while (listed && listed->error_code != 0 && survey.pause())
+      listed = survey.ask<wire::ListGroupsRequest, wire::ListGroupsResponse>(node, {});
+    if (!listed) {
+      survey.note_gap(fmt::format("the groups of node {} are left out: {}", node, explain(listed.error())));
+      continue;
+    }
+    TRY(client::answered(listed->error_code, fmt::format("groups of node {}", node)));
+    for (const auto& g : listed->groups) {
+      const Group bare{g.group_id, g.group_state, g.protocol_type, "", g.group_type, node, false, {}, {}};
+      Group group = bare;
+      const auto coordinator = survey.node(node);
+      const Status read = coordinator ? GroupReader(**coordinator, group).read() : Status(coordinator.error());
+      if (read.code() == ErrorCode::group_id_not_found) continue;  // it was deleted meanwhile
+      if (!read) survey.note_gap(fmt::format("the offsets of group {} are unknown", g.group_id));
+      if (!topic.empty()) std::erase_if(group.partitions, [&](const auto& p) { return p.tp.topic != topic; });
+      if (topic.empty() || !group.partitions.empty()) groups.push_back(read ? std::move(group) : Group(bare));
+    }
+  }
+  std::ranges::sort(groups, {}, &Group::name);
+  add_lag(survey, groups);
+  return groups;
+}
+
+Status delete_group(client::Client& client, const std::string& name) {
+  return admin(client, [&]() -> Status {
+    wire::DeleteGroupsRequest request;
+    request.groups_names = {name};
+    TRY_ASSIGN(const auto response,
+               (client.call_coordinator<wire::DeleteGroupsRequest, wire::DeleteGroupsResponse>(name, request)));
+    for (const auto& r : response.results) TRY(client::answered(r.error_code, "group " + r.group_id));
+    return {};
+  });
+}
+
+}  // namespace weir::manage

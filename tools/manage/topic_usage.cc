@@ -1,0 +1,95 @@
+#include "tools/manage/topic_usage.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/text/json_fields.h"
+#include "tools/client/route_call.h"
+#include "tools/manage/errors.h"
+
+namespace weir::manage {
+namespace {
+
+/// The fields of GET /v1/job-details that name topics.
+struct JobTopics {
+  struct Topic {
+    std::string topic;
+    std::optional<int64_t> lag;
+    void fields(JsonFields& v) const { v.field("topic", topic).field("lag", lag); }
+  };
+  struct State {
+    std::string state;
+    std::vector<Topic> inputs, outputs;
+    void fields(JsonFields& v) const { v.field("state", state).field("inputs", inputs).field("outputs", outputs); }
+  };
+  struct Job {
+    std::string name;
+    State status;
+    void fields(JsonFields& v) const { v.field("name", name).field("status", status); }
+  };
+  std::vector<Job> jobs;
+  void fields(JsonFields& v) const { v.field("jobs", jobs); }
+};
+
+Result<std::vector<TopicUsage::Job>> jobs_using(Survey& survey, const std::string& topic) {
+  const std::string state_topic = "__weir_jobs";
+  std::vector<TopicUsage::Job> out;
+  const auto leader = survey.client().leader({state_topic, 0});
+  if (leader.code() == ErrorCode::unknown_topic_or_partition) return out;  // no job was ever started, or this is Kafka
+  if (!leader) return leader.error();
+  TRY(survey.node(*leader));
+  client::ClientOptions options = survey.client().options();
+  options.retry_ms = 1'000;
+  client::Client impatient(std::move(options));
+  TRY_ASSIGN(const std::string body,
+             client::call_route(impatient, state_topic, {"GET", "/v1/job-details", "scripts=false"}));
+  TRY_ASSIGN(const JobTopics listing, JsonFields::parse<JobTopics>(body));
+  for (const JobTopics::Job& job : listing.jobs) {
+    TopicUsage::Job use{job.name, job.status.state};
+    for (const JobTopics::Topic& input : job.status.inputs) {
+      if (input.topic != topic) continue;
+      use.reads = true;
+      if (input.lag) use.lag = use.lag.value_or(0) + *input.lag;
+    }
+    use.writes = std::ranges::count(job.status.outputs, topic, &JobTopics::Topic::topic) > 0;
+    if (use.reads || use.writes) out.push_back(std::move(use));
+  }
+  return out;
+}
+
+}  // namespace
+
+std::string TopicUsage::users_text() const {
+  std::vector<std::string> readers, writers, parts;
+  for (const Reader& reader : groups) readers.push_back("group " + reader.group);
+  for (const Job& job : jobs) {
+    if (job.reads) readers.push_back("job " + job.job);
+    if (job.writes) writers.push_back("job " + job.job);
+  }
+  if (!readers.empty()) parts.push_back(fmt::format("read by {}", fmt::join(readers, ", ")));
+  if (!writers.empty()) parts.push_back(fmt::format("written by {}", fmt::join(writers, ", ")));
+  return fmt::format("{}", fmt::join(parts, "; "));
+}
+
+Result<TopicUsage> topic_usage(Survey& survey, const std::string& topic) {
+  TRY_ASSIGN(const auto partitions, survey.client().partitions_of(topic));
+  TopicUsage usage;
+  usage.starts = survey.offsets({partitions.begin(), partitions.end()}, Survey::Position::start);
+  usage.ends = survey.offsets({partitions.begin(), partitions.end()}, Survey::Position::end);
+  if (usage.starts.size() == partitions.size() && usage.ends.size() == partitions.size()) {
+    usage.records = 0;
+    for (const auto& [tp, end] : usage.ends) *usage.records += end - usage.starts[tp];
+  }
+  if (const auto groups = list_groups(survey, topic)) {
+    for (const Group& group : *groups) usage.groups.push_back({group.name, group.state, group.lag()});
+  } else {
+    survey.note_gap("the groups are unknown: " + explain(groups.error()));
+  }
+  if (auto jobs = jobs_using(survey, topic))
+    usage.jobs = std::move(*jobs);
+  else
+    survey.note_gap("the jobs are unknown: " + explain(jobs.error()));
+  return usage;
+}
+
+}  // namespace weir::manage
