@@ -1,11 +1,19 @@
-import { Empty, Missing, Tag, Waiting, stateLevel, stateText } from '../parts/bits';
+import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import { Empty, Icon, Missing, Panel, Tag, Waiting, stateLevel, stateText } from '../parts/bits';
+import { Figures } from '../parts/preview';
+import { Records } from '../parts/records';
 import { DataTable, type Column } from '../parts/table';
+import { CreateTopic, TopicActions } from '../parts/topicactions';
+import { TopicSettings } from '../parts/topicsettings';
+import { TopicUsers } from '../parts/topicusers';
+import { OpenTransactions } from '../parts/transactions';
+import { api } from '../request';
 import { byteRate, bytes, compact, duration, int, rate, unknown } from '../fmt';
 import { route, setQuery } from '../router';
 import { useChannel } from '../store';
 import { t, type Key } from '../strings';
 import type { PartitionState, PartitionView, TopicView } from '../types';
-import { Lens, byTrouble } from './replication';
 import { exampleCommands } from '../examples';
 
 const retention = (topic: TopicView) => {
@@ -21,7 +29,18 @@ const retention = (topic: TopicView) => {
 };
 const flush: Record<string, Key> = { ack: 'flushAck', os: 'flushOs' };
 const flushPromise: Record<string, Key> = { ack: 'flushAckPromise', os: 'flushOsPromise' };
-const worst = (states: string): PartitionState => (['l', 'm', 'u'] as const).find((s) => states.includes(s)) ?? 'o';
+const acknowledged = ({ flush_policy: policy }: TopicView) =>
+  policy && flush[policy] ? <span title={t(flushPromise[policy])}>{t(flush[policy])}</span> : (policy ?? unknown);
+const worst = (states: string) => ([...'lmuv'].find((s) => states.includes(s)) ?? 'o') as PartitionState;
+
+function Replicas({ topic: { states } }: { topic: TopicView }) {
+  const w = worst(states);
+  return (
+    <Tag level={stateLevel[w]}>
+      {w === 'o' ? t('inSync') : `${[...states].filter((s) => s === w).length} ${t(stateText[w])}`}
+    </Tag>
+  );
+}
 
 function columns(): Column<TopicView>[] {
   return [
@@ -41,14 +60,7 @@ function columns(): Column<TopicView>[] {
       id: 'health',
       title: t('health'),
       value: (r) => [...r.states].filter((s) => s !== 'o').length,
-      show: (r) => {
-        const w = worst(r.states);
-        return (
-          <Tag level={stateLevel[w]}>
-            {w === 'o' ? t('inSync') : `${[...r.states].filter((s) => s === w).length} ${t(stateText[w])}`}
-          </Tag>
-        );
-      },
+      show: (r) => <Replicas topic={r} />,
     },
     { id: 'partitions', title: t('partitions'), value: (r) => r.partitions, number: true },
     { id: 'rf', title: t('factor'), value: (r) => r.replication_factor, number: true },
@@ -74,7 +86,7 @@ function columns(): Column<TopicView>[] {
       id: 'flush',
       title: t('flush'),
       value: (r) => r.flush_policy,
-      show: (r) => (r.flush_policy && flush[r.flush_policy] ? t(flush[r.flush_policy]) : (r.flush_policy ?? unknown)),
+      show: acknowledged,
       minor: true,
     },
   ];
@@ -87,7 +99,11 @@ export function Topics() {
   const all = store.list<TopicView>('topic/');
   if (name) {
     const topic = all.find((x) => x.name === name);
-    return topic ? <Topic topic={topic} /> : <Missing what={t('topic')} name={name} all={t('topics')} href="/topics" />;
+    return topic ? (
+      <Topic key={topic.topic_id} topic={topic} />
+    ) : (
+      <Missing what={t('topic')} name={name} all={t('topics')} href="/topics" />
+    );
   }
   const internal = query.get('internal') === '1';
   const rows = all.filter((x) => internal || !x.internal);
@@ -95,6 +111,9 @@ export function Topics() {
     <>
       <div class="title">
         <h1>{t('topics')}</h1>
+        <div class="title-actions">
+          <CreateTopic />
+        </div>
       </div>
       {all.length ? (
         <DataTable
@@ -122,19 +141,57 @@ export function Topics() {
   );
 }
 
+type Partition = PartitionView & { last_stable?: number | null };
+const isHeld = (p: Partition) => p.last_stable !== p.high_watermark;
+const partitionsShown = 12;
+
+function Partitions({ topic, partitions }: { topic: TopicView; partitions: Partition[] }) {
+  const [all, setAll] = useState(false);
+  // Those in trouble must not be among the ones that are left out.
+  const ranked = [...partitions].sort((a, b) => +(a.state === 'o') - +(b.state === 'o') || a.partition - b.partition);
+  const rows = (all ? ranked : ranked.slice(0, partitionsShown)).map((p) => [
+    <span key="state" class="tag" title={t(stateText[p.state])}>
+      <Icon level={stateLevel[p.state]} />
+      {p.partition}
+      <span class="sr">{t(stateText[p.state])}</span>
+    </span>,
+    p.state === 'l' ? unknown : p.leader,
+    `${p.isr.length}/${p.replicas.length}`,
+    int(p.log_start),
+    int(p.last_stable),
+    int(p.high_watermark),
+  ]);
+  const replicas = api`/replication?q=${topic.name + '-'}` + (topic.internal ? '&internal=1' : '');
+  return (
+    <Panel title={t('partitions')} side={<a href={replicas}>{t('replication')}</a>}>
+      <Figures
+        label={t('partitions')}
+        head={['#', t('leader'), t('isr'), t('startOffset'), t('lastStableOffset'), t('endOffset')]}
+        rows={rows}
+      />
+      {rows.length < ranked.length && (
+        <button class="quiet more" onClick={() => setAll(true)}>
+          {t('showAll', { n: ranked.length })}
+        </button>
+      )}
+    </Panel>
+  );
+}
+
 function Topic({ topic }: { topic: TopicView }) {
   const store = useChannel('replication', { topic: topic.name });
-  const partitions = store.list<PartitionView>(topic.name + '/').sort(byTrouble);
-  const facts: [string, string][] = [
-    [t('partitions'), int(topic.partitions)],
-    [t('factor'), int(topic.replication_factor)],
-    [t('minIsr'), int(topic.min_insync_replicas)],
+  const partitions = store.list<PartitionView>(topic.name + '/');
+  const [emptied, setEmptied] = useState(0);
+  const now = store.get<{ time_ms: number }>('meta')?.time_ms ?? Date.now();
+  const facts: [string, ComponentChildren][] = [
     [t('records'), compact(topic.records)],
     [t('size'), bytes(topic.size_bytes)],
     [t('inRate'), byteRate(topic.bytes_in_rate)],
+    [t('partitions'), int(topic.partitions)],
+    [t('factor'), int(topic.replication_factor)],
+    [t('health'), <Replicas key="state" topic={topic} />],
     [t('retention'), retention(topic)],
-    [t('cleanup'), topic.cleanup_policy ?? unknown],
-    [t('flush'), topic.flush_policy && flush[topic.flush_policy] ? t(flushPromise[topic.flush_policy]) : unknown],
+    [t('flush'), acknowledged(topic)],
   ];
   return (
     <>
@@ -144,7 +201,13 @@ function Topic({ topic }: { topic: TopicView }) {
         </a>
         <h1>{topic.name}</h1>
         <code class="muted">{topic.topic_id}</code>
+        {topic.internal ? (
+          <span class="mark soft">{t('internal')}</span>
+        ) : (
+          <TopicActions topic={topic} onEmptied={() => setEmptied(emptied + 1)} />
+        )}
       </div>
+      <OpenTransactions topic={topic.name} now={now} held={partitions.some(isHeld)} />
       <dl class="facts row panel">
         {facts.map(([k, v]) => (
           <div key={k}>
@@ -153,7 +216,18 @@ function Topic({ topic }: { topic: TopicView }) {
           </div>
         ))}
       </dl>
-      {partitions.length ? <Lens partitions={partitions} /> : <Waiting />}
+      <div class="topic-page">
+        <div>
+          <Records key={emptied} topic={topic.name} partitions={topic.partitions} />
+        </div>
+        <div class="topic-side">
+          <Panel title={t('topicUsers')}>
+            <TopicUsers topic={topic.name} />
+          </Panel>
+          <TopicSettings topic={topic} />
+          {partitions.length ? <Partitions topic={topic} partitions={partitions} /> : <Waiting />}
+        </div>
+      </div>
     </>
   );
 }
