@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "base/text/url_text.h"
+#include "web/http/peers.h"
 #include "web/live/views_json.h"
 
 namespace weir::web {
@@ -71,7 +72,7 @@ void Routes::handle(Request request, const AccessRequest& access, Done done) {
     return done(std::move(reply));
   }
   if (gets && !route) return get(request.path, request.query, std::move(done));
-  request.principal = access.authorization ? "HTTP, token" : "HTTP, loopback";
+  request.principal = rules_.token ? "HTTP, token" : "HTTP, loopback";
   table_.call(std::move(request), on_web_thread(std::move(done)));
 }
 
@@ -101,6 +102,7 @@ void Routes::get(std::string_view path, std::string_view query, Done done) {
   if (const Asset* asset = find_asset(path)) {
     HttpReply reply;
     reply.asset = asset;
+    if (asset->path == "/index.html") reply.headers.emplace_back("Content-Security-Policy", kPagePolicy);
     return done(std::move(reply));
   }
   done(error_reply(404, "not_found", "there is nothing at this path"));
@@ -135,8 +137,7 @@ void Routes::get_v1(std::string_view path, std::string_view query, Done done) {
       return done(error_reply(400, "invalid_request", "'range_ms' must be a number of milliseconds"));
     return done(json_reply(hub_.series().document({"", query_value(query, "job"), range})));
   }
-  done(error_reply(404, "not_found",
-                   "no such resource: cluster, nodes, topics, partitions, groups, jobs, series, dashboard, live"));
+  done(error_reply(404, "not_found", "no such resource; /v1/openapi.json describes the routes"));
 }
 
 }  // namespace weir::web

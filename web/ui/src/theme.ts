@@ -23,7 +23,11 @@ systemDark.addEventListener('change', apply);
 /** From what the system says to the other, to the one, and back. */
 export function cycleTheme() {
   const order: Theme[] = systemDark.matches ? ['auto', 'light', 'dark'] : ['auto', 'dark', 'light'];
-  theme.value = order[(order.indexOf(theme.value) + 1) % 3];
+  setTheme(order[(order.indexOf(theme.value) + 1) % 3]);
+}
+
+export function setTheme(name: string | null) {
+  theme.value = name === 'light' || name === 'dark' ? name : 'auto';
   try {
     localStorage.setItem('weir.theme', theme.value);
   } catch {

@@ -1,0 +1,144 @@
+// When the node that serves the page stops responding, the page moves to another node of the same cluster.
+import { effect, signal } from '@preact/signals';
+import { kiosk } from './keys';
+import { connection, lastMessageAt, shownAt } from './live';
+import { channel } from './store';
+import { language, setLanguage } from './strings';
+import { setTheme, theme } from './theme';
+import type { MetaView, NodeView } from './types';
+
+export interface Peer {
+  id: number;
+  origin: string;
+}
+/** Set while the page's own node does not respond. `target` does, but moving would lose what the user has typed. */
+export const outage = signal<{ node: number; peers: Peer[]; target?: Peer } | undefined>(undefined);
+/** The node that the page has just left. */
+export const movedFrom = signal<number | undefined>(undefined);
+
+const silenceMs = 2000;
+const closedMs = 700;
+const probeMs = 2000;
+const leavingMs = 8000;
+
+/** The page's state that is not in the path or query. Each origin has its own storage, so it travels in the fragment. */
+export function addressAt(peer: Peer, from: number): string {
+  const state = new URLSearchParams({ moved: String(from), lang: language.value, theme: theme.value });
+  if (kiosk.value) state.set('kiosk', '1');
+  return `${peer.origin}${location.pathname}${location.search}#${state}`;
+}
+
+function arrive() {
+  const state = new URLSearchParams(location.hash.slice(1));
+  if (!/^\d{1,10}$/.test(state.get('moved') ?? '')) return;
+  movedFrom.value = Number(state.get('moved'));
+  setLanguage(state.get('lang') === 'zh' ? 'zh' : 'en');
+  setTheme(state.get('theme'));
+  if (state.has('kiosk')) kiosk.value = true;
+  history.replaceState(null, '', location.origin + location.pathname + location.search);
+}
+
+/** A node that is down reports no address, so the last one is kept. */
+const addresses = new Map<number, URL>();
+function learn() {
+  const cluster = channel('cluster');
+  cluster.version.value;
+  const nodes = cluster.list<NodeView>('node/');
+  for (const id of addresses.keys()) if (nodes.length && !nodes.some((node) => node.id === id)) addresses.delete(id);
+  for (const { id, http } of nodes) {
+    try {
+      if (http && /^https?:/.test(http)) addresses.set(id, new URL(http));
+    } catch {
+      addresses.delete(id);
+    }
+  }
+}
+
+function peersOf(node: number): Peer[] {
+  const own = addresses.get(node);
+  return [...addresses]
+    .filter(([id]) => id !== node)
+    .sort(([a], [b]) => a - b)
+    .flatMap(([id, url]) => {
+      // Nodes that share a machine are reached under the name that the browser has for it.
+      const alias = new URL(url);
+      if (own?.hostname === url.hostname && own.port === location.port) alias.hostname = location.hostname;
+      return [...new Set([alias.origin, url.origin])].map((origin) => ({ id, origin }));
+    })
+    .filter((peer) => peer.origin !== location.origin);
+}
+
+/** Whether the node is ready; undefined unless this very node of this cluster responds at that address. */
+async function probe({ id, origin }: Peer, cluster: string): Promise<boolean | undefined> {
+  try {
+    const init = { signal: AbortSignal.timeout(probeMs), redirect: 'error', cache: 'no-store' } as const;
+    const answer = await (await fetch(`${origin}/v1/peer?cluster=${encodeURIComponent(cluster)}`, init)).json();
+    return answer.node === id ? answer.ready === true : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** The fields that the user has typed in, and whether their form was submitted since. */
+const typedIn = new Map<HTMLInputElement | HTMLTextAreaElement, boolean>();
+function watchTyping() {
+  document.addEventListener('input', ({ target }) => {
+    for (const field of typedIn.keys()) if (!field.isConnected) typedIn.delete(field);
+    const isText = target instanceof HTMLInputElement && !/^(checkbox|radio|range|file)$/.test(target.type);
+    if (isText || target instanceof HTMLTextAreaElement) typedIn.set(target, false);
+  });
+  document.addEventListener('submit', ({ target }) => {
+    for (const field of typedIn.keys()) if (field.form === target) typedIn.set(field, true);
+  });
+}
+function wouldLoseText(): boolean {
+  const kept = [...new URLSearchParams(location.search).values()].map((value) => value.trim());
+  return [...typedIn].some(([field, submitted]) => {
+    const text = field.value.trim();
+    if (!field.isConnected || !text || kept.includes(text)) return false;
+    if (field instanceof HTMLTextAreaElement || field.closest('dialog')) return true;
+    return !submitted && (field.form !== null || field === document.activeElement);
+  });
+}
+
+/** A hidden page has no subscriptions, so silence means nothing there. */
+function seemsLost(): boolean {
+  const silent = Date.now() - Math.max(lastMessageAt.peek(), shownAt.peek());
+  return !document.hidden && silent > (connection.peek() === 'live' ? silenceMs : closedMs);
+}
+
+/** Returns the milliseconds until the next look. */
+async function look(): Promise<number> {
+  const meta = channel('cluster').get<MetaView>('meta');
+  const node = meta?.local_node ?? -1;
+  const cluster = meta?.cluster_id ?? '';
+  const peers = seemsLost() ? peersOf(node) : [];
+  // Only a node that fails the same test is left, so the page cannot go back and forth between two that pass it.
+  const isOwnThere = async () => (await probe({ id: node, origin: location.origin }, cluster)) !== undefined;
+  if (!peers.length || (await isOwnThere()) || !seemsLost()) {
+    outage.value = undefined;
+    return peers.length ? 1000 : 250;
+  }
+  outage.value ??= { node, peers };
+  // A node that is still starting is better than none, but not worth taking before the others have had their time.
+  const answers = peers.map((peer) => probe(peer, cluster));
+  const first = (wanted: boolean) =>
+    Promise.any(peers.map(async (peer, i) => ((await answers[i]) === wanted ? peer : Promise.reject())));
+  const target = await first(true)
+    .catch(() => first(false))
+    .catch(() => undefined);
+  if (!seemsLost()) return 0;
+  const stays = !target || wouldLoseText();
+  outage.value = { node, peers, target: stays ? target : undefined };
+  if (stays) return 1000;
+  location.replace(addressAt(target, node));
+  return leavingMs;
+}
+
+export function startFailover() {
+  arrive();
+  effect(learn);
+  watchTyping();
+  const again = async () => void window.setTimeout(again, await look());
+  void again();
+}
