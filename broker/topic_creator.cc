@@ -59,6 +59,11 @@ wire::CreateTopicsRequest::CreatableTopic describe(const std::string& name, cons
                      {"retention.bytes", "268435456"},
                      {"segment.bytes", "16777216"},
                      {"segment.ms", "3600000"}};
+  } else if (name == "__weir_history" || name == "__weir_audit") {
+    topic.num_partitions = 1;
+    topic.replication_factor = factor(3);
+    topic.configs = {{"cleanup.policy", "delete"}, {"retention.ms", "7776000000"}, {"retention.bytes", "67108864"},
+                     {"segment.bytes", "4194304"}, {"segment.ms", "604800000"},    {"max.message.bytes", "1048588"}};
   } else if (name.starts_with("__weir_")) {
     topic.num_partitions = 1;
     topic.replication_factor = factor(3);

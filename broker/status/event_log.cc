@@ -188,7 +188,6 @@ std::string event_json(const EventView& event) {
 }
 
 std::optional<EventView> parse_event(std::string_view json) {
-  constexpr WallMillis kYear10000 = 253'402'300'800'000;
   EventView e;
   std::string kind;
   const Status parsed = JsonFields::parse(json, JsonFields::Check::types, [&](JsonFields& v) {
@@ -197,7 +196,7 @@ std::optional<EventView> parse_event(std::string_view json) {
     v.field("state", e.state).field("count", e.count).field("topics", e.topics).field("partitions", e.partitions);
     v.field("job", e.job).field("reason", e.reason);
   });
-  if (!parsed || e.text.empty() || e.count < 1 || e.time_ms < 0 || e.time_ms >= kYear10000) return std::nullopt;
+  if (!parsed || e.text.empty() || e.count < 1 || !is_plausible_time(e.time_ms)) return std::nullopt;
   for (uint8_t k = 0; k < static_cast<uint8_t>(EventKind::other); ++k)
     if (service::event_kind_name(static_cast<EventKind>(k)) == kind) e.kind = static_cast<EventKind>(k);
   std::ranges::sort(e.topics, {}, users_first);

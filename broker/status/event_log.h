@@ -19,7 +19,7 @@ class EventLog {
   /// A change of a partition joins the line of the same change if that began less than kJoinMs ago; a change of a topic
   /// if that has grown within this time.
   static constexpr WallMillis kJoinMs = 5000;
-  static constexpr size_t kTopicsKept = 20;
+  static constexpr size_t kTopicsKept = 20, kRecentMax = 150;
 
   /// `seq` must grow; 0 stands for the next one. An event without a text gets it from its fields.
   void add(Event event);
@@ -31,7 +31,7 @@ class EventLog {
   std::vector<Event> between(WallMillis from_ms, WallMillis to_ms, size_t limit,
                              const std::vector<Event>& pending = {}) const;
   /// The last lines about partitions and the last other ones, so that neither displace the others. Oldest first.
-  std::vector<Event> recent(size_t each_max = 150, const std::vector<Event>& pending = {}) const;
+  std::vector<Event> recent(size_t each_max = kRecentMax, const std::vector<Event>& pending = {}) const;
 
  private:
   struct Line {
@@ -46,6 +46,9 @@ class EventLog {
   std::deque<Line> lines_;
   uint64_t last_seq_ = 0;
 };
+
+/// From 1970 to 9999: a time that the page and the commands can show.
+inline bool is_plausible_time(WallMillis ms) { return ms >= 0 && ms < 253'402'300'800'000; }
 
 std::string event_json(const service::EventView& event);
 /// Nothing if `json` is not an event. One of a kind that a later release has added keeps its text.

@@ -1,0 +1,55 @@
+#pragma once
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/service/service.h"
+#include "broker/status/chronicle.h"
+
+namespace weir::broker {
+
+inline constexpr const char* kAuditTopic = "__weir_audit";
+
+/// One request to a route that writes.
+struct AuditedAction {
+  std::string id;
+  WallMillis time_ms = 0;
+  BrokerId node = kNoBroker;  // that served it
+  std::string who, address;
+  std::string method, path, input;
+  std::optional<int32_t> status;     // of the response; none while it runs, or if the node ended before it responded
+  std::optional<std::string> error;  // only the code: a message may quote the input
+
+  template <class V>
+  void fields(V& v) const {
+    v.field("id", id).field("time_ms", time_ms).field("node", node).field("who", who).field("address", address);
+    v.field("method", method).field("path", path).field("input", input).field("status", status).field("error", error);
+  }
+};
+
+/// Records an action before it begins, because it may end this node, and again with its outcome before the response
+/// leaves. If the topic cannot be written, the action still runs: it may be the repair. Its records then follow later,
+/// and the node's own log has them at once.
+class AuditLog final : public service::Service, private service::Auditor, private Chronicle::Reader {
+ public:
+  explicit AuditLog(LocalNode& node, bool stored = true);
+
+  void add_routes(service::RouteTable& routes) override;
+  void start() override { chronicle_.start(); }
+  void stop(std::function<void()> done) override;
+
+ private:
+  void audit(const service::Route& route, service::Request request, service::Respond respond, Proceed proceed) override;
+  void record(const AuditedAction& action, std::function<void()> then);
+  void take(Offset offset, std::string_view value) override;
+  void forget(Offset first) override;
+  /// Oldest first, each with its newest record.
+  std::vector<AuditedAction> between(WallMillis from_ms, WallMillis to_ms, size_t limit) const;
+
+  LocalNode& node_;
+  Chronicle chronicle_;
+  std::deque<std::pair<Offset, AuditedAction>> records_;
+};
+
+}  // namespace weir::broker

@@ -1,0 +1,38 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { inChinese } from '../../../web/ui/src/eventtext';
+import type { EventView } from '../../../web/ui/src/types';
+
+const nothing = {
+  topic: null,
+  partition: null,
+  node: null,
+  former_node: null,
+  partitions: null,
+  job: null,
+  reason: null,
+};
+const said = (kind: string, fields: Partial<EventView>) =>
+  inChinese({ seq: 1, time_ms: 0, kind, text: '', state: '', count: 1, topics: [], ...nothing, ...fields });
+const many = Array.from({ length: 20 }, (_, i) => `t${i}`);
+
+test('events are told in Chinese from their fields', () => {
+  assert.equal(said('node_down', { node: 3 }), '节点 3 已离线');
+  assert.equal(said('node_down', { node: 0, state: 'stopped' }), '节点 0 已停止');
+  assert.equal(said('job_state', { job: 'copy', state: 'failed', reason: 'why' }), '作业 copy 已失败：why');
+  assert.equal(said('topic_created', { topics: ['a'], partitions: 6 }), '主题 a 已创建，有 6 个分区');
+  assert.equal(said('topic_created', { topics: many, count: 300 }), 't0、t1、t2 等 300 个主题已创建');
+  assert.equal(
+    said('leader_change', { topic: 'a', topics: ['a'], partition: 0, former_node: 3 }),
+    'a-0：领导者 3 → 无',
+  );
+  assert.equal(
+    said('isr_shrink', { topics: many, count: 90, node: 3 }),
+    't0、t1、t2 等至少 20 个主题的 90 个分区：节点 3 离开了 ISR',
+  );
+});
+
+test('an event of an unknown kind keeps the sentence of the node', () => {
+  assert.equal(said('other', { node: 1 }), undefined);
+  assert.equal(said('other', { topics: ['a'] }), undefined);
+});
