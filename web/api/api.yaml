@@ -1,0 +1,54 @@
+# What all fragments share. The tags are the sections of docs/http.md, in its order.
+openapi: 3.1.0
+info:
+  title: Weir
+  version: '1'
+  description: >-
+    The HTTP API of a node. `x-access` says who may call an operation. Anybody who can reach the port may call those marked `open` and `read`.
+    One marked `write` needs the token in `weir.http.token` or, without that setting, must come from the node's own machine.
+tags:
+  - name: Health and metrics
+  - name: Cluster
+  - name: History
+    description: >-
+      [history.md](history.md) explains both. `from_ms` and `to_ms` select a time, both ends included. The response has the newest `limit` entries of it (1,000 by
+      default, at most 10,000), oldest first, and `more` says whether there are older ones. `complete` is false while the node cannot reach the log.
+  - name: Topics
+  - name: Records
+  - name: Groups
+  - name: Transactions
+  - name: Jobs
+    description: >-
+      [`weir sql` and `weir job`](sql.md#running-a-job) call these routes over the Kafka protocol, so they need no HTTP listener. Any node serves them. With `id` and
+      `revision` from `/v1/job-details` in its query, a change applies only to the job as you saw it, and is safe to repeat.
+  - name: Dashboard
+  - name: Sending metrics
+    description: '[monitoring.md](monitoring.md#over-http) describes the formats.'
+  - name: Queries
+    description: >-
+      These routes also take their parameters as a form with POST, which counts as a read. Those below `/api/v1` follow Prometheus' API, so that
+      [Grafana](grafana/README.md) can use them.
+  - name: Alerts
+    description: '[alerts.md](alerts.md) describes rules and notifications.'
+  - name: Events
+    description: '[events.md](events.md#entities) explains versions and limits. A key has at most 1,024 bytes.'
+  - name: Drills
+components:
+  securitySchemes:
+    token: {type: http, scheme: bearer, description: The value of `weir.http.token`. Only writes need it.}
+  responses:
+    Error:
+      description: The request was refused, or has failed.
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [error]
+            properties:
+              error: {type: object, required: [code, message], properties: {code: {type: string}, message: {type: string}}}
+    PrometheusError:
+      description: The query was refused, or has failed.
+      content:
+        application/json:
+          schema: {type: object, properties: {status: {type: string}, errorType: {type: string}, error: {}}}
+security: [{}, {token: []}]

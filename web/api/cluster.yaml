@@ -1,0 +1,307 @@
+# The state of the node and its cluster.
+paths:
+  /:
+    get:
+      operationId: getDashboard
+      tags: [Health and metrics]
+      x-access: read
+      description: The dashboard.
+      responses: {'200': {description: Success., content: {text/html: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Error'}}
+  /healthz:
+    get:
+      operationId: getLiveness
+      tags: [Health and metrics]
+      x-access: open
+      description: 200 while the process serves HTTP. It says nothing about the cluster.
+      responses: {'200': {description: Success., content: {text/plain: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Error'}}
+  /readyz:
+    get:
+      operationId: getReadiness
+      tags: [Health and metrics]
+      x-access: open
+      description: 503 while the node starts, then 200.
+      responses:
+        '200': {description: Success., content: {text/plain: {schema: {type: string}}}}
+        '503': {description: The node is starting.}
+        default: {$ref: '#/components/responses/Error'}
+  /-/healthy:
+    get:
+      operationId: getPrometheusLiveness
+      tags: [Health and metrics]
+      x-access: read
+      description: Like `/healthz`, at Prometheus' path.
+      responses: {'200': {description: Success., content: {text/plain: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Error'}}
+  /-/ready:
+    get:
+      operationId: getPrometheusReadiness
+      tags: [Health and metrics]
+      x-access: read
+      description: Like `/readyz`, at Prometheus' path.
+      responses: {'200': {description: Success., content: {text/plain: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Error'}}
+  /metrics:
+    get:
+      operationId: getOwnMetrics
+      tags: [Health and metrics]
+      x-access: read
+      description: '[This node''s metrics](metrics.md) in Prometheus'' text format.'
+      responses: {'200': {description: Success., content: {text/plain: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Error'}}
+  /v1/openapi.json:
+    get:
+      operationId: getOpenApi
+      tags: [Health and metrics]
+      x-access: read
+      description: All routes of this page with their parameters, bodies and responses, in OpenAPI 3.1.
+      responses:
+        '200':
+          description: Success.
+          content: {application/json: {schema: {type: object, required: [openapi, paths], properties: {openapi: {type: string}, paths: {type: object}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/cluster:
+    get:
+      operationId: getCluster
+      tags: [Cluster]
+      x-access: read
+      description: A summary of the cluster, its nodes and its recent events.
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [meta, nodes, events]
+                properties:
+                  meta: {$ref: '#/components/schemas/MetaView'}
+                  health: {type: object}
+                  quorum:
+                    type: object
+                    properties: {leader: {type: [integer, 'null']}, epoch: {type: [integer, 'null']}, voters: {type: array, items: {type: object}}}
+                  nodes: {type: array, items: {$ref: '#/components/schemas/NodeView'}}
+                  events: {type: array, items: {$ref: '#/components/schemas/EventView'}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/nodes:
+    get:
+      operationId: listNodes
+      tags: [Cluster]
+      x-access: read
+      description: All nodes.
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [nodes]
+                properties: {meta: {$ref: '#/components/schemas/MetaView'}, nodes: {type: array, items: {$ref: '#/components/schemas/NodeView'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/nodes/{id}:
+    get:
+      operationId: getNode
+      tags: [Cluster]
+      x-access: read
+      description: One node.
+      parameters: [{name: id, in: path, required: true, schema: {type: integer}, example: 1}]
+      responses:
+        '200': {description: Success., content: {application/json: {schema: {$ref: '#/components/schemas/NodeView'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/topics:
+    get:
+      operationId: listTopics
+      tags: [Cluster]
+      x-access: read
+      description: All topics.
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [topics]
+                properties: {meta: {$ref: '#/components/schemas/MetaView'}, topics: {type: array, items: {$ref: '#/components/schemas/TopicView'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/topics/{topic}:
+    get:
+      operationId: getTopic
+      tags: [Cluster]
+      x-access: read
+      description: One topic.
+      parameters: [{name: topic, in: path, required: true, schema: {type: string}, example: orders}]
+      responses:
+        '200': {description: Success., content: {application/json: {schema: {$ref: '#/components/schemas/TopicView'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/partitions:
+    get:
+      operationId: listPartitions
+      tags: [Cluster]
+      x-access: read
+      description: The leader and replicas of each partition. `topic` selects one topic.
+      parameters: [{name: topic, in: query, schema: {type: string}, example: orders}]
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [partitions]
+                properties: {meta: {$ref: '#/components/schemas/MetaView'}, partitions: {type: array, items: {$ref: '#/components/schemas/PartitionView'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/groups:
+    get:
+      operationId: listGroups
+      tags: [Cluster]
+      x-access: read
+      description: All groups, with their lag.
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [groups]
+                properties: {meta: {$ref: '#/components/schemas/MetaView'}, groups: {type: array, items: {$ref: '#/components/schemas/GroupView'}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/groups/{group}:
+    get:
+      operationId: getGroup
+      tags: [Cluster]
+      x-access: read
+      description: One group.
+      parameters: [{name: group, in: path, required: true, schema: {type: string}, example: readers}]
+      responses:
+        '200': {description: Success., content: {application/json: {schema: {$ref: '#/components/schemas/GroupView'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/live:
+    get:
+      operationId: openLive
+      tags: [Cluster]
+      x-access: read
+      description: >-
+        A WebSocket that pushes changes of these documents and of job results; see [the protocol](../web/README.md#the-live-protocol-v1live).
+      responses: {'101': {description: The WebSocket is open.}, default: {$ref: '#/components/responses/Error'}}
+  /v1/peer:
+    get:
+      operationId: checkPeer
+      tags: [Cluster]
+      x-access: read
+      description: >-
+        For [a page whose node has failed](history.md#when-the-pages-node-fails): this node's id and whether it is ready, if `cluster` is its
+        cluster's id, else 404.
+      parameters: [{name: cluster, in: query, required: true, schema: {type: string}, example: MkU3OEVBNTcwNTJENDM2Qg}]
+      responses:
+        '200':
+          description: Success.
+          content: {application/json: {schema: {type: object, required: [node, ready], properties: {node: {type: integer}, ready: {type: boolean}}}}}
+        default: {$ref: '#/components/responses/Error'}
+components:
+  schemas:
+    MetaView:
+      type: object
+      properties: {time_ms: {type: integer}, cluster_id: {type: [string, 'null']}, local_node: {type: [integer, 'null']}}
+    NodeView:
+      type: object
+      required: [id]
+      properties:
+        id: {type: integer}
+        host: {type: string}
+        port: {type: integer}
+        http: {type: [string, 'null']}
+        rack: {type: [string, 'null']}
+        alive: {type: boolean}
+        fenced: {type: boolean}
+        controller: {type: boolean}
+        voter: {type: boolean}
+        broker: {type: boolean}
+        silent_ms: {type: [integer, 'null']}
+        version: {type: [string, 'null']}
+        uptime_ms: {type: [integer, 'null']}
+        rss_bytes: {type: [integer, 'null']}
+        cpu_ratio: {type: [number, 'null']}
+        disk_used_bytes: {type: [integer, 'null']}
+        disk_free_bytes: {type: [integer, 'null']}
+        disk_total_bytes: {type: [integer, 'null']}
+        connections: {type: [integer, 'null']}
+        leaders: {type: [integer, 'null']}
+        replicas: {type: [integer, 'null']}
+        storage_problem: {type: [string, 'null']}
+    TopicView:
+      type: object
+      required: [name]
+      properties:
+        name: {type: string}
+        topic_id: {type: string}
+        internal: {type: boolean}
+        partitions: {type: integer}
+        replication_factor: {type: integer}
+        retention_ms: {type: [integer, 'null']}
+        retention_bytes: {type: [integer, 'null']}
+        cleanup_policy: {type: [string, 'null']}
+        min_insync_replicas: {type: [integer, 'null']}
+        states: {type: string}
+        bytes_in_rate: {type: [number, 'null']}
+        bytes_out_rate: {type: [number, 'null']}
+        records_in_rate: {type: [number, 'null']}
+        size_bytes: {type: [integer, 'null']}
+        records: {type: [integer, 'null']}
+    PartitionView:
+      type: object
+      required: [topic, partition]
+      properties:
+        topic: {type: string}
+        partition: {type: integer}
+        leader: {type: [integer, 'null']}
+        leader_epoch: {type: integer}
+        replicas: {type: array, items: {type: integer}}
+        isr: {type: array, items: {type: integer}}
+        log_start: {type: [integer, 'null']}
+        high_watermark: {type: [integer, 'null']}
+        log_end: {type: [integer, 'null']}
+        size_bytes: {type: [integer, 'null']}
+        state: {type: string}
+        replica_states:
+          type: array
+          items:
+            type: object
+            properties:
+              broker: {type: integer}
+              log_end: {type: [integer, 'null']}
+              in_sync: {type: boolean}
+              lag: {type: [integer, 'null']}
+              lag_ms: {type: [integer, 'null']}
+    GroupView:
+      type: object
+      required: [group_id]
+      properties:
+        group_id: {type: string}
+        type: {type: string}
+        state: {type: string}
+        protocol: {type: string}
+        coordinator: {type: [integer, 'null']}
+        generation: {type: [integer, 'null']}
+        lag: {type: [integer, 'null']}
+        lag_ms: {type: [integer, 'null']}
+        members:
+          type: array
+          items:
+            type: object
+            properties:
+              member_id: {type: string}
+              client_id: {type: string}
+              client_host: {type: string}
+              instance_id: {type: [string, 'null']}
+              partitions: {type: integer}
+        offsets:
+          type: array
+          items:
+            type: object
+            properties:
+              topic: {type: string}
+              partition: {type: integer}
+              committed: {type: [integer, 'null']}
+              log_end: {type: [integer, 'null']}
+              lag: {type: [integer, 'null']}
+              lag_ms: {type: [integer, 'null']}
+              member_id: {type: string}

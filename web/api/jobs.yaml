@@ -1,0 +1,248 @@
+# Jobs, their savepoints and their results.
+paths:
+  /v1/jobs:
+    get:
+      operationId: listJobs
+      tags: [Jobs]
+      x-access: read
+      description: All jobs.
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [jobs]
+                properties: {meta: {$ref: '#/components/schemas/MetaView'}, jobs: {type: array, items: {$ref: '#/components/schemas/JobView'}}}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      operationId: startJob
+      tags: [Jobs]
+      x-access: write
+      description: >-
+        Starts a job. The body has `sql`, and optionally `name` and an `id` that makes the request safe to repeat. 201: it runs or has finished.
+        202: it is stored, and `status.waiting_for` says what it waits for, or it has not started within 20 s. 400: the script is refused. 409: the
+        name is taken. 422: it has failed. With `wait=false`, the response comes once it is stored. Before all nodes are upgraded, add
+        `"older_rules":true`.
+      parameters: [{name: wait, in: query, schema: {type: boolean}}]
+      requestBody:
+        content:
+          application/json:
+            schema: {type: object, required: [sql], properties: {sql: {type: string}, name: {type: string}, id: {type: string}, older_rules: {type: boolean}}}
+            example:
+              name: second-copy
+              sql: |-
+                CREATE TABLE a (n INT) WITH ('connector' = 'kafka', 'topic' = 'orders', 'format' = 'json');
+                CREATE TABLE b WITH ('topic' = 'copies') LIKE a;
+                INSERT INTO b SELECT n FROM a;
+      responses:
+        '201': {description: Created., content: {application/json: {schema: {$ref: '#/components/schemas/StoredJob'}}}}
+        '202': {description: 'Stored, and not running yet.'}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/jobs/{job}:
+    get:
+      operationId: getJob
+      tags: [Jobs]
+      x-access: read
+      description: One job.
+      parameters: [{name: job, in: path, required: true, schema: {type: string}, example: copy}]
+      responses:
+        '200': {description: Success., content: {application/json: {schema: {$ref: '#/components/schemas/JobView'}}}}
+        default: {$ref: '#/components/responses/Error'}
+    delete:
+      operationId: dropJob
+      tags: [Jobs]
+      x-access: write
+      description: Drops the job and its state. Its output stays.
+      parameters:
+        - {name: job, in: path, required: true, schema: {type: string}, example: copy}
+        - {name: id, in: query, schema: {type: string}}
+        - {name: revision, in: query, schema: {type: integer}}
+      responses:
+        '200': {description: Success., content: {application/json: {schema: {$ref: '#/components/schemas/JobMessage'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/job-details:
+    get:
+      operationId: getJobDetails
+      tags: [Jobs]
+      x-access: read
+      description: >-
+        `jobs` with their full statuses, and `savepoints`, including every change that was acknowledged. `job` and `savepoint` select one;
+        `scripts=true` adds the scripts.
+      parameters:
+        - {name: job, in: query, schema: {type: string}}
+        - {name: savepoint, in: query, schema: {type: string}}
+        - {name: scripts, in: query, schema: {type: boolean}}
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [jobs, savepoints]
+                properties:
+                  jobs: {type: array, items: {$ref: '#/components/schemas/StoredJob'}}
+                  savepoints: {type: array, items: {$ref: '#/components/schemas/StoredSavepoint'}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/jobs/{job}/savepoints/{savepoint}:
+    post:
+      operationId: takeSavepoint
+      tags: [Jobs]
+      x-access: write
+      description: >-
+        Takes a savepoint, which then replaces one of the same name. 201: it is taken. 202: it is `pending`, after 20 s or with `wait=false`.
+      parameters:
+        - {name: job, in: path, required: true, schema: {type: string}, example: copy}
+        - {name: savepoint, in: path, required: true, schema: {type: string}, example: kept}
+        - {name: wait, in: query, schema: {type: boolean}}
+        - {name: id, in: query, schema: {type: string}}
+        - {name: revision, in: query, schema: {type: integer}}
+      responses:
+        '201': {description: Created., content: {application/json: {schema: {$ref: '#/components/schemas/StoredSavepoint'}}}}
+        '202': {description: Pending.}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/savepoints/{savepoint}:
+    delete:
+      operationId: dropSavepoint
+      tags: [Jobs]
+      x-access: write
+      description: Drops a savepoint.
+      parameters: [{name: savepoint, in: path, required: true, schema: {type: string}, example: kept}]
+      responses:
+        '200': {description: Success., content: {application/json: {schema: {$ref: '#/components/schemas/JobMessage'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/jobs/{job}/pause:
+    post:
+      operationId: pauseJob
+      tags: [Jobs]
+      x-access: write
+      description: Pauses the job.
+      parameters:
+        - {name: job, in: path, required: true, schema: {type: string}, example: copy}
+        - {name: id, in: query, schema: {type: string}}
+        - {name: revision, in: query, schema: {type: integer}}
+      responses:
+        '200': {description: Success., content: {application/json: {schema: {$ref: '#/components/schemas/JobMessage'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/jobs/{job}/resume:
+    post:
+      operationId: resumeJob
+      tags: [Jobs]
+      x-access: write
+      description: >-
+        Resumes it. The optional body has `skip` (a number of records), `offset`, `ignore_errors`, `skip_lost` and `state_bytes_max`, like the
+        options of `weir job resume`.
+      parameters:
+        - {name: job, in: path, required: true, schema: {type: string}, example: copy}
+        - {name: id, in: query, schema: {type: string}}
+        - {name: revision, in: query, schema: {type: integer}}
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                skip: {type: integer}
+                offset: {type: integer}
+                ignore_errors: {type: boolean}
+                skip_lost: {type: boolean}
+                state_bytes_max: {type: integer}
+            example: {}
+      responses:
+        '200': {description: Success., content: {application/json: {schema: {$ref: '#/components/schemas/JobMessage'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/series:
+    get:
+      operationId: getResultRows
+      tags: [Jobs]
+      x-access: read
+      description: Recent result rows. `job` selects one job, and `range_ms` limits their age.
+      parameters: [{name: job, in: query, schema: {type: string}}, {name: range_ms, in: query, schema: {type: integer}}]
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [tables, rows]
+                properties: {tables: {type: array, items: {type: object}}, rows: {type: array, items: {type: array}}}
+        default: {$ref: '#/components/responses/Error'}
+  /v1/dashboard:
+    get:
+      operationId: getNewestResults
+      tags: [Jobs]
+      x-access: read
+      description: '[The newest results and alerts](monitoring.md#request-metrics-for-services) in one document.'
+      responses:
+        '200':
+          description: Success.
+          content:
+            application/json:
+              schema:
+                type: object
+                properties: {current_metrics: {type: object}, trends: {type: object}, alerts: {type: array, items: {$ref: '#/components/schemas/LatestAlert'}}}
+        default: {$ref: '#/components/responses/Error'}
+components:
+  schemas:
+    JobView:
+      type: object
+      required: [name, state]
+      properties:
+        name: {type: string}
+        state: {type: string}
+        error: {type: [string, 'null']}
+        sql: {type: string}
+        output_topic: {type: string}
+        node: {type: [integer, 'null']}
+        created_ms: {type: [integer, 'null']}
+        started_ms: {type: [integer, 'null']}
+        since_ms: {type: [integer, 'null']}
+        rows_in: {type: [integer, 'null']}
+        rows_out: {type: [integer, 'null']}
+        late_rows: {type: [integer, 'null']}
+        lag: {type: [integer, 'null']}
+        lag_ms: {type: [integer, 'null']}
+        watermark_ms: {type: [integer, 'null']}
+        waiting_for: {type: string}
+        way_forward: {type: string}
+        inputs:
+          type: array
+          items:
+            type: object
+            properties:
+              topic: {type: string}
+              partition: {type: integer}
+              position: {type: [integer, 'null']}
+              lag: {type: [integer, 'null']}
+              watermark_ms: {type: [integer, 'null']}
+              idle: {type: boolean}
+        plan: {type: array, items: {type: object}}
+    StoredJob:
+      type: object
+      required: [name, id]
+      properties:
+        name: {type: string}
+        id: {type: string}
+        paused: {type: boolean}
+        created_ms: {type: integer}
+        revision: {type: integer}
+        state_bytes_max: {type: integer}
+        status: {type: [object, 'null']}
+        script: {}
+    StoredSavepoint:
+      type: object
+      required: [name]
+      properties:
+        name: {type: string}
+        job: {type: string}
+        taken_ms: {type: [integer, 'null']}
+        error: {type: [string, 'null']}
+        pending: {type: boolean}
+        script: {}
+    JobMessage:
+      type: object
+      required: [message]
+      properties: {message: {type: string}}
