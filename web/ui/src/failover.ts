@@ -1,6 +1,5 @@
 // When the node that serves the page stops responding, the page moves to another node of the same cluster.
 import { effect, signal } from '@preact/signals';
-import { kiosk } from './keys';
 import { connection, lastMessageAt, shownAt } from './live';
 import { channel } from './store';
 import { language, setLanguage } from './strings';
@@ -24,7 +23,6 @@ const leavingMs = 8000;
 /** The page's state that is not in the path or query. Each origin has its own storage, so it travels in the fragment. */
 export function addressAt(peer: Peer, from: number): string {
   const state = new URLSearchParams({ moved: String(from), lang: language.value, theme: theme.value });
-  if (kiosk.value) state.set('kiosk', '1');
   return `${peer.origin}${location.pathname}${location.search}#${state}`;
 }
 
@@ -34,7 +32,6 @@ function arrive() {
   movedFrom.value = Number(state.get('moved'));
   setLanguage(state.get('lang') === 'zh' ? 'zh' : 'en');
   setTheme(state.get('theme'));
-  if (state.has('kiosk')) kiosk.value = true;
   history.replaceState(null, '', location.origin + location.pathname + location.search);
 }
 
