@@ -10,6 +10,7 @@
 
 #include "base/config/providers.h"
 #include "base/config/relations.h"
+#include "base/config/units.h"
 #include "base/text/ascii.h"
 
 namespace weir::config {
@@ -147,7 +148,8 @@ Result<std::string> value_as_meant(const KeyInfo& key, const Values& values, War
     warnings.push_back(fmt::format(
         "{}: {} is taken literally; a variable is written ${{env:NAME}}, with config.providers", key.name, written));
   }
-  std::string value = canonical(key, *resolved);
+  TRY_ASSIGN(const std::string plain, key.is_text() ? *resolved : without_unit(key.name, *resolved));
+  std::string value = canonical(key, plain);
   if (value.empty() && !key.is_text()) return bad_value(key, "''", "a value is missing");
   TRY(validate(key, value));
   return value;
