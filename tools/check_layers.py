@@ -80,6 +80,7 @@ MAY_USE = {
     "processor/monitor/host": f"{MONITOR} processor/job processor/host processor/monitor/*",
     "web/live": "base/service web/http",
     "web/http": "base/io base/service web/live",
+    "web/api": "base/service",
     "web/ui_off": "web/http",
     "tools/command": "",
     "tools/client": BASE,

@@ -374,7 +374,6 @@ class DemoBackend final : public Backend {
       NodeView n{.id = id,
                  .host = "127.0.0.1",
                  .port = 19091 + id,
-                 .http = "http://127.0.0.1:" + std::to_string(8080 + id),
                  .alive = up,
                  .fenced = !up,
                  .controller = id == 1 && !leaderless_since_ms_,

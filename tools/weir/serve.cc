@@ -26,6 +26,8 @@
 #include "broker/log_dir.h"
 #include "broker/node.h"
 #include "broker/roles.h"
+#include "broker/status/audit_log.h"
+#include "broker/status/history.h"
 #include "broker/status/node_status.h"
 #include "processor/functions/user_function.h"
 #include "processor/host/job_host.h"
@@ -41,6 +43,8 @@
 #include "tools/weir/loop_watchdog.h"
 #include "tools/weir/machine_memory.h"
 #include "tools/weir/startup_error.h"
+#include "web/api/openapi.h"
+#include "web/http/peers.h"
 #include "web/http/server.h"
 
 namespace weir::main {
@@ -266,6 +270,15 @@ client::ClientOptions way_to_cluster(broker::Node& node, const broker::ListenPla
   return way;
 }
 
+/// For a dashboard that listens on all addresses: the host under which this node is known to clients or controllers.
+std::string host_for_browsers(const broker::ListenPlan& plan, std::vector<replication::Voter> voters, BrokerId self) {
+  for (const broker::ListenerSpec& told : plan.advertised)
+    if (!broker::is_open_host(told.endpoint.host)) return told.endpoint.host;
+  if (voters.empty())
+    for (const io::Endpoint& server : plan.bootstrap_servers) voters.push_back({.endpoint = server});
+  return broker::host_for_others(voters, self, host_name);
+}
+
 }  // namespace
 
 Result<config::BrokerConfig> load_config(const std::string& path, const std::vector<std::string>& overrides) {
@@ -315,6 +328,9 @@ int serve(ServeOptions options) {
                                      : diag::Level::info);
   auto plan = broker::plan_listeners(options.config);  // before anything is formatted
   if (!plan) return fail(plan.error());
+  const auto advertised_url = web::advertised_url(options.config.weir_http_advertised_url,
+                                                  !options.config.weir_http_listeners.empty());
+  if (!advertised_url) return fail(advertised_url.error());
   raise_descriptor_limit();
   processor::set_user_function_host({options.config.weir_functions_dir, {}});
   std::string why;
@@ -348,6 +364,7 @@ int serve(ServeOptions options) {
   if (Status s = broker::check_roles(options.config, node_options.voters, plan->warnings); !s) return fail(s.error());
   for (const std::string& w : plan->warnings) WEIR_WARN("{}", w);
   std::string cluster_id = node_options.cluster_id;
+  const std::vector<replication::Voter> voters = node_options.voters;
   const std::string admitted = node_options.readmit_voter ? broker::admission_file(node_options.log_dir) : "";
   auto opened = broker::Node::open(rt, std::move(node_options));
   if (!opened) return fail(opened.error());
@@ -389,7 +406,10 @@ int serve(ServeOptions options) {
   processor::monitor::AlertHost alerts(local, monitoring.monitor(), monitoring.writer(), notifications);
   broker::EventStore event_store(node.services(), {.safe_mode = options.safe_mode});
   broker::EventApi events(node.services(), options.safe_mode);
-  services = {&jobs, &selects, &monitoring, &queries, &notifications, &event_store, &events, &alerts};
+  broker::AuditLog audit(local, !options.memory_only);
+  broker::History history(local, services, !options.memory_only);
+  status.set_recent_events([&history] { return history.recent(); });
+  services = {&audit, &history, &jobs, &selects, &monitoring, &queries, &notifications, &event_store, &events, &alerts};
   console::ClientWork client_work(rt, [&] { return way_to_cluster(node, *plan); });
   services.push_back(&client_work);
   console::PanelStore panels(local);
@@ -401,6 +421,8 @@ int serve(ServeOptions options) {
   console::add_move_routes(local.routes, client_work);
   console::add_drill_routes(local.routes, client_work, options.config.weir_drills_dir, options.config.node_id);
   for (service::Service* service : services) service->add_routes(local.routes);
+  local.routes.add(web::openapi_route());
+  local.routes.add(web::peer_route(rt, status, cluster_id, options.config.node_id));
   web::WebServer server;
   std::string http_url;
   if (!options.config.weir_http_listeners.empty()) {
@@ -413,13 +435,18 @@ int serve(ServeOptions options) {
     web::WebOptions web_options;
     web_options.allowed_hosts = options.config.weir_http_allowed_hosts;
     if (!options.config.weir_http_token.empty()) web_options.token = options.config.weir_http_token;
+    const bool open = broker::is_open_host(at[0].host);
+    const std::string host = open && advertised_url->empty() ? host_for_browsers(*plan, voters, options.config.node_id)
+                                                             : at[0].host;
+    web_options.allowed_hosts.push_back(
+        web::authority_of(advertised_url->empty() ? web::url_of({host, 0}) : *advertised_url));
     if (Status s = server.start(at, status, local.routes, std::move(web_options)); !s) return fail(s.error());
-    const web::Endpoint& e = server.endpoints()[0];
-    std::string host = e.host == "0.0.0.0" || e.host.empty() ? "127.0.0.1" : e.host;
-    http_url = fmt::format("http://{}:{}", host.find(':') == std::string::npos ? host : "[" + host + "]", e.port);
-    status.set_http_url(http_url);
-    notifications.set_external_url(http_url);
-    alerts.set_external_url(http_url);
+    const uint16_t port = server.endpoints()[0].port;
+    http_url = web::url_of({open ? "127.0.0.1" : at[0].host, port});
+    const std::string url = advertised_url->empty() ? web::url_of({host, port}) : *advertised_url;
+    status.set_http_url(url);
+    notifications.set_external_url(url);
+    alerts.set_external_url(url);
   }
 
   bool stopping = false;

@@ -2,6 +2,7 @@ import { Component, type ComponentChildren } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { alertPoll } from './poll';
 import { help, kiosk, onKey } from './keys';
+import { Failover } from './parts/failover';
 import { TokenDialog } from './parts/forms';
 import { Help } from './parts/help';
 import { Alert, Connection } from './parts/status';
@@ -159,6 +160,7 @@ export function App() {
         </Guard>
       </main>
       {help.value && <Help />}
+      <Failover />
       <TokenDialog />
     </div>
   );

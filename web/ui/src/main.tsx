@@ -15,9 +15,11 @@ import './styles/drills.css';
 import './styles/history.css';
 import './styles/moves.css';
 import { App } from './app';
+import { startFailover } from './failover';
 import { connect, dropConnection, wireStats } from './live';
 import { seriesStats, startSeries } from './series';
 
+startFailover();
 startSeries();
 connect();
 render(<App />, document.getElementById('app')!);

@@ -1,9 +1,10 @@
 // Small things every page uses.
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
+import { inChinese } from '../eventtext';
 import { moment } from '../fmt';
 import { diskCrit, diskWarn, type Level } from '../headline';
-import { t, word, type Key } from '../strings';
+import { language, t, word, type Key } from '../strings';
 import type { EventView, PartitionState } from '../types';
 
 export type { Level };
@@ -140,6 +141,7 @@ const eventLevel: Record<string, Level> = {
   leader_change: 'warn',
   isr_shrink: 'warn',
   node_down: 'crit',
+  quorum_lost: 'crit',
   log_dir_offline: 'crit',
   replica_damaged: 'warn',
   isr_expand: 'ok',
@@ -148,28 +150,26 @@ const eventLevel: Record<string, Level> = {
 export function Events({ events }: { events: EventView[] }) {
   if (!events.length) return <p class="muted pad">{t('noEvents')}</p>;
   return (
-    <ol class="events">
+    <ol class="events" tabIndex={0} aria-label={t('events')}>
       {events.map((e) => (
         <li key={e.seq} class={levelOfEvent(e)}>
           <time dateTime={new Date(e.time_ms).toISOString()}>{moment(e.time_ms)}</time>
           <Icon level={levelOfEvent(e)} />
           <span>
             <span class="sr">{word(`ev_${e.kind}`)}: </span>
-            {e.text}
+            {eventText(e)}
           </span>
         </li>
       ))}
     </ol>
   );
 }
-const levelOfEvent = (e: EventView): Level =>
-  e.kind === 'log_dir_offline' && /again/.test(e.text)
-    ? 'ok'
-    : e.kind === 'job_state' && /failed/.test(e.text)
-      ? 'crit'
-      : (eventLevel[e.kind] ?? 'idle');
+export const eventText = (e: EventView) => (language.value === 'zh' && inChinese(e)) || e.text;
+const stateLevels: Record<string, Level> = { failed: 'crit', recovered: 'ok', stopped: 'warn', removed: 'idle' };
+export const levelOfEvent = (e: EventView): Level => stateLevels[e.state] ?? eventLevel[e.kind] ?? 'idle';
 /** Newest first. */
-export const newest = (events: EventView[], count: number) => [...events].sort((a, b) => b.seq - a.seq).slice(0, count);
+export const newest = (events: EventView[], count: number) =>
+  [...events].sort((a, b) => b.time_ms - a.time_ms || b.seq - a.seq).slice(0, count);
 
 /** How full a disk is. */
 export function Meter({ value, of, label }: { value: number | null; of: number | null; label: string }) {
