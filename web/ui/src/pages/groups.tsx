@@ -68,7 +68,7 @@ function LagTrend({ name }: { name: string }) {
         labels={[t('lag')]}
         columns={[lags]}
         format={compact}
-        span={trendSeconds}
+        span={Math.max(60, times.at(-1)! - times[0])}
         zero
       />
     </div>

@@ -72,11 +72,21 @@ export const troubleWord = ({ kind, values }: { kind: string; values: object }, 
 const jobLevels: Record<string, Level> = { running: 'ok', backfilling: 'ok', finished: 'idle', failed: 'crit' };
 
 /** A job that says it is running is not green while the diagnosis knows better. */
-export function JobTag({ job }: { job: JobView }) {
+export function levelOfJob(job: JobView): Level {
   const level = jobLevels[job.state] ?? 'warn';
   const trouble = level === 'ok' && troubleOf('job', job.name);
-  if (!trouble) return <Tag level={level}>{word(job.state)}</Tag>;
-  return <Tag level={levelOfProblem(trouble)}>{troubleWord(trouble, 'job')}</Tag>;
+  return trouble ? levelOfProblem(trouble) : level;
+}
+
+/** `warns`: its page has found something that the diagnosis has not. */
+export function JobTag({ job, warns }: { job: JobView; warns?: boolean }) {
+  const level = levelOfJob(job);
+  const trouble = jobLevels[job.state] === 'ok' && troubleOf('job', job.name);
+  return (
+    <Tag level={warns && level === 'ok' ? 'warn' : level}>
+      {trouble ? troubleWord(trouble, 'job') : word(job.state)}
+    </Tag>
+  );
 }
 
 /** Tells of the connection and of the figures on the page, not of the cluster: that is what the headline is for. */
