@@ -32,7 +32,7 @@ REFUSED = {
     "POST /api/v1/write": (415, "protobuf, which metrics_test.py sends"),
     "POST /v1/transactions/abort": (404, "no transaction is open"),
     "POST /v1/drills": (403, "drills are not allowed"),
-    "GET /v1/drills/{id}": (404, "no drill has run"),
+    "GET /v1/drills/{id}": (403, "drills are not allowed"),
     "POST /v1/drills/{id}/stop": (403, "drills are not allowed"),
 }
 

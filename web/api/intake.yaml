@@ -24,7 +24,7 @@ paths:
         content:
           application/json:
             schema: {type: object, properties: {resourceMetrics: {type: array, items: {type: object}}}}
-            example: {resourceMetrics: [{scopeMetrics: [{metrics: [{name: idle_workers, gauge: {dataPoints: [{asInt: '3'}]}}]}]}]}
+            example: {resourceMetrics: []}
           application/x-protobuf: {}
       responses: {'200': {description: Success., content: {application/json: {schema: {type: object}}}}, default: {$ref: '#/components/responses/Error'}}
   /api/v1/write:

@@ -76,6 +76,16 @@ async function probe({ id, origin }: Peer, cluster: string): Promise<boolean | u
   }
 }
 
+/** A node that is still starting is better than none, but is taken only when the others have had their time. */
+function firstToRespond(peers: Peer[], cluster: string): Promise<Peer | undefined> {
+  const answers = peers.map((peer) => probe(peer, cluster));
+  const first = (ready: boolean) =>
+    Promise.any(peers.map(async (peer, i) => ((await answers[i]) === ready ? peer : Promise.reject())));
+  return first(true)
+    .catch(() => first(false))
+    .catch(() => undefined);
+}
+
 /** The fields that the user has typed in, and whether their form was submitted since. */
 const typedIn = new Map<HTMLInputElement | HTMLTextAreaElement, boolean>();
 function watchTyping() {
@@ -116,14 +126,9 @@ async function look(): Promise<number> {
     outage.value = undefined;
     return peers.length ? 1000 : 250;
   }
-  outage.value ??= { node, peers };
-  // A node that is still starting is better than none, but not worth taking before the others have had their time.
-  const answers = peers.map((peer) => probe(peer, cluster));
-  const first = (wanted: boolean) =>
-    Promise.any(peers.map(async (peer, i) => ((await answers[i]) === wanted ? peer : Promise.reject())));
-  const target = await first(true)
-    .catch(() => first(false))
-    .catch(() => undefined);
+  // The node on the button stays the same while it responds.
+  const offered = (outage.value ??= { node, peers }).target;
+  const target = (offered && (await firstToRespond([offered], cluster))) ?? (await firstToRespond(peers, cluster));
   if (!seemsLost()) return 0;
   const stays = !target || wouldLoseText();
   outage.value = { node, peers, target: stays ? target : undefined };

@@ -82,7 +82,11 @@ const actionColumns = (): Column<AuditedAction>[] => [
     id: 'outcome',
     title: t('auditOutcome'),
     value: outcomeOf,
-    show: (a) => <Tag level={a.status === null ? 'idle' : a.status < 400 ? 'ok' : 'warn'}>{outcomeOf(a)}</Tag>,
+    show: (a) => (
+      <Tag level={a.status === null ? 'idle' : a.status < 400 ? 'ok' : 'warn'}>
+        {a.error ? a.status : outcomeOf(a)} {a.error && <span class="minor">{a.error}</span>}
+      </Tag>
+    ),
   },
   { id: 'who', title: t('auditFrom'), value: (a) => `${a.address} · ${senders[a.who]?.() ?? a.who}`, minor: true },
   { id: 'node', title: t('node'), value: (a) => a.node, number: true, minor: true },
