@@ -1,4 +1,5 @@
 weir_library(weir_broker DIRS . net api fetch COLD coordinator group txn share DEPS weir_replication weir_service ${WEIR_RE2})
+weir_library(weir_health COLD health DEPS weir_service)
 # What a node offers to services, and the two services that belong to the broker.
 find_library(WEIR_SIMDJSON simdjson REQUIRED)
-weir_library(weir_local DIRS local events COLD status DEPS weir_broker ${WEIR_SIMDJSON})
+weir_library(weir_local DIRS local events COLD status DEPS weir_broker weir_health ${WEIR_SIMDJSON})

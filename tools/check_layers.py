@@ -54,7 +54,8 @@ MAY_USE = {
     "broker/api": f"{BROKER} broker/net broker/fetch broker/group broker/txn broker/share",
     "broker/local": f"{BROKER} broker/coordinator",
     "broker/events": f"{BROKER} broker/coordinator",
-    "broker/status": f"{BROKER} broker/local broker/fetch broker/group",
+    "broker/health": "base/service",
+    "broker/status": f"{BROKER} broker/local broker/fetch broker/group broker/health broker/share broker/txn",
     "processor": "",
     "processor/state": "base/wire base/service",  # RocksDB's threads work in the name of their job
     "processor/expr": "processor/functions",

@@ -7,6 +7,7 @@
 
 #include "base/config/config.h"
 #include "base/io/runtime.h"
+#include "base/service/partition_ends.h"
 #include "base/service/partitions.h"
 #include "base/service/routes.h"
 #include "base/service/scan_service.h"
@@ -31,6 +32,7 @@ class Node {
   const config::BrokerConfig& config;
   /// Services follow their state and take changes to it, but compile, run, evaluate and send nothing.
   const bool safe_mode;
+  PartitionEnds* ends = nullptr;  // null on a node that shows no status
   BrokerId node_id() const { return config.node_id; }
 
   virtual std::optional<Topic> topic(const std::string& name) const = 0;

@@ -91,7 +91,12 @@ void JobApi::list(const Request& request, const Respond& respond) {
     if (all || name == job) listing.jobs.push_back(details(found, scripts));
   for (const auto& [name, found] : table_.savepoints())
     if (all || name == savepoint) listing.savepoints.push_back(savepoint_details(name, found, scripts));
-  respond(job_document(listing));
+  if (!node_.ends) return respond(job_document(listing));
+  node_.ends->refresh([&ends = *node_.ends, listing = std::move(listing), respond]() mutable {
+    for (JobDetails& each : listing.jobs)
+      if (each.status) each.status->count_waiting(ends);
+    respond(job_document(listing));
+  });
 }
 
 void JobApi::submit(const Request& request, const Respond& respond) {

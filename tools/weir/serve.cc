@@ -383,6 +383,8 @@ int serve(ServeOptions options) {
   broker::LocalNode local(node.services(), options.safe_mode);
   service::ServiceList services;
   broker::NodeStatus status(rt, node, services, options.safe_mode);
+  status.add_routes(local.routes);
+  local.ends = &status.partition_ends();
   const auto make_job_thread = processor::job_worker_maker([] {
     std::string why;
     auto made = io::make_runtime(io::IoChoice::auto_, why);
@@ -395,7 +397,7 @@ int serve(ServeOptions options) {
   jobs.set_script_trial({{"/proc/self/exe", processor::host::ScriptTrial::kArgument}});
   processor::host::SelectHost selects(local, jobs, make_job_thread);
   auto opened_monitoring = processor::monitor::Monitoring::open(
-      local, make_job_thread(), [&status](auto done) { status.metrics(std::move(done)); },
+      local, make_job_thread(), [&status](auto done) { status.own_metrics(std::move(done)); },
       options.memory_only ? "" : log_dir + "/series");
   if (!opened_monitoring) return fail(opened_monitoring.error());
   processor::monitor::Monitoring& monitoring = **opened_monitoring;
@@ -454,6 +456,7 @@ int serve(ServeOptions options) {
   auto stop = [&] {
     if (std::exchange(stopping, true)) return;
     WEIR_INFO("stopping");
+    status.stop();
     service::stop_all(services, [&] {
       node.stop([&](Status s) {
         if (!s) exit_code = fail(s.error());

@@ -116,6 +116,7 @@ class RuleSet {
   /// The value of `failed/NAME`, or null.
   const std::string* failure(const std::string& name) const;
   size_t unreadable_files() const { return unreadable_.size(); }
+  const std::map<std::string, std::string>& unreadable() const { return unreadable_; }
   const std::string& paused() const { return paused_; }
 
   std::vector<ActiveGroup>& groups() { return groups_; }

@@ -108,7 +108,8 @@ std::optional<TargetList> TargetFiles::changed() {
   if (std::string now = stamp(); std::exchange(stamp_, now) == now) return std::nullopt;
   const Status read = read_config();
   TargetList out = list();
-  if (!read) out.warnings.push_back(read.error().detail + "; the last valid configuration stays in use");
+  if (!read) out.refusals.push_back(read.error().detail + "; the last valid configuration stays in use");
+  out.warnings.insert(out.warnings.end(), out.refusals.begin(), out.refusals.end());
   return out;
 }
 
@@ -125,7 +126,7 @@ TargetList TargetFiles::list() {
       if (!groups.contains(file)) {
         const auto saved = read_saved_bytes(file, kFileBytesMax);
         auto read = saved ? read_target_groups(file, *saved) : saved.error();
-        if (!read) out.warnings.push_back(read.error().detail + "; its last valid targets stay in use");
+        if (!read) out.refusals.push_back(read.error().detail + "; its last valid targets stay in use");
         groups[file] = read ? std::move(*read) : groups_[file];
       }
       for (const TargetGroup& group : groups[file]) targets.add(group, file);

@@ -12,6 +12,7 @@ namespace weir::processor {
 struct TargetList {
   std::vector<ScrapeTarget> targets;  // also dropped ones
   std::vector<std::string> warnings;
+  std::vector<std::string> refusals{};  // the warnings about files that cannot be read
 };
 
 /// A prometheus.yml and the files that it names. A file that has become unreadable keeps its last meaning, with a

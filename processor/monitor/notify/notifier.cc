@@ -590,6 +590,24 @@ std::vector<Notifier::Status> Notifier::status(int64_t now) const {
   return out;
 }
 
+std::map<std::string, std::string> Notifier::failing() const {
+  std::map<std::string, std::string> out;
+  for (const auto& [key, group] : groups_)
+    for (const Channel& channel : channels_of(group))
+      if (const auto told = told_.find(channel_key(key, channel)); told != told_.end() && !told->second.problem.empty())
+        out.try_emplace(group.receiver, told->second.problem);
+  return out;
+}
+
+std::vector<const Alert*> Notifier::unattended(int64_t now) const {
+  std::vector<const Alert*> out;
+  for (const auto& [id, alert] : alerts_)
+    if (!alert.resolved(now) && alert.acknowledged_by.empty() && silences_.muting(alert.labels, now).empty() &&
+        inhibition(now).muting(alert.labels).empty())
+      out.push_back(&alert);
+  return out;
+}
+
 size_t Notifier::firing(int64_t now) const {
   return static_cast<size_t>(
       std::count_if(alerts_.begin(), alerts_.end(), [=](const auto& a) { return !a.second.resolved(now); }));

@@ -73,6 +73,10 @@ class Notifier {
   const std::string& config_text() const { return config_text_; }
   /// The reasons, by receiver.
   const std::map<std::string, std::string>& disabled() const { return disabled_; }
+  /// The receivers with a channel whose last attempt has failed, and why.
+  std::map<std::string, std::string> failing() const;
+  /// The firing alerts that are not silenced, inhibited or acknowledged.
+  std::vector<const Alert*> unattended(int64_t now) const;
   size_t firing(int64_t now) const;
   size_t alerts_dropped() const { return alerts_dropped_; }
 

@@ -104,8 +104,8 @@ export function App() {
   useEffect(() => {
     document.addEventListener('keydown', onKey);
     const stopClock = startClock();
-    // The headline needs them, on whatever page.
-    const needed = [channel('cluster'), channel('jobs'), alertPoll];
+    // Every page needs them.
+    const needed = [channel('cluster'), channel('health'), channel('jobs'), alertPoll];
     for (const c of needed) c.acquire();
     return () => {
       document.removeEventListener('keydown', onKey);

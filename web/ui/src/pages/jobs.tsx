@@ -1,10 +1,10 @@
-import { CopyButton, Empty, Incomplete, Missing, Panel, Prose, Tag, Waiting, type Level } from '../parts/bits';
+import { CopyButton, Empty, Incomplete, Missing, Panel, Prose, Waiting } from '../parts/bits';
 import { DataTable, type Column } from '../parts/table';
 import { bytes, compact, duration, int, moment, ms, num, rate, unknown } from '../fmt';
-import { jobState } from '../headline';
 import { useJobDetails } from '../jobdetails';
+import { JobTag, levelOfJob, troubleOf } from '../parts/status';
 import { route } from '../router';
-import { allNodes, isIncomplete } from '../status';
+import { isIncomplete } from '../status';
 import { useChannel } from '../store';
 import { t, word } from '../strings';
 import type { JobView, MetaView } from '../types';
@@ -16,25 +16,14 @@ import { FlowSentence, JobHistory } from '../parts/jobflow';
 import { Plan } from '../parts/plan';
 import { Savepoints } from '../parts/savepoints';
 
-const levelOf: Record<string, Level> = {
-  running: 'ok',
-  backfilling: 'ok',
-  finished: 'idle',
-  paused: 'warn',
-  starting: 'warn',
-  silent: 'warn',
-  failed: 'crit',
-};
-const levelOfJob = (job: JobView) => levelOf[jobState(job, allNodes())] ?? 'idle';
-const isAtWork = (job: JobView) => ['running', 'backfilling', 'starting'].includes(jobState(job, allNodes()));
-const State = ({ job, warns }: { job: JobView; warns?: boolean }) => {
-  const level = levelOfJob(job);
-  return <Tag level={warns && level === 'ok' ? 'warn' : level}>{word(jobState(job, allNodes()))}</Tag>;
-};
+const isAtWork = (job: JobView) =>
+  ['running', 'backfilling', 'starting'].includes(job.state) && troubleOf('job', job.name)?.kind !== 'job_stopped';
 /** A job that stands still takes and gives nothing, whatever its last mean was. */
 const atWork = (job: JobView, perSecond: number | null) =>
   job.state === 'running' || job.state === 'backfilling' ? perSecond : perSecond === null ? null : 0;
 const age = (at: number | null, now: number) => (at === null ? null : Math.max(0, now - at));
+const delay = (at: number | null, now: number) =>
+  at !== null && at > now + 5000 ? t('watermarkAhead', { t: duration(at - now) }) : duration(age(at, now));
 
 function columns(now: number): Column<JobView>[] {
   return [
@@ -43,13 +32,13 @@ function columns(now: number): Column<JobView>[] {
       id: 'state',
       title: t('state'),
       value: (r) => r.state,
-      show: (r) => <State job={r} />,
+      show: (r) => <JobTag job={r} />,
     },
     {
       id: 'delay',
       title: t('watermarkDelay'),
       value: (r) => age(r.watermark_ms, now),
-      show: (r) => duration(age(r.watermark_ms, now)),
+      show: (r) => delay(r.watermark_ms, now),
       number: true,
     },
     { id: 'lag', title: t('lag'), value: (r) => r.lag, show: (r) => compact(r.lag), number: true },
@@ -147,7 +136,7 @@ function Job({ job, now }: { job: JobView; now: number }) {
   const facts: [string, string, string?][] = [
     [
       t('watermarkDelay'),
-      duration(age(job.watermark_ms, now)),
+      delay(job.watermark_ms, now),
       job.watermark_ms === null ? undefined : moment(job.watermark_ms, now),
     ],
     [t('lag'), compact(job.lag), job.lag_ms === null ? undefined : duration(job.lag_ms)],
@@ -191,7 +180,7 @@ function Job({ job, now }: { job: JobView; now: number }) {
       id: 'delay',
       title: t('watermarkDelay'),
       value: (r) => age(r.watermark_ms, now),
-      show: (r) => (r.idle ? <span class="muted">{t('idle')}</span> : duration(age(r.watermark_ms, now))),
+      show: (r) => (r.idle ? <span class="muted">{t('idle')}</span> : delay(r.watermark_ms, now)),
       number: true,
     },
   ];
@@ -202,7 +191,7 @@ function Job({ job, now }: { job: JobView; now: number }) {
           {t('jobs')}
         </a>
         <h1>{job.name}</h1>
-        <State job={job} warns={flow?.warns} />
+        <JobTag job={job} warns={flow?.warns} />
         {job.node !== null && <span class="muted">{t('onNode', { n: job.node })}</span>}
         {job.workers !== null && <span class="muted">{t('workers', { n: job.workers })}</span>}
         {job.since_ms !== null && <span class="muted">{t('forTime', { t: duration(age(job.since_ms, now)) })}</span>}

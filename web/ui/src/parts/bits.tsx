@@ -46,9 +46,10 @@ export function Tag({ level, children }: { level: Level; children: ComponentChil
   );
 }
 
-export const stateLevel: Record<PartitionState, Level> = { o: 'ok', u: 'warn', m: 'crit', l: 'crit' };
+export const stateLevel: Record<PartitionState, Level> = { o: 'ok', v: 'idle', u: 'warn', m: 'crit', l: 'crit' };
 export const stateText: Record<PartitionState, Key> = {
   o: 'inSync',
+  v: 'partitionMoving',
   u: 'underReplicated',
   m: 'belowMin',
   l: 'noLeader',
