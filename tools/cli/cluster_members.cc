@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/wire/messages/list_partition_reassignments.h"
 #include "tools/cli/cluster.h"
 #include "tools/cli/session.h"
 #include "tools/cluster/known_clusters.h"
@@ -14,15 +15,35 @@
 namespace weir::cli {
 namespace {
 
+/// Whether a move is adding this replica. Older releases cannot be asked, and have no moves.
+bool is_being_added(const Result<wire::ListPartitionReassignmentsResponse>& moving, const TopicPartition& id,
+                    BrokerId node) {
+  if (!moving) return false;
+  for (const auto& topic : moving->topics)
+    for (const auto& p : topic.partitions)
+      if (topic.name == id.topic && p.partition_index == id.partition)
+        return std::ranges::count(p.adding_replicas, node) > 0;
+  return false;
+}
+
 /// A partition that lacks a replica in its ISR; empty if there is none. With `only`, just that node's replicas count,
 /// and only those that have a leader to catch up with. The new replicas of a move never count.
-std::string first_out_of_sync(const moves::Layout& layout, std::optional<int> only) {
-  for (const moves::Partition& p : layout.partitions) {
-    for (const BrokerId id : moves::except(p.moves_from.empty() ? p.replicas : p.moves_from, p.isr))
-      if (!only || (id == *only && p.leader != kNoBroker))
-        return fmt::format("{} is not in sync on node {}", p.id.to_string(), id);
+Result<std::string> first_out_of_sync(client::Client& client, std::optional<int> only) {
+  using Moving = wire::ListPartitionReassignmentsResponse;
+  TRY_ASSIGN(const auto metadata, client.metadata(std::nullopt));
+  std::optional<Result<Moving>> moving;
+  for (const auto& topic : metadata.topics) {
+    for (const auto& p : topic.partitions) {
+      const TopicPartition id{topic.name.value_or(""), p.partition_index};
+      for (const BrokerId node : moves::except(p.replica_nodes, p.isr_nodes)) {
+        if (only && (node != *only || p.leader_id == kNoBroker)) continue;
+        if (!moving) moving.emplace(client.call_any<wire::ListPartitionReassignmentsRequest, Moving>({}));
+        if (!is_being_added(*moving, id, node))
+          return fmt::format("{} is not in sync on node {}", id.to_string(), node);
+      }
+    }
   }
-  return "";
+  return std::string();
 }
 
 /// Asks the node `via`. One that has just started has seen itself leave the ISRs, which the others may not have yet.
@@ -30,8 +51,7 @@ Status await_in_sync(const ClusterArgs& args, const cluster::LocalCluster& local
   TRY_ASSIGN(client::Client client,
              connect({.bootstrap = local.kafka_address(via), .dir = "", .timeout_s = std::min(args.timeout_s, 30)}));
   for (client::Patience patience(args.timeout_s * 1000);;) {
-    TRY_ASSIGN(const moves::Layout layout, moves::read_layout(client));
-    const std::string lagging = first_out_of_sync(layout, only);
+    TRY_ASSIGN(const std::string lagging, first_out_of_sync(client, only));
     show_progress(lagging);
     if (lagging.empty()) return {};
     if (!patience.pause()) {

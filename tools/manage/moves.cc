@@ -210,7 +210,10 @@ Result<Layout> read_layout(client::Client& client) {
   // The settings come first: once the throttle is gone, what is read afterwards has the elected leaders.
   TRY_ASSIGN(const MoveSettings settings, read_move_settings(client));
   Layout layout{.nodes = {}, .partitions = {}, .throttle = settings.throttle};
-  TRY_ASSIGN(layout.partitions, read_partitions(client));
+  auto partitions = read_partitions(client);
+  if (partitions.code() == ErrorCode::unsupported_version)
+    return failed("the cluster runs a release that cannot move replicas; upgrade it first", ErrorCode::unsupported);
+  TRY_ASSIGN(layout.partitions, std::move(partitions));
   TRY_ASSIGN(const auto cluster, ask_controller<wire::DescribeClusterResponse>(
                                      client, wire::DescribeClusterRequest{.include_fenced_brokers = true}, "nodes"));
   std::map<BrokerId, Node> nodes;
