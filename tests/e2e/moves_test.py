@@ -23,11 +23,17 @@ def ask(cluster, *args):
     return json.loads(weir(cluster, *args, "--json"))
 
 
-def assert_even(cluster, topic, nodes):
-    """By the metadata that clients get: those nodes hold everything, evenly, and preferred replicas lead."""
-    metadata = Producer({"bootstrap.servers": cluster.bootstrap}).list_topics(timeout=30)
-    everything = [p for t in metadata.topics.values() for p in t.partitions.values()]
-    for partitions in (everything, metadata.topics[topic].partitions.values()):
+def assert_evens_out(cluster, command, topic, nodes):
+    """By the metadata that clients get: after the command, those nodes hold everything, evenly, and preferred replicas lead."""
+    def topics():
+        return Producer({"bootstrap.servers": cluster.bootstrap}).list_topics(timeout=30).topics
+    before, after = None, topics()
+    while before != set(after):  # Weir creates its own topics when it first needs them
+        before = set(after)
+        weir(cluster, *command, "--yes")
+        after = topics()
+    everything = [p for t in after.values() for p in t.partitions.values()]
+    for partitions in (everything, after[topic].partitions.values()):
         for counts in (collections.Counter(r for p in partitions for r in p.replicas), collections.Counter(p.leader for p in partitions)):
             assert set(counts) == nodes and max(counts.values()) - min(counts.values()) <= 1, counts
     assert all(p.leader == p.replicas[0] for p in everything)
@@ -82,20 +88,18 @@ def draining_under_transactions_loses_nothing():
         assert "weir cluster add" in weir(cluster, "node", "drain", 1, "--yes", code=1)
         assert "weir balance" in weir(cluster, "cluster", "add")
         weir(cluster, "balance", code=4)
-        assert ask(cluster, "node", "ls")[3]["replicas"] == 0
-        weir(cluster, "balance", "--yes")
+        assert all(4 not in p["replicas"] for p in partitions_of(cluster, "paid").values())
+        assert_evens_out(cluster, ["balance"], "paid", {1, 2, 3, 4})
         load.advance()
-        assert_even(cluster, "paid", {1, 2, 3, 4})
-        weir(cluster, "node", "drain", 1, "--yes")
+        assert_evens_out(cluster, ["node", "drain", 1], "paid", {2, 3, 4})
         load.advance()
-        assert_even(cluster, "paid", {2, 3, 4})
         load.ending.set()
         load.join(120)
         assert load.complete
 
         weir(cluster, "topic", "create", "later", "-p", 6)
-        weir(cluster, "balance", "--yes")
-        assert_even(cluster, "later", {2, 3, 4})
+        assert all(1 not in p["replicas"] for p in partitions_of(cluster, "later", [2]).values())
+        assert_evens_out(cluster, ["balance"], "later", {2, 3, 4})
         cluster.kill(1)
         reader = committed_reader(cluster.address(2), ["paid"], PARTITIONS)
         seen = collections.defaultdict(list)
@@ -132,14 +136,13 @@ def the_cluster_finishes_moves_by_itself():
         cluster.kill(controller)
         weir(cluster, "cluster", "restart", controller)
         assert ask(cluster, "balance", "--status")["throttle"] == 1000
-        assert ask(cluster, "balance", "--yes", "--no-wait", "--throttle", "100MiB")["moves"] == []
+        assert all(m["topic"] != "big" for m in ask(cluster, "balance", "--yes", "--no-wait", "--throttle", "100MiB")["moves"])
         wait_for("the end", 120, lambda: ask(cluster, "balance", "--status")["throttle"] is None, 0.3)
-        assert_even(cluster, "big", {1, 2, 3, 4})
+        assert sorted(p["leader"] for p in partitions_of(cluster, "big").values()) == [1, 2, 3, 4]
 
         assert "weir node drain 4" in weir(cluster, "cluster", "remove", 4, code=1)
         weir(cluster, "cluster", "kill", 4)
-        weir(cluster, "node", "drain", 4, "--yes")
-        assert_even(cluster, "big", {1, 2, 3})
+        assert_evens_out(cluster, ["node", "drain", 4], "big", {1, 2, 3})
         weir(cluster, "node", "remove", 4)
         assert [node["node"] for node in ask(cluster, "node", "ls")] == [1, 2, 3]
         assert weir(cluster, "consume", "big", "-e", "-f", "x") == "x" * 8000

@@ -4,7 +4,6 @@ import { test, until, withCluster } from '../real_cluster.mjs';
 
 await withCluster([], async ({ weir, page, go, get, look }) => {
   const shares = async () => JSON.parse(await weir(['node', 'ls', '--json']));
-  const gap = (nodes, field) => Math.max(...nodes.map((n) => n[field])) - Math.min(...nodes.map((n) => n[field]));
   const settled = () =>
     until('the end of the moves', async () => {
       const { moves, throttle } = await get('/v1/moves');
@@ -38,8 +37,11 @@ await withCluster([], async ({ weir, page, go, get, look }) => {
     await look('plan');
     await submit('Balance', 'off');
     await settled();
-    const nodes = await shares();
-    assert.ok(gap(nodes, 'replicas') <= 1 && gap(nodes, 'leaders') <= 1, JSON.stringify(nodes));
+    const { partitions } = JSON.parse(await weir(['topic', 'describe', 'orders', '--json']))[0];
+    for (const node of [1, 2, 3, 4]) {
+      assert.equal(partitions.filter((p) => p.replicas.includes(node)).length, 9);
+      assert.equal(partitions.filter((p) => p.leader === node).length, 3);
+    }
   });
 
   await test('a throttled drain shows its moves, and can be cancelled', async () => {

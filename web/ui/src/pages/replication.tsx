@@ -6,7 +6,7 @@ import { usePoll } from '../poll';
 import { isSilent } from '../headline';
 import { allNodes } from '../status';
 import { Search } from '../parts/table';
-import { byteRate, bytes, compact, int, unknown } from '../fmt';
+import { byteRate, bytes, compact, int, pct, unknown } from '../fmt';
 import { route, setQuery } from '../router';
 import { paused, setPaused, useChannel } from '../store';
 import { t } from '../strings';
@@ -42,20 +42,26 @@ function Bar({ p, r, span }: { p: PartitionView; r: ReplicaView; span: number })
   const lag = r.lag ?? (r.log_end === null || p.log_end === null ? null : Math.max(0, end - r.log_end));
   const leader = r.broker === leaderOf(p);
   const inSync = p.isr.includes(r.broker);
+  // The new replica of a move has the whole log to copy, so its bar spans that.
+  const arrives = !inSync && rank[p.state] === rank.v;
+  const start = p.log_start ?? 0;
+  const filled = arrives ? Math.min(1, Math.max(0, (r.log_end ?? 0) - start) / (end - start || 1)) : place(r.log_end);
   return (
-    <div class={`replica ${inSync ? '' : 'outside'} ${leader ? 'leads' : ''}`}>
+    <div class={`replica ${inSync || arrives ? '' : 'outside'} ${leader ? 'leads' : ''}`}>
       <span class="who">
         {r.broker}
         {leader && <abbr title={t('leader')}>L</abbr>}
       </span>
       <span class="track">
-        <i class="fill" style={{ clipPath: `inset(0 ${(1 - place(r.log_end)) * 100}% 0 0)` }} />
+        <i class="fill" style={{ clipPath: `inset(0 ${(1 - filled) * 100}% 0 0)` }} />
         <i class="hw" style={{ insetInlineStart: `${place(p.high_watermark) * 100}%` }} />
       </span>
       <span class="offset">{int(r.log_end)}</span>
       <span class="lag">
         {leader ? (
           ''
+        ) : arrives ? (
+          t('moveArriving', { p: pct(filled, 0) })
         ) : !inSync ? (
           <Tag level="warn">{lag ? t('behind', { n: compact(lag) }) : t('out')}</Tag>
         ) : lag === null ? (
@@ -146,12 +152,12 @@ export function Lens({ partitions, first = 60 }: { partitions: PartitionView[]; 
   );
 }
 
-/** What each broker holds. `status` says which are drained. */
+/** What each broker holds, without the replicas that are still moving to it. `status` says which are drained. */
 function Shares({ partitions, status }: { partitions: PartitionView[]; status?: MoveStatus }) {
   const rows = allNodes()
     .filter((node) => node.broker)
     .map((node) => {
-      const held = partitions.filter((p) => p.replicas.includes(node.id));
+      const held = partitions.filter((p) => (isIll(p) ? p.replicas : p.isr).includes(node.id));
       return {
         node,
         replicas: held.length,
