@@ -18,7 +18,8 @@ void ResultSearch::read(PartitionId /*partition*/, const Buffer& batches, Partit
     if (!row) return;
     const WallMillis end_ms = table_.columns.window_of(row->fields, row->written_ms).end_ms;
     if (!at.first_ms) at.first_ms = end_ms;
-    at.enough = table_.columns.by_window_end && end_ms > to_ms_;
+    // A job that was replaced writes its windows once more, so a short rest of the topic is read, too.
+    at.enough = table_.columns.by_window_end && end_ms > to_ms_ && at.end - record.offset > kLookBack;
     if (end_ms >= from_ms() && end_ms <= to_ms_) add(table_.shown(*row));
   };
   service::each_record(batches.bytes(), at.next, take_record, [](const auto&, const Error&) {});
