@@ -109,6 +109,13 @@ class SearchResponse {
 
 Status get_records(client::Client& client, const service::Request& request, Output& output) {
   TRY_ASSIGN(RecordRequest asked, RecordRequest::parse(request.names[0], request.query));
+  TRY_ASSIGN(const client::TopicMetadata* topic, client.topic(request.names[0]));
+  // Scripts and receivers hold passwords, which every other route hides.
+  if (topic->is_internal && request.names[0].starts_with("__weir_")) {
+    const char* why = "this topic may hold passwords, so it is not served over HTTP; `weir consume` reads it";
+    output.begin(service::error_reply(403, "permission_denied", why), false);
+    return {};
+  }
   return SearchResponse(client, std::move(asked), output).run();
 }
 

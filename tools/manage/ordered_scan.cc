@@ -33,9 +33,10 @@ Result<Offset> each_record_in(const ScanRange& range, const Buffer& bytes,
 
 }  // namespace
 
-OrderedScan::Hit::Hit(const wire::RecordView& record)
+OrderedScan::Hit::Hit(const wire::RecordView& record, WallMillis turn)
     : offset(record.offset),
       timestamp(record.timestamp),
+      turn(turn),
       header_count(record.header_count),
       headers(as_string(record.header_bytes)) {
   if (record.key) key = as_string(*record.key);
@@ -67,7 +68,7 @@ OrderedScan::OrderedScan(const std::vector<ScanRange>& ranges, bool backwards, C
 void OrderedScan::enqueue(size_t index) {
   const Lane& lane = lanes_[index];
   if (lane.hits.empty() && lane.unread.from >= lane.unread.end) return;
-  const std::optional<WallMillis> time = lane.hits.empty() ? lane.edge : lane.hits.front().timestamp;
+  const std::optional<WallMillis> time = lane.hits.empty() ? lane.edge : lane.hits.front().turn;
   turns_.emplace(lane.unread.last, !time ? INT64_MIN : backwards_ ? ~*time : *time, index);
 }
 
@@ -108,10 +109,10 @@ Status OrderedScan::fill(Lane& lane) {
   TRY_ASSIGN(const Fetched fetched, calls_.fetch(unread.partition, from, static_cast<int32_t>(fetch_bytes_)));
   unread.from = std::max(unread.from, fetched.log_start);
   if (from < fetched.log_start) return {};
-  const std::optional<WallMillis> due = lane.edge;
+  const Offset due = lane.awaited;
   TRY(backwards_ ? take_backwards(lane, from, fetched.batches) : take_forwards(lane, fetched.batches));
   // A record that is too large to wait is read again when it is due.
-  if (!lane.hits.empty() && lane.hits.front().bytes() > lane_bytes_ && lane.hits.front().timestamp != due) {
+  if (!lane.hits.empty() && lane.hits.front().bytes() > lane_bytes_ && lane.hits.front().offset != due) {
     put_back(lane, lane.hits.front());
     lane.hits.clear();
   }
@@ -123,7 +124,8 @@ void OrderedScan::put_back(Lane& lane, const Hit& hit) const {
     lane.unread.end = hit.offset + 1;
   else
     lane.unread.from = hit.offset;
-  lane.edge = hit.timestamp;
+  lane.edge = hit.turn;
+  lane.awaited = hit.offset;
 }
 
 Status OrderedScan::take_forwards(Lane& lane, const Buffer& batches) {
@@ -131,7 +133,7 @@ Status OrderedScan::take_forwards(Lane& lane, const Buffer& batches) {
   const auto is_full = [&] { return held > lane_bytes_ && lane.hits.size() > 1; };
   const auto take = [&](const wire::RecordView& record) {
     lane.edge = record.timestamp;
-    if (calls_.accept(record)) held += lane.hits.emplace_back(record).bytes();
+    if (calls_.accept(record)) held += lane.hits.emplace_back(record, record.timestamp).bytes();
     return !is_full();
   };
   TRY_ASSIGN(lane.unread.from, each_record_in(lane.unread, batches, take));
@@ -163,10 +165,13 @@ Status OrderedScan::take_backwards(Lane& lane, Offset from, const Buffer& batche
   lane.span = static_cast<int64_t>(std::clamp(growth * static_cast<double>(window.end - from), 1.0, 1e18));
   lane.unread.end = window.from = std::max(window.from, from);
   size_t held = 0;
-  bool first = true;
+  // A record with an old timestamp, such as one that was sent again, takes the turn of those before it. By its own
+  // time, it would keep its whole partition out of the first page.
+  std::optional<WallMillis> latest;
   const auto take = [&](const wire::RecordView& record) {
-    if (std::exchange(first, false)) lane.edge = record.timestamp;
-    if (calls_.accept(record)) held += lane.hits.emplace_front(record).bytes();
+    if (!latest) latest = lane.edge = record.timestamp;
+    latest = std::max(*latest, record.timestamp);
+    if (calls_.accept(record)) held += lane.hits.emplace_front(record, *latest).bytes();
     for (; held > lane_bytes_ && lane.hits.size() > 1; lane.hits.pop_back()) {
       held -= lane.hits.back().bytes();
       put_back(lane, lane.hits.back());

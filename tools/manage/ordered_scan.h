@@ -49,11 +49,12 @@ class OrderedScan {
   struct Hit {
     Offset offset;
     WallMillis timestamp;
+    WallMillis turn;  // the time by which it is merged
     std::optional<std::string> key, value;
     int32_t header_count;
     std::string headers;
 
-    explicit Hit(const wire::RecordView& record);
+    Hit(const wire::RecordView& record, WallMillis turn);
     wire::RecordView view() const;
     size_t bytes() const;
   };
@@ -61,6 +62,7 @@ class OrderedScan {
     ScanRange unread;
     std::deque<Hit> hits{};
     std::optional<WallMillis> edge{};  // of the last record that was read
+    Offset awaited = -1;               // a hit that was put back, and is due when the lane is
     int64_t span = 64;                 // backwards: how many offsets one fetch is thought to cover
   };
   /// The smallest is next.

@@ -122,6 +122,16 @@ TEST(OrderedScan, ReadsLittleForTheFirstRecordAndLittleTwice) {
   }
 }
 
+TEST(OrderedScan, AnOldTimestampAtTheEndDoesNotHideItsPartition) {
+  ScannedTopic topic(2);
+  for (const PartitionId partition : {0, 0, 1}) topic.append(partition, {1});
+  wire::RecordBatchBuilder again({.base_offset = topic.ranges[1].end++});
+  again.append(-1, std::nullopt, std::nullopt);
+  topic.batches[1].push_back(again.build());
+  topic.scan(topic.ranges, true, 1 << 20);
+  EXPECT_EQ(topic.emitted, (std::vector<ScannedRecord>{{-1, 1, 1}, {2, 1, 0}, {1, 0, 1}, {0, 0, 0}}));
+}
+
 TEST(OrderedScan, LeavesOutWhatRetentionHasTakenAndReadsLastRangesLast) {
   ScannedTopic topic(1);
   for (int batch = 0; batch < 6; ++batch) topic.append(0, {1});

@@ -213,6 +213,8 @@ await withCluster([], async ({ weir, attempt, start, python, page, go, get, url,
     assert.equal((await post('small', { records: [records[0], { value: '', partition: 1 }] })).status, 400);
     assert.equal((await post('absent', { records })).status, 404);
     assert.match((await search('small', 'kye=1')).error.message, /no parameter `kye`/);
+    await attempt(['produce', '__weir_jobs']); // so that it exists
+    assert.match((await search('__weir_jobs')).error.message, /may hold passwords/);
     const partial = await post('small', { records });
     assert.deepEqual(
       [partial.status, partial.records],
@@ -238,6 +240,17 @@ await withCluster([], async ({ weir, attempt, start, python, page, go, get, url,
     await button('Include uncommitted records').click();
     await panel.getByText('4 records, complete').waitFor();
     hanging.child.kill();
+  });
+
+  await test('a reader that waits also reads partitions that are added', async () => {
+    await create('growing', 1);
+    const reader = start(binary, ['consume', 'growing']);
+    await weir(['produce', 'growing'], 'old\n');
+    await until('the first record', () => reader.result.out === 'old\n');
+    await weir(['topic', 'add-partitions', 'growing', '--add', 1, '--yes']);
+    await until('the new partition', () => weir(['produce', 'growing', '-p', 1, '--json'], 'new\n'));
+    await until('the second record', () => reader.result.out === 'old\nnew\n');
+    reader.child.kill();
   });
 
   await test('a live search goes on when its leader dies, and ends when its reader leaves', async () => {
