@@ -25,12 +25,16 @@ function Preview({ text, base64, none, kind }: { text: string | null; base64?: s
 }
 
 /** A key or the value of a header, in full. */
-const Exact = ({ text, base64 }: { text: string | null; base64?: string | null }) =>
-  text === null ? (
-    <span class="muted">null</span>
-  ) : (
-    <LongText text={base64 && text.includes('\ufffd') ? hex(base64) : text || '""'} max={400} />
+function Exact({ text, base64 }: { text: string | null; base64?: string | null }) {
+  if (text === null) return <span class="muted">null</span>;
+  const binary = base64 && text.includes('\ufffd');
+  return (
+    <>
+      {binary && <span class="mark soft">{t('recBinary')}</span>}
+      <LongText text={binary ? hex(base64) : text || '""'} max={400} />
+    </>
   );
+}
 
 function Row({ record, actions, onToggle }: { record: TopicRecord } & Extras) {
   const [open, setOpen] = useState(false);
@@ -53,10 +57,7 @@ function Row({ record, actions, onToggle }: { record: TopicRecord } & Extras) {
         <div class="record-body">
           <RecordValue record={record} />
           <div>
-            <div class="record-bar">
-              <span class="muted grow">{t('recKey')}</span>
-              {actions?.(record)}
-            </div>
+            <div class="record-bar muted">{t('recKey')}</div>
             <p class="record-text">
               <Exact text={record.key} base64={record.key_base64} />
             </p>
@@ -69,6 +70,7 @@ function Row({ record, actions, onToggle }: { record: TopicRecord } & Extras) {
                 </bdi>
               </p>
             ))}
+            {actions && <div class="record-bar record-actions">{actions(record)}</div>}
           </div>
         </div>
       )}
@@ -76,7 +78,11 @@ function Row({ record, actions, onToggle }: { record: TopicRecord } & Extras) {
   );
 }
 
-export const RecordList = ({ records, ...extras }: { records: TopicRecord[] } & Extras) => (
+export const RecordList = ({
+  records,
+  children,
+  ...extras
+}: { records: TopicRecord[]; children?: ComponentChildren } & Extras) => (
   <div class="record-list">
     <div class="record-line record-head">
       <span>{t('time')}</span>
@@ -88,5 +94,6 @@ export const RecordList = ({ records, ...extras }: { records: TopicRecord[] } & 
     {records.map((record) => (
       <Row key={placeOf(record)} record={record} {...extras} />
     ))}
+    {children}
   </div>
 );

@@ -114,7 +114,7 @@ export function Records({ topic, partitions }: { topic: string; partitions: numb
           </span>{' '}
           {running && quiet('recStop', search.stop)}
           {!running && unfinished && (!report?.ended || !!error) && quiet('proceed', search.run)}
-          {filtered && quiet('recClear', () => change(noConditions))}
+          {filtered && (live || !running) && quiet('recClear', () => change(noConditions))}
         </span>
         {records.length > 0 && (
           <span>
@@ -144,7 +144,7 @@ export function Records({ topic, partitions }: { topic: string; partitions: numb
             text={t('recHeldBack', {
               list: progress.held_back
                 .slice(0, 5)
-                .map((h) => `${h.partition} / ${h.from}`)
+                .map((h) => t('recHeldPlace', { p: h.partition, o: h.from }))
                 .join(', '),
             })}
           />{' '}
@@ -170,17 +170,18 @@ export function Records({ topic, partitions }: { topic: string; partitions: numb
               {quiet('recSendThis', () => setSending({ records: [record] }))}
             </>
           )}
-        />
+        >
+          {!live && report?.next && (!running || records.length >= pageRecords) && (
+            <button class="control more" disabled={running} onClick={search.run}>
+              {t('recMore')}
+            </button>
+          )}
+        </RecordList>
       ) : (
         !error &&
         (live || !unfinished) && (
           <p class="muted pad record-none">{t(live ? 'recAwaiting' : filtered ? 'recNoMatch' : 'recNone')}</p>
         )
-      )}
-      {report?.ended && report.next && (
-        <button class="control more" disabled={running} onClick={search.run}>
-          {t('recMore')}
-        </button>
       )}
       {sending && <SendDialog topic={topic} {...sending} onClose={() => setSending(undefined)} onDone={written} />}
     </Panel>
