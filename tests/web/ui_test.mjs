@@ -6,12 +6,15 @@ import { exitCode, launch, shots, startDemo, test } from './browser.mjs';
 const { context, close } = await launch();
 const problems = [],
   foreign = [];
+/** The invented cluster has no log, and so lacks these routes. The tests in tasks/ use them on real nodes. */
+const needsLog = /[/]v1[/](history|transactions|topics[/]\w+[/](records|settings))\b/;
 let own = '';
 async function open(demo, path) {
   own = demo.url;
   const page = await context.newPage();
   page.on('console', (m) => {
-    if (m.type() === 'error') problems.push(m.text());
+    const absent = /status of 404/.test(m.text()) && needsLog.test(m.location().url);
+    if (m.type() === 'error' && !absent) problems.push(`${m.text()} ${m.location().url}`);
   });
   page.on('pageerror', (e) => problems.push(String(e)));
   page.on('request', (r) => {
@@ -127,7 +130,7 @@ await test('tables filter, sort and keep both in the URL', async () => {
   await page.reload();
   await page.waitForFunction(() => document.querySelectorAll('tbody tr').length === 1);
   await page.click('tbody a');
-  await page.waitForSelector('.lens');
+  await page.waitForSelector('.topic-side');
   assert.match(page.url(), /\/topics\/orders$/);
   await page.keyboard.press('g');
   await page.keyboard.press('j');

@@ -10,6 +10,7 @@ import { clock, moment } from '../fmt';
 import { marks, wantMarks } from '../marks';
 import type { EventView } from '../types';
 import { resetZoom, zoom } from '../zoom';
+import { eventText } from './bits';
 import { drawAreas, drawThresholds, withLimits, type Limits } from './drawlimits';
 import { drawMarks, followPointer, moveByKey, nearestLine } from './pointing';
 
@@ -115,6 +116,7 @@ const marksBetween = (from: number, to: number) =>
   marks.peek().filter((e) => e.time_ms >= from * 1000 && e.time_ms <= to * 1000);
 
 interface Cursor {
+  /** -1: the chart has events, but no points. */
   i: number;
   /** The line that a click would pick. */
   k: number;
@@ -137,7 +139,7 @@ function Tip({
   const told = [...events].sort((a, b) => +(b.kind === 'node_down') - +(a.kind === 'node_down')).slice(0, tipEventsMax);
   return (
     <div class={`tip ${left ? 'left' : 'right'}`} style={{ '--x': `${x}px` }} role="status">
-      <b>{moment(xs[i] * 1000)}</b>
+      {i >= 0 && <b>{moment(xs[i] * 1000)}</b>}
       {labels.map(
         (l, k) =>
           !hidden.value.has(l) && (
@@ -150,7 +152,7 @@ function Tip({
       )}
       {told.map((e) => (
         <p key={e.seq}>
-          {clock(e.time_ms)} {e.text}
+          {clock(e.time_ms)} {eventText(e)}
         </p>
       ))}
       {events.length > told.length && <p>{t('chartMoreEvents', { n: events.length - told.length })}</p>}
@@ -262,13 +264,14 @@ export function Chart(props: ChartProps) {
           setCursor: [
             (self) => {
               const { idx, left = -1 } = self.cursor;
-              if (pointed.peek() !== host || typeof idx !== 'number') return setCursor(null);
+              if (pointed.peek() !== host || left < 0) return setCursor(null);
               const events = marksBetween(self.posToVal(left - 6, 'x'), self.posToVal(left + 6, 'x'));
+              if (typeof idx !== 'number' && !events.length) return setCursor(null);
               // The keys put the cursor at the top, and choose the line by themselves.
               const byKey = self.cursor.top === 0;
               const k = nearestLine(self);
               setCursor((was) => ({
-                i: idx,
+                i: idx ?? -1,
                 k: byKey ? (was?.k ?? k) : k,
                 x: host.offsetLeft + self.over.offsetLeft + left,
                 left: self.over.offsetLeft + left > host.clientWidth / 2,
