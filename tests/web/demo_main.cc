@@ -132,6 +132,9 @@ class DemoBackend final : public Backend {
       for (const char* path : {"/v1/query/*", "/api/v1/*"}) routes.add({method, path, Permission::read, query});
     }
     for (const char* method : {"POST", "DELETE"}) routes.add({method, "/v1/jobs/*", Permission::write, command});
+    routes.add({"GET", "/v1/moves", Permission::read, [](const Request&, const Respond& respond) {
+                  respond(json_reply(R"({"nodes":[],"moves":[],"throttle":null})"));
+                }});
     const auto nothing = [](const Request&, const Respond& respond) {
       respond(json_reply(R"({"panels":[],"rows":[],"caveats":[]})"));
     };
