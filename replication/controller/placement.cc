@@ -32,6 +32,7 @@ std::vector<BrokerId> ring_followers(const std::vector<BrokerId>& live, const st
                                      size_t leader, size_t partition) {
   std::vector<BrokerId> out;
   const size_t others = live.size() - 1, shift = partition / live.size();
+  out.reserve(others + fenced.size());
   for (size_t i = 0; i < others; i++) out.push_back(live[(leader + 1 + (shift + i) % others) % live.size()]);
   for (size_t i = 0; i < fenced.size(); i++) out.push_back(fenced[(partition + i) % fenced.size()]);
   return out;
