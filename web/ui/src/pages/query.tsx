@@ -1,7 +1,7 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { explain, promqlOptions, runPromql, runSql, sqlNames, sqlOptions, type SqlNames } from '../ask';
 import { promqlPlace, sqlPlace } from '../completion';
-import { byteRate, bytes, compact, duration, int, ms, num } from '../fmt';
+import { compact, duration, int } from '../fmt';
 import { frameOf, shownKeysMax } from '../frame';
 import { writeJob } from '../jobdetails';
 import { hasLabels } from '../limits';
@@ -20,15 +20,14 @@ import {
   isNumber,
   labelsOf,
   linesOf,
+  lookOfQuery,
   orderOf,
   tableOf,
   tellingLabels,
-  unitOfQuery,
   type Line,
   type PromResult,
   type SqlResult,
   type SqlRow,
-  type Unit,
 } from '../results';
 import { route, setQuery } from '../router';
 import { looksLikeSql, sqlName } from '../scripts';
@@ -221,22 +220,10 @@ function Examples({ language, choose }: { language: Language; choose: (text: str
   );
 }
 
-const plain = (v: number | null) => (v !== null && Number.isInteger(v) ? compact(v) : num(v));
-const formats: Record<Unit, (v: number | null) => string> = {
-  seconds: (v) => (v === null ? num(v) : v < 60 ? ms(v * 1000) : duration(v * 1000)),
-  bytes,
-  'bytes/s': byteRate,
-  none: plain,
-};
-/** Of an axis: 40 MiB, not 40.0 MiB; 0.5, not 1. */
-const tick = (unit: Unit) => (v: number) =>
-  unit === 'none' && Math.abs(v) < 1000 ? String(+v.toPrecision(3)) : formats[unit](v).replace(/\.0+(?= )/, '');
-
 function Series({ answer }: { answer: Answer & { promql: PromResult } }) {
   const { text, range, promql } = answer;
   const lines = useMemo(() => linesOf(promql).map((l) => (l.label ? l : { ...l, label: t('value') })), [promql]);
-  const unit = unitOfQuery(text);
-  const format = formats[unit];
+  const { format, axis, bytes } = lookOfQuery(text);
   const drawn = lines.slice(0, shownKeysMax);
   const { xs, columns } = useMemo(() => align(drawn), [lines]);
   if (!lines.length) return <p class="muted pad">{t('noSeries')}</p>;
@@ -282,8 +269,8 @@ function Series({ answer }: { answer: Answer & { promql: PromResult } }) {
             labels={drawn.map((l) => l.label)}
             columns={columns}
             format={format}
-            axis={tick(unit)}
-            bytes={unit.startsWith('bytes')}
+            axis={axis}
+            bytes={bytes}
             span={Math.min(ranges[range], Math.max(60, end - xs[0]))}
             end={end}
           />
