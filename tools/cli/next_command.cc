@@ -32,7 +32,8 @@ std::string with_address(std::string_view text, std::string_view address) {
     if (end == std::string_view::npos) break;
     const std::string_view command = text.substr(start + kStart.size(), end - start - kStart.size());
     out += text.substr(0, end);
-    if (talks_to_cluster(command) || (command == "cluster ps" && address.starts_with(" --dir "))) out += address;
+    const bool needs_dir = command.starts_with("cluster ") && command.find(" --dir ") == std::string_view::npos;
+    if (talks_to_cluster(command) || (needs_dir && address.starts_with(" --dir "))) out += address;
     out += '`';
     text.remove_prefix(end + 1);
   }

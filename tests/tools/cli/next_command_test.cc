@@ -20,6 +20,8 @@ TEST(NextCommand, LeavesOtherWordsAlone) {
 TEST(NextCommand, FillsInTheDirectory) {
   EXPECT_EQ(with_address("`weir cluster ps` lists the nodes", " --dir /tmp/river"),
             "`weir cluster ps --dir /tmp/river` lists the nodes");
+  EXPECT_EQ(with_address("`weir cluster remove 4`, `weir cluster up --dir a`", " --dir a"),
+            "`weir cluster remove 4 --dir a`, `weir cluster up --dir a`");
 }
 
 }  // namespace
