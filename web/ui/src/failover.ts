@@ -1,5 +1,5 @@
 // When the node that serves the page stops responding, the page moves to another node of the same cluster.
-import { effect, signal } from '@preact/signals';
+import { signal } from '@preact/signals';
 import { connection, lastMessageAt, shownAt } from './live';
 import { channel } from './store';
 import { language, setLanguage } from './strings';
@@ -38,9 +38,7 @@ function arrive() {
 /** A node that is down reports no address, so the last one is kept. */
 const addresses = new Map<number, URL>();
 function learn() {
-  const cluster = channel('cluster');
-  cluster.version.value;
-  const nodes = cluster.list<NodeView>('node/');
+  const nodes = channel('cluster').list<NodeView>('node/');
   for (const id of addresses.keys()) if (nodes.length && !nodes.some((node) => node.id === id)) addresses.delete(id);
   for (const { id, http } of nodes) {
     try {
@@ -139,7 +137,7 @@ async function look(): Promise<number> {
 
 export function startFailover() {
   arrive();
-  effect(learn);
+  channel('cluster').version.subscribe(learn);
   watchTyping();
   const again = async () => void window.setTimeout(again, await look());
   void again();

@@ -1,7 +1,7 @@
 // Tells that the page has moved to another node, or why it has not.
 import { useEffect } from 'preact/hooks';
 import { addressAt, movedFrom, outage } from '../failover';
-import { channel } from '../store';
+import { useChannel } from '../store';
 import { t } from '../strings';
 import type { MetaView } from '../types';
 import { Icon } from './bits';
@@ -14,8 +14,7 @@ function Moved({ from }: { from: number }) {
     const timer = setTimeout(close, movedShownMs);
     return () => clearTimeout(timer);
   }, []);
-  const cluster = channel('cluster');
-  cluster.version.value;
+  const cluster = useChannel('cluster');
   return (
     <>
       <Icon level="warn" />
