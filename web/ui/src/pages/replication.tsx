@@ -236,7 +236,14 @@ function StateCounts({ partitions }: { partitions: PartitionView[] }) {
   );
 }
 
-const replicationKinds = new Set(['leader_change', 'isr_shrink', 'isr_expand', 'node_up', 'node_down']);
+const replicationKinds = new Set([
+  'leader_change',
+  'isr_shrink',
+  'isr_expand',
+  'replica_moved',
+  'node_up',
+  'node_down',
+]);
 
 export function Replication() {
   const store = useChannel('replication');
