@@ -65,11 +65,11 @@ export const zh: Record<keyof typeof en, string> = {
   partitionMoving: '迁移中',
   nodeSafeMode: '安全模式',
   watermarkAhead: '超前 {t}',
-  shareStartOffset: '起始位移',
+  shareStartOffset: '起始偏移量',
   lagUnit: '条记录',
   lagPartial: '部分分区的积压未知。',
   lagUpTo: '至多 {n}',
-  lagUncommitted: '没有提交位移的分区中，至多还有 {n} 条记录待消费。',
+  lagUncommitted: '没有提交偏移量的分区中，至多还有 {n} 条记录待消费。',
 };
 
 /** By the names that Kafka prints. */
@@ -138,6 +138,6 @@ export const problemsZh: Record<string, string> = {
   job_warning: '作业 {job}：{why}',
   group_catching_up: '消费组 {group} 正在追赶：{records} 条记录待消费。',
   group_idle: '消费组 {group} 没有成员，留有 {records} 条记录未消费。',
-  group_uncommitted: '消费组 {group} 在 {n} 个分区（共 {records} 条记录）上没有提交位移，因此积压数不完整。',
+  group_uncommitted: '消费组 {group} 在 {n} 个分区（共 {records} 条记录）上没有提交偏移量，因此积压数不完整。',
   more: '另有 {n} 个 {of} 类问题。',
 };
