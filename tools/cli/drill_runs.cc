@@ -5,7 +5,6 @@
 
 #include <fmt/format.h>
 
-#include "base/text/duration.h"
 #include "base/text/json_writer.h"
 #include "base/text/printable.h"
 #include "base/text/shell_word.h"
@@ -100,8 +99,9 @@ Result<drill::Report> show_run(const DrillRunsArgs& args, bool stop) {
 
 std::vector<std::pair<std::string, std::string>> figures_of(const drill::Report& r) {
   const drill::Outages worst = r.worst();
-  std::optional<int64_t> recovery_ms;
+  std::optional<int64_t> fault_ms, recovery_ms;
   for (const drill::Round& round : r.rounds) {
+    if (round.end_ms) fault_ms = std::max(fault_ms.value_or(0), *round.end_ms - round.begin_ms);
     if (round.healed_ms && round.end_ms != round.healed_ms)
       recovery_ms = std::max(recovery_ms.value_or(0), *round.healed_ms - round.end_ms.value_or(0));
   }
@@ -111,7 +111,7 @@ std::vector<std::pair<std::string, std::string>> figures_of(const drill::Report&
           {"Outcome", std::string(r.outcome())},
           {"First fault", r.rounds.empty() ? "-" : r.rounds[0].fault},
           {"Faults", std::to_string(r.rounds.size())},
-          {"Each held for", r.hold_ms >= 0 ? duration_text(*r.hold_ms) : "-"},
+          {"Longest fault, in ms", figure_text(fault_ms)},
           {"Acknowledged", std::to_string(r.records.acknowledged)},
           {"Lost", count_text(r, r.records.lost)},
           {"Doubled", count_text(r, r.records.doubled)},

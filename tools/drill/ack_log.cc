@@ -27,4 +27,11 @@ int64_t AckLog::all_since() const {
   return std::ranges::min(sent_ms_);
 }
 
+int64_t AckLog::silent_since() const {
+  const std::lock_guard lock(mutex_);
+  int64_t oldest = INT64_MAX;
+  for (const std::vector<int64_t>& times : times_) oldest = std::min(oldest, times.empty() ? 0 : times.back());
+  return oldest;
+}
+
 }  // namespace weir::drill

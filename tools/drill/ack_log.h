@@ -20,6 +20,8 @@ class AckLog {
   int64_t count() const;
   /// Every partition has acknowledged a batch that was sent at or after this time; -1 until each has acknowledged one.
   int64_t all_since() const;
+  /// The last acknowledgement of the partition that has been silent for longest.
+  int64_t silent_since() const;
 
  private:
   mutable std::mutex mutex_;

@@ -37,6 +37,24 @@ Status remove_group(client::Client& client, const std::string& name) {
   });
 }
 
+/// Brokers learn of a deletion a moment after it is acknowledged.
+void await_removal(client::Client& client, const std::string& topic) {
+  if (!client.metadata(std::vector<std::string>())) return;
+  wire::MetadataRequest request;
+  request.allow_auto_topic_creation = false;
+  request.topics->emplace_back().name = topic;
+  client::Patience patience(3000, 50);
+  const auto brokers = client.brokers();  // a call may change the client's own
+  for (const auto& broker : brokers) {
+    const auto lists_it = [&] {
+      const auto response = client.call_node<wire::MetadataRequest, wire::MetadataResponse>(broker.first, request, 12);
+      return response && response->topics.size() == 1 && response->topics[0].error_code == 0;
+    };
+    while (lists_it() && patience.pause()) {
+    }
+  }
+}
+
 }  // namespace
 
 std::vector<std::string> Belongings::remove(client::Client& client, JobRunner* jobs) const {
@@ -54,6 +72,7 @@ std::vector<std::string> Belongings::remove(client::Client& client, JobRunner* j
   }
   removed("topic", transactions_topic(), remove_topic(client, transactions_topic()));
   if (owns_topic) removed("topic", topic, remove_topic(client, topic));
+  if (left.empty()) await_removal(client, owns_topic ? topic : transactions_topic());
   return left;
 }
 

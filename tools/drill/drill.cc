@@ -81,9 +81,7 @@ class Drill {
       if (s.code() == ErrorCode::cancelled || abandoned()) return s;
       add_problem(s.error().detail);
     }
-    if (report_.rounds.empty() && report_.problems.empty())
-      note(kind_ ? "it was stopped before its first fault, so it proves nothing"
-                 : "no fault was seen, so it proves nothing");
+    if (report_.rounds.empty() && report_.problems.empty()) note("no fault was seen, so this drill proves nothing");
     end_load();
     progress("checking", "the faults are over; reading back what is there");
     return judge();
@@ -272,14 +270,14 @@ class Drill {
   Status cause_faults() {
     const int64_t start = watch_.ms();
     const size_t least = kind_->every_node && !options_.node ? stage_.cluster->nodes().size() : 1;
-    for (bool more = true;;) {
-      // The pause after the last fault shows the recovery on the timeline.
-      if (more || kept_) TRY(pause(kSettleMs, "calm", "all is well"));
-      if (more && stopping() && !report_.rounds.empty()) note("it was stopped early, on request");
-      if (!more || stopping()) return {};
-      TRY(one_fault());
-      more = stopping() || report_.rounds.size() < least || watch_.ms() - start < options_.duration_ms;
+    while (!report_.stopped_early && (report_.rounds.size() < least || watch_.ms() - start < options_.duration_ms)) {
+      TRY(pause(kSettleMs, "calm", "all is well"));
+      if (!stopping()) TRY(one_fault());
+      report_.stopped_early = stopping();
     }
+    // A kept run gets a timeline, which should show that all is well again.
+    const int64_t until = watch_.ms() + (kept_ && !report_.rounds.empty() ? kSettleMs : 0);
+    return await(kNoLimit, "calm", "all is well", [&] { return watch_.ms() >= until; });
   }
 
   Status one_fault() {

@@ -38,9 +38,10 @@ void OperatorFaults::measure() {
 
 /// A node that hangs stops the acknowledgements well before the cluster reports it.
 int64_t OperatorFaults::begin_of_fault(int64_t now) const {
-  const std::vector<Stall> stalls = stalls_of(load_.workload.acks().times(), now, 200);
-  const int64_t earliest = rounds_.empty() ? 0 : rounds_.back().healed_ms.value_or(0);
-  return stalls.empty() || stalls.back().to_ms < now - 500 ? now : std::max(earliest, stalls.back().from_ms);
+  int64_t longest = 0;
+  for (const std::vector<int64_t>& acks : load_.workload.acks().times())
+    longest = std::max(longest, longest_silence(acks, now - 300, now));
+  return std::max(now - longest, rounds_.empty() ? 0 : rounds_.back().healed_ms.value_or(0));
 }
 
 void OperatorFaults::say_at(int64_t ms, const std::string& text) const {

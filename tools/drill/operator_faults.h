@@ -26,7 +26,7 @@ class OperatorFaults {
 
   bool in_fault() const { return faults_.in_fault(); }
   /// True while some partition acknowledges nothing.
-  bool is_silent() const { return watch_.ms() - load_.workload.acks().all_since() >= FaultWatch::kSilentMs; }
+  bool is_silent() const { return watch_.ms() - load_.workload.acks().silent_since() >= FaultWatch::kSilentMs; }
 
  private:
   int64_t begin_of_fault(int64_t now) const;

@@ -93,6 +93,7 @@ std::string Report::text() const {
   std::string out = fmt::format("Drill {}: {}. {} nodes, {} partitions, {:.1f} s.\n", drill,
                                 outcome() == "failed" ? "FAILED" : outcome(), nodes, partitions, seconds(duration_ms));
   for (const std::string& problem : problems) out += fmt::format("  {}\n", problem);
+  if (stopped_early) out += "  it was stopped early, on request\n";
   for (const std::string& note : notes) out += fmt::format("  {}\n", note);
   if (read_back) {
     out += fmt::format("\n  Acknowledged  {} records: {} lost, {} doubled, {} reordered, {} torn\n",

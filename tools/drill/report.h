@@ -105,6 +105,7 @@ struct Report {
   std::string drill, topic;
   int nodes = 0, partitions = 0;
   int64_t duration_ms = 0;
+  bool stopped_early = false;  // on request
   Verdict records;
   bool read_back = true;  // false: the topic could not be read at the end, so only `acknowledged` and `read` are known
   int64_t commits = 0, commits_went_back = 0;

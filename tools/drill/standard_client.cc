@@ -51,13 +51,21 @@ void StandardClient::write(PartitionId partition) {
   options.retry_ms = 0;  // this loop decides when to try again
   client::Client client(std::move(options));
   client::Producer producer(client, {.delivery_timeout_ms = 0});
+  const TopicPartition to{target_.topic, partition};
   const auto rest = [](int ms) { std::this_thread::sleep_for(std::chrono::milliseconds(ms)); };
   for (int64_t next = 0; !stop_; rest(kRecordEveryMs)) {
     const int64_t sent_ms = watch_.ms();
     // A current event time would advance the job's watermark, and make the records that the workload retries late.
     const client::OutRecord record{"probe", text_of({partition, next++, 0}, "probe"), manage::wall_now_ms(), {}};
+    BrokerId tried = kNoBroker;
     for (int failures = 1;; ++failures) {
-      const auto sent = producer.send({target_.topic, partition}, std::span(&record, 1));
+      // librdkafka notices at once when an idle connection closes, and this client only when it next uses it. That
+      // must not count as a leader that stays away.
+      auto leader = client.leader(to);
+      for (size_t n = 0; !leader && leader.code() == ErrorCode::connection_failed && n < target_.bootstrap.size(); ++n)
+        leader = client.leader(to);
+      if (leader && std::exchange(tried, *leader) != *leader) failures = 1;
+      const auto sent = leader ? producer.send(to, std::span(&record, 1)) : Result<Offset>(leader.error());
       if (sent) break;
       if (!error_is_retriable(sent.code())) failure_ = sent.code();
       if (stop_ || failure_ != ErrorCode::none) return;

@@ -104,6 +104,7 @@ components:
         started_ms: {type: integer}
         duration_ms: {type: integer}
         hold_ms: {type: [integer, 'null']}
+        stopped_early: {type: boolean}
         acknowledged: {type: integer}
         lost: {type: [integer, 'null'], description: Null until the records have been read back.}
         doubled: {type: [integer, 'null']}

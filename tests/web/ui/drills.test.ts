@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { axisMs, recoveryMs, statesOf, ticksOf, type Run } from '../../../web/ui/src/drills';
+import { axisMs, outageSoFar, recoveryMs, statesOf, ticksOf, type Run } from '../../../web/ui/src/drills';
 
 const run = {
   outcome: 'passed',
@@ -31,6 +31,16 @@ test('each state of a partition lasts until the next, and the last as long as th
 test('recovery is known only for faults that the drill ended itself', () => {
   assert.equal(recoveryMs(run), 300);
   assert.equal(recoveryMs({ ...run, hold_ms: null }), null);
+});
+
+test('a wait that is going on counts as an outage, and one before the fault does not', () => {
+  const standard = [
+    { from_ms: 0, to_ms: 900, longest_ms: 900 },
+    { from_ms: 990, to_ms: 1500, longest_ms: 510 },
+  ];
+  const running = { ...run, outcome: 'running', rounds: [{ begin_ms: 1000 }], stalls: { standard } } as Run;
+  assert.equal(outageSoFar(running, 'standard'), 510);
+  assert.equal(outageSoFar({ ...running, rounds: [] }, 'standard'), null);
 });
 
 test('the axis holds the whole load, and has a few ticks at any length', () => {

@@ -33,6 +33,7 @@ export interface RunSummary extends Outages {
   started_ms: number;
   duration_ms: number;
   hold_ms: number | null;
+  stopped_early: boolean;
   nodes: number;
   partitions: number;
   acknowledged: number;
@@ -70,6 +71,16 @@ export const outageOf = (of: Outages, client: Client) =>
 /** Before a fault has been measured, the report says 0. */
 export const longestOutage = (of: Outages, client: Client) => outageOf(of, client)?.all || null;
 
+/** The same, including a wait that is still going on. */
+export function outageSoFar(run: Run, client: Client): number | null {
+  const last = run.outcome === 'running' && run.rounds.at(-1);
+  const waits = last ? run.stalls[client].filter((s) => s.to_ms > last.begin_ms).map((s) => s.longest_ms) : [];
+  return Math.max(longestOutage(run, client) ?? 0, ...waits) || null;
+}
+
+/** The longest fault, as it was measured; null before one has ended. */
+export const faultMs = (run: Run) => Math.max(0, ...run.rounds.map((r) => (r.end_ms ?? 0) - r.begin_ms)) || null;
+
 /** The longest time from the end of a fault until all was well; null if no fault has a known end. */
 export function recoveryMs(run: Run): number | null {
   if (run.hold_ms === null) return null;
@@ -83,7 +94,7 @@ export const loadMs = (run: Run) => run.throughput.records.length * run.throughp
 /** The length of the time axis. While a drill runs, the axis leaves room for its fault, so that it seldom moves. */
 export function axisMs(run: Run): number {
   if (run.outcome !== 'running' || run.phase === 'checking') return Math.max(1000, loadMs(run));
-  return Math.max(Math.min(run.hold_ms ?? 0, 60_000) + 5000, Math.ceil((loadMs(run) + 500) / 5000) * 5000);
+  return Math.max(Math.min(run.hold_ms ?? 0, 15_000) + 5000, Math.ceil((loadMs(run) + 500) / 5000) * 5000);
 }
 
 /** At most eight round times from 0 on. */
@@ -95,7 +106,7 @@ export function ticksOf(axis: number): number[] {
 
 /** The states of one partition, each until the next. `short`: a replica is out of sync. */
 export function statesOf(run: Run, partition: number) {
-  const changes = run.timeline.filter((c) => c.partition === partition);
+  const changes = run.timeline.filter((c) => c.partition === partition && c.at_ms < loadMs(run));
   const replicas = Math.max(...changes.map((c) => c.isr.length));
   return changes.map((c, i) => ({
     ...c,

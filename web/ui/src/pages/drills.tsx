@@ -175,6 +175,7 @@ function RunPage({ id, list }: { id: string; list: DrillList }) {
           {running
             ? word(`drillPhase_${run.phase}`)
             : `${moment(run.started_ms)} · ${t('drillSize', { nodes: run.nodes, partitions: run.partitions })}`}
+          {run.stopped_early && ` · ${t('drillStopped')}`}
         </span>
         <div>
           {others.length > 0 && (

@@ -1,6 +1,15 @@
 // The figures of a drill, alone and beside those of another.
 import { Fragment, type ComponentChildren } from 'preact';
-import { clients, longestOutage, outageOf, recoveryMs, type Run, type RunSummary } from '../drills';
+import {
+  clients,
+  faultMs,
+  longestOutage,
+  outageOf,
+  outageSoFar,
+  recoveryMs,
+  type Run,
+  type RunSummary,
+} from '../drills';
 import { duration, int, moment, ms, unknown } from '../fmt';
 import { t, word, type Key } from '../strings';
 import { CopyButton, Panel, Tag, type Level } from './bits';
@@ -77,7 +86,7 @@ export function DrillFacts({ run }: { run: Run }) {
     [t('drillLostTitle'), int(run.lost)],
     ...clients.map((c): [string, string] => [
       t('drillOutageOf', { client: word(`drillClient_${c}`) }),
-      ms(longestOutage(run, c)),
+      ms(outageSoFar(run, c)),
     ]),
     [t('drillRecovery'), ms(recoveryMs(run))],
   ];
@@ -198,7 +207,7 @@ export function DrillComparison({ runs }: { runs: Run[] }) {
       t('drillFault'),
       (r) => (r.rounds.length === 1 ? faultText(r, r.rounds[0]) : `${drillName(r.drill)} × ${r.rounds.length}`),
     ],
-    [t('drillHold'), (r) => duration(r.hold_ms)],
+    [t('drillHold'), (r) => duration(faultMs(r))],
     ...clients.map((c): Row => [
       t('drillOutageOf', { client: word(`drillClient_${c}`) }),
       (r) => ms(longestOutage(r, c)),

@@ -18,6 +18,17 @@ const Lane = (props: { label: ComponentChildren; kind: string; children: Compone
   </div>
 );
 
+/** On its bar if that is wide, and else on the side that has room. `from` and `to` are percentages. */
+function WaitLabel({ from, to, text }: { from: number; to: number; text: string }) {
+  const side = to < 70 ? { left: `${to}%` } : { right: `${100 - from}%` };
+  const wide = to - from > 30;
+  return (
+    <span class={wide ? 'on' : ''} style={wide ? { left: `${(from + to) / 2}%` } : side}>
+      {text}
+    </span>
+  );
+}
+
 export function DrillTimeline({ run, axis }: { run: Run; axis: number }) {
   const now = loadMs(run);
   const part = (time: number) => (100 * Math.max(0, Math.min(time, now))) / axis;
@@ -72,17 +83,7 @@ export function DrillTimeline({ run, axis }: { run: Run; axis: number }) {
             {stalls.map((s) => (
               <b key={s.from_ms} style={span(s.from_ms, s.to_ms)} title={ms(s.longest_ms)} />
             ))}
-            {worst && (
-              <span
-                style={
-                  part(worst.to_ms) < 70
-                    ? { left: `${part(worst.to_ms)}%` }
-                    : { right: `${100 - part(worst.from_ms)}%` }
-                }
-              >
-                {duration(longest)}
-              </span>
-            )}
+            {worst && <WaitLabel from={part(worst.from_ms)} to={part(worst.to_ms)} text={duration(longest)} />}
           </Lane>
         );
       })}
