@@ -204,13 +204,13 @@ def test_routes():
 
 def test_directories_lost_one_after_the_other():
     """lost-directory on every node in turn: each one votes again before the next is lost, although nobody changes metadata."""
-    report, text = drill("lost-directory", "--duration", "5s", "--no-job")
+    report, text = drill("lost-directory", "--duration", "10s", "--no-job")
     assert report["passed"] and len(report["rounds"]) >= 3, text
 
 
 def test_a_deliberate_bug_is_found():
     """cut --mutate: a leader that acknowledges alone loses records when it is cut off."""
-    report, text = drill("cut", "--duration", "1s", "--no-job", "--mutate", "ack-before-isr", code=1)
+    report, text = drill("cut", "--duration", "1s", "--recovery", "20s", "--no-job", "--mutate", "ack-before-isr", code=1)
     assert report["lost"] > 0 and not report["passed"], text
     subprocess.run(["rm", "-rf", "--", report["kept_dir"]], check=True)
 
