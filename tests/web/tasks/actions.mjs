@@ -256,6 +256,15 @@ c.close()`);
     await refused(['topic', 'describe', 'payments'], 1, /no topic payments/);
   });
 
+  await test('the request after a write sees its effect', async () => {
+    assert.equal((await call('POST', '/v1/topics', { name: 'brief' })).status, 201);
+    assert.equal((await get('/v1/topics/brief')).partitions, 1);
+    await call('POST', '/v1/topics/brief/settings', { set: { 'retention.ms': '1m' } });
+    assert.equal((await get('/v1/topics/brief')).retention_ms, 60_000);
+    await call('DELETE', '/v1/topics/brief');
+    assert.equal((await call('GET', '/v1/topics/brief')).status, 404);
+  });
+
   await test('what would do harm is refused, and no route creates a topic by accident', async () => {
     await weir(['topic', 'create', 'latest', '-c', 'cleanup.policy=compact']);
     await refused(['topic', 'truncate', 'latest', '--yes'], 1, /cleanup.policy=compact,delete/);

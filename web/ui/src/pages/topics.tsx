@@ -31,7 +31,8 @@ const flush: Record<string, Key> = { ack: 'flushAck', os: 'flushOs' };
 const flushPromise: Record<string, Key> = { ack: 'flushAckPromise', os: 'flushOsPromise' };
 const acknowledged = ({ flush_policy: policy }: TopicView) =>
   policy && flush[policy] ? <span title={t(flushPromise[policy])}>{t(flush[policy])}</span> : (policy ?? unknown);
-const worst = (states: string) => ([...'lmuv'].find((s) => states.includes(s)) ?? 'o') as PartitionState;
+const worst = (states: string): PartitionState =>
+  (['l', 'm', 'u', 'v'] as const).find((s) => states.includes(s)) ?? 'o';
 
 function Replicas({ topic: { states } }: { topic: TopicView }) {
   const w = worst(states);
@@ -115,7 +116,7 @@ export function Topics() {
           <CreateTopic />
         </div>
       </div>
-      {all.length ? (
+      {all.length > 0 && (
         <DataTable
           id=""
           label={t('topics')}
@@ -134,18 +135,18 @@ export function Topics() {
             </label>
           }
         />
-      ) : (
+      )}
+      {!rows.length && (
         <Empty title={t('emptyTopics')} text={t('emptyTopicsText')} commands={[exampleCommands().send]} />
       )}
     </>
   );
 }
 
-type Partition = PartitionView & { last_stable?: number | null };
-const isHeld = (p: Partition) => p.last_stable !== p.high_watermark;
+const isHeld = (p: PartitionView) => p.last_stable !== p.high_watermark;
 const partitionsShown = 12;
 
-function Partitions({ topic, partitions }: { topic: TopicView; partitions: Partition[] }) {
+function Partitions({ topic, partitions }: { topic: TopicView; partitions: PartitionView[] }) {
   const [all, setAll] = useState(false);
   // Those in trouble must not be among the ones that are left out.
   const ranked = [...partitions].sort((a, b) => +(a.state === 'o') - +(b.state === 'o') || a.partition - b.partition);
