@@ -73,6 +73,12 @@ void Routes::handle(Request request, const AccessRequest& access, Done done) {
   }
   if (gets && !route) return get(request.path, request.query, std::move(done));
   request.principal = rules_.token ? "HTTP, token" : "HTTP, loopback";
+  if (!reads && route != nullptr && !route->large_body) {
+    done = [this, done = std::move(done)](HttpReply reply) {
+      hub_.forget_views();
+      done(std::move(reply));
+    };
+  }
   table_.call(std::move(request), on_web_thread(std::move(done)));
 }
 

@@ -206,6 +206,14 @@ template void Hub::get(ViewCallback<ClusterView>);
 template void Hub::get(ViewCallback<GroupsView>);
 template void Hub::get(ViewCallback<JobsView>);
 
+void Hub::forget_views() {
+  const auto forget = [this](auto& source) {
+    source.view = nullptr;
+    if (source.in_flight) source.first_after_write = std::min(source.first_after_write, next_waiter_);
+  };
+  std::apply([&](auto&... source) { (forget(source), ...); }, sources_);
+}
+
 const ResultRows& Hub::series() { return series_; }
 
 template <class View>
@@ -224,20 +232,24 @@ template <class View>
 void Hub::answered(Source<View>& source, const Result<std::shared_ptr<const View>>& view) {
   source.in_flight = false;
   auto waiters = std::exchange(source.waiters, {});
+  const uint64_t first_after_write = std::exchange(source.first_after_write, UINT64_MAX);
   if (view.ok() && *view) {
-    source.view = *view;
+    if (first_after_write == UINT64_MAX) source.view = *view;
     source.done_ms = loop_->now_ms();
     for (const auto& feed : source.feeds)
       if (feed.channel->subscribers > 0) refreshed(feed.channel, feed.channel->items.update(feed.items(**view)));
   }
   for (auto& [id, done] : waiters) {
-    if (!view.ok())
+    if (id >= first_after_write)
+      source.waiters.emplace_back(id, std::move(done));
+    else if (!view.ok())
       done(view.error());
     else if (!*view)
       done(Error(ErrorCode::unknown_server_error, "web", "the node had nothing to show"));
     else
       done(*view);
   }
+  if (!source.waiters.empty()) ask(source);
 }
 
 void Hub::refreshed(const LiveChannel* channel, bool changed) {

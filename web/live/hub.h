@@ -51,6 +51,7 @@ struct Source : PollState {
   std::vector<Feed> feeds = {};
   std::shared_ptr<const View> view = nullptr;
   std::vector<std::pair<uint64_t, ViewCallback<View>>> waiters = {};
+  uint64_t first_after_write = UINT64_MAX;  // the poll in flight is too old for this waiter and later ones
 };
 
 /// Channels, subscriptions and polls. Lives on the web thread; polls the backend only while somebody wants the result.
@@ -72,6 +73,8 @@ class Hub : public std::enable_shared_from_this<Hub> {
   /// A view for a plain GET: at most 100 ms old. Error request_timed_out after five seconds.
   template <class View>
   void get(ViewCallback<View> done);
+  /// A write has ended: a later get() waits for a view that is taken after now.
+  void forget_views();
   const ResultRows& series();
   const std::string& epoch() const { return epoch_; }
   size_t clients() const { return clients_.size(); }
