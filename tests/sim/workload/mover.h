@@ -4,7 +4,7 @@
 namespace weir::sim {
 
 /// Reassigns the first partition of some topics to three random brokers, or cancels that, every few seconds. In the end
-/// no reassignment may be left. The other clients notice whether records are lost.
+/// no reassignment may be left, and no throttle of planned moves. The other clients notice whether records are lost.
 class Mover final : public ScriptedClient {
  public:
   /// Precondition: there are at least three brokers.
@@ -14,9 +14,10 @@ class Mover final : public ScriptedClient {
  private:
   Script run();
   Script throttle();
+  Script plan_moves();
 
   const std::vector<std::string> topics_;
-  bool ended_ = false;
+  bool ended_ = false, lifted_ = false;
 };
 
 }  // namespace weir::sim
