@@ -219,7 +219,7 @@ function Topic({ topic }: { topic: TopicView }) {
       </dl>
       <div class="topic-page">
         <div>
-          <Records key={emptied} topic={topic.name} partitions={topic.partitions} />
+          <Records key={emptied} topic={topic.name} partitions={topic.partitions} total={topic.records} />
         </div>
         <div class="topic-side">
           <Panel title={t('topicUsers')}>

@@ -6,6 +6,7 @@ import { RecordSearch, pageRecords, recordsPath } from '../recordsearch';
 import { route, setQuery } from '../router';
 import { paused } from '../store';
 import { t, type Key } from '../strings';
+import type { Maybe } from '../types';
 import { Panel, Prose } from './bits';
 import { Failure, Opens } from './forms';
 import { RecordForm } from './recordform';
@@ -22,7 +23,8 @@ const modes: [string, Key, Query][] = [
   ['live', 'live', { order: '', live: 'true', from: '', to: '' }],
 ];
 
-export function Records({ topic, partitions }: { topic: string; partitions: number }) {
+/** `total`: how many records the topic has. */
+export function Records({ topic, partitions, total }: { topic: string; partitions: number; total: Maybe<number> }) {
   const query = Object.fromEntries(
     [...route.value.query].filter(
       ([name, value]) => value && [...conditions, 'order', 'live', 'uncommitted'].includes(name),
@@ -52,6 +54,11 @@ export function Records({ topic, partitions }: { topic: string; partitions: numb
   const shown = useRef({ search, records: latest });
   if (!held || shown.current.search !== search) shown.current = { search, records: latest };
   const { records } = shown.current;
+
+  // "No records" must not stay on the page of a topic that gets some.
+  useEffect(() => {
+    if (total && !running && !records.length && !filtered && !live) setRound(round + 1);
+  }, [total]);
 
   const change = (changes: Query) => {
     for (const name in changes) setQuery(name, changes[name]);

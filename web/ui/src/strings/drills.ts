@@ -177,7 +177,7 @@ export const zh: Record<keyof typeof en, string> = {
   drillCount: '数量',
   drillAcked: '已确认记录',
   drillRead: '期间读到的记录',
-  drillCommits: '位移提交',
+  drillCommits: '偏移量提交',
   drillTransactions: '事务',
   drillWindows: '作业窗口',
   drillLostTitle: '丢失',
