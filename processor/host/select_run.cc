@@ -101,7 +101,12 @@ Result<processor::CompiledJob> compile_select(const ClusterTables& script, WallM
   if (query->purpose != processor::ScriptPurpose::rows) return no_select;
   if (std::any_of(query->nodes.begin(), query->nodes.end(), multiplies))
     return Error(ErrorCode::unsupported, "sql", "joins can take long; run them with `weir sql`");
-  for (processor::InputPlan& input : query->inputs) read_history(input.table, since_ms);
+  for (processor::InputPlan& input : query->inputs) {
+    // Scripts and receivers hold passwords, which every other route hides.
+    if (const std::string& topic = input.table.topic; topic == "__weir_jobs" || topic == "__weir_alerts")
+      return Error(ErrorCode::unsupported, "sql", "topic `" + topic + "` may hold passwords; read it with `weir sql`");
+    read_history(input.table, since_ms);
+  }
   if (!query->bounded())
     return Error(ErrorCode::unsupported, "sql",
                  "a generated table needs an end here; set 'number-of-rows', or use `weir sql`");

@@ -57,6 +57,16 @@ TEST(CompileSelect, LeavesTheRestToTheCommandLine) {
   EXPECT_EQ(select_of_jobs(function, 0).code(), ErrorCode::unsupported);
 }
 
+TEST(CompileSelect, RefusesTheTopicsThatHoldPasswords) {
+  for (const std::string topic : {"__weir_jobs", "__weir_alerts"}) {
+    const auto query = select_of_jobs("CREATE TABLE t (v STRING) WITH ('connector' = 'kafka', 'topic' = '" + topic +
+                                          "', 'format' = 'raw'); SELECT v FROM t",
+                                      0);
+    ASSERT_FALSE(query);
+    EXPECT_THAT(query.error().detail, HasSubstr("may hold passwords"));
+  }
+}
+
 TEST(SelectNames, ListsTablesWithTheirColumns) {
   const std::string names = select_names(kScripts, {"__weir_jobs", "o"});
   EXPECT_THAT(names, HasSubstr(R"("topics":["o"])"));
