@@ -63,8 +63,9 @@ ClusterTables ClusterTables::find(const std::string& sql, const std::vector<std:
   size_t assumed = 0;
   for (const ast::Name& name : names.undeclared) {
     if (out.table(name.text) || !out.problem.empty()) continue;
-    if (!topics.contains(name.text))
-      out.problem = unknown_table(name, names.declared, every_table(jobs, topics));
+    // shop.orders is not the topic `orders`.
+    if (const std::string topic = name_as_written(out.sql, name); topic != name.text || !topics.contains(topic))
+      out.problem = unknown_table({topic, name.at}, names.declared, every_table(jobs, topics));
     else if (++assumed > kTopicsMax)
       out.problem = sql_error(name.at, fmt::format("a script may use {} topics without CREATE TABLE", kTopicsMax))
                         .detail;

@@ -55,6 +55,11 @@ SavepointDetails savepoint_details(const std::string& name, const JobSavepoint& 
   return out;
 }
 
+JobStatus with_true_lag(JobStatus status, const service::Node& node) {
+  if (node.ends) status.count_waiting(*node.ends);
+  return status;
+}
+
 bool waits_for_verdict(const service::Request& request) { return query_value(request.query, "wait") != "false"; }
 
 }  // namespace
@@ -267,8 +272,9 @@ JobDetails JobApi::details(const JobTable::Job& job, bool with_script) const {
   if (out.status && !d.paused) {
     const auto watched = watches_.find(d.id);
     FlowWatch watch = watched == watches_.end() ? FlowWatch() : watched->second;
-    watch.look(*out.status, node_.runtime.wall_now());
-    out.flow = watch.flow(*out.status, node_.runtime.wall_now());
+    const JobStatus status = with_true_lag(*out.status, node_);
+    watch.look(status, node_.runtime.wall_now());
+    out.flow = watch.flow(status, node_.runtime.wall_now());
   }
   if (with_script) out.script = shown_script(d.sql, job.shown_sql);
   return out;
@@ -325,7 +331,7 @@ void JobApi::watch_jobs() {
     const JobStatus& status = table_.status(name);
     if (!job.definition.owns(status) || status.is_final()) continue;
     FlowWatch& watch = watches_[status.id] = std::move(before[status.id]);
-    watch.look(status, node_.runtime.wall_now());
+    watch.look(with_true_lag(status, node_), node_.runtime.wall_now());
   }
 }
 

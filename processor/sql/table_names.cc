@@ -85,6 +85,22 @@ std::vector<std::string_view> unquoted_topics(std::string_view script) {
   return out;
 }
 
+template <class Wanted>
+std::string quote_where(const std::string& script, const Wanted& wanted) {
+  std::string out;
+  size_t copied = 0;
+  for (const std::string_view name : unquoted_topics(script)) {
+    if (!wanted(name)) continue;
+    const auto at = static_cast<size_t>(name.data() - script.data());
+    out.append(script, copied, at - copied);
+    if (out.back() == ' ') out.pop_back();
+    out += quoted_name(name);
+    copied = at + name.size();
+    if (script[copied] == ' ' && script[copied + 1] != '`') ++copied;
+  }
+  return out.append(script, copied);
+}
+
 }  // namespace
 
 std::string quoted_name(std::string_view name) {
@@ -105,18 +121,20 @@ bool lacks_tables(std::string_view script) {
 }
 
 std::string quote_topics(const std::string& script, const std::set<std::string>& topics) {
-  std::string out;
-  size_t copied = 0;
-  for (const std::string_view name : unquoted_topics(script)) {
-    if (!topics.contains(std::string(name))) continue;
-    const auto at = static_cast<size_t>(name.data() - script.data());
-    out.append(script, copied, at - copied);
-    if (out.back() == ' ') out.pop_back();
-    out += quoted_name(name);
-    copied = at + name.size();
-    if (script[copied] == ' ' && script[copied + 1] != '`') ++copied;
-  }
-  return out.append(script, copied);
+  const std::string known = quote_where(script,
+                                        [&](std::string_view name) { return topics.contains(std::string(name)); });
+  if (parse_script(known)) return known;
+  // So that a mistyped topic is an unknown table, and no syntax error.
+  const std::string all = quote_where(known, [](std::string_view) { return true; });
+  return parse_script(all) ? all : known;
+}
+
+std::string name_as_written(std::string_view script, const ast::Name& name) {
+  static const RE2 kQualified(R"(\w+(?:\.\w+)+)", RE2::Latin1);
+  const std::string_view rest = script.substr(offset_of(script, name.at));
+  re2::StringPiece found;
+  const bool qualified = kQualified.Match({rest.data(), rest.size()}, 0, rest.size(), RE2::ANCHOR_START, &found, 1);
+  return qualified ? std::string(found.data(), found.size()) : name.text;
 }
 
 std::optional<Inquiry> Inquiry::parse(const std::string& text) {

@@ -140,6 +140,9 @@ TEST(ClusterTables, FindsWhatAScriptDoesNotDeclare) {
   EXPECT_EQ(lacking("WITH orders AS (SELECT * FROM t) SELECT * FROM orders"), "[t]");
   EXPECT_EQ(lacking("SELECT * FROM shop.orders"), "[shop.orders]");
   EXPECT_EQ(lacking("SELECT ' FROM shop.orders' FROM web-logs.2 `w`;"), "[web-logs.2]");
+  EXPECT_THAT(lacking("SELECT * FROM store.orders"), HasSubstr("unknown table `store.orders`"));
+  EXPECT_THAT(lacking("SELECT * FROM web-log.2"), HasSubstr("did you mean `web-logs.2`?"));
+  EXPECT_EQ(lacking("SELECT SUBSTRING(s FROM n-1) FROM web-logs.2"), "[web-logs.2]");
   EXPECT_EQ(lacking("SELECT * FROM\nodrers"), "2:1: unknown table `odrers`; did you mean `orders`?");
   EXPECT_THAT(sampled_with("SELECT 1 FROM shop.orders WHERE x", {}).compile().error().detail, StartsWith("1:33: "));
 }
