@@ -9,8 +9,7 @@ import { CopyButton, Panel, Prose } from '../parts/bits';
 import { Swatch } from '../parts/chart';
 import { JobCharts } from '../parts/charts';
 import { Sql, type Language } from '../parts/code';
-import { Editor } from '../parts/editor';
-import { Failure } from '../parts/forms';
+import { Editor, Mistake } from '../parts/editor';
 import { Legend } from '../parts/keytable';
 import { LimitedChart } from '../parts/limits';
 import { PinButton } from '../parts/pin';
@@ -168,7 +167,7 @@ export function Query() {
         </div>
       </section>
       {!answer && !asked && <Examples language={language} choose={choose} />}
-      {answer && 'error' in answer && <Failure text={answer.error} />}
+      {answer && 'error' in answer && <Mistake text={answer.error} />}
       {answer && 'error' in answer && language === 'sql' && /^1:/.test(answer.error) && !looksLikeSql(asked) && (
         <button class="control" onClick={() => setQuery('in', '')}>
           {t('runAsPromql')}

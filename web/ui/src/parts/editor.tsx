@@ -3,6 +3,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { complete, mistakeIn, suggest, type Option, type Place } from '../completion';
 import { t } from '../strings';
 import { colored, type Syntax } from './code';
+import { Failure } from './forms';
 
 export interface EditorProps {
   value: string;
@@ -16,6 +17,11 @@ export interface EditorProps {
   placeAt?: (text: string, caret: number) => Place;
   optionsFor?: (place: Exclude<Place, { what: 'nothing' }>) => Promise<Option[]>;
 }
+
+/** The node's error, with its LINE:COLUMN in words. */
+export const Mistake = ({ text }: { text: string }) => (
+  <Failure text={text.replace(/^(\d+):(\d+): /, (_, line, column) => t('lineAndColumn', { line, column }))} />
+);
 
 /** Where a character of the drawn text is, from the field's corner. */
 function spotOf(drawn: HTMLElement, at: number) {

@@ -10,8 +10,8 @@ import { savepointOf, templateFor, withSavepoint } from '../scripts';
 import { allNodes } from '../status';
 import { t } from '../strings';
 import { Panel, Prose } from './bits';
-import { Editor } from './editor';
-import { Failure, Field, FormDialog, useAction } from './forms';
+import { Editor, Mistake } from './editor';
+import { Field, FormDialog, useAction } from './forms';
 import { Plan } from './plan';
 
 export function JobEditor() {
@@ -102,7 +102,7 @@ export function JobEditor() {
           optionsFor={(place) => sqlOptions(place, sql)}
         />
         <div class="editor-foot">
-          <Failure text={error} />
+          <Mistake text={error} />
           {plan?.as_job && <p class="notice">{t('onlyASelect')}</p>}
           {/'[^'\n]*\*\*\*/.test(sql) && <p class="notice">{t('passwordsHidden')}</p>}
           {plan?.missing_topics.map((topic) => (

@@ -5,7 +5,7 @@ import { alertPoll, rulePoll } from '../poll';
 import { api, change, read, Refusal, request } from '../request';
 import { t } from '../strings';
 import { Panel, Prose } from './bits';
-import { Editor } from './editor';
+import { Editor, Mistake } from './editor';
 import { Action, Failure, Field, FormDialog, useAction } from './forms';
 import { TestResult, testRules, testTimes, type RuleTestResult } from './ruletest';
 
@@ -161,7 +161,7 @@ function FileEditor({ opened, close }: { opened: RuleFile; close: (warnings?: st
         onRun={configures ? review : test}
       />
       <div class="editor-foot">
-        <Failure text={error} />
+        <Mistake text={error} />
         <div class="form-end">
           {!configures && (
             <>

@@ -18,13 +18,14 @@ export const whyPhrases = {
 };
 
 export const en = {
+  lineAndColumn: 'Line {line}, column {column}: ',
   newJob: 'New job',
   jobTemplate: 'Template',
   jobChooseTopic: 'Count the records of a topic …',
   jobStartsFrom: 'Start from',
   noSavepoint: 'No savepoint',
   jobName: 'Name',
-  jobNameDefault: 'That of the table it writes to',
+  jobNameDefault: 'Default: the table it writes to',
   jobScript: 'Script',
   jobScriptHint: 'Choose a template, or type CREATE TABLE … and INSERT INTO … SELECT …',
   onlyASelect: 'A SELECT by itself is no job: its rows need a table.',
@@ -116,6 +117,7 @@ export const en = {
 };
 
 export const zh: Record<keyof typeof en, string> = {
+  lineAndColumn: '第 {line} 行第 {column} 列：',
   newJob: '新建作业',
   jobTemplate: '模板',
   jobChooseTopic: '统计某个主题的记录…',
