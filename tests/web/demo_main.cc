@@ -136,9 +136,9 @@ class DemoBackend final : public Backend {
                   respond(json_reply(R"({"nodes":[],"moves":[],"throttle":null})"));
                 }});
     const auto nothing = [](const Request&, const Respond& respond) {
-      respond(json_reply(R"({"panels":[],"rows":[],"caveats":[]})"));
+      respond(json_reply(R"({"panels":[],"rows":[],"caveats":[],"jobs":[],"savepoints":[]})"));
     };
-    for (const char* path : {"/v1/panels", "/v1/jobs/NAME/results"})
+    for (const char* path : {"/v1/panels", "/v1/jobs/NAME/results", "/v1/job-details"})
       routes.add({"GET", path, Permission::read, nothing});
   }
   static Reply query_reply(const Request& request) {

@@ -250,7 +250,7 @@ await test('an alert is told on each page, and can be silenced', async () => {
   demo.say('alert over');
   await page.getByText('Nothing is firing').waitFor();
   await page.getByText('DiskFull').first().waitFor();
-  await page.getByRole('button', { name: 'Test some' }).click();
+  await page.getByRole('button', { name: 'New rule file' }).click();
   await page.getByRole('button', { name: 'Test', exact: true }).click();
   await page.getByText('1 alert would have fired within').waitFor();
   await page.click('nav a[href="/"]');

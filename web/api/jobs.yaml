@@ -231,6 +231,7 @@ components:
         revision: {type: integer}
         state_bytes_max: {type: integer}
         status: {type: [object, 'null']}
+        flow: {type: [object, 'null'], description: 'Why the job gives rows or not: `kind`, `warns` and `message`.'}
         script: {}
     StoredSavepoint:
       type: object

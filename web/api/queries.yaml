@@ -28,6 +28,10 @@ paths:
                   rows: {type: array, items: {type: array}}
                   records: {type: integer}
                   complete: {type: boolean}
+                  skipped: {type: integer}
+                  first_skipped: {type: string}
+                  late: {type: integer}
+                  assumed: {type: array, items: {$ref: '#/components/schemas/ClusterTable'}}
         default: {$ref: '#/components/responses/Error'}
     post:
       operationId: queryByForm
@@ -63,6 +67,10 @@ paths:
                   rows: {type: array, items: {type: array}}
                   records: {type: integer}
                   complete: {type: boolean}
+                  skipped: {type: integer}
+                  first_skipped: {type: string}
+                  late: {type: integer}
+                  assumed: {type: array, items: {$ref: '#/components/schemas/ClusterTable'}}
         default: {$ref: '#/components/responses/Error'}
   /v1/query/functions:
     get:
@@ -89,6 +97,7 @@ paths:
                 required: [tables]
                 properties:
                   tables: {type: array, items: {type: object, properties: {name: {type: string}, columns: {type: array, items: {type: object}}}}}
+                  topics: {type: array, items: {type: string}}
                   functions: {type: array, items: {type: string}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/query:
