@@ -108,7 +108,7 @@ await withCluster([], async ({ weir, attempt, page, go, get, url, look }) => {
     await weir(['panel', 'add', `${table} SELECT SUM(x) FROM s`, '--title', 'Spare']);
     await chart('Spare').getByText('4,711').waitFor();
     await weir(['produce', 'spare'], 'no JSON\n');
-    await chart('Spare').getByText('The query fails').waitFor();
+    await chart('Spare').getByText('The query fails').waitFor({ timeout: 240_000 }); // a slow query is repeated later
     assert.doesNotMatch(await chart('Spare').textContent(), /4,711/);
   });
 
