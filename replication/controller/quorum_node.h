@@ -29,6 +29,7 @@
 #include "base/wire/messages/update_features.h"
 #include "base/wire/messages/update_raft_voter.h"
 #include "base/wire/messages/vote.h"
+#include "base/wire/record_batch.h"
 #include "log/log_set.h"
 #include "replication/controller/controller_options.h"
 #include "replication/metadata/image.h"
