@@ -30,6 +30,7 @@ struct DirEntry {
 /// The size of a file system, and how much of it a user without privileges can still write.
 struct DiskSpace {
   uint64_t total_bytes = 0, free_bytes = 0;
+  uint64_t reserved_bytes = 0;  // neither in use nor available, such as root's share
 };
 
 /// Files and directories to be synced, by their paths.

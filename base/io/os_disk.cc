@@ -299,7 +299,8 @@ Result<FileId> OsDisk::lock(const std::string& path) {
 Result<DiskSpace> OsDisk::space(const std::string& path) {
   struct statvfs st;
   if (::statvfs(path.c_str(), &st) != 0) return last_error("statvfs", path);
-  return DiskSpace{uint64_t{st.f_blocks} * st.f_frsize, uint64_t{st.f_bavail} * st.f_frsize};
+  return DiskSpace{uint64_t{st.f_blocks} * st.f_frsize, uint64_t{st.f_bavail} * st.f_frsize,
+                   uint64_t{st.f_bfree - std::min(st.f_bfree, st.f_bavail)} * st.f_frsize};
 }
 
 }  // namespace weir::io
