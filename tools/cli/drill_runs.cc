@@ -47,7 +47,7 @@ struct DrillRunsArgs {
 
 std::string figure_text(const std::optional<int64_t>& n) { return n ? std::to_string(*n) : "-"; }
 std::string outage_text(const std::optional<drill::Outage>& o) { return o ? std::to_string(o->all_ms) : "-"; }
-std::string count_text(const drill::Report& r, int64_t n) { return r.read_back ? std::to_string(n) : "-"; }
+std::string checked_count(const drill::Report& r, int64_t n) { return r.read_back ? std::to_string(n) : "-"; }
 std::string start_text(const drill::Report& r) {
   return r.started_ms > 0 ? format_time(r.started_ms).substr(0, 19) : "-";
 }
@@ -67,7 +67,7 @@ Status list_runs(const DrillRunsArgs& args) {
   for (const drill::Report& r : runs) {
     const drill::Outages worst = r.worst();
     table.add({figure_text(r.id), start_text(r), r.drill, std::string(r.outcome()),
-               std::to_string(r.records.acknowledged), count_text(r, r.records.lost), outage_text(worst.weir),
+               std::to_string(r.records.acknowledged), checked_count(r, r.records.lost), outage_text(worst.weir),
                outage_text(worst.standard), outage_text(worst.tuned)});
   }
   if (args.json)
@@ -113,12 +113,12 @@ std::vector<std::pair<std::string, std::string>> figures_of(const drill::Report&
           {"Faults", std::to_string(r.rounds.size())},
           {"Longest fault, in ms", figure_text(fault_ms)},
           {"Acknowledged", std::to_string(r.records.acknowledged)},
-          {"Lost", count_text(r, r.records.lost)},
-          {"Doubled", count_text(r, r.records.doubled)},
-          {"Reordered", count_text(r, r.records.reordered)},
-          {"Torn", count_text(r, r.records.torn)},
-          {"Read, then gone", count_text(r, r.records.vanished)},
-          {"Commits that went back", count_text(r, r.commits_went_back)},
+          {"Lost", checked_count(r, r.records.lost)},
+          {"Doubled", checked_count(r, r.records.doubled)},
+          {"Reordered", checked_count(r, r.records.reordered)},
+          {"Torn", checked_count(r, r.records.torn)},
+          {"Read, then gone", checked_count(r, r.records.vanished)},
+          {"Commits that went back", checked_count(r, r.commits_went_back)},
           {"Transactions", checked(r.transactions)},
           {"Job", checked(r.job)},
           {fmt::format("Outage in ms: {}", drill::kWeirClientName), outage_text(worst.weir)},
