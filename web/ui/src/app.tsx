@@ -115,8 +115,14 @@ export function App() {
   }, []);
   useEffect(() => {
     document.title = page === 'wall' ? 'Weir' : `${t(page)} · Weir`;
-    // On a phone the tabs scroll: the one of this page is to be seen.
-    document.querySelector('.top nav [aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
+    // On a phone the tabs scroll: keep the one of this page in the middle, also when the phone is turned.
+    const nav = document.querySelector('.top nav')!;
+    const observer = new ResizeObserver(() => {
+      const [all, tab] = [nav, nav.querySelector('[aria-current]')!].map((e) => e.getBoundingClientRect());
+      nav.scrollLeft += (tab.left + tab.right - all.left - all.right) / 2;
+    });
+    observer.observe(nav);
+    return () => observer.disconnect();
   }, [page, language.value]);
   const View = views[page];
   const cluster = channel('cluster');
@@ -136,7 +142,7 @@ export function App() {
           </svg>
           <b>Weir</b>
         </a>
-        <nav aria-label="Pages">
+        <nav aria-label={t('pageTabs')}>
           {pages.map((p) => (
             <a key={p} href={pathOf(p)} aria-current={p === page ? 'page' : undefined}>
               {t(p)}

@@ -14,8 +14,8 @@ export class Refusal extends Error {
   }
 }
 
-/** Set while the page asks for weir.http.token. Call it with the token, or with '' to give up. */
-export const tokenWanted = signal<((token: string) => void) | undefined>(undefined);
+/** Set while the page asks for weir.http.token. `give` takes it, or '' to give up. `wrong`: the last one was refused. */
+export const tokenWanted = signal<{ give: (token: string) => void; wrong: boolean } | undefined>(undefined);
 let token = '';
 
 async function refusalOf(response: Response): Promise<Refusal> {
@@ -34,9 +34,9 @@ export async function send(path: string, init: RequestInit = {}): Promise<Respon
     if (response.ok) return response;
     const refusal = await refusalOf(response);
     if (!response.headers.has('WWW-Authenticate') || tokenWanted.value) throw refusal;
-    token = await new Promise<string>((done) => (tokenWanted.value = done));
+    token = await new Promise<string>((give) => (tokenWanted.value = { give, wrong: !!token }));
     tokenWanted.value = undefined;
-    if (!token) throw refusal;
+    if (!token) throw new Refusal(t('tokenMissing'), refusal.status, refusal.answer);
   }
 }
 

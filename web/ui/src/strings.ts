@@ -8,6 +8,7 @@ import * as forms from './strings/forms';
 import * as health from './strings/health';
 import * as history from './strings/history';
 import * as moves from './strings/moves';
+import { phrasesZh } from './strings/phrases';
 import * as records from './strings/records';
 import * as wall from './strings/wall';
 
@@ -35,6 +36,7 @@ const en = {
   kiosk: 'Full screen',
   language: 'ZH',
   skip: 'Skip to content',
+  pageTabs: 'Pages',
   close: 'Close',
   copy: 'Copy',
   copied: 'Copied',
@@ -387,6 +389,7 @@ const zh: Partial<Record<Key, string>> = {
   kiosk: '全屏',
   language: 'EN',
   skip: '跳到内容',
+  pageTabs: '页面',
   close: '关闭',
   copy: '复制',
   copied: '已复制',
@@ -505,11 +508,11 @@ const zh: Partial<Record<Key, string>> = {
   group: '消费组',
   type: '类型',
   members: '成员',
-  lagTime: '延迟（时间）',
+  lagTime: '落后时间',
   coordinator: '协调者',
-  generation: '代',
+  generation: '代次',
   assignor: '分配策略',
-  lastRebalance: '上次再平衡',
+  lastRebalance: '上次再均衡',
   member: '成员',
   client: '客户端',
   host: '主机',
@@ -523,7 +526,8 @@ const zh: Partial<Record<Key, string>> = {
   late: '迟到',
   dropped: '无法解析',
   refused: '被目标拒绝',
-  stateSize: '状态',
+  stateSize: '状态大小',
+  factor: '副本数',
   key: '个键',
   keys: '个键',
   checkpoint: '检查点',
@@ -732,5 +736,8 @@ export function t(key: Key, values?: Record<string, string | number>): string {
   const text = (language.value === 'zh' && zh[key]) || en[key];
   return values ? fill(text, values) : text;
 }
+/** A phrase that the server has only in English: in Chinese if it is a known one. */
+export const phrase = (text: string) =>
+  language.value === 'zh' && Object.hasOwn(phrasesZh, text) ? phrasesZh[text] : text;
 /** A word that comes from the server: translated if it is known, else as it is. */
 export const word = (text: string) => (text in en ? t(text as Key) : text);

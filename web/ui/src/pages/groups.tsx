@@ -11,7 +11,7 @@ import { api, read } from '../request';
 import { route } from '../router';
 import { diagnosis, isIncomplete, nodeTime } from '../status';
 import { useChannel } from '../store';
-import { language, t } from '../strings';
+import { language, phrase, t } from '../strings';
 import { groupStatesZh } from '../strings/health';
 import type { GroupView } from '../types';
 import { exampleCommands } from '../examples';
@@ -70,6 +70,7 @@ function LagTrend({ name }: { name: string }) {
         format={compact}
         span={Math.max(60, times.at(-1)! - times[0])}
         zero
+        whole
       />
     </div>
   );
@@ -152,6 +153,9 @@ function lagOfRow({ lag, committed, log_start, log_end }: OffsetRow) {
   return stored ? <span class="muted">{t('lagUpTo', { n: int(stored) })}</span> : int(lag);
 }
 
+const reasonText = (reason: string) =>
+  reason.replace(/^member (\S+) ([^:]+)/, (_, id, what) => `${phrase('member')} ${id} ${phrase(what)}`);
+
 function Group({ group }: { group: GroupView }) {
   const notes = concerning(diagnosis()?.problems ?? [], 'group', group.group_id).filter((p) => p.severity === 'info');
   const facts: [string, string][] = [
@@ -217,7 +221,7 @@ function Group({ group }: { group: GroupView }) {
         {group.uncommitted_records > 0 && <p>{t('lagUncommitted', { n: int(group.uncommitted_records) })}</p>}
         {group.rebalance_reason && (
           <p>
-            {t('lastRebalance')} {moment(group.rebalance_ms)}: {group.rebalance_reason}
+            {t('lastRebalance')} {moment(group.rebalance_ms)}: {reasonText(group.rebalance_reason)}
           </p>
         )}
       </div>

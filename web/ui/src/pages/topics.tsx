@@ -112,7 +112,7 @@ export function Topics() {
     <>
       <div class="title">
         <h1>{t('topics')}</h1>
-        <div class="title-actions">
+        <div class="title-end">
           <CreateTopic />
         </div>
       </div>

@@ -102,8 +102,8 @@ export function Opens(props: { label: string; primary?: boolean; dialog: (close:
 }
 
 /** A button that asks first. */
-export const Action = ({ label, ...form }: FormProps & { label: string }) => (
-  <Opens label={label} dialog={(close) => <FormDialog {...form} onClose={close} />} />
+export const Action = ({ label, primary, ...form }: FormProps & { label: string; primary?: boolean }) => (
+  <Opens label={label} primary={primary} dialog={(close) => <FormDialog {...form} onClose={close} />} />
 );
 
 /** The label of one input, which is the child. */
@@ -116,13 +116,14 @@ export const Field = (props: { label: string; hint?: string; children: Component
 );
 
 export function TokenDialog() {
-  const give = tokenWanted.value;
-  if (!give) return null;
+  if (!tokenWanted.value) return null;
+  const { give, wrong } = tokenWanted.value;
   return (
     <FormDialog title={t('tokenTitle')} submit={t('proceed')} onSubmit={(v) => give(v.token)} onClose={() => give('')}>
       <Field label={t('tokenLabel')} hint={t('tokenHint')}>
         <input class="field" name="token" type="password" pattern="[ -~]+" required />
       </Field>
+      {wrong && <Failure text={t('tokenWrong')} />}
     </FormDialog>
   );
 }

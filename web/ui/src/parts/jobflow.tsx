@@ -9,7 +9,7 @@ import { nodeTime } from '../status';
 import { paused } from '../store';
 import { t, word, type Key } from '../strings';
 import { Icon, Prose, type Level } from './bits';
-import { Chart } from './chart';
+import { Chart, Swatch } from './chart';
 import { Failure } from './forms';
 
 export function FlowSentence({ flow, level }: { flow: JobFlow; level: Level }) {
@@ -106,7 +106,18 @@ export function JobHistory({ job }: { job: string }) {
               axis={format === seconds ? (v) => (Math.abs(v) < 120 ? `${plain(v)} s` : seconds(v)) : plain}
               span={ranges[range]}
               end={nodeTime() / 1000}
-            />
+              whole={format === compact}
+            >
+              <p class="line-names">
+                {names.length > 1 &&
+                  names.map((name, k) => (
+                    <span key={name}>
+                      <Swatch k={k} />
+                      {t(name)}
+                    </span>
+                  ))}
+              </p>
+            </Chart>
           );
         })}
       </div>

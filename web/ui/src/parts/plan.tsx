@@ -2,7 +2,7 @@
 import { bytes, int, moment } from '../fmt';
 import type { StepFigures } from '../jobdetails';
 import type { JobStepView, JobView } from '../types';
-import { t } from '../strings';
+import { phrase, t } from '../strings';
 
 type Inputs = JobView['inputs'];
 
@@ -35,7 +35,7 @@ export function Plan({ steps, from, figures }: { steps: JobStepView[]; from: Inp
         {readers[i] > 1 && <span class="number">{i + 1}</span>}
         <b>{title}</b> <span>{details}</span>
         {nodes.length > 0 && <small>{t(nodes.length === 1 ? 'onNode' : 'onNodes', { n: nodes.join(', ') })}</small>}
-        {keeps && <small>{t('keeps', { what: keeps })}</small>}
+        {keeps && <small>{t('keeps', { what: phrase(keeps) })}</small>}
         {own && <small class="figures">{figuresOf(own)}</small>}
         {inputs.length > 0 && <ul>{inputs.map(step)}</ul>}
       </li>

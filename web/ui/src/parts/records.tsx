@@ -146,7 +146,7 @@ export function Records({ topic, partitions, total }: { topic: string; partition
         </p>
       )}
       {!!progress?.held_back.length && (
-        <p class="record-note warn">
+        <p class="record-note">
           <Prose
             text={t('recHeldBack', {
               list: progress.held_back

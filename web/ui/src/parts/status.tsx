@@ -47,8 +47,12 @@ export function Headline({ problems = currentProblems() }: { problems?: Problem[
   );
 }
 
-/** What the page of a job and the page Alerts say themselves, with more detail. */
-const onOwnPage = new Set(['job_failed', 'job_paused', 'job_waiting', 'sink_failing', 'alert_firing', 'rule_broken']);
+/** What the pages of a job and of a topic and the page Alerts say themselves, with more detail. */
+const onOwnPage = new Set([
+  ...['job_failed', 'job_paused', 'job_waiting', 'sink_failing'],
+  ...['transaction_open', 'transaction_orphaned'],
+  ...['alert_firing', 'rule_broken'],
+]);
 
 /** On the pages that have no headline of their own: only when something is wrong that the page does not say itself. */
 export function Alert() {

@@ -18,6 +18,8 @@ interface TileProps {
   ratio?: boolean;
   /** Of the cluster: of now, whatever the job does. */
   live?: boolean;
+  /** Fewer than there should be. */
+  short?: boolean;
 }
 
 /** The change against one minute ago, as a share of it; for ratios in percentage points. */
@@ -32,7 +34,7 @@ function change(trend: Trend, xs: number[], ratio?: boolean): { text: string; wa
   return { text: `${d > 0 ? '+' : '−'}${Math.abs(d).toFixed(ratio ? 2 : 1)} ${ratio ? 'pp' : '%'}`, way: Math.sign(d) };
 }
 
-function Tile({ label, text, note, trend, xs, good, ratio, live }: TileProps) {
+function Tile({ label, text, note, trend, xs, good, ratio, live, short }: TileProps) {
   const delta = trend && xs ? change(trend, xs, ratio) : null;
   const tone = !delta || !delta.way || !good ? '' : delta.way > 0 === (good === 'up') ? 'better' : 'worse';
   const blank = text.lastIndexOf(' ');
@@ -40,14 +42,16 @@ function Tile({ label, text, note, trend, xs, good, ratio, live }: TileProps) {
   return (
     <div class={live ? 'tile live' : 'tile'} data-kpi={label}>
       <div class="label">{label}</div>
-      <div class="value">
+      <div class={short ? 'value short' : 'value'}>
         {value}
         {unit && <small>{unit}</small>}
       </div>
       <div class="delta">
-        <span class={tone} title={t('vsMinute')}>
-          {delta ? `${delta.way > 0 ? '▲ ' : delta.way < 0 ? '▼ ' : ''}${delta.text}` : '\u00a0'}
-        </span>
+        {trend && (
+          <span class={tone} title={t('vsMinute')}>
+            {delta ? `${delta.way > 0 ? '▲ ' : delta.way < 0 ? '▼ ' : ''}${delta.text}` : '\u00a0'}
+          </span>
+        )}
         {note && (
           <span class="muted" title={note}>
             {note}
@@ -97,10 +101,15 @@ export function Tiles({ frame, health, history }: { frame: Frame | null; health?
     figure(t('kafkaRequests'), history.ofNodes('requests_rate'), perSecond),
   ];
   if (health) {
-    const of = (n: number) => t('ofTotal', { n: compact(n) });
+    const share = (label: string, n: number, all: number): TileProps => ({
+      label,
+      text: compact(n),
+      note: t('ofTotal', { n: compact(all) }),
+      short: n < all,
+    });
     cluster.push(
-      { label: t('partitionsInSync'), text: compact(health.in_sync), note: of(health.replicas) },
-      { label: t('nodesUp'), text: compact(health.nodes_alive), note: of(health.nodes) },
+      share(t('partitionsInSync'), health.in_sync, health.replicas),
+      share(t('nodesUp'), health.nodes_alive, health.nodes),
       {
         label: t('partitions'),
         text: compact(health.partitions),

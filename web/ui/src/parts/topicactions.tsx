@@ -33,7 +33,7 @@ async function create({ name, partitions, replicas, retention, policy, more }: R
 }
 
 export const CreateTopic = () => (
-  <Action label={t('newTopic')} title={t('newTopic')} submit={t('createTopic')} onSubmit={create}>
+  <Action primary label={t('newTopic')} title={t('newTopic')} submit={t('createTopic')} onSubmit={create}>
     <Field label={t('topicName')} hint={t('topicNameHint')}>
       <input class="field" name="name" pattern="[\w.\-]+" maxLength={249} autocomplete="off" required />
     </Field>

@@ -3,6 +3,8 @@ export const en = {
   tokenTitle: 'Changes need the token',
   tokenLabel: 'Token',
   tokenHint: 'The value of weir.http.token. It is kept until you reload the page.',
+  tokenWrong: 'The node has refused that token.',
+  tokenMissing: 'Nothing was changed: this needs the token.',
   proceed: 'Continue',
 };
 
@@ -11,5 +13,7 @@ export const zh: Record<keyof typeof en, string> = {
   tokenTitle: '更改需要令牌',
   tokenLabel: '令牌',
   tokenHint: 'weir.http.token 的值。重新加载页面前会一直保留。',
+  tokenWrong: '节点拒绝了该令牌。',
+  tokenMissing: '未做任何更改：此操作需要令牌。',
   proceed: '继续',
 };
