@@ -58,6 +58,7 @@ async function look(page, name) {
         const view = `${name}-${language}-${colorScheme}-${width}`;
         wrong.push(...found.map((text) => `${view}: ${text}`));
         const fullPage = !(await page.locator('dialog[open]').count());
+        if (shots && fullPage) await page.evaluate(() => scrollTo(0, 0)); // or the header lies across the picture
         if (shots) await page.screenshot({ path: join(shots, `${view}.png`), fullPage });
       }
     }
