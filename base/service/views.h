@@ -445,15 +445,20 @@ struct JobTrendsView {
   /// dropped, and how many of how many.
   std::optional<WallMillis> late_since_ms, late_last_ms;
   int64_t late_rows = 0, late_of_rows = 0;
+  /// The same for a stretch in which it skipped nearly all records as unreadable.
+  std::optional<WallMillis> skipped_since_ms, skipped_last_ms;
+  int64_t skipped_rows = 0;
 
   template <class V>
   void fields(V& v) const {
     v.field("waiting_since_ms", waiting_since_ms).field("lagging_since_ms", lagging_since_ms);
     v.field("input_ms", input_ms).field("refused_ms", refused_ms).field("late_since_ms", late_since_ms);
     v.field("late_last_ms", late_last_ms).field("late_rows", late_rows).field("late_of_rows", late_of_rows);
+    v.field("skipped_since_ms", skipped_since_ms).field("skipped_last_ms", skipped_last_ms);
+    v.field("skipped_rows", skipped_rows);
   }
 };
-/// Such a stretch is over after so long without a late row.
+/// Such a stretch is over after so long without a lost row.
 inline constexpr int64_t kLateStretchMs = 60'000;
 
 struct JobView {

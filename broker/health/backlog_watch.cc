@@ -6,7 +6,7 @@ namespace weir::broker::health {
 namespace {
 
 constexpr int64_t kPatienceMsMin = 6000, kPatienceMsMax = 300'000;  // clients commit every five seconds by default
-constexpr int64_t kSampleEveryMs = 1000, kCaughtUpMs = 10'000, kMovingMs = 20'000;
+constexpr int64_t kSampleEveryMs = 1000, kCaughtUpMs = 10'000, kMovingMs = 20'000, kOverdueMsMin = 8000;
 /// A group that is behind has to be twice as fast as that, so that the verdict does not flap.
 constexpr double kCatchUpTakesMs = 300'000;
 
@@ -14,6 +14,11 @@ constexpr double kCatchUpTakesMs = 300'000;
 
 int64_t BacklogWatch::Partition::patience_ms() const {
   return std::clamp(pause_ms + pause_ms / 2, kPatienceMsMin, kPatienceMsMax);
+}
+
+/// The gap between two commits is never less than the group's interval, however few records there are.
+int64_t BacklogWatch::Partition::overdue_ms() const {
+  return commit_gap_ms == 0 ? kOverdueMs : std::clamp(2 * commit_gap_ms, kOverdueMsMin, kOverdueMs);
 }
 
 void BacklogWatch::Partition::step(Offset to, Offset end, WallMillis now) {
@@ -24,6 +29,7 @@ void BacklogWatch::Partition::step(Offset to, Offset end, WallMillis now) {
     pause_ms = waiting.empty() || now - waiting.front().at < std::min(kCaughtUpMs, now - waits_since)
                    ? now - waits_since
                    : 0;
+    commit_gap_ms = moved_ms == 0 ? 0 : now - moved_ms;
     position = to, moved_ms = waits_since = now, lag_when_moved = end - to;
   }
   if (end > to && (waiting.empty() || now - waiting.back().at >= kSampleEveryMs))
@@ -56,9 +62,9 @@ BacklogWatch::Group BacklogWatch::step(Group before, const service::GroupView& g
     moves |= now - p.moved_ms <= kMovingMs;
     if (p.waiting.empty()) continue;
     const int64_t waited_ms = now - p.waiting.front().at, oldest_ms = std::max(waited_ms, o.lag_ms.value_or(0));
-    if (waited_ms < p.patience_ms() || oldest_ms < kOverdueMs) continue;
+    if (waited_ms < p.patience_ms() || oldest_ms < (o.member_id.empty() ? kOverdueMs : p.overdue_ms())) continue;
     const int64_t left = *o.log_end - position;
-    age_ms = std::max(age_ms, oldest_ms);
+    age_ms = std::max({age_ms, oldest_ms, now - p.waits_since});
     lag += left;
     gain_per_ms += static_cast<double>(p.waiting.front().lag - left) / static_cast<double>(waited_ms);
     has_grown |= left > p.lag_when_moved;

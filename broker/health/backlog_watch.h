@@ -11,9 +11,10 @@ namespace weir::broker::health {
 
 /// Decides which groups have a backlog, from one look at their offsets after another. Pure.
 ///
-/// A partition is overdue when its oldest unread record is kOverdueMs old, and has waited longer than the group
-/// usually takes to commit. The wait is measured here, because the timestamps of records may be anything. Without a
-/// commit, only records that arrive while a member has the partition count: it may have begun at the end.
+/// A partition is overdue when its oldest unread record is kOverdueMs old (less if its members commit often), and has
+/// waited longer than the group usually takes to commit. The wait is measured here, because the timestamps of records
+/// may be anything. Without a commit, only records that arrive while a member has the partition count: it may have
+/// begun at the end.
 ///
 /// A group with overdue partitions is
 ///   catching_up  if at its present pace it is done within minutes;
@@ -41,8 +42,10 @@ class BacklogWatch {
     WallMillis waits_since = 0;  // records have waited, and it has not moved
     int64_t pause_ms = 0;        // before the last commit, if that caught up
     std::deque<Sample> waiting;  // ends that it has not reached yet, oldest first
+    int64_t commit_gap_ms = 0;   // between its last two moves
 
     int64_t patience_ms() const;
+    int64_t overdue_ms() const;
     void step(Offset to, Offset end, WallMillis now);
   };
   struct Group {

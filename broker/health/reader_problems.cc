@@ -70,6 +70,9 @@ class JobProblems {
           {{{"late", t.late_rows},
             {"rows", t.late_of_rows},
             {"watermark", rfc3339(job_.watermark_ms.value_or(0) / 1000 * 1000)}}});
+    if (t.skipped_rows >= kLateRowsMin && age(t.skipped_since_ms) >= kLateMs &&
+        age(t.skipped_last_ms) <= service::kLateStretchMs)
+      add("job_skips_records", t.skipped_since_ms, {{{"rows", t.skipped_rows}}});
     if (job_.watermark_ms > facts_.cluster.time_ms + kWatermarkSkewMs)
       add("job_watermark_ahead", std::nullopt, {{{"ahead_ms", -age(job_.watermark_ms)}}});
     if (t.refused_ms && age(t.refused_ms) <= kRefusedMs)

@@ -255,7 +255,8 @@ service::GroupView ClusterViews::group(const NodeState::GroupState& g,
     if (const auto* leader = states_.led(tp); leader && leader->high_watermark != kNoOffset)
       o.log_start = leader->log_start, o.log_end = leader->high_watermark, o.last_stable = states_.last_stable(tp);
     if (o.log_end && o.committed) {
-      o.lag = std::max<int64_t>(0, *o.log_end - *o.committed - (shares.empty() ? 0 : complete[tp]));
+      const Offset next = std::max(*o.committed, *o.log_start);  // deleted records do not wait
+      o.lag = std::max<int64_t>(0, *o.log_end - next - (shares.empty() ? 0 : complete[tp]));
       out.lag = out.lag.value_or(0) + *o.lag;
     } else if (o.log_end) {
       out.uncommitted_records += *o.log_end - *o.log_start;

@@ -23,6 +23,20 @@ void follow_late_rows(const JobStatus& before, const JobStatus& status, WallMill
   if (t.late_since_ms) t.late_of_rows = std::max(t.late_of_rows + rows, t.late_rows);
 }
 
+void follow_skipped_rows(const JobStatus& before, const JobStatus& status, WallMillis now, service::JobTrendsView& t) {
+  const int64_t read = status.rows_in.value_or(0) - before.rows_in.value_or(0);
+  const int64_t skipped = status.skipped.value_or(0) - before.skipped.value_or(0);
+  const bool ended = 9 * read > skipped;
+  if (ended || (t.skipped_last_ms && now - *t.skipped_last_ms > service::kLateStretchMs)) {
+    t.skipped_since_ms = t.skipped_last_ms = std::nullopt;
+    t.skipped_rows = 0;
+  }
+  if (ended || skipped <= 0) return;
+  t.skipped_since_ms = t.skipped_since_ms.value_or(now);
+  t.skipped_last_ms = now;
+  t.skipped_rows += skipped;
+}
+
 }  // namespace
 
 service::JobTrendsView job_trends(const JobStatus& before, const JobStatus& status, WallMillis now) {
@@ -41,6 +55,7 @@ service::JobTrendsView job_trends(const JobStatus& before, const JobStatus& stat
   if (!ran) return t;
   if (status.refused_rows() > before.refused_rows()) t.refused_ms = now;
   follow_late_rows(before, status, now, t);
+  follow_skipped_rows(before, status, now, t);
   return t;
 }
 

@@ -69,6 +69,19 @@ TEST(BacklogWatch, OldRecordsThatWaitAreNamedWithinSeconds) {
             (Verdicts{"fine", "catching_up", "fine"}));
 }
 
+TEST(BacklogWatch, AGroupThatCommitsOftenIsNamedWithinTenSecondsOfItsLastCommit) {
+  Reader r{.commit_every_s = 1};
+  EXPECT_EQ(r.run(20), Verdicts{"fine"});
+  r.consumed = 0;
+  EXPECT_EQ(r.run(10), (Verdicts{"fine", "behind"}));
+}
+
+TEST(BacklogWatch, TheAgeOfAPartitionWithoutACommitKeepsGrowing) {
+  Reader r{.commits = false};
+  r.run(120);
+  EXPECT_GE(r.watch.backlog_of("g")->age_ms, 110'000);
+}
+
 TEST(BacklogWatch, TimestampsInTheFutureHideNothing) {
   EXPECT_EQ((Reader{.consumed = 0, .record_age_ms = 1}.run(40)), (Verdicts{"fine", "behind"}));
 }

@@ -202,6 +202,11 @@ TEST(Diagnosis, OfJobs) {
       {"one late record", [](Facts& f) { drop_late(f, 1, 0); }, {}},
       {"all late", [](Facts& f) { drop_late(f, 70, 0); }, {"critical job_drops_late j"}},
       {"long ago", [](Facts& f) { drop_late(f, 70, 90'000); }, {}},
+      {"all unreadable",
+       [](Facts& f) {
+         job(f).trends.skipped_since_ms = job(f).trends.skipped_last_ms = kNow - 5000, job(f).trends.skipped_rows = 9;
+       },
+       {"warning job_skips_records j"}},
       {"a watermark of tomorrow",
        [](Facts& f) { job(f).watermark_ms = kNow + 86'400'000; },
        {"warning job_watermark_ahead j"}},

@@ -35,6 +35,21 @@ TEST(JobTrends, LateRowsCountWhileTheJobMakesNoProgress) {
   EXPECT_EQ(job.report(100, 0, 1000).late_since_ms, std::nullopt);
 }
 
+TEST(JobTrends, SkippedRecordsCountWhileHardlyAnyIsRead) {
+  ReportingJob job;
+  const auto skip = [&](int64_t read, int64_t skipped) {
+    const JobStatus before = job.status;
+    *job.status.rows_in += read, job.status.skipped = before.skipped.value_or(0) + skipped;
+    return (job.status.trends = job_trends(before, job.status, job.now += 1000)).skipped_rows;
+  };
+  EXPECT_EQ(skip(50, 50), 0);
+  EXPECT_EQ(skip(0, 3), 3);
+  EXPECT_EQ(skip(0, 0), 3);
+  EXPECT_EQ(skip(1, 20), 23);
+  EXPECT_EQ(job.status.trends.skipped_since_ms, 2000);
+  EXPECT_EQ(skip(1, 0), 0);
+}
+
 TEST(JobTrends, OfAnIdleJobDoNotChange) {
   ReportingJob job;
   job.report(5, 0, 1000);

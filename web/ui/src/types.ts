@@ -211,6 +211,9 @@ export interface JobTrendsView {
   late_last_ms: Maybe<number>;
   late_rows: number;
   late_of_rows: number;
+  skipped_since_ms: Maybe<number>;
+  skipped_last_ms: Maybe<number>;
+  skipped_rows: number;
 }
 export interface JobView {
   name: string;
