@@ -23,6 +23,7 @@ using processor::StartupMode;
 namespace {
 
 constexpr size_t kFetchBytes = 1 << 20;
+constexpr Duration kStallTime = std::chrono::seconds(8);  // by then, the diagnosis names an open transaction
 
 std::string columns_json(const std::vector<processor::TableColumn>& columns) {
   std::string out;
@@ -184,13 +185,20 @@ void SelectRun::fetch(Partition at) {
 
 void SelectRun::take_next() {
   working_ = !arrivals_.empty();
-  if (!working_) return;
+  if (!working_) return runtime_.arm_in(stall_, kStallTime);
+  runtime_.disarm(stall_);
   const Arrival next = std::move(arrivals_.front());
   arrivals_.pop_front();
   const Status taken = core_.add(next.batches);
   const auto& partition = core_.partitions(static_cast<int>(next.at.input))[static_cast<size_t>(next.at.number)];
   if (taken && partition.status != processor::PartitionStatus::ended) fetch(next.at);
   go_on(taken);
+}
+
+void SelectRun::fail_as_stalled() {
+  finish(Error(ErrorCode::request_timed_out, "sql",
+               "the last records cannot be read, because a transaction is open or a partition has no leader; `weir "
+               "health` says which, and `weir sql` reads up to a transaction"));
 }
 
 /// Takes the rows of the last step and decides on the next one.
@@ -260,6 +268,7 @@ void SelectRun::finish(Result<std::string> result) {
   if (!done_) return;
   source_.close();
   runtime_.disarm(timeout_);
+  runtime_.disarm(stall_);
   // Not from within the core, which `done` may destroy.
   runtime_.post([done = std::exchange(done_, nullptr), result = std::move(result)] { done(result); });
 }

@@ -60,6 +60,7 @@ class SelectRun {
   void begin();
   void fetch(Partition at);
   void take_next();
+  void fail_as_stalled();
   void go_on(const Status& last);
   void later(std::function<void()> step);
   /// False if the result is full.
@@ -85,6 +86,7 @@ class SelectRun {
   size_t bytes_ = 0;
   bool full_ = false;
   io::Timer timeout_;
+  io::Timer stall_{[this] { fail_as_stalled(); }};  // armed while it waits for records
   std::shared_ptr<int> alive_ = std::make_shared<int>(0);
 };
 

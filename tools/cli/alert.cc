@@ -21,6 +21,7 @@
 #include "tools/cli/commands.h"
 #include "tools/cli/job_client.h"
 #include "tools/cli/next_command.h"
+#include "tools/cli/preview.h"
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
 #include "tools/client/consumer.h"
@@ -35,6 +36,7 @@ using namespace processor::alert;
 
 struct AlertArgs {
   ClusterOptions cluster;
+  bool yes = false;
   std::string file, name, labels, matchers, id, comment, by, summary, duration = "2h", raised_for = "5m", over = "1d";
   std::vector<std::string> topics = {"metrics", processor::monitor::kMetricsTopic};
 };
@@ -325,13 +327,13 @@ void add_alert(Command& app) {
   add(cmd, "edit", "Edit rules or the notification configuration in $VISUAL or $EDITOR, and apply them", [args] {
     return edit_alert_file(args->cluster, args->name);
   })->add_option("NAME", &args->name, "Name of a rule set, or `notifications` (default: the only rule set)");
-  add(cmd, "drop", "Delete a rule set",
-      [args] {
-        return change(*args, {"DELETE", "/v1/alerts/rules", "file=" + url_encoded(args->name)},
-                      fmt::format("The rules `{}` are deleted.", args->name));
-      })
-      ->add_option("NAME", &args->name, "Name of the rule set")
-      ->required();
+  auto* drop = add(cmd, "drop", "Delete a rule set", [args]() -> Status {
+    TRY(confirm_if_typed(fmt::format("delete the rules `{}`", args->name), args->yes));
+    return change(*args, {"DELETE", "/v1/alerts/rules", "file=" + url_encoded(args->name)},
+                  fmt::format("The rules `{}` are deleted.", args->name));
+  });
+  drop->add_option("NAME", &args->name, "Name of the rule set")->required();
+  drop->add_flag("-y,--yes", &args->yes, "Do not ask");
   auto* acknowledged = add(cmd, "ack", "Acknowledge an alert, so that it is not repeated", [args] {
     return change(
         *args, {"POST", "/v1/alerts/acknowledge/" + url_encoded(args->id), "", to_json(AlertRequest{.by = args->by})},

@@ -54,6 +54,13 @@ Status LiveQuery::begin(size_t input) {
   TRY_ASSIGN(auto partitions, client_.partitions_of(table.topic));
   TRY_ASSIGN(auto starts, client_.list_offsets(partitions, -2));
   TRY_ASSIGN(auto ends, client_.list_offsets(partitions, -1));
+  // The end of a query must not lie behind an open transaction, which may take minutes.
+  TRY_ASSIGN(auto stable, client_.list_offsets(partitions, -1, true));
+  for (const TopicPartition& tp : partitions) {
+    if (table.source.bounded != processor::BoundedMode::latest || stable[tp] >= ends[tp]) continue;
+    held_back_.push_back(tp.to_string());
+    ends[tp] = stable[tp];
+  }
   std::map<TopicPartition, Offset> at_time;
   if (table.source.startup == processor::StartupMode::timestamp) {
     TRY_ASSIGN(at_time, client_.list_offsets(partitions, table.source.startup_timestamp_ms));

@@ -23,6 +23,8 @@ class LiveQuery {
   Result<std::vector<processor::OutputRow>> poll();
   /// True if the inputs have an end, and it is reached.
   bool finished() const { return core_.finished(); }
+  /// The partitions whose last records are left out, because they lie behind an open transaction.
+  const std::vector<std::string>& held_back() const { return held_back_; }
   processor::JobStats stats() const { return core_.stats(); }
 
  private:
@@ -39,6 +41,7 @@ class LiveQuery {
   std::shared_ptr<const processor::CompiledJob> job_;
   processor::JobCore core_;
   std::vector<Input> inputs_;
+  std::vector<std::string> held_back_;
   WallMillis start_ms_ = 0;  // of generated tables
 };
 

@@ -145,6 +145,12 @@ Status run(const ProduceArgs& args) {
   if (status && writer.displaced() > 0) {
     fmt::print(stderr, "weir: {} has fewer partitions than the source, so {} of the records changed their partition\n",
                args.topic, grouped(static_cast<int64_t>(writer.displaced())));
+  } else if (status && writer.has_stray_key()) {
+    fmt::print(
+        stderr,
+        "weir: the records have kept their partitions, but clients would put some of their keys elsewhere in {}; "
+        "--repartition copies them by their keys\n",
+        args.topic);
   }
   return status;
 }

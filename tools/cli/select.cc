@@ -6,6 +6,7 @@
 #include <cstdio>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "base/text/printable.h"
 #include "processor/host/select_run.h"
@@ -45,6 +46,10 @@ Status run_select(client::Client& client, const processor::host::ClusterTables& 
   processor::host::LeftOut left_out;
   LiveQuery live(client, query);
   TRY(live.start());
+  if (!live.held_back().empty())
+    fmt::print(stderr,
+               "weir: the records behind an open transaction in {} are left out; `weir transaction ls` shows it\n",
+               fmt::join(live.held_back(), ", "));
   for (;;) {
     TRY_ASSIGN(auto rows, live.poll());
     const bool none_yet = left_out.first().empty();

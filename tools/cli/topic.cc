@@ -166,6 +166,8 @@ Status run_topic_grow(const TopicArgs& args) {
 }
 
 Status run_topic_alter(const TopicArgs& args) {
+  if (args.configs.empty() && args.unset.empty())
+    return usage("no settings to change were given; `-c KEY=VALUE` sets one");
   TRY_ASSIGN(client::Client client, connect(args.cluster));
   TRY_ASSIGN(SettingValues values, parse_settings(args.configs));
   const SettingsEdit edit{std::move(values), args.unset};

@@ -57,6 +57,9 @@ class SearchResponse {
       reply.headers.emplace_back("Content-Disposition", fmt::format(R"(attachment; filename="{}.{}")",
                                                                     request_.query.topic, csv ? "csv" : "jsonl"));
     }
+    // A download has no other place to say that it lacks records.
+    if (const size_t held = search_.progress().held_back.size(); held > 0)
+      reply.headers.emplace_back("Weir-Held-Back-Partitions", std::to_string(held));
     reply.headers.emplace_back("X-Accel-Buffering", "no");  // for nginx
     output_.begin(std::move(reply));
     if (csv) output_.write(manage::kRecordCsvHeader);

@@ -214,7 +214,11 @@ Result<std::vector<IncomingRecord>> parse_record_list(std::string_view json, Wal
   simdjson::dom::parser parser;
   simdjson::dom::object root;
   simdjson::dom::array list;
-  if (json.empty() || parser.parse(json.data(), json.size()).get(root) || root["records"].get(list))
+  simdjson::dom::element document;
+  if (const auto wrong = json.empty() ? simdjson::EMPTY : parser.parse(json.data(), json.size()).get(document))
+    return usage(fmt::format(R"(the body must be JSON like {{"records":[{{"key":"a","value":"b"}}]}}: {})",
+                             simdjson::error_message(wrong)));
+  if (document.get(root) || root["records"].get(list))
     return usage(R"(the body must be JSON like {"records":[{"key":"a","value":"b"}]})");
   for (const auto field : root) {
     if (field.key != "records" && field.key != "next" && field.key != "search")  // the rest of what a search gives

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "tools/manage/record_query.h"
+
 namespace weir::manage {
 namespace {
 
@@ -39,7 +41,11 @@ Result<PartitionId> RecordWriter::partition_of(const IncomingRecord& incoming) {
   if (incoming.partition) {
     TRY_ASSIGN(const client::TopicMetadata* topic, client_.topic(topic_));
     const auto count = std::max<PartitionId>(static_cast<PartitionId>(topic->partitions.size()), 1);
-    if (*incoming.partition < count) return *incoming.partition;
+    if (*incoming.partition < count) {
+      if (const auto& key = incoming.record.key; key && !stray_key_)
+        stray_key_ = std::ranges::count(key_partitions(*key, topic->partitions.size()), *incoming.partition) == 0;
+      return *incoming.partition;
+    }
     ++displaced_;
     if (!incoming.record.key) return *incoming.partition % count;  // they stay together, and so in order
   }

@@ -23,6 +23,8 @@ class RecordWriter {
   Status flush();
   /// How many copies could not keep their partition.
   size_t displaced() const { return displaced_; }
+  /// Whether a copy has kept a partition in which no usual client would put its key.
+  bool has_stray_key() const { return stray_key_; }
 
  private:
   struct Batch {
@@ -40,6 +42,7 @@ class RecordWriter {
   std::map<PartitionId, Batch> batches_;
   std::optional<PartitionId> keyless_;  // where the next record without a key goes
   size_t added_ = 0, displaced_ = 0;
+  bool stray_key_ = false;
 };
 
 }  // namespace weir::manage

@@ -233,6 +233,13 @@ await withCluster([], async ({ weir, attempt, start, python, page, go, get, url,
     await until('the note of a reader that waits', () => waiting.result.err.includes('offsets 4 to 5'));
     assert.equal(waiting.result.out, 'committed\n');
     waiting.child.kill();
+    const selected = await attempt(['sql', '-e', 'SELECT * FROM held']);
+    assert.match(selected.err, /behind an open transaction in held-0 are left out/);
+    assert.match(selected.out, /committed/);
+    assert.doesNotMatch(selected.out, /behind/);
+    const download = await fetch(`${url()}/v1/topics/held/records?format=jsonl`);
+    assert.equal(download.headers.get('Weir-Held-Back-Partitions'), '1');
+    assert.match((await get('/v1/query?sql=SELECT * FROM held')).error.message, /a transaction is open/);
     await go('/topics/held');
     await panel.getByText('An open transaction holds back').waitFor();
     assert.deepEqual(await panel.locator('.of-value').allTextContents(), ['committed']);
@@ -240,6 +247,15 @@ await withCluster([], async ({ weir, attempt, start, python, page, go, get, url,
     await button('Include uncommitted records').click();
     await panel.getByText('4 records, complete').waitFor();
     hanging.child.kill();
+  });
+
+  await test('a copy says when its keys are not where clients would put them', async () => {
+    await create('narrow', 1);
+    await create('broad', 12);
+    await weir(['produce', 'narrow', '-k', ':'], 'a:1\nb:2\nc:3\nd:4\n');
+    const exported = await weir(['consume', 'narrow', '-e', '--json']);
+    assert.match((await attempt(['produce', 'broad', '--json'], exported)).err, /--repartition/);
+    assert.equal((await attempt(['produce', 'broad', '--repartition'], exported)).err, '');
   });
 
   await test('a reader that waits also reads partitions that are added', async () => {
