@@ -119,9 +119,17 @@ void add_groups(Exposition& out, const service::GroupsView& groups, BrokerId sel
   }
 }
 
-void add_jobs(Exposition& out, const service::JobsView& jobs, BrokerId self) {
+/// A job's own node reports on it. Nobody takes over a failed job, so if that node is gone, the jobs' leader reports.
+std::optional<BrokerId> reporter_of(const service::JobView& job, const replication::MetadataImage& image) {
+  const replication::BrokerImage* own = job.node ? image.broker(*job.node) : nullptr;
+  const replication::PartitionImage* jobs = image.partition({"__weir_jobs", 0});
+  const bool stands = job.state == "failed" || job.state == "paused";
+  return stands && jobs && (!own || own->fenced) ? jobs->leader : job.node;
+}
+
+void add_jobs(Exposition& out, const service::JobsView& jobs, Services& node) {
   for (const service::JobView& job : jobs.jobs) {
-    if (job.node != self) continue;
+    if (reporter_of(job, node.image()) != node.node_id()) continue;
     out.add(Metric::job_state, int64_t{1}, {job.name, job.state});
     if (!job.waiting_for.empty()) out.add(Metric::job_waiting, int64_t{1}, {job.name, job.waiting_for});
     auto add = [&](Metric metric, const std::optional<int64_t>& value) {
@@ -153,7 +161,7 @@ Exposition node_metrics(broker::Node& node, const service::GroupsView& groups, c
   add_partitions(out, node.services());
   add_quorum(out, node.services());
   add_groups(out, groups, node.services().node_id());
-  add_jobs(out, jobs, node.services().node_id());
+  add_jobs(out, jobs, node.services());
   return out;
 }
 

@@ -224,6 +224,22 @@ while True: write(2); c.poll(0); time.sleep(0.2)`);
     await weir(['topic', 'delete', 'big', '--yes']);
   });
 
+  await test('the lag of a failed job is still a metric when its node is gone', async () => {
+    await page.goto('about:blank');
+    await copy('orphan', 'spoiled');
+    await weir(['produce', 'spoiled'], 'not JSON\n');
+    await until('the failure', async () => (await get('/v1/jobs/orphan')).state === 'failed');
+    const { node } = await get('/v1/jobs/orphan');
+    await weir(['cluster', 'kill', node]);
+    await produce('spoiled', 50);
+    const others = [1, 2, 3].filter((n) => n !== node);
+    await until('the lag', async () => (await metrics(others)).includes('weir_job_lag_records{job="orphan"} 51\n'));
+    await weir(['cluster', 'start', node]);
+    await weir(['job', 'drop', 'orphan', '--yes']);
+    await go('/');
+    await well();
+  });
+
   await test('the command gets past a frozen node, and names one in safe mode', async () => {
     await weir(['cluster', 'pause', 1]);
     const frozen = await attempt(['health']);
