@@ -181,6 +181,7 @@ class WindowSearch final : public TopicSearch {
     for (WindowStep& step : to_key_) step.apply(columns, rows, context_);
     if (context_.failed) return false;
     std::vector<const Vector*> key;
+    key.reserve(key_columns_.size());
     for (const size_t c : key_columns_) key.push_back(columns.at[c]);
     for (const size_t i : inside) {
       if (!has_key(key, i)) continue;

@@ -25,9 +25,9 @@ Result<Offset> each_record_in(const ScanRange& range, const Buffer& bytes,
     TRY_ASSIGN(auto records, wire::RecordIterator::open(*batch));
     while (const auto record = records.next())
       if (record->offset >= range.from && record->offset < range.end && !each(*record)) return reached;
-    TRY(records.status());
+    if (!records.status()) return records.status().error();
   }
-  TRY(batches.status());
+  if (!batches.status()) return batches.status().error();
   return reached;
 }
 
@@ -156,7 +156,7 @@ Status OrderedScan::take_backwards(Lane& lane, Offset from, const Buffer& batche
     from = std::min(from, batch->base_offset());
     reached = std::max(reached, batch->end_offset());
   }
-  TRY(iterator.status());
+  if (!iterator.status()) return iterator.status().error();
   if (reached < window.end) {
     lane.span = std::max<int64_t>(1, std::min(lane.span / 2, (reached - from) / 4 * 3));
     return {};
