@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include "replication/controller/brokers.h"
+#include "replication/controller/partition_change.h"
 #include "replication/controller/topic_configs.h"
 
 namespace weir::replication {
@@ -61,6 +62,8 @@ MetadataRecords finish_planned_moves(ControllerContext c, size_t limit) {
   if (!has_planned_moves(c.image) || std::ranges::any_of(c.image.topics, moves)) return {};
   // A broker that has just joined is what the moves were for; only silent ones stay the last choice.
   std::erase_if(c.last_choice, [](const auto& entry) { return entry.second != MonoTime::max(); });
+  // A silent one is soon heard or fenced. An election now would pass it over, and there is no second one.
+  if (std::ranges::any_of(c.last_choice, [&](const auto& entry) { return is_active(c.image, entry.first); })) return {};
   MetadataRecords out = rebalance_leaders(c, limit);
   if (out.size() < limit) out.emplace_back(config_record(ConfigType::broker, "", kMoveRateKey, std::nullopt));
   return out;

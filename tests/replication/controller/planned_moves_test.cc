@@ -24,6 +24,8 @@ TEST(PlannedMoves, EndWithPreferredLeadersAndWithoutTheirThrottle) {
   w.alter_isr(1, "t", {1, 2, 3}, w.p("t").leader_epoch, w.p("t").partition_epoch);
   ASSERT_FALSE(w.p("t").reassigning());
   w.restart();
+  w.last_choice[3] = MonoTime::max();  // it is silent
+  EXPECT_TRUE(finish_planned_moves(w.context(), 10).empty());
   w.last_choice[3] = w.now;  // it has just joined
   w.replay(finish_planned_moves(w.context(), 1));
   EXPECT_TRUE(has_planned_moves(w.builder.state()));

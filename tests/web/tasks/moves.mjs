@@ -37,11 +37,15 @@ await withCluster([], async ({ weir, page, go, get, look }) => {
     await look('plan');
     await submit('Balance', 'off');
     await settled();
-    const { partitions } = JSON.parse(await weir(['topic', 'describe', 'orders', '--json']))[0];
-    for (const node of [1, 2, 3, 4]) {
-      assert.equal(partitions.filter((p) => p.replicas.includes(node)).length, 9);
-      assert.equal(partitions.filter((p) => p.leader === node).length, 3);
-    }
+    // The node that responds may not have the last change yet.
+    await until('even shares', async () => {
+      const { partitions } = JSON.parse(await weir(['topic', 'describe', 'orders', '--json']))[0];
+      for (const node of [1, 2, 3, 4]) {
+        assert.equal(partitions.filter((p) => p.replicas.includes(node)).length, 9);
+        assert.equal(partitions.filter((p) => p.leader === node).length, 3);
+      }
+      return true;
+    });
   });
 
   await test('a throttled drain shows its moves, and can be cancelled', async () => {
