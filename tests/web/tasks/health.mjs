@@ -63,7 +63,8 @@ await withCluster(['--set', `weir.scrape.config.file=${scrapes}`], async (cluste
   const said = (process, word) =>
     until(word, () => process.result.out.includes(word) || assert.fail(process.result.err));
 
-  for (const topic of ['payments', 'poison', 'clicks', 'outbox']) await weir(['topic', 'create', topic, '-p', 1]);
+  for (const topic of ['payments', 'poison', 'spoiled', 'clicks', 'outbox'])
+    await weir(['topic', 'create', topic, '-p', 1]);
   await weir(['topic', 'create', 'orders', '-p', 2]);
 
   await test('a cluster that is well says so', async () => {
@@ -93,7 +94,7 @@ while True: c.poll(1)`);
     assert.equal((await attempt(['health'])).code, 1);
     for (const node of [2, 3]) assert.equal((await get('/v1/health', node)).problems[0].since_ms, since_ms);
     assert.match(await metrics(), /weir_partition_last_stable_offset{topic="payments",partition="0"} 3\n/);
-    assert.match(await metrics(), /weir_job_lag_records{job="totals"} 41\n/);
+    await until('the lag', async () => (await metrics()).includes('weir_job_lag_records{job="totals"} 41\n'));
     assert.match(await weir(['info']), /Open transaction billing 1/);
     await look('transaction');
     await go('/jobs');
@@ -130,8 +131,8 @@ while True: c.poll(1)`);
     await named('job_failed', 'fragile');
     await produce('poison', 180);
     await until('the lag', async () => (await get('/v1/jobs/fragile', 2)).lag === 181);
-    assert.match(await weir(['job', 'ls']), /fragile .* 181 /);
-    assert.match(await metrics(), /weir_job_lag_records{job="fragile"} 181\n/);
+    await until('the command', async () => /fragile .* 181 /.test(await weir(['job', 'ls'])));
+    await until('the metric', async () => (await metrics()).includes('weir_job_lag_records{job="fragile"} 181\n'));
     await look('jobs');
     await page.locator('[data-kind=job_failed]').getByRole('button', { name: 'Skip the record' }).click();
     await page.getByRole('dialog').getByRole('button', { name: 'Skip the record' }).click();
