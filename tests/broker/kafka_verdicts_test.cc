@@ -37,6 +37,7 @@ constexpr Difference kDifferences[] = {
     {"broker group.@(consumer|share|streams).*", kAnyPositive, true,
      "a node's defaults for groups need not lie within the bounds for single groups, and these have no bounds"},
     {"broker share.coordinator.state.topic.min.isr", kAnyPositive, true, "no more than the replicas count"},
+    {"broker *.@(ms|seconds|minutes|hours)", "1d", true, "a time may have a unit"},
     {"topic @(compression.lz4.level|local.retention.*|preallocate|remote.storage.enable)", "*", false, "no effect"},
 };
 

@@ -19,7 +19,8 @@ TEST(Exposition, WritesSamplesAsPrometheusReadsThem) {
             "# HELP process_cpu_seconds_total User and system CPU time.\n"
             "# TYPE process_cpu_seconds_total counter\n"
             "process_cpu_seconds_total 1.25\n"
-            "# HELP weir_group_lag_records Records after the group's committed offset.\n"
+            "# HELP weir_group_lag_records Records after the group's committed offset; of a share group, records "
+            "that are not acknowledged.\n"
             "# TYPE weir_group_lag_records gauge\n"
             "weir_group_lag_records{group=\"a\\\"b\\\\c\\nd\",topic=\"t\",partition=\"0\"} 7\n"
             "weir_group_lag_records{group=\"g\",topic=\"t\",partition=\"1\"} 0\n");
