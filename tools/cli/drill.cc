@@ -53,7 +53,8 @@ class Jobs : public drill::JobRunner {
       if (status.error) return failed(fmt::format("the drill's job failed: {}", *status.error));
       if (std::chrono::steady_clock::now() > until || g_interrupted)
         return failed("the drill's job does not run", ErrorCode::request_timed_out);
-      TRY_ASSIGN(job, jobs.poll(job));
+      // Under --mutate, a job may be acknowledged before it is listed.
+      if (auto polled = jobs.poll(job)) job = std::move(*polled);
     }
   }
   Status drop(client::Client& client, const std::string& name) override {
