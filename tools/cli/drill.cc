@@ -45,7 +45,12 @@ class Jobs : public drill::JobRunner {
   }
   Status start(client::Client& client, const std::string& name, const std::string& sql) override {
     JobClient jobs(client);
-    TRY_ASSIGN(JobDetails job, jobs.submit({.sql = sql, .name = name, .older_rules = true}));
+    Result<JobDetails> submitted = jobs.submit({.sql = sql, .name = name, .older_rules = true});
+    // Under --mutate, a node may acknowledge the job before it is committed, and then take it for replaced.
+    for (client::Patience patience(5000);
+         !submitted && submitted.code() == ErrorCode::already_exists && patience.pause();)
+      if (auto found = jobs.find(name)) submitted = std::move(found);
+    TRY_ASSIGN(JobDetails job, std::move(submitted));
     const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(60);
     for (;;) {
       const JobStatus status = job.status.value_or(JobStatus());
@@ -53,8 +58,7 @@ class Jobs : public drill::JobRunner {
       if (status.error) return failed(fmt::format("the drill's job failed: {}", *status.error));
       if (std::chrono::steady_clock::now() > until || g_interrupted)
         return failed("the drill's job does not run", ErrorCode::request_timed_out);
-      // Under --mutate, a job may be acknowledged before it is listed.
-      if (auto polled = jobs.poll(job)) job = std::move(*polled);
+      TRY_ASSIGN(job, jobs.poll(job));
     }
   }
   Status drop(client::Client& client, const std::string& name) override {
