@@ -7,25 +7,10 @@
 
 #include <fmt/format.h>
 
-#include "base/text/duration.h"
 #include "base/text/printable.h"
 #include "tools/cli/next_command.h"
 
 namespace weir::cli {
-
-command::Option* takes_time(command::Option* option, int64_t unit_ms) {
-  const bool whole = !std::holds_alternative<double*>(option->declared().target);
-  return option->value_name("TIME")->rewrite([unit_ms, whole](std::string& text) -> std::string {
-    char* end = nullptr;
-    (void)std::strtod(text.c_str(), &end);
-    if (*end == '\0') return "";
-    const auto ms = parse_duration(text);
-    if (!ms) return fmt::format("`{}` is not a time; expected a number, or 90s, 5m, 1h or 1h30m", printable(text));
-    text = whole ? std::to_string((*ms + unit_ms - 1) / unit_ms)
-                 : fmt::format("{}", static_cast<double>(*ms) / static_cast<double>(unit_ms));
-    return "";
-  });
-}
 
 void add_cluster_options(Command& command, ClusterOptions& options) {
   command.add_option("-b,--bootstrap,--bootstrap-server", &options.bootstrap,

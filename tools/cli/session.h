@@ -20,9 +20,6 @@ struct ClusterOptions {
   int timeout_s = 30;
 };
 
-/// Lets an option whose number counts `unit_ms` also take "90s", "5m" or "1h". A whole number is rounded up.
-command::Option* takes_time(command::Option* option, int64_t unit_ms = 1000);
-
 /// -b/--bootstrap, --dir, --json and --timeout.
 void add_cluster_options(Command& command, ClusterOptions& options);
 /// Connects to --bootstrap, else the nodes of --dir, else WEIR_BROKERS, else localhost:9092, else the running local

@@ -1,7 +1,6 @@
 #include <memory>
 
 #include "tools/cli/commands.h"
-#include "tools/cli/session.h"
 
 namespace weir::cli {
 

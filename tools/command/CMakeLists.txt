@@ -1,1 +1,1 @@
-weir_library(weir_command COLD .)
+weir_library(weir_command COLD . DEPS weir_util)

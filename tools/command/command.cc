@@ -1,9 +1,13 @@
 #include "tools/command/command.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <stdexcept>
 
 #include <fmt/format.h>
+
+#include "base/text/duration.h"
+#include "base/text/printable.h"
 
 namespace weir::command {
 namespace {
@@ -150,6 +154,20 @@ const Command* Command::subcommand(std::string_view word) const {
     if (candidate.name() == word || std::ranges::count(candidate.aliases(), word) > 0) return &candidate;
   }
   return nullptr;
+}
+
+Option* takes_time(Option* option, int64_t unit_ms) {
+  const bool whole = !std::holds_alternative<double*>(option->declared().target);
+  return option->value_name("TIME")->rewrite([unit_ms, whole](std::string& text) -> std::string {
+    char* end = nullptr;
+    (void)std::strtod(text.c_str(), &end);
+    if (*end == '\0') return "";
+    const auto ms = parse_duration(text);
+    if (!ms) return fmt::format("`{}` is not a time; expected a number, or 90s, 5m, 1h or 1h30m", printable(text));
+    text = whole ? std::to_string((*ms + unit_ms - 1) / unit_ms)
+                 : fmt::format("{}", static_cast<double>(*ms) / static_cast<double>(unit_ms));
+    return "";
+  });
 }
 
 }  // namespace weir::command

@@ -108,6 +108,9 @@ class Command {
   std::list<Command> subcommands_;
 };
 
+/// Lets an option whose number counts `unit_ms` also take "90s", "5m" or "1h". A whole number is rounded up.
+Option* takes_time(Option* option, int64_t unit_ms = 1000);
+
 /// Parses the command line into the options' targets and runs the command that it names. Returns that command's exit
 /// code; 0 after --help or --version, 2 after a usage error, 1 after an exception. Without a `version`, the program has
 /// no --version.
