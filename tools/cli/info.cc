@@ -15,18 +15,13 @@
 namespace weir::cli {
 namespace {
 
-/// "1 topic", "2 topics".
-std::string counted(int64_t n, std::string_view what) {
-  return fmt::format("{} {}{}", grouped(n), what, n == 1 ? "" : "s");
-}
-
 std::string state_text(const NodeStorage& storage, BrokerId node) {
   const auto problem = storage.problems.find(node);
   if (problem == storage.problems.end()) return "unknown";
   std::vector<std::string> parts;
   if (std::ranges::count(storage.in_safe_mode, node) > 0) parts.emplace_back("safe mode");
   if (problem->second) parts.push_back("cannot write: " + *problem->second);
-  if (const int64_t damaged = storage.damaged_on(node)) parts.push_back(counted(damaged, "damaged replica"));
+  if (const int64_t damaged = storage.damaged_on(node)) parts.push_back(count_text(damaged, "damaged replica"));
   return parts.empty() ? "ok" : fmt::format("{}", fmt::join(parts, ", "));
 }
 
@@ -45,16 +40,16 @@ void print_faults(const NodeStorage& storage, int64_t under, const std::vector<s
                silent.size() == 1 ? "es" : "");
   for (const BrokerId node : storage.in_safe_mode)
     fmt::print("Node {} is in safe mode, so its share of jobs, rules and scrapes stands still\n", node);
-  if (under > 0) fmt::print("{} {} under-replicated\n", counted(under, "partition"), under == 1 ? "is" : "are");
+  if (under > 0) fmt::print("{} {} under-replicated\n", count_text(under, "partition"), under == 1 ? "is" : "are");
   if (!leaderless.empty())
     fmt::print("{} {} no leader ({}). Start the nodes of the replicas; if they are lost, see `weir elect --help`\n",
-               counted(std::ssize(leaderless), "partition"), leaderless.size() == 1 ? "has" : "have",
+               count_text(std::ssize(leaderless), "partition"), leaderless.size() == 1 ? "has" : "have",
                first_few(leaderless));
   std::vector<std::string> damaged;
   for (const auto& [tp, nodes] : storage.damaged) damaged.push_back(tp.to_string());
   if (!damaged.empty())
     fmt::print("{} {} damaged records ({}). If that is not repaired soon, the node's log says what to do\n",
-               counted(std::ssize(damaged), "partition"), damaged.size() == 1 ? "has" : "have", first_few(damaged));
+               count_text(std::ssize(damaged), "partition"), damaged.size() == 1 ? "has" : "have", first_few(damaged));
 }
 
 Status run(const ClusterOptions& options) {
@@ -119,8 +114,8 @@ Status run(const ClusterOptions& options) {
     return {};
   }
   fmt::print("Cluster {}: {} up, {} ({} internal), {}{}\n", metadata.cluster_id.value_or("without id"),
-             counted(std::ssize(metadata.brokers) - std::ssize(storage.silent), "node"), counted(topics, "topic"),
-             internal, counted(partitions, "partition"), problem_lines(unlisted_voters));
+             count_text(std::ssize(metadata.brokers) - std::ssize(storage.silent), "node"), count_text(topics, "topic"),
+             internal, count_text(partitions, "partition"), problem_lines(unlisted_voters));
   if (!current) fmt::print("The node that reports this has lost the controller, so all of it may be out of date\n");
   if (!diagnosis) print_faults(storage, under, leaderless);
   if (diagnosis && !diagnosis->problems.empty()) fmt::print("\n{}\n", problems_text(*diagnosis));
