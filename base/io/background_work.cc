@@ -1,62 +1,163 @@
 #include "base/io/background_work.h"
 
+#include <pthread.h>
+#include <sched.h>
+
+#include <algorithm>
+#include <condition_variable>
 #include <mutex>
+#include <system_error>
 #include <thread>
 #include <utility>
 
 #include "base/io/bulk_work.h"
+#include "base/util/check.h"
 
 namespace weir::io {
+namespace {
 
-struct BackgroundWork::Shared {
-  std::mutex mutex;
+constexpr Duration kThreadIdleMax = 5s;
+
+/// At least two, so that one long computation does not hold up all others.
+size_t pool_threads() {
+  cpu_set_t allowed;
+  return static_cast<size_t>(
+      std::clamp(sched_getaffinity(0, sizeof allowed, &allowed) == 0 ? CPU_COUNT(&allowed) : 0, 2, 16));
+}
+
+}  // namespace
+
+/// The computations of one BackgroundWork that have not begun. Guarded by the pool's mutex.
+struct BackgroundWork::Lane {
   BackgroundWork* owner = nullptr;  // changed only on the runtime's thread, which may therefore read it without the
                                     // lock
-  std::deque<std::function<void()>> work;
-  bool draining = false;
+  Mode mode = Mode::serial;
+  std::deque<std::pair<uint64_t, std::function<void()>>> work;
+  size_t running = 0;
+  bool queued = false;
 };
 
-BackgroundWork::BackgroundWork(Runtime& runtime) : runtime_(runtime), shared_(std::make_shared<Shared>()) {
-  shared_->owner = this;
-}
-
-BackgroundWork::~BackgroundWork() {
-  const std::lock_guard lock(shared_->mutex);
-  shared_->owner = nullptr;
-  shared_->work.clear();
-}
-
-void BackgroundWork::run(std::function<void()> work, std::function<void()> done) {
-  done_.push_back(std::move(done));
-  {
-    const std::lock_guard lock(shared_->mutex);
-    shared_->work.push_back(std::move(work));
-    if (std::exchange(shared_->draining, true)) return;
+class BackgroundWork::Pool {
+ public:
+  /// Never destroyed: its threads may outlive main(). A child process begins with a new one.
+  static Pool& get() {
+    static Pool* pool = [] {
+      pthread_atfork(nullptr, nullptr, [] { pool = new Pool; });
+      return new Pool;
+    }();
+    return *pool;
   }
-  if (runtime_.backend() == "sim") return runtime_.post([shared = shared_] { drain(shared); });
-  std::thread([shared = shared_] {
-    const BulkWork bulk;
-    drain(shared);
-  }).detach();
-}
 
-void BackgroundWork::drain(const std::shared_ptr<Shared>& shared) {
-  std::unique_lock lock(shared->mutex);
-  while (!shared->work.empty()) {
-    std::function<void()> work = std::move(shared->work.front());
-    shared->work.pop_front();
+  void add(const std::shared_ptr<Lane>& lane, uint64_t number, std::function<void()> work) {
+    std::unique_lock lock(mutex_);
+    lane->work.emplace_back(number, std::move(work));
+    queue(lane);
+    if (lane->mode == Mode::serial && lane->running > 0) return;
+    if (idle_ > woken_) return ++woken_, lock.unlock(), wake_.notify_one();
+    if (threads_ == threads_max_) return;
+    try {
+      std::thread([this] { work_on(); }).detach();
+      ++threads_;
+    } catch (const std::system_error&) {
+      while (threads_ == 0 && !lanes_.empty()) run_next(lock);  // the system has no thread to give
+    }
+  }
+
+  void leave(Lane& lane) {
+    const std::lock_guard lock(mutex_);
+    lane.owner = nullptr;
+    lane.work.clear();
+  }
+
+ private:
+  void queue(const std::shared_ptr<Lane>& lane) {
+    if (lane->work.empty() || (lane->mode == Mode::serial && lane->running > 0)) return;
+    if (!std::exchange(lane->queued, true)) lanes_.push_back(lane);
+  }
+
+  void work_on() {
+    pthread_setname_np(pthread_self(), "weir-pool");
+    const BulkWork bulk;
+    std::unique_lock lock(mutex_);
+    for (bool woken = true; woken || !lanes_.empty();) {
+      while (!lanes_.empty()) run_next(lock);
+      ++idle_;
+      woken = wake_.wait_for(lock, kThreadIdleMax, [this] { return woken_ > 0; });
+      --idle_;
+      if (woken) --woken_;
+    }
+    --threads_;
+  }
+
+  void run_next(std::unique_lock<std::mutex>& lock) {
+    const std::shared_ptr<Lane> lane = std::move(lanes_.front());
+    lanes_.pop_front();
+    lane->queued = false;
+    if (lane->work.empty()) return;
+    const uint64_t number = lane->work.front().first;
+    std::function<void()> work = std::move(lane->work.front().second);
+    lane->work.pop_front();
+    ++lane->running;
+    queue(lane);
     lock.unlock();
     std::exchange(work, nullptr)();
     lock.lock();
-    if (!shared->owner) break;
-    shared->owner->runtime_.post([shared] {
-      if (!shared->owner) return;
-      const std::function<void()> done = std::move(shared->owner->done_.front());
-      shared->owner->done_.pop_front();
-      done();
+    --lane->running;
+    queue(lane);
+    if (!lane->owner) return;
+    lane->owner->runtime_.post([lane, number] {
+      if (lane->owner) lane->owner->ended(number);
     });
+    lock.unlock();
+    give_way();
+    lock.lock();
   }
-  shared->draining = false;
+
+  const size_t threads_max_ = pool_threads();
+  std::mutex mutex_;
+  std::condition_variable wake_;
+  std::deque<std::shared_ptr<Lane>> lanes_;  // that have work which may begin
+  size_t threads_ = 0, idle_ = 0;
+  size_t woken_ = 0;  // of the idle ones
+};
+
+BackgroundWork::BackgroundWork(Runtime& runtime, Mode mode) : runtime_(runtime), lane_(std::make_shared<Lane>()) {
+  lane_->owner = this;
+  lane_->mode = mode;
+}
+
+BackgroundWork::~BackgroundWork() { Pool::get().leave(*lane_); }
+
+void BackgroundWork::run(std::function<void()> work, std::function<void()> done) {
+  CHECK(work || !calls_.empty(), "nothing to wait for");
+  const uint64_t number = first_number_ + calls_.size();
+  calls_.push_back({.done = std::move(done), .ended = !work});
+  if (!work) return;
+  if (runtime_.backend() == "sim") return simulate(std::move(work), number);
+  Pool::get().add(lane_, number, std::move(work));
+}
+
+void BackgroundWork::simulate(std::function<void()> work, uint64_t number) {
+  const MonoTime begin = lane_->mode == Mode::serial ? std::max(runtime_.now(), simulated_until_) : runtime_.now();
+  simulated_until_ = begin +
+                     std::chrono::microseconds(runtime_.random().below(runtime_.random().chance(1, 20) ? 5000 : 300));
+  calls_.back().simulated = std::make_unique<Timer>([this, number, work = std::move(work)] {
+    work();
+    runtime_.defer([lane = lane_, number] {
+      if (lane->owner) lane->owner->ended(number);
+    });
+  });
+  runtime_.arm(*calls_.back().simulated, simulated_until_);
+}
+
+void BackgroundWork::ended(uint64_t number) {
+  calls_[number - first_number_].ended = true;
+  for (const auto lane = lane_; lane->owner && !calls_.empty() && calls_.front().ended;) {
+    const std::function<void()> done = std::move(calls_.front().done);
+    calls_.pop_front();
+    ++first_number_;
+    done();
+  }
 }
 
 }  // namespace weir::io

@@ -7,29 +7,43 @@
 
 namespace weir::io {
 
-/// Runs computations beside a runtime's thread, one at a time and in order. Its thread exists only while there is work.
-/// In the simulator, which has one thread, each takes a turn of the runtime instead.
+/// Runs computations beside a runtime's thread, and reports their ends in the order of the calls. All objects of this
+/// class share one pool of 2 to 16 threads, and take turns in it. A thread ends after some seconds without work.
+/// In the simulator, which has one thread, a computation is a timer of the runtime, with a delay that the seed decides.
 class BackgroundWork {
  public:
-  explicit BackgroundWork(Runtime& runtime);
+  /// Whether the computations of this object may run at the same time.
+  enum class Mode { serial, parallel };
+
+  explicit BackgroundWork(Runtime& runtime, Mode mode = Mode::serial);
   /// Does not wait: a computation that has begun ends by itself, and no further `done` is called.
   ~BackgroundWork();
   BackgroundWork(const BackgroundWork&) = delete;
   BackgroundWork& operator=(const BackgroundWork&) = delete;
 
   /// `work` must own all that it uses, since it may outlive the caller. `done` follows in a later turn, and never
-  /// leaves the runtime's thread.
+  /// leaves the runtime's thread; it may destroy this object. Without `work`, `done` just takes its place in the order.
+  /// Precondition for that: pending() > 0.
   void run(std::function<void()> work, std::function<void()> done);
   /// The number of calls whose `done` is still to come.
-  size_t pending() const { return done_.size(); }
+  size_t pending() const { return calls_.size(); }
 
  private:
-  struct Shared;
-  static void drain(const std::shared_ptr<Shared>& shared);
+  struct Lane;
+  class Pool;
+  struct Call {
+    std::function<void()> done;
+    bool ended = false;
+    std::unique_ptr<Timer> simulated;
+  };
+  void simulate(std::function<void()> work, uint64_t number);
+  void ended(uint64_t number);
 
   Runtime& runtime_;
-  std::shared_ptr<Shared> shared_;
-  std::deque<std::function<void()>> done_;
+  std::shared_ptr<Lane> lane_;
+  std::deque<Call> calls_;
+  uint64_t first_number_ = 0;  // of `calls_`
+  MonoTime simulated_until_{0};
 };
 
 }  // namespace weir::io

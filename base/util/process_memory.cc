@@ -1,6 +1,13 @@
 #include "base/util/process_memory.h"
 
+#include <link.h>
 #include <malloc.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include <fstream>
+#include <span>
+#include <string>
 
 namespace weir {
 
@@ -15,6 +22,25 @@ void give_back_memory() {
 #ifdef __GLIBC__
   ::malloc_trim(0);
 #endif
+}
+
+void give_back_startup_pages() {
+  std::ifstream status("/proc/self/status");
+  std::string line;
+  while (std::getline(status, line) && !line.starts_with("TracerPid:")) continue;
+  if (line != "TracerPid:\t0") return;  // a debugger's breakpoints are in these pages
+  ::dl_iterate_phdr(
+      [](dl_phdr_info* object, size_t, void*) {
+        const auto page = static_cast<uintptr_t>(::getpagesize());
+        for (const auto& segment : std::span(object->dlpi_phdr, object->dlpi_phnum)) {
+          if (segment.p_type != PT_LOAD || (segment.p_flags & PF_W) != 0) continue;
+          const uintptr_t at = object->dlpi_addr + segment.p_vaddr;
+          const uintptr_t begin = (at + page - 1) / page * page, end = (at + segment.p_filesz) / page * page;
+          if (begin < end) ::madvise(reinterpret_cast<void*>(begin), end - begin, MADV_DONTNEED);
+        }
+        return 0;
+      },
+      nullptr);
 }
 
 }  // namespace weir

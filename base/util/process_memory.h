@@ -10,4 +10,8 @@ void keep_freed_memory();
 /// Returns what is free now to the system. Takes some milliseconds, so call it only after much was freed for good.
 void give_back_memory();
 
+/// A start touches far more of the program and its libraries than a node needs afterwards: symbol tables, relocations,
+/// initializers. This unmaps their unmodified pages; those that are still needed come back from the page cache.
+void give_back_startup_pages();
+
 }  // namespace weir

@@ -1,5 +1,6 @@
 #include "base/wire/compress.h"
 
+#include <isa-l/igzip_lib.h>
 #include <lz4frame.h>
 #include <snappy.h>
 #include <zlib.h>
@@ -7,6 +8,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 
 #include "base/util/check.h"
 
@@ -62,7 +64,30 @@ struct Deflater {
   ~Deflater() { deflateEnd(&z); }
 };
 
+/// What clients send is one member with a bare header, which isa-l inflates several times as fast as zlib. But it is
+/// lax about headers and tells errors apart less well, so anything else is left to zlib. It also takes incomplete
+/// Huffman codes, which zlib refuses and no encoder writes.
+std::optional<Buffer> gunzip_usual(ConstBytes in, size_t limit) {
+  constexpr uint8_t kBareHeader[] = {0x1f, 0x8b, 8, 0};
+  constexpr size_t kHeaderAndTrailer = 18, kRatioMax = 64;
+  if (in.size() <= kHeaderAndTrailer || !std::ranges::equal(in.first(4), kBareHeader)) return std::nullopt;
+  const size_t size = load_le<uint32_t>(in.last(4).data());
+  if (size == 0 || size > std::min(limit, kRatioMax * in.size())) return std::nullopt;
+  thread_local const auto state = std::make_unique<inflate_state>();
+  Buffer out = Buffer::allocate(size);
+  isal_inflate_init(state.get());
+  state->crc_flag = ISAL_GZIP;
+  state->next_in = const_cast<uint8_t*>(in.data());
+  state->avail_in = static_cast<uint32_t>(in.size());
+  state->next_out = out.data();
+  state->avail_out = static_cast<uint32_t>(size);
+  const bool whole = isal_inflate(state.get()) == ISAL_DECOMP_OK && state->block_state == ISAL_BLOCK_FINISH &&
+                     state->avail_in == 0 && state->read_in_length < 8 && state->avail_out == 0;
+  return whole ? std::optional(std::move(out)) : std::nullopt;
+}
+
 Result<Buffer> gunzip(ConstBytes in, size_t limit) {
+  if (auto usual = gunzip_usual(in, limit)) return std::move(*usual);
   thread_local Inflater inflater;
   z_stream& z = inflater.z;
   Output out(first_guess(in), limit);

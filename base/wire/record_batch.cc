@@ -7,6 +7,7 @@
 #include "base/util/prefetch.h"
 #include "base/util/short_bytes.h"
 #include "base/util/varint.h"
+#include "base/wire/record_summary.h"
 
 namespace weir::wire {
 
@@ -191,7 +192,7 @@ Result<RecordIterator> RecordIterator::open(const RecordBatchView& batch, size_t
   return it;
 }
 
-std::optional<RecordView> RecordIterator::fail(const char* where) {
+[[gnu::noinline]] std::optional<RecordView> RecordIterator::fail(const char* where) {
   status_ = Error(ErrorCode::invalid_record, where);
   return std::nullopt;
 }
@@ -203,6 +204,8 @@ std::optional<RecordView> RecordIterator::next() {
   int32_t length = 0;
   if (!get_record_length(p, end_, length)) return fail("record length");
   const uint8_t* const end = p + length;
+  // Records tend to be of similar size, so this is about where a later one begins.
+  if (const ptrdiff_t ahead = 8 * (end - p_); ahead < end_ - end) prefetch(end + ahead);
   if (p++ == end) return fail("record attributes");  // none are defined
   int64_t timestamp_delta = 0;
   int32_t offset_delta = 0, header_count = 0;
@@ -238,6 +241,17 @@ std::optional<RecordView> RecordIterator::next() {
   return std::optional<RecordView>(
       std::in_place,
       Parsed{add(base_offset_, offset_delta), timestamp, offset_delta, header_count, key, value, {headers, end}});
+}
+
+[[gnu::flatten]] std::optional<RecordSummary> summarize(RecordIterator records) {
+  RecordSummary all;
+  for (int32_t expected = 0; const auto record = records.next(); ++expected) {
+    if (record->offset_delta != expected) return std::nullopt;
+    all.min_timestamp = std::min(all.min_timestamp, record->timestamp);
+    all.max_timestamp = std::max(all.max_timestamp, record->timestamp);
+    all.all_have_keys = all.all_have_keys && record->key;
+  }
+  return records.status() ? std::optional(all) : std::nullopt;
 }
 
 void RecordIterator::skip(int32_t count) {

@@ -53,7 +53,7 @@ def main():
         c0, t0 = cpu_seconds(p.pid), time.monotonic()
         time.sleep(10)
         busy = (cpu_seconds(p.pid) - c0) / (time.monotonic() - t0) * 100
-        say(f"idle: {memory_mib(p.pid):.1f} MiB resident (target 30), {busy:.2f} % of a core (target 1)")
+        say(f"idle: {memory_mib(p.pid):.1f} MiB resident (target 15), {busy:.2f} % of a core (target 1)")
     finally:
         stop(p)
     # it ends with its parent

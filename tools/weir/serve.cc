@@ -482,6 +482,7 @@ int serve(ServeOptions options) {
                    kafka.to_string().c_str(), http_url.empty() ? "off" : http_url.c_str());
     std::fflush(stdout);
     status.set_ready();
+    give_back_startup_pages();
     for (service::Service* service : services) service->start();
   };
   SignalThread signals(rt, stop);

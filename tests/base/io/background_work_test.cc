@@ -23,6 +23,29 @@ TEST_P(BackgroundWorks, EachResultArrivesAfterItsWorkAndInOrder) {
   EXPECT_EQ(results, (std::vector{0, 1, 4}));
 }
 
+TEST_P(BackgroundWorks, ParallelWorkEndsInOrderAndWhatHasNoWorkWaitsItsTurn) {
+  BackgroundWork background(rt(), BackgroundWork::Mode::parallel);
+  std::vector<int> ended, expected;
+  for (int i = 0; i < 200; ++i) {
+    const auto worked = std::make_shared<bool>(i % 3 == 2);
+    std::function<void()> work;
+    if (!*worked) work = [worked] { *worked = true; };
+    background.run(std::move(work), [worked, i, &ended] { ended.push_back(*worked ? i : -1); });
+    expected.push_back(i);
+  }
+  ASSERT_TRUE(run_until([&] { return background.pending() == 0; }));
+  EXPECT_EQ(ended, expected);
+}
+
+TEST(BackgroundWork, ParallelWorkRunsOnSeveralThreadsAtOnce) {
+  const auto backend = make_backend("posix");
+  BackgroundWork background(backend->runtime(), BackgroundWork::Mode::parallel);
+  const auto second = std::make_shared<std::promise<void>>();
+  background.run([ran = second->get_future().share()] { ran.wait(); }, [] {});
+  background.run([second] { second->set_value(); }, [] {});
+  EXPECT_TRUE(backend->run_until([&] { return background.pending() == 0; }));
+}
+
 TEST(BackgroundWork, NeitherTheRuntimeNorTheOwnersEndWaitsForIt) {
   const auto backend = make_backend("posix");
   std::promise<void> release;

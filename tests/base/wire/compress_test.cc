@@ -6,6 +6,8 @@
 
 #include <string>
 
+#include "base/util/rng.h"
+
 namespace weir::wire {
 namespace {
 
@@ -92,6 +94,27 @@ TEST(Compress, NothingMayFollowAnEmptySnappyBlock) {
   const uint8_t empty[] = {0}, more[] = {0, 1, 2};
   EXPECT_TRUE(decompress(Compression::snappy, empty, 100).ok());
   EXPECT_EQ(decompress(Compression::snappy, more, 100).code(), ErrorCode::malformed);
+}
+
+TEST(Compress, ChangedGzipIsRefusedOrMeansTheSame) {
+  const std::string text = sample(20'000);
+  const Buffer packed = compress(Compression::gzip, as_bytes(text)).value();
+  SplitMix64 random(1);
+  for (int i = 0; i < 3000; ++i) {
+    std::string bytes(as_string(packed));
+    const bool same_length = i % 3 == 0;
+    if (same_length) bytes[random.below(bytes.size())] ^= static_cast<char>(1 << random.below(8));
+    if (i % 3 == 1) bytes.resize(1 + random.below(bytes.size() - 1));
+    if (i % 3 == 2) bytes += bytes.substr(bytes.size() - 1 - random.below(12));  // also the trailer once more
+    const auto back = decompress(Compression::gzip, as_bytes(bytes), 1 << 20);
+    ASSERT_TRUE(!back || (same_length && as_string(*back) == text)) << i;
+  }
+}
+
+TEST(Compress, TwoGzipMembersOfEqualSizeAreBothRead) {
+  const std::string text = sample(5000);
+  const std::string member(as_string(compress(Compression::gzip, as_bytes(text)).value()));
+  EXPECT_EQ(as_string(decompress(Compression::gzip, as_bytes(member + member), 1 << 20).value()), text + text);
 }
 
 TEST(Compress, SeveralGzipMembersAreOne) {

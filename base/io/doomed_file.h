@@ -1,0 +1,31 @@
+#pragma once
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "base/io/runtime.h"
+
+namespace weir::io {
+
+/// Keeps a file open that is about to be deleted, so that its blocks can be freed a few at a time. Freeing a gigabyte
+/// at once can occupy a disk for half a second.
+class DoomedFile {
+ public:
+  /// Null if the file is smaller than `bytes_min` or cannot be opened, and in the simulator.
+  static std::shared_ptr<DoomedFile> hold(const Runtime& runtime, const std::string& path, uint64_t bytes_min);
+  explicit DoomedFile(int fd) : fd_(fd) {}
+  ~DoomedFile() { close(); }
+  DoomedFile(const DoomedFile&) = delete;
+  DoomedFile& operator=(const DoomedFile&) = delete;
+
+  enum class Left { some, nothing, in_use };
+  /// Frees the last `bytes`, unless the file still has a name or is open elsewhere, as in a backup. Blocks.
+  Left shrink(uint64_t bytes);
+  /// Leaves the rest to the system. Blocks if that frees it.
+  void close();
+
+ private:
+  int fd_;
+};
+
+}  // namespace weir::io

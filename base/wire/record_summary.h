@@ -1,0 +1,18 @@
+#pragma once
+#include <optional>
+
+#include "base/wire/record_batch.h"
+
+namespace weir::wire {
+
+/// What a broker has to know about the records of a produced batch.
+struct RecordSummary {
+  WallMillis min_timestamp = INT64_MAX, max_timestamp = INT64_MIN;
+  bool all_have_keys = true;
+};
+
+/// Several times as fast as calling next() for each record. None if one is invalid, or if their offset deltas do not
+/// count up from 0.
+std::optional<RecordSummary> summarize(RecordIterator records);
+
+}  // namespace weir::wire
