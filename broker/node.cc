@@ -310,6 +310,7 @@ Status NodeImpl::open() {
   lo.journal_bytes_max = static_cast<uint64_t>(c.weir_journal_bytes);
   lo.journal_grows_for_batches = !c.set.contains("weir.journal.bytes");
   if (options_.journal_bytes) lo.journal_bytes_initial = options_.journal_bytes;
+  if (options_.large_batch_bytes) lo.through_bytes_min = options_.large_batch_bytes;
   lo.tail_cache_bytes = static_cast<uint64_t>(c.weir_tail_cache_bytes);
   lo.tail_cache_unread_bytes = static_cast<uint64_t>(c.weir_tail_cache_unread_bytes);
   lo.direct_segments = c.weir_segments_direct;
@@ -359,6 +360,7 @@ Status NodeImpl::open() {
                                                   *fetch_, suspects_, dialled_});
   // Nodes without separate controller listeners can reach each other only through those for clients.
   if (plan_.controllers_apart(options_.voters, c.node_id)) services_->controller_listeners = plan_.controller_names;
+  if (options_.large_batch_bytes) services_->pool_bytes_min = options_.large_batch_bytes;
   topics_.attach(*services_);
   producer_ids_.attach(*services_);
   groups_.attach(*services_);

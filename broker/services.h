@@ -10,6 +10,7 @@
 #include "base/metrics/recent_latency.h"
 #include "base/service/routes.h"
 #include "base/wire/messages/weir_node_view.h"
+#include "broker/net/request_work.h"
 #include "replication/controller/quorum_node.h"
 #include "replication/metadata/image.h"
 #include "replication/partition/replica_manager.h"
@@ -78,6 +79,9 @@ struct Services {
   std::vector<std::string> dialled_listeners{};
   /// Only these listeners accept the APIs that controllers use among themselves; empty: every listener does.
   std::vector<std::string> controller_listeners{};
+  RequestWork request_work{runtime};
+  size_t pool_bytes_min = 2 << 20;  // a produce request that costs as much as so many plain bytes is checked in the
+                                    // pool
   metrics::RecentLatency produce_latency{};  // from the arrival of a produce request to its response
   /// What this node knows about itself, for the dashboards of the other nodes; set by broker/status.
   std::function<wire::WeirNodeViewResponse()> node_view{};

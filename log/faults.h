@@ -24,6 +24,12 @@ struct Mutations {
   bool compact_aborted_keys = false;       // an aborted record counts as the last one of its key
   bool compact_ignores_replicas = false;   // tombstones and markers are removed by time alone
   bool compact_marker_before_records = false;  // a commit marker is removed although records of its transaction stay
+  bool through_without_sync = false;           // records that are written through are not synced
+  bool through_skips_earlier = false;          // nor is what the segment's file got before them
+  bool through_without_names = false;          // nor are the names of the file and its directory
+  bool through_in_any_segment = false;         // they may go to a segment that a start deletes
+  bool through_ignores_cuts = false;           // a start expects them in the file although they were truncated
+  bool through_forgets_log = false;  // checkpoints skip a log whose records were written through during the last one
 };
 WEIR_SWITCHES(Mutations, mutations)
 

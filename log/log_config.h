@@ -37,6 +37,8 @@ struct LogConfig {
   FlushPolicy flush = FlushPolicy::ack;
   bool system = false;  // the node's own records: accepted even when the disk is nearly full
                         // (LogSetOptions::free_bytes_floor)
+
+  bool operator==(const LogConfig&) const = default;
 };
 
 }  // namespace weir::log

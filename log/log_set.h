@@ -60,6 +60,7 @@ struct LogSetOptions {
   uint64_t tail_cache_bytes = 64ull << 20;        // for all partitions together
   uint64_t tail_cache_unread_bytes = 8ull << 20;  // beyond this, it keeps only what is unwritten or about to be read
   uint32_t journal_groups_in_flight = 4;
+  uint64_t through_bytes_min = 64ull << 10;  // such an append is written only to its segment (format.md §13)
   /// A batch may take a quarter of the journal. With this, the journal grows beyond `journal_bytes_max` for a larger
   /// one, if the disk has room.
   bool journal_grows_for_batches = false;
@@ -140,7 +141,7 @@ class LogSet {
 
   virtual bool offline() const = 0;
   virtual StorageState storage() const { return offline() ? StorageState::failed : StorageState::writable; }
-  /// When the oldest journal write still in flight was issued, if there is one.
+  /// When the oldest write was issued that is still in flight and holds up acknowledgements, if there is one.
   virtual std::optional<MonoTime> write_pending_since() const { return std::nullopt; }
   virtual CompactionCounts compacted() const { return {}; }
   /// None unless the log is compacted.

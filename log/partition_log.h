@@ -54,7 +54,7 @@ struct ReadRequest {
   Offset up_to = INT64_MAX;  // exclusive: batches that begin at or above are left out
   size_t max_bytes = 1 << 20;
   bool at_least_one = true;  // return the first batch whole, even if it is larger than max_bytes
-  bool sequential = false;   // the reader will continue at next_offset, so the tail cache should keep what follows
+  bool sequential = false;   // the reader will continue at next_offset, so what follows is kept in memory or read ahead
 };
 struct ReadResult {
   BufferChain batches;     // whole batches, verbatim; the first may begin below `from`
@@ -105,11 +105,12 @@ class PartitionLog {
   /// Appends one or more produced batches. Validates them (magic, CRC, size, offset sequence, timestamps, codec),
   /// checks the producer's sequence, and sets offsets and `epoch` in place. Keeps the bytes without copying, so nobody
   /// else may write to them. `origin` client: checks idempotence and refuses control batches (the caller verifies that
-  /// a transactional batch belongs to a transaction); coordinator, raft: trusted. Errors: corrupt_message,
+  /// a transactional batch belongs to a transaction); checked: the same, but prepare_produced() has returned
+  /// them; coordinator, raft: trusted. Errors: corrupt_message,
   /// invalid_record, message_too_large, record_list_too_large, invalid_timestamp, invalid_txn_state,
   /// unsupported_for_message_format, unsupported_compression_type, out_of_order_sequence_number,
   /// invalid_producer_epoch, transaction_coordinator_fenced, kafka_storage_error, no_space, request_timed_out.
-  enum class Origin { client, coordinator, raft };
+  enum class Origin { client, checked, coordinator, raft };
   virtual Result<AppendInfo> append_as_leader(Buffer batches, LeaderEpoch epoch, Origin origin = Origin::client) = 0;
   /// Appends batches fetched from the leader, keeping their offsets and epochs. Errors: as above; offset_out_of_range
   /// if they begin below the log end.

@@ -4,6 +4,7 @@
 
 #include "base/util/flatten.h"
 #include "base/wire/record_batch.h"
+#include "base/wire/record_summary.h"
 
 namespace weir::log {
 namespace {
@@ -75,6 +76,14 @@ Result<wire::RecordIterator> open_records(const wire::RecordBatchView& view, siz
   return records;
 }
 
+Status check_each(wire::RecordIterator records, const LogConfig& config, WallMillis now) {
+  for (int32_t expected = 0; const auto record = records.next(); ++expected) {
+    if (record->offset_delta != expected) return invalid("the records' offsets are not consecutive");
+    TRY(check_record(*record, config, now));
+  }
+  return records.status();
+}
+
 /// Checks every record (structure, timestamp, key), then sets the header's timestamp: the largest of the records or,
 /// with LogAppendTime, `now`.
 Status check_records(Bytes batch, const LogConfig& config, WallMillis now, size_t& expansion_left) {
@@ -84,15 +93,13 @@ Status check_records(Bytes batch, const LogConfig& config, WallMillis now, size_
     return Error(ErrorCode::invalid_timestamp, "validator", "a producer may not set log append time");
   TRY_ASSIGN(auto view, wire::RecordBatchView::parse(batch));
   TRY_ASSIGN(auto records, open_records(view, expansion_left));
-  WallMillis max_timestamp = -1;
-  int32_t expected = 0;
-  while (auto record = records.next()) {
-    if (record->offset_delta != expected++) return invalid("the records' offsets are not consecutive");
-    TRY(check_record(*record, config, now));
-    max_timestamp = std::max(max_timestamp, record->timestamp);
-  }
-  TRY(records.status());
-  CHECK(expected == b.record_count(), "the iterator ended early without an error", expected, b.record_count());
+  const auto all = wire::summarize(records);
+  const bool plainly_valid = all && (all->all_have_keys || !config.cleanup_compact) &&
+                             check_timestamp(all->min_timestamp, config, now) &&
+                             check_timestamp(all->max_timestamp, config, now);
+  if (!plainly_valid) TRY(check_each(std::move(records), config, now));
+  CHECK(all.has_value(), "two passes over the records differ");
+  const WallMillis max_timestamp = std::max<WallMillis>(all->max_timestamp, -1);
   if (append_time)
     wire::set_log_append_time(batch, now);
   else if (max_timestamp != b.max_timestamp())
@@ -140,6 +147,18 @@ Result<Buffer> in_topic_codec(Buffer batches, const LogConfig& config) {
   }
   if (chain_size(converted) > config.segment_bytes) return Error(ErrorCode::record_list_too_large, "validator");
   return flatten(converted);
+}
+
+std::optional<Buffer> prepare_produced(Buffer batch, const LogConfig& config, WallMillis now) {
+  size_t expansion_left = 0;
+  LogConfig rules = config;
+  if (config.message_timestamp_type == TimestampType::log_append_time) {  // the append sets it
+    rules.message_timestamp_type = TimestampType::create_time;
+    rules.message_timestamp_before_max_ms = rules.message_timestamp_after_max_ms = INT64_MAX;
+  }
+  if (!validate_produced(batch.mutable_bytes(), rules, Origin::client, now, expansion_left)) return std::nullopt;
+  auto converted = in_topic_codec(std::move(batch), config);
+  return converted ? std::optional(std::move(*converted)) : std::nullopt;
 }
 
 std::vector<RecordError> invalid_records(ConstBytes batch, const LogConfig& config, WallMillis now) {

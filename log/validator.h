@@ -26,6 +26,10 @@ Status validate_produced(Bytes batches, const LogConfig& config, PartitionLog::O
 /// Errors: message_too_large if one no longer fits.
 Result<Buffer> in_topic_codec(Buffer batches, const LogConfig& config);
 
+/// Both of these for a client's batch, on any thread. None if it is invalid or expands unusually far: then it has to be
+/// appended as it came, which yields the error, or counts its expansion.
+std::optional<Buffer> prepare_produced(Buffer batch, const LogConfig& config, WallMillis now);
+
 struct RecordError {
   int32_t index;  // in its batch
   Error error;

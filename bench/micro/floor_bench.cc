@@ -1,8 +1,8 @@
 // The least that three nodes can do with a produced batch: each receives it over loopback, computes its CRC, writes it
 // durably to a ring file and acknowledges it; the leader also sends it to the other two. No protocol, no segments.
 //   weir_bench_floor DIR [BATCH_KIB [TOTAL_MIB [TARGET]]]
-// TARGET `both` also copies the batch and appends it to a growing file, as Weir does for its segments; `segment` only
-// does that, durably, as a log without a journal would.
+// TARGET `both` also copies the batch and appends it to a growing file, as Weir does with small batches; `segment` only
+// does that, durably, as Weir does with large ones.
 // Prints the CPU time of the three nodes, without the producer's, for one run; take the median of five.
 #include <poll.h>
 

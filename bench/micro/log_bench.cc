@@ -132,7 +132,8 @@ void BM_RecoveryScan(benchmark::State& state) {
   begin.position = CommitJournal::kBlock;
   int64_t entries = 0;
   {
-    CommitJournal journal(*bench.runtime, quiet, JournalOptions{});
+    DiskScheduler scheduler(*bench.runtime, [] { return false; });
+    CommitJournal journal(*bench.runtime, scheduler, quiet, JournalOptions{});
     journal.start(file, kRing, begin, 7);
     const Buffer body = Buffer::copy_of(std::vector<uint8_t>(static_cast<size_t>(state.range(0)), 'x'));
     while (journal.live_bytes() < kRing - (1u << 20)) {

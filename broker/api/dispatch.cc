@@ -171,10 +171,17 @@ void Dispatcher::on_frame(Buffer frame, ReplyTicket ticket) {
     request.connection->count_as_peer();
   else if (key == wire::FetchRequest::kApiKey || key == wire::ShareFetchRequest::kApiKey)
     ticket.hold_others();
-  it->second.run(request, parsed->body, std::make_shared<ReplyTicket>(std::move(ticket)));
+  auto shared_ticket = std::make_shared<ReplyTicket>(std::move(ticket));
+  // A produce request takes its place in the order by itself, so that its check can begin now.
+  if (key == wire::ProduceRequest::kApiKey || !node_->request_work.busy_with(*request.connection))
+    return it->second.run(request, parsed->body, std::move(shared_ticket));
+  node_->request_work.run(
+      *request.connection, nullptr,
+      [run = it->second.run, request, body = parsed->body, shared_ticket] { run(request, body, shared_ticket); });
 }
 
 void Dispatcher::on_closed(Connection& connection) {
+  node_->request_work.closed(connection);
   if (closed) closed(connection);
 }
 

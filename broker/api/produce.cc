@@ -3,6 +3,7 @@
 #include "base/util/flatten.h"
 #include "base/wire/record_batch.h"
 #include "broker/api/handlers.h"
+#include "broker/api/produce_checks.h"
 #include "broker/topic_creator.h"
 #include "broker/txn/txn_participant.h"
 #include "log/validator.h"
@@ -21,6 +22,7 @@ struct Pending {
   MonoTime began;
   int16_t acks;
   Duration timeout;
+  std::shared_ptr<ProduceChecks> checks;
 };
 
 /// One partition of a request.
@@ -89,9 +91,12 @@ void refuse(Pending& p, const Target& target, ErrorCode code, std::string messag
 
 void append(const std::shared_ptr<Pending>& p, const Target& target, replication::Partition& partition,
             Buffer records) {
+  using Origin = log::PartitionLog::Origin;
+  const auto checked = p->checks ? p->checks->take(target.topic, target.partition, partition.log().config())
+                                 : std::nullopt;
   ++p->open;
   partition.produce(
-      records, p->acks, p->timeout, log::PartitionLog::Origin::client,
+      checked.value_or(records), p->acks, p->timeout, checked ? Origin::checked : Origin::client,
       [p, t = target.topic, i = target.partition, tp = partition.tp()](Result<replication::ProduceOutcome> outcome) {
         auto& out = p->response.responses[t].partition_responses[i];
         if (outcome) {
@@ -159,7 +164,7 @@ void produce_one(const std::shared_ptr<Pending>& p, const wire::ProduceRequest& 
   // As in KafkaApis.handleProduceRequest.
   if (transactional && !body.transactional_id)
     return fail(ErrorCode::transactional_id_authorization_failed, "transactional records without a transactional id");
-  const auto* known = by_id ? p->request.image().topic(topic.topic_id) : p->request.image().topic(topic.name);
+  const auto* known = produced_topic(p->request, topic);
   if (!known) return fail(by_id ? ErrorCode::unknown_topic_id : ErrorCode::unknown_topic_or_partition);
   if (body.acks < -1 || body.acks > 1) return fail(ErrorCode::invalid_required_acks);
   if (is_internal_topic(known->name))
@@ -193,7 +198,8 @@ WEIR_API(Produce, produce) {
                                              std::move(reply),
                                              request.node.runtime.now(),
                                              body.acks,
-                                             std::chrono::milliseconds(std::max(0, body.timeout_ms))});
+                                             std::chrono::milliseconds(std::max(0, body.timeout_ms)),
+                                             ProduceChecks::plan(request, body)});
   // Allocate all slots first: the callbacks below refer to them by index.
   for (const auto& topic : body.topic_data) {
     auto& out = p->response.responses.emplace_back();
@@ -201,11 +207,16 @@ WEIR_API(Produce, produce) {
     out.topic_id = topic.topic_id;
     for (const auto& data : topic.partition_data) out.partition_responses.emplace_back().index = data.index;
   }
-  for (size_t t = 0; t < body.topic_data.size(); ++t) {
-    const auto& topic = body.topic_data[t];
-    for (size_t i = 0; i < topic.partition_data.size(); ++i) produce_one(p, body, topic, topic.partition_data[i], t, i);
-  }
-  finish(p);
+  std::function<void()> check;
+  if (p->checks) check = [checks = p->checks] { checks->run(); };
+  request.node.request_work.run(*request.connection, std::move(check), [p, body = std::move(body)] {
+    for (size_t t = 0; t < body.topic_data.size(); ++t) {
+      const auto& topic = body.topic_data[t];
+      for (size_t i = 0; i < topic.partition_data.size(); ++i)
+        produce_one(p, body, topic, topic.partition_data[i], t, i);
+    }
+    finish(p);
+  });
 }
 
 }  // namespace weir::broker

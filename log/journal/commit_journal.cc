@@ -27,11 +27,18 @@ struct CommitJournal::Growth : io::Completion {
   CommitJournal* journal = nullptr;
   Buffer zeros;
   uint64_t at = 0, to = 0;
-  bool syncing = false;
+  DiskScheduler::Turn turn;
+  uint64_t writing = 0;  // bytes; 0: the sync is in flight
 };
 
-CommitJournal::CommitJournal(io::Runtime& runtime, JournalOwner& owner, JournalOptions options)
-    : runtime_(runtime), owner_(owner), options_(options), alive_(std::make_shared<bool>(true)) {
+CommitJournal::CommitJournal(io::Runtime& runtime, DiskScheduler& scheduler, JournalOwner& owner,
+                             JournalOptions options)
+    : runtime_(runtime),
+      scheduler_(scheduler),
+      owner_(owner),
+      options_(options),
+      gathered_([this] { flush_later(); }),
+      alive_(std::make_shared<bool>(true)) {
   CHECK(options_.groups_in_flight > 0, "the journal needs a group in flight");
 }
 
@@ -55,6 +62,7 @@ uint64_t CommitJournal::add(JournalEntry entry) {
   CHECK(entry.bytes.size() < UINT32_MAX, "entry too large", entry.bytes.size());
   options_.bytes_max = std::max<uint64_t>(options_.bytes_max, 4 * entry.bytes.size());  // the caller limits entries
   entry.number = head_.entry + pending_.size();
+  pending_bytes_ += entry.bytes.size();
   pending_.push_back(std::move(entry));
   flush_later();
   return pending_.back().number;
@@ -76,6 +84,7 @@ void CommitJournal::flush() {
     std::vector<JournalEntry> entries(std::make_move_iterator(pending_.begin()),
                                       std::make_move_iterator(pending_.end()));
     pending_.clear();
+    pending_bytes_ = 0;
     if (entries.empty()) return;
     head_.entry += entries.size();
     completing_ = true;
@@ -86,6 +95,10 @@ void CommitJournal::flush() {
     return;
   }
   while (!pending_.empty() && in_flight_.size() < options_.groups_in_flight) {
+    if (const MonoTime due = pace_.due(pending_bytes_); due > runtime_.now()) {
+      runtime_.arm(gathered_, due);
+      break;
+    }
     if (!write_group()) break;
   }
 }
@@ -139,7 +152,7 @@ std::unique_ptr<CommitJournal::Group> CommitJournal::gather(size_t budget) {
                                  .first_entry = head_.entry,
                                  .durable_sequence = durable_.sequence},
                                 group->entries);
-  for (JournalEntry& e : group->entries) e.bytes = Buffer();
+  for (JournalEntry& e : group->entries) pending_bytes_ -= std::exchange(e.bytes, {}).size();
   group->end = {head_.sequence + 1, head_.entry + count, round_up(kHeaderSize + content, kBlock),
                 group->encoded.checksum};
   return group;
@@ -167,6 +180,7 @@ bool CommitJournal::write_group() {
   bytes_written_ += bytes;
   Group& g = *group;
   g.began = runtime_.now();
+  pace_.began(g.began);
   in_flight_.push_back(std::move(group));
   if (mutations().ack_before_sync) {
     runtime_.defer([this, alive = alive_, entries = g.entries]() mutable {
@@ -198,6 +212,11 @@ void CommitJournal::group_done(Group& group, int32_t result) {
   }
   MonoTime now = runtime_.now();
   write_latency_.record(now - group.began, now);
+  if (chain_size(group.encoded.slices) < DiskScheduler::kStepBytesMin) {
+    scheduler_.journal_wrote(now - group.began);
+    if (now - group.began > scheduler_.usual_latency() * 2 + GroupPace::kStall) pace_.stalled(now);
+  }
+  pace_.ended(now, !pending_.empty() || in_flight_.size() > 1);
   complete_prefix();
 }
 
@@ -255,39 +274,44 @@ void CommitJournal::grow() {
   growth_->at = size_;
   growth_->to = std::min(size_ * 2, std::max(options_.bytes_max / kBlock * kBlock, size_));
   growth_->done = [](io::Completion& c, int32_t result) noexcept {
-    static_cast<Growth&>(c).journal->grow_step(result);
+    static_cast<Growth&>(c).journal->grow_step_done(result);
   };
-  ++ios_;
-  runtime_.disk().write(file_, growth_->at,
-                        growth_->zeros.bytes().first(std::min(kGrowChunk, growth_->to - growth_->at)), *growth_);
+  grow_step();
 }
 
-void CommitJournal::grow_step(int32_t result) {
+void CommitJournal::grow_step() {
+  const uint64_t left = growth_->to - growth_->at;
+  scheduler_.ask(DiskScheduler::Kind::background, std::min(kGrowChunk, left), [this, left](DiskScheduler::Turn turn) {
+    Growth& g = *growth_;
+    g.writing = std::min(left, turn->bytes() / kBlock * kBlock);
+    g.turn = std::move(turn);
+    ++ios_;
+    if (g.writing == 0) return runtime_.disk().sync(file_, g);
+    runtime_.disk().write(file_, g.at, g.zeros.bytes().first(g.writing), g);
+  });
+}
+
+void CommitJournal::grow_step_done(int32_t result) {
   --ios_;
   Growth& g = *growth_;
+  g.turn.reset();
   if (result < 0 || failed_) {
     // On a full disk the ring stays small. A failed sync of the zeros after the ring lost no data either, but it shows
     // that the disk cannot be trusted.
-    bool fatal = g.syncing && result < 0;
+    bool fatal = g.writing == 0 && result < 0;
     growth_.reset();
     options_.bytes_max = size_;
     if (fatal) fail(io::error_of_errno(result, "journal growth"));
     return;
   }
-  if (g.syncing) {
+  if (g.writing == 0) {
     size_ = g.to;
     growth_.reset();
     if (!pending_.empty()) flush_later();
     return;
   }
-  g.at += std::min(kGrowChunk, g.to - g.at);
-  ++ios_;
-  if (g.at == g.to) {
-    g.syncing = true;
-    runtime_.disk().sync(file_, g);
-    return;
-  }
-  runtime_.disk().write(file_, g.at, g.zeros.bytes().first(std::min(kGrowChunk, g.to - g.at)), g);
+  g.at += g.writing;
+  grow_step();
 }
 
 void CommitJournal::check_invariants() const {

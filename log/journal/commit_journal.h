@@ -8,6 +8,8 @@
 #include "base/io/runtime.h"
 #include "base/metrics/recent_latency.h"
 #include "base/util/buffer.h"
+#include "log/disk_scheduler.h"
+#include "log/journal/group_pace.h"
 #include "log/journal/journal_group.h"
 
 namespace weir::log {
@@ -38,15 +40,15 @@ struct JournalOptions {
 };
 
 /// The commit journal: a zero-filled file used as a ring of groups. The entries added in a turn are written as one
-/// group at its end. Up to `groups_in_flight` groups are in flight; meanwhile entries gather for the next. Entries
-/// become durable in order: only when all groups before theirs are, too. Lives on its shard's thread. Format: format.md
-/// §2. Without a file (memory only) entries are durable at the end of the turn.
+/// group at its end, unless GroupPace lets them gather for longer. Up to `groups_in_flight` groups are in flight.
+/// Entries become durable in order: only when all groups before theirs are, too. Lives on its shard's thread. Format:
+/// format.md §2. Without a file (memory only) entries are durable at the end of the turn.
 class CommitJournal {
  public:
   static constexpr uint64_t kBlock = GroupHeader::kBlock;
   static constexpr uint64_t kHeaderSize = GroupHeader::kSize;
 
-  CommitJournal(io::Runtime& runtime, JournalOwner& owner, JournalOptions options);
+  CommitJournal(io::Runtime& runtime, DiskScheduler& scheduler, JournalOwner& owner, JournalOptions options);
   ~CommitJournal();
 
   /// Starts at `mark` in a file of `file_bytes` that is zero-filled or holds an old ring. `incarnation` must differ
@@ -87,9 +89,11 @@ class CommitJournal {
   void group_done(Group& group, int32_t result);
   void complete_prefix();
   void finish(std::vector<JournalEntry>& entries, const Status& status);
-  void grow_step(int32_t result);
+  void grow_step();
+  void grow_step_done(int32_t result);
 
   io::Runtime& runtime_;
+  DiskScheduler& scheduler_;
   JournalOwner& owner_;
   JournalOptions options_;
   io::FileId file_ = -1;
@@ -99,6 +103,9 @@ class CommitJournal {
   JournalMark durable_;  // after the last durable group
   JournalMark head_;     // after the last group written
   std::deque<JournalEntry> pending_;
+  uint64_t pending_bytes_ = 0;
+  GroupPace pace_;
+  io::Timer gathered_;
   std::deque<std::unique_ptr<Group>> in_flight_;
   std::unique_ptr<Growth> growth_;
   std::shared_ptr<bool> alive_;

@@ -65,6 +65,11 @@ uint64_t JournalCursor::entry_at(Offset offset) const {
   return next == marks_.begin() ? 0 : std::prev(next)->number + 1;
 }
 
+std::optional<uint64_t> JournalCursor::first_entry_above(Offset offset) const {
+  const auto next = above(offset);
+  return next == marks_.end() ? std::nullopt : std::optional(next->number);
+}
+
 std::optional<Offset> JournalCursor::last_end_below(Offset next) const {
   const auto after = above(next);
   if (after == marks_.begin()) return std::nullopt;

@@ -54,6 +54,8 @@ class JournalCursor {
 
   /// One above the last entry that an image ending at `offset` contains; 0 if a recovery point covers them all.
   uint64_t entry_at(Offset offset) const;
+  /// The number of the first journaled entry after which the log ended above `offset`.
+  std::optional<uint64_t> first_entry_above(Offset offset) const;
   /// The last log end after an entry that is at or below `next`; none if a recovery point covers them all.
   std::optional<Offset> last_end_below(Offset next) const;
 

@@ -115,6 +115,18 @@ size_t end_in(ConstBytes group, ConstBytes body) {
 
 }  // namespace
 
+Buffer FilePlace::encode() const {
+  Buffer body = Buffer::allocate(16);
+  store_le<int64_t>(body.data(), segment_base);
+  store_le<uint64_t>(body.data() + 8, position);
+  return body;
+}
+
+std::optional<FilePlace> FilePlace::decode(ConstBytes body) {
+  if (body.size() != 16) return std::nullopt;
+  return FilePlace{load_le<int64_t>(body.data()), load_le<uint64_t>(body.data() + 8)};
+}
+
 std::optional<GroupHeader> GroupHeader::decode(const uint8_t* p) {
   if (load_le<uint32_t>(p) != kGroupMagic) return std::nullopt;
   return GroupHeader{.sequence = load_le<uint64_t>(p + 8),

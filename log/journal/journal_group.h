@@ -26,7 +26,8 @@ enum class EntryKind : uint8_t {
   log_start = 4,
   create = 5,
   remove = 6,
-  cell = 7
+  cell = 7,
+  synced = 8
 };
 
 /// Notified, in order, when its entries are durable. They keep it alive.
@@ -41,7 +42,7 @@ class JournalTarget {
 struct JournalEntry {
   EntryKind kind = EntryKind::records;
   LogKey key;
-  Offset offset = 0;  // records: base offset; truncate, restart, log_start: the new bound
+  Offset offset = 0;  // records: base offset; truncate, restart, log_start, synced: the new bound
   Offset before = 0;  // the log end when the entry was made
   Buffer bytes;       // records: the batches; create: the topic's name; cell: name and value (format.md §2)
   std::shared_ptr<JournalTarget> target;  // may be null
@@ -59,6 +60,15 @@ struct StoredEntry {
   Offset before;
   uint64_t number;
   ConstBytes bytes;
+};
+
+/// The body of a truncate or synced entry: where its offset is in the log's files.
+struct FilePlace {
+  Offset segment_base = 0;
+  FilePos position = 0;
+
+  Buffer encode() const;
+  static std::optional<FilePlace> decode(ConstBytes body);
 };
 
 struct GroupHeader {

@@ -40,6 +40,7 @@ class LogHost {
   virtual io::Runtime& runtime() = 0;
   virtual CommitJournal& journal() = 0;
   virtual TailCache& cache() = 0;
+  virtual DiskScheduler& scheduler() = 0;
   virtual bool memory_only() const = 0;
   virtual bool offline() const = 0;
   /// Whether segments are read and written without the page cache.
@@ -51,6 +52,12 @@ class LogHost {
   virtual ErrorCode refusal(Need need) const = 0;
   /// The largest append that the journal accepts.
   virtual uint64_t append_bytes_max() const = 0;
+  /// The smallest append that is written through (format.md §13).
+  virtual uint64_t through_bytes_min() const = 0;
+  /// That many bytes were written through, and a start would read them again.
+  virtual void note_written_through(uint64_t bytes) = 0;
+  /// The bytes that reads ahead may still take. All logs share it.
+  virtual const std::shared_ptr<int64_t>& read_ahead_left() = 0;
   /// How much a log may grow before it writes a snapshot of its producers. A start after a crash reads that again.
   virtual uint64_t bytes_per_snapshot() const = 0;
   /// For validate_produced(). All logs share it, and it is renewed in each turn of the event loop.
@@ -73,6 +80,10 @@ class LogHost {
   /// Writes the state soon, once for all callers: file changes of the log are waiting until the stored recovery points
   /// allow them.
   virtual void store_points_soon() = 0;
+  /// Begins a checkpoint soon, unless one is running.
+  virtual void checkpoint_soon() = 0;
+  /// Call just before a segment's file is deleted or replaced: its blocks are then freed in the background.
+  virtual void free_gradually(const std::string& path) = 0;
   /// A write found the disk full. The set calls pump() again until there is room; meanwhile the data stays in memory
   /// and in the journal.
   virtual void disk_full(PartitionLogImpl& log, const Error& error) = 0;

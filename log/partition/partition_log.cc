@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "base/wire/record_batch.h"
 #include "log/batch.h"
 #include "log/faults.h"
 #include "log/partition/partition_log_impl.h"
@@ -74,16 +75,21 @@ Result<std::optional<AppendInfo>> PartitionLogImpl::check_producers(ConstBytes b
 }
 
 Result<AppendInfo> PartitionLogImpl::append_as_leader(Buffer batches, LeaderEpoch epoch, Origin origin) {
+  const bool checked = origin == Origin::checked;
+  if (checked) origin = Origin::client;
   TRY(accepting(batches.size(), origin));
   WallMillis now = host_.runtime().wall_now();
   if (auto fence = read_producer_fence(batches.bytes()); fence && origin == Origin::client) {
     TRY(contents_.producers.fence(*fence, contents_.end(), now));
     return AppendInfo{contents_.end(), contents_.end(), -1, true};
   }
-  TRY(validate_produced(batches.mutable_bytes(), config_, origin, now, host_.expansion_left()));
+  if (!checked)
+    TRY(validate_produced(batches.mutable_bytes(), config_, origin, now, host_.expansion_left()));
+  else if (config_.message_timestamp_type == TimestampType::log_append_time)
+    wire::set_log_append_time(batches.mutable_bytes(), now);  // batches are not checked in the order of their appends
   TRY_ASSIGN(auto duplicate, check_producers(batches, origin));
   if (duplicate) return *duplicate;
-  if (origin == Origin::client) {
+  if (origin == Origin::client && !checked) {
     TRY_ASSIGN(batches, in_topic_codec(std::move(batches), config_));
   }
   Offset next = contents_.end();
@@ -138,23 +144,25 @@ AppendInfo PartitionLogImpl::append_checked(Buffer batches, WallMillis now) {
   return info;
 }
 
+void PartitionLogImpl::add_batch(BatchHeader b, WallMillis now) {
+  Segment& segment = contents_.active();
+  if (segment.size == 0) segment.created = now;
+  segment.last_append = now;
+  if (b.leader_epoch() >= 0 && contents_.epochs.assign(b.leader_epoch(), b.base_offset())) store_.epochs_changed();
+  if (b.has_producer()) {
+    if (auto aborted = contents_.producers.update(b, now)) contents_.aborted.push_back(*aborted);
+  }
+  segment.added(b.last_offset(), b.max_timestamp(), b.size(), config_.index_interval_bytes);
+}
+
 void PartitionLogImpl::place_batches(Buffer batches, Offset before, WallMillis now) {
   Segment& segment = contents_.active();
   TailEntry entry;
   entry.pos = segment.size;
   entry.base_offset = BatchHeader(batches.data()).base_offset();
   entry.id = host_.cache().next_id();
-  if (segment.size == 0) segment.created = now;
-  segment.last_append = now;
-  for (size_t at = 0; at < batches.size();) {
-    BatchHeader b(batches.data() + at);
-    if (b.leader_epoch() >= 0 && contents_.epochs.assign(b.leader_epoch(), b.base_offset())) store_.epochs_changed();
-    if (b.has_producer()) {
-      if (auto aborted = contents_.producers.update(b, now)) contents_.aborted.push_back(*aborted);
-    }
-    segment.added(b.last_offset(), b.max_timestamp(), b.size(), config_.index_interval_bytes);
-    at += b.size();
-  }
+  for (size_t at = 0; at < batches.size(); at += BatchHeader(batches.data() + at).size())
+    add_batch(BatchHeader(batches.data() + at), now);
   entry.end_offset = segment.end;
   entry.bytes = batches;
   size_t bytes = batches.size();
@@ -232,6 +240,8 @@ uint64_t PartitionLogImpl::journal_entry(EntryKind kind, Offset offset, Offset b
   e.target = shared_from_this();
   e.generation = journal_.generation();
   e.end = contents_.end();
+  if (kind == EntryKind::records && store_.hold(e)) return 0;
+  store_.release_held();
   return host_.journal().add(std::move(e));
 }
 
@@ -254,7 +264,7 @@ void PartitionLogImpl::on_journaled(const JournalEntry& e) {
 }
 
 void PartitionLogImpl::raise_durable() {
-  if (durable_ >= contents_.end()) return;
+  if (durable_ >= contents_.end() || store_.holds()) return;
   durable_ = contents_.end();
   durable_grew_ = true;
   host_.notify_later(*this);
@@ -353,6 +363,7 @@ void PartitionLogImpl::seal_active(WallMillis now) {
 }
 
 void PartitionLogImpl::tick(WallMillis now, bool retention) {
+  std::erase_if(aheads_, [](const auto& ahead) { return std::exchange(ahead->old, true); });
   if (retired_ || files_removed_) return;
   retention_due_ = retention_due_ || retention;
   if (!configured_) return store_.close_idle_files();
@@ -391,9 +402,17 @@ void PartitionLogImpl::tick(WallMillis now, bool retention) {
 void PartitionLogImpl::retire() {
   retired_ = true;
   listener_ = nullptr;
+  aheads_.clear();
   host_.cache().removed(contents_.tail.bytes());
   contents_.tail.clear();
   store_.stop();
+}
+
+void PartitionLogImpl::check_covered(uint64_t recycled) const {
+  if (abandoned_end_) return;
+  const RecoveryPoint& point = store_.recovery_point();
+  const auto next = journal_.first_entry_above(point.offset);
+  CHECK(!next || *next >= recycled, "the journal was recycled past a recovery point", id_.tp.to_string(), recycled);
 }
 
 void PartitionLogImpl::check_invariants() const {

@@ -93,6 +93,8 @@ class PartitionLogImpl final : public PartitionLog,
   const ProducerState& producers() const { return contents_.producers; }
   const EpochCache& epochs() const { return contents_.epochs; }
   void check_invariants() const;
+  /// CHECKs that the recovery point has the records of the entries below `recycled` (format.md §9, rule 1).
+  void check_covered(uint64_t recycled) const;
   /// Whether the create entry is durable, so that a state may list the log.
   bool created() const { return created_; }
   void on_created() { created_ = true; }
@@ -144,11 +146,25 @@ class PartitionLogImpl final : public PartitionLog,
   using ReadDone = std::function<void(Result<ReadResult>)>;
   struct DiskRead;
   struct TimestampSearch;
+  /// What a sequential reader is expected to ask for next.
+  struct Ahead {
+    Ahead(std::shared_ptr<int64_t> all_left, const ReadRequest& expected, SegmentPtr in, uint64_t at_generation);
+    ~Ahead() { *left += static_cast<int64_t>(request.max_bytes); }
+    std::shared_ptr<int64_t> left;
+    ReadRequest request;
+    SegmentPtr segment;
+    uint64_t generation;
+    std::optional<Result<ReadResult>> result;
+    std::function<void(Ahead&)> reader;  // that waits for the result
+    bool old = false;                    // the next tick drops it
+  };
 
   // append (partition_log.cc)
   Status accepting(size_t bytes, Origin origin) const;
   Result<std::optional<AppendInfo>> check_producers(ConstBytes batches, Origin origin) const;
   AppendInfo append_checked(Buffer batches, WallMillis now);
+  /// Accounts for a batch at the end of the newest segment.
+  void add_batch(BatchHeader batch, WallMillis now);
   void place_batches(Buffer batches, Offset before, WallMillis now);
   void maybe_roll(ConstBytes batches, WallMillis now);
   /// Begins a segment at `base`: where the records of the last one end, even if offsets are skipped there, because a
@@ -159,6 +175,7 @@ class PartitionLogImpl final : public PartitionLog,
     return load_le<uint64_t>(id_.key.id.bytes.data()) ^ static_cast<uint64_t>(s.base) ^
            static_cast<uint64_t>(id_.key.partition) << 40;
   }
+  /// Returns the number of the entry; that of records is not known while they are held.
   uint64_t journal_entry(EntryKind kind, Offset offset, Offset before, Buffer bytes);
   void raise_durable();
 
@@ -178,6 +195,10 @@ class PartitionLogImpl final : public PartitionLog,
   void end_compacted_txns(Offset snapshot);
   /// Only loads that snapshot. Returns its offset, if there is one.
   std::optional<Offset> load_snapshot(Offset end);
+
+  // reading ahead (read_ahead.cc)
+  void read_sequentially(const ReadRequest& request, ReadDone done);
+  void read_ahead(const ReadRequest& request);
 
   // reading (segment_reader.cc)
   ReadResult read_tail(const ReadRequest& request) const;
@@ -199,6 +220,7 @@ class PartitionLogImpl final : public PartitionLog,
   SegmentStore store_;
   SegmentFiles& files_ = store_.files();
 
+  std::vector<std::shared_ptr<Ahead>> aheads_;
   LogListener* listener_ = nullptr;
   Offset durable_ = 0;
   Offset notified_ = 0;

@@ -69,10 +69,17 @@ struct PartitionLogImpl::DiskRead : io::Completion {
   size_t lead = 0;  // bytes of the buffer before `pos`: direct reads begin with a whole block
   size_t size = 0;
   size_t ahead = 0;  // bytes that are read after `size`, for the base offset of the next batch
+  DiskScheduler::Turn turn = {};
 
-  void start(io::Disk& disk, size_t bytes) {
+  void start(size_t bytes) {
     size = bytes;
     ahead = std::min<uint64_t>(sizeof(Offset), segment->written - pos - size);
+    log->host_.scheduler().ask(DiskScheduler::Kind::read, size, [this](DiskScheduler::Turn granted) {
+      turn = std::move(granted);
+      submit(log->host_.runtime().disk());
+    });
+  }
+  void submit(io::Disk& disk) {
     if (!file->direct) {
       buffer = Buffer::allocate(size + ahead);
       return disk.read(file->id, pos, buffer.mutable_bytes(), *this);
@@ -117,7 +124,8 @@ void PartitionLogImpl::read(const ReadRequest& request, std::function<void(Resul
     empty.next_offset = request.from;
     return done(std::move(empty));
   }
-  if (request.from < contents_.tail.start()) return read_disk(request, std::move(done), 0);
+  if (request.from < contents_.tail.start())
+    return request.sequential ? read_sequentially(request, std::move(done)) : read_disk(request, std::move(done), 0);
   ReadResult read = read_tail(request);
   if (request.sequential) contents_.tail.move_reader(request.from, read.next_offset);
   done(std::move(read));
@@ -187,7 +195,7 @@ void PartitionLogImpl::read_disk(const ReadRequest& request, ReadDone done, size
                             journal_.generation(),
                             previous_end,
                             s.index.last_offset_below(*pos + 1)};
-  read->start(host_.runtime().disk(), std::min<uint64_t>(want, s.written - *pos));
+  read->start(std::min<uint64_t>(want, s.written - *pos));
 }
 
 std::optional<StoredBatches> PartitionLogImpl::locate(const ReadRequest& request) {
@@ -327,7 +335,7 @@ void PartitionLogImpl::disk_read_done(DiskRead& r, int32_t result) {
                                journal_.generation(),
                                r.previous_end,
                                r.indexed_offset};
-    again->start(host_.runtime().disk(), std::min<uint64_t>(std::max(need, kReadBytesMin), room));
+    again->start(std::min<uint64_t>(std::max(need, kReadBytesMin), room));
     return;
   }
   read_past_file(*r.segment, *r.previous_end, r.request, std::move(r.done));

@@ -21,7 +21,8 @@ Status PartitionLogImpl::truncate_to(Offset to) {
   if (files_removed_) return ErrorCode::kafka_storage_error;
   Offset before = contents_.end();
   TRY_ASSIGN(Offset end, cut_memory(to));
-  journal_.number_cut(journal_entry(EntryKind::truncate, end, before, {}));
+  const FilePlace place{contents_.active().base, contents_.active().size};
+  journal_.number_cut(journal_entry(EntryKind::truncate, end, before, place.encode()));
   CHECK(contents_.end() <= to, "a truncation left too much", contents_.end(), to);
   return {};
 }

@@ -420,7 +420,7 @@ Status PartitionRecovery::cut_leftovers(Segment& s) {
   TRY(files_.open(s));
   TRY_ASSIGN(const uint64_t size, disk.size(s.file->id));
   bool padding = size > s.written && size - s.written < OpenFile::kBlock && size % OpenFile::kBlock == 0;
-  // Only what the journal has can have been written after the recovery point.
+  // Apart from a write-through that was cut short, only what the journal has can follow the recovery point.
   if (padding && replayed_) {
     std::vector<uint8_t> bytes(size - s.written);
     TRY(disk.read_now(s.file->id, s.written, bytes));
@@ -624,7 +624,7 @@ Error PartitionRecovery::malformed(std::string what) const {
 }
 
 Status PartitionRecovery::replay_records(const StoredEntry& entry, uint64_t& restored) {
-  if (entry.number < store_.recovery_point().entry) return {};
+  if (covers(entry)) return {};
   if (entry.before > contents_.end() || entry.offset < contents_.end()) {
     // If the disk lost synced bytes, later records cannot follow. The log ends at the hole, as logged during the load,
     // and the rest is fetched from a replica.
@@ -659,7 +659,7 @@ Status PartitionRecovery::note_lost(const StoredEntry& entry) {
 }
 
 Status PartitionRecovery::replay_cut(const StoredEntry& entry, bool restart) {
-  if (entry.number < store_.recovery_point().entry) return {};
+  if (covers(entry)) return {};
   if (restart) {
     log_.restart_memory(entry.offset, entry.bytes);
     store_.set_log_start_to_store(entry.offset);
@@ -676,7 +676,7 @@ Status PartitionRecovery::replay_cut(const StoredEntry& entry, bool restart) {
 }
 
 Status PartitionRecovery::replay_log_start(const StoredEntry& entry) {
-  if (entry.number < store_.recovery_point().entry) return {};
+  if (covers(entry)) return {};
   move_log_start(entry.offset, entry.number);
   return {};
 }

@@ -14,6 +14,14 @@ inline bool reaches(const EpochEnd& log, const EpochEnd& other) {
   return std::pair(log.epoch, log.end_offset) >= std::pair(other.epoch, other.end_offset);
 }
 
+/// How far the journal says that a log's segment is synced beyond its recovery point (format.md §13).
+struct SyncedEnd {
+  Offset offset = 0;
+  FilePlace place;
+  uint64_t number = 0;   // of the entry that says so
+  Offset log_start = 0;  // after that entry
+};
+
 /// Builds one log at startup: from its files as of the recovery point, and from what the journal has since then. The
 /// protocol is in format.md §9. Everything blocks, and nothing is journaled, until finish().
 class PartitionRecovery {
@@ -28,6 +36,8 @@ class PartitionRecovery {
   Status load(const StoredLog& stored, Offset needed_from, uint64_t verify_bytes_max, bool cut_follows);
   /// Call before load() if the journal does not have what follows the recovery point: it is then set aside.
   void keep_later_records() { keeps_later_ = true; }
+  /// Call after load(): adds the records up to `end` from the file, or notes their loss.
+  Status take_synced(const SyncedEnd& end);
   /// Brings the log to its state after entry `number`, a truncation or restart below the stored recovery point. Only in
   /// memory. `log_start`: after that entry; `producers`: what a restart was given.
   Status lower_to_cut(uint64_t number, Offset to, bool restart, Offset log_start, ConstBytes producers);
@@ -36,6 +46,7 @@ class PartitionRecovery {
   /// Replay journal entries, in order; those that the recovery point covers are skipped. Errors: malformed if one does
   /// not continue the log.
   Status replay_records(const StoredEntry& entry, uint64_t& restored);
+  Status replay_synced(const StoredEntry& entry);
   Status replay_cut(const StoredEntry& entry, bool restart);
   Status replay_log_start(const StoredEntry& entry);
   /// How far the log reached according to the state and the journal, if the disk has less of it.
@@ -102,6 +113,11 @@ class PartitionRecovery {
   Status verify_txn_indexes(const AbortedDigest& digest);
   /// Reads the whole log for its aborted transactions. Reports damage that it finds to the log, and returns that error.
   Result<std::vector<AbortedTxnEntry>> replay_transactions();
+  /// Whether the log already has what this entry did.
+  bool covers(const StoredEntry& entry) const {
+    return entry.number < std::max(store_.recovery_point().entry, taken_below_);
+  }
+  Status read_synced(Segment& segment, const SyncedEnd& end);
   Status cut_now(Offset to);
   /// Repeats a move of the log start by the journal entry `number` or an earlier one.
   void move_log_start(Offset to, uint64_t number);
@@ -118,8 +134,9 @@ class PartitionRecovery {
   bool read_all_ = false;                  // while loading without trusting the indexes
   bool cut_follows_ = false;
   bool keeps_later_ = false;
-  std::string stray_dir_;  // of keep_records(), once there is one
-  bool replayed_ = false;  // the journal had records for this log
+  std::string stray_dir_;     // of keep_records(), once there is one
+  bool replayed_ = false;     // the journal had records for this log
+  uint64_t taken_below_ = 0;  // take_synced() has covered the entries with lower numbers
   uint64_t verify_bytes_max_ = 0;
   std::optional<EpochEnd> lost_;  // the journal may not continue what is left
 };

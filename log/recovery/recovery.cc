@@ -232,7 +232,7 @@ Status Recovery::open_journal(bool fresh) {
 }
 
 Status Recovery::plan_entry(const StoredEntry& entry) {
-  if (entry.kind < EntryKind::records || entry.kind > EntryKind::cell) {
+  if (entry.kind < EntryKind::records || entry.kind > EntryKind::synced) {
     return Error(ErrorCode::malformed, "journal",
                  "unknown kind of entry " + std::to_string(static_cast<int>(entry.kind)));
   }
@@ -266,7 +266,20 @@ Status Recovery::plan_entry(const StoredEntry& entry) {
     plan.log_start_at_cut = plan.log_start;
     plan.restart = plan.restart || restart;
     if (restart) plan.producers.assign(entry.bytes.begin(), entry.bytes.end());
+    plan.synced.reset();
+    return {};
   }
+  return plan_synced(plan, entry);
+}
+
+Status Recovery::plan_synced(LogPlan& plan, const StoredEntry& entry) {
+  const bool lowers = entry.kind == EntryKind::truncate && plan.synced && entry.offset < plan.synced->offset &&
+                      !mutations().through_ignores_cuts;
+  if (entry.kind != EntryKind::synced && !lowers) return {};
+  const auto place = FilePlace::decode(entry.bytes);
+  if (!place)
+    return Error(ErrorCode::malformed, "journal", "entry " + std::to_string(entry.number) + " names no place");
+  plan.synced = {entry.offset, *place, entry.number, plan.log_start};
   return {};
 }
 
@@ -301,6 +314,7 @@ Status Recovery::load_logs(bool journal_has_rest) {
                  abandoned->end_offset, made->log_end_offset());
     }
     if (abandoned) log.also_lost(*abandoned);
+    if (plan.synced && plan.cut_by == 0) TRY(log.take_synced(*plan.synced));
     const bool found = log.lost().has_value();
     // There may be an earlier loss that was not made up for, or an earlier start was interrupted after it had accepted
     // this loss but before it had replayed the whole journal.
@@ -375,6 +389,8 @@ Status Recovery::apply_entry(const StoredEntry& entry) {
       return log.replay_cut(entry, true);
     case EntryKind::log_start:
       return log.replay_log_start(entry);
+    case EntryKind::synced:
+      return log.replay_synced(entry);
     case EntryKind::remove:
       return replay_remove(found, entry);
     default:

@@ -27,6 +27,7 @@ class Recovery {
     Offset log_start = 0;            // segments below it may be gone
     Offset log_start_at_cut = 0;     // log start after the entry `cut_by`
     std::vector<uint8_t> producers;  // of the last restart
+    std::optional<SyncedEnd> synced;
   };
 
   Result<bool> load_state();
@@ -40,6 +41,7 @@ class Recovery {
   /// The journal lacks acknowledged records, for the reason `what`. Errors: malformed, unless an operator accepts that.
   Status journal_lost(const std::string& what);
   Status plan_entry(const StoredEntry& entry);
+  static Status plan_synced(LogPlan& plan, const StoredEntry& entry);
   /// `journal_has_rest`: what follows a recovery point in a log's files may be erased.
   Status load_logs(bool journal_has_rest);
   /// Writes the losses of logs to their cells, so that the state that accepts a loss also contains it. `news`: this

@@ -39,6 +39,7 @@ void SegmentStore::add(FileChange change) {
 void SegmentStore::cut(Offset end, bool restart, FileChange& change) {
   if (restart || syncing_point_.offset > end) syncing_point_.offset = -1;  // its bytes may not all be synced any more
   written_ = std::min(written_, end);
+  through_end_ = std::min(through_end_, end);
   write_goal_ = std::min(write_goal_, end);
   sync_goal_ = std::min(sync_goal_, end);
   io_end_offset_ = std::min(io_end_offset_, end);
@@ -79,10 +80,11 @@ bool SegmentStore::allowed_by(const RecoveryPoint& point, const FileChange& chan
     case Kind::restart:
       return point.entry > change.number;
     // The new log start is journaled before files are deleted: it tells a start which segments are deleted, not lost.
-    // A point at offset 0 needs no file: the journal holds the whole log. Any other needs the producer state before the
-    // first segment that stays, as the records behind it are gone.
+    // A point at offset 0 needs no file if the journal holds the whole log. Any other needs the producer state before
+    // the first segment that stays, as the records behind it are gone.
     case Kind::below:
-      return ((point.segment_base >= change.end && !contents_.segments.front()->producers) || point.offset == 0) &&
+      return ((point.segment_base >= change.end && !contents_.segments.front()->producers) ||
+              (point.offset == 0 && !wrote_through_)) &&
              journal_.number() >= change.number;
   }
   return false;
@@ -229,7 +231,11 @@ void SegmentStore::replacement_synced() {
 
 bool SegmentStore::put_in_place() {
   const auto at = find_replaced();
-  const Replacement& r = *replacement_;
+  Replacement& r = *replacement_;
+  if (auto file = files_.open_past_cache(*r.old.front()); file && at != contents_.segments.end()) {
+    r.replaced = std::move(*file);
+    host_.free_gradually(files_.name_of(*r.old.front()));
+  }
   const bool replaced = at != contents_.segments.end() &&
                         host_.runtime().disk().rename(r.path, files_.name_of(*r.old.front())).ok();
   if (replaced) {

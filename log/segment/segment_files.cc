@@ -7,7 +7,7 @@
 namespace weir::log {
 namespace {
 
-constexpr size_t kScanChunk = 256 * 1024;
+constexpr size_t kScanChunk = 256 * 1024, kScanChunkMax = 8 << 20;
 
 }  // namespace
 
@@ -56,7 +56,7 @@ Status SegmentFiles::open(Segment& segment) {
     TRY(host_.before_directory_made(id_.tp));
     TRY(disk.make_dirs(id_.dir));
     TRY(write_metadata());
-    made_ = true;
+    made_ = own_name_unsynced_ = true;
     names_changed();
   }
   // A segment that is being loaded has nothing written either, but its name is not new.
@@ -203,7 +203,8 @@ Status SegmentFiles::scan(Segment& segment, FilePos from, FilePos to, const OnBa
     size_t need = BatchHeader::kLengthEnd + load_be<uint32_t>(bytes.data() + 8);
     if (need > to - pos || need <= buffer.size())
       return Error(ErrorCode::corrupt_message, "segment scan", "the file ends inside of a batch");
-    buffer = Buffer::allocate(need);
+    buffer = Buffer::allocate(std::max(need, std::min(8 * need, kScanChunkMax)));  // a batch that is cut off is read
+                                                                                   // twice
   }
   return {};
 }

@@ -40,6 +40,9 @@ class SegmentFiles {
   void hand_over_names(io::SyncList& unsynced);
   /// Syncs the names, whether or not they have changed.
   Status sync_names_now();
+  /// Whether the name of the directory itself may only be in the page cache.
+  bool own_name_unsynced() const { return own_name_unsynced_; }
+  void own_name_synced() { own_name_unsynced_ = false; }
   bool metadata_unsynced() const { return metadata_unsynced_; }
   std::string metadata_path() const { return path(kMetadataName); }
   void metadata_synced() { metadata_unsynced_ = false; }
@@ -100,6 +103,7 @@ class SegmentFiles {
   bool made_ = false;
   bool names_changed_ = false;
   bool names_unsure_ = false;  // an earlier process may have left name changes in the page cache only
+  bool own_name_unsynced_ = false;
   bool metadata_unsynced_ = false;
 };
 

@@ -4,6 +4,7 @@
 #include <cerrno>
 
 #include "base/util/diag.h"
+#include "log/faults.h"
 #include "log/journal/staging_copy.h"
 #include "log/partition/partition_log_impl.h"
 
@@ -32,6 +33,7 @@ void SegmentStore::checkpoint(std::function<void()> done) {
   if (stopped_) return done();
   checkpoint_done_ = std::move(done);
   sync_wanted_ = true;
+  indexes_due_ = wrote_through_;
   sync_goal_ = write_goal_ = journal_.end();
   syncing_point_ = {-1, 0, 0, 0};
   pump();
@@ -40,13 +42,36 @@ void SegmentStore::checkpoint(std::function<void()> done) {
 void SegmentStore::pump() {
   if (pumping_ || busy_ || stopped_ || recovering_ || host_.memory_only() || host_.offline()) return;
   pumping_ = true;
-  while (!busy_ && (pump_removals() || pump_file_changes() || pump_replacement() || pump_write() || pump_sync())) {
+  while (
+      !busy_ && !stopped_ &&
+      (pump_removals() || pump_file_changes() || pump_replacement() || pump_sync() || pump_through() || pump_write())) {
   }
+  if (!busy_) through_claim_.turn = background_claim_.turn = nullptr;
   pumping_ = false;
+}
+
+bool SegmentStore::has_turn(Claim& claim, DiskScheduler::Kind kind, uint64_t bytes) {
+  if (claim.turn) return true;
+  if (std::exchange(claim.asked, true)) return false;
+  host_.scheduler().ask(kind, bytes, [this, &claim, log = log_.weak_from_this()](DiskScheduler::Turn turn) {
+    const auto alive = log.lock();
+    if (!alive) return;
+    claim.asked = false;
+    if (stopped_) return;
+    claim.turn = std::move(turn);
+    pump();
+  });
+  return false;
+}
+
+void SegmentStore::use_turn(Claim& claim) {
+  if (busy_) io_turn_ = std::move(claim.turn);
 }
 
 bool SegmentStore::pump_removals() {
   if (doomed_files_.empty()) return false;
+  for (const std::string& name : doomed_files_)
+    if (name.ends_with(".log")) host_.free_gradually(files_.path(name));
   begin_io(IoKind::remove, nullptr);
   host_.runtime().disk().remove_files(id_.dir, doomed_files_, io_);
   return true;
@@ -93,36 +118,52 @@ bool SegmentStore::pump_write() {
       if (dropped->base == segment->base) return false;
     }
   }
+  if (!has_turn(background_claim_, DiskScheduler::Kind::behind, dirty_bytes_ - held_bytes_)) return false;
   if (!segment->file && report_if_removed(*segment)) return false;  // opening it would create an empty file
   Status opened = files_.open(*segment);
   if (!opened) {
     disk_refused(opened.error());
     return false;
   }
-  CHECK(contents_.tail[i].pos == segment->written, "write-behind leaves a hole", contents_.tail[i].pos,
+  write_entries(IoKind::write, segment, i, write_goal_, std::min<size_t>(background_claim_.turn->bytes(), kWriteBytes));
+  use_turn(background_claim_);
+  return true;
+}
+
+void SegmentStore::write_entries(IoKind kind, const SegmentPtr& segment, size_t first, Offset goal, size_t bytes_max) {
+  CHECK(contents_.tail[first].pos == segment->written, "a write leaves a hole", contents_.tail[first].pos,
         segment->written);
-  if (segment->file->direct && segment->last_block.size() != segment->written % OpenFile::kBlock)
-    return read_last_block(segment), true;
+  const bool direct = segment->file->direct;
+  if (direct && segment->last_block.size() != segment->written % OpenFile::kBlock) return read_last_block(segment);
   const Offset cut = first_waiting_cut();
   std::vector<ConstBytes> slices;
   size_t bytes = 0;
-  io_buffers_.clear();
-  for (; i < contents_.tail.size() && slices.size() < kWriteSlices && bytes < kWriteBytes; ++i) {
+  for (size_t i = first; i < contents_.tail.size() && (direct || slices.size() < kWriteSlices) && bytes < bytes_max;
+       ++i) {
     const TailEntry& e = contents_.tail[i];
-    if (e.end_offset > write_goal_ || e.base_offset >= cut || e.pos != segment->written + bytes ||
+    if (e.end_offset > goal || e.base_offset >= cut || e.pos != segment->written + bytes ||
         e.base_offset >= segment->end)
       break;
     slices.push_back(e.bytes.bytes());
-    io_buffers_.push_back(e.bytes);
+    if (!direct) io_buffers_.push_back(e.bytes);
     bytes += e.bytes.size();
     io_end_offset_ = e.end_offset;
   }
   CHECK(!slices.empty(), "nothing to write where something is");
   io_end_ = segment->written + bytes;
-  if (segment->file->direct) return write_blocks(segment, slices, bytes), true;
-  begin_io(IoKind::write, segment);
-  host_.runtime().disk().writev(segment->file->id, segment->written, slices, io_);
-  return true;
+  if (!direct) return start_write(kind, segment, segment->written, slices);
+  fill_blocks(*segment, slices, bytes);
+  start_write(kind, segment, io_blocks_at_, {io_blocks_.bytes()});
+}
+
+void SegmentStore::start_write(IoKind kind, const SegmentPtr& segment, FilePos at,
+                               const std::vector<ConstBytes>& slices) {
+  io::Disk& disk = host_.runtime().disk();
+  begin_io(kind, segment);
+  if (kind == IoKind::through && !mutations().through_without_sync)
+    disk.writev_durable(segment->file->id, at, slices, io_);
+  else
+    disk.writev(segment->file->id, at, slices, io_);
 }
 
 void SegmentStore::read_last_block(const SegmentPtr& segment) {
@@ -132,8 +173,7 @@ void SegmentStore::read_last_block(const SegmentPtr& segment) {
   host_.runtime().disk().read(segment->file->id, io_blocks_at_, io_blocks_.mutable_bytes(), io_);
 }
 
-void SegmentStore::write_blocks(const SegmentPtr& segment, const std::vector<ConstBytes>& slices, size_t bytes) {
-  Segment& s = *segment;
+void SegmentStore::fill_blocks(Segment& s, const std::vector<ConstBytes>& slices, size_t bytes) {
   constexpr size_t kBlock = OpenFile::kBlock;
   const FilePos begin = s.written / kBlock * kBlock;
   const size_t lead = s.written - begin, size = round_up(lead + bytes, kBlock);
@@ -144,10 +184,7 @@ void SegmentStore::write_blocks(const SegmentPtr& segment, const std::vector<Con
   std::fill(end, blocks.data() + size, uint8_t{0});
   io_blocks_ = std::move(blocks);
   io_blocks_at_ = begin;
-  io_buffers_.clear();  // copied
-  begin_io(IoKind::write, segment);
   s.padded = true;
-  host_.runtime().disk().write(s.file->id, begin, io_blocks_, io_);
 }
 
 void SegmentStore::keep_last_block(Segment& s, const Buffer& blocks) {
@@ -177,6 +214,7 @@ bool SegmentStore::pump_sync() {
   size_t i = contents_.tail.find(written_);
   // Some bytes wait for a file change (which waits for the journal or the state, never for this) or for disk space.
   if (i < contents_.tail.size() && contents_.tail[i].end_offset <= sync_goal_) return false;
+  if (!has_turn(background_claim_, DiskScheduler::Kind::background, 0)) return false;
   if (syncing_point_.offset < 0) {
     syncing_point_ = take_point();
   }
@@ -185,7 +223,7 @@ bool SegmentStore::pump_sync() {
     disk_refused(started.error());
     return false;
   }
-  if (*started) return true;
+  if (*started) return use_turn(background_claim_), true;
   save_epochs();
   if (syncing_point_.entry > recovery_point_.entry || syncing_point_.offset >= recovery_point_.offset) {
     note_epochs(syncing_point_);
@@ -221,6 +259,8 @@ void SegmentStore::io_done(int32_t result) {
   busy_ = false;
   IoKind kind = std::exchange(io_kind_, IoKind::none);
   io_buffers_.clear();
+  io_turn_.reset();
+  const bool wrote = kind == IoKind::write || kind == IoKind::through;
   Buffer blocks = std::exchange(io_blocks_, {});
   if (kind == IoKind::remove && result == -ENOENT) result = 0;  // the whole directory is gone: check_files() tells
   if (stopped_) {
@@ -229,27 +269,33 @@ void SegmentStore::io_done(int32_t result) {
   }
   if (result < 0) {
     Error error = io::error_of_errno(result,
-                                     kind == IoKind::write    ? "segment write"
+                                     wrote                    ? "segment write"
                                      : kind == IoKind::read   ? "segment read"
                                      : kind == IoKind::remove ? "segment removal"
                                                               : "segment sync",
                                      id_.tp.to_string());
     if (kind == IoKind::remove || error.code == ErrorCode::not_found) return disk_refused(error);
-    if ((kind == IoKind::dir_sync || kind == IoKind::replace) && error.code == ErrorCode::limit_reached) {
+    if ((kind == IoKind::dir_sync || kind == IoKind::parent_sync || kind == IoKind::replace) &&
+        error.code == ErrorCode::limit_reached) {
       files_.names_changed();  // the directory could not even be opened: nothing was synced, but nothing was lost
       if (kind == IoKind::replace && replacement_->stage == Replacement::Stage::begun) end_replacement(false);
       return disk_refused(error);
     }
     // What a failed sync lost is unknown, whatever the reason.
-    return kind == IoKind::write ? disk_refused(error) : host_.storage_failed(error);
+    return wrote ? disk_refused(error) : host_.storage_failed(error);
   }
-  if (kind == IoKind::write) {
+  if (wrote) {
+    const uint64_t before = segment->written;
     segment->written = std::max(segment->written, std::min(io_end_, segment->size));
     if (!blocks.empty()) keep_last_block(*segment, blocks);
     blocks = {};  // the next write can have this memory
-    written_ = std::max(written_, io_end_offset_);
-    recount_dirty();
-    host_.cache().shed(contents_.tail, written_);
+    if (kind == IoKind::through) {
+      through_done(*segment, segment->written - before);
+    } else {
+      written_ = std::max(written_, io_end_offset_);
+      recount_dirty();
+      host_.cache().shed(contents_.tail, written_);
+    }
   } else if (kind == IoKind::read) {
     if (io_blocks_at_ + static_cast<FilePos>(result) < segment->written)
       return host_.on_files_removed(log_,
@@ -262,6 +308,8 @@ void SegmentStore::io_done(int32_t result) {
   } else if (kind == IoKind::remove) {
     doomed_files_.clear();
     files_.names_changed();
+  } else if (kind == IoKind::parent_sync) {
+    files_.own_name_synced();
   } else if (kind == IoKind::replace) {
     replacement_synced();
   } else if (kind == IoKind::snapshot_sync) {
@@ -275,6 +323,7 @@ void SegmentStore::io_done(int32_t result) {
 /// A full disk and a lack of file descriptors are waited out: the bytes stay in memory and in the journal. Anything
 /// else is final.
 void SegmentStore::disk_refused(const Error& error) {
+  release_held();
   if (error.code == ErrorCode::no_space)
     host_.disk_full(log_, error);
   else if (error.code == ErrorCode::limit_reached)
@@ -303,6 +352,8 @@ void SegmentStore::check_files() {
 
 void SegmentStore::stop() {
   stopped_ = true;
+  release_held();
+  through_claim_.turn = background_claim_.turn = nullptr;
   sync_wanted_ = false;
   write_goal_ = 0;
   dirty_bytes_ = 0;

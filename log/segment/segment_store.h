@@ -27,9 +27,9 @@ struct FileChange {
   MonoTime due{INT64_MIN};          // below: not earlier, unless the disk is nearly full (file.delete.delay.ms)
 };
 
-/// Brings the contents of one log to its files: write-behind, truncations and removals, syncs, and the recovery point
-/// that results (format.md §9). At most one operation is in flight. While a log is recovered, nothing happens by
-/// itself.
+/// Brings the contents of one log to its files: write-behind, write-through, truncations and removals, syncs, and the
+/// recovery point that results (format.md §9). At most one operation is in flight. While a log is recovered, nothing
+/// happens by itself.
 class SegmentStore {
  public:
   /// `log` is what the host calls the log; the rest belongs to it.
@@ -48,7 +48,7 @@ class SegmentStore {
   bool busy() const { return busy_; }
   bool has_file_changes() const { return !file_changes_.empty() || !doomed_files_.empty(); }
   uint64_t dirty_bytes() const { return dirty_bytes_; }
-  /// Everything below is in the files.
+  /// Everything below is in the files, and journaled.
   Offset written() const { return written_; }
   /// Writes the producer state at the log end, which saves a start from reading the last segment.
   void write_snapshot();
@@ -59,7 +59,7 @@ class SegmentStore {
   /// Tells the host if the directory or the newest segment's file is gone.
   void check_files();
   /// Releases the log from an operation in flight whose runtime is dead and will not call back.
-  void abandon_io() { log_in_io_.reset(); }
+  void abandon_io() { log_in_io_.reset(), held_.clear(); }
   /// Closes the files of the segments without unsynced data, or all of them. Returns how many.
   enum class Closing { synced, all };
   size_t close_files(Closing which);
@@ -67,6 +67,13 @@ class SegmentStore {
   void trim_files();
   /// Releases the descriptors and indexes of sealed segments; the next read loads them again.
   void close_idle_files();
+
+  // --- write-through (write_through.cc, format.md §13)
+  /// Takes the entry of the newest records if they are to be written through, or have to wait for others that are.
+  bool hold(JournalEntry& records);
+  /// Gives the entries that are held to the journal as they are.
+  void release_held();
+  bool holds() const { return !held_.empty(); }
 
   // --- what the log tells
   void appended(size_t bytes) { dirty_bytes_ += bytes, bytes_since_snapshot_ += bytes; }
@@ -137,6 +144,7 @@ class SegmentStore {
     none,
     read,
     write,
+    through,
     sync,
     remove,
     index_sync,
@@ -144,19 +152,33 @@ class SegmentStore {
     txns_sync,
     metadata_sync,
     dir_sync,
+    parent_sync,
     replace
   };
   struct Io : io::Completion {
     SegmentStore* store = nullptr;
   };
 
+  /// The store's claim to the disk for one kind of work.
+  struct Claim {
+    DiskScheduler::Turn turn;
+    bool asked = false;
+  };
+  /// Whether the claim has its turn now. If not, pump() is called again when it has.
+  bool has_turn(Claim& claim, DiskScheduler::Kind kind, uint64_t bytes);
+  /// Hands the turn to the operation that was just begun, if there is one.
+  void use_turn(Claim& claim);
+
   bool pump_removals();
   bool pump_file_changes();
   bool pump_write();
+  /// Begins to write the tail's entries from `first` on that end at or below `goal`, or about `bytes_max` of them.
+  void write_entries(IoKind kind, const SegmentPtr& segment, size_t first, Offset goal, size_t bytes_max);
+  void start_write(IoKind kind, const SegmentPtr& segment, FilePos at, const std::vector<ConstBytes>& slices);
   /// After a start or a cut, a direct write first needs what the last block holds.
   void read_last_block(const SegmentPtr& segment);
-  /// Writes the slices at the end of the segment's file, in whole blocks that include what the last one has already.
-  void write_blocks(const SegmentPtr& segment, const std::vector<ConstBytes>& slices, size_t bytes);
+  /// Puts the slices into `io_blocks_`, after what the last block of the segment's file has already.
+  void fill_blocks(Segment& segment, const std::vector<ConstBytes>& slices, size_t bytes);
   /// Keeps the last block for the next write.
   void keep_last_block(Segment& segment, const Buffer& blocks);
   /// Ends the file where its records do. It then has to be synced before a recovery point passes it.
@@ -174,6 +196,16 @@ class SegmentStore {
   /// If the segment's file is gone, tells the host and returns true.
   bool report_if_removed(const Segment& segment);
 
+  // write-through
+  /// If not, it asks for the state write or checkpoint that is missing.
+  bool may_write_through();
+  bool has_through_turn();
+  bool pump_through();
+  Status through_step(const SegmentPtr& segment);
+  void through_done(Segment& segment, uint64_t bytes);
+  /// Counts what was written through as written, as far as it is journaled.
+  void pass_through_entries();
+
   // file changes
   bool allowed_by(const RecoveryPoint& point, const FileChange& change) const;
   /// Notes the files that `change` deletes; pump_removals() deletes them in the background.
@@ -187,6 +219,8 @@ class SegmentStore {
   Result<bool> sync_step();
   Result<bool> sync_final_indexes(const SegmentPtr& segment);
   Result<bool> sync_txn_indexes();
+  void start_segment_sync(const SegmentPtr& segment);
+  void start_names_sync();
   Status start_sync(IoKind kind, const SegmentPtr& segment, const std::string& name);
   Status save_txn_index(Segment& segment, Offset below);
   Status save_txn_indexes(Offset below);
@@ -224,6 +258,13 @@ class SegmentStore {
   Buffer io_blocks_;  // of a direct read or write
   FilePos io_blocks_at_ = 0;
   Offset io_end_offset_ = 0;
+  DiskScheduler::Turn io_turn_;
+  Claim through_claim_, background_claim_;
+
+  std::deque<JournalEntry> held_;  // the newest appends, which the journal does not know of yet
+  uint64_t held_bytes_ = 0;
+  Offset through_end_ = 0;  // everything below is in the files, but perhaps not journaled
+  bool wrote_through_ = false;
 
   Offset write_goal_ = 0;  // write up to here
   Offset written_ = 0;
@@ -231,6 +272,7 @@ class SegmentStore {
   uint64_t bytes_since_snapshot_ = 0;
   Offset own_snapshots_from_ = INT64_MAX;  // those from here on were written since the start
   bool sync_wanted_ = false;
+  bool indexes_due_ = false;  // the checkpoint saves them although the records were synced without it
   Offset sync_goal_ = 0;
   std::function<void()> checkpoint_done_;
 
@@ -248,6 +290,7 @@ class SegmentStore {
     std::string path;
     std::function<void(bool)> done;
     enum class Stage { begun, renamed, removed } stage = Stage::begun;  // each is synced before the next begins
+    std::shared_ptr<OpenFile> replaced{};  // while it is open, its blocks are not freed: a crash could undo the rename
   };
   /// The first of the segments to be replaced; the end if they are not there as they were.
   std::vector<SegmentPtr>::iterator find_replaced();

@@ -15,6 +15,19 @@ Status SegmentStore::start_sync(IoKind kind, const SegmentPtr& segment, const st
   return {};
 }
 
+void SegmentStore::start_segment_sync(const SegmentPtr& s) {
+  s->cut_unsynced = false;
+  io_end_ = s->written;
+  begin_io(IoKind::sync, s);
+  host_.runtime().disk().sync(s->file->id, io_);
+}
+
+void SegmentStore::start_names_sync() {
+  files_.names_synced();  // a name that is added during the sync is noted again
+  begin_io(IoKind::dir_sync, nullptr);
+  host_.runtime().disk().sync_dir(id_.dir, io_);
+}
+
 /// The indexes of a sealed segment are not rebuilt after a crash, so they are synced with it. Returns true if it
 /// started a sync.
 Result<bool> SegmentStore::sync_final_indexes(const SegmentPtr& s) {
@@ -44,7 +57,6 @@ Result<bool> SegmentStore::sync_txn_indexes() {
 /// Syncs the next thing that the recovery point depends on and that may only be in the page cache. Returns true if it
 /// started a sync, false if nothing is left.
 Result<bool> SegmentStore::sync_step() {
-  io::Disk& disk = host_.runtime().disk();
   // Until a restart is journaled, the files are those of the log before it, and the recovery point has the state.
   const bool restarts = journal_.restarts();
   for (const SegmentPtr& s : contents_.segments) {
@@ -61,16 +73,12 @@ Result<bool> SegmentStore::sync_step() {
       if (started) return true;
       // A start takes a sealed segment as long as its file.
       TRY(trim(*s));
-    } else if (s->synced < need) {
-      TRY(files_.save_indexes(*s, written_));
+    } else if (std::exchange(indexes_due_, false) || s->synced < need) {
+      if (s->written > 0 && s->indexes_loaded) TRY(files_.save_indexes(*s, written_));
     }
     if (s->synced >= need && !s->cut_unsynced) continue;
     TRY(files_.open(*s));
-    s->cut_unsynced = false;
-    io_end_ = s->written;
-    begin_io(IoKind::sync, s);
-    disk.sync(s->file->id, io_);
-    return true;
+    return start_segment_sync(s), true;
   }
   TRY_ASSIGN(bool started, sync_txn_indexes());
   if (started) return true;
@@ -81,10 +89,7 @@ Result<bool> SegmentStore::sync_step() {
     return true;
   }
   if (!files_.names_unsynced()) return false;
-  files_.names_synced();  // a name that is added during the sync is noted again
-  begin_io(IoKind::dir_sync, nullptr);
-  disk.sync_dir(id_.dir, io_);
-  return true;
+  return start_names_sync(), true;
 }
 
 Status SegmentStore::save_txn_index(Segment& s, Offset below) {
@@ -167,6 +172,10 @@ RecoveryPoint SegmentStore::take_point() {
   const Segment& s = *contents_.segments[at];
   Offset end = cut_waits ? written : std::max(written, s.base);
   RecoveryPoint point{end, s.base, s.written, entry_at(end)};
+  // The file may go on with records that were written through and are not journaled yet.
+  if (const size_t i = contents_.tail.find(written_);
+      through_end_ > written_ && i < contents_.tail.size() && contents_.segment_of(contents_.tail[i].base_offset) == at)
+    point.position = contents_.tail[i].pos;
   // A cut that is not in the journal yet already counts if everything below it is written: nothing after it can be
   // durable without it, and the journal may be waiting for this very checkpoint to make room.
   for (const Cut& cut : journal_.cuts()) {
@@ -241,6 +250,7 @@ Offset SegmentStore::first_needed_segment() const {
 }
 
 void SegmentStore::journal_moved() {
+  pass_through_entries();
   if (!file_changes_.empty() || sync_wanted_) pump();
 }
 

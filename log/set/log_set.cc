@@ -57,19 +57,26 @@ LogSetImpl::LogSetImpl(io::Runtime& runtime, LogSetOptions options)
     : runtime_(runtime),
       options_(std::move(options)),
       cache_({options_.tail_cache_bytes, options_.tail_cache_unread_bytes}),
-      journal_(runtime, *this, journal_options(options_)),
+      scheduler_(runtime, [this] { return hurried(); }),
+      journal_(runtime, scheduler_, *this, journal_options(options_)),
       flush_(
           runtime, options_.direct_segments ? FlushScheduler::kWriteDirectAfter : FlushScheduler::kWriteAfter,
-          {[this] { return journal_.durable_mark(); },
+          {[this] {
+             through_bytes_at_mark_ = through_bytes_;
+             return journal_.durable_mark();
+           },
            [this](const JournalMark& m, std::function<void(Status)> done) { store_state(&m, false, std::move(done)); },
            [this](const Error& e) { storage_failed(e); }}),
-      compactor_(runtime, options_.compactor),
-      scrubber_(runtime, logs_, options_.scrub,
+      remover_(runtime, scheduler_, [this] { return low_ || full_; }),
+      compactor_(runtime, scheduler_, options_.compactor),
+      scrubber_(runtime, scheduler_, logs_, options_.scrub,
                 {[this] { return read_cell(kScrubCell); },
-                 [this](ConstBytes value) { write_cell(kScrubCell, value, [](Status) {}); }}) {}
+                 [this](ConstBytes value) { write_cell(kScrubCell, value, [](Status) {}); }}),
+      read_ahead_left_(std::make_shared<int64_t>(options_.tail_cache_bytes / 4)) {}
 
 LogSetImpl::~LogSetImpl() {
   *alive_ = false;
+  scheduler_.stop();
   flush_.stop();
   stop_upkeep();
   for (auto& [tp, log] : logs_) log->store().abandon_io();
@@ -192,6 +199,7 @@ Status LogSetImpl::end_log(const TopicPartition& tp, bool keep_files) {
   if (it == logs_.end()) return Error(ErrorCode::unknown_topic_or_partition, "remove log", tp.to_string());
   if (offline_) return Error(ErrorCode::kafka_storage_error, "remove log");
   LogPtr log = it->second;
+  log->store().release_held();
   JournalEntry e;
   e.kind = EntryKind::remove;
   e.offset = keep_files ? kKeepFiles : 0;
@@ -311,7 +319,7 @@ Status LogSetImpl::delete_log_files(const TopicPartition& tp, const Uuid& topic_
   // Cut the name: with the longest topic name it would be too long for a file system.
   std::string doomed = path(tp.to_string().substr(0, 200) + unique + "-delete");
   TRY(disk.rename(path(tp.to_string()), doomed));
-  doomed_dirs_.push_back(doomed);
+  remover_.remove_directory(doomed);
   dirs_changed_ = dirs_removed_ = true;
   return {};
 }
@@ -325,30 +333,6 @@ Status LogSetImpl::before_directory_made(const TopicPartition& tp) {
   dirs_removed_ = false;
   dirs_changed_ = true;
   return {};
-}
-
-struct LogSetImpl::Deletion : io::Completion {
-  LogSetImpl* set = nullptr;
-  std::string dir;
-};
-
-void LogSetImpl::delete_next_directory() {
-  if (doomed_dirs_.empty() || deletion_) return;
-  io::Disk& disk = runtime_.disk();
-  deletion_ = std::make_shared<Deletion>();
-  deletion_->set = this;
-  deletion_->dir = std::move(doomed_dirs_.back());
-  doomed_dirs_.pop_back();
-  deletion_->done = [](io::Completion& c, int32_t) noexcept {
-    LogSetImpl& set = *static_cast<Deletion&>(c).set;
-    const auto ended = std::move(set.deletion_);
-    (void)set.runtime_.disk().remove_tree(ended->dir).ok();  // the next start deletes what is left
-  };
-  std::vector<std::string> files;
-  if (auto entries = disk.list(deletion_->dir)) {
-    for (const io::DirEntry& e : *entries) files.push_back(e.name);
-  }
-  disk.remove_files(deletion_->dir, std::move(files), *deletion_);
 }
 
 void LogSetImpl::set_cell(const std::string& name, ConstBytes value) {
@@ -507,7 +491,32 @@ void LogSetImpl::trim_cache() {
   if (pinned && !memory_only()) flush_.write_all();
 }
 
+bool LogSetImpl::hurried() const {
+  return closing_ || low_ || full_ || journal_blocked_ || journal_.live_bytes() > journal_.ring_bytes() / 4 * 3 ||
+         cache_.over_budget();
+}
+
+std::optional<MonoTime> LogSetImpl::write_pending_since() const {
+  const auto group = journal_.oldest_write(), through = scheduler_.oldest_through();
+  return group && through ? std::min(group, through) : group ? group : through;
+}
+
+void LogSetImpl::note_written_through(uint64_t bytes) {
+  through_bytes_ += bytes;
+  if (through_bytes_ - through_bytes_at_mark_ >= options_.journal_bytes_max) checkpoint_soon();
+}
+
+void LogSetImpl::checkpoint_soon() {
+  if (flush_.checkpointing() || std::exchange(checkpoint_scheduled_, true)) return;
+  runtime_.defer([this, alive = alive_] {
+    if (!*alive) return;
+    checkpoint_scheduled_ = false;
+    if (!closing_ && !flush_.checkpointing()) flush_.checkpoint(nullptr);
+  });
+}
+
 void LogSetImpl::on_journal_progress() {
+  journal_blocked_ = false;
   notify_all();
   if (memory_only()) {
     if (closing_ && journal_.idle()) finish_close();
@@ -515,7 +524,7 @@ void LogSetImpl::on_journal_progress() {
   }
   flush_.write_large();
   if (cache_.over_budget()) trim_cache();
-  uint64_t written = journal_.bytes_written();
+  uint64_t written = journal_.bytes_written() + through_bytes_;
   if (written - bytes_since_space_check_ > kSpaceCheckEvery) {
     bytes_since_space_check_ = written;
     check_free_space();
@@ -525,6 +534,7 @@ void LogSetImpl::on_journal_progress() {
 
 void LogSetImpl::on_journal_pressure(bool blocked) {
   if (offline_) return;
+  journal_blocked_ = blocked;
   // Recycling costs syncs: a ring that fills up again this soon is too small for the load.
   if (blocked || runtime_.now() - last_checkpoint_ < kGrowWithin) journal_.grow();
   if (mutations().recycle_before_sync) journal_.recycled(journal_.durable_mark());
@@ -543,7 +553,8 @@ void LogSetImpl::write_kafka_checkpoints() {
     std::string text = offsets_to_text(offsets);
     auto file = runtime_.disk().open(path(name), io::OpenMode::read_write);
     if (!file) return;
-    if (runtime_.disk().truncate(*file, 0)) (void)runtime_.disk().write_now(*file, 0, as_bytes(text)).ok();
+    // Emptying the file first would free its block, which can make this thread wait for the disk.
+    if (runtime_.disk().write_now(*file, 0, as_bytes(text))) (void)runtime_.disk().truncate(*file, text.size()).ok();
     runtime_.disk().close(*file);
   };
   write("recovery-point-offset-checkpoint", recovery);
@@ -581,7 +592,7 @@ void LogSetImpl::tick() {
   if (!full_) compactor_.tick(logs_, now);
   scrubber_.tick();
   check_free_space();
-  delete_next_directory();
+  remover_.tick();
   if (strays_ > 0 && runtime_.now() >= next_stray_count_) count_strays();
   if (flush_.anything_dirty()) flush_.write_all();
   const bool checkpoint_due = compaction_waits || runtime_.now() - last_timed_checkpoint_ > kCheckpointEvery;
@@ -595,6 +606,7 @@ void LogSetImpl::close(std::function<void(Status)> done) {
   CHECK(!closing_, "closed twice");
   closing_ = true;
   stop_upkeep();
+  for (const auto& [tp, log] : logs_) log->store().release_held();
   close_done_ = std::move(done);
   runtime_.defer([this, alive = alive_] {
     if (!*alive) return;
@@ -623,6 +635,7 @@ void LogSetImpl::finish_close() {
     }
     store_state(nullptr, true, [this](Status written) {
       flush_.stop();
+      scheduler_.stop();
       compactor_.when_idle([this, written] {
         if (close_done_) std::exchange(close_done_, nullptr)(written);
       });
@@ -640,6 +653,7 @@ void LogSetImpl::storage_failed(const Error& error) {
       "and start it again: it fetches what it lacks from them",
       options_.dir, error.message());
   journal_.fail(error);
+  scheduler_.stop();
   flush_.stop();
   stop_upkeep();
   tell_storage();
@@ -661,6 +675,7 @@ void LogSetImpl::check_invariants() const {
   uint64_t cached = 0;
   for (const auto& [tp, log] : logs_) {
     log->check_invariants();
+    log->check_covered(state_.journal.entry);
     cached += log->tail_bytes();
   }
   CHECK(cached == cache_.used(), "the tail cache's account is wrong", cached, cache_.used());

@@ -8,6 +8,7 @@
 
 #include "log/log_set.h"
 #include "log/recovery/log_state.h"
+#include "log/set/file_remover.h"
 #include "log/set/flush_scheduler.h"
 #include "log/upkeep/compactor.h"
 #include "log/upkeep/scrubber.h"
@@ -60,7 +61,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   StorageState storage() const override {
     return offline_ ? StorageState::failed : low_ || full_ ? StorageState::full : StorageState::writable;
   }
-  std::optional<MonoTime> write_pending_since() const override { return journal_.oldest_write(); }
+  std::optional<MonoTime> write_pending_since() const override;
   CompactionCounts compacted() const override { return compactor_.counts(); }
   std::optional<CompactionProgress> compaction_progress(const TopicPartition& tp) override;
   ScrubCounts scrubbed() const override { return scrubber_.counts(); }
@@ -80,11 +81,15 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   io::Runtime& runtime() override { return runtime_; }
   CommitJournal& journal() override { return journal_; }
   TailCache& cache() override { return cache_; }
+  DiskScheduler& scheduler() override { return scheduler_; }
   bool memory_only() const override { return options_.dir.empty(); }
   // A start writes small pieces and reads them again, which the page cache does better.
   bool direct_segments() const override { return options_.direct_segments && direct_io_ && started_; }
   ErrorCode refusal(Need need) const override;
   uint64_t append_bytes_max() const override;
+  uint64_t through_bytes_min() const override { return options_.through_bytes_min; }
+  void note_written_through(uint64_t bytes) override;
+  const std::shared_ptr<int64_t>& read_ahead_left() override { return read_ahead_left_; }
   uint64_t bytes_per_snapshot() const override;
   size_t& expansion_left() override;
   void notify_later(PartitionLogImpl& log) override;
@@ -95,6 +100,8 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   void note_state_changed() override { state_changed_ = true; }
   Status before_directory_made(const TopicPartition& tp) override;
   void store_points_soon() override;
+  void checkpoint_soon() override;
+  void free_gradually(const std::string& path) override { remover_.free_gradually(path); }
   void disk_full(PartitionLogImpl& log, const Error& error) override;
   bool close_unused_files() override;
   void out_of_files(PartitionLogImpl& log, const Error& error) override;
@@ -106,6 +113,8 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   void on_journal_pressure(bool blocked) override;
   void on_journal_failed(const Error& error) override { storage_failed(error); }
 
+  /// Whether clients would soon wait for background work.
+  bool hurried() const;
   /// Retention waits a while after a start, but a restart in that time does not begin the wait again.
   void plan_first_retention();
   /// Stops compaction, the scrubber and a repair.
@@ -145,9 +154,6 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   /// Sets the directory `name` aside, if there is one. An empty one is removed.
   Status set_files_aside(const std::string& name, std::string_view why);
   void count_strays();
-  /// Deletes the files of one removed log in the background, then its directory.
-  struct Deletion;
-  void delete_next_directory();
   static LogKey key_of(const TopicPartition& tp, const Uuid& topic_id);
   LogPtr make_log(const TopicPartition& tp, const Uuid& topic_id, const LogConfig& config);
   LogPtr by_key(const LogKey& key);
@@ -167,8 +173,10 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   io::Runtime& runtime_;
   LogSetOptions options_;
   TailCache cache_;
+  DiskScheduler scheduler_;
   CommitJournal journal_;
   FlushScheduler flush_;
+  FileRemover remover_;
   Compactor compactor_;
   Scrubber scrubber_;
   std::shared_ptr<SegmentRepair> repair_;
@@ -197,6 +205,10 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   bool state_changed_ = false;
   bool dirs_changed_ = false;
   bool dirs_removed_ = false;
+  bool checkpoint_scheduled_ = false;
+  bool journal_blocked_ = false;
+  uint64_t through_bytes_ = 0, through_bytes_at_mark_ = 0;  // since the start; when the last checkpoint began
+  std::shared_ptr<int64_t> read_ahead_left_;
   uint64_t bytes_since_space_check_ = 0;
   uint64_t spare_bytes_ = 0;  // free space above the floor, at the last check
   uint64_t strays_ = 0;
@@ -220,8 +232,6 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   bool store_wanted_ = false;
   bool store_scheduled_ = false;
   std::vector<std::function<void(Status)>> store_done_;
-  std::vector<std::string> doomed_dirs_;  // to be deleted
-  std::shared_ptr<Deletion> deletion_;    // of the last of them
 };
 
 }  // namespace weir::log

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include <fmt/format.h>
-
 #include "base/util/diag.h"
 #include "log/batch.h"
 #include "log/faults.h"
@@ -11,8 +9,7 @@
 namespace weir::log {
 namespace {
 
-constexpr size_t kGrowthMax = 2;  // of a batch, relative to its old size or to max.message.bytes
-constexpr size_t kWriteAtOnce = 1u << 20;
+constexpr size_t kWriteAtOnce = 256u << 10;
 // A pass reads a new byte for its key and again to rewrite it, along with the clean bytes, usually no more than one.
 constexpr uint64_t kReadsPerAppend = 3;
 constexpr uint64_t kHurryAt = 16u << 20;  // of Pass::bytes_behind
@@ -57,58 +54,36 @@ Cleanable find_cleanable(const PartitionLogImpl& log, WallMillis now) {
 // --- a pass
 
 struct Compactor::Pass : io::Completion {
-  explicit Pass(size_t key_bytes) : last(key_bytes) {}
   std::shared_ptr<PartitionLogImpl> log;
   Compactor* compactor = nullptr;
+  std::shared_ptr<CompactionWork> work;  // belongs to the pool while that has a step to do
+  DiskScheduler::Turn turn;
   uint64_t generation = 0;
   Offset from = 0, cursor = 0, end = 0;
-  KeyOffsets last;
-  Offset known_to = kNoOffset;  // not known yet: still reading keys
   Offset tombstones_below = 0;
-  AbortedBatches aborted;
-  std::set<ProducerId> in_transaction;
   uint64_t bytes_before = 0, bytes_after = 0;
   uint64_t bytes_behind = 0;  // still to be read to keep up with the appends since the pass began
-
-  // what was read, and how far the steps are in it
-  std::optional<ReadResult> read;
-  size_t chunk = 0, position = 0;  // of the batch after `work`
-  std::optional<BatchCompaction> work;
 
   /// Whatever was read before a truncation may be wrong now, and a repair comes first. A later tick begins again.
   bool stale() const { return log->changed_since(generation) || log->damaged(); }
 
-  /// Null after the last batch.
-  BatchCompaction* unfinished_batch() {
-    if (work && !work->done()) return &*work;
-    work.reset();
-    for (; chunk < read->batches.size(); ++chunk, position = 0) {
-      if (position == read->batches[chunk].size()) continue;
-      work.emplace(BatchHeader(read->batches[chunk].data() + position));
-      position += work->batch().size();
-      return &*work;
-    }
-    return nullptr;
-  }
-  ReadResult end_read() {
-    work.reset();
-    chunk = position = 0;
-    return *std::exchange(read, std::nullopt);
-  }
-
   // the segments that are being rewritten as one
   std::vector<SegmentPtr> old;
-  SegmentPtr fresh;
   std::string path;
   io::FileId file = -1;
   uint64_t written = 0;
-  Offset purged_offset = 0;  // see CompactionRules
-  std::vector<uint8_t> out;  // not written yet
-  bool changed = false, complete = false, syncing = false;
+  bool complete = false, syncing = false;
 };
 
-Compactor::Compactor(io::Runtime& runtime, CompactorOptions options)
-    : runtime_(runtime), options_(options), timer_([this] { step(); }) {}
+Compactor::Compactor(io::Runtime& runtime, DiskScheduler& scheduler, CompactorOptions options)
+    : runtime_(runtime), scheduler_(scheduler), options_(options), timer_([this] { step(); }), work_(runtime) {}
+
+template <class Then>
+auto Compactor::in_this_pass(Then then) {
+  return [this, pass = std::weak_ptr<Pass>(pass_), then = std::move(then)](auto... results) {
+    if (const auto now = pass.lock(); now && now == pass_) then(std::move(results)...);
+  };
+}
 
 Compactor::~Compactor() { stop(); }
 
@@ -128,6 +103,7 @@ io::Completion& Compactor::completion() {
   pass_->done = [](io::Completion& c, int32_t result) noexcept {
     Compactor& compactor = *static_cast<Pass&>(c).compactor;
     const auto ended = std::move(compactor.in_flight_);
+    ended->turn.reset();
     if (ended == compactor.pass_) return compactor.written(result);
     if (compactor.idle_) std::exchange(compactor.idle_, nullptr)();
   };
@@ -156,12 +132,13 @@ void Compactor::tick(const std::map<TopicPartition, std::shared_ptr<PartitionLog
 }
 
 void Compactor::begin(std::shared_ptr<PartitionLogImpl> log, const Cleanable& part) {
-  pass_ = std::make_shared<Pass>(options_.key_bytes);
+  pass_ = std::make_shared<Pass>();
+  pass_->work = std::make_shared<CompactionWork>(options_.key_bytes, log->config());
   pass_->compactor = this;
   pass_->generation = log->generation();
   pass_->tombstones_below = log->contents().compaction.tombstones_below(runtime_.wall_now(),
                                                                         log->config().delete_retention_ms);
-  pass_->aborted = AbortedBatches(log->contents().aborted);
+  pass_->work->aborted = AbortedBatches(log->contents().aborted);
   pass_->from = pass_->cursor = part.from;
   pass_->end = part.end;
   pass_->log = std::move(log);
@@ -181,57 +158,56 @@ void Compactor::step_later() {
 
 void Compactor::step() {
   if (!pass_) return;
+  scheduler_.ask(DiskScheduler::Kind::background, pace().read_bytes, in_this_pass([this](DiskScheduler::Turn turn) {
+                   pass_->turn = std::move(turn);
+                   read();
+                 }));
+}
+
+void Compactor::read() {
   Pass& p = *pass_;
   if (p.stale()) return abandon();
-  const bool keys = p.known_to == kNoOffset;
-  if (p.read) return keys ? map_keys() : rewrite();
+  const bool keys = p.work->known_to == kNoOffset;
   p.cursor = std::max(p.cursor, p.log->log_start_offset());
   if (keys && p.cursor >= p.end) {
-    p.known_to = p.end;
+    p.turn.reset();
+    p.work->known_to = p.end;
     return next_segment();
   }
   const Offset up_to = keys ? p.end : p.old.back()->end;
-  p.log->read({p.cursor, up_to, pace().read_bytes, true},
-              [this, pass = std::weak_ptr<Pass>(pass_), keys](Result<ReadResult> read) {
-                const auto now = pass.lock();
-                if (!now || now != pass_) return;
+  p.log->read({p.cursor, up_to, pace().read_bytes, true}, in_this_pass([this, keys](Result<ReadResult> read) {
+                pass_->turn.reset();
                 if (!read) return give_up(read.error());
                 const uint64_t bytes = chain_size(read->batches);
                 step_bytes_ += bytes;
                 counts_.read_bytes += bytes;
-                now->bytes_behind -= std::min(now->bytes_behind, bytes);
-                now->read = std::move(*read);
-                keys ? map_keys() : rewrite();
-              });
+                pass_->bytes_behind -= std::min(pass_->bytes_behind, bytes);
+                keys ? map_keys(std::move(*read)) : rewrite(std::move(*read));
+              }));
 }
 
-void Compactor::map_keys() {
-  Pass& p = *pass_;
-  for (size_t budget = pace().step_records; BatchCompaction* work = p.unfinished_batch();) {
-    if (budget == 0) return runtime_.arm_in(timer_, pace().step_pause);
-    auto room = work->note_keys(p.aborted, p.last, budget);
-    if (!room) return give_up(room.error());
-    if (*room) continue;
-    if (work->batch().base_offset() <= p.from)
-      return give_up(Error(ErrorCode::limit_reached, "compaction",
-                           "one batch has more keys than fit into log.cleaner.dedupe.buffer.size"));
-    p.known_to = work->batch().base_offset();
-    p.end_read();
-    return next_segment();
-  }
-  const ReadResult read = p.end_read();
-  p.cursor = read.batches.empty() ? p.end : read.next_offset;
-  step_later();
+void Compactor::map_keys(ReadResult read) {
+  pass_->cursor = read.batches.empty() ? pass_->end : read.next_offset;
+  work_.run([work = pass_->work, batches = std::move(read.batches)] { work->map_keys(batches); }, in_this_pass([this] {
+              const CompactionWork& work = *pass_->work;
+              if (pass_->stale()) return abandon();
+              if (!work.status) return give_up(work.status.error());
+              if (work.known_to == kNoOffset) return step_later();
+              if (work.known_to > pass_->from) return next_segment();
+              give_up(Error(ErrorCode::limit_reached, "compaction",
+                            "one batch has more keys than fit into log.cleaner.dedupe.buffer.size"));
+            }));
 }
 
 void Compactor::next_segment() {
   Pass& p = *pass_;
+  if (p.old.empty()) p.work->producers = p.log->producers();
   const Offset after = p.old.empty() ? 0 : p.old.back()->end;
   p.old.clear();
   uint64_t bytes = 0;
   for (const SegmentPtr& s : p.log->contents().segments) {
     if (s->base < after || (p.old.empty() && s->size == 0)) continue;
-    if (!s->sealed || s->end > p.end || s->base >= p.known_to) break;
+    if (!s->sealed || s->end > p.end || s->base >= p.work->known_to) break;
     if (!p.old.empty() && !may_join(*p.old.front(), bytes, *s, p.log->config())) break;
     p.old.push_back(s);
     bytes += s->size;
@@ -243,65 +219,49 @@ void Compactor::next_segment() {
   if (!file) return give_up(file.error());
   p.file = *file;
   if (Status emptied = runtime_.disk().truncate(p.file, 0); !emptied) return give_up(emptied.error());
-  p.fresh = std::make_shared<Segment>(p.old.front()->base);
+  p.work->fresh = std::make_shared<Segment>(p.old.front()->base);
   p.cursor = p.old.front()->base;
   p.written = 0;
-  p.purged_offset = 0;
-  p.changed = p.old.size() > 1 || !p.log->contents().aborted_between(p.cursor, p.old.back()->end).empty();
+  p.work->purged_offset = 0;
+  p.work->changed = p.old.size() > 1 || !p.log->contents().aborted_between(p.cursor, p.old.back()->end).empty();
   p.complete = p.syncing = false;
   step_later();
 }
 
-void Compactor::rewrite() {
+void Compactor::rewrite(ReadResult read) {
   Pass& p = *pass_;
-  const Offset purgeable = std::min(p.tombstones_below, purgeable_below(*p.log));
-  const CompactionRules rules{p.last,    p.known_to,       purgeable,      p.log->producers(),
-                              p.aborted, p.in_transaction, p.purged_offset};
-  for (size_t budget = pace().step_records; BatchCompaction* work = p.unfinished_batch();) {
-    if (budget == 0) return runtime_.arm_in(timer_, pace().step_pause);
-    if (Status filtered = work->filter(rules, budget); !filtered) return give_up(filtered.error());
-    if (!work->done()) continue;
-    const std::optional<Buffer> left = work->finish(rules, work->batch().end_offset() >= p.old.back()->records_end);
-    p.changed = p.changed || left;
-    const ConstBytes bytes = left ? left->bytes() : work->batch().bytes();
-    if (bytes.empty()) continue;
-    const BatchHeader now(bytes.data());
-    if (Status fits = check_growth(work->batch(), now); !fits) return give_up(fits.error());
-    p.out.insert(p.out.end(), bytes.begin(), bytes.end());
-    p.fresh->added(now.last_offset(), now.max_timestamp(), now.size(), p.log->config().index_interval_bytes);
-  }
-  const ReadResult read = p.end_read();
+  const Offset purgeable = std::min(p.tombstones_below, purgeable_below(*p.log)), end = p.old.back()->records_end;
   p.cursor = read.next_offset;
-  p.complete = read.batches.empty() || p.cursor >= p.old.back()->records_end;
-  if (!p.complete && p.out.size() < kWriteAtOnce) return step_later();
-  runtime_.disk().write(p.file, p.written, p.out, completion());
+  p.complete = read.batches.empty() || p.cursor >= end;
+  work_.run([=, work = p.work, batches = std::move(read.batches)] { work->rewrite(batches, purgeable, end); },
+            in_this_pass([this] {
+              const CompactionWork& work = *pass_->work;
+              if (pass_->stale()) return abandon();
+              if (!work.status) return give_up(work.status.error());
+              if (!pass_->complete && work.out.size() < kWriteAtOnce) return step_later();
+              scheduler_.ask(DiskScheduler::Kind::background, work.out.size(),
+                             in_this_pass([this](DiskScheduler::Turn turn) { write(std::move(turn)); }));
+            }));
 }
 
-/// What is left of a batch is compressed at the default level, which may do far worse than its producer's.
-Status Compactor::check_growth(BatchHeader old, BatchHeader now) const {
-  if (now.size() > kGrowthMax * std::max<size_t>(old.size(), pass_->log->config().max_message_bytes)) {
-    return Error(ErrorCode::limit_reached, "compaction",
-                 fmt::format("the batch at offset {} would grow to {} bytes when it is compressed again; raise "
-                             "max.message.bytes",
-                             old.base_offset(), now.size()));
-  }
-  if (pass_->fresh->size + now.size() <= INT32_MAX) return {};
-  return Error(ErrorCode::limit_reached, "compaction",
-               fmt::format("the segment at offset {} would exceed 2 GiB when its batches are compressed again; set a "
-                           "lower segment.bytes, and delete its records",
-                           pass_->fresh->base));
+void Compactor::write(DiskScheduler::Turn turn) {
+  Pass& p = *pass_;
+  p.turn = std::move(turn);
+  // Left to the last sync, the whole file would reach the disk at once. But one that does not change is thrown away.
+  if (p.work->changed) return runtime_.disk().writev_durable(p.file, p.written, {p.work->out}, completion());
+  runtime_.disk().write(p.file, p.written, p.work->out, completion());
 }
 
 void Compactor::written(int32_t result) {
   Pass& p = *pass_;
   if (result < 0) return give_up(io::error_of_errno(result, "compaction"));
   if (p.syncing) return synced();
-  p.written += p.out.size();
-  step_bytes_ += p.out.size();
-  p.out.clear();
+  p.written += p.work->out.size();
+  step_bytes_ += p.work->out.size();
+  p.work->out.clear();
   if (!p.complete) return step_later();
   // If the log start has passed the end of the segment meanwhile, its last batch was not read.
-  if (!p.changed || p.log->log_start_offset() >= p.old.back()->records_end) return finish_segment(false);
+  if (!p.work->changed || p.log->log_start_offset() >= p.old.back()->records_end) return finish_segment(false);
   p.syncing = true;
   runtime_.disk().sync(p.file, completion());
 }
@@ -309,34 +269,30 @@ void Compactor::written(int32_t result) {
 void Compactor::synced() {
   Pass& p = *pass_;
   // A replica may have been added or emptied since the batches were read.
-  if (p.stale() || p.purged_offset > purgeable_below(*p.log)) return abandon();
-  if (p.purged_offset == 0) return replace();
-  p.log->store_purged(p.purged_offset, [this, pass = std::weak_ptr<Pass>(pass_)](const Status& stored) {
-    const auto now = pass.lock();
-    if (!now || now != pass_) return;
-    stored && !now->stale() ? replace() : abandon();
-  });
+  if (p.stale() || p.work->purged_offset > purgeable_below(*p.log)) return abandon();
+  if (p.work->purged_offset == 0) return replace();
+  p.log->store_purged(p.work->purged_offset, in_this_pass([this](const Status& stored) {
+                        stored && !pass_->stale() ? replace() : abandon();
+                      }));
 }
 
 void Compactor::replace() {
   Pass& p = *pass_;
-  p.fresh->seal();
-  const auto done = [this, pass = std::weak_ptr<Pass>(pass_)](bool replaced) {
-    const auto now = pass.lock();
-    if (!now || now != pass_) return;
+  p.work->fresh->seal();
+  const auto done = in_this_pass([this](bool replaced) {
     if (replaced) return finish_segment(true);
     // The old values are still there, so the pass must not count: later ones would remove their tombstones.
-    if (!now->log->contents().has(now->old.front())) return abandon();
-    give_up(Error(ErrorCode::io_error, "compaction", "cannot put " + now->path + " in place"));
-  };
-  p.log->store().replace(SegmentStore::Rewrite::compacted, p.old, p.fresh, p.path, done);
+    if (!pass_->log->contents().has(pass_->old.front())) return abandon();
+    give_up(Error(ErrorCode::io_error, "compaction", "cannot put " + pass_->path + " in place"));
+  });
+  p.log->store().replace(SegmentStore::Rewrite::compacted, p.old, p.work->fresh, p.path, done);
 }
 
 void Compactor::finish_segment(bool replaced) {
   Pass& p = *pass_;
   uint64_t before = 0;
   for (const SegmentPtr& s : p.old) before += s->size;
-  const uint64_t after = replaced ? p.fresh->size : before;
+  const uint64_t after = replaced ? p.work->fresh->size : before;
   p.bytes_before += before;
   p.bytes_after += after;
   counts_.freed_bytes += before - std::min(before, after);
@@ -355,9 +311,9 @@ void Compactor::finish() {
   Pass& p = *pass_;
   if (p.stale()) return abandon();
   const TopicPartition& tp = p.log->topic_partition();
-  p.log->note_compacted(p.known_to);
+  p.log->note_compacted(p.work->known_to);
   if (p.bytes_after < p.bytes_before)
-    WEIR_INFO("{}: compacted up to offset {}, from {} to {} bytes", tp.to_string(), p.known_to, p.bytes_before,
+    WEIR_INFO("{}: compacted up to offset {}, from {} to {} bytes", tp.to_string(), p.work->known_to, p.bytes_before,
               p.bytes_after);
   ++counts_.passes;
   pass_.reset();

@@ -6,9 +6,10 @@
 #include <string>
 #include <vector>
 
+#include "base/io/background_work.h"
 #include "log/log_set.h"
 #include "log/partition/partition_log_impl.h"
-#include "log/upkeep/compaction.h"
+#include "log/upkeep/compaction_work.h"
 
 namespace weir::log {
 
@@ -24,22 +25,21 @@ struct Cleanable {
 };
 Cleanable find_cleanable(const PartitionLogImpl& log, WallMillis now);
 
-/// Compacts the logs of a set (KIP-58, KIP-280's default strategy), one after the other, in small steps on the set's
-/// thread. A pass reads the new records for their keys, then rewrites each sealed segment that loses something.
+/// Compacts the logs of a set (KIP-58, KIP-280's default strategy), one after the other, in small steps. A pass reads
+/// the new records for their keys, then rewrites each sealed segment that loses something. The pool of threads works on
+/// the records.
 class Compactor {
  public:
   struct Pace {
     size_t read_bytes;  // at once, unless a batch is larger
     Duration read_pause;
-    size_t step_records;  // a batch is still decompressed and compressed within one step
-    Duration step_pause;
   };
-  /// A request waits for the current step at every hop, so steps are short and leave most of the time to others.
-  static constexpr Pace kGentle{256u << 10, 2ms, 400, 500us};
+  /// Leaves most of the processors' time to others.
+  static constexpr Pace kGentle{256u << 10, 8ms};
   /// While appends outrun a pass. Otherwise the logs would grow until the disk is full.
-  static constexpr Pace kHurried{2u << 20, 0ms, 20'000, 0ms};
+  static constexpr Pace kHurried{2u << 20, 0ms};
 
-  Compactor(io::Runtime& runtime, CompactorOptions options);
+  Compactor(io::Runtime& runtime, DiskScheduler& scheduler, CompactorOptions options);
   ~Compactor();
 
   /// Begins a pass over the log that needs it most, unless one is under way.
@@ -64,16 +64,19 @@ class Compactor {
   void step();
   /// For the next operation on the pass's file.
   io::Completion& completion();
-  /// Each does one step on what was read.
-  void map_keys();
-  void rewrite();
+  /// Wraps a continuation of the pass, so that it is dropped if the pass ends first.
+  template <class Then>
+  auto in_this_pass(Then then);
+  void read();
+  /// Each hands what was read to the pool.
+  void map_keys(ReadResult read);
+  void rewrite(ReadResult read);
+  void write(DiskScheduler::Turn turn);
   void next_segment();
   void written(int32_t result);
   /// The new file is synced. The log notes what it purges before the file is put in place.
   void synced();
   void replace();
-  /// Errors: limit_reached if the batch has grown too much, or no longer fits into the new segment.
-  Status check_growth(BatchHeader old, BatchHeader now) const;
   void finish_segment(bool replaced);
   void close_file(bool renamed);
   void finish();
@@ -82,8 +85,10 @@ class Compactor {
   void give_up(const Error& error);
 
   io::Runtime& runtime_;
+  DiskScheduler& scheduler_;
   const CompactorOptions options_;
   io::Timer timer_;
+  io::BackgroundWork work_;
   std::shared_ptr<Pass> pass_;
   std::shared_ptr<Pass> in_flight_;  // has an operation of the disk
   std::function<void()> idle_;

@@ -17,6 +17,14 @@ constexpr size_t kUrgentMax = 1000;
 
 bool complete(const Segment& s) { return s.sealed && s.synced == s.size; }
 
+/// The length of the batches at the beginning of `bytes` that are whole and have the right CRC.
+size_t sound_bytes(ConstBytes bytes) {
+  size_t at = 0;
+  for (auto batch = frame_batch(bytes, at); batch && check_stored_batch(*batch); batch = frame_batch(bytes, at))
+    at += batch->size();
+  return at;
+}
+
 }  // namespace
 
 std::vector<uint8_t> ScrubPlace::encode() const {
@@ -53,14 +61,24 @@ struct Scrubber::Work {
   Buffer buffer = {};
   size_t lead = 0, wanted = 0;  // of the read in flight: bytes before the position (direct reads are whole blocks)
   size_t batch = 0;             // size of the next batch, if it is known to exceed a chunk
+
+  /// A truncation, retention or compaction may have changed the file since it was read.
+  bool stale() const { return log->changed_since(generation) || !log->contents().has(segment); }
 };
 
 struct Scrubber::Read : io::Completion {
   std::shared_ptr<Work> work;
+  DiskScheduler::Turn turn;
 };
 
-Scrubber::Scrubber(io::Runtime& runtime, const Logs& logs, ScrubOptions options, Hooks hooks)
-    : runtime_(runtime), logs_(logs), options_(options), hooks_(std::move(hooks)), timer_([this] { step(); }) {}
+Scrubber::Scrubber(io::Runtime& runtime, DiskScheduler& scheduler, const Logs& logs, ScrubOptions options, Hooks hooks)
+    : runtime_(runtime),
+      scheduler_(scheduler),
+      logs_(logs),
+      options_(options),
+      hooks_(std::move(hooks)),
+      timer_([this] { step(); }),
+      pool_(runtime) {}
 
 Scrubber::~Scrubber() { stop(); }
 
@@ -143,6 +161,12 @@ bool Scrubber::begin(const std::shared_ptr<PartitionLogImpl>& log, const Segment
 
 void Scrubber::step() {
   if (stopped_ || (!work_ && !begin_next())) return;
+  scheduler_.ask(DiskScheduler::Kind::background, kChunk, [work = work_](DiskScheduler::Turn turn) {
+    if (work->scrubber) work->scrubber->read(std::move(turn));
+  });
+}
+
+void Scrubber::read(DiskScheduler::Turn turn) {
   Work& w = *work_;
   const FilePos at = w.check.position();
   w.wanted = std::min<uint64_t>(std::max(kChunk, w.batch), w.end - at);
@@ -153,7 +177,8 @@ void Scrubber::step() {
                           const std::unique_ptr<Read> ended(static_cast<Read*>(&c));
                           if (ended->work->scrubber) ended->work->scrubber->read_done(result);
                         }},
-                        work_};
+                        work_,
+                        std::move(turn)};
   runtime_.disk().read(w.file->id, at - w.lead, w.buffer.mutable_bytes().first(bytes), *read);
 }
 
@@ -166,20 +191,30 @@ void Scrubber::step_after(size_t bytes) {
 
 void Scrubber::read_done(int32_t result) {
   Work& w = *work_;
-  // A truncation, retention or compaction may have changed the file during the read.
-  if (w.log->changed_since(w.generation) || !w.log->contents().has(w.segment)) return leave();
+  if (w.stale()) return leave();
   if (result < 0) {
     const Error error = io::error_of_errno(result, "segment check");
     return error.code == ErrorCode::io_error ? found_damage(w.check.position(), error) : leave();
   }
   const size_t got = static_cast<size_t>(result) - std::min(static_cast<size_t>(result), w.lead);
-  const ConstBytes bytes = w.buffer.bytes().subspan(w.lead, std::min(got, w.wanted));
+  const Buffer bytes = w.buffer.slice(w.lead, std::min(got, w.wanted));
+  const auto sound = std::make_shared<size_t>();
+  pool_.run([bytes, sound] { *sound = sound_bytes(bytes); },
+            [work = work_, bytes, sound] {
+              if (work->scrubber) work->scrubber->check(bytes, *sound);
+            });
+}
+
+void Scrubber::check(ConstBytes bytes, size_t sound_to) {
+  Work& w = *work_;
+  if (w.stale()) return leave();
   counts_.bytes += bytes.size();
   size_t at = 0;
   while (at < bytes.size()) {
     const auto batch = frame_batch(bytes, at);
     if (batch.code() == ErrorCode::truncated) break;
-    Status sound = batch ? w.check.add(*batch, w.log->epoch_of(batch->base_offset())) : Status(batch.error());
+    Status sound = !batch ? Status(batch.error()) : at < sound_to ? Status() : check_stored_batch(*batch);
+    if (sound) sound = w.check.add_sound(*batch, w.log->epoch_of(batch->base_offset()));
     if (sound) sound = w.check.check_transaction(*batch, w.log->contents().aborted, w.log->log_start_offset());
     if (!sound) return found_damage(w.check.position(), sound.error());
     at += batch->size();

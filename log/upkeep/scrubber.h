@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 
+#include "base/io/background_work.h"
 #include "log/log_set.h"
 #include "log/partition/partition_log_impl.h"
 #include "log/upkeep/segment_check.h"
@@ -24,8 +25,8 @@ struct ScrubPlace {
 
 /// Reads the segments of a set from the disk, active ones as far as they are synced, round after round, to find damage
 /// before somebody needs the records. Damaged records are handled like those that a read finds. Index files that are
-/// lost or wrong are rebuilt. Works in small steps on the set's thread. It reads by position instead of
-/// PartitionLog::read(), which relies on the index and on memory.
+/// lost or wrong are rebuilt. Works in small steps; the pool of threads checks the CRCs. It reads by position instead
+/// of PartitionLog::read(), which relies on the index and on memory.
 class Scrubber {
  public:
   using Logs = std::map<TopicPartition, std::shared_ptr<PartitionLogImpl>>;
@@ -35,7 +36,7 @@ class Scrubber {
   };
   static constexpr size_t kChunk = 512u << 10;  // read in one step, unless a batch is larger
 
-  Scrubber(io::Runtime& runtime, const Logs& logs, ScrubOptions options, Hooks hooks);
+  Scrubber(io::Runtime& runtime, DiskScheduler& scheduler, const Logs& logs, ScrubOptions options, Hooks hooks);
   ~Scrubber();
 
   /// Begins a round if one is due. Call it about every second.
@@ -53,17 +54,22 @@ class Scrubber {
   bool begin(const std::shared_ptr<PartitionLogImpl>& log, const SegmentPtr& segment, bool urgent);
   void step();
   void step_after(size_t bytes);
+  void read(DiskScheduler::Turn turn);
   void read_done(int32_t result);
+  /// The batches in the first `sound_to` of the bytes have the right CRC.
+  void check(ConstBytes bytes, size_t sound_to);
   void end_segment();
   void found_damage(FilePos at, const Error& why);
   void leave();
   void note_place(bool now);
 
   io::Runtime& runtime_;
+  DiskScheduler& scheduler_;
   const Logs& logs_;
   const ScrubOptions options_;
   const Hooks hooks_;
   io::Timer timer_;
+  io::BackgroundWork pool_;
   std::optional<ScrubPlace> place_;
   MonoTime place_noted_{INT64_MIN / 2};
   std::deque<std::pair<TopicPartition, Offset>> urgent_;

@@ -33,6 +33,10 @@ SegmentCheck::SegmentCheck(const Segment& segment, IndexFiles files, uint32_t in
 
 Status SegmentCheck::add(BatchHeader batch, std::optional<LeaderEpoch> epoch) {
   TRY(check_stored_batch(batch));
+  return add_sound(batch, epoch);
+}
+
+Status SegmentCheck::add_sound(BatchHeader batch, std::optional<LeaderEpoch> epoch) {
   // If the base offset is wrong, the batch overlaps one of its neighbours.
   TRY(check_place(batch, seen_.end, std::min(segment_.end, segment_.base + INT32_MAX + 1), epoch));
   compare_entries(batch);

@@ -39,6 +39,8 @@ class SegmentCheck {
   /// The next batch of the file. `epoch`: the leader epoch at its offset, if the log knows it. Errors: corrupt_message
   /// if its CRC or epoch is wrong, or if its offsets do not continue the segment.
   Status add(BatchHeader batch, std::optional<LeaderEpoch> epoch);
+  /// The same for a batch that has passed check_stored_batch().
+  Status add_sound(BatchHeader batch, std::optional<LeaderEpoch> epoch);
   /// Call it after add(). `aborted`: the log's list, which comes from `.txnindex` files without a checksum, and has
   /// nothing below `log_start`. Errors: corrupt_message if the list contradicts the batches.
   Status check_transaction(BatchHeader batch, std::span<const AbortedTxnEntry> aborted, Offset log_start);

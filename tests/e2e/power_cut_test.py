@@ -17,7 +17,7 @@ TOPIC, PARTITIONS = "cut", 12
 
 
 def now_and_then_large():
-    return b":" + os.urandom(random.randrange(300_000)) if random.randrange(500) == 0 else b""
+    return b":" + os.urandom(random.randrange(300_000)) if random.randrange(200) == 0 else b""
 
 
 def main():

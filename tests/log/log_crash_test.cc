@@ -57,6 +57,7 @@ class CrashRun {
     s_.options.tail_cache_bytes = random_.chance(1, 2) ? 20'000 : 1 << 20;
     if (seed % 4 < 2) s_.options.tail_cache_unread_bytes = 0;
     s_.options.direct_segments = seed % 2 == 1;
+    if (seed % 3 > 0) s_.options.through_bytes_min = seed % 3 == 1 ? 700 : 4000;
     s_.config.segment_bytes = (some_large_ ? 60'000 : 6'000) + random_.below(40'000);
     s_.config.index_interval_bytes = 500;
     s_.config.retention_ms = -1;
@@ -314,6 +315,7 @@ class CrashRun {
       return make(p);
     }
     ASSERT_NE(log, nullptr) << "partition " << p << " is gone; promised " << m.floor;
+    EXPECT_FALSE(s_.set->lost_end({"t", p})) << "the disk has lost nothing that was synced";
     std::string all = s_.content(*log);
     EXPECT_GE(log->log_end_offset(), m.floor) << "durable records lost on " << p;
     std::map<Offset, std::string> found;
@@ -388,6 +390,11 @@ TEST(LogCrashMutations, EachDeliberateBugIsCaught) {
   EXPECT_TRUE(caught(&Mutations::replay_group_twice));
   EXPECT_TRUE(caught(&Mutations::skip_truncate_journal));
   EXPECT_TRUE(caught(&Mutations::recycle_before_sync));
+  EXPECT_TRUE(caught(&Mutations::through_without_sync));
+  EXPECT_TRUE(caught(&Mutations::through_skips_earlier));
+  EXPECT_TRUE(caught(&Mutations::through_without_names));
+  EXPECT_TRUE(caught(&Mutations::through_in_any_segment));
+  EXPECT_TRUE(caught(&Mutations::through_ignores_cuts));
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, LogCrash, ::testing::Range(0, 5));

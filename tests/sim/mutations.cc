@@ -11,6 +11,7 @@ namespace weir::sim {
 namespace {
 
 constexpr const char* kCompactionTest = "tests/log/upkeep/compactor_test.cc";
+constexpr const char* kCrashTest = "tests/log/log_crash_test.cc";
 constexpr const char* kAlertTest = "tests/processor/monitor/host/alert_host_test.cc";
 
 }  // namespace
@@ -53,6 +54,18 @@ const std::vector<Mutation>& mutations() {
        +[]() -> bool& { return log::mutations().ignore_group_chain; }, "tests/log/journal/commit_journal_test.cc"},
       {"recycle-before-sync", "journal space is reused before the segments are synced",
        +[]() -> bool& { return log::mutations().recycle_before_sync; }},
+      {"through-without-sync", "records that are written straight to their segment are not synced",
+       +[]() -> bool& { return log::mutations().through_without_sync; }},
+      {"through-skips-earlier", "a write-through leaves earlier writes to its segment unsynced",
+       +[]() -> bool& { return log::mutations().through_skips_earlier; }, kCrashTest},
+      {"through-without-names", "a write-through relies on a file whose name is not synced",
+       +[]() -> bool& { return log::mutations().through_without_names; }, kCrashTest},
+      {"through-in-any-segment", "records are written through to a segment that a start deletes",
+       +[]() -> bool& { return log::mutations().through_in_any_segment; }},
+      {"through-ignores-cuts", "a start expects records that were written through although they were truncated",
+       +[]() -> bool& { return log::mutations().through_ignores_cuts; }, kCrashTest},
+      {"through-forgets-log", "checkpoints skip a log whose records were written through during the last one",
+       +[]() -> bool& { return log::mutations().through_forgets_log; }},
       {"compact-newest", "compaction removes the last record of a key, too",
        +[]() -> bool& { return log::mutations().compact_newest; }},
       {"compact-aborted-keys", "compaction takes an aborted record for the last one of its key",

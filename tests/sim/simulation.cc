@@ -92,6 +92,9 @@ class Simulation {
     o.journal_bytes = rings[world_.random().below(4)];
     if (world_.random().chance(1, 3)) o.quorum_fetch_bytes = 1;  // batch by batch
     o.config["weir.segments.direct"] = options_.seed % 2 ? "true" : "false";
+    // Which batches are checked in the pool and written through: none of the simulated ones, some, or all.
+    const uint64_t large[] = {0, 300, 1000, 1, 0};
+    o.large_batch_bytes = large[options_.seed % 5];
     // Snapshots of the metadata after every few changes, or none.
     if (options_.seed % 8 > 0)
       o.config["metadata.log.max.record.bytes.between.snapshots"] = std::to_string(options_.seed % 8 * 500);

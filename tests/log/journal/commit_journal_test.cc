@@ -29,7 +29,8 @@ class Ring {
   /// A life of the journal that writes one group for each offset.
   void write(uint64_t drawn, const std::vector<Offset>& groups) {
     NoOwner owner;
-    CommitJournal journal(world_->runtime(), owner, {.bytes = kBytes, .bytes_max = kBytes});
+    DiskScheduler scheduler(world_->runtime(), [] { return false; });
+    CommitJournal journal(world_->runtime(), scheduler, owner, {.bytes = kBytes, .bytes_max = kBytes});
     journal.start(file_, kBytes, front(drawn), drawn);
     for (Offset offset : groups) {
       JournalEntry entry;
@@ -112,8 +113,10 @@ class SmallRing : public ::testing::Test, public JournalOwner {
   io::Disk& disk() { return world_->runtime().disk(); }
 
   std::unique_ptr<sim::SimWorld> world_ = sim::SimWorld::single();
+  DiskScheduler scheduler_{world_->runtime(), [] { return false; }};
   CommitJournal journal_{
       world_->runtime(),
+      scheduler_,
       *this,
       {.bytes = 8 * kBlock, .bytes_max = 12 * kBlock, .groups_in_flight = 2, .group_bytes_max = 3 * kBlock}};
   io::FileId file_ = -1;

@@ -269,7 +269,9 @@ TEST_F(LogStartStepByStep, ACheckpointMayHoldTwoRestartsThatAreNotDurable) {
   ASSERT_TRUE(log.truncate_fully_and_start_at(200).ok());
   bool synced = false;
   store(log).checkpoint([&] { synced = true; });
+  for (int i = 0; i < 20 && !synced; ++i) step();  // until its turn
   ASSERT_TRUE(synced) << "nothing is left to sync";
+  ASSERT_LT(log.durable_log_start_offset(), 100);
   ASSERT_EQ(store(log).recovery_point().offset, 200);
   s_.run();
   ASSERT_TRUE(log.append_as_follower(make_batch({.records = 2}, 200, 3)).ok());

@@ -203,7 +203,7 @@ TEST_F(CompactedLog, KeepsTheLastRecordOfEachKey) {
 }
 
 TEST_F(CompactedLog, BatchesWithMoreRecordsThanAStepAreCompacted) {
-  constexpr int kRecords = 2 * Compactor::kGentle.step_records + 7;
+  constexpr int kRecords = 807;
   s_.config.segment_bytes = 1 << 20;
   s_.config.max_compaction_lag_ms = 1000;
   s_.log().set_config(s_.config);
@@ -218,7 +218,7 @@ TEST_F(CompactedLog, BatchesWithMoreRecordsThanAStepAreCompacted) {
 }
 
 TEST_F(CompactedLog, APassEndsInTheMiddleOfABatchWhenItsLogIsCutOrRemoved) {
-  constexpr int kRecords = 20 * Compactor::kGentle.step_records;
+  constexpr int kRecords = 8000;
   s_.config.segment_bytes = 1 << 20;
   s_.config.max_compaction_lag_ms = 1000;
   s_.log().set_config(s_.config);

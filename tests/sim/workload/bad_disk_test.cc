@@ -89,13 +89,15 @@ class BadDisk : public ::testing::Test {
   void lose_leader_during_copy() {
     ASSERT_TRUE(restart_all());
     // The leader must not be the controller, whose successor would prefer the replica that it hears from first.
-    const int first = t(0, 0).leader - 1;
-    cluster_.kill(first);
-    world_.run_for(3s);
-    cluster_.start(first);
-    world_.run_for(5s);
-    PartitionId p = 0;
-    while (p < kPartitions && cluster_.node(t(p, 0).leader - 1)->services().quorum.is_leader()) ++p;
+    PartitionId p = kPartitions;
+    for (int attempt = 0; attempt < 5 && p == kPartitions; ++attempt) {
+      const int first = t(0, 0).leader - 1;
+      cluster_.kill(first);
+      world_.run_for(3s);
+      cluster_.start(first);
+      world_.run_for(5s);
+      for (p = 0; p < kPartitions && cluster_.node(t(p, 0).leader - 1)->services().quorum.is_leader();) ++p;
+    }
     ASSERT_LT(p, kPartitions);
     const int leader = t(p, 0).leader - 1, rotten = t(p, 0).replicas[t(p, 0).replicas[0] == leader + 1 ? 1 : 0] - 1;
     const std::string file = std::string(SimCluster::kLogDir) + "/t-" + std::to_string(p) + "/00000000000000000000.log";

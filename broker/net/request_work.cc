@@ -1,0 +1,24 @@
+#include "broker/net/request_work.h"
+
+namespace weir::broker {
+
+void RequestWork::run(const Connection& connection, std::function<void()> work, std::function<void()> go_on) {
+  // Clients that send, close and connect again could otherwise pile up requests without limit.
+  constexpr size_t kClosedMax = 16;
+  if (!busy_with(connection) && (!work || closed_.size() >= kClosedMax)) {
+    if (work) work();
+    return go_on();
+  }
+  auto& lane = lanes_[&connection];
+  if (!lane) lane = std::make_unique<io::BackgroundWork>(runtime_, io::BackgroundWork::Mode::parallel);
+  lane->run(std::move(work), [this, key = &connection, go_on = std::move(go_on)] {
+    if (lanes_.at(key)->pending() == 0) lanes_.erase(key), closed_.erase(key);
+    go_on();
+  });
+}
+
+void RequestWork::closed(const Connection& connection) {
+  if (busy_with(connection)) closed_.insert(&connection);
+}
+
+}  // namespace weir::broker

@@ -1,0 +1,52 @@
+// What a start does about records that were written through (format.md §13).
+#include "base/util/diag.h"
+#include "log/recovery/partition_recovery.h"
+#include "log/upkeep/segment_check.h"
+
+namespace weir::log {
+
+Status PartitionRecovery::take_synced(const SyncedEnd& end) {
+  Segment& s = contents_.active();
+  // Without a loss, the segment is another one only if the state is not the newest.
+  const bool follows = !lost_ && s.base == end.place.segment_base;
+  if (follows && s.size < end.place.position && modified_.contains(s.base)) TRY(read_synced(s, end));
+  const bool whole = follows && s.size == end.place.position;
+  if (whole) s.end = std::max(s.end, end.offset);  // a truncation may have ended among skipped offsets
+  store_.set_written(contents_.end());
+  journal_.set_end(contents_.end());
+  log_.durable_ = contents_.end();
+  if (!whole) {
+    WEIR_ERROR(
+        "{}: records from {} to {} are missing or damaged on the disk; they are "
+        "fetched from the other replicas",
+        log_.id_.tp.to_string(), contents_.end(), end.offset);
+    also_lost({contents_.epochs.latest(), end.offset});
+    if (follows) TRY(keep_records(s.base, s.size));
+  }
+  taken_below_ = end.number + 1;
+  move_log_start(end.log_start, end.number);
+  return {};
+}
+
+Status PartitionRecovery::read_synced(Segment& s, const SyncedEnd& end) {
+  const WallMillis now = host_.runtime().wall_now();
+  // Nobody is likely to read them again soon, and pages that are new to the cache are expensive.
+  TRY_ASSIGN(s.file, files_.open_past_cache(s));
+  const Status scanned = files_.scan(s, s.size, end.place.position, [&](BatchHeader b, Segment&, FilePos) {
+    if (!check_place(b, s.end, end.offset, std::nullopt) || !check_stored_batch(b)) return false;
+    log_.add_batch(b, now);
+    return true;
+  });
+  s.file.reset();
+  s.written = s.size;
+  replayed_ = true;
+  return is_damage(scanned.code()) ? Status() : scanned;
+}
+
+Status PartitionRecovery::replay_synced(const StoredEntry& entry) {
+  // take_synced() covers them all, unless the state is not the newest.
+  if (!covers(entry)) also_lost({contents_.epochs.latest(), entry.offset});
+  return {};
+}
+
+}  // namespace weir::log

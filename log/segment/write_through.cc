@@ -1,0 +1,101 @@
+// Large appends become durable in their segment, and the journal only says so. The rules are those of format.md §13.
+#include <algorithm>
+
+#include "log/faults.h"
+#include "log/partition/partition_log_impl.h"
+#include "log/segment/segment_store.h"
+
+namespace weir::log {
+
+bool SegmentStore::hold(JournalEntry& records) {
+  if (held_.empty() && records.bytes.size() < host_.through_bytes_min()) return false;
+  if (!may_write_through()) return false;
+  held_bytes_ += records.bytes.size();
+  held_.push_back(std::move(records));
+  if (!busy_) has_through_turn();
+  return true;
+}
+
+void SegmentStore::release_held() {
+  for (; !held_.empty(); held_.pop_front()) host_.journal().add(std::move(held_.front()));
+  held_bytes_ = 0;
+}
+
+bool SegmentStore::may_write_through() {
+  if (host_.memory_only() || stopped_ || id_.topic_id == kMetadataTopicId || !journal_.cuts().empty()) return false;
+  if (std::ranges::any_of(file_changes_, [](const FileChange& c) { return c.kind != FileChange::Kind::below; }))
+    return false;
+  const auto in_newest = [&](const RecoveryPoint& point) {
+    return point.segment_base == contents_.active().base || mutations().through_in_any_segment;
+  };
+  if (!in_newest(recovery_point_)) return host_.checkpoint_soon(), false;
+  if (storing_point_ && !in_newest(*storing_point_)) return false;
+  if (stored_point_ && in_newest(*stored_point_)) return true;
+  if (!storing_point_ && log_.created()) host_.store_points_soon();
+  return false;
+}
+
+bool SegmentStore::has_through_turn() {
+  const Segment& s = *contents_.segments[contents_.segment_of(held_.front().offset)];
+  return has_turn(through_claim_, DiskScheduler::Kind::through, s.size - s.written);
+}
+
+bool SegmentStore::pump_through() {
+  if (held_bytes_ < host_.through_bytes_min()) release_held();
+  if (held_.empty() || !has_through_turn()) return false;
+  const Status begun = through_step(contents_.segments[contents_.segment_of(held_.front().offset)]);
+  if (!begun) disk_refused(begun.error());
+  use_turn(through_claim_);
+  return busy_;
+}
+
+Status SegmentStore::through_step(const SegmentPtr& s) {
+  if (!s->file && report_if_removed(*s)) return {};
+  TRY(files_.open(*s));
+  const bool names = !mutations().through_without_names;
+  if (names && files_.names_unsynced()) {
+    start_names_sync();
+  } else if (names && files_.own_name_unsynced()) {
+    begin_io(IoKind::parent_sync, nullptr);
+    host_.runtime().disk().sync_dir(id_.dir.substr(0, std::max<size_t>(id_.dir.rfind('/'), 1)), io_);
+  } else if ((s->synced < s->written || s->cut_unsynced) && !mutations().through_skips_earlier) {
+    start_segment_sync(s);  // a durable write promises nothing about earlier ones
+  } else {
+    const size_t first = contents_.tail.find(std::max(written_, through_end_));
+    write_entries(IoKind::through, s, first, held_.back().end, through_claim_.turn->bytes());
+  }
+  return {};
+}
+
+void SegmentStore::through_done(Segment& s, uint64_t bytes) {
+  if (report_if_removed(s)) return;  // a write to a deleted file succeeds, too
+  s.synced = s.written;
+  through_end_ = std::max(through_end_, io_end_offset_);
+  wrote_through_ = true;
+  std::optional<JournalEntry> synced;
+  for (; !held_.empty() && held_.front().end <= through_end_; held_.pop_front()) {
+    held_bytes_ -= held_.front().bytes.size();
+    synced = std::move(held_.front());
+  }
+  if (synced) {
+    synced->kind = EntryKind::synced;
+    synced->offset = synced->end;
+    synced->bytes = FilePlace{s.base, s.written}.encode();
+    host_.journal().add(std::move(*synced));
+  }
+  pass_through_entries();
+  host_.note_written_through(bytes);
+}
+
+void SegmentStore::pass_through_entries() {
+  if (through_end_ <= written_) return;
+  const size_t next = contents_.tail.find(std::min(through_end_, journal_.end()));
+  if (next == 0 || contents_.tail[next - 1].end_offset <= written_) return;
+  written_ = contents_.tail[next - 1].end_offset;
+  // A checkpoint that has taken its point already finds nothing left to write, but the next one has to move that point.
+  if (!mutations().through_forgets_log) host_.note_dirty(log_);
+  recount_dirty();
+  host_.cache().shed(contents_.tail, written_);
+}
+
+}  // namespace weir::log

@@ -1,0 +1,105 @@
+#include "log/disk_scheduler.h"
+
+#include <gtest/gtest.h>
+
+#include <deque>
+
+#include "tests/sim/sim_runtime.h"
+#include "tests/sim/sim_world.h"
+
+namespace weir::log {
+namespace {
+
+using Kind = DiskScheduler::Kind;
+constexpr uint64_t kMiB = 1 << 20;
+
+class DiskTurns : public ::testing::Test {
+ protected:
+  DiskTurns() { scheduler_.journal_wrote(200us); }
+  void ask(Kind kind, uint64_t bytes, int times = 1) {
+    for (int i = 0; i < times; ++i)
+      scheduler_.ask(kind, bytes, [this](DiskScheduler::Turn turn) { turns_.push_back(std::move(turn)); });
+    world_->run_for(10us);
+  }
+  /// The size of a step that takes 2 ms, during which the journal sees `latency`.
+  uint64_t step(Duration latency) {
+    ask(Kind::background, DiskScheduler::kWindowMax);
+    EXPECT_TRUE(world_->run_until([&] { return !turns_.empty(); }));
+    const uint64_t bytes = turns_.front()->bytes();
+    pass(2ms);
+    scheduler_.journal_wrote(latency);
+    turns_.clear();
+    return bytes;
+  }
+  void pass(Duration time) {
+    world_->run_for(time);
+    world_->runtime().post([] {});  // a turn updates the runtime's clock
+    world_->run_for(10us);
+  }
+
+  std::unique_ptr<sim::SimWorld> world_ = sim::SimWorld::single();
+  bool hurried_ = false;
+  DiskScheduler scheduler_{world_->runtime(), [this] { return hurried_; }};
+  std::deque<DiskScheduler::Turn> turns_;
+};
+
+TEST_F(DiskTurns, StepsGrowWhileTheJournalIsFastAndShrinkWhenItIsNot) {
+  EXPECT_EQ(step(250us), DiskScheduler::kWindowFirst);
+  for (int i = 0; i < 20; ++i) step(250us);
+  EXPECT_EQ(step(2ms), DiskScheduler::kWindowMax);
+  EXPECT_EQ(step(2ms), DiskScheduler::kWindowMax / 2);
+  for (int i = 0; i < 10; ++i) step(2ms);
+  EXPECT_EQ(step(2ms), DiskScheduler::kWindowMin);
+  ask(Kind::background, kMiB);
+  EXPECT_TRUE(turns_.empty()) << "a pause follows";
+  pass(3ms);
+  EXPECT_EQ(turns_.size(), 1u);
+}
+
+TEST_F(DiskTurns, ABurstAfterAQuietTimeBeginsWithSmallSteps) {
+  for (int i = 0; i < 20; ++i) step(250us);
+  pass(1s);
+  ask(Kind::background, kMiB, 5);
+  ASSERT_EQ(turns_.size(), 1u);
+  EXPECT_EQ(turns_[0]->bytes(), DiskScheduler::kWindowFirst);
+}
+
+TEST_F(DiskTurns, NothingIsHeldBackWhenClientsWouldWaitForIt) {
+  for (int i = 0; i < 5; ++i) step(2ms);
+  hurried_ = true;
+  ask(Kind::background, kMiB, 10);
+  EXPECT_EQ(turns_.size(), 8u);
+}
+
+TEST_F(DiskTurns, WriteBehindHurriesWhenItFallsBehind) {
+  ask(Kind::behind, kMiB, 4);
+  EXPECT_EQ(turns_.size(), 1u);
+  ask(Kind::behind, kMiB, 4);
+  EXPECT_EQ(turns_.size(), 4u);
+}
+
+TEST_F(DiskTurns, WriteThroughHasALimitOfItsOwn) {
+  ask(Kind::background, kMiB);
+  EXPECT_FALSE(scheduler_.oldest_through());
+  ask(Kind::through, kMiB, 3);
+  ASSERT_EQ(turns_.size(), 3u);
+  EXPECT_TRUE(scheduler_.oldest_through());
+  turns_.pop_back();
+  pass(10us);
+  EXPECT_EQ(turns_.size(), 3u);
+  turns_.clear();
+  EXPECT_FALSE(scheduler_.oldest_through());
+}
+
+TEST_F(DiskTurns, ReadsAreLimitedAndGoOnAfterAStop) {
+  scheduler_.stop();
+  ask(Kind::background, kMiB);
+  ask(Kind::read, 3 * kMiB, 3);
+  EXPECT_EQ(turns_.size(), 2u);
+  turns_.clear();
+  pass(10us);
+  EXPECT_EQ(turns_.size(), 1u);
+}
+
+}  // namespace
+}  // namespace weir::log
