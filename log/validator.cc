@@ -99,6 +99,7 @@ Status check_records(Bytes batch, const LogConfig& config, WallMillis now, size_
                              check_timestamp(all->max_timestamp, config, now);
   if (!plainly_valid) TRY(check_each(std::move(records), config, now));
   CHECK(all.has_value(), "two passes over the records differ");
+  CHECK(all->count == b.record_count(), "the iterator ended early without an error", all->count, b.record_count());
   const WallMillis max_timestamp = std::max<WallMillis>(all->max_timestamp, -1);
   if (append_time)
     wire::set_log_append_time(batch, now);

@@ -64,7 +64,7 @@ struct Deflater {
   ~Deflater() { deflateEnd(&z); }
 };
 
-/// What clients send is one member with a bare header, which isa-l inflates several times as fast as zlib. But it is
+/// What clients send is one member with a bare header, which isa-l inflates faster than zlib. But it is
 /// lax about headers and tells errors apart less well, so anything else is left to zlib. It also takes incomplete
 /// Huffman codes, which zlib refuses and no encoder writes.
 std::optional<Buffer> gunzip_usual(ConstBytes in, size_t limit) {

@@ -245,8 +245,8 @@ std::optional<RecordView> RecordIterator::next() {
 
 [[gnu::flatten]] std::optional<RecordSummary> summarize(RecordIterator records) {
   RecordSummary all;
-  for (int32_t expected = 0; const auto record = records.next(); ++expected) {
-    if (record->offset_delta != expected) return std::nullopt;
+  while (const auto record = records.next()) {
+    if (record->offset_delta != all.count++) return std::nullopt;
     all.min_timestamp = std::min(all.min_timestamp, record->timestamp);
     all.max_timestamp = std::max(all.max_timestamp, record->timestamp);
     all.all_have_keys = all.all_have_keys && record->key;

@@ -7,12 +7,13 @@ namespace weir::wire {
 
 /// What a broker has to know about the records of a produced batch.
 struct RecordSummary {
+  int32_t count = 0;
   WallMillis min_timestamp = INT64_MAX, max_timestamp = INT64_MIN;
   bool all_have_keys = true;
 };
 
-/// Several times as fast as calling next() for each record. None if one is invalid, or if their offset deltas do not
-/// count up from 0.
+/// Faster than a caller's own loop, because next() is inlined here. None if one is invalid, or if their offset deltas
+/// do not count up from 0.
 std::optional<RecordSummary> summarize(RecordIterator records);
 
 }  // namespace weir::wire

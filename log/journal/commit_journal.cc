@@ -175,7 +175,6 @@ bool CommitJournal::write_group() {
     auto& g = static_cast<Group&>(c);
     g.journal->group_done(g, result);
   };
-  ++ios_;
   ++groups_written_;
   bytes_written_ += bytes;
   Group& g = *group;
@@ -201,7 +200,6 @@ std::optional<MonoTime> CommitJournal::oldest_write() const {
 }
 
 void CommitJournal::group_done(Group& group, int32_t result) {
-  --ios_;
   group.ended = true;
   CHECK(!in_flight_.empty(), "a group ended that was not in flight");
   if (result < 0 && !failed_) fail(io::error_of_errno(result, "journal write"));
@@ -285,14 +283,12 @@ void CommitJournal::grow_step() {
     Growth& g = *growth_;
     g.writing = std::min(left, turn->bytes() / kBlock * kBlock);
     g.turn = std::move(turn);
-    ++ios_;
     if (g.writing == 0) return runtime_.disk().sync(file_, g);
     runtime_.disk().write(file_, g.at, g.zeros.bytes().first(g.writing), g);
   });
 }
 
 void CommitJournal::grow_step_done(int32_t result) {
-  --ios_;
   Growth& g = *growth_;
   g.turn.reset();
   if (result < 0 || failed_) {

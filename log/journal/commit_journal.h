@@ -112,7 +112,6 @@ class CommitJournal {
   bool flush_scheduled_ = false;
   bool completing_ = false;
   std::optional<Error> failed_;
-  uint32_t ios_ = 0;
   uint64_t bytes_written_ = 0;
   uint64_t groups_written_ = 0;
   metrics::RecentLatency write_latency_;
