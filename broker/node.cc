@@ -4,10 +4,13 @@
 
 #include <fmt/format.h>
 
+#include "base/text/printable.h"
 #include "base/util/check.h"
 #include "base/util/diag.h"
 #include "broker/api/dispatch.h"
+#include "broker/auth/node_authority.h"
 #include "broker/fetch/fetch_handler.h"
+#include "broker/first_users.h"
 #include "broker/group/group_coordinator.h"
 #include "broker/internal_topics.h"
 #include "broker/listen_plan.h"
@@ -59,7 +62,9 @@ class NodeImpl final : public Node, public replication::MetadataListener {
 
   Status start(std::function<void()> ready) override {
     on_ready_ = std::move(ready);
-    quorum_->on_ready([this] { become_ready(); });
+    quorum_->on_ready([this] {
+      add_first_users(*services_, options_.log_dir, std::exchange(first_users_, {}), [this] { become_ready(); });
+    });
     quorum_->on_broker_epoch([this](BrokerEpoch epoch) { replicas_->set_broker_epoch(epoch); });
     quorum_->add_listener(*replicas_);
     quorum_->add_listener(*this);
@@ -99,6 +104,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
 
   /// The replicas have already applied the image: they were added first.
   void on_metadata(const replication::ImagePtr& image, const replication::MetadataDelta& delta) override {
+    if (ready_) authority_->set_acls(image->acls);
     std::set<std::string> deleted;
     for (const auto& [name, id] : delta.deleted_topics) deleted.insert(name);
     if (!deleted.empty()) groups_.on_topics_deleted(deleted);
@@ -149,6 +155,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
   void become_ready() {
     if (ready_) return;
     ready_ = true;
+    authority_->set_acls(quorum_->image()->acls);
     dispatcher_->set_ready();
     if (on_ready_) std::exchange(on_ready_, nullptr)();
   }
@@ -172,6 +179,17 @@ class NodeImpl final : public Node, public replication::MetadataListener {
     if (auto at = storage_.wake_at()) runtime_.arm(storage_timer_, *at);
   }
 
+  void report_refusals() {
+    const NodeAuthority::Refusals refusals = authority_->take_refusals(runtime_.now());
+    for (const auth::Refusal& r : refusals.noted) {
+      WEIR_WARN("{} {} from {}: {}", r.kind == auth::Refusal::Kind::login ? "failed login of" : "denied to",
+                printable(r.who.principal), r.who.host, printable(r.what));
+    }
+    if (refusals.left_out > 0) WEIR_WARN("{} more denials and failed logins in the last minute", refusals.left_out);
+    if (services_->on_refusals && (!refusals.noted.empty() || refusals.left_out > 0))
+      services_->on_refusals(refusals.noted, refusals.left_out);
+  }
+
   void tick() {
     logs_->set_compaction_backoff_ms(broker_number(services_->image(), options_.config, "log.cleaner.backoff.ms"));
     logs_->tick();
@@ -184,12 +202,14 @@ class NodeImpl final : public Node, public replication::MetadataListener {
     memory_.answers.close_stalled(runtime_.now());
     memory_.peer_answers.close_stalled(runtime_.now());
     memory_.report_refused(runtime_.now());
+    report_refusals();
     give_back_memory();
     runtime_.arm_in(tick_, kTick);
   }
 
   io::Runtime& runtime_;
   NodeOptions options_;
+  std::unique_ptr<NodeAuthority> authority_;
   MetadataWaiter waiter_;
   TopicCreator topics_;
   ProducerIds producer_ids_;
@@ -214,6 +234,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
   std::unique_ptr<Dispatcher> dispatcher_;
   std::vector<std::unique_ptr<Listener>> listeners_;
   ListenPlan plan_;
+  std::vector<FirstUser> first_users_;
   std::vector<std::string> dialled_;
   bool ready_ = false, stopping_ = false;
   std::function<void()> on_ready_;
@@ -305,6 +326,8 @@ replication::QuorumNodeOptions NodeImpl::quorum_options(std::vector<replication:
 Status NodeImpl::open() {
   const config::BrokerConfig& c = options_.config;
   TRY_ASSIGN(plan_, plan_listeners(c));
+  TRY_ASSIGN(Authorizer authorizer, Authorizer::from(c));
+  authority_ = std::make_unique<NodeAuthority>(std::move(authorizer));
   log::LogSetOptions lo;
   lo.dir = options_.log_dir;
   lo.journal_bytes_max = static_cast<uint64_t>(c.weir_journal_bytes);
@@ -325,6 +348,9 @@ Status NodeImpl::open() {
     logs = log::LogSet::open(runtime_, lo, recovery_);
   if (!logs) return logs.error();
   logs_ = std::move(*logs);
+  if (!options_.log_dir.empty()) {
+    TRY_ASSIGN(first_users_, read_first_users(runtime_.disk(), options_.log_dir));
+  }
 
   replication::ReplicaManagerOptions ro;
   ro.node_id = c.node_id;
@@ -357,9 +383,13 @@ Status NodeImpl::open() {
   services_ = std::make_unique<Services>(Services{runtime_, options_.config, *logs_, *quorum_, *replicas_, peers_,
                                                   waiter_, topics_, producer_ids_, groups_, transactions_,
                                                   txn_participant_, share_states_, share_state_client_, share_sessions_,
-                                                  *fetch_, suspects_, dialled_});
+                                                  *fetch_, suspects_, *authority_, dialled_});
   // Nodes without separate controller listeners can reach each other only through those for clients.
   if (plan_.controllers_apart(options_.voters, c.node_id)) services_->controller_listeners = plan_.controller_names;
+  for (const auto& l : listeners_) {
+    if (services_->takes_controller_apis(l->name()) || l->name() == plan_.peer_name)
+      services_->peer_listeners.push_back(l->name());
+  }
   if (options_.large_batch_bytes) services_->pool_bytes_min = options_.large_batch_bytes;
   topics_.attach(*services_);
   producer_ids_.attach(*services_);

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "base/auth/rights.h"
 #include "base/config/config.h"
 #include "base/io/runtime.h"
 #include "base/metrics/recent_latency.h"
@@ -32,6 +33,10 @@ class ProducerIds;
 class FetchHandler;
 class Suspects;
 class EventService;
+class NodeAuthority;
+class Authenticator;
+class Throttles;
+class ListenerSecurity;
 
 /// Takes the response to a request.
 template <class Response>
@@ -75,10 +80,18 @@ struct Services {
   ShareSessions& share_sessions;
   FetchHandler& fetch;
   Suspects& suspects;
+  NodeAuthority& authority;
   /// Listeners for which no host is configured: their clients are told the address that they connected to.
   std::vector<std::string> dialled_listeners{};
   /// Only these listeners accept the APIs that controllers use among themselves; empty: every listener does.
   std::vector<std::string> controller_listeners{};
+  /// The listeners through which other nodes come.
+  std::vector<std::string> peer_listeners{};
+  ListenerSecurity* security = nullptr;    // the listeners' protocols and certificates
+  Authenticator* authenticator = nullptr;  // null if no listener has SASL
+  Throttles* throttles = nullptr;          // the quotas of clients
+  /// Gets the denials and failed logins, and how many were left out; set by broker/status.
+  std::function<void(const std::vector<auth::Refusal>&, uint64_t left_out)> on_refusals{};
   RequestWork request_work{runtime};
   size_t pool_bytes_min = 2 << 20;  // a produce request that costs as much as so many plain bytes is checked in the
                                     // pool

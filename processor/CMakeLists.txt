@@ -1,7 +1,6 @@
 find_library(WEIR_SIMDJSON simdjson REQUIRED)
 find_library(WEIR_ROARING roaring REQUIRED)
 find_library(WEIR_RE2 re2 REQUIRED)
-find_library(WEIR_CRYPTO crypto REQUIRED)
 find_library(WEIR_ROCKSDB rocksdb REQUIRED)
 weir_library(weir_processor COLD sql plan DIRS expr aggregates functions formats formats/json formats/csv formats/avro formats/raw ops state job DEPS weir_service ${WEIR_SIMDJSON} ${WEIR_XXHASH} ${WEIR_ROARING} ${WEIR_RE2} ${WEIR_CRYPTO} ${WEIR_ROCKSDB})
 # Systems that jobs write to.

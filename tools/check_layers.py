@@ -9,11 +9,11 @@ import sys
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 
 # Each folder with sources: the folders that it may include, besides itself, base/util and base/text. "a/*" is a with all its subfolders.
-BASE = "base/io base/wire/* base/config base/metrics"
+BASE = "base/io base/wire/* base/config base/metrics base/auth base/tls"
 SERVICE = f"{BASE} base/service"
 LOG = "base/io base/wire/* base/metrics log"
 REPLICATION = f"{BASE} log replication"
-BROKER = f"{SERVICE} log replication/* broker"
+BROKER = f"{SERVICE} log replication/* broker broker/auth"
 SQL = "processor processor/expr processor/functions processor/plan"
 MONITOR = f"{SERVICE} base/http processor/expr processor/sql processor/monitor/series"
 MAY_USE = {
@@ -29,6 +29,8 @@ MAY_USE = {
     "base/config": "",
     "base/metrics": "",
     "base/http": "",
+    "base/auth": "base/config base/http",
+    "base/tls": "base/io base/config",
     "base/service": BASE,
     "log": LOG,
     "log/journal": LOG,
@@ -46,6 +48,7 @@ MAY_USE = {
     "replication/controller": f"{REPLICATION} replication/*",
     "broker": f"{BROKER} broker/api broker/net broker/fetch broker/group broker/txn broker/share",  # the node assembles them
     "broker/net": f"{BASE} replication",
+    "broker/auth": f"{BASE} base/http",
     "broker/fetch": f"{BASE} replication/partition broker/net",
     "broker/coordinator": BROKER,
     "broker/group": f"{BROKER} broker/coordinator broker/txn broker/share",
@@ -79,8 +82,8 @@ MAY_USE = {
     "processor/monitor/alert": f"{MONITOR} processor/monitor/notify processor/monitor/template",
     "processor/monitor/notify": f"{MONITOR} processor/functions processor/monitor/alert processor/monitor/template",
     "processor/monitor/host": f"{MONITOR} processor/job processor/host processor/monitor/*",
-    "web/live": "base/service web/http",
-    "web/http": "base/io base/service web/live",
+    "web/live": "base/auth base/service web/http",
+    "web/http": "base/io base/auth base/tls base/service web/live",
     "web/api": "base/service",
     "web/ui_off": "web/http",
     "tools/command": "",

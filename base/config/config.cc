@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/config/listener_settings.h"
 #include "base/config/providers.h"
 #include "base/config/relations.h"
 #include "base/config/units.h"
@@ -105,25 +106,6 @@ std::optional<Effective> set_broker_value(const std::string& name, const Layers&
     }
   }
   return std::nullopt;
-}
-
-/// Refuses settings that promise protection we do not have: otherwise the node would be open while its owner believes
-/// it to be protected.
-Status refuse_unprotected(const std::string& name, std::string_view value) {
-  value = trim(value);
-  if (name == "authorizer.class.name" && !value.empty()) {
-    return Error(ErrorCode::invalid_config, "config",
-                 fmt::format("authorizer.class.name: authorization is not supported yet, everyone who reaches a "
-                             "listener may do everything; remove the key, and "
-                             "listen where only trusted clients come"));
-  }
-  if (name == "security.inter.broker.protocol" && !value.empty() && value != "PLAINTEXT") {
-    return Error(ErrorCode::invalid_config, "config",
-                 fmt::format("security.inter.broker.protocol: {} is not supported yet, only PLAINTEXT is; nodes must "
-                             "talk over a network that is trusted",
-                             value));
-  }
-  return {};
 }
 
 /// What a node's setting says once its placeholders are resolved. A properties file has no comments behind values, but
@@ -365,8 +347,11 @@ Result<BrokerConfig> make_broker_config(const Values& values, Warnings& warnings
     if (const KeyInfo* key = find_broker_key(name)) {
       TRY_ASSIGN(config.set[name], value_as_meant(*key, values, warnings));
       if (is_accepted_key(name)) ignored.append(ignored.empty() ? "" : ", ").append(name);
+    } else if (const auto own = listener_key(name)) {
+      KeyInfo prefixed = *own->key;
+      prefixed.name = name;
+      TRY_ASSIGN(config.set[own->name()], value_as_meant(prefixed, values, warnings));
     } else if (is_accepted_key(name)) {
-      TRY(refuse_unprotected(name, value));
       if (!name.starts_with("config.providers")) ignored.append(ignored.empty() ? "" : ", ").append(name);
     } else {
       auto near = nearest_key(name);

@@ -24,22 +24,32 @@ struct Topic {
 /// services and all that it creates for them.
 class Node {
  public:
-  Node(io::Runtime& loop, const config::BrokerConfig& settings, bool safe)
-      : runtime(loop), config(settings), safe_mode(safe) {}
+  Node(io::Runtime& loop, const config::BrokerConfig& settings, auth::Authority& decides, bool safe)
+      : runtime(loop), config(settings), authority(decides), safe_mode(safe) {}
   virtual ~Node() = default;
 
   io::Runtime& runtime;  // the event loop
   const config::BrokerConfig& config;
+  auth::Authority& authority;
   /// Services follow their state and take changes to it, but compile, run, evaluate and send nothing.
   const bool safe_mode;
   PartitionEnds* ends = nullptr;  // null on a node that shows no status
   BrokerId node_id() const { return config.node_id; }
+  /// What the owner of a job or rule may do. What has no owner belongs to the cluster, and may do everything.
+  auth::Rights rights_of(const std::optional<auth::Identity>& owner) const {
+    return owner ? auth::Rights(authority, *owner) : auth::Rights();
+  }
+  /// The owner of what a request creates: none if the node sent it, or an anonymous user whom nothing limits.
+  static std::optional<auth::Identity> owner_for(const auth::Rights& rights) {
+    const bool nobody = rights.of_node() || (rights.who().principal == auth::kAnonymous && rights.unlimited());
+    return nobody ? std::nullopt : std::optional(rights.who());
+  }
 
   virtual std::optional<Topic> topic(const std::string& name) const = 0;
   virtual std::set<std::string> topic_names() const = 0;
   /// kNoBroker if there is no such partition, or it has no leader.
   virtual BrokerId leader(const TopicPartition& tp) const = 0;
-  /// Calls `changed` at the end of each turn in which topic() or leader() may have changed.
+  /// Calls `changed` at the end of each turn in which topic(), leader() or somebody's rights may have changed.
   [[nodiscard]] virtual Subscription on_metadata(std::function<void()> changed) = 0;
   /// Creates the topic unless it exists, and calls `done` once all its partitions have leaders.
   virtual void ensure_topic(const std::string& name, std::function<void(ErrorCode)> done) = 0;
@@ -50,8 +60,8 @@ class Node {
   virtual std::unique_ptr<StateLog> state_log(std::string topic, StateLog::Follower& follower,
                                               uint64_t shrink_bytes) = 0;
 
-  /// Sends a request to a route of a node, which may be this one (Route::for_commands). Errors: those of the
-  /// connection, which a node of a release without this API closes.
+  /// Sends a request to a route of a node, which may be this one (Route::for_commands), with the request's rights.
+  /// Errors: those of the connection, which a node of a release without this API closes.
   virtual void call(BrokerId node, Request request, Duration timeout, std::function<void(Result<Reply>)> done) = 0;
   /// Sends a request to the ScanService of another node.
   virtual void scan(BrokerId node, wire::WeirScanRequest request, Duration timeout,

@@ -35,9 +35,17 @@ std::optional<std::vector<std::string>> match_path(std::string_view pattern, std
   return path.empty() ? std::optional(std::move(names)) : std::nullopt;
 }
 
+Status require_permission(const Permission& permission, const Request& request) {
+  const Resource& on = permission.resource;
+  if (on.named == Resource::Named::each) return {};
+  return request.rights.require(permission.operation, on.type,
+                                on.named == Resource::Named::here ? on.name : request.names.at(0));
+}
+
 }  // namespace
 
 int http_status_of(ErrorCode code) {
+  if (auth::is_denial(code)) return 403;
   switch (code) {
     case ErrorCode::invalid_request:
     case ErrorCode::invalid_argument:
@@ -98,25 +106,30 @@ void RouteTable::call(Request request, const Respond& respond) const {
   if (!route) {
     std::vector<std::string> writes;
     for (const Route& r : routes_)
-      if (r.permission == Permission::write && !r.path.ends_with('*')) writes.push_back(r.method + " " + r.path);
+      if (r.permission.writes && !r.path.ends_with('*')) writes.push_back(r.method + " " + r.path);
     return respond(error_reply(404, "not_found", fmt::format("no such write: {}", fmt::join(writes, ", "))));
   }
   const auto is_sent = [&](const std::string& type) { return request.content_type.starts_with(type); };
-  if (route->permission == Permission::write && !request.body.empty() &&
-      std::ranges::none_of(route->body_types, is_sent)) {
+  if (route->permission.writes && !request.body.empty() && std::ranges::none_of(route->body_types, is_sent)) {
     return respond(
         error_reply(415, "invalid_request", fmt::format("the body must be {}", fmt::join(route->body_types, " or "))));
   }
   request.names = match_path(route->path, request.path).value_or(std::vector<std::string>());
-  const auto proceed = [route](Request checked, const Respond& done) {
+  if (const Status allowed = require_permission(route->permission, request); !allowed)
+    return respond(error_reply(allowed.error()));
+  const auto handle = [route](Request checked, const Respond& done) {
     const Status handled = contain("request", [&] {
       route->handle(std::move(checked), done);
       return Status();
     });
     if (!handled) done(error_reply(handled.error()));
   };
-  if (auditor_ && route->permission == Permission::write)
-    return auditor_->audit(*route, std::move(request), respond, proceed);
+  const auto proceed = [this, route, handle](Request metered, const Respond& done) {
+    if (auditor_ && route->permission.writes) return auditor_->audit(*route, std::move(metered), done, handle);
+    handle(std::move(metered), done);
+  };
+  if (meter_ && route->permission.quota != auth::Quota::none && !request.rights.of_node())
+    return meter_->meter(route->permission.quota, std::move(request), respond, proceed);
   proceed(std::move(request), respond);
 }
 

@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/auth/quota.h"
+#include "base/auth/rights.h"
 #include "base/util/result.h"
 
 namespace weir::service {
@@ -20,6 +22,7 @@ struct Request {
   std::string principal{};           // who sent it, for the log
   std::vector<std::string> names{};  // what the capitals in the route's path stand for, decoded
   std::string address{};             // of the sender's host, for the audit log
+  auth::Rights rights{};             // the sender's
 };
 
 /// A body that is made while it is sent. Destroying it cancels the work.
@@ -50,7 +53,42 @@ Reply error_reply(int status, std::string_view code, std::string_view message);
 Reply error_reply(const Error& error);
 int http_status_of(ErrorCode code);
 
-enum class Permission : uint8_t { read, write };
+/// What a route's operation is on.
+struct Resource {
+  /// `each`: the request may concern many. The handler requires the operation on each one, or leaves those out.
+  enum class Named : uint8_t { here, in_path, each };
+  auth::ResourceType type;
+  Named named;
+  const char* name = "";
+};
+constexpr Resource cluster(const char* name = auth::kCluster) {
+  return {auth::ResourceType::cluster, Resource::Named::here, name};
+}
+constexpr Resource topic_named(const char* name) { return {auth::ResourceType::topic, Resource::Named::here, name}; }
+/// Named by the first capitals in the route's path.
+inline constexpr Resource kTopicInPath{auth::ResourceType::topic, Resource::Named::in_path},
+    kGroupInPath{auth::ResourceType::group, Resource::Named::in_path};
+inline constexpr Resource kEachTopic{auth::ResourceType::topic, Resource::Named::each},
+    kEachGroup{auth::ResourceType::group, Resource::Named::each},
+    kEachTransaction{auth::ResourceType::transactional_id, Resource::Named::each};
+/// For what everybody may see who has logged in, and what the handler decides by itself.
+inline constexpr Resource kNoResource{auth::ResourceType::any, Resource::Named::each};
+
+/// What a route needs. It has no default, so no route is without one.
+struct Permission {
+  constexpr Permission(bool changes, auth::Operation needed, Resource on, auth::Quota charged)
+      : writes(changes), operation(needed), resource(on), quota(charged) {}
+  bool writes;  // it is audited, and closed to pages of other sites
+  auth::Operation operation;
+  Resource resource;
+  auth::Quota quota;  // `none` also for routes whose work is charged as that of a Kafka client
+};
+constexpr Permission reads(auth::Operation operation, Resource resource, auth::Quota quota) {
+  return {false, operation, resource, quota};
+}
+constexpr Permission writes(auth::Operation operation, Resource resource, auth::Quota quota) {
+  return {true, operation, resource, quota};
+}
 
 struct Route {
   std::string method;
@@ -75,21 +113,32 @@ class Auditor {
   virtual void audit(const Route& route, Request request, Respond respond, Proceed proceed) = 0;
 };
 
+/// Charges requests to the quotas of their senders.
+class Meter {
+ public:
+  virtual ~Meter() = default;
+  /// On any thread. Calls `proceed` once, now or later, or responds with 429.
+  virtual void meter(auth::Quota quota, Request request, Respond respond, Auditor::Proceed proceed) = 0;
+};
+
 /// The routes of a node's services. Filled before the node starts; from then on, any thread may use it.
 class RouteTable {
  public:
   /// If two routes fit a request, the earlier one gets it.
   void add(Route route) { routes_.push_back(std::move(route)); }
   void set_auditor(Auditor& auditor) { auditor_ = &auditor; }
+  void set_meter(Meter& meter) { meter_ = &meter; }
+  const std::vector<Route>& all() const { return routes_; }
 
   const Route* find(std::string_view method, std::string_view path) const;
-  /// Hands the request to its route, whose permission the caller has checked. Responds with 404 if there is none, 415
-  /// if the body has the wrong type, and 500 if the handler throws.
+  /// Hands the request to its route. Responds with 404 if there is none, 403 if the request's rights fall short of its
+  /// permission, 415 if the body has the wrong type, and 500 if the handler throws.
   void call(Request request, const Respond& respond) const;
 
  private:
   std::vector<Route> routes_;
   Auditor* auditor_ = nullptr;
+  Meter* meter_ = nullptr;
 };
 
 }  // namespace weir::service

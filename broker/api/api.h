@@ -19,6 +19,7 @@ struct ApiRequest {
 
   int16_t version() const { return header.api_version; }
   const replication::MetadataImage& image() const { return node.image(); }
+  auth::Rights rights() const;
 };
 
 /// Declares a handler. It calls `reply` exactly once, immediately or later; dispatch.cc drops the response to a Produce

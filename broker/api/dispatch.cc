@@ -10,6 +10,7 @@
 #include "base/wire/apis.h"
 #include "broker/api/handlers.h"
 #include "broker/api/repeated_bytes.h"
+#include "broker/auth/node_authority.h"
 #include "replication/call.h"
 
 namespace weir::broker {
@@ -90,6 +91,14 @@ const std::unordered_map<int16_t, Served>& table() {
   return handlers;
 }
 
+/// The listener and the principal say whether a connection may be a node's. The client id only tells a node's requests
+/// from those of commands and clients that have the same rights.
+bool is_from_peer(const ApiRequest& request) {
+  return request.header.client_id == replication::kPeerClientId && request.connection->session.authenticated &&
+         std::ranges::count(request.node.peer_listeners, request.connection->listener()) > 0 &&
+         request.rights().may(auth::Operation::cluster_action, auth::ResourceType::cluster, auth::kCluster);
+}
+
 /// KIP-511: a client newer than this broker learns the range from a version 0 response; the connection stays open.
 void answer_unsupported_api_versions(const wire::RequestHeader& header, ReplyTicket& ticket) {
   wire::ApiVersionsResponse response;
@@ -166,7 +175,7 @@ void Dispatcher::on_frame(Buffer frame, ReplyTicket ticket) {
     return ticket.refuse("the header of its request cannot be read");
   }
   ApiRequest request{*node_, std::move(parsed->header), ticket.connection().shared_from_this()};
-  request.from_peer = request.header.client_id == replication::kPeerClientId;
+  request.from_peer = is_from_peer(request);
   if (request.from_peer)
     request.connection->count_as_peer();
   else if (key == wire::FetchRequest::kApiKey || key == wire::ShareFetchRequest::kApiKey)
@@ -184,6 +193,8 @@ void Dispatcher::on_closed(Connection& connection) {
   node_->request_work.closed(connection);
   if (closed) closed(connection);
 }
+
+auth::Rights ApiRequest::rights() const { return {node.authority, connection->session.identity}; }
 
 ErrorCode wire_error(ErrorCode code) {
   if (static_cast<int16_t>(code) >= -1) return code;

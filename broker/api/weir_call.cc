@@ -1,4 +1,5 @@
 #include "broker/api/handlers.h"
+#include "broker/auth/node_authority.h"
 
 namespace weir::broker {
 
@@ -7,14 +8,29 @@ WEIR_API(WeirCall, weir_call) {
     reply({static_cast<int16_t>(r.status), {r.body.begin(), r.body.end()}});
   };
   if (!request.node.call_route) return respond(service::error_reply(ErrorCode::broker_not_available));
+  auth::Rights rights = request.from_peer ? auth::Rights() : request.rights();
+  if (!body.principal.empty()) {
+    const Status is_node = rights.require(auth::Operation::cluster_action, auth::ResourceType::cluster, auth::kCluster);
+    if (!is_node) return respond(service::error_reply(is_node.error()));
+    rights = {request.node.authority, {std::move(body.principal), std::move(body.host)}};
+  }
+  const std::string& principal = rights.who().principal;
   request.node.call_route({.method = std::move(body.method),
                            .path = std::move(body.path),
                            .query = std::move(body.query),
                            .body = std::string(body.body.begin(), body.body.end()),
                            .content_type = std::move(body.content_type),
-                           .principal = request.from_peer ? "another node" : "a Kafka client",
-                           .address = request.connection->peer().host},
+                           .principal = principal != auth::kAnonymous ? principal
+                                        : request.from_peer           ? "another node"
+                                                                      : "a Kafka client",
+                           .address = rights.of_node() ? request.connection->peer().host : rights.who().host,
+                           .rights = rights},
                           std::move(respond));
+}
+
+WEIR_API(WeirActFor, weir_act_for) {
+  request.connection->session.identity = {std::move(body.principal), std::move(body.host)};
+  reply({});
 }
 
 }  // namespace weir::broker

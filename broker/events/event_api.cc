@@ -194,7 +194,6 @@ Result<EventApi::Append> EventApi::parse_snapshot(const EventCall& call) {
 }
 
 void EventApi::add_routes(service::RouteTable& routes) {
-  using service::Permission;
   const auto handle = [this](service::Request r, Done done) {
     if (safe_mode_)
       return done(error_reply(
@@ -211,11 +210,13 @@ void EventApi::add_routes(service::RouteTable& routes) {
     call(std::move(c), std::move(done));
   };
   for (const char* path : {"/v1/events/TOPIC/KEY", "/v1/events/TOPIC/KEY/snapshot", "/v1/events/*"}) {
-    routes.add({"GET", path, Permission::read, handle});
-    routes.add({"POST", path, Permission::write, handle});
+    routes.add({"GET", path, service::reads(auth::Operation::read, service::kEachTopic, auth::Quota::fetch), handle});
+    routes.add(
+        {"POST", path, service::writes(auth::Operation::write, service::kEachTopic, auth::Quota::produce), handle});
   }
   routes.add(
-      {"DELETE", "/v1/events/*", Permission::read, [](const service::Request&, const Done& done) {
+      {"DELETE", "/v1/events/*", service::reads(auth::Operation::describe, service::kNoResource, auth::Quota::time),
+       [](const service::Request&, const Done& done) {
          done(error_reply(405, "invalid_request", "events are appended with POST and read with GET; none is removed"));
        }});
 }

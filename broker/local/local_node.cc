@@ -1,6 +1,7 @@
 #include "broker/local/local_node.h"
 
 #include "base/wire/messages/weir_call.h"
+#include "broker/auth/node_authority.h"
 #include "broker/local/local_state_log.h"
 #include "broker/local/partition_client.h"
 #include "broker/topic_creator.h"
@@ -8,7 +9,8 @@
 
 namespace weir::broker {
 
-LocalNode::LocalNode(Services& node, bool safe) : service::Node(node.runtime, node.config, safe), node_(node) {
+LocalNode::LocalNode(Services& node, bool safe)
+    : service::Node(node.runtime, node.config, node.authority, safe), node_(node) {
   node.quorum.add_listener(*this);
   node.call_route = std::bind_front(&LocalNode::call_route, this);
 }
@@ -70,6 +72,7 @@ void LocalNode::call(BrokerId node, service::Request request, Duration timeout,
                              std::move(request.query),
                              std::move(request.content_type),
                              {request.body.begin(), request.body.end()}};
+  if (!request.rights.of_node()) sent.principal = request.rights.who().principal, sent.host = request.rights.who().host;
   replication::call<wire::WeirCallResponse>(
       node_.peers, node, replication::Lane::call, std::move(sent), 0, timeout,
       [done = std::move(done)](Result<wire::WeirCallResponse> r) {

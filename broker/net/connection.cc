@@ -49,10 +49,10 @@ void ReplyTicket::refuse(const std::string& why) {
 
 void ReplyTicket::hold_others() { connection_->others_held_ = true; }
 
-Connection::Connection(io::Runtime& runtime, io::SocketId socket, io::Endpoint local, io::Endpoint peer,
+Connection::Connection(io::Runtime& runtime, std::unique_ptr<io::Stream> stream, io::Endpoint local, io::Endpoint peer,
                        std::string listener, FrameHandler& handler, NetMemory& memory, const ConnectionLimits& limits)
     : runtime_(runtime),
-      socket_(socket),
+      stream_(std::move(stream)),
       local_(std::move(local)),
       peer_(std::move(peer)),
       listener_(std::move(listener)),
@@ -63,6 +63,7 @@ Connection::Connection(io::Runtime& runtime, io::SocketId socket, io::Endpoint l
       frames_({.begin_bytes_max = kFrameBytesAtOnce, .frame_bytes_max = limits.request_bytes_max}),
       last_active_(runtime.now()),
       last_taken_(runtime.now()) {
+  session.identity.host = peer_.host;
   recv_.owner = send_.owner = this;
   recv_.done = [](io::Completion& c, int32_t result) noexcept {
     static_cast<Operation&>(c).owner->on_received(result);
@@ -80,7 +81,8 @@ void Connection::close(const char* why) {
   WEIR_DEBUG("connection {} closed: {}", peer_.to_string(), why);
   if (unfinished_ > 0) memory_.requests.whole(*this, std::exchange(unfinished_, 0));
   memory_.requests.bytes.give(std::exchange(unanswered_bytes_, 0));
-  runtime_.net().close(socket_);
+  stream_->close();
+  runtime_.disarm(mute_);
   slots_.clear();
   unsent_.clear();
   leaving_.clear();
@@ -101,7 +103,7 @@ void Connection::refuse(const std::string& why) {
 /// A connection with no unsent answers may always accept a request.
 bool Connection::may_take() {
   if (others_held_ && slots_.empty() && held_ == 0) others_held_ = false;
-  return !others_held_ && slots_.size() < limits_.requests_in_flight_max &&
+  return !others_held_ && !ending_ && !mute_.armed() && slots_.size() < limits_.requests_in_flight_max &&
          unanswered_bytes_ < limits_.unanswered_bytes_max &&
          held_ < (is_peer() ? limits_.peer_held_bytes_max : limits_.held_bytes_max) &&
          ((held_ == 0 && slots_.size() < kInWorkWhenFull) || !answers_->bytes.full()) &&
@@ -133,7 +135,21 @@ void Connection::count_as_peer() {
   hold(held);
 }
 
+void Connection::mute_until(MonoTime until) {
+  if (!closed_ && until > (mute_.armed() ? mute_.due() : runtime_.now())) runtime_.arm(mute_, until);
+}
+
+void Connection::close_when_sent() {
+  ending_ = true;
+  end_if_sent();
+}
+
+void Connection::end_if_sent() {
+  if (ending_ && slots_.empty() && leaving_.empty()) close("its last response is sent");
+}
+
 void Connection::go_on() {
+  end_if_sent();
   if (closed_ || handling_ || receiving_) return;
   if (stopped_) {
     auto keep = shared_from_this();
@@ -154,8 +170,7 @@ void Connection::receive() {
   receiving_ = true;
   self_ = shared_from_this();
   const Bytes space = frames_.space();
-  runtime_.net().set_low_water_mark(socket_, frames_.low_water_mark());
-  runtime_.net().recv(socket_, space, recv_);
+  stream_->recv(space, frames_.low_water_mark(), recv_);
 }
 
 void Connection::on_received(int32_t result) {
@@ -259,7 +274,7 @@ void Connection::flush() {
     else
       front = front.slice(size);
   }
-  runtime_.net().send(socket_, slices, send_);
+  stream_->send(slices, send_);
 }
 
 void Connection::on_sent(int32_t result) {

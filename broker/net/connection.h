@@ -5,6 +5,7 @@
 #include <string>
 
 #include "base/io/runtime.h"
+#include "base/io/stream.h"
 #include "base/util/buffer.h"
 #include "broker/net/client_session.h"
 #include "broker/net/frame_reader.h"
@@ -67,8 +68,8 @@ struct ConnectionLimits {
 /// tickets keep it alive.
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
-  Connection(io::Runtime& runtime, io::SocketId socket, io::Endpoint local, io::Endpoint peer, std::string listener,
-             FrameHandler& handler, NetMemory& memory, const ConnectionLimits& limits);
+  Connection(io::Runtime& runtime, std::unique_ptr<io::Stream> stream, io::Endpoint local, io::Endpoint peer,
+             std::string listener, FrameHandler& handler, NetMemory& memory, const ConnectionLimits& limits);
   ~Connection();
 
   void start();
@@ -80,6 +81,13 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void go_on();
   /// Marks this as another node's connection: its responses count against a separate limit.
   void count_as_peer();
+  /// Takes no further request before `until`.
+  void mute_until(MonoTime until);
+  /// Takes no further request, and closes once the open ones are answered and their responses sent.
+  void close_when_sent();
+  /// The sizes of the frames whose length has not arrived yet.
+  void limit_frames(size_t least, size_t most) { frames_.set_limits(least, most); }
+  void unlimit_frames() { limit_frames(FrameLimits().frame_bytes_min, limits_.request_bytes_max); }
 
   const io::Endpoint& local() const { return local_; }
   const io::Endpoint& peer() const { return peer_; }
@@ -121,10 +129,11 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void flush();
   void on_sent(int32_t result);
   void left(size_t bytes);
+  void end_if_sent();
   void release_when_idle();
 
   io::Runtime& runtime_;
-  io::SocketId socket_;
+  std::unique_ptr<io::Stream> stream_;
   io::Endpoint local_, peer_;
   std::string listener_;
   FrameHandler& handler_;
@@ -134,8 +143,10 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   Operation recv_, send_;
   bool receiving_ = false, sending_ = false, closed_ = false, flush_planned_ = false, handling_ = false;
-  bool stopped_ = false;              // frames_ may hold requests that were not taken
-  bool others_held_ = false;          // set by hold_others() until all responses are sent
+  bool stopped_ = false;      // frames_ may hold requests that were not taken
+  bool others_held_ = false;  // set by hold_others() until all responses are sent
+  bool ending_ = false;       // set by close_when_sent()
+  io::Timer mute_{[this] { go_on(); }};
   std::shared_ptr<Connection> self_;  // while operations are in flight
 
   FrameReader frames_;

@@ -36,6 +36,8 @@ class FrameReader {
   Result<std::optional<Buffer>> next();
   /// Memory in use for a frame that is not complete yet.
   size_t unfinished_bytes() const { return frame_.on_huge_pages() ? frame_.size() : have_; }
+  /// For the frames whose length has not arrived yet.
+  void set_limits(size_t least, size_t most) { limits_.frame_bytes_min = least, limits_.frame_bytes_max = most; }
   /// Starts over for a new stream.
   void reset();
 

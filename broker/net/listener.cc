@@ -55,7 +55,8 @@ void Listener::accepted(io::SocketId socket, const io::Endpoint& local, const io
     runtime_.net().close(socket);
     return;
   }
-  auto c = std::make_shared<Connection>(runtime_, socket, local, peer, name_, handler_, memory_, limits_);
+  auto c = std::make_shared<Connection>(runtime_, io::plain_stream(runtime_.net(), socket), local, peer, name_,
+                                        handler_, memory_, limits_);
   numbers_[c.get()] = ++last_number_;
   connections_[last_number_] = c;
   c->start();

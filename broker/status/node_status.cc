@@ -47,7 +47,7 @@ void NodeStatus::add_routes(service::RouteTable& routes) {
   };
   routes.add({.method = "GET",
               .path = "/v1/health",
-              .permission = service::Permission::read,
+              .permission = service::reads(auth::Operation::describe, service::cluster(), auth::Quota::time),
               .handle = handle,
               .for_commands = true});
 }

@@ -52,7 +52,7 @@ service::Route range_route(std::string path, io::Runtime& loop, Chronicle& chron
   };
   return {.method = "GET",
           .path = std::move(path),
-          .permission = service::Permission::read,
+          .permission = service::reads(auth::Operation::describe, service::cluster(auth::kAudit), auth::Quota::time),
           .handle = handle,
           .for_commands = true};
 }

@@ -66,7 +66,10 @@ bool waits_for_verdict(const service::Request& request) { return query_value(req
 
 void JobApi::add_routes(service::RouteTable& routes) {
   const auto add = [&](std::string method, const char* path, void (JobApi::*serve)(const Request&, const Respond&)) {
-    const auto permission = method == "GET" ? service::Permission::read : service::Permission::write;
+    const auto permission = method == "GET" ? service::reads(auth::Operation::describe, service::cluster(auth::kJobs),
+                                                             auth::Quota::time)
+                                            : service::writes(auth::Operation::alter, service::cluster(auth::kJobs),
+                                                              auth::Quota::time);
     const auto handle = [this, serve](Request request, Respond respond) {
       node_.runtime.post(
           [this, serve, alive = std::weak_ptr(alive_), request = std::move(request), respond = std::move(respond)] {

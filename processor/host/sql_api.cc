@@ -80,7 +80,7 @@ void add_sql_routes(service::RouteTable& routes, SelectHost& host) {
   using Request = service::Request;
   using Respond = service::Respond;
   using Found = SelectHost::Found;
-  const auto read = service::Permission::read;
+  const auto read = service::reads(auth::Operation::read, service::kEachTopic, auth::Quota::fetch);
   const auto tables = [&host](const Request& request, const Respond& respond) {
     auto body = script_body(request);
     if (!body) return respond(service::error_reply(body.error()));

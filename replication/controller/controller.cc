@@ -387,5 +387,20 @@ void Controller::handle(const wire::UpdateFeaturesRequest& r, RequestContext x,
                                     [&](const ControllerContext& c) { return decide(c, r, x.api_version); });
   clear_elrs();
 }
+void Controller::handle(const wire::CreateAclsRequest& r, RequestContext, Reply<wire::CreateAclsResponse> reply) {
+  run<wire::CreateAclsResponse>(r, std::move(reply), [&](const ControllerContext& c) { return decide(c, r); });
+}
+void Controller::handle(const wire::DeleteAclsRequest& r, RequestContext, Reply<wire::DeleteAclsResponse> reply) {
+  run<wire::DeleteAclsResponse>(r, std::move(reply), [&](const ControllerContext& c) { return decide(c, r); });
+}
+void Controller::handle(const wire::AlterClientQuotasRequest& r, RequestContext,
+                        Reply<wire::AlterClientQuotasResponse> reply) {
+  run<wire::AlterClientQuotasResponse>(r, std::move(reply), [&](const ControllerContext& c) { return decide(c, r); });
+}
+void Controller::handle(const wire::AlterUserScramCredentialsRequest& r, RequestContext,
+                        Reply<wire::AlterUserScramCredentialsResponse> reply) {
+  run<wire::AlterUserScramCredentialsResponse>(r, std::move(reply),
+                                               [&](const ControllerContext& c) { return decide(c, r); });
+}
 
 }  // namespace weir::replication

@@ -13,6 +13,7 @@
 #include "replication/controller/isr_changes.h"
 #include "replication/controller/partition_change.h"
 #include "replication/controller/reassignment.h"
+#include "replication/controller/security.h"
 #include "replication/controller/topic_configs.h"
 #include "replication/controller/topics.h"
 #include "replication/decider/decider_runtime.h"
@@ -69,6 +70,11 @@ class Controller {
   void handle(const wire::ListPartitionReassignmentsRequest& r, RequestContext,
               Reply<wire::ListPartitionReassignmentsResponse> reply);
   void handle(const wire::UpdateFeaturesRequest& r, RequestContext, Reply<wire::UpdateFeaturesResponse> reply);
+  void handle(const wire::CreateAclsRequest& r, RequestContext, Reply<wire::CreateAclsResponse> reply);
+  void handle(const wire::DeleteAclsRequest& r, RequestContext, Reply<wire::DeleteAclsResponse> reply);
+  void handle(const wire::AlterClientQuotasRequest& r, RequestContext, Reply<wire::AlterClientQuotasResponse> reply);
+  void handle(const wire::AlterUserScramCredentialsRequest& r, RequestContext,
+              Reply<wire::AlterUserScramCredentialsResponse> reply);
 
  private:
   /// One term as active controller.

@@ -175,6 +175,10 @@ class Node final : public QuorumNode, private QuorumListener {
   WEIR_HANDLE(ElectLeaders)
   WEIR_HANDLE(AlterPartitionReassignments)
   WEIR_HANDLE(ListPartitionReassignments)
+  WEIR_HANDLE(CreateAcls)
+  WEIR_HANDLE(DeleteAcls)
+  WEIR_HANDLE(AlterClientQuotas)
+  WEIR_HANDLE(AlterUserScramCredentials)
 #undef WEIR_HANDLE
   /// kraft.version belongs to the quorum, all other features to the controller. The quorum's part is checked first and
   /// done last, so that a refusal of either changes nothing.
@@ -220,6 +224,10 @@ class Node final : public QuorumNode, private QuorumListener {
   WEIR_CALL(DescribeQuorum)
   WEIR_CALL(AddRaftVoter)
   WEIR_CALL(RemoveRaftVoter)
+  WEIR_CALL(CreateAcls)
+  WEIR_CALL(DeleteAcls)
+  WEIR_CALL(AlterClientQuotas)
+  WEIR_CALL(AlterUserScramCredentials)
 #undef WEIR_CALL
 
   void allocate_producer_ids(Duration timeout, CallDone<wire::AllocateProducerIdsResponse> done) override {

@@ -7,15 +7,19 @@
 #include "base/io/runtime.h"
 #include "base/wire/messages/add_raft_voter.h"
 #include "base/wire/messages/allocate_producer_ids.h"
+#include "base/wire/messages/alter_client_quotas.h"
 #include "base/wire/messages/alter_configs.h"
 #include "base/wire/messages/alter_partition.h"
 #include "base/wire/messages/alter_partition_reassignments.h"
+#include "base/wire/messages/alter_user_scram_credentials.h"
 #include "base/wire/messages/assign_replicas_to_dirs.h"
 #include "base/wire/messages/begin_quorum_epoch.h"
 #include "base/wire/messages/broker_heartbeat.h"
 #include "base/wire/messages/broker_registration.h"
+#include "base/wire/messages/create_acls.h"
 #include "base/wire/messages/create_partitions.h"
 #include "base/wire/messages/create_topics.h"
+#include "base/wire/messages/delete_acls.h"
 #include "base/wire/messages/delete_topics.h"
 #include "base/wire/messages/describe_quorum.h"
 #include "base/wire/messages/elect_leaders.h"
@@ -165,6 +169,12 @@ class QuorumNode : public IsrChanger {
   virtual void handle(const wire::ListPartitionReassignmentsRequest&, RequestContext,
                       Reply<wire::ListPartitionReassignmentsResponse>) = 0;
   virtual void handle(const wire::UpdateFeaturesRequest&, RequestContext, Reply<wire::UpdateFeaturesResponse>) = 0;
+  virtual void handle(const wire::CreateAclsRequest&, RequestContext, Reply<wire::CreateAclsResponse>) = 0;
+  virtual void handle(const wire::DeleteAclsRequest&, RequestContext, Reply<wire::DeleteAclsResponse>) = 0;
+  virtual void handle(const wire::AlterClientQuotasRequest&, RequestContext,
+                      Reply<wire::AlterClientQuotasResponse>) = 0;
+  virtual void handle(const wire::AlterUserScramCredentialsRequest&, RequestContext,
+                      Reply<wire::AlterUserScramCredentialsResponse>) = 0;
 
   // --- to the active controller, wherever it is; retried across leader changes until `timeout`. Errors:
   // request_timed_out, limit_reached.
@@ -196,6 +206,14 @@ class QuorumNode : public IsrChanger {
                     CallDone<wire::AddRaftVoterResponse>) = 0;
   virtual void call(const wire::RemoveRaftVoterRequest&, int16_t version, Duration timeout,
                     CallDone<wire::RemoveRaftVoterResponse>) = 0;
+  virtual void call(const wire::CreateAclsRequest&, int16_t version, Duration timeout,
+                    CallDone<wire::CreateAclsResponse>) = 0;
+  virtual void call(const wire::DeleteAclsRequest&, int16_t version, Duration timeout,
+                    CallDone<wire::DeleteAclsResponse>) = 0;
+  virtual void call(const wire::AlterClientQuotasRequest&, int16_t version, Duration timeout,
+                    CallDone<wire::AlterClientQuotasResponse>) = 0;
+  virtual void call(const wire::AlterUserScramCredentialsRequest&, int16_t version, Duration timeout,
+                    CallDone<wire::AlterUserScramCredentialsResponse>) = 0;
   /// Fills in this broker's id and epoch.
   virtual void allocate_producer_ids(Duration timeout, CallDone<wire::AllocateProducerIdsResponse>) = 0;
 };

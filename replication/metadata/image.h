@@ -8,6 +8,9 @@
 #include <unordered_map>
 #include <vector>
 
+#include "base/auth/acl.h"
+#include "base/auth/quota.h"
+#include "base/auth/scram.h"
 #include "base/io/net.h"
 #include "base/util/topic_partition.h"
 #include "base/util/types.h"
@@ -79,6 +82,10 @@ struct MetadataImage {
   ProducerId next_producer_id = 0;
   /// The ids of the topics that were deleted last, oldest first: the proof that their logs may be erased. Never null.
   std::shared_ptr<const std::deque<Uuid>> deleted_ids = std::make_shared<const std::deque<Uuid>>();
+  // Never null. A table that has changed has another address.
+  std::shared_ptr<const auth::AclTable> acls = std::make_shared<const auth::AclTable>();
+  std::shared_ptr<const auth::UserTable> users = std::make_shared<const auth::UserTable>();
+  std::shared_ptr<const auth::QuotaTable> quotas = std::make_shared<const auth::QuotaTable>();
 
   const TopicImage* topic(const std::string& name) const;
   const TopicImage* topic(const Uuid& id) const;

@@ -1,8 +1,19 @@
 #include "replication/metadata/image_builder.h"
 
 #include "base/util/check.h"
+#include "replication/metadata/security_records.h"
 
 namespace weir::replication {
+namespace {
+
+/// The table to change: a copy, if an image that was taken may share it.
+template <class Table>
+Table& own_table(std::shared_ptr<const Table>& shown, std::shared_ptr<Table>& fresh) {
+  if (!fresh) shown = fresh = std::make_shared<Table>(*shown);
+  return *fresh;
+}
+
+}  // namespace
 
 void ImageBuilder::replay(const wire::MetadataRecord& record) {
   changed_ = true;
@@ -20,12 +31,17 @@ void ImageBuilder::become(const MetadataImage& loaded) {
   changed_configs_.insert(delta.changed_configs.begin(), delta.changed_configs.end());
   fresh_topics_.clear();
   fresh_deleted_ids_.reset();
+  fresh_tables_ = {};
   image_.deleted_ids = loaded.deleted_ids;
   image_.topics = loaded.topics;
   image_.topics_by_id = loaded.topics_by_id;
   image_.brokers = loaded.brokers;
   image_.configs = loaded.configs;
   image_.features = loaded.features;
+  image_.acls = loaded.acls;
+  acls_by_id_.clear();
+  image_.users = loaded.users;
+  image_.quotas = loaded.quotas;
   image_.next_producer_id = loaded.next_producer_id;
   changed_ = true;
 }
@@ -48,6 +64,7 @@ ImagePtr ImageBuilder::take(Offset offset, MetadataDelta& delta) {
   delta.controller_changed = controller_changed_;
   fresh_topics_.clear();
   fresh_deleted_ids_.reset();
+  fresh_tables_ = {};
   changed_topics_.clear();
   deleted_topics_.clear();
   changed_brokers_.clear();
@@ -200,5 +217,37 @@ void ImageBuilder::apply(const wire::FeatureLevelRecord& r) {
 }
 
 void ImageBuilder::apply(const wire::ProducerIdsRecord& r) { image_.next_producer_id = r.next_producer_id; }
+
+void ImageBuilder::apply(const wire::AccessControlEntryRecord& r) {
+  const auth::Acl acl = acl_of(r, r.pattern_type);
+  const bool added = own_table(image_.acls, fresh_tables_.acls).emplace(acl, r.id).second;
+  if (added && !acls_by_id_.empty()) acls_by_id_.emplace(r.id, acl);
+}
+
+void ImageBuilder::apply(const wire::RemoveAccessControlEntryRecord& r) {
+  if (acls_by_id_.empty())
+    for (const auto& [acl, id] : *image_.acls) acls_by_id_.emplace(id, acl);
+  if (const auto found = acls_by_id_.extract(r.id)) own_table(image_.acls, fresh_tables_.acls).erase(found.mapped());
+}
+
+void ImageBuilder::apply(const wire::UserScramCredentialRecord& r) {
+  own_table(image_.users, fresh_tables_.users)[r.name][static_cast<auth::Scram>(r.mechanism)] = credential_of(r);
+}
+
+void ImageBuilder::apply(const wire::RemoveUserScramCredentialRecord& r) {
+  auth::UserTable& users = own_table(image_.users, fresh_tables_.users);
+  users[r.name].erase(static_cast<auth::Scram>(r.mechanism));
+  if (users[r.name].empty()) users.erase(r.name);
+}
+
+void ImageBuilder::apply(const wire::ClientQuotaRecord& r) {
+  auth::QuotaTable& quotas = own_table(image_.quotas, fresh_tables_.quotas);
+  const auth::QuotaEntity entity = entity_of(r.entity);
+  if (r.remove)
+    quotas[entity].erase(r.key);
+  else
+    quotas[entity][r.key] = r.value;
+  if (quotas[entity].empty()) quotas.erase(entity);
+}
 
 }  // namespace weir::replication

@@ -45,12 +45,12 @@ class ImageBuilder {
   void apply(const wire::FeatureLevelRecord& r);
   void apply(const wire::ProducerIdsRecord& r);
   void apply(const wire::BrokerRegistrationChangeRecord& r);
+  void apply(const wire::UserScramCredentialRecord& r);
+  void apply(const wire::RemoveUserScramCredentialRecord& r);
+  void apply(const wire::ClientQuotaRecord& r);
+  void apply(const wire::AccessControlEntryRecord& r);
+  void apply(const wire::RemoveAccessControlEntryRecord& r);
   // Without a meaning here: nothing writes them, and a snapshot (image_records.h) does not keep them.
-  void apply(const wire::UserScramCredentialRecord&) {}
-  void apply(const wire::RemoveUserScramCredentialRecord&) {}
-  void apply(const wire::ClientQuotaRecord&) {}
-  void apply(const wire::AccessControlEntryRecord&) {}
-  void apply(const wire::RemoveAccessControlEntryRecord&) {}
   void apply(const wire::RegisterControllerRecord&) {}
   void apply(const wire::NoOpRecord&) {}
   void apply(const wire::BeginTransactionRecord&) {}
@@ -63,6 +63,12 @@ class ImageBuilder {
   MetadataImage image_;
   std::unordered_map<Uuid, std::shared_ptr<TopicImage>> fresh_topics_;  // copied or created since the last image
   std::shared_ptr<std::deque<Uuid>> fresh_deleted_ids_;                 // likewise
+  struct FreshTables {                                                  // likewise
+    std::shared_ptr<auth::AclTable> acls;
+    std::shared_ptr<auth::UserTable> users;
+    std::shared_ptr<auth::QuotaTable> quotas;
+  } fresh_tables_;
+  std::unordered_map<Uuid, auth::Acl> acls_by_id_;  // of all ACLs or of none: it is filled at a removal
   std::set<std::string> changed_topics_;
   std::map<Uuid, std::string> deleted_topics_;
   std::set<BrokerId> changed_brokers_;

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "replication/metadata/security_records.h"
+
 namespace weir::replication {
 
 namespace {
@@ -62,7 +64,12 @@ wire::PartitionRecord partition_record(const TopicImage& topic, size_t i) {
 }
 
 ImageRecords::ImageRecords(ImagePtr image)
-    : image_(std::move(image)), topic_(image_->topics.begin()), config_(image_->configs.begin()) {}
+    : image_(std::move(image)),
+      topic_(image_->topics.begin()),
+      config_(image_->configs.begin()),
+      acl_(image_->acls->begin()),
+      user_(image_->users->begin()),
+      quota_(image_->quotas->begin()) {}
 
 MetadataRecords ImageRecords::brokers_and_features() const {
   MetadataRecords out;
@@ -96,6 +103,13 @@ MetadataRecords ImageRecords::next(size_t least) {
       out.emplace_back(std::move(r));
     }
   }
+  for (; out.size() < least && acl_ != image_->acls->end(); ++acl_)
+    out.emplace_back(acl_record(acl_->first, acl_->second));
+  for (; out.size() < least && user_ != image_->users->end(); ++user_)
+    for (const auto& [mechanism, credential] : user_->second)
+      out.emplace_back(credential_record(user_->first, mechanism, credential));
+  for (; out.size() < least && quota_ != image_->quotas->end(); ++quota_)
+    for (const auto& [key, value] : quota_->second) out.emplace_back(quota_record(quota_->first, key, value));
   return out;
 }
 

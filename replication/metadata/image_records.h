@@ -21,6 +21,9 @@ class ImageRecords {
   const ImagePtr image_;
   decltype(MetadataImage::topics)::const_iterator topic_;
   decltype(MetadataImage::configs)::const_iterator config_;
+  auth::AclTable::const_iterator acl_;
+  auth::UserTable::const_iterator user_;
+  auth::QuotaTable::const_iterator quota_;
   size_t deleted_ = 0;
   bool begun_ = false;
 };

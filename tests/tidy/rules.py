@@ -12,6 +12,7 @@ MUTEX_EXCEPTIONS = {
     "base/util/diag.cc": "the log line of one thread must not be cut by another's",
     "base/util/huge_pages.cc": "buffers are released on other threads than the one that allocated them",
     "base/service/subject.cc": "the watchdog reads what each thread works on",
+    "broker/auth/node_authority.h": "jobs, queries and the web server ask for decisions on their own threads",
     "base/http/http_pool.cc": "requests are handed to the thread that sends them",
     "processor/monitor/host/query_threads.cc": "queries have threads of their own, and wait there for their turn",
     "processor/sinks/target_thread.cc": "calls to a system outside the cluster block, so they have a thread beside the job's",

@@ -19,6 +19,7 @@
 #include "broker/health/diagnosis.h"
 #include "broker/health/problem_clock.h"
 #include "broker/status/event_log.h"
+#include "tests/base/service/any_permission.h"
 #include "tests/web/demo_alerts.h"
 #include "web/http/server.h"
 
@@ -128,18 +129,18 @@ class DemoBackend final : public Backend {
     const auto command = [](const Request&, const Respond& respond) { respond(json_reply(R"({"message":"taken"})")); };
     const auto query = [](const Request& request, const Respond& respond) { respond(query_reply(request)); };
     for (const char* method : {"GET", "POST", "DELETE"}) {
-      for (const char* path : {"/v1/alerts/*", "/api/v1/rules"}) routes.add({method, path, Permission::read, alerts});
-      for (const char* path : {"/v1/query/*", "/api/v1/*"}) routes.add({method, path, Permission::read, query});
+      for (const char* path : {"/v1/alerts/*", "/api/v1/rules"}) routes.add({method, path, service::kAnyRead, alerts});
+      for (const char* path : {"/v1/query/*", "/api/v1/*"}) routes.add({method, path, service::kAnyRead, query});
     }
-    for (const char* method : {"POST", "DELETE"}) routes.add({method, "/v1/jobs/*", Permission::write, command});
-    routes.add({"GET", "/v1/moves", Permission::read, [](const Request&, const Respond& respond) {
+    for (const char* method : {"POST", "DELETE"}) routes.add({method, "/v1/jobs/*", service::kAnyWrite, command});
+    routes.add({"GET", "/v1/moves", service::kAnyRead, [](const Request&, const Respond& respond) {
                   respond(json_reply(R"({"nodes":[],"moves":[],"throttle":null})"));
                 }});
     const auto nothing = [](const Request&, const Respond& respond) {
       respond(json_reply(R"({"panels":[],"rows":[],"caveats":[],"jobs":[],"savepoints":[]})"));
     };
     for (const char* path : {"/v1/panels", "/v1/jobs/NAME/results", "/v1/job-details"})
-      routes.add({"GET", path, Permission::read, nothing});
+      routes.add({"GET", path, service::kAnyRead, nothing});
   }
   static Reply query_reply(const Request& request) {
     auto parameter = [&](std::string_view name) { return query_value(request.body + "&" + request.query, name); };

@@ -1,6 +1,9 @@
+#include <sys/stat.h>
+
 #include <fmt/format.h>
 
 #include "base/io/backends/make_runtime.h"
+#include "broker/first_users.h"
 #include "broker/listen_plan.h"
 #include "broker/log_dir.h"
 #include "tools/cli/commands.h"
@@ -12,8 +15,26 @@ namespace {
 
 struct FormatArgs {
   std::string file, cluster_id, controllers;
+  std::vector<std::string> users;
   bool standalone = false, ignore_formatted = false, none = false;
 };
+
+/// Before the directory counts as formatted, and only for its owner to read.
+Status store_first_users(io::Disk& disk, const std::string& dir, const std::vector<std::string>& texts) {
+  std::vector<broker::FirstUser> users;
+  for (const std::string& text : texts) {
+    TRY_ASSIGN(broker::FirstUser user, broker::parse_first_user(text));
+    if (std::ranges::any_of(users, [&](const auto& u) { return u.name == user.name && u.mechanism == user.mechanism; }))
+      return Error(ErrorCode::invalid_argument, "format", "--add-scram names a user twice for one mechanism");
+    users.push_back(std::move(user));
+  }
+  if (users.empty() || broker::read_meta_properties(disk, dir).code() != ErrorCode::not_found) return {};
+  TRY(disk.make_dirs(dir));
+  const mode_t before = ::umask(077);
+  const Status written = broker::write_first_users(disk, dir, users);
+  ::umask(before);
+  return written;
+}
 
 Status format(const FormatArgs& args) {
   TRY_ASSIGN(auto config, main::load_config(args.file, {}));
@@ -48,6 +69,7 @@ Status format(const FormatArgs& args) {
     rest.remove_prefix(comma == std::string_view::npos ? rest.size() : comma + 1);
   }
   const std::string& dir = broker::log_dir_of(config);
+  TRY(store_first_users(runtime->disk(), dir, args.users));
   const Status formatted = broker::format_log_dir(runtime->disk(), dir, meta,
                                                   voters.empty() && !args.none ? broker::InitialVoters() : voters);
   if (formatted.code() == ErrorCode::already_exists && args.ignore_formatted) {
@@ -76,6 +98,8 @@ void add_format(Command& app) {
                 "Join the controllers of controller.quorum.bootstrap.servers or controller.quorum.voters")
       ->excludes("--standalone")
       ->excludes("--initial-controllers");
+  cmd->add_option("-S,--add-scram", &args->users,
+                  "A first user of a new cluster: 'SCRAM-SHA-256=[name=NAME,password=PASSWORD]'; may be repeated");
   cmd->add_flag("-g,--ignore-formatted", &args->ignore_formatted, "Succeed if the directory is already formatted");
   cmd->on_run([args] {
     if (Status s = format(*args); !s) {

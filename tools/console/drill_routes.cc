@@ -98,7 +98,7 @@ struct DrillSite {
 }  // namespace
 
 void add_drill_routes(service::RouteTable& routes, ClientWork& work, const std::string& dir, BrokerId node) {
-  using service::Permission;
+  using auth::Operation, auth::Quota, service::reads, service::writes;
   const DrillSite site{dir, node};
   const auto if_allowed = [&site](auto handle) {
     return [site, handle](client::Client&, const service::Request& request) -> Result<service::Reply> {
@@ -107,11 +107,16 @@ void add_drill_routes(service::RouteTable& routes, ClientWork& work, const std::
       return (site.*handle)(request);
     };
   };
-  routes.add(work.route("GET", "/v1/drills", Permission::read,
+  routes.add(work.route("GET", "/v1/drills", reads(Operation::describe, service::cluster(auth::kDrills), Quota::none),
                         [site](client::Client&, const service::Request&) { return site.overview(); }));
-  routes.add(work.route("POST", "/v1/drills", Permission::write, if_allowed(&DrillSite::start)));
-  routes.add(work.route("GET", "/v1/drills/ID", Permission::read, if_allowed(&DrillSite::show)));
-  routes.add(work.route("POST", "/v1/drills/ID/stop", Permission::write, if_allowed(&DrillSite::show)));
+  routes.add(work.route("POST", "/v1/drills", writes(Operation::alter, service::cluster(auth::kDrills), Quota::none),
+                        if_allowed(&DrillSite::start)));
+  routes.add(work.route("GET", "/v1/drills/ID",
+                        reads(Operation::describe, service::cluster(auth::kDrills), Quota::none),
+                        if_allowed(&DrillSite::show)));
+  routes.add(work.route("POST", "/v1/drills/ID/stop",
+                        writes(Operation::alter, service::cluster(auth::kDrills), Quota::none),
+                        if_allowed(&DrillSite::show)));
 }
 
 }  // namespace weir::console

@@ -23,11 +23,14 @@ Result<service::Reply> serve_group_deletion(client::Client& client, const servic
 }  // namespace
 
 void add_group_routes(service::RouteTable& routes, ClientWork& work) {
-  using service::Permission;
-  routes.add(work.route("POST", "/v1/groups/GROUP/reset", Permission::write, applying(serve_group_reset, true)));
-  routes.add(
-      work.route("POST", "/v1/groups/GROUP/reset/preview", Permission::read, applying(serve_group_reset, false)));
-  routes.add(work.route("DELETE", "/v1/groups/GROUP", Permission::write, serve_group_deletion));
+  using auth::Operation, auth::Quota, service::reads, service::writes;
+  routes.add(work.route("POST", "/v1/groups/GROUP/reset", writes(Operation::read, service::kGroupInPath, Quota::none),
+                        applying(serve_group_reset, true)));
+  routes.add(work.route("POST", "/v1/groups/GROUP/reset/preview",
+                        reads(Operation::describe, service::kGroupInPath, Quota::none),
+                        applying(serve_group_reset, false)));
+  routes.add(work.route("DELETE", "/v1/groups/GROUP", writes(Operation::remove, service::kGroupInPath, Quota::none),
+                        serve_group_deletion));
 }
 
 }  // namespace weir::console

@@ -84,13 +84,17 @@ Result<service::Reply> undrain_node(client::Client& client, const service::Reque
 }  // namespace
 
 void add_move_routes(service::RouteTable& routes, ClientWork& work) {
-  using service::Permission;
-  routes.add(work.route("GET", "/v1/moves", Permission::read, get_moves));
-  routes.add(work.route("GET", "/v1/moves/plan", Permission::read, get_move_plan));
-  routes.add(work.route("POST", "/v1/moves", Permission::write, start_moves));
-  routes.add(work.route("POST", "/v1/moves/throttle", Permission::write, throttle_moves));
-  routes.add(work.route("DELETE", "/v1/moves", Permission::write, cancel_moves));
-  routes.add(work.route("POST", "/v1/nodes/NODE/undrain", Permission::write, undrain_node));
+  using auth::Operation, auth::Quota, service::reads, service::writes;
+  routes.add(work.route("GET", "/v1/moves", reads(Operation::describe, service::cluster(), Quota::none), get_moves));
+  routes.add(
+      work.route("GET", "/v1/moves/plan", reads(Operation::describe, service::cluster(), Quota::none), get_move_plan));
+  routes.add(work.route("POST", "/v1/moves", writes(Operation::alter, service::cluster(), Quota::none), start_moves));
+  routes.add(work.route("POST", "/v1/moves/throttle", writes(Operation::alter_configs, service::cluster(), Quota::none),
+                        throttle_moves));
+  routes.add(
+      work.route("DELETE", "/v1/moves", writes(Operation::alter, service::cluster(), Quota::none), cancel_moves));
+  routes.add(work.route("POST", "/v1/nodes/NODE/undrain",
+                        writes(Operation::alter_configs, service::cluster(), Quota::none), undrain_node));
 }
 
 }  // namespace weir::console

@@ -48,7 +48,10 @@ void PanelStore::add_routes(service::RouteTable& routes) {
         *alive ? handle(handler, request, respond) : respond(service::error_reply(panels_unavailable()));
       });
     };
-    const auto permission = method == "GET" ? service::Permission::read : service::Permission::write;
+    const auto permission = method == "GET"
+                                ? service::reads(auth::Operation::describe, service::kNoResource, auth::Quota::time)
+                                : service::writes(auth::Operation::alter, service::cluster(auth::kPanels),
+                                                  auth::Quota::time);
     routes.add({.method = method, .path = path, .permission = permission, .handle = on_loop, .for_commands = true});
   };
   route("GET", "/v1/panels", &PanelStore::list);

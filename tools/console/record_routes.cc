@@ -182,8 +182,11 @@ Result<service::Reply> post_records(client::Client& client, const service::Reque
 }  // namespace
 
 void add_record_routes(service::RouteTable& routes, ClientWork& work) {
-  routes.add(work.stream("GET", "/v1/topics/NAME/records", service::Permission::read, get_records));
-  service::Route post = work.route("POST", "/v1/topics/NAME/records", service::Permission::write, post_records);
+  routes.add(work.stream("GET", "/v1/topics/NAME/records",
+                         service::reads(auth::Operation::read, service::kTopicInPath, auth::Quota::none), get_records));
+  service::Route post = work.route("POST", "/v1/topics/NAME/records",
+                                   service::writes(auth::Operation::write, service::kTopicInPath, auth::Quota::none),
+                                   post_records);
   post.large_body = true;
   routes.add(std::move(post));
 }

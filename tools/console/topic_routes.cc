@@ -105,20 +105,33 @@ Answer serve_abort(client::Client& client, const service::Request& request) {
 }  // namespace
 
 void add_topic_routes(service::RouteTable& routes, ClientWork& work) {
-  using service::Permission;
-  routes.add(work.route("POST", "/v1/topics", Permission::write, serve_topic_creation));
-  routes.add(work.route("DELETE", "/v1/topics/TOPIC", Permission::write, serve_topic_deletion));
-  routes.add(work.route("GET", "/v1/topics/TOPIC/usage", Permission::read, serve_topic_usage));
-  routes.add(work.route("POST", "/v1/topics/TOPIC/truncate", Permission::write, applying(serve_truncation, true)));
-  routes.add(
-      work.route("POST", "/v1/topics/TOPIC/truncate/preview", Permission::read, applying(serve_truncation, false)));
-  routes.add(work.route("POST", "/v1/topics/TOPIC/partitions", Permission::write, serve_more_partitions));
-  routes.add(work.route("GET", "/v1/topics/TOPIC/settings", Permission::read, serve_topic_settings));
-  routes.add(work.route("POST", "/v1/topics/TOPIC/settings", Permission::write, applying(serve_settings_edit, true)));
-  routes.add(
-      work.route("POST", "/v1/topics/TOPIC/settings/preview", Permission::read, applying(serve_settings_edit, false)));
-  routes.add(work.route("GET", "/v1/transactions", Permission::read, serve_transactions));
-  routes.add(work.route("POST", "/v1/transactions/abort", Permission::write, serve_abort));
+  using auth::Operation, auth::Quota, service::reads, service::writes;
+  routes.add(work.route("POST", "/v1/topics", writes(Operation::create, service::kEachTopic, Quota::none),
+                        serve_topic_creation));
+  routes.add(work.route("DELETE", "/v1/topics/TOPIC", writes(Operation::remove, service::kTopicInPath, Quota::none),
+                        serve_topic_deletion));
+  routes.add(work.route("GET", "/v1/topics/TOPIC/usage", reads(Operation::describe, service::kTopicInPath, Quota::none),
+                        serve_topic_usage));
+  routes.add(work.route("POST", "/v1/topics/TOPIC/truncate",
+                        writes(Operation::remove, service::kTopicInPath, Quota::none),
+                        applying(serve_truncation, true)));
+  routes.add(work.route("POST", "/v1/topics/TOPIC/truncate/preview",
+                        reads(Operation::describe, service::kTopicInPath, Quota::none),
+                        applying(serve_truncation, false)));
+  routes.add(work.route("POST", "/v1/topics/TOPIC/partitions",
+                        writes(Operation::alter, service::kTopicInPath, Quota::none), serve_more_partitions));
+  routes.add(work.route("GET", "/v1/topics/TOPIC/settings",
+                        reads(Operation::describe_configs, service::kTopicInPath, Quota::none), serve_topic_settings));
+  routes.add(work.route("POST", "/v1/topics/TOPIC/settings",
+                        writes(Operation::alter_configs, service::kTopicInPath, Quota::none),
+                        applying(serve_settings_edit, true)));
+  routes.add(work.route("POST", "/v1/topics/TOPIC/settings/preview",
+                        reads(Operation::describe_configs, service::kTopicInPath, Quota::none),
+                        applying(serve_settings_edit, false)));
+  routes.add(work.route("GET", "/v1/transactions", reads(Operation::describe, service::kEachTransaction, Quota::none),
+                        serve_transactions));
+  routes.add(work.route("POST", "/v1/transactions/abort",
+                        writes(Operation::write, service::kEachTransaction, Quota::none), serve_abort));
 }
 
 }  // namespace weir::console

@@ -53,7 +53,7 @@ std::string merge_fragments(const std::string& yaml) {
 }
 
 service::Route openapi_route() {
-  return {"GET", "/v1/openapi.json", service::Permission::read,
+  return {"GET", "/v1/openapi.json", service::reads(auth::Operation::describe, service::kNoResource, auth::Quota::time),
           [](const service::Request&, const service::Respond& respond) {
             static const std::string kDocument = merge_fragments(kApiFragments);
             respond(service::json_reply(kDocument));

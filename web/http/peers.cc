@@ -24,7 +24,8 @@ service::Route peer_route(io::Runtime& loop, service::Backend& backend, std::str
       respond(std::move(reply));
     });
   };
-  return {"GET", "/v1/peer", service::Permission::read, handle};
+  return {"GET", "/v1/peer", service::reads(auth::Operation::describe, service::kNoResource, auth::Quota::none),
+          handle};
 }
 
 std::string url_of(const io::Endpoint& endpoint) {

@@ -64,7 +64,7 @@ void Routes::handle(Request request, const AccessRequest& access, Done done) {
   if (gets && request.path == "/readyz")
     return done(backend_.ready() ? text_reply(200, "ready\n") : text_reply(503, "starting\n"));
   const Route* route = table_.find(request.method, request.path);
-  const bool reads = route ? route->permission == Permission::read : gets;
+  const bool reads = route ? !route->permission.writes : gets;
   if (auto why = reads ? refuse_read(access, rules_) : refuse_write(access, rules_); !why.empty()) {
     Reply reply = error_reply(403, "permission_denied", why);
     if (!reads && rules_.token && refuse_live(access, rules_).empty())

@@ -1,10 +1,13 @@
 // The codecs of our own APIs.
 #include "base/wire/codec_impl.h"
+#include "base/wire/messages/weir_act_for.h"
 #include "base/wire/messages/weir_call.h"
 #include "base/wire/messages/weir_events.h"
 #include "base/wire/messages/weir_node_view.h"
 #include "base/wire/messages/weir_scan.h"
 
+WEIR_WIRE_INSTANTIATE(weir::wire::WeirActForRequest)
+WEIR_WIRE_INSTANTIATE(weir::wire::WeirActForResponse)
 WEIR_WIRE_INSTANTIATE(weir::wire::WeirCallRequest)
 WEIR_WIRE_INSTANTIATE(weir::wire::WeirCallResponse)
 WEIR_WIRE_INSTANTIATE(weir::wire::WeirEventsRequest)

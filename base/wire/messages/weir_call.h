@@ -17,6 +17,7 @@ struct WeirCallRequest {
 
   std::string method, path, query, content_type;
   std::vector<uint8_t> body;
+  std::string principal{}, host{};  // the user for whom a node passes the request on
   template <class V>
   void fields(V& v) {
     v.field("Method", method);
@@ -24,6 +25,8 @@ struct WeirCallRequest {
     v.field("Query", query);
     v.field("ContentType", content_type);
     v.field("Body", body);
+    v.field("Principal", principal, always().tagged(0));
+    v.field("Host", host, always().tagged(1));
   }
 };
 

@@ -84,15 +84,21 @@ void AlertHost::add_routes(service::RouteTable& routes) {
          });
   };
   for (const char* path : {"/v1/alerts/*", "/api/v1/rules", "/api/v1/alerts", "/api/v2/*"}) {
-    routes.add({.method = "GET",
-                .path = path,
-                .permission = service::Permission::read,
-                .handle = handle,
-                .for_commands = true});
+    routes.add(
+        {.method = "GET",
+         .path = path,
+         .permission = service::reads(auth::Operation::describe, service::cluster(auth::kRules), auth::Quota::time),
+         .handle = handle,
+         .for_commands = true});
     if (!std::string_view(path).ends_with('*')) continue;
     for (const char* method : {"POST", "DELETE"})
-      routes.add(
-          {method, path, service::Permission::write, handle, {"application/json", "application/yaml"}, false, true});
+      routes.add({method,
+                  path,
+                  service::writes(auth::Operation::alter, service::cluster(auth::kRules), auth::Quota::time),
+                  handle,
+                  {"application/json", "application/yaml"},
+                  false,
+                  true});
   }
 }
 

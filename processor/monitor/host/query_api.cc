@@ -22,8 +22,10 @@ void QueryApi::add_routes(service::RouteTable& routes) {
     for (const char* path :
          {"/v1/query/*", "/api/v1/query", "/api/v1/query_range", "/api/v1/series", "/api/v1/labels", "/api/v1/label/*",
           "/api/v1/metadata", "/api/v1/query_exemplars", "/api/v1/format_query", "/api/v1/status/buildinfo"})
-      routes.add({method, path, service::Permission::read, query});
-    for (const char* path : {"/-/healthy", "/-/ready"}) routes.add({method, path, service::Permission::read, health});
+      routes.add({method, path, service::reads(auth::Operation::read, service::kEachTopic, auth::Quota::fetch), query});
+    for (const char* path : {"/-/healthy", "/-/ready"})
+      routes.add(
+          {method, path, service::reads(auth::Operation::describe, service::kNoResource, auth::Quota::time), health});
   }
 }
 

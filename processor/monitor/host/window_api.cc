@@ -105,8 +105,12 @@ void add_window_routes(service::RouteTable& routes, io::Runtime& loop, host::Job
       });
     };
   };
-  routes.add({"GET", "/v1/jobs/NAME/results", service::Permission::read, handler(results_search)});
-  routes.add({"GET", "/v1/jobs/NAME/window", service::Permission::read, handler(records_search)});
+  routes.add({"GET", "/v1/jobs/NAME/results",
+              service::reads(auth::Operation::describe, service::cluster(auth::kJobs), auth::Quota::fetch),
+              handler(results_search)});
+  routes.add({"GET", "/v1/jobs/NAME/window",
+              service::reads(auth::Operation::describe, service::cluster(auth::kJobs), auth::Quota::fetch),
+              handler(records_search)});
 }
 
 }  // namespace weir::processor::monitor

@@ -64,13 +64,17 @@ void TargetApi::add_routes(service::RouteTable& routes) {
       });
     };
   };
-  routes.add({"GET", "/api/v1/targets", service::Permission::read, on_loop(&TargetApi::list)});
+  routes.add({"GET", "/api/v1/targets",
+              service::reads(auth::Operation::describe, service::cluster(), auth::Quota::time),
+              on_loop(&TargetApi::list)});
   routes.add({.method = "GET",
               .path = kOwnTargetsPath,
-              .permission = service::Permission::read,
+              .permission = service::reads(auth::Operation::describe, service::cluster(), auth::Quota::time),
               .handle = on_loop(&TargetApi::list_own),
               .for_commands = true});
-  routes.add({"POST", "/v1/targets/resume", service::Permission::write, on_loop(&TargetApi::resume)});
+  routes.add({"POST", "/v1/targets/resume",
+              service::writes(auth::Operation::alter, service::cluster(), auth::Quota::time),
+              on_loop(&TargetApi::resume)});
 }
 
 void TargetApi::list(const service::Request& request, const service::Respond& respond) {

@@ -10,6 +10,7 @@
 #include "broker/status/audit_log.h"
 #include "broker/status/history.h"
 #include "broker/topic_creator.h"
+#include "tests/base/service/any_permission.h"
 #include "tests/sim/sim_cluster.h"
 
 namespace weir::broker {
@@ -81,13 +82,13 @@ class HistoryWorld {
 
  private:
   void add_actions(service::RouteTable& routes) {
-    routes.add({"POST", "/v1/*", service::Permission::write,
-                [this](const service::Request& request, const service::Respond& respond) {
-                  ++actions_begun;
-                  if (request.path == "/v1/throws") throw std::logic_error("a bug");
-                  if (request.path == "/v1/refused") return respond(service::error_reply(409, "taken", "hunter2"));
-                  if (request.path != "/v1/endless") respond({});
-                }});
+    routes.add(
+        {"POST", "/v1/*", service::kAnyWrite, [this](const service::Request& request, const service::Respond& respond) {
+           ++actions_begun;
+           if (request.path == "/v1/throws") throw std::logic_error("a bug");
+           if (request.path == "/v1/refused") return respond(service::error_reply(409, "taken", "hunter2"));
+           if (request.path != "/v1/endless") respond({});
+         }});
   }
   const service::ServiceList sources_{&jobs};
 

@@ -6,6 +6,7 @@
 #include <stdexcept>
 
 #include "base/io/posix/posix_runtime.h"
+#include "tests/base/service/any_permission.h"
 
 namespace weir::console {
 namespace {
@@ -24,9 +25,9 @@ class ClientWorkTest : public testing::Test {
   // No handler here uses its client, so nothing connects.
   ClientWork work{*loop, [] { return client::ClientOptions{{{"127.0.0.1", 0}}, {}}; }};
   const service::Route action = work.route(
-      "POST", "/", service::Permission::write,
+      "POST", "/", service::kAnyWrite,
       [](client::Client&, const service::Request&) -> Result<service::Reply> { return service::json_reply("{}"); });
-  const service::Route endless = work.stream("GET", "/", service::Permission::read,
+  const service::Route endless = work.stream("GET", "/", service::kAnyRead,
                                              [](client::Client&, const service::Request&, Output& output) {
                                                output.begin({});
                                                while (output.write(std::string(Output::kBufferBytes, 'x'))) {
@@ -49,7 +50,7 @@ TEST_F(ClientWorkTest, AnExceptionFailsItsRequestOnly) {
   const auto throws = [](client::Client&, const service::Request&) -> Result<service::Reply> {
     throw std::logic_error("thrown");
   };
-  EXPECT_EQ(call(work.route("POST", "/", service::Permission::write, throws)).status, 500);
+  EXPECT_EQ(call(work.route("POST", "/", service::kAnyWrite, throws)).status, 500);
   EXPECT_EQ(call(action).status, 200);
 }
 

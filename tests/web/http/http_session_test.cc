@@ -8,6 +8,7 @@
 #include <deque>
 #include <future>
 
+#include "tests/base/service/any_permission.h"
 #include "tests/web/fake_backend.h"
 #include "web/http/server.h"
 
@@ -35,7 +36,7 @@ class StreamedReply : public testing::Test {
   std::string ask(const std::string& line, State last, const std::string& end = "never") {
     body->pieces = {{"abc", State::more}, {"d", last}};
     routes.add(
-        {"GET", "/v1/stream", service::Permission::read,
+        {"GET", "/v1/stream", service::kAnyRead,
          [this](const service::Request&, const service::Respond& respond) { respond({.stream = std::move(body)}); }});
     EXPECT_TRUE(server.start({{"127.0.0.1", 0}}, backend, routes));
     const sockaddr_in at{AF_INET, htons(server.endpoints()[0].port), {htonl(INADDR_LOOPBACK)}, {}};

@@ -16,6 +16,7 @@
 #include <fmt/ranges.h>
 
 #include "base/text/url_text.h"
+#include "tests/base/service/any_permission.h"
 #include "tests/web/fake_backend.h"
 #include "web/http/routes.h"
 
@@ -167,11 +168,11 @@ class WebServerTest : public testing::Test {
       respond(text_reply(200, fmt::format("{} [{}] {} {} ({})", r.method, fmt::join(r.names, "|"), r.query,
                                           r.content_encoding, r.principal)));
     };
-    routes.add({"POST", "/v1/jobs", Permission::write, echo});
-    routes.add({"POST", "/v1/jobs/NAME/pause", Permission::write, echo});
-    routes.add({"DELETE", "/v1/jobs/NAME", Permission::write, echo});
-    routes.add({"POST", "/v1/metrics", Permission::write, echo, {"application/x-protobuf"}, true});
-    for (const char* method : {"GET", "POST"}) routes.add({method, "/v1/query/*", Permission::read, echo});
+    routes.add({"POST", "/v1/jobs", service::kAnyWrite, echo});
+    routes.add({"POST", "/v1/jobs/NAME/pause", service::kAnyWrite, echo});
+    routes.add({"DELETE", "/v1/jobs/NAME", service::kAnyWrite, echo});
+    routes.add({"POST", "/v1/metrics", service::kAnyWrite, echo, {"application/x-protobuf"}, true});
+    for (const char* method : {"GET", "POST"}) routes.add({method, "/v1/query/*", service::kAnyRead, echo});
   }
   void start() {
     auto status = server.start({{"127.0.0.1", 0}}, backend, routes, options);

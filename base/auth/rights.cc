@@ -1,0 +1,34 @@
+#include "base/auth/rights.h"
+
+#include <fmt/format.h>
+
+namespace weir::auth {
+
+Status Rights::require(Operation operation, ResourceType type, std::string_view name) const {
+  if (may(operation, type, name)) return {};
+  constexpr size_t kShownMax = 256;
+  std::string what = fmt::format("{} on {} {}", name_of(operation), name_of(type), name.substr(0, kShownMax));
+  std::string text = fmt::format("{} lacks {}; an administrator grants it with `weir acl allow`", who_.principal, what);
+  authority_->refused({Refusal::Kind::denied, who_, std::move(what)});
+  return Error(denial_code(type), "authorizer", std::move(text));
+}
+
+ErrorCode denial_code(ResourceType type) {
+  switch (type) {
+    case ResourceType::topic:
+      return ErrorCode::topic_authorization_failed;
+    case ResourceType::group:
+      return ErrorCode::group_authorization_failed;
+    case ResourceType::transactional_id:
+      return ErrorCode::transactional_id_authorization_failed;
+    default:
+      return ErrorCode::cluster_authorization_failed;
+  }
+}
+
+bool is_denial(ErrorCode code) {
+  return code == ErrorCode::topic_authorization_failed || code == ErrorCode::group_authorization_failed ||
+         code == ErrorCode::transactional_id_authorization_failed || code == ErrorCode::cluster_authorization_failed;
+}
+
+}  // namespace weir::auth

@@ -1,0 +1,82 @@
+#pragma once
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "base/auth/acl.h"
+#include "base/util/result.h"
+
+namespace weir::auth {
+
+inline constexpr const char* kAnonymous = "User:ANONYMOUS";
+
+struct Identity {
+  std::string principal = kAnonymous;
+  std::string host{};  // the IP address that the request came from
+  bool operator==(const Identity&) const = default;
+
+  /// "alice" for "User:alice".
+  std::string_view name() const { return std::string_view(principal).substr(principal.find(':') + 1); }
+};
+
+/// A denial or a failed login, for the audit log. It holds no secret.
+struct Refusal {
+  enum class Kind : uint8_t { denied, login };
+  Kind kind = Kind::denied;
+  Identity who;      // of a login: who the client claimed to be
+  std::string what;  // "Read on Topic orders", "SCRAM-SHA-256: wrong password"
+  bool operator==(const Refusal&) const = default;
+};
+
+/// Decides by the node's newest ACLs; broker/auth implements it. Any thread may use it.
+class Authority {
+ public:
+  virtual ~Authority() = default;
+  /// Whether there is an authorizer at all.
+  virtual bool enforces() const = 0;
+  /// True for super users, and for everybody if there is no authorizer.
+  virtual bool allows_all(const Identity& who) const = 0;
+  virtual bool allows(const Identity& who, Operation operation, ResourceType type, std::string_view name) const = 0;
+  /// Whether it allows the operation on some resource of the type.
+  virtual bool allows_some(const Identity& who, Operation operation, ResourceType type) const = 0;
+  /// Changes whenever a decision may have.
+  virtual uint64_t version() const = 0;
+  /// Notes it for the log and the audit log, up to a limit for each minute.
+  virtual void refused(Refusal refusal) = 0;
+};
+
+/// What somebody may do, at the moment of each question. Any thread may use it, as long as the node exists.
+class Rights {
+ public:
+  /// Those of the node itself, which may do everything.
+  Rights() = default;
+  Rights(Authority& authority, Identity who) : authority_(&authority), who_(std::move(who)) {}
+
+  bool of_node() const { return authority_ == nullptr; }
+  /// Precondition: !of_node().
+  const Identity& who() const { return who_; }
+  bool unlimited() const { return of_node() || authority_->allows_all(who_); }
+  uint64_t version() const { return of_node() ? 0 : authority_->version(); }
+
+  /// For what is left out of a list: a "no" is not recorded.
+  bool may(Operation operation, ResourceType type, std::string_view name) const {
+    return of_node() || authority_->allows(who_, operation, type, name);
+  }
+  bool may_some(Operation operation, ResourceType type) const {
+    return of_node() || authority_->allows_some(who_, operation, type);
+  }
+  /// For what was asked for: a denial is recorded. Errors: denial_code(), with a text that names the missing ACL. Ask
+  /// before looking the resource up, so that the error does not tell whether it exists.
+  Status require(Operation operation, ResourceType type, std::string_view name) const;
+
+ private:
+  Authority* authority_ = nullptr;
+  Identity who_;
+};
+
+/// topic_authorization_failed, or its like for the type.
+ErrorCode denial_code(ResourceType type);
+bool is_denial(ErrorCode code);
+
+}  // namespace weir::auth

@@ -1,0 +1,56 @@
+#pragma once
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/config/properties.h"
+#include "base/util/result.h"
+#include "base/util/types.h"
+
+struct ssl_st;
+struct ssl_ctx_st;
+
+namespace weir::tls {
+
+struct FreeSession {
+  void operator()(ssl_st* session) const;
+};
+/// OpenSSL's SSL object.
+using Session = std::unique_ptr<ssl_st, FreeSession>;
+
+struct Certificate {
+  std::string subject;  // RFC 2253
+  std::string source;   // its file, or the setting that holds it
+  WallMillis expires_ms = 0;
+};
+
+/// Keys, trusted certificates and protocol choices for one side of TLS connections. Any thread may use it.
+class Context {
+ public:
+  enum class Side : uint8_t { server, client };
+  /// From Kafka's ssl.* settings; a client may also have librdkafka's. Reads the files. Errors: invalid_config, naming
+  /// the key and the next step, and never a secret.
+  static Result<std::shared_ptr<Context>> load(const config::Values& settings, Side side);
+  virtual ~Context() = default;
+
+  /// A session without a transport, before its handshake. A client's checks that the server's certificate is for
+  /// `host`, a name or an address, unless the settings turn that off.
+  virtual Session session(const std::string& host = {}) const = 0;
+  /// What session() uses at the moment, for libraries that make their own sessions.
+  virtual std::shared_ptr<ssl_ctx_st> native() const = 0;
+  /// After a server's handshake: the principal of the client's certificate, by ssl.principal.mapping.rules;
+  /// User:ANONYMOUS without one. Errors: sasl_authentication_failed if no rule fits.
+  virtual Result<std::string> principal_of(const ssl_st& session) const = 0;
+
+  /// Reads the files again, and returns whether they have changed. Later sessions use the new ones. After an error the
+  /// old ones stay in use. Blocks.
+  virtual Result<bool> reload() = 0;
+  /// The own chain, then the trusted certificates that the settings name.
+  virtual std::vector<Certificate> certificates() const = 0;
+};
+
+/// Why the call on `session` that has just failed did so, with the next step. Call it on the same thread.
+std::string failure_of(ssl_st& session);
+
+}  // namespace weir::tls

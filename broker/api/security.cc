@@ -1,0 +1,223 @@
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "broker/api/handlers.h"
+#include "broker/auth/node_authority.h"
+#include "replication/call.h"
+#include "replication/controller/refusals.h"
+#include "replication/metadata/security_records.h"
+
+/// The APIs for ACLs, SCRAM credentials and quotas. A node describes what its own metadata has; changes go to the
+/// controller.
+namespace weir::broker {
+namespace {
+
+using replication::MetadataImage;
+
+constexpr Duration kOthersAnswerWithin = std::chrono::seconds(2), kOwnImageWithin = std::chrono::seconds(2);
+
+/// Gives `done` a running node of a release without these APIs, or kNoBroker. Its snapshots would leave the change out.
+void find_older_node(Services& node, std::function<void(BrokerId)> done) {
+  std::set<BrokerId> others;
+  for (const auto& [id, broker] : node.image().brokers)
+    if (!broker->fenced) others.insert(id);
+  const replication::VoterSet voters = node.quorum.voters();
+  for (const replication::Voter& voter : voters.all())
+    if (node.image().broker(voter.id) == nullptr) others.insert(voter.id);
+  others.erase(node.node_id());
+  if (others.empty()) return done(kNoBroker);
+  struct Poll {
+    size_t open;
+    std::function<void(BrokerId)> done;
+    BrokerId older = kNoBroker;
+  };
+  const auto poll = std::make_shared<Poll>(Poll{others.size(), std::move(done)});
+  for (const BrokerId id : others) {
+    replication::call<wire::ApiVersionsResponse>(
+        node.peers, id, replication::Lane::identity, wire::ApiVersionsRequest{}, 0, kOthersAnswerWithin,
+        [poll, id](const Result<wire::ApiVersionsResponse>& offered) {
+          const auto is_for_acls = [](const auto& api) { return api.api_key == wire::CreateAclsRequest::kApiKey; };
+          if (offered && std::ranges::none_of(offered->api_keys, is_for_acls)) poll->older = id;
+          if (--poll->open == 0) poll->done(poll->older);
+        });
+  }
+}
+
+bool is_shown(const MetadataImage& image, const wire::CreateAclsRequest& asked, const wire::CreateAclsResponse& done) {
+  for (size_t i = 0; i < std::min(asked.creations.size(), done.results.size()); ++i) {
+    const auto& made = asked.creations[i];
+    if (done.results[i].error_code == 0 && !image.acls->contains(replication::acl_of(made, made.resource_pattern_type)))
+      return false;
+  }
+  return true;
+}
+
+bool is_shown(const MetadataImage& image, const wire::DeleteAclsRequest&, const wire::DeleteAclsResponse& done) {
+  for (const auto& result : done.filter_results)
+    for (const auto& gone : result.matching_acls)
+      if (image.acls->contains(replication::acl_of(gone, gone.pattern_type))) return false;
+  return true;
+}
+
+bool is_shown(const MetadataImage& image, const wire::AlterUserScramCredentialsRequest& asked,
+              const wire::AlterUserScramCredentialsResponse& done) {
+  std::set<std::string_view> failed;
+  for (const auto& result : done.results)
+    if (result.error_code != 0) failed.insert(result.user);
+  const auto salt_of = [&](const auto& change) -> std::optional<std::string_view> {
+    const auto user = image.users->find(change.name);
+    const auto mechanism = static_cast<auth::Scram>(change.mechanism);
+    if (user == image.users->end() || !user->second.contains(mechanism)) return std::nullopt;
+    return user->second.at(mechanism).salt;
+  };
+  return std::ranges::all_of(asked.deletions, [&](const auto& d) { return failed.contains(d.name) || !salt_of(d); }) &&
+         std::ranges::all_of(asked.upsertions,
+                             [&](const auto& u) { return failed.contains(u.name) || salt_of(u) == as_string(u.salt); });
+}
+
+bool is_shown(const MetadataImage& image, const wire::AlterClientQuotasRequest& asked,
+              const wire::AlterClientQuotasResponse& done) {
+  std::set<auth::QuotaEntity> failed;
+  for (const auto& result : done.entries)
+    if (result.error_code != 0) failed.insert(replication::entity_of(result.entity));
+  for (const auto& entry : asked.entries) {
+    const auth::QuotaEntity entity = replication::entity_of(entry.entity);
+    if (asked.validate_only || failed.contains(entity)) continue;
+    const auto known = image.quotas->find(entity);
+    for (const auto& op : entry.ops) {
+      const bool is_set = known != image.quotas->end() && known->second.contains(op.key);
+      if (op.remove ? is_set : !is_set || known->second.at(op.key) != op.value) return false;
+    }
+  }
+  return true;
+}
+
+/// Responds once the change is in force on this node, so that the client's next request meets it.
+template <class Request, class Response>
+void change_security(const ApiRequest& request, Request sent, Reply<Response> reply) {
+  Services& node = request.node;
+  if (request.from_peer) return node.quorum.handle(sent, {request.version()}, std::move(reply));
+  const auto body = std::make_shared<const Request>(std::move(sent));
+  const auto decided = [&node, body, reply](Result<Response> result) {
+    if (!result) return reply(replication::refuse<Response>(*body, wire_error(result.code())));
+    const auto response = std::make_shared<Response>(std::move(*result));
+    node.metadata_waiter.wait(
+        node.replicas.image(),
+        [body, response](const MetadataImage& image) { return is_shown(image, *body, *response); }, kOwnImageWithin,
+        [response, reply](bool) { reply(std::move(*response)); });
+  };
+  find_older_node(node, [&node, body, reply, decided, version = request.version()](BrokerId older) {
+    if (older == kNoBroker) return node.quorum.call(*body, version, kControllerTimeout, decided);
+    reply(replication::refuse<Response>(
+        *body, ErrorCode::unsupported_version,
+        fmt::format("Node {} runs a release that would forget users, ACLs and quotas; upgrade it first", older)));
+  });
+}
+
+template <class Request, class Response>
+void change_acls(const ApiRequest& request, Request body, Reply<Response> reply) {
+  // A controller takes them from a broker in any case: a cluster gets its authorizers one node at a time.
+  if (request.from_peer || request.node.authority.enforces())
+    return change_security(request, std::move(body), std::move(reply));
+  reply(replication::refuse<Response>(body, ErrorCode::security_disabled, "No Authorizer is configured."));
+}
+
+Status check_components(const std::vector<wire::DescribeClientQuotasRequest::ComponentData>& components) {
+  const auto invalid = [](const char* why) { return Error(ErrorCode::invalid_request, "request", why); };
+  std::set<std::string> types;
+  for (const auto& c : components) {
+    if (c.entity_type.empty()) return invalid("Invalid empty entity type.");
+    if (!types.insert(c.entity_type).second)
+      return invalid("An entity type cannot appear more than once in the filter.");
+    if (c.entity_type != auth::kUserEntity && c.entity_type != auth::kClientEntity && c.entity_type != auth::kIpEntity)
+      return Error(ErrorCode::unsupported_version, "request", "Unsupported entity type; use user, client-id or ip");
+    if (c.match_type < 0 || c.match_type > 2) return invalid("Unknown match type");
+    if ((c.match_type == 0) != c.match.has_value())
+      return invalid("A name is needed for an exact match, and only there");
+  }
+  if (types.contains(auth::kIpEntity) && types.size() > 1)
+    return invalid("IP filter component should not be used with user or clientId filter component.");
+  return {};
+}
+
+}  // namespace
+
+WEIR_API(CreateAcls, create_acls) { change_acls(request, std::move(body), std::move(reply)); }
+WEIR_API(DeleteAcls, delete_acls) { change_acls(request, std::move(body), std::move(reply)); }
+WEIR_API(AlterUserScramCredentials, alter_user_scram_credentials) {
+  change_security(request, std::move(body), std::move(reply));
+}
+WEIR_API(AlterClientQuotas, alter_client_quotas) { change_security(request, std::move(body), std::move(reply)); }
+
+WEIR_API(DescribeAcls, describe_acls) {
+  using Response = wire::DescribeAclsResponse;
+  if (!request.node.authority.enforces()) {
+    return reply(
+        replication::refuse<Response>(body, ErrorCode::security_disabled, "No Authorizer is configured on the broker"));
+  }
+  const auth::AclFilter filter = replication::filter_of(body);
+  if (const Status valid = replication::check_filter(filter); !valid)
+    return reply(replication::refuse<Response>(body, valid.code(), valid.error().detail));
+  Response response;
+  const auth::Acl* last = nullptr;
+  for (const auto& [acl, id] : *request.image().acls) {
+    if (!filter.matches(acl)) continue;
+    if (last == nullptr || last->type != acl.type || last->pattern != acl.pattern || last->name != acl.name)
+      response.resources.push_back({static_cast<int8_t>(acl.type), acl.name, static_cast<int8_t>(acl.pattern), {}});
+    response.resources.back().acls.push_back(
+        {acl.principal, acl.host, static_cast<int8_t>(acl.operation), static_cast<int8_t>(acl.effect)});
+    last = &acl;
+  }
+  reply(std::move(response));
+}
+
+WEIR_API(DescribeUserScramCredentials, describe_user_scram_credentials) {
+  const auth::UserTable& users = *request.image().users;
+  std::map<std::string, int> asked;  // how often
+  if (body.users)
+    for (const auto& user : *body.users) ++asked[user.name];
+  if (asked.empty())
+    for (const auto& [name, credentials] : users) asked[name] = 1;
+  wire::DescribeUserScramCredentialsResponse response;
+  for (const auto& [name, times] : asked) {
+    auto& result = response.results.emplace_back();
+    result.user = name;
+    const std::string shown = name.substr(0, replication::kSecurityNameBytesMax);
+    if (times > 1) {
+      result.error_code = wire_code(ErrorCode::duplicate_resource);
+      result.error_message = "Cannot describe SCRAM credentials for the same user twice in a single request: " + shown;
+    } else if (!users.contains(name)) {
+      result.error_code = wire_code(ErrorCode::resource_not_found);
+      result.error_message = "Attempt to describe a user credential that does not exist: " + shown;
+    } else {
+      for (const auto& [mechanism, credential] : users.at(name))
+        result.credential_infos.push_back({static_cast<int8_t>(mechanism), credential.iterations});
+    }
+  }
+  reply(std::move(response));
+}
+
+WEIR_API(DescribeClientQuotas, describe_client_quotas) {
+  using Response = wire::DescribeClientQuotasResponse;
+  if (const Status valid = check_components(body.components); !valid)
+    return reply(replication::refuse<Response>(body, valid.code(), valid.error().detail));
+  std::vector<Response::EntryData> entries;
+  for (const auto& quota : *request.image().quotas) {
+    const auth::QuotaEntity& entity = quota.first;
+    const auto fits = [&](const auto& c) {
+      constexpr int8_t kAnyName = 2;
+      return entity.contains(c.entity_type) && (c.match_type == kAnyName || entity.at(c.entity_type) == c.match);
+    };
+    if ((body.strict && entity.size() != body.components.size()) || !std::ranges::all_of(body.components, fits))
+      continue;
+    auto& entry = entries.emplace_back();
+    replication::set_entity(entry.entity, entity);
+    for (const auto& [key, value] : quota.second) entry.values.push_back({key, value});
+  }
+  reply({.entries = std::move(entries)});
+}
+
+}  // namespace weir::broker

@@ -1,0 +1,58 @@
+#include "broker/auth/node_authority.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace weir::broker {
+
+void NodeAuthority::set_acls(std::shared_ptr<const auth::AclTable> acls) {
+  const std::lock_guard lock(mutex_);
+  if (acls == acls_) return;
+  acls_.swap(acls);
+  ++version_;
+}
+
+std::shared_ptr<const auth::AclTable> NodeAuthority::acls() const {
+  const std::lock_guard lock(mutex_);
+  return acls_;
+}
+
+bool NodeAuthority::allows(const auth::Identity& who, auth::Operation operation, auth::ResourceType type,
+                           std::string_view name) const {
+  if (allows_all(who)) return true;
+  const auto table = acls();
+  return table && authorizer_.allows(*table, who, operation, type, name);
+}
+
+bool NodeAuthority::allows_some(const auth::Identity& who, auth::Operation operation, auth::ResourceType type) const {
+  if (allows_all(who)) return true;
+  const auto table = acls();
+  return table && authorizer_.allows_some(*table, who, operation, type);
+}
+
+void NodeAuthority::refused(auth::Refusal refusal) {
+  constexpr size_t kTextMax = 512;
+  for (std::string* text : {&refusal.who.principal, &refusal.what}) text->resize(std::min(text->size(), kTextMax));
+  ++(refusal.kind == auth::Refusal::Kind::login ? failed_logins_ : denials_);
+  const std::lock_guard lock(mutex_);
+  const auto same_host = [&](const auth::Refusal& other) { return other.who.host == refusal.who.host; };
+  if (minute_.size() >= kRefusalsPerMinute || std::ranges::count(minute_, refusal) > 0 ||
+      std::cmp_greater_equal(std::ranges::count_if(minute_, same_host), kRefusalsPerMinute / 4))
+    ++left_out_;
+  else
+    minute_.push_back(std::move(refusal));
+}
+
+NodeAuthority::Refusals NodeAuthority::take_refusals(MonoTime now) {
+  const std::lock_guard lock(mutex_);
+  Refusals out{{minute_.begin() + static_cast<ptrdiff_t>(taken_), minute_.end()}};
+  if (now >= minute_ends_) {
+    minute_ends_ = now + std::chrono::minutes(1);
+    minute_.clear();
+    out.left_out = std::exchange(left_out_, 0);
+  }
+  taken_ = minute_.size();
+  return out;
+}
+
+}  // namespace weir::broker
