@@ -19,7 +19,10 @@ struct ApiRequest {
 
   int16_t version() const { return header.api_version; }
   const replication::MetadataImage& image() const { return node.image(); }
+  /// The client's. Another node has all rights: it has checked those of the client whose request it passes on.
   auth::Rights rights() const;
+  /// The same as rights().unlimited(), without a copy of the identity.
+  bool unlimited() const;
 };
 
 /// Declares a handler. It calls `reply` exactly once, immediately or later; dispatch.cc drops the response to a Produce

@@ -7,10 +7,14 @@
 
 #include <fmt/format.h>
 
+#include "base/auth/quota.h"
+#include "base/text/printable.h"
+#include "base/util/diag.h"
 #include "base/wire/apis.h"
-#include "broker/api/handlers.h"
+#include "broker/api/guard.h"
 #include "broker/api/repeated_bytes.h"
 #include "broker/auth/node_authority.h"
+#include "broker/authenticator.h"
 #include "replication/call.h"
 
 namespace weir::broker {
@@ -36,34 +40,36 @@ Result<Request> decode_request(const Buffer& body, int16_t version) {
   return message;
 }
 
-template <class Request, class Response, void (*Handle)(const ApiRequest&, Request, Reply<Response>)>
+/// Sends the response to the client.
+template <class Response, class Request>
+Reply<Response> sender(const ApiRequest& request, const Request& body, std::shared_ptr<ReplyTicket> ticket) {
+  if constexpr (std::is_same_v<Request, wire::ProduceRequest>) {
+    if (body.acks == 0) {  // there is no response, so an error closes the connection
+      return [ticket = std::move(ticket)](const Response& response) {
+        for (const auto& topic : response.responses) {
+          for (const auto& partition : topic.partition_responses) {
+            if (partition.error_code != 0) return ticket->close_connection("acks=0 produce failed");
+          }
+        }
+        ticket->skip();
+      };
+    }
+  }
+  return [ticket = std::move(ticket), version = request.version(), correlation = request.header.correlation_id](
+             Response response) { ticket->reply(wire::encode_response(response, version, correlation)); };
+}
+
+/// The only way to a handler: it enforces the API's row of handlers.def.
+template <class Request, class Response, void (*Handle)(const ApiRequest&, Request, Reply<Response>),
+          auth::Operation kOperation, auth::ResourceType kResource, auth::Quota kQuota>
 void run(const ApiRequest& request, const Buffer& body, std::shared_ptr<ReplyTicket> ticket) {
   auto message = decode_request<Request>(body, request.version());
   if (!message) return refuse_malformed(*ticket, request, message.error());
-  int16_t version = request.version();
-  int32_t correlation = request.header.correlation_id;
-  Handle(request, std::move(*message), [ticket = std::move(ticket), version, correlation](Response response) {
-    ticket->reply(wire::encode_response(response, version, correlation));
-  });
-}
-
-/// Produce with acks=0 has no response; an error then closes the connection.
-void run_produce(const ApiRequest& request, const Buffer& body, std::shared_ptr<ReplyTicket> ticket) {
-  auto message = decode_request<wire::ProduceRequest>(body, request.version());
-  if (!message) return refuse_malformed(*ticket, request, message.error());
-  int16_t version = request.version();
-  int32_t correlation = request.header.correlation_id;
-  bool wants_answer = message->acks != 0;
-  handle_produce(request, std::move(*message),
-                 [ticket = std::move(ticket), version, correlation, wants_answer](wire::ProduceResponse response) {
-                   if (wants_answer) return ticket->reply(wire::encode_response(response, version, correlation));
-                   for (const auto& topic : response.responses) {
-                     for (const auto& partition : topic.partition_responses) {
-                       if (partition.error_code != 0) return ticket->close_connection("acks=0 produce failed");
-                     }
-                   }
-                   ticket->skip();
-                 });
+  Reply<Response> reply = sender<Response>(request, *message, std::move(ticket));
+  if constexpr (kResource != auth::ResourceType::any) {
+    if (!request.unlimited() && !guard(Access(request, kOperation, kResource), *message, reply)) return;
+  }
+  Handle(request, std::move(*message), std::move(reply));
 }
 
 struct Served {
@@ -75,17 +81,17 @@ struct Served {
 const std::unordered_map<int16_t, Served>& table() {
   static const std::unordered_map<int16_t, Served> handlers = [] {
     std::unordered_map<int16_t, Served> t;
-#define HANDLER(Name, snake)                                                         \
-  {                                                                                  \
-    const wire::ApiRow* row = wire::find_api(wire::Name##Request::kApiKey);          \
-    t[row->key] = {&run<wire::Name##Request, wire::Name##Response, &handle_##snake>, \
-                   {row->min, row->max},                                             \
-                   !(row->flags & (wire::kOnBroker | wire::kHidden))};               \
+#define HANDLER(Name, snake, operation, resource, quota)                                                        \
+  {                                                                                                             \
+    const wire::ApiRow* row = wire::find_api(wire::Name##Request::kApiKey);                                     \
+    t[row->key] = {&run<wire::Name##Request, wire::Name##Response, &handle_##snake, auth::Operation::operation, \
+                        auth::ResourceType::resource, auth::Quota::quota>,                                      \
+                   {row->min, row->max},                                                                        \
+                   !(row->flags & (wire::kOnBroker | wire::kHidden))};                                          \
   }
 #include "broker/api/handlers.def"
     // Produce is advertised from 0 for librdkafka's sake (KAFKA-18659) and served from 3.
-    t[wire::ProduceRequest::kApiKey] = {&run_produce,
-                                        {wire::ProduceRequest::kMinVersion, wire::ProduceRequest::kMaxVersion}};
+    t[wire::ProduceRequest::kApiKey].range.min = wire::ProduceRequest::kMinVersion;
     return t;
   }();
   return handlers;
@@ -96,7 +102,8 @@ const std::unordered_map<int16_t, Served>& table() {
 bool is_from_peer(const ApiRequest& request) {
   return request.header.client_id == replication::kPeerClientId && request.connection->session.authenticated &&
          std::ranges::count(request.node.peer_listeners, request.connection->listener()) > 0 &&
-         request.rights().may(auth::Operation::cluster_action, auth::ResourceType::cluster, auth::kCluster);
+         request.node.authority.allows(request.connection->session.identity, auth::Operation::cluster_action,
+                                       auth::ResourceType::cluster, auth::kCluster);
 }
 
 /// KIP-511: a client newer than this broker learns the range from a version 0 response; the connection stays open.
@@ -119,7 +126,7 @@ void Dispatcher::set_ready() {
   ready_ = true;
   auto held = std::move(held_);
   held_.clear();
-  for (Held& h : held) on_frame(std::move(h.frame), std::move(h.ticket));
+  for (Held& h : held) dispatch(h.frame, std::move(h.ticket));
 }
 
 bool is_offered(const Services& node, const Connection& connection, int16_t api_key) {
@@ -129,25 +136,56 @@ bool is_offered(const Services& node, const Connection& connection, int16_t api_
 }
 
 /// What it takes to form the cluster, or to find out why it does not form, runs at once, and so does what is refused.
+/// The ACLs are not known yet, so only super users get that far.
 bool Dispatcher::may_run_early(const Buffer& frame, const Connection& connection) const {
   const wire::ApiRow* row = wire::find_api(load_be<int16_t>(frame.data()));
-  if (!row || !is_offered(*node_, connection, row->key)) return true;
+  if (!row || !is_offered(*node_, connection, row->key) || row->key == wire::ApiVersionsRequest::kApiKey ||
+      row->key == wire::SaslHandshakeRequest::kApiKey || row->key == wire::SaslAuthenticateRequest::kApiKey)
+    return true;
+  if (!node_->authority.allows_all(connection.session.identity)) return false;  // KAFKA-13649
   if (!(row->flags & wire::kOnController)) return false;
   const bool on_controller_listener = std::ranges::count(node_->controller_listeners, connection.listener()) > 0;
-  if (!(row->flags & wire::kOnBroker) || on_controller_listener || row->key == wire::ApiVersionsRequest::kApiKey ||
-      row->key == wire::FetchRequest::kApiKey || row->key == wire::DescribeQuorumRequest::kApiKey)
+  if (!(row->flags & wire::kOnBroker) || on_controller_listener || row->key == wire::FetchRequest::kApiKey ||
+      row->key == wire::DescribeQuorumRequest::kApiKey)
     return true;
   const auto parsed = wire::parse_request(frame);
   return !parsed || parsed->header.client_id == replication::kPeerClientId;
 }
 
-void Dispatcher::on_frame(Buffer frame, ReplyTicket ticket) {
-  if (!ready_ && !may_run_early(frame, ticket.connection())) {
-    // An early request waits until the node is ready, instead of showing the client a cluster without brokers.
-    if (held_.size() >= kHeldMax) return ticket.close_connection("the node is starting");
-    held_.push_back({std::move(frame), std::move(ticket)});
-    return;
+/// An early request waits until the node is ready, instead of showing the client a cluster without brokers.
+void Dispatcher::hold(Buffer frame, ReplyTicket ticket) {
+  const Connection& connection = ticket.connection();
+  if (!node_->authority.allows_all(connection.session.identity)) {
+    if (const auto parsed = wire::parse_request(frame)) warn_of_node(parsed->header, connection);
   }
+  if (held_.size() >= kHeldMax) std::erase_if(held_, [](Held& h) { return h.ticket.connection().closed(); });
+  if (held_.size() >= kHeldMax) return ticket.close_connection("the node is starting");
+  held_.push_back({std::move(frame), std::move(ticket)});
+}
+
+/// For a request without a node's rights. If it is a node's all the same, the cluster may not form, so the log says
+/// why.
+void Dispatcher::warn_of_node(const wire::RequestHeader& header, const Connection& connection) {
+  const auth::Identity& who = connection.session.identity;
+  if (header.client_id != replication::kPeerClientId || header.api_key == wire::ApiVersionsRequest::kApiKey ||
+      node_->authority.allows(who, auth::Operation::cluster_action, auth::ResourceType::cluster, auth::kCluster) ||
+      !node_warnings_.take(node_->runtime.now()))
+    return;
+  WEIR_WARN("a node's {} request from {} {}: if {} is a node of this cluster, add {} to super.users on every node",
+            wire::find_api(header.api_key)->name, who.host, ready_ ? "lacks ClusterAction" : "has to wait for the ACLs",
+            who.host, printable(who.principal));
+}
+
+void Dispatcher::on_frame(Buffer frame, ReplyTicket ticket) {
+  const ClientSession& session = ticket.connection().session;
+  if (session.sasl && node_->authenticator->intercept(frame, ticket)) return;
+  if (!session.authenticated && load_be<int16_t>(frame.data()) != wire::ApiVersionsRequest::kApiKey)
+    return ticket.refuse("it sent a request before it had logged in");
+  if (!ready_ && !may_run_early(frame, ticket.connection())) return hold(std::move(frame), std::move(ticket));
+  dispatch(frame, std::move(ticket));
+}
+
+void Dispatcher::dispatch(const Buffer& frame, ReplyTicket ticket) {
   ++requests_;
   // The API key and version come first in every version of the header.
   int16_t key = load_be<int16_t>(frame.data());
@@ -176,6 +214,7 @@ void Dispatcher::on_frame(Buffer frame, ReplyTicket ticket) {
   }
   ApiRequest request{*node_, std::move(parsed->header), ticket.connection().shared_from_this()};
   request.from_peer = is_from_peer(request);
+  if (!request.unlimited()) warn_of_node(request.header, *request.connection);
   if (request.from_peer)
     request.connection->count_as_peer();
   else if (key == wire::FetchRequest::kApiKey || key == wire::ShareFetchRequest::kApiKey)
@@ -194,7 +233,11 @@ void Dispatcher::on_closed(Connection& connection) {
   if (closed) closed(connection);
 }
 
-auth::Rights ApiRequest::rights() const { return {node.authority, connection->session.identity}; }
+auth::Rights ApiRequest::rights() const {
+  return from_peer ? auth::Rights() : auth::Rights(node.authority, connection->session.identity);
+}
+
+bool ApiRequest::unlimited() const { return from_peer || node.authority.allows_all(connection->session.identity); }
 
 ErrorCode wire_error(ErrorCode code) {
   if (static_cast<int16_t>(code) >= -1) return code;

@@ -1,5 +1,6 @@
 #pragma once
 #include "broker/api/api.h"
+#include "broker/net/log_limit.h"
 
 namespace weir::broker {
 
@@ -28,10 +29,14 @@ class Dispatcher : public FrameHandler {
     ReplyTicket ticket;
   };
   bool may_run_early(const Buffer& frame, const Connection& connection) const;
+  void hold(Buffer frame, ReplyTicket ticket);
+  void dispatch(const Buffer& frame, ReplyTicket ticket);
+  void warn_of_node(const wire::RequestHeader& header, const Connection& connection);
 
   Services* node_ = nullptr;
   bool ready_ = false;
   std::vector<Held> held_;
+  LogLimit node_warnings_;
   uint64_t requests_ = 0, refused_ = 0;
 };
 

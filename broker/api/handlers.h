@@ -63,6 +63,8 @@
 #include "base/wire/messages/read_share_group_state.h"
 #include "base/wire/messages/read_share_group_state_summary.h"
 #include "base/wire/messages/remove_raft_voter.h"
+#include "base/wire/messages/sasl_authenticate.h"
+#include "base/wire/messages/sasl_handshake.h"
 #include "base/wire/messages/share_acknowledge.h"
 #include "base/wire/messages/share_fetch.h"
 #include "base/wire/messages/share_group_describe.h"
@@ -87,8 +89,7 @@
 /// The handlers, each in a file of its own name (small families share one).
 namespace weir::broker {
 
-WEIR_API(Produce, produce);
-#define HANDLER(Name, snake) WEIR_API(Name, snake);
+#define HANDLER(Name, snake, operation, resource, quota) WEIR_API(Name, snake);
 #include "broker/api/handlers.def"
 
 }  // namespace weir::broker
