@@ -181,13 +181,20 @@ class NodeImpl final : public Node, public replication::MetadataListener {
 
   void report_refusals() {
     const NodeAuthority::Refusals refusals = authority_->take_refusals(runtime_.now());
+    const auto report = [&](AuditNote note) {
+      if (services_->audit) services_->audit(std::move(note));
+    };
     for (const auth::Refusal& r : refusals.noted) {
-      WEIR_WARN("{} {} from {}: {}", r.kind == auth::Refusal::Kind::login ? "failed login of" : "denied to",
-                printable(r.who.principal), r.who.host, printable(r.what));
+      const bool login = r.kind == auth::Refusal::Kind::login;
+      WEIR_WARN("{} {} from {}: {}", login ? "failed login of" : "denied to", printable(r.who.principal), r.who.host,
+                printable(r.what));
+      report({r.who, login ? "LOGIN" : "DENIED", r.what,
+              login ? ErrorCode::sasl_authentication_failed : ErrorCode::permission_denied});
     }
-    if (refusals.left_out > 0) WEIR_WARN("{} more denials and failed logins in the last minute", refusals.left_out);
-    if (services_->on_refusals && (!refusals.noted.empty() || refusals.left_out > 0))
-      services_->on_refusals(refusals.noted, refusals.left_out);
+    if (refusals.left_out == 0) return;
+    const std::string more = fmt::format("{} more denials and failed logins in the last minute", refusals.left_out);
+    WEIR_WARN("{}", more);
+    report({{""}, "DENIED", more, ErrorCode::permission_denied});
   }
 
   void tick() {

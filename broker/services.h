@@ -61,6 +61,15 @@ class MetadataWaiter {
   std::list<Wait> waits_;
 };
 
+/// An entry of the audit log that is not a request to a route.
+struct AuditNote {
+  auth::Identity who;
+  const char* kind;  // "DENIED", "LOGIN", or "KAFKA" for a request that changes who may do what
+  std::string what;
+  ErrorCode outcome = ErrorCode::none;
+  std::string input{};
+};
+
 /// The parts of the node that API handlers use. Everything lives on the shard's thread and outlives every request.
 struct Services {
   io::Runtime& runtime;
@@ -90,8 +99,7 @@ struct Services {
   ListenerSecurity* security = nullptr;    // the listeners' protocols and certificates
   Authenticator* authenticator = nullptr;  // null if no listener has SASL
   Throttles* throttles = nullptr;          // the quotas of clients
-  /// Gets the denials and failed logins, and how many were left out; set by broker/status.
-  std::function<void(const std::vector<auth::Refusal>&, uint64_t left_out)> on_refusals{};
+  std::function<void(AuditNote)> audit{};  // set by broker/status
   RequestWork request_work{runtime};
   size_t pool_bytes_min = 2 << 20;  // a produce request that costs as much as so many plain bytes is checked in the
                                     // pool

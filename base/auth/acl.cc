@@ -1,5 +1,7 @@
 #include "base/auth/acl.h"
 
+#include <fmt/format.h>
+
 namespace weir::auth {
 namespace {
 
@@ -39,6 +41,11 @@ std::string_view name_of(Operation operation) {
 
 bool Acl::covers(std::string_view resource) const {
   return pattern == Pattern::prefixed ? resource.starts_with(name) : name == resource || name == "*";
+}
+
+std::string Acl::text() const {
+  return fmt::format("{} {} {} on {} {}{}{}", effect == Effect::allow ? "allow" : "deny", principal, name_of(operation),
+                     name_of(type), name, pattern == Pattern::prefixed ? "*" : "", host == "*" ? "" : " from " + host);
 }
 
 bool AclFilter::matches(const Acl& acl) const {

@@ -59,6 +59,8 @@ struct Acl {
 
   /// Whether it is about the resource of its type with this name.
   bool covers(std::string_view resource) const;
+  /// "allow User:alice Read on Topic orders* from 10.0.0.1"
+  std::string text() const;
 };
 /// With the id of each one's metadata record.
 using AclTable = std::map<Acl, Uuid>;

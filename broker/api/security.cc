@@ -3,7 +3,9 @@
 #include <set>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include "base/wire/apis.h"
 #include "broker/api/handlers.h"
 #include "broker/auth/node_authority.h"
 #include "replication/call.h"
@@ -95,15 +97,65 @@ bool is_shown(const MetadataImage& image, const wire::AlterClientQuotasRequest& 
   return true;
 }
 
+/// What a request changes, in words and without secrets: one text for each of its entries.
+std::vector<std::string> changes_in(const wire::CreateAclsRequest& asked, const wire::CreateAclsResponse&) {
+  std::vector<std::string> out;
+  for (const auto& made : asked.creations) out.push_back(replication::acl_of(made, made.resource_pattern_type).text());
+  return out;
+}
+
+std::vector<std::string> changes_in(const wire::DeleteAclsRequest&, const wire::DeleteAclsResponse& done) {
+  std::vector<std::string> out;
+  for (const auto& result : done.filter_results)
+    for (const auto& gone : result.matching_acls) out.push_back(replication::acl_of(gone, gone.pattern_type).text());
+  return out;
+}
+
+std::vector<std::string> changes_in(const wire::AlterUserScramCredentialsRequest& asked,
+                                    const wire::AlterUserScramCredentialsResponse&) {
+  std::vector<std::string> out;
+  const auto add = [&](const char* verb, const auto& change) {
+    out.push_back(fmt::format("{} {} of {}", verb, name_of(static_cast<auth::Scram>(change.mechanism)), change.name));
+  };
+  for (const auto& deletion : asked.deletions) add("remove", deletion);
+  for (const auto& upsertion : asked.upsertions) add("set", upsertion);
+  return out;
+}
+
+std::vector<std::string> changes_in(const wire::AlterClientQuotasRequest& asked,
+                                    const wire::AlterClientQuotasResponse&) {
+  std::vector<std::string> out;
+  if (asked.validate_only) return out;
+  for (const auto& entry : asked.entries) {
+    std::string& text = out.emplace_back();
+    for (const auto& part : entry.entity) text += part.entity_type + "=" + part.entity_name.value_or("<default>") + " ";
+    for (const auto& op : entry.ops) text += op.remove ? "no " + op.key + " " : fmt::format("{}={} ", op.key, op.value);
+    if (!text.empty()) text.pop_back();
+  }
+  return out;
+}
+
+template <class Request, class Response>
+void audit_change(Services& node, const auth::Identity& who, const Request& asked, const Response& done) {
+  constexpr size_t kInputBytesMax = 2000;
+  const std::vector<std::string> changes = changes_in(asked, done);
+  if (!node.audit || changes.empty()) return;
+  std::string input = fmt::format("{}", fmt::join(changes, "; "));
+  if (input.size() > kInputBytesMax)
+    input = fmt::format("{}… ({} in all)", input.substr(0, kInputBytesMax), changes.size());
+  node.audit({who, "KAFKA", std::string(wire::find_api(Request::kApiKey)->name), replication::refusal_of(done), input});
+}
+
 /// Responds once the change is in force on this node, so that the client's next request meets it.
 template <class Request, class Response>
 void change_security(const ApiRequest& request, Request sent, Reply<Response> reply) {
   Services& node = request.node;
   if (request.from_peer) return node.quorum.handle(sent, {request.version()}, std::move(reply));
   const auto body = std::make_shared<const Request>(std::move(sent));
-  const auto decided = [&node, body, reply](Result<Response> result) {
-    if (!result) return reply(replication::refuse<Response>(*body, wire_error(result.code())));
-    const auto response = std::make_shared<Response>(std::move(*result));
+  const auto decided = [&node, body, reply, who = request.connection->session.identity](Result<Response> result) {
+    const auto response = std::make_shared<Response>(
+        result ? std::move(*result) : replication::refuse<Response>(*body, wire_error(result.code())));
+    audit_change(node, who, *body, *response);
     node.metadata_waiter.wait(
         node.replicas.image(),
         [body, response](const MetadataImage& image) { return is_shown(image, *body, *response); }, kOwnImageWithin,

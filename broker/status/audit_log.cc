@@ -5,8 +5,11 @@
 
 #include <fmt/format.h>
 
+#include "base/metrics/exposition.h"
 #include "base/text/json_fields.h"
+#include "base/text/printable.h"
 #include "base/util/diag.h"
+#include "broker/auth/node_authority.h"
 #include "broker/status/action_summary.h"
 #include "broker/status/event_log.h"
 #include "broker/status/range_route.h"
@@ -41,7 +44,9 @@ std::optional<AuditedAction> parse_action(std::string_view json) {
 }  // namespace
 
 AuditLog::AuditLog(LocalNode& node, bool stored)
-    : node_(node), chronicle_(node, kAuditTopic, kAuditRecordsKept, stored, *this) {}
+    : node_(node), chronicle_(node, kAuditTopic, kAuditRecordsKept, stored, *this) {
+  node.services().audit = std::bind_front(&AuditLog::note, this);
+}
 
 void AuditLog::add_routes(service::RouteTable& routes) {
   routes.set_auditor(*this);
@@ -50,7 +55,14 @@ void AuditLog::add_routes(service::RouteTable& routes) {
   }));
 }
 
+void AuditLog::add_metrics(metrics::Exposition& out) {
+  const NodeAuthority& authority = node_.services().authority;
+  out.add(metrics::Metric::denials, static_cast<int64_t>(authority.denials()));
+  out.add(metrics::Metric::failed_logins, static_cast<int64_t>(authority.failed_logins()));
+}
+
 void AuditLog::stop(std::function<void()> done) {
+  node_.services().audit = nullptr;
   chronicle_.stop();
   done();
 }
@@ -80,6 +92,24 @@ void AuditLog::audit(const service::Route& /*route*/, service::Request request, 
     action->time_ms = node_.runtime.wall_now();
     record(*action, std::move(run));
   });
+}
+
+void AuditLog::note(const AuditNote& note) {
+  const bool failed = note.outcome != ErrorCode::none;
+  const AuditedAction action{.id = fmt::format("{:016x}", node_.runtime.random().next()),
+                             .time_ms = node_.runtime.wall_now(),
+                             .node = node_.node_id(),
+                             .who = printable(note.who.principal),
+                             .address = note.who.host,
+                             .method = note.kind,
+                             .path = printable(note.what),
+                             .input = printable(note.input),
+                             .status = !failed                                                 ? 200
+                                       : note.outcome == ErrorCode::sasl_authentication_failed ? 401
+                                       : note.outcome == ErrorCode::permission_denied          ? 403
+                                                                                               : 400,
+                             .error = failed ? std::optional(std::string(error_name(note.outcome))) : std::nullopt};
+  chronicle_.note({action.id + " end", JsonWriter().value(action).take(), action.time_ms});
 }
 
 void AuditLog::record(const AuditedAction& action, std::function<void()> then) {

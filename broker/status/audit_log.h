@@ -11,7 +11,7 @@ namespace weir::broker {
 
 inline constexpr const char* kAuditTopic = "__weir_audit";
 
-/// One request to a route that writes.
+/// One request to a route that writes, or an AuditNote: then `method` is its kind, and `path` what it is about.
 struct AuditedAction {
   std::string id;
   WallMillis time_ms = 0;
@@ -36,11 +36,13 @@ class AuditLog final : public service::Service, private service::Auditor, privat
   explicit AuditLog(LocalNode& node, bool stored = true);
 
   void add_routes(service::RouteTable& routes) override;
+  void add_metrics(metrics::Exposition& out) override;
   void start() override { chronicle_.start(); }
   void stop(std::function<void()> done) override;
 
  private:
   void audit(const service::Route& route, service::Request request, service::Respond respond, Proceed proceed) override;
+  void note(const AuditNote& note);
   void record(const AuditedAction& action, std::function<void()> then);
   void take(Offset offset, std::string_view value) override;
   void forget(Offset first) override;

@@ -103,6 +103,8 @@ TEST(KafkaVerdicts, EveryKeyIsKnownAndItsSpecialValuesAreJudgedAlike) {
   }
   for (const Difference& d : kDifferences) EXPECT_TRUE(used.contains(&d)) << d.keys << " does not differ: " << d.why;
   for (const auto& [kind, keys] : effective) {
+    // Kafka's authorizer reads these by itself, so its table of keys lacks them.
+    compared.insert({"broker super.users", "broker allow.everyone.if.no.acl.found"});
     for (const config::KeyInfo& key : keys)
       EXPECT_TRUE(key.name.starts_with("weir.") || compared.contains(kind + " " + key.name)) << key.name;
   }

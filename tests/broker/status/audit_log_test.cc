@@ -32,6 +32,22 @@ TEST(AuditLog, EveryNodeHasAnActionAndItsOutcomeOnceItIsAnswered) {
   EXPECT_THAT(audit, testing::Not(HasSubstr("hunter2")));
 }
 
+TEST(AuditLog, HasDenialsAndFailedLoginsOnceEach) {
+  HistoryWorld w;
+  auth::Authority& authority = w.cluster.local(1).authority;
+  for (int i = 0; i < 1000; ++i) {
+    authority.refused({auth::Refusal::Kind::denied, {"User:a\x1b", "10.0.0.1"}, "Read on Topic orders"});
+    authority.refused({auth::Refusal::Kind::login, {"User:b", "10.0.0.2"}, "PLAIN: wrong password"});
+  }
+  w.world.run_for(65s);
+  const std::string audit = w.get(0, "/v1/audit");
+  EXPECT_EQ(HistoryWorld::count(audit, "\"id\""), 3U) << audit;
+  EXPECT_THAT(audit, HasSubstr(R"("who":"User:a\\x1b","address":"10.0.0.1","method":"DENIED",)"
+                               R"("path":"Read on Topic orders","input":"","status":403)"));
+  EXPECT_THAT(audit, HasSubstr(R"("method":"LOGIN","path":"PLAIN: wrong password","input":"","status":401)"));
+  EXPECT_THAT(audit, HasSubstr("1998 more denials"));
+}
+
 TEST(AuditLog, AnActionThatEndsItsNodeIsRecordedWithoutAnOutcome) {
   HistoryWorld w;
   w.send(0, action_at("/v1/endless"));

@@ -19,6 +19,7 @@ void expect_same(const MetadataImage& a, const MetadataImage& b) {
   EXPECT_TRUE(delta.changed_configs.empty());
   EXPECT_EQ(a.topics_by_id.size(), b.topics_by_id.size());
   EXPECT_EQ(a.features, b.features);
+  EXPECT_TRUE(*a.acls == *b.acls && *a.users == *b.users && *a.quotas == *b.quotas);
   EXPECT_EQ(a.next_producer_id, b.next_producer_id);
 }
 
@@ -156,9 +157,41 @@ class History {
     r.next_producer_id = static_cast<ProducerId>(below(1000));
     return r;
   }
+  wire::AccessControlEntryRecord filled(wire::AccessControlEntryRecord r) {
+    r.id = Uuid::from_random(4, next_acl_++);
+    r.resource_type = r.operation = r.permission_type = 2;
+    r.pattern_type = static_cast<int8_t>(3 + below(2));
+    r.resource_name = name();
+    r.principal = "User:" + name();
+    r.host = "*";
+    return r;
+  }
+  wire::RemoveAccessControlEntryRecord filled(wire::RemoveAccessControlEntryRecord r) {
+    r.id = Uuid::from_random(4, below(next_acl_ + 1));
+    return r;
+  }
+  wire::UserScramCredentialRecord filled(wire::UserScramCredentialRecord r) {
+    r.name = name();
+    r.mechanism = static_cast<int8_t>(1 + below(2));
+    for (auto* bytes : {&r.salt, &r.stored_key, &r.server_key}) *bytes = {0, static_cast<uint8_t>(below(256))};
+    r.iterations = static_cast<int32_t>(4096 + below(9));
+    return r;
+  }
+  wire::RemoveUserScramCredentialRecord filled(wire::RemoveUserScramCredentialRecord r) {
+    r.name = name();
+    r.mechanism = static_cast<int8_t>(1 + below(2));
+    return r;
+  }
+  wire::ClientQuotaRecord filled(wire::ClientQuotaRecord r) {
+    r.entity.push_back({"user", below(2) ? std::optional(name()) : std::nullopt});
+    r.key = name();
+    r.value = static_cast<double>(below(9));
+    r.remove = below(3) == 0;
+    return r;
+  }
 
   SplitMix64 random_;
-  uint64_t next_topic_ = 0;
+  uint64_t next_topic_ = 0, next_acl_ = 0;
 };
 
 }  // namespace
@@ -177,16 +210,8 @@ TEST(ImageRecords, RebuildTheImageOfAnyHistory) {
 /// Fails for a new kind of record that changes the image in a way that a snapshot does not keep, and for one that this
 /// test cannot fill: whoever adds it says above what it looks like, or here that it means nothing.
 TEST(ImageRecords, EveryKindOfRecordIsKeptOrMeansNothing) {
-  const std::set<std::string_view> meaningless{"UserScramCredentialRecord",
-                                               "RemoveUserScramCredentialRecord",
-                                               "ClientQuotaRecord",
-                                               "AccessControlEntryRecord",
-                                               "RemoveAccessControlEntryRecord",
-                                               "RegisterControllerRecord",
-                                               "NoOpRecord",
-                                               "BeginTransactionRecord",
-                                               "EndTransactionRecord",
-                                               "AbortTransactionRecord"};
+  const std::set<std::string_view> meaningless{"RegisterControllerRecord", "NoOpRecord", "BeginTransactionRecord",
+                                               "EndTransactionRecord", "AbortTransactionRecord"};
   for (size_t kind = 0; kind < std::variant_size_v<wire::MetadataRecord>; ++kind) {
     bool matters = false;
     std::string_view name;
