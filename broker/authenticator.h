@@ -1,0 +1,31 @@
+#pragma once
+#include <memory>
+
+#include "base/auth/logins.h"
+#include "base/util/buffer.h"
+
+namespace weir::broker {
+
+class Connection;
+class ReplyTicket;
+struct ListenPlan;
+struct Services;
+
+/// Carries out the logins on a node's SASL listeners, and checks those that arrive over HTTP. The mechanisms are in
+/// broker/auth. Lives on the event loop; only the methods of auth::Logins are for any thread.
+class Authenticator : public auth::Logins {
+ public:
+  /// Null without a SASL listener. Call it once `node.peer_listeners` is filled. Errors: invalid_config, naming the key
+  /// and never a secret.
+  static Result<std::unique_ptr<Authenticator>> open(Services& node, const ListenPlan& plan);
+
+  /// The node has caught up with the metadata, so its users are known. Until then their logins wait.
+  virtual void set_ready() = 0;
+  /// For each connection of a SASL listener, before its first frame.
+  virtual void on_accepted(Connection& connection) = 0;
+  /// For each frame of such a connection. True if it has taken the frame and the ticket: login traffic, or anything but
+  /// ApiVersions before the login or after its end.
+  virtual bool intercept(Buffer& frame, ReplyTicket& ticket) = 0;
+};
+
+}  // namespace weir::broker
