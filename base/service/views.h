@@ -205,13 +205,14 @@ struct TopicView {
   std::optional<std::string> cleanup_policy;  // "delete", "compact", "compact,delete"
   std::optional<std::string> flush_policy;    // weir.flush: "ack", "interval", "os"
   std::optional<int32_t> min_insync_replicas;
+  std::vector<std::string> denied{};  // the operations on it that the user lacks: "Read", "AlterConfigs", …
 
   template <class V>
   void fields(V& v) const {
     v.field("name", name).field("topic_id", topic_id).field("internal", internal).field("partitions", partitions);
     v.field("replication_factor", replication_factor).field("retention_ms", retention_ms);
     v.field("retention_bytes", retention_bytes).field("cleanup_policy", cleanup_policy);
-    v.field("flush_policy", flush_policy).field("min_insync_replicas", min_insync_replicas);
+    v.field("flush_policy", flush_policy).field("min_insync_replicas", min_insync_replicas).field("denied", denied);
   }
 };
 
@@ -259,6 +260,17 @@ enum class EventKind : uint8_t {
 
 std::string_view event_kind_name(EventKind kind);
 
+/// What decides who may see a job (sight.h). Without any topic, its topics are not known.
+struct JobScope {
+  std::optional<std::string> owner{};
+  std::vector<std::string> input_topics{}, output_topics{};
+
+  template <class V>
+  void fields(V& v) const {
+    v.field("owner", owner).field("input_topics", input_topics).field("output_topics", output_topics);
+  }
+};
+
 /// One line of the history (event_log.h). `seq` is unique in a view: the server uses it as the event's key. A line may
 /// change while more partitions or topics make the same change. The fields say all that `text` does.
 struct EventView {
@@ -271,11 +283,12 @@ struct EventView {
   std::optional<BrokerId> node;           // for leader_change, the new leader
   std::optional<BrokerId> former_node{};  // the leader before
   std::string state{};                    // tells the changes of one kind apart: "stopped", "failed", "added", …
-  int32_t count = 1;                      // how many partitions or topics the line stands for
+  int32_t count = 1;                      // how many partitions or topics the line stands for; 0: not shown
   std::vector<std::string> topics{};      // up to 20, those of users first
   std::optional<int32_t> partitions{};    // of a topic that was created or has grown
   std::optional<std::string> job{};
   std::optional<std::string> reason{};  // why the job failed
+  JobScope scope{};                     // of the job; stored, but not sent to pages
 
   template <class V>
   void fields(V& v) const {
@@ -386,6 +399,7 @@ struct GroupView {
   int64_t uncommitted_records = 0;         // in partitions without a commit; any of them may be unread
   std::optional<WallMillis> committed_ms;  // its latest commit
   std::optional<BacklogView> backlog;      // none: it keeps up
+  std::vector<std::string> denied{};       // the operations on it that the user lacks: "Read", "Delete"
 
   template <class V>
   void fields(V& v) const {
@@ -394,7 +408,7 @@ struct GroupView {
     v.field("members", members).field("offsets", offsets);
     v.field("rebalance_reason", rebalance_reason).field("rebalance_ms", rebalance_ms);
     v.field("lag_partial", lag_partial).field("uncommitted_records", uncommitted_records);
-    v.field("committed_ms", committed_ms).field("backlog", backlog);
+    v.field("committed_ms", committed_ms).field("backlog", backlog).field("denied", denied);
   }
 };
 
@@ -496,7 +510,11 @@ struct JobView {
   std::string way_forward;               // after a failure: a sentence with the commands that get past it
   std::vector<std::string> warnings;
   JobTrendsView trends;
+  std::optional<std::string> owner{};  // "User:alice"; none: the cluster
+  /// All that its script reads and writes, also before it has started. Both are empty if they are not known.
+  std::vector<std::string> input_topics{}, output_topics{};
 
+  JobScope scope() const { return {owner, input_topics, output_topics}; }
   template <class V>
   void fields(V& v) const {
     v.field("name", name).field("state", state).field("error", error).field("sql", sql);
@@ -510,7 +528,8 @@ struct JobView {
     v.field("emit_p50_ms", emit_p50_ms).field("emit_p99_ms", emit_p99_ms).field("guarantee", guarantee);
     v.field("node", node).field("workers", workers).field("since_ms", since_ms).field("lag", lag);
     v.field("lag_ms", lag_ms).field("waiting_for", waiting_for).field("plan", plan).field("way_forward", way_forward);
-    v.field("warnings", warnings).field("trends", trends);
+    v.field("warnings", warnings).field("trends", trends).field("owner", owner);
+    v.field("input_topics", input_topics).field("output_topics", output_topics);
   }
 };
 

@@ -4,8 +4,7 @@
 #include <tuple>
 #include <utility>
 
-#include <fmt/format.h>
-
+#include "base/service/event_text.h"
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
 
@@ -15,93 +14,9 @@ namespace {
 using service::EventKind;
 using service::EventView;
 
-constexpr size_t kTopicsNamed = 3;
 constexpr size_t kOpenLinesMax = 64;  // how far back an event looks for its line
 
-bool is_about_partitions(EventKind kind) {
-  return kind == EventKind::leader_change || kind == EventKind::isr_shrink || kind == EventKind::isr_expand ||
-         kind == EventKind::replica_damaged || kind == EventKind::replica_moved;
-}
-
-bool is_about_topics(EventKind kind) {
-  return kind == EventKind::topic_created || kind == EventKind::topic_deleted || kind == EventKind::topic_changed;
-}
-
 std::pair<bool, std::string_view> users_first(const std::string& topic) { return {topic.starts_with("__"), topic}; }
-
-std::string topics_of(const EventView& e) {
-  const bool counted = is_about_topics(e.kind);
-  const size_t all = counted ? std::max(e.topics.size(), static_cast<size_t>(e.count)) : e.topics.size();
-  const size_t named = std::min(e.topics.size(), all > kTopicsNamed + 1 ? kTopicsNamed : all);
-  std::string out;
-  for (size_t i = 0; i < named; ++i) out += (i == 0 ? "" : i + 1 == all ? " and " : ", ") + e.topics[i];
-  if (named == all) return out;
-  if (counted) return fmt::format("{} and {} more", out, all - named);
-  return fmt::format("{} and {}{} more topics", out, all == EventLog::kTopicsKept ? "at least " : "", all - named);
-}
-
-std::string node_or_none(const std::optional<BrokerId>& id) { return id ? std::to_string(*id) : "none"; }
-
-std::string partitions_text(const EventView& e) {
-  const std::string which = e.topic && e.partition ? fmt::format("{}-{}", *e.topic, *e.partition)
-                                                   : fmt::format("{} partitions of {}", e.count, topics_of(e));
-  const std::string node = node_or_none(e.node);
-  switch (e.kind) {
-    case EventKind::leader_change:
-      return fmt::format("{}: leader {} → {}", which, node_or_none(e.former_node), node);
-    case EventKind::isr_shrink:
-      return fmt::format("{}: node {} left the ISR", which, node);
-    case EventKind::isr_expand:
-      return fmt::format("{}: node {} is in the ISR again", which, node);
-    case EventKind::replica_moved:
-      return fmt::format("{}: the replica on node {} was {}", which, node, e.state);
-    default:
-      return fmt::format("{}: records were damaged on the disk of node {}", which, node);
-  }
-}
-
-std::string topics_text(const EventView& e) {
-  const bool grew = e.state == "partitions";
-  if (e.count > 1) {
-    const char* what = e.kind == EventKind::topic_created   ? "were created"
-                       : e.kind == EventKind::topic_deleted ? "were deleted"
-                       : grew                               ? "have more partitions"
-                                                            : "have new settings";
-    return fmt::format("{} topics {}: {}", e.count, what, topics_of(e));
-  }
-  const std::string topic = "topic " + topics_of(e);
-  const int32_t partitions = e.partitions.value_or(0);
-  if (e.kind == EventKind::topic_created)
-    return fmt::format("{} was created with {} partition{}", topic, partitions, partitions == 1 ? "" : "s");
-  if (e.kind == EventKind::topic_deleted) return topic + " was deleted";
-  return grew ? fmt::format("{} has grown to {} partitions", topic, partitions) : topic + " has new settings";
-}
-
-std::string sentence_of(const EventView& e) {
-  if (is_about_partitions(e.kind)) return partitions_text(e);
-  if (is_about_topics(e.kind)) return topics_text(e);
-  const std::string node = "node " + node_or_none(e.node), job = "job " + e.job.value_or("");
-  switch (e.kind) {
-    case EventKind::node_up:
-      return node + " is up";
-    case EventKind::node_down:
-      return node + (e.state == "stopped"     ? " is down: it was stopped"
-                     : e.state == "restarted" ? " was down and has restarted"
-                     : e.state == "removed"   ? " was removed from the cluster"
-                                              : " is down");
-    case EventKind::controller_change:
-      return node + " is the controller";
-    case EventKind::quorum_lost:
-      return node + " finds no controller: the quorum is lost, or the node is cut off";
-    case EventKind::log_dir_offline:
-      return node + (e.state == "recovered" ? " can write again" : " cannot write to its log directory");
-    case EventKind::job_state:
-      if (e.state == "failed") return job + " has failed: " + e.reason.value_or("no reason given");
-      return job + (e.state == "created" || e.state == "dropped" ? " was " : " is ") + e.state;
-    default:
-      return e.state;
-  }
-}
 
 }  // namespace
 
@@ -169,9 +84,12 @@ std::vector<EventLog::Event> EventLog::select(const std::vector<Event>& pending,
 }
 
 std::vector<EventLog::Event> EventLog::between(WallMillis from_ms, WallMillis to_ms, size_t limit,
-                                               const std::vector<Event>& pending) const {
+                                               const std::vector<Event>& pending,
+                                               const std::function<bool(const Event&)>& shown) const {
   size_t found = 0;
-  return select(pending, [&](const Event& e) { return e.time_ms >= from_ms && e.time_ms <= to_ms && found++ < limit; });
+  return select(pending, [&](const Event& e) {
+    return e.time_ms >= from_ms && e.time_ms <= to_ms && found < limit && (!shown || shown(e)) && found++ < limit;
+  });
 }
 
 std::vector<EventLog::Event> EventLog::recent(size_t each_max, const std::vector<Event>& pending) const {
@@ -184,7 +102,10 @@ std::string event_json(const EventView& event) {
   EventView stored = event;
   stored.seq = 0;  // the record's offset takes its place
   if (stored.text.empty()) stored.text = sentence_of(stored);
-  return JsonWriter().value(stored).take();
+  JsonWriter out;
+  stored.fields(out.begin_object());
+  if (stored.job) out.field("scope", stored.scope);
+  return out.end_object().take();
 }
 
 std::optional<EventView> parse_event(std::string_view json) {
@@ -194,7 +115,7 @@ std::optional<EventView> parse_event(std::string_view json) {
     v.field("time_ms", e.time_ms).field("kind", kind).field("text", e.text).field("topic", e.topic);
     v.field("partition", e.partition).field("node", e.node).field("former_node", e.former_node);
     v.field("state", e.state).field("count", e.count).field("topics", e.topics).field("partitions", e.partitions);
-    v.field("job", e.job).field("reason", e.reason);
+    v.field("job", e.job).field("reason", e.reason).field("scope", e.scope);
   });
   if (!parsed || e.text.empty() || e.count < 1 || !is_plausible_time(e.time_ms)) return std::nullopt;
   for (uint8_t k = 0; k < static_cast<uint8_t>(EventKind::other); ++k)

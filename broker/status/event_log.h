@@ -1,12 +1,13 @@
 #pragma once
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "base/service/views.h"
+#include "base/service/event_text.h"
 
 namespace weir::broker {
 
@@ -19,7 +20,7 @@ class EventLog {
   /// A change of a partition joins the line of the same change if that began less than kJoinMs ago; a change of a topic
   /// if that has grown within this time.
   static constexpr WallMillis kJoinMs = 5000;
-  static constexpr size_t kTopicsKept = 20, kRecentMax = 150;
+  static constexpr size_t kTopicsKept = service::kEventTopicsMax, kRecentMax = 150;
 
   /// `seq` must grow; 0 stands for the next one. An event without a text gets it from its fields.
   void add(Event event);
@@ -27,9 +28,9 @@ class EventLog {
   void trim(uint64_t first_seq);
 
   /// The last `limit` lines from `from_ms` up to and including `to_ms`, oldest first. `pending` count as if they were
-  /// added.
-  std::vector<Event> between(WallMillis from_ms, WallMillis to_ms, size_t limit,
-                             const std::vector<Event>& pending = {}) const;
+  /// added. With `shown`, only the lines that it accepts count.
+  std::vector<Event> between(WallMillis from_ms, WallMillis to_ms, size_t limit, const std::vector<Event>& pending = {},
+                             const std::function<bool(const Event&)>& shown = {}) const;
   /// The last lines about partitions and the last other ones, so that neither displace the others. Oldest first.
   std::vector<Event> recent(size_t each_max = kRecentMax, const std::vector<Event>& pending = {}) const;
 

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/service/sight.h"
 #include "broker/status/metadata_events.h"
 #include "broker/status/range_route.h"
 
@@ -29,9 +30,13 @@ History::History(LocalNode& node, const service::ServiceList& services, bool sto
 }
 
 void History::add_routes(service::RouteTable& routes) {
-  routes.add(range_route("/v1/history", node_.runtime, chronicle_, [this](const TimeRange& range, JsonWriter& out) {
-    write_newest(out, "events", log_.between(range.from_ms, range.to_ms, range.limit + 1, pending()), range.limit);
-  }));
+  const auto write = [this](const TimeRange& range, JsonWriter& out) {
+    service::Sight sight(range.rights);
+    const auto shown = [&](const service::EventView& event) { return sight.sees(event); };
+    write_newest(out, "events", sight.of(log_.between(range.from_ms, range.to_ms, range.limit + 1, pending(), shown)),
+                 range.limit);
+  };
+  routes.add(range_route("/v1/history", node_.runtime, chronicle_, write, service::kNoResource));
 }
 
 void History::start() {
@@ -97,12 +102,13 @@ void History::note_jobs() {
   const auto add = [this](const std::string& name, const SeenJob& job, const std::string& state, WallMillis since_ms,
                           WallMillis time_ms, const std::optional<std::string>& error = {}) {
     service::EventView event{.time_ms = time_ms, .kind = service::EventKind::job_state, .state = state, .job = name};
+    event.scope = job.scope;
     if (error) event.reason = error->substr(0, kReasonBytesMax);
     note(fmt::format("{}@{}@{}", name, job.created_ms, since_ms), event, true);
   };
   for (auto& [name, seen] : jobs_) ++seen.missed_ticks;
   for (const service::JobView& job : view.jobs) {
-    const SeenJob is{job.created_ms.value_or(0), job.since_ms.value_or(0), job.state};
+    const SeenJob is{job.created_ms.value_or(0), job.since_ms.value_or(0), job.state, job.scope()};
     const auto [at, first_sight] = jobs_.try_emplace(job.name, is);
     const SeenJob was = std::exchange(at->second, is);
     const bool replaced = was.created_ms != is.created_ms;

@@ -29,6 +29,7 @@ class History final : public service::Service, private Chronicle::Reader {
   struct SeenJob {
     WallMillis created_ms = 0, since_ms = 0;
     std::string state;
+    service::JobScope scope;
     int missed_ticks = 0;
   };
   void take(Offset offset, std::string_view value) override;

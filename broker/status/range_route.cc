@@ -38,11 +38,12 @@ Result<TimeRange> time_range_of(std::string_view query) {
 }  // namespace
 
 service::Route range_route(std::string path, io::Runtime& loop, Chronicle& chronicle,
-                           std::function<void(const TimeRange&, JsonWriter&)> write) {
+                           std::function<void(const TimeRange&, JsonWriter&)> write, service::Resource resource) {
   const auto handle = [&loop, &chronicle, write = std::move(write)](const service::Request& request,
                                                                     const service::Respond& respond) {
-    const Result<TimeRange> range = time_range_of(request.query);
+    Result<TimeRange> range = time_range_of(request.query);
     if (!range) return respond(service::error_reply(range.error()));
+    range->rights = request.rights;
     const auto reply = [write, range = *range, respond](bool complete) {
       JsonWriter out;
       write(range, out.begin_object());
@@ -52,7 +53,7 @@ service::Route range_route(std::string path, io::Runtime& loop, Chronicle& chron
   };
   return {.method = "GET",
           .path = std::move(path),
-          .permission = service::reads(auth::Operation::describe, service::cluster(auth::kAudit), auth::Quota::time),
+          .permission = service::reads(auth::Operation::describe, resource, auth::Quota::time),
           .handle = handle,
           .for_commands = true};
 }

@@ -12,11 +12,14 @@ namespace weir::broker {
 struct TimeRange {
   WallMillis from_ms = 0, to_ms = INT64_MAX;
   size_t limit = 1000;
+  auth::Rights rights{};  // of the user who asks
 };
 
-/// A GET route that brings the chronicle up to date, and then has `write` add the fields of the response.
+/// A GET route that brings the chronicle up to date, and then has `write` add the fields of the response. It needs
+/// Describe on `resource`.
 service::Route range_route(std::string path, io::Runtime& loop, Chronicle& chronicle,
-                           std::function<void(const TimeRange&, JsonWriter&)> write);
+                           std::function<void(const TimeRange&, JsonWriter&)> write,
+                           service::Resource resource = service::cluster(auth::kAudit));
 
 /// Writes the last `limit` items under `name`, and whether there are `more`.
 template <class Item>

@@ -137,6 +137,7 @@ export interface TopicView {
   cleanup_policy: Maybe<string>;
   flush_policy: Maybe<string>;
   min_insync_replicas: Maybe<number>;
+  denied: string[];
   states: string;
   bytes_in_rate: Maybe<number>;
   bytes_out_rate: Maybe<number>;
@@ -184,6 +185,7 @@ export interface GroupView {
   uncommitted_records: number;
   committed_ms: Maybe<number>;
   backlog: Maybe<BacklogView>;
+  denied: string[];
 }
 export interface JobInputView {
   topic: string;
@@ -250,6 +252,9 @@ export interface JobView {
   way_forward: string;
   warnings: string[];
   trends: JobTrendsView;
+  owner: Maybe<string>;
+  input_topics: string[];
+  output_topics: string[];
 }
 export interface BlockedView {
   kind: string;
