@@ -80,6 +80,11 @@ wire::CreateTopicsRequest::CreatableTopic describe(const std::string& name, cons
 
 }  // namespace
 
+Status require_for_topic(const auth::Rights& rights, auth::Operation operation, const std::string& topic) {
+  if (!topic.starts_with("__weir_") && rights.may(operation, auth::ResourceType::cluster, auth::kCluster)) return {};
+  return rights.require(operation, auth::ResourceType::topic, topic);
+}
+
 Status TopicCreator::check_brokers(const std::string& topic) const {
   if (!is_internal_topic(topic) || node_->image().topic(topic)) return {};
   const config::BrokerConfig& c = node_->config;

@@ -38,6 +38,9 @@ class TopicCreator {
   std::map<std::string, MonoTime> next_warning_;  // by topic
 };
 
+/// For Create and Delete, which the cluster's ACLs can allow for all topics but Weir's own.
+Status require_for_topic(const auth::Rights& rights, auth::Operation operation, const std::string& topic);
+
 /// Hands out producer ids from blocks of 1000 that the controller allocates (KIP-730).
 class ProducerIds {
  public:

@@ -42,6 +42,9 @@ inline constexpr Duration kControllerTimeout{30'000'000'000};
 /// before it retries (librdkafka: 3 s).
 void with_topic(const ApiRequest& request, const char* topic, std::function<void()> serve);
 
+/// The metadata log holds SCRAM keys and secret configs. Once anything is secured, only nodes get it and its snapshots.
+bool may_read_metadata_log(const ApiRequest& request);
+
 /// The host and port under which a client should reach a broker, given the listener that the client connected to;
 /// nullopt if the broker is unknown, fenced or without listeners.
 std::optional<io::Endpoint> endpoint_for(const ApiRequest& request, BrokerId broker);

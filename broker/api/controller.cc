@@ -81,7 +81,10 @@ WEIR_API(UpdateRaftVoter, update_raft_voter) { serve(request, body, std::move(re
 WEIR_API(Vote, vote) { serve(request, body, std::move(reply)); }
 WEIR_API(BeginQuorumEpoch, begin_quorum_epoch) { serve(request, body, std::move(reply)); }
 WEIR_API(EndQuorumEpoch, end_quorum_epoch) { serve(request, body, std::move(reply)); }
-WEIR_API(FetchSnapshot, fetch_snapshot) { serve(request, body, std::move(reply)); }
+WEIR_API(FetchSnapshot, fetch_snapshot) {
+  if (!may_read_metadata_log(request)) return reply({.error_code = wire_code(ErrorCode::cluster_authorization_failed)});
+  serve(request, body, std::move(reply));
+}
 WEIR_API(AlterPartition, alter_partition) { serve(request, body, std::move(reply)); }
 WEIR_API(AssignReplicasToDirs, assign_replicas_to_dirs) { serve(request, body, std::move(reply)); }
 WEIR_API(BrokerRegistration, broker_registration) { serve(request, body, std::move(reply)); }

@@ -1,5 +1,7 @@
-#include "broker/api/handlers.h"
+#include "broker/api/screen.h"
+#include "broker/auth/node_authority.h"
 #include "broker/fetch/fetch_handler.h"
+#include "broker/listen_plan.h"
 
 namespace weir::broker {
 namespace {
@@ -12,34 +14,67 @@ bool is_metadata_fetch(const wire::FetchRequest& body, int16_t version) {
 wire::FetchResponse refusal(const wire::FetchRequest& body, ErrorCode code) {
   wire::FetchResponse response;
   response.error_code = wire_code(code);
-  for (const auto& t : body.topics) {
-    auto& topic = response.responses.emplace_back();
-    topic.topic = t.topic;
-    topic.topic_id = t.topic_id;
-    for (const auto& p : t.partitions) {
-      auto& partition = topic.partitions.emplace_back();
-      partition.partition_index = p.partition;
-      partition.error_code = wire_code(code);
-      partition.records.emplace();
-    }
-  }
+  screen::fail_topics(response.responses, body.topics, code);
   return response;
+}
+
+/// Asks the authorizer once for a run of partitions of one topic, unless the ACLs change.
+std::function<bool(const std::string&)> read_check(auth::Rights rights) {
+  return
+      [rights = std::move(rights), allowed = std::string(), version = uint64_t{0}](const std::string& topic) mutable {
+        if (topic == allowed && version == rights.version()) return true;
+        if (!rights.require(auth::Operation::read, auth::ResourceType::topic, topic)) return false;
+        allowed = topic;
+        version = rights.version();
+        return true;
+      };
 }
 
 }  // namespace
 
+bool may_read_metadata_log(const ApiRequest& request) {
+  const Services& node = request.node;
+  const bool through_controller_listener = node.takes_controller_apis(request.connection->listener());
+  if (request.from_peer && through_controller_listener) return true;
+  if (node.authority.enforces()) return through_controller_listener;  // the guard has demanded ClusterAction
+  const auto plan = plan_listeners(node.config);
+  return node.authenticator == nullptr && plan && !plan->authenticates_clients(node.config);
+}
+
+/// A session remembers partitions, so the handler checks a consumer's Read on each as it looks at it.
+WEIR_GUARD(Fetch) {
+  const bool metadata = is_metadata_fetch(body, access.request.version());
+  if (!metadata && replica_of(body, access.request.version()) < 0) return true;
+  if (screen::require_on_cluster(access.rights, auth::Operation::cluster_action)) return true;
+  wire::FetchResponse refused;
+  if (metadata)
+    refused = refusal(body, ErrorCode::cluster_authorization_failed);
+  else if (body.session_epoch > 0)
+    refused.error_code = wire_code(ErrorCode::fetch_session_id_not_found);
+  else
+    screen::fail_topics(refused.responses, body.topics, ErrorCode::topic_authorization_failed);
+  return screen::respond(reply, std::move(refused));
+}
+
 WEIR_API(Fetch, fetch) {
+  const bool follower = replica_of(body, request.version()) >= 0;
   // The metadata log belongs to the quorum.
   if (is_metadata_fetch(body, request.version())) {
     // A follower's fetch offset advances the quorum's high watermark and keeps its leader in office, so clients must
     // not be able to fake one.
-    if (replica_of(body, request.version()) >= 0 && !request.node.takes_controller_apis(request.connection->listener()))
+    if ((follower && !request.node.takes_controller_apis(request.connection->listener())) ||
+        !may_read_metadata_log(request))
       return reply(refusal(body, ErrorCode::cluster_authorization_failed));
     return request.node.quorum.handle(body, {request.version()}, std::move(reply));
   }
   FetchContext context;
   context.listener = request.connection->listener();
   context.memory = &request.connection->answer_memory();
+  context.principal = request.connection->session.identity.principal;
+  if (!follower && !request.unlimited()) {
+    context.may_read = read_check(request.rights());
+    context.rights_version = request.node.authority.version();
+  }
   request.node.fetch.handle(std::move(context), std::move(body), request.version(), std::move(reply));
 }
 

@@ -10,7 +10,8 @@ namespace weir::broker {
 namespace {
 
 MemberContext context_of(const ApiRequest& request) {
-  return {request.version(), request.header.client_id.value_or(""), "/" + request.connection->peer().host};
+  return {request.version(), request.header.client_id.value_or(""), "/" + request.connection->peer().host,
+          request.unlimited() ? auth::Rights() : request.rights()};
 }
 
 template <class Request, class Response>

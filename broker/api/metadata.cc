@@ -122,6 +122,7 @@ void describe_all(const ApiRequest& request, const wire::MetadataRequest& body, 
     }
   } else {
     std::unordered_set<std::string> seen;  // a topic named twice is described once
+    const bool creates = body.allow_auto_topic_creation && request.node.config.auto_create_topics_enable;
     size_t to_make = 0;
     for (const auto& asked : *body.topics) {
       bool by_id = !asked.topic_id.is_zero();
@@ -133,9 +134,12 @@ void describe_all(const ApiRequest& request, const wire::MetadataRequest& body, 
       } else if (by_id) {
         p->topics.push_back(failed(std::nullopt, asked.topic_id, ErrorCode::unknown_topic_id));
         if (request.version() < 12) p->topics.back().name = "";
+      } else if (creates && !request.unlimited() &&
+                 !require_for_topic(request.rights(), auth::Operation::create, asked.name.value_or(""))) {
+        p->topics.push_back(failed(asked.name.value_or(""), {}, ErrorCode::topic_authorization_failed));
       } else if (ErrorCode why = why_unknown(asked.name.value_or("")); why != ErrorCode::unknown_topic_or_partition) {
         p->topics.push_back(failed(asked.name.value_or(""), {}, why));
-      } else if (body.allow_auto_topic_creation && request.node.config.auto_create_topics_enable) {
+      } else if (creates) {
         const bool now = ++to_make <= kMadeAtOnceMax;
         p->topics.push_back(
             failed(asked.name, {}, now ? ErrorCode::unknown_topic_or_partition : ErrorCode::leader_not_available));

@@ -2,8 +2,8 @@
 
 #include "base/util/flatten.h"
 #include "base/wire/record_batch.h"
-#include "broker/api/handlers.h"
 #include "broker/api/produce_checks.h"
+#include "broker/api/screen.h"
 #include "broker/topic_creator.h"
 #include "broker/txn/txn_participant.h"
 #include "log/validator.h"
@@ -189,7 +189,43 @@ void produce_one(const std::shared_ptr<Pending>& p, const wire::ProduceRequest& 
     append(p, target, *partition, std::move(records));
 }
 
+bool has_transactional_batch(const wire::ProduceRequest& body) {
+  for (const auto& topic : body.topic_data) {
+    for (const auto& data : topic.partition_data) {
+      const Buffer records = data.records ? flatten(*data.records) : Buffer();
+      if (const auto first = wire::RecordBatchView::parse(records); first && first->is_transactional()) return true;
+    }
+  }
+  return false;
+}
+
+/// The producer sends these batches again, and no later one may overtake them.
+void note_unknown_topic(Services& node, const wire::ProduceRequest::TopicProduceData& topic) {
+  for (const auto& data : topic.partition_data) {
+    const Buffer records = data.records ? flatten(*data.records) : Buffer();
+    if (const auto batch = idempotent_batch(wire::RecordBatchView::parse(records)))
+      node.producer_ids.refused_batches.refused({topic.topic_id.to_string(), data.index}, *batch);
+  }
+}
+
 }  // namespace
+
+WEIR_GUARD(Produce) {
+  const auto& id = body.transactional_id;
+  if (id && !access.rights.may(access.operation, auth::ResourceType::transactional_id, *id) &&
+      has_transactional_batch(body)) {
+    (void)access.rights.require(access.operation, auth::ResourceType::transactional_id, *id);  // records the denial
+    Response refused;
+    screen::fail_topics(refused.responses, body.topic_data, ErrorCode::transactional_id_authorization_failed);
+    return screen::respond(reply, std::move(refused));
+  }
+  const bool by_id = access.request.version() >= 13;
+  for (const auto& topic : body.topic_data)
+    if (by_id && produced_topic(access.request, topic) == nullptr) note_unknown_topic(access.request.node, topic);
+  screen::take_out_topics(access, access.operation, body.topic_data, reply, &Response::responses, screen::Place::last,
+                          by_id);
+  return true;
+}
 
 WEIR_API(Produce, produce) {
   auto p = std::make_shared<Pending>(Pending{request,

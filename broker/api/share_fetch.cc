@@ -62,13 +62,20 @@ class ShareRequest : public std::enable_shared_from_this<ShareRequest> {
  private:
   FetchResponse::PartitionData& result(const TopicIdPartition& tp) { return results_[tp]; }
 
+  /// Every use of a partition begins here, so a right that is revoked ends also in a session.
+  Result<std::shared_ptr<LedShare>> share_of(const TopicIdPartition& tp) {
+    if (const auto* topic = request_.unlimited() ? nullptr : request_.image().topic(tp.topic_id))
+      TRY(request_.rights().require(auth::Operation::read, auth::ResourceType::topic, topic->name));
+    return request_.node.share_sessions.share_of(*session_, tp);
+  }
+
   void acknowledge(const TopicIdPartition& tp, const std::vector<AcknowledgementBatch>& batches, bool refused) {
     ++open_;
     auto acknowledged = [self = shared_from_this(), tp](ErrorCode code) {
       if (int16_t& error = self->result(tp).acknowledge_error_code; error == 0) error = wire_code(code);
       self->done();
     };
-    const auto share = refused ? ErrorCode::invalid_request : request_.node.share_sessions.share_of(*session_, tp);
+    const auto share = refused ? ErrorCode::invalid_request : share_of(tp);
     share ? (*share)->acknowledge(session_->member, batches, acknowledged) : acknowledged(share.code());
   }
 
@@ -84,7 +91,7 @@ class ShareRequest : public std::enable_shared_from_this<ShareRequest> {
   void try_partitions() {
     while (next_ < partitions_.size() && claim_.records_max > 0 && bytes_left_ > 0 && !abandoned()) {
       const TopicIdPartition tp = partitions_[next_++];
-      const auto share = request_.node.share_sessions.share_of(*session_, tp);
+      const auto share = share_of(tp);
       if (!share || (*share)->failure() != ErrorCode::none) {
         take(tp, share ? (*share)->failure() : share.code());
       } else if (!(*share)->has_records()) {

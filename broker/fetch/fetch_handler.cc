@@ -12,7 +12,7 @@ FetchHandler::~FetchHandler() {
 }
 
 void FetchHandler::handle(FetchContext context, wire::FetchRequest request, int16_t version, Reply reply) {
-  FetchSessions::Opened opened = sessions_.open(request, version, runtime_.now(), runtime_.random());
+  FetchSessions::Opened opened = sessions_.open(request, version, runtime_.now(), runtime_.random(), context.principal);
   if (opened.error != ErrorCode::none) {
     wire::FetchResponse response;
     response.error_code = static_cast<int16_t>(opened.error);

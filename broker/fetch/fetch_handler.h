@@ -24,6 +24,8 @@ struct FetchContext {
   std::string listener;                                    // its name; selects the endpoints in the response (KIP-951)
   std::function<bool(const std::string& topic)> may_read;  // empty: everything
   AnswerMemory* memory = nullptr;                          // limits the response in addition to the request's limits
+  std::string principal{};                                 // a session serves only the one that created it
+  uint64_t rights_version = 0;                             // changes whenever may_read does
 };
 
 class FetchOp;

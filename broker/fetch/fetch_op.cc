@@ -34,6 +34,7 @@ FetchOp::FetchOp(FetchHandler& handler, FetchContext context, wire::FetchRequest
 void FetchOp::start() {
   CHECK(state_ == State::queued, "a fetch starts once");
   const std::vector<SessionPartition*> named = session_->apply(request_.topics, request_.forgotten_topics_data);
+  session_->note_rights(context_.rights_version);
   // Record what the follower has written before reading anything, however little room the response has.
   if (replica_ >= 0)
     for (SessionPartition* p : named) acknowledge(*p);
@@ -124,7 +125,8 @@ void FetchOp::fail(Found& found, ErrorCode error, const Partition& partition) co
 void FetchOp::check(SessionPartition& p, Partition* partition, Found& found) const {
   if (context_.may_read) {
     const std::string topic = topic_name(p.key);
-    if (!topic.empty() && !context_.may_read(topic)) return fail(found, ErrorCode::topic_authorization_failed);
+    if (topic.empty() && session_->by_id()) return fail(found, ErrorCode::unknown_topic_id);
+    if (!context_.may_read(topic)) return fail(found, ErrorCode::topic_authorization_failed);
   }
   if (partition == nullptr) {
     const std::string topic = topic_name(p.key);

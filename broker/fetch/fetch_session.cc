@@ -1,5 +1,7 @@
 #include "broker/fetch/fetch_session.h"
 
+#include <utility>
+
 #include "base/util/check.h"
 
 namespace weir::broker {
@@ -73,16 +75,23 @@ void FetchSession::put_back(SessionPartition& p, bool first) {
   p.at_ = dirty_.insert(first ? dirty_.begin() : dirty_.end(), &p);
 }
 
+void FetchSession::note_rights(uint64_t version) {
+  if (std::exchange(rights_version_, version) == version) return;
+  for (const auto& [key, partition] : partitions_) put_back(*partition, false);
+}
+
 BrokerId replica_of(const wire::FetchRequest& request, int16_t version) {
   return version >= 15 ? request.replica_state.replica_id : request.replica_id;
 }
 
 FetchSessions::Opened FetchSessions::open(const wire::FetchRequest& request, int16_t version, MonoTime now,
-                                          Random& random) {
+                                          Random& random, const std::string& principal) {
+  auto it = sessions_.find(request.session_id);
+  if (it != sessions_.end() && it->second->principal_ != principal) it = sessions_.end();
   const bool by_id = version >= 13;
   const bool follower = replica_of(request, version) >= 0;
   if (request.session_epoch == 0 || request.session_epoch == -1) {
-    if (request.session_id != 0) sessions_.erase(request.session_id);
+    if (it != sessions_.end()) sessions_.erase(it);
     int32_t id = 0;
     if (request.session_epoch == 0 && version >= 7 && !request.topics.empty() &&
         reserve(FetchSession(0, by_id, follower), request, now) &&
@@ -92,11 +101,11 @@ FetchSessions::Opened FetchSessions::open(const wire::FetchRequest& request, int
       } while (id == 0 || sessions_.count(id) > 0);
     }
     auto session = std::make_shared<FetchSession>(id, by_id, follower);
+    session->principal_ = principal;
     session->created_ = session->used_ = now;
     if (id != 0) sessions_.emplace(id, session);
     return {ErrorCode::none, std::move(session), true};
   }
-  auto it = sessions_.find(request.session_id);
   if (it == sessions_.end()) return {ErrorCode::fetch_session_id_not_found, nullptr, false};
   FetchSession& session = *it->second;
   if (request.session_epoch != session.next_epoch_) return {ErrorCode::invalid_fetch_session_epoch, nullptr, false};

@@ -79,6 +79,8 @@ class FetchSession {
   void touch(SessionPartition& p);
   /// The same without calling on_dirty; `first` puts it at the front.
   void put_back(SessionPartition& p, bool first);
+  /// Marks all partitions dirty if the client's rights have another version than at the last call.
+  void note_rights(uint64_t version);
   /// Sets the function to call when a partition becomes dirty.
   void on_dirty(std::function<void()> wake) { wake_ = std::move(wake); }
 
@@ -98,8 +100,9 @@ class FetchSession {
   const int32_t id_;
   const bool by_id_;
   const bool follower_;
+  std::string principal_;
   int32_t next_epoch_ = 1;
-  uint64_t applied_ = 0;
+  uint64_t applied_ = 0, rights_version_ = 0;
   size_t bytes_ = 0;  // memory of the partitions, roughly
   MonoTime created_{0};
   MonoTime used_{0};
@@ -126,8 +129,9 @@ class FetchSessions {
   };
   /// KIP-227: epoch 0 creates a session, epoch -1 fetches without one; both end the session that `session_id` names.
   /// Any other epoch must be the next one of that session. A session that would take too much memory is evicted, or not
-  /// created.
-  Opened open(const wire::FetchRequest& request, int16_t version, MonoTime now, Random& random);
+  /// created. For another principal than its creator, a session does not exist.
+  Opened open(const wire::FetchRequest& request, int16_t version, MonoTime now, Random& random,
+              const std::string& principal = {});
 
   size_t size() const { return sessions_.size(); }
   uint64_t evictions() const { return evictions_; }

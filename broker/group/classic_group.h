@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/auth/rights.h"
 #include "base/util/rng.h"
 #include "base/util/types.h"
 #include "base/wire/messages/heartbeat.h"
@@ -37,6 +38,7 @@ struct GroupOptions {
 struct MemberContext {
   int16_t api_version = 0;
   std::string client_id, client_host;
+  auth::Rights rights{};
 };
 
 /// One group of the classic protocol: members, generations, the two phases of a rebalance (join, sync), static

@@ -1,6 +1,7 @@
 #include "broker/group/consumer_group.h"
 
 #include <algorithm>
+#include <array>
 
 #include <fmt/format.h>
 
@@ -87,6 +88,16 @@ Status check_epoch(const ConsumerGroup::Current& current, const MemberUpdate& up
   return Error(ErrorCode::fenced_member_epoch, "group",
                fmt::format("The member's epoch is {}, not {}. It must give up all its partitions and join again.",
                            current.epoch, update.epoch));
+}
+
+/// An ACL can take a topic from one member and leave it to another, which changes no topic and no subscription.
+int64_t subscribers_hash(const SubscribedTopics& topics) {
+  StableHash hash;
+  for (const auto& [name, topic] : topics) {
+    for (const size_t member : topic.members) hash.add(member + 1);
+    hash.add(0);
+  }
+  return static_cast<int64_t>(hash.value);
 }
 
 }  // namespace
@@ -244,13 +255,24 @@ std::vector<const ConsumerGroup::MemberEntry*> ConsumerGroup::ordered_members() 
 std::optional<SubscribedTopics> ConsumerGroup::subscribed_topics(const replication::MetadataImage& image,
                                                                  const TopicPatterns& patterns) const {
   Subscriptions subscriptions(image);
+  std::map<std::array<std::string, 3>, std::vector<std::string>> allowed;  // by expression, principal and host
   size_t index = 0;
   for (const MemberEntry* entry : ordered_members()) {
     const MetadataValue& metadata = entry->second.metadata;
     subscriptions.add(metadata.subscribed_topic_names, index);
     if (const auto& regex = metadata.subscribed_topic_regex; regex && !regex->empty()) {
       const std::vector<std::string>* matched = patterns.topics(*regex);
-      if (!matched) return std::nullopt;
+      const std::optional<auth::Rights>& rights = entry->second.rights;
+      if (!matched || (!rights && patterns.depend_on_rights())) return std::nullopt;
+      if (rights && !rights->of_node()) {
+        const auto [at, added] = allowed.try_emplace({*regex, rights->who().principal, rights->who().host});
+        if (added) {
+          std::ranges::copy_if(*matched, std::back_inserter(at->second), [&](const std::string& topic) {
+            return rights->may(auth::Operation::describe, auth::ResourceType::topic, topic);
+          });
+        }
+        matched = &at->second;
+      }
       subscriptions.add(*matched, index);
     }
     ++index;
@@ -272,7 +294,8 @@ CoordinatorRecords ConsumerGroup::retarget(const replication::MetadataImage& ima
   const std::optional<SubscribedTopics> known = subscribed_topics(image, patterns);
   if (!known) return {};
   const SubscribedTopics& topics = *known;
-  const int64_t hash = metadata_hash(topics);
+  int64_t hash = metadata_hash(topics);
+  if (!patterns_.empty() && patterns.depend_on_rights()) hash ^= subscribers_hash(topics);
   if (assignment_epoch_ == epoch_ && hash == metadata_hash_) return checked_ = versions, CoordinatorRecords{};
   const int32_t epoch = std::max(epoch_, assignment_epoch_ + 1);
   CoordinatorRecords records;
@@ -375,6 +398,13 @@ bool ConsumerGroup::must_rejoin(const Member& member) const {
 }
 
 void ConsumerGroup::heard(const std::string& member_id, MonoTime now) { members_.at(member_id).heard_at = now; }
+
+void ConsumerGroup::set_rights(const std::string& member_id, const auth::Rights& rights) {
+  std::optional<auth::Rights>& known = members_.at(member_id).rights;
+  if (known && known->of_node() == rights.of_node() && (rights.of_node() || known->who() == rights.who())) return;
+  known = rights;
+  checked_.first = kNoOffset;
+}
 
 std::vector<std::string> ConsumerGroup::expired(MonoTime now, Duration session_timeout) {
   using std::chrono::milliseconds;

@@ -4,6 +4,7 @@
 #include <set>
 #include <string>
 
+#include "base/auth/rights.h"
 #include "base/wire/records/consumer_group_member_metadata_value.h"
 #include "broker/coordinator/coordinator_record.h"
 #include "broker/group/assignment.h"
@@ -26,6 +27,7 @@ struct MemberUpdate {
   std::optional<Assignment> owned{};
   std::string client_id{}, client_host{};
   std::optional<wire::ConsumerGroupMemberMetadataValue::ClassicMemberMetadata> classic{};  // from a JoinGroup
+  auth::Rights rights{};
 };
 
 /// One group of the consumer protocol (KIP-848). A change of its members, subscriptions or topics raises the group
@@ -33,8 +35,8 @@ struct MemberUpdate {
 /// gives up partitions, and gets new ones as their owners have given them up.
 ///
 /// A decider: the const functions return records, and only replay() changes the group, apart from the members'
-/// deadlines, which start over with every coordinator. A heartbeat is admit(), retarget() and reconcile(), with the
-/// records of each replayed before the next. Kafka: GroupMetadataManager and CurrentAssignmentBuilder.
+/// deadlines and rights, which start over with every coordinator. A heartbeat is admit(), retarget() and reconcile(),
+/// with the records of each replayed before the next. Kafka: GroupMetadataManager and CurrentAssignmentBuilder.
 class ConsumerGroup {
  public:
   /// Numbered as in the records.
@@ -51,7 +53,8 @@ class ConsumerGroup {
     Current current;
     Assignment target;
     std::optional<MonoTime> heard_at, rebalance_deadline;
-    size_t bytes = 0;  // its share of kept_bytes()
+    std::optional<auth::Rights> rights;  // of its last heartbeat
+    size_t bytes = 0;                    // its share of kept_bytes()
 
     bool classic() const { return metadata.classic_member_metadata.has_value(); }
     Assignment assigned() const;
@@ -91,6 +94,7 @@ class ConsumerGroup {
   bool must_rejoin(const Member& member) const;
 
   void heard(const std::string& member_id, MonoTime now);
+  void set_rights(const std::string& member_id, const auth::Rights& rights);
   /// The members whose session is over, or that have not revoked or rejoined within their rebalance timeout.
   std::vector<std::string> expired(MonoTime now, Duration session_timeout);
 
@@ -100,7 +104,8 @@ class ConsumerGroup {
   const std::map<std::string, Member>& members() const { return members_; }
   /// The assignor that most members ask for.
   std::string assignor(const std::string& default_assignor) const;
-  /// None while the topics of a regular expression are not known.
+  /// A regular expression matches only topics that its member may describe. None while its topics, or these rights,
+  /// are not known.
   std::optional<SubscribedTopics> subscribed_topics(const replication::MetadataImage& image,
                                                     const TopicPatterns& patterns) const;
   /// The members' regular expressions, each with the number of members that have it.

@@ -74,6 +74,7 @@ Result<const ConsumerGroup::Member*> step_consumer(LedGroups& led, const std::st
   led.stepped(id, why_rebalance(update.member_id, is_new ? "joined" : "changed its subscription", reason));
   ConsumerGroup& group = *led.find_as<ConsumerGroup>(id);
   group.heard(update.member_id, led.node().runtime.now());
+  group.set_rights(update.member_id, update.rights);
   TRY(retarget(led, id));
   TRY(Status(led.write(group.reconcile(update.member_id, update.owned))));
   return &group.members().at(update.member_id);
@@ -126,7 +127,9 @@ Result<wire::ConsumerGroupHeartbeatResponse> decide(LedGroups& led, const wire::
                             r.server_assignor,
                             r.topic_partitions ? std::optional(assignment_of(*r.topic_partitions)) : std::nullopt,
                             context.client_id,
-                            context.client_host};
+                            context.client_host,
+                            std::nullopt,
+                            context.rights};
   const bool known = group && group->members().contains(update.member_id);
   const Assignment before = known ? group->members().at(update.member_id).assigned() : Assignment{};
   TRY_ASSIGN(const ConsumerGroup::Member* member, step_consumer(led, r.group_id, update));

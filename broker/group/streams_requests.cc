@@ -147,7 +147,13 @@ Result<Response> decide(GroupCoordinator& groups, LedGroups& led, const Request&
                     .heartbeat_interval_ms = config.streams_heartbeat_interval_ms,
                     .status = statuses(*group, member, node),
                     .endpoint_information_epoch = group->endpoint_epoch()};
-  const bool creating = !topics.missing.empty() && group->transient.creation_error.empty();
+  Status may_create;  // all of them or none, as in Kafka
+  for (const wire::StreamsTopicInfo& missing : topics.missing)
+    if (may_create) may_create = require_for_topic(context.rights, auth::Operation::create, missing.name);
+  for (Response::Status& status : *response.status)
+    if (!may_create && status.status_code == static_cast<int8_t>(StreamsStatus::missing_internal_topics))
+      status.status_detail += "; " + may_create.error().detail;
+  const bool creating = !topics.missing.empty() && may_create && group->transient.creation_error.empty();
   if (delayed || creating || member.current.state == StreamsGroup::MemberState::unreleased)
     response.heartbeat_interval_ms = std::min(response.heartbeat_interval_ms, kWaitingIntervalMs);
   // A member that reports its tasks may have missed a response.
@@ -160,7 +166,7 @@ Result<Response> decide(GroupCoordinator& groups, LedGroups& led, const Request&
   }
   if (r.endpoint_information_epoch != response.endpoint_information_epoch)
     response.partitions_by_user_endpoint = endpoints(*group, node.image());
-  create_internal_topics(groups, r.group_id, topics);
+  if (may_create) create_internal_topics(groups, r.group_id, topics);
   return response;
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/util/gather.h"
+#include "broker/auth/node_authority.h"
 
 namespace weir::broker {
 
@@ -11,6 +12,8 @@ const std::vector<std::string>* TopicPatterns::topics(const std::string& pattern
   const auto it = entries_.find(pattern);
   return it == entries_.end() || !it->second.topics ? nullptr : &*it->second.topics;
 }
+
+bool TopicPatterns::depend_on_rights() const { return node_.authority.enforces(); }
 
 void TopicPatterns::read_names() {
   const replication::MetadataImage& image = node_.image();

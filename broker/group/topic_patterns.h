@@ -21,6 +21,8 @@ class TopicPatterns {
 
   /// The names that matched at the last search; null if none has ended yet.
   const std::vector<std::string>* topics(const std::string& pattern) const;
+  /// Whether there are ACLs, so that a member may get fewer topics than its pattern matches.
+  bool depend_on_rights() const;
   /// Changes whenever topics() does, for any pattern.
   uint64_t version() const { return version_; }
   /// Whether topics() is right for the topics that exist. Counts as a use.

@@ -5,12 +5,14 @@ namespace weir::broker {
 Result<ShareSessions::SessionPtr> ShareSessions::step(const std::string& group, const std::string& member,
                                                       int32_t epoch, const ConnectionPtr& connection) {
   const auto it = sessions_.find({group, member});
+  const std::string& principal = connection->session.identity.principal;
+  if (it != sessions_.end() && it->second->principal != principal) return ErrorCode::share_session_not_found;
   if (epoch == kOpenShareSession) {
     if (it == sessions_.end() && std::cmp_greater_equal(sessions_.size(), node_->config.group_share_max_share_sessions))
       return Error(ErrorCode::share_session_limit_reached, "share session",
                    "This node has group.share.max.share.sessions sessions already.");
     auto session = std::make_shared<ShareSession>(
-        ShareSession{.group = group, .member = member, .connection = connection});
+        ShareSession{.group = group, .member = member, .principal = principal, .connection = connection});
     if (it != sessions_.end()) {
       // The member may have missed a response, so what it held is delivered again.
       session->shares = it->second->shares;

@@ -15,7 +15,8 @@ inline constexpr int32_t kOpenShareSession = 0, kCloseShareSession = -1;
 /// What one member of a share group fetches from this node.
 struct ShareSession {
   std::string group, member;
-  int32_t epoch = 1;  // of the next request
+  std::string principal;  // for others, the session does not exist
+  int32_t epoch = 1;      // of the next request
   bool closed = false;
   std::weak_ptr<Connection> connection;
   Assignment partitions;  // that it fetches
