@@ -228,7 +228,8 @@ TEST(ImageRecords, EveryKindOfRecordIsKeptOrMeansNothing) {
       const MetadataDelta delta = difference(before, builder.state());
       matters = !delta.changed_topics.empty() || !delta.deleted_topics.empty() || !delta.changed_brokers.empty() ||
                 !delta.changed_configs.empty() || before.features != builder.state().features ||
-                before.next_producer_id != builder.state().next_producer_id;
+                before.next_producer_id != builder.state().next_producer_id || *before.acls != *builder.state().acls ||
+                *before.users != *builder.state().users || *before.quotas != *builder.state().quotas;
       expect_same(builder.state(), rebuilt(builder.state(), 10));
     }
     EXPECT_EQ(matters, !meaningless.contains(name)) << name;
