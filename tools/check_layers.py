@@ -55,6 +55,7 @@ MAY_USE = {
     "broker/txn": f"{BROKER} broker/coordinator broker/group broker/api",
     "broker/share": f"{BROKER} broker/coordinator broker/group broker/net",
     "broker/api": f"{BROKER} broker/net broker/fetch broker/group broker/txn broker/share",
+    "broker/guard": f"{BROKER} broker/api",
     "broker/local": f"{BROKER} broker/coordinator",
     "broker/events": f"{BROKER} broker/coordinator",
     "broker/health": "base/service",
