@@ -23,6 +23,8 @@ struct Certificate {
   std::string subject;  // RFC 2253
   std::string source;   // its file, or the setting that holds it
   WallMillis expires_ms = 0;
+  /// Connections fail without it: it is in the own chain, or signed that, or is the trusted one that lasts longest.
+  bool vital = true;
 };
 
 /// Keys, trusted certificates and protocol choices for one side of TLS connections. Any thread may use it.
@@ -52,5 +54,9 @@ class Context {
 
 /// Why the call on `session` that has just failed did so, with the next step. Call it on the same thread.
 std::string failure_of(ssl_st& session);
+/// Whether that failure is the peer's certificate, or its lack of one. Call it before failure_of().
+bool refused_certificate(const ssl_st& session);
+/// The subject of the certificate that the peer presented, valid or not; empty without one.
+std::string presented_subject(const ssl_st& session);
 
 }  // namespace weir::tls
