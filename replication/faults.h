@@ -16,10 +16,11 @@ struct Faults {
   bool emptied_in_isr = false;           // repair_state.cc: a damaged replica is emptied while it is in the ISR
   bool watermark_of_emptied = false;     // replica.cc: an emptied replica keeps its high watermark
   bool log_cut_before_snapshot = false;  // quorum_snapshots.cc: the log is cut while its snapshot is being written
-  bool uncommitted_snapshot = false;  // quorum_snapshots.cc: a snapshot claims the records that are not committed yet
-  bool old_image_kept = false;        // quorum_snapshots.cc: a fetched snapshot replaces the log, not the image
-  bool voters_changed_early = false;  // voter_changes.cc: a change of voters does not wait for what came before it
-  bool count_old_epoch = false;       // leader_progress.cc: records of older epochs are committed by counting replicas
+  bool uncommitted_snapshot = false;   // quorum_snapshots.cc: a snapshot claims the records that are not committed yet
+  bool old_image_kept = false;         // quorum_snapshots.cc: a fetched snapshot replaces the log, not the image
+  bool snapshot_without_acls = false;  // quorum_node.cc: a snapshot leaves the ACLs out
+  bool voters_changed_early = false;   // voter_changes.cc: a change of voters does not wait for what came before it
+  bool count_old_epoch = false;        // leader_progress.cc: records of older epochs are committed by counting replicas
 };
 WEIR_SWITCHES(Faults, faults)
 

@@ -50,10 +50,12 @@ weir_seeds(some_mixed_seeds quick ${sim} --seed 500000 --runs 6 --mix --minutes 
 weir_seeds(some_job_seeds quick ${sim} --seed 500000 --runs 4 --job --minutes 0.5)
 weir_seeds(some_coordinator_seeds quick ${sim} --seed 500000 --runs 4 --coordinators)
 weir_seeds(some_service_seeds quick ${sim} --seed 500000 --runs 4 --alerts --events)
+weir_seeds(some_security_seeds quick ${sim} --seed 500001 --runs 4 --security --minutes 0.5)
 weir_seeds(some_new_seeds long ${new_seeds} 0.1)
 weir_seeds(fixed_seeds full ${sim} --seed 500014 --runs 130)
 weir_seeds(mixed_seeds full ${sim} --seed 500006 --runs 40 --mix)
 weir_seeds(service_seeds full ${sim} --seed 500004 --runs 40 --alerts --events)
+weir_seeds(security_seeds full ${sim} --seed 500005 --runs 20 --security)
 weir_seeds(new_seeds full ${new_seeds})
 # Disks that lose what they had synced, which the faults of "all" leave out.
 weir_seeds(some_lost_files long ${sim} --seed 1 --runs 10 --faults lost,kill,power,cut)

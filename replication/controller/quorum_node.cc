@@ -11,6 +11,7 @@
 #include "replication/controller/controller.h"
 #include "replication/controller/controller_channel.h"
 #include "replication/controller/metadata_loss.h"
+#include "replication/faults.h"
 #include "replication/metadata/image_records.h"
 #include "replication/metadata/publisher.h"
 #include "replication/quorum/quorum_driver.h"
@@ -342,7 +343,13 @@ class Node final : public QuorumNode, private QuorumListener {
     return !read || may_continue(*image(), theirs.state());  // its delivery reports one that cannot be read
   }
   std::function<MetadataRecords()> snapshot_records() override {
-    auto records = std::make_shared<ImageRecords>(image());
+    ImagePtr kept = image();
+    if (faults().snapshot_without_acls) {
+      auto without = std::make_shared<MetadataImage>(*kept);
+      without->acls = std::make_shared<const auth::AclTable>();
+      kept = std::move(without);
+    }
+    auto records = std::make_shared<ImageRecords>(std::move(kept));
     return [records] { return records->next(kSnapshotBatch); };
   }
 

@@ -116,7 +116,8 @@ int run_seeds(const SimArgs& args) {
                           .compaction = args.compaction,
                           .controllers = args.controllers,
                           .alerts = args.alerts,
-                          .events = args.events};
+                          .events = args.events,
+                          .security = args.security};
   if (args.seed == "now") {
     first.seed = static_cast<uint64_t>(::time(nullptr)) * 1000;
     fmt::print("seeds from {}\n", first.seed);

@@ -40,6 +40,8 @@ const std::vector<Mutation>& mutations() {
        +[]() -> bool& { return faults().uncommitted_snapshot; }},
       {"old-image-kept", "a node that fetched a snapshot goes on with its old metadata",
        +[]() -> bool& { return faults().old_image_kept; }},
+      {"snapshot-without-acls", "a metadata snapshot leaves the ACLs out",
+       +[]() -> bool& { return faults().snapshot_without_acls; }},
       {"loss-forgotten", "a voter that lost records votes by what it has left",
        +[]() -> bool& { return faults().loss_forgotten; }},
       {"ack-before-sync", "durable is told before the journal's write ended",

@@ -24,6 +24,7 @@
 #include "tests/sim/workload/job_load.h"
 #include "tests/sim/workload/mover.h"
 #include "tests/sim/workload/producer.h"
+#include "tests/sim/workload/security_load.h"
 #include "tests/sim/workload/share_members.h"
 #include "tests/sim/workload/transactor.h"
 #include "tests/sim/workload/trimmer.h"
@@ -118,6 +119,10 @@ class Simulation {
     o.config["group.share.record.lock.duration.ms"] = o.config["group.share.min.record.lock.duration.ms"] = "4000";
     o.config["group.share.delivery.count.limit"] = "10";
     if (options_.compaction) draw_compaction(o);
+    if (options_.security) {
+      o.config["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+      o.config["super.users"] = auth::kAnonymous;
+    }
     return o;
   }
   /// For all compacted topics, those of the coordinators included.
@@ -217,6 +222,11 @@ void Simulation::make_clients() {
     auto alerts = std::make_unique<AlertLoad>(world_, ledger_, "alerts", options_.nodes, receiver_);
     scripted_.push_back(alerts.get());
     clients_.push_back(std::move(alerts));
+  }
+  if (options_.security) {
+    auto security = std::make_unique<SecurityLoad>(world_, cluster_, ledger_, "security");
+    scripted_.push_back(security.get());
+    clients_.push_back(std::move(security));
   }
   if (!options_.job) return;
   auto job = std::make_unique<JobLoad>(world_, cluster_, ledger_, "job");
@@ -385,6 +395,7 @@ std::string replay_command(const SimulationOptions& o) {
   if (o.job) text += " --job";
   if (o.alerts) text += " --alerts";
   if (o.events) text += " --events";
+  if (o.security) text += " --security";
   if (o.coordinators) text += " --coordinators";
   if (o.compaction) text += " --compaction";
   if (o.voters) text += " --voters";

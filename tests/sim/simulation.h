@@ -23,6 +23,7 @@ struct SimulationOptions {
   int controllers = 0;        // separate ones, besides `nodes`, which are then only brokers
   bool alerts = false;        // the nodes evaluate rules and notify a receiver
   bool events = false;        // the nodes append events to an entity
+  bool security = false;      // ACLs, users and quotas are changed
 };
 
 struct SimulationReport {

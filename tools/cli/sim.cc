@@ -31,6 +31,8 @@ void add_sim(Command& app, const Lab& lab) {
   cmd->add_flag("--job", &args->job, "Also run a SQL job and check its rows against its input");
   cmd->add_flag("--alerts", &args->alerts, "Also evaluate rules, and check that every alert and its end is notified");
   cmd->add_flag("--events", &args->events, "Also append events to entities, and check that none is lost or forked");
+  cmd->add_flag("--security", &args->security,
+                "Also change ACLs, users and quotas, and check that every node has them");
   cmd->add_flag("--voters", &args->voters, "Also add and remove voters of the metadata quorum");
   cmd->add_flag("--coordinators", &args->coordinators,
                 "Clients also use transactions, and consumer, share and streams groups; with more than 3 nodes, "

@@ -17,6 +17,7 @@ struct Case {
   bool coordinators = false;
   bool compaction = false;
   bool alerts = false;
+  bool security = false;
 };
 
 Case of_coordinators(const char* mutation) { return {mutation, "all", 1, 20, false, true}; }
@@ -37,7 +38,8 @@ TEST_P(Mutated, IsCaught) {
                               .job = c.job,
                               .coordinators = c.coordinators,
                               .compaction = c.compaction,
-                              .alerts = c.alerts};
+                              .alerts = c.alerts,
+                              .security = c.security};
     auto broken = simulate_isolated(options);
     ASSERT_TRUE(broken.ok()) << broken.error().message();
     if (broken->ok) continue;
@@ -79,7 +81,8 @@ INSTANTIATE_TEST_SUITE_P(
         of_coordinators("assign-before-revoked"), of_coordinators("member-never-expires"),
         of_coordinators("acknowledgement-not-stored"), of_coordinators("release-acknowledges"),
         of_compaction("compact-ignores-replicas"), of_compaction("compact-marker-before-records"),
-        of_alerts("emptied-group-forgotten", "none"), of_alerts("silences-forgotten", "kill")),
+        of_alerts("emptied-group-forgotten", "none"), of_alerts("silences-forgotten", "kill"),
+        Case{.mutation = "snapshot-without-acls", .faults = "kill", .first_seed = 1, .runs = 7, .security = true}),
     [](const auto& info) {
       std::string name = info.param.mutation;
       for (char& c : name) {
