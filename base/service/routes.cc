@@ -128,7 +128,8 @@ void RouteTable::call(Request request, const Respond& respond) const {
     if (auditor_ && route->permission.writes) return auditor_->audit(*route, std::move(metered), done, handle);
     handle(std::move(metered), done);
   };
-  if (meter_ && route->permission.quota != auth::Quota::none && !request.rights.of_node())
+  if (meter_ && route->permission.quota != auth::Quota::none && !request.rights.of_node() &&
+      !std::exchange(request.charged, true))
     return meter_->meter(route->permission.quota, std::move(request), respond, proceed);
   proceed(std::move(request), respond);
 }

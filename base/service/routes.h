@@ -23,6 +23,7 @@ struct Request {
   std::vector<std::string> names{};  // what the capitals in the route's path stand for, decoded
   std::string address{};             // of the sender's host, for the audit log
   auth::Rights rights{};             // the sender's
+  bool charged = false;              // to the sender's quotas, where the request first arrived
 };
 
 /// A body that is made while it is sent. Destroying it cancels the work.

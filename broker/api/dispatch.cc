@@ -12,6 +12,7 @@
 #include "base/util/diag.h"
 #include "base/wire/apis.h"
 #include "broker/api/guard.h"
+#include "broker/api/metering.h"
 #include "broker/api/repeated_bytes.h"
 #include "broker/auth/node_authority.h"
 #include "broker/authenticator.h"
@@ -63,13 +64,15 @@ Reply<Response> sender(const ApiRequest& request, const Request& body, std::shar
 template <class Request, class Response, void (*Handle)(const ApiRequest&, Request, Reply<Response>),
           auth::Operation kOperation, auth::ResourceType kResource, auth::Quota kQuota>
 void run(const ApiRequest& request, const Buffer& body, std::shared_ptr<ReplyTicket> ticket) {
+  Metering<kQuota> metering(request);
   auto message = decode_request<Request>(body, request.version());
   if (!message) return refuse_malformed(*ticket, request, message.error());
   Reply<Response> reply = sender<Response>(request, *message, std::move(ticket));
+  metering.open(*message, body.size(), reply);
   if constexpr (kResource != auth::ResourceType::any) {
     if (!request.unlimited() && !guard(Access(request, kOperation, kResource), *message, reply)) return;
   }
-  Handle(request, std::move(*message), std::move(reply));
+  if (metering.admit(*message, reply)) Handle(request, std::move(*message), std::move(reply));
 }
 
 struct Served {

@@ -9,7 +9,8 @@ WEIR_API(WeirCall, weir_call) {
   };
   if (!request.node.call_route) return respond(service::error_reply(ErrorCode::broker_not_available));
   auth::Rights rights = request.from_peer ? auth::Rights() : request.rights();
-  if (!body.principal.empty()) {
+  const bool passed_on = !body.principal.empty();
+  if (passed_on) {
     const Status is_node = rights.require(auth::Operation::cluster_action, auth::ResourceType::cluster, auth::kCluster);
     if (!is_node) return respond(service::error_reply(is_node.error()));
     rights = {request.node.authority, {std::move(body.principal), std::move(body.host)}};
@@ -24,7 +25,8 @@ WEIR_API(WeirCall, weir_call) {
                                         : request.from_peer           ? "another node"
                                                                       : "a Kafka client",
                            .address = rights.of_node() ? request.connection->peer().host : rights.who().host,
-                           .rights = rights},
+                           .rights = rights,
+                           .charged = passed_on},
                           std::move(respond));
 }
 

@@ -28,6 +28,9 @@ struct FetchContext {
   uint64_t rights_version = 0;                             // changes whenever may_read does
 };
 
+/// As a request's max_bytes: not even the first batch is returned. For a consumer that is over its quota.
+inline constexpr int32_t kFetchNoRecords = INT32_MIN;
+
 class FetchOp;
 
 /// The Fetch API (v4-18) of one shard, for consumers and followers: sessions, long polls and limits. The quorum serves

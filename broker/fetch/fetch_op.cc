@@ -244,7 +244,7 @@ bool FetchOp::look_at(SessionPartition& p) {
   const replication::Throttle* throttle = replica_ >= 0 ? partition->leader_throttle(replica_) : nullptr;
   const int32_t portion = throttle ? throttle->portion_bytes() : INT32_MAX;
   const size_t max_bytes = std::min(room, static_cast<size_t>(std::clamp(p.max_bytes, 0, portion)));
-  const bool throttled = throttle && throttle->delay(looked_) > Duration{0};
+  const bool throttled = request_.max_bytes == kFetchNoRecords || (throttle && throttle->delay(looked_) > Duration{0});
   const bool nothing = in_range &&
                        (p.fetch_offset >= end || p.in_flight || throttled || (max_bytes == 0 && bytes_ > 0));
   if (nothing) {

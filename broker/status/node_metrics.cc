@@ -7,6 +7,7 @@
 #include "broker/fetch/fetch_handler.h"
 #include "broker/log_dir.h"
 #include "broker/status/process_usage.h"
+#include "broker/throttles.h"
 
 namespace weir::broker {
 namespace {
@@ -27,6 +28,12 @@ void add_clients(Exposition& out, broker::Node& node) {
   broker::Services& s = node.services();
   out.add(Metric::requests, static_cast<int64_t>(node.requests()));
   out.add(Metric::connections, static_cast<int64_t>(node.connection_count()));
+  out.add(Metric::connections_refused, static_cast<int64_t>(s.throttles->connections().refused()));
+  out.add(Metric::connections_delayed, static_cast<int64_t>(s.throttles->connections().delayed()));
+  for (const auth::Quota quota : Throttles::kQuotas)
+    out.add(Metric::throttled_requests, static_cast<int64_t>(s.throttles->totals(quota).requests), {quota_key(quota)});
+  for (const auth::Quota quota : Throttles::kQuotas)
+    out.add(Metric::throttle_time, in_seconds(s.throttles->totals(quota).delay), {quota_key(quota)});
   out.add(Metric::produce_latency, s.produce_latency.all());
   out.add(Metric::fetch_latency, s.fetch.latency().all());
 }

@@ -13,6 +13,7 @@ MUTEX_EXCEPTIONS = {
     "base/util/huge_pages.cc": "buffers are released on other threads than the one that allocated them",
     "base/service/subject.cc": "the watchdog reads what each thread works on",
     "broker/auth/node_authority.h": "jobs, queries and the web server ask for decisions on their own threads",
+    "broker/throttles.h": "requests over HTTP draw on the same budgets as those on the event loop",
     "base/http/http_pool.cc": "requests are handed to the thread that sends them",
     "processor/monitor/host/query_threads.cc": "queries have threads of their own, and wait there for their turn",
     "processor/sinks/target_thread.cc": "calls to a system outside the cluster block, so they have a thread beside the job's",

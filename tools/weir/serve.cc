@@ -29,6 +29,7 @@
 #include "broker/status/audit_log.h"
 #include "broker/status/history.h"
 #include "broker/status/node_status.h"
+#include "broker/throttles.h"
 #include "processor/functions/user_function.h"
 #include "processor/host/job_host.h"
 #include "processor/monitor/host/alert_host.h"
@@ -381,6 +382,7 @@ int serve(ServeOptions options) {
   CrashWatch crashes(node.services());
   if (options.safe_mode) WEIR_WARN("safe mode: this node runs no jobs, rules, notifications, scrapes or queries");
   broker::LocalNode local(node.services(), options.safe_mode);
+  local.routes.set_meter(*node.services().throttles);
   service::ServiceList services;
   broker::NodeStatus status(rt, node, services, options.safe_mode);
   status.add_routes(local.routes);
