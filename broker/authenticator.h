@@ -26,6 +26,7 @@ class Authenticator : public auth::Logins {
   /// For each frame of such a connection. True if it has taken the frame and the ticket: login traffic, or anything but
   /// ApiVersions before the login or after its end.
   virtual bool intercept(Buffer& frame, ReplyTicket& ticket) = 0;
+  virtual uint64_t reauthentications() const = 0;
 };
 
 }  // namespace weir::broker

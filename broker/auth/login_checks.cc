@@ -1,0 +1,162 @@
+#include "broker/auth/login_checks.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace weir::broker {
+namespace {
+
+LoginVerdict too_many_logins(const std::string& user) {
+  return {ErrorCode::limit_reached, user, "too many logins are waiting to be checked"};
+}
+
+LoginVerdict verdict_on_claims(const Result<std::string>& claims, const ClaimRules& rules, WallMillis now_ms) {
+  auto bearer = claims ? check_claims(*claims, rules, now_ms) : claims.error();
+  if (!bearer) return {ErrorCode::sasl_authentication_failed, "", "the token is refused: " + bearer.error().detail};
+  return {.user = std::move(bearer->user), .expires_ms = bearer->expires_ms};
+}
+
+}  // namespace
+
+Status LoginChecks::add(const Realm& realm) {
+  if (realm.keys.url.empty()) return {};
+  return issuers_.emplace_back(&realm, std::make_unique<IssuerKeys>(runtime_, realm.keys)).second->start();
+}
+
+void LoginChecks::set_users(std::shared_ptr<const auth::UserTable> users) {
+  std::erase_if(right_, [&](const auto& entry) { return !users->contains(entry.first); });
+  {
+    const std::lock_guard lock(mutex_);
+    users_.swap(users);
+  }
+  end_waits();
+}
+
+std::shared_ptr<const auth::UserTable> LoginChecks::users() const {
+  const std::lock_guard lock(mutex_);
+  return users_;
+}
+
+void LoginChecks::with_users(std::function<void(bool)> done) {
+  constexpr size_t kWaitingMax = 1000;
+  if (users_ || waiting_.size() >= kWaitingMax) return done(users_ != nullptr);
+  waiting_.push_back({runtime_.now() + 8s, std::move(done)});
+  end_waits();
+}
+
+void LoginChecks::end_waits() {
+  while (!waiting_.empty() && (users_ || waiting_.front().until <= runtime_.now())) {
+    const auto done = std::move(waiting_.front().done);
+    waiting_.pop_front();
+    done(users_ != nullptr);
+  }
+  if (!waiting_.empty()) runtime_.arm(wait_timer_, waiting_.front().until);
+}
+
+void LoginChecks::check_password(const Realm& realm, const std::string& user, const std::string& password,
+                                 const std::string& host, Done done) {
+  const auto set = realm.passwords.find(user);
+  const bool is_set = set != realm.passwords.end();
+  if (auth::same_secret(password, is_set ? set->second : secret_) && is_set) return done({.user = user});
+  if (!realm.for_clients)
+    return done({ErrorCode::sasl_authentication_failed, user, is_set ? "wrong password" : "unknown user"});
+  with_users([=, this, done = std::move(done)](bool known) {
+    if (!known) return done({ErrorCode::broker_not_available, user, "this node is starting"});
+    check_stored(user, password, host, [is_set, done](LoginVerdict verdict) {
+      if (is_set && verdict.code == ErrorCode::sasl_authentication_failed) verdict.reason = "wrong password";
+      done(std::move(verdict));
+    });
+  });
+}
+
+void LoginChecks::check_stored(const std::string& user, const std::string& password, const std::string& host,
+                               const Done& done) {
+  using Credentials = auth::UserTable::mapped_type;
+  const auto current = [this, user] {
+    const auto found = users_->find(user);
+    return found == users_->end() ? Credentials() : found->second;
+  };
+  const auto mark = [this, password](const Credentials& credentials) {
+    std::string keys;
+    for (const auto& [mechanism, credential] : credentials) keys += credential.stored_key;
+    return auth::scram_hmac(auth::Scram::sha256, secret_ + keys, password);
+  };
+  const auto is_right = [=, this] {
+    const auto last = right_.find(user);
+    return auth::same_secret(mark(current()), last == right_.end() ? "" : last->second);
+  };
+  if (is_right()) return done({.user = user, .stored = true});
+  struct Check {
+    Credentials credentials;
+    bool right = false;
+  };
+  const auto check = std::make_shared<Check>();
+  const auto prepare = [=]() -> FairWork::Task {
+    if (is_right()) return nullptr;  // another connection was checked meanwhile
+    check->credentials = current();
+    return [check, password] {
+      // Both mechanisms are computed for every name, so that the time does not tell who exists.
+      for (const auth::Scram mechanism : {auth::Scram::sha256, auth::Scram::sha512}) {
+        const auto found = check->credentials.find(mechanism);
+        const auto known = found == check->credentials.end() ? auth::ScramCredential{"none", "", ""} : found->second;
+        const std::string salted = auth::salted_password(mechanism, password, known.salt, known.iterations);
+        check->right = auth::same_secret(auth::scram_credential(mechanism, salted, "", 0).stored_key, known.stored_key);
+        if (check->right) return;
+      }
+    };
+  };
+  const auto finish = [=, this] {
+    if (check->right && check->credentials == current()) right_[user] = mark(check->credentials);
+    if (is_right()) return done({.user = user, .stored = true});
+    done({ErrorCode::sasl_authentication_failed, user, users_->contains(user) ? "wrong password" : "unknown user"});
+  };
+  if (!passwords_.add(host, prepare, finish)) done(too_many_logins(user));
+}
+
+void LoginChecks::check_token(const Realm& realm, std::string token, const std::string& host, const Done& done) {
+  if (realm.keys.url.empty()) return done(verdict_on_claims(unsigned_claims(token), realm.claims, runtime_.wall_now()));
+  verify(realm, std::make_shared<const std::string>(std::move(token)), host, true, done);
+}
+
+void LoginChecks::verify(const Realm& realm, const std::shared_ptr<const std::string>& token, const std::string& host,
+                         bool may_fetch, const Done& done) {
+  IssuerKeys& issuer = *std::ranges::find(issuers_, &realm, [](const auto& entry) { return entry.first; })->second;
+  const auto claims = std::make_shared<Result<std::string>>(ErrorCode::cancelled);
+  const auto prepare = [&issuer, token, claims] {
+    return [keys = issuer.keys(), token, claims] { *claims = keys ? keys->verify(*token) : KeySet().verify(*token); };
+  };
+  const auto finish = [=, this, &realm, &issuer] {
+    const bool key_unknown = claims->code() == ErrorCode::not_found;
+    if (key_unknown && may_fetch)
+      return issuer.look_again([=, this, &realm] { verify(realm, token, host, false, done); });
+    if (key_unknown && !issuer.keys())
+      return done({ErrorCode::broker_not_available, "", "the issuer's keys have not been fetched yet"});
+    done(verdict_on_claims(*claims, realm.claims, runtime_.wall_now()));
+  };
+  if (!tokens_.add(host, prepare, finish)) done(too_many_logins(""));
+}
+
+std::optional<auth::ScramCredential> LoginChecks::stored_credential(const std::string& user,
+                                                                    auth::Scram mechanism) const {
+  if (!users_ || !users_->contains(user) || !users_->at(user).contains(mechanism)) return std::nullopt;
+  return users_->at(user).at(mechanism);
+}
+
+std::string LoginChecks::salt_for(const std::string& user, auth::Scram mechanism) const {
+  constexpr size_t kSaltBytes = 24;  // like those of `weir format`
+  return auth::scram_hmac(mechanism, secret_, "salt of " + user).substr(0, kSaltBytes);
+}
+
+const auth::ScramCredential& LoginChecks::credential_of(const std::string& password, auth::Scram mechanism,
+                                                        const auth::ScramCredential& like) {
+  constexpr size_t kDerivedMax = 64;
+  if (derived_.size() > kDerivedMax) derived_.clear();
+  auth::ScramCredential& kept = derived_[{password, mechanism, like.salt, like.iterations}];
+  if (kept.stored_key.empty()) {
+    const std::string salted = auth::salted_password(mechanism, password, like.salt, like.iterations);
+    kept = auth::scram_credential(mechanism, salted, like.salt, like.iterations);
+  }
+  return kept;
+}
+
+}  // namespace weir::broker
