@@ -3,17 +3,11 @@
 #include <string>
 #include <vector>
 
-#include "base/wire/messages/alter_user_scram_credentials.h"
+#include "broker/auth/first_user.h"
 #include "broker/services.h"
 
 /// The users of `weir format --add-scram`. They wait in the log directory until the node's first start.
 namespace weir::broker {
-
-using FirstUser = wire::AlterUserScramCredentialsRequest::ScramCredentialUpsertion;
-
-/// Kafka's form: SCRAM-SHA-256=[name=alice,password=secret], with iterations, salt and saltedpassword as further keys.
-/// Errors: invalid_argument, which never quotes the text.
-Result<FirstUser> parse_first_user(std::string_view text);
 
 Status write_first_users(io::Disk& disk, const std::string& dir, const std::vector<FirstUser>& users);
 /// Empty without a file. Errors: malformed, and those of the disk.

@@ -10,6 +10,7 @@
 #include "base/text/printable.h"
 #include "base/util/diag.h"
 #include "broker/auth/node_authority.h"
+#include "broker/authenticator.h"
 #include "broker/status/action_summary.h"
 #include "broker/status/event_log.h"
 #include "broker/status/range_route.h"
@@ -59,6 +60,8 @@ void AuditLog::add_metrics(metrics::Exposition& out) {
   const NodeAuthority& authority = node_.services().authority;
   out.add(metrics::Metric::denials, static_cast<int64_t>(authority.denials()));
   out.add(metrics::Metric::failed_logins, static_cast<int64_t>(authority.failed_logins()));
+  const Authenticator* logins = node_.services().authenticator;
+  out.add(metrics::Metric::reauthentications, logins ? static_cast<int64_t>(logins->reauthentications()) : 0);
 }
 
 void AuditLog::stop(std::function<void()> done) {

@@ -26,6 +26,7 @@ constexpr Difference kDifferences[] = {
     {"broker default.replication.factor", "@(0|-?|32768|2147483647)", false, "no topic could be created"},
     {"broker log.cleaner.io.max.bytes.per.second", "@(0|0.5)", false, "compaction would stop"},
     {"broker replica.selector.class", "*", false, "Kafka fails later, when it loads the class"},
+    {"broker sasl.oauthbearer.jwt.validator.class", "*", true, "it is checked where a listener uses it"},
     {"broker node.id", "-1", true, "it means unset, and broker.id may give the id"},
     {"broker broker.id", "*", true, "node.id wins, so that it can override the image's broker.id"},
     {"broker @(log.dirs|advertised.listeners|inter.broker.listener.name|group.consumer.assignors)", "", true,

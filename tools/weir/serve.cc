@@ -14,6 +14,7 @@
 
 #include <fmt/format.h>
 
+#include "base/auth/jaas.h"
 #include "base/io/backends/make_runtime.h"
 #include "base/text/json_text.h"
 #include "base/text/saved_text.h"
@@ -303,6 +304,7 @@ Result<config::BrokerConfig> load_config(const std::string& path, const std::vec
   auto config = config::make_broker_config(*values, warnings);
   if (!config) return in_file(config.error());
   for (const std::string& w : warnings) WEIR_WARN("{}", w);
+  if (const char* java_options = std::getenv("KAFKA_OPTS")) TRY(auth::add_jaas_file(java_options, *config));
   if (config->node_id < 0)
     return Error(ErrorCode::invalid_config, "config", fmt::format("{}: node.id is missing", path));
   keep_literal_log_dir(std::move(literal), *config);
