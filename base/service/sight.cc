@@ -180,6 +180,11 @@ JobsView Sight::of(const JobsView& whole) {
   return out;
 }
 
+DiagnosisView Sight::of(const DiagnosisView& whole) {
+  if (unlimited_) return {whole.problems};
+  return whole.reduce ? whole.reduce(whole, *this) : DiagnosisView();
+}
+
 std::vector<std::string> Sight::denied() const {
   std::vector<std::string> out;
   const auto add = [&](std::initializer_list<Operation> operations, std::string_view resource) {

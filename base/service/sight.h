@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/auth/rights.h"
+#include "base/service/problems.h"
 #include "base/service/views.h"
 
 namespace weir::service {
@@ -38,6 +39,7 @@ class Sight {
   ClusterView of(const ClusterView& whole);
   GroupsView of(const GroupsView& whole);
   JobsView of(const JobsView& whole);
+  DiagnosisView of(const DiagnosisView& whole);
   std::vector<EventView> of(const std::vector<EventView>& whole);
 
   /// What the user lacks on resources that are not topics or groups: "Alter weir:jobs", "Create Topic".

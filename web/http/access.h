@@ -14,11 +14,16 @@ bool is_ip_literal(std::string_view host);
 bool is_loopback_name(std::string_view host);
 
 struct AccessRequest {
-  std::string_view host;                       // Host header
-  std::optional<std::string_view> origin;      // Origin header; browsers send it with each POST, DELETE and WebSocket
-  std::optional<std::string_view> fetch_site;  // Sec-Fetch-Site
-  std::optional<std::string_view> authorization;
-  bool peer_loopback = false;  // the socket's other end
+  std::string_view host;                         // Host header
+  std::optional<std::string_view> origin{};      // Origin header; browsers send it with each POST, DELETE and WebSocket
+  std::optional<std::string_view> fetch_site{};  // Sec-Fetch-Site
+  std::optional<std::string_view> authorization{};
+  bool peer_loopback = false;    // the socket's other end
+  std::string_view cookie{};     // Cookie header
+  std::string_view address{};    // of the peer
+  std::string_view certified{};  // the principal of its certificate; empty if it has none
+  bool tls = false;
+  bool from_page = false;  // a script in a browser has sent it
 };
 
 struct AccessRules {
@@ -29,8 +34,8 @@ struct AccessRules {
 /// Empty if allowed, else a sentence for the 403 response. A page of another site must not read from this server by DNS
 /// rebinding (a foreign name that resolves to loopback), nor open its WebSocket (browsers allow that across origins).
 std::string refuse_read(const AccessRequest& request, const AccessRules& rules);
-/// The rules of refuse_live(), and the token if one is configured. Without a token, only this machine may write, using
-/// one of the server's names.
+/// For a server without logins: the rules of refuse_live(), and the token if one is configured. Without a token, only
+/// this machine may write, using one of the server's names.
 std::string refuse_write(const AccessRequest& request, const AccessRules& rules);
 /// Rules for opening the WebSocket: those of refuse_read(), and the Origin, if there is one, must be this server.
 std::string refuse_live(const AccessRequest& request, const AccessRules& rules);

@@ -24,27 +24,39 @@ constexpr const char* kContentSecurityPolicy =
 
 class HttpSession final : public Session, public std::enable_shared_from_this<HttpSession> {
  public:
-  HttpSession(ServerCore& core, uint64_t id, asio::ip::tcp::socket socket)
-      : core_(core), id_(id), stream_(std::move(socket)) {
+  HttpSession(ServerCore& core, uint64_t id, WebStream stream) : core_(core), id_(id), stream_(std::move(stream)) {
     error_code ignored;
-    auto peer = stream_.socket().remote_endpoint(ignored);
-    peer_loopback_ = peer.address().is_loopback() ||
-                     (peer.address().is_v6() && peer.address().to_v6().is_v4_mapped() &&
-                      asio::ip::make_address_v4(asio::ip::v4_mapped, peer.address().to_v6()).is_loopback());
-    peer_address_ = peer.address().to_string();
+    asio::ip::address peer = stream_.socket().remote_endpoint(ignored).address();
+    if (peer.is_v6() && peer.to_v6().is_v4_mapped())
+      peer = asio::ip::make_address_v4(asio::ip::v4_mapped, peer.to_v6());
+    peer_loopback_ = peer.is_loopback();
+    peer_address_ = peer.to_string();
     stream_.socket().set_option(asio::ip::tcp::no_delay(true), ignored);
   }
 
-  void start() { read_header(); }
-
-  void close() override {
-    error_code ignored;
-    stream_.socket().close(ignored);
+  void start(bool https) {
+    if (!https) return read_header();
+    waiting_since_ms_ = core_.loop->now_ms();
+    stream_.expires_after(core_.options.request_timeout);
+    stream_.accept_tls(core_.options.tls,
+                       [self = shared_from_this()](WebStream::Handshake result) { self->on_handshake(result); });
   }
+
+  void close() override { stream_.close(); }
+  const Caller* receiver() const override { return body_ && caller_ ? &*caller_ : nullptr; }
   std::optional<int64_t> waiting_since_ms() const override { return waiting_since_ms_; }
 
  private:
   using Parser = http::request_parser<http::string_body>;
+
+  void on_handshake(WebStream::Handshake result) {
+    if (result == WebStream::Handshake::failed) return finish();
+    if (result == WebStream::Handshake::plain_text)
+      return reply(text_reply(400, "This port takes only HTTPS: begin the address with https://\n"));
+    const Result<std::string> principal = core_.options.tls->principal_of(*stream_.tls());
+    if (principal && *principal != auth::kAnonymous) certified_ = *principal;
+    read_header();
+  }
 
   void read_header() {
     waiting_since_ms_ = core_.loop->now_ms();
@@ -56,11 +68,47 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
                             [self = shared_from_this()](error_code error, size_t) { self->on_header(error); });
   }
 
+  /// It refers to the parser's header.
+  AccessRequest access() const {
+    const auto& request = parser_->get();
+    const auto header = [&](beast::string_view name) -> std::optional<std::string_view> {
+      const auto found = request.find(name);
+      return found == request.end() ? std::nullopt : std::optional(to_std(found->value()));
+    };
+    return {.host = header("Host").value_or(""),
+            .origin = header("Origin"),
+            .fetch_site = header("Sec-Fetch-Site"),
+            .authorization = header("Authorization"),
+            .peer_loopback = peer_loopback_,
+            .cookie = header("Cookie").value_or(""),
+            .address = peer_address_,
+            .certified = certified_,
+            .tls = stream_.tls() != nullptr,
+            .from_page = header("Origin") || header("X-Requested-With")};
+  }
+
   void on_header(error_code error) {
     if (error) return on_read_error(error);
-    if (!core_.routes.takes_large_body(to_std(parser_->get().target()))) {
-      if (parser_->content_length() > core_.options.body_bytes_max) return on_read_error(http::error::body_limit);
-      parser_->body_limit(core_.options.body_bytes_max);
+    const auto& request = parser_->get();
+    keep_alive_ = request.keep_alive() && !core_.closing;
+    http_version_ = request.version();
+    head_ = request.method() == http::verb::head;
+    core_.routes.admit(to_std(request.method_string()), to_std(request.target()), access(),
+                       [weak = weak_from_this()](Admission admission) {
+                         if (const auto self = weak.lock()) self->on_admission(std::move(admission));
+                       });
+  }
+
+  void on_admission(Admission admission) {
+    caller_ = std::move(admission.caller);
+    if (admission.refusal) {
+      keep_alive_ = keep_alive_ && parser_->is_done();  // its body stays unread
+      return reply(std::move(*admission.refusal));
+    }
+    if (!caller_ || !core_.routes.takes_large_body(to_std(parser_->get().target()))) {
+      const size_t limit = caller_ ? core_.options.body_bytes_max : core_.options.login_bytes_max;
+      if (parser_->content_length() > limit) return on_read_error(http::error::body_limit);
+      parser_->body_limit(limit);
     }
     if (beast::iequals(parser_->get()[http::field::expect], "100-continue")) {
       static constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
@@ -95,31 +143,21 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
   }
 
   void on_request() {
-    waiting_since_ms_.reset();
+    // A login that is being checked may have to make room like an idle connection.
+    if (caller_) waiting_since_ms_.reset();
     const auto& request = parser_->get();
-    keep_alive_ = request.keep_alive() && !core_.closing;
-    http_version_ = request.version();
-    head_ = request.method() == http::verb::head;
     none_match_ = std::string(to_std(request[http::field::if_none_match]));
     gzip_ = to_std(request[http::field::accept_encoding]).find("gzip") != std::string_view::npos;
-    auto header = [&](http::field name) -> std::optional<std::string_view> {
-      auto found = request.find(name);
-      if (found == request.end()) return std::nullopt;
-      return to_std(found->value());
-    };
     Request in;
-    auto fetch_site = request.find("Sec-Fetch-Site");
-    AccessRequest access = {to_std(request[http::field::host]), header(http::field::origin), std::nullopt,
-                            header(http::field::authorization), peer_loopback_};
-    if (fetch_site != request.end()) access.fetch_site = to_std(fetch_site->value());
+    const AccessRequest sender = access();
     in.method = std::string(to_std(request.method_string()));
     in.path = std::string(to_std(request.target()));
     const std::string_view type = to_std(request[http::field::content_type]), media = type.substr(0, type.find(';'));
     in.content_type = ascii_lower(media).append(type.substr(media.size()));
     in.content_encoding = std::string(to_std(request[http::field::content_encoding]));
 
-    if (beast::websocket::is_upgrade(request) && in.path.substr(0, in.path.find('?')) == "/v1/live") {
-      if (auto why = refuse_live(access, core_.routes.rules()); !why.empty()) {
+    if (caller_ && beast::websocket::is_upgrade(request) && in.path.substr(0, in.path.find('?')) == "/v1/live") {
+      if (auto why = refuse_live(sender, core_.routes.rules()); !why.empty()) {
         keep_alive_ = false;
         return reply(error_reply(403, "permission_denied", why));
       }
@@ -128,14 +166,14 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
         return reply(error_reply(503, "limit_reached", "too many pages are open"));
       }
       stream_.expires_never();
-      return core_.add_ws(id_, stream_.release_socket(), parser_->release());
+      core_.sessions[id_] = make_ws_session(core_, id_, std::move(stream_), std::move(*caller_), parser_->release());
+      return;
     }
     in.address = peer_address_;
     in.body = std::move(parser_->get().body());
     answered_ = false;
-    core_.routes.handle(std::move(in), access, [&core = core_, id = id_, weak = weak_from_this()](HttpReply out) {
+    core_.routes.handle(std::move(in), sender, caller_, [weak = weak_from_this()](HttpReply out) {
       // Called on the web thread while the core lives; the session may have closed meanwhile.
-      (void)core, (void)id;
       if (auto self = weak.lock()) self->reply(std::move(out));
     });
     // No I/O is in flight while the backend works, so it is the core's table that keeps this session alive.
@@ -198,8 +236,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     if (error) return finish();
     if (body_) return pull();
     if (keep_alive_ && !core_.closing) return read_header();
-    error_code ignored;
-    stream_.socket().shutdown(asio::ip::tcp::socket::shutdown_send, ignored);
+    stream_.shut_down();
     linger();
   }
 
@@ -212,6 +249,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
 
   void pull() {
     waiting_since_ms_.reset();
+    stream_.expires_never();
     body_->next([loop = core_.loop, weak = weak_from_this()](std::string bytes, BodyStream::State state) {
       loop->post([weak, bytes = std::move(bytes), state]() mutable {
         if (const auto self = weak.lock(); self && self->body_) self->write_piece(std::move(bytes), state);
@@ -249,7 +287,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
 
   ServerCore& core_;
   const uint64_t id_;
-  beast::tcp_stream stream_;
+  WebStream stream_;
   beast::flat_buffer buffer_;
   std::optional<Parser> parser_;
   std::unique_ptr<http::response<http::string_body>> response_;
@@ -257,7 +295,8 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
   std::shared_ptr<BodyStream> body_;  // while more of it follows
   std::string none_match_, sink_, piece_;
   size_t lingered_ = 0;
-  std::string peer_address_;
+  std::string peer_address_, certified_;
+  std::optional<Caller> caller_;  // of the latest request
   std::optional<int64_t> waiting_since_ms_;
   unsigned http_version_ = 11;
   bool peer_loopback_ = false, keep_alive_ = false, head_ = false, gzip_ = false, answered_ = true;
@@ -265,9 +304,9 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
 
 }  // namespace
 
-std::shared_ptr<Session> make_http_session(ServerCore& core, uint64_t id, asio::ip::tcp::socket socket) {
-  auto session = std::make_shared<HttpSession>(core, id, std::move(socket));
-  session->start();
+std::shared_ptr<Session> make_http_session(ServerCore& core, uint64_t id, WebStream stream, bool https) {
+  auto session = std::make_shared<HttpSession>(core, id, std::move(stream));
+  session->start(https);
   return session;
 }
 

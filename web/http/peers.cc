@@ -17,6 +17,9 @@ service::Route peer_route(io::Runtime& loop, service::Backend& backend, std::str
                                                                                   const service::Respond& respond) {
     if (query_value(request.query, "cluster") != cluster_id)
       return respond(service::error_reply(404, "not_found", "'cluster' is not the id of this node's cluster"));
+    if (const std::string wanted = query_value(request.query, "node");
+        !wanted.empty() && wanted != std::to_string(node))
+      return respond(service::error_reply(404, "not_found", "'node' is not the id of this node"));
     loop.post([&backend, node, respond] {
       service::Reply reply = service::json_reply(
           JsonWriter().begin_object().field("node", node).field("ready", backend.ready()).end_object().take());
@@ -28,9 +31,10 @@ service::Route peer_route(io::Runtime& loop, service::Backend& backend, std::str
           handle};
 }
 
-std::string url_of(const io::Endpoint& endpoint) {
+std::string url_of(const Endpoint& endpoint) {
   const bool v6 = endpoint.host.find(':') != std::string::npos;
-  return fmt::format("http://{}:{}", v6 ? "[" + endpoint.host + "]" : endpoint.host, endpoint.port);
+  return fmt::format("{}://{}:{}", endpoint.https ? "https" : "http", v6 ? "[" + endpoint.host + "]" : endpoint.host,
+                     endpoint.port);
 }
 
 std::string authority_of(std::string_view url) { return std::string(url.substr(url.find("://") + 3)); }

@@ -5,22 +5,24 @@
 #include "base/io/runtime.h"
 #include "base/service/backend.h"
 #include "base/service/routes.h"
+#include "web/http/server.h"
 
 /// How a page whose node has failed finds the other nodes.
 namespace weir::web {
 
-/// The page may load from and connect to its own node only, except for one path. The host of that is left open, because
-/// a policy is fixed when the page loads: nodes that are down then, or join later, must be within it.
+/// The page may load from and connect to its own node only, except for two paths. The host of those is left open,
+/// because a policy is fixed when the page loads: nodes that are down then, or join later, must be within it.
 inline constexpr const char* kPagePolicy =
-    "default-src 'self'; connect-src 'self' http://*:*/v1/peer https://*:*/v1/peer; img-src 'self' data:; "
+    "default-src 'self'; connect-src 'self' http://*:*/v1/peer https://*:*/v1/peer http://*:*/readyz "
+    "https://*:*/readyz; img-src 'self' data:; "
     "object-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
-/// `GET /v1/peer?cluster=ID`: the only response that a page of another origin may read, and only if it knows the
-/// cluster's id. It comes from the event loop, so a node that hangs gives none.
+/// `GET /v1/peer?cluster=ID`: a page of another origin may read the response, but only if it knows the cluster's id. It
+/// comes from the event loop, so a node that hangs gives none. With `node=ID`, that must be this node.
 service::Route peer_route(io::Runtime& loop, service::Backend& backend, std::string cluster_id, BrokerId node);
 
 /// "http://[::1]:8080"
-std::string url_of(const io::Endpoint& endpoint);
+std::string url_of(const Endpoint& endpoint);
 /// The "host:port" of a URL without a path.
 std::string authority_of(std::string_view url);
 /// The value of weir.http.advertised.url without a final slash; empty if it is not set. Errors: invalid_config.

@@ -1,6 +1,7 @@
 #pragma once
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -9,6 +10,7 @@
 #include "base/service/routes.h"
 #include "web/http/access.h"
 #include "web/http/assets.h"
+#include "web/http/gate.h"
 #include "web/live/hub.h"
 #include "web/live/views.h"
 
@@ -20,28 +22,38 @@ struct HttpReply : Reply {
   const Asset* asset = nullptr;  // instead of the body
 };
 
+/// The verdict on a request's header. With neither member, the request goes to one of the routes that need no login.
+struct Admission {
+  std::optional<Caller> caller{};
+  std::optional<Reply> refusal{};
+};
+
 /// Maps HTTP requests to responses: the page, the views of the node, and the routes of its services. One per server, on
-/// the web thread.
+/// the web thread, where it calls each `done` once, now or later.
 class Routes {
  public:
   using Done = std::function<void(HttpReply)>;
-  Routes(Hub& hub, Backend& backend, const RouteTable& table, AccessRules rules, std::shared_ptr<Loop> loop)
-      : hub_(hub), backend_(backend), table_(table), rules_(std::move(rules)), loop_(std::move(loop)) {}
+  /// Serves the routes of `table`, and adds those of the views.
+  Routes(Hub& hub, Backend& backend, Gate& gate, RouteTable table, AccessRules rules, std::shared_ptr<Loop> loop);
 
-  /// The request's path still has its query. `done` is called once, now or later, on the web thread.
-  void handle(Request request, const AccessRequest& access, Done done);
+  /// Comes before the body is read.
+  void admit(std::string_view method, std::string_view target, const AccessRequest& access,
+             std::function<void(Admission)> done);
+  /// The request's path still has its query. `caller` is that of its admission.
+  void handle(Request request, const AccessRequest& access, const std::optional<Caller>& caller, Done done);
   const AccessRules& rules() const { return rules_; }
   /// Whether the target takes metrics, whose bodies may be larger than others.
   bool takes_large_body(std::string_view target) const;
 
  private:
-  void get(std::string_view path, std::string_view query, Done done);
-  void get_v1(std::string_view path, std::string_view query, Done done);
+  void tell_readiness(const std::string& query, Done done);
+  void call(Request request, const AccessRequest& access, const Caller& caller, Done done);
   Respond on_web_thread(Done done) const;
 
   Hub& hub_;
   Backend& backend_;
-  const RouteTable& table_;
+  Gate& gate_;
+  RouteTable table_;
   AccessRules rules_;
   std::shared_ptr<Loop> loop_;
 };

@@ -3,8 +3,10 @@
 #include <pthread.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <csignal>
 #include <cstdio>
 #include <mutex>
 #include <random>
@@ -91,35 +93,38 @@ uint64_t wall_ms() {
 
 }  // namespace
 
-void ServerCore::accept(tcp::acceptor& acceptor) {
-  acceptor.async_accept([this, &acceptor](error_code error, tcp::socket socket) {
+void ServerCore::accept(tcp::acceptor& acceptor, bool https) {
+  acceptor.async_accept([this, &acceptor, https](error_code error, tcp::socket socket) {
     if (closing || error == asio::error::operation_aborted) return;
     if (error) {  // probably out of file descriptors: leave new connections to the kernel's queue for a moment
-      return loop->after(std::chrono::milliseconds(100), [this, &acceptor] {
-        if (!closing) accept(acceptor);
+      return loop->after(std::chrono::milliseconds(100), [this, &acceptor, https] {
+        if (!closing) accept(acceptor, https);
       });
     }
     if (sessions.size() < options.connections_max || make_room()) {
-      add_http(std::move(socket));
-    } else {
+      add_http(std::move(socket), https);
+    } else if (!https) {
       static constexpr std::string_view kFull =
           "HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\nRetry-After: 5\r\nConnection: close\r\n\r\n";
       error_code ignored;
       socket.non_blocking(true, ignored);
       socket.write_some(asio::buffer(kFull), ignored);
     }
-    accept(acceptor);
+    accept(acceptor, https);
   });
 }
 
-void ServerCore::add_http(tcp::socket socket) {
+void ServerCore::add_http(tcp::socket socket, bool https) {
   uint64_t id = next_session++;
-  sessions[id] = make_http_session(*this, id, std::move(socket));
+  sessions[id] = make_http_session(*this, id, WebStream(std::move(socket)), https);
+  if (options.login_required && !watching_logins) watch_logins();
 }
 
-void ServerCore::add_ws(uint64_t id, tcp::socket socket,
-                        boost::beast::http::request<boost::beast::http::string_body> request) {
-  sessions[id] = make_ws_session(*this, id, std::move(socket), std::move(request));
+void ServerCore::watch_logins() {
+  for (const auto& [id, session] : sessions)
+    if (const Caller* caller = session->receiver(); caller && !gate->holds(*caller)) session->close();
+  watching_logins = !sessions.empty();
+  if (watching_logins) loop->after(std::chrono::milliseconds(200), [this] { watch_logins(); });
 }
 
 void ServerCore::remove(uint64_t id) { sessions.erase(id); }
@@ -161,6 +166,8 @@ WebServer::~WebServer() { stop(); }
 Status WebServer::start(const std::vector<Endpoint>& listen, Backend& backend, const RouteTable& routes,
                         WebOptions options) {
   CHECK(!impl_, "a WebServer is started once");
+  CHECK(options.authority || !options.login_required, "logins need an authority");
+  CHECK(options.tls || std::ranges::none_of(listen, &Endpoint::https), "https needs a context");
   auto impl = std::make_unique<Impl>();
   impl->backend = &backend;
 
@@ -177,16 +184,20 @@ Status WebServer::start(const std::vector<Endpoint>& listen, Backend& backend, c
     if (!acceptor) return acceptor.error();
     error_code error;
     auto bound = acceptor->local_endpoint(error);
-    impl->endpoints.push_back({endpoint.host, bound.port()});
+    impl->endpoints.push_back({endpoint.host, bound.port(), endpoint.https});
     acceptors.push_back(std::move(*acceptor));
   }
   impl->core = std::make_unique<ServerCore>(backend, routes, std::move(options), std::move(rules), impl->loop, impl->io,
                                             wall_ms(), random_epoch());
   impl->core->acceptors = std::move(acceptors);
-  for (auto& acceptor : impl->core->acceptors) impl->core->accept(acceptor);
+  for (size_t i = 0; i < listen.size(); ++i) impl->core->accept(impl->core->acceptors[i], listen[i].https);
   backend.set_series_sink(impl->core->hub->series_sink());
   impl->thread = std::thread([&io = impl->io] {
     pthread_setname_np(pthread_self(), "weir-web");
+    sigset_t broken_pipe;  // OpenSSL writes without MSG_NOSIGNAL
+    sigemptyset(&broken_pipe);
+    sigaddset(&broken_pipe, SIGPIPE);
+    pthread_sigmask(SIG_BLOCK, &broken_pipe, nullptr);
     io.run();
   });
   impl_ = std::move(impl);

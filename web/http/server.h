@@ -7,27 +7,39 @@
 #include <string>
 #include <vector>
 
-#include "base/io/net.h"
+#include "base/auth/logins.h"
 #include "base/service/routes.h"
+#include "base/tls/context.h"
 #include "base/util/result.h"
 #include "web/live/views.h"
 
 namespace weir::web {
 
-using io::Endpoint;
+/// Where the server listens.
+struct Endpoint {
+  std::string host;
+  uint16_t port = 0;
+  bool https = false;
+};
 
-/// "http://127.0.0.1:8080", "127.0.0.1:8080", "[::1]:0", ":8080" (all addresses) → Endpoint. One element of
-/// weir.http.listeners.
+/// "https://a:8443", "http://127.0.0.1:8080", "127.0.0.1:8080", "[::1]:0", ":8080" (all addresses) → Endpoint. One
+/// element of weir.http.listeners.
 Result<Endpoint> parse_endpoint(std::string_view text);
 
 struct WebOptions {
-  std::optional<std::string> token;  // if set, every write needs "Authorization: Bearer TOKEN"; if not, only loopback
-                                     // may write
-  std::vector<std::string> allowed_hosts;  // further names under which browsers may reach this server
+  /// "Authorization: Bearer TOKEN" allows everything. Without logins every write needs it, or, if it is not set, must
+  /// come from loopback.
+  std::optional<std::string> token;
+  bool login_required = false;
+  auth::Authority* authority = nullptr;     // needed for logins; null: nobody's rights are limited
+  auth::Logins* logins = nullptr;           // null: there are no users with passwords or JSON Web Tokens
+  std::shared_ptr<const tls::Context> tls;  // needed for endpoints with https
+  std::vector<std::string> allowed_hosts;   // further names under which browsers may reach this server
   size_t connections_max = 512;
   size_t subscriptions_max = 32;  // per WebSocket
   size_t header_bytes_max = 16 * 1024;
   size_t body_bytes_max = 256 * 1024;
+  size_t login_bytes_max = 16 * 1024;            // body of a request without a login
   size_t metrics_bytes_max = 4 * 1024 * 1024;    // body of a request with metrics
   size_t message_bytes_max = 16 * 1024;          // a WebSocket message from a browser
   size_t series_bytes_max = 64 * 1024 * 1024;    // rows kept for pages that open later
@@ -49,8 +61,9 @@ class WebServer {
   WebServer(const WebServer&) = delete;
   WebServer& operator=(const WebServer&) = delete;
 
-  /// Binds all endpoints, starts the thread and hands the backend its series sink. `backend` and `routes` outlive the
-  /// server. Errors: busy_address, permission_denied, invalid_argument (a name that does not resolve).
+  /// Binds all endpoints, starts the thread and hands the backend its series sink. `backend` and the handlers of
+  /// `routes` outlive the server, which copies the table. Errors: busy_address, permission_denied, invalid_argument (a
+  /// name that does not resolve).
   Status start(const std::vector<Endpoint>& listen, Backend& backend, const RouteTable& routes,
                WebOptions options = {});
   /// The endpoints as bound, in the order given (port 0 replaced).

@@ -2,7 +2,6 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
-#include <boost/beast/core/tcp_stream.hpp>
 #include <boost/beast/http/message.hpp>
 #include <boost/beast/http/string_body.hpp>
 #include <map>
@@ -12,9 +11,11 @@
 #include <vector>
 
 #include "web/http/routes.h"
+#include "web/http/stream.h"
 #include "web/live/hub.h"
 
-/// Private to server.cc, http_session.cc and ws_session.cc: the only files of this folder that see Boost.
+/// Private to server.cc, http_session.cc and ws_session.cc: with stream.cc, the only files of this folder that see
+/// Boost.
 namespace weir::web {
 
 inline std::string_view to_std(boost::beast::string_view text) { return {text.data(), text.size()}; }
@@ -28,6 +29,8 @@ class Session {
   /// When the connection began to wait for its peer to send a request or read a response. nullopt while the peer waits
   /// for this server, and for a WebSocket.
   virtual std::optional<int64_t> waiting_since_ms() const { return std::nullopt; }
+  /// To whom it keeps sending, by a WebSocket or a body that is made while it is sent; otherwise null.
+  virtual const Caller* receiver() const = 0;
 };
 
 /// The state of a running server, used on the web thread only.
@@ -39,14 +42,15 @@ struct ServerCore {
         options(std::move(options_in)),
         loop(std::move(loop_in)),
         hub(std::make_shared<Hub>(loop, backend, options, first_seq, std::move(epoch))),
-        routes(*hub, backend, table, std::move(rules), loop) {}
+        gate(std::make_shared<Gate>(options, loop)),
+        routes(*hub, backend, *gate, table, std::move(rules), loop) {}
 
-  void accept(boost::asio::ip::tcp::acceptor& acceptor);
-  void add_http(boost::asio::ip::tcp::socket socket);
-  void add_ws(uint64_t id, boost::asio::ip::tcp::socket socket,
-              boost::beast::http::request<boost::beast::http::string_body> request);
+  void accept(boost::asio::ip::tcp::acceptor& acceptor, bool https);
+  void add_http(boost::asio::ip::tcp::socket socket, bool https);
   void remove(uint64_t id);
   void close_all();
+  /// Closes the connections that keep sending to somebody whose login has ended, for as long as there are connections.
+  void watch_logins();
   /// Closes the connection that has waited longest for its peer, so that idle ones keep nobody out. Returns false if no
   /// connection is waiting.
   bool make_room();
@@ -58,15 +62,16 @@ struct ServerCore {
   WebOptions options;
   std::shared_ptr<Loop> loop;
   std::shared_ptr<Hub> hub;
+  std::shared_ptr<Gate> gate;
   Routes routes;
   std::vector<boost::asio::ip::tcp::acceptor> acceptors;
   std::map<uint64_t, std::shared_ptr<Session>> sessions;
   uint64_t next_session = 1;
-  bool closing = false;
+  bool closing = false, watching_logins = false;
 };
 
-std::shared_ptr<Session> make_http_session(ServerCore& core, uint64_t id, boost::asio::ip::tcp::socket socket);
-std::shared_ptr<Session> make_ws_session(ServerCore& core, uint64_t id, boost::asio::ip::tcp::socket socket,
+std::shared_ptr<Session> make_http_session(ServerCore& core, uint64_t id, WebStream stream, bool https);
+std::shared_ptr<Session> make_ws_session(ServerCore& core, uint64_t id, WebStream stream, Caller caller,
                                          boost::beast::http::request<boost::beast::http::string_body> request);
 
 }  // namespace weir::web

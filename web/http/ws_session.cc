@@ -20,13 +20,12 @@ constexpr int kSendBufferBytes = 128 * 1024;  // the most that the kernel holds 
 
 class WsSession final : public Session, public LiveClient, public std::enable_shared_from_this<WsSession> {
  public:
-  WsSession(ServerCore& core, uint64_t id, asio::ip::tcp::socket socket, http::request<http::string_body> request)
-      : core_(core), id_(id), stream_(std::move(socket)), request_(std::move(request)) {}
+  WsSession(ServerCore& core, uint64_t id, WebStream stream, Caller caller, http::request<http::string_body> request)
+      : core_(core), id_(id), stream_(std::move(stream)), caller_(std::move(caller)), request_(std::move(request)) {}
 
   void start() {
     error_code ignored;
-    beast::get_lowest_layer(stream_).socket().set_option(asio::socket_base::send_buffer_size(kSendBufferBytes),
-                                                         ignored);
+    stream_.next_layer().socket().set_option(asio::socket_base::send_buffer_size(kSendBufferBytes), ignored);
     websocket::stream_base::timeout timeout{core_.options.request_timeout, 2 * core_.options.ping_interval,
                                             true};  // pings at half of the idle time
     stream_.set_option(timeout);
@@ -37,10 +36,11 @@ class WsSession final : public Session, public LiveClient, public std::enable_sh
     stream_.text(true);
     stream_.async_accept(request_, [self = shared_from_this()](error_code error) {
       if (error || self->closed_) return self->finish();
-      self->core_.hub->attach(self.get());
+      self->core_.hub->attach(self.get(), self->caller_.rights);
+      self->request_ = {};  // it holds the credentials
       self->attached_ = true;
       JsonWriter w;
-      w.begin_object().field("op", "hello").field("epoch", self->core_.hub->epoch()).end_object();
+      w.begin_object().field("op", "hello").field("epoch", self->core_.hub->epoch(self.get())).end_object();
       self->send_reply(w.take());
       self->read();
     });
@@ -50,9 +50,9 @@ class WsSession final : public Session, public LiveClient, public std::enable_sh
 
   void close() override {
     closed_ = true;
-    error_code ignored;
-    beast::get_lowest_layer(stream_).socket().close(ignored);
+    stream_.next_layer().close();
   }
+  const Caller* receiver() const override { return &caller_; }
 
  private:
   void read() {
@@ -121,7 +121,8 @@ class WsSession final : public Session, public LiveClient, public std::enable_sh
 
   ServerCore& core_;
   const uint64_t id_;
-  websocket::stream<beast::tcp_stream> stream_;
+  websocket::stream<WebStream> stream_;
+  const Caller caller_;
   http::request<http::string_body> request_;
   beast::flat_buffer buffer_;
   std::deque<std::string> replies_;
@@ -131,9 +132,9 @@ class WsSession final : public Session, public LiveClient, public std::enable_sh
 
 }  // namespace
 
-std::shared_ptr<Session> make_ws_session(ServerCore& core, uint64_t id, asio::ip::tcp::socket socket,
+std::shared_ptr<Session> make_ws_session(ServerCore& core, uint64_t id, WebStream stream, Caller caller,
                                          http::request<http::string_body> request) {
-  auto session = std::make_shared<WsSession>(core, id, std::move(socket), std::move(request));
+  auto session = std::make_shared<WsSession>(core, id, std::move(stream), std::move(caller), std::move(request));
   session->start();
   return session;
 }

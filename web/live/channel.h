@@ -3,6 +3,7 @@
 #include <deque>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -11,11 +12,15 @@
 
 namespace weir::web {
 
+/// Outputs of jobs, each as the job and the topic.
+using JobOutputs = std::set<std::pair<std::string, std::string>>;
+
 /// What a subscriber wants to see. A prefix selects the items whose keys start with it (and "meta").
 struct SubscriptionFilter {
-  std::string prefix;               // keyed channels: "orders/" = the partitions of orders
-  std::string job;                  // series: only this job
-  std::optional<int64_t> range_ms;  // series: only windows that end this close to the newest one's end
+  std::string prefix{};                         // keyed channels: "orders/" = the partitions of orders
+  std::string job{};                            // series: only this job
+  std::optional<int64_t> range_ms{};            // series: only windows that end this close to the newest one's end
+  std::shared_ptr<const JobOutputs> outputs{};  // series: those that the user may read; null: all
 };
 
 /// A channel whose content is a set of items by key. It remembers the last deltas, so that a client that returns with

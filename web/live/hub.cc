@@ -13,6 +13,7 @@ constexpr int64_t kStaleMs = 2000;  // one older than this is not shown to a new
 constexpr int64_t kPollTimeoutMs = 5000;
 constexpr int64_t kTickMs = 100;
 constexpr size_t kInboxRowsMax = 200'000;
+constexpr size_t kSharedDeltaBytes = 8 * 1024 * 1024, kOwnDeltaBytes = 512 * 1024;  // for each channel
 constexpr std::string_view kSeriesChannel = "series";
 }  // namespace
 
@@ -76,6 +77,7 @@ Hub::Hub(std::shared_ptr<Loop> loop, Backend& backend, const WebOptions& options
   add_channel("jobs", job_items, 500);
   add_source(&Backend::poll_health);
   add_channel("health", health_items, 500);
+  add_audience(epoch_, auth::Rights());
 }
 
 template <class View>
@@ -85,9 +87,32 @@ void Hub::add_source(void (Backend::*poll)(ViewCallback<View>)) {
 
 template <class View>
 void Hub::add_channel(const char* name, Items (*items)(const View&), int64_t interval_ms) {
-  auto& source = std::get<Source<View>>(sources_);
-  auto added = channels_.try_emplace(name, LiveChannel{Channel(name, first_seq_, options_.resume_deltas_max), &source});
-  source.feeds.push_back({&added.first->second, items, interval_ms});
+  std::get<Source<View>>(sources_).feeds.push_back({name, items, interval_ms});
+}
+
+Audience& Hub::add_audience(std::string epoch, const auth::Rights& rights) {
+  Audience& audience = audiences_.emplace_back(Audience{std::move(epoch), Sight(rights), rights.version()});
+  const size_t delta_bytes = audience.sight.unlimited() ? kSharedDeltaBytes : kOwnDeltaBytes;
+  const auto add_channels = [&](const auto& source) {
+    for (const auto& feed : source.feeds) {
+      Channel items(feed.channel, first_seq_, options_.resume_deltas_max, delta_bytes);
+      audience.channels.try_emplace(feed.channel, LiveChannel{std::move(items), &source});
+    }
+  };
+  std::apply([&](const auto&... source) { (add_channels(source), ...); }, sources_);
+  return audience;
+}
+
+void Hub::follow_rights(Audience& audience) {
+  const uint64_t version = audience.sight.rights().version();
+  if (std::exchange(audience.version, version) == version) return;
+  audience.sight = Sight(audience.sight.rights());
+  audience.outputs = nullptr;
+  for (auto& [name, channel] : audience.channels) channel.items.clear();
+  for (auto& [socket, client] : clients_) {
+    if (client.audience != &audience) continue;
+    for (Subscription& s : client.subscriptions) s.snapshot_due = s.gap = true;
+  }
 }
 
 std::shared_ptr<SeriesSink> Hub::series_sink() {
@@ -95,21 +120,36 @@ std::shared_ptr<SeriesSink> Hub::series_sink() {
   return inbox_;
 }
 
-void Hub::attach(LiveClient* client) { clients_[client].socket = client; }
+void Hub::attach(LiveClient* client, const auth::Rights& rights) {
+  Audience* audience = &audiences_.front();
+  if (!rights.unlimited()) {
+    const auto same = std::find_if(std::next(audiences_.begin()), audiences_.end(),
+                                   [&](const Audience& a) { return a.sight.rights().who() == rights.who(); });
+    audience = same != audiences_.end() ? &*same
+                                        : &add_audience(epoch_ + "-" + std::to_string(next_audience_++), rights);
+  }
+  ++audience->clients;
+  clients_[client].audience = audience;
+}
 
 void Hub::detach(LiveClient* client) {
   auto found = clients_.find(client);
   if (found == clients_.end()) return;
   for (const auto& s : found->second.subscriptions)
-    if (s.channel) --s.channel->subscribers;
+    if (s.watched) --s.watched->subscribers;
+  --found->second.audience->clients;
   clients_.erase(found);
+  audiences_.remove_if([](const Audience& a) { return a.clients == 0 && !a.sight.unlimited(); });
 }
 
 Status Hub::subscribe(LiveClient* client, const LiveRequest& request) {
-  auto channel = channels_.find(request.channel);
-  if (channel == channels_.end() && request.channel != kSeriesChannel) {
+  Audience& audience = *clients_.at(client).audience;
+  follow_rights(audience);
+  auto& channels = audience.channels;
+  auto channel = channels.find(request.channel);
+  if (channel == channels.end() && request.channel != kSeriesChannel) {
     std::string names;
-    for (const auto& c : channels_) names += c.first + ", ";
+    for (const auto& c : channels) names += c.first + ", ";
     return Error(ErrorCode::invalid_request, "web",
                  "no channel '" + request.channel + "': " + names.append(kSeriesChannel));
   }
@@ -119,13 +159,16 @@ Status Hub::subscribe(LiveClient* client, const LiveRequest& request) {
     return Error(ErrorCode::limit_reached, "web",
                  "at most " + std::to_string(options_.subscriptions_max) + " subscriptions");
   }
-  Subscription s{request.id, channel == channels_.end() ? nullptr : &channel->second, request.filter};
-  bool same_life = request.epoch.empty() || request.epoch == epoch_;
+  const bool limited = !audience.sight.unlimited();
+  LiveChannel* own = channel == channels.end() ? nullptr : &channel->second;
+  Subscription s{request.id, own, own || !limited ? own : &channels.at("jobs"), request.filter};
+  bool same_life = request.epoch == audience.epoch || (request.epoch.empty() && !limited);
   if (request.from_seq && same_life) {
+    // Which rows a limited user got up to that number is not known.
     bool known = s.channel ? s.channel->items.can_resume(*request.from_seq) && !s.channel->items.empty()
-                           : series_.can_resume(*request.from_seq);
+                           : !limited && series_.can_resume(*request.from_seq);
     if (known) {
-      s.sent_seq = *request.from_seq;
+      s.told_seq = s.sent_seq = *request.from_seq;
       s.snapshot_due = false;
       s.announce = true;
     } else {
@@ -133,7 +176,7 @@ Status Hub::subscribe(LiveClient* client, const LiveRequest& request) {
     }
   }
   s.wait_fresh = s.channel && s.snapshot_due && is_stale(*s.channel);
-  if (s.channel) ++s.channel->subscribers;
+  if (s.watched) ++s.watched->subscribers;
   subscriptions.push_back(std::move(s));
   ensure_tick();
   client->wake();
@@ -145,7 +188,7 @@ void Hub::unsubscribe(LiveClient* client, int64_t id) {
   auto found = std::find_if(subscriptions.begin(), subscriptions.end(),
                             [&](const Subscription& s) { return s.id == id; });
   if (found == subscriptions.end()) return;
-  if (found->channel) --found->channel->subscribers;
+  if (found->watched) --found->watched->subscribers;
   subscriptions.erase(found);
 }
 
@@ -153,10 +196,11 @@ std::string Hub::next_message(LiveClient* socket) {
   auto found = clients_.find(socket);
   if (found == clients_.end()) return {};
   auto& client = found->second;
+  follow_rights(*client.audience);
   size_t count = client.subscriptions.size();
   for (size_t i = 0; i < count; ++i) {
     auto& subscription = client.subscriptions[(client.turn + i) % count];
-    if (auto message = message_for(subscription); !message.empty()) {
+    if (auto message = message_for(subscription, *client.audience); !message.empty()) {
       client.turn = (client.turn + i + 1) % count;
       return message;
     }
@@ -164,23 +208,30 @@ std::string Hub::next_message(LiveClient* socket) {
   return {};
 }
 
-std::string Hub::message_for(Subscription& s) {
-  auto produce = [&](const auto& channel) -> std::string {
+std::string Hub::message_for(Subscription& s, const Audience& audience) {
+  auto produce = [&](const auto& channel, const auto& delta_since) -> std::string {
     if (!s.snapshot_due && !channel.can_resume(s.sent_seq)) s.snapshot_due = s.gap = true;
     uint64_t from = std::exchange(s.sent_seq, channel.seq());
     if (std::exchange(s.snapshot_due, false))
-      return channel.snapshot(s.id, s.filter, epoch_, std::exchange(s.gap, false));
+      return channel.snapshot(s.id, s.filter, audience.epoch, std::exchange(s.gap, false));
     bool announce = std::exchange(s.announce, false);
     if (from == channel.seq() && !announce) return {};
-    auto delta = channel.delta(s.id, from, s.filter);
+    auto delta = delta_since(from);
     if (!delta.empty() || !announce) return delta;
     return "{\"op\":\"delta\",\"id\":" + std::to_string(s.id) + ",\"prev\":" + std::to_string(from) +
            ",\"seq\":" + std::to_string(channel.seq()) + ",\"set\":{},\"changes\":[]}";
   };
-  if (!s.channel) return produce(series_);
+  if (!s.channel) {
+    if (!audience.sight.unlimited() && !audience.outputs) return {};
+    s.filter.outputs = audience.outputs;
+    std::string message = produce(series_,
+                                  [&](uint64_t from) { return series_.delta(s.id, from, s.filter, s.told_seq); });
+    if (!message.empty()) s.told_seq = s.sent_seq;
+    return message;
+  }
   const Channel& channel = s.channel->items;
   if (s.snapshot_due && (s.wait_fresh || channel.empty())) return {};
-  return produce(channel);
+  return produce(channel, [&](uint64_t from) { return channel.delta(s.id, from, s.filter); });
 }
 
 template <class View>
@@ -205,6 +256,7 @@ void Hub::get(ViewCallback<View> done) {
 template void Hub::get(ViewCallback<ClusterView>);
 template void Hub::get(ViewCallback<GroupsView>);
 template void Hub::get(ViewCallback<JobsView>);
+template void Hub::get(ViewCallback<DiagnosisView>);
 
 void Hub::forget_views() {
   const auto forget = [this](auto& source) {
@@ -236,8 +288,8 @@ void Hub::answered(Source<View>& source, const Result<std::shared_ptr<const View
   if (view.ok() && *view) {
     if (first_after_write == UINT64_MAX) source.view = *view;
     source.done_ms = loop_->now_ms();
-    for (const auto& feed : source.feeds)
-      if (feed.channel->subscribers > 0) refreshed(feed.channel, feed.channel->items.update(feed.items(**view)));
+    // A client that is woken may leave, but only in a later turn.
+    for (Audience& audience : audiences_) show(source, **view, audience);
   }
   for (auto& [id, done] : waiters) {
     if (id >= first_after_write)
@@ -250,6 +302,31 @@ void Hub::answered(Source<View>& source, const Result<std::shared_ptr<const View
       done(*view);
   }
   if (!source.waiters.empty()) ask(source);
+}
+
+template <class View>
+void Hub::show(const Source<View>& source, const View& whole, Audience& audience) {
+  follow_rights(audience);
+  std::optional<View> reduced;
+  for (const auto& feed : source.feeds) {
+    LiveChannel& channel = audience.channels.at(feed.channel);
+    if (channel.subscribers == 0) continue;
+    if (!reduced && !audience.sight.unlimited()) reduced = audience.sight.of(whole);
+    refreshed(&channel, channel.items.update(feed.items(reduced ? *reduced : whole)));
+  }
+  if constexpr (std::is_same_v<View, JobsView>) {
+    if (reduced) set_outputs(audience, readable_outputs(*reduced, audience.sight));
+  }
+}
+
+void Hub::set_outputs(Audience& audience, std::shared_ptr<const JobOutputs> outputs) {
+  if (audience.outputs && *audience.outputs == *outputs) return;
+  audience.outputs = std::move(outputs);
+  for (auto& [socket, client] : clients_) {
+    if (client.audience != &audience) continue;
+    for (Subscription& s : client.subscriptions) s.snapshot_due |= s.channel == nullptr;
+  }
+  refreshed(nullptr, true);
 }
 
 void Hub::refreshed(const LiveChannel* channel, bool changed) {
@@ -275,9 +352,11 @@ bool Hub::is_stale(const LiveChannel& channel) {
 template <class View>
 bool Hub::keep_fresh(Source<View>& source) {
   int64_t interval_ms = INT64_MAX;
-  for (const auto& feed : source.feeds)
-    if (feed.channel->subscribers > 0)
-      interval_ms = std::min(interval_ms, feed.channel->items.empty() ? kTickMs : feed.interval_ms);
+  for (const Audience& audience : audiences_) {
+    for (const auto& feed : source.feeds)
+      if (const LiveChannel& channel = audience.channels.at(feed.channel); channel.subscribers > 0)
+        interval_ms = std::min(interval_ms, channel.items.empty() ? kTickMs : feed.interval_ms);
+  }
   if (interval_ms == INT64_MAX) return false;
   // Five milliseconds of tolerance: otherwise a tick that comes slightly early would halve the rate.
   if (!source.in_flight && loop_->now_ms() - source.asked_ms >= interval_ms - 5) ask(source);
@@ -290,6 +369,7 @@ void Hub::ensure_tick() {
 }
 
 void Hub::tick() {
+  for (Audience& audience : audiences_) follow_rights(audience);
   ticking_ = std::apply([this](auto&... source) { return (keep_fresh(source) | ...); }, sources_);
   if (!ticking_) return;
   loop_->after(std::chrono::milliseconds(kTickMs), [weak = weak_from_this()] {

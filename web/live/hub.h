@@ -1,5 +1,6 @@
 #pragma once
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -39,11 +40,21 @@ struct LiveChannel {
   size_t subscribers = 0;
 };
 
+/// The clients who see the same: all who may do everything, or one other user at one address.
+struct Audience {
+  std::string epoch;  // its sequence numbers mean nothing to another audience
+  Sight sight;
+  uint64_t version = 0;                                        // of the rights, when its content was made
+  std::map<std::string, LiveChannel, std::less<>> channels{};  // by name, without series
+  std::shared_ptr<const JobOutputs> outputs{};                 // whose rows a limited user gets; null: not known yet
+  size_t clients = 0;
+};
+
 /// One kind of view, and the channels that show it. All who want it share one poll in flight.
 template <class View>
 struct Source : PollState {
   struct Feed {
-    LiveChannel* channel;
+    std::string channel;
     Items (*items)(const View&);
     int64_t interval_ms;  // between two polls while somebody watches
   };
@@ -62,7 +73,7 @@ class Hub : public std::enable_shared_from_this<Hub> {
   /// For the backend: safe from any thread, and after the hub is gone.
   std::shared_ptr<SeriesSink> series_sink();
 
-  void attach(LiveClient* client);
+  void attach(LiveClient* client, const auth::Rights& rights = {});
   void detach(LiveClient* client);
   /// Errors: invalid_request (unknown channel), limit_reached.
   Status subscribe(LiveClient* client, const LiveRequest& request);
@@ -70,28 +81,30 @@ class Hub : public std::enable_shared_from_this<Hub> {
   /// The next message for this client, empty if it is up to date.
   std::string next_message(LiveClient* client);
 
-  /// A view for a plain GET: at most 100 ms old. Error request_timed_out after five seconds.
+  /// A whole view for a plain GET: at most 100 ms old. Error request_timed_out after five seconds.
   template <class View>
   void get(ViewCallback<View> done);
   /// A write has ended: a later get() waits for a view that is taken after now.
   void forget_views();
   const ResultRows& series();
-  const std::string& epoch() const { return epoch_; }
+  const std::string& epoch(LiveClient* client) const { return clients_.at(client).audience->epoch; }
   size_t clients() const { return clients_.size(); }
 
  private:
   struct Subscription {
     int64_t id;
     LiveChannel* channel;  // nullptr: "series"
+    LiveChannel* watched;  // what is polled for it: its channel, or the jobs that decide which rows it gets
     SubscriptionFilter filter;
     uint64_t sent_seq = 0;
+    uint64_t told_seq = 0;     // in the last message; behind sent_seq if the filter has left nothing since
     bool snapshot_due = true;  // the client has no content yet
     bool wait_fresh = false;   // the content is out of date: wait for the next poll
     bool gap = false;
     bool announce = false;  // resumed: confirm it, even if nothing has changed
   };
   struct Client {
-    LiveClient* socket;
+    Audience* audience = nullptr;
     std::vector<Subscription> subscriptions;
     size_t turn = 0;  // the subscription to serve first next time
   };
@@ -107,25 +120,31 @@ class Hub : public std::enable_shared_from_this<Hub> {
   void answered(Source<View>& source, const Result<std::shared_ptr<const View>>& view);
   template <class View>
   bool keep_fresh(Source<View>& source);
+  template <class View>
+  void show(const Source<View>& source, const View& whole, Audience& audience);
+  void set_outputs(Audience& audience, std::shared_ptr<const JobOutputs> outputs);
+  Audience& add_audience(std::string epoch, const auth::Rights& rights);
+  /// If the rights have changed, discards the audience's content: its clients get new snapshots.
+  void follow_rights(Audience& audience);
   void refreshed(const LiveChannel* channel, bool changed);
   bool is_stale(const LiveChannel& channel);
   void ensure_tick();
   void tick();
   void drain_series();
   void flush_series();
-  std::string message_for(Subscription& subscription);
+  std::string message_for(Subscription& subscription, const Audience& audience);
 
   std::shared_ptr<Loop> loop_;
   Backend& backend_;
   WebOptions options_;
   std::string epoch_;
   uint64_t first_seq_;
-  std::map<std::string, LiveChannel, std::less<>> channels_;  // by name, without series
+  std::list<Audience> audiences_;  // the first is that of all who may do everything
   ResultRows series_;
   std::shared_ptr<Inbox> inbox_;
   std::map<LiveClient*, Client> clients_;
   std::tuple<Source<ClusterView>, Source<GroupsView>, Source<JobsView>, Source<DiagnosisView>> sources_;
-  uint64_t next_waiter_ = 1;
+  uint64_t next_waiter_ = 1, next_audience_ = 1;
   bool ticking_ = false;
   bool series_flush_due_ = false;
   int64_t series_flushed_ms_ = -1'000'000;

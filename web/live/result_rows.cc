@@ -18,10 +18,19 @@ int64_t range_start(int64_t newest_end_ms, int64_t range_ms) {
   return newest_end_ms < INT64_MIN + range_ms ? INT64_MIN : newest_end_ms - range_ms;
 }
 
-bool passes(const std::string& job, const SubscriptionFilter& filter) {
-  return filter.job.empty() || filter.job == job;
+bool passes(const SeriesTable& table, const SubscriptionFilter& filter) {
+  return (filter.job.empty() || filter.job == table.job) &&
+         (!filter.outputs || filter.outputs->contains({table.job, table.topic}));
 }
 }  // namespace
+
+std::shared_ptr<const JobOutputs> readable_outputs(const JobsView& jobs, Sight& sight) {
+  auto out = std::make_shared<JobOutputs>();
+  for (const JobView& job : jobs.jobs)
+    for (const std::string& topic : job.output_topics)
+      if (sight.sees_rows(job.scope(), topic)) out->emplace(job.name, topic);
+  return out;
+}
 
 ResultRows::ResultRows(uint64_t first_seq, size_t rows_per_key_max, size_t bytes_max, size_t deltas_max)
     : seq_(first_seq),
@@ -39,19 +48,16 @@ ResultRows::Table* ResultRows::find(const std::string& job, const std::string& t
 
 void ResultRows::table(SeriesTable schema) {
   Table* table = find(schema.job, schema.table);
-  if (table && table->schema.keys == schema.keys && table->schema.metrics == schema.metrics) {
-    if (table->schema.topic == schema.topic) return;
-    table->schema.topic = std::move(schema.topic);
-  } else {
-    if (table) {  // different columns: the old rows no longer fit
-      forget(*table);
-      tables_.erase(table->index);
-    }
-    int64_t index = next_table_++;
-    table = &tables_[index];
-    table->index = index;
-    table->schema = std::move(schema);
+  if (table) {
+    const auto parts = [](const SeriesTable& t) { return std::tie(t.topic, t.keys, t.metrics); };
+    if (parts(table->schema) == parts(schema)) return;
+    forget(*table);  // the old rows no longer fit
+    tables_.erase(table->index);
   }
+  const int64_t index = next_table_++;
+  table = &tables_[index];
+  table->index = index;
+  table->schema = std::move(schema);
   change(
       {table->index, table->schema.job, std::make_shared<const std::string>(table_json(*table)), Change::Kind::table});
 }
@@ -206,11 +212,11 @@ void ResultRows::write_metric(JsonWriter& w, const Row& row, size_t metric) {
 void ResultRows::write_content(JsonWriter& w, const SubscriptionFilter& filter) const {
   w.key("tables").begin_array();
   for (const auto& [index, table] : tables_) {
-    if (passes(table.schema.job, filter)) w.raw(table_json(table));
+    if (passes(table.schema, filter)) w.raw(table_json(table));
   }
   w.end_array().key("rows").begin_array();
   for (const auto& [index, table] : tables_) {
-    if (!passes(table.schema.job, filter)) continue;
+    if (!passes(table.schema, filter)) continue;
     int64_t from = filter.range_ms ? range_start(table.newest_end_ms, *filter.range_ms) : INT64_MIN;
     for (const auto& [keys, series] : table.series) {
       for (const auto& row : series.rows) {
@@ -235,17 +241,27 @@ std::string ResultRows::snapshot(int64_t id, const SubscriptionFilter& filter, c
   return w.end_object().take();
 }
 
-std::string ResultRows::delta(int64_t id, uint64_t from_seq, const SubscriptionFilter& filter) const {
+bool ResultRows::shows(const Change& change, const SubscriptionFilter& filter) const {
+  if (!filter.job.empty() && filter.job != change.job) return false;
+  if (!filter.outputs) return true;
+  if (change.kind == Change::Kind::drop)
+    return std::ranges::count(*filter.outputs, change.job, &JobOutputs::value_type::first) > 0;
+  const auto table = tables_.find(change.table);
+  return table != tables_.end() && passes(table->second.schema, filter);
+}
+
+std::string ResultRows::delta(int64_t id, uint64_t from_seq, const SubscriptionFilter& filter,
+                              std::optional<uint64_t> prev) const {
   CHECK(can_resume(from_seq), "delta outside of the kept window");
   JsonWriter w;
-  w.begin_object().field("op", "delta").field("id", id).field("prev", from_seq).field("seq", seq_);
+  w.begin_object().field("op", "delta").field("id", id).field("prev", prev.value_or(from_seq)).field("seq", seq_);
   bool any = false;
   // In the order in which they happened: "changes" holds tables as objects, rows as arrays, dropped jobs as strings.
   w.key("changes").begin_array();
   for (const auto& delta : deltas_) {
     if (delta.seq <= from_seq) continue;
     for (const auto& c : delta.changes) {
-      if (!passes(c.job, filter)) continue;
+      if (!shows(c, filter)) continue;
       w.raw(*c.json);
       any = true;
     }
@@ -261,7 +277,7 @@ std::string ResultRows::document(const SubscriptionFilter& filter) const {
   return w.end_object().take();
 }
 
-std::string ResultRows::dashboard(std::string_view alerts) const {
+std::string ResultRows::dashboard(std::string_view alerts, const SubscriptionFilter& filter) const {
   constexpr size_t kTrendValues = 10;
   auto name_of = [](const Table& table, const Series& series, size_t metric) {
     std::string name = table.schema.table;
@@ -270,6 +286,7 @@ std::string ResultRows::dashboard(std::string_view alerts) const {
   };
   auto each = [&](auto&& visit) {
     for (const auto& [index, table] : tables_) {
+      if (!passes(table.schema, filter)) continue;
       for (const auto& [keys, series] : table.series) {
         for (size_t m = 0; m < table.schema.metrics.size(); ++m) {
           if (!series.rows.empty()) visit(table, series, m);

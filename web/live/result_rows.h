@@ -6,11 +6,15 @@
 #include <string>
 #include <vector>
 
+#include "base/service/sight.h"
 #include "base/text/json_writer.h"
 #include "web/live/channel.h"
 #include "web/live/views.h"
 
 namespace weir::web {
+
+/// The outputs whose rows the user may read.
+std::shared_ptr<const JobOutputs> readable_outputs(const JobsView& jobs, Sight& sight);
 
 /// The result rows of jobs, kept for the charts of pages that open later, and the "series" channel for them. Bounded in
 /// rows per key and in bytes (the row that arrived first is evicted first). Lives on the web thread. Pure: no clock, no
@@ -31,11 +35,13 @@ class ResultRows {
   uint64_t seq() const { return seq_; }
   bool can_resume(uint64_t from_seq) const { return from_seq <= seq_ && from_seq >= oldest_resume_; }
   std::string snapshot(int64_t id, const SubscriptionFilter& filter, const std::string& epoch, bool gap) const;
-  std::string delta(int64_t id, uint64_t from_seq, const SubscriptionFilter& filter) const;
+  /// `prev` is the last number that the client got, if the filter has left nothing between that and `from_seq`.
+  std::string delta(int64_t id, uint64_t from_seq, const SubscriptionFilter& filter,
+                    std::optional<uint64_t> prev = {}) const;
   /// The same rows without the WebSocket's envelope, for GET /v1/series.
   std::string document(const SubscriptionFilter& filter) const;
   /// GET /v1/dashboard: the newest value of each metric, its last ten values, and `alerts`, a JSON array.
-  std::string dashboard(std::string_view alerts) const;
+  std::string dashboard(std::string_view alerts, const SubscriptionFilter& filter = {}) const;
 
   size_t bytes() const { return bytes_; }
   uint64_t rows_rejected() const { return rows_rejected_; }
@@ -80,6 +86,7 @@ class ResultRows {
   void evict();
   void forget(const Table& table);
   void change(Change change);
+  bool shows(const Change& change, const SubscriptionFilter& filter) const;
   static size_t row_bytes(const Table& table, const std::vector<std::string>& keys);
   static std::string table_json(const Table& table);
   static void write_metric(JsonWriter& w, const Row& row, size_t metric);

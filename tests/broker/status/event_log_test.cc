@@ -115,6 +115,11 @@ TEST(EventLog, ARangeHasItsNewestLinesByTimeAndPendingOnesLeaveNoTrace) {
 TEST(EventLog, AStoredEventIsReadBackAndAnyOtherRecordIsHarmless) {
   const std::string json = event_json(leader_moved(7, "orders", 4));
   EXPECT_EQ(event_json(parse_event(json).value()), json);
+  const service::EventView of_job{.kind = EventKind::job_state, .job = "j", .scope = {"User:alice", {"in"}, {"out"}}};
+  const service::JobScope scope = parse_event(event_json(of_job)).value().scope;
+  EXPECT_EQ(scope.owner, "User:alice");
+  EXPECT_THAT(scope.input_topics, ElementsAre("in"));
+  EXPECT_THAT(scope.output_topics, ElementsAre("out"));
   EXPECT_EQ(parse_event(R"({"time_ms":1,"kind":"later","text":"news"})").value().kind, EventKind::other);
   EXPECT_FALSE(parse_event(R"({"time_ms":9000000000000000000,"text":"never"})"));
   std::mt19937 random(1);

@@ -21,6 +21,7 @@ TEST(Peers, AnAdvertisedUrlIsAnOriginThatBrowsersCanReach) {
 TEST(Peers, AnAddressOfIpv6HasBrackets) {
   EXPECT_EQ(url_of({"::1", 80}), "http://[::1]:80");
   EXPECT_EQ(url_of({"a", 80}), "http://a:80");
+  EXPECT_EQ(url_of({"a", 443, true}), "https://a:443");
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "tests/base/service/listed_rights.h"
 #include "tests/web/fake_backend.h"
 
 namespace weir::web {
@@ -219,6 +220,66 @@ TEST_F(HubTest, GetsShareOnePollAndTimeOut) {
   backend.held[0](backend.cluster);
   loop->run_for(1);
   EXPECT_EQ(answers, 1);
+}
+
+class LimitedHubTest : public HubTest {
+ protected:
+  LimitedHubTest() { hub->attach(&alice, acls.rights_of("alice")); }
+  /// All that the client gets within the time.
+  std::string received(TestClient& by, int64_t ms = 600) {
+    loop->run_for(ms);
+    std::string all;
+    for (std::string next; !(next = hub->next_message(&by)).empty();) all += next;
+    return all;
+  }
+  service::ListedRights acls;
+  TestClient alice;
+};
+
+TEST_F(LimitedHubTest, AnOpenPageFollowsTheRights) {
+  ASSERT_TRUE(hub->subscribe(&client, sub("topics")).ok());
+  ASSERT_TRUE(hub->subscribe(&alice, sub("topics")).ok());
+  EXPECT_THAT(received(client), HasSubstr("topic/orders"));
+  EXPECT_THAT(received(alice), testing::AllOf(HasSubstr("snapshot"), Not(HasSubstr("orders"))));
+  acls.allow("alice Describe orders");
+  EXPECT_THAT(received(alice), testing::AllOf(HasSubstr("snapshot"), HasSubstr(R"("denied":["Read",)")));
+  backend.set_cluster(FakeBackend::sample(200));
+  loop->run_for(600);
+  acls.revoke("alice Describe orders");  // while a delta is waiting
+  EXPECT_THAT(received(alice, 0), IsEmpty());
+  EXPECT_THAT(received(alice), testing::AllOf(HasSubstr("snapshot"), Not(HasSubstr("orders"))));
+  EXPECT_THAT(received(client), Not(HasSubstr("snapshot")));
+}
+
+TEST_F(LimitedHubTest, ANumberOfAnotherAudienceResumesNothing) {
+  ASSERT_TRUE(hub->subscribe(&client, sub("replication")).ok());
+  ASSERT_TRUE(hub->subscribe(&alice, sub("replication", 1)).ok());
+  loop->run_for(600);
+  ASSERT_TRUE(hub->subscribe(&alice, sub("replication", 1, 1000)).ok());
+  EXPECT_THAT(received(alice), testing::AllOf(HasSubstr("snapshot"), Not(HasSubstr("orders"))));
+  LiveRequest own = sub("replication", 1, 1001);
+  own.epoch = hub->epoch(&alice);
+  ASSERT_TRUE(hub->subscribe(&alice, own).ok());
+  EXPECT_THAT(received(alice), testing::AllOf(HasSubstr("delta"), Not(HasSubstr("snapshot"))));
+}
+
+TEST_F(LimitedHubTest, RowsNeedReadOnTheirTopic) {
+  backend.jobs.jobs[0].output_topics = {"service-metrics"};
+  for (const char* job : {"web_metrics", "other"}) sink->table(sample_table(job));
+  sink->rows({sample_row("old", 0, 1)});
+  acls.allow("alice Describe weir:jobs");
+  acls.allow("alice Describe service-metrics");
+  ASSERT_TRUE(hub->subscribe(&alice, sub("series")).ok());
+  EXPECT_THAT(received(alice), HasSubstr(R"("seq":1001,"tables":[],"rows":[])"));
+  acls.allow("alice Read service-metrics");
+  EXPECT_THAT(received(alice), testing::AllOf(HasSubstr("old"), Not(HasSubstr("other"))));
+  sink->rows({sample_row("foreign", 0, 1, "other")});
+  EXPECT_THAT(received(alice), IsEmpty());
+  sink->rows({sample_row("new", 1000, 1)});
+  EXPECT_THAT(received(alice), HasSubstr(R"("prev":1001,"seq":1003,"changes":[[1,["new"])"));
+  acls.revoke("alice Read service-metrics");
+  sink->rows({sample_row("late", 2000, 1)});
+  EXPECT_THAT(received(alice), testing::AllOf(HasSubstr(R"("rows":[])"), Not(HasSubstr("late"))));
 }
 
 }  // namespace

@@ -1,0 +1,69 @@
+#include "tools/weir/web_start.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "base/util/diag.h"
+#include "broker/auth/node_authority.h"
+#include "broker/authenticator.h"
+#include "broker/listener_security.h"
+#include "web/http/peers.h"
+
+namespace weir::main {
+namespace {
+
+void warn_about_logins(const broker::Services& node, const web::WebOptions& options,
+                       const std::vector<web::Endpoint>& listeners) {
+  if (!options.login_required) return;
+  const auto asks_for_certificates = [&] {
+    config::Values settings = broker::server_settings(node.config, node.security->plan(), broker::kHttpListener);
+    return settings["ssl.client.auth"] == "required" || settings["ssl.client.auth"] == "requested";
+  };
+  const bool takes_secrets = options.token ||
+                             (options.logins && (options.logins->takes_passwords() || options.logins->takes_tokens()));
+  if (!takes_secrets && !(options.tls && asks_for_certificates())) {
+    WEIR_WARN(
+        "http: a login is required, but nobody can log in. Add a listener with SASL, set weir.http.token, ask for "
+        "certificates on an https:// listener (listener.name.http.ssl.client.auth), or set weir.http.login=off");
+  }
+  for (const web::Endpoint& at : listeners) {
+    if (takes_secrets && !at.https && !broker::is_loopback_host(at.host))
+      WEIR_WARN("http: passwords and tokens reach {} unencrypted; write https:// in weir.http.listeners",
+                web::url_of(at));
+  }
+}
+
+}  // namespace
+
+Result<WebUrls> start_web(web::WebServer& server, broker::Services& node, service::Backend& backend,
+                          const service::RouteTable& routes, const std::function<std::string()>& own_host) {
+  const config::BrokerConfig& config = node.config;
+  if (config.weir_http_listeners.empty()) return WebUrls();
+  TRY_ASSIGN(const std::string advertised, web::advertised_url(config.weir_http_advertised_url, true));
+  std::vector<web::Endpoint> at;
+  for (const std::string& text : config.weir_http_listeners) {
+    TRY_ASSIGN(at.emplace_back(), web::parse_endpoint(text));
+  }
+
+  web::WebOptions options;
+  if (!config.weir_http_token.empty()) options.token = config.weir_http_token;
+  options.authority = &node.authority;
+  options.logins = node.authenticator;
+  const bool secured = node.authority.enforces() || node.security->plan().authenticates_clients(config);
+  options.login_required = config.weir_http_login == "auto" ? secured : config.weir_http_login == "required";
+  if (std::ranges::any_of(at, &web::Endpoint::https)) {
+    TRY_ASSIGN(options.tls, node.security->add(broker::kHttpListener));
+  }
+  warn_about_logins(node, options, at);
+
+  const bool open = broker::is_open_host(at[0].host);
+  const std::string host = open && advertised.empty() ? own_host() : at[0].host;
+  options.allowed_hosts = config.weir_http_allowed_hosts;
+  options.allowed_hosts.push_back(web::authority_of(advertised.empty() ? web::url_of({host, 0}) : advertised));
+  TRY(server.start(at, backend, routes, std::move(options)));
+  const web::Endpoint& first = server.endpoints()[0];
+  return WebUrls{web::url_of({open ? "127.0.0.1" : first.host, first.port, first.https}),
+                 advertised.empty() ? web::url_of({host, first.port, first.https}) : advertised};
+}
+
+}  // namespace weir::main

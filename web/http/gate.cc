@@ -1,0 +1,176 @@
+#include "web/http/gate.h"
+
+#include <chrono>
+#include <utility>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/auth/scram.h"
+#include "base/text/ascii.h"
+#include "base/text/base64.h"
+
+namespace weir::web {
+namespace {
+
+constexpr int64_t kHourMs = 3'600'000;
+constexpr KnownLogins::Limits kSessionLimits{5000, 100, 12 * kHourMs, 7 * 24 * kHourMs};
+constexpr KnownLogins::Limits kHeaderLimits{1000, 20, 60'000, 60'000};
+constexpr std::chrono::milliseconds kRefusalDelay{100};
+constexpr const char* kTokenPrincipal = "HTTP, token";
+
+Error not_logged_in(std::string why) { return {ErrorCode::sasl_authentication_failed, "login", std::move(why)}; }
+
+/// The value after `scheme`, which is in lower case and ends with a space (RFC 9110 §11.4).
+std::optional<std::string_view> after_scheme(std::string_view header, std::string_view scheme) {
+  if (ascii_lower(header.substr(0, scheme.size())) != scheme) return std::nullopt;
+  return header.substr(std::min(header.size(), header.find_first_not_of(' ', scheme.size())));
+}
+
+/// Browsers send a cookie to all ports of a host, so the name has the port under which they know this server.
+std::string cookie_name(const AccessRequest& request) {
+  const size_t digits = request.host.find_last_not_of("0123456789") + 1;
+  const bool has_port = digits > 0 && request.host[digits - 1] == ':';
+  return fmt::format("weir_session_{}", has_port ? request.host.substr(digits, 5) : request.tls ? "443" : "80");
+}
+
+/// The key of the session that the request names; empty if it has no cookie.
+std::string session_key(const AccessRequest& request) {
+  const std::string start = cookie_name(request) + "=";
+  for (std::string_view rest = request.cookie; !rest.empty();) {
+    rest.remove_prefix(std::min(rest.size(), rest.find_first_not_of("; ")));
+    const std::string_view pair = rest.substr(0, rest.find(';'));
+    if (pair.starts_with(start)) return KnownLogins::key_of(pair.substr(start.size()));
+    rest.remove_prefix(pair.size());
+  }
+  return {};
+}
+
+std::string cookie_of(const AccessRequest& request, std::string_view value, int64_t age_ms) {
+  const bool https = request.tls || (request.origin && request.origin->starts_with("https://"));  // by a proxy, too
+  return fmt::format("{}={}; Path=/; Max-Age={}; HttpOnly; SameSite=Strict{}", cookie_name(request), value,
+                     age_ms / 1000, https ? "; Secure" : "");
+}
+
+}  // namespace
+
+Gate::Gate(const WebOptions& options, std::shared_ptr<Loop> loop)
+    : options_(options), loop_(std::move(loop)), sessions_(kSessionLimits), headers_(kHeaderLimits) {}
+
+bool Gate::is_own_token(std::string_view token) const {
+  return options_.token && auth::same_secret(KnownLogins::key_of(*options_.token), KnownLogins::key_of(token));
+}
+
+bool Gate::holds(const std::optional<auth::Login>& login) const {
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  return !login || options_.logins->holds(*login, std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
+}
+
+bool Gate::holds(const Caller& caller) {
+  return holds(caller.login) &&
+         (caller.proof != Caller::Proof::session || sessions_.find(caller.session, loop_->now_ms()) != nullptr);
+}
+
+Caller Gate::caller_of(Caller::Proof proof, std::optional<auth::Login> login, std::string_view address) const {
+  if (!login) return {proof, auth::Rights(), kTokenPrincipal};
+  const std::string principal = login->who.principal;
+  return {proof, {*options_.authority, {principal, std::string(address)}}, principal, std::move(login)};
+}
+
+Caller Gate::without_login(const AccessRequest& request) const {
+  if (options_.authority == nullptr || !options_.authority->enforces())
+    return {Caller::Proof::none, auth::Rights(), options_.token ? kTokenPrincipal : "HTTP, loopback"};
+  if (const auto token = after_scheme(request.authorization.value_or(""), "bearer "); token && is_own_token(*token))
+    return {Caller::Proof::none, auth::Rights(), kTokenPrincipal};
+  return {
+      Caller::Proof::none, {*options_.authority, {auth::kAnonymous, std::string(request.address)}}, auth::kAnonymous};
+}
+
+void Gate::identify(const AccessRequest& request, Done done) {
+  if (!requires_login()) return done(without_login(request));
+  if (request.authorization) return check_header(request, std::move(done));
+  const std::string key = session_key(request);
+  if (const KnownLogins::Entry* known = sessions_.find(key, loop_->now_ms()); known && holds(known->login)) {
+    Caller caller = caller_of(Caller::Proof::session, known->login, request.address);
+    caller.session = key;
+    return done(std::move(caller));
+  }
+  sessions_.remove(key);
+  if (const std::string principal(request.certified); !principal.empty()) {
+    return done(Caller{
+        Caller::Proof::certificate, {*options_.authority, {principal, std::string(request.address)}}, principal});
+  }
+  if (!key.empty()) return done(not_logged_in("the session has ended; log in again"));
+  std::vector<std::string_view> ways;
+  if (takes_passwords()) ways.emplace_back("a user and a password (curl -u USER)");
+  if (takes_tokens()) ways.emplace_back("the header 'Authorization: Bearer TOKEN'");
+  if (ways.empty()) ways.emplace_back("a client certificate");
+  done(not_logged_in(fmt::format("this node needs a login: send {}", fmt::join(ways, ", or "))));
+}
+
+void Gate::check_header(const AccessRequest& request, Done done) {
+  const std::string address(request.address);
+  const std::string key = KnownLogins::key_of(*request.authorization);
+  if (const KnownLogins::Entry* known = headers_.find(key, loop_->now_ms()); known && holds(known->login))
+    return done(caller_of(Caller::Proof::header, known->login, address));
+  Done remember = [this, key, done = std::move(done)](Result<Caller> caller) {
+    if (caller) headers_.add(key, caller->login, loop_->now_ms());
+    done(std::move(caller));
+  };
+  if (const auto token = after_scheme(*request.authorization, "bearer "))
+    return check_token(std::string(*token), address, std::move(remember));
+  const auto encoded = after_scheme(*request.authorization, "basic ");
+  std::string pair;
+  if (!encoded || !decode_base64(*encoded, pair) || pair.find(':') == std::string::npos)
+    return remember(
+        not_logged_in("the Authorization header must be 'Basic' with USER:PASSWORD in Base64, or 'Bearer'"));
+  check_password(pair.substr(0, pair.find(':')), pair.substr(pair.find(':') + 1), address, std::move(remember));
+}
+
+void Gate::check_password(std::string user, std::string password, const std::string& address, Done done) {
+  if (!takes_passwords()) {
+    return refuse({"User:" + user, address}, "this node takes no passwords, since no listener has PLAIN or SCRAM",
+                  std::move(done));
+  }
+  const auto alike = [done = std::move(done)](Result<Caller> caller) {
+    const bool wrong = caller.code() == ErrorCode::sasl_authentication_failed;
+    done(wrong ? not_logged_in("the user name or the password is wrong") : std::move(caller));
+  };
+  options_.logins->check_password(std::move(user), std::move(password), address, on_web_thread(address, alike));
+}
+
+void Gate::check_token(std::string token, const std::string& address, Done done) {
+  if (is_own_token(token)) return done(caller_of(Caller::Proof::header, std::nullopt, address));
+  if (!takes_web_tokens()) return refuse({auth::kAnonymous, address}, "the token is wrong", std::move(done));
+  options_.logins->check_token(std::move(token), address, on_web_thread(address, std::move(done)));
+}
+
+auth::Logins::Done Gate::on_web_thread(const std::string& address, Done done) {
+  return [loop = loop_, weak = weak_from_this(), address, done = std::move(done)](Result<auth::Login> login) {
+    loop->post([weak, address, done, login = std::move(login)] {
+      const std::shared_ptr<Gate> gate = weak.lock();
+      if (!gate) return;
+      login ? done(gate->caller_of(Caller::Proof::header, *login, address)) : done(login.error());
+    });
+  };
+}
+
+void Gate::refuse(const auth::Identity& claimed, const std::string& why, Done done) {
+  options_.authority->refused({auth::Refusal::Kind::login, claimed, "HTTP: " + why});
+  loop_->after(kRefusalDelay, [why, done = std::move(done)] { done(not_logged_in(why)); });
+}
+
+std::string Gate::open_session(const Caller& caller, const AccessRequest& request) {
+  sessions_.remove(session_key(request));
+  std::string secret;
+  for (const char byte : auth::secret_bytes(32)) secret += fmt::format("{:02x}", static_cast<uint8_t>(byte));
+  sessions_.add(KnownLogins::key_of(secret), caller.login, loop_->now_ms());
+  return cookie_of(request, secret, kSessionLimits.age_ms);
+}
+
+std::string Gate::close_session(const AccessRequest& request) {
+  sessions_.remove(session_key(request));
+  return cookie_of(request, "", 0);
+}
+
+}  // namespace weir::web

@@ -1,0 +1,66 @@
+#pragma once
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "base/auth/logins.h"
+#include "web/http/access.h"
+#include "web/http/known_logins.h"
+#include "web/http/server.h"
+#include "web/live/loop.h"
+
+namespace weir::web {
+
+/// The sender of a request.
+struct Caller {
+  /// `none`: the server needs no login. `header`: Authorization.
+  enum class Proof : uint8_t { none, header, session, certificate };
+  Proof proof;
+  auth::Rights rights;
+  std::string principal;               // for the audit log
+  std::optional<auth::Login> login{};  // by a password or a JSON Web Token
+  std::string session{};               // its key
+};
+
+/// Finds out who sends a request, and keeps the sessions of browsers. Lives on the web thread, where it calls each
+/// `Done` once, now or later. Errors: sasl_authentication_failed, and those of auth::Logins.
+class Gate : public std::enable_shared_from_this<Gate> {
+ public:
+  using Done = std::function<void(Result<Caller>)>;
+  Gate(const WebOptions& options, std::shared_ptr<Loop> loop);
+
+  bool requires_login() const { return options_.login_required; }
+  bool takes_passwords() const { return options_.logins != nullptr && options_.logins->takes_passwords(); }
+  bool takes_tokens() const { return options_.token || takes_web_tokens(); }
+
+  /// By the Authorization header if there is one, else by the cookie, else by the certificate.
+  void identify(const AccessRequest& request, Done done);
+  void check_password(std::string user, std::string password, const std::string& address, Done done);
+  /// weir.http.token, or a JSON Web Token.
+  void check_token(std::string token, const std::string& address, Done done);
+  /// Whether a caller who was identified earlier is still logged in.
+  bool holds(const Caller& caller);
+
+  /// Both end the session that the request has, and return the value of a Set-Cookie header.
+  std::string open_session(const Caller& caller, const AccessRequest& request);
+  std::string close_session(const AccessRequest& request);
+
+ private:
+  bool takes_web_tokens() const { return options_.logins != nullptr && options_.logins->takes_tokens(); }
+  bool is_own_token(std::string_view token) const;
+  bool holds(const std::optional<auth::Login>& login) const;
+  Caller caller_of(Caller::Proof proof, std::optional<auth::Login> login, std::string_view address) const;
+  Caller without_login(const AccessRequest& request) const;
+  void check_header(const AccessRequest& request, Done done);
+  auth::Logins::Done on_web_thread(const std::string& address, Done done);
+  /// Records the failure, and reports it late, as auth::Logins does.
+  void refuse(const auth::Identity& claimed, const std::string& why, Done done);
+
+  const WebOptions& options_;
+  std::shared_ptr<Loop> loop_;
+  KnownLogins sessions_;
+  KnownLogins headers_;  // checking a password takes milliseconds, and a script sends it with each request
+};
+
+}  // namespace weir::web
