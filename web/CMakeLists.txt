@@ -1,7 +1,7 @@
 find_package(Boost 1.74 CONFIG REQUIRED)
 find_library(WEIR_SIMDJSON simdjson REQUIRED)
 find_library(WEIR_YAML yaml-cpp REQUIRED)
-weir_library(weir_web COLD http live api DEPS weir_service ${WEIR_SIMDJSON} ${WEIR_YAML})
+weir_library(weir_web COLD http live api DEPS weir_service weir_tls ssl ${WEIR_SIMDJSON} ${WEIR_YAML})
 file(GLOB api_fragments CONFIGURE_DEPENDS api/*.yaml)
 add_custom_command(OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/api_fragments.cc DEPENDS ${api_fragments} api/embed.cmake
   COMMAND ${CMAKE_COMMAND} -DOUTPUT=api_fragments.cc -P ${CMAKE_CURRENT_SOURCE_DIR}/api/embed.cmake VERBATIM)

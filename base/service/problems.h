@@ -1,5 +1,6 @@
 #pragma once
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -72,8 +73,12 @@ struct ProblemView {
   }
 };
 
+class Sight;
+
 struct DiagnosisView {
   std::vector<ProblemView> problems;  // worst first
+  /// Makes the diagnosis for a user whose rights are limited. Any thread may call it.
+  std::function<DiagnosisView(const DiagnosisView& whole, Sight&)> reduce{};
 
   Severity worst() const { return problems.empty() ? Severity::info : problems.front().severity; }
   template <class V>

@@ -1,6 +1,9 @@
 #include "broker/status/health_watch.h"
 
 #include <algorithm>
+#include <functional>
+
+#include "broker/health/seen_problems.h"
 
 namespace weir::broker {
 namespace {
@@ -34,6 +37,7 @@ void HealthWatch::look() {
   was_incomplete_ = incomplete;
   const auto diagnosis = std::make_shared<service::DiagnosisView>(health::diagnose(facts));
   memory_ = health::date_problems(*diagnosis, std::move(memories), facts.cluster.time_ms);
+  diagnosis->reduce = std::bind_front(health::problems_seen, std::move(facts));
   for (const Done& done : std::exchange(waiting_, {})) done(diagnosis);
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/service/sight.h"
 #include "base/text/json_writer.h"
 #include "broker/group/group_coordinator.h"
 #include "broker/status/node_metrics.h"
@@ -40,14 +41,14 @@ void NodeStatus::set_ready() {
 }
 
 void NodeStatus::add_routes(service::RouteTable& routes) {
-  const auto handle = [this](const service::Request&, service::Respond respond) {
-    poll_health([respond = std::move(respond)](const auto& diagnosis) {
-      respond(service::json_reply(JsonWriter().value(**diagnosis).take()));
+  const auto handle = [this](const service::Request& request, service::Respond respond) {
+    poll_health([rights = request.rights, respond = std::move(respond)](const auto& diagnosis) {
+      respond(service::json_reply(JsonWriter().value(service::Sight(rights).of(**diagnosis)).take()));
     });
   };
   routes.add({.method = "GET",
               .path = "/v1/health",
-              .permission = service::reads(auth::Operation::describe, service::cluster(), auth::Quota::time),
+              .permission = service::reads(auth::Operation::describe, service::kNoResource, auth::Quota::time),
               .handle = handle,
               .for_commands = true});
 }

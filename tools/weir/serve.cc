@@ -45,9 +45,9 @@
 #include "tools/weir/loop_watchdog.h"
 #include "tools/weir/machine_memory.h"
 #include "tools/weir/startup_error.h"
+#include "tools/weir/web_start.h"
 #include "web/api/openapi.h"
 #include "web/http/peers.h"
-#include "web/http/server.h"
 
 namespace weir::main {
 namespace {
@@ -430,29 +430,14 @@ int serve(ServeOptions options) {
   local.routes.add(web::openapi_route());
   local.routes.add(web::peer_route(rt, status, cluster_id, options.config.node_id));
   web::WebServer server;
-  std::string http_url;
-  if (!options.config.weir_http_listeners.empty()) {
-    std::vector<web::Endpoint> at;
-    for (const std::string& text : options.config.weir_http_listeners) {
-      auto e = web::parse_endpoint(text);
-      if (!e) return fail(e.error());
-      at.push_back(*e);
-    }
-    web::WebOptions web_options;
-    web_options.allowed_hosts = options.config.weir_http_allowed_hosts;
-    if (!options.config.weir_http_token.empty()) web_options.token = options.config.weir_http_token;
-    const bool open = broker::is_open_host(at[0].host);
-    const std::string host = open && advertised_url->empty() ? host_for_browsers(*plan, voters, options.config.node_id)
-                                                             : at[0].host;
-    web_options.allowed_hosts.push_back(
-        web::authority_of(advertised_url->empty() ? web::url_of({host, 0}) : *advertised_url));
-    if (Status s = server.start(at, status, local.routes, std::move(web_options)); !s) return fail(s.error());
-    const uint16_t port = server.endpoints()[0].port;
-    http_url = web::url_of({open ? "127.0.0.1" : at[0].host, port});
-    const std::string url = advertised_url->empty() ? web::url_of({host, port}) : *advertised_url;
-    status.set_http_url(url);
-    notifications.set_external_url(url);
-    alerts.set_external_url(url);
+  const auto urls = start_web(server, node.services(), status, local.routes,
+                              [&] { return host_for_browsers(*plan, voters, options.config.node_id); });
+  if (!urls) return fail(urls.error());
+  const std::string& http_url = urls->local;
+  if (!http_url.empty()) {
+    status.set_http_url(urls->advertised);
+    notifications.set_external_url(urls->advertised);
+    alerts.set_external_url(urls->advertised);
   }
 
   bool stopping = false;
