@@ -84,7 +84,7 @@ MAY_USE = {
     "processor/monitor/notify": f"{MONITOR} processor/functions processor/monitor/alert processor/monitor/template",
     "processor/monitor/host": f"{MONITOR} processor/job processor/host processor/monitor/*",
     "web/live": "base/auth base/service web/http",
-    "web/http": "base/io base/auth base/tls base/service web/live",
+    "web/http": "base/io base/auth base/tls base/metrics base/service web/live",
     "web/api": "base/service",
     "web/ui_off": "web/http",
     "tools/command": "",
