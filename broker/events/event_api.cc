@@ -104,6 +104,14 @@ Result<std::string> data_in(std::string_view json) {
   return std::string(text);
 }
 
+/// The partition's leader trusts the node that asks it, so this is the only check.
+Status require_event_rights(const EventCall& call) {
+  const auth::Operation operation = call.write ? auth::Operation::write : auth::Operation::read;
+  TRY(call.rights.require(operation, auth::ResourceType::topic, call.topic));
+  return call.snapshot ? call.rights.require(operation, auth::ResourceType::topic, snapshot_topic(call.topic))
+                       : Status();
+}
+
 }  // namespace
 
 /// What a client wants to write.
@@ -203,8 +211,9 @@ void EventApi::add_routes(service::RouteTable& routes) {
       return done(
           error_reply(404, "not_found",
                       "the path is /v1/events/TOPIC/KEY or /v1/events/TOPIC/KEY/snapshot; a / in the key is %2F"));
-    EventCall c{r.method == "POST", std::ranges::count(r.path, '/') == 5, r.names[0], r.names[1], {}, {},
-                std::move(r.body)};
+    EventCall c{
+        r.method == "POST", std::ranges::count(r.path, '/') == 5, r.names[0], r.names[1], {}, {}, std::move(r.body),
+        std::move(r.rights)};
     if (!number_in(r.query, "after", c.after) || !number_in(r.query, "limit", c.limit))
       return done(error_reply(wrong("'after' and 'limit' must be whole numbers")));
     call(std::move(c), std::move(done));
@@ -227,6 +236,7 @@ void EventApi::stop(std::function<void()> done) {
 }
 
 void EventApi::call(EventCall call, Done respond) {
+  if (const Status allowed = require_event_rights(call); !allowed) return respond(error_reply(allowed.error()));
   Result<Append> write = !call.write ? Append() : call.snapshot ? parse_snapshot(call) : parse_append(call);
   if (!write) return respond(error_reply(write.error()));
   if (!call.write && call.limit && (*call.limit < 0 || *call.limit > static_cast<int64_t>(kEventsMax)))
@@ -237,7 +247,7 @@ void EventApi::call(EventCall call, Done respond) {
   };
   node_.runtime.post([this, call = std::move(call), write = std::move(*write), done] {
     attempt(done, [&] {
-      if (call.write) return call.snapshot ? store_snapshot(write, done) : append(write, done);
+      if (call.write) return call.snapshot ? store_snapshot(write, call.rights, done) : append(write, done);
       call.snapshot ? read_with_snapshot(call, done) : read(call, call.after.value_or(-1), "", done);
     });
   });
@@ -270,7 +280,13 @@ void EventApi::append(const Append& append, const Done& done) {
   });
 }
 
-void EventApi::store_snapshot(const Append& snapshot, const Done& done) {
+void EventApi::store_snapshot(const Append& snapshot, const auth::Rights& rights, const Done& done) {
+  if (const std::string topic = snapshot_topic(snapshot.topic);
+      !node_.image().topic(topic) &&
+      !rights.may(auth::Operation::create, auth::ResourceType::cluster, auth::kCluster)) {
+    const Status allowed = rights.require(auth::Operation::create, auth::ResourceType::topic, topic);
+    if (!allowed) return done(error_reply(allowed.error()));
+  }
   // A snapshot of events that do not exist yet would hide them once they do.
   ask(request_for(snapshot.topic, snapshot.key), done, [this, snapshot, done](const wire::WeirEventsResponse& r) {
     if (r.version < snapshot.snapshot_version)

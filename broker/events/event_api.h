@@ -14,6 +14,7 @@ struct EventCall {
   std::string topic, key;
   std::optional<int64_t> after, limit;  // for reading
   std::string body;
+  auth::Rights rights{};
 };
 
 /// The events of entities over HTTP (docs/events.md): JSON in, JSON out.
@@ -38,7 +39,7 @@ class EventApi final : public service::Service {
   void attempt(const Done& done, const std::function<void()>& work);
   void ask(wire::WeirEventsRequest request, const Done& done, Then then);
   void append(const Append& append, const Done& done);
-  void store_snapshot(const Append& snapshot, const Done& done);
+  void store_snapshot(const Append& snapshot, const auth::Rights& rights, const Done& done);
   void read(const EventCall& call, int64_t after, const std::string& snapshot, const Done& done);
   void read_with_snapshot(const EventCall& call, const Done& done);
 

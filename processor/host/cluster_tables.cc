@@ -64,13 +64,15 @@ ClusterTables ClusterTables::find(const std::string& sql, const std::vector<std:
   for (const ast::Name& name : names.undeclared) {
     if (out.table(name.text) || !out.problem.empty()) continue;
     // shop.orders is not the topic `orders`.
-    if (const std::string topic = name_as_written(out.sql, name); topic != name.text || !topics.contains(topic))
+    if (const std::string topic = name_as_written(out.sql, name); topic != name.text || !topics.contains(topic)) {
       out.problem = unknown_table({topic, name.at}, names.declared, every_table(jobs, topics));
-    else if (++assumed > kTopicsMax)
+      out.unknown = topic;
+    } else if (++assumed > kTopicsMax) {
       out.problem = sql_error(name.at, fmt::format("a script may use {} topics without CREATE TABLE", kTopicsMax))
                         .detail;
-    else
+    } else {
       out.tables.push_back({name.text, true});
+    }
   }
   out.writes = names.writes;
   if (!out.writes) return out;

@@ -40,6 +40,7 @@ struct ClusterTables {
   std::vector<ClusterTable> tables{};  // for SHOW TABLES all of them, without `sql`
   std::string problem{};               // why the script cannot run, with its position
   bool writes = false;                 // it is a job's, and so has to declare the tables itself
+  std::string unknown{};               // not a field: the table that `problem` is about, if it is missing
   template <class V>
   void fields(V& v) const {
     v.field("sql", sql).field("tables", tables).field("problem", problem).field("writes", writes);

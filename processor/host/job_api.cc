@@ -10,6 +10,8 @@
 #include "base/text/url_text.h"
 #include "base/util/contain.h"
 #include "base/util/diag.h"
+#include "processor/host/job_rights.h"
+#include "processor/sql/parser.h"
 #include "processor/sql/passwords.h"
 #include "processor/sql/stored_script.h"
 
@@ -94,11 +96,14 @@ void JobApi::add_routes(service::RouteTable& routes) {
 void JobApi::list(const Request& request, const Respond& respond) {
   const std::string job = query_value(request.query, "job"), savepoint = query_value(request.query, "savepoint");
   const bool all = job.empty() && savepoint.empty(), scripts = query_value(request.query, "scripts") == "true";
+  service::Sight sight(request.rights);
   JobListing listing;
   for (const auto& [name, found] : table_.jobs())
-    if (all || name == job) listing.jobs.push_back(details(found, scripts));
+    if ((all || name == job) && sight.sees(scripts_.scope(found.definition)))
+      listing.jobs.push_back(details(found, scripts, sight));
   for (const auto& [name, found] : table_.savepoints())
-    if (all || name == savepoint) listing.savepoints.push_back(savepoint_details(name, found, scripts));
+    if ((all || name == savepoint) && sight.sees(scope_of(found.owner)))
+      listing.savepoints.push_back(savepoint_details(name, found, scripts));
   if (!node_.ends) return respond(job_document(listing));
   node_.ends->refresh([&ends = *node_.ends, listing = std::move(listing), respond]() mutable {
     for (JobDetails& each : listing.jobs)
@@ -120,42 +125,64 @@ void JobApi::submit(const Request& request, const Respond& respond) {
     const uint64_t high = node_.runtime.random().next(), low = node_.runtime.random().next();
     job.id = Uuid::from_random(high, low).to_string();
   }
-  const auto repeated = std::ranges::find(submissions_, job.id, &Submission::id);
-  if (repeated != submissions_.end()) return repeated->responses.push_back(respond);
+  const auth::Rights& rights = request.rights;
+  const std::string& sender = rights.who().principal;
+  const auto id_is_taken = [&] { respond(job_refusal(ErrorCode::already_exists, "this id is taken; leave 'id' out")); };
+  if (const auto open = std::ranges::find(submissions_, job.id, &Submission::id); open != submissions_.end())
+    return rights.unlimited() || open->sender == sender ? open->responses.push_back(respond) : id_is_taken();
   const bool waits = waits_for_verdict(request);
   for (const auto& [name, known] : table_.jobs()) {
     if (known.definition.id != job.id) continue;
+    if (!rights.unlimited() && scope_of(known.definition.owner).owner != sender) return id_is_taken();
     if (known.definition.sql == job.sql && (job.name.empty() || job.name == name))
-      return await_start(known.definition, waits, respond);
+      return await_start(known.definition, rights, waits, respond);
     return respond(job_refusal(ErrorCode::already_exists, "job " + name + " has this id; leave 'id' out"));
   }
+  // The parts of a savepoint stay under the id of its job.
+  for (const auto& [name, savepoint] : table_.savepoints())
+    if (savepoint.job_id == job.id && !rights.unlimited()) return id_is_taken();
+  // Compiling them starts their programs.
+  if (!access_of_functions().lacking(rights).empty() && processor::declares_functions(job.sql))
+    if (const Status allowed = access_of_functions().require(rights); !allowed)
+      return respond(service::error_reply(allowed.error()));
   if (submissions_.size() == kSubmissionsMax)
     return respond(job_refusal(ErrorCode::limit_reached, "too many jobs are being submitted; try again"));
-  submissions_.push_back({job.id, {respond}});
+  submissions_.push_back({job.id, sender, {respond}});
   const Respond finish = [this, id = job.id](const service::Reply& reply) {
     const auto open = std::ranges::find(submissions_, id, &Submission::id);
     if (open == submissions_.end()) return;
     for (const Respond& each : open->responses) each(reply);
     submissions_.erase(open);
   };
-  scripts_.check(job.sql, [this, job, waits, finish](const Result<ScriptPtr>& script) mutable {
+  scripts_.check(job.sql, [this, job, rights, waits, finish](const Result<ScriptPtr>& script) mutable {
     if (!script) {
       const Error& why = script.error();
       const std::string text = processor::hide_url_passwords(why.detail.empty() ? why.message() : why.detail);
       return finish(job_refusal(ErrorCode::invalid_argument, text));
     }
-    if (job.name.empty()) job.name = (*script)->job->name;
-    if (job.name.size() > kJobNameBytesMax)
-      return finish(job_refusal(ErrorCode::invalid_argument,
-                                fmt::format("a job's name may have up to {} bytes", kJobNameBytesMax)));
-    catch_up(finish, [=, this] { store(job, waits, finish); });
+    if (const Status admitted = admit(job, **script, rights); !admitted)
+      return finish(service::error_reply(admitted.error()));
+    catch_up(finish, [=, this] { store(job, rights, waits, finish); });
   });
 }
 
+/// Gives a new job its name and its owner.
+Status JobApi::admit(JobDefinition& job, const CompiledScript& script, const auth::Rights& rights) const {
+  if (job.name.empty()) job.name = script.job->name;
+  if (job.name.size() > kJobNameBytesMax)
+    return Error(ErrorCode::invalid_argument, "job",
+                 fmt::format("a job's name may have up to {} bytes", kJobNameBytesMax));
+  job.owner = service::owner_for(rights, script.access);
+  return script.access.require(rights, &node_);
+}
+
 /// The name of a job that has ended is free.
-void JobApi::store(const JobDefinition& job, bool waits, const Respond& respond) {
+void JobApi::store(const JobDefinition& job, const auth::Rights& rights, bool waits, const Respond& respond) {
   const JobTable::Job* old = table_.find(job.name);
   const JobStatus& status = table_.status(job.name);
+  if (const Status allowed = old ? require_control(rights, old->definition.owner, "job " + job.name) : Status();
+      !allowed)
+    return respond(service::error_reply(allowed.error()));
   if ((old && !old->definition.has_ended(status)) || !storing_.insert(job.name).second) {
     const bool known = old && old->definition.owns(status) && !status.is_final();
     return respond(
@@ -171,12 +198,12 @@ void JobApi::store(const JobDefinition& job, bool waits, const Respond& respond)
   };
   write(record_of(job), failed, [=, this] {
     storing_.erase(job.name);
-    await_start(job, waits, respond);
+    await_start(job, rights, waits, respond);
   });
 }
 
 /// Responds once the job runs, has ended, or says what it waits for.
-void JobApi::await_start(const JobDefinition& job, bool waits, const Respond& respond) {
+void JobApi::await_start(const JobDefinition& job, const auth::Rights& rights, bool waits, const Respond& respond) {
   const auto current = [this, name = job.name, id = job.id]() -> const JobTable::Job* {
     const JobTable::Job* found = table_.find(name);
     return found && found->definition.id == id ? found : nullptr;
@@ -186,10 +213,11 @@ void JobApi::await_start(const JobDefinition& job, bool waits, const Respond& re
     return !waits || !current() ||
            (current()->definition.owns(s) && ((s.state != "created" && s.state != "starting") || s.waiting_for));
   };
-  wait(decided, kVerdictTimeout, [this, current, respond, waits, name = job.name](bool) {
+  wait(decided, kVerdictTimeout, [this, current, rights, respond, waits, name = job.name](bool) {
     if (!current())
       return respond(job_refusal(ErrorCode::already_exists, "job " + name + " was dropped or replaced meanwhile"));
-    const JobDetails now = details(*current(), false);
+    service::Sight sight(rights);
+    const JobDetails now = details(*current(), false, sight);
     const std::string state = now.status ? now.status->state : "";
     if (state == "failed" && waits)
       return respond(
@@ -211,6 +239,7 @@ void JobApi::resume(const Request& request, const Respond& respond) {
     if (options.skip < 0 || options.skip > kSkipMax || options.state_bytes_max < 0)
       return Error(ErrorCode::invalid_request, "job", "'skip' and 'state_bytes_max' must be from 0 to 2^62");
     TRY_ASSIGN(const JobDefinition job, find(request.names[0], request));
+    if (const auto& owner = job.owner) TRY(owner->access.require(service::rights_of(node_, owner), &node_));
     return resumed(job, table_.status(job.name), options);
   }();
   if (!again) return respond(service::error_reply(again.error()));
@@ -240,8 +269,11 @@ void JobApi::take_savepoint(const Request& request, const Respond& respond) {
     if (!s.error.empty()) return respond(service::error_reply(422, "no_savepoint", "job " + of + ": " + s.error));
     respond(job_document(savepoint_details(name, s, false), s.wanted() ? 202 : 201));
   };
-  JobSavepoint asked{.job = job->name, .job_id = job->id};
+  JobSavepoint asked{.job = job->name, .job_id = job->id, .owner = job->owner};
   const auto old = table_.savepoints().find(name);
+  if (old != table_.savepoints().end())
+    if (const Status allowed = require_control(request.rights, old->second.owner, "savepoint " + name); !allowed)
+      return respond(service::error_reply(allowed.error()));
   if (old != table_.savepoints().end() && !old->second.checkpoint.empty() &&
       !table_.status(job->name).by_released_node) {
     asked = old->second;
@@ -252,26 +284,35 @@ void JobApi::take_savepoint(const Request& request, const Respond& respond) {
 
 void JobApi::drop_savepoint(const Request& request, const Respond& respond) {
   const std::string& name = request.names[0];
-  if (!table_.savepoints().contains(name))
+  const auto found = table_.savepoints().find(name);
+  if (found == table_.savepoints().end() || !service::Sight(request.rights).sees(scope_of(found->second.owner)))
     return respond(job_refusal(ErrorCode::not_found, "there is no savepoint " + name));
+  if (const Status allowed = require_control(request.rights, found->second.owner, "savepoint " + name); !allowed)
+    return respond(service::error_reply(allowed.error()));
   change(request, {"savepoint/" + name, std::nullopt}, "Savepoint " + name + " is dropped.", respond);
 }
 
-/// With `id` and `revision`, a request that is late or repeated cannot change what its sender has not seen.
+/// The job that a request is to change. With `id` and `revision`, a request that is late or repeated cannot change what
+/// its sender has not seen.
 Result<JobDefinition> JobApi::find(const std::string& name, const Request& request) const {
   const JobTable::Job* job = table_.find(name);
   const std::string id = query_value(request.query, "id"), revision = query_value(request.query, "revision");
-  if (!job || (!id.empty() && id != job->definition.id))
+  if (!job || (!id.empty() && id != job->definition.id) ||
+      !service::Sight(request.rights).sees(scripts_.scope(job->definition)))
     return Error(ErrorCode::not_found, "job", "there is no job " + name);
+  TRY(require_control(request.rights, job->definition.owner, "job " + name));
   if (!revision.empty() && revision != std::to_string(job->definition.revision))
     return Error(ErrorCode::already_exists, "job", "job " + name + " was changed meanwhile; try again");
   return job->definition;
 }
 
-JobDetails JobApi::details(const JobTable::Job& job, bool with_script) const {
+JobDetails JobApi::details(const JobTable::Job& job, bool with_script, service::Sight& sight) const {
   const JobDefinition& d = job.definition;
   JobDetails out{d.name, d.id, d.paused, d.created_ms, d.revision, d.state_bytes_max};
-  if (const JobStatus& status = table_.status(d.name); d.owns(status)) out.status = status;
+  const service::JobScope scope = scripts_.scope(d);
+  out.owner = scope.owner;
+  if (const JobStatus& status = table_.status(d.name); d.owns(status))
+    reduce_status(out.status.emplace(status), scope, sight);
   if (out.status && !d.paused) {
     const auto watched = watches_.find(d.id);
     FlowWatch watch = watched == watches_.end() ? FlowWatch() : watched->second;

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/service/node.h"
+#include "base/service/sight.h"
 #include "processor/host/job_messages.h"
 #include "processor/host/job_scripts.h"
 
@@ -37,7 +38,7 @@ class JobApi {
   };
   /// A job between its request and its record.
   struct Submission {
-    std::string id;
+    std::string id, sender;
     std::vector<Respond> responses;  // more than one if the request was repeated
   };
 
@@ -49,10 +50,11 @@ class JobApi {
   void take_savepoint(const Request& request, const Respond& respond);
   void drop_savepoint(const Request& request, const Respond& respond);
 
-  void store(const JobDefinition& job, bool waits, const Respond& respond);
-  void await_start(const JobDefinition& job, bool waits, const Respond& respond);
+  Status admit(JobDefinition& job, const CompiledScript& script, const auth::Rights& rights) const;
+  void store(const JobDefinition& job, const auth::Rights& rights, bool waits, const Respond& respond);
+  void await_start(const JobDefinition& job, const auth::Rights& rights, bool waits, const Respond& respond);
   Result<JobDefinition> find(const std::string& name, const Request& request) const;
-  JobDetails details(const JobTable::Job& job, bool with_script) const;
+  JobDetails details(const JobTable::Job& job, bool with_script, service::Sight& sight) const;
   void write(service::StateRecord record, const Respond& respond, const std::function<void()>& then);
   void change(const Request& request, service::StateRecord record, const std::string& said, const Respond& respond);
   void watch_jobs();

@@ -47,6 +47,10 @@ void on_shard(const BridgeEnds& ends, F task) {
   });
 }
 
+Status require_read(const BridgeEnds& ends, const std::string& topic) {
+  return ends.reader.require(auth::Operation::read, auth::ResourceType::topic, topic);
+}
+
 struct KnownTopic {
   Uuid id;
   std::vector<service::Bounds> partitions;
@@ -55,6 +59,7 @@ struct KnownTopic {
 /// Gets the bounds of every partition of a topic.
 void describe_all(BridgeEnds& ends, const std::string& topic, WallMillis timestamp,
                   std::function<void(Result<KnownTopic>)> done) {
+  if (const Status allowed = require_read(ends, topic); !allowed) return done(allowed.error());
   const auto image = ends.node.topic(topic);
   if (!image) return done(Error(ErrorCode::unknown_topic_or_partition, "job", "there is no topic " + topic));
   auto with_id = [id = image->id, done = std::move(done)](Result<std::vector<service::Bounds>> all) {
@@ -84,6 +89,7 @@ void BridgeSource::describe(const std::string& topic, int64_t timestamp_ms, Desc
 void BridgeSource::look(const std::string& topic, Looked done) {
   auto back = on_worker<Result<processor::TopicShape>>(ends_, alive_, std::move(done));
   on_shard(ends_, [ends = ends_, topic, back] {
+    if (const Status allowed = require_read(ends, topic); !allowed) return back(allowed.error());
     const auto image = ends.node.topic(topic);
     if (!image) return back(ErrorCode::unknown_topic_or_partition);
     back(processor::TopicShape{image->id, image->partitions});
@@ -96,6 +102,7 @@ using FetchBack = std::function<void(Result<processor::Source::Batches>)>;
 
 void read_batches(const BridgeEnds& ends, const service::ReadTarget& target, Offset from, size_t bytes_max,
                   FetchBack back) {
+  if (const Status allowed = require_read(ends, target.tp.topic); !allowed) return back(allowed.error());
   ends.partitions.read(target, from, bytes_max, [back = std::move(back)](Result<service::ReadBatches> r) {
     if (!r) return back(r.error());
     back(processor::Source::Batches{std::move(r->buffers), r->high_watermark, r->log_start_offset,
@@ -583,7 +590,7 @@ void BridgeStore::read_latest(const std::string& job_id, std::function<void(Resu
 void BridgeStore::read_savepoint(const std::string& name,
                                  std::function<void(Result<processor::StoredSavepoint>)> done) {
   auto back = on_worker<Result<processor::StoredSavepoint>>(ends_, alive_, std::move(done));
-  on_shard(ends_, [ends = ends_, name, back] { back(ends.checkpoints.savepoint(name)); });
+  on_shard(ends_, [ends = ends_, owner = owner_, name, back] { back(ends.checkpoints.savepoint(name, owner)); });
 }
 
 void BridgeStore::remove(const std::string& job_id, std::function<void(Status)> done) {

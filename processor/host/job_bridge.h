@@ -25,7 +25,8 @@ class CheckpointLog {
   virtual void next_writer(const std::string& job_id, std::function<void(Result<WriterId>)> done) = 0;
   virtual void write_checkpoint(const std::string& job_id, Buffer bytes, std::function<void(Status)> done) = 0;
   virtual std::optional<Buffer> last_checkpoint(const std::string& job_id) = 0;
-  virtual Result<processor::StoredSavepoint> savepoint(const std::string& name) = 0;
+  /// Errors: not_found, also if `rights` do not allow reading its inputs; a denial if it belongs to the cluster.
+  virtual Result<processor::StoredSavepoint> savepoint(const std::string& name, const auth::Rights& rights) = 0;
   /// Parts of checkpoints; see processor::CheckpointStore.
   virtual void write_part(const std::string& job_id, uint64_t part, Buffer bytes, std::function<void(Status)> done) = 0;
   virtual void read_part(const std::string& job_id, uint64_t part, std::function<void(Result<Buffer>)> done) = 0;
@@ -41,6 +42,8 @@ struct BridgeEnds {
   /// Set on the shard's thread when the job has ended here. What the worker still asks for is then ignored: it may not
   /// have noticed yet. Null: that cannot happen. May own `worker`, for callbacks that outlive the bridges.
   std::shared_ptr<const bool> over{};
+  /// Those of a query's user, which a source asks before each read. For a job, the scheduler decides instead.
+  auth::Rights reader{};
 };
 
 /// A job whose input partitions are read by their leaders.
@@ -99,7 +102,7 @@ class BridgeSink final : public processor::Sink {
 
 class BridgeStore final : public processor::CheckpointStore {
  public:
-  explicit BridgeStore(BridgeEnds ends) : ends_(ends) {}
+  BridgeStore(BridgeEnds ends, auth::Rights owner) : ends_(std::move(ends)), owner_(std::move(owner)) {}
   ~BridgeStore() override { *alive_ = false; }
   void write_part(const std::string& job_id, uint64_t part, Buffer bytes, std::function<void(Status)> done) override;
   void read_part(const std::string& job_id, uint64_t part, std::function<void(Result<Buffer>)> done) override;
@@ -110,6 +113,7 @@ class BridgeStore final : public processor::CheckpointStore {
 
  private:
   BridgeEnds ends_;
+  const auth::Rights owner_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -12,7 +12,8 @@ namespace weir::processor::host {
 
 std::string JobDefinition::to_json() const {
   JsonWriter w;
-  w.begin_object().field("id", id).field("name", name).field("sql", sql);
+  w.begin_object().field("id", id).field("name", name);
+  w.field("sql", service::with_owner(sql, owner, service::kSqlComment));
   w.field("state", paused ? "paused" : "running").field("created_ms", created_ms);
   if (attempt > 0) w.field("attempt", attempt);
   if (revision > 0) w.field("revision", revision);
@@ -33,6 +34,7 @@ Result<JobDefinition> JobDefinition::parse(std::string_view json) {
     r.field("state_bytes_max", d.state_bytes_max);
   });
   d.paused = state == "paused";
+  d.owner = service::take_owner(d.sql, service::kSqlComment);
   if (d.id.empty() || d.name.empty() || d.sql.empty())
     return Error(ErrorCode::malformed, "job definition", "id, name and sql are needed");
   return d;

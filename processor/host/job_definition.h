@@ -4,6 +4,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/service/owner.h"
 #include "base/util/result.h"
 #include "base/util/types.h"
 #include "base/wire/record_batch.h"
@@ -25,9 +26,10 @@ struct JobDefinition {
   int64_t attempt = 0;   // grows each time a failed job is resumed; older statuses no longer count
   int64_t revision = 0;  // grows with every change
   std::vector<SkippedRecords> skip;
-  bool ignore_errors = false;   // skips every record that would fail the job
-  bool skip_lost = false;       // continues after records that no longer exist
-  int64_t state_bytes_max = 0;  // replaces the script's 'weir.job.state.bytes.max'; 0: it does not
+  bool ignore_errors = false;             // skips every record that would fail the job
+  bool skip_lost = false;                 // continues after records that no longer exist
+  int64_t state_bytes_max = 0;            // replaces the script's 'weir.job.state.bytes.max'; 0: it does not
+  std::optional<service::Owner> owner{};  // stored with the script; none: the cluster
 
   std::string to_json() const;
   /// Errors: malformed.

@@ -1,5 +1,6 @@
 #include "processor/host/job_host.h"
 
+#include "base/service/sight.h"
 #include "base/util/diag.h"
 #include "processor/functions/child_process.h"
 
@@ -38,6 +39,7 @@ void JobHost::set_file_access(processor::FileAccess access) {
 void JobHost::start() {
   log_->start();
   api_.start();
+  if (node_.authority.enforces()) rights_changed_ = node_.on_metadata([this] { scheduler_.reconcile(); });
   node_.runtime.arm_in(tick_timer_, kTick);
 }
 
@@ -50,6 +52,7 @@ void JobHost::stop(std::function<void()> done) {
 }
 
 void JobHost::close() {
+  rights_changed_.reset();
   scripts_.close();
   processor::interrupt_child_processes();
   api_.stop();
@@ -174,16 +177,26 @@ service::JobsView JobHost::view() {
     service::JobView& v = out.jobs.emplace_back(job_view(d, shown, out.time_ms));
     rates_[name].look(v, out.time_ms);
     v.sql = job.shown_sql;
+    service::JobScope scope = scripts_.scope(d);
+    v.owner = std::move(scope.owner);
+    v.input_topics = std::move(scope.input_topics), v.output_topics = std::move(scope.output_topics);
     if (const auto* script = scripts_.find(name); script && *script) v.plan = (**script)->steps;
   }
   return out;
 }
 
-std::vector<std::string> JobHost::scripts() const {
+std::vector<std::string> JobHost::scripts(const auth::Rights& rights) const {
+  service::Sight sight(rights);
   std::vector<std::string> out;
   for (const auto& [name, job] : table_.jobs())
-    if (const auto* script = scripts_.find(name); script && *script) out.push_back(job.shown_sql);
+    if (const auto* script = scripts_.find(name); script && *script && sight.sees(scripts_.scope(job.definition)))
+      out.push_back(job.shown_sql);
   return out;
+}
+
+const Result<ScriptPtr>* JobHost::script_of(const std::string& job, const auth::Rights& rights) const {
+  const JobTable::Job* found = table_.find(job);
+  return found && service::Sight(rights).sees(scripts_.scope(found->definition)) ? scripts_.find(job) : nullptr;
 }
 
 }  // namespace weir::processor::host

@@ -41,10 +41,10 @@ class JobHost final : public service::Service, private service::StateLog::Follow
   /// Whether the watcher has been told of every job that `__weir_jobs` has before this offset.
   bool has_told_watcher(Offset end) const { return log_->replayed_offset() >= end && scripts_.all_compiled(); }
   service::JobsView view();
-  /// The scripts that have compiled, without their passwords.
-  std::vector<std::string> scripts() const;
-  /// Null if there is no such job, or its script has not been compiled yet.
-  const Result<ScriptPtr>* script_of(const std::string& job) const { return scripts_.find(job); }
+  /// The scripts that have compiled, without their passwords, of the jobs that the user may see.
+  std::vector<std::string> scripts(const auth::Rights& rights) const;
+  /// Null if the user sees no such job, or its script has not been compiled yet.
+  const Result<ScriptPtr>* script_of(const std::string& job, const auth::Rights& rights) const;
   const ScriptTrial& script_trial() const { return scripts_.trial; }
   CheckpointLog& checkpoints() { return store_; }
 
@@ -75,6 +75,7 @@ class JobHost final : public service::Service, private service::StateLog::Follow
   JobScheduler scheduler_;
   JobScanServer scans_;  // for jobs that run elsewhere
   JobApi api_;
+  Subscription rights_changed_;
   std::map<std::string, RowRates> rates_;
   bool elected_ = false;           // it runs the jobs once log_->leads()
   bool to_answer_ = false;         // there are new records of clients

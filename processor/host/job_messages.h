@@ -36,12 +36,13 @@ struct JobDetails {
   int64_t revision = 0, state_bytes_max = 0;
   std::optional<JobStatus> status;  // none: no node has reported on this attempt yet
   std::optional<ShownScript> script;
-  std::optional<JobFlow> flow;  // of a job that is running or starting
+  std::optional<JobFlow> flow;       // of a job that is running or starting
+  std::optional<std::string> owner;  // "User:alice"; none: the cluster
   template <class V>
   void fields(V& v) const {
     v.field("name", name).field("id", id).field("paused", paused).field("created_ms", created_ms);
     v.field("revision", revision).field("state_bytes_max", state_bytes_max).field("status", status);
-    v.field("script", script).field("flow", flow);
+    v.field("script", script).field("flow", flow).field("owner", owner);
   }
 };
 

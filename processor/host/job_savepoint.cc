@@ -11,7 +11,7 @@ std::string JobSavepoint::to_json() const {
   append_base64(encoded, checkpoint);
   JsonWriter w;
   w.begin_object().field("job", job).field("id", job_id);
-  if (!sql.empty()) w.field("sql", sql);
+  if (!sql.empty() || owner) w.field("sql", service::with_owner(sql, owner, service::kSqlComment));
   if (taken_ms > 0) w.field("taken_ms", taken_ms);
   if (!error.empty()) w.field("error", error);
   if (!next_job_id.empty()) w.field("next_job", next_job).field("next_id", next_job_id);
@@ -27,6 +27,7 @@ Result<JobSavepoint> JobSavepoint::parse(std::string_view json) {
     r.field("taken_ms", s.taken_ms).field("checkpoint", encoded);
     r.field("next_job", s.next_job).field("next_id", s.next_job_id);
   });
+  s.owner = service::take_owner(s.sql, service::kSqlComment);
   if (decode_base64(encoded, s.checkpoint) && !s.job.empty() && !s.job_id.empty()) return s;
   return Error(ErrorCode::malformed, "savepoint", "it is not one");
 }

@@ -3,6 +3,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/service/owner.h"
 #include "base/util/result.h"
 #include "base/util/types.h"
 
@@ -17,6 +18,7 @@ struct JobSavepoint {
   std::string error;       // why it cannot be taken, or replaced
   WallMillis taken_ms = 0;
   std::string next_job{}, next_job_id{};  // whose state is to replace this one, which stays until then
+  std::optional<service::Owner> owner{};  // that of the job, stored with the script
 
   /// What has yet to be taken.
   std::optional<JobSavepoint> wanted() const {

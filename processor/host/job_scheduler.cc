@@ -47,12 +47,27 @@ void JobScheduler::reconcile() {
       if (slot.running) report(slot, parts_.table.status(name));
     } else if (parts_.node.safe_mode) {
       report(slot, stopped_status(d));
+    } else if (const std::string right = lacking(d); !right.empty()) {
+      stop_for_right(d, slot, right);
     } else if (slot.running) {
       slot.running->set_paused(d.paused);
     } else if (const auto* script = parts_.scripts.find(name); script && !draining_ && loop_.now() >= slot.not_before) {
       *script ? run(d, ***script, slot) : report(slot, failure(d, script->error().message()));
     }
   }
+}
+
+std::string JobScheduler::lacking(const JobDefinition& job) const {
+  return job.owner ? job.owner->access.lacking(service::rights_of(parts_.node, job.owner), &parts_.node) : "";
+}
+
+/// As after a failover, the job will continue from its last checkpoint.
+void JobScheduler::stop_for_right(const JobDefinition& job, Slot& slot, const std::string& right) {
+  JobStatus status = stopped_status(job);
+  status.waiting_for = fmt::format("its owner {} to be granted {}", job.owner->who.principal, right);
+  if (slot.running) WEIR_WARN("job {} stops, and waits for {}", job.name, *status.waiting_for);
+  slot.running.reset();
+  report(slot, std::move(status));
 }
 
 void JobScheduler::run(const JobDefinition& job, const CompiledScript& script, Slot& slot) {
@@ -187,7 +202,8 @@ bool JobScheduler::checkpoint(const std::string& name) {
   const auto slot = slots_.find(name);
   if (slot == slots_.end()) return true;
   if (slot->second.running) slot->second.running->checkpoint([] {});
-  return !slot->second.over && !parts_.node.safe_mode && !is_over(parts_.table.find(name)->definition);
+  const JobDefinition& job = parts_.table.find(name)->definition;
+  return !slot->second.over && !parts_.node.safe_mode && !is_over(job) && lacking(job).empty();
 }
 
 void JobScheduler::drain(const std::function<void()>& done) {

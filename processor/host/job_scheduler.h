@@ -28,7 +28,7 @@ class JobScheduler {
   /// Set before the node starts.
   processor::FileAccess file_access;
 
-  /// Starts, pauses, resumes and ends jobs as the table says.
+  /// Starts, pauses, resumes and ends jobs as the table says, and stops those whose owner lacks a right.
   void reconcile();
   /// Called every second: writes down what has changed in the running jobs.
   void tick();
@@ -57,6 +57,8 @@ class JobScheduler {
     std::string written;                            // the last status, without its time
   };
   bool is_over(const JobDefinition& job) const;
+  std::string lacking(const JobDefinition& job) const;
+  void stop_for_right(const JobDefinition& job, Slot& slot, const std::string& right);
   void run(const JobDefinition& job, const CompiledScript& script, Slot& slot);
   void on_info(const std::string& name, processor::JobInfo info);
   void on_restart(const std::string& name, const processor::JobRunner::Restart& why);

@@ -2,6 +2,7 @@
 
 #include "base/util/contain.h"
 #include "base/util/diag.h"
+#include "processor/host/job_rights.h"
 #include "processor/sql/script_limits.h"
 #include "processor/sql/stored_script.h"
 
@@ -43,6 +44,11 @@ void JobScripts::forget_errors() {
 const Result<ScriptPtr>* JobScripts::find(const std::string& name) const {
   const auto entry = entries_.find(name);
   return entry == entries_.end() || !entry->second.result ? nullptr : &*entry->second.result;
+}
+
+service::JobScope JobScripts::scope(const JobDefinition& job) const {
+  const Result<ScriptPtr>* script = find(job.name);
+  return scope_of(job.owner, script && *script ? &(**script)->access : nullptr);
 }
 
 void JobScripts::compile(const std::string& stored, bool is_new, Done done) {

@@ -41,6 +41,8 @@ class JobScripts {
   void forget_errors();
   /// Null until the job's script has been compiled.
   const Result<ScriptPtr>* find(const std::string& name) const;
+  /// Who may see the job depends on this.
+  service::JobScope scope(const JobDefinition& job) const;
   bool all_compiled() const {
     return std::ranges::all_of(entries_, [](const auto& named) { return named.second.result.has_value(); });
   }

@@ -129,16 +129,21 @@ void JobStore::write_savepoints(const std::string& job_id, ConstBytes checkpoint
     if (!job) continue;
     JobSavepoint taken = *wanted;
     taken.sql = job->definition.sql;
+    taken.owner = job->definition.owner;
     taken.checkpoint = as_string(checkpoint);
     taken.taken_ms = node_.runtime.wall_now();
     log_.write({record_of(name, taken)}, [](const Status&) {});
   }
 }
 
-Result<processor::StoredSavepoint> JobStore::savepoint(const std::string& name) {
+Result<processor::StoredSavepoint> JobStore::savepoint(const std::string& name, const auth::Rights& rights) {
   const auto found = table_.savepoints().find(name);
   if (found == table_.savepoints().end() || found->second.checkpoint.empty()) return ErrorCode::not_found;
   const JobSavepoint& s = found->second;
+  if (!s.owner && !rights.unlimited())
+    return Error(ErrorCode::cluster_authorization_failed, "job",
+                 "savepoint `" + name + "` belongs to the cluster, so only a super user's job may start from it");
+  if (s.owner && !service::Access{.reads = s.owner->access.reads}.lacking(rights).empty()) return ErrorCode::not_found;
   return processor::StoredSavepoint{s.job_id, s.sql, Buffer::copy_of(as_bytes(s.checkpoint))};
 }
 

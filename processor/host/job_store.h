@@ -20,7 +20,7 @@ class JobStore final : public CheckpointLog {
   void next_writer(const std::string& job_id, std::function<void(Result<WriterId>)> done) override;
   void write_checkpoint(const std::string& job_id, Buffer bytes, std::function<void(Status)> done) override;
   std::optional<Buffer> last_checkpoint(const std::string& job_id) override { return checkpoints_.last(job_id); }
-  Result<processor::StoredSavepoint> savepoint(const std::string& name) override;
+  Result<processor::StoredSavepoint> savepoint(const std::string& name, const auth::Rights& rights) override;
   void write_part(const std::string& job_id, uint64_t part, Buffer bytes, std::function<void(Status)> done) override;
   void read_part(const std::string& job_id, uint64_t part, std::function<void(Result<Buffer>)> done) override;
 

@@ -41,7 +41,9 @@ struct RunningJob::Link : std::enable_shared_from_this<Link> {
 struct RunningJob::Place {
   struct Parts {
     Parts(const BridgeEnds& ends, const Setup& setup, std::unique_ptr<JobSink> made)
-        : source(ends, setup.scanned), sink(std::move(made)), store(ends) {}
+        : source(ends, setup.scanned),
+          sink(std::move(made)),
+          store(ends, service::rights_of(setup.node, setup.definition.owner)) {}
     BridgeSource source;
     const std::unique_ptr<JobSink> sink;
     BridgeStore store;

@@ -15,6 +15,7 @@
 #include "base/util/diag.h"
 #include "processor/functions/child_process.h"
 #include "processor/host/job_output_columns.h"
+#include "processor/host/job_rights.h"
 #include "processor/plan/explain.h"
 #include "processor/plan/values.h"
 #include "processor/sql/parser.h"
@@ -60,6 +61,7 @@ Result<ScriptPtr> compile_and_explain(const std::string& stored) {
   return contain("job", [&]() -> Result<ScriptPtr> {
     TRY_ASSIGN(processor::CompiledJob job, processor::compile_stored(stored));
     CompiledScript script{nullptr, steps_of(job), processor::declares_functions(stored)};
+    script.access = access_of(job, script.calls_functions);
     if (!script.calls_functions) {
       script.fingerprint = processor::scan_fingerprint(job);
       for (size_t i = 0; i < job.inputs.size(); ++i) script.scans.push_back(processor::scan_plan(job, i));

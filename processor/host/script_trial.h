@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "base/service/owner.h"
 #include "base/service/views.h"
 #include "base/util/result.h"
 #include "processor/plan/scan_plan.h"
@@ -17,6 +18,7 @@ struct CompiledScript {
   bool calls_functions = false;
   uint64_t fingerprint = 0;
   std::vector<std::optional<processor::ScanPlan>> scans;  // by input
+  service::Access access{};
 };
 using ScriptPtr = std::shared_ptr<const CompiledScript>;
 

@@ -47,7 +47,11 @@ void SelectHost::stop(std::function<void()> done) {
 
 void SelectHost::add_routes(service::RouteTable& routes) { add_sql_routes(routes, *this); }
 
-void SelectHost::run(std::string sql, WallMillis since_ms, SelectRun::Done done) {
+BridgeEnds SelectHost::ends_of(const QueryPtr& query) {
+  return {node_, *partitions_, jobs_.checkpoints(), *query->runtime, {query, &query->over}, query->found.rights};
+}
+
+void SelectHost::run(auth::Rights rights, std::string sql, WallMillis since_ms, SelectRun::Done done) {
   sql = clean_text(sql);
   const auto start = [this, sql, since_ms](const QueryPtr& q, const SelectRun::Done& end) {
     if (const auto inquiry = Inquiry::parse(sql)) {
@@ -60,45 +64,47 @@ void SelectHost::run(std::string sql, WallMillis since_ms, SelectRun::Done done)
     plan->state_bytes_max = options.state_bytes_max = SelectLimits().state_bytes;
     options.workers = thread_->workers();
     options.pool = q->pool.get();
-    const BridgeEnds ends{node_, *partitions_, jobs_.checkpoints(), *q->runtime, {q, &q->over}};
     std::vector<ClusterTable> assumed = q->found.tables.tables;
     std::erase_if(assumed, [](const ClusterTable& t) { return !t.assumed; });
     const auto with_assumed = [end, field = JsonWriter().value(assumed).take()](Result<std::string> result) {
       if (result) result->insert(result->size() - 1, R"(,"assumed":)" + field);
       end(std::move(result));
     };
-    q->run = std::make_unique<SelectRun>(ends, std::make_shared<const processor::CompiledJob>(std::move(*plan)),
+    q->run = std::make_unique<SelectRun>(ends_of(q), std::make_shared<const processor::CompiledJob>(std::move(*plan)),
                                          options, SelectLimits(), with_assumed);
     q->run->start();
   };
-  submit(true, std::move(done), with_tables(sql, true, start));
+  submit(std::move(rights), true, std::move(done), with_tables(sql, true, start));
 }
 
-void SelectHost::names(std::function<void(Result<std::string>)> done) {
-  submit(false, std::move(done),
+void SelectHost::names(auth::Rights rights, std::function<void(Result<std::string>)> done) {
+  submit(std::move(rights), false, std::move(done),
          [](const QueryPtr& q, const SelectRun::Done& end) { end(select_names(q->scripts, q->found.topics)); });
 }
 
-void SelectHost::read(Start start, SelectRun::Done done) {
-  submit(true, std::move(done), [this, start = std::move(start)](const QueryPtr& q, const SelectRun::Done& end) {
-    q->reader = start({node_, *partitions_, jobs_.checkpoints(), *q->runtime, {q, &q->over}}, end);
-  });
+void SelectHost::read(auth::Rights rights, Start start, SelectRun::Done done) {
+  submit(std::move(rights), true, std::move(done),
+         [this, start = std::move(start)](const QueryPtr& q, const SelectRun::Done& end) {
+           q->reader = start(ends_of(q), end);
+         });
 }
 
-void SelectHost::submit(bool counts, SelectRun::Done done, Work work) {
-  node_.runtime.post([this, alive = alive_, counts, done = std::move(done), work = std::move(work)] {
-    *alive ? begin(counts, done, work) : done(ErrorCode::broker_not_available);
-  });
+void SelectHost::submit(auth::Rights rights, bool counts, SelectRun::Done done, Work work) {
+  node_.runtime.post(
+      [this, alive = alive_, rights = std::move(rights), counts, done = std::move(done), work = std::move(work)] {
+        *alive ? begin(rights, counts, done, work) : done(ErrorCode::broker_not_available);
+      });
 }
 
-void SelectHost::begin(bool counts, SelectRun::Done done, Work work) {
+void SelectHost::begin(const auth::Rights& rights, bool counts, SelectRun::Done done, Work work) {
   if (node_.safe_mode)
     return done(Error(ErrorCode::replica_not_available, "sql", "this node is in safe mode and runs no query"));
   if (open_.size() == kOpenMax || (counts && std::ranges::count_if(open_, &Query::counts) == kAtOnceMax))
     return done(Error(ErrorCode::throttling_quota_exceeded, "sql", "other queries are running; try again"));
   if (!thread_) thread_ = make_thread_();
   const QueryPtr query = open_.emplace_back(std::make_shared<Query>(Query{counts, std::move(done)}));
-  query->scripts = jobs_.scripts();
+  query->scripts = jobs_.scripts(rights);
+  query->found.rights = rights;
   query->found.topics = node_.topic_names();
   query->found.trial = jobs_.script_trial();
   const std::weak_ptr weak = query;
@@ -117,7 +123,12 @@ void SelectHost::begin(bool counts, SelectRun::Done done, Work work) {
       if (*alive) finish(weak.lock(), result);
     });
   };
-  query->runtime->post([query, end, work = std::move(work)] { work(query, end); });
+  query->runtime->post([query, end, work = std::move(work)] {
+    std::erase_if(query->found.topics, [&rights = query->found.rights](const std::string& topic) {
+      return !rights.may(auth::Operation::read, auth::ResourceType::topic, topic);
+    });
+    work(query, end);
+  });
 }
 
 void SelectHost::finish(const QueryPtr& query, Result<std::string> result) {
@@ -128,7 +139,7 @@ void SelectHost::finish(const QueryPtr& query, Result<std::string> result) {
   std::exchange(query->done, nullptr)(std::move(result));
 }
 
-void SelectHost::look_at(std::string sql, bool with_jobs, const service::Respond& respond,
+void SelectHost::look_at(auth::Rights rights, std::string sql, bool with_jobs, const service::Respond& respond,
                          std::function<service::Reply(const Found&)> reply) {
   const auto made = std::make_shared<service::Reply>();
   const auto done = [made, respond](const Result<std::string>& ended) {
@@ -138,7 +149,7 @@ void SelectHost::look_at(std::string sql, bool with_jobs, const service::Respond
     *made = reply(q->found);
     end(std::string());
   };
-  submit(false, done, with_tables(std::move(sql), with_jobs, make));
+  submit(std::move(rights), false, done, with_tables(std::move(sql), with_jobs, make));
 }
 
 SelectHost::Work SelectHost::with_tables(std::string sql, bool with_jobs, Work then) {
@@ -146,6 +157,10 @@ SelectHost::Work SelectHost::with_tables(std::string sql, bool with_jobs, Work t
              const QueryPtr& q, const SelectRun::Done& end) {
     if (!with_jobs) q->scripts.clear();
     q->found.tables = ClusterTables::find(sql, q->scripts, q->found.topics);
+    if (const ClusterTables& found = q->found.tables; !found.writes && !found.unknown.empty()) {
+      const Status allowed = q->found.rights.require(auth::Operation::read, auth::ResourceType::topic, found.unknown);
+      if (!allowed) return end(allowed.error());
+    }
     const auto inquiry = Inquiry::parse(sql);
     if (inquiry && inquiry->kind == Inquiry::Kind::tables) return then(q, end);
     loop.post([this, alive, q, then, end] {

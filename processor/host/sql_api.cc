@@ -50,7 +50,7 @@ service::Reply script_mistake(const Error& error, const ClusterTables& tables) {
 }  // namespace
 
 service::Reply explain_script(const ClusterTables& tables, const std::set<std::string>& topics,
-                              const ScriptTrial& trial) {
+                              const ScriptTrial& trial, const auth::Rights& rights) {
   const std::string script = tables.script().text;
   if (const Status fits = check_script(tables.sql); !fits) return script_mistake(fits.error(), tables);
   // Compiling them starts the operator's programs, which a request that only reads must not.
@@ -67,7 +67,8 @@ service::Reply explain_script(const ClusterTables& tables, const std::set<std::s
     steps.push_back({std::move(s.title), std::move(s.details), std::move(s.keeps), std::move(s.inputs)});
   std::vector<std::string> missing;
   for (const InputPlan& in : job->inputs)
-    if (in.table.topic != kValuesTopic && !in.table.generated && !topics.contains(in.table.topic))
+    if (in.table.topic != kValuesTopic && !in.table.generated && !topics.contains(in.table.topic) &&
+        rights.may(auth::Operation::read, auth::ResourceType::topic, in.table.topic))
       missing.push_back(in.table.topic);
   JsonWriter w;
   w.begin_object().field("name", job->name).field("bounded", job->bounded()).field("plan", steps);
@@ -84,12 +85,12 @@ void add_sql_routes(service::RouteTable& routes, SelectHost& host) {
   const auto tables = [&host](const Request& request, const Respond& respond) {
     auto body = script_body(request);
     if (!body) return respond(service::error_reply(body.error()));
-    host.look_at(std::move(body->sql), true, respond,
+    host.look_at(request.rights, std::move(body->sql), true, respond,
                  [](const Found& found) { return service::json_reply(JsonWriter().value(found.tables).take()); });
   };
   const auto topic = [&host](const Request& request, const Respond& respond) {
     const std::string& name = request.names[0];
-    host.look_at(Inquiry{.table = name}.query(), false, respond, [name](const Found& found) {
+    host.look_at(request.rights, Inquiry{.table = name}.query(), false, respond, [name](const Found& found) {
       const ClusterTable* table = found.tables.table(name);
       return table ? service::json_reply(JsonWriter().value(*table).take())
                    : service::error_reply(Error(ErrorCode::not_found, "sql", "there is no topic `" + name + "`"));
@@ -98,13 +99,14 @@ void add_sql_routes(service::RouteTable& routes, SelectHost& host) {
   const auto plan = [&host](const Request& request, const Respond& respond) {
     auto body = script_body(request);
     if (!body) return respond(service::error_reply(body.error()));
-    host.look_at(std::move(body->sql), true, respond,
-                 [](const Found& found) { return explain_script(found.tables, found.topics, found.trial); });
+    host.look_at(request.rights, std::move(body->sql), true, respond, [](const Found& found) {
+      return explain_script(found.tables, found.topics, found.trial, found.rights);
+    });
   };
   const auto flink = [&host](const Request& request, const Respond& respond) {
     auto body = script_body(request, true);
     if (!body) return respond(service::error_reply(body.error()));
-    host.look_at(body->sql, true, respond, [bootstrap = body->bootstrap](const Found& found) {
+    host.look_at(request.rights, body->sql, true, respond, [bootstrap = body->bootstrap](const Found& found) {
       const Status fits = check_script(found.tables.sql);
       const auto script = fits ? flink_script(found.tables.script().text, bootstrap) : fits.error();
       if (!script) return script_mistake(found.tables.script().in_statement(script.error()), found.tables);

@@ -6,8 +6,8 @@ namespace weir::processor::host {
 /// The routes under /v1/sql, which help to write a script and run nothing.
 void add_sql_routes(service::RouteTable& routes, SelectHost& host);
 
-/// The reply to /v1/sql/explain. `topics` are those that exist.
+/// The reply to /v1/sql/explain. `topics` are those that exist and that the user may read.
 service::Reply explain_script(const ClusterTables& tables, const std::set<std::string>& topics,
-                              const ScriptTrial& trial = {});
+                              const ScriptTrial& trial = {}, const auth::Rights& rights = {});
 
 }  // namespace weir::processor::host

@@ -1,5 +1,6 @@
 #include "processor/job/job_start.h"
 
+#include "base/auth/rights.h"
 #include "processor/job/first_progress.h"
 #include "processor/job/state_match.h"
 #include "processor/job/state_meaning.h"
@@ -26,6 +27,7 @@ void JobStart::start() {
 void JobStart::read_savepoint(const std::string& name) {
   const auto read = [this, name](auto done) { store_.read_savepoint(name, std::move(done)); };
   run_.ask(read, [this, name](Result<StoredSavepoint> found) {
+    if (auth::is_denial(found.code())) return run_.fail(found.error());
     if (!found) return run_.fail({found.code(), "job", "there is no savepoint `" + name + "`"});
     auto writer = compile_stored(found->sql);
     const std::string why = writer ? state_mismatch(*writer, *run_.job) : writer.error().message();

@@ -70,8 +70,10 @@ void PanelStore::handle(Handler handler, const service::Request& request, const 
   });
 }
 
-Status PanelStore::list(const service::Request& /*request*/, const service::Respond& respond) {
-  respond(service::json_reply(JsonWriter().begin_object().field("panels", panels_.list()).end_object().take()));
+Status PanelStore::list(const service::Request& request, const service::Respond& respond) {
+  const bool shown = request.rights.may(auth::Operation::describe, auth::ResourceType::cluster, auth::kPanels);
+  const std::vector<Panel> panels = shown ? panels_.list() : std::vector<Panel>();
+  respond(service::json_reply(JsonWriter().begin_object().field("panels", panels).end_object().take()));
   return {};
 }
 
@@ -81,7 +83,7 @@ Status PanelStore::add(const service::Request& request, const service::Respond& 
   fresh.id = change.id.value_or(fmt::format("{:08x}", node_.runtime.random().next() >> 32));
   fresh.created_ms = node_.runtime.wall_now();
   TRY_ASSIGN(const Panel panel, change.applied_to(fresh));
-  try_query(panel, respond, [this, panel, respond]() -> Status {
+  try_query(panel, request.rights, respond, [this, panel, respond]() -> Status {
     if (const auto known = panels_.find(panel.id)) {
       if (known->query != panel.query || known->title != panel.title || known->range != panel.range)
         return Error(ErrorCode::already_exists, "panel", fmt::format("another panel has the id `{}`", panel.id));
@@ -109,7 +111,7 @@ Status PanelStore::edit(const service::Request& request, const service::Respond&
     return {};
   };
   if (panel.query == before.query && panel.language == before.language) return save();
-  try_query(panel, respond, save);
+  try_query(panel, request.rights, respond, save);
   return {};
 }
 
@@ -130,10 +132,15 @@ Status PanelStore::remove(const service::Request& request, const service::Respon
 }
 
 /// Runs the query over the last second, and responds with its refusal or else calls `then`.
-void PanelStore::try_query(const Panel& panel, const service::Respond& respond, std::function<Status()> then) {
+void PanelStore::try_query(const Panel& panel, const auth::Rights& rights, const service::Respond& respond,
+                           std::function<Status()> then) {
   const std::string form = fmt::format("range=1s&{}={}", panel.language == "sql" ? "sql" : "query",
                                        url_encoded(panel.query));
-  routes_->call({"POST", "/v1/query", "", form, "application/x-www-form-urlencoded"},
+  routes_->call({.method = "POST",
+                 .path = "/v1/query",
+                 .body = form,
+                 .content_type = "application/x-www-form-urlencoded",
+                 .rights = rights},
                 [&loop = node_.runtime, alive = alive_, respond, then = std::move(then)](service::Reply reply) {
                   if (reply.status != 200) return respond(std::move(reply));
                   loop.post([alive, respond, then] {

@@ -18,7 +18,7 @@ class PanelStore final : public service::Service, private service::StateLog::Fol
     PanelStore::stop([] {});
   }
 
-  /// A query is tried through the table's `/v1/query` before it is pinned.
+  /// A query is tried through the table's `/v1/query` before it is pinned, with the rights of the user who pins it.
   void add_routes(service::RouteTable& routes) override;
   void start() override;
   void stop(std::function<void()> done) override;
@@ -40,7 +40,8 @@ class PanelStore final : public service::Service, private service::StateLog::Fol
   Status move(const service::Request& request, const service::Respond& respond);
   Status remove(const service::Request& request, const service::Respond& respond);
   void handle(Handler handler, const service::Request& request, const service::Respond& respond);
-  void try_query(const Panel& panel, const service::Respond& respond, std::function<Status()> then);
+  void try_query(const Panel& panel, const auth::Rights& rights, const service::Respond& respond,
+                 std::function<Status()> then);
   void write(service::StateRecord record, const Panel& panel, const service::Respond& respond);
   void catch_up(Done done);
   void wake_waiters();

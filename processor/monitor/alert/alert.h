@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "base/service/owner.h"
 #include "processor/monitor/notify/notify_config.h"
 
 namespace weir::processor::alert {
@@ -20,6 +21,7 @@ struct Alert {
   std::string acknowledged_by;      // not repeated until it starts again
   std::vector<std::string> groups;  // keys of the notifier's groups that it is in
   std::vector<std::string> told;    // once it has left them: the receivers that were notified
+  std::string sources;              // sources.h
 
   bool resolved(int64_t now) const { return ends_ms != 0 && ends_ms <= now; }
   template <class V>
@@ -35,6 +37,7 @@ struct Alert {
     v.field("acknowledged_by", acknowledged_by);
     v.field("groups", groups);
     v.field("told", told);
+    v.field("sources", sources);
   }
 };
 
@@ -50,7 +53,8 @@ struct Notification {
     bool resolved = false;
   };
   std::vector<Item> alerts;
-  int64_t give_up_ms = 0;  // no attempts after this time: the group's next flush decides again
+  int64_t give_up_ms = 0;                 // no attempts after this time: the group's next flush decides again
+  std::optional<service::Owner> owner{};  // of the configuration
 };
 
 /// What became of a notification.

@@ -1,8 +1,10 @@
 #pragma once
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "base/auth/rights.h"
 #include "processor/monitor/alert/rule_state.h"
 
 namespace weir::processor::alert {
@@ -21,6 +23,15 @@ class Expressions {
   virtual Result<std::vector<Series>> evaluate(const std::string& expr, Range range) = 0;
   /// From now on, evaluations fail with request_timed_out once they have taken this long together.
   virtual void limit_time(int64_t /*ms*/) {}
+
+  /// From now on, evaluations read what `owner` may, and sources() begins with `known`. Errors: a denial if the owner
+  /// may no longer read those, or may not write what the rule `records`.
+  virtual Status act_for(const std::optional<auth::Identity>& /*owner*/, const std::string& /*known*/,
+                         bool /*records*/) {
+    return {};
+  }
+  /// Of all series that were read since then (sources.h); empty without an authorizer.
+  virtual std::string sources() const { return {}; }
 };
 
 /// What a rule finds at a time. The result depends only on the samples up to that time.

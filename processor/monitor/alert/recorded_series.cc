@@ -8,11 +8,14 @@
 #include <fmt/format.h>
 
 #include "processor/monitor/alert/alert_labels.h"
+#include "processor/monitor/alert/sources.h"
 
 namespace weir::processor::alert {
 namespace {
 
 constexpr size_t kRecordedSamplesKept = 16;
+/// The labels of a series have a limit.
+constexpr size_t kSourcesBytesMax = 1024;
 /// A marker is kept for as long as the sample before it would count, in case the marker cannot be written.
 constexpr int64_t kEndedSeriesKeptMs = 5 * 60'000;
 /// The clock of the node that wrote a series may be ahead of ours.
@@ -32,6 +35,8 @@ void RecordedSeries::add(Metric::iterator series, Sample sample) {
   if (e.recent.empty() || e.recent.back().time_ms < sample.time_ms) e.recent.push_back(sample);
   e.last_ms = std::max(e.last_ms, sample.time_ms);
   unwritten_.push_back({series->first, {sample}});
+  if (!e.sources.empty())
+    set_label(unwritten_.back().labels, kSourcesLabel, e.sources.size() > kSourcesBytesMax ? kAnySource : e.sources);
 }
 
 void RecordedSeries::release(Owner owner, Metric::iterator series, int64_t time_ms) {
@@ -40,13 +45,15 @@ void RecordedSeries::release(Owner owner, Metric::iterator series, int64_t time_
   if (e.owners.empty()) add(series, {std::max(time_ms, e.last_ms + 1), std::bit_cast<double>(kStaleBits)});
 }
 
-void RecordedSeries::update(Owner owner, std::vector<Series> series, int64_t time_ms, int64_t repeat_ms) {
+void RecordedSeries::update(Owner owner, std::vector<Series> series, int64_t time_ms, int64_t repeat_ms,
+                            const std::string& sources) {
   std::vector<Metric::iterator> owned;
   ++updates_;
   for (Series& s : series) {
     const auto it = owned.emplace_back(entry(std::move(s.labels)));
     Entry& e = it->second;
     e.update = updates_;
+    e.sources = e.recent.empty() ? sources : united_sources(e.sources, sources);
     if (std::ranges::count(e.owners, owner) == 0) e.owners.push_back(owner);
     const double value = s.samples.back().value;
     const bool repeats = repeat_ms > 0 && !e.recent.empty() && e.recent.back().value == value &&
@@ -76,28 +83,35 @@ bool RecordedSeries::knows(const Labels& labels, int64_t time_ms) const {
 
 void RecordedSeries::adopt(const std::vector<std::pair<Owner, SeriesPattern>>& owners, int64_t now,
                            Expressions& expressions) {
-  using Unknown = std::vector<std::pair<Labels, int64_t>>;     // with the time of their last sample
+  struct Unknown {
+    std::vector<std::pair<Labels, int64_t>> series;  // with the time of their last sample
+    std::string sources;
+  };
   std::map<std::pair<std::string, int64_t>, Unknown> unknown;  // by metric and offset
   for (const auto& [owner, pattern] : owners) {
     const std::string name(metric_name(pattern.labels));
     const auto [list, is_new] = unknown.try_emplace({name, pattern.offset_ms});
     if (!is_new) continue;
     const int64_t at = now - pattern.offset_ms + kAdoptAheadMs;
+    (void)expressions.act_for(std::nullopt, "", false);  // the cluster lacks no right
     auto found = expressions.evaluate(fmt::format("timestamp({{__name__={}}})", quoted_text(name)), {at, at, 1});
     if (!found) continue;  // too many to read: they end as any series without samples does
+    list->second.sources = expressions.sources();
     for (Series& s : *found) {
       set_label(s.labels, kMetricName, name);
       const int64_t last_ms = std::llround(s.samples.back().value * 1000);
-      if (!knows(s.labels, last_ms)) list->second.emplace_back(std::move(s.labels), last_ms);
+      if (!knows(s.labels, last_ms)) list->second.series.emplace_back(std::move(s.labels), last_ms);
     }
   }
   for (const auto& [owner, pattern] : owners) {
-    for (const auto& [labels, last_ms] : unknown[{std::string(metric_name(pattern.labels)), pattern.offset_ms}]) {
+    const Unknown& all = unknown[{std::string(metric_name(pattern.labels)), pattern.offset_ms}];
+    for (const auto& [labels, last_ms] : all.series) {
       if ((last_ms + pattern.offset_ms) % pattern.interval_ms != 0 || !std::ranges::includes(labels, pattern.labels))
         continue;
       const auto it = entry(labels);
       if (std::ranges::count(it->second.owners, owner) > 0) continue;
       it->second.owners.push_back(owner);
+      it->second.sources = united_sources(it->second.sources, all.sources);
       it->second.last_ms = std::max(it->second.last_ms, last_ms);
       owned_[owner].push_back(it);
     }
@@ -118,7 +132,7 @@ std::vector<Series> RecordedSeries::take_unwritten(int64_t now) {
 }
 
 Result<std::vector<Series>> RecordedSeries::select(const std::vector<LabelMatcher>& matchers, int64_t start_ms,
-                                                   int64_t end_ms) const {
+                                                   int64_t end_ms, const Filter& filter) const {
   std::vector<Series> out;
   auto [metric, end] = std::pair(metrics_.begin(), metrics_.end());
   for (const LabelMatcher& m : matchers)
@@ -132,7 +146,7 @@ Result<std::vector<Series>> RecordedSeries::select(const std::vector<LabelMatche
       std::vector<Sample> samples;
       std::ranges::copy_if(e.recent, std::back_inserter(samples),
                            [=](const Sample& s) { return start_ms <= s.time_ms && s.time_ms <= end_ms; });
-      if (!samples.empty()) out.push_back({labels, std::move(samples)});
+      if (!samples.empty() && (!filter || filter(e.sources, labels))) out.push_back({labels, std::move(samples)});
     }
   }
   return out;
@@ -141,7 +155,7 @@ Result<std::vector<Series>> RecordedSeries::select(const std::vector<LabelMatche
 Result<std::vector<Series>> RecordedSeries::Over::select(const std::vector<LabelMatcher>& matchers, int64_t start_ms,
                                                          int64_t end_ms, size_t samples_max) const {
   TRY_ASSIGN(std::vector<Series> out, stored_.select(matchers, start_ms, end_ms, samples_max));
-  TRY_ASSIGN(std::vector<Series> recent, recorded_.select(matchers, start_ms, end_ms));
+  TRY_ASSIGN(std::vector<Series> recent, recorded_.select(matchers, start_ms, end_ms, filter_));
   const auto stored = static_cast<ptrdiff_t>(out.size());
   for (Series& s : recent) {
     const auto it = std::ranges::lower_bound(out.begin(), out.begin() + stored, s.labels, {}, &Series::labels);
@@ -160,7 +174,7 @@ Result<std::vector<Series>> RecordedSeries::Over::select(const std::vector<Label
 Result<std::vector<Labels>> RecordedSeries::Over::find(const std::vector<LabelMatcher>& matchers, int64_t start_ms,
                                                        int64_t end_ms) const {
   TRY_ASSIGN(std::vector<Labels> out, stored_.find(matchers, start_ms, end_ms));
-  TRY_ASSIGN(std::vector<Series> recent, recorded_.select(matchers, start_ms, end_ms));
+  TRY_ASSIGN(std::vector<Series> recent, recorded_.select(matchers, start_ms, end_ms, filter_));
   for (Series& s : recent) out.push_back(std::move(s.labels));
   std::ranges::sort(out);
   out.erase(std::unique(out.begin(), out.end()), out.end());

@@ -30,8 +30,9 @@ class RecordedSeries {
   using Owner = uint64_t;
 
   /// Takes all series that a rule has at this time, with one sample each, and ends its others. With a `repeat_ms`, a
-  /// value that has not changed is written only once in that period.
-  void update(Owner owner, std::vector<Series> series, int64_t time_ms, int64_t repeat_ms = 0);
+  /// value that has not changed is written only once in that period. `sources` become their kSourcesLabel.
+  void update(Owner owner, std::vector<Series> series, int64_t time_ms, int64_t repeat_ms = 0,
+              const std::string& sources = "");
   /// The rule no longer exists.
   void end(Owner owner, int64_t time_ms);
   /// Looks up the series that another node has written and not ended. Each goes to all owners whose pattern fits.
@@ -39,10 +40,13 @@ class RecordedSeries {
   /// The samples and markers since the last call, in order. The caller stores them.
   std::vector<Series> take_unwritten(int64_t now);
 
+  /// Whether a reader gets a series with these sources; null: it gets all.
+  using Filter = std::function<bool(const std::string& sources, const Labels& labels)>;
   /// The series of `stored`, with the samples that are kept here.
   class Over final : public SeriesSource {
    public:
-    Over(const RecordedSeries& recorded, const SeriesSource& stored) : recorded_(recorded), stored_(stored) {}
+    Over(const RecordedSeries& recorded, const SeriesSource& stored, Filter filter = nullptr)
+        : recorded_(recorded), stored_(stored), filter_(std::move(filter)) {}
     Result<std::vector<Series>> select(const std::vector<LabelMatcher>& matchers, int64_t start_ms, int64_t end_ms,
                                        size_t samples_max) const override;
     Result<std::vector<Labels>> find(const std::vector<LabelMatcher>& matchers, int64_t start_ms,
@@ -51,6 +55,7 @@ class RecordedSeries {
    private:
     const RecordedSeries& recorded_;
     const SeriesSource& stored_;
+    const Filter filter_;
   };
 
  private:
@@ -59,6 +64,7 @@ class RecordedSeries {
     std::vector<Sample> recent;   // by time
     int64_t last_ms = INT64_MIN;  // of any sample, also of another node
     uint64_t update = 0;          // the last one that had it
+    std::string sources;          // of its labels and of `recent`
   };
   using Metric = std::map<Labels, Entry>;
 
@@ -66,7 +72,8 @@ class RecordedSeries {
   void add(Metric::iterator series, Sample sample);
   void release(Owner owner, Metric::iterator series, int64_t time_ms);
   bool knows(const Labels& labels, int64_t time_ms) const;
-  Result<std::vector<Series>> select(const std::vector<LabelMatcher>& matchers, int64_t start_ms, int64_t end_ms) const;
+  Result<std::vector<Series>> select(const std::vector<LabelMatcher>& matchers, int64_t start_ms, int64_t end_ms,
+                                     const Filter& filter) const;
 
   std::map<std::string, Metric, std::less<>> metrics_;
   std::map<Owner, std::vector<Metric::iterator>> owned_;

@@ -60,7 +60,7 @@ std::vector<SeriesPattern> ActiveGroup::series_of(const Rule& rule) const {
 bool RuleSet::has_records_like(const std::string& key) {
   const auto begins = [&](const char* kind) { return key.starts_with(kind); };
   return key == "paused" ||
-         std::ranges::any_of(std::array{"rules/", "state/", "health/", "evaluated/", "failed/"}, begins);
+         std::ranges::any_of(std::array{"rules/", "state/", "health/", "evaluated/", "failed/", "sources/"}, begins);
 }
 
 Status RuleSet::replay(const AlertRecord& record) {
@@ -68,7 +68,14 @@ Status RuleSet::replay(const AlertRecord& record) {
   const std::string kind = record.key.substr(0, slash), name = record.key.substr(slash + 1);
   if (kind == "state") return replay_state(name, record.value);
   if (kind == "rules") {
-    replay_file(name, record.value);
+    std::optional<std::string> text = record.value;
+    file_owners_.erase(name);
+    if (const auto owner = text ? service::take_owner(*text, service::kYamlComment) : std::nullopt)
+      file_owners_[name] = owner->who;
+    replay_file(name, text);
+  } else if (kind == "sources") {
+    put_record_text(sources_, name, record.value);
+    refresh(name);
   } else if (kind == "health") {
     put_record_text(healths_, name, record.value);
     refresh(name);
@@ -169,6 +176,7 @@ void RuleSet::load(const std::string& file, std::vector<RuleGroup> groups) {
           std::make_unique<ActiveRule>(ActiveRule{id, RuleState(std::move(rule), active.group.alerts_max)}));
       added.warning = retention_warning(added.state.rule(), active.group.query_offset_ms);
       added.owner = ++owners_;
+      if (file_owners_.contains(file)) added.acts_for = file_owners_.at(file);
     }
   }
   // Nothing above has changed the state, so an exception leaves the file unread as a whole.
@@ -225,11 +233,12 @@ void RuleSet::refresh(const std::string& file, ActiveRule& rule) const {
                : health != healths_.end() ? health->second
                                           : "";
   rule.problem = !rule.error.empty() ? rule.error : !paused_.empty() ? paused_ : rule.warning;
+  rule.sources = sources_.contains(rule.id) ? sources_.at(rule.id) : "";
   rule.has_health = health != healths_.end();
   rule.evaluated = rule.has_health || !rule.problem.empty();
 }
 
-std::vector<std::string> RuleSet::problems() const {
+std::vector<std::string> RuleSet::problems(const ErrorOf& error_of) const {
   std::vector<std::string> out;
   if (!options_.safe_mode.empty()) out.push_back(options_.safe_mode);
   if (!paused_.empty() && paused_ != options_.safe_mode) out.push_back(paused_);
@@ -238,7 +247,7 @@ std::vector<std::string> RuleSet::problems() const {
     for (const auto& rule : group.rules) {
       if (!rule->error.empty())
         out.push_back(fmt::format("The rule `{}` cannot be evaluated, so its alerts stay as they are: {}",
-                                  rule->state.rule().name, rule->error));
+                                  rule->state.rule().name, error_of(*rule)));
       if (!rule->warning.empty()) out.push_back(warning_sentence(*rule));
     }
   }
@@ -305,9 +314,11 @@ void RuleSet::delete_records(const std::string& id, const RuleAlerts& alerts, st
   for (const auto& [fingerprint, a] : alerts) emit("state/" + id + "/" + fingerprint_text(fingerprint), {}, out);
   if (healths_.contains(id)) emit("health/" + id, {}, out);
   if (evaluated_.contains(id)) emit("evaluated/" + id, {}, out);
+  if (sources_.contains(id)) emit("sources/" + id, {}, out);
 }
 
-Result<RuleSet::Change> RuleSet::apply(const std::string& file, const std::string& text) {
+Result<RuleSet::Change> RuleSet::apply(const std::string& file, const std::string& text,
+                                       const std::optional<service::Owner>& owner) {
   std::vector<RuleGroup> groups;
   if (!text.empty()) {
     TRY_ASSIGN(groups, parse_stored_rules(text, check_));
@@ -324,7 +335,11 @@ Result<RuleSet::Change> RuleSet::apply(const std::string& file, const std::strin
     }
   }
   Change out;
-  emit("rules/" + file, text.empty() ? std::nullopt : std::optional(text), out.records);
+  emit("rules/" + file,
+       text.empty() ? std::nullopt : std::optional(service::with_owner(text, owner, service::kYamlComment)),
+       out.records);
+  for (const Former& f : former)
+    if (!f.rule.sources.empty()) emit("sources/" + f.rule.id, {}, out.records);
   earlier_.erase(file);
   for (const auto& [name, why] : std::map(failed_))
     if (name == file || name.starts_with(file + "/")) emit("failed/" + name, {}, out.records);
@@ -358,7 +373,7 @@ void RuleSet::drop_orphans(Change& change) {
     add_firing(alerts, change.ended);
     delete_records(id, alerts, change.records);
   }
-  for (const auto& records : {healths_, evaluated_})
+  for (const auto& records : {healths_, evaluated_, sources_})
     for (const auto& [id, value] : records)
       if (!rules_.contains(id)) delete_records(id, {}, change.records);
 }

@@ -25,6 +25,7 @@ struct RuleOptions {
   Reach (*reach)(const std::string& expr) = nullptr;
   /// Why the node has no room for a recorded series; empty if it has.
   std::function<std::string_view(const Labels&, Sample)> refuses{};
+  std::string recorded_topic{};  // to which recording rules write
   std::string external_url{};
   bool logs = false;  // whether a rule that fails is worth a log line
   /// Not empty: the node runs in safe mode and reads no stored file. The sentence that says so.
@@ -39,13 +40,15 @@ struct RuleOptions {
 struct ActiveRule {
   std::string id;  // in its records
   RuleState state;
-  std::string problem{};     // what its health shows; empty: nothing is wrong
-  bool evaluated = false;    // its health is known
-  int64_t evaluated_ms = 0;  // known only to the leader
-  std::string error{};       // of its last evaluation. Its alerts stay as they were.
-  std::string warning{};     // it is evaluated, but needs more history than is kept
-  bool has_health = false;   // there is such a record
-  bool off = false;          // it has crashed a node
+  std::string problem{};                     // what its health shows; empty: nothing is wrong
+  bool evaluated = false;                    // its health is known
+  int64_t evaluated_ms = 0;                  // known only to the leader
+  std::string error{};                       // of its last evaluation. Its alerts stay as they were.
+  std::string warning{};                     // it is evaluated, but needs more history than is kept
+  bool has_health = false;                   // there is such a record
+  bool off = false;                          // it has crashed a node
+  std::optional<auth::Identity> acts_for{};  // the owner of its file
+  std::string sources{};                     // of all that it has read since its file was applied
 
   // Known only to the leader.
   RecordedSeries::Owner owner = 0;
@@ -69,9 +72,10 @@ struct ActiveGroup {
 };
 
 /// The rule files of a cluster and the state of their rules, as these records describe them:
-///   rules/FILE               the text of a rule file
+///   rules/FILE               the text of a rule file, with its owner (base/service/owner.h)
 ///   state/RULE/FINGERPRINT   an alert of a rule
 ///   health/RULE              why the rule cannot be evaluated; empty: it can
+///   sources/RULE             see ActiveRule; only with an authorizer
 ///   evaluated/RULE           a recent time at which the rule was evaluated, while it has pending alerts
 ///   failed/FILE              why reading the file has crashed a node
 ///   failed/FILE/RULE         why evaluating the rule has crashed a node
@@ -103,14 +107,16 @@ class RuleSet {
     std::vector<Removed> removed;
   };
   /// Without a text, the file is deleted. Errors: those of parse_stored_rules().
-  Result<Change> apply(const std::string& file, const std::string& text);
+  Result<Change> apply(const std::string& file, const std::string& text,
+                       const std::optional<service::Owner>& owner = {});
   /// Deletes the records of rules that are not in any file. Does nothing while a file cannot be read.
   void drop_orphans(Change& change);
 
   /// Whether a rule has a firing alert with these labels.
   bool fires(const Labels& labels) const;
-  /// What keeps rules from working, in sentences for people.
-  std::vector<std::string> problems() const;
+  /// What keeps rules from working, in sentences for people. `error_of` stands in for a rule's `error`.
+  using ErrorOf = std::function<std::string(const ActiveRule&)>;
+  std::vector<std::string> problems(const ErrorOf& error_of = &ActiveRule::error) const;
   /// Only those that concern the retention, of one file.
   std::vector<std::string> warnings(const std::string& file) const;
   /// The value of `failed/NAME`, or null.
@@ -139,6 +145,7 @@ class RuleSet {
   CheckExpression check_;
   RuleOptions options_;
   std::map<std::string, std::string> files_;
+  std::map<std::string, auth::Identity> file_owners_;
   std::set<std::string> unread_;
   std::map<std::string, std::vector<std::string>> earlier_;  // the last few texts of files that are not read yet
   std::map<std::string, std::string> unreadable_;            // a sentence on each such file
@@ -147,9 +154,9 @@ class RuleSet {
     std::string file;
     ActiveRule* rule;
   };
-  std::map<std::string, Place> rules_;                      // by id
-  std::map<std::string, RuleAlerts> orphans_;               // by the id of a rule that is not in force, or not yet
-  std::map<std::string, std::string> healths_, evaluated_;  // records of all rules
+  std::map<std::string, Place> rules_;         // by id
+  std::map<std::string, RuleAlerts> orphans_;  // by the id of a rule that is not in force, or not yet
+  std::map<std::string, std::string> healths_, evaluated_, sources_;  // records of all rules
   std::map<std::string, std::string> failed_;
   std::string paused_;
   RecordedSeries::Owner owners_ = 0;

@@ -104,6 +104,8 @@ Result<std::set<uint64_t>> RuleState::step(int64_t time_ms, const std::vector<Fi
   std::set<uint64_t> changed;
   if (time_ms <= last_ms_) return changed;
   TRY_ASSIGN(RuleAlerts seen, describe_all(findings, circumstances.templates));
+  if (circumstances.sources)
+    for (auto& [id, a] : seen) a.sources = circumstances.sources();
   // Evaluations that are made up for after an outage do not count.
   const int64_t counted_ms = std::max(time_ms, circumstances.resumed_ms);
   for (auto& [id, a] : alerts_)
@@ -136,7 +138,8 @@ bool RuleState::found(uint64_t id, RuleAlert&& seen, int64_t time_ms, int64_t co
   } else {
     a.value = seen.value;
     a.annotations = std::move(seen.annotations);
-    changed = std::exchange(a.keep_firing_since, 0) != 0;
+    changed = std::exchange(a.keep_firing_since, 0) != 0 || a.sources != seen.sources;
+    a.sources = std::move(seen.sources);
   }
   if (a.phase == Phase::pending && time_ms - a.active_ms >= rule_.for_ms) {
     a.phase = Phase::firing;

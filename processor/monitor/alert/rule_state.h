@@ -1,5 +1,6 @@
 #pragma once
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -31,6 +32,7 @@ struct RuleAlert {
   int64_t fired_ms = 0;           // 0: it has not fired
   int64_t resolved_ms = 0;        // 0: it has not ended
   int64_t keep_firing_since = 0;  // no finding since then, while `keep_firing_for` lasts; 0: there is one
+  std::string sources;            // of the latest finding (sources.h)
 
   template <class V>
   void fields(V& v) {
@@ -44,6 +46,7 @@ struct RuleAlert {
     v.field("fired_ms", fired_ms);
     v.field("resolved_ms", resolved_ms);
     v.field("keep_firing_since", keep_firing_since);
+    v.field("sources", sources);
   }
 };
 using RuleAlerts = std::map<uint64_t, RuleAlert>;  // by the fingerprint of their labels
@@ -54,6 +57,7 @@ struct Circumstances {
   int64_t resumed_ms = 0;      // the end of the last outage, during which no rule was evaluated
   bool after_failure = false;  // the evaluation before this one has failed
   TemplateContext templates{};
+  std::function<std::string()> sources{};  // of the findings, and of what the templates have read so far
 };
 
 /// The alerts of one rule from evaluation to evaluation. All times are those of the evaluations, so the same findings

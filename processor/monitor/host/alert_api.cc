@@ -18,7 +18,8 @@ ApiReply fail(int status, std::string_view code, std::string_view message) {
 }
 
 ApiReply fail(const Error& e) {
-  return fail(e.code == ErrorCode::not_found        ? 404
+  return fail(auth::is_denial(e.code)               ? 403
+              : e.code == ErrorCode::not_found      ? 404
               : e.code == ErrorCode::limit_reached  ? 429
               : e.code == ErrorCode::already_exists ? 409
                                                     : 400,
@@ -27,6 +28,14 @@ ApiReply fail(const Error& e) {
 
 ApiReply write(AlertRequest request, std::string json = R"({"ok":true})") {
   return {200, std::move(json), std::move(request)};
+}
+
+bool may_describe(const ApiCall& call, const char* resource) {
+  return call.rights.may(auth::Operation::describe, auth::ResourceType::cluster, resource);
+}
+
+std::vector<std::string> shown_problems(const AlertDesk& desk, const AlertViewer& viewer) {
+  return desk.problems([&](const ActiveRule& rule) { return viewer.problem_of(rule); });
 }
 
 template <class Use>
@@ -48,21 +57,21 @@ void write_alerts(JsonWriter& w, const std::vector<Notifier::Status>& alerts, in
   w.end_array();
 }
 
-std::string alerts_json(const AlertDesk& desk, int64_t now) {
+std::string alerts_json(const AlertDesk& desk, const AlertViewer& viewer, int64_t now) {
   const Notifier& notifier = desk.notifier();
   JsonWriter w;
-  write_alerts(w.begin_object().key("alerts"), notifier.status(now), now);
+  write_alerts(w.begin_object().key("alerts"), viewer.of(notifier.status(now)), now);
   w.key("pending").begin_array();
   each_rule(desk, [&](const AlertDesk::ActiveGroup&, const AlertDesk::ActiveRule& rule) {
     for (const auto& [id, a] : rule.state.alerts()) {
-      if (a.phase != RuleAlert::Phase::pending) continue;
+      if (a.phase != RuleAlert::Phase::pending || !viewer.sees(a)) continue;
       w.begin_object().field("fingerprint", fingerprint_text(id));
       w.key("labels").raw(labels_json(a.labels)).key("annotations").raw(labels_json(a.annotations));
       w.field("active_ms", a.active_ms).field("for_ms", rule.state.rule().for_ms).end_object();
     }
   });
-  write_alerts(w.end_array().key("ended"), notifier.ended(), now);
-  w.field("rule_files", desk.files().size()).field("problems", desk.problems());
+  write_alerts(w.end_array().key("ended"), viewer.of(notifier.ended()), now);
+  w.field("rule_files", desk.files().size()).field("problems", shown_problems(desk, viewer));
   w.field("dropped", notifier.alerts_dropped()).key("disabled_receivers").begin_array();
   for (const auto& [name, why] : notifier.disabled())
     w.begin_object().field("name", name).field("why", why).end_object();
@@ -70,10 +79,11 @@ std::string alerts_json(const AlertDesk& desk, int64_t now) {
 }
 
 /// The alerts that started last, newest first, as /v1/dashboard shows them.
-std::string latest_json(const AlertDesk& desk, int64_t now) {
+std::string latest_json(const AlertDesk& desk, const AlertViewer& viewer, int64_t now) {
   constexpr size_t kAlertsMax = 10;
   std::vector<Notifier::Status> alerts = desk.notifier().status(now), ended = desk.notifier().ended();
   std::move(ended.begin(), ended.end(), std::back_inserter(alerts));
+  alerts = viewer.of(std::move(alerts));
   std::sort(alerts.begin(), alerts.end(), [](const Notifier::Status& a, const Notifier::Status& b) {
     return std::pair(-a.alert->starts_ms, a.fingerprint) < std::pair(-b.alert->starts_ms, b.fingerprint);
   });
@@ -91,25 +101,29 @@ std::string latest_json(const AlertDesk& desk, int64_t now) {
   return w.end_array().take();
 }
 
-std::string files_json(const AlertDesk& desk) {
+std::string files_json(const ApiCall& call, const AlertDesk& desk) {
+  const bool with_rules = may_describe(call, auth::kRules);
   JsonWriter w;
   w.begin_object().key("files").begin_array();
   for (const auto& [name, text] : desk.files()) {
+    if (!with_rules) break;
     w.begin_object().field("name", name).field("text", text).field("version", version_of(text));
     w.key("rules").begin_array();
     for (const AlertDesk::ActiveGroup& g : desk.groups()) {
       if (g.file != name) continue;
       for (const auto& rule : g.rules) {
         w.begin_object().field("group", g.group.name).field("name", rule->state.rule().name);
-        w.field("expr", rule->state.rule().expr).field("problem", rule->problem);
-        w.field("alerts", rule->state.alerts().size()).end_object();
+        w.field("expr", rule->state.rule().expr).field("problem", call.viewer.problem_of(*rule));
+        const auto seen = [&](const auto& entry) { return call.viewer.sees(entry.second); };
+        w.field("alerts", std::ranges::count_if(rule->state.alerts(), seen)).end_object();
       }
     }
     w.end_array().end_object();
   }
-  const std::string config = hide_url_secrets(desk.config_text());
+  const std::string config = may_describe(call, auth::kReceivers) ? hide_url_secrets(desk.config_text()) : "";
   w.end_array().field("notifications", config).field("notifications_version", version_of(config));
-  return w.field("problems", desk.problems()).end_object().take();
+  w.field("problems", with_rules ? shown_problems(desk, call.viewer) : std::vector<std::string>());
+  return w.end_object().take();
 }
 
 std::string silences_json(const AlertDesk& desk, int64_t now) {
@@ -130,6 +144,7 @@ std::optional<std::string> rest_of(const std::string& text, std::string_view pre
 /// With `check=true`, only says whether the change would be refused.
 ApiReply write_file(const ApiCall& call, const AlertDesk& desk, AlertRequest request,
                     std::string json = R"({"ok":true})") {
+  request.owner = service::owner_for(call.rights);
   request.version = query_value(call.query, "version");
   if (const Status same = desk.check_unchanged(request); !same) return fail(same.error());
   const std::string only_check = query_value(call.query, "check");
@@ -146,6 +161,9 @@ ApiReply apply(const ApiCall& call, const AlertDesk& desk, CheckExpression check
     if (!whole) return fail(whole.error());
     const auto parsed = NotifyConfig::parse(*whole);
     if (!parsed) return fail(parsed.error());
+    service::Access access = access_of(**parsed);
+    if (*whole != *text) access.uses.insert(auth::kSecrets);  // a proxy, for example, would get to see them
+    if (const Status allowed = access.require(call.rights); !allowed) return fail(allowed.error());
     if (!(*parsed)->lacks_templates) return write_file(call, desk, {.notifications = *whole});
     return write_file(call, desk, {.notifications = *whole},
                       R"({"ok":true,"warnings":["no file that `templates` names came with the configuration; )"
@@ -153,7 +171,12 @@ ApiReply apply(const ApiCall& call, const AlertDesk& desk, CheckExpression check
   }
   if (!is_record_name(call.name))
     return fail(400, "invalid_argument", "name the file with ?file=NAME: letters, digits, `-`, `_` and `.`");
-  if (auto parsed = parse_rules(*text, check); !parsed) return fail(parsed.error());
+  const auto groups = parse_rules(*text, check);
+  if (!groups) return fail(groups.error());
+  service::Access access;
+  for (const RuleGroup& group : *groups)
+    if (std::ranges::any_of(group.rules, &Rule::records)) access.writes = {desk.rules().options().recorded_topic};
+  if (const Status allowed = access.require(call.rights); !allowed) return fail(allowed.error());
   return write_file(call, desk, {.apply = call.name, .text = *text});
 }
 
@@ -168,7 +191,7 @@ ApiReply add_silence(const ApiCall& call, const AlertDesk& desk, int64_t now) {
 ApiReply acknowledge(const ApiCall& call, const std::string& fingerprint, const AlertDesk& desk, int64_t now) {
   AlertRequest r;
   from_json(call.body, r);
-  for (const Notifier::Status& s : desk.notifier().status(now))
+  for (const Notifier::Status& s : call.viewer.of(desk.notifier().status(now)))
     if (s.fingerprint == fingerprint && !s.alert->resolved(now)) return write({.acknowledge = fingerprint, .by = r.by});
   return fail(404, "not_found", "no alert with the fingerprint " + fingerprint + " is firing");
 }
@@ -179,11 +202,18 @@ ApiReply refusal(const Error& why) {
   return why.code == ErrorCode::unknown_server_error ? fail(500, "internal", why.detail) : fail(why);
 }
 
+Status require_permission(const ApiCall& call) {
+  const bool reads = call.method == "GET", of_files = call.path == "/v1/alerts/rules";
+  const bool of_receivers = of_files && (reads ? may_describe(call, auth::kReceivers) : call.name == "notifications");
+  return call.rights.require(reads ? auth::Operation::describe : auth::Operation::alter, auth::ResourceType::cluster,
+                             of_receivers ? auth::kReceivers : auth::kRules);
+}
+
 ApiReply answer(const ApiCall& call, const AlertDesk& desk, CheckExpression check, int64_t now) {
   const std::string route = call.method + " " + call.path;
-  if (route == "GET /v1/alerts") return {200, alerts_json(desk, now)};
-  if (route == "GET /v1/alerts/latest") return {200, latest_json(desk, now)};
-  if (route == "GET /v1/alerts/rules") return {200, files_json(desk)};
+  if (route == "GET /v1/alerts") return {200, alerts_json(desk, call.viewer, now)};
+  if (route == "GET /v1/alerts/latest") return {200, latest_json(desk, call.viewer, now)};
+  if (route == "GET /v1/alerts/rules") return {200, files_json(call, desk)};
   if (route == "POST /v1/alerts/rules") return apply(call, desk, check);
   if (route == "DELETE /v1/alerts/rules") {
     if (!desk.files().contains(call.name)) return fail(404, "not_found", "there is no rule file " + call.name);
@@ -197,8 +227,8 @@ ApiReply answer(const ApiCall& call, const AlertDesk& desk, CheckExpression chec
   }
   if (const auto fingerprint = rest_of(route, "POST /v1/alerts/acknowledge/"))
     return acknowledge(call, *fingerprint, desk, now);
-  if (route == "GET /api/v1/rules") return {200, prometheus_rules(desk)};
-  if (route == "GET /api/v1/alerts") return {200, prometheus_alerts(desk)};
+  if (route == "GET /api/v1/rules") return {200, prometheus_rules(desk, call.viewer)};
+  if (route == "GET /api/v1/alerts") return {200, prometheus_alerts(desk, call.viewer)};
   if (auto reply = answer_as_alertmanager(call, desk.notifier(), now)) return std::move(*reply);
   return fail(404, "not_found", "there is nothing at " + call.path);
 }

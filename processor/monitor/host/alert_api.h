@@ -3,6 +3,7 @@
 #include <string>
 
 #include "processor/monitor/host/alert_desk.h"
+#include "processor/monitor/host/alert_rights.h"
 
 namespace weir::processor::alert {
 
@@ -12,6 +13,8 @@ struct ApiCall {
   std::string name;    // of a rule file: `?file=NAME`
   std::string body;
   std::string query{};  // as it was sent
+  auth::Rights rights{};
+  AlertViewer viewer{};  // for the same rights; set on the monitor thread
 };
 
 struct ApiReply {
@@ -21,8 +24,10 @@ struct ApiReply {
   std::optional<AlertRequest> request{};
 };
 
-/// Handles requests for /v1/alerts…, /api/v1/rules, /api/v1/alerts and /api/v2/… (docs/http.md). Any node can do
-/// that, because all follow the topic. RuleTests has the routes that evaluate rules.
+/// Whether the caller has the permission for rules or for receivers that the call needs.
+Status require_permission(const ApiCall& call);
+/// Precondition: require_permission(). Handles requests for /v1/alerts…, /api/v1/rules, /api/v1/alerts and /api/v2/…
+/// (docs/http.md). Any node can do that, because all follow the topic. RuleTests has the routes that evaluate rules.
 ApiReply answer(const ApiCall& call, const AlertDesk& desk, CheckExpression check, int64_t now);
 /// The reply to a call that has failed, or whose request the leader has refused.
 ApiReply refusal(const Error& why);

@@ -6,6 +6,7 @@
 
 #include "base/util/diag.h"
 #include "processor/monitor/alert/json_fields.h"
+#include "processor/monitor/alert/sources.h"
 #include "processor/monitor/host/editable_file.h"
 
 namespace weir::processor::alert {
@@ -26,9 +27,19 @@ Alert report_of(const RuleAlert& a) {
   Alert out;
   out.labels = a.labels;
   out.annotations = a.annotations;
+  out.sources = a.sources;
   out.starts_ms = a.fired_ms;
   if (a.phase == RuleAlert::Phase::resolved) out.ends_ms = a.resolved_ms;
   return out;
+}
+
+/// Those of a rule's series ALERTS; empty without an authorizer.
+std::string sources_of_alerts(const ActiveRule& rule) {
+  if (rule.sources.empty()) return {};
+  std::string all = kAlertsSource;
+  for (const auto& [id, a] : rule.state.alerts())
+    if (a.phase != RuleAlert::Phase::resolved) all = united_sources(all, a.sources.empty() ? kAnySource : a.sources);
+  return all;
 }
 
 /// Whether a record is one of the notifier's that hold a JSON object, and holds something else.
@@ -40,6 +51,20 @@ bool is_garbled(const AlertRecord& record) {
 }
 
 }  // namespace
+
+std::string AlertRequest::to_record() const {
+  AlertRequest stored = *this;
+  for (std::string* file : {&stored.notifications, &stored.text})
+    if (!file->empty()) *file = service::with_owner(std::move(*file), owner, service::kYamlComment);
+  return to_json(stored);
+}
+
+std::optional<AlertRequest> AlertRequest::of_record(std::string_view json) {
+  AlertRequest r;
+  if (!from_json(json, r)) return std::nullopt;
+  r.owner = service::take_owner(r.notifications.empty() ? r.text : r.notifications, service::kYamlComment);
+  return r;
+}
 
 void append(AlertDesk::Decision& decision, AlertDesk::Decision more) {
   std::move(more.records.begin(), more.records.end(), std::back_inserter(decision.records));
@@ -56,6 +81,7 @@ Status AlertDesk::replay(const AlertRecord& record) {
   if (RuleSet::has_records_like(record.key)) return rules_.replay(record);
   if (record.key == kConfigKey) {
     config_text_ = record.value.value_or("");
+    (void)service::take_owner(config_text_, service::kYamlComment);
     if (unread_configs_.size() == kUnreadConfigsMax) unread_configs_.erase(unread_configs_.begin());
     unread_configs_.push_back(record.value);
   } else if (record.key.starts_with("retired/")) {
@@ -80,14 +106,16 @@ void AlertDesk::read_files() {
 
 /// One that cannot be read is skipped, so the one before it stays in force.
 void AlertDesk::read_config() {
-  const std::vector<std::optional<std::string>> texts = std::exchange(unread_configs_, {});
+  std::vector<std::optional<std::string>> texts = std::exchange(unread_configs_, {});
   const std::string* crash = rules_.failure(kConfigKey);
   config_problem_ = crash ? *crash : "";
   if (crash) notifier_.replay({kConfigKey, std::nullopt});
   for (auto text = texts.rbegin(); !crash && text != texts.rend(); ++text) {
     const Status read = rules_.options().run("alert configuration", kConfigCrashKey, [&]() -> Status {
+      auto owner = *text ? service::take_owner(**text, service::kYamlComment) : std::nullopt;
       if (*text) TRY(NotifyConfig::parse(**text, NotifyConfig::Origin::stored));
       notifier_.replay({kConfigKey, *text});
+      config_owner_ = std::move(owner);
       return {};
     });
     if (read) break;
@@ -96,8 +124,8 @@ void AlertDesk::read_config() {
   if (!config_problem_.empty()) WEIR_ERROR("alerts: the configuration is skipped: {}", config_problem_);
 }
 
-std::vector<std::string> AlertDesk::problems() const {
-  std::vector<std::string> out = rules_.problems();
+std::vector<std::string> AlertDesk::problems(const RuleSet::ErrorOf& error_of) const {
+  std::vector<std::string> out = rules_.problems(error_of);
   if (!config_problem_.empty())
     out.push_back("The stored configuration of notifications is not in force; apply it again: " + config_problem_);
   for (const auto& [receiver, why] : notifier_.disabled())
@@ -138,30 +166,35 @@ Status AlertDesk::check_unchanged(const AlertRequest& r) const {
 
 Result<AlertDesk::Decision> AlertDesk::request(const AlertRequest& r, int64_t now) {
   TRY(check_unchanged(r));
-  if (!r.notifications.empty()) return configure(r.notifications, now);
-  if (!r.apply.empty()) return apply(r.apply, r.text, now);
+  if (!r.notifications.empty()) return configure(r, now);
+  if (!r.apply.empty()) return apply(r, now);
   if (!r.silence.matchers.empty()) return notifier_.silence(r.silence, now);
   if (!r.expire_silence.empty()) return notifier_.expire_silence(r.expire_silence, now);
   if (!r.acknowledge.empty()) return notifier_.acknowledge(r.acknowledge, r.by, now);
   return notifier_.receive(r.alerts, now);
 }
 
-Result<AlertDesk::Decision> AlertDesk::configure(const std::string& text, int64_t now) {
-  TRY_ASSIGN(Decision out, notifier_.configure(text, now));
-  config_text_ = text;
+Result<AlertDesk::Decision> AlertDesk::configure(const AlertRequest& request, int64_t now) {
+  TRY_ASSIGN(Decision out, notifier_.configure(request.notifications, now));
+  config_text_ = request.notifications;
+  config_owner_ = request.owner;
+  for (AlertRecord& record : out.records)
+    if (record.key == kConfigKey)
+      record.value = service::with_owner(config_text_, config_owner_, service::kYamlComment);
   config_problem_.clear();
   unread_configs_.clear();
   if (rules_.failure(kConfigKey)) rules_.emit(kConfigCrashKey, std::nullopt, out.records);
   return out;
 }
 
-Result<AlertDesk::Decision> AlertDesk::apply(const std::string& file, const std::string& text, int64_t now) {
+Result<AlertDesk::Decision> AlertDesk::apply(const AlertRequest& request, int64_t now) {
+  const std::string &file = request.apply, &text = request.text;
   if (!text.empty() && (!is_record_name(file) || file == kConfigKey))
     return Error(ErrorCode::invalid_argument, "alert rules", "a rule file cannot have this name");
   if (!text.empty() && files().size() >= kFilesMax && !files().contains(file))
     return Error(ErrorCode::limit_reached, "alert rules",
                  fmt::format("there are already {} rule files; delete one first", kFilesMax));
-  TRY_ASSIGN(RuleSet::Change change, rules_.apply(file, text));
+  TRY_ASSIGN(RuleSet::Change change, rules_.apply(file, text, request.owner));
   RuleSchedule::begin(rules_.groups(), now);
   return carry_out(std::move(change), now);
 }
@@ -258,13 +291,16 @@ void AlertDesk::evaluate(const ActiveGroup& group, ActiveRule& rule, Expressions
   const size_t records = out.records.size();
   if (!rule.off) {
     expressions.limit_time(RuleSchedule::time_max_ms(group));
-    const Status done = rules_.options().run("rule " + r.name, "failed/" + group.file + "/" + rule.id, [&] {
+    const Status done = rules_.options().run("rule " + r.name, "failed/" + group.file + "/" + rule.id, [&]() -> Status {
+      TRY(expressions.act_for(rule.acts_for, rule.sources, r.records));
       return r.records ? record(group, rule, expressions) : find_alerts(group, rule, expressions, reports, out);
     });
     const std::string error = done ? "" : done.error().detail.empty() ? done.error().message() : done.error().detail;
     if (!done && rule.error.empty() && rules_.options().logs)
       WEIR_WARN("alerts: the rule `{}` cannot be evaluated: {}", r.name, error);
     if (!rule.has_health || rule.error != error) rules_.emit("health/" + rule.id, error, out.records);
+    if (std::string read = expressions.sources(); !read.empty() && read != rule.sources)
+      rules_.emit("sources/" + rule.id, std::move(read), out.records);
     rule.reported = done.ok();
     rule.evaluated_ms = group.time_ms;
   }
@@ -272,7 +308,7 @@ void AlertDesk::evaluate(const ActiveGroup& group, ActiveRule& rule, Expressions
   if (r.records || (out.records.size() == records && sample_ms / kAlertSeriesMs == rule.series_ms / kAlertSeriesMs))
     return;
   rule.series_ms = sample_ms;
-  recorded_.update(rule.owner, alert_series(rule.state), sample_ms, kAlertSeriesMs);
+  recorded_.update(rule.owner, alert_series(rule.state), sample_ms, kAlertSeriesMs, sources_of_alerts(rule));
 }
 
 Status AlertDesk::record(const ActiveGroup& group, const ActiveRule& rule, Expressions& expressions) {
@@ -282,7 +318,7 @@ Status AlertDesk::record(const ActiveGroup& group, const ActiveRule& rule, Expre
   for (const Series& s : found)
     if (const auto& refuses = rules_.options().refuses; refuses && problem.empty())
       problem = refuses(s.labels, {sample_ms, s.samples.back().value});
-  recorded_.update(rule.owner, std::move(found), sample_ms);
+  recorded_.update(rule.owner, std::move(found), sample_ms, 0, expressions.sources());
   if (problem.empty()) return {};
   return Error(ErrorCode::limit_reached, "recording rule", "not all of its series are kept: " + problem);
 }
@@ -291,6 +327,7 @@ Status AlertDesk::find_alerts(const ActiveGroup& group, ActiveRule& rule, Expres
                               std::vector<Alert>& reports, Decision& out) {
   const int64_t time_ms = group.time_ms, sample_ms = time_ms - group.group.query_offset_ms;
   Circumstances circumstances{group.interval_ms(), schedule_.resumed_ms(), !rule.error.empty()};
+  circumstances.sources = [&] { return expressions.sources(); };
   circumstances.templates.external_url = rules_.options().external_url;
   circumstances.templates.query = [&](const std::string& expr) -> Result<std::vector<TemplateSample>> {
     TRY_ASSIGN(std::vector<Series> found, expressions.evaluate(expr, {sample_ms, sample_ms, 1}));

@@ -14,13 +14,18 @@ namespace weir::processor::alert {
 /// leader of the topic carries it out. So a request survives a change of leader. If the leader refuses it, the record
 /// `refused/ID` comes before its deletion, with the HTTP status and JSON of the reply, and is itself deleted at once.
 struct AlertRequest {
-  std::string notifications;    // the configuration of notifications
-  std::string apply, text;      // a rule file and its name; without text, the file is deleted
-  std::string version;          // of the file or configuration that it replaces; empty: any
-  Silence silence;              // new or changed
-  std::string expire_silence;   // id
-  std::string acknowledge, by;  // fingerprint
-  std::vector<Alert> alerts;    // reported by other programs
+  std::string notifications;              // the configuration of notifications
+  std::string apply, text;                // a rule file and its name; without text, the file is deleted
+  std::string version;                    // of the file or configuration that it replaces; empty: any
+  Silence silence;                        // new or changed
+  std::string expire_silence;             // id
+  std::string acknowledge, by;            // fingerprint
+  std::vector<Alert> alerts;              // reported by other programs
+  std::optional<service::Owner> owner{};  // of the file or configuration, with which it is stored
+
+  std::string to_record() const;
+  /// None if it is not a JSON object.
+  static std::optional<AlertRequest> of_record(std::string_view json);
 
   template <class V>
   void fields(V& v) {
@@ -79,12 +84,14 @@ class AlertDesk {
   void set_write_status(Status written) { written_ = std::move(written); }
 
   /// What keeps rules or notifications from working, in sentences for people.
-  std::vector<std::string> problems() const;
+  std::vector<std::string> problems(const RuleSet::ErrorOf& error_of = &ActiveRule::error) const;
   const RuleSet& rules() const { return rules_; }
   const std::vector<ActiveGroup>& groups() const { return rules_.groups(); }
   const std::map<std::string, std::string>& files() const { return rules_.files(); }
   /// As it is stored, also if it is not in force.
   const std::string& config_text() const { return config_text_; }
+  /// Of the configuration that is in force; none: the cluster.
+  const std::optional<service::Owner>& config_owner() const { return config_owner_; }
   /// Why that is not in force; empty if it is.
   const std::string& config_problem() const { return config_problem_; }
   Notifier& notifier() { return notifier_; }
@@ -92,8 +99,8 @@ class AlertDesk {
 
  private:
   void read_config();
-  Result<Decision> configure(const std::string& text, int64_t now);
-  Result<Decision> apply(const std::string& file, const std::string& text, int64_t now);
+  Result<Decision> configure(const AlertRequest& request, int64_t now);
+  Result<Decision> apply(const AlertRequest& request, int64_t now);
   Decision carry_out(RuleSet::Change change, int64_t now);
   void adopt_series(int64_t now, Expressions& expressions);
   void evaluate(const ActiveGroup& group, ActiveRule& rule, Expressions& expressions, std::vector<Alert>& reports,
@@ -109,6 +116,7 @@ class AlertDesk {
   int64_t adopt_ms_ = INT64_MAX, adoptions_left_ = 0;
   Status written_;
   std::string config_text_, config_problem_;
+  std::optional<service::Owner> config_owner_;
   std::vector<std::optional<std::string>> unread_configs_;  // the last few
   Notifier notifier_;
 };

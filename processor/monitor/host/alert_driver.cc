@@ -9,7 +9,9 @@
 #include "base/util/diag.h"
 #include "processor/monitor/alert/faults.h"
 #include "processor/monitor/alert/json_fields.h"
+#include "processor/monitor/alert/sources.h"
 #include "processor/monitor/host/alert_findings.h"
+#include "processor/monitor/host/owned_expressions.h"
 
 namespace weir::processor::monitor {
 
@@ -81,7 +83,7 @@ AlertDriver::AlertDriver(AlertHost& host)
       expressions_({}, runtime_.backend() == "sim" ? 0 : node_.config.weir_query_timeout_ms),
       tests_(monitor_),
       timer_([this] {
-        monitor_.run([weak = weak_from_this()](const SeriesSource& source) {
+        monitor_.run([weak = weak_from_this()](const SeriesStore& source) {
           if (const auto self = weak.lock(); self && self->term_ != 0) self->tick(source);
         });
       }),
@@ -91,6 +93,7 @@ AlertDriver::AlertDriver(AlertHost& host)
 RuleOptions AlertDriver::rule_options() {
   RuleOptions out{node_.config.weir_alert_interval_ms, monitor_.retention_ms(), PromqlExpressions::reach};
   out.logs = true;
+  out.recorded_topic = host_.writer_.topic();
   out.refuses = [this](const Labels& labels, Sample sample) {
     // A sample is too old if another leader has written it already.
     const SampleOutcome outcome = monitor_.admit(labels, sample);
@@ -160,9 +163,20 @@ void AlertDriver::decide(const std::function<AlertDesk::Decision()>& step) {
     reset();
     return on_loop([](AlertHost& host) { host.log_->start_over(); });
   }
+  if (const auto& owner = desk_.config_owner(); owner && !decision.notifications.empty()) {
+    const AlertViewer viewer = viewer_for(service::rights_of(node_, owner));
+    for (Notification& n : decision.notifications) {
+      n.owner = owner;
+      std::erase_if(n.alerts, [&](const Notification::Item& item) { return !viewer.sees(item.alert); });
+    }
+  }
   if (!decision.records.empty() || !decision.notifications.empty())
     on_loop([term = term_, d = std::move(decision)](AlertHost& host) mutable { host.commit(term, std::move(d)); });
   write_series(desk_.recorded().take_unwritten(runtime_.wall_now()));
+}
+
+AlertViewer AlertDriver::viewer_for(const auth::Rights& rights) const {
+  return rights.unlimited() ? AlertViewer() : AlertViewer(monitor_.series_rights(rights));
 }
 
 // Records.
@@ -212,20 +226,23 @@ void AlertDriver::lead(uint64_t term) {
 
 // Requests.
 
-void AlertDriver::call(const ApiCall& call, const Done& done) {
+void AlertDriver::call(ApiCall call, const Done& done) {
   if (node_.safe_mode && asks_for_work(call)) return done({503, error_json("unavailable", options_.safe_mode)});
   desk_.read_files();
+  call.viewer = viewer_for(call.rights);
   if (RuleTests::is_for(call)) return tests_.handle(call, desk_, done);
   ApiReply reply;
   const Status answered = guard("alert call", nullptr, done,
                                 [&] { reply = answer(call, desk_, PromqlExpressions::check, runtime_.wall_now()); });
   if (!answered) return done(refusal(answered.error()));
+  if (reply.request && node_.authority.enforces())
+    for (Alert& reported : reply.request->alerts) reported.sources = kNoSource;
   reply.request ? submit(std::move(reply), done) : done(std::move(reply));
 }
 
 void AlertDriver::submit(ApiReply reply, const Done& done) {
   const std::string key = std::string(kRequestKind) + fingerprint_text(runtime_.random().next());
-  const service::StateRecord record{key, Buffer::copy_of(as_bytes(to_json(*reply.request)))};
+  const service::StateRecord record{key, Buffer::copy_of(as_bytes(reply.request->to_record()))};
   std::set<std::string> former = rule_names(desk_, reply.request->apply);
   waiting_[key] = {std::move(reply), done, runtime_.now() + kPatience, std::move(former)};
   if (!patience_.armed()) runtime_.arm_in(patience_, kPatience);
@@ -249,11 +266,11 @@ void AlertDriver::carry_out(const std::string& key, const std::string& json) {
   const auto marks = [key](const std::string& why) { return refusal_records(key, crash_reply(why)); };
   const Done caller = waiting_.contains(key) ? waiting_.at(key).done : nullptr;
   const Status attempted = guard("alert " + key.substr(0, 200), marks, caller, [&] {
-    AlertRequest request;
-    if (!from_json(json, request)) return;
-    raises = !request.alerts.empty();
-    file = request.apply;
-    if (!raises || !node_.safe_mode) decision = desk_.request(request, runtime_.wall_now());
+    const std::optional<AlertRequest> request = AlertRequest::of_record(json);
+    if (!request) return;
+    raises = !request->alerts.empty();
+    file = request->apply;
+    if (!raises || !node_.safe_mode) decision = desk_.request(*request, runtime_.wall_now());
   });
   if (!attempted) {
     // The desk may have replayed records that will never be written.
@@ -298,6 +315,10 @@ void AlertDriver::respond(const std::string& key) {
                       "apply the other one again under a name of its own (--as).",
                       *former.begin()));
     if (!desk_.rules().paused().empty()) warnings.push_back(desk_.rules().paused());
+    if (!service::rights_of(node_, reply.request->owner)
+             .may(auth::Operation::read, auth::ResourceType::topic, options_.recorded_topic))
+      warnings.push_back(fmt::format("These rules see no pushed or scraped series, because you lack Read on Topic {}.",
+                                     options_.recorded_topic));
     if (!warnings.empty())
       reply.json = JsonWriter().begin_object().field("ok", true).field("warnings", warnings).end_object().take();
   }
@@ -346,7 +367,7 @@ void AlertDriver::schedule() {
   runtime_.arm_in(timer_, std::chrono::milliseconds(std::clamp<int64_t>(next - now, 1, kFiguresMs)));
 }
 
-void AlertDriver::tick(const SeriesSource& source) {
+void AlertDriver::tick(const SeriesStore& source) {
   const int64_t now = runtime_.wall_now();
   decide([&] { return evaluate(source, now); });
   if (term_ == 0) return;
@@ -375,7 +396,7 @@ bool AlertDriver::awaits_scrapes(const SeriesSource& source) {
 }
 
 /// Without all the series, alerts would seem to have ended.
-AlertDesk::Decision AlertDriver::evaluate(const SeriesSource& source, int64_t now) {
+AlertDesk::Decision AlertDriver::evaluate(const SeriesStore& source, int64_t now) {
   const int64_t due = desk_.next_evaluation_ms();
   Status complete = monitor_.loaded();
   if (complete && awaits_scrapes(source))
@@ -396,21 +417,24 @@ AlertDesk::Decision AlertDriver::evaluate(const SeriesSource& source, int64_t no
                 "Rules were evaluated for {}, and wait until the clock of node {} gets there. Check the clocks.",
                 rfc3339(last_ms), node_.node_id()));
   if (due > now - kArrivalMs) return out;
-  const RecordedSeries::Over all(desk_.recorded(), source);
-  expressions_.read_from(all);
-  append(out, desk_.evaluate(now - kArrivalMs, expressions_, [this] { return runtime_.wall_now(); }));
+  OwnedExpressions owned(node_, monitor_, expressions_, source, desk_.recorded(), options_.recorded_topic);
+  append(out, desk_.evaluate(now - kArrivalMs, owned, [this] { return runtime_.wall_now(); }));
   return out;
 }
 
 void AlertDriver::write_series(std::vector<Series> series) {
-  Metrics recorded, of_alerts;
+  // Whoever may read the topic of recorded series gets them, so those with other sources go to the nodes' own topic.
+  const std::string open = united_sources(kNoSource, options_.recorded_topic);
+  Metrics recorded, own;
   for (Series& s : series) {
     const std::string_view name = metric_name(s.labels);
-    Metrics& to = name == kAlertsMetric || name == kAlertsForStateMetric ? of_alerts : recorded;
-    to.push_back({std::move(s.labels), s.samples.back(), ""});
+    const bool is_own = name == kAlertsMetric || name == kAlertsForStateMetric ||
+                        united_sources(open, label_value(s.labels, kSourcesLabel)) != open;
+    if (!is_own) set_label(s.labels, kSourcesLabel, "");
+    (is_own ? own : recorded).push_back({std::move(s.labels), s.samples.back(), ""});
   }
   write_series(host_.writer_, std::move(recorded));
-  write_series(host_.own_writer_, std::move(of_alerts));
+  write_series(host_.own_writer_, std::move(own));
 }
 
 /// A sample that cannot be written leaves a gap. A marker is tried again for as long as it would make a difference.
@@ -454,7 +478,15 @@ void AlertDriver::tell_figures(int64_t now) {
 }
 
 void AlertDriver::tell_findings(int64_t now) {
-  on_loop([found = alert_findings(desk_, now), term = term_](AlertHost& host) {
+  std::vector<service::Finding> found = alert_findings(desk_, now, !node_.authority.enforces());
+  if (const auto& owner = desk_.config_owner()) {
+    const AlertViewer viewer = viewer_for(service::rights_of(node_, owner));
+    if (!std::ranges::all_of(desk_.notifier().unattended(now), [&](const Alert* a) { return viewer.sees(*a); }))
+      found.push_back(
+          {"receiver_failing", "*",
+           fmt::format("{}, who has applied the configuration, may not see all alerts", owner->who.principal)});
+  }
+  on_loop([found = std::move(found), term = term_](AlertHost& host) {
     if (term != 0 && host.term_ == term) host.findings_ = found;
   });
 }

@@ -32,7 +32,7 @@ class AlertDriver : public std::enable_shared_from_this<AlertDriver> {
   void take(std::vector<processor::alert::AlertRecord> records);
   void lead(uint64_t term);
   /// After a crash, `done` may be called twice.
-  void call(const processor::alert::ApiCall& call, const Done& done);
+  void call(processor::alert::ApiCall call, const Done& done);
   void finished(uint64_t term, const std::string& receiver, const processor::alert::Outcome& outcome);
 
  private:
@@ -53,6 +53,7 @@ class AlertDriver : public std::enable_shared_from_this<AlertDriver> {
   /// Hands what the desk decides to the event loop.
   void decide(const std::function<processor::alert::AlertDesk::Decision()>& step);
 
+  processor::alert::AlertViewer viewer_for(const auth::Rights& rights) const;
   void replay(const processor::alert::AlertRecord& record);
   void submit(processor::alert::ApiReply reply, const Done& done);
   void carry_out(const std::string& key, const std::string& json);
@@ -63,8 +64,8 @@ class AlertDriver : public std::enable_shared_from_this<AlertDriver> {
 
   void schedule();
   bool awaits_scrapes(const SeriesSource& source);
-  void tick(const SeriesSource& source);
-  processor::alert::AlertDesk::Decision evaluate(const SeriesSource& source, int64_t now);
+  void tick(const SeriesStore& source);
+  processor::alert::AlertDesk::Decision evaluate(const SeriesStore& source, int64_t now);
   void write_series(std::vector<Series> series);
   void write_series(MetricWriter& writer, Metrics metrics);
   void tell_figures(int64_t now);

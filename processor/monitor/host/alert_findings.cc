@@ -29,17 +29,21 @@ std::string sentence_of_alert(const Alert& alert) {
 
 }  // namespace
 
-std::vector<service::Finding> alert_findings(const AlertDesk& desk, int64_t now) {
+std::vector<service::Finding> alert_findings(const AlertDesk& desk, int64_t now, bool with_texts) {
+  const auto shown = [with_texts](const std::string& text) {
+    return with_texts ? text : "`weir alert ls` tells more.";
+  };
   std::vector<service::Finding> out;
   if (!desk.rules().options().safe_mode.empty()) return out;  // that is a problem of its own
   if (!desk.rules().paused().empty()) out.push_back({"rules_paused", "rules", desk.rules().paused()});
   for (const auto& [file, why] : desk.rules().unreadable()) out.push_back({"rule_file_unreadable", file, why});
   for (const ActiveGroup& group : desk.groups())
     for (const auto& rule : group.rules)
-      if (!rule->error.empty()) out.push_back({"rule_broken", rule->state.rule().name, rule->error});
+      if (!rule->error.empty()) out.push_back({"rule_broken", rule->state.rule().name, shown(rule->error)});
   if (!desk.config_problem().empty()) out.push_back({"notify_config_refused", "notifications", desk.config_problem()});
   for (const auto& [receiver, why] : desk.notifier().disabled()) out.push_back({"receiver_disabled", receiver, why});
-  for (const auto& [receiver, why] : desk.notifier().failing()) out.push_back({"receiver_failing", receiver, why});
+  for (const auto& [receiver, why] : desk.notifier().failing())
+    out.push_back({"receiver_failing", receiver, shown(why)});
 
   std::map<std::string, service::Finding> firing;
   for (const Alert* alert : desk.notifier().unattended(now)) {
@@ -48,7 +52,7 @@ std::vector<service::Finding> alert_findings(const AlertDesk& desk, int64_t now)
     const std::string name(label_value(alert->labels, kAlertName));
     service::Finding& all = firing[name];
     if (all.kind.empty()) all = {"alert_firing", name, "", service::Severity::info, alert->starts_ms, 0};
-    if (severity > all.severity) all.severity = severity, all.detail = sentence_of_alert(*alert);
+    if (severity > all.severity) all.severity = severity, all.detail = shown(sentence_of_alert(*alert));
     all.since_ms = std::min(all.since_ms, alert->starts_ms);
     ++all.count;
   }

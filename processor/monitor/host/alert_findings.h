@@ -7,6 +7,7 @@
 namespace weir::processor::alert {
 
 /// For the diagnosis: the alerts that need attention, by name, and the rules and receivers that do not work.
-std::vector<service::Finding> alert_findings(const AlertDesk& desk, int64_t now);
+/// The diagnosis is not reduced by sources, so `with_texts` has to be false if some users may not see all alerts.
+std::vector<service::Finding> alert_findings(const AlertDesk& desk, int64_t now, bool with_texts);
 
 }  // namespace weir::processor::alert

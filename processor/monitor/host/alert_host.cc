@@ -78,23 +78,25 @@ void AlertHost::stop(std::function<void()> done) {
 
 void AlertHost::add_routes(service::RouteTable& routes) {
   const auto handle = [this](service::Request r, service::Respond respond) {
-    call({std::move(r.method), path_decode(r.path), query_value(r.query, "file"), std::move(r.body), r.query},
+    call({std::move(r.method), path_decode(r.path), query_value(r.query, "file"), std::move(r.body), r.query,
+          std::move(r.rights)},
          [respond = std::move(respond)](ApiReply reply) {
            respond({reply.status, std::move(reply.json)});
          });
   };
+  // Rules or receivers: require_permission() decides.
+  constexpr service::Resource kEither{auth::ResourceType::cluster, service::Resource::Named::each, auth::kRules};
   for (const char* path : {"/v1/alerts/*", "/api/v1/rules", "/api/v1/alerts", "/api/v2/*"}) {
-    routes.add(
-        {.method = "GET",
-         .path = path,
-         .permission = service::reads(auth::Operation::describe, service::cluster(auth::kRules), auth::Quota::time),
-         .handle = handle,
-         .for_commands = true});
+    routes.add({.method = "GET",
+                .path = path,
+                .permission = service::reads(auth::Operation::describe, kEither, auth::Quota::time),
+                .handle = handle,
+                .for_commands = true});
     if (!std::string_view(path).ends_with('*')) continue;
     for (const char* method : {"POST", "DELETE"})
       routes.add({method,
                   path,
-                  service::writes(auth::Operation::alter, service::cluster(auth::kRules), auth::Quota::time),
+                  service::writes(auth::Operation::alter, kEither, auth::Quota::time),
                   handle,
                   {"application/json", "application/yaml"},
                   false,
@@ -190,9 +192,24 @@ void AlertHost::commit(uint64_t term, Notifier::Decision decision) {
         });
 }
 
+/// Why the owner of the configuration may not send it; empty if nothing stands in the way.
+std::string AlertHost::obstacle_to(const Notification& n) const {
+  if (!n.owner) return {};
+  const std::string right = access_of(n.settings).lacking(service::rights_of(node_, n.owner), &node_);
+  if (right.empty() && !n.alerts.empty()) return {};
+  return fmt::format("{}, who has applied the configuration, {}", n.owner->who.principal,
+                     right.empty() ? "may not see these alerts" : "lacks " + right);
+}
+
 void AlertHost::send(uint64_t term, std::vector<Notification> notifications) {
   for (Notification& n : notifications) {
     std::string receiver = n.receiver;
+    if (std::string obstacle = obstacle_to(n); !obstacle.empty()) {
+      run([term, receiver, outcome = Outcome{n.channel, n.id, std::move(obstacle)}](AlertDriver& d) {
+        d.finished(term, receiver, outcome);
+      });
+      continue;
+    }
     sender_.send(std::move(n), [weak = std::weak_ptr(driver_), &runtime = monitor_.runtime(), term,
                                 receiver = std::move(receiver)](Outcome outcome) {
       runtime.post([weak, term, receiver, outcome = std::move(outcome)] {
@@ -222,6 +239,7 @@ void AlertHost::write_state(std::function<void(Status)> done) {
 // Calls of the API.
 
 void AlertHost::call(ApiCall call, std::function<void(ApiReply)> done) {
+  if (const Status allowed = require_permission(call); !allowed) return done(refusal(allowed.error()));
   auto once = [called = std::make_shared<std::atomic_flag>(), done = std::move(done)](ApiReply reply) {
     if (!called->test_and_set()) done(std::move(reply));
   };

@@ -67,6 +67,7 @@ class AlertHost final : public service::Service, private service::StateLog::Foll
   /// it starts over.
   void commit(uint64_t term, processor::alert::Notifier::Decision decision);
   void send(uint64_t term, std::vector<processor::alert::Notification> notifications);
+  std::string obstacle_to(const processor::alert::Notification& notification) const;
   /// Writes the records in order, from any node and without the monitor thread. Tries until it succeeds.
   void mark(Records records, const std::function<void()>& done);
   /// Runs `task` on the monitor thread.

@@ -15,6 +15,7 @@
 #include "base/text/url_text.h"
 #include "base/util/version.h"
 #include "processor/monitor/alert/json_fields.h"
+#include "processor/monitor/host/editable_file.h"
 #include "processor/monitor/notify/template_files.h"
 
 namespace weir::processor::alert {
@@ -82,13 +83,14 @@ Result<bool> is_included(std::string_view query, const char* state) {
   return bad_call(fmt::format("`{}` has to be true or false", state));
 }
 
-Result<AlertSelection> select_alerts(std::string_view query, const Notifier& notifier, int64_t now) {
+Result<AlertSelection> select_alerts(const ApiCall& call, const Notifier& notifier, int64_t now) {
+  const std::string& query = call.query;
   TRY_ASSIGN(std::vector<LabelMatcher> filter, filter_in(query));
   TRY_ASSIGN(const Matchers labels, Matchers::compile(std::move(filter)));
   TRY_ASSIGN(const bool active, is_included(query, "active"));
   TRY_ASSIGN(const bool silenced, is_included(query, "silenced"));
   TRY_ASSIGN(const bool inhibited, is_included(query, "inhibited"));
-  AlertSelection out{notifier.status(now), {}};
+  AlertSelection out{call.viewer.of(notifier.status(now)), {}};
   if (std::string pattern = query_value(query, "receiver"); !pattern.empty()) {
     TRY_ASSIGN(out.receiver, Matchers::compile({{"receiver", LabelMatcher::Kind::matches, std::move(pattern)}}));
   }
@@ -118,8 +120,8 @@ void write_gettable_alert(JsonWriter& w, const Notifier::Status& s, int64_t unkn
   w.field("silencedBy", s.silenced_by).field("inhibitedBy", s.inhibited_by).end_object().end_object();
 }
 
-Result<ApiReply> get_alerts(std::string_view query, const Notifier& notifier, int64_t now) {
-  TRY_ASSIGN(const AlertSelection selection, select_alerts(query, notifier, now));
+Result<ApiReply> get_alerts(const ApiCall& call, const Notifier& notifier, int64_t now) {
+  TRY_ASSIGN(const AlertSelection selection, select_alerts(call, notifier, now));
   JsonWriter w;
   w.begin_array();
   for (const Notifier::Status& s : selection.alerts)
@@ -127,8 +129,8 @@ Result<ApiReply> get_alerts(std::string_view query, const Notifier& notifier, in
   return ApiReply{200, w.end_array().take()};
 }
 
-Result<ApiReply> get_alert_groups(std::string_view query, const Notifier& notifier, int64_t now) {
-  TRY_ASSIGN(const AlertSelection selection, select_alerts(query, notifier, now));
+Result<ApiReply> get_alert_groups(const ApiCall& call, const Notifier& notifier, int64_t now) {
+  TRY_ASSIGN(const AlertSelection selection, select_alerts(call, notifier, now));
   std::map<std::tuple<Labels, std::string, std::string>, std::set<const Notifier::Status*>> groups;
   for (const Notifier::Status& s : selection.alerts) {
     for (const Route* route : notifier.config().route.match(s.alert->labels))
@@ -269,11 +271,13 @@ ApiReply get_receivers(const NotifyConfig& config) {
 }
 
 /// Clients choose their requests by `version`, so it is that of the Alertmanager whose API this is.
-ApiReply get_status(const Notifier& notifier) {
+ApiReply get_status(const ApiCall& call, const Notifier& notifier) {
+  const bool shown = call.rights.may(auth::Operation::describe, auth::ResourceType::cluster, auth::kReceivers);
+  const std::string config = shown ? hide_url_secrets(without_template_files(notifier.config_text())) : "";
   JsonWriter w;
   w.begin_object().field("uptime", rfc3339(kProcessStart.time_since_epoch() / std::chrono::milliseconds(1)));
   w.key("cluster").begin_object().field("status", "disabled").key("peers").begin_array().end_array().end_object();
-  w.key("config").begin_object().field("original", without_template_files(notifier.config_text())).end_object();
+  w.key("config").begin_object().field("original", config).end_object();
   w.key("versionInfo").begin_object().field("version", "0.25.0").field("branch", "weir").field("revision", kVersion);
   for (const char* required : {"buildUser", "buildDate", "goVersion"}) w.field(required, "");
   return {200, w.end_object().end_object().take()};
@@ -295,10 +299,10 @@ std::optional<ApiReply> answer_as_alertmanager(const ApiCall& call, const Notifi
     auto reply = post_alerts(call.body, notifier.config().resolve_timeout_ms, now);
     return reply ? std::move(*reply) : refusal(reply.error());
   }
-  if (route == "GET /api/v2/status") return get_status(notifier);
+  if (route == "GET /api/v2/status") return get_status(call, notifier);
   if (route == "GET /api/v2/receivers") return get_receivers(notifier.config());
-  if (route == "GET /api/v2/alerts") return with_text_error(get_alerts(call.query, notifier, now));
-  if (route == "GET /api/v2/alerts/groups") return with_text_error(get_alert_groups(call.query, notifier, now));
+  if (route == "GET /api/v2/alerts") return with_text_error(get_alerts(call, notifier, now));
+  if (route == "GET /api/v2/alerts/groups") return with_text_error(get_alert_groups(call, notifier, now));
   if (route == "GET /api/v2/silences") return with_text_error(get_silences(call.query, silences, now));
   if (route == "POST /api/v2/silences") return with_text_error(post_silence(call.body, silences, now));
   if (call.path.starts_with(kSilence) && (call.method == "GET" || call.method == "DELETE"))

@@ -54,6 +54,7 @@ std::vector<KeptSeries::Progress> KeptSeries::load(WallMillis now) {
   for (const Progress& p : *loaded) {
     progress_.insert_or_assign(p.target, p);
     topics_[p.target.tp.topic] = p.target.topic_id;
+    store_->name_source(source_of(p.target.topic_id), p.target.tp.topic);
   }
   return std::move(*loaded);
 }
@@ -93,6 +94,7 @@ void KeptSeries::begin(const service::ReadTarget& target, WallMillis now) {
   Uuid& topic = topics_.try_emplace(target.tp.topic, target.topic_id).first->second;
   if (topic != target.topic_id) forget(std::exchange(topic, target.topic_id));  // another one has its name now
   store_->read_from(source_of(target.topic_id));
+  store_->name_source(source_of(target.topic_id), target.tp.topic);
   // Many samples may come before the first round of saving, more than fit into memory.
   if (store_->usage().bytes > options_.limits.bytes_max / 2)
     if (const Status opened = open_archive(); !opened) on_failure(opened.error());

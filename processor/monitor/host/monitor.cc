@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "base/util/diag.h"
+#include "processor/host/job_rights.h"
+#include "processor/monitor/ingest/telemetry.h"
 
 namespace weir::processor::monitor {
 namespace {
@@ -88,6 +90,9 @@ Replay::Meaning Monitor::meaning_of(const std::string& topic) const {
   for (const auto& [job, tables] : results_)
     for (const auto& table : tables)
       if (table->topic == topic) out.tables.push_back(table);
+  // The first topic needs no label, and its writers look their series up without one. The nodes label their own.
+  if (out.metrics && topic != kMetricsTopic && node_.authority.enforces())
+    out.sources = topic == options_.topics.front() ? "" : topic;
   return out;
 }
 
@@ -99,7 +104,10 @@ std::set<std::string> Monitor::topics() const {
 }
 
 void Monitor::on_job(const std::string& name, const processor::CompiledJob& job) {
+  const service::Access access = host::access_of(job, false);
+  runtime().post([jobs = jobs_, name, scope = host::scope_of(std::nullopt, &access)] { (*jobs)[name] = scope; });
   for (ResultTable& made : ResultTable::of(job, name)) {
+    made.apart = node_.authority.enforces();
     const auto table = results_[name].emplace_back(std::make_shared<const ResultTable>(std::move(made)));
     tell_sink([table](service::SeriesSink& sink) { sink.table(table->shown()); });
     // A job may write metrics itself. Other records are read again for the new table.
@@ -109,6 +117,7 @@ void Monitor::on_job(const std::string& name, const processor::CompiledJob& job)
 }
 
 void Monitor::on_job_gone(const std::string& name) {
+  runtime().post([jobs = jobs_, name] { jobs->erase(name); });
   const auto gone = results_.extract(name);
   if (gone.empty()) return;
   tell_sink([name](service::SeriesSink& sink) { sink.drop(name); });
@@ -189,11 +198,13 @@ std::string Monitor::missing_jobs() {
 void Monitor::wait_for_history() {
   std::string why = missing_jobs();
   if (why.empty()) why = feed_.missing();
+  // Every user is told, and the reason may name any topic.
+  const std::string told = node_.authority.enforces() ? "if this lasts, the node's log says what is missing" : why;
   // This comes after all records that have been handed over.
-  runtime().post([series = series_, set_obstacle = set_obstacle_, why] {
+  runtime().post([series = series_, set_obstacle = set_obstacle_, obstacle = why.empty() ? why : still_loading(told)] {
     if (series->damaged()) return;
-    if (why.empty()) series->complete();
-    (*set_obstacle)(why.empty() ? why : still_loading(why));
+    if (obstacle.empty()) series->complete();
+    (*set_obstacle)(obstacle);
   });
   if (why.empty()) return;
   node_.runtime.arm_in(history_wait_, kHistoryPoll);
@@ -219,12 +230,14 @@ processor::SampleOutcome Monitor::admit(const processor::Labels& labels, process
   return series_->store().admit(labels, sample);
 }
 
-void Monitor::query(QueryThreads::Work work, QueryThreads::Done done, std::optional<Duration> timeout) {
+void Monitor::query(const auth::Rights& rights, QueryThreads::Work work, QueryThreads::Done done,
+                    std::optional<Duration> timeout) {
   if (node_.safe_mode) return done(loaded().error());
-  queries_.run(std::move(work), std::move(done), timeout.value_or(std::chrono::milliseconds(query_timeout_ms())));
+  queries_.run(std::move(work), std::move(done), timeout.value_or(std::chrono::milliseconds(query_timeout_ms())),
+               rights.unlimited() ? SeriesFilter() : std::bind_front(&SeriesRights::admits, series_rights(rights)));
 }
 
-void Monitor::run(std::function<void(const processor::SeriesSource&)> work) {
+void Monitor::run(std::function<void(const processor::SeriesStore&)> work) {
   runtime().post([series = series_, work = std::move(work)] {
     work(series->store());
     series->check_files();

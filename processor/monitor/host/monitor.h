@@ -10,6 +10,7 @@
 #include "processor/job/job_worker.h"
 #include "processor/monitor/host/query_threads.h"
 #include "processor/monitor/host/replay.h"
+#include "processor/monitor/host/series_rights.h"
 
 namespace weir::processor::monitor {
 
@@ -64,10 +65,15 @@ class Monitor final : public host::JobWatcher {
   int64_t query_timeout_ms() const { return node_.config.weir_query_timeout_ms; }
 
   /// Runs `work` on a query thread once the series are loaded(), for `timeout` (by default query_timeout_ms()) at most.
-  /// From any thread. See QueryThreads::run().
-  void query(QueryThreads::Work work, QueryThreads::Done done, std::optional<Duration> timeout = std::nullopt);
+  /// It gets the series that `rights` allow. From any thread. See QueryThreads::run().
+  void query(const auth::Rights& rights, QueryThreads::Work work, QueryThreads::Done done,
+             std::optional<Duration> timeout = std::nullopt);
   /// Runs `work` on the monitor thread. From any thread. The caller brings the result back: see io::Runtime::post.
-  void run(std::function<void(const processor::SeriesSource&)> work);
+  void run(std::function<void(const processor::SeriesStore&)> work);
+  /// From any thread. The result belongs to the monitor thread.
+  std::shared_ptr<SeriesRights> series_rights(auth::Rights rights) const {
+    return std::make_shared<SeriesRights>(std::move(rights), jobs_);
+  }
   /// Runs `task` on the monitor thread and waits for it. From other threads.
   void call(const std::function<void()>& task) { thread_->call(task); }
   /// The monitor thread's runtime, for timers and post().
@@ -95,6 +101,7 @@ class Monitor final : public host::JobWatcher {
   const std::shared_ptr<QueryThreads::SetObstacle> set_obstacle_ = std::make_shared<QueryThreads::SetObstacle>();
   const std::shared_ptr<KeptSeries> series_;
   const std::shared_ptr<Replay> replay_;
+  const std::shared_ptr<SeriesRights::Jobs> jobs_ = std::make_shared<SeriesRights::Jobs>();
   QueryThreads queries_;
   processor::SeriesUsage usage_;  // a recent copy
   MonoTime next_warning_{}, next_history_warning_{};

@@ -16,9 +16,9 @@ const char* phase_name(RuleAlert::Phase phase) {
 double in_seconds(int64_t ms) { return static_cast<double>(ms) / 1000; }
 
 /// Prometheus always writes their values with an exponent.
-void write_rule_alerts(JsonWriter& w, const RuleState& state) {
+void write_rule_alerts(JsonWriter& w, const RuleState& state, const AlertViewer& viewer) {
   for (const auto& [id, a] : state.alerts()) {
-    if (a.phase == RuleAlert::Phase::resolved) continue;
+    if (a.phase == RuleAlert::Phase::resolved || !viewer.sees(a)) continue;
     w.begin_object().key("labels").raw(labels_json(a.labels)).key("annotations").raw(labels_json(a.annotations));
     w.field("state", phase_name(a.phase)).field("activeAt", rfc3339(a.active_ms));
     w.field("value", go_exponent(a.value)).end_object();
@@ -30,15 +30,15 @@ void write_last_evaluation(JsonWriter& w, int64_t time_ms) {
   if (time_ms != 0) w.field("lastEvaluation", rfc3339(time_ms));
 }
 
-void write_rule(JsonWriter& w, const AlertDesk::ActiveRule& active) {
+void write_rule(JsonWriter& w, const AlertDesk::ActiveRule& active, const AlertViewer& viewer) {
   const Rule& rule = active.state.rule();
   auto worst = RuleAlert::Phase::resolved;
   for (const auto& [id, a] : active.state.alerts())
-    if (a.phase == RuleAlert::Phase::firing || worst == RuleAlert::Phase::resolved) worst = a.phase;
+    if (viewer.sees(a) && (a.phase == RuleAlert::Phase::firing || worst == RuleAlert::Phase::resolved)) worst = a.phase;
   w.begin_object();
   if (!rule.records) w.field("state", phase_name(worst));
   w.field("name", rule.name).field("query", rule.expr).key("labels").raw(labels_json(rule.labels));
-  if (!active.problem.empty()) w.field("lastError", active.problem);
+  if (!active.problem.empty()) w.field("lastError", viewer.problem_of(active));
   write_last_evaluation(w, active.evaluated_ms);
   w.field("health", !active.evaluated ? "unknown" : active.problem.empty() ? "ok" : "err");
   if (rule.records) {
@@ -47,7 +47,7 @@ void write_rule(JsonWriter& w, const AlertDesk::ActiveRule& active) {
   }
   w.field("duration", in_seconds(rule.for_ms)).field("keepFiringFor", in_seconds(rule.keep_firing_for_ms));
   w.key("annotations").raw(labels_json(rule.annotations)).key("alerts").begin_array();
-  write_rule_alerts(w, active.state);
+  write_rule_alerts(w, active.state, viewer);
   w.end_array().field("type", "alerting");
   if (!rule.compared_expr.empty()) {  // our own fields, for charts
     w.field("id", active.id).field("compares", rule.compared_expr);
@@ -64,7 +64,7 @@ JsonWriter begin_success(const char* list) {
 
 }  // namespace
 
-std::string prometheus_rules(const AlertDesk& desk) {
+std::string prometheus_rules(const AlertDesk& desk, const AlertViewer& viewer) {
   JsonWriter w = begin_success("groups");
   for (const AlertDesk::ActiveGroup& g : desk.groups()) {
     int64_t last = 0;
@@ -73,16 +73,16 @@ std::string prometheus_rules(const AlertDesk& desk) {
     w.field("interval", in_seconds(g.interval_ms())).field("limit", g.group.alerts_max);
     write_last_evaluation(w, last);
     w.key("rules").begin_array();
-    for (const auto& rule : g.rules) write_rule(w, *rule);
+    for (const auto& rule : g.rules) write_rule(w, *rule, viewer);
     w.end_array().end_object();
   }
   return w.end_array().end_object().end_object().take();
 }
 
-std::string prometheus_alerts(const AlertDesk& desk) {
+std::string prometheus_alerts(const AlertDesk& desk, const AlertViewer& viewer) {
   JsonWriter w = begin_success("alerts");
   for (const AlertDesk::ActiveGroup& g : desk.groups())
-    for (const auto& rule : g.rules) write_rule_alerts(w, rule->state);
+    for (const auto& rule : g.rules) write_rule_alerts(w, rule->state, viewer);
   return w.end_array().end_object().end_object().take();
 }
 

@@ -2,13 +2,14 @@
 #include <string>
 
 #include "processor/monitor/host/alert_desk.h"
+#include "processor/monitor/host/alert_rights.h"
 
 /// Rules and their alerts in the form of Prometheus' API.
 namespace weir::processor::alert {
 
 /// GET /api/v1/rules
-std::string prometheus_rules(const AlertDesk& desk);
+std::string prometheus_rules(const AlertDesk& desk, const AlertViewer& viewer);
 /// GET /api/v1/alerts
-std::string prometheus_alerts(const AlertDesk& desk);
+std::string prometheus_alerts(const AlertDesk& desk, const AlertViewer& viewer);
 
 }  // namespace weir::processor::alert

@@ -10,7 +10,7 @@ void QueryApi::add_routes(service::RouteTable& routes) {
   const auto query = [this](const service::Request& request, const service::Respond& respond) {
     auto api = query_request(request);
     if (!api) return respond(query_reply(request.path, api.error()));
-    handle(std::move(*api),
+    handle(request.rights, std::move(*api),
            [path = request.path, respond](const Result<std::string>& data) { respond(query_reply(path, data)); });
   };
   const auto health = [this](const service::Request& request, const service::Respond& respond) {
@@ -29,13 +29,14 @@ void QueryApi::add_routes(service::RouteTable& routes) {
   }
 }
 
-void QueryApi::handle(promql::ApiRequest api, std::function<void(Result<std::string>)> done) {
-  if (api.path == "/v1/query/tables") return selects_.names(std::move(done));
+void QueryApi::handle(const auth::Rights& rights, promql::ApiRequest api,
+                      std::function<void(Result<std::string>)> done) {
+  if (api.path == "/v1/query/tables") return selects_.names(rights, std::move(done));
   const WallMillis now_ms = monitor_.runtime().wall_now();
   if (const std::string_view sql = api.get("sql"); api.path == promql::kShortQuery && !sql.empty()) {
     const auto start_ms = promql::start_of(api, now_ms);
     if (!start_ms) return done(start_ms.error());
-    return selects_.run(std::string(sql), start_ms->value_or(0), std::move(done));
+    return selects_.run(rights, std::string(sql), start_ms->value_or(0), std::move(done));
   }
   const auto timeout_ms = promql::timeout_of(api, monitor_.query_timeout_ms());
   if (!timeout_ms) return done(timeout_ms.error());
@@ -49,6 +50,7 @@ void QueryApi::handle(promql::ApiRequest api, std::function<void(Result<std::str
     };
   }
   monitor_.query(
+      rights,
       [api = std::move(api), now_ms](const SeriesSource& source, const promql::QueryLimits& limits) {
         return promql::respond(api, source, now_ms, limits);
       },

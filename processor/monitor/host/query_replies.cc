@@ -15,6 +15,7 @@ struct ErrorType {
 };
 
 ErrorType type_of(ErrorCode code) {
+  if (auth::is_denial(code)) return {403, "forbidden"};
   switch (code) {
     case ErrorCode::invalid_argument:
       return {400, "bad_data"};

@@ -52,8 +52,8 @@ struct QueryThreads::Shared {
 /// Lives on its own thread.
 class QueryThreads::Query {
  public:
-  Query(std::shared_ptr<Shared> shared, QueryClock::time_point start, Duration timeout)
-      : shared_(std::move(shared)), start_(start), timeout_(timeout) {}
+  Query(std::shared_ptr<Shared> shared, QueryClock::time_point start, Duration timeout, SeriesFilter filter)
+      : shared_(std::move(shared)), start_(start), timeout_(timeout), filter_(std::move(filter)) {}
   ~Query() {
     const std::lock_guard lock(shared_->mutex);
     --shared_->queries;
@@ -73,7 +73,8 @@ class QueryThreads::Query {
 
   Result<std::string> run_here(const Work& work) {
     TRY(check());
-    Result<std::string> result = work(shared_->series->store(), {.samples_max = kSamplesMax});
+    Result<std::string> result = work(SeriesReader::on_this_thread(shared_->series->store(), filter_),
+                                      {.samples_max = kSamplesMax});
     shared_->series->check_files();
     return result;
   }
@@ -87,7 +88,9 @@ class QueryThreads::Query {
     }
     TRY(take_place(shared_->running, kRunningMax, running_));
     const auto proceed = [this](size_t bytes) { return this->proceed(bytes); };
-    const SeriesReader reader({[this](SeriesReader::Turn turn) { return visit(std::move(turn)); }, proceed});
+    const SeriesReader reader({.visit = [this](SeriesReader::Turn turn) { return visit(std::move(turn)); },
+                               .proceed = proceed,
+                               .filter = filter_});
     return work(reader, {.samples_max = kSamplesMax, .proceed = proceed});
   }
 
@@ -147,6 +150,7 @@ class QueryThreads::Query {
   const std::shared_ptr<Shared> shared_;
   const QueryClock::time_point start_;
   const Duration timeout_;
+  const SeriesFilter filter_;
   QueryClock::time_point next_check_ = start_ + std::chrono::milliseconds(100);
   bool running_ = false, large_ = false;
   /// Of the series at the first visit. Belongs to the monitor thread.
@@ -167,7 +171,7 @@ void QueryThreads::stop() {
   shared_->changed.notify_all();
 }
 
-void QueryThreads::run(Work work, Done done, Duration timeout) {
+void QueryThreads::run(Work work, Done done, Duration timeout, SeriesFilter filter) {
   const bool simulated = shared_->monitor.backend() == "sim";
   const Status started = contain("promql", [&]() -> Status {
     const std::lock_guard lock(shared_->mutex);
@@ -175,10 +179,10 @@ void QueryThreads::run(Work work, Done done, Duration timeout) {
       TRY(shared_->available());
       return Error(ErrorCode::throttling_quota_exceeded, "promql", "too many queries at once; try again");
     }
-    auto task = [shared = shared_, work = std::move(work), done, start = QueryClock::now(), timeout,
+    auto task = [shared = shared_, work = std::move(work), done, start = QueryClock::now(), timeout, filter,
                  simulated]() mutable {
       // The task itself stays until its thread is joined.
-      Result<std::string> result = Query(shared, start, timeout).run(std::exchange(work, nullptr), simulated);
+      Result<std::string> result = Query(shared, start, timeout, filter).run(std::exchange(work, nullptr), simulated);
       std::exchange(done, nullptr)(std::move(result));
     };
     shared_->threads.remove_if(

@@ -102,7 +102,8 @@ void Replay::add_batch(const wire::RecordBatchView& batch, const RecordFeed::Rec
     const std::string_view json = as_string(*record->value);
     const bool is_new = record->offset >= records.from, is_shown = record->offset >= records.shown_from;
     if (is_new && meaning.metrics)
-      if (const SampleOutcome outcome = add_record(store, json, record->timestamp); outcome != SampleOutcome::added)
+      if (const SampleOutcome outcome = add_record(store, json, record->timestamp, meaning.sources);
+          outcome != SampleOutcome::added)
         read_.left_out.emplace_back(record->offset, outcome);
     const bool has_samples = is_new && !meaning.metrics;
     const auto row = has_samples || is_shown ? ResultRow::parse(json, record->timestamp) : std::nullopt;

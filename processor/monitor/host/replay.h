@@ -1,5 +1,6 @@
 #pragma once
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -20,8 +21,9 @@ class Replay {
   using Tables = std::vector<std::shared_ptr<const ResultTable>>;
   /// What the records of a topic are.
   struct Meaning {
-    bool metrics = false;  // then the tables are only shown
-    Tables tables;         // that jobs write to it
+    bool metrics = false;                  // then the tables are only shown
+    Tables tables;                         // that jobs write to it
+    std::optional<std::string> sources{};  // see add_record()
     /// Stands for how the records become samples.
     uint64_t hash() const;
   };

@@ -61,6 +61,7 @@ bool ResultTable::skip_if_too_old(SeriesStore& store, const wire::RecordBatchVie
 WallMillis ResultTable::add(SeriesStore& store, const ResultRow& row) const {
   static thread_local std::string identity;
   identity = name;
+  if (apart) identity.append(1, '\0').append(topic);
   const auto is_label = [&](const JsonField& f) {
     return f.kind != JsonField::Kind::null && has_column(columns.keys, f.name);
   };
@@ -82,6 +83,7 @@ WallMillis ResultTable::add(SeriesStore& store, const ResultRow& row) const {
       if (is_label(key)) labels.push_back({std::string(key.name), std::string(key.text)});
     labels.push_back({kMetricName, name + "_" + std::string(f.name)});
     normalize(labels);
+    if (apart) set_label(labels, kSourcesLabel, topic);
     store.remember(alias, labels, store.append(labels, sample, kColumnSeriesMax));
   }
   return end_ms;

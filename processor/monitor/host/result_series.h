@@ -28,6 +28,7 @@ struct ResultRow {
 struct ResultTable {
   std::string job, name, topic;
   host::OutputColumns columns;
+  bool apart = false;  // its series get the topic as their kSourcesLabel
 
   static std::vector<ResultTable> of(const processor::CompiledJob& compiled, const std::string& job = {});
   /// Adds one sample for each metric of a row, and returns their time.

@@ -56,7 +56,7 @@ bool RuleTests::is_for(const ApiCall& call) {
 }
 
 void RuleTests::handle(const ApiCall& call, const AlertDesk& desk, const Done& done) {
-  call.method == "POST" ? test(call, desk, done) : bands(call.path.substr(kBandsPath.size()), desk, done);
+  call.method == "POST" ? test(call, desk, done) : bands(call, desk, done);
 }
 
 void RuleTests::test(const ApiCall& call, const AlertDesk& desk, const Done& done) {
@@ -72,6 +72,7 @@ void RuleTests::test(const ApiCall& call, const AlertDesk& desk, const Done& don
   options.rules.guard = nullptr;  // a crash is the query's, and marks no rule
   auto run = std::make_shared<std::shared_ptr<const bool>>(runs_);
   monitor_.query(
+      call.rights,
       [rules = call.body, options](const SeriesSource& source,
                                    const promql::QueryLimits& limits) mutable -> Result<std::string> {
         options.limits = limits;
@@ -87,8 +88,8 @@ void RuleTests::test(const ApiCall& call, const AlertDesk& desk, const Done& don
       });
 }
 
-/// `place`: "RULE/SECONDS".
-void RuleTests::bands(const std::string& place, const AlertDesk& desk, const Done& done) {
+void RuleTests::bands(const ApiCall& call, const AlertDesk& desk, const Done& done) {
+  const std::string place = call.path.substr(kBandsPath.size());  // "RULE/SECONDS"
   const size_t slash = place.find('/');
   const int64_t seconds = slash == std::string::npos ? 0 : std::atoll(place.c_str() + slash + 1);
   if (seconds <= 0 || seconds > kBandsSecondsMax)
@@ -96,9 +97,11 @@ void RuleTests::bands(const std::string& place, const AlertDesk& desk, const Don
   for (const ActiveGroup& group : desk.groups()) {
     for (const auto& rule : group.rules) {
       if (rule->id != place.substr(0, slash)) continue;
-      if (rule->off) return done({503, error_json("unavailable", "the rule cannot be evaluated: " + rule->error)});
+      if (rule->off)
+        return done({503, error_json("unavailable", "the rule cannot be evaluated: " + call.viewer.problem_of(*rule))});
       const WallMillis end_ms = monitor_.runtime().wall_now() - group.group.query_offset_ms;
       return monitor_.query(
+          call.rights,
           [rule = rule->state.rule(), seconds, end_ms, interval_ms = group.interval_ms()](
               const SeriesSource& source, const promql::QueryLimits& limits) -> Result<std::string> {
             PromqlExpressions expressions(limits);

@@ -23,7 +23,7 @@ class RuleTests {
 
  private:
   void test(const processor::alert::ApiCall& call, const processor::alert::AlertDesk& desk, const Done& done);
-  void bands(const std::string& place, const processor::alert::AlertDesk& desk, const Done& done);
+  void bands(const processor::alert::ApiCall& call, const processor::alert::AlertDesk& desk, const Done& done);
 
   Monitor& monitor_;
   const std::shared_ptr<const bool> runs_ = std::make_shared<const bool>();  // each run holds a reference

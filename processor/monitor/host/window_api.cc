@@ -73,13 +73,14 @@ Result<std::unique_ptr<TopicSearch>> records_search(const SearchedJob& job, cons
 /// On the event loop.
 void search_job(host::JobHost& jobs, host::SelectHost& selects, MakeSearch make, const service::Request& request,
                 const service::Respond& respond) {
-  const Result<host::ScriptPtr>* script = jobs.script_of(request.names[0]);
+  const Result<host::ScriptPtr>* script = jobs.script_of(request.names[0], request.rights);
   if (!script) {
     return respond(service::error_reply(
         404, "not_found", fmt::format("there is no job `{}`; `weir job ls` lists them", request.names[0])));
   }
   if (!*script) return respond(service::error_reply(script->error()));
   selects.read(
+      request.rights,
       [make, job = (**script)->job, query = request.query](const host::BridgeEnds& ends, const auto& done) {
         std::shared_ptr<void> run;
         if (auto search = make(job, query)) {

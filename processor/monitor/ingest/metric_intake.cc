@@ -9,7 +9,6 @@
 
 #include "base/text/json_text.h"
 #include "base/util/diag.h"
-#include "processor/monitor/ingest/telemetry.h"
 
 namespace weir::processor::monitor {
 
@@ -123,7 +122,8 @@ void MetricIntake::add_routes(service::RouteTable& routes) {
     });
   };
   constexpr const char *kProtobuf = "application/x-protobuf", *kJson = "application/json";
-  const auto write = service::writes(auth::Operation::write, service::topic_named(kMetricsTopic), auth::Quota::produce);
+  const auto write = service::writes(auth::Operation::write, service::topic_named(writer_.topic().c_str()),
+                                     auth::Quota::produce);
   routes.add({"POST", "/v1/metrics", write, handle, {kJson, "application/x-ndjson", kProtobuf}, true});
   routes.add({"POST", "/api/v1/otlp/v1/metrics", write, handle, {kJson, kProtobuf}, true});
   routes.add({"POST", "/api/v1/write", write, handle, {kProtobuf}, true});

@@ -176,7 +176,7 @@ void Notifier::take(Alert a, int64_t now, Decision& out) {
                           duration_text(config_->flapping.within_ms)));
   }
   if (active && a.ends_ms == active->ends_ms && a.starts_ms == active->starts_ms &&
-      a.annotations == active->annotations)
+      a.annotations == active->annotations && a.sources == active->sources)
     return;
   if (!active && known != alerts_.end()) {  // it starts again before everybody knows of its end
     Alert before = known->second;

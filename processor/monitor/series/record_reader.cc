@@ -88,17 +88,20 @@ SampleOutcome add_delta(SeriesStore& store, const MetricRecord& r) {
 
 }  // namespace
 
-SampleOutcome add_record(SeriesStore& store, std::string_view json, int64_t written_ms) {
+SampleOutcome add_record(SeriesStore& store, std::string_view json, int64_t written_ms,
+                         std::optional<std::string_view> sources) {
   const auto parts = split(json);
   SeriesStore::Alias alias;
   if (parts) {
-    const XXH128_hash_t hash = XXH3_128bits(parts->head.data(), parts->head.size());
+    const uint64_t seed = sources ? XXH3_64bits(sources->data(), sources->size()) : 0;
+    const XXH128_hash_t hash = XXH3_128bits_withSeed(parts->head.data(), parts->head.size(), seed);
     alias = {hash.high64, hash.low64};
     if (auto outcome = store.append(alias, parts->sample)) return *outcome;
   }
   if (!parts && has_no_value(json)) return store.count_malformed();
-  const auto record = parse_metric_record(json, written_ms);
+  auto record = parse_metric_record(json, written_ms);
   if (!record) return store.count_malformed();
+  if (sources) set_label(record->labels, kSourcesLabel, *sources);
   if (record->delta_since_ms) return add_delta(store, *record);
   const SampleOutcome outcome = store.append(record->labels, record->sample);
   if (parts) store.remember(alias, record->labels, outcome);

@@ -1,5 +1,6 @@
 #pragma once
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -19,6 +20,8 @@ struct RecordsRead {
 
 /// Adds records of metrics (metric_record.h) to a store. Most records end with their value and timestamp, and the
 /// records of a series are equal up to there. So only the first one is parsed, which makes this several times as fast.
-SampleOutcome add_record(SeriesStore& store, std::string_view json, int64_t written_ms);
+/// `sources`, even if it is empty, replaces the record's own kSourcesLabel.
+SampleOutcome add_record(SeriesStore& store, std::string_view json, int64_t written_ms,
+                         std::optional<std::string_view> sources = std::nullopt);
 
 }  // namespace weir::processor

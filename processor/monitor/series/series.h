@@ -19,6 +19,9 @@ struct Label {
 using Labels = std::vector<Label>;
 
 inline constexpr const char* kMetricName = "__name__";
+/// With an authorizer, this label keeps series of different origins apart and says who may see them (sources.h).
+/// Readers remove it, and unite the series that differ only in it.
+inline constexpr const char* kSourcesLabel = "__sources__";
 
 struct Sample {
   int64_t time_ms = 0;
@@ -42,6 +45,9 @@ struct Series {
   Labels labels;
   std::vector<Sample> samples;  // by time, each time once
 };
+
+/// Whether a reader gets a series. `topic` has its samples; empty: that is not known.
+using SeriesFilter = std::function<bool(std::string_view topic, const Labels& labels)>;
 
 /// Where queries get their samples. Lives on one thread.
 class SeriesSource {

@@ -3,6 +3,7 @@
 #include <re2/re2.h>
 
 #include <algorithm>
+#include <iterator>
 #include <memory>
 #include <utility>
 
@@ -57,8 +58,13 @@ class SeriesSelection {
     Labels labels;
     SeriesStore::Packed samples;
   };
-  SeriesSelection(std::vector<ValueTest> tests, int64_t start_ms, int64_t end_ms, bool with_samples)
-      : tests_(std::move(tests)), start_ms_(start_ms), end_ms_(end_ms), with_samples_(with_samples) {}
+  SeriesSelection(std::vector<ValueTest> tests, SeriesFilter filter, int64_t start_ms, int64_t end_ms,
+                  bool with_samples)
+      : tests_(std::move(tests)),
+        filter_(std::move(filter)),
+        start_ms_(start_ms),
+        end_ms_(end_ms),
+        with_samples_(with_samples) {}
 
   Status turn(const SeriesStore& store, TurnClock clock) {
     if (!created_) {
@@ -101,11 +107,14 @@ class SeriesSelection {
     const LabelIndex::Refs* labels = store.labels_of(id, *created_, start_ms_, end_ms_);
     const auto fits = [&](const ValueTest* t) { return (*t)(LabelIndex::value_of(*labels, t->matcher().name)); };
     if (!labels || !std::all_of(per_series_.begin(), per_series_.end(), fits)) return {};
-    copies_.push_back({LabelIndex::labels_of(*labels), {}});
+    Labels whole = LabelIndex::labels_of(*labels);
+    if (filter_ && !filter_(store.topic_of(id), whole)) return {};
+    copies_.push_back({std::move(whole), {}});
     return with_samples_ ? store.copy(id, start_ms_, end_ms_, copies_.back().samples) : Status();
   }
 
   const std::vector<ValueTest> tests_;
+  const SeriesFilter filter_;
   const int64_t start_ms_, end_ms_;
   const bool with_samples_;
   std::optional<uint64_t> created_;  // at the first turn
@@ -129,6 +138,22 @@ std::vector<Sample> unpack(SeriesStore::Packed packed, int64_t start_ms, int64_t
   return out;
 }
 
+/// `sorted` is by labels.
+std::vector<Series> unite_equal_series(std::vector<Series> sorted) {
+  std::vector<Series> out;
+  for (Series& series : sorted) {
+    if (out.empty() || out.back().labels != series.labels) {
+      out.push_back(std::move(series));
+      continue;
+    }
+    std::vector<Sample> both;
+    std::ranges::set_union(out.back().samples, series.samples, std::back_inserter(both), {}, &Sample::time_ms,
+                           &Sample::time_ms);
+    out.back().samples = std::move(both);
+  }
+  return out;
+}
+
 }  // namespace
 
 Result<std::vector<Series>> SeriesReader::read(const std::vector<LabelMatcher>& matchers, int64_t start_ms,
@@ -143,9 +168,11 @@ Result<std::vector<Series>> SeriesReader::read(const std::vector<LabelMatcher>& 
     tests.push_back(std::move(test));
   }
   std::stable_partition(tests.begin(), tests.end(), [](const ValueTest& t) { return t.is_lookup(); });
-  const auto selection = std::make_shared<SeriesSelection>(std::move(tests), start_ms, end_ms, samples_max.has_value());
+  const auto selection = std::make_shared<SeriesSelection>(std::move(tests), options_.filter, start_ms, end_ms,
+                                                           samples_max.has_value());
   std::vector<Series> out;
   size_t samples = 0, label_bytes = 0, told_bytes = 0;
+  bool kept_apart = false;
   while (!selection->done()) {
     TRY(options_.visit([selection, length = options_.turn_length, cost](const SeriesStore& store) {
       return selection->turn(store, TurnClock(length, cost));
@@ -153,6 +180,10 @@ Result<std::vector<Series>> SeriesReader::read(const std::vector<LabelMatcher>& 
     for (SeriesSelection::Copy& copy : selection->take()) {
       Series found{std::move(copy.labels), unpack(std::move(copy.samples), start_ms, end_ms)};
       if (samples_max && found.samples.empty()) continue;
+      if (!label_value(found.labels, kSourcesLabel).empty()) {
+        set_label(found.labels, kSourcesLabel, "");
+        kept_apart = true;
+      }
       samples += found.samples.size();
       if (samples > samples_max.value_or(0))
         return Error(ErrorCode::limit_reached, "series",
@@ -168,6 +199,7 @@ Result<std::vector<Series>> SeriesReader::read(const std::vector<LabelMatcher>& 
     }
   }
   std::sort(out.begin(), out.end(), [](const Series& a, const Series& b) { return a.labels < b.labels; });
+  if (kept_apart) return unite_equal_series(std::move(out));
   return out;
 }
 

@@ -19,8 +19,13 @@ class SeriesReader final : public SeriesSource {
     /// Called every now and then with the memory of the result so far. An error ends the selection.
     std::function<Status(size_t bytes)> proceed{};
     std::chrono::microseconds turn_length = std::chrono::milliseconds(5);
+    /// Called on the store's thread, and owns all that it uses. Null: all series.
+    SeriesFilter filter{};
   };
   explicit SeriesReader(Options options) : options_(std::move(options)) {}
+  static SeriesReader on_this_thread(const SeriesStore& store, SeriesFilter filter = nullptr) {
+    return SeriesReader({.visit = [&store](const Turn& turn) { return turn(store); }, .filter = std::move(filter)});
+  }
 
   Result<std::vector<Series>> select(const std::vector<LabelMatcher>& matchers, int64_t start_ms, int64_t end_ms,
                                      size_t samples_max) const override;

@@ -17,10 +17,6 @@ constexpr int64_t kIdleMs = 30 * 60'000;
 /// Memory of a block besides its bytes.
 constexpr size_t kBlockCost = sizeof(SampleBlock) + 40;
 
-SeriesReader reader_on_this_thread(const SeriesStore& store) {
-  return SeriesReader({[&store](const SeriesReader::Turn& turn) { return turn(store); }});
-}
-
 }  // namespace
 
 std::string_view refusal_text(SampleOutcome outcome) {
@@ -72,6 +68,7 @@ bool SeriesStore::refuse(const Sample& sample) {
 void SeriesStore::forget_source(uint64_t source) {
   for (const auto& series : by_id_)
     if (series && series->source == source) remove(*series);
+  topics_.erase(source);
 }
 
 SampleOutcome SeriesStore::append(const Labels& labels, Sample sample, size_t metric_series_max) {
@@ -238,14 +235,19 @@ const LabelIndex::Refs* SeriesStore::labels_of(SeriesId id, uint64_t created, in
   return found ? &s->labels : nullptr;
 }
 
+std::string_view SeriesStore::topic_of(SeriesId id) const {
+  const auto found = topics_.find(by_id_[id]->source);
+  return found == topics_.end() ? std::string_view() : found->second;
+}
+
 Result<std::vector<Series>> SeriesStore::select(const std::vector<LabelMatcher>& matchers, int64_t start_ms,
                                                 int64_t end_ms, size_t samples_max) const {
-  return reader_on_this_thread(*this).select(matchers, start_ms, end_ms, samples_max);
+  return SeriesReader::on_this_thread(*this).select(matchers, start_ms, end_ms, samples_max);
 }
 
 Result<std::vector<Labels>> SeriesStore::find(const std::vector<LabelMatcher>& matchers, int64_t start_ms,
                                               int64_t end_ms) const {
-  return reader_on_this_thread(*this).find(matchers, start_ms, end_ms);
+  return SeriesReader::on_this_thread(*this).find(matchers, start_ms, end_ms);
 }
 
 }  // namespace weir::processor

@@ -81,6 +81,7 @@ class SeriesStore final : public SeriesSource {
 
   /// Series that are new from now on come from this source, a number of the caller's choice.
   void read_from(uint64_t source) { source_ = source; }
+  void name_source(uint64_t source, const std::string& topic) { topics_.try_emplace(source, topic); }
   /// Forgets all series that came from it.
   void forget_source(uint64_t source);
 
@@ -118,6 +119,8 @@ class SeriesStore final : public SeriesSource {
   uint64_t created() const { return created_; }
   /// Null if the series is gone, is not among the first `created` ones, or cannot have samples in the range.
   const LabelIndex::Refs* labels_of(SeriesId id, uint64_t created, int64_t start_ms, int64_t end_ms) const;
+  /// See name_source(). Precondition: labels_of() has found the series.
+  std::string_view topic_of(SeriesId id) const;
   struct Packed {
     std::vector<SampleBlock> blocks;  // they may reach beyond the range
     std::vector<Sample> recent;
@@ -221,6 +224,7 @@ class SeriesStore final : public SeriesSource {
   ByTime first_blocks_;         // by the last time of the first block of each series
   size_t block_bytes_ = 0, series_bytes_ = 0, disk_bytes_ = 0;
   uint64_t source_ = 0, created_ = 0;
+  std::map<uint64_t, std::string> topics_;  // by source
   std::unique_ptr<SeriesArchive> archive_;
   mutable Status archive_status_;
   SeriesId next_saved_ = 0;

@@ -512,7 +512,9 @@ TEST_F(JobHostTest, RowsAreNotWrittenUnderTheLastEpoch) {
     void next_writer(const std::string&, std::function<void(Result<WriterId>)> done) override { done(next[asked++]); }
     void write_checkpoint(const std::string&, Buffer, std::function<void(Status)>) override {}
     std::optional<Buffer> last_checkpoint(const std::string&) override { return {}; }
-    Result<processor::StoredSavepoint> savepoint(const std::string&) override { return ErrorCode::not_found; }
+    Result<processor::StoredSavepoint> savepoint(const std::string&, const auth::Rights&) override {
+      return ErrorCode::not_found;
+    }
     void write_part(const std::string&, uint64_t, Buffer, std::function<void(Status)>) override {}
     void read_part(const std::string&, uint64_t, std::function<void(Result<Buffer>)>) override {}
     const std::vector<WriterId> next{{900, INT16_MAX}, {901, 0}};

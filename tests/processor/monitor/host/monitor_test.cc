@@ -55,6 +55,7 @@ TEST(Monitor, FollowsATopicThatIsRecreated) {
 Result<std::string> count_samples(MonitorWorld& w) {
   std::optional<Result<std::string>> out;
   w.monitor->query(
+      auth::Rights(),
       [](const SeriesSource& source, const promql::QueryLimits&) -> Result<std::string> {
         TRY_ASSIGN(const std::vector<Series> all, source.select({}, 0, INT64_MAX, SIZE_MAX));
         size_t samples = 0;

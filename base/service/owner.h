@@ -1,0 +1,43 @@
+#pragma once
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "base/service/node.h"
+
+namespace weir::service {
+
+/// What a job, a rule or a receiver uses in the name of its owner.
+struct Access {
+  std::set<std::string> reads{}, writes{};  // topics
+  std::set<std::string> uses{};             // auth::kFiles and its like, which need Alter
+  bool operator==(const Access&) const = default;
+
+  /// With a node, a topic to write that does not exist also needs Create; that works only on the event loop. Errors:
+  /// the first denial, which does not tell whether a topic exists unless the user may write to it.
+  Status require(const auth::Rights& rights, const Node* node = nullptr) const;
+  /// The same without recording a denial: "Read on Topic orders", or empty if nothing is missing.
+  std::string lacking(const auth::Rights& rights, const Node* node = nullptr) const;
+};
+
+struct Owner {
+  auth::Identity who;
+  Access access{};
+  bool operator==(const Owner&) const = default;
+};
+
+/// The owner of what a request creates; see Node::owner_for().
+std::optional<Owner> owner_for(const auth::Rights& rights, Access access = {});
+inline auth::Rights rights_of(const Node& node, const std::optional<Owner>& owner) {
+  return owner ? auth::Rights(node.authority, owner->who) : auth::Rights();
+}
+
+/// An owner is stored as a comment in the last line of its script or file, because nodes and commands of every release
+/// pass that text on unchanged. They would drop a field of the record, and the job would then belong to the cluster.
+inline constexpr std::string_view kSqlComment = "--", kYamlComment = "#";
+std::string with_owner(std::string text, const std::optional<Owner>& owner, std::string_view comment);
+/// Removes what with_owner() has added.
+std::optional<Owner> take_owner(std::string& text, std::string_view comment);
+
+}  // namespace weir::service

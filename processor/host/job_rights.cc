@@ -1,0 +1,70 @@
+#include "processor/host/job_rights.h"
+
+#include <fmt/format.h>
+
+#include "processor/plan/refused_rows.h"
+#include "processor/plan/values.h"
+
+namespace weir::processor::host {
+namespace {
+
+void add_outside_access(const OutsideTable& table, service::Access& access) {
+  if (table.connector == "filesystem")
+    access.uses.insert(auth::kFiles);
+  else if (table.connector != "print" && table.connector != "blackhole")
+    access.uses.insert(auth::kNetwork);
+  for (const auto& [option, file] : table.options)
+    if (option.ends_with("-file") && !file.empty()) access.uses.insert(auth::kSecrets);
+  if (std::string topic = refused_rows(table).topic; !topic.empty()) access.writes.insert(std::move(topic));
+}
+
+}  // namespace
+
+service::Access access_of_functions() { return {.uses = {auth::kFiles, auth::kSecrets, auth::kNetwork}}; }
+
+service::Access access_of(const CompiledJob& job, bool calls_functions) {
+  service::Access access = calls_functions ? access_of_functions() : service::Access();
+  for (const InputPlan& in : job.inputs)
+    if (in.table.topic != kValuesTopic && !in.table.generated) access.reads.insert(in.table.topic);
+  for (const OutputPlan& out : job.outputs) {
+    if (out.table.outside)
+      add_outside_access(*out.table.outside, access);
+    else
+      access.writes.insert(out.table.topic);
+  }
+  return access;
+}
+
+service::JobScope scope_of(const std::optional<service::Owner>& owner, const service::Access* compiled) {
+  service::JobScope scope;
+  if (owner) scope.owner = owner->who.principal;
+  if (const service::Access* access = owner ? &owner->access : compiled) {
+    scope.input_topics.assign(access->reads.begin(), access->reads.end());
+    scope.output_topics.assign(access->writes.begin(), access->writes.end());
+  }
+  return scope;
+}
+
+Status require_control(const auth::Rights& rights, const std::optional<service::Owner>& owner,
+                       const std::string& what) {
+  if (rights.unlimited() || (owner && owner->who.principal == rights.who().principal)) return {};
+  if (owner && service::Sight(rights).sees(scope_of(owner))) return owner->access.require(rights);
+  return Error(ErrorCode::cluster_authorization_failed, "job",
+               owner ? fmt::format("{} belongs to another user, whose rights you lack; choose another name", what)
+                     : fmt::format("{} belongs to the cluster, so only a super user may change it", what));
+}
+
+void reduce_status(JobStatus& status, const service::JobScope& job, service::Sight& sight) {
+  if (sight.unlimited()) return;
+  if (!job.input_topics.empty()) {
+    std::erase_if(status.inputs, [&](const JobStatus::Input& in) { return !sight.sees_topic(in.topic); });
+    if (!sight.sees_rows(job, "")) status.printed.clear();
+  }
+  if (sight.sees_errors(job)) return;
+  status.printed.clear();
+  if (status.error) status.error = service::kHiddenReason;
+  // A sink's error follows the name of its table.
+  if (status.waiting_for && status.waiting_for->starts_with("table `")) status.waiting_for = "one of its sinks";
+}
+
+}  // namespace weir::processor::host

@@ -1,0 +1,38 @@
+#pragma once
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/service/owner.h"
+#include "processor/monitor/alert/rule_set.h"
+#include "processor/monitor/host/series_rights.h"
+#include "processor/monitor/notify/notifier.h"
+
+namespace weir::processor::alert {
+
+/// What one user sees of the alerts (docs/owners.md). Serves one request, on the monitor thread.
+class AlertViewer {
+ public:
+  /// Sees everything.
+  AlertViewer() = default;
+  explicit AlertViewer(std::shared_ptr<monitor::SeriesRights> rights) : rights_(std::move(rights)) {}
+
+  /// For an Alert or a RuleAlert.
+  template <class AnyAlert>
+  bool sees(const AnyAlert& alert) const {
+    return !rights_ || rights_->sees(alert.sources, alert.labels);
+  }
+  /// Those that the user sees, without what they tell about the others.
+  std::vector<Notifier::Status> of(std::vector<Notifier::Status> all) const;
+  /// The rule's `problem`. An error may quote labels, so only the rule's owner gets its text.
+  std::string problem_of(const ActiveRule& rule) const;
+
+ private:
+  std::shared_ptr<monitor::SeriesRights> rights_;
+};
+
+/// What sending needs.
+service::Access access_of(const Channel& channel);
+service::Access access_of(const NotifyConfig& config);
+
+}  // namespace weir::processor::alert
