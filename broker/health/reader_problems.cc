@@ -28,6 +28,7 @@ class JobProblems {
     if (!job_.warnings.empty()) add("job_warning", job_.created_ms, {{{"why", job_.warnings[0]}}});
     if (job_.state == "failed") return add_failure();
     if (job_.state == "paused") return offer_resume(add("job_paused", job_.since_ms), "resume");
+    if (job_.waiting_for.starts_with("its owner ")) add("job_waiting", job_.since_ms, {{{"what", job_.waiting_for}}});
     if (!is_at_work(job_)) return;  // safe mode is a problem of its node
     const auto node = std::ranges::find(facts_.cluster.nodes, job_.node, &service::NodeView::id);
     if (node != facts_.cluster.nodes.end() && (!node->alive || service::is_silent(*node))) {

@@ -52,7 +52,9 @@ std::string state_of(const JobDetails& job) {
 /// The same for display, with a note while the job waits or is catching up.
 std::string shown_state(const JobDetails& job) {
   const std::string state = state_of(job);
-  if (state == "stopped") return "stopped by safe mode";
+  if (state == "stopped")
+    return job.status->waiting_for.value_or("").starts_with("its owner ") ? "stopped by an ACL"
+                                                                          : "stopped by safe mode";
   if (job.status && job.status->waiting_for) return state + ", waiting";
   return state + (job.status && job.status->catching_up && !job.paused ? ", catching up" : "");
 }
@@ -61,6 +63,7 @@ void write_json(JsonWriter& w, const JobDetails& job) {
   w.begin_object().field("name", job.name).field("id", job.id).field("state", state_of(job));
   w.field("wanted", job.paused ? "paused" : "running").field("created_ms", job.created_ms);
   if (job.script) w.field("sql", job.script->text);
+  if (job.owner) w.field("owner", *job.owner);
   w.field("status", job.status).field("flow", job.flow).end_object();
 }
 
@@ -125,6 +128,7 @@ Status show(const JobArgs& args) {
   };
   line("Name", job.name);
   line("Id", job.id);
+  if (job.owner) line("Owner", *job.owner);
   line("State", shown_state(job));
   if (job.flow) line("Flow", job.flow->message);
   line("Created", format_time(job.created_ms));

@@ -230,6 +230,7 @@ components:
         created_ms: {type: integer}
         revision: {type: integer}
         state_bytes_max: {type: integer}
+        owner: {type: [string, 'null'], description: 'The user for whom it acts; null for the cluster.'}
         status: {type: [object, 'null']}
         flow: {type: [object, 'null'], description: 'Why the job gives rows or not: `kind`, `warns` and `message`.'}
         script: {}
