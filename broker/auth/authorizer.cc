@@ -127,7 +127,7 @@ bool Authorizer::allows(const AclTable& acls, const auth::Identity& who, Operati
                         std::string_view name) const {
   if (allows_all(who)) return true;
   if (!decide(acls, who, operation, type, name)) return false;
-  const bool own_state = type == ResourceType::topic && name.starts_with("__weir_") && name != "__weir_metrics";
+  const bool own_state = type == ResourceType::topic && name.starts_with("__weir_");
   if (!own_state || operation == Operation::describe || operation == Operation::describe_configs) return true;
   if (name == "__weir_audit" && operation == Operation::read)
     return decide(acls, who, Operation::describe, ResourceType::cluster, auth::kAudit);

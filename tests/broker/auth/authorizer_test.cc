@@ -139,7 +139,7 @@ TEST(Authorizer, AWildcardForTopicsDoesNotOpenTheStateOfServices) {
   for (const Operation operation : {Operation::read, Operation::write, Operation::remove, Operation::alter_configs})
     for (const char* topic : {"__weir_jobs", "__weir_alerts", "__weir_audit"})
       EXPECT_FALSE(alice_may(acls, operation, topic)) << topic;
-  EXPECT_TRUE(alice_may(acls, Operation::write, "__weir_metrics"));
+  EXPECT_FALSE(alice_may(acls, Operation::read, "__weir_metrics"));  // it names all topics
   acls.push_back(
       {ResourceType::cluster, Pattern::literal, auth::kAudit, "User:alice", "*", Operation::all, Effect::allow});
   EXPECT_TRUE(alice_may(acls, Operation::read, "__weir_audit"));
