@@ -248,6 +248,7 @@ config::Values server_settings(const config::BrokerConfig& config, const ListenP
   config::Values out = config::listener_settings(config, listener);
   std::string& client_auth = out["ssl.client.auth"];
   client_auth = client_auth.empty() ? "none" : ascii_lower(client_auth);
+  if (plan.protocol_of(listener).sasl) out.erase("ssl.principal.mapping.rules");  // the login names the user
   if (sets_client_auth(config, listener)) return out;
   if (plan.protocol_of(listener).sasl) client_auth = "none";
   const bool has_http_login = listener == kHttpListener && !find_listener(plan.open, listener) &&

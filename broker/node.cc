@@ -9,17 +9,21 @@
 #include "base/util/diag.h"
 #include "broker/api/dispatch.h"
 #include "broker/auth/node_authority.h"
+#include "broker/authenticator.h"
 #include "broker/fetch/fetch_handler.h"
 #include "broker/first_users.h"
 #include "broker/group/group_coordinator.h"
 #include "broker/internal_topics.h"
 #include "broker/listen_plan.h"
+#include "broker/listener_security.h"
 #include "broker/log_dir.h"
 #include "broker/net/listener.h"
 #include "broker/net/peer_client.h"
+#include "broker/peer_security.h"
 #include "broker/share/share_sessions.h"
 #include "broker/share/share_state_client.h"
 #include "broker/suspects.h"
+#include "broker/throttles.h"
 #include "broker/topic_creator.h"
 #include "broker/topic_settings.h"
 #include "broker/txn/txn_coordinator.h"
@@ -105,6 +109,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
   /// The replicas have already applied the image: they were added first.
   void on_metadata(const replication::ImagePtr& image, const replication::MetadataDelta& delta) override {
     if (ready_) authority_->set_acls(image->acls);
+    throttles_.set_quotas(image->quotas);
     std::set<std::string> deleted;
     for (const auto& [name, id] : delta.deleted_topics) deleted.insert(name);
     if (!deleted.empty()) groups_.on_topics_deleted(deleted);
@@ -114,6 +119,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
 
  private:
   Status open_listeners(std::vector<replication::ListenerImage>& advertised);
+  Status secure();
   replication::QuorumNodeOptions quorum_options(std::vector<replication::ListenerImage> advertised) const;
 
   /// Only addresses that cannot lead anywhere else count.
@@ -156,6 +162,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
     if (ready_) return;
     ready_ = true;
     authority_->set_acls(quorum_->image()->acls);
+    if (authenticator_) authenticator_->set_ready();
     dispatcher_->set_ready();
     if (on_ready_) std::exchange(on_ready_, nullptr)();
   }
@@ -210,6 +217,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
     memory_.peer_answers.close_stalled(runtime_.now());
     memory_.report_refused(runtime_.now());
     report_refusals();
+    security_.tick();
     give_back_memory();
     runtime_.arm_in(tick_, kTick);
   }
@@ -239,8 +247,12 @@ class NodeImpl final : public Node, public replication::MetadataListener {
   ShareSessions share_sessions_;
   std::unique_ptr<Services> services_;
   std::unique_ptr<Dispatcher> dispatcher_;
-  std::vector<std::unique_ptr<Listener>> listeners_;
   ListenPlan plan_;
+  ListenerSecurity security_{runtime_, options_.config, plan_};
+  std::optional<PeerSecurity> peer_security_;
+  Throttles throttles_{runtime_, options_.config};
+  std::unique_ptr<Authenticator> authenticator_;
+  std::vector<std::unique_ptr<Listener>> listeners_;
   std::vector<FirstUser> first_users_;
   std::vector<std::string> dialled_;
   bool ready_ = false, stopping_ = false;
@@ -258,7 +270,9 @@ Status NodeImpl::open_listeners(std::vector<replication::ListenerImage>& adverti
   const std::string stand_in = host_for_others(controllers, options_.config.node_id, options_.host_name);
   for (const ListenerSpec& spec : plan_.open) {
     auto listener = std::make_unique<Listener>(runtime_, spec.name, *dispatcher_, memory_, limits_);
-    listener->set_connections_max(static_cast<size_t>(options_.config.max_connections));
+    listener->set_gate([this, name = spec.name](io::SocketId socket, const io::Endpoint& peer, Listener::Serve serve) {
+      throttles_.connections().admit(name, socket, peer, std::move(serve));
+    });
     const io::Endpoint& at = spec.endpoint;
     if (Status s = listener->open(at); !s) {
       std::string hint = s.code() == ErrorCode::busy_address
@@ -275,6 +289,31 @@ Status NodeImpl::open_listeners(std::vector<replication::ListenerImage>& adverti
     listeners_.push_back(std::move(listener));
   }
   return {};
+}
+
+/// Before the runtime runs, so no connection has been accepted or opened yet.
+Status NodeImpl::secure() {
+  TRY_ASSIGN(authenticator_, Authenticator::open(*services_, plan_));
+  services_->authenticator = authenticator_.get();
+  std::vector<ListenerSpec> bound;
+  for (const auto& listener : listeners_) {
+    ListenerGuard guard{.authority = authority_.get()};
+    const Protocol protocol = plan_.protocol_of(listener->name());
+    if (protocol.tls) {
+      TRY_ASSIGN(guard.tls, security_.add(listener->name()));
+    }
+    if (protocol.sasl) guard.begin_sasl = [this](Connection& connection) { authenticator_->on_accepted(connection); };
+    listener->set_guard(std::move(guard));
+    bound.push_back({listener->name(), listener->endpoint()});
+  }
+  security_.note_listeners(bound);
+  if (!peer_security_.emplace(options_.config, plan_, options_.voters, options_.dynamic_voters).matters()) return {};
+  peers_.set_security([this](BrokerId node, const io::Endpoint& at) {
+    const replication::VoterSet voters = quorum_->voters();
+    const replication::Voter* voter = voters.find(node);
+    return peer_security_->ways_to(at, voter && voter->endpoint == at ? nullptr : quorum_->image()->broker(node));
+  });
+  return peer_security_->load(&security_);
 }
 
 replication::QuorumNodeOptions NodeImpl::quorum_options(std::vector<replication::ListenerImage> advertised) const {
@@ -335,6 +374,7 @@ Status NodeImpl::open() {
   TRY_ASSIGN(plan_, plan_listeners(c));
   TRY_ASSIGN(Authorizer authorizer, Authorizer::from(c));
   authority_ = std::make_unique<NodeAuthority>(std::move(authorizer));
+  TRY(throttles_.connections().configure(c, plan_));
   log::LogSetOptions lo;
   lo.dir = options_.log_dir;
   lo.journal_bytes_max = static_cast<uint64_t>(c.weir_journal_bytes);
@@ -398,6 +438,9 @@ Status NodeImpl::open() {
       services_->peer_listeners.push_back(l->name());
   }
   if (options_.large_batch_bytes) services_->pool_bytes_min = options_.large_batch_bytes;
+  services_->security = &security_;
+  services_->throttles = &throttles_;
+  TRY(secure());
   topics_.attach(*services_);
   producer_ids_.attach(*services_);
   groups_.attach(*services_);

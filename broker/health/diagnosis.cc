@@ -18,10 +18,14 @@ void add_service_findings(const Facts& f, ProblemList& out) {
     // A later release may know more kinds.
     const auto kind = std::ranges::find(problem_kinds(), found.kind, &ProblemKind::name);
     if (kind == problem_kinds().end() || !kind->from_service) continue;
-    const bool scrapes = found.kind == "scrape_config_refused";
+    const bool of_node = found.kind == "scrape_config_refused" || found.kind == "listener_open" ||
+                         found.kind.starts_with("certificate_");
     ProblemView& p = out.add(found.kind, found.subject,
-                             scrapes ? ProblemList::Place{"/cluster", "weir health --wait 1m"}
-                                     : ProblemList::Place{"/alerts", "weir alert ls"},
+                             of_node
+                                 ? ProblemList::Place{"/cluster", found.kind == "listener_open"
+                                                                      ? "weir config describe broker " + found.subject
+                                                                      : "weir health --wait 1m"}
+                                 : ProblemList::Place{"/alerts", "weir alert ls"},
                              {{{"name", found.subject}, {"why", found.detail}, {"n", found.count}}});
     p.severity = found.severity;
     if (found.since_ms > 0) p.since_ms = found.since_ms;

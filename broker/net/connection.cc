@@ -79,7 +79,7 @@ void Connection::close(const char* why) {
   if (closed_) return;
   closed_ = true;
   WEIR_DEBUG("connection {} closed: {}", peer_.to_string(), why);
-  if (unfinished_ > 0) memory_.requests.whole(*this, std::exchange(unfinished_, 0));
+  if (unfinished_ > 0) unfinished_in_->whole(*this, std::exchange(unfinished_, 0));
   memory_.requests.bytes.give(std::exchange(unanswered_bytes_, 0));
   stream_->close();
   runtime_.disarm(mute_);
@@ -100,8 +100,9 @@ void Connection::refuse(const std::string& why) {
   close("refused");
 }
 
-/// A connection with no unsent answers may always accept a request.
+/// A connection with no unsent answers may always accept a request. Before its login, it has one at a time.
 bool Connection::may_take() {
+  if (!session.authenticated) others_held_ = true;
   if (others_held_ && slots_.empty() && held_ == 0) others_held_ = false;
   return !others_held_ && !ending_ && !mute_.armed() && slots_.size() < limits_.requests_in_flight_max &&
          unanswered_bytes_ < limits_.unanswered_bytes_max &&
@@ -199,12 +200,17 @@ void Connection::take_frames() {
     }
     auto frame = frames_.next();
     if (!frame) {
-      return refuse("request of " + frame.error().detail + " (socket.request.max.bytes)");
+      if (frames_.met_tls())
+        return refuse("it began a TLS handshake, but the listener " + listener_ +
+                      " has no TLS; check its port and security.protocol");
+      return refuse(
+          "request of " + frame.error().detail +
+          (session.authenticated ? " (socket.request.max.bytes)" : " before its login (sasl.server.max.receive.size)"));
     }
     if (!*frame) return count_unfinished();
     ++taken;
     memory_.took_one(runtime_.now());
-    if (unfinished_ > 0) memory_.requests.whole(*this, std::exchange(unfinished_, 0));
+    if (unfinished_ > 0) unfinished_in_->whole(*this, std::exchange(unfinished_, 0));
     slots_.push_back({.request_bytes = (*frame)->size()});
     unanswered_bytes_ += (*frame)->size();
     memory_.requests.bytes.take((*frame)->size());
@@ -216,8 +222,9 @@ void Connection::count_unfinished() {
   // A frame that arrived in one piece was never unfinished.
   size_t more = frames_.unfinished_bytes() - unfinished_;
   if (more == 0) return;
+  if (unfinished_ == 0) unfinished_in_ = session.authenticated ? &memory_.requests : &memory_.logins;
   unfinished_ += more;
-  memory_.requests.arrived(*this, more);
+  unfinished_in_->arrived(*this, more);
 }
 
 void Connection::answer(uint64_t number, BufferChain frame) {

@@ -77,6 +77,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   /// Closes the connection because of what its client did, and logs a warning, rate-limited (log_limit.h).
   void refuse(const std::string& why);
   bool closed() const { return closed_; }
+  bool has_open_request() const { return !slots_.empty(); }
   /// Takes further requests if there is memory for them now.
   void go_on();
   /// Marks this as another node's connection: its responses count against a separate limit.
@@ -139,6 +140,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   FrameHandler& handler_;
   NetMemory& memory_;
   AnswerMemory* answers_;
+  RequestMemory* unfinished_in_ = nullptr;  // where unfinished_ is counted
   const ConnectionLimits& limits_;
 
   Operation recv_, send_;

@@ -38,6 +38,8 @@ class FrameReader {
   size_t unfinished_bytes() const { return frame_.on_huge_pages() ? frame_.size() : have_; }
   /// For the frames whose length has not arrived yet.
   void set_limits(size_t least, size_t most) { limits_.frame_bytes_min = least, limits_.frame_bytes_max = most; }
+  /// After an error: whether the length is the beginning of a TLS handshake.
+  bool met_tls() const { return length_[0] == 0x16 && length_[1] == 3; }
   /// Starts over for a new stream.
   void reset();
 

@@ -3,12 +3,11 @@
 #include <utility>
 #include <vector>
 
-#include "base/util/diag.h"
+#include <fmt/format.h>
+
+#include "base/tls/tls_stream.h"
 
 namespace weir::broker {
-namespace {
-constexpr Duration kSayRefusalsEvery = 10s;
-}  // namespace
 
 Listener::~Listener() { close(); }
 
@@ -17,10 +16,16 @@ Status Listener::open(const io::Endpoint& at) {
   return {};
 }
 
+void Listener::set_guard(ListenerGuard guard) {
+  guard_ = std::move(guard);
+  if (guard_.tls) handshakes_ = std::make_unique<io::BackgroundWork>(runtime_, io::BackgroundWork::Mode::parallel);
+}
+
 void Listener::close() {
   if (socket_ >= 0) runtime_.net().close(socket_);
   socket_ = -1;
-  numbers_.clear();
+  entries_.clear();
+  pending_.clear();
   for (const auto& [number, c] : std::exchange(connections_, {})) c->close("the node stops");
 }
 
@@ -35,31 +40,57 @@ void Listener::close_idle(MonoTime before) {
     if (c->last_active() < before) idle.push_back(c);
   }
   for (const ConnectionPtr& c : idle) c->close("idle");
+  pending_.tick(runtime_.now());
 }
 
 void Listener::forget(Connection& connection) {
-  auto it = numbers_.find(&connection);
-  if (it == numbers_.end()) return;
-  connections_.erase(it->second);
-  numbers_.erase(it);
+  auto it = entries_.find(&connection);
+  if (it == entries_.end()) return;
+  connections_.erase(it->second.number);
+  entries_.erase(it);
 }
 
 void Listener::accepted(io::SocketId socket, const io::Endpoint& local, const io::Endpoint& peer) {
-  if (socket_ < 0 || connections_.size() >= connections_max_) {
-    ++refused_;
-    if (runtime_.now() >= refusals_said_next_) {
-      WEIR_WARN("{} connections were refused, the last one from {}: {} are open (max.connections)",
-                std::exchange(refused_, 0), peer.to_string(), connections_.size());
-      refusals_said_next_ = runtime_.now() + kSayRefusalsEvery;
-    }
-    runtime_.net().close(socket);
-    return;
-  }
-  auto c = std::make_shared<Connection>(runtime_, io::plain_stream(runtime_.net(), socket), local, peer, name_,
-                                        handler_, memory_, limits_);
-  numbers_[c.get()] = ++last_number_;
+  if (!gate_) return serve(socket, local, peer, nullptr);
+  gate_(socket, peer,
+        [this, socket, local, peer](std::shared_ptr<void> place) { serve(socket, local, peer, std::move(place)); });
+}
+
+void Listener::serve(io::SocketId socket, const io::Endpoint& local, const io::Endpoint& peer,
+                     std::shared_ptr<void> place) {
+  if (socket_ < 0) return runtime_.net().close(socket);
+  auto* encrypted = guard_.tls ? new tls::TlsStream(runtime_, socket, guard_.tls) : nullptr;
+  auto stream = encrypted ? std::unique_ptr<io::Stream>(encrypted) : io::plain_stream(runtime_.net(), socket);
+  auto c = std::make_shared<Connection>(runtime_, std::move(stream), local, peer, name_, handler_, memory_, limits_);
+  entries_[c.get()] = {++last_number_, std::move(place)};
   connections_[last_number_] = c;
-  c->start();
+  if (!guard_.tls && !guard_.begin_sasl) return c->start();
+  c->session.authenticated = false;
+  pending_.add(c, runtime_.now());
+  if (!encrypted) return admit(*c, {}, {});
+  encrypted->shake_hands(handshakes_.get(), [this, &connection = *c, encrypted](const Status& handshake) {
+    admit(connection, handshake, encrypted->principal());
+  });
+}
+
+void Listener::admit(Connection& connection, const Status& handshake, const std::string& principal) {
+  if (!principal.empty() && (!handshake || !guard_.begin_sasl)) connection.session.identity.principal = principal;
+  if (handshake) {
+    if (guard_.begin_sasl)
+      guard_.begin_sasl(connection);
+    else
+      connection.session.authenticated = true;
+    connection.start();
+  } else if (handshake.code() == ErrorCode::closed) {  // also a probe, of another node or a load balancer
+    connection.close("end of stream during the TLS handshake");
+  } else if (handshake.code() == ErrorCode::sasl_authentication_failed && guard_.authority) {
+    guard_.authority->refused(
+        {auth::Refusal::Kind::login, connection.session.identity, "TLS: " + handshake.error().detail});
+    connection.close("its certificate is refused");
+  } else {
+    connection.refuse(
+        fmt::format("its TLS handshake on the listener {} has failed: {}", name_, handshake.error().detail));
+  }
 }
 
 }  // namespace weir::broker

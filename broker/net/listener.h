@@ -4,9 +4,19 @@
 #include <string>
 #include <unordered_map>
 
+#include "base/io/background_work.h"
+#include "base/tls/context.h"
 #include "broker/net/connection.h"
+#include "broker/net/pending_logins.h"
 
 namespace weir::broker {
+
+/// What a listener demands of its clients.
+struct ListenerGuard {
+  std::shared_ptr<tls::Context> tls{};
+  std::function<void(Connection&)> begin_sasl{};  // set if it has SASL; called before the first frame
+  auth::Authority* authority = nullptr;           // is told of refused certificates
+};
 
 /// Accepts connections on one address and owns them.
 class Listener : public io::Acceptor {
@@ -25,27 +35,42 @@ class Listener : public io::Acceptor {
   size_t connection_count() const { return connections_.size(); }
   /// Lets connections that stopped for lack of memory try again.
   void go_on();
-  /// Closes connections that have been idle since `before`.
+  /// Closes connections that have been idle since `before`, and those that are late with their login.
   void close_idle(MonoTime before);
   void forget(Connection& connection);
-  void set_connections_max(size_t n) { connections_max_ = n; }
+  /// Call it before the runtime runs.
+  void set_guard(ListenerGuard guard);
+  /// `gate` closes an accepted socket, or passes it on with a place that counts for as long as it is kept.
+  using Serve = std::function<void(std::shared_ptr<void> place)>;
+  void set_gate(std::function<void(io::SocketId socket, const io::Endpoint& peer, Serve serve)> gate) {
+    gate_ = std::move(gate);
+  }
 
   void accepted(io::SocketId connection, const io::Endpoint& local, const io::Endpoint& peer) override;
 
  private:
+  void serve(io::SocketId socket, const io::Endpoint& local, const io::Endpoint& peer, std::shared_ptr<void> place);
+  void admit(Connection& connection, const Status& handshake, const std::string& principal);
+
   io::Runtime& runtime_;
   std::string name_;
   FrameHandler& handler_;
   NetMemory& memory_;
   const ConnectionLimits& limits_;
+  ListenerGuard guard_;
+  std::unique_ptr<io::BackgroundWork> handshakes_;  // one lane for all, so that a flood does not hold up the pool's
+                                                    // other work
+  PendingLogins pending_;
   io::SocketId socket_ = -1;
-  size_t connections_max_ = SIZE_MAX;
+  std::function<void(io::SocketId, const io::Endpoint&, Serve)> gate_;
   // By number, in order of arrival: what is done to all of them must not depend on their addresses in memory.
   std::map<uint64_t, ConnectionPtr> connections_;
-  std::unordered_map<const Connection*, uint64_t> numbers_;
+  struct Entry {
+    uint64_t number;
+    std::shared_ptr<void> place;
+  };
+  std::unordered_map<const Connection*, Entry> entries_;
   uint64_t last_number_ = 0;
-  uint64_t refused_ = 0;  // since the last log line about them
-  MonoTime refusals_said_next_{INT64_MIN / 2};
 };
 
 }  // namespace weir::broker

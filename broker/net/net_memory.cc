@@ -25,9 +25,8 @@ void RequestMemory::arrived(Connection& connection, size_t more) {
     // The connection whose request began first and is still incomplete is the slowest.
     Connection& slowest = *growing_.front();
     slowest.refuse(
-        fmt::format("its incomplete request, which holds {} bytes, is the slowest of all that hold {} bytes "
-                    "(weir.request.memory.bytes)",
-                    slowest.unfinished_bytes(), bytes.limit()));
+        fmt::format("its incomplete request, which holds {} bytes, is the slowest of all that hold {} bytes ({})",
+                    slowest.unfinished_bytes(), bytes.limit(), limit_name_));
   }
 }
 

@@ -40,7 +40,8 @@ class SharedBytes {
 /// without a request in progress are read. If incomplete requests alone exceed it, the slowest connection is closed.
 class RequestMemory {
  public:
-  explicit RequestMemory(size_t limit) : bytes(limit) {}
+  /// `limit_name` is for the log.
+  RequestMemory(size_t limit, const char* limit_name) : bytes(limit), limit_name_(limit_name) {}
   /// arrived(): more of the connection's request came in. whole(): it is complete, or the connection is closed.
   void arrived(Connection& connection, size_t more);
   void whole(Connection& connection, size_t unfinished);
@@ -48,6 +49,7 @@ class RequestMemory {
   SharedBytes bytes;
 
  private:
+  const char* limit_name_;
   size_t unfinished_ = 0;
   std::deque<Connection*> growing_;  // in the order their requests began
 };
@@ -99,7 +101,9 @@ class AnswerMemory {
 /// nodes have a limit of their own, so that clients cannot hold up replication.
 struct NetMemory {
   NetMemory(size_t request_bytes, size_t answer_bytes)
-      : requests(request_bytes), answers(answer_bytes), peer_answers(std::max(answer_bytes / 4, kPeersMin)) {}
+      : requests(request_bytes, "weir.request.memory.bytes"),
+        answers(answer_bytes),
+        peer_answers(std::max(answer_bytes / 4, kPeersMin)) {}
 
   /// Whether a connection that took `mine` requests in this turn may take another: a few, or only one if many were
   /// taken in the turn, because a long turn delays all connections.
@@ -115,6 +119,7 @@ struct NetMemory {
   void report_refused(MonoTime now);
 
   RequestMemory requests;
+  RequestMemory logins{16 << 20, "the limit before logins"};  // incomplete requests of those who have not authenticated
   AnswerMemory answers, peer_answers;
   LogLimit refusals;
 

@@ -3,10 +3,15 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "base/tls/tls_stream.h"
 #include "base/util/check.h"
 #include "base/util/diag.h"
 #include "base/wire/frame.h"
+#include "base/wire/messages/broker_registration.h"
+#include "base/wire/messages/fetch.h"
+#include "base/wire/messages/vote.h"
 #include "broker/net/frame_reader.h"
+#include "broker/net/peer_login.h"
 
 namespace weir::broker {
 namespace {
@@ -16,18 +21,30 @@ constexpr FrameLimits kFrames{.chunk_bytes = 64 << 10,
                               .frame_bytes_min = 4,
                               .frame_bytes_max = INT32_MAX};
 constexpr Duration kBackoffMin{5'000'000}, kBackoffMax{200'000'000};
+constexpr Duration kLoginBackoffMax = std::chrono::seconds(1), kPeerLoginTimeMax = std::chrono::seconds(10);
+
+/// Whether a response to one of the requests with which a node joins its cluster says that it lacks the right.
+bool denies_cluster_action(int16_t api_key, const Buffer& body) {
+  const bool has_throttle_time = api_key == wire::FetchRequest::kApiKey ||
+                                 api_key == wire::BrokerRegistrationRequest::kApiKey;
+  const size_t at = has_throttle_time ? 4 : 0;
+  return (has_throttle_time || api_key == wire::VoteRequest::kApiKey) && body.size() >= at + 2 &&
+         static_cast<ErrorCode>(load_be<int16_t>(body.data() + at)) == ErrorCode::cluster_authorization_failed;
+}
 }  // namespace
 
 using replication::Lane;
 
 /// One outgoing connection with its queue. Shared with its operations in flight, so it may outlive the client that made
-/// it.
+/// it. Requests wait until the connection is open: after its TLS handshake and its login, and again while the login is
+/// repeated.
 class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
  public:
-  Channel(io::Runtime& runtime, BrokerId node, io::Endpoint endpoint, std::function<void()> disconnected)
+  Channel(io::Runtime& runtime, io::Endpoint endpoint, std::shared_ptr<PeerRoute> route,
+          std::function<void()> disconnected)
       : runtime_(runtime),
-        node_(node),
         endpoint_(std::move(endpoint)),
+        route_(std::move(route)),
         disconnected_(std::move(disconnected)),
         timer_([this] { on_timer(); }) {
     recv_.owner = send_.owner = connect_.owner = this;
@@ -36,37 +53,28 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
     connect_.done = [](io::Completion& c, int32_t r) noexcept { static_cast<Operation&>(c).owner->on_connected(r); };
   }
 
-  const io::Endpoint& endpoint() const { return endpoint_; }
-
   void send(int16_t api_key, int16_t version, const std::function<BufferChain(int32_t)>& encode, Duration timeout,
             std::function<void(Result<Buffer>)> done) {
-    int32_t correlation = next_correlation_;
-    next_correlation_ = (next_correlation_ + 1) & 0x7fffffff;
-    pending_.push_back({correlation, api_key, version, runtime_.now() + timeout, std::move(done)});
-    for (Buffer& b : encode(correlation)) unsent_.push_back(std::move(b));
-    if (socket_ >= 0) {
-      flush_soon();
-    } else if (!connecting_) {
-      start_connect();
+    if (open_ && runtime_.now() >= renew_at_) log_in();
+    Pending request = make_request(api_key, version, encode, runtime_.now() + timeout, std::move(done));
+    if (open_) {
+      put_out(std::move(request));
+    } else {
+      waiting_.push_back(std::move(request));
+      if (!stream_ && !connecting_) start_connect();
     }
     set_timer();
   }
 
   /// Closes the connection and fails all pending requests.
   void shut(ErrorCode code) {
-    bool was_connected = socket_ >= 0;
-    if (socket_ >= 0) runtime_.net().close(socket_);
-    socket_ = -1;
-    ++generation_;
-    unsent_.clear();
-    frames_.reset();
-    auto failed = std::move(pending_);
-    pending_.clear();
-    runtime_.disarm(timer_);
+    const bool was_connected = established_;
     auto keep = shared_from_this();
-    for (Pending& p : failed) {
-      runtime_.defer([done = std::move(p.done), code] { done(Result<Buffer>(code)); });
-    }
+    close_stream();
+    runtime_.disarm(timer_);
+    for (Pending& p : std::exchange(pending_, {})) fail(p, code);
+    for (Pending& p : std::exchange(waiting_, {})) fail(p, code);
+    ways_tried_ = 0;
     if (was_connected && disconnected_ && code != ErrorCode::cancelled) disconnected_();
   }
 
@@ -80,13 +88,70 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
   struct Operation : io::Completion {
     Channel* owner = nullptr;
     uint64_t generation = 0;
+    std::shared_ptr<io::Stream> stream;  // while the operation is in flight
   };
   struct Pending {
     int32_t correlation;
     int16_t api_key, version;
     MonoTime deadline;
     std::function<void(Result<Buffer>)> done;
+    BufferChain frame;  // until it is put out
+    bool of_login = false;
   };
+
+  Pending make_request(int16_t api_key, int16_t version, const std::function<BufferChain(int32_t)>& encode,
+                       MonoTime deadline, std::function<void(Result<Buffer>)> done) {
+    const int32_t correlation = next_correlation_;
+    next_correlation_ = (next_correlation_ + 1) & 0x7fffffff;
+    return {correlation, api_key, version, deadline, std::move(done), encode(correlation)};
+  }
+
+  void put_out(Pending request) {
+    for (Buffer& b : std::exchange(request.frame, {})) unsent_.push_back(std::move(b));
+    pending_.push_back(std::move(request));
+    flush_soon();
+  }
+
+  void fail(Pending& request, ErrorCode code) {
+    if (!request.of_login) runtime_.defer([done = std::move(request.done), code] { done(Result<Buffer>(code)); });
+  }
+
+  void close_stream() {
+    if (stream_) std::exchange(stream_, nullptr)->close();
+    ++generation_;
+    unsent_.clear();
+    frames_.reset();
+    login_.reset();
+    open_ = established_ = answered_ = false;
+    login_deadline_ = renew_at_ = MonoTime::max();
+  }
+
+  /// The connection has failed. If no request has been put out yet, the waiting ones try the route's next way.
+  void lose(const std::string& why) {
+    const auto keep = shared_from_this();
+    if (!route_ || answered_) return shut(ErrorCode::connection_failed);
+    route_->failed(way_, why, runtime_.now());
+    if (!established_ && ++ways_tried_ < route_->size()) {
+      close_stream();
+      pending_.clear();
+      backoff_ = Duration{0};
+      start_connect();
+      return set_timer();
+    }
+    back_off(kLoginBackoffMax);
+    shut(ErrorCode::connection_failed);
+  }
+
+  void lose_stream() {
+    const std::string why = stream_->failure();
+    lose(why.empty() ? "it closes the connection; see its log, and compare listener.security.protocol.map on both nodes"
+                     : why);
+  }
+
+  void back_off(Duration most) {
+    backoff_ = std::clamp(backoff_ * 2, kBackoffMin, most);
+    retry_at_ = runtime_.now() + backoff_;
+  }
 
   void hold() {
     if (in_flight_++ == 0) self_ = shared_from_this();
@@ -111,36 +176,83 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
   void on_connected(int32_t result) {
     connecting_ = connect_started_ = false;
     if (result < 0) {
-      backoff_ = std::clamp(backoff_ * 2, kBackoffMin, kBackoffMax);
-      retry_at_ = runtime_.now() + backoff_;
+      back_off(kBackoffMax);
       shut(ErrorCode::connection_failed);
     } else if (abandoned_) {
       runtime_.net().close(result);
     } else {
-      socket_ = result;
-      backoff_ = Duration{0};
       ++generation_;
-      receive();
-      flush_soon();
+      secure(result);
     }
     let_go();
   }
 
+  void secure(io::SocketId socket) {
+    way_ = route_ ? route_->current() : 0;
+    const PeerWay* way = route_ ? &route_->way(way_) : nullptr;
+    if (way == nullptr) backoff_ = Duration{0};
+    if (way == nullptr || !way->tls || !way->unusable.empty()) {
+      stream_ = io::plain_stream(runtime_.net(), socket);
+      return way != nullptr && !way->unusable.empty() ? lose(way->unusable) : begin();
+    }
+    const auto encrypted = std::make_shared<tls::TlsStream>(runtime_, socket, way->tls,
+                                                            endpoint_.host.empty() ? "localhost" : endpoint_.host);
+    stream_ = encrypted;
+    login_deadline_ = runtime_.now() + kPeerLoginTimeMax;
+    encrypted->shake_hands(nullptr,
+                           [this](const Status& handshake) { handshake ? begin() : lose(handshake.error().detail); });
+    set_timer();
+  }
+
+  void begin() {
+    readable_ = generation_;
+    receive();
+    route_ && route_->way(way_).sasl ? log_in() : open();
+  }
+
+  /// Its responses come after those to the open requests, which may be long polls.
+  void log_in() {
+    open_ = false;
+    MonoTime free_at = runtime_.now();
+    for (const Pending& p : pending_) free_at = std::max(free_at, p.deadline);
+    login_deadline_ = free_at + kPeerLoginTimeMax;
+    auto send = [this](int16_t api_key, int16_t version, const auto& encode, std::function<void(Result<Buffer>)> done) {
+      Pending request = make_request(api_key, version, encode, MonoTime::max(), std::move(done));
+      request.of_login = true;
+      put_out(std::move(request));
+    };
+    auto done = [this](const Result<Duration>& lifetime) {
+      if (!lifetime) return answered_ = false, lose(lifetime.error().detail);
+      renew_at_ = *lifetime > Duration{0} ? runtime_.now() + *lifetime / 2 : MonoTime::max();
+      login_.reset();
+      open();
+    };
+    login_ = std::make_unique<PeerLogin>(runtime_, route_->way(way_).sasl, std::move(send), std::move(done));
+    login_->start();
+    set_timer();
+  }
+
+  void open() {
+    open_ = established_ = true;
+    login_deadline_ = MonoTime::max();
+    for (Pending& p : std::exchange(waiting_, {})) put_out(std::move(p));
+    set_timer();
+  }
+
   void receive() {
-    if (socket_ < 0 || receiving_) return;
-    receiving_ = true;
+    if (!stream_ || readable_ != generation_ || recv_.stream) return;
+    recv_.stream = stream_;
     recv_.generation = generation_;
     hold();
     const Bytes space = frames_.space();
-    runtime_.net().set_low_water_mark(socket_, frames_.low_water_mark());
-    runtime_.net().recv(socket_, space, recv_);
+    stream_->recv(space, frames_.low_water_mark(), recv_);
   }
 
   void on_received(int32_t result) {
-    receiving_ = false;
-    if (recv_.generation == generation_ && socket_ >= 0) {
+    recv_.stream.reset();
+    if (recv_.generation == generation_ && stream_) {
       if (result <= 0) {
-        shut(ErrorCode::connection_failed);
+        lose_stream();
       } else {
         frames_.received(static_cast<size_t>(result));
         take_frames();
@@ -169,6 +281,10 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
       p.done(Result<Buffer>(ErrorCode::malformed));
       return shut(ErrorCode::malformed);
     }
+    if (route_ && !p.of_login) {
+      if (!std::exchange(answered_, true)) route_->worked(way_), backoff_ = Duration{0};
+      if (denies_cluster_action(p.api_key, parsed->body)) route_->denied(way_, runtime_.now());
+    }
     p.done(std::move(parsed->body));
     set_timer();
   }
@@ -183,27 +299,28 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
   }
 
   void flush() {
-    if (socket_ < 0 || sending_ || unsent_.empty()) return;
-    sending_ = true;
+    if (!stream_ || send_.stream || unsent_.empty()) return;
+    send_.stream = stream_;
     send_.generation = generation_;
     sent_ = std::move(unsent_);
     unsent_.clear();
     std::vector<ConstBytes> slices;
     for (const Buffer& b : sent_) slices.push_back(b.bytes());
     hold();
-    runtime_.net().send(socket_, slices, send_);
+    stream_->send(slices, send_);
   }
 
   void on_sent(int32_t result) {
-    sending_ = false;
+    send_.stream.reset();
     sent_.clear();
-    if (send_.generation == generation_ && socket_ >= 0 && result < 0) shut(ErrorCode::connection_failed);
+    if (send_.generation == generation_ && stream_ && result < 0) lose_stream();
     flush();
     let_go();
   }
 
   void set_timer() {
-    MonoTime due = MonoTime::max();
+    MonoTime due = login_deadline_;
+    for (const Pending& p : waiting_) due = std::min(due, p.deadline);
     for (const Pending& p : pending_) due = std::min(due, p.deadline);
     if (connecting_ && !connect_started_) due = std::min(due, retry_at_);
     if (due == MonoTime::max())
@@ -215,31 +332,39 @@ class PeerClient::Channel : public std::enable_shared_from_this<Channel> {
   void on_timer() {
     auto keep = shared_from_this();
     if (connecting_ && !connect_started_ && runtime_.now() >= retry_at_) start_connect();
-    bool late = std::any_of(pending_.begin(), pending_.end(),
-                            [&](const Pending& p) { return p.deadline <= runtime_.now(); });
+    const auto is_late = [&](const Pending& p) { return p.deadline <= runtime_.now(); };
     // Responses come in order, so a late one blocks all others on this connection.
-    if (late)
-      shut(ErrorCode::request_timed_out);
-    else
-      set_timer();
+    if (std::ranges::any_of(pending_, is_late) || (!stream_ && std::ranges::any_of(waiting_, is_late)))
+      return shut(ErrorCode::request_timed_out);
+    if (runtime_.now() >= login_deadline_)
+      return lose("it does not complete the TLS handshake or the login; see its log");
+    // A login goes on without its requests: with short timeouts on a busy machine, none might ever be complete.
+    for (Pending& p : waiting_)
+      if (is_late(p)) fail(p, ErrorCode::request_timed_out);
+    std::erase_if(waiting_, is_late);
+    set_timer();
   }
 
   io::Runtime& runtime_;
-  BrokerId node_;
   io::Endpoint endpoint_;
+  std::shared_ptr<PeerRoute> route_;  // null: plaintext
   std::function<void()> disconnected_;
   io::Timer timer_;
   Operation recv_, send_, connect_;
   std::shared_ptr<Channel> self_;
   int in_flight_ = 0;
-  io::SocketId socket_ = -1;
+  std::shared_ptr<io::Stream> stream_;
+  std::unique_ptr<PeerLogin> login_;
   uint64_t generation_ = 0;
-  bool connecting_ = false, connect_started_ = false, receiving_ = false, sending_ = false, flush_planned_ = false,
-       abandoned_ = false;
+  uint64_t readable_ = 0;  // the last generation that got past its TLS handshake
+  bool connecting_ = false, connect_started_ = false, flush_planned_ = false, abandoned_ = false;
+  bool open_ = false, established_ = false, answered_ = false;  // it takes requests; it has ever; one has a response
+  size_t way_ = 0, ways_tried_ = 0;
+  MonoTime login_deadline_ = MonoTime::max(), renew_at_ = MonoTime::max();
   Duration backoff_{0};
   MonoTime retry_at_;
   int32_t next_correlation_ = 1;
-  std::deque<Pending> pending_;
+  std::deque<Pending> waiting_, pending_;
   BufferChain unsent_, sent_;
   FrameReader frames_{kFrames};
 };
@@ -286,6 +411,7 @@ void PeerClient::set_endpoint(BrokerId node, const io::Endpoint& endpoint) {
   auto [it, made] = endpoints_.try_emplace(node, endpoint);
   if (made || it->second == endpoint) return;
   it->second = endpoint;
+  routes_.erase(node);
   for (auto c = channels_.begin(); c != channels_.end();) {
     if (c->first.first != node) {
       ++c;
@@ -298,8 +424,14 @@ void PeerClient::set_endpoint(BrokerId node, const io::Endpoint& endpoint) {
 
 std::shared_ptr<PeerClient::Channel> PeerClient::channel(BrokerId node, Lane lane) {
   auto& slot = channels_[{node, lane}];
-  if (!slot)
-    slot = std::make_shared<Channel>(runtime_, node, endpoints_.at(node), [this, node] { disconnected(node); });
+  if (slot) return slot;
+  const io::Endpoint& at = endpoints_.at(node);
+  std::shared_ptr<PeerRoute>& route = routes_[node];
+  // Negative ids stand for addresses whose node is not known yet.
+  if (ways_ && !route)
+    route = std::make_shared<PeerRoute>(
+        (node < 0 ? "the controller" : fmt::format("node {}", node)) + " at " + at.to_string(), ways_(node, at));
+  slot = std::make_shared<Channel>(runtime_, at, route, [this, node] { disconnected(node); });
   return slot;
 }
 

@@ -5,6 +5,7 @@
 #include <unordered_map>
 
 #include "base/io/runtime.h"
+#include "broker/net/peer_route.h"
 #include "replication/transport.h"
 
 namespace weir::broker {
@@ -14,6 +15,10 @@ class PeerClient : public replication::Transport {
  public:
   explicit PeerClient(io::Runtime& runtime);
   ~PeerClient() override;
+
+  /// From now on, connections are secured as `ways` says, which is asked once for each address of a node.
+  using Ways = std::function<std::vector<PeerWay>(BrokerId node, const io::Endpoint& at)>;
+  void set_security(Ways ways) { ways_ = std::move(ways); }
 
   void set_endpoint(BrokerId node, const io::Endpoint& endpoint) override;
   void send(BrokerId to, replication::Lane lane, int16_t api_key, int16_t version,
@@ -32,6 +37,8 @@ class PeerClient : public replication::Transport {
 
   io::Runtime& runtime_;
   std::unordered_map<BrokerId, io::Endpoint> endpoints_;
+  Ways ways_;
+  std::unordered_map<BrokerId, std::shared_ptr<PeerRoute>> routes_;
   std::map<std::pair<BrokerId, replication::Lane>, std::shared_ptr<Channel>> channels_;
   std::vector<std::function<void(BrokerId)>> heard_;
   bool closed_ = false;

@@ -25,7 +25,7 @@ void HealthWatch::look() {
   for (const auto& [id, heard] : states_.all()) {
     facts.findings.evaluates_rules |= heard.state.evaluates_rules;
     for (const NodeState::Finding& f : heard.state.findings) {
-      const auto severity = f.severity > 1 ? service::Severity::critical : service::Severity::warning;
+      const auto severity = static_cast<service::Severity>(std::clamp<int>(f.severity, 0, 2));
       facts.findings.found.push_back({f.kind, f.subject, f.detail, severity, f.since_ms, f.count});
     }
     if (id == facts.cluster.local_node) continue;

@@ -5,6 +5,7 @@
 #include "base/service/sight.h"
 #include "base/text/json_writer.h"
 #include "broker/group/group_coordinator.h"
+#include "broker/listener_security.h"
 #include "broker/status/node_metrics.h"
 
 namespace weir::broker {
@@ -62,6 +63,7 @@ NodeState NodeStatus::local_state() {
       g.backlog = backlog->kind, g.backlog_since_ms = backlog->since_ms, g.backlog_age_ms = backlog->age_ms;
   service::Findings findings;
   for (service::Service* service : services_) service->add_findings(findings);
+  node_.services().security->add_findings(findings);
   out.evaluates_rules = findings.evaluates_rules;
   for (service::Finding& f : findings.found)
     out.findings.push_back({f.kind, f.subject, f.detail, static_cast<int8_t>(f.severity), f.since_ms, f.count});

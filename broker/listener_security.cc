@@ -1,0 +1,129 @@
+#include "broker/listener_security.h"
+
+#include <algorithm>
+#include <set>
+
+#include "base/text/ascii.h"
+#include "base/text/printable.h"
+#include "base/text/time_text.h"
+#include "base/util/diag.h"
+#include "broker/exposure.h"
+
+namespace weir::broker {
+namespace {
+
+constexpr Duration kReloadEvery = std::chrono::seconds(2), kExpiryLineEvery = std::chrono::hours(6);
+constexpr WallMillis kExpiryWarningMs = WallMillis{14} * 24 * 3600 * 1000;
+
+Result<std::shared_ptr<tls::Context>> load_server_context(const config::BrokerConfig& config, const ListenPlan& plan,
+                                                          const std::string& listener) {
+  auto context = tls::Context::load(server_settings(config, plan, listener), tls::Context::Side::server);
+  if (context) return context;
+  const bool is_http = !plan.protocol_of(listener).tls;
+  return Error(ErrorCode::invalid_config, "config",
+               is_http ? "weir.http.listeners has https: " + context.error().detail
+                       : fmt::format("listeners: {} uses {}: {}", listener, plan.protocol_of(listener).name(),
+                                     context.error().detail));
+}
+
+}  // namespace
+
+Status ListenerSecurity::check(const config::BrokerConfig& config, const ListenPlan& plan) {
+  for (const ListenerSpec& listener : plan.open)
+    if (plan.protocol_of(listener.name).tls) TRY(load_server_context(config, plan, listener.name));
+  if (std::ranges::any_of(config.weir_http_listeners,
+                          [](const auto& at) { return ascii_lower(at).starts_with("https://"); }))
+    TRY(load_server_context(config, plan, kHttpListener));
+  return {};
+}
+
+Result<std::shared_ptr<tls::Context>> ListenerSecurity::add(const std::string& listener) {
+  TRY_ASSIGN(auto context, load_server_context(config_, plan_, listener));
+  watch(context);
+  return context;
+}
+
+void ListenerSecurity::watch(std::shared_ptr<tls::Context> context) { watched_.push_back({std::move(context)}); }
+
+void ListenerSecurity::note_listeners(const std::vector<ListenerSpec>& bound) {
+  exposure_ = find_exposure(config_, plan_, bound);
+  if (!exposure_) return;
+  exposure_->since_ms = runtime_.wall_now();
+  WEIR_WARN(
+      "this node listens beyond loopback without authentication: {}. Everybody who reaches these ports may use "
+      "them; bind them to 127.0.0.1, or see docs/security.md",
+      exposure_->detail);
+}
+
+void ListenerSecurity::tick() {
+  if (watched_.empty()) return;
+  if (runtime_.now() >= next_expiry_warning_) {
+    next_expiry_warning_ = runtime_.now() + kExpiryLineEvery;
+    for (const service::Finding& found : expiry_findings()) {
+      if (found.severity == service::Severity::critical)
+        WEIR_ERROR("a certificate has expired, so TLS connections fail: {}. Replace it", found.detail);
+      else
+        WEIR_WARN("a certificate expires soon: {}. Replace it", found.detail);
+    }
+  }
+  if (runtime_.now() >= next_reload_ && reloads_.pending() == 0) reload([](const Status&) {});
+}
+
+void ListenerSecurity::reload(std::function<void(Status)> done) {
+  next_reload_ = runtime_.now() + kReloadEvery;
+  std::vector<std::shared_ptr<tls::Context>> contexts;
+  for (const Watched& watched : watched_) contexts.push_back(watched.context);
+  const auto results = std::make_shared<std::vector<Result<bool>>>();
+  auto read = [contexts, results] {
+    for (const auto& context : contexts) results->push_back(context->reload());
+  };
+  reloads_.run(std::move(read), [this, results, done = std::move(done)] {
+    Status outcome;
+    bool changed = false;
+    std::set<std::string> news;  // several contexts have the same files
+    auto watched = watched_.begin();
+    for (const Result<bool>& result : *results) {
+      const std::string failure = result ? "" : result.error().detail;
+      if (std::exchange(watched++->failure, failure) != failure && !result) news.insert(failure);
+      changed |= result && *result;
+      if (!result) outcome = result.error();
+    }
+    for (const std::string& failure : news) WEIR_WARN("the former certificates stay in use: {}", failure);
+    if (changed) {
+      WEIR_INFO("certificates have been reloaded; new connections use them");
+      next_expiry_warning_ = {};
+    }
+    done(outcome);
+  });
+}
+
+std::vector<service::Finding> ListenerSecurity::expiry_findings() const {
+  const WallMillis now = runtime_.wall_now();
+  std::set<std::string> expired, expiring;
+  for (const Watched& watched : watched_) {
+    for (const tls::Certificate& c : watched.context->certificates()) {
+      if (c.expires_ms - now > kExpiryWarningMs || (c.expires_ms < now && !c.vital)) continue;
+      (c.expires_ms < now ? expired : expiring)
+          .insert(printable(fmt::format("{} in {} ({})", c.subject, c.source, rfc3339(c.expires_ms))));
+    }
+  }
+  std::vector<service::Finding> out;
+  const auto add_all = [&](const char* kind, const std::set<std::string>& which, service::Severity severity) {
+    if (!which.empty())
+      out.push_back({kind, std::to_string(config_.node_id), fmt::format("{}", fmt::join(which, "; ")), severity, 0,
+                     std::ssize(which)});
+  };
+  add_all("certificate_expired", expired, service::Severity::critical);
+  add_all("certificate_expiring", expiring, service::Severity::warning);
+  return out;
+}
+
+void ListenerSecurity::add_findings(service::Findings& out) const {
+  if (exposure_) out.found.push_back(*exposure_);
+  std::ranges::move(expiry_findings(), std::back_inserter(out.found));
+  const auto failed = std::ranges::find_if(watched_, [](const Watched& w) { return !w.failure.empty(); });
+  if (failed != watched_.end())
+    out.found.push_back({"certificate_reload_failed", std::to_string(config_.node_id), failed->failure});
+}
+
+}  // namespace weir::broker

@@ -1,0 +1,40 @@
+#pragma once
+#include <functional>
+#include <memory>
+
+#include "base/auth/sasl_client.h"
+#include "base/io/background_work.h"
+#include "base/util/buffer.h"
+
+namespace weir::broker {
+
+/// One SASL login of this node at another, or its repetition (KIP-368). The pool of threads computes the messages.
+/// Destroying it ends it.
+class PeerLogin {
+ public:
+  /// Sends a request on the connection, and passes the response's body on. It must not do so once the login has ended.
+  using Send = std::function<void(int16_t api_key, int16_t version, const std::function<BufferChain(int32_t)>& encode,
+                                  std::function<void(Result<Buffer>)> done)>;
+  /// Gets the session's lifetime, 0 if it has no end, or an error with the next step. It may destroy the login.
+  using Done = std::function<void(Result<Duration>)>;
+
+  PeerLogin(io::Runtime& runtime, std::shared_ptr<auth::SaslClient> client, Send send, Done done)
+      : client_(std::move(client)), send_(std::move(send)), done_(std::move(done)), work_(runtime) {}
+  void start();
+
+ private:
+  struct Progress;
+  template <class Response, class Request>
+  void ask(const Request& request, int16_t version, std::function<void(const Response&)> then);
+  void step(std::string from_server);
+  void fail(std::string why);
+
+  const std::shared_ptr<auth::SaslClient> client_;
+  const Send send_;
+  Done done_;
+  io::BackgroundWork work_;
+  std::shared_ptr<Progress> progress_;
+  Duration lifetime_{0};
+};
+
+}  // namespace weir::broker

@@ -1,0 +1,48 @@
+#pragma once
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/auth/sasl_client.h"
+#include "base/io/net.h"
+#include "base/tls/context.h"
+
+namespace weir::broker {
+
+/// How this node connects to one kind of listener of the others.
+struct PeerWay {
+  std::string listener;
+  std::shared_ptr<tls::Context> tls{};
+  std::shared_ptr<auth::SaslClient> sasl{};
+  std::string unusable{};  // why this node's settings do not allow it
+};
+
+/// The ways that may lead into another node's address, and which of them to take. There are several while a cluster
+/// moves to another controller listener: a voter's address does not say which one it is. Shared by the node's lanes.
+class PeerRoute {
+ public:
+  /// Precondition: there is a way.
+  PeerRoute(std::string peer, std::vector<PeerWay> ways)
+      : peer_(std::move(peer)), ways_(std::move(ways)), failures_(ways_.size()) {}
+
+  size_t size() const { return ways_.size(); }
+  size_t current() const { return current_; }
+  const PeerWay& way(size_t index) const { return ways_[index]; }
+
+  /// A connection has ended before its first response, so the next one takes the next way. If all ways keep failing,
+  /// that is logged now and then.
+  void failed(size_t index, const std::string& why, MonoTime now);
+  void worked(size_t index);
+  /// The other node has refused a request for lack of rights.
+  void denied(size_t index, MonoTime now);
+
+ private:
+  const std::string peer_;  // "node 2 at host:9093"
+  const std::vector<PeerWay> ways_;
+  std::vector<std::string> failures_;  // the latest of each way, since one has worked
+  size_t current_ = 0, failure_count_ = 0;
+  bool failure_logged_ = false;
+  MonoTime next_line_{INT64_MIN / 2};
+};
+
+}  // namespace weir::broker

@@ -1,0 +1,103 @@
+#include "broker/peer_security.h"
+
+#include <algorithm>
+
+#include "base/text/ascii.h"
+#include "base/util/diag.h"
+
+namespace weir::broker {
+namespace {
+
+Status load_way(config::Values settings, Protocol protocol, PeerWay& way) {
+  if (protocol.tls) {
+    TRY_ASSIGN(way.tls, tls::Context::load(settings, tls::Context::Side::client));
+  }
+  if (!protocol.sasl) return {};
+  const std::string mechanism = settings["sasl.mechanism"];
+  if (mechanism != "PLAIN" && !mechanism.starts_with("SCRAM-"))
+    return Error(
+        ErrorCode::invalid_config, "config",
+        fmt::format("nodes do not log in to each other with {}; set sasl.mechanism.inter.broker.protocol and "
+                    "sasl.mechanism.controller.protocol to PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512, or give them an "
+                    "SSL listener with client certificates",
+                    mechanism));
+  auto client = auth::SaslClient::from(settings);
+  if (!client)
+    return Error(ErrorCode::invalid_config, "config",
+                 fmt::format("listener.name.{}.{}.sasl.jaas.config needs this node's username and password: {}",
+                             ascii_lower(way.listener), ascii_lower(mechanism), client.error().detail));
+  way.sasl = std::move(*client);
+  return {};
+}
+
+}  // namespace
+
+PeerSecurity::PeerSecurity(const config::BrokerConfig& config, const ListenPlan& plan,
+                           const std::vector<replication::Voter>& voters, bool dynamic_voters)
+    : config_(config), plan_(plan), for_voters_(plan.controller_names) {
+  const bool is_controller = std::ranges::count(config.process_roles, "controller") > 0;
+  if (for_voters_.empty() || (is_controller && !plan.controllers_apart(voters, config.node_id))) {
+    // The voters meet on a listener for clients.
+    const auto own = std::ranges::find(voters, config.node_id, &replication::Voter::id);
+    for_voters_ = {plan.peer_name};
+    for (const ListenerSpec& listener : plan.open)
+      if (own != voters.end() && listener.endpoint.port == own->endpoint.port) for_voters_ = {listener.name};
+  } else if (dynamic_voters) {
+    // A wrong guess costs no request if it ends in a handshake or a login, so plaintext comes last.
+    std::ranges::stable_sort(for_voters_, std::greater(), [&](const std::string& name) {
+      return std::pair(plan.protocol_of(name).tls, plan.protocol_of(name).sasl);
+    });
+  }
+}
+
+bool PeerSecurity::matters() const {
+  const auto secured = [&](const std::string& name) { return !plan_.protocol_of(name).is_plaintext(); };
+  return !config_.authorizer_class_name.empty() || secured(plan_.peer_name) ||
+         std::ranges::any_of(for_voters_, secured) || std::ranges::any_of(plan_.open, secured, &ListenerSpec::name);
+}
+
+Status PeerSecurity::load(ListenerSecurity* security) {
+  security_ = security;
+  std::vector<std::string> needed = for_voters_;
+  if (std::ranges::count(config_.process_roles, "broker") > 0) needed.push_back(plan_.peer_name);
+  for (const std::string& listener : needed) {
+    const PeerWay& way = way_as(listener);
+    if (!way.unusable.empty() && plan_.has_peers)
+      return Error(
+          ErrorCode::invalid_config, "config",
+          fmt::format("this node cannot connect to the listener {} of the others: {}", listener, way.unusable));
+  }
+  return {};
+}
+
+const PeerWay& PeerSecurity::way_as(const std::string& listener) {
+  const auto [entry, is_new] = ways_.try_emplace(ascii_upper(listener), PeerWay{listener});
+  PeerWay& way = entry->second;
+  if (!is_new) return way;
+  if (const Status loaded = load_way(client_settings(config_, plan_, listener), plan_.protocol_of(listener), way);
+      !loaded)
+    way.unusable = loaded.error().detail;
+  else if (way.tls && security_ != nullptr)
+    security_->watch(way.tls);
+  return way;
+}
+
+std::vector<PeerWay> PeerSecurity::ways_to(const io::Endpoint& at, const replication::BrokerImage* broker) {
+  if (broker != nullptr) {
+    const auto registered = std::ranges::find(broker->listeners, at, &replication::ListenerImage::endpoint);
+    // A broker that lacks the chosen listener is not reached with less protection.
+    if (registered != broker->listeners.end())
+      return {way_as(plan_.peer_name.empty() ? registered->name : plan_.peer_name)};
+  }
+  std::vector<PeerWay> out;
+  out.reserve(for_voters_.size());
+  for (const std::string& listener : for_voters_) out.push_back(way_as(listener));
+  // Nodes on different machines usually have the same port for the same listener.
+  std::ranges::stable_partition(out, [&](const PeerWay& way) {
+    return std::ranges::any_of(
+        plan_.open, [&](const ListenerSpec& l) { return l.name == way.listener && l.endpoint.port == at.port; });
+  });
+  return out;
+}
+
+}  // namespace weir::broker

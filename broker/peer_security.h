@@ -1,0 +1,38 @@
+#pragma once
+#include <map>
+#include <string>
+#include <vector>
+
+#include "broker/listener_security.h"
+#include "broker/net/peer_route.h"
+#include "replication/metadata/image.h"
+
+namespace weir::broker {
+
+/// Chooses the protocol and the credentials with which this node connects to another one's address: those of its own
+/// listener of the same kind. Lives on the event loop.
+class PeerSecurity {
+ public:
+  /// `voters`: the initial ones. All references must outlive it.
+  PeerSecurity(const config::BrokerConfig& config, const ListenPlan& plan,
+               const std::vector<replication::Voter>& voters, bool dynamic_voters);
+
+  /// Whether anything about this node is secured. If not, it connects in plaintext.
+  bool matters() const;
+  /// Loads the credentials, and has `security` watch them. Errors: invalid_config if this node has peers that it could
+  /// not reach.
+  Status load(ListenerSecurity* security);
+  /// `broker`: the registration of the node at `at`, unless that is its address as a voter.
+  std::vector<PeerWay> ways_to(const io::Endpoint& at, const replication::BrokerImage* broker);
+
+ private:
+  const PeerWay& way_as(const std::string& listener);
+
+  const config::BrokerConfig& config_;
+  const ListenPlan& plan_;
+  ListenerSecurity* security_ = nullptr;
+  std::vector<std::string> for_voters_;  // listeners, in the order in which they are tried
+  std::map<std::string, PeerWay> ways_;
+};
+
+}  // namespace weir::broker
