@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/config/listener_settings.h"
 #include "base/config/relations.h"
 #include "base/util/diag.h"
 #include "broker/name_pattern.h"
@@ -142,8 +143,9 @@ Status check_broker_value(const std::string& name, const std::string& value) {
     const std::string instead = *of_topics->synonym ? fmt::format("; the broker config is {}", of_topics->synonym) : "";
     return Error(ErrorCode::invalid_config, "config", fmt::format("{} is a topic config{}", name, instead));
   }
-  if (!key) return unknown_key("Unknown broker config name: ", name, config::nearest_key(name));
-  if (key->mode == config::UpdateMode::read_only)
+  if (!key && !config::listener_key(name))
+    return unknown_key("Unknown broker config name: ", name, config::nearest_key(name));
+  if (!key || key->mode == config::UpdateMode::read_only)
     return Error(
         ErrorCode::invalid_config, "config",
         "Cannot update these configs dynamically: " + name + "; set it in the properties file and restart the node");

@@ -6,6 +6,7 @@ if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/sim/CMakeLists.txt)
   add_subdirectory(sim)
 endif()
 weir_test(weir_io_tests DIRS base/io base/service SOURCES base/io/backend.cc DEPS weir_service weir_sim_io weir_io_backends weir_io)
+weir_test(weir_tls_tests DIRS base/tls SOURCES base/io/backend.cc DEPS weir_tls weir_sim_io weir_io_backends)
 weir_test(weir_log_tests DIRS log log/journal log/segment log/partition log/recovery log/set log/upkeep SOURCES base/io/backend.cc log/log_life.cc DEPS weir_log weir_sim_io weir_io_backends
   LONG CompactedLog.Hurries* InterruptedCompaction.*)
 weir_test(weir_replication_tests DIRS replication/quorum replication/metadata replication/controller replication/decider replication/partition

@@ -2,6 +2,7 @@
 #include <unordered_set>
 
 #include "broker/api/handlers.h"
+#include "broker/api/key_reload.h"
 #include "replication/controller/refusals.h"
 
 /// Requests that only the active controller can decide. A client may send them to any broker, which forwards them; from
@@ -54,7 +55,10 @@ WEIR_API(DeleteTopics, delete_topics) {
   forward(request, std::move(body), std::move(reply));
 }
 WEIR_API(CreatePartitions, create_partitions) { forward(request, std::move(body), std::move(reply)); }
-WEIR_API(IncrementalAlterConfigs, incremental_alter_configs) { forward(request, std::move(body), std::move(reply)); }
+WEIR_API(IncrementalAlterConfigs, incremental_alter_configs) {
+  if (asks_for_key_reload(body)) return reload_keys(request, body, std::move(reply));
+  forward(request, std::move(body), std::move(reply));
+}
 WEIR_API(AlterConfigs, alter_configs) { forward(request, std::move(body), std::move(reply)); }
 WEIR_API(ElectLeaders, elect_leaders) {
   // Each entry may become a metadata record, so a partition counts once.

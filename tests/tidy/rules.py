@@ -10,6 +10,8 @@ CODE = ("base", "log", "replication", "broker", "processor", "web", "tools", "te
 MUTEX_HOMES = ("base/io/", "web/", "tests/", "bench/", "tools/")
 MUTEX_EXCEPTIONS = {
     "base/util/diag.cc": "the log line of one thread must not be cut by another's",
+    "base/tls/context.cc": "handshakes on several threads use the certificates while another thread replaces them",
+    "base/tls/engine.h": "a connection is closed while the pool works on its buffers",
     "base/util/huge_pages.cc": "buffers are released on other threads than the one that allocated them",
     "base/service/subject.cc": "the watchdog reads what each thread works on",
     "broker/auth/node_authority.h": "jobs, queries and the web server ask for decisions on their own threads",

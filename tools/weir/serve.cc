@@ -23,6 +23,7 @@
 #include "broker/events/event_api.h"
 #include "broker/events/event_store.h"
 #include "broker/listen_plan.h"
+#include "broker/listener_security.h"
 #include "broker/local/local_node.h"
 #include "broker/log_dir.h"
 #include "broker/node.h"
@@ -331,6 +332,7 @@ int serve(ServeOptions options) {
                                      : diag::Level::info);
   auto plan = broker::plan_listeners(options.config);  // before anything is formatted
   if (!plan) return fail(plan.error());
+  if (Status s = broker::ListenerSecurity::check(options.config, *plan); !s) return fail(s.error());
   const auto advertised_url = web::advertised_url(options.config.weir_http_advertised_url,
                                                   !options.config.weir_http_listeners.empty());
   if (!advertised_url) return fail(advertised_url.error());
