@@ -99,16 +99,20 @@ Result<Connection*> Client::any() {
   std::stable_sort(candidates.begin(), candidates.end(),
                    [this](const auto& a, const auto& b) { return rank_of(a) < rank_of(b); });
   std::string tried;
+  std::optional<Error> explained;
   for (const io::Endpoint& endpoint : candidates) {
     auto connection = at(endpoint);
     if (connection) {
       metadata_from_ = endpoint.to_string();
       return connection;
     }
-    if (candidates.size() == 1) return connection.error();
+    // A login that one node refuses is not tried at the others.
+    const bool says_all = std::string_view(connection.error().where) == kSaysAll;
+    if (candidates.size() == 1 || (says_all && !error_is_retriable(connection.code()))) return connection.error();
+    if (says_all && !explained) explained = connection.error();
     tried += (tried.empty() ? "" : "; ") + connection.error().detail;
   }
-  return Error(ErrorCode::connection_failed, "client", tried);
+  return explained.value_or(Error(ErrorCode::connection_failed, "client", tried));
 }
 
 Result<Connection*> Client::node(BrokerId id) {

@@ -54,7 +54,7 @@ class Client {
 
   /// A working connection to a bootstrap server or a known broker. Prefers an open one, and avoids the node that
   /// forget_leaders() distrusts while there are others. Errors: connection_failed, naming each address that was
-  /// tried.
+  /// tried or saying what is wrong with one; those of a login.
   Result<Connection*> any();
   /// Errors: leader_not_available when the cluster does not list the node, connection_failed.
   Result<Connection*> node(BrokerId id);

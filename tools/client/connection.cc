@@ -11,7 +11,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
-#include <cstring>
+#include <thread>
 
 #include "base/wire/messages/api_versions.h"
 
@@ -20,14 +20,6 @@ namespace {
 
 // Kafka's default for socket.request.max.bytes is 100 MiB; a response above this is garbage, or not Kafka's at all.
 constexpr int32_t kFrameBytesMax = 256 << 20;
-
-constexpr const char* kClosed = "the broker closed the connection";
-
-std::string os_error(int code) {
-  std::string text = std::strerror(code);
-  if (!text.empty() && text[0] >= 'A' && text[0] <= 'Z') text[0] = static_cast<char>(text[0] + 32);
-  return text;
-}
 
 /// A connected non-blocking socket, or -errno.
 int connect_to(const addrinfo& address, int timeout_ms) {
@@ -72,24 +64,42 @@ Result<std::unique_ptr<Connection>> Connection::open(const io::Endpoint& to, con
   ::freeaddrinfo(found);
   if (fd < 0) return Error(ErrorCode::connection_failed, "client", to.to_string() + ": " + os_error(-fd));
   std::unique_ptr<Connection> connection(new Connection(fd, to, options));
+  if (connection->uses_tls()) TRY(connection->start_tls());
   TRY(connection->handshake());
+  if (connection->uses_sasl()) TRY(connection->log_in());
+  if (options.act_for) TRY(connection->act_for(*options.act_for));
   return connection;
 }
-
-Connection::~Connection() { ::close(fd_); }
 
 Error Connection::fail(ErrorCode code, const std::string& why) {
   broken_ = true;
   return Error(code, "client", peer_.to_string() + ": " + why);
 }
 
+Error Connection::closed_by_broker() {
+  if (responses_ == 0 && uses_tls()) {
+    return refused(ErrorCode::connection_failed,
+                   " closes the connection after the TLS handshake; if it requires a client certificate, " +
+                       how_to_secure("set ssl.keystore.location to one that it trusts"));
+  }
+  if (responses_ == 0) {
+    return refused(ErrorCode::connection_failed,
+                   " closes the connection at the first request: it is not a Kafka listener, has too many "
+                   "connections, or expects TLS. For TLS, " +
+                       how_to_secure("set security.protocol to SSL or SASL_SSL"));
+  }
+  if (auto why = responses_ == 1 ? login_needed() : std::nullopt) return std::move(*why);
+  return fail(ErrorCode::connection_failed, "the broker closed the connection");
+}
+
 Error Connection::not_kafka(ConstBytes prefix) {
+  if (prefix[0] == 0x15 && prefix[1] == 3) {  // RFC 8446 §5.1: an alert
+    return refused(ErrorCode::connection_failed,
+                   " expects TLS; " + how_to_secure("set security.protocol to SSL or SASL_SSL"));
+  }
   broken_ = true;
   std::string what = " answers with something that is not Kafka's protocol";
-  if (as_string(prefix) == "HTTP")
-    what = " is an HTTP server, such as the dashboard, and not a Kafka listener";
-  else if (prefix[0] == 0x15 && prefix[1] == 3)  // RFC 8446 §5.1: an alert
-    what = " expects TLS, which this command line does not speak";
+  if (as_string(prefix) == "HTTP") what = " is an HTTP server, such as the dashboard, and not a Kafka listener";
   return Error(ErrorCode::connection_failed, kSaysAll,
                peer_.to_string() + what + "; `-b HOST:PORT` names another address, `weir cluster ps` lists " +
                    "those of a local cluster");
@@ -105,14 +115,7 @@ Status Connection::handshake() {
   wire::ApiVersionsResponse response;
   for (int16_t version : {3, 0}) {
     TRY_ASSIGN(Sent sent, send(request, version));
-    auto received = read(sent);
-    if (!received && received.code() == ErrorCode::connection_failed && received.error().detail.ends_with(kClosed)) {
-      return Error(ErrorCode::connection_failed, kSaysAll,
-                   peer_.to_string() +
-                       " closes the connection at the first request: it is not a Kafka listener, or one "
-                       "that expects TLS or SASL, which this command line does not speak");
-    }
-    TRY_ASSIGN(Buffer body, std::move(received));
+    TRY_ASSIGN(Buffer body, read(sent));
     // KIP-511: a broker that lacks the version responds with this error in version 0.
     bool refused = body.size() >= 2 &&
                    load_be<int16_t>(body.data()) == static_cast<int16_t>(ErrorCode::unsupported_version);
@@ -150,42 +153,47 @@ Status Connection::wait_for(short events, int64_t deadline_ms) {
       return fail(ErrorCode::request_timed_out,
                   "no answer within " + std::to_string(options_.request_timeout_ms) + " ms");
     if (options_.abandon && *options_.abandon) return fail(ErrorCode::cancelled, "the request was abandoned");
-    pollfd wait{fd_, events, 0};
+    pollfd wait{socket_.fd(), events, 0};
     int n = ::poll(&wait, 1, static_cast<int>(std::min<int64_t>(left, options_.abandon ? 100 : 1'000'000)));
     if (n > 0) return {};
     if (n < 0 && errno != EINTR) return fail(ErrorCode::connection_failed, os_error(errno));
   }
 }
 
+Status Connection::follow(const Socket::Step& step, int64_t deadline_ms) {
+  if (step.closed) return closed_by_broker();
+  if (step.wait_for != 0) return wait_for(step.wait_for, deadline_ms);
+  if (step.failure.empty()) return {};
+  if (uses_tls() && responses_ == 0) return refused(ErrorCode::connection_failed, ": " + step.failure);
+  return fail(ErrorCode::connection_failed, step.failure);
+}
+
+Status Connection::await_turn() {
+  for (int64_t left = 0; (left = quiet_until_ms_ - now_ms()) > 0;) {
+    if (options_.abandon && *options_.abandon) return fail(ErrorCode::cancelled, "the request was abandoned");
+    std::this_thread::sleep_for(std::chrono::milliseconds(std::min<int64_t>(left, 100)));
+  }
+  // The login's requests would discard a response that is under way.
+  return renewable_ && awaited_ == 0 && now_ms() >= renew_ms_ ? log_in() : Status();
+}
+
 Status Connection::write(const BufferChain& frame, int64_t deadline_ms) {
   if (broken_) return fail(ErrorCode::connection_failed, "the connection is broken");
   for (size_t i = 0; i < frame.size(); ++i) {
-    const Buffer& piece = frame[i];
-    for (size_t done = 0; done < piece.size();) {
-      ssize_t n = ::send(fd_, piece.data() + done, piece.size() - done,
-                         MSG_NOSIGNAL | (i + 1 < frame.size() ? MSG_MORE : 0));
-      if (n > 0)
-        done += static_cast<size_t>(n);
-      else if (n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK))
-        TRY(wait_for(POLLOUT, deadline_ms));
-      else if (n < 0 && errno != EINTR)
-        return fail(ErrorCode::connection_failed, os_error(errno));
+    for (ConstBytes rest = frame[i].bytes(); !rest.empty();) {
+      const Socket::Step step = socket_.write(rest, i + 1 < frame.size());
+      TRY(follow(step, deadline_ms));
+      rest = rest.subspan(step.bytes);
     }
   }
   return {};
 }
 
 Status Connection::read_exactly(Bytes into, int64_t deadline_ms) {
-  for (size_t done = 0; done < into.size();) {
-    ssize_t n = ::recv(fd_, into.data() + done, into.size() - done, 0);
-    if (n > 0)
-      done += static_cast<size_t>(n);
-    else if (n == 0)
-      return fail(ErrorCode::connection_failed, kClosed);
-    else if (errno == EAGAIN || errno == EWOULDBLOCK)
-      TRY(wait_for(POLLIN, deadline_ms));
-    else if (errno != EINTR)
-      return fail(ErrorCode::connection_failed, os_error(errno));
+  while (!into.empty()) {
+    const Socket::Step step = socket_.read(into);
+    TRY(follow(step, deadline_ms));
+    into = into.subspan(step.bytes);
   }
   return {};
 }
@@ -202,6 +210,8 @@ Result<Buffer> Connection::read(const Sent& sent) {
     TRY(read_exactly(frame.mutable_bytes(), sent.deadline_ms));
     // Lower ids belong to responses whose callers have given up.
   } while (load_be<int32_t>(frame.data()) < sent.correlation_id);
+  ++responses_;
+  if (sent.correlation_id == awaited_) awaited_ = 0;
   auto parsed = wire::parse_response(frame, sent.api_key, sent.version);
   if (!parsed) return fail(parsed.code(), "the answer cannot be read");
   if (parsed->correlation_id != sent.correlation_id) return fail(ErrorCode::malformed, "an answer to another request");

@@ -57,6 +57,12 @@ Result<size_t> Consumer::round(const Take& take) {
     p.fetch_offset = position.next;
     p.partition_max_bytes = options_.partition_bytes_max;
   }
+  // Waiting for one leader must not use up the time of a request to another.
+  for (const auto& [id, request] : by_leader) {
+    TRY_ASSIGN(Connection * c, client_.node(id));
+    TRY(c->await_turn());
+  }
+  throttled_ = false;
   std::vector<std::pair<Connection*, Connection::Sent>> sent;
   for (auto& [id, request] : by_leader) {
     // Responses are received one after another, so with several leaders each may wait only briefly.
@@ -80,6 +86,7 @@ Result<size_t> Consumer::round(const Take& take) {
       failed = response.error();
       continue;
     }
+    throttled_ = throttled_ || response->throttle_time_ms > 0;
     if (response->error_code != 0) failed = answered(response->error_code, "fetch");
     for (const auto& t : response->responses) {
       for (const auto& data : t.partitions) {

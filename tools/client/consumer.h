@@ -48,6 +48,8 @@ class Consumer {
   const std::map<TopicPartition, Position>& positions() const { return positions_; }
   /// True if every position is at its end.
   bool at_end() const;
+  /// Whether a quota has held the last poll back. The next one waits until the broker serves again.
+  bool throttled() const { return throttled_; }
 
  private:
   using Fetched = wire::FetchResponse::PartitionData;
@@ -60,6 +62,7 @@ class Consumer {
   Client& client_;
   ConsumerOptions options_;
   std::map<TopicPartition, Position> positions_;
+  bool throttled_ = false;
 };
 
 }  // namespace weir::client

@@ -9,8 +9,10 @@ namespace {
 
 Result<Connection*> node_with_routes(Client& client, const std::string& state_topic) {
   const auto serves = [](const Result<Connection*>& c) { return c && (*c)->has_api(wire::WeirCallRequest::kApiKey); };
-  if (const auto leader = client.leader({state_topic, 0}))
-    if (auto connection = client.node(*leader); serves(connection)) return connection;
+  // Most users may not describe that topic.
+  if (!client.options().connection.has_identity())
+    if (const auto leader = client.leader({state_topic, 0}))
+      if (auto connection = client.node(*leader); serves(connection)) return connection;
   if (auto connection = client.any(); !connection || serves(connection)) return connection;
   TRY_ASSIGN(const wire::MetadataResponse cluster, client.metadata(std::vector<std::string>()));
   Error why(ErrorCode::unsupported_version, kNodeSays,
@@ -23,6 +25,8 @@ Result<Connection*> node_with_routes(Client& client, const std::string& state_to
   }
   return why;
 }
+
+}  // namespace
 
 Error refusal_in(int status, const std::string& body) {
   static constexpr ErrorCode kCodes[] = {
@@ -40,8 +44,6 @@ Error refusal_in(int status, const std::string& body) {
     if (code != ErrorCode::none && error_name(code) == name) return {code, kNodeSays, std::string(message)};
   return {ErrorCode::unknown_server_error, kNodeSays, std::string(message)};
 }
-
-}  // namespace
 
 Result<std::string> call_route(Client& client, const std::string& state_topic, const RouteCall& call) {
   const wire::WeirCallRequest request{

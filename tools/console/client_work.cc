@@ -43,7 +43,12 @@ std::function<void(service::Request, service::Respond)> ClientWork::on_thread(St
 }
 
 void ClientWork::begin(const Streamer& run, bool streams, service::Request request, const service::Respond& respond) {
-  client::ClientOptions options = way_();
+  Result<client::ClientOptions> way = way_();
+  if (!way) {
+    return respond(
+        service::error_reply(503, "unavailable", "this node cannot connect to its own cluster: " + way.error().detail));
+  }
+  client::ClientOptions options = std::move(*way);
   if (!serving_ || options.bootstrap.empty())
     return respond(service::error_reply(503, "unavailable", "this node is not serving yet; use another one"));
   if (std::cmp_greater_equal(std::ranges::count(running_, streams, &Work::streams), kRequestsMax)) {
@@ -52,13 +57,17 @@ void ClientWork::begin(const Streamer& run, bool streams, service::Request reque
   }
   const auto output = std::make_shared<Output>(respond);
   // A read that waits for a frozen node leaves time for another attempt, at the next leader.
-  options.connection = {
-      .connect_timeout_ms = 2'000, .request_timeout_ms = streams ? 4'000 : 10'000, .client_id = "weir-dashboard"};
+  options.connection.connect_timeout_ms = 2'000;
+  options.connection.request_timeout_ms = streams ? 4'000 : 10'000;
+  options.connection.client_id = "weir-dashboard";
+  if (!request.rights.of_node()) options.connection.act_for = request.rights.who();
   options.retry_ms = 10'000;
   options.stop = options.connection.abandon = &output->cancelled();
   const auto work = running_.insert(running_.end(), {streams, output});
   auto serve = [this, work, output, run, options = std::move(options), request = std::move(request)] {
     output->end(contain("request", [&] {
+      // Certificates may have been replaced. The node reports files that it cannot use.
+      if (const auto& security = options.connection.security; security && security->tls) (void)security->tls->reload();
       client::Client client(options);
       return run(client, request, *output);
     }));

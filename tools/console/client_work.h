@@ -13,7 +13,8 @@
 namespace weir::console {
 
 /// Serves routes whose work is that of a Kafka client. Each request gets a thread and a client of the node's own
-/// cluster, so it passes the same checks as any other client, and an idle node pays nothing.
+/// cluster, which acts for the request's user. So it passes the same checks as any other client, and an idle node pays
+/// nothing.
 class ClientWork final : public service::Service {
  public:
   /// Of each kind, at a time. Streams are counted apart, so that searches cannot keep actions out.
@@ -22,8 +23,10 @@ class ClientWork final : public service::Service {
   /// Calls Output::begin() unless it fails, and returns soon after Output::cancelled() is set.
   using Streamer = std::function<Status(client::Client&, const service::Request&, Output&)>;
 
-  /// `way` is called on the event loop, and says where the brokers are.
-  ClientWork(io::Runtime& loop, std::function<client::ClientOptions()> way) : loop_(loop), way_(std::move(way)) {}
+  /// Is called on the event loop. Says where the brokers are, and how this node proves who it is.
+  using Way = std::function<Result<client::ClientOptions>()>;
+
+  ClientWork(io::Runtime& loop, Way way) : loop_(loop), way_(std::move(way)) {}
   ~ClientWork() override;
 
   service::Route route(std::string method, std::string path, service::Permission permission, Handler handler);
@@ -42,7 +45,7 @@ class ClientWork final : public service::Service {
   void begin(const Streamer& run, bool streams, service::Request request, const service::Respond& respond);
 
   io::Runtime& loop_;
-  const std::function<client::ClientOptions()> way_;
+  const Way way_;
   bool serving_ = false;
   std::list<Work> running_;
 };

@@ -27,10 +27,13 @@ Status send_batch(client::Client& client, client::Producer& producer, const std:
 
 }  // namespace
 
-Result<client::Client> make_client(const std::string& brokers, const std::atomic<bool>& stop) {
+Result<client::Client> make_client(const std::string& brokers, const std::atomic<bool>& stop,
+                                   const client::CommandConfig& config) {
   client::ClientOptions options;
   TRY_ASSIGN(options.bootstrap, client::parse_bootstrap(brokers));
   options.connection = {.connect_timeout_ms = 2'000, .request_timeout_ms = 5'000, .client_id = "loadgen"};
+  if (!config.client_id.empty()) options.connection.client_id = config.client_id;
+  options.connection.security = config.security;
   options.stop = &stop;
   return client::Client(std::move(options));
 }

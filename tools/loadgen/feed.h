@@ -23,7 +23,8 @@ struct FeedOptions {
 };
 
 /// A client that soon gives up on a frozen node, and stops retrying once `stop` is set. Errors: invalid_argument.
-Result<client::Client> make_client(const std::string& brokers, const std::atomic<bool>& stop);
+Result<client::Client> make_client(const std::string& brokers, const std::atomic<bool>& stop,
+                                   const client::CommandConfig& config = {});
 
 /// Creates a topic with the cluster's default replication factor, unless it exists.
 Status create_topic(client::Client& client, const std::string& name, int partitions);

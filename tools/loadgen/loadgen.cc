@@ -13,17 +13,25 @@ namespace {
 
 struct Options {
   FeedOptions feed;
-  std::string brokers = "127.0.0.1:19092";
+  std::string brokers = "127.0.0.1:19092", command_config = client::command_config_variable();
   std::vector<std::string> create;  // NAME:PARTITIONS
-  bool quiet = false, only_create = false;
+  bool quiet = false, only_create = false, brokers_given = false;
 };
 
 std::atomic<bool> g_stop = false;
 
 Result<Tally> run(Options& options) {
-  TRY_ASSIGN(client::Client client, make_client(options.brokers, g_stop));
+  client::CommandConfig config;
+  if (!options.command_config.empty()) {
+    TRY_ASSIGN(config, client::CommandConfig::read(options.command_config));
+  }
+  if (!options.brokers_given && !config.bootstrap.empty()) options.brokers = config.bootstrap;
+  TRY_ASSIGN(client::Client client, make_client(options.brokers, g_stop, config));
   // The cluster may still be starting.
-  for (client::Patience patience(client.options().retry_ms, 500, &g_stop); !client.any() && patience.pause();) {
+  for (client::Patience patience(client.options().retry_ms, 500, &g_stop);;) {
+    const auto node = client.any();
+    if (node) break;
+    if (!error_is_retriable(node.code()) || !patience.pause()) return node.error();
   }
   for (const std::string& wanted : options.create) {
     const size_t colon = wanted.find(':');
@@ -51,6 +59,7 @@ std::string in_seconds(std::string& text) {
 void add_options(command::Command& app, Options& options) {
   TrafficOptions& traffic = options.feed.traffic;
   app.add_option("-b,--brokers", &options.brokers, "HOST:PORT,… of any nodes")->show_default();
+  app.add_option("--command-config", &options.command_config, client::kCommandConfigHelp)->value_name("FILE");
   app.add_option("-t,--topic", &options.feed.topic, "Topic to write to")->show_default();
   app.add_option("--rate", &traffic.rate, "Events per second, averaged over a day")
       ->show_default()
@@ -85,6 +94,7 @@ int main(int argc, char** argv) {
   add_options(app, options);
   app.on_run([&] {
     for (int number : {SIGINT, SIGTERM}) std::signal(number, [](int) { g_stop = true; });
+    options.brokers_given = app.option("-b")->given();
     const auto tally = run(options);
     if (!tally) fmt::print(stderr, "loadgen: {}\n", tally.error().message());
     return tally && tally->failed == 0 ? 0 : 1;

@@ -181,7 +181,8 @@ Result<OrderedScan::Fetched> RecordSearch::fetch(PartitionId partition, Offset f
     progress_.bytes += static_cast<int64_t>(*bytes);
     pause_after(Clock::now() - began);
     if (consumer.positions().at(tp).next > from) return out;
-  } while (patience.pause());  // a new leader may not know yet how far its log is committed
+    // A new leader may not know yet how far its log is committed.
+  } while (consumer.throttled() || patience.pause());
   return stalled(partition, from);
 }
 
@@ -197,7 +198,7 @@ Status RecordSearch::scan_as_fetched() {
     for (ScanRange& range : ranges_) {
       const TopicPartition tp{query_.topic, range.partition};
       const Offset next = consumer.positions().at(tp).next;
-      if (std::exchange(range.from, next) != next) advanced = Clock::now();
+      if (std::exchange(range.from, next) != next || consumer.throttled()) advanced = Clock::now();
       if (next >= range.end) consumer.unassign(tp);
     }
     std::erase_if(ranges_, [](const ScanRange& range) { return range.from >= range.end; });
