@@ -214,7 +214,7 @@ Status raise(const AlertArgs& args) {
 template <class Take>
 Status read_since(client::Client& client, const std::string& name, int64_t from_ms, Take take) {
   auto topic = client.topic(name, false);
-  if (!topic) return {};
+  if (!topic) return auth::is_denial(topic.code()) ? topic.error() : Status();
   for (size_t i = 0; i < (*topic)->partitions.size(); ++i) {
     const TopicPartition tp{name, static_cast<PartitionId>(i)};
     TRY_ASSIGN(auto start, client.list_offsets({tp}, from_ms));
@@ -233,25 +233,36 @@ Status read_since(client::Client& client, const std::string& name, int64_t from_
   return {};
 }
 
+/// The test continues without what the user may not see, and says so.
+Status unless_denied(const Status& status, const std::string& what) {
+  if (!auth::is_denial(status.code())) return status;
+  fmt::print(stderr, "weir: this user may not read {}, so the test does without\n", printable(what));
+  return {};
+}
+
 /// Reads the samples of a time from the topics of metrics and from the results of jobs. Returns the time of the first
 /// one.
 Result<int64_t> load_samples(const AlertArgs& args, client::Client& client, int64_t from_ms,
                              processor::SeriesStore& store) {
   int64_t first = INT64_MAX;
+  const auto read = [&](const std::string& topic, const auto& take) {
+    return unless_denied(read_since(client, topic, from_ms, take), "topic " + topic);
+  };
   for (const std::string& name : args.topics)
-    TRY(read_since(client, name, from_ms, [&](std::string_view json, int64_t timestamp) {
+    TRY(read(name, [&](std::string_view json, int64_t timestamp) {
       const auto record = processor::parse_metric_record(json, timestamp);
       if (record) store.append(record->labels, record->sample);
       if (record) first = std::min(first, record->sample.time_ms);
     }));
-  TRY_ASSIGN(const JobListing listing, JobClient(client).list(true));
-  for (const JobDetails& job : listing.jobs) {
+  const Result<JobListing> listing = JobClient(client).list(true);
+  if (!listing) TRY(unless_denied(listing.error(), "the jobs"));
+  for (const JobDetails& job : listing ? listing->jobs : std::vector<JobDetails>()) {
     if (!job.script) continue;
     const auto compiled = processor::compile_stored(stored_text(*job.script));
     if (!compiled) continue;  // a newer version wrote it
     for (const processor::monitor::ResultTable& table : processor::monitor::ResultTable::of(*compiled)) {
       if (std::find(args.topics.begin(), args.topics.end(), table.topic) != args.topics.end()) continue;
-      TRY(read_since(client, table.topic, from_ms, [&](std::string_view json, int64_t timestamp) {
+      TRY(read(table.topic, [&](std::string_view json, int64_t timestamp) {
         first = std::min(first, table.add(store, json, timestamp).value_or(INT64_MAX));
       }));
     }
@@ -266,8 +277,9 @@ Status read_default_interval(client::Client& client, RuleOptions& options) {
   if (cluster.brokers.empty()) return {};
   const Result<BrokerId> leader = client.leader({processor::monitor::kAlertsTopic, 0});
   const std::string node = std::to_string(leader ? *leader : cluster.brokers[0].node_id);
-  TRY_ASSIGN(const std::vector<Setting> settings, describe_settings(client, Resource::broker, node));
-  for (const Setting& s : settings)
+  const auto settings = describe_settings(client, Resource::broker, node);
+  if (!settings) return unless_denied(settings.error(), "the node's weir.alert.interval.ms");
+  for (const Setting& s : *settings)
     if (const int64_t ms = std::atoll(s.value.value_or("").c_str()); s.name == "weir.alert.interval.ms" && ms > 0)
       options.interval_ms = ms;
   return {};

@@ -13,10 +13,12 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/text/secret_file.h"
 #include "base/text/shell_word.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/session.h"
 #include "tools/cluster/known_clusters.h"
+#include "tools/cluster/local_security.h"
 #include "tools/cluster/node_settings.h"
 #include "tools/cluster/server_processes.h"
 
@@ -49,17 +51,17 @@ Result<std::vector<int>> nodes_of(const ClusterArgs& args, const LocalCluster& c
       fmt::format("{} holds no cluster; {} starts one{}", args.dir, args.command("up"), running_elsewhere(args)));
 }
 
-/// Ten above the Kafka port, or further up in steps of ten until the ports of all nodes are free.
-Result<int> controller_port_for(int kafka, int http, int nodes) {
-  for (int port = kafka + 10; port <= kafka + 100 && port + nodes - 1 <= 65'535; port += 10) {
-    bool good = port + nodes <= http || http + nodes <= port;
-    for (int i = 0; good && i < nodes; ++i) good = cluster::is_free(port + i);
+/// Ten above the Kafka port, or further up in steps of ten until `count` ports are free.
+Result<int> controller_port_for(int kafka, int http, int nodes, int count) {
+  for (int port = kafka + 10; port <= kafka + 100 && port + count - 1 <= 65'535; port += 10) {
+    bool good = port + count <= http || http + nodes <= port;
+    for (int i = 0; good && i < count; ++i) good = cluster::is_free(port + i);
     if (good) return port;
   }
   return failed(
       fmt::format("between {} and {} there are no {} free ports in a row for the controllers' listeners; choose "
                   "one with --controller-port",
-                  kafka + 10, kafka + 100, nodes));
+                  kafka + 10, kafka + 100, count));
 }
 
 /// Adds what --set and --allow-drills ask for.
@@ -68,9 +70,18 @@ Result<Settings> with_given(Settings out, const ClusterArgs& args) {
   for (const std::string& s : args.set) {
     size_t eq = s.find('=');
     if (eq == std::string::npos || eq == 0) return usage(fmt::format("--set {} is not key=value", s));
-    out.emplace_back(s.substr(0, eq), s.substr(eq + 1));
+    auto& [key, value] = out.emplace_back(s.substr(0, eq), s.substr(eq + 1));
+    // The nodes cannot work without their rights, and the commands not without the admin's.
+    if (key == "super.users" && (args.secure || cluster::is_secured(args.cluster())))
+      value = fmt::format("{};{}", cluster::kSuperUsers, value);
   }
   return out;
+}
+
+/// A value of weir.http.listeners, with HTTPS if the cluster has that.
+std::string dashboard_listener(const ClusterArgs& args, int port) {
+  const bool https = args.secure || args.cluster().properties(1)["weir.http.listeners"].starts_with("https://");
+  return fmt::format("{}127.0.0.1:{}", https ? "https://" : "", port);
 }
 
 /// The settings to write to a node's file: all for a new node, otherwise only those given on the command line.
@@ -78,8 +89,8 @@ Result<Settings> settings_of(const ClusterArgs& args, const Ports& ports, int id
   Settings out;
   if (fresh) out = cluster::settings_of_new_node(args.dir, id, voters);
   if (ports.controller) std::ranges::move(cluster::listeners_of(ports, id, voters), std::back_inserter(out));
-  if (fresh || args.http_port)
-    out.emplace_back("weir.http.listeners", fmt::format("127.0.0.1:{}", ports.http + id - 1));
+  if (fresh && args.secure) std::ranges::move(cluster::security_settings(args.dir), std::back_inserter(out));
+  if (fresh || args.http_port) out.emplace_back("weir.http.listeners", dashboard_listener(args, ports.http + id - 1));
   if (!args.racks.empty()) out.emplace_back("broker.rack", args.racks[static_cast<size_t>(id - 1) % args.racks.size()]);
   return with_given(std::move(out), args);
 }
@@ -95,19 +106,29 @@ Result<Ports> ports_of(const ClusterArgs& args, const LocalCluster& cluster, int
   }
   p.kafka = args.kafka_port.value_or(p.kafka);
   p.http = args.http_port.value_or(p.http);
+  // The ports of a secure cluster's peers follow those of its controllers.
+  const bool secure = fresh ? args.secure : cluster::is_secured(cluster);
+  const int controller_ports = secure ? 2 * nodes : nodes;
   if (args.controller_port) {
     p.controller = *args.controller_port;
   } else if (fresh || args.kafka_port) {
-    TRY_ASSIGN(p.controller, controller_port_for(p.kafka, p.http, nodes));
+    TRY_ASSIGN(p.controller, controller_port_for(p.kafka, p.http, nodes, controller_ports));
   }
-  auto apart = [&](const char* one, int a, const char* other, int b) -> Status {
-    if (a >= b + nodes || b >= a + nodes) return {};
-    return usage(fmt::format("{} {} and {} {}: {} nodes need {} ports of each", one, a, other, b, nodes, nodes));
+  auto apart = [&](const char* one, int a, int count, const char* other, int b) -> Status {
+    if (a >= b + nodes || b >= a + count) return {};
+    return usage(fmt::format("{} {} and {} {}: {} nodes need {} ports of each{}", one, a, other, b, nodes, nodes,
+                             count > nodes ? ", and as many for peers after the controllers'" : ""));
   };
-  TRY(apart("--kafka-port", p.kafka, "--http-port", p.http));
-  if (p.controller) {
-    TRY(apart("--controller-port", p.controller, "--kafka-port", p.kafka));
-    TRY(apart("--controller-port", p.controller, "--http-port", p.http));
+  TRY(apart("--kafka-port", p.kafka, nodes, "--http-port", p.http));
+  if (!p.controller) return p;
+  TRY(apart("--controller-port", p.controller, controller_ports, "--kafka-port", p.kafka));
+  TRY(apart("--controller-port", p.controller, controller_ports, "--http-port", p.http));
+  if (secure) p.peers = p.controller + nodes;
+  if (!secure && !cluster::is_plaintext(cluster.properties(1))) {
+    return usage(
+        fmt::format("new ports would replace this cluster's secured listeners; change them in {} and the "
+                    "other nodes' files",
+                    cluster.file(1, ".properties").string()));
   }
   return p;
 }
@@ -130,6 +151,8 @@ Status check_ports_are_free(int node, const std::string& properties) {
     const std::string listener = listeners.substr(from, comma - from);
     if (listener.starts_with("CONTROLLER"))
       TRY(check(listener, "controller", "--controller-port"));
+    else if (listener.starts_with("PEER"))
+      TRY(check(listener, "peer", "--controller-port"));
     else
       TRY(check(listener, "Kafka", "--kafka-port"));
     from = comma + 1;
@@ -177,10 +200,11 @@ Status up(const ClusterArgs& args) {
       return ready;
     }
   }
-  const std::string http = cluster.properties(1)["weir.http.listeners"];
+  const std::string http = cluster::dashboard_url(cluster.properties(1)["weir.http.listeners"]);
   fmt::print("{} ready.\n  Kafka      {}\n  Dashboard  {}\n  Directory  {}\n",
              ids.size() == 1 ? "1 node is" : fmt::format("{} nodes are", ids.size()), cluster.bootstrap(ids),
-             http.empty() ? "off" : "http://" + http, args.dir);
+             http.empty() ? "off" : http, args.dir);
+  if (cluster::is_secured(cluster)) fmt::print("{}", local_security_text(args));
   fmt::print(
       "Next:\n"
       "  Write      echo hello | weir produce greetings{0}\n"
@@ -203,10 +227,25 @@ int port_for_added_node(const LocalCluster& cluster, std::optional<int> given, i
   return first;
 }
 
+/// With TLS or SASL, it has each of the first node's listeners but the controller's, and none that is open.
+std::string listeners_of_added_node(const LocalCluster& cluster, int first, int kafka) {
+  config::Values model = cluster.properties(first);
+  if (cluster::is_plaintext(model)) return fmt::format("PLAINTEXT://127.0.0.1:{}", kafka);
+  std::vector<std::string> out;
+  int port = kafka;
+  for (const std::string& listener : config::split_list(model["listeners"])) {
+    const std::string name = listener.substr(0, listener.find("://"));
+    if (std::ranges::count(config::split_list(model["controller.listener.names"]), name) > 0) continue;
+    if (!out.empty()) port = port_for_added_node(cluster, std::nullopt, std::max(port + 1, port_of(listener)));
+    out.push_back(fmt::format("{}://127.0.0.1:{}", name, port));
+  }
+  return fmt::format("{}", fmt::join(out, ","));
+}
+
 /// The file of a further broker: that of the first node, but for what tells nodes apart.
 Result<std::string> properties_of_added_node(const ClusterArgs& args, const LocalCluster& cluster, int first, int id) {
   const int kafka = port_for_added_node(cluster, args.kafka_port, port_of(cluster.kafka_address(first)) + id - first);
-  const std::string listener = fmt::format("PLAINTEXT://127.0.0.1:{}", kafka);
+  const std::string listener = listeners_of_added_node(cluster, first, kafka);
   Settings own = {{"process.roles", "broker"},
                   {"node.id", std::to_string(id)},
                   {"log.dirs", fs::absolute(fs::path(args.dir) / fmt::format("data-{}", id)).string()},
@@ -214,7 +253,7 @@ Result<std::string> properties_of_added_node(const ClusterArgs& args, const Loca
                   {"advertised.listeners", listener}};
   if (const int http = port_of(cluster.properties(first)["weir.http.listeners"]); http != 0 || args.http_port) {
     const int port = port_for_added_node(cluster, args.http_port, http + id - first);
-    own.emplace_back("weir.http.listeners", fmt::format("127.0.0.1:{}", port));
+    own.emplace_back("weir.http.listeners", dashboard_listener(args, port));
   }
   if (!args.rack.empty()) own.emplace_back("broker.rack", args.rack);
   std::vector<std::string> dropped = {"broker.id", "broker.rack", "weir.http.advertised.url"};
@@ -240,6 +279,7 @@ Status add_broker(const ClusterArgs& args) {
     return usage(fmt::format("the new node gets the id {}; leave node.id out", id));
   TRY(check_ports_are_free(id, text));
   if (!(std::ofstream(path) << text << std::flush)) return failed(fmt::format("{} cannot be written", path.string()));
+  if (cluster::is_secured(cluster)) TRY(cluster::make_private_log_dir(cluster.properties(id)["log.dirs"]));
   TRY(cluster.start(id));
   if (Status ready = args.no_wait ? Status() : cluster.await_ready(id); !ready) {
     return failed(fmt::format("{}\nThe node stays in the cluster, with its settings in {}; {} takes it out",
@@ -249,11 +289,11 @@ Status add_broker(const ClusterArgs& args) {
   config::Values values = cluster.properties(id);
   if (values["broker.rack"].empty() != cluster.properties(ids.front())["broker.rack"].empty())
     fmt::print(stderr, "weir: only some nodes have a rack; those without one count as one rack\n");
-  const std::string http = values["weir.http.listeners"];
+  const std::string http = cluster::dashboard_url(values["weir.http.listeners"]);
   fmt::print(
       "Node {} {}. It is a broker, and has no partitions yet.\n  Kafka      {}\n  Dashboard  {}\n"
       "Next:\n  Give it its share of the partitions:  weir balance{}\n",
-      id, args.no_wait ? "is starting" : "serves", cluster.kafka_address(id), http.empty() ? "off" : "http://" + http,
+      id, args.no_wait ? "is starting" : "serves", cluster.kafka_address(id), http.empty() ? "off" : http,
       address_option(args));
   return {};
 }
@@ -360,6 +400,13 @@ Status launch_nodes(const ClusterArgs& args, LocalCluster& cluster) {
   TRY_ASSIGN(const std::vector<int> ids, nodes_to_start(args, cluster));
   const int voters = static_cast<int>(fresh ? ids.size() : cluster.voters().size());
   if (args.racks.size() > ids.size()) return usage("--racks names more racks than there are nodes");
+  if (args.secure && fresh) TRY(cluster::check_room_for_secrets(args.dir));
+  if (args.secure && !fresh && !cluster::is_secured(cluster)) {
+    return usage(
+        fmt::format("the cluster in {} was not founded with --secure. Choose another --dir for a new one, or "
+                    "secure this one with its data as docs/security.md describes",
+                    args.dir));
+  }
   TRY(check_none_runs(args, cluster, ids));
   TRY_ASSIGN(const Ports ports, ports_of(args, cluster, ids.back(), fresh));
   // Check everything before anything is written.
@@ -376,6 +423,15 @@ Status launch_nodes(const ClusterArgs& args, LocalCluster& cluster) {
   fs::create_directories(args.dir, code);
   if (code) return failed(fmt::format("{} cannot be made: {}", args.dir, code.message()));
   for (size_t i = 0; i < ids.size(); ++i) std::ofstream(cluster.file(ids[i], ".properties")) << texts[i];
+  if (args.secure && fresh) {
+    if (Status made = cluster::make_secrets(cluster, store_local_admin); !made) {
+      for (int id : ids) fs::remove(cluster.file(id, ".properties"), code);
+      return made;
+    }
+  } else if (args.kafka_port && cluster::is_secured(cluster)) {
+    if (const auto password = read_secret_file(args.dir + "/" + cluster::kPasswordFile))
+      TRY(cluster::write_admin_files(cluster, *password));
+  }
   for (int id : ids) TRY(cluster.start(id));
   KnownClusters::of_user().remember(args.dir);
   return {};
@@ -415,6 +471,8 @@ void add_cluster(Command& app) {
   u->add_option("--racks", &args->racks, "Racks, such as a,b,c, which the nodes get in turn; kept for later starts")
       ->separator(',')
       ->one_value_each();
+  u->add_flag("--secure", &args->secure,
+              "Found the cluster with TLS, logins and ACLs; writes ca.pem and an admin's client.properties");
   u->add_flag("--allow-drills", &args->allow_drills,
               "Let the dashboard start drills, which kill and freeze these nodes; kept for later starts");
   u->add_flag("--no-wait", &args->no_wait, "Return without waiting");
@@ -425,10 +483,13 @@ void add_cluster(Command& app) {
   a->add_option("--kafka-port", &args->kafka_port, "Its Kafka port (default: the next free one)")->range(1, 65'535);
   a->add_option("--http-port", &args->http_port, "Its dashboard port (default: the next free one)")->range(1, 65'535);
   a->add_flag("--no-wait", &args->no_wait, "Return without waiting");
-  add("remove", "Stop an added node that `weir node drain` has emptied, and take it out of the cluster", true,
-      [args] { return remove_local_node(*args); });
+  auto* d = add("remove", "Stop an added node that `weir node drain` has emptied, and take it out of the cluster", true,
+                [args] { return remove_local_node(*args); });
   auto* r = add("restart", "Restart a node, or all: one at a time, each when the last is back in sync", false,
                 [args] { return restart_nodes(*args); });
+  for (Command* sub : {d, r})
+    add_command_config_option(*sub, args->command_config)
+        ->help("Client properties for TLS and the login (default: the cluster's client.properties)");
   r->add_option("NODE", &args->node, "Id of the node (default: all)");
   takes_time(r->add_option("--timeout", &args->timeout_s, "How long to wait for each node: seconds, or 5m or 1h"))
       ->show_default()

@@ -18,7 +18,8 @@ struct ClusterArgs {
   int timeout_s = 300;
   std::string dir, rack;
   std::vector<std::string> set, racks;
-  bool json = false, no_wait = false, allow_drills = false, follow = false;
+  bool json = false, no_wait = false, allow_drills = false, follow = false, secure = false;
+  std::string command_config{};
 
   cluster::LocalCluster cluster() const;
   /// " --dir DIR"; empty for the default directory.
@@ -36,6 +37,11 @@ Result<std::vector<int>> chosen_nodes(const ClusterArgs& args, const cluster::Lo
 Status stop_node(const ClusterArgs& args, const cluster::LocalCluster& cluster, int node);
 /// The option that other commands need to reach this cluster; empty if they find it by themselves.
 std::string address_option(const ClusterArgs& args);
+
+/// A cluster::StoreAdmin.
+Status store_local_admin(const std::vector<std::string>& log_dirs, const std::string& password);
+/// How clients get into a secure cluster.
+std::string local_security_text(const ClusterArgs& args);
 
 // Subcommands that have other files.
 Status list_local_nodes(const ClusterArgs& args);

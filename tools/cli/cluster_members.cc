@@ -48,8 +48,11 @@ Result<std::string> first_out_of_sync(client::Client& client, std::optional<int>
 
 /// Asks the node `via`. One that has just started has seen itself leave the ISRs, which the others may not have yet.
 Status await_in_sync(const ClusterArgs& args, const cluster::LocalCluster& local, int via, std::optional<int> only) {
-  TRY_ASSIGN(client::Client client,
-             connect({.bootstrap = local.kafka_address(via), .dir = "", .timeout_s = std::min(args.timeout_s, 30)}));
+  TRY_ASSIGN(client::Client client, connect({.bootstrap = local.kafka_address(via),
+                                             .dir = args.dir,
+                                             .timeout_s = std::min(args.timeout_s, 30),
+                                             .command_config = args.command_config,
+                                             .runs_nodes = true}));
   for (client::Patience patience(args.timeout_s * 1000);;) {
     TRY_ASSIGN(const std::string lagging, first_out_of_sync(client, only));
     show_progress(lagging);
@@ -84,6 +87,11 @@ Status restart_nodes(const ClusterArgs& args) {
     const auto path = local.file(id, ".properties");
     TRY(cluster::check_properties(path.string(), cluster::properties_text(path)));
   }
+  // No node stops unless its return can be watched.
+  const ClusterOptions as_admin{.dir = args.dir, .command_config = args.command_config, .runs_nodes = true};
+  TRY_ASSIGN(const client::CommandConfig config, command_config_of(as_admin));
+  if (!config.security && !cluster::is_plaintext(local.properties(ids[0])))
+    return usage("this waits for the nodes as their client, so it needs --command-config FILE");
   TRY_ASSIGN(const std::vector<int> revived, revive_nodes(args, local, ids));
   cluster::KnownClusters::of_user().remember(args.dir);
   if (!args.node || !revived.empty())
@@ -109,7 +117,8 @@ Status remove_local_node(const ClusterArgs& args) {
                     "holds no partitions",
                     id));
   }
-  TRY_ASSIGN(client::Client client, connect({.bootstrap = "", .dir = args.dir}));
+  TRY_ASSIGN(client::Client client,
+             connect({.bootstrap = "", .dir = args.dir, .command_config = args.command_config, .runs_nodes = true}));
   TRY_ASSIGN(const moves::Layout layout, moves::read_layout(client));
   TRY(moves::check_empty(layout, id));
   if (local.pid(id)) TRY(stop_node(args, local, id));

@@ -70,7 +70,7 @@ Status list_local_nodes(const ClusterArgs& args) {
   json.begin_array();
   for (auto& [id, pid, state, log_file, v] : rows) {
     const std::string kafka = cluster::client_address(v["listeners"]), word(cluster::name_of(state));
-    const std::string http = v["weir.http.listeners"].empty() ? "" : "http://" + v["weir.http.listeners"];
+    const std::string http = cluster::dashboard_url(v["weir.http.listeners"]);
     table.add({std::to_string(id), pid ? std::to_string(pid) : "-", word, kafka, or_dash(http), v["process.roles"],
                or_dash(v["broker.rack"]), v["log.dirs"], or_dash(log_file)});
     json.begin_object().field("node", id).field("pid", pid ? std::optional(pid) : std::nullopt).field("state", word);

@@ -4,6 +4,7 @@
 
 #include "base/util/version.h"
 #include "processor/host/script_trial.h"
+#include "tools/cli/needed_acls.h"
 
 namespace weir::cli {
 
@@ -15,10 +16,10 @@ std::string version_text() {
 Command all_commands(const Lab& lab) {
   Command app("weir", "Weir: a Kafka-compatible log with stream processing and a live dashboard, in one binary.");
   add_server(app, lab);
-  for (auto* add : {add_format, add_demo,  add_dev,    add_cluster,   add_sql,         add_job,    add_monitor,
-                    add_alert,  add_topic, add_group,  add_produce,   add_consume,     add_config, add_quorum,
-                    add_elect,  add_info,  add_health, add_history,   add_transaction, add_node,   add_balance,
-                    add_panel,  add_dump,  add_bench,  add_completion})
+  for (auto* add : {add_format, add_demo,  add_dev,    add_cluster, add_sql,         add_job,    add_monitor,
+                    add_alert,  add_topic, add_group,  add_produce, add_consume,     add_config, add_quorum,
+                    add_elect,  add_info,  add_health, add_history, add_transaction, add_node,   add_balance,
+                    add_panel,  add_user,  add_acl,    add_quota,   add_dump,        add_bench,  add_completion})
     add(app);
   add_drill(app, lab);
   add_sim(app, lab);
@@ -26,6 +27,7 @@ Command all_commands(const Lab& lab) {
     fmt::print("{}\n", version_text());
     return 0;
   });
+  declare_needed_acls(app);
   return app;
 }
 

@@ -82,8 +82,8 @@ ValueKind kind_of_value(const command::Completion& at) {
   if (noun == "group" || noun == "groups") return ValueKind::group;
   if (noun == "job" && help.find("savepoint") == std::string::npos) return ValueKind::job;
   if (noun == "node" || noun == "broker") return top == "cluster" ? ValueKind::local_node : ValueKind::node;
-  const bool path = noun == "file" || noun == "dir" || help.find("this file") != std::string::npos ||
-                    help.ends_with("server.properties");
+  const bool path = noun == "file" || noun == "dir" || noun == "command-config" ||
+                    help.find("this file") != std::string::npos || help.ends_with("server.properties");
   return path ? ValueKind::path : ValueKind::other;
 }
 
@@ -114,14 +114,19 @@ Result<std::vector<std::string>> names_in_cluster(ValueKind kind, const ClusterO
 std::vector<std::string> names_of_kind(ValueKind kind, std::map<std::string, std::string> values) {
   if (kind == ValueKind::other) return {};
   if (kind == ValueKind::resource) return {"topic", "broker", "group"};
-  std::string dir = values["--dir"];
-  if (const char* home = std::getenv("HOME"); home && dir.starts_with("~/")) dir.replace(0, 1, home);
+  for (const char* option : {"--dir", "--command-config"})
+    if (const char* home = std::getenv("HOME"); home && values[option].starts_with("~/"))
+      values[option].replace(0, 1, home);
+  const std::string dir = values["--dir"];
   std::vector<std::string> names;
   if (kind == ValueKind::local_node) {
     for (const int id :
          cluster::LocalCluster(dir.empty() ? cluster::KnownClusters::of_user().default_dir() : dir).nodes())
       names.push_back(std::to_string(id));
-  } else if (auto found = names_in_cluster(kind, {.bootstrap = values["-b"], .dir = dir, .timeout_s = 1})) {
+  } else if (auto found = names_in_cluster(kind, {.bootstrap = values["-b"],
+                                                  .dir = dir,
+                                                  .timeout_s = 1,
+                                                  .command_config = values["--command-config"]})) {
     names = std::move(*found);
     std::ranges::sort(names);
   }

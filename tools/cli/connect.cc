@@ -1,6 +1,7 @@
 // Decides which cluster a command talks to; session.h declares `connect`.
 #include <algorithm>
 #include <cstdlib>
+#include <mutex>
 
 #include <fmt/format.h>
 
@@ -8,21 +9,41 @@
 #include "tools/cli/next_command.h"
 #include "tools/cli/session.h"
 #include "tools/cluster/known_clusters.h"
-#include "tools/cluster/local_cluster.h"
+#include "tools/cluster/local_security.h"
 
 namespace weir::cli {
 namespace {
 
 constexpr const char* kUsualAddress = "localhost:9092";
 
-Result<client::Client> connect_to(const std::string& addresses, int timeout_s) {
+std::string command_config_file(const ClusterOptions& options) {
+  if (!options.command_config.empty()) return options.command_config;
+  std::string variable = client::command_config_variable();
+  const bool may_be_admin = options.runs_nodes || (options.bootstrap.empty() && variable.empty());
+  if (options.dir.empty() || !may_be_admin) return variable;
+  if (cluster::is_plaintext(cluster::LocalCluster(options.dir).properties(1))) return "";
+  const std::filesystem::path own = std::filesystem::path(options.dir) / cluster::kClientFile;
+  std::error_code missing;
+  return std::filesystem::exists(own, missing) ? own.string() : variable;
+}
+
+/// For the commands that messages suggest.
+void remember_way(const std::string& address, const ClusterOptions& options) {
+  set_address(options.command_config.empty() ? address
+                                             : address + " --command-config " + shell_word(options.command_config));
+}
+
+Result<client::Client> connect_to(const std::string& addresses, const ClusterOptions& given) {
+  TRY_ASSIGN(const client::CommandConfig config, command_config_of(given));
+  const int timeout_s = given.timeout_s;
   client::ClientOptions options;
   TRY_ASSIGN(options.bootstrap, client::parse_bootstrap(addresses));
   options.retry_ms = timeout_s * 1000;
   // A single request gets only part of the time, so that some is left to try another node when one freezes.
   options.connection.request_timeout_ms = std::min(8'000, timeout_s * 1000);
   options.connection.connect_timeout_ms = std::min(5000, timeout_s * 1000);
-  options.connection.client_id = "weir-cli";
+  options.connection.client_id = config.client_id.empty() ? "weir-cli" : config.client_id;
+  options.connection.security = config.security;
   client::Client client(std::move(options));
   TRY(client.any());
   return client;
@@ -30,14 +51,15 @@ Result<client::Client> connect_to(const std::string& addresses, int timeout_s) {
 
 /// Another cluster may have taken the ports of stopped nodes, so their addresses are used only if no node is known to
 /// run (they may have been started by hand), and then the cluster id must match.
-Result<client::Client> connect_to_dir(const std::string& dir, int timeout_s) {
+Result<client::Client> connect_to_dir(const ClusterOptions& options) {
+  const std::string& dir = options.dir;
   const cluster::LocalCluster local(dir);
   const std::string up = fmt::format("`weir cluster up --dir {}`", shell_word(dir));
   if (const std::vector<int> running = local.running_nodes(); !running.empty())
-    return connect_to(local.bootstrap(running), timeout_s);
+    return connect_to(local.bootstrap(running), options);
   const std::string addresses = local.bootstrap(local.nodes());
   if (addresses.empty()) return usage(fmt::format("{} holds no cluster; {} starts one", dir, up));
-  TRY_ASSIGN(client::Client client, connect_to(addresses, timeout_s));
+  TRY_ASSIGN(client::Client client, connect_to(addresses, options));
   const std::string id = local.stored_cluster_id();
   if (id.empty()) return client;
   TRY_ASSIGN(const auto metadata, client.metadata(std::vector<std::string>{}));
@@ -49,10 +71,10 @@ Result<client::Client> connect_to_dir(const std::string& dir, int timeout_s) {
 }
 
 /// Whatever listens at the usual address wins over local clusters, even if it is frozen or expects TLS.
-Result<client::Client> connect_to_any(int timeout_s) {
+Result<client::Client> connect_to_any(ClusterOptions options) {
   const auto known = cluster::KnownClusters::of_user();
   const std::vector<std::string> dirs = known.running();
-  auto usual = connect_to(kUsualAddress, timeout_s);
+  auto usual = connect_to(kUsualAddress, options);
   if (usual || usual.code() != ErrorCode::connection_failed ||
       std::string_view(usual.error().where) == client::kSaysAll) {
     if (!dirs.empty())
@@ -73,25 +95,42 @@ Result<client::Client> connect_to_any(int timeout_s) {
   }
   if (!known.is_default(dirs[0])) {
     fmt::print(stderr, "weir: using the local cluster in {}\n", dirs[0]);
-    set_address(" --dir " + shell_word(dirs[0]));
+    remember_way(" --dir " + shell_word(dirs[0]), options);
   }
-  return connect_to_dir(dirs[0], timeout_s);
+  options.dir = dirs[0];
+  return connect_to_dir(options);
 }
 
 }  // namespace
 
+Result<client::CommandConfig> command_config_of(const ClusterOptions& options) {
+  static std::mutex mutex;
+  static std::map<std::string, client::CommandConfig> known;
+  const std::string file = command_config_file(options);
+  if (file.empty()) return client::CommandConfig();
+  const std::lock_guard lock(mutex);
+  if (const auto found = known.find(file); found != known.end()) return found->second;
+  TRY_ASSIGN(const client::CommandConfig config, client::CommandConfig::read(file));
+  return known[file] = config;
+}
+
 Result<client::Client> connect(const ClusterOptions& options) {
+  static std::mutex mutex;  // `weir bench` connects on several threads
+  const std::lock_guard lock(mutex);
   if (!options.bootstrap.empty()) {
-    set_address(" -b " + shell_word(options.bootstrap));
-    return connect_to(options.bootstrap, options.timeout_s);
+    remember_way(" -b " + shell_word(options.bootstrap), options);
+    return connect_to(options.bootstrap, options);
   }
   if (!options.dir.empty()) {
-    set_address(" --dir " + shell_word(options.dir));
-    return connect_to_dir(options.dir, options.timeout_s);
+    remember_way(" --dir " + shell_word(options.dir), options);
+    return connect_to_dir(options);
   }
+  if (!options.command_config.empty()) remember_way("", options);
+  TRY_ASSIGN(const client::CommandConfig config, command_config_of(options));
   const char* brokers = std::getenv("WEIR_BROKERS");
-  if (brokers != nullptr && brokers[0] != '\0') return connect_to(brokers, options.timeout_s);
-  return connect_to_any(options.timeout_s);
+  const bool named_file_wins = !options.command_config.empty() && !config.bootstrap.empty();
+  if (brokers != nullptr && brokers[0] != '\0' && !named_file_wins) return connect_to(brokers, options);
+  return config.bootstrap.empty() ? connect_to_any(options) : connect_to(config.bootstrap, options);
 }
 
 }  // namespace weir::cli

@@ -12,6 +12,7 @@
 #include "tools/cli/next_command.h"
 #include "tools/cli/session.h"
 #include "tools/cli/voter_report.h"
+#include "tools/client/route_call.h"
 
 namespace weir::cli {
 namespace {
@@ -43,6 +44,7 @@ Result<Diagnosis> ask_one_node(const io::Endpoint& at, const client::ConnectionO
   TRY_ASSIGN(auto sent, node->send(wire::WeirCallRequest{"GET", "/v1/health", "", "", {}}));
   sent.deadline_ms += kDiagnosisMs;
   TRY_ASSIGN(const auto response, node->receive<wire::WeirCallResponse>(sent));
+  if (response.status == 403) return client::refusal_in(response.status, {response.body.begin(), response.body.end()});
   if (response.status != 200) return outdated;
   return parse_diagnosis({response.body.begin(), response.body.end()});
 }
@@ -52,7 +54,10 @@ std::string addressed(const std::string& command) {
   constexpr std::string_view kProbe = "`weir info";
   std::string address = runnable(std::string(kProbe) + "`").substr(kProbe.size());
   address.pop_back();
-  if (command.starts_with("weir cluster ") && !address.starts_with(" --dir ")) return command;
+  if (command.starts_with("weir cluster ")) {
+    if (!address.starts_with(" --dir ")) return command;
+    address = address.substr(0, address.find(" --command-config "));
+  }
   const size_t options_end = command.find(" -- ");
   return std::string(command).insert(options_end < command.find('\'') ? options_end : command.size(), address);
 }
@@ -68,7 +73,7 @@ Result<Diagnosis> ask_for_diagnosis(client::Client& client) {
   std::ranges::for_each(client.options().bootstrap, add);
   std::optional<Diagnosis> starting;
   Result<Diagnosis> answer = ErrorCode::connection_failed;
-  for (size_t i = 0; i < nodes.size() && !answer; ++i) {
+  for (size_t i = 0; i < nodes.size() && !answer && !auth::is_denial(answer.code()); ++i) {
     answer = ask_one_node(nodes[i], client.options().connection, starting);
     if (answer.code() == ErrorCode::unsupported_version && client.metadata(std::vector<std::string>()))
       for (const auto& [id, at] : client.brokers()) add(at);

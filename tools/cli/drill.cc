@@ -14,6 +14,7 @@
 #include "base/text/printable.h"
 #include "base/text/shell_word.h"
 #include "base/wire/messages/weir_call.h"
+#include "tools/cli/cluster.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/drill_runs.h"
 #include "tools/cli/job_client.h"
@@ -28,8 +29,8 @@ namespace {
 
 struct DrillArgs {
   drill::DrillOptions run;
-  std::string duration = "30s", recovery = "2m", hold, report, bootstrap;
-  bool json = false, no_job = false, fresh_topic = false, detach = false;
+  std::string duration = "30s", recovery = "2m", hold, report, bootstrap, command_config;
+  bool json = false, no_job = false, fresh_topic = false, detach = false, secure = false;
 };
 
 std::atomic<bool> g_interrupted = false;
@@ -123,9 +124,10 @@ Result<std::string> find_cluster(DrillArgs& args) {
   if (!name.empty() && name != drill::kManual && !drill::find_fault_kind(name))
     return usage(
         fmt::format("there is no drill {}; with --bootstrap you cause the fault, so leave the name out", name));
-  TRY_ASSIGN(client::Client client, connect({.bootstrap = args.bootstrap}));
+  TRY_ASSIGN(client::Client client, connect({.bootstrap = args.bootstrap, .command_config = args.command_config}));
   TRY_ASSIGN(const auto metadata, client.metadata(std::vector<std::string>()));
   args.run.bootstrap = client.options().bootstrap;
+  args.run.security = client.options().connection.security;
   if (drill::find_fault_kind(name)) {
     fmt::print(stderr,
                "weir: a drill does not touch the nodes behind --bootstrap, so you have to cause `{}` yourself; "
@@ -166,6 +168,14 @@ Status take_options(DrillArgs& args, Command& command) {
     TRY_ASSIGN(args.run.hold_ms, parse_duration_ms(args.hold));
   }
   args.run.with_job = !args.no_job;
+  if (args.secure) args.run.store_admin = store_local_admin;
+  if (!args.run.dir.empty()) {
+    TRY_ASSIGN(const client::CommandConfig config,
+               command_config_of({.dir = args.run.dir, .command_config = args.command_config, .runs_nodes = true}));
+    args.run.security = config.security;
+  } else if (!manual && !args.command_config.empty()) {
+    return usage("--command-config needs --bootstrap or --dir; --secure secures the cluster that the drill starts");
+  }
   return {};
 }
 
@@ -262,6 +272,10 @@ void add_drill(Command& app, const Lab& lab) {
       ->excludes("--hold")
       ->excludes("--node")
       ->excludes("--mutate");
+  add_command_config_option(*r, args->command_config);
+  r->add_flag("--secure", &args->secure, "Give the temporary cluster TLS, logins and ACLs")
+      ->excludes("--dir")
+      ->excludes("--bootstrap");
   r->add_flag("--json", &args->json, "Print JSON");
   r->on_run([args, lab, r] {
     if (Status s = args->run.mutation.empty() ? Status{} : lab.mutate(args->run.mutation); !s)

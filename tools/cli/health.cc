@@ -37,9 +37,16 @@ int show_health(const HealthArgs& args) {
   std::optional<client::Client> client;
   Result<Diagnosis> diagnosis = try_diagnosis(args.cluster, client);
   const auto is_final = [&] {
-    return diagnosis ? diagnosis->status == "ok" : diagnosis.code() == ErrorCode::invalid_argument;
+    if (!diagnosis) return diagnosis.code() == ErrorCode::invalid_argument;
+    // Waiting does not close a listener, and a cluster that is being secured has one open.
+    const auto passes = [](const auto& p) { return p.severity == "info" || p.kind == "listener_open"; };
+    return diagnosis->status == "ok" ||
+           (*health_wait_ms(args.wait) > 0 && std::ranges::all_of(diagnosis->problems, passes));
   };
-  while (!is_final() && std::chrono::steady_clock::now() < deadline) {
+  const auto is_refused = [&] {
+    return auth::is_denial(diagnosis.code()) || diagnosis.code() == ErrorCode::sasl_authentication_failed;
+  };
+  while (!is_final() && !is_refused() && std::chrono::steady_clock::now() < deadline) {
     const bool has_problem = diagnosis && !diagnosis->problems.empty();
     show_progress("Waiting: " + (has_problem ? diagnosis->problems[0].kind + " " + diagnosis->problems[0].subject
                                              : "no node responds"));
@@ -75,7 +82,9 @@ void add_health(Command& app) {
       ->check([](const std::string& text) {
         return health_wait_ms(text) ? "" : "expected seconds, or a time such as 5m or 1h";
       });
-  cmd->details("Exit code 0: the status is ok; 1: it is warning or critical; 3: no node can be reached.");
+  cmd->details(
+      "Exit code 0: the status is ok; 1: it is warning or critical; 3: no node can be reached.\n"
+      "With --wait, the warning about a listener without authentication alone gives 0.");
   cmd->on_run([args] { return show_health(*args); });
 }
 

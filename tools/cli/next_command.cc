@@ -10,9 +10,10 @@ constexpr std::string_view kStart = "`weir ";
 
 /// The commands that take -b and --dir.
 bool talks_to_cluster(std::string_view command) {
-  constexpr std::array<std::string_view, 19> kNames = {
-      "topic", "group",   "config", "quorum",      "elect",  "info",    "sql",  "job",     "produce", "consume",
-      "bench", "monitor", "alert",  "transaction", "health", "history", "node", "balance", "panel"};
+  constexpr std::array<std::string_view, 22> kNames = {"topic", "group",       "config",  "quorum",  "elect", "info",
+                                                       "sql",   "job",         "produce", "consume", "bench", "monitor",
+                                                       "alert", "transaction", "health",  "history", "node",  "balance",
+                                                       "panel", "user",        "acl",     "quota"};
   if (command.starts_with("quorum admit")) return false;
   return std::find(kNames.begin(), kNames.end(), command.substr(0, command.find(' '))) != kNames.end();
 }
@@ -33,7 +34,8 @@ std::string with_address(std::string_view text, std::string_view address) {
     const std::string_view command = text.substr(start + kStart.size(), end - start - kStart.size());
     out += text.substr(0, end);
     const bool needs_dir = command.starts_with("cluster ") && command.find(" --dir ") == std::string_view::npos;
-    if (talks_to_cluster(command) || (needs_dir && address.starts_with(" --dir "))) out += address;
+    if (talks_to_cluster(command)) out += address;
+    if (needs_dir && address.starts_with(" --dir ")) out += address.substr(0, address.find(" --command-config "));
     out += '`';
     text.remove_prefix(end + 1);
   }

@@ -2,12 +2,21 @@
 
 #include <algorithm>
 
+#include "base/wire/messages/describe_cluster.h"
 #include "base/wire/messages/weir_node_view.h"
 
 namespace weir::cli {
 namespace {
 
 constexpr int kNodeTimeoutMs = 2'000;
+
+/// Asked first, because the nodes would log each denial.
+bool may_describe_cluster(client::Client& client) {
+  if (!client.options().connection.has_identity()) return true;
+  const auto cluster = client.call_any<wire::DescribeClusterRequest, wire::DescribeClusterResponse>(
+      {.include_cluster_authorized_operations = true});
+  return !cluster || (cluster->cluster_authorized_operations & 1 << int(auth::Operation::describe)) != 0;
+}
 
 }  // namespace
 
@@ -25,8 +34,13 @@ NodeStorage ask_for_storage(client::ClientOptions options) {
   auto metadata = client.metadata(std::vector<std::string>());
   if (!metadata) return {};
   std::ranges::sort(metadata->brokers, {}, [](const auto& b) { return b.node_id; });
+  const bool may_ask = may_describe_cluster(client);
   NodeStorage out;
   for (const auto& b : metadata->brokers) {
+    if (!may_ask) {
+      if (!client.node(b.node_id)) out.silent.push_back(b.node_id);
+      continue;
+    }
     const auto view = client.call_node<wire::WeirNodeViewRequest, wire::WeirNodeViewResponse>(b.node_id, {});
     if (view.code() == ErrorCode::request_timed_out || view.code() == ErrorCode::connection_failed)
       out.silent.push_back(b.node_id);

@@ -116,6 +116,7 @@ Status change_voters(const ClusterOptions& options, const Request& request, cons
     TRY_ASSIGN(const Response response, (client.call_any<Request, Response>(request)));
     const auto code = static_cast<ErrorCode>(response.error_code);
     if (code == ErrorCode::none) break;
+    if (auth::is_denial(code)) return client::answered(response.error_code, "quorum");
     if (code != ErrorCode::request_timed_out || !patience.pause())
       return failed(response.error_message.value_or(std::string(error_phrase(code))), ErrorCode::invalid_request);
   }

@@ -8,7 +8,9 @@
 #include <fmt/format.h>
 
 #include "base/text/printable.h"
+#include "tools/cli/needed_acls.h"
 #include "tools/cli/next_command.h"
+#include "tools/client/route_call.h"
 
 namespace weir::cli {
 
@@ -17,10 +19,18 @@ void add_cluster_options(Command& command, ClusterOptions& options) {
                      "HOST:PORT,… of any nodes (default: $WEIR_BROKERS, else localhost:9092 if a broker is there, else "
                      "the running local cluster)");
   command.add_option("--dir", &options.dir, "Directory of a local cluster (`weir cluster`), instead of --bootstrap");
+  add_command_config_option(command, options.command_config);
   takes_time(command.add_option("--timeout", &options.timeout_s, "How long to keep trying: seconds, or 5m or 1h"))
       ->show_default()
       ->range(1, 86'400);
   command.add_flag("--json", &options.json, "Print JSON");
+}
+
+command::Option* add_command_config_option(Command& command, std::string& path) {
+  // An unset variable must not make the command the local cluster's admin.
+  return command.add_option("--command-config", &path, client::kCommandConfigHelp)
+      ->value_name("FILE")
+      ->check([](const std::string& file) { return file.empty() ? "the file's name must not be empty" : ""; });
 }
 
 int exit_code_of(const Error& error) {
@@ -40,7 +50,12 @@ int report_status(const Status& status) {
   show_progress("");
   std::fflush(stdout);
   if (status) return 0;
-  fmt::print(stderr, "weir: {}\n", printable(runnable(explain(status.error())), "\n\t"));
+  // After a denial, the next command is for another user.
+  const bool denied = auth::is_denial(status.code());
+  const std::string text = explain(status.error());
+  fmt::print(stderr, "weir: {}\n", printable(denied ? text : runnable(text), "\n\t"));
+  if (denied && status.error().where != std::string_view(client::kNodeSays) && !needed_acls().empty())
+    fmt::print(stderr, "{}\n", needed_acls());
   return exit_code_of(status.error());
 }
 

@@ -18,12 +18,20 @@ struct ClusterOptions {
   std::string bootstrap, dir;
   bool json = false;
   int timeout_s = 30;
+  std::string command_config{};
+  /// The command starts and stops the nodes in `dir`, so it is their admin, whatever WEIR_COMMAND_CONFIG is for.
+  bool runs_nodes = false;
 };
 
-/// -b/--bootstrap, --dir, --json and --timeout.
+/// -b/--bootstrap, --dir, --command-config, --json and --timeout.
 void add_cluster_options(Command& command, ClusterOptions& options);
-/// Connects to --bootstrap, else the nodes of --dir, else WEIR_BROKERS, else localhost:9092, else the running local
-/// cluster. Opens one connection right away, so that a wrong address is reported at once.
+command::Option* add_command_config_option(Command& command, std::string& path);
+
+/// From --command-config, else WEIR_COMMAND_CONFIG, else the client.properties of a secure cluster in --dir. A file is
+/// read only once, so it may be a pipe.
+Result<client::CommandConfig> command_config_of(const ClusterOptions& options);
+/// Connects to the cluster that docs/cli.md says. Opens one connection right away, so that a wrong address or password
+/// is reported at once.
 Result<client::Client> connect(const ClusterOptions& options);
 
 /// Prints an error to stderr. Returns the exit code.

@@ -154,7 +154,12 @@ Result<TopicDescription> description_of(Survey& survey, const std::string& name,
   TopicDescription out;
   out.name = name;
   out.id = topic.topic_id.to_string();
-  TRY_ASSIGN(out.settings, describe_settings(survey.client(), Resource::topic, name));
+  if (auto settings = describe_settings(survey.client(), Resource::topic, name))
+    out.settings = std::move(*settings);
+  else if (auth::is_denial(settings.code()))
+    survey.note_gap(fmt::format("the settings of {} are left out: they need DescribeConfigs on it", name));
+  else
+    return settings.error();
   std::erase_if(out.settings, [](const Setting& s) { return s.is_default; });
   Survey::Partitions all, held;
   for (const PartitionMetadata& p : topic.partitions) all.insert({name, p.partition_index});

@@ -10,6 +10,7 @@
 #include <sstream>
 
 #include "base/config/config.h"
+#include "base/text/ascii.h"
 #include "base/text/saved_text.h"
 #include "tools/cluster/local_cluster.h"
 
@@ -36,13 +37,29 @@ Settings listeners_of(const Ports& ports, int node, int voters) {
   std::string quorum;
   for (int v = 1; v <= voters; ++v)
     quorum += fmt::format("{}{}@{}", v > 1 ? "," : "", v, loopback(ports.controller, v));
-  const std::string kafka = "PLAINTEXT://" + loopback(ports.kafka, node);
-  return {
+  const std::string kafka = ports.peers == 0 ? "PLAINTEXT://" + loopback(ports.kafka, node)
+                                             : fmt::format("SASL_SSL://{},PEER://{}", loopback(ports.kafka, node),
+                                                           loopback(ports.peers, node));
+  Settings out{
       {"controller.quorum.voters", quorum},
       {"listeners", node > voters ? kafka : fmt::format("{},CONTROLLER://{}", kafka, loopback(ports.controller, node))},
       {"advertised.listeners", kafka},
-      {"controller.listener.names", "CONTROLLER"},
-      {"listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT"}};
+      {"controller.listener.names", "CONTROLLER"}};
+  if (ports.peers == 0) out.emplace_back("listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT");
+  return out;
+}
+
+bool is_plaintext(config::Values properties) {
+  const std::string listeners = ascii_upper(config::trim(properties["listeners"]));
+  const std::string name = listeners.substr(0, listeners.find("://"));
+  std::string protocol = name;
+  for (const std::string& item : config::split_list(ascii_upper(properties["listener.security.protocol.map"])))
+    if (item.starts_with(name + ":")) protocol = item.substr(name.size() + 1);
+  return protocol != "SSL" && !protocol.starts_with("SASL_");
+}
+
+std::string dashboard_url(const std::string& listeners) {
+  return listeners.empty() || listeners.find("://") < listeners.find(',') ? listeners : "http://" + listeners;
 }
 
 std::string client_address(const std::string& listeners) {

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/config/properties.h"
 #include "base/util/result.h"
 
 namespace weir::cluster {
@@ -17,13 +18,20 @@ Settings settings_of_new_node(const std::string& dir, int node, int nodes);
 /// First ports of a cluster, those of node 1; the other nodes count up.
 struct Ports {
   int kafka = 0, http = 0, controller = 0;
+  int peers = 0;  // only a secure cluster has a listener for them
 };
 /// Listeners of one node: the first for clients, a separate one for controllers, because on a shared listener any
-/// client could start elections. Nodes 1 to `voters` are controllers; later ones have only the first listener.
+/// client could start elections. Nodes 1 to `voters` are controllers; later ones lack that listener.
 Settings listeners_of(const Ports& ports, int node, int voters);
 
 /// HOST:PORT of the first of a node's `listeners`, which is the one for clients.
 std::string client_address(const std::string& listeners);
+
+/// Whether a node's first listener has neither TLS nor SASL.
+bool is_plaintext(config::Values properties);
+
+/// The URL for a value of weir.http.listeners; empty for none.
+std::string dashboard_url(const std::string& listeners);
 
 /// Empty if the file cannot be read.
 std::string properties_text(const std::filesystem::path& file);

@@ -119,6 +119,7 @@ class Drill {
       if (endpoint) out.bootstrap.push_back(*endpoint);
     }
     out.connection = {.connect_timeout_ms = 2000, .request_timeout_ms = 5000, .client_id = "weir-drill"};
+    out.connection.security = options_.security;
     return out;
   }
 
@@ -187,6 +188,7 @@ class Drill {
   Status prepare() {
     progress("preparing", "making the topic");
     target_.bootstrap = client_.options().bootstrap;
+    target_.security = options_.security;
     if (!kind_) {
       TRY(client_.metadata(std::vector<std::string>()));
       target_.bootstrap.clear();
@@ -219,7 +221,8 @@ class Drill {
       return {};
     }
     TRY(create_topic(client_, {topic, kTransactionPartitions, report_.nodes}));
-    load_->transactions.emplace(Target{target_.bootstrap, topic, target_.run, kTransactionPartitions, {}});
+    load_->transactions.emplace(
+        Target{target_.bootstrap, topic, target_.run, kTransactionPartitions, {}, target_.security});
     return {};
   }
 
@@ -441,9 +444,14 @@ Result<Report> run_drill(const DrillOptions& options, const KeptRun* kept) {
     return Drill(options, kind, {.cluster = &cluster}, kept).run();
   }
   if (options.progress) options.progress(fmt::format("starting {} nodes", kind->nodes));
-  TRY_ASSIGN(auto own, OwnCluster::start(*kind, options.mutation));
+  TRY_ASSIGN(auto own, OwnCluster::start(*kind, options.mutation, options.store_admin));
+  DrillOptions as_admin = options;
+  if (options.store_admin) {
+    TRY_ASSIGN(const auto config, client::CommandConfig::read(own->dir() / cluster::kClientFile));
+    as_admin.security = config.security;
+  }
   const Stage stage{&own->nodes(), own->relay(), own->disk()};
-  auto report = Drill(options, kind, stage, kept).run();
+  auto report = Drill(as_admin, kind, stage, kept).run();
   if (report && !report->passed()) {
     own->keep();
     report->kept_dir = own->dir().string();

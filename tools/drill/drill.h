@@ -5,6 +5,7 @@
 #include <string>
 
 #include "tools/client/client.h"
+#include "tools/cluster/local_security.h"
 #include "tools/drill/report.h"
 #include "tools/drill/run_store.h"
 
@@ -37,6 +38,10 @@ struct DrillOptions {
   /// Instead of `dir`: any Kafka cluster. The drill then causes no fault, but watches for those of its operator.
   std::vector<io::Endpoint> bootstrap;
   std::string mutation;  // a deliberate bug in the nodes of the drill's own cluster
+  /// For `dir` or `bootstrap`.
+  std::shared_ptr<const client::Security> security;
+  /// If it is set, the drill's own cluster is a secure one.
+  cluster::StoreAdmin store_admin;
   JobRunner* jobs = nullptr;
   bool with_job = true;
   /// When this is set, the drill restores the cluster and returns `cancelled`.

@@ -18,8 +18,11 @@ void Observer::avoid(std::vector<size_t> nodes) {
 }
 
 void Observer::run(int timeout_ms) {
-  const client::ConnectionOptions options{
-      .connect_timeout_ms = timeout_ms, .request_timeout_ms = timeout_ms, .client_id = "weir-drill", .abandon = &stop_};
+  const client::ConnectionOptions options{.connect_timeout_ms = timeout_ms,
+                                          .request_timeout_ms = timeout_ms,
+                                          .client_id = "weir-drill",
+                                          .abandon = &stop_,
+                                          .security = target_.security};
   std::vector<std::unique_ptr<client::Connection>> nodes(target_.bootstrap.size());
   for (size_t first = 0; !stop_; std::this_thread::sleep_for(std::chrono::milliseconds(50))) {
     if (moves_on_.exchange(false)) ++first;

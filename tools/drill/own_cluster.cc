@@ -37,11 +37,11 @@ Result<int> find_ports() {
 std::string at(int first, int node) { return fmt::format("127.0.0.1:{}", first + node); }
 
 /// Peers and controllers are given the relay's addresses, or those of the nodes if there is no relay.
-cluster::Settings listeners_of(int node, int nodes, int first, bool relayed) {
+cluster::Settings listeners_of(int node, int nodes, int first, bool relayed, bool secure) {
   std::string voters;
   for (int v = 1; v <= nodes; ++v)
     voters += fmt::format("{}{}@{}", v > 1 ? "," : "", v, at(first + (relayed ? controllers_relay : controllers), v));
-  const std::string clients = "PLAINTEXT://" + at(first + kafka, node);
+  const std::string clients = (secure ? "SASL_SSL://" : "PLAINTEXT://") + at(first + kafka, node);
   return {
       {"controller.quorum.voters", voters},
       {"listeners",
@@ -54,11 +54,12 @@ cluster::Settings listeners_of(int node, int nodes, int first, bool relayed) {
 
 }  // namespace
 
-Status OwnCluster::write_properties(const FaultKind& kind, int first_port) {
+Status OwnCluster::write_properties(const FaultKind& kind, int first_port, bool secure) {
   for (int node = 1; node <= kind.nodes; ++node) {
     cluster::Settings settings = cluster::settings_of_new_node(dir_.string(), node, kind.nodes);
-    for (const auto& setting : listeners_of(node, kind.nodes, first_port, kind.needs == Needs::relay))
+    for (const auto& setting : listeners_of(node, kind.nodes, first_port, kind.needs == Needs::relay, secure))
       settings.push_back(setting);
+    if (secure) std::ranges::move(cluster::security_settings(dir_.string()), std::back_inserter(settings));
     if (disk_ && node == 1) {
       settings.emplace_back("log.dirs", (disk_->path() / "data").string());
       settings.emplace_back("weir.free.bytes.floor", "0");
@@ -72,7 +73,8 @@ Status OwnCluster::write_properties(const FaultKind& kind, int first_port) {
   return {};
 }
 
-Result<std::unique_ptr<OwnCluster>> OwnCluster::start(const FaultKind& kind, const std::string& mutation) {
+Result<std::unique_ptr<OwnCluster>> OwnCluster::start(const FaultKind& kind, const std::string& mutation,
+                                                      const cluster::StoreAdmin& store_admin) {
   std::string dir = (fs::temp_directory_path() / "weir-drill.XXXXXX").string();
   if (!::mkdtemp(dir.data()))
     return Error(ErrorCode::io_error, "drill", fmt::format("{}: {}", dir, std::strerror(errno)));
@@ -83,7 +85,8 @@ Result<std::unique_ptr<OwnCluster>> OwnCluster::start(const FaultKind& kind, con
     TRY_ASSIGN(own->disk_, SmallDisk::open(dir, kDiskMib));
   }
   TRY_ASSIGN(const int first, find_ports());
-  TRY(own->write_properties(kind, first));
+  TRY(own->write_properties(kind, first, store_admin != nullptr));
+  if (store_admin) TRY(cluster::make_secrets(own->cluster_, store_admin));
   if (kind.needs == Needs::relay) {
     std::vector<Relay::Route> routes;
     auto port = [&](int offset, int node) { return static_cast<uint16_t>(first + offset + node); };

@@ -3,6 +3,7 @@
 #include <memory>
 #include <string>
 
+#include "tools/cluster/local_security.h"
 #include "tools/drill/faults.h"
 
 namespace weir::drill {
@@ -11,7 +12,9 @@ namespace weir::drill {
 /// with this object, and with the thread that created it.
 class OwnCluster {
  public:
-  static Result<std::unique_ptr<OwnCluster>> start(const FaultKind& kind, const std::string& mutation);
+  /// With `store_admin`, it is secured as by `weir cluster up --secure`.
+  static Result<std::unique_ptr<OwnCluster>> start(const FaultKind& kind, const std::string& mutation,
+                                                   const cluster::StoreAdmin& store_admin);
   ~OwnCluster();
   OwnCluster(const OwnCluster&) = delete;
   OwnCluster& operator=(const OwnCluster&) = delete;
@@ -26,7 +29,7 @@ class OwnCluster {
  private:
   OwnCluster(std::filesystem::path dir, cluster::LocalClusterOptions options)
       : dir_(std::move(dir)), cluster_(dir_.string(), std::move(options)) {}
-  Status write_properties(const FaultKind& kind, int first_port);
+  Status write_properties(const FaultKind& kind, int first_port, bool secure);
 
   const std::filesystem::path dir_;
   cluster::LocalCluster cluster_;

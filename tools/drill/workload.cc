@@ -23,6 +23,7 @@ client::ClientOptions client_options(const Target& target, const std::atomic<boo
   client::ClientOptions out;
   out.bootstrap = target.bootstrap;
   out.connection = {.connect_timeout_ms = 1000, .request_timeout_ms = 1000, .client_id = "weir-drill"};
+  out.connection.security = target.security;
   out.retry_pause_ms_max = 50;
   out.stop = &stop;
   return out;

@@ -19,6 +19,7 @@ struct Target {
   std::string topic, run;  // run: see text_of()
   int partitions = 0;
   std::vector<Offset> start;  // by partition: where this drill's records begin
+  std::shared_ptr<const client::Security> security{};
 };
 
 /// The name of a drill's group and of its job.

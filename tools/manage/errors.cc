@@ -49,11 +49,15 @@ std::string_view next_step(ErrorCode code) {
       return "raise max.message.bytes of the topic (`weir topic alter`) or send smaller records";
     case ErrorCode::not_controller:
       return "the controller is moving; try again in a moment";
-    case ErrorCode::sasl_authentication_failed:
+    case ErrorCode::transactional_id_authorization_failed:
     case ErrorCode::topic_authorization_failed:
     case ErrorCode::cluster_authorization_failed:
     case ErrorCode::group_authorization_failed:
-      return "this command line speaks plain text without authentication only";
+      return "an administrator grants rights with `weir acl allow`, and the node's log names the ACL that is missing";
+    case ErrorCode::security_disabled:
+      return "ACLs need authorizer.class.name on every node; see docs/security.md, or try `weir cluster up --secure`";
+    case ErrorCode::throttling_quota_exceeded:
+      return "try again later; `weir quota ls` lists the quotas";
     default:
       return "";
   }

@@ -212,7 +212,16 @@ std::vector<Move> moves_under_way(const Layout& layout) {
   return out;
 }
 
+Status Layout::check_whole() const {
+  if (!partial) return {};
+  return failed(
+      "this needs Describe on every topic, and some are hidden from this user; an administrator grants it "
+      "with `weir acl allow`",
+      ErrorCode::topic_authorization_failed);
+}
+
 Result<Plan> plan_moves(Layout layout, std::optional<BrokerId> drain) {
+  TRY(layout.check_whole());
   if (drain && !layout.node(*drain))
     return failed(fmt::format("there is no broker {}; `weir node ls` lists them", *drain), ErrorCode::not_found);
   if (layout.partitions.size() * layout.nodes.size() > kPlanSizeMax)

@@ -35,8 +35,11 @@ struct Layout {
   std::vector<Node> nodes;  // by id; includes every node that has a replica
   std::vector<Partition> partitions;
   std::optional<int64_t> throttle{};  // bytes per second; set until the controller has finished the planned moves
+  bool partial = false;               // ACLs hide some topics
 
   const Node* node(BrokerId id) const;
+  /// Errors: topic_authorization_failed if it is partial; a node might only look empty then.
+  Status check_whole() const;
 };
 
 struct Move {

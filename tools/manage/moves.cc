@@ -151,6 +151,7 @@ void read_disks(client::Client& client, Layout& layout) {
   client::Client impatient(options);
   wire::DescribeLogDirsRequest request;
   request.topics.reset();
+  std::set<std::string> unlisted;
   for (Node& node : layout.nodes) {
     if (!node.up) continue;
     const auto response = impatient.call_node<wire::DescribeLogDirsRequest, wire::DescribeLogDirsResponse>(node.id,
@@ -163,11 +164,20 @@ void read_disks(client::Client& client, Layout& layout) {
         for (const auto& p : topic.partitions) {
           const TopicPartition id{topic.name, p.partition_index};
           const auto found = std::ranges::lower_bound(layout.partitions, id, {}, &Partition::id);
-          if (found != layout.partitions.end() && found->id == id) found->bytes[node.id] = p.partition_size;
+          if (found != layout.partitions.end() && found->id == id)
+            found->bytes[node.id] = p.partition_size;
+          else if (topic.name != "__cluster_metadata")
+            unlisted.insert(topic.name);
         }
       }
     }
   }
+  if (unlisted.empty()) return;
+  // They were just created or deleted, or are hidden.
+  const auto named = client.metadata(std::vector(unlisted.begin(), unlisted.end()));
+  layout.partial = named && std::ranges::any_of(named->topics, [](const auto& topic) {
+                     return auth::is_denial(static_cast<ErrorCode>(topic.error_code));
+                   });
 }
 
 /// Other nodes would ignore the throttle, and never finish the moves.
@@ -255,6 +265,7 @@ Status set_throttle(client::Client& client, int64_t throttle) {
 
 Result<Cancelled> cancel(client::Client& client, std::optional<BrokerId> node) {
   TRY_ASSIGN(const Layout layout, read_layout(client));
+  TRY(layout.check_whole());
   if (node && !layout.node(*node)) return no_such_broker(*node);
   Reassignments cancellations, orders;
   std::set<BrokerId> spared;
@@ -288,6 +299,7 @@ Result<Cancelled> cancel(client::Client& client, std::optional<BrokerId> node) {
 }
 
 Status check_empty(const Layout& layout, BrokerId node) {
+  TRY(layout.check_whole());
   const auto held = std::ranges::count_if(layout.partitions, [&](const Partition& p) {
     return std::ranges::count(p.replicas, node) + std::ranges::count(p.moves_from, node) > 0;
   });

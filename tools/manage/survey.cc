@@ -37,7 +37,8 @@ Survey::Partitions Survey::ask_leaders(Partitions open,
     std::erase_if(open, [&](const TopicPartition& tp) {
       const auto leader = client_.leader(tp);
       if (leader) by_leader[*leader].insert(tp);
-      return leader.code() == ErrorCode::unknown_topic_or_partition || leader.code() == ErrorCode::invalid_partitions;
+      return leader.code() == ErrorCode::unknown_topic_or_partition || leader.code() == ErrorCode::invalid_partitions ||
+             auth::is_denial(leader.code());
     });
     for (const auto& [leader, partitions] : by_leader) ask(leader, partitions, open);
     if (open.empty()) return open;
@@ -77,6 +78,18 @@ bool becomes_visible(const client::Client& client, int limit_ms, const std::func
   while (!shows(observer))
     if (!patience.pause()) return false;
   return true;
+}
+
+void await_all_nodes(client::Client& client, const std::function<bool(client::Connection&)>& lags) {
+  constexpr int kLimitMs = 2'000;
+  if (!client.metadata(std::vector<std::string>())) return;
+  client::ConnectionOptions impatient = client.options().connection;
+  impatient.connect_timeout_ms = impatient.request_timeout_ms = kLimitMs;
+  for (const auto& [id, address] : client.brokers()) {
+    const auto node = client::Connection::open(address, impatient);
+    for (client::Patience patience(kLimitMs, 50); node && lags(**node) && patience.pause();) {
+    }
+  }
 }
 
 }  // namespace weir::manage

@@ -65,4 +65,7 @@ class Survey {
 /// route, that is the node that serves it.
 bool becomes_visible(const client::Client& client, int limit_ms, const std::function<bool(client::Client&)>& shows);
 
+/// Waits a moment until `lags` is false on every node that responds, so that the next client meets a change anywhere.
+void await_all_nodes(client::Client& client, const std::function<bool(client::Connection&)>& lags);
+
 }  // namespace weir::manage

@@ -34,16 +34,20 @@ struct JobTopics {
 Result<std::vector<TopicUsage::Job>> jobs_using(Survey& survey, const std::string& topic) {
   const std::string state_topic = "__weir_jobs";
   std::vector<TopicUsage::Job> out;
-  const auto leader = survey.client().leader({state_topic, 0});
-  if (leader.code() == ErrorCode::unknown_topic_or_partition) return out;  // no job was ever started, or this is Kafka
-  if (!leader) return leader.error();
-  TRY(survey.node(*leader));
+  if (!survey.client().options().connection.has_identity()) {
+    const auto leader = survey.client().leader({state_topic, 0});
+    if (leader.code() == ErrorCode::unknown_topic_or_partition) return out;  // no job was ever started
+    if (!leader && !auth::is_denial(leader.code())) return leader.error();
+    if (leader) TRY(survey.node(*leader));
+  }
   client::ClientOptions options = survey.client().options();
   options.retry_ms = 1'000;
   client::Client impatient(std::move(options));
-  TRY_ASSIGN(const std::string body,
-             client::call_route(impatient, state_topic, {"GET", "/v1/job-details", "scripts=false"}));
-  TRY_ASSIGN(const JobTopics listing, JsonFields::parse<JobTopics>(body));
+  const auto body = client::call_route(impatient, state_topic, {"GET", "/v1/job-details", "scripts=false"});
+  if (body.code() == ErrorCode::unsupported_version && impatient.options().connection.has_identity())
+    return out;  // this is Kafka
+  if (!body) return body.error();
+  TRY_ASSIGN(const JobTopics listing, JsonFields::parse<JobTopics>(*body));
   for (const JobTopics::Job& job : listing.jobs) {
     TopicUsage::Job use{job.name, job.status.state};
     for (const JobTopics::Topic& input : job.status.inputs) {
@@ -87,6 +91,8 @@ Result<TopicUsage> topic_usage(Survey& survey, const std::string& topic) {
   }
   if (auto jobs = jobs_using(survey, topic))
     usage.jobs = std::move(*jobs);
+  else if (auth::is_denial(jobs.code()))
+    survey.note_gap("the jobs are left out: they need Describe on weir:jobs");
   else
     survey.note_gap("the jobs are unknown: " + explain(jobs.error()));
   return usage;

@@ -97,7 +97,10 @@ Result<std::vector<CreatedTopic>> create_topics(client::Client& client, const st
         {t.name, client::answered(t.error_code, t.name, t.error_message), t.num_partitions, t.replication_factor});
     if (t.error_code == 0) created.push_back(t.name);
   }
-  TRY(await_topics(client, created, [](const auto& topic) { return topic.error_code == 0; }));
+  // A user who may create a topic need not be allowed to see it.
+  TRY(await_topics(client, created, [](const auto& topic) {
+    return topic.error_code == 0 || auth::is_denial(static_cast<ErrorCode>(topic.error_code));
+  }));
   return out;
 }
 

@@ -39,6 +39,11 @@ OpenWrites open_writes(Survey& survey, Survey::Partitions partitions) {
     for (const auto& topic : response->topics) {
       for (const auto& p : topic.partitions) {
         const TopicPartition tp{topic.name, p.partition_index};
+        if (auth::is_denial(static_cast<ErrorCode>(p.error_code))) {
+          open.erase(tp);
+          if (!tp.topic.starts_with("__"))
+            survey.note_gap("a transaction's offsets are known only in topics that this user may read");
+        }
         if (p.error_code != 0 || open.erase(tp) == 0) continue;
         for (const auto& producer : p.active_producers) {
           if (producer.current_txn_start_offset < 0) continue;
@@ -65,18 +70,22 @@ class CoordinatorPoll {
     for (const BrokerId node : nodes) {
       // A node lists nothing for a partition that it does not lead yet, so its own view counts, before and after.
       const auto before = led_by(node);
-      const bool responded = before && (before->empty() || collect(node, writes, id));
-      all_responded = all_responded && responded;
-      if (!responded || before->empty()) continue;
+      limited = limited || auth::is_denial(before.code());
+      Status collected = before || limited ? Status() : before.error();
+      if (collected && (limited || !before->empty())) collected = collect(node, writes, id);
+      if (auth::is_denial(collected.code())) return collected;
+      all_responded = all_responded && collected;
+      if (!collected || limited || before->empty()) continue;
       if (const auto after = led_by(node); after && *after == *before)
         for (const auto& [partition, epoch] : *after) covered.insert(partition);
     }
-    complete = covered.size() == partitions_ && (partitions_ > 0 || all_responded);
+    complete = limited ? all_responded : covered.size() == partitions_ && (partitions_ > 0 || all_responded);
     return {};
   }
 
   std::vector<Transaction> found;
   bool complete = false;
+  bool limited = false;  // by ACLs, which may hide transactions, too
 
  private:
   /// The partitions of the coordinators' topic that the node leads, with their epochs.
@@ -146,11 +155,13 @@ Result<Findings> investigate(Survey& survey, const std::string& topic, const std
   }
   const OpenWrites before = open_writes(survey, std::move(partitions));
   Findings out;
+  bool limited = false;
   do {
     CoordinatorPoll poll(survey);
     TRY(poll.run(before, id));
     out.coordinated = std::move(poll.found);
     out.complete = poll.complete;
+    limited = poll.limited;
   } while (!out.complete && survey.pause());
   if (!out.complete) survey.note_gap("some coordinators of transactions do not respond");
 
@@ -159,7 +170,9 @@ Result<Findings> investigate(Survey& survey, const std::string& topic, const std
     for (const TransactionPartition& part : parts) written.insert(part.tp);
   for (const Transaction& txn : out.coordinated)
     for (const TransactionPartition& part : txn.partitions) written.insert(part.tp);
-  out.open = join_transactions(out.coordinated, out.complete, before, open_writes(survey, written));
+  out.open = join_transactions(out.coordinated, out.complete && !limited, before, open_writes(survey, written));
+  if (limited && std::ranges::count(out.open, kStateUnknown, &Transaction::state) > 0)
+    survey.note_gap("telling whether a transaction hangs needs Describe on __transaction_state and on all ids");
   const Offsets ends = survey.offsets(written, Survey::Position::end);
   for (Transaction& txn : out.open)
     for (TransactionPartition& part : txn.partitions) part.end = offset_in(ends, part.tp);

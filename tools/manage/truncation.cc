@@ -14,7 +14,9 @@ namespace weir::manage {
 namespace {
 
 Status refuse_compacted(client::Client& client, const std::string& topic) {
-  TRY_ASSIGN(const auto settings, describe_settings(client, Resource::topic, topic));
+  const auto described = describe_settings(client, Resource::topic, topic);
+  if (auth::is_denial(described.code())) return {};  // the leaders refuse it, too
+  TRY_ASSIGN(const auto settings, described);
   const auto policy = std::ranges::find(settings, "cleanup.policy", &Setting::name);
   if (policy == settings.end() || policy->value.value_or("").find("delete") != std::string::npos) return {};
   return failed(

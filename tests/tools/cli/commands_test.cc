@@ -99,6 +99,20 @@ void expect_portable_names(const Command& command) {
 // CLI11 2.4 (Debian 13) refuses such a name even for a positional argument, and then no command starts.
 TEST(Commands, NamesHaveNoSeparators) { expect_portable_names(all_commands({})); }
 
+void expect_command_config(Command& command) {
+  const auto takes = [&](const std::string& name) {
+    return std::ranges::any_of(command.options(),
+                               [&](const auto& o) { return std::ranges::count(o.names(), name) > 0; });
+  };
+  EXPECT_TRUE(!takes("--bootstrap") || takes("--command-config")) << command.name();
+  for (Command& sub : command.subcommands()) expect_command_config(sub);
+}
+
+TEST(Commands, AllThatConnectTakeACommandConfig) {
+  Command weir = all_commands({});
+  expect_command_config(weir);
+}
+
 TEST(Commands, ThePageInTheDocsIsCurrent) {
   const std::string path = WEIR_SOURCE_DIR "/docs/cli.md";
   std::ifstream in(path);

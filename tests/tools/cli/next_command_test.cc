@@ -24,5 +24,10 @@ TEST(NextCommand, FillsInTheDirectory) {
             "`weir cluster remove 4 --dir a`, `weir cluster up --dir a`");
 }
 
+TEST(NextCommand, OnlyClientsGetTheCommandConfig) {
+  EXPECT_EQ(with_address("`weir acl ls`, `weir cluster ps`", " --dir d --command-config f"),
+            "`weir acl ls --dir d --command-config f`, `weir cluster ps --dir d`");
+}
+
 }  // namespace
 }  // namespace weir::cli

@@ -30,5 +30,13 @@ TEST(NodeSettings, AMistypedKeyIsToldWithTheRightOne) {
   EXPECT_NE(s.error().detail.find("num.partitions"), std::string::npos);
 }
 
+TEST(NodeSettings, TheFirstListenerSaysWhetherClientsNeedSettings) {
+  EXPECT_TRUE(is_plaintext({}));
+  EXPECT_TRUE(is_plaintext({{"listeners", "PLAINTEXT://:1,SSL://:2"}}));
+  EXPECT_FALSE(is_plaintext({{"listeners", "SASL_PLAINTEXT://:1"}}));
+  EXPECT_FALSE(is_plaintext({{"listeners", "own://:1"}, {"listener.security.protocol.map", "A:PLAINTEXT, OWN:ssl"}}));
+  EXPECT_TRUE(is_plaintext({{"listeners", "SSL://:1"}, {"listener.security.protocol.map", "SSL:PLAINTEXT"}}));
+}
+
 }  // namespace
 }  // namespace weir::cluster

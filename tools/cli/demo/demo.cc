@@ -264,6 +264,7 @@ int demo_failed(const Error& error) {
 int run_demo(const DemoArgs& args) {
   const auto settings = read_settings(!args.once);
   if (!settings) return demo_failed(settings.error());
+  ::unsetenv("WEIR_COMMAND_CONFIG");  // it is for another cluster
   catch_ending_signals();
   const auto dir = make_demo_dir();
   if (!dir) return demo_failed(dir.error());

@@ -1,0 +1,88 @@
+#include "tools/manage/acls.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "base/wire/messages/create_acls.h"
+#include "base/wire/messages/delete_acls.h"
+#include "base/wire/messages/describe_acls.h"
+#include "tools/manage/errors.h"
+#include "tools/manage/quantities.h"
+#include "tools/manage/survey.h"
+
+namespace weir::manage {
+namespace {
+
+constexpr size_t kAclsPerRequest = 200;
+
+Result<std::set<auth::Acl>> acls_at(client::Connection& node) {
+  constexpr int8_t kAny = 1;
+  const wire::DescribeAclsRequest request{kAny, std::nullopt, kAny, std::nullopt, std::nullopt, kAny, kAny};
+  TRY_ASSIGN(const auto response, (node.call<wire::DescribeAclsRequest, wire::DescribeAclsResponse>(request)));
+  TRY(client::answered(response.error_code, "ACLs"));
+  std::set<auth::Acl> out;
+  for (const auto& resource : response.resources) {
+    for (const auto& acl : resource.acls) {
+      out.insert({static_cast<auth::ResourceType>(resource.resource_type),
+                  static_cast<auth::Pattern>(resource.pattern_type), resource.resource_name, acl.principal, acl.host,
+                  static_cast<auth::Operation>(acl.operation), static_cast<auth::Effect>(acl.permission_type)});
+    }
+  }
+  return out;
+}
+
+/// A creation and a filter have the same fields. Both requests can be repeated safely.
+template <class Request, class Entry, class Response, class Outcome>
+Status change_acls(client::Client& client, const std::set<auth::Acl>& acls, std::vector<Entry> Request::*entries,
+                   std::vector<Outcome> Response::*outcomes) {
+  int64_t done = 0;
+  for (auto at = acls.begin(); at != acls.end();) {
+    Request request;
+    for (; at != acls.end() && (request.*entries).size() < kAclsPerRequest; ++at) {
+      (request.*entries)
+          .push_back({static_cast<int8_t>(at->type), at->name, static_cast<int8_t>(at->pattern), at->principal,
+                      at->host, static_cast<int8_t>(at->operation), static_cast<int8_t>(at->effect)});
+    }
+    int64_t accepted = 0;
+    const Status sent = client.retry([&]() -> Status {
+      TRY_ASSIGN(const Response response, (client.call_any<Request, Response>(request)));
+      accepted = std::ranges::count(response.*outcomes, 0, &Outcome::error_code);
+      for (const Outcome& outcome : response.*outcomes)
+        TRY(client::answered(outcome.error_code, "ACLs", outcome.error_message));
+      return {};
+    });
+    done += accepted;
+    if (!sent && done == 0) return sent;
+    if (!sent) {
+      return failed(fmt::format("only {} of {} changed, as `weir acl ls` shows: {}", done,
+                                count_text(std::ssize(acls), "ACL"), explain(sent.error())),
+                    sent.code());
+    }
+  }
+  const bool wanted = std::is_same_v<Request, wire::CreateAclsRequest>;
+  await_all_nodes(client, [&](client::Connection& node) {
+    const auto known = acls_at(node);
+    return known && std::ranges::any_of(acls, [&](const auth::Acl& acl) { return known->contains(acl) != wanted; });
+  });
+  return {};
+}
+
+}  // namespace
+
+Result<std::set<auth::Acl>> list_acls(client::Client& client) {
+  return client.retry([&]() -> Result<std::set<auth::Acl>> {
+    TRY_ASSIGN(client::Connection * node, client.any());
+    return acls_at(*node);
+  });
+}
+
+Status create_acls(client::Client& client, const std::set<auth::Acl>& acls) {
+  return change_acls(client, acls, &wire::CreateAclsRequest::creations, &wire::CreateAclsResponse::results);
+}
+
+Status delete_acls(client::Client& client, const std::set<auth::Acl>& acls) {
+  return change_acls(client, acls, &wire::DeleteAclsRequest::filters, &wire::DeleteAclsResponse::filter_results);
+}
+
+}  // namespace weir::manage
