@@ -254,22 +254,33 @@ void keep_literal_log_dir(config::Values literal, config::BrokerConfig& config) 
   config.log_dirs = {used};
 }
 
-/// The listeners through which brokers reach each other. The node's own advertised address may only work from outside.
-client::ClientOptions way_to_cluster(broker::Node& node, const broker::ListenPlan& plan) {
+/// The listeners through which brokers reach each other. The node's own advertised address may only work from outside,
+/// but its certificate is for that one. `security` is loaded at the first call.
+Result<client::ClientOptions> way_to_cluster(broker::Node& node, const broker::ListenPlan& plan,
+                                             std::shared_ptr<const client::Security>& security) {
   client::ClientOptions way;
+  std::string listener;
   const auto for_peers = [&](const std::vector<replication::ListenerImage>& all) {
     const auto named = std::ranges::find_if(
         all, [&](const auto& l) { return ::strcasecmp(l.name.c_str(), plan.peer_name.c_str()) == 0; });
-    return (named == all.end() ? all.front() : *named).endpoint;
+    const replication::ListenerImage& chosen = named == all.end() ? all.front() : *named;
+    if (listener.empty()) listener = chosen.name;
+    return chosen.endpoint;
   };
   const config::BrokerConfig& config = node.services().config;
   if (const auto own = node.listeners(); !plan.is_controller(own.front().name)) {
     io::Endpoint at = for_peers(own);
     if (broker::is_open_host(at.host)) at.host = "localhost";
     way.bootstrap.push_back(way.addresses[config.node_id] = at);
+    if (const auto* self = node.services().image().broker(config.node_id); self && !self->listeners.empty())
+      way.connection.certificate_hosts[at.to_string()] = for_peers(self->listeners).host;
   }
   for (const auto& [id, other] : node.services().image().brokers)
     if (id != config.node_id && !other->listeners.empty()) way.bootstrap.push_back(for_peers(other->listeners));
+  if (!security && !listener.empty()) {
+    TRY_ASSIGN(security, client::Security::from(broker::client_settings(config, plan, listener)));
+  }
+  way.connection.security = security;
   return way;
 }
 
@@ -418,7 +429,8 @@ int serve(ServeOptions options) {
   broker::History history(local, services, !options.memory_only);
   status.set_recent_events([&history] { return history.recent(); });
   services = {&audit, &history, &jobs, &selects, &monitoring, &queries, &notifications, &event_store, &events, &alerts};
-  console::ClientWork client_work(rt, [&] { return way_to_cluster(node, *plan); });
+  std::shared_ptr<const client::Security> own_security;
+  console::ClientWork client_work(rt, [&] { return way_to_cluster(node, *plan, own_security); });
   services.push_back(&client_work);
   console::PanelStore panels(local);
   services.push_back(&panels);
