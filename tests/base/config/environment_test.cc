@@ -5,8 +5,10 @@
 
 #include <algorithm>
 #include <cctype>
+#include <fstream>
 
 #include "base/config/config.h"
+#include "base/config/listener_settings.h"
 
 namespace weir::config {
 namespace {
@@ -70,10 +72,38 @@ TEST(Environment, VariablesOfOtherProgramsAreIgnored) {
   }
 }
 
+TEST(Environment, EachSpellingOfAListenerAndItsMechanismIsUnderstood) {
+  for (const std::string middle : {"SASL__SSL_SCRAM___SHA___256", "SASL_SSL_SCRAM-SHA-256", "SASL_SSL_SCRAM_SHA_256",
+                                   "SASL__SSL_SCRAM__SHA__256"}) {
+    const std::string variable = "KAFKA_LISTENER_NAME_" + middle + R"(_SASL_JAAS_CONFIG=M required a=\"b\";)";
+    const std::string setting = read_variables({variable.c_str()}).settings.at(0);
+    const size_t equals = setting.find('=');
+    Warnings warnings;
+    const auto config = make_broker_config({{setting.substr(0, equals), setting.substr(equals + 1)}}, warnings);
+    EXPECT_EQ(listener_settings(*config, "SASL_SSL", "SCRAM-SHA-256")["sasl.jaas.config"], R"(M required a="b";)")
+        << middle;
+  }
+  EXPECT_THAT(read_variables({R"(KAFKA_SASL_JAAS_CONFIG=a="b\"c")"}).settings,
+              ElementsAre(R"(sasl.jaas.config=a="b\"c")"));
+  EXPECT_THAT(read_variables({"KAFKA_OPTS=-Djava.security.auth.login.config=/a.conf"}).ignored, IsEmpty());
+  EXPECT_EQ(jaas_file_of(R"(-Xmx1g -Djava.security.auth.login.config=="file:/a.conf" -Da=b)"), "/a.conf");
+}
+
+TEST(Environment, TheImagesVariablesNameFilesOfSecrets) {
+  const std::string dir = ::testing::TempDir(), name = "weir-credentials-" + std::to_string(::getpid());
+  std::ofstream(dir + name) << "secret\n";
+  const std::string secrets = "WEIR_SECRETS_DIR=" + dir, credentials = "KAFKA_SSL_KEYSTORE_CREDENTIALS=" + name;
+  const auto found = read_variables({credentials.c_str(), "KAFKA_SSL_KEY_CREDENTIALS=weir-missing", secrets.c_str()});
+  std::remove((dir + name).c_str());
+  EXPECT_THAT(found.settings, ElementsAre("ssl.keystore.password=secret"));
+  EXPECT_THAT(found.warnings, ElementsAre(HasSubstr("weir-missing")));
+  EXPECT_THAT(read_variables({"KAFKA_SSL_TRUSTSTORE_FILENAME=ca.p12"}).settings,
+              ElementsAre("ssl.truststore.location=/etc/kafka/secrets/ca.p12"));
+}
+
 TEST(Environment, MistakesPreventTheStart) {
   EXPECT_THAT(refusal_of_variable("KAFKA_ADVERTIZED_LISTENERS=A://a:1"), HasSubstr("mean advertised.listeners?"));
   EXPECT_THAT(refusal_of_variable("KAFKA_WEIR_NOTHING_LIKE_IT=1"), HasSubstr("unknown key weir.nothing.like.it"));
-  EXPECT_THAT(refusal_of_variable("KAFKA_AUTHORIZER_CLASS_NAME=x"), HasSubstr("authorization is not supported"));
   EXPECT_EQ(refusal_of_variable("KAFKA_LOG_FLUSH_INTERVAL_MESSAGES=9223372036854775807"), "");
 }
 
