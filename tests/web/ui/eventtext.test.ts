@@ -21,6 +21,7 @@ test('events are told in Chinese from their fields', () => {
   assert.equal(said('node_down', { node: 0, state: 'stopped' }), '节点 0 已停止');
   assert.equal(said('job_state', { job: 'copy', state: 'failed', reason: 'why' }), '作业 copy 已失败：why');
   assert.equal(said('topic_created', { topics: ['a'], partitions: 6 }), '主题 a 已创建，有 6 个分区');
+  assert.equal(said('isr_shrink', { topics: ['a'], count: 0, node: 3 }), 'a 的分区：节点 3 离开了 ISR');
   assert.equal(said('topic_created', { topics: many, count: 300 }), 't0、t1、t2 等 300 个主题已创建');
   assert.equal(
     said('leader_change', { topic: 'a', topics: ['a'], partition: 0, former_node: 3 }),

@@ -2,9 +2,11 @@ import { Component, type ComponentChildren } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { alertPoll } from './poll';
 import { help, kiosk, onKey } from './keys';
+import { locked, may } from './login';
 import { Failover } from './parts/failover';
 import { TokenDialog } from './parts/forms';
 import { Help } from './parts/help';
+import { Account, Login, LoginAgain, Logo, NoAccess } from './parts/login';
 import { Alert, Connection } from './parts/status';
 import { pages, pathOf, route, type Page } from './router';
 import { isStale } from './status';
@@ -36,6 +38,9 @@ const views: Record<Page, () => ComponentChildren> = {
   drills: Drills,
   history: History,
 };
+
+/** Pages that need Describe on one of Weir's own resources. */
+const guarded: Partial<Record<Page, string>> = { jobs: 'jobs', alerts: 'rules', drills: 'drills' };
 
 const themeIcon = {
   auto: (
@@ -73,7 +78,7 @@ function StaleMark() {
   return null;
 }
 
-function Buttons() {
+function Preferences() {
   const themeName = { auto: 'themeAuto', light: 'themeLight', dark: 'themeDark' } as const;
   return (
     <>
@@ -85,21 +90,33 @@ function Buttons() {
           {themeIcon[theme.value]}
         </svg>
       </button>
-      <button
-        class="icon-button key"
-        onClick={() => {
-          help.value = true;
-        }}
-        aria-label={t('help')}
-        title={t('help')}
-      >
-        ?
-      </button>
     </>
   );
 }
 
-export function App() {
+const HelpButton = () => (
+  <button class="icon-button key" onClick={() => (help.value = true)} aria-label={t('help')} title={t('help')}>
+    ?
+  </button>
+);
+
+export function LoginPage() {
+  useEffect(() => void (document.title = t('loginTitle')), [language.value]);
+  return (
+    <main>
+      <Login tools={<Preferences />} />
+    </main>
+  );
+}
+
+export const App = () => (
+  <>
+    <Shell />
+    {locked.value && <LoginAgain tools={<Preferences />} />}
+  </>
+);
+
+function Shell() {
   const { page, name } = route.value;
   useEffect(() => {
     document.addEventListener('keydown', onKey);
@@ -125,21 +142,19 @@ export function App() {
     return () => observer.disconnect();
   }, [page, language.value]);
   const View = views[page];
+  const needs = guarded[page];
   const cluster = channel('cluster');
   cluster.version.value;
   const local = cluster.get<MetaView>('meta')?.local_node;
   return (
-    <div class={`shell ${kiosk.value ? 'kiosk' : ''} on-${page}`}>
+    <div class={`shell ${kiosk.value ? 'kiosk' : ''} ${locked.value ? 'locked' : ''} on-${page}`}>
       <StaleMark />
       <a class="skip" href="#main">
         {t('skip')}
       </a>
       <header class="top">
         <a class="brand" href="/" aria-label="Weir">
-          <svg viewBox="0 0 32 24" aria-hidden="true">
-            <path d="M2 7c4.500 0 4.500 3 9 3s4-3 4-3v11" class="a" />
-            <path d="M15 7h4c5.500 0 3.500 11 11 11M2 18h28" class="b" />
-          </svg>
+          <Logo />
           <b>Weir</b>
         </a>
         <nav aria-label={t('pageTabs')}>
@@ -156,13 +171,15 @@ export function App() {
               {t('node')} {local}
             </span>
           )}
-          <Buttons />
+          <Preferences />
+          <HelpButton />
+          <Account />
         </div>
       </header>
       <main id="main" tabIndex={-1}>
         {page !== 'wall' && <Alert />}
         <Guard key={`${page}/${name}`}>
-          <View />
+          {needs && !may(`Describe weir:${needs}`) ? <NoAccess to={needs} /> : <View />}
         </Guard>
       </main>
       {help.value && <Help />}

@@ -1,4 +1,4 @@
-// An event in Chinese, from its fields. The English sentence comes from the node (broker/status/event_log.cc).
+// An event in Chinese, from its fields. The English sentence comes from the node (base/service/event_text.cc).
 import type { EventView } from './types';
 
 const topicsNamed = 3;
@@ -41,7 +41,9 @@ export function inChinese(e: EventView): string | undefined {
   }
   const topics = (e.count > topicsNamed + 1 ? '' : '主题 ') + topicsOf(e, e.count);
   const partitions =
-    e.partition === null ? `${topicsOf(e, e.topics.length)}的 ${e.count} 个分区` : `${e.topic}-${e.partition}`;
+    e.partition === null
+      ? `${topicsOf(e, e.topics.length)}的${e.count ? ` ${e.count} 个` : ''}分区`
+      : `${e.topic}-${e.partition}`;
   const grown = e.partitions === null ? '增加了分区' : `已增加到 ${e.partitions} 个分区`;
   return {
     topic_created: `${topics}已创建${e.partitions === null ? '' : `，有 ${e.partitions} 个分区`}`,

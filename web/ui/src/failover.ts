@@ -1,6 +1,7 @@
 // When the node that serves the page stops responding, the page moves to another node of the same cluster.
 import { signal } from '@preact/signals';
 import { connection, lastMessageAt, shownAt } from './live';
+import { locked, login } from './login';
 import { channel } from './store';
 import { language, setLanguage } from './strings';
 import { setTheme, theme } from './theme';
@@ -26,7 +27,7 @@ export function addressAt(peer: Peer, from: number): string {
   return `${peer.origin}${location.pathname}${location.search}#${state}`;
 }
 
-function arrive() {
+export function arrive() {
   const state = new URLSearchParams(location.hash.slice(1));
   if (!/^\d{1,10}$/.test(state.get('moved') ?? '')) return;
   movedFrom.value = Number(state.get('moved'));
@@ -67,7 +68,10 @@ function peersOf(node: number): Peer[] {
 async function probe({ id, origin }: Peer, cluster: string): Promise<boolean | undefined> {
   try {
     const init = { signal: AbortSignal.timeout(probeMs), redirect: 'error', cache: 'no-store' } as const;
-    const answer = await (await fetch(`${origin}/v1/peer?cluster=${encodeURIComponent(cluster)}`, init)).json();
+    const query = `?cluster=${encodeURIComponent(cluster)}`;
+    // The page has no login there. Another node than this one would not let it read the response.
+    if (login.peek().required) return (await fetch(`${origin}/readyz${query}&node=${id}`, init)).ok;
+    const answer = await (await fetch(`${origin}/v1/peer${query}`, init)).json();
     return answer.node === id ? answer.ready === true : undefined;
   } catch {
     return undefined;
@@ -106,10 +110,10 @@ function wouldLoseText(): boolean {
   });
 }
 
-/** A hidden page has no subscriptions, so silence means nothing there. */
+/** A hidden or locked page has no subscriptions, so silence means nothing there. */
 function seemsLost(): boolean {
   const silent = Date.now() - Math.max(lastMessageAt.peek(), shownAt.peek());
-  return !document.hidden && silent > (connection.peek() === 'live' ? silenceMs : closedMs);
+  return !document.hidden && !locked.peek() && silent > (connection.peek() === 'live' ? silenceMs : closedMs);
 }
 
 /** Returns the milliseconds until the next look. */
@@ -136,7 +140,6 @@ async function look(): Promise<number> {
 }
 
 export function startFailover() {
-  arrive();
   channel('cluster').version.subscribe(learn);
   watchTyping();
   const again = async () => void window.setTimeout(again, await look());

@@ -26,6 +26,8 @@ export interface Facts {
   localNode?: Maybe<number>;
   health?: HealthView;
   diagnosis?: DiagnosisView;
+  /** The user does not see every topic. */
+  limited?: boolean;
 }
 
 /** The node sends twice a second; a late message is no silence. */
@@ -80,7 +82,8 @@ export function problemsOf(f: Facts): Problem[] {
   if (!diagnosis) return [{ level: 'idle', key: 'waiting' }];
   const all = diagnosis.problems.map((found): Problem => ({ level: levelOfProblem(found), found, href: found.link }));
   const first = diagnosis.status === 'ok' ? all.find((p) => worthTelling.has(p.found!.kind)) : all[0];
-  const key = !health.partitions ? 'healthyEmpty' : health.nodes === 1 ? 'healthyOne' : 'healthy';
+  const empty = f.limited ? 'healthyHidden' : 'healthyEmpty';
+  const key = !health.partitions ? empty : health.nodes === 1 ? 'healthyOne' : 'healthy';
   const well: Problem = { level: 'ok', key, values: { p: health.partitions, n: health.nodes } };
   return [first ?? well, ...all.filter((p) => p !== first)];
 }

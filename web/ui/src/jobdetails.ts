@@ -41,7 +41,7 @@ export interface JobListing {
   savepoints: Savepoint[];
 }
 
-export const listingPoll = new Poll<JobListing>('/v1/job-details');
+export const listingPoll = new Poll<JobListing>('/v1/job-details', 'Describe weir:jobs');
 /** Undefined while the node does not tell. */
 export function useJobDetails(name: string) {
   const poll = useMemo(() => new Poll<JobListing>(api`/v1/job-details?job=${name}`), [name]);

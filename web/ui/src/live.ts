@@ -1,5 +1,6 @@
 // The one WebSocket. Subscriptions survive it: after a reconnect each says which sequence number it saw last and gets only what it missed.
 import { signal } from '@preact/signals';
+import { locked, login, refreshLogin } from './login';
 
 export type ConnectionState = 'connecting' | 'live' | 'reconnecting';
 export interface Message {
@@ -93,6 +94,8 @@ function onMessage(text: string) {
   if (message.op === 'snapshot') wireStats.snapshots++;
   else wireStats.deltas++;
   if (message.gap) wireStats.gaps++;
+  // That is how a change of the ACLs shows.
+  if (message.gap && subscription.channel === 'cluster' && login.peek().limited) void refreshLogin();
   subscription.seq = message.seq;
   if (message.epoch) subscription.epoch = message.epoch;
   subscription.onMessage(message);
@@ -100,12 +103,14 @@ function onMessage(text: string) {
 
 export function connect() {
   window.clearTimeout(retryTimer);
+  if (socket || locked.peek()) return;
   const url = `${location.protocol === 'https:' ? 'wss' : 'ws'}://${location.host}/v1/live`;
   const mine = new WebSocket(url);
   socket = mine;
   mine.onopen = () => {
     attempts = 0;
-    wireStats.opened++;
+    // The ACLs may have changed meanwhile.
+    if (wireStats.opened++ && login.peek().limited) void refreshLogin();
     connection.value = 'live';
     for (const subscription of subscriptions.values()) {
       if (subscription.seq !== undefined) wireStats.resumes++;
@@ -116,6 +121,7 @@ export function connect() {
   mine.onclose = () => {
     if (socket !== mine) return;
     socket = null;
+    void refreshLogin(); // a browser does not tell why a WebSocket was refused or closed
     connection.value = attempts === 0 && wireStats.opened === 0 ? 'connecting' : 'reconnecting';
     const wait = Math.min(5000, 200 * 2 ** attempts) * (0.75 + Math.random() / 2);
     attempts++;
@@ -152,6 +158,4 @@ export function subscribe(
 document.addEventListener('visibilitychange', () => {
   if (!document.hidden) shownAt.value = Date.now();
 });
-window.addEventListener('online', () => {
-  if (!socket) connect();
-});
+window.addEventListener('online', connect);

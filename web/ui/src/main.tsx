@@ -14,15 +14,29 @@ import './styles/wall.css';
 import './styles/drills.css';
 import './styles/history.css';
 import './styles/moves.css';
-import { App } from './app';
-import { startFailover } from './failover';
+import './styles/login.css';
+import { App, LoginPage } from './app';
+import { arrive, startFailover } from './failover';
 import { connect, dropConnection, wireStats } from './live';
+import { locked, refreshLogin } from './login';
 import { seriesStats, startSeries } from './series';
 
-startFailover();
-startSeries();
-connect();
-render(<App />, document.getElementById('app')!);
+const root = document.getElementById('app')!;
+let started = false;
+
+/** The address stays as it is during a login, so the page that was asked for comes next. */
+function follow(isLocked: boolean) {
+  if (isLocked) return started || render(<LoginPage />, root);
+  connect();
+  if (started) return;
+  started = true;
+  startFailover();
+  startSeries();
+  render(<App />, root);
+}
+
+arrive();
+void refreshLogin().then(() => locked.subscribe(follow));
 
 // For the browser test: counts only, and a way to lose the connection.
 Object.assign(window, { weir: { wire: wireStats, series: seriesStats, drop: dropConnection } });

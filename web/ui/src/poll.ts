@@ -2,7 +2,8 @@
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { AlertList, RuleGroups, Silence } from './alerts';
-import { read } from './request';
+import { locked, may } from './login';
+import { read, Refusal } from './request';
 import { paused } from './store';
 
 const periodMs = 3000;
@@ -17,14 +18,19 @@ export class Poll<T> {
   private turn = 0;
   private timer = 0;
 
-  constructor(private path: string) {}
+  /** It asks only while the user has the right `needs`. */
+  constructor(
+    private path: string,
+    private needs = '',
+  ) {}
 
   /** Asks now. Only the last question that was asked counts. */
   async ask() {
     window.clearTimeout(this.timer);
     const turn = ++this.turn;
     const started = Date.now();
-    if (!document.hidden && !(paused.peek() && this.answer.peek())) {
+    if (!may(this.needs)) this.answer.value = undefined;
+    else if (!document.hidden && !locked.peek() && !(paused.peek() && this.answer.peek())) {
       try {
         const answer = await read<T>(this.path);
         if (turn !== this.turn) return;
@@ -33,6 +39,7 @@ export class Poll<T> {
         this.problem.value = '';
       } catch (error) {
         if (turn !== this.turn) return;
+        if (error instanceof Refusal && error.status === 403) this.answer.value = undefined;
         this.problem.value = (error as Error).message;
       }
     }
@@ -48,9 +55,9 @@ export class Poll<T> {
   }
 }
 
-export const alertPoll = new Poll<AlertList>('/v1/alerts');
-export const rulePoll = new Poll<RuleGroups>('/api/v1/rules');
-export const silencePoll = new Poll<{ silences: Silence[] }>('/v1/alerts/silences');
+export const alertPoll = new Poll<AlertList>('/v1/alerts', 'Describe weir:rules');
+export const rulePoll = new Poll<RuleGroups>('/api/v1/rules', 'Describe weir:rules');
+export const silencePoll = new Poll<{ silences: Silence[] }>('/v1/alerts/silences', 'Describe weir:rules');
 
 document.addEventListener('visibilitychange', () => {
   if (!document.hidden) void alertPoll.ask();

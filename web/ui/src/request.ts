@@ -1,6 +1,7 @@
 // HTTP requests to the node that serves the page.
 import { signal } from '@preact/signals';
 import { parseExact } from './live';
+import { fromPage, refreshLogin } from './login';
 import { t } from './strings';
 
 /** The node's refusal. `answer` is its whole document, which may say more than the message. */
@@ -20,20 +21,24 @@ let token = '';
 
 async function refusalOf(response: Response): Promise<Refusal> {
   const answer = await response.json().catch(() => ({}));
-  return new Refusal(answer.error?.message ?? answer.error ?? `HTTP ${response.status}`, response.status, answer);
+  const message: string = answer.error?.message ?? answer.error ?? `HTTP ${response.status}`;
+  const [, user, right] =
+    /^(User:.*) lacks (.*); an administrator grants it with `weir acl allow`$/.exec(message) ?? [];
+  return new Refusal(user ? t('lacksRight', { user, right }) : message, response.status, answer);
 }
 
 /** A response of status 2xx, whose body is still unread. Throws a Refusal, or an Error if the node is not reached. */
 export async function send(path: string, init: RequestInit = {}): Promise<Response> {
   for (;;) {
-    const headers = new Headers(init.headers);
+    const headers = new Headers({ ...fromPage, ...(init.headers as Record<string, string>) });
     if (token) headers.set('Authorization', `Bearer ${token}`);
     const response = await fetch(path, { ...init, headers }).catch(() => {
       throw new Error(t('notReached'));
     });
     if (response.ok) return response;
     const refusal = await refusalOf(response);
-    if (!response.headers.has('WWW-Authenticate') || tokenWanted.value) throw refusal;
+    if (response.status === 401 && path !== '/v1/login') void refreshLogin();
+    if (response.status !== 403 || !response.headers.has('WWW-Authenticate') || tokenWanted.value) throw refusal;
     token = await new Promise<string>((give) => (tokenWanted.value = { give, wrong: !!token }));
     tokenWanted.value = undefined;
     if (!token) throw new Refusal(t('tokenMissing'), refusal.status, refusal.answer);

@@ -2,6 +2,7 @@
 import { signal } from '@preact/signals';
 import { isSilent, problemsOf } from './headline';
 import { connection, lastMessageAt, shownAt } from './live';
+import { limited } from './login';
 import { channel } from './store';
 import { now } from './time';
 import type { DiagnosisView, HealthView, MetaView, NodeView } from './types';
@@ -28,6 +29,7 @@ export function currentProblems() {
     localNode: cluster.get<MetaView>('meta')?.local_node,
     health: lastMessageAt.value < shownAt.value ? undefined : cluster.get<HealthView>('health'),
     diagnosis: diagnosis(),
+    limited: limited.value,
   });
 }
 

@@ -7,6 +7,7 @@ import * as drills from './strings/drills';
 import * as forms from './strings/forms';
 import * as health from './strings/health';
 import * as history from './strings/history';
+import * as login from './strings/login';
 import * as moves from './strings/moves';
 import { phrasesZh } from './strings/phrases';
 import * as records from './strings/records';
@@ -359,6 +360,7 @@ const en = {
   ...forms.en,
   ...health.en,
   ...history.en,
+  ...login.en,
   ...moves.en,
   ...records.en,
   ...wall.en,
@@ -705,6 +707,7 @@ const zh: Partial<Record<Key, string>> = {
   ...forms.zh,
   ...health.zh,
   ...history.zh,
+  ...login.zh,
   ...moves.zh,
   ...records.zh,
   ...wall.zh,

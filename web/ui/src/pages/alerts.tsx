@@ -31,8 +31,10 @@ import { nodeTime } from '../status';
 import { useChannel } from '../store';
 import { t, type Key } from '../strings';
 import { whyPhrases } from '../strings/authoring';
+import { may } from '../login';
 
 const whyOf = (alert: Alert) => translatedWhy<keyof typeof whyPhrases>(alert.why, whyPhrases, t);
+const manages = () => may('Alter weir:rules');
 const minuteOf = (time: number) => clock(time).slice(0, 5);
 
 export function Alerts() {
@@ -268,7 +270,7 @@ function Firing({ alert, rule, value, now }: FiringProps) {
             {t('chart')}
           </button>
         )}
-        {!alert.acknowledged_by && (
+        {!alert.acknowledged_by && manages() && (
           <button
             class="control"
             disabled={busy}
@@ -278,7 +280,7 @@ function Firing({ alert, rule, value, now }: FiringProps) {
             {t('acknowledge')}
           </button>
         )}
-        {!alert.silenced_by.length && (
+        {!alert.silenced_by.length && manages() && (
           <button class="control" aria-expanded={silencing} onClick={() => setSilencing(!silencing)}>
             {t('silence')} …
           </button>
@@ -340,9 +342,11 @@ function Silences({ silences, now }: { silences: Silence[]; now: number }) {
     <Panel
       title={t('silences')}
       side={
-        <button class="quiet" aria-expanded={adding} onClick={() => setAdding(!adding)}>
-          {t('addSilence')}
-        </button>
+        manages() && (
+          <button class="quiet" aria-expanded={adding} onClick={() => setAdding(!adding)}>
+            {t('addSilence')}
+          </button>
+        )
       }
     >
       {adding && <SilenceForm matchers="" close={() => setAdding(false)} />}
@@ -363,13 +367,15 @@ function Silences({ silences, now }: { silences: Silence[]; now: number }) {
                 {s.created_by && ` · ${s.created_by}`}
                 {s.comment && ` · ${s.comment}`}
               </span>
-              <button
-                class="control"
-                disabled={busy}
-                onClick={() => run('DELETE', `/v1/alerts/silences/${encodeURIComponent(s.id)}`)}
-              >
-                {t('expire')}
-              </button>
+              {manages() && (
+                <button
+                  class="control"
+                  disabled={busy}
+                  onClick={() => run('DELETE', `/v1/alerts/silences/${encodeURIComponent(s.id)}`)}
+                >
+                  {t('expire')}
+                </button>
+              )}
             </li>
           ))}
         </ul>

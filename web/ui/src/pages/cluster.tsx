@@ -1,9 +1,10 @@
-import { Events, Meter, Panel, Tag, Waiting, newest } from '../parts/bits';
+import { AccessNote, Events, Meter, Panel, Tag, Waiting, newest } from '../parts/bits';
 import { byteRate, bytes, duration, int, ms, pct, rate, unknown } from '../fmt';
 import { diskUsed, isSilent, replacedVoters, voteProblem } from '../headline';
 import { useChannel } from '../store';
 import { t } from '../strings';
 import type { EventView, HealthView, MetaView, NodeView, QuorumView } from '../types';
+import { may } from '../login';
 
 function NodeCard({ node, local, noVote }: { node: NodeView; local: boolean; noVote?: string }) {
   const silent = isSilent(node);
@@ -67,24 +68,28 @@ function NodeCard({ node, local, noVote }: { node: NodeView; local: boolean; noV
       {!!node.sole_damaged && <p class="error">{t('damagedAlone', { n: node.id, r: node.sole_damaged })}</p>}
       {noVote && <p class="notice">{t('cannotVote', { n: node.id, why: noVote })}</p>}
       {copied > 0 && <p class="notice">{t('damaged', { n: node.id, r: copied })}</p>}
-      <dl class="facts">
-        {facts.map(([name, value]) => (
-          <div key={name}>
-            <dt>{name}</dt>
-            <dd>{value}</dd>
+      {may('Describe kafka-cluster') && (
+        <>
+          <dl class="facts">
+            {facts.map(([name, value]) => (
+              <div key={name}>
+                <dt>{name}</dt>
+                <dd>{value}</dd>
+              </div>
+            ))}
+          </dl>
+          <div class="diskline">
+            <Meter value={used} of={node.disk_total_bytes} label={t('disk')} />
+            <span class="muted">
+              {t('disk')}:{' '}
+              {node.disk_used_bytes === null && node.disk_free_bytes === null
+                ? unknown
+                : `${bytes(node.disk_used_bytes)} ${t('used')}, ${bytes(node.disk_free_bytes)} ${t('free')}`}
+              {full !== null && ` (${t('nodeFull', { u: Math.floor(full * 100) })})`}
+            </span>
           </div>
-        ))}
-      </dl>
-      <div class="diskline">
-        <Meter value={used} of={node.disk_total_bytes} label={t('disk')} />
-        <span class="muted">
-          {t('disk')}:{' '}
-          {node.disk_used_bytes === null && node.disk_free_bytes === null
-            ? unknown
-            : `${bytes(node.disk_used_bytes)} ${t('used')}, ${bytes(node.disk_free_bytes)} ${t('free')}`}
-          {full !== null && ` (${t('nodeFull', { u: Math.floor(full * 100) })})`}
-        </span>
-      </div>
+        </>
+      )}
     </section>
   );
 }
@@ -162,19 +167,21 @@ export function Cluster() {
   const quorum = store.get<QuorumView>('quorum');
   const nodes = store.list<NodeView>('node/').sort((a, b) => a.id - b.id);
   if (!meta || !health) return <Waiting />;
+  const figures = may('Describe kafka-cluster');
   return (
     <>
       <div class="title">
         <h1>{t('cluster')}</h1>
         <code class="muted">{meta.cluster_id}</code>
       </div>
+      {!figures && <AccessNote text="hiddenFigures" />}
       <div class="nodes">
         {nodes.map((n) => (
           <NodeCard key={n.id} node={n} local={n.id === meta.local_node} noVote={voteProblem(quorum, n.id)} />
         ))}
       </div>
-      <div class="halves">
-        {quorum && <Quorum quorum={quorum} />}
+      <div class={figures ? 'halves' : 'spaced'}>
+        {quorum && figures && <Quorum quorum={quorum} />}
         <Panel title={t('events')} class="feed long">
           <Events events={newest(store.list<EventView>('event/'), 200)} />
         </Panel>

@@ -9,6 +9,7 @@ import { DataTable, type Column } from '../parts/table';
 import { api, change, read, Refusal } from '../request';
 import { navigate, route, setQuery } from '../router';
 import { t, word } from '../strings';
+import { may } from '../login';
 
 /** Reads `path` again and again, until `period` returns 0. The last answer stays while the node is away. */
 function useFollowed<T>(path: string, period: (answer: T) => number): { answer?: T; error?: Error } {
@@ -190,7 +191,7 @@ function RunPage({ id, list }: { id: string; list: DrillList }) {
               ))}
             </select>
           )}
-          {running ? <Stop run={run} /> : <Start list={{ ...list, runs: others }} />}
+          {may('Alter weir:drills') && (running ? <Stop run={run} /> : <Start list={{ ...list, runs: others }} />)}
         </div>
       </div>
       {error && <p class="notice">{t('drillAway')}</p>}
@@ -236,7 +237,7 @@ export function Drills() {
     <>
       <div class="title drill-title">
         <h1>{t('drills')}</h1>
-        <div>{list.allowed && <Start list={list} />}</div>
+        <div>{list.allowed && may('Alter weir:drills') && <Start list={list} />}</div>
       </div>
       {list.allowed ? (
         <RunList list={list} />

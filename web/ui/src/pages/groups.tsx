@@ -15,6 +15,8 @@ import { language, phrase, t } from '../strings';
 import { groupStatesZh } from '../strings/health';
 import type { GroupView } from '../types';
 import { exampleCommands } from '../examples';
+import { limited } from '../login';
+import { NothingSeen } from '../parts/login';
 
 const levelOf = (state: string): Level =>
   /stable/i.test(state) ? 'ok' : /empty/i.test(state) ? 'idle' : /dead/i.test(state) ? 'crit' : 'warn';
@@ -132,6 +134,8 @@ export function Groups() {
           href={(r) => `/groups/${encodeURIComponent(r.group_id)}`}
           start="-lag"
         />
+      ) : limited.value ? (
+        <NothingSeen of="groups" />
       ) : (
         !isIncomplete() && (
           <Empty

@@ -8,6 +8,8 @@ import { route, setQuery } from '../router';
 import { nodeTime } from '../status';
 import { t, word } from '../strings';
 import type { EventView, Maybe } from '../types';
+import { may } from '../login';
+import { NoAccess } from '../parts/login';
 
 interface AuditedAction {
   id: string;
@@ -108,9 +110,10 @@ export function History() {
   const { query } = route.value;
   const show = query.get('show') === 'actions' ? 'actions' : '';
   const range = hoursOf.has(query.get('range') ?? '') ? query.get('range')! : '';
+  const needs = show && 'Describe weir:audit';
   const poll = useMemo(() => {
     const from = range && nodeTime() - hoursOf.get(range)! * 3_600_000;
-    return new Poll<Listing>(`/v1/${show ? 'audit' : 'history'}?limit=${limit}&from_ms=${from}`);
+    return new Poll<Listing>(`/v1/${show ? 'audit' : 'history'}?limit=${limit}&from_ms=${from}`, needs);
   }, [show, range]);
   const listing = usePoll(poll);
   const kinds = [
@@ -135,12 +138,14 @@ export function History() {
       </div>
       <Failure text={poll.problem.value} />
       {listing?.complete === false && <p class="notice">{t('historyPartial')}</p>}
-      {show ? (
+      {!may(needs) ? (
+        <NoAccess to="audit" />
+      ) : show ? (
         <DataTable {...table} rows={actions} columns={actionColumns()} rowKey={(a) => a.id} />
       ) : (
         <DataTable {...table} rows={events} columns={eventColumns()} rowKey={(e) => String(e.seq)} />
       )}
-      {!listing && !poll.problem.value && <Waiting />}
+      {may(needs) && !listing && !poll.problem.value && <Waiting />}
       {listing && !events.length && !show && <p class="muted pad">{t('noEvents')}</p>}
       {listing?.more && (
         <p class="muted pad">

@@ -6,7 +6,7 @@ import { JobTag, levelOfJob, troubleOf } from '../parts/status';
 import { route } from '../router';
 import { isIncomplete } from '../status';
 import { useChannel } from '../store';
-import { t, word } from '../strings';
+import { phrase, t, word } from '../strings';
 import type { JobView, MetaView } from '../types';
 import { exampleCommands } from '../examples';
 import { Sql } from '../parts/code';
@@ -15,6 +15,8 @@ import { JobEditor } from '../parts/jobeditor';
 import { FlowSentence, JobHistory } from '../parts/jobflow';
 import { Plan } from '../parts/plan';
 import { Savepoints } from '../parts/savepoints';
+import { limited, may } from '../login';
+import { NothingSeen } from '../parts/login';
 
 const isAtWork = (job: JobView) =>
   ['running', 'backfilling', 'starting'].includes(job.state) && troubleOf('job', job.name)?.kind !== 'job_stopped';
@@ -25,7 +27,9 @@ const age = (at: number | null, now: number) => (at === null ? null : Math.max(0
 const delay = (at: number | null, now: number) =>
   at !== null && at > now + 5000 ? t('watermarkAhead', { t: duration(at - now) }) : duration(age(at, now));
 
-function columns(now: number): Column<JobView>[] {
+const ownerOf = (job: JobView) => job.owner?.replace(/^User:/, '') ?? null;
+
+function columns(now: number, owned: boolean): Column<JobView>[] {
   return [
     { id: 'job', title: t('job'), value: (r) => r.name, show: (r) => <span class="name">{r.name}</span>, wide: true },
     {
@@ -82,6 +86,7 @@ function columns(now: number): Column<JobView>[] {
       minor: true,
     },
     { id: 'output', title: t('output'), value: (r) => r.output_topic, minor: true },
+    ...(owned ? [{ id: 'owner', title: t('jobOwner'), value: ownerOf, minor: true }] : []),
   ];
 }
 
@@ -101,21 +106,25 @@ export function Jobs() {
     <>
       <div class="title">
         <h1>{t('jobs')}</h1>
-        <a class="control primary title-end" href="/jobs?new=1">
-          {t('newJob')}
-        </a>
+        {may('Alter weir:jobs') && (
+          <a class="control primary title-end" href="/jobs?new=1">
+            {t('newJob')}
+          </a>
+        )}
       </div>
       {all.length ? (
         <DataTable
           id=""
           label={t('jobs')}
           rows={all}
-          columns={columns(now)}
+          columns={columns(now, all.some(ownerOf))}
           rowKey={(r) => r.name}
           href={(r) => `/jobs/${encodeURIComponent(r.name)}`}
         />
       ) : isIncomplete() ? (
         <Incomplete />
+      ) : limited.value ? (
+        <NothingSeen of="jobs" />
       ) : (
         <Empty
           title={t('emptyJobs')}
@@ -192,6 +201,7 @@ function Job({ job, now }: { job: JobView; now: number }) {
         </a>
         <h1>{job.name}</h1>
         <JobTag job={job} warns={flow?.warns} />
+        {job.owner && <span class="muted">{t('jobOwnedBy', { user: ownerOf(job)! })}</span>}
         {job.node !== null && <span class="muted">{t('onNode', { n: job.node })}</span>}
         {job.workers !== null && <span class="muted">{t('workers', { n: job.workers })}</span>}
         {job.since_ms !== null && <span class="muted">{t('forTime', { t: duration(age(job.since_ms, now)) })}</span>}
@@ -207,7 +217,7 @@ function Job({ job, now }: { job: JobView; now: number }) {
       </div>
       {job.error && (
         <p class="error" role="alert">
-          <Prose text={job.error} />
+          <Prose text={phrase(job.error)} />
           {job.way_forward && (
             <span class="way">
               <Prose text={job.way_forward} />

@@ -32,6 +32,7 @@ import { route, setQuery } from '../router';
 import { looksLikeSql, sqlName } from '../scripts';
 import { paused } from '../store';
 import { t, type Key } from '../strings';
+import { may } from '../login';
 
 const ranges = { '5m': 300, '15m': 900, '1h': 3600, '6h': 21600, '24h': 86400, all: Infinity };
 type Range = keyof typeof ranges;
@@ -153,10 +154,10 @@ export function Query() {
           </div>
           <span class="grow" />
           {answer && <span class="muted count">{summaryOf(answer)}</span>}
-          {answer && !('error' in answer) && !isInquiry(answer.text) && (
+          {answer && !('error' in answer) && !isInquiry(answer.text) && may('Alter weir:panels') && (
             <PinButton language={language} query={answer.text} range={answer.range} />
           )}
-          {language === 'sql' && text.trim() && !isInquiry(text) && (
+          {language === 'sql' && text.trim() && !isInquiry(text) && may('Alter weir:jobs') && (
             <button class="control" onClick={makeJob}>
               {t('makeAJob')}
             </button>

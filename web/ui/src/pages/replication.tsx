@@ -12,6 +12,8 @@ import { paused, setPaused, useChannel } from '../store';
 import { t } from '../strings';
 import type { EventView, PartitionState, PartitionView, ReplicaView } from '../types';
 import { exampleCommands } from '../examples';
+import { limited, may } from '../login';
+import { NothingSeen } from '../parts/login';
 
 const rank = { l: 0, m: 1, u: 2, v: 3, o: 4 };
 const isIll = (p: PartitionView) => rank[p.state] < rank.v;
@@ -154,6 +156,7 @@ export function Lens({ partitions, first = 60 }: { partitions: PartitionView[]; 
 
 /** What each broker holds, without the replicas that are still moving to it. `status` says which are drained. */
 function Shares({ partitions, status }: { partitions: PartitionView[]; status?: MoveStatus }) {
+  const moves = may('Alter kafka-cluster');
   const rows = allNodes()
     .filter((node) => node.broker)
     .map((node) => {
@@ -170,7 +173,7 @@ function Shares({ partitions, status }: { partitions: PartitionView[]; status?: 
   const most = Math.max(1, ...rows.map((row) => row.replicas));
   const racks = rows.some((row) => row.node.rack);
   return (
-    <Panel title={t('nodes')} class="shares" side={<PlanButton />}>
+    <Panel title={t('nodes')} class="shares" side={moves && <PlanButton />}>
       <div class="scroll" tabIndex={0} role="region" aria-label={t('nodes')}>
         <table>
           <thead>
@@ -208,7 +211,9 @@ function Shares({ partitions, status }: { partitions: PartitionView[]; status?: 
                   </td>
                   <td class="n">{int(leaders)}</td>
                   <td class="n minor">{bytes(size)}</td>
-                  <td class="n">{drained ? <UndrainButton node={node.id} /> : <PlanButton drain={node.id} />}</td>
+                  <td class="n">
+                    {moves && (drained ? <UndrainButton node={node.id} /> : <PlanButton drain={node.id} />)}
+                  </td>
                 </tr>
               );
             })}
@@ -260,7 +265,11 @@ export function Replication() {
         <div class="title">
           <h1>{t('replication')}</h1>
         </div>
-        <Empty title={t('emptyReplication')} text={t('emptyReplicationText')} commands={[exampleCommands().send]} />
+        {limited.value ? (
+          <NothingSeen of="topics" />
+        ) : (
+          <Empty title={t('emptyReplication')} text={t('emptyReplicationText')} commands={[exampleCommands().send]} />
+        )}
       </>
     );
   const q = (query.get('q') ?? '').toLowerCase();

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { Empty, Icon, Missing, Panel, Tag, Waiting, stateLevel, stateText } from '../parts/bits';
+import { AccessNote, Empty, Icon, Missing, Panel, Tag, Waiting, stateLevel, stateText } from '../parts/bits';
 import { Figures } from '../parts/preview';
 import { Records } from '../parts/records';
 import { DataTable, type Column } from '../parts/table';
@@ -15,6 +15,8 @@ import { useChannel } from '../store';
 import { t, type Key } from '../strings';
 import type { PartitionState, PartitionView, TopicView } from '../types';
 import { exampleCommands } from '../examples';
+import { limited, may, mayOn } from '../login';
+import { NothingSeen } from '../parts/login';
 
 const retention = (topic: TopicView) => {
   const time =
@@ -112,9 +114,7 @@ export function Topics() {
     <>
       <div class="title">
         <h1>{t('topics')}</h1>
-        <div class="title-end">
-          <CreateTopic />
-        </div>
+        <div class="title-end">{may('Create Topic') && <CreateTopic />}</div>
       </div>
       {all.length > 0 && (
         <DataTable
@@ -136,7 +136,8 @@ export function Topics() {
           }
         />
       )}
-      {!rows.length && (
+      {!rows.length && limited.value && <NothingSeen of="topics" />}
+      {!rows.length && !limited.value && (
         <Empty title={t('emptyTopics')} text={t('emptyTopicsText')} commands={[exampleCommands().send]} />
       )}
     </>
@@ -219,13 +220,31 @@ function Topic({ topic }: { topic: TopicView }) {
       </dl>
       <div class="topic-page">
         <div>
-          <Records key={emptied} topic={topic.name} partitions={topic.partitions} total={topic.records} />
+          {mayOn(topic, 'Read') ? (
+            <Records
+              key={emptied}
+              topic={topic.name}
+              partitions={topic.partitions}
+              total={topic.records}
+              writes={mayOn(topic, 'Write')}
+            />
+          ) : (
+            <Panel title={t('records')}>
+              <AccessNote text="hiddenRecords" />
+            </Panel>
+          )}
         </div>
         <div class="topic-side">
           <Panel title={t('topicUsers')}>
             <TopicUsers topic={topic.name} />
           </Panel>
-          <TopicSettings topic={topic} />
+          {mayOn(topic, 'DescribeConfigs') ? (
+            <TopicSettings topic={topic} />
+          ) : (
+            <Panel title={t('topicSettings')}>
+              <AccessNote text="hiddenSettings" />
+            </Panel>
+          )}
           {partitions.length ? <Partitions topic={topic} partitions={partitions} /> : <Waiting />}
         </div>
       </div>

@@ -24,6 +24,8 @@ import { channel, paused, setPaused, useChannel } from '../store';
 import { t } from '../strings';
 import type { EventView, HealthView, JobView, TopicView } from '../types';
 import { resetZoom, zoom } from '../zoom';
+import { limited, may } from '../login';
+import { NothingSeen } from '../parts/login';
 
 /** Request figures first, then the oldest job: one that is added later does not take the wall over. */
 function ranked(): TableSeries[] {
@@ -92,7 +94,9 @@ function Controls({ range, shown, all }: { range: string; shown?: TableSeries; a
         pressed={paused.value}
         onClick={() => setPaused(!paused.value)}
       />
-      {!kiosk.value && <Button label={t('panelAdd')} icon="M8 2.500v11M2.500 8h11" onClick={() => setAdding(true)} />}
+      {!kiosk.value && may('Alter weir:panels') && (
+        <Button label={t('panelAdd')} icon="M8 2.500v11M2.500 8h11" onClick={() => setAdding(true)} />
+      )}
       <Button
         label={t(kiosk.value ? 'kioskLeave' : 'kiosk')}
         icon={kiosk.value ? 'M2 6h4V2M14 6h-4V2M2 10h4v4M14 10h-4v4' : 'M2 6V2h4M14 6V2h-4M2 10v4h4M14 10v4h-4'}
@@ -226,12 +230,13 @@ export function Wall() {
           </aside>
         </div>
       ) : null}
-      {nothing && !isIncomplete() && !panels?.length && !(kiosk.value && started) && <NoResults />}
+      {nothing && !isIncomplete() && !panels?.length && !(kiosk.value && started) && <NoResults hasTopics={started} />}
     </div>
   );
 }
 
-function NoResults() {
+function NoResults({ hasTopics }: { hasTopics: boolean }) {
+  if (limited.value && !tables.size) return <NothingSeen of={hasTopics ? 'results' : 'topics'} />;
   const { send, sql } = exampleCommands();
   return tables.size ? (
     <Empty title={t('emptyJobsRows')} text={t('emptyJobsRowsText')} commands={[send]} />

@@ -4,6 +4,7 @@ import { useState } from 'preact/hooks';
 import { inChinese } from '../eventtext';
 import { moment } from '../fmt';
 import { diskCrit, diskWarn, type Level } from '../headline';
+import { limited } from '../login';
 import { language, t, word, type Key } from '../strings';
 import type { EventView, PartitionState } from '../types';
 
@@ -126,11 +127,14 @@ export const Waiting = () => <p class="muted pad waiting">{t('waiting')}</p>;
 /** In place of what may be missing, or may exist although it is not shown. */
 export const Incomplete = () => <p class="notice">{t('incomplete')}</p>;
 
+/** Says why something is left out for this user. */
+export const AccessNote = ({ text }: { text: Key }) => <p class="access-note">{t(text)}</p>;
+
 /** The page of something that is not there (any more). */
 export function Missing({ what, name, all, href }: { what: string; name: string; all: string; href: string }) {
   return (
     <div class="missing">
-      <h1>{t('notFound', { what: what.toLowerCase(), name })}</h1>
+      <h1>{t(limited.value ? 'notFoundOrHidden' : 'notFound', { what: what.toLowerCase(), name })}</h1>
       <p>
         <a href={href}>{t('backTo', { what: all.toLowerCase() })}</a>
       </p>

@@ -7,6 +7,7 @@ import { t, type Key } from '../strings';
 import type { GroupView } from '../types';
 import { Action, Field, FormDialog, Opens } from './forms';
 import { Figures, PreviewState, into, usePreview } from './preview';
+import { mayOn } from '../login';
 
 interface Plan {
   offsets: { topic: string; partition: number; from: number | null; to: number; lag: number }[];
@@ -95,25 +96,29 @@ export function GroupActions({ group }: { group: GroupView }) {
   const committed = group.offsets.filter((o) => o.committed !== null);
   return (
     <div class="title-actions">
-      <Opens label={t('resetGroup')} dialog={(close) => <ResetDialog group={group} onClose={close} />} />
-      <Action
-        label={t('deleteGroup')}
-        title={t('deleteGroupTitle', { group: group.group_id })}
-        submit={t('deleteGroup')}
-        danger
-        disabled={group.members.length > 0}
-        onSubmit={() => change('DELETE', api`/v1/groups/${group.group_id}`).then(() => navigate('/groups'))}
-      >
-        <p>{t('deleteGroupText')}</p>
-        {committed.length > 0 && (
-          <Figures
-            label={t('partitions')}
-            head={[t('partition'), t('committedOffset'), t('lag')]}
-            rows={committed.map((o) => [`${o.topic}-${o.partition}`, int(o.committed), int(o.lag)])}
-          />
-        )}
-        <StillConsuming group={group} />
-      </Action>
+      {mayOn(group, 'Read') && (
+        <Opens label={t('resetGroup')} dialog={(close) => <ResetDialog group={group} onClose={close} />} />
+      )}
+      {mayOn(group, 'Delete') && (
+        <Action
+          label={t('deleteGroup')}
+          title={t('deleteGroupTitle', { group: group.group_id })}
+          submit={t('deleteGroup')}
+          danger
+          disabled={group.members.length > 0}
+          onSubmit={() => change('DELETE', api`/v1/groups/${group.group_id}`).then(() => navigate('/groups'))}
+        >
+          <p>{t('deleteGroupText')}</p>
+          {committed.length > 0 && (
+            <Figures
+              label={t('partitions')}
+              head={[t('partition'), t('committedOffset'), t('lag')]}
+              rows={committed.map((o) => [`${o.topic}-${o.partition}`, int(o.committed), int(o.lag)])}
+            />
+          )}
+          <StillConsuming group={group} />
+        </Action>
+      )}
     </div>
   );
 }

@@ -10,11 +10,13 @@ import { CopyButton } from './bits';
 import { Sql } from './code';
 import { Action, Dialog, Failure, Opens, useAction } from './forms';
 import { TakeSavepoint } from './savepoints';
+import { may } from '../login';
 
 /** `id` keeps a request from reaching a later job of the same name. */
 export function JobActions({ job, id = '' }: { job: JobView; id?: string }) {
   const { busy, error, run } = useAction();
   const { name } = job;
+  const manages = may('Alter weir:jobs');
   const drop = async () => {
     await change('DELETE', api`/v1/jobs/${name}?id=${id}`);
     navigate('/jobs');
@@ -22,26 +24,32 @@ export function JobActions({ job, id = '' }: { job: JobView; id?: string }) {
   return (
     <>
       <div class="job-tools">
-        <p class="actions">
-          {actionsFor(job).map(({ label, verb, body }) => (
-            <button
-              key={label}
-              class="control"
-              disabled={busy}
-              onClick={() => run(() => change('POST', api`/v1/jobs/${name}/${verb}?id=${id}`, body))}
-            >
-              {t(label)}
-            </button>
-          ))}
-        </p>
-        <TakeSavepoint job={name} />
-        <button class="control" onClick={() => writeJob(job.sql)}>
-          {t('editAsNewJob')}
-        </button>
+        {manages && (
+          <p class="actions">
+            {actionsFor(job).map(({ label, verb, body }) => (
+              <button
+                key={label}
+                class="control"
+                disabled={busy}
+                onClick={() => run(() => change('POST', api`/v1/jobs/${name}/${verb}?id=${id}`, body))}
+              >
+                {t(label)}
+              </button>
+            ))}
+          </p>
+        )}
+        {manages && <TakeSavepoint job={name} />}
+        {manages && (
+          <button class="control" onClick={() => writeJob(job.sql)}>
+            {t('editAsNewJob')}
+          </button>
+        )}
         <Opens label={t('exportToFlink')} dialog={(close) => <FlinkScript job={job} close={close} />} />
-        <Action label={t('dropJob')} title={t('dropJobTitle', { name })} submit={t('dropJob')} danger onSubmit={drop}>
-          <p>{t('dropJobText')}</p>
-        </Action>
+        {manages && (
+          <Action label={t('dropJob')} title={t('dropJobTitle', { name })} submit={t('dropJob')} danger onSubmit={drop}>
+            <p>{t('dropJobText')}</p>
+          </Action>
+        )}
       </div>
       <Failure text={error} />
     </>

@@ -6,6 +6,7 @@ import { api, change, read } from '../request';
 import { t } from '../strings';
 import { Panel, Prose, Tag } from './bits';
 import { Action, Failure, Field, FormDialog, Opens } from './forms';
+import { may } from '../login';
 
 interface Share {
   node: number;
@@ -40,7 +41,7 @@ export interface MoveStatus {
   throttle: number | null;
 }
 
-export const movePoll = new Poll<MoveStatus>('/v1/moves');
+export const movePoll = new Poll<MoveStatus>('/v1/moves', 'Describe kafka-cluster');
 async function act(...request: Parameters<typeof change>) {
   await change(...request);
   await movePoll.ask();
@@ -223,23 +224,27 @@ export function MovesPanel({ status: { moves, throttle } }: { status: MoveStatus
         </span>
         <span class="grow" />
         <div class="actions">
-          <Action
-            label={t('moveThrottleAsk')}
-            title={t('moveThrottleTitle')}
-            submit={t('moveThrottleNow')}
-            onSubmit={(values) => act('POST', '/v1/moves/throttle', values)}
-          >
-            <ThrottleField />
-          </Action>
-          <Action
-            label={t('moveCancelAsk')}
-            title={t('moveCancelTitle')}
-            submit={t('moveCancelNow')}
-            danger
-            onSubmit={() => act('DELETE', '/v1/moves')}
-          >
-            <p>{t('moveCancelEffect')}</p>
-          </Action>
+          {may('AlterConfigs kafka-cluster') && (
+            <Action
+              label={t('moveThrottleAsk')}
+              title={t('moveThrottleTitle')}
+              submit={t('moveThrottleNow')}
+              onSubmit={(values) => act('POST', '/v1/moves/throttle', values)}
+            >
+              <ThrottleField />
+            </Action>
+          )}
+          {may('Alter kafka-cluster') && (
+            <Action
+              label={t('moveCancelAsk')}
+              title={t('moveCancelTitle')}
+              submit={t('moveCancelNow')}
+              danger
+              onSubmit={() => act('DELETE', '/v1/moves')}
+            >
+              <p>{t('moveCancelEffect')}</p>
+            </Action>
+          )}
         </div>
       </div>
       <MoveTable moves={moves} running />

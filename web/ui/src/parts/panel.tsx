@@ -19,6 +19,7 @@ import { Failure, FormDialog } from './forms';
 import { Legend } from './keytable';
 import { LimitedChart } from './limits';
 import { PanelDialog, changePanel, type PanelView } from './pin';
+import { may } from '../login';
 
 type Lines = Pick<ChartProps, 'xs' | 'labels' | 'columns' | 'format'> & {
   count: number;
@@ -128,7 +129,7 @@ export function PinnedPanel({ panel, wallRange }: { panel: PanelView; wallRange:
   );
   const [dialog, setDialog] = useState('');
   const close = () => setDialog('');
-  const tools = (['panelEdit', 'panelRemove'] as const).map((what) => (
+  const tools = (may('Alter weir:panels') ? (['panelEdit', 'panelRemove'] as const) : []).map((what) => (
     <button key={what} class="quiet" aria-label={`${t(what)}: ${title}`} onClick={() => setDialog(what)}>
       {t(what)}
     </button>

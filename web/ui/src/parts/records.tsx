@@ -23,8 +23,9 @@ const modes: [string, Key, Query][] = [
   ['live', 'live', { order: '', live: 'true', from: '', to: '' }],
 ];
 
-/** `total`: how many records the topic has. */
-export function Records({ topic, partitions, total }: { topic: string; partitions: number; total: Maybe<number> }) {
+/** `total`: how many records the topic has. `writes`: the user may write to it. */
+export function Records(props: { topic: string; partitions: number; total: Maybe<number>; writes: boolean }) {
+  const { topic, partitions, total, writes } = props;
   const query = Object.fromEntries(
     [...route.value.query].filter(
       ([name, value]) => value && [...conditions, 'order', 'live', 'uncommitted'].includes(name),
@@ -100,10 +101,12 @@ export function Records({ topic, partitions, total }: { topic: string; partition
       class="records"
       title={t('records')}
       side={
-        <Opens
-          label={t('recProduceOne')}
-          dialog={(close) => <ProduceDialog {...{ topic, partitions }} onClose={close} onDone={written} />}
-        />
+        writes && (
+          <Opens
+            label={t('recProduceOne')}
+            dialog={(close) => <ProduceDialog {...{ topic, partitions }} onClose={close} onDone={written} />}
+          />
+        )
       }
     >
       <RecordForm {...{ form, query, partitions }} onSearch={change} />

@@ -8,6 +8,7 @@ import { Panel, Prose } from './bits';
 import { Editor, Mistake } from './editor';
 import { Action, Failure, Field, FormDialog, useAction } from './forms';
 import { TestResult, testRules, testTimes, type RuleTestResult } from './ruletest';
+import { may } from '../login';
 
 interface RuleFile {
   name: string;
@@ -38,6 +39,7 @@ async function readFiles(): Promise<RuleFile[]> {
   const all = await read<{ files: RuleFile[]; notifications: string; notifications_version: string }>(
     '/v1/alerts/rules',
   );
+  if (!may('Describe weir:receivers')) return all.files;
   return [...all.files, { name: notifications, text: all.notifications, version: all.notifications_version }];
 }
 const readFile = async (name: string) => (await readFiles()).find((file) => file.name === name) ?? absent(name);
@@ -70,9 +72,11 @@ export function RuleFiles({ known }: { known: string }) {
     <Panel
       title={t('ruleFiles')}
       side={
-        <button class="quiet" onClick={() => setEdited(absent(''))}>
-          {t('newRuleFile')}
-        </button>
+        may('Alter weir:rules') && (
+          <button class="quiet" onClick={() => setEdited(absent(''))}>
+            {t('newRuleFile')}
+          </button>
+        )
       }
     >
       <Failure text={error} />
@@ -90,22 +94,24 @@ export function RuleFiles({ known }: { known: string }) {
                 ? t(file.text ? 'notificationsFile' : 'noNotificationsFile')
                 : t('ruleCount', { n: file.rules?.length ?? 0 })}
             </span>
-            <div class="buttons">
-              <button class="control" onClick={() => run(async () => setEdited(await readFile(file.name)))}>
-                {t('editFile')}
-              </button>
-              {file.name !== notifications && (
-                <Action
-                  label={t('deleteFile')}
-                  title={t('deleteRuleFile', { name: file.name })}
-                  submit={t('deleteFile')}
-                  danger
-                  onSubmit={() => remove(file)}
-                >
-                  <p>{t('deleteRuleFileText')}</p>
-                </Action>
-              )}
-            </div>
+            {may(`Alter weir:${file.name === notifications ? 'receivers' : 'rules'}`) && (
+              <div class="buttons">
+                <button class="control" onClick={() => run(async () => setEdited(await readFile(file.name)))}>
+                  {t('editFile')}
+                </button>
+                {file.name !== notifications && (
+                  <Action
+                    label={t('deleteFile')}
+                    title={t('deleteRuleFile', { name: file.name })}
+                    submit={t('deleteFile')}
+                    danger
+                    onSubmit={() => remove(file)}
+                  >
+                    <p>{t('deleteRuleFileText')}</p>
+                  </Action>
+                )}
+              </div>
+            )}
           </li>
         ))}
       </ul>

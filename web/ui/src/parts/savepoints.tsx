@@ -6,6 +6,7 @@ import { withSavepoint } from '../scripts';
 import { t } from '../strings';
 import { Panel, Prose } from './bits';
 import { Action, Failure, Field, useAction } from './forms';
+import { may } from '../login';
 
 export function TakeSavepoint({ job }: { job: string }) {
   const taken = listingPoll.answer.value?.savepoints.map((s) => s.name) ?? [];
@@ -49,20 +50,22 @@ export function Savepoints({ job }: { job?: string }) {
               {[!job && of, taken_ms && moment(taken_ms), pending && t('savepointPending')].filter(Boolean).join(' · ')}{' '}
               <Prose text={failure ?? ''} />
             </span>
-            <div class="buttons">
-              <button class="control" disabled={!taken_ms} onClick={() => run(() => startFrom(name))}>
-                {t('startFromSavepoint')}
-              </button>
-              <Action
-                label={t('dropIt')}
-                title={t('dropSavepoint', { name })}
-                submit={t('dropIt')}
-                danger
-                onSubmit={() => drop(name)}
-              >
-                <p>{t('dropSavepointText')}</p>
-              </Action>
-            </div>
+            {may('Alter weir:jobs') && (
+              <div class="buttons">
+                <button class="control" disabled={!taken_ms} onClick={() => run(() => startFrom(name))}>
+                  {t('startFromSavepoint')}
+                </button>
+                <Action
+                  label={t('dropIt')}
+                  title={t('dropSavepoint', { name })}
+                  submit={t('dropIt')}
+                  danger
+                  onSubmit={() => drop(name)}
+                >
+                  <p>{t('dropSavepointText')}</p>
+                </Action>
+              </div>
+            )}
           </li>
         ))}
       </ul>

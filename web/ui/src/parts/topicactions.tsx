@@ -8,6 +8,7 @@ import type { TopicView } from '../types';
 import { Action, Field, FormDialog, Opens } from './forms';
 import { Figures, PreviewState, into, usePreview } from './preview';
 import { TopicUsers } from './topicusers';
+import { mayOn } from '../login';
 
 function settingsOf(lines: string): Record<string, string> {
   const settings: Record<string, string> = {};
@@ -107,31 +108,37 @@ export function TopicActions({ topic, onEmptied }: { topic: TopicView; onEmptied
   const path = api`/v1/topics/${name}`;
   return (
     <div class="title-actions">
-      <Action
-        label={t('addPartitions')}
-        title={t('addPartitionsTitle', { topic: name })}
-        submit={t('addPartitions')}
-        onSubmit={({ total }) => change('POST', path + '/partitions', { partitions: +total })}
-      >
-        <Field label={t('newPartitionTotal')} hint={t('partitionsNow', { n: partitions })}>
-          <input class="field" name="total" type="number" min={partitions + 1} max={100_000} required />
-        </Field>
-        <p class="notice">{t('keysMove')}</p>
-      </Action>
-      <Opens
-        label={t('emptyTopic')}
-        dialog={(close) => <EmptyDialog topic={name} onEmptied={onEmptied} onClose={close} />}
-      />
-      <Action
-        label={t('deleteTopic')}
-        title={t('deleteTopicTitle', { topic: name })}
-        submit={t('deleteTopic')}
-        danger
-        onSubmit={() => change('DELETE', path).then(() => navigate('/topics'))}
-      >
-        <p>{t('deleteTopicText', { n: int(records), p: partitions })}</p>
-        <TopicUsers topic={name} affected />
-      </Action>
+      {mayOn(topic, 'Alter') && (
+        <Action
+          label={t('addPartitions')}
+          title={t('addPartitionsTitle', { topic: name })}
+          submit={t('addPartitions')}
+          onSubmit={({ total }) => change('POST', path + '/partitions', { partitions: +total })}
+        >
+          <Field label={t('newPartitionTotal')} hint={t('partitionsNow', { n: partitions })}>
+            <input class="field" name="total" type="number" min={partitions + 1} max={100_000} required />
+          </Field>
+          <p class="notice">{t('keysMove')}</p>
+        </Action>
+      )}
+      {mayOn(topic, 'Delete') && (
+        <Opens
+          label={t('emptyTopic')}
+          dialog={(close) => <EmptyDialog topic={name} onEmptied={onEmptied} onClose={close} />}
+        />
+      )}
+      {mayOn(topic, 'Delete') && (
+        <Action
+          label={t('deleteTopic')}
+          title={t('deleteTopicTitle', { topic: name })}
+          submit={t('deleteTopic')}
+          danger
+          onSubmit={() => change('DELETE', path).then(() => navigate('/topics'))}
+        >
+          <p>{t('deleteTopicText', { n: int(records), p: partitions })}</p>
+          <TopicUsers topic={name} affected />
+        </Action>
+      )}
     </div>
   );
 }

@@ -8,6 +8,7 @@ import { Panel } from './bits';
 import { Field, FormDialog, Opens } from './forms';
 import { Figures, PreviewState, into, usePreview } from './preview';
 import { TopicUsers } from './topicusers';
+import { mayOn } from '../login';
 
 interface Setting {
   name: string;
@@ -123,7 +124,10 @@ export function TopicSettings({ topic }: { topic: TopicView }) {
     />
   );
   return (
-    <Panel title={t('topicSettings')} side={!topic.internal && <Opens label={t('changeSettings')} dialog={dialog} />}>
+    <Panel
+      title={t('topicSettings')}
+      side={!topic.internal && mayOn(topic, 'AlterConfigs') && <Opens label={t('changeSettings')} dialog={dialog} />}
+    >
       <PreviewState of={loaded} />
       <dl class="setting-list">
         {split(loaded.answer?.settings ?? [])[0].map((s) => (

@@ -4,8 +4,9 @@ import { isIncomplete } from '../status';
 import { useChannel } from '../store';
 import { t, word } from '../strings';
 import type { GroupView, JobView } from '../types';
-import { Incomplete } from './bits';
+import { AccessNote, Incomplete } from './bits';
 import { Figures } from './preview';
+import { limited } from '../login';
 
 interface Lagging {
   lag: number | null;
@@ -55,8 +56,9 @@ export function TopicUsers({ topic, affected }: { topic: string; affected?: bool
       {rows.length ? (
         <Figures label={label} head={[label, t('lag'), t('lagTime')]} rows={rows} />
       ) : (
-        <p class="muted">{t('noTopicUsers')}</p>
+        !limited.value && <p class="muted">{t('noTopicUsers')}</p>
       )}
+      {limited.value && <AccessNote text="hiddenUsers" />}
     </>
   );
 }

@@ -17,6 +17,9 @@ export const phrasesZh: Record<string, string> = {
   'rows that may still have a match': '仍可能匹配的行',
   'the rows of both sides, for ever': '两侧的所有行（永久）',
   'one version of each key, and rows until the watermark': '每个键的一个版本，以及水位线尚未到达的行',
+  // In place of a job's error.
+  "the reason is shown only to users who may read the job's input topics":
+    '只有可以读取该作业输入主题的用户才能看到原因',
   // What a member did to cause a rebalance.
   member: '成员',
   joined: '已加入',
