@@ -275,7 +275,8 @@ config::Values client_settings(const config::BrokerConfig& config, const ListenP
   if (!protocol.sasl) return out;
   const auto log_in_as_on = [&](const std::string& name) {
     const std::string& mechanism = out["sasl.mechanism"] = own_mechanism(config, plan, name);
-    out["sasl.jaas.config"] = config::listener_settings(config, name, mechanism)["sasl.jaas.config"];
+    for (const auto& [key, value] : config::listener_settings(config, name, mechanism))
+      if (key == "sasl.jaas.config" || key.starts_with("sasl.oauthbearer.")) out[key] = value;
   };
   log_in_as_on(listener);
   if (borrows && out["sasl.jaas.config"].empty()) log_in_as_on(plan.controller_names.front());

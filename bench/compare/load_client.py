@@ -10,6 +10,8 @@ LOAD = os.environ.get("WEIR_BENCH_LOAD", os.path.join(ROOT, "build/release/bench
 def load(cluster, mode, topic, *more):
     """Returns the figures that bench_load prints. Raises RuntimeError if it fails, or if a record does."""
     command = [LOAD, mode, "--brokers", cluster.bootstrap, "--topic", topic, *map(str, more)]
+    if hasattr(cluster, "ca"):
+        command += ["--ca", cluster.ca.pem]
     r = subprocess.run(command, capture_output=True, text=True, timeout=300)
     if r.returncode:
         raise RuntimeError(f"{' '.join(command)}: exit {r.returncode}\n{r.stdout[-500:]}{r.stderr[-2000:]}")

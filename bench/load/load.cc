@@ -22,7 +22,7 @@ namespace {
 using weir::bench::Histogram;
 
 struct Options {
-  std::string mode, brokers = "127.0.0.1:9092", topic = "bench", codec = "none";
+  std::string mode, brokers = "127.0.0.1:9092", topic = "bench", codec = "none", ca;
   size_t size = 1024;
   int partitions = 1, rf = 1;
   uint64_t keys = 0;
@@ -75,6 +75,10 @@ rd_kafka_t* make_client(rd_kafka_type_t type, const Options& options, Acks* acks
   set(conf, "bootstrap.servers", options.brokers);
   set(conf, "broker.address.family", "v4");
   set(conf, "log_level", "3");
+  if (!options.ca.empty()) {
+    set(conf, "security.protocol", "SSL");
+    set(conf, "ssl.ca.location", options.ca);
+  }
   if (type == RD_KAFKA_PRODUCER) {
     set(conf, "acks", "all");
     set(conf, "enable.idempotence", options.idempotent ? "true" : "false");
@@ -303,6 +307,7 @@ void add_modes(CLI::App& app, Options& options) {
     CLI::App* sub = app.add_subcommand(mode, help);
     sub->add_option("--brokers", options.brokers, "HOST:PORT,…")->capture_default_str();
     sub->add_option("--topic", options.topic, "Topic")->capture_default_str();
+    sub->add_option("--ca", options.ca, "Connect with TLS, and trust the authority in this PEM file");
     sub->callback([&options, mode] { options.mode = mode; });
     return sub;
   };

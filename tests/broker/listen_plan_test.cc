@@ -44,22 +44,45 @@ TEST(ListenPlan, ControllersAreApartWhenTheyMeetOnAPortOfTheirOwn) {
   EXPECT_FALSE(one->controllers_apart(voter(9093), 1)) << "there is no other listener";
 }
 
-TEST(ListenPlan, EveryNameHasToBePlaintext) {
-  for (const char* protocol : {"SSL", "SASL_PLAINTEXT", "SASL_SSL"}) {
-    std::string why = refusal({{"listeners", std::string("PLAINTEXT://:9092,") + protocol + "://:9094"}});
-    EXPECT_TRUE(has(why, "listeners: the listener")) << why;
-    EXPECT_TRUE(has(why, protocol)) << why;
-    EXPECT_TRUE(has(why, "not supported yet")) << why;
-  }
-  const config::Values mapped{
+TEST(ListenPlan, EachListenerHasItsProtocol) {
+  config::Values mapped{
       {"listeners", "INTERNAL://:9092,EXTERNAL://:9094"},
-      {"listener.security.protocol.map", "internal:plaintext,EXTERNAL:SASL_SSL,CONTROLLER:PLAINTEXT"}};
-  EXPECT_TRUE(has(refusal(mapped), "EXTERNAL uses SASL_SSL"));
-  config::Values plain = mapped;
-  plain["listener.security.protocol.map"] = "INTERNAL:PLAINTEXT,EXTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT";
-  EXPECT_EQ(refusal(plain), "accepted");
-  plain["inter.broker.listener.name"] = "OTHER";
-  EXPECT_TRUE(has(refusal(plain), "inter.broker.listener.name"));
+      {"listener.security.protocol.map", "internal:ssl,EXTERNAL:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT"}};
+  EXPECT_EQ(plan(mapped)->protocol_of("Internal").name(), "SSL");
+  EXPECT_EQ(plan(mapped)->protocol_of("EXTERNAL"), (Protocol{.tls = false, .sasl = true}));
+  mapped["security.inter.broker.protocol"] = "sasl_plaintext";
+  EXPECT_EQ(plan(mapped)->peer_name, "EXTERNAL");
+  mapped["inter.broker.listener.name"] = "INTERNAL";
+  EXPECT_TRUE(has(refusal(mapped), "set only one of them"));
+  mapped["inter.broker.listener.name"] = "OTHER";
+  EXPECT_TRUE(has(refusal(mapped), "inter.broker.listener.name"));
+  EXPECT_TRUE(has(refusal({{"security.inter.broker.protocol", "SSL"}}), "no listener for brokers uses SSL"));
+  EXPECT_TRUE(has(refusal({{"process.roles", "broker"}, {"inter.broker.listener.name", "SSL"}}), "name one of them"))
+      << "brokers do not fall back to plaintext";
+  EXPECT_TRUE(has(refusal({{"listeners", "SSL://:1"}, {"principal.builder.class", "my.Builder"}}), "my.Builder"));
+}
+
+TEST(ListenPlan, SettingsOfServersAndClients) {
+  config::Warnings warnings;
+  const auto config = config::make_broker_config(
+                          {{"listeners", "SASL_SSL://:1,SSL://:2"},
+                           {"ssl.client.auth", "REQUIRED"},
+                           {"ssl.keystore.location", "all.pem"},
+                           {"listener.name.ssl.ssl.keystore.location", "own.pem"},
+                           {"sasl.enabled.mechanisms", "OAUTHBEARER,SCRAM-SHA-512"},
+                           {"listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config", "M required password=p;"}},
+                          warnings)
+                          .value();
+  const ListenPlan p = plan_listeners(config).value();
+  EXPECT_EQ(server_settings(config, p, "SSL")["ssl.client.auth"], "required");
+  EXPECT_EQ(server_settings(config, p, "SASL_SSL")["ssl.client.auth"], "none") << "KIP-684";
+  EXPECT_EQ(server_settings(config, p, kHttpListener)["ssl.client.auth"], "requested");
+  EXPECT_EQ(client_settings(config, p, "SSL"),
+            (config::Values{{"security.protocol", "SSL"}, {"ssl.keystore.location", "own.pem"}}));
+  EXPECT_EQ(client_settings(config, p, "SASL_SSL"), (config::Values{{"security.protocol", "SASL_SSL"},
+                                                                    {"ssl.keystore.location", "all.pem"},
+                                                                    {"sasl.mechanism", "SCRAM-SHA-512"},
+                                                                    {"sasl.jaas.config", "M required password=p;"}}));
 }
 
 TEST(ListenPlan, NamesAreInTheMap) {
