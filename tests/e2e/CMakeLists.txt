@@ -41,6 +41,7 @@ foreach(client confluent-2 kafka-python sarama aiokafka kafkajs platformatic rus
 endforeach()
 weir_e2e(java full 420 java_test.py)
 weir_e2e(quotas e2e 300 quotas_test.py)
+weir_e2e(tls e2e 300 tls_test.py)
 weir_e2e(conformance e2e 300 conformance_test.py)
 weir_e2e(conformance_posix e2e 300 conformance_test.py)
 set_property(TEST e2e.conformance_posix APPEND PROPERTY ENVIRONMENT "WEIR_E2E_SET=weir.io=posix")

@@ -409,11 +409,11 @@ class AtStart(unittest.TestCase):
     def test_protection_that_is_not_there(self):
         """A port that should ask for credentials is not opened without."""
         at = f"127.0.0.1:{self.base + 5}"
-        for protocol in ("SSL", "SASL_PLAINTEXT", "SASL_SSL"):
-            self.refused(self.start([f"listeners={protocol}://{at}"]), "listeners", protocol, "not supported yet")
+        for protocol, key in (("SSL", "ssl.keystore.location"), ("SASL_PLAINTEXT", "sasl.enabled.mechanisms"), ("SASL_SSL", "ssl.keystore.location")):
+            self.refused(self.start([f"listeners={protocol}://{at}"]), protocol, key)
         self.refused(self.start([f"listeners=EXTERNAL://{at}", "listener.security.protocol.map=EXTERNAL:SASL_SSL,CONTROLLER:PLAINTEXT"]), "EXTERNAL", "SASL_SSL")
         self.refused(self.start([f"listeners=EXTERNAL://{at}"]), "EXTERNAL:PLAINTEXT")
-        self.refused(self.start(["authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"]), "authorizer.class.name")
+        self.refused(self.start(["authorizer.class.name=com.example.Authorizer"]), "authorizer.class.name")
 
     def test_what_would_do_nothing(self):
         self.refused(self.start(["weir.flush=interval"]), "weir.flush", "ack")
