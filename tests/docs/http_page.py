@@ -57,9 +57,9 @@ def tables(api: Json) -> str:
         if not operation.get("x-same-as-get"):
             shown = re.sub(r"\{(\w+)\}", lambda name: name[1].upper(), path)
             text = " ".join(operation["description"].split()).replace("|", r"\|")
-            rows[operation["tags"][0]].append(f"| `{method} {shown}` | {operation['x-access']} | {text} |\n")
+            rows[operation["tags"][0]].append(f"| `{method} {shown}` | {operation['x-access']} | {operation['x-acl']} | {text} |\n")
     return "".join(f"\n## {tag['name']}\n\n" + (f"{tag['description']}\n\n" if "description" in tag else "")
-                   + "| route | access | description |\n|---|---|---|\n" + "".join(rows[tag["name"]])
+                   + "| route | access | ACL | description |\n|---|---|---|---|\n" + "".join(rows[tag["name"]])
                    for tag in api["tags"] if rows[tag["name"]])
 
 

@@ -29,6 +29,8 @@ DETECTOR = {"groups": [{"name": "g", "rules": [{"alert": "Odd", "expr": "queue",
 # The examples that cannot succeed here: the status, and why.
 REFUSED = {
     "GET /v1/live": (426, "a WebSocket, which dashboard_test.py opens"),
+    "POST /v1/login": (409, "logins are off; http_rights_test.py has them"),
+    "DELETE /v1/login": (409, "logins are off"),
     "POST /api/v1/write": (415, "protobuf, which metrics_test.py sends"),
     "POST /v1/transactions/abort": (404, "no transaction is open"),
     "POST /v1/drills": (403, "drills are not allowed"),
@@ -49,17 +51,16 @@ def description_is_valid():
     """The fragments make an OpenAPI 3.1 document in which each operation has what the manual needs."""
     openapi_spec_validator.OpenAPIV31SpecValidator(API).validate()
     for method, path, operation in operations(API):
-        assert operation["x-access"] in ("open", "read", "write") and operation["operationId"], f"{method} {path}"
+        assert operation["x-access"] in ("open", "read", "write") and operation["x-acl"] and operation["operationId"], f"{method} {path}"
         assert "default" in operation["responses"] and len(operation["responses"]) > 1, f"{method} {path}"
 
 
 def source_is_described():
     """Every path that the routing code names begins a described one."""
     code = [path for folder in ("web", "broker", "processor/host", "processor/monitor", "tools/console") for path in (ROOT / folder).rglob("*.cc")]
-    routing = source("web/http/routes.cc", "processor/monitor/promql/api.h", "processor/monitor/host/alert_api.cc",
+    routing = source("web/http/routes.cc", "web/http/login_route.h", "processor/monitor/promql/api.h", "processor/monitor/host/alert_api.cc",
                      "processor/monitor/host/rule_tests.cc", *(path for path in code if re.search(r"RouteTable&|service::Route ", source(path))))
     named = set(re.findall(r'"(/(?:v1|api|-)/[\w./-]*?)(?:/?\*)?"', routing)) | {"/healthz", "/readyz", "/metrics"}
-    named |= {"/v1/" + name for name in re.findall(r'what == "(\w+)"', source("web/http/routes.cc"))}
     named |= {"/api/v1/" + name for name in re.findall(r'path == "(\w[\w/]+)"', source("processor/monitor/promql/api.cc"))}
     named |= set(re.findall(r'"((?:GET|POST|DELETE) /[\w/]+)"', source("processor/monitor/host/alert_api.cc")))
     named |= {" ".join(pair) for pair in re.findall(r'"(GET|POST|DELETE)", "(/[\w./-]+)"', routing)}

@@ -49,10 +49,11 @@ export async function launch() {
     viewport: { width: 1440, height: 900 },
     colorScheme: 'light',
     locale: 'en-GB',
+    ignoreHTTPSErrors: true, // a local cluster has its own CA
     args: ['--headless', '--no-sandbox', '--disable-gpu', '--disable-quic', ...quiet],
   });
   if (dist)
-    await context.route(/^http:[/][/][^/]+[/](?!v1[/]|api[/]|metrics|healthz|readyz)/, (route) => {
+    await context.route(/^https?:[/][/][^/]+[/](?!v1[/]|api[/]|metrics|healthz|readyz)/, (route) => {
       const file = join(dist, new URL(route.request().url()).pathname);
       return route.fulfill({ path: file.match(/[.](js|css|svg)$/) ? file : join(dist, 'index.html') });
     });

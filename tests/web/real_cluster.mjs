@@ -74,6 +74,7 @@ export async function withCluster(upArguments, body) {
   const first = await freePorts();
   const brokers = [0, 1, 2].map((n) => `127.0.0.1:${first + n}`).join();
   const env = { ...process.env, XDG_STATE_HOME: home, WEIR_BROKERS: brokers };
+  const secure = upArguments.includes('--secure');
   const children = new Set();
   /** Starts a program that ends with the test at the latest. `done` gives its `code`, `out` and `err`. */
   const start = (program, args, input) => {
@@ -94,11 +95,12 @@ export async function withCluster(upArguments, body) {
     assert.equal(code, 0, `weir ${args.join(' ')}: ${out}${err}`);
     return out;
   };
-  const url = (node = 1) => `http://127.0.0.1:${first + 9 + node}`;
+  const url = (node = 1) => `${secure ? 'https' : 'http'}://127.0.0.1:${first + 9 + node}`;
   const ports = ['--kafka-port', first, '--http-port', first + 10, '--controller-port', first + 20];
   const browser = await launch();
   try {
     await weir(['cluster', 'up', ...ports, ...upArguments]);
+    if (secure) env.WEIR_COMMAND_CONFIG = join(dir, 'client.properties');
     const page = await browser.context.newPage();
     page.setDefaultTimeout(60_000);
     const faults = [];

@@ -5,6 +5,7 @@ paths:
       tags: [Topics]
       description: Creates a topic. Settings that are times or sizes may have a unit, such as `7d` or `1GiB`.
       x-access: write
+      x-acl: Create on the topic
       requestBody:
         required: true
         content:
@@ -34,6 +35,7 @@ paths:
       description: >-
         Deletes a topic with its records. Internal topics are refused, here and by the other writes.
       x-access: write
+      x-acl: Delete on the topic
       parameters:
         - {name: topic, in: path, required: true, schema: {type: string}, example: refunds}
       responses:
@@ -50,6 +52,7 @@ paths:
       description: >-
         How many records a topic has, and the groups and jobs that use it: what emptying or deleting it would affect.
       x-access: read
+      x-acl: Describe on the topic
       parameters:
         - {name: topic, in: path, required: true, schema: {type: string}, example: orders}
       responses:
@@ -66,6 +69,7 @@ paths:
       description: >-
         What `truncate` would delete. Changes nothing.
       x-access: read
+      x-acl: Describe on the topic
       parameters:
         - {name: topic, in: path, required: true, schema: {type: string}, example: orders}
       requestBody:
@@ -88,6 +92,7 @@ paths:
         Empties a topic, or deletes the records before a time or an offset. With the `cuts` of a preview, it deletes exactly those.
         Responds with 409 if the topic is compacted, or if a transaction is open among the records.
       x-access: write
+      x-acl: Delete on the topic
       parameters:
         - {name: topic, in: path, required: true, schema: {type: string}, example: orders}
       requestBody:
@@ -109,6 +114,7 @@ paths:
       description: >-
         Raises the number of partitions to `partitions`. New records of a key may then go to another partition.
       x-access: write
+      x-acl: Alter on the topic
       parameters:
         - {name: topic, in: path, required: true, schema: {type: string}, example: orders}
       requestBody:
@@ -130,6 +136,7 @@ paths:
       description: >-
         All settings of a topic, with their defaults and meanings.
       x-access: read
+      x-acl: DescribeConfigs on the topic
       parameters:
         - {name: topic, in: path, required: true, schema: {type: string}, example: orders}
       responses:
@@ -145,6 +152,7 @@ paths:
       description: >-
         Sets and resets settings, all or none, and returns the difference.
       x-access: write
+      x-acl: AlterConfigs on the topic
       parameters:
         - {name: topic, in: path, required: true, schema: {type: string}, example: orders}
       requestBody:
@@ -166,6 +174,7 @@ paths:
       description: >-
         Checks a change of settings and returns the difference. Changes nothing.
       x-access: read
+      x-acl: DescribeConfigs on the topic
       parameters:
         - {name: topic, in: path, required: true, schema: {type: string}, example: orders}
       requestBody:
@@ -187,6 +196,7 @@ paths:
       description: >-
         The offsets that `reset` would commit. Changes nothing, and also works while the group has members.
       x-access: read
+      x-acl: Describe on the group
       parameters:
         - {name: group, in: path, required: true, schema: {type: string}, example: readers}
       requestBody:
@@ -209,6 +219,7 @@ paths:
         Moves the offsets of a consumer or share group. With the `offsets` of a preview, it commits exactly those.
         Responds with 409 if the group has members, or has committed other offsets since that preview.
       x-access: write
+      x-acl: Read on the group
       parameters:
         - {name: group, in: path, required: true, schema: {type: string}, example: readers}
       requestBody:
@@ -230,6 +241,7 @@ paths:
       description: >-
         Deletes a group with its offsets. Responds with 409 if it has members.
       x-access: write
+      x-acl: Delete on the group
       parameters:
         - {name: group, in: path, required: true, schema: {type: string}, example: readers}
       responses:
@@ -246,6 +258,7 @@ paths:
       description: >-
         The open transactions, including hanging ones that no coordinator knows ([topics.md](topics.md#transactions)).
       x-access: read
+      x-acl: filtered
       parameters:
         - {name: topic, in: query, description: Only those that write to this topic., schema: {type: string}, example: orders}
       responses:
@@ -263,6 +276,7 @@ paths:
         Aborts the transaction with a `transactional_id`, or that of a `producer_id` in a `topic` and `partition`.
         Responds with 404 if it is not open, and with 409 if it is being committed.
       x-access: write
+      x-acl: Write on the transactional id
       requestBody:
         content:
           application/json:

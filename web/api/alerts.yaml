@@ -5,6 +5,7 @@ paths:
       operationId: listAlerts
       tags: [Alerts]
       x-access: read
+      x-acl: Describe on weir:rules
       description: The alerts, why people were or were not notified, and the `problems` of rules.
       responses:
         '200':
@@ -44,6 +45,7 @@ paths:
       operationId: listLatestAlerts
       tags: [Alerts]
       x-access: read
+      x-acl: Describe on weir:rules
       description: The last ten alerts, as in `/v1/dashboard`.
       responses:
         '200': {description: Success., content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/LatestAlert'}}}}}
@@ -53,6 +55,7 @@ paths:
       operationId: testRules
       tags: [Alerts]
       x-access: write
+      x-acl: Alter on weir:rules
       description: When the rules in the body would have fired within that time, at most 30 days. It changes nothing.
       parameters: [{name: seconds, in: path, required: true, schema: {type: integer}, example: 60}]
       requestBody:
@@ -79,6 +82,7 @@ paths:
       operationId: getDetectorBands
       tags: [Alerts]
       x-access: read
+      x-acl: Describe on weir:rules
       description: The normal range of a detector's series within that time, as charts show it. `/api/v1/rules` has the ids of the rules.
       parameters:
         - {name: rule, in: path, required: true, schema: {type: string}, example: 5f2b9c1e}
@@ -93,6 +97,7 @@ paths:
       operationId: listSilences
       tags: [Alerts]
       x-access: read
+      x-acl: Describe on weir:rules
       description: The silences.
       responses:
         '200':
@@ -120,6 +125,7 @@ paths:
       operationId: addSilence
       tags: [Alerts]
       x-access: write
+      x-acl: Alter on weir:rules
       description: 'Adds one: `{"matchers":"alertname=\"Slow\"","ends_ms":…,"created_by":"…","comment":"…"}`.'
       requestBody:
         content:
@@ -137,6 +143,7 @@ paths:
       operationId: endSilence
       tags: [Alerts]
       x-access: write
+      x-acl: Alter on weir:rules
       description: Ends it.
       parameters: [{name: id, in: path, required: true, schema: {type: string}, example: 5f2b9c1e}]
       responses:
@@ -147,6 +154,7 @@ paths:
       operationId: acknowledgeAlert
       tags: [Alerts]
       x-access: write
+      x-acl: Alter on weir:rules
       description: 'Stops the repeats of an alert: `{"by":"…"}`.'
       parameters: [{name: fingerprint, in: path, required: true, schema: {type: string}, example: 5f2b9c1e7a3d4b60}]
       requestBody: {content: {application/json: {schema: {type: object, properties: {by: {type: string}}}, example: {by: on-call}}}}
@@ -158,6 +166,7 @@ paths:
       operationId: listPrometheusRules
       tags: [Alerts]
       x-access: read
+      x-acl: Describe on weir:rules
       description: The rules, in Prometheus' format.
       responses:
         '200':
@@ -174,6 +183,7 @@ paths:
       operationId: listPrometheusAlerts
       tags: [Alerts]
       x-access: read
+      x-acl: Describe on weir:rules
       description: The alerts, in Prometheus' format.
       responses:
         '200':

@@ -5,6 +5,7 @@ paths:
       operationId: pushAlerts
       tags: [Alerts]
       x-access: write
+      x-acl: Alter on weir:rules
       description: Takes alerts as Alertmanager does, so Prometheus can send its own here.
       requestBody:
         content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/AlertmanagerAlert'}}, example: [{labels: {alertname: Raised}}]}}
@@ -13,6 +14,7 @@ paths:
       operationId: listAlertmanagerAlerts
       tags: [Alerts]
       x-access: read
+      x-acl: Describe on weir:rules
       description: >-
         The firing alerts, in Alertmanager's format. Takes `filter` (matchers), `receiver` (a regular expression), and `active`, `silenced` or
         `inhibited` set to `false`.
@@ -30,6 +32,7 @@ paths:
       operationId: listAlertmanagerGroups
       tags: [Alerts]
       x-access: read
+      x-acl: Describe on weir:rules
       description: The same, by group.
       parameters:
         - {name: filter, in: query, schema: {type: array, items: {type: string}}}
@@ -56,6 +59,7 @@ paths:
       operationId: setAlertmanagerSilence
       tags: [Alerts]
       x-access: write
+      x-acl: Alter on weir:rules
       description: Adds a silence in Alertmanager's format, or changes the one with its `id`.
       requestBody:
         content:
@@ -69,6 +73,7 @@ paths:
       operationId: listAlertmanagerSilences
       tags: [Alerts]
       x-access: read
+      x-acl: Describe on weir:rules
       description: The silences; with `filter`, those that have these matchers.
       parameters: [{name: filter, in: query, schema: {type: array, items: {type: string}}}]
       responses:
@@ -79,6 +84,7 @@ paths:
       operationId: getAlertmanagerSilence
       tags: [Alerts]
       x-access: read
+      x-acl: Describe on weir:rules
       description: One of them.
       parameters: [{name: id, in: path, required: true, schema: {type: string}, example: 5f2b9c1e}]
       responses:
@@ -88,6 +94,7 @@ paths:
       operationId: endAlertmanagerSilence
       tags: [Alerts]
       x-access: write
+      x-acl: Alter on weir:rules
       description: Ends it.
       parameters: [{name: id, in: path, required: true, schema: {type: string}, example: 5f2b9c1e}]
       responses: {'200': {description: Success., content: {application/json: {schema: {type: object}}}}, default: {$ref: '#/components/responses/Error'}}
@@ -96,6 +103,7 @@ paths:
       operationId: listReceivers
       tags: [Alerts]
       x-access: read
+      x-acl: Describe on weir:rules
       description: The receivers' names.
       responses:
         '200': {description: Success., content: {application/json: {schema: {type: array, items: {type: object, properties: {name: {type: string}}}}}}}
@@ -105,6 +113,7 @@ paths:
       operationId: getAlertmanagerStatus
       tags: [Alerts]
       x-access: read
+      x-acl: Describe on weir:rules
       description: The configuration of notifications, and the version of this API.
       responses:
         '200':

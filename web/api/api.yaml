@@ -4,10 +4,12 @@ info:
   title: Weir
   version: '1'
   description: >-
-    The HTTP API of a node. `x-access` says who may call an operation. Anybody who can reach the port may call those marked `open` and `read`.
-    One marked `write` needs the token in `weir.http.token` or, without that setting, must come from the node's own machine.
+    The HTTP API of a node. If it needs a login (`weir.http.login`), any of the security schemes will do, and `x-acl` names the right that an operation
+    needs; one marked `filtered` leaves out what the user may not see. Without logins, `x-access` says who may call: anybody who can reach the port may call
+    operations marked `open` and `read`, and one marked `write` needs the token in `weir.http.token` or, without that setting, must come from the node's own machine.
 tags:
   - name: Health and metrics
+  - name: Login
   - name: Cluster
   - name: History
     description: >-
@@ -35,10 +37,13 @@ tags:
   - name: Drills
 components:
   securitySchemes:
-    token: {type: http, scheme: bearer, description: The value of `weir.http.token`. Only writes need it.}
+    token: {type: http, scheme: bearer, description: 'The value of `weir.http.token`, which allows everything, or a JSON Web Token as for OAUTHBEARER.'}
+    password: {type: http, scheme: basic, description: A user of PLAIN or SCRAM.}
+    session: {type: apiKey, in: cookie, name: weir_session_PORT, description: Set by `POST /v1/login`. PORT is that of the URL.}
+    certificate: {type: mutualTLS, description: Mapped to a user by `ssl.principal.mapping.rules`.}
   responses:
     Error:
-      description: The request was refused, or has failed.
+      description: The request was refused, or has failed. 401 means that it lacks a login, and 403 a right.
       content:
         application/json:
           schema:
@@ -51,4 +56,4 @@ components:
       content:
         application/json:
           schema: {type: object, properties: {status: {type: string}, errorType: {type: string}, error: {}}}
-security: [{}, {token: []}]
+security: [{}, {token: []}, {password: []}, {session: []}, {certificate: []}]

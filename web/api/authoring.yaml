@@ -5,6 +5,7 @@ paths:
       tags: [Queries]
       description: The declarations of the [topics and jobs' tables](sql.md#topics-as-tables) that the script in `sql` uses without declaring them. `weir sql` asks this.
       x-access: read
+      x-acl: filtered
       requestBody:
         required: true
         content:
@@ -30,6 +31,7 @@ paths:
       tags: [Queries]
       description: The CREATE TABLE that is inferred from a sample of the topic's records, also if a job declares a table of that name.
       x-access: read
+      x-acl: Read on the topic
       parameters:
         - {name: topic, in: path, required: true, schema: {type: string}, example: orders}
       responses:
@@ -45,6 +47,7 @@ paths:
       tags: [Jobs]
       description: Compiles the script in `sql` and returns its plan, without running it. A mistake gets 400 with `line` and `column` (in bytes) in its `error`; a job that lacks tables also gets their `declarations`, and the completed script in `sql`. A script with functions of your own gets 501.
       x-access: read
+      x-acl: filtered
       requestBody:
         required: true
         content:
@@ -80,6 +83,7 @@ paths:
       tags: [Jobs]
       description: The script in `sql` with the options that Apache Flink needs to give the same rows, as `weir job export --flink` prints it. `bootstrap` says where Flink reaches the nodes.
       x-access: read
+      x-acl: none
       requestBody:
         required: true
         content:
@@ -104,6 +108,7 @@ paths:
       tags: [Alerts]
       description: The rule files and the configuration of notifications in force, each with its `version`. Passwords and tokens in the configuration's URLs are shown as `***`.
       x-access: read
+      x-acl: Describe on weir:rules
       responses:
         '200':
           description: The files.
@@ -130,6 +135,7 @@ paths:
       tags: [Alerts]
       description: Applies the body (`application/yaml` or JSON) under the name in `file`; `file=notifications` is the configuration of notifications, whose unchanged URLs with `***` keep their secrets. With `version` (`none` for a new file), the reply is 409 if the file has changed since. `check=true` only checks, and the reply may have `warnings`.
       x-access: write
+      x-acl: Alter on weir:rules
       parameters:
         - {name: file, in: query, required: true, schema: {type: string}, example: example}
         - {name: version, in: query, schema: {type: string}}
@@ -156,6 +162,7 @@ paths:
       tags: [Alerts]
       description: Deletes the rules named in `file`; with `version`, only if they have not changed since.
       x-access: write
+      x-acl: Alter on weir:rules
       parameters:
         - {name: file, in: query, required: true, schema: {type: string}, example: example}
         - {name: version, in: query, schema: {type: string}}

@@ -5,6 +5,8 @@ paths:
       operationId: getDashboard
       tags: [Health and metrics]
       x-access: read
+      x-acl: no login
+      security: []
       description: The dashboard.
       responses: {'200': {description: Success., content: {text/html: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Error'}}
   /healthz:
@@ -12,6 +14,8 @@ paths:
       operationId: getLiveness
       tags: [Health and metrics]
       x-access: open
+      x-acl: no login
+      security: []
       description: 200 while the process serves HTTP. It says nothing about the cluster.
       responses: {'200': {description: Success., content: {text/plain: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Error'}}
   /readyz:
@@ -19,7 +23,10 @@ paths:
       operationId: getReadiness
       tags: [Health and metrics]
       x-access: open
-      description: 503 while the node starts, then 200.
+      x-acl: no login
+      security: []
+      description: 503 while the node starts, then 200. If `cluster` and `node` are the ids of this node, a page of another origin may read the response.
+      parameters: [{name: cluster, in: query, schema: {type: string}}, {name: node, in: query, schema: {type: integer}}]
       responses:
         '200': {description: Success., content: {text/plain: {schema: {type: string}}}}
         '503': {description: The node is starting.}
@@ -29,6 +36,7 @@ paths:
       operationId: getPrometheusLiveness
       tags: [Health and metrics]
       x-access: read
+      x-acl: none
       description: Like `/healthz`, at Prometheus' path.
       responses: {'200': {description: Success., content: {text/plain: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Error'}}
   /-/ready:
@@ -36,6 +44,7 @@ paths:
       operationId: getPrometheusReadiness
       tags: [Health and metrics]
       x-access: read
+      x-acl: none
       description: Like `/readyz`, at Prometheus' path.
       responses: {'200': {description: Success., content: {text/plain: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Error'}}
   /metrics:
@@ -43,6 +52,7 @@ paths:
       operationId: getOwnMetrics
       tags: [Health and metrics]
       x-access: read
+      x-acl: filtered
       description: '[This node''s metrics](metrics.md) in Prometheus'' text format.'
       responses: {'200': {description: Success., content: {text/plain: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Error'}}
   /v1/openapi.json:
@@ -50,6 +60,7 @@ paths:
       operationId: getOpenApi
       tags: [Health and metrics]
       x-access: read
+      x-acl: none
       description: All routes of this page with their parameters, bodies and responses, in OpenAPI 3.1.
       responses:
         '200':
@@ -61,6 +72,7 @@ paths:
       operationId: getCluster
       tags: [Cluster]
       x-access: read
+      x-acl: filtered
       description: A summary of the cluster, its nodes and its recent events.
       responses:
         '200':
@@ -84,6 +96,7 @@ paths:
       operationId: listNodes
       tags: [Cluster]
       x-access: read
+      x-acl: filtered
       description: All nodes.
       responses:
         '200':
@@ -100,6 +113,7 @@ paths:
       operationId: getNode
       tags: [Cluster]
       x-access: read
+      x-acl: filtered
       description: One node.
       parameters: [{name: id, in: path, required: true, schema: {type: integer}, example: 1}]
       responses:
@@ -110,6 +124,7 @@ paths:
       operationId: listTopics
       tags: [Cluster]
       x-access: read
+      x-acl: filtered
       description: All topics.
       responses:
         '200':
@@ -126,6 +141,7 @@ paths:
       operationId: getTopic
       tags: [Cluster]
       x-access: read
+      x-acl: filtered
       description: One topic.
       parameters: [{name: topic, in: path, required: true, schema: {type: string}, example: orders}]
       responses:
@@ -136,6 +152,7 @@ paths:
       operationId: listPartitions
       tags: [Cluster]
       x-access: read
+      x-acl: filtered
       description: The leader and replicas of each partition. `topic` selects one topic.
       parameters: [{name: topic, in: query, schema: {type: string}, example: orders}]
       responses:
@@ -153,6 +170,7 @@ paths:
       operationId: listGroups
       tags: [Cluster]
       x-access: read
+      x-acl: filtered
       description: All groups, with their lag.
       responses:
         '200':
@@ -169,6 +187,7 @@ paths:
       operationId: getGroup
       tags: [Cluster]
       x-access: read
+      x-acl: filtered
       description: One group.
       parameters: [{name: group, in: path, required: true, schema: {type: string}, example: readers}]
       responses:
@@ -179,6 +198,7 @@ paths:
       operationId: openLive
       tags: [Cluster]
       x-access: read
+      x-acl: filtered
       description: >-
         A WebSocket that pushes changes of these documents and of job results; see [the protocol](../web/README.md#the-live-protocol-v1live).
       responses: {'101': {description: The WebSocket is open.}, default: {$ref: '#/components/responses/Error'}}
@@ -187,6 +207,7 @@ paths:
       operationId: checkPeer
       tags: [Cluster]
       x-access: read
+      x-acl: none
       description: >-
         For [a page whose node has failed](history.md#when-the-pages-node-fails): this node's id and whether it is ready, if `cluster` is its
         cluster's id, else 404.
@@ -240,6 +261,7 @@ components:
         retention_bytes: {type: [integer, 'null']}
         cleanup_policy: {type: [string, 'null']}
         min_insync_replicas: {type: [integer, 'null']}
+        denied: {type: array, items: {type: string}, description: The operations on it that the user lacks.}
         states: {type: string}
         bytes_in_rate: {type: [number, 'null']}
         bytes_out_rate: {type: [number, 'null']}
@@ -281,6 +303,7 @@ components:
         protocol: {type: string}
         coordinator: {type: [integer, 'null']}
         generation: {type: [integer, 'null']}
+        denied: {type: array, items: {type: string}, description: The operations on it that the user lacks.}
         lag: {type: [integer, 'null']}
         lag_ms: {type: [integer, 'null']}
         members:

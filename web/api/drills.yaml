@@ -5,6 +5,7 @@ paths:
       tags: [Drills]
       description: Whether [drills](drills.md) are allowed here, or how to allow them; the faults that can be chosen; and the kept runs, newest first.
       x-access: read
+      x-acl: Describe on weir:drills
       responses:
         '200':
           description: The runs come without `rounds`, `timeline`, `throughput` and `stalls`.
@@ -32,6 +33,7 @@ paths:
       tags: [Drills]
       description: Starts a drill on this local cluster, in a process of its own. 403 without `weir.drills.dir`; 409 while another drill runs or a node is down.
       x-access: write
+      x-acl: Alter on weir:drills
       requestBody:
         required: true
         content:
@@ -59,6 +61,7 @@ paths:
       tags: [Drills]
       description: The report and the timeline of a drill, or what there is of them while it runs. 403 without `weir.drills.dir`.
       x-access: read
+      x-acl: Describe on weir:drills
       parameters:
         - {name: id, in: path, required: true, schema: {type: integer}, example: 1}
       responses:
@@ -74,6 +77,7 @@ paths:
       tags: [Drills]
       description: Asks a running drill to end its fault and to report. 403 without `weir.drills.dir`; 409 if it is over.
       x-access: write
+      x-acl: Alter on weir:drills
       parameters:
         - {name: id, in: path, required: true, schema: {type: integer}, example: 1}
       responses:

@@ -5,6 +5,7 @@ paths:
       operationId: appendEntityEvents
       tags: [Events]
       x-access: write
+      x-acl: Write on the topic
       description: >-
         Appends 1 to 1,000 `events`, all or none. Each has a `type`, `data` (any JSON) and optionally an `id`. `expected_version` makes the append
         conditional.
@@ -28,6 +29,7 @@ paths:
       operationId: readEntityEvents
       tags: [Events]
       x-access: read
+      x-acl: Read on the topic
       description: >-
         The events after the version `after`, oldest first. `limit` is 100 by default and at most 1,000; `more` says whether others follow.
       parameters:
@@ -50,6 +52,7 @@ paths:
       operationId: storeEntitySnapshot
       tags: [Events]
       x-access: write
+      x-acl: Write on the topic
       description: 'Stores `{"version":…,"data":…}`: the state after the event with that version.'
       parameters:
         - {name: topic, in: path, required: true, schema: {type: string}, example: orders}
@@ -66,6 +69,7 @@ paths:
       operationId: readEntitySnapshot
       tags: [Events]
       x-access: read
+      x-acl: Read on the topic
       description: The newest snapshot and the events since.
       parameters:
         - {name: topic, in: path, required: true, schema: {type: string}, example: orders}

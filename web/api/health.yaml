@@ -7,6 +7,7 @@ paths:
         The [diagnosis](health.md) of the cluster: its status, and its problems with their next steps, worst first.
         The response is 200 also when the cluster is ill.
       x-access: read
+      x-acl: filtered
       responses:
         '200':
           description: The diagnosis.

@@ -5,6 +5,7 @@ paths:
       operationId: listHistory
       tags: [History]
       x-access: read
+      x-acl: filtered
       description: The cluster's `events`.
       parameters:
         - {name: from_ms, in: query, schema: {type: integer}, example: 0}
@@ -25,6 +26,7 @@ paths:
       operationId: listAuditedActions
       tags: [History]
       x-access: read
+      x-acl: Describe on weir:audit
       description: The `actions` of the audit log.
       parameters:
         - {name: from_ms, in: query, schema: {type: integer}, example: 0}

@@ -5,6 +5,7 @@ paths:
       operationId: sendMetrics
       tags: [Sending metrics]
       x-access: write
+      x-acl: Write on the topic of metrics
       description: Samples as JSON or `application/x-ndjson`, or OpenTelemetry's OTLP as JSON or `application/x-protobuf`.
       requestBody:
         content:
@@ -19,6 +20,7 @@ paths:
       operationId: sendOtlpMetrics
       tags: [Sending metrics]
       x-access: write
+      x-acl: Write on the topic of metrics
       description: OTLP, at Prometheus' path.
       requestBody:
         content:
@@ -32,6 +34,7 @@ paths:
       operationId: remoteWrite
       tags: [Sending metrics]
       x-access: write
+      x-acl: Write on the topic of metrics
       description: Prometheus remote write 1.0 or 2.0.
       requestBody: {content: {application/x-protobuf: {}}}
       responses: {'204': {description: Stored.}, default: {$ref: '#/components/responses/Error'}}
@@ -40,6 +43,7 @@ paths:
       operationId: listTargets
       tags: [Sending metrics]
       x-access: read
+      x-acl: Describe on the cluster
       description: The [scrape targets](monitoring.md#scraping) of all nodes, with their health. `state` and `scrapePool` select some.
       parameters: [{name: state, in: query, schema: {type: string}}, {name: scrapePool, in: query, schema: {type: string}}]
       responses:
@@ -59,6 +63,7 @@ paths:
       operationId: listOwnTargets
       tags: [Sending metrics]
       x-access: read
+      x-acl: Describe on the cluster
       description: 'For other nodes: the targets that this one scrapes. Its form may change.'
       responses: {'200': {description: Success., content: {'*/*': {}}}, default: {$ref: '#/components/responses/Error'}}
   /v1/targets/resume:
@@ -66,6 +71,7 @@ paths:
       operationId: resumeTargets
       tags: [Sending metrics]
       x-access: write
+      x-acl: Alter on the cluster
       description: Tries the targets again that were paused after a crash.
       responses:
         '200': {description: Success., content: {application/json: {schema: {type: object, required: [resumed], properties: {resumed: {type: integer}}}}}}

@@ -5,6 +5,7 @@ paths:
       operationId: listJobs
       tags: [Jobs]
       x-access: read
+      x-acl: Describe on weir:jobs
       description: All jobs.
       responses:
         '200':
@@ -20,6 +21,7 @@ paths:
       operationId: startJob
       tags: [Jobs]
       x-access: write
+      x-acl: Alter on weir:jobs
       description: >-
         Starts a job. The body has `sql`, and optionally `name` and an `id` that makes the request safe to repeat. 201: it runs or has finished.
         202: it is stored, and `status.waiting_for` says what it waits for, or it has not started within 20 s. 400: the script is refused. 409: the
@@ -45,6 +47,7 @@ paths:
       operationId: getJob
       tags: [Jobs]
       x-access: read
+      x-acl: Describe on weir:jobs
       description: One job.
       parameters: [{name: job, in: path, required: true, schema: {type: string}, example: copy}]
       responses:
@@ -54,6 +57,7 @@ paths:
       operationId: dropJob
       tags: [Jobs]
       x-access: write
+      x-acl: Alter on weir:jobs
       description: Drops the job and its state. Its output stays.
       parameters:
         - {name: job, in: path, required: true, schema: {type: string}, example: copy}
@@ -67,6 +71,7 @@ paths:
       operationId: getJobDetails
       tags: [Jobs]
       x-access: read
+      x-acl: Describe on weir:jobs
       description: >-
         `jobs` with their full statuses, and `savepoints`, including every change that was acknowledged. `job` and `savepoint` select one;
         `scripts=true` adds the scripts.
@@ -91,6 +96,7 @@ paths:
       operationId: takeSavepoint
       tags: [Jobs]
       x-access: write
+      x-acl: Alter on weir:jobs
       description: >-
         Takes a savepoint, which then replaces one of the same name. 201: it is taken. 202: it is `pending`, after 20 s or with `wait=false`.
       parameters:
@@ -108,6 +114,7 @@ paths:
       operationId: dropSavepoint
       tags: [Jobs]
       x-access: write
+      x-acl: Alter on weir:jobs
       description: Drops a savepoint.
       parameters: [{name: savepoint, in: path, required: true, schema: {type: string}, example: kept}]
       responses:
@@ -118,6 +125,7 @@ paths:
       operationId: pauseJob
       tags: [Jobs]
       x-access: write
+      x-acl: Alter on weir:jobs
       description: Pauses the job.
       parameters:
         - {name: job, in: path, required: true, schema: {type: string}, example: copy}
@@ -131,6 +139,7 @@ paths:
       operationId: resumeJob
       tags: [Jobs]
       x-access: write
+      x-acl: Alter on weir:jobs
       description: >-
         Resumes it. The optional body has `skip` (a number of records), `offset`, `ignore_errors`, `skip_lost` and `state_bytes_max`, like the
         options of `weir job resume`.
@@ -158,6 +167,7 @@ paths:
       operationId: getResultRows
       tags: [Jobs]
       x-access: read
+      x-acl: filtered
       description: Recent result rows. `job` selects one job, and `range_ms` limits their age.
       parameters: [{name: job, in: query, schema: {type: string}}, {name: range_ms, in: query, schema: {type: integer}}]
       responses:
@@ -175,6 +185,7 @@ paths:
       operationId: getNewestResults
       tags: [Jobs]
       x-access: read
+      x-acl: filtered
       description: '[The newest results and alerts](monitoring.md#request-metrics-for-services) in one document.'
       responses:
         '200':
@@ -196,6 +207,9 @@ components:
         error: {type: [string, 'null']}
         sql: {type: string}
         output_topic: {type: string}
+        input_topics: {type: array, items: {type: string}}
+        output_topics: {type: array, items: {type: string}}
+        owner: {type: [string, 'null']}
         node: {type: [integer, 'null']}
         created_ms: {type: [integer, 'null']}
         started_ms: {type: [integer, 'null']}

@@ -5,6 +5,7 @@ paths:
       tags: [Cluster]
       description: What each broker holds, the partitions that are [moving](moves.md), and their throttle. Needs the controller.
       x-access: read
+      x-acl: Describe on the cluster
       responses:
         '200':
           description: The nodes and the moves.
@@ -15,6 +16,7 @@ paths:
       tags: [Cluster]
       description: Balances the cluster, or drains the node `drain`. Returns the plan once its moves have started; the cluster finishes them by itself.
       x-access: write
+      x-acl: Alter on the cluster
       requestBody:
         required: true
         content:
@@ -35,6 +37,7 @@ paths:
       tags: [Cluster]
       description: Cancels all moves. A node that was being drained returns to service.
       x-access: write
+      x-acl: Alter on the cluster
       responses:
         '200':
           description: What was cancelled.
@@ -46,6 +49,7 @@ paths:
       tags: [Cluster]
       description: The plan for balancing, or for draining the node `drain`. Changes nothing. 409 if a partition would lose a replica, or a disk is too small.
       x-access: read
+      x-acl: Describe on the cluster
       parameters:
         - {name: drain, in: query, schema: {type: integer}}
       responses:
@@ -59,6 +63,7 @@ paths:
       tags: [Cluster]
       description: Sets the throttle of the moves that are under way. It ends with them.
       x-access: write
+      x-acl: AlterConfigs on the cluster
       requestBody:
         required: true
         content:
@@ -80,6 +85,7 @@ paths:
       tags: [Cluster]
       description: Lets a drained node get replicas again, and cancels the moves off it.
       x-access: write
+      x-acl: AlterConfigs on the cluster
       parameters:
         - {name: node, in: path, required: true, schema: {type: integer}, example: 1}
       responses:

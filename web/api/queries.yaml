@@ -5,6 +5,7 @@ paths:
       operationId: query
       tags: [Queries]
       x-access: read
+      x-acl: filtered
       description: PromQL in `query`, or a SELECT in `sql`; see [the parameters](promql.md#over-http).
       parameters:
         - {name: query, in: query, schema: {type: string}, example: queue}
@@ -37,6 +38,7 @@ paths:
       operationId: queryByForm
       tags: [Queries]
       x-access: read
+      x-acl: filtered
       x-same-as-get: true
       description: The same as GET, with the parameters in a form.
       requestBody:
@@ -77,6 +79,7 @@ paths:
       operationId: listQueryFunctions
       tags: [Queries]
       x-access: read
+      x-acl: none
       description: The names of the PromQL functions, for completion.
       responses:
         '200': {description: Success., content: {application/json: {schema: {type: array, items: {type: string}}}}}
@@ -86,6 +89,7 @@ paths:
       operationId: listQueryTables
       tags: [Queries]
       x-access: read
+      x-acl: filtered
       description: The names that a SELECT can use, for completion.
       responses:
         '200':
@@ -105,6 +109,7 @@ paths:
       operationId: queryInstant
       tags: [Queries]
       x-access: read
+      x-acl: filtered
       description: 'The value of `query` at `time` (default: the present).'
       parameters: [{name: query, in: query, required: true, schema: {type: string}, example: queue}, {name: time, in: query, schema: {type: string}}]
       responses:
@@ -118,6 +123,7 @@ paths:
       operationId: queryInstantByForm
       tags: [Queries]
       x-access: read
+      x-acl: filtered
       x-same-as-get: true
       description: The same as GET, with the parameters in a form.
       requestBody:
@@ -135,6 +141,7 @@ paths:
       operationId: queryRange
       tags: [Queries]
       x-access: read
+      x-acl: filtered
       description: Its values from `start` to `end`, every `step`.
       parameters:
         - {name: query, in: query, required: true, schema: {type: string}, example: '1'}
@@ -152,6 +159,7 @@ paths:
       operationId: queryRangeByForm
       tags: [Queries]
       x-access: read
+      x-acl: filtered
       x-same-as-get: true
       description: The same as GET, with the parameters in a form.
       requestBody:
@@ -171,6 +179,7 @@ paths:
       operationId: listSeries
       tags: [Queries]
       x-access: read
+      x-acl: filtered
       description: The series that `match[]` selects, optionally between `start` and `end`.
       parameters:
         - {name: 'match[]', in: query, required: true, schema: {type: array, items: {type: string}}, example: [queue]}
@@ -190,6 +199,7 @@ paths:
       operationId: listSeriesByForm
       tags: [Queries]
       x-access: read
+      x-acl: filtered
       x-same-as-get: true
       description: The same as GET, with the parameters in a form.
       requestBody:
@@ -212,6 +222,7 @@ paths:
       operationId: listLabels
       tags: [Queries]
       x-access: read
+      x-acl: filtered
       description: Label names. `match[]`, `start` and `end` are optional.
       parameters:
         - {name: 'match[]', in: query, schema: {type: array, items: {type: string}}, example: [queue]}
@@ -228,6 +239,7 @@ paths:
       operationId: listLabelsByForm
       tags: [Queries]
       x-access: read
+      x-acl: filtered
       x-same-as-get: true
       description: The same as GET, with the parameters in a form.
       requestBody:
@@ -247,6 +259,7 @@ paths:
       operationId: listLabelValues
       tags: [Queries]
       x-access: read
+      x-acl: filtered
       description: The values of a label, with the same parameters.
       parameters:
         - {name: label, in: path, required: true, schema: {type: string}, example: node}
@@ -265,6 +278,7 @@ paths:
       operationId: getMetricMetadata
       tags: [Queries]
       x-access: read
+      x-acl: none
       description: The types and descriptions of Weir's own metrics. `metric` selects one.
       parameters: [{name: metric, in: query, schema: {type: string}}]
       responses:
@@ -277,6 +291,7 @@ paths:
       operationId: listExemplars
       tags: [Queries]
       x-access: read
+      x-acl: none
       description: Always empty, because exemplars are not stored.
       responses:
         '200':
@@ -288,6 +303,7 @@ paths:
       operationId: formatQuery
       tags: [Queries]
       x-access: read
+      x-acl: none
       description: '`query`, formatted.'
       parameters: [{name: query, in: query, required: true, schema: {type: string}, example: '1'}]
       responses:
@@ -299,6 +315,7 @@ paths:
       operationId: formatQueryByForm
       tags: [Queries]
       x-access: read
+      x-acl: none
       x-same-as-get: true
       description: The same as GET, with the parameters in a form.
       requestBody: {content: {application/x-www-form-urlencoded: {schema: {type: object, properties: {query: {type: string}}}, example: {query: '1'}}}}
@@ -312,6 +329,7 @@ paths:
       operationId: getBuildInfo
       tags: [Queries]
       x-access: read
+      x-acl: none
       description: The version, as Grafana asks for it.
       responses:
         '200':

@@ -4,6 +4,7 @@ paths:
       operationId: searchRecords
       tags: [Records]
       x-access: read
+      x-acl: Read on the topic
       description: >-
         Searches a topic on the node and streams what it finds: by default the newest 100 records, and with `from` the oldest from there on.
         A parameter without a value is ignored, and an unknown one is refused. See [records.md](records.md#over-http).
@@ -57,6 +58,7 @@ paths:
       operationId: writeRecords
       tags: [Records]
       x-access: write
+      x-acl: Write on the topic
       description: >-
         Writes records to an existing topic, and responds when all in-sync replicas have them. It takes what a search gave.
         If only some were written, the error comes with `records`, in which the others are null.

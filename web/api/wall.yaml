@@ -5,6 +5,7 @@ paths:
       tags: [Dashboard]
       description: The [panels](dashboard.md#panels) of the wall, in their order.
       x-access: read
+      x-acl: filtered
       responses:
         '200':
           description: The panels.
@@ -21,6 +22,7 @@ paths:
       tags: [Dashboard]
       description: Pins `query` to the wall, unless it cannot run. With an `id` of your choice, the request is safe to repeat.
       x-access: write
+      x-acl: Alter on weir:panels
       requestBody:
         required: true
         content:
@@ -42,6 +44,7 @@ paths:
       tags: [Dashboard]
       description: Gives a panel another `position`; the first is 1.
       x-access: write
+      x-acl: Alter on weir:panels
       parameters:
         - {name: id, in: path, required: true, schema: {type: string}, example: connections}
       requestBody:
@@ -67,6 +70,7 @@ paths:
       tags: [Dashboard]
       description: Changes the fields that the body has. A new `query` is tried first.
       x-access: write
+      x-acl: Alter on weir:panels
       parameters:
         - {name: id, in: path, required: true, schema: {type: string}, example: connections}
       requestBody:
@@ -87,6 +91,7 @@ paths:
       tags: [Dashboard]
       description: Removes a panel, and returns it.
       x-access: write
+      x-acl: Alter on weir:panels
       parameters:
         - {name: id, in: path, required: true, schema: {type: string}, example: connections}
       responses:
@@ -104,6 +109,7 @@ paths:
         The rows of a job whose windows end after `from_ms` and up to `to_ms`, read from its topic. The windows of a key that end in
         one `step_ms` become one row, with the `mean` and `max` of each column.
       x-access: read
+      x-acl: Describe on weir:jobs
       parameters:
         - {name: job, in: path, required: true, schema: {type: string}, example: service_metrics}
         - {name: table, in: query, description: "The job's output; by default its first.", schema: {type: string}}
@@ -143,6 +149,7 @@ paths:
         The input records [behind the window](dashboard.md#the-records-behind-a-point) from `start_ms` to `end_ms`: those that were
         `counted`, and those that came `late`. `key.COLUMN=VALUE` restricts them to a key.
       x-access: read
+      x-acl: Describe on weir:jobs
       parameters:
         - {name: job, in: path, required: true, schema: {type: string}, example: service_metrics}
         - {name: table, in: query, description: "The job's output; by default its first.", schema: {type: string}}

@@ -1,0 +1,122 @@
+// The page of a secured cluster, for its admin and for a user with few rights.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test, until, withCluster } from '../real_cluster.mjs';
+
+const script = `CREATE TABLE a (ts TIMESTAMP_LTZ(3) METADATA FROM 'timestamp', n INT, WATERMARK FOR ts AS ts)
+  WITH ('connector' = 'kafka', 'topic' = 'shop.orders', 'format' = 'json');
+CREATE TABLE b (window_start TIMESTAMP(3), window_end TIMESTAMP(3), n BIGINT)
+  WITH ('connector' = 'kafka', 'topic' = 'shop.counts', 'format' = 'json');
+INSERT INTO b SELECT window_start, window_end, COUNT(*)
+  FROM TABLE(TUMBLE(TABLE a, DESCRIPTOR(ts), INTERVAL '1' SECOND)) GROUP BY window_start, window_end;`;
+
+await withCluster(['--secure'], async ({ dir, weir, page, go, url, look }) => {
+  const passwords = {
+    admin: /password="([^"]+)"/.exec(readFileSync(join(dir, 'client.properties'), 'utf8'))[1],
+    alice: 'alice-secret',
+  };
+  const button = (name) => page.getByRole('button', { name, exact: true });
+  const tab = (name) => page.locator('.top nav').getByRole('link', { name }).click();
+  const shown = () => page.locator('body').innerText();
+  const logIn = async (user, password = passwords[user]) => {
+    await page.getByLabel('User name').fill(user);
+    await page.getByLabel('Password').fill(password);
+    await button('Log in').click();
+  };
+  const refused = [];
+  page.on('response', (response) => response.status() === 403 && refused.push(response.url()));
+
+  for (const topic of ['shop.orders', 'payroll']) await weir(['topic', 'create', topic, '-p', 2]);
+  await weir(['produce', 'shop.orders'], '{"n":1}\n');
+  await weir(['group', 'seek', 'payroll-readers', '--topic', 'payroll', '--to-earliest', '--yes']);
+  await weir(['sql', '--name', 'counts', '-e', script]);
+  await weir(['user', 'add', 'alice', '--password-stdin'], passwords.alice);
+
+  await test('the admin logs in, and gets the page that was asked for', async () => {
+    await go('/topics/payroll?order=oldest');
+    await logIn('admin', 'wrong');
+    await page.getByRole('alert').getByText('The user name or the password is wrong.').waitFor();
+    await look('login');
+    await logIn('admin');
+    await page.getByRole('heading', { name: 'payroll' }).waitFor();
+    assert.equal(page.url(), `${url()}/topics/payroll?order=oldest`);
+    assert.equal(await page.evaluate(() => document.cookie), '');
+    await go('/jobs/counts');
+    await page.getByText('owned by admin').waitFor();
+    await look('admin');
+  });
+
+  await test('a user without rights gets calm pages without any name', async () => {
+    await button('Log out').click();
+    await logIn('alice');
+    for (const [name, text] of [
+      ['Jobs', 'weir acl allow alice --view jobs'],
+      ['Wall', 'No topics that you may see'],
+      ['Cluster', 'need Describe on the cluster'],
+      ['Replication', 'No topics that you may see'],
+      ['Groups', 'No consumer groups that you may see'],
+      ['Alerts', 'weir acl allow alice --view rules'],
+      ['Drills', 'weir acl allow alice --view drills'],
+      ['History', 'node 2 is up'],
+      ['Topics', 'No topics that you may see'],
+    ]) {
+      await tab(name);
+      await page.getByText(text).first().waitFor();
+      assert.doesNotMatch(await shown(), /payroll|shop\.|counts|__weir/, name);
+      assert.equal(await page.locator('.error').count(), 0, name);
+      if (['Jobs', 'Wall', 'Cluster'].includes(name)) await look(`nothing-${name.toLowerCase()}`);
+    }
+    assert.equal(await button('New topic').count(), 0);
+    assert.deepEqual(refused, []);
+  });
+
+  await test('the open page gains and loses what the ACLs change', async () => {
+    const shop = ['alice', '--topic', 'shop.', '--prefix', '--operation'];
+    await weir(['acl', 'allow', ...shop, 'Describe']);
+    await weir(['acl', 'allow', 'alice', '--view', 'jobs']);
+    await page.getByRole('link', { name: 'shop.orders' }).click();
+    await page.getByText('Records need Read on this topic.').waitFor();
+    await page.getByRole('link', { name: 'counts' }).waitFor();
+    await look('topic-described');
+    await weir(['acl', 'allow', ...shop, 'Read']);
+    await page.locator('.records').getByText('"n"').waitFor();
+    assert.equal(await page.locator('.title-actions button').count(), 0);
+    await page.getByRole('link', { name: 'counts' }).click();
+    await button('Export to Flink').waitFor();
+    assert.equal(await page.locator('.job-tools button').count(), 1);
+    await tab('Wall');
+    await page.locator('.wall .charts').waitFor();
+    await look('wall-limited');
+    await go('/topics/shop.orders');
+    await page.locator('.records').getByText('"n"').waitFor();
+    assert.deepEqual(refused, []);
+    await weir(['acl', 'rm', 'alice', '--topic', 'shop.', '--prefix', '--yes']);
+    await page.getByText('or you may not see it').waitFor();
+  });
+
+  await test('a session that ends keeps what was typed', async () => {
+    await weir(['acl', 'allow', 'alice', '--topic', 'mine', '--operation', 'Create']);
+    await tab('Topics');
+    await button('New topic').click();
+    await page.locator('input[name=name]').fill('mine');
+    await weir(['user', 'passwd', 'alice', '--password-stdin'], (passwords.alice = 'another-secret'));
+    await page.getByText('Your session has ended.').waitFor();
+    await look('again');
+    await logIn('alice');
+    await page.locator('.connection.live').waitFor();
+    assert.equal(await page.locator('input[name=name]').inputValue(), 'mine');
+    await page.locator('input[name=name]').fill('other');
+    await button('Create').click();
+    await page.getByRole('alert').getByText('weir acl allow').waitFor();
+    await button('Cancel').click();
+  });
+
+  await test('the page leaves a killed node, and asks for the login there', async () => {
+    await weir(['cluster', 'kill', 1]);
+    await page.getByText('Node 1 does not respond').waitFor();
+    await logIn('alice');
+    await page.getByText('No topics that you may see').waitFor();
+    await until('another node', () => [2, 3].some((node) => page.url() === `${url(node)}/topics`));
+  });
+});
