@@ -97,7 +97,7 @@ def views(user, now):
         "/v1/alerts/latest", "/v1/alerts/rules", "/api/v1/rules", "/api/v1/alerts", "/api/v2/alerts", "/api/v2/alerts/groups",
         "/api/v1/label/k/values", "/api/v1/label/topic/values")}
     out["series"] = user.get("/api/v1/query", query='{__name__=~".+"}')
-    for topic in ("counts", "metrics", "alerts", "__weir_metrics", "__weir_jobs", "__weir_alerts", "__weir_events"):
+    for topic in ("counts", "metrics", "alerts", "__weir_metrics", "__weir_jobs", "__weir_alerts", "__weir_history"):
         out[topic] = user.get("/v1/query", sql=f"SELECT * FROM `{topic}`")
     out["live"] = user.live()
     return out
@@ -144,7 +144,7 @@ def no_path_leads_to_a_forbidden_topic():
                 assert MARKER in text, f"{path}: {text[:2000]}"
 
         seen = views(eve, now)
-        seen |= {words: eve.weir(*words.split()) for words in ("job ls", "job show fail", "job export count", "job savepoints", "alert ls", "health", "history")}
+        seen |= {words: eve.weir(*words.split()) for words in ("job ls", "job show fail", "job export count", "job savepoints", "alert ls", "health")}
         seen["tables"] = eve.weir("sql", "-e", "SHOW TABLES")
         seen["savepoint"] = eve.call("POST", "/v1/jobs", {"sql": "SET 'execution.savepoint.path' = 'saved';" + counting("metrics", "loot")})
         seen["test"] = eve.call("POST", "/v1/alerts/test/60", rules("{alert: T, expr: counts_n}"))
