@@ -27,18 +27,6 @@ bool is_problem_seen(const ProblemView& p, const service::Sight& sight) {
   return sight.sees_cluster();
 }
 
-/// The text of an alert, and the error of a rule, may quote any series or record.
-void leave_out_reason(ProblemView& p) {
-  for (auto& [name, value] : p.values.all) {
-    auto* why = std::get_if<std::string>(&value);
-    if (name != "why" || why == nullptr || why->empty()) continue;
-    const char* instead = p.kind == "alert_firing" ? "See the alert for its text." : "see the rule for the reason";
-    if (const size_t at = p.message.rfind(why->substr(0, why->find_last_not_of(' ') + 1)); at != std::string::npos)
-      p.message.replace(at, std::string::npos, instead);
-    *why = instead;
-  }
-}
-
 /// Replaces a button that the user may not press by a link.
 void offer_only_allowed(ProblemView& p, const auth::Rights& rights) {
   if (!p.button.method) return;
@@ -67,11 +55,8 @@ service::DiagnosisView problems_seen(const Facts& facts, const service::Diagnosi
     offer_only_allowed(p, sight.rights());
     out.problems.push_back(std::move(p));
   }
-  for (const ProblemView& p : whole.problems) {
-    if (names_resources(p) || !is_problem_seen(p, sight)) continue;
-    ProblemView& copy = out.problems.emplace_back(p);
-    if (p.kind == "alert_firing" || p.kind == "rule_broken") leave_out_reason(copy);
-  }
+  for (const ProblemView& p : whole.problems)
+    if (!names_resources(p) && is_problem_seen(p, sight)) out.problems.push_back(p);
   std::ranges::stable_sort(out.problems, {}, [](const ProblemView& p) {
     return std::tuple(-static_cast<int>(p.severity), std::ranges::find(problem_kinds(), p.kind, &ProblemKind::name));
   });

@@ -31,6 +31,7 @@ export const en = {
   hiddenRecords: 'Records need Read on this topic.',
   hiddenSettings: 'Settings need DescribeConfigs on this topic.',
   hiddenUsers: 'Only groups and jobs that you may see are listed.',
+  stopped: 'stopped',
   jobOwner: 'Owner',
   jobOwnedBy: 'owned by {user}',
 };
@@ -67,6 +68,7 @@ export const zh: Record<keyof typeof en, string> = {
   hiddenRecords: '查看记录需要此主题的 Read 权限。',
   hiddenSettings: '查看设置需要此主题的 DescribeConfigs 权限。',
   hiddenUsers: '只列出你可以查看的消费组和作业。',
+  stopped: '已停止',
   jobOwner: '所有者',
   jobOwnedBy: '所有者 {user}',
 };
