@@ -40,9 +40,12 @@ Status format(const FormatArgs& args) {
   TRY_ASSIGN(auto config, main::load_config(args.file, {}));
   if (args.cluster_id.empty())
     return Error(ErrorCode::invalid_argument, "format", "-t CLUSTER_ID is missing; `weir uuid` creates one");
-  if (!Uuid::parse(args.cluster_id)) {
+  std::string url_safe = args.cluster_id;  // scripts that work with Kafka also use the standard alphabet
+  std::ranges::replace(url_safe, '+', '-');
+  std::ranges::replace(url_safe, '/', '_');
+  if (!Uuid::parse(url_safe)) {
     return Error(ErrorCode::invalid_argument, "format",
-                 fmt::format("-t {}: not a cluster id (22 characters of URL-safe base64); `weir uuid` creates one",
+                 fmt::format("-t {}: not a cluster id (22 characters of base64); `weir uuid` creates one",
                              args.cluster_id));
   }
   std::string why;
