@@ -96,7 +96,7 @@ void warn_of_denials(const AclSet& grants, const AclSet& all) {
         std::ranges::any_of(grants, [&](const auto& g) { return overrides(acl, g); }))
       denials.insert(acl);
   if (denials.empty()) return;
-  fmt::print(stderr, "weir: these denials win over it until `weir acl rm --effect deny` removes them:\n{}",
+  fmt::print(stderr, "weir: these denials win over it until `weir acl rm USER --effect deny` removes them:\n{}",
              acl_table(denials));
 }
 

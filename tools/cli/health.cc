@@ -8,6 +8,7 @@
 #include "base/text/duration.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/diagnosis_report.h"
+#include "tools/cli/node_storage.h"
 #include "tools/cli/session.h"
 
 /// `weir health`: the diagnosis of the cluster, with an exit code for scripts.
@@ -60,6 +61,8 @@ int show_health(const HealthArgs& args) {
     const int code = report_status(diagnosis.error());
     return diagnosis.code() == ErrorCode::request_timed_out ? exit_code_of(ErrorCode::connection_failed) : code;
   }
+  if (diagnosis->status == "ok" && !may_describe_cluster(*client))
+    fmt::print(stderr, "weir: this user lacks Describe on the cluster, and sees only some of its problems\n");
   const auto ill = std::ranges::count_if(diagnosis->problems, [](const auto& p) { return p.severity != "info"; });
   if (args.cluster.json)
     fmt::print("{}\n", diagnosis->json);

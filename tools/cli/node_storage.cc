@@ -10,15 +10,14 @@ namespace {
 
 constexpr int kNodeTimeoutMs = 2'000;
 
-/// Asked first, because the nodes would log each denial.
+}  // namespace
+
 bool may_describe_cluster(client::Client& client) {
   if (!client.options().connection.has_identity()) return true;
   const auto cluster = client.call_any<wire::DescribeClusterRequest, wire::DescribeClusterResponse>(
       {.include_cluster_authorized_operations = true});
   return !cluster || (cluster->cluster_authorized_operations & 1 << int(auth::Operation::describe)) != 0;
 }
-
-}  // namespace
 
 int64_t NodeStorage::damaged_on(BrokerId node) const {
   return std::ranges::count_if(damaged, [&](const auto& entry) { return std::ranges::count(entry.second, node) > 0; });
@@ -34,7 +33,7 @@ NodeStorage ask_for_storage(client::ClientOptions options) {
   auto metadata = client.metadata(std::vector<std::string>());
   if (!metadata) return {};
   std::ranges::sort(metadata->brokers, {}, [](const auto& b) { return b.node_id; });
-  const bool may_ask = may_describe_cluster(client);
+  const bool may_ask = may_describe_cluster(client);  // the nodes would log each denial
   NodeStorage out;
   for (const auto& b : metadata->brokers) {
     if (!may_ask) {

@@ -24,4 +24,7 @@ struct NodeStorage {
 /// Asks every node that is up, and waits at most two seconds for each.
 NodeStorage ask_for_storage(client::ClientOptions options);
 
+/// Whether the user has Describe on the cluster, without which nodes tell little about themselves. True if unknown.
+bool may_describe_cluster(client::Client& client);
+
 }  // namespace weir::cli

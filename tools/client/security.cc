@@ -106,6 +106,8 @@ Status check_all_have_effect(const config::Values& settings) {
 }
 
 Result<CommandConfig> command_config_in(std::string_view bytes, const std::string& path) {
+  if (bytes.starts_with("-----BEGIN "))
+    return bad_client_setting("this is PEM; --command-config takes a client's properties, which name such files");
   TRY_ASSIGN(const config::Values all, config::parse_properties(bytes));
   config::Values used;
   for (const auto& [key, value] : all) {

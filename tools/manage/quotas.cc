@@ -57,8 +57,14 @@ Result<double> parse_quota(const std::string& key, const std::string& text) {
 }
 
 std::string quota_text(const std::string& key, double value) {
-  if (is_byte_rate(key)) return config::with_unit(kCountsBytes, fmt::format("{:.0f}", value)) + "/s";
-  return fmt::format("{}{}", value, key == auth::kRequestPercentage ? "%" : "/s");
+  if (!is_byte_rate(key)) return fmt::format("{}{}", value, key == auth::kRequestPercentage ? "%" : "/s");
+  std::string shortest = config::with_unit(kCountsBytes, fmt::format("{:.0f}", value));
+  if (!shortest.ends_with('B')) shortest += 'B';
+  for (const auto& [unit, bytes] : {std::pair("KB", 1e3), std::pair("MB", 1e6), std::pair("GB", 1e9)}) {
+    const std::string decimal = fmt::format("{:.0f}{}", value / bytes, unit);
+    if (std::fmod(value, bytes) == 0 && decimal.size() < shortest.size()) shortest = decimal;
+  }
+  return shortest + "/s";
 }
 
 Result<auth::QuotaTable> list_quotas(client::Client& client) {
