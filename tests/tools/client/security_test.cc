@@ -63,6 +63,7 @@ TEST(CommandConfig, RefusesMisspelledKeysOfSecurity) {
   EXPECT_THAT(refusal_of("ssl.trustore.type=PEM"), HasSubstr("did you mean ssl.truststore.type?"));
   EXPECT_THAT(refusal_of("sasl.user=alice"), HasSubstr("unknown key sasl.user"));
   EXPECT_THAT(refusal_of("security.protocol=TLS"), HasSubstr("SASL_SSL"));
+  EXPECT_THAT(refusal_of("-----BEGIN CERTIFICATE-----\n"), HasSubstr("this is PEM"));
 }
 
 TEST(CommandConfig, RefusesSettingsThatTheProtocolLeavesWithoutEffect) {

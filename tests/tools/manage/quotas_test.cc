@@ -14,6 +14,7 @@ TEST(QuotaValues, HaveUnitsAndComeBackAsTheyAreShown) {
     EXPECT_EQ(*parse_quota(key, text), value) << text;
     EXPECT_EQ(*parse_quota(key, quota_text(key, value)), value) << text;
   }
+  EXPECT_EQ(quota_text(auth::kProducerByteRate, 2e6), "2MB/s");
 }
 
 TEST(QuotaValues, NonsenseIsRefused) {
