@@ -35,8 +35,8 @@ class MutationTab {
   /// Adds the errors of `refused` to the response. False: nothing else was asked for, so it has responded.
   template <class Request, class Response, class Results>
   bool finish(const Request& refused, bool rest, Results Response::*results, Reply<Response>& reply) {
-    auto errors = replication::refuse<Response>(refused, ErrorCode::throttling_quota_exceeded,
-                                                "The throttling quota has been exceeded.");
+    auto errors = replication::refuse<Response>(refused, ErrorCode::throttling_quota_exceeded);
+    for (auto& error : errors.*results) error.error_message.reset();  // as in Kafka
     if (!rest && !(errors.*results).empty()) {
       reply(std::move(errors));
       return false;
@@ -137,7 +137,9 @@ bool limit(const BillPtr& bill, wire::MetadataRequest& body, Reply<wire::Metadat
   if (missing.empty()) return true;
   reply = [bill, missing = std::move(missing), send = std::move(reply)](wire::MetadataResponse response) {
     size_t made = 0;
-    for (const auto& topic : response.topics) made += missing.count(topic.name.value_or("")) * topic.partitions.size();
+    for (const std::string& name : missing) {  // the response does not always show them
+      if (const auto* topic = bill->request.image().topic(name)) made += topic->partitions.size();
+    }
     if (made > 0) bill->delay(kMutations, bill->charge(kMutations, static_cast<double>(made)).delay);
     send(std::move(response));
   };

@@ -2,6 +2,7 @@
 
 #include "base/util/flatten.h"
 #include "replication/call.h"
+#include "tests/broker/group_client.h"
 #include "tests/broker/quota_world.h"
 
 namespace weir::broker {
@@ -147,7 +148,9 @@ TEST_F(Metered, ABatchLargerThanTheWindowsQuotaPassesAndIsPaidFor) {
 
 TEST_F(Metered, AThrottledShareFetchAcknowledgesButAcquiresNothing) {
   for (int i = 0; i < 2; ++i) c.produce(15'000);
-  c.call<wire::AlterShareGroupOffsetsResponse>(wire::AlterShareGroupOffsetsRequest{"g", {{"t", {{0, 0}}}}}, 0);
+  GroupClient(w).find();
+  const wire::AlterShareGroupOffsetsRequest from_start{"g", {{"t", {{0, 0}}}}};
+  ASSERT_EQ(c.call<wire::AlterShareGroupOffsetsResponse>(from_start, 0).responses.at(0).partitions.at(0).error_code, 0);
   set_quota(w, kEveryUser, kConsumerByteRate, 1000);
   wire::ShareFetchRequest request{"g", "m", 0, 500, 1, INT32_MAX, 100};
   request.topics.push_back({w.id_of("t"), {{0, {}}}});
