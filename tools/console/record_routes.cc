@@ -185,7 +185,7 @@ void add_record_routes(service::RouteTable& routes, ClientWork& work) {
   routes.add(work.stream("GET", "/v1/topics/NAME/records",
                          service::reads(auth::Operation::read, service::kTopicInPath, auth::Quota::none), get_records));
   service::Route post = work.route("POST", "/v1/topics/NAME/records",
-                                   service::writes(auth::Operation::write, service::kTopicInPath, auth::Quota::none),
+                                   service::writes(auth::Operation::write, service::kTopicInPath, auth::Quota::produce),
                                    post_records);
   post.large_body = true;
   routes.add(std::move(post));
