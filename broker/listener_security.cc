@@ -7,7 +7,9 @@
 #include "base/text/printable.h"
 #include "base/text/time_text.h"
 #include "base/util/diag.h"
+#include "broker/auth/sasl_settings.h"
 #include "broker/exposure.h"
+#include "broker/peer_security.h"
 
 namespace weir::broker {
 namespace {
@@ -29,8 +31,16 @@ Result<std::shared_ptr<tls::Context>> load_server_context(const config::BrokerCo
 }  // namespace
 
 Status ListenerSecurity::check(const config::BrokerConfig& config, const ListenPlan& plan) {
-  for (const ListenerSpec& listener : plan.open)
-    if (plan.protocol_of(listener.name).tls) TRY(load_server_context(config, plan, listener.name));
+  config::Warnings logged_later;
+  for (const ListenerSpec& listener : plan.open) {
+    const Protocol protocol = plan.protocol_of(listener.name);
+    if (protocol.tls) TRY(load_server_context(config, plan, listener.name));
+    if (protocol.sasl) TRY(sasl_settings(config, {listener.name, !plan.is_controller(listener.name)}, logged_later));
+  }
+  std::vector<replication::Voter> voters;
+  for (const std::string& text : config.controller_quorum_voters)
+    if (const auto voter = parse_voter(text)) voters.push_back(*voter);
+  TRY(PeerSecurity(config, plan, voters, false).load(nullptr));
   if (std::ranges::any_of(config.weir_http_listeners,
                           [](const auto& at) { return ascii_lower(at).starts_with("https://"); }))
     TRY(load_server_context(config, plan, kHttpListener));

@@ -20,7 +20,7 @@ class ListenerSecurity {
   ListenerSecurity(io::Runtime& runtime, const config::BrokerConfig& config, const ListenPlan& plan)
       : runtime_(runtime), config_(config), plan_(plan), reloads_(runtime) {}
 
-  /// Whether the keys of all listeners can be loaded. Errors: as add().
+  /// Whether the listeners' keys and logins, and the credentials for peers, can be loaded. Errors: invalid_config.
   static Status check(const config::BrokerConfig& config, const ListenPlan& plan);
 
   const ListenPlan& plan() const { return plan_; }

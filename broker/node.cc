@@ -110,6 +110,8 @@ class NodeImpl final : public Node, public replication::MetadataListener {
   void on_metadata(const replication::ImagePtr& image, const replication::MetadataDelta& delta) override {
     if (ready_) authority_->set_acls(image->acls);
     throttles_.set_quotas(image->quotas);
+    for (const auto& [id, broker] : image->brokers)
+      if (const auto at = peer_security_->records_endpoint(*broker)) peers_.set_records_endpoint(id, *at);
     std::set<std::string> deleted;
     for (const auto& [name, id] : delta.deleted_topics) deleted.insert(name);
     if (!deleted.empty()) groups_.on_topics_deleted(deleted);

@@ -82,6 +82,14 @@ const PeerWay& PeerSecurity::way_as(const std::string& listener) {
   return way;
 }
 
+std::optional<io::Endpoint> PeerSecurity::records_endpoint(const replication::BrokerImage& broker) const {
+  const auto has_tls = [&](const std::string& name) { return plan_.protocol_of(name).tls; };
+  if (!has_tls(plan_.peer_name) || std::ranges::any_of(for_voters_, has_tls)) return std::nullopt;
+  for (const replication::ListenerImage& listener : broker.listeners)
+    if (ascii_upper(listener.name) == ascii_upper(plan_.peer_name)) return listener.endpoint;
+  return std::nullopt;
+}
+
 std::vector<PeerWay> PeerSecurity::ways_to(const io::Endpoint& at, const replication::BrokerImage* broker) {
   if (broker != nullptr) {
     const auto registered = std::ranges::find(broker->listeners, at, &replication::ListenerImage::endpoint);

@@ -19,9 +19,12 @@ class PeerSecurity {
 
   /// Whether anything about this node is secured. If not, it connects in plaintext.
   bool matters() const;
-  /// Loads the credentials, and has `security` watch them. Errors: invalid_config if this node has peers that it could
-  /// not reach.
+  /// Loads the credentials, and has `security` watch them if it is given. Errors: invalid_config if this node has peers
+  /// that it could not reach.
   Status load(ListenerSecurity* security);
+  /// Voters usually get all traffic through their controller listeners. If only the listener for brokers has TLS, this
+  /// is its address, through which records must go.
+  std::optional<io::Endpoint> records_endpoint(const replication::BrokerImage& broker) const;
   /// `broker`: the registration of the node at `at`, unless that is its address as a voter.
   std::vector<PeerWay> ways_to(const io::Endpoint& at, const replication::BrokerImage* broker);
 

@@ -23,6 +23,12 @@ constexpr FrameLimits kFrames{.chunk_bytes = 64 << 10,
 constexpr Duration kBackoffMin{5'000'000}, kBackoffMax{200'000'000};
 constexpr Duration kLoginBackoffMax = std::chrono::seconds(1), kPeerLoginTimeMax = std::chrono::seconds(10);
 
+bool carries_records(replication::Lane lane) {
+  using enum replication::Lane;
+  return lane != quorum && lane != quorum_fetch && lane != controller && lane != probe && lane != identity &&
+         lane != view;
+}
+
 /// Whether a response to one of the requests with which a node joins its cluster says that it lacks the right.
 bool denies_cluster_action(int16_t api_key, const Buffer& body) {
   const bool has_throttle_time = api_key == wire::FetchRequest::kApiKey ||
@@ -411,9 +417,19 @@ void PeerClient::set_endpoint(BrokerId node, const io::Endpoint& endpoint) {
   auto [it, made] = endpoints_.try_emplace(node, endpoint);
   if (made || it->second == endpoint) return;
   it->second = endpoint;
-  routes_.erase(node);
+  routes_.erase({node, false});
+  drop_channels(node, false);
+}
+
+void PeerClient::set_records_endpoint(BrokerId node, const io::Endpoint& endpoint) {
+  if (std::exchange(records_endpoints_[node], endpoint) == endpoint) return;
+  routes_.erase({node, true});
+  drop_channels(node, true);
+}
+
+void PeerClient::drop_channels(BrokerId node, bool only_of_records) {
   for (auto c = channels_.begin(); c != channels_.end();) {
-    if (c->first.first != node) {
+    if (c->first.first != node || (only_of_records && !carries_records(c->first.second))) {
       ++c;
       continue;
     }
@@ -425,8 +441,9 @@ void PeerClient::set_endpoint(BrokerId node, const io::Endpoint& endpoint) {
 std::shared_ptr<PeerClient::Channel> PeerClient::channel(BrokerId node, Lane lane) {
   auto& slot = channels_[{node, lane}];
   if (slot) return slot;
-  const io::Endpoint& at = endpoints_.at(node);
-  std::shared_ptr<PeerRoute>& route = routes_[node];
+  const bool apart = carries_records(lane) && records_endpoints_.contains(node);
+  const io::Endpoint& at = (apart ? records_endpoints_ : endpoints_).at(node);
+  std::shared_ptr<PeerRoute>& route = routes_[{node, apart}];
   // Negative ids stand for addresses whose node is not known yet.
   if (ways_ && !route)
     route = std::make_shared<PeerRoute>(

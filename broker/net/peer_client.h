@@ -21,6 +21,8 @@ class PeerClient : public replication::Transport {
   void set_security(Ways ways) { ways_ = std::move(ways); }
 
   void set_endpoint(BrokerId node, const io::Endpoint& endpoint) override;
+  /// Where the lanes that carry records reach the node; without it, at its endpoint like the others.
+  void set_records_endpoint(BrokerId node, const io::Endpoint& endpoint);
   void send(BrokerId to, replication::Lane lane, int16_t api_key, int16_t version,
             std::function<BufferChain(int32_t correlation_id)> encode, Duration timeout,
             std::function<void(Result<Buffer>)> done) override;
@@ -33,12 +35,13 @@ class PeerClient : public replication::Transport {
   class Channel;
   class Probe;
   std::shared_ptr<Channel> channel(BrokerId node, replication::Lane lane);
+  void drop_channels(BrokerId node, bool only_of_records);
   void disconnected(BrokerId node);
 
   io::Runtime& runtime_;
-  std::unordered_map<BrokerId, io::Endpoint> endpoints_;
+  std::unordered_map<BrokerId, io::Endpoint> endpoints_, records_endpoints_;
   Ways ways_;
-  std::unordered_map<BrokerId, std::shared_ptr<PeerRoute>> routes_;
+  std::map<std::pair<BrokerId, bool>, std::shared_ptr<PeerRoute>> routes_;  // true: to its endpoint for records
   std::map<std::pair<BrokerId, replication::Lane>, std::shared_ptr<Channel>> channels_;
   std::vector<std::function<void(BrokerId)>> heard_;
   bool closed_ = false;

@@ -113,6 +113,19 @@ TEST_F(SecuredPeers, StaticVotersWorkWhileSomeUseTheNewListener) {
   EXPECT_THAT(lines, ::testing::Not(HasSubstr("closing")));
 }
 
+TEST_F(SecuredPeers, RecordsAvoidAControllerListenerWithoutTls) {
+  options.config["controller.listener.names"] = "CONTROLLER";
+  options.config["controller.quorum.voters"] = "1@n1:9093,2@n2:9093,3@n3:9093";
+  options.config["connections.max.reauth.ms"] = "1000";
+  start();
+  ASSERT_TRUE(all_ready()) << lines;
+  const auto logins = [&] { return cluster->node(0)->services().authenticator->reauthentications(); };
+  world.run_for(2s);
+  EXPECT_EQ(logins(), 0U) << "the quorum does not";
+  EXPECT_TRUE(replicates_for(3s)) << lines;
+  EXPECT_GT(logins(), 0U);
+}
+
 TEST_F(SecuredPeers, DynamicVotersMoveToTheNewListenerOneByOne) {
   options.config.erase("controller.quorum.voters");
   options.initial_controllers = 3;

@@ -49,7 +49,8 @@ def problems(cluster):
 
 def expired_certificate(cluster, name):
     c = cluster.ca.issue(name)
-    run(["openssl", "x509", "-in", c.crt, "-CA", cluster.ca.pem, "-CAkey", cluster.ca.key, "-days", -1, "-out", c.pem])
+    run(["openssl", "x509", "-x509toreq", "-in", c.crt, "-key", c.key, "-out", f"{c.crt}.request"])
+    run(["openssl", "x509", "-req", "-in", f"{c.crt}.request", "-CA", cluster.ca.pem, "-CAkey", cluster.ca.key, "-days", -1, "-out", c.pem])
     with open(c.key) as key, open(c.pem, "a") as both:
         both.write(key.read())
     return c
