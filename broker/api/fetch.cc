@@ -47,7 +47,9 @@ WEIR_GUARD(Fetch) {
   if (!metadata && replica_of(body, access.request.version()) < 0) return true;
   if (screen::require_on_cluster(access.rights, auth::Operation::cluster_action)) return true;
   wire::FetchResponse refused;
-  if (metadata)
+  if (metadata && access.request.version() >= 13)
+    refused.error_code = wire_code(ErrorCode::cluster_authorization_failed);
+  else if (metadata)
     refused = refusal(body, ErrorCode::cluster_authorization_failed);
   else if (body.session_epoch > 0)
     refused.error_code = wire_code(ErrorCode::fetch_session_id_not_found);

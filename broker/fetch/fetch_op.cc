@@ -109,7 +109,7 @@ std::string FetchOp::topic_name(const FetchKey& key) const {
 void FetchOp::fail(Found& found, ErrorCode error) const {
   found.data.error_code = static_cast<int16_t>(error);
   found.data.high_watermark = kNoOffset;
-  found.data.aborted_transactions.reset();
+  if (error != ErrorCode::topic_authorization_failed) found.data.aborted_transactions.reset();  // as in Kafka
   found.urgent = true;
   if (error == ErrorCode::not_leader_or_follower || error == ErrorCode::fenced_leader_epoch)
     add_leader_hint(found.at->key, found.data);

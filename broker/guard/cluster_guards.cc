@@ -18,6 +18,11 @@ Response cluster_denial(const Request& body, const Error& error) {
     if (body.topic_partitions) fail_topics(out.replica_election_results, *body.topic_partitions, code);
   } else if constexpr (std::is_same_v<Request, wire::AlterPartitionReassignmentsRequest>) {
     fail_topics(out.responses, body.topics, code);
+  } else if constexpr (std::is_same_v<Request, wire::ListPartitionReassignmentsRequest>) {
+    for (size_t i = 0; body.topics && i < body.topics->size(); ++i) {
+      out.topics.push_back({(*body.topics)[i].name, {}});
+      for (const PartitionId index : (*body.topics)[i].partition_indexes) out.topics[i].partitions.push_back({index});
+    }
   } else if constexpr (std::is_same_v<Request, wire::WriteTxnMarkersRequest>) {
     for (const auto& marker : body.markers) {
       out.markers.push_back({marker.producer_id, {}});
