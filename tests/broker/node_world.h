@@ -28,13 +28,17 @@ inline int16_t number(ErrorCode code) { return static_cast<int16_t>(code); }
 /// node `target` whatever the wire protocol can say.
 class NodeWorld {
  public:
-  explicit NodeWorld(Settings config = {}, int nodes = 1)
+  /// As `target`: the controller listener of the first node.
+  static constexpr BrokerId kFirstController = 1000;
+
+  explicit NodeWorld(Settings config = {}, int nodes = 1, int controllers = 0)
       : world(1, {.jitter = false}),
-        cluster(world, options(std::move(config), nodes)),
+        cluster(world, options(std::move(config), nodes, controllers)),
         machine_(world.add_node("client")) {
     diag::set_level(diag::Level::off);
     peers_ = std::make_unique<PeerClient>(machine_.start_shard());
     for (int i = 0; i < nodes; ++i) peers_->set_endpoint(i + 1, {sim::SimCluster::host(i), sim::SimCluster::kPort});
+    peers_->set_endpoint(kFirstController, {sim::SimCluster::host(0), sim::SimCluster::kControllerPort});
     start();
   }
   ~NodeWorld() {
@@ -45,12 +49,12 @@ class NodeWorld {
 
   /// Does not wait. Each lane is a connection of its own.
   template <class Response, class Request>
-  void send(const Request& request, int16_t version, replication::Lane lane,
+  void send(const Request& request, int16_t version, replication::Lane on_lane,
             std::function<void(Result<Response>)> done) {
     peers_->send(
-        target, lane, Request::kApiKey, version,
-        [request, version](int32_t correlation) {
-          return wire::encode_request(request, version, correlation, "client");
+        target, on_lane, Request::kApiKey, version,
+        [request, version, id = client_id](int32_t correlation) {
+          return wire::encode_request(request, version, correlation, id);
         },
         30s,
         [version, done = std::move(done)](Result<Buffer> body) {
@@ -61,9 +65,17 @@ class NodeWorld {
   template <class Response, class Request>
   Result<Response> ask(const Request& request, int16_t version) {
     std::optional<Result<Response>> answer;
-    send<Response>(request, version, replication::Lane::controller, [&](Result<Response> r) { answer = std::move(r); });
+    send<Response>(request, version, lane, [&](Result<Response> r) { answer = std::move(r); });
     CHECK(world.run_until([&] { return answer.has_value(); }), "a request has an end", Request::kApiKey);
     return std::move(*answer);
+  }
+  /// Whether the node responds to the frame that `encode` makes for a correlation id.
+  bool responds(int16_t api_key, int16_t version, std::function<BufferChain(int32_t)> encode) {
+    std::optional<bool> responded;
+    peers_->send(target, lane, api_key, version, std::move(encode), 60s,
+                 [&](const Result<Buffer>& body) { responded = body.ok(); });
+    CHECK(world.run_until([&] { return responded.has_value(); }), "a request has an end", api_key);
+    return *responded;
   }
   template <class Response, class Request>
   Response call(const Request& request, int16_t version) {
@@ -79,7 +91,7 @@ class NodeWorld {
     topic.name = name;
     // The first node leads, and all have a replica.
     std::vector<BrokerId> all;
-    for (BrokerId id = 1; id <= cluster.size(); ++id) all.push_back(id);
+    for (BrokerId id = 1; id <= cluster.brokers(); ++id) all.push_back(id);
     for (PartitionId p = 0; p < partitions; ++p) topic.assignments.push_back({p, all});
     topic.num_partitions = topic.replication_factor = -1;
     for (const auto& [key, value] : configs) topic.configs.push_back({key, value});
@@ -136,6 +148,8 @@ class NodeWorld {
   sim::SimWorld world;
   sim::SimCluster cluster;
   BrokerId target = 1;
+  replication::Lane lane = replication::Lane::controller;  // of the requests that wait for their response
+  std::string client_id = "client";
 
  private:
   void start() {
@@ -148,9 +162,9 @@ class NodeWorld {
     };
     CHECK(world.run_until(all_ready), "the nodes serve clients", cluster.start_error());
   }
-  static sim::ClusterOptions options(Settings config, int nodes) {
+  static sim::ClusterOptions options(Settings config, int nodes, int controllers) {
     config.emplace("offsets.topic.num.partitions", "1");
-    sim::ClusterOptions all{.nodes = nodes, .config = std::move(config)};
+    sim::ClusterOptions all{.nodes = nodes, .config = std::move(config), .controllers = controllers};
     for (int i = 0; i < nodes && all.config.contains("replica.selector.class"); ++i)
       all.machine_config[i]["broker.rack"] = "rack" + std::to_string(i + 1);
     return all;

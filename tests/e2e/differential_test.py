@@ -39,16 +39,12 @@ def differences(kafka, weir):
             yield fact
 
 
-def differential_test():
-    scripts = [s for s in SCRIPTS if s.__name__ in sys.argv[1:] or not sys.argv[1:]]
-    with RealKafka(SETTINGS) as broker:
-        kafka = record(broker, scripts)
-    with Cluster(1, settings=SETTINGS) as broker:
-        weir = record(broker, scripts)
+def compare(kafka, weir, intended, complete=True):
+    """`complete`: all scripts have run, so every intended difference must have occurred."""
     unexpected, used = collections.defaultdict(list), set()
     for fact in differences(kafka, weir):
         api, label, version, path = fact
-        reasons = {pattern for pattern, _ in INTENDED if re.search(pattern, f"{api} {label} v{version} {path}")}
+        reasons = {pattern for pattern, _ in intended if re.search(pattern, f"{api} {label} v{version} {path}")}
         used |= reasons
         if not reasons:
             unexpected[f"{api} {label}", f"{path}: Kafka {kafka.get(fact, 'absent')!r}, Weir {weir.get(fact, 'absent')!r}"].append(version)
@@ -56,8 +52,17 @@ def differential_test():
         print(f"{place} v{','.join(map(str, versions))} {what}")
     say(f"{len({fact[:3] for fact in kafka})} responses with {len(kafka)} fields compared")
     assert not unexpected, f"{len(unexpected)} differences"
-    unused = [pattern for pattern, _ in INTENDED if pattern not in used]
-    assert not unused or sys.argv[1:], f"no longer different: {unused}"
+    unused = [pattern for pattern, _ in intended if pattern not in used]
+    assert not unused or not complete, f"no longer different: {unused}"
+
+
+def differential_test():
+    scripts = [s for s in SCRIPTS if s.__name__ in sys.argv[1:] or not sys.argv[1:]]
+    with RealKafka(SETTINGS) as broker:
+        kafka = record(broker, scripts)
+    with Cluster(1, settings=SETTINGS) as broker:
+        weir = record(broker, scripts)
+    compare(kafka, weir, INTENDED, complete=not sys.argv[1:])
 
 
 if __name__ == "__main__":

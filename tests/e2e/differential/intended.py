@@ -1,7 +1,6 @@
 """Where Weir's responses differ from those of Kafka 4.3.1: a pattern for "API script: label vN path", and the reason."""
 INTENDED = [
     # What Weir does not have (docs/compatibility.md).
-    (r"^ApiVersions .* ApiKeys\[(17|29|3[01689]|4[0189]|5[01])\]$", "No SASL, ACLs, tokens or quotas."),
     (r"^DescribeConfigs .*Configs\[remote\.log\.[a-z.]+\]$", "No tiered storage."),
     (r"^DescribeConfigs .*Configs\[\w+\.assignment\.interval\.ms\]$", "Assignments are computed at once."),
     (r"^DescribeConfigs .*Synonyms\[(log\.(local|flush|preallocate)|compression\.lz4)", "These broker keys have no effect."),
@@ -25,4 +24,21 @@ INTENDED = [
     (r"^(Consumer|Share|Streams)Group(Heartbeat|Describe) .*\b(Member|Group|Assignment)Epoch$", "Epochs start at 1 instead of 2."),
     (r"^ShareFetch share_isolation: .*(Records|FirstOffset)$", "Weir skips a marker before the first record; Kafka leaves that to the client."),
     (r"^DescribeShareGroupOffsets .*LeaderEpoch$", "No leader has read the offset yet."),
+]
+
+# The same for differential_acls_test.py, where the pattern is for "API case: user vN path".
+INTENDED_WITH_ACLS = [
+    (r"^AlterShareGroupOffsets .* Responses\[(secret|t),(id of \w+|no id)\]$", "Kafka gives the id of a denied topic, which shows that it exists."),
+    # Differences that do not depend on the ACLs.
+    (r"^Fetch .* v1[3-9] Responses\[b.*AbortedTransactions$", "For an unknown topic id: null, as with other errors."),
+    (r"^AlterConfigs .*Responses\[4,\]\.ErrorCode$", "Kafka needs a min.insync.replicas for the whole cluster."),
+    (r"^DescribeConfigs secret: .*(ReadOnly|Synonyms\[ssl\.key\.password\+\])$", "The key is read-only, and its default is listed."),
+    (r"^CreateTopics .*Configs\[(remote\.log\.|weir\.|min\.insync\.replicas\]\.ConfigSource)", "As in DescribeConfigs above."),
+    (r"^(Consumer|Share|Streams)Group(Heartbeat|Describe) .*\b(Member|Group|Assignment)Epoch$", "Epochs start at 1 instead of 2."),
+    (r"^DescribeShareGroupOffsets .*LeaderEpoch$", "No leader has read the offset yet."),
+    # Invalid requests, for which Weir has a clear error.
+    (r"^(Create|Describe|Delete)Acls acls: unknown ", "Kafka closes the connection."),
+    (r"^CreateAcls acls: (any \w+|match) .*ErrorCode$", "Kafka fails the whole request with UNKNOWN_SERVER_ERROR."),
+    (r"^DescribeAcls acls: no such permission .*ErrorCode$", "Kafka finds nothing."),
+    (r"^AlterUserScramCredentials scram: no password .*ErrorCode$", "Kafka says UNKNOWN_SERVER_ERROR."),
 ]

@@ -15,7 +15,8 @@ FREE = {"ClusterId", "Port", "ProducerId", "SessionId", "LogAppendTimeMs", "Tran
 PROSE = {"ErrorMessage", "BatchIndexErrorMessage", "AcknowledgeErrorMessage", "PartitionErrorMessage", "StatusDetail"}
 # The fields by which the elements of a list are matched, since the order of most lists has no meaning.
 KEYS = ("Name", "Topic", "TopicName", "TopicId", "ResourceType", "ResourceName", "GroupId", "TransactionalId", "Key", "ApiKey",
-        "SubtopologyId", "MemberId", "PartitionIndex", "Partition", "PartitionId", "Index", "Feature", "StatusCode")
+        "SubtopologyId", "MemberId", "PartitionIndex", "Partition", "PartitionId", "Index", "Feature", "StatusCode", "PatternType", "Principal",
+        "Operation", "User", "Mechanism", "EntityType")
 
 
 def error_codes(value):
@@ -36,12 +37,22 @@ def batch_headers(records):
 
 
 class Recorder:
-    def __init__(self, address):
-        self.address, self.connection = address, Conn(address)
+    def __init__(self, address, login=None):
+        self.connection = None
+        self.connect(address, login)
         self.ranges = api_versions(self.connection)[1]
         self.facts = {}  # (API, label, version, path): value
         self.aliases = {NO_ID: "no id"}
         self.script = ""
+
+    def connect(self, address, login=None):
+        """`login`: a user and a password, for SASL/PLAIN."""
+        if self.connection:
+            self.connection.s.close()
+        self.address, self.login, self.connection = address, login, Conn(address, 60)
+        if login:
+            assert self.send("SaslHandshake", 1, {"Mechanism": "PLAIN"})["ErrorCode"] == 0
+            assert self.send("SaslAuthenticate", 2, {"AuthBytes": "\0".join(("", *login)).encode()})["ErrorCode"] == 0
 
     def versions(self, api, low=0):
         """The stable versions of Kafka's schema."""
@@ -61,7 +72,7 @@ class Recorder:
             self.connection.s.sendall(struct.pack(">i", len(frame)) + frame)
             reader = R(self.connection.recv()[1], codec.flexible)
         except Closed:
-            self.connection = Conn(self.address)
+            self.connect(self.address, self.login)
             return {"Closed": True}
         if key != API_VERSIONS:
             reader.tags()
@@ -101,6 +112,7 @@ class Recorder:
             seen = []
             for item in value:
                 key = ",".join(str(self.aliases.get(item[k], item[k])) for k in KEYS if k in item)
+                key += ",".join(sorted(f"{part['EntityType']}={part['EntityName']}" for part in item.get("Entity", [])))
                 element = f"{path}[{key}{'+' * seen.count(key)}]"
                 seen.append(key)
                 yield element, "present"
