@@ -74,6 +74,7 @@ set_property(TEST e2e.exactly_once_one_node e2e.spark_one_node e2e.connect_one_n
 set_property(TEST e2e.mirror_three_nodes APPEND PROPERTY ENVIRONMENT WEIR_E2E_NODES=3)
 weir_e2e(schema_registry full 600 schema_registry_test.py)
 weir_e2e(differential full 420 differential_test.py)
+weir_e2e(differential_acls full 420 differential_acls_test.py)
 weir_e2e(dump_log full 420 dump_log_test.py)
 weir_e2e(rules e2e 300 rules_test.py)
 weir_e2e(bad_input e2e 300 bad_input_test.py)
@@ -115,5 +116,5 @@ weir_e2e(packages full 900 ../packaging/packages_test.py)
 
 # Whole systems on the JVM keep a core busy each. The tests with a disk of their own sync all file systems.
 set_tests_properties(e2e.java e2e.streams e2e.exactly_once e2e.streams_protocol e2e.exactly_once_one_node e2e.spark e2e.spark_one_node e2e.flink e2e.connect
-  e2e.connect_one_node e2e.mirror_three_nodes e2e.differential PROPERTIES RESOURCE_LOCK jvm)
+  e2e.connect_one_node e2e.mirror_three_nodes e2e.differential e2e.differential_acls PROPERTIES RESOURCE_LOCK jvm)
 set_tests_properties(e2e.power_cut e2e.full_disk e2e.jobs_bad_input PROPERTIES RESOURCE_LOCK loop_device)
