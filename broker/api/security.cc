@@ -254,8 +254,10 @@ WEIR_API(DescribeUserScramCredentials, describe_user_scram_credentials) {
 
 WEIR_API(DescribeClientQuotas, describe_client_quotas) {
   using Response = wire::DescribeClientQuotasResponse;
-  if (const Status valid = check_components(body.components); !valid)
-    return reply(replication::refuse<Response>(body, valid.code(), valid.error().detail));
+  if (const Status valid = check_components(body.components); !valid) {
+    return reply(
+        {.error_code = wire_code(valid.code()), .error_message = valid.error().detail, .entries = std::nullopt});
+  }
   std::vector<Response::EntryData> entries;
   for (const auto& quota : *request.image().quotas) {
     const auth::QuotaEntity& entity = quota.first;
