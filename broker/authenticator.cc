@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text/ascii.h"
 #include "base/text/printable.h"
 #include "base/util/diag.h"
 #include "base/wire/frame.h"
@@ -62,19 +63,27 @@ class NodeAuthenticator final : public Authenticator, public replication::Metada
 
   void set_ready() override { checks_.set_users(node_.quorum.image()->users); }
 
-  /// Kafka leaves a deleted user's connections open.
   void on_metadata(const replication::ImagePtr& image, const replication::MetadataDelta&) override {
     if (const auto known = checks_.users(); !known || known == image->users) return;
     checks_.set_users(image->users);
-    for (const auto& entry : of_stored_users_) {
+    std::map<std::string, size_t> closed;
+    std::erase_if(of_stored_users_, [&](const std::weak_ptr<Connection>& entry) {
       const ConnectionPtr connection = entry.lock();
-      if (!connection || !connection->session.sasl->login->stored) continue;
+      if (!connection || connection->closed()) return true;
       const SaslSession& session = *connection->session.sasl;
       const std::string& user = session.login->user;
-      if (session.realm->scram ? !checks_.stored_credential(user, *session.realm->scram)
-                               : !image->users->contains(user))
-        connection->refuse(fmt::format("its user {} was deleted", printable(user)));
-    }
+      const std::optional<auth::Scram> scram = session.realm->scram;
+      if (!session.login->stored ||
+          (scram ? checks_.stored_credential(user, *scram).has_value() : image->users->contains(user)))
+        return false;
+      // The open request may be the one that deletes the user.
+      connection->close_when_sent();
+      delayed_.after(2s, [connection] { connection->close("its user was deleted"); });
+      ++closed[user];
+      return true;
+    });
+    for (const auto& [user, count] : closed)
+      WEIR_INFO("closing the connections of the deleted user {}: {}", printable(user), count);
   }
 
   void on_accepted(Connection& connection) override {
@@ -99,6 +108,8 @@ class NodeAuthenticator final : public Authenticator, public replication::Metada
       read<wire::SaslHandshakeRequest>(frame, std::move(ticket));
     else if (key == wire::SaslAuthenticateRequest::kApiKey && session.state == State::tokens)
       read<wire::SaslAuthenticateRequest>(frame, std::move(ticket));
+    else if (key == wire::ApiVersionsRequest::kApiKey && session.state == State::tokens)
+      read<wire::ApiVersionsRequest>(frame, std::move(ticket));
     else
       refuse_early(key, std::move(ticket));
     return true;
@@ -151,15 +162,22 @@ class NodeAuthenticator final : public Authenticator, public replication::Metada
     serve(*request, {std::move(ticket), std::move(parsed->header)});
   }
 
+  template <class Response>
+  void out_of_turn(const Asked& asked) {
+    record(*asked.connection, "", fmt::format("it sent {} out of turn", wire::find_api(Response::kApiKey)->name));
+    Response response;
+    response.error_code = static_cast<int16_t>(ErrorCode::illegal_sasl_state);
+    fail(asked, asked.encode(response));
+  }
+
+  void serve(const wire::ApiVersionsRequest&, const Asked& asked) { out_of_turn<wire::ApiVersionsResponse>(asked); }
+
   void serve(const wire::SaslHandshakeRequest& request, const Asked& asked) {
     SaslSession& session = asked.session();
     const std::vector<Realm>& realms = session.settings.realms;
     const bool raw = asked.header->api_version == 0;
-    if (session.state == State::tokens || (raw && session.login)) {
-      record(*asked.connection, "", "it sent a SaslHandshake request out of turn");
-      return fail(asked,
-                  asked.encode(wire::SaslHandshakeResponse{static_cast<int16_t>(ErrorCode::illegal_sasl_state), {}}));
-    }
+    if (session.state == State::tokens || (raw && session.login))
+      return out_of_turn<wire::SaslHandshakeResponse>(asked);
     wire::SaslHandshakeResponse response;
     for (const Realm& realm : realms) response.mechanisms.push_back(realm.mechanism);
     const auto realm = std::ranges::find(realms, request.mechanism, &Realm::mechanism);
@@ -222,7 +240,7 @@ class NodeAuthenticator final : public Authenticator, public replication::Metada
       record(*asked.connection, login.user, text);
       return refuse(asked, text);
     }
-    // KIP-368. 0 would mean "for ever" to the client, and a token within the clock skew has less than that left.
+    // KIP-368. A token that passed only because of the clock skew has no time left, but 0 would mean "no limit".
     int64_t lifetime_ms = session.realm->session_ms_max;
     if (login.expires_ms) {
       const int64_t left_ms = *login.expires_ms - node_.runtime.wall_now();
@@ -312,9 +330,9 @@ Result<std::unique_ptr<Authenticator>> Authenticator::open(Services& node, const
   for (const ListenerSpec& listener : plan.open) {
     if (!plan.protocol_of(listener.name).sasl) continue;
     if (!made) made = std::make_unique<NodeAuthenticator>(node);
-    TRY(made->add({.name = listener.name,
-                   .for_clients = !plan.is_controller(listener.name),
-                   .for_peers = std::ranges::count(node.peer_listeners, listener.name) > 0}));
+    const bool for_peers = std::ranges::count(node.peer_listeners, listener.name) > 0;
+    TRY(made->add({listener.name, !plan.is_controller(listener.name),
+                   for_peers ? ascii_upper(client_settings(node.config, plan, listener.name)["sasl.mechanism"]) : ""}));
   }
   if (made) node.quorum.add_listener(*made);
   return std::unique_ptr<Authenticator>(std::move(made));

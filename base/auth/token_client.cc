@@ -1,7 +1,6 @@
 #include "base/auth/token_client.h"
 
 #include <algorithm>
-#include <atomic>
 #include <chrono>
 #include <cstdlib>
 #include <functional>
@@ -61,26 +60,55 @@ class TokenLogin final : public SaslClient, public std::enable_shared_from_this<
   std::string user() const override { return {}; }
 
   Result<std::unique_ptr<SaslExchange>> begin() override {
-    using Seconds = std::chrono::duration<double>;
-    const std::lock_guard lock(mutex_);
-    const auto now = std::chrono::steady_clock::now();
-    if (refused_.exchange(false) || Seconds(now - issued_).count() >= 0.8 * token_.lifetime_seconds) {
-      token_ = {};
-      TRY_ASSIGN(token_, source_());
-      issued_ = now;
-    }
+    TRY_ASSIGN(const std::string text, token());
     return std::unique_ptr<SaslExchange>(
-        std::make_unique<TokenExchange>(fmt::format("n,,\1auth=Bearer {}\1{}\1", token_.text, extensions_),
-                                        [login = shared_from_this()] { login->refused_ = true; }));
+        std::make_unique<TokenExchange>(fmt::format("n,,\1auth=Bearer {}\1{}\1", text, extensions_),
+                                        [login = shared_from_this()] { login->keep({}); }));
   }
 
  private:
+  using Clock = std::chrono::steady_clock;
+  static constexpr double kRenewedAt = 0.8;  // of a token's lifetime
+
+  /// While the last token is valid, an issuer that is down blocks one thread at most, and fails no login.
+  Result<std::string> token() {
+    std::unique_lock asking(asking_, std::try_to_lock);
+    if (!asking) {
+      if (auto valid = kept(1)) return std::move(*valid);
+      asking.lock();
+    }
+    if (auto fresh = kept(kRenewedAt)) return std::move(*fresh);
+    if (Clock::now() >= next_try_) {
+      Result<IssuedToken> issued = source_();
+      if (issued) return keep(*issued), std::move(issued->text);
+      failure_ = issued.error();
+      if (failure_.code == ErrorCode::connection_failed) next_try_ = Clock::now() + std::chrono::seconds(2);
+    }
+    if (auto valid = kept(1)) return std::move(*valid);
+    return failure_;
+  }
+
+  /// The last token, unless that share of its lifetime has passed.
+  std::optional<std::string> kept(double share) {
+    const std::lock_guard lock(mutex_);
+    const bool young = std::chrono::duration<double>(Clock::now() - issued_).count() < share * token_.lifetime_seconds;
+    return young ? std::optional(token_.text) : std::nullopt;
+  }
+
+  void keep(IssuedToken token) {
+    const std::lock_guard lock(mutex_);
+    token_ = std::move(token);
+    issued_ = Clock::now();
+  }
+
   const TokenSource source_;
   const std::string extensions_;
-  std::atomic<bool> refused_{false};
+  std::mutex asking_;  // for the source, and for the next two
+  Error failure_ = ErrorCode::none;
+  Clock::time_point next_try_;
   std::mutex mutex_;
   IssuedToken token_;
-  std::chrono::steady_clock::time_point issued_;
+  Clock::time_point issued_;
 };
 
 Result<IssuedToken> request_token(const HttpRequest& request) {
@@ -148,6 +176,7 @@ Result<TokenSource> token_source(config::Values& settings, config::Values& optio
       .url = *parsed,
       .headers = {{"Accept", "application/json"}, {"Content-Type", "application/x-www-form-urlencoded"}},
       .body = "grant_type=client_credentials" + (scope.empty() ? "" : "&scope=" + url_encoded(scope)),
+      .timeout = std::chrono::seconds(5),
       .reply_bytes_max = 4 * kTokenBytesMax,
       .config = {.follow_redirects = false,
                  .username = credential("id", "clientId"),

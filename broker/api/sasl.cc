@@ -13,6 +13,7 @@ Response no_delegation_tokens(const ApiRequest& request) {
   Response response;
   response.error_code = wire_code(anonymous ? ErrorCode::delegation_token_request_not_allowed
                                             : ErrorCode::delegation_token_auth_disabled);
+  if constexpr (requires { response.expiry_timestamp_ms; }) response.expiry_timestamp_ms = anonymous ? -1 : 0;
   return response;
 }
 
@@ -31,6 +32,7 @@ WEIR_API(SaslAuthenticate, sasl_authenticate) {
 
 WEIR_API(CreateDelegationToken, create_delegation_token) {
   auto response = no_delegation_tokens<wire::CreateDelegationTokenResponse>(request);
+  response.issue_timestamp_ms = response.max_timestamp_ms = response.expiry_timestamp_ms;
   response.principal_type = response.token_requester_principal_type = "User";
   response.principal_name = response.token_requester_principal_name = request.connection->session.identity.name();
   if (!body.owner_principal_name.value_or("").empty()) {

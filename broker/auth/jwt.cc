@@ -150,13 +150,13 @@ Result<std::string> unsigned_claims(std::string_view token) {
 
 Result<Bearer> check_claims(std::string_view json, const ClaimRules& rules, WallMillis now_ms) {
   constexpr size_t kUserBytesMax = 1024;
-  std::optional<double> expires, not_before;
+  std::optional<double> expires, not_before, issued;
   std::optional<std::string> audience;
   std::optional<std::vector<std::string>> audiences;
   std::string issuer, user, scope;
   std::vector<std::string> scopes;
   const Status times = JsonFields::parse(json, JsonFields::Check::types, [&](JsonFields& fields) {
-    fields.field("exp", expires).field("nbf", not_before);
+    fields.field("exp", expires).field("nbf", not_before).field("iat", issued);
   });
   const Status names = JsonFields::parse(json, JsonFields::Check::none, [&](JsonFields& fields) {
     fields.field("iss", issuer).field(rules.user_claim, user);
@@ -166,7 +166,8 @@ Result<Bearer> check_claims(std::string_view json, const ClaimRules& rules, Wall
   if (!times || !names) return bad_token("its claims cannot be read");
   const auto in_ms = [](double seconds) { return static_cast<WallMillis>(std::clamp(seconds, 0.0, 1e12) * 1000); };
   if (!expires) return bad_token("it has no expiry time (exp)");
-  if (now_ms - rules.skew_ms >= in_ms(*expires)) return bad_token("it has expired");
+  if (now_ms - rules.skew_ms >= in_ms(*expires) || *expires < std::max(issued, not_before))
+    return bad_token("it has expired");
   if (not_before && now_ms + rules.skew_ms < in_ms(*not_before)) return bad_token("it is not valid yet (nbf)");
   if (!rules.issuer.empty() && issuer != rules.issuer)
     return bad_token("its issuer is not that of sasl.oauthbearer.expected.issuer");

@@ -120,7 +120,7 @@ Result<Realm> realm_of(const SaslValues& values, const SaslListener& listener, c
         fmt::format("{} ignores user_NAME in sasl.jaas.config; `weir user add` adds its users", mechanism));
     break;
   }
-  if (listener.for_peers) realm.passwords.try_emplace(options["username"], options["password"]);
+  if (realm.scram && mechanism == listener.peer_mechanism) realm.passwords[options["username"]] = options["password"];
   std::erase_if(realm.passwords, [](const auto& user) { return user.first.empty() || user.second.empty(); });
   return realm;
 }

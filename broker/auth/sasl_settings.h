@@ -22,7 +22,7 @@ struct Realm {
   std::optional<auth::Scram> scram{};
   int64_t session_ms_max = 0;  // 0: no limit
   bool for_clients = true;     // the listener is not a controller's
-  /// Of PLAIN's users in the JAAS options, and of the node's own login.
+  /// Of PLAIN's users in the JAAS options; for SCRAM, of the node's own login.
   config::Values passwords{};
   ClaimRules claims{};
   KeysLocation keys{};  // without a URL, tokens are unsigned
@@ -38,8 +38,9 @@ struct SaslSettings {
 struct SaslListener {
   std::string name;
   bool for_clients = true;
-  /// Other nodes come through it. Only then is the node's own login accepted: elsewhere it is often a placeholder.
-  bool for_peers = false;
+  /// With which other nodes log in there, if they do. Only that SCRAM mechanism accepts the node's own login, because
+  /// for other ones it is often a placeholder.
+  std::string peer_mechanism{};
 };
 
 /// Errors: invalid_config, naming the listener and the key, and never a secret.

@@ -1,6 +1,7 @@
 """SASL: real clients with right and wrong credentials, the protocol's corners, and nodes that log in to each other."""
 import json
 import os
+import ssl
 import struct
 import subprocess
 import sys
@@ -50,9 +51,7 @@ def log_in(c, mechanism, message):
 def is_served(c):
     try:
         return bool(wire.metadata(c, [])["brokers"])
-    except OSError:
-        return False
-    except wire.Closed:
+    except (ConnectionError, ssl.SSLError, wire.Closed):
         return False
 
 
@@ -141,6 +140,8 @@ def nothing_is_served_out_of_turn():
         with cluster.conn(None) as c:
             assert handshake(c, "GSSAPI") == (UNSUPPORTED_MECHANISM, ["PLAIN", *SCRAMS, "OAUTHBEARER"]) and not is_served(c)
         with cluster.conn(None) as c:
+            assert handshake(c, "PLAIN")[0] == 0 and wire.api_versions(c)[0] == ILLEGAL_STATE and not is_served(c)
+        with cluster.conn(None) as c:
             assert [handshake(c, "PLAIN")[0] for _ in range(2)] == [0, ILLEGAL_STATE] and not is_served(c)
         with cluster.conn(None) as c:
             assert log_in(c, "PLAIN", plain("alice", "x"))[:2] == (FAILED, "Authentication failed: Invalid username or password")
@@ -191,7 +192,7 @@ def sessions_end():
 def a_deleted_user_is_disconnected():
     settings = {**OPEN, "listener.name.client.plain.sasl.jaas.config": jaas("PLAIN", user_admin=password_of("admin"))}
     with SecuredCluster(1, settings) as cluster, cluster.conn("alice") as alice, cluster.conn("bob") as bob:
-        run([WEIR, "user", "rm", "alice", "-b", cluster.bootstrap, "--command-config", cluster.command_config()])
+        run([WEIR, "user", "rm", "alice", "--yes", "-b", cluster.bootstrap, "--command-config", cluster.command_config()])
         assert alice.s.recv(1) == b"" and is_served(bob)
         with cluster.conn(None) as c:
             assert log_in(c, "PLAIN", plain("alice"))[0] == FAILED
@@ -238,7 +239,7 @@ def unsigned_tokens_are_for_those_who_ask():
         run([WEIR, "topic", "ls", "-b", cluster.bootstrap, "--command-config", file])
 
 
-def an_issuer_of_others_serves_nodes_and_commands():
+def a_real_issuer_serves_nodes_and_commands():
     """Its tokens for client credentials have no subject, so the scope names the user."""
     cluster = SecuredCluster(2)
     port = cluster.base + 15
@@ -268,6 +269,9 @@ def an_issuer_of_others_serves_nodes_and_commands():
 
 if __name__ == "__main__":
     if "issuer" in sys.argv:
-        main([an_issuer_of_others_serves_nodes_and_commands])
+        if not os.path.exists(MOCK_ISSUER):
+            print("skipped: tools/setup --interop installs oauth2-mock-server, with Node.js 20.19 or newer")
+            sys.exit(77)
+        main([a_real_issuer_serves_nodes_and_commands])
     main([clients_need_the_right_password_or_token, nothing_is_served_out_of_turn, sessions_end, a_deleted_user_is_disconnected,
           nodes_form_a_quorum_with_scram_from_a_jaas_file, unsigned_tokens_are_for_those_who_ask])

@@ -79,7 +79,7 @@ TEST(Jwt, OnlyKeysForSignaturesCountAndAnUnknownOneIsToldApart) {
   EXPECT_TRUE(KeySet::parse(signer.jwks(R"(,"alg":"ES384")"))->empty());
   EXPECT_TRUE(KeySet::parse(Signer("RS256", "short", 1024).jwks())->empty());
   EXPECT_TRUE(
-      KeySet::parse(R"({"keys":[{"kty":"oct","k":"AAAA"},{"kty":"EC","crv":"P-256","x":"AQ","y":"AQ"},1]})")->empty());
+      KeySet::parse(R"({"keys":[{"kty":"oct","k":"AAAA"},{"kty":"EC","crv":"P-256","x":"AQ","y":"AQ"}]})")->empty());
   EXPECT_FALSE(KeySet::parse(signer.jwk()));
   EXPECT_EQ(KeySet::parse(other.jwks())->verify(signer.token(kSomeClaims)).code(), ErrorCode::not_found);
   const std::string both = R"({"keys":[)" + other.jwk() + "," + signer.jwk() + "]}";
@@ -96,6 +96,7 @@ TEST(Jwt, ClaimsAreChecked) {
   for (const char* fine : {"", R"("aud":["x","b"],)", R"("exp":970.5,)", R"("nbf":1030,)", R"("exp":1e300,)"})
     EXPECT_EQ(refusal(fine), "") << fine;
   EXPECT_EQ(refusal(R"("exp":970,)"), "it has expired");
+  EXPECT_EQ(refusal(R"("exp":995,"iat":1000,)"), "it has expired") << "no clock explains that";
   EXPECT_THAT(refusal(R"("exp":null,)"), HasSubstr("no expiry"));
   EXPECT_THAT(refusal(R"("exp":"2000",)"), HasSubstr("cannot be read"));
   EXPECT_THAT(refusal(R"("nbf":1031,)"), HasSubstr("not valid yet"));

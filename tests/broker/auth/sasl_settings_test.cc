@@ -12,10 +12,10 @@ using ::testing::HasSubstr;
 const std::string kKafkaSecurity = "org.apache.kafka.common.security.";
 
 struct SaslSettingsTest : ::testing::Test {
-  Result<SaslSettings> read(const config::Values& values, bool for_peers = false) {
+  Result<SaslSettings> read(const config::Values& values, const char* peer_mechanism = "") {
     const auto config = config::make_broker_config(values, warnings).value();
     warnings.clear();
-    return sasl_settings(config, {.name = "IN", .for_peers = for_peers}, warnings);
+    return sasl_settings(config, {.name = "IN", .peer_mechanism = peer_mechanism}, warnings);
   }
   std::string refusal(const config::Values& values) { return read(values).error().detail; }
   config::Warnings warnings;
@@ -31,15 +31,16 @@ TEST_F(SaslSettingsTest, EachMechanismHasItsOwn) {
   EXPECT_EQ(settings->realms[1].session_ms_max, 7);
 }
 
-TEST_F(SaslSettingsTest, TheNodesOwnLoginCountsOnlyWherePeersCome) {
+TEST_F(SaslSettingsTest, TheNodesOwnLoginCountsOnlyForTheScramMechanismOfPeers) {
   const config::Values values{
       {"sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256"},
       {"sasl.jaas.config",
        kKafkaSecurity + R"(plain.PlainLoginModule required username=n password=p user_a=b user_c="";)"}};
-  EXPECT_EQ(read(values)->realms[0].passwords, (config::Values{{"a", "b"}}));
-  EXPECT_EQ(read(values)->realms[1].passwords, config::Values());
-  EXPECT_EQ(read(values, true)->realms[0].passwords, (config::Values{{"a", "b"}, {"n", "p"}}));
-  EXPECT_EQ(read(values, true)->realms[1].passwords, (config::Values{{"n", "p"}}));
+  for (const char* peers : {"", "PLAIN", "SCRAM-SHA-512"}) {
+    EXPECT_EQ(read(values, peers)->realms[0].passwords, (config::Values{{"a", "b"}}));
+    EXPECT_EQ(read(values, peers)->realms[1].passwords, config::Values());
+  }
+  EXPECT_EQ(read(values, "SCRAM-SHA-256")->realms[1].passwords, (config::Values{{"n", "p"}}));
 }
 
 TEST_F(SaslSettingsTest, WhatCannotBeCheckedIsRefused) {
