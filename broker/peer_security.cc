@@ -14,14 +14,13 @@ Status load_way(config::Values settings, Protocol protocol, PeerWay& way) {
   }
   if (!protocol.sasl) return {};
   const std::string mechanism = settings["sasl.mechanism"];
-  if (mechanism != "PLAIN" && !mechanism.starts_with("SCRAM-"))
+  auto client = auth::SaslClient::from(settings);
+  if (!client && mechanism != "PLAIN" && !mechanism.starts_with("SCRAM-"))
     return Error(
         ErrorCode::invalid_config, "config",
-        fmt::format("nodes do not log in to each other with {}; set sasl.mechanism.inter.broker.protocol and "
-                    "sasl.mechanism.controller.protocol to PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512, or give them an "
-                    "SSL listener with client certificates",
-                    mechanism));
-  auto client = auth::SaslClient::from(settings);
+        fmt::format(
+            "it cannot log in with {} (sasl.mechanism.inter.broker.protocol, sasl.mechanism.controller.protocol): {}",
+            mechanism, client.error().detail));
   if (!client)
     return Error(ErrorCode::invalid_config, "config",
                  fmt::format("listener.name.{}.{}.sasl.jaas.config needs this node's username and password: {}",

@@ -158,7 +158,7 @@ TEST_F(SecuredPeers, ANodeThatCannotConnectSaysWhy) {
   EXPECT_THAT(lines, ::testing::Not(HasSubstr("mistyped")));
 }
 
-TEST_F(SecuredPeers, TokensAreNotForNodes) {
+TEST_F(SecuredPeers, ATokenNeedsAnIssuer) {
   options.config["sasl.mechanism.controller.protocol"] = "OAUTHBEARER";
   start();
   EXPECT_THAT(cluster->start_error(), HasSubstr("OAUTHBEARER"));
