@@ -51,8 +51,8 @@ TEST(ApiVersions, WhatIsAdvertised) {
   for (const auto& f : answer.finalized_features) EXPECT_EQ(f.min_version_level, f.max_version_level) << f.name;
   std::set<int16_t> own;
   for (const auto& k : w.call<wire::ApiVersionsResponse>(from("weir", "1"), 4).api_keys) own.insert(k.api_key);
-  EXPECT_EQ(own.size(), answer.api_keys.size() + 2)
-      << "our own tools also see the node view and calls, and nothing else";
+  EXPECT_EQ(own.size(), answer.api_keys.size() + 3)
+      << "our own tools also see the node view, calls and WeirActFor, and nothing else";
   std::set<std::string> features;
   for (const auto& f : answer.supported_features) features.insert(f.name);
   for (const auto& f : answer.finalized_features) EXPECT_TRUE(features.contains(f.name)) << f.name;
