@@ -410,8 +410,9 @@ class AtStart(unittest.TestCase):
         """A port that should ask for credentials is not opened without."""
         at = f"127.0.0.1:{self.base + 5}"
         for protocol, key in (("SSL", "ssl.keystore.location"), ("SASL_PLAINTEXT", "sasl.enabled.mechanisms"), ("SASL_SSL", "ssl.keystore.location")):
-            self.refused(self.start([f"listeners={protocol}://{at}"]), protocol, key)
-        self.refused(self.start([f"listeners=EXTERNAL://{at}", "listener.security.protocol.map=EXTERNAL:SASL_SSL,CONTROLLER:PLAINTEXT"]), "EXTERNAL", "SASL_SSL")
+            self.refused(self.start([f"listeners={protocol}://{at}", "advertised.listeners="]), protocol, key)
+        self.refused(self.start([f"listeners=EXTERNAL://{at}", "advertised.listeners=", "listener.security.protocol.map=EXTERNAL:SASL_SSL,CONTROLLER:PLAINTEXT"]),
+                     "EXTERNAL", "SASL_SSL")
         self.refused(self.start([f"listeners=EXTERNAL://{at}"]), "EXTERNAL:PLAINTEXT")
         self.refused(self.start(["authorizer.class.name=com.example.Authorizer"]), "authorizer.class.name")
 
