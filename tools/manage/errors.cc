@@ -90,7 +90,7 @@ std::string explain(const Error& error) {
     out = error.detail;
   else
     out = error.message();
-  std::string_view step = next_step(error.code);
+  std::string_view step = out.ends_with("`weir acl allow`") ? "" : next_step(error.code);
   if (!step.empty() && out.ends_with('.')) out.pop_back();
   return step.empty() ? out : fmt::format("{}; {}", out, step);
 }
