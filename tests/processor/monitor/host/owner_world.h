@@ -12,14 +12,17 @@
 #include "base/text/json_writer.h"
 #include "base/text/url_text.h"
 #include "base/util/diag.h"
+#include "base/wire/codec.h"
+#include "base/wire/frame.h"
 #include "base/wire/messages/create_acls.h"
 #include "base/wire/messages/delete_acls.h"
+#include "broker/net/peer_client.h"
 #include "processor/monitor/host/alert_host.h"
 #include "processor/monitor/host/query_api.h"
 #include "processor/monitor/host/window_api.h"
-#include "replication/call.h"
 #include "tests/sim/loop_thread.h"
 #include "tests/sim/sim_cluster.h"
+#include "tests/sim/sim_runtime.h"
 
 namespace weir::processor::monitor {
 
@@ -28,14 +31,23 @@ class OwnerWorld {
  public:
   using Op = auth::Operation;
 
-  explicit OwnerWorld(int nodes = 1, uint64_t seed = 1) : world(seed), cluster(world, options(nodes)) {
+  explicit OwnerWorld(int nodes = 1, uint64_t seed = 1)
+      : world(seed),
+        cluster(world, options(nodes)),
+        machine_(world.add_node("client")),
+        client_(std::make_unique<broker::PeerClient>(machine_.start_shard())) {
     diag::set_level(diag::Level::off);
+    for (int i = 0; i < nodes; ++i) client_->set_endpoint(i + 1, {sim::SimCluster::host(i), sim::SimCluster::kPort});
     cluster.start_all();
     for (int i = 0; i < nodes; ++i) EXPECT_TRUE(world.run_until([&] { return cluster.node(i)->ready(); }, 60s));
     world.run_for(2s);
     for (const char* topic : {"metrics", "secret", "open"}) create(topic);
   }
-  ~OwnerWorld() { diag::set_level(diag::Level::info); }
+  ~OwnerWorld() {
+    machine_.kill();
+    client_.reset();
+    diag::set_level(diag::Level::info);
+  }
   OwnerWorld(const OwnerWorld&) = delete;
   OwnerWorld& operator=(const OwnerWorld&) = delete;
 
@@ -186,14 +198,18 @@ class OwnerWorld {
   }
   template <class Response, class Request>
   Response ask(const Request& request) {
-    const auto response = wait<Result<Response>>([&](auto done) {
-      replication::call<Response>(local().services().peers, local().node_id(), replication::Lane::call, request, 3, 30s,
-                                  done);
+    const auto encode = [&](int32_t correlation) { return wire::encode_request(request, 3, correlation, "client"); };
+    const auto body = wait<Result<Buffer>>([&](auto done) {
+      client_->send(local().node_id(), replication::Lane::call, Request::kApiKey, 3, encode, 30s, done);
     });
+    const Result<Response> response = body ? wire::decode<Response>(*body, 3) : Result<Response>(body.error());
     CHECK(response.ok(), "the node responds");
     world.run_for(200ms);  // every node has the change
     return *response;
   }
+
+  sim::SimNode& machine_;
+  std::unique_ptr<broker::PeerClient> client_;
 };
 
 }  // namespace weir::processor::monitor

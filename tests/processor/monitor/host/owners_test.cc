@@ -248,7 +248,7 @@ TEST(Owners, WhatRulesProduceIsSeenOnlyWithItsSources) {
       "{alert: Seen, expr: counts_n, annotations: {summary: '{{ $labels.k }}'}}, {alert: Waits, expr: counts_n, for: "
       "1h},"
       "{record: copied, expr: counts_n}, {alert: Open, expr: vector(1)}, {record: open_one, expr: vector(1)},"
-      "{alert: Broken, expr: 'counts_n + on() {__name__=~\"counts_n|copied\"}'}";
+      "{alert: Broken, expr: 'counts_n + on(k) {__name__=~\"counts_n|copied\"}'}";
   ASSERT_EQ(w.apply("alice", "a", rules), 200);
   ASSERT_EQ(
       w.apply("eve", "e",
