@@ -30,7 +30,6 @@ SCRAMS = ("SCRAM-SHA-256", "SCRAM-SHA-512")
 MECHANISMS = ("PLAIN", *SCRAMS, "OAUTHBEARER")
 CERTIFICATE = "certificate"  # stands where a mechanism does, for a client of the SSL listener
 STORE_PASSWORD = "store-secret"
-CLUSTER_ID = "d2Vpci1zZWN1cmVkLWUyZQ"
 SECURITY = "org.apache.kafka.common.security."
 MODULES = {"PLAIN": SECURITY + "plain.PlainLoginModule", "OAUTHBEARER": SECURITY + "oauthbearer.OAuthBearerLoginModule",
            **dict.fromkeys(SCRAMS, SECURITY + "scram.ScramLoginModule")}
@@ -48,6 +47,12 @@ def password_of(user):
 def jaas(mechanism, **options):
     """A value for sasl.jaas.config."""
     return " ".join([MODULES[mechanism], "required", *(f'{key}="{value}"' for key, value in options.items())]) + ";"
+
+
+def acl(user, resource, name, operation, prefixed=False, deny=False):
+    """As version 1 of CreateAcls and of DescribeAcls has it."""
+    pattern = wire.W().i8(RESOURCES[resource]).str(name).i8(4 if prefixed else 3)
+    return pattern.str(f"User:{user}").str("*").i8(OPERATIONS[operation]).i8(2 if deny else 3).done()
 
 
 def write_properties(path, settings):
@@ -200,12 +205,13 @@ class SecuredCluster(Cluster):
 
     def up(self):
         started, nodes = time.monotonic(), range(1, self.n + 1)
+        cluster_id = base64url(b"e2e" + os.urandom(13))  # `weir cluster` takes every process with this id for one of its nodes
         with open(f"{self.dir}/cluster.id", "w") as f:
-            f.write(CLUSTER_ID)
+            f.write(cluster_id)
         users = [f"--add-scram={mechanism}=[name={user},password={password_of(user)}]" for user in ("node", *self.users) for mechanism in SCRAMS]
         for node in nodes:
             properties = write_properties(f"{self.dir}/node-{node}.properties", self.node_settings(node))
-            run([*([WEIR] if self.peer == "weir" else java("kafka.tools.StorageTool")), "format", "-t", CLUSTER_ID, "-c", properties, *users])
+            run([*([WEIR] if self.peer == "weir" else java("kafka.tools.StorageTool")), "format", "-t", cluster_id, "-c", properties, *users])
         if self.peer == "kafka":
             os.environ["KAFKA_JVM"] = f"-XX:TieredStopAtLevel=1 -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls={self.issuer.jwks_url}"
             os.environ.setdefault("KAFKA_HEAP", "400m")
@@ -286,20 +292,19 @@ class SecuredCluster(Cluster):
 
     def allow(self, user, resource, name, *operations, prefixed=False, deny=False):
         """Creates ACLs with the words of RESOURCES and OPERATIONS, and returns when every node has them."""
-        def acl(operation):
-            pattern = wire.W().i8(RESOURCES[resource]).str(name).i8(4 if prefixed else 3)
-            return pattern.str(f"User:{user}").str("*").i8(OPERATIONS[operation]).i8(2 if deny else 3).done()
+        acls = [acl(user, resource, name, operation, prefixed, deny) for operation in operations]
+        with self.conn(node=min(self.pids())) as c:
+            reply = c.call(CREATE_ACLS, 1, wire.W().i32(len(acls)).raw(b"".join(acls)).done())
+            _, results = reply.i32(), reply.array(lambda: (reply.i16(), reply.str()))
+            assert all(error == 0 for error, _ in results), results
+        self.await_acls(*acls)
 
-        def has(c, operation):
-            reply = c.call(DESCRIBE_ACLS, 1, acl(operation))
+    def await_acls(self, *acls):
+        def has(node, wanted):
+            with self.conn(node=node) as c:
+                reply = c.call(DESCRIBE_ACLS, 1, wanted)
             _, error, message, found = reply.i32(), reply.i16(), reply.str(), reply.i32()
             assert error == 0, message
             return found
-
-        with self.conn(node=min(self.pids())) as c:
-            reply = c.call(CREATE_ACLS, 1, wire.W().i32(len(operations)).raw(b"".join(map(acl, operations))).done())
-            _, results = reply.i32(), reply.array(lambda: (reply.i16(), reply.str()))
-            assert all(error == 0 for error, _ in results), results
-        for node in self.pids():
-            with self.conn(node=node) as c:
-                wait_for(f"ACLs on node {node}", 30, lambda: all(has(c, operation) for operation in operations))
+        nodes = self.pids()
+        wait_for("the ACLs on every node", 30, lambda: all(has(node, wanted) for node in nodes for wanted in acls))
