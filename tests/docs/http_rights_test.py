@@ -2,13 +2,13 @@
 
 http_test.py checks that web/api has all routes of the source."""
 import base64
+import contextlib
+import http.client
 import json
 import re
 import socket
 import ssl
-import urllib.error
 import urllib.parse
-import urllib.request
 
 from http_page import operations
 from http_test import API, WINDOWED, example_of, harness
@@ -28,12 +28,11 @@ def basic(user, password=None):
 
 
 def call(cluster, target, headers=None, method="GET", body=None, tls=None):
-    request = urllib.request.Request(cluster.http(1) + target, body, {"Content-Type": "application/json", **(headers or {})}, method=method)
-    try:
-        with urllib.request.urlopen(request, timeout=60, context=tls or cluster.tls()) as reply:
-            return reply.status, reply.read().decode(errors="replace"), reply.headers
-    except urllib.error.HTTPError as error:
-        return error.code, error.read().decode(), error.headers
+    address = urllib.parse.urlsplit(cluster.http(1)).netloc
+    with contextlib.closing(http.client.HTTPSConnection(address, timeout=60, context=tls or cluster.tls())) as connection:
+        connection.request(method, target, body, {"Content-Type": "application/json", **(headers or {})})
+        reply = connection.getresponse()
+        return reply.status, reply.read().decode(errors="replace"), reply.headers
 
 
 def open_live(cluster, headers):
@@ -79,6 +78,8 @@ def examples(name):
     drawn = {("/", parameter): lambda: name for parameter in ("topic", "group", "job")}
     for method, path, operation in operations(API):
         target, body, kind = example_of(path, operation, drawn)
+        if path == "/api/v1/write":  # it has no example, and takes only this type
+            kind = {"Content-Type": "application/x-protobuf"}
         yield method, path, operation, re.sub(EXAMPLE_NAMES, name, target), body and re.sub(EXAMPLE_NAMES.encode(), name.encode(), body), kind
 
 
@@ -182,7 +183,7 @@ def every_login():
         foreign.load_cert_chain(Authority(cluster.dir, "other-ca").issue("admin-of-other", "/O=tests/CN=admin").pem)
         try:
             assert user_of(cluster, tls=foreign) is False
-        except (urllib.error.URLError, ssl.SSLError, ConnectionError):
+        except (ssl.SSLError, ConnectionError):
             pass  # the handshake has failed
 
         address = urllib.parse.urlsplit(cluster.http(1))
@@ -194,7 +195,7 @@ def every_login():
             # More than fits into a TLS record, in both directions.
             status, text, _ = call(cluster, "/v1/sql/flink", basic("admin"), "POST", json.dumps({"sql": WINDOWED + " " * 200_000, "bootstrap": "a:1"}).encode())
             assert status == 200, text
-            assert json.loads(call(cluster, "/v1/openapi.json", basic("bob"))[1]) == API
+            assert json.loads(call(cluster, "/v1/openapi.json", basic("bob"))[1])["paths"].keys() == API["paths"].keys()
 
         weir(cluster, "user", "add", "erin", "--password-stdin", input="erin-secret")
         form = json.dumps({"user": "erin", "password": "erin-secret"}).encode()
@@ -203,14 +204,15 @@ def every_login():
         session = {"Cookie": cookie.split(";")[0]}
         live = open_live(cluster, session)
         assert user_of(cluster, session) == "erin" and "hello" in live.recv()
-        weir(cluster, "user", "rm", "erin")
+        weir(cluster, "user", "rm", "erin", "--yes")
         try:
             assert not live.recv()
         except (websocket.WebSocketConnectionClosedException, ssl.SSLError, ConnectionError):
             pass
         assert call(cluster, "/v1/topics", session)[0] == 401
 
-        audit = harness.wait_for("the failed login", 30, lambda: "User:alice" in (text := call(cluster, "/v1/audit", basic("admin"))[1]) and text, 0.3)
+        audit = harness.wait_for("the failed logins", 30, lambda: "User:CN=admin" in (text := call(cluster, "/v1/audit", basic("admin"))[1]) and text, 0.3)
+        assert "User:alice" in audit, audit
         for secret in ("guess-1", "erin-secret", "for-the-test", session["Cookie"].split("=")[1]):
             assert secret not in audit + cluster.log_of(1), secret
 

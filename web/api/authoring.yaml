@@ -83,7 +83,7 @@ paths:
       tags: [Jobs]
       description: The script in `sql` with the options that Apache Flink needs to give the same rows, as `weir job export --flink` prints it. `bootstrap` says where Flink reaches the nodes.
       x-access: read
-      x-acl: none
+      x-acl: filtered
       requestBody:
         required: true
         content:

@@ -53,7 +53,19 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     if (result == WebStream::Handshake::failed) return finish();
     if (result == WebStream::Handshake::plain_text)
       return reply(text_reply(400, "This port takes only HTTPS: begin the address with https://\n"));
+    const auto record_refusal = [this](const std::string& why) {
+      const std::string subject = tls::presented_subject(*stream_.tls());
+      const auth::Identity claimed{subject.empty() ? auth::kAnonymous : "User:" + subject, peer_address_};
+      if (core_.options.authority)
+        core_.options.authority->refused({auth::Refusal::Kind::login, claimed, "HTTPS: " + why});
+    };
+    if (result == WebStream::Handshake::bad_certificate) {
+      record_refusal(stream_.failure());
+      return finish();
+    }
+    // Without a principal, the client can still log in in another way.
     const Result<std::string> principal = core_.options.tls->principal_of(*stream_.tls());
+    if (!principal) record_refusal(principal.error().detail);
     if (principal && *principal != auth::kAnonymous) certified_ = *principal;
     read_header();
   }

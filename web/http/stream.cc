@@ -28,7 +28,11 @@ struct WebStream::State : std::enable_shared_from_this<State> {
     if (why == SSL_ERROR_ZERO_RETURN) return end(std::move(done), boost::asio::error::eof, 0);
     if (why != SSL_ERROR_WANT_READ && why != SSL_ERROR_WANT_WRITE) {
       broken = true;
-      if (SSL_is_init_finished(tls.get()) == 0) WEIR_DEBUG("https: a handshake failed: {}", tls::failure_of(*tls));
+      if (SSL_is_init_finished(tls.get()) == 0) {
+        bad_certificate = tls::refused_certificate(*tls);
+        failure = tls::failure_of(*tls);
+        WEIR_DEBUG("https: a handshake has failed: {}", failure);
+      }
       return end(std::move(done), boost::asio::error::connection_reset, 0);
     }
     socket.async_wait(why == SSL_ERROR_WANT_READ ? Socket::wait_read : Socket::wait_write,
@@ -47,7 +51,8 @@ struct WebStream::State : std::enable_shared_from_this<State> {
   tls::Session tls;
   std::string record;  // what is being written; OpenSSL must get the same bytes again if it had to wait
   char first_byte = 0;
-  bool broken = false;
+  bool broken = false, bad_certificate = false;
+  std::string failure;
 };
 
 WebStream::WebStream(Socket socket) : state_(std::make_shared<State>(std::move(socket))) {}
@@ -55,6 +60,8 @@ WebStream::WebStream(Socket socket) : state_(std::make_shared<State>(std::move(s
 WebStream::Socket& WebStream::socket() { return state_->socket; }
 
 const ssl_st* WebStream::tls() const { return state_->tls.get(); }
+
+const std::string& WebStream::failure() const { return state_->failure; }
 
 void WebStream::accept_tls(std::shared_ptr<const tls::Context> context, std::function<void(Handshake)> done) {
   // A peer that says nothing costs no session.
@@ -68,7 +75,9 @@ void WebStream::accept_tls(std::shared_ptr<const tls::Context> context, std::fun
     if (!state->tls || SSL_set_fd(state->tls.get(), state->socket.native_handle()) != 1) return done(Handshake::failed);
     state->run(
         [](SSL* session, size_t&) { return SSL_accept(session); },
-        [done](boost::system::error_code failed, size_t) { done(failed ? Handshake::failed : Handshake::done); });
+        [state, done](boost::system::error_code failed, size_t) {
+          done(!failed ? Handshake::done : state->bad_certificate ? Handshake::bad_certificate : Handshake::failed);
+        });
   };
   socket().async_receive(boost::asio::buffer(&state_->first_byte, 1), Socket::message_peek,
                          Done(std::move(on_first_byte)));

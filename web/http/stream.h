@@ -6,6 +6,7 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -19,7 +20,7 @@ class WebStream {
  public:
   using Socket = boost::asio::ip::tcp::socket;
   using executor_type = Socket::executor_type;
-  enum class Handshake : uint8_t { done, plain_text, failed };
+  enum class Handshake : uint8_t { done, plain_text, bad_certificate, failed };
 
   explicit WebStream(Socket socket);
 
@@ -27,6 +28,8 @@ class WebStream {
   void accept_tls(std::shared_ptr<const tls::Context> context, std::function<void(Handshake)> done);
   /// Null on a plain stream.
   const ssl_st* tls() const;
+  /// Why the handshake has failed.
+  const std::string& failure() const;
 
   /// At the deadline the stream is closed.
   void expires_after(std::chrono::milliseconds time);

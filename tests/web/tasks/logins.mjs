@@ -27,7 +27,7 @@ await withCluster(['--secure'], async ({ dir, weir, page, go, url, look }) => {
   const refused = [];
   page.on('response', (response) => response.status() === 403 && refused.push(response.url()));
 
-  for (const topic of ['shop.orders', 'payroll']) await weir(['topic', 'create', topic, '-p', 2]);
+  for (const topic of ['shop.orders', 'payroll']) await weir(['topic', 'create', topic, '-p', 1]);
   await weir(['produce', 'shop.orders'], '{"n":1}\n');
   await weir(['group', 'seek', 'payroll-readers', '--topic', 'payroll', '--to-earliest', '--yes']);
   await weir(['sql', '--name', 'counts', '-e', script]);
@@ -75,21 +75,24 @@ await withCluster(['--secure'], async ({ dir, weir, page, go, url, look }) => {
     const shop = ['alice', '--topic', 'shop.', '--prefix', '--operation'];
     await weir(['acl', 'allow', ...shop, 'Describe']);
     await weir(['acl', 'allow', 'alice', '--view', 'jobs']);
-    await page.getByRole('link', { name: 'shop.orders' }).click();
+    await page.getByRole('link', { name: 'shop.orders', exact: true }).click();
     await page.getByText('Records need Read on this topic.').waitFor();
-    await page.getByRole('link', { name: 'counts' }).waitFor();
+    await page.getByRole('link', { name: 'counts', exact: true }).waitFor();
     await look('topic-described');
     await weir(['acl', 'allow', ...shop, 'Read']);
-    await page.locator('.records').getByText('"n"').waitFor();
+    await page.locator('.records').getByText('"n"').first().waitFor();
     assert.equal(await page.locator('.title-actions button').count(), 0);
-    await page.getByRole('link', { name: 'counts' }).click();
+    await page.getByRole('link', { name: 'counts', exact: true }).click();
     await button('Export to Flink').waitFor();
     assert.equal(await page.locator('.job-tools button').count(), 1);
     await tab('Wall');
-    await page.locator('.wall .charts').waitFor();
+    await until('the results', async () => {
+      await weir(['produce', 'shop.orders'], '{"n":2}\n');
+      return page.locator('.wall .keys').count();
+    });
     await look('wall-limited');
     await go('/topics/shop.orders');
-    await page.locator('.records').getByText('"n"').waitFor();
+    await page.locator('.records').getByText('"n"').first().waitFor();
     assert.deepEqual(refused, []);
     await weir(['acl', 'rm', 'alice', '--topic', 'shop.', '--prefix', '--yes']);
     await page.getByText('or you may not see it').waitFor();
@@ -108,7 +111,8 @@ await withCluster(['--secure'], async ({ dir, weir, page, go, url, look }) => {
     assert.equal(await page.locator('input[name=name]').inputValue(), 'mine');
     await page.locator('input[name=name]').fill('other');
     await button('Create').click();
-    await page.getByRole('alert').getByText('weir acl allow').waitFor();
+    await page.getByRole('alert').filter({ hasText: 'weir acl allow' }).waitFor();
+    await look('refused');
     await button('Cancel').click();
   });
 

@@ -179,7 +179,16 @@ function Shell() {
       <main id="main" tabIndex={-1}>
         {page !== 'wall' && <Alert />}
         <Guard key={`${page}/${name}`}>
-          {needs && !may(`Describe weir:${needs}`) ? <NoAccess to={needs} /> : <View />}
+          {needs && !may(`Describe weir:${needs}`) ? (
+            <>
+              <div class="title">
+                <h1>{t(page)}</h1>
+              </div>
+              <NoAccess to={needs} />
+            </>
+          ) : (
+            <View />
+          )}
         </Guard>
       </main>
       {help.value && <Help />}

@@ -23,7 +23,7 @@ async function refusalOf(response: Response): Promise<Refusal> {
   const answer = await response.json().catch(() => ({}));
   const message: string = answer.error?.message ?? answer.error ?? `HTTP ${response.status}`;
   const [, user, right] =
-    /^(User:.*) lacks (.*); an administrator grants it with `weir acl allow`$/.exec(message) ?? [];
+    /^(?:[A-Z_]+ \(\d+\): )?(User:.*) lacks (.*); an administrator grants it with /.exec(message) ?? [];
   return new Refusal(user ? t('lacksRight', { user, right }) : message, response.status, answer);
 }
 

@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { movedFrom } from '../failover';
 import { login, takeLogin, type LoginState } from '../login';
 import { change, Refusal } from '../request';
-import { t, type Key } from '../strings';
+import { t, word, type Key } from '../strings';
 import { Empty, Prose } from './bits';
 import { Failure, Field, useAction } from './forms';
 
@@ -23,7 +23,7 @@ async function logIn(form: HTMLFormElement) {
   } catch (error) {
     form.querySelector<HTMLInputElement>('[type=password]')?.select();
     if (!(error instanceof Refusal) || error.status !== 401) throw error;
-    throw new Error(t(token ? 'tokenWrong' : 'loginWrong'), { cause: error });
+    throw new Error(token ? 'tokenWrong' : 'loginWrong', { cause: error });
   }
 }
 
@@ -61,7 +61,7 @@ function LoginForm() {
           </Field>
         </>
       )}
-      <Failure text={error} />
+      <Failure text={word(error)} />
       <button type="submit" class="control primary" disabled={busy}>
         {t(busy ? 'working' : 'logIn')}
       </button>
@@ -145,8 +145,8 @@ export function Account() {
 /** The command with which an administrator grants the user more. */
 function grant(options: string) {
   const user = login.value.user ?? '';
-  const word = /^\w[\w.@-]*$/.test(user) ? user : `'User:${user.replaceAll("'", `'\\''`)}'`;
-  return `weir acl allow ${word} ${options}`;
+  const name = /^\w[\w.@-]*$/.test(user) ? user : `'User:${user.replaceAll("'", `'\\''`)}'`;
+  return `weir acl allow ${name} ${options}`;
 }
 
 /** In place of a page that needs Describe on one of Weir's own resources, such as `jobs`. */
@@ -159,7 +159,7 @@ export const NoAccess = ({ to }: { to: string }) => (
 );
 
 const nothingSeen: Record<string, [title: Key, options?: string]> = {
-  topics: ['hiddenTopics', '--topic NAME --operation Read'],
+  topics: ['hiddenTopics', '--topic NAME --consumer'],
   groups: ['hiddenGroups', '--group NAME --operation Describe'],
   jobs: ['hiddenJobs'],
   results: ['hiddenResults'],
