@@ -137,6 +137,19 @@ Result<std::string> value_as_meant(const KeyInfo& key, const Values& values, War
   return value;
 }
 
+bool has_secured_listener(const BrokerConfig& config) {
+  const auto has = [](const List& list, const std::string& start) {
+    return std::ranges::any_of(list, [&](const std::string& item) { return ascii_lower(item).starts_with(start); });
+  };
+  const auto is_secured_and_used = [&](const std::string& mapping) {
+    const std::string lower = ascii_lower(mapping), name = lower.substr(0, lower.rfind(':'));
+    return !lower.ends_with(":plaintext") &&
+           (has(config.listeners, name + ':') || has(config.controller_listener_names, name));
+  };
+  return has(config.weir_http_listeners, "https:") ||
+         std::ranges::any_of(config.listener_security_protocol_map, is_secured_and_used);
+}
+
 /// Kafka also takes its assignors by the names of their classes.
 std::string assignor_names(std::string_view list) {
   constexpr std::string_view kPackage = "org.apache.kafka.coordinator.group.assignor.", kSuffix = "Assignor";
@@ -343,14 +356,25 @@ Status validate(const KeyInfo& key, std::string_view written) {
 Result<BrokerConfig> make_broker_config(const Values& values, Warnings& warnings) {
   BrokerConfig config;
   std::string ignored;
+  std::vector<Error> of_security;  // a node without TLS and SASL starts in spite of these
+  const auto take = [&](const KeyInfo& key, const std::string& stored_as) -> Status {
+    auto value = value_as_meant(key, values, warnings);
+    if (value)
+      config.set[stored_as] = std::move(*value);
+    else if (key.name.find("ssl.") != std::string::npos || key.name.find("sasl.") != std::string::npos)
+      of_security.push_back(value.error());
+    else
+      return value.error();
+    return {};
+  };
   for (const auto& [name, value] : values) {
     if (const KeyInfo* key = find_broker_key(name)) {
-      TRY_ASSIGN(config.set[name], value_as_meant(*key, values, warnings));
+      TRY(take(*key, name));
       if (is_accepted_key(name)) ignored.append(ignored.empty() ? "" : ", ").append(name);
     } else if (const auto own = listener_key(name)) {
       KeyInfo prefixed = *own->key;
       prefixed.name = name;
-      TRY_ASSIGN(config.set[own->name()], value_as_meant(prefixed, values, warnings));
+      TRY(take(prefixed, own->name()));
     } else if (is_accepted_key(name)) {
       if (!name.starts_with("config.providers")) ignored.append(ignored.empty() ? "" : ", ").append(name);
     } else {
@@ -368,6 +392,8 @@ Result<BrokerConfig> make_broker_config(const Values& values, Warnings& warnings
   layers.file = &config.set;
 #define BROKER(identifier, ...) assign_of_broker(config.identifier, *find_broker_key(dotted(#identifier)), layers);
 #include "base/config/keys.def"
+  if (!of_security.empty() && has_secured_listener(config)) return of_security.front();
+  for (const Error& error : of_security) warnings.push_back(error.detail + "; ignored, since no listener needs it");
   TRY(reconcile(config, warnings));
   return config;
 }

@@ -138,16 +138,15 @@ TEST(BrokerConfig, ThePartOfTheTailCacheForUnreadRecordsIsNotLargerThanTheCache)
   EXPECT_FALSE(make_broker_config({{"weir.tail.cache.unread.bytes", "67108865"}}, warnings).ok());
 }
 
-TEST(BrokerConfig, PromisesOfProtectionAreRefused) {
-  std::vector<std::string> warnings;
-  auto a = make_broker_config({{"authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"}},
-                              warnings);
-  ASSERT_FALSE(a.ok());
-  EXPECT_EQ(a.code(), ErrorCode::invalid_config);
-  EXPECT_NE(a.error().message().find("authorizer.class.name"), std::string::npos) << a.error().message();
-  EXPECT_TRUE(make_broker_config({{"authorizer.class.name", ""}}, warnings).ok());
-  EXPECT_FALSE(make_broker_config({{"security.inter.broker.protocol", "SASL_SSL"}}, warnings).ok());
-  EXPECT_TRUE(make_broker_config({{"security.inter.broker.protocol", "PLAINTEXT"}}, warnings).ok());
+TEST(BrokerConfig, ABadSettingOfSecurityStopsOnlyANodeThatUsesIt) {
+  const auto starts = [](const char* key, const char* value) {
+    std::vector<std::string> warnings;
+    return make_broker_config({{"ssl.key.password", "${vault:a:b}"}, {key, value}}, warnings).ok();
+  };
+  EXPECT_TRUE(starts("listeners", "PLAINTEXT://:9092"));
+  EXPECT_FALSE(starts("listeners", "PLAINTEXT://:9092,ssl://:9094"));
+  EXPECT_FALSE(starts("weir.http.listeners", "https://:8443"));
+  EXPECT_FALSE(starts("listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,CONTROLLER:SSL"));
 }
 
 TEST(BrokerConfig, WhatIsReadOnlyAtTheStartCannotBeChanged) {
