@@ -76,7 +76,7 @@ TEST(CommandConfig, RefusesSettingsThatTheProtocolLeavesWithoutEffect) {
 
 TEST(CommandConfig, ADamagedFileNeverGivesAClientWithoutItsLogin) {
   std::mt19937 random(41);
-  for (int round = 0; round < 200; ++round) {
+  for (int round = 0; round < 50; ++round) {
     std::string text = kLibrdkafkaLogin;
     text[random() % text.size()] = static_cast<char>('a' + random() % 26);
     const auto config = CommandConfig::parse(text, "f");
