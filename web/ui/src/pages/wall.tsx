@@ -136,7 +136,7 @@ function ageOf(table: TableSeries | undefined, windowMs: number, job?: JobView):
 
 /** On a full screen, the charts lie in a grid that is about square. The last one fills up its row. */
 function fullGrid(charts: number) {
-  const columns = Math.ceil(Math.sqrt(charts - 2));
+  const columns = Math.max(1, Math.ceil(Math.sqrt(charts - 2)));
   return { '--columns': String(columns), '--last': String(columns - ((charts - 1) % columns)) };
 }
 

@@ -4,6 +4,7 @@ import { byteRate, compact, duration, moment, ms, num, pct, plain, rate } from '
 import type { Labels } from '../alerts';
 import { metricOf, ownColumn, thin, withGaps, type Frame } from '../frame';
 import type { History, NodeFigure, TopicFigure } from '../history';
+import { may } from '../login';
 import { readSeries, useAnswer } from '../refresh';
 import { align, linesOf } from '../results';
 import { nodeTime } from '../status';
@@ -101,7 +102,9 @@ export function JobCharts({ frame: all, range, until, step }: JobChartsProps) {
 /** How many charts the wall has of its own, and how many of the cluster's complete its rows of two. */
 export function chartCounts(frame: Frame | null, panels: number) {
   const own = panels + (frame ? looks(frame).length : 0);
-  return { own, cluster: own < chartsMin ? chartsMin - (own % 2) : own % 2 };
+  const wanted = own < chartsMin ? chartsMin - (own % 2) : own % 2;
+  // Only the first two are about topics.
+  return { own, cluster: may('Describe kafka-cluster') ? wanted : Math.min(wanted, 2 - (own % 2)) };
 }
 
 type ClusterLook = Look & { metric: string } & ({ topics: TopicFigure } | { nodes: NodeFigure });
