@@ -18,6 +18,7 @@ constexpr std::string_view kSecurityPackage = "org.apache.kafka.common.security.
 constexpr const char*
     kUnsecuredValidator = "oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler";
 constexpr const char* kHandlerKey = "sasl.server.callback.handler.class";
+constexpr const char* kUrlKey = "sasl.oauthbearer.jwks.endpoint.url";
 
 Error bad_sasl(std::string why) { return {ErrorCode::invalid_config, "config", std::move(why)}; }
 
@@ -60,7 +61,6 @@ ClaimRules rules_for_unsigned_tokens(config::Values& options) {
 }
 
 Status add_token_rules(const SaslValues& values, config::Values& options, Realm& realm, config::Warnings& warnings) {
-  constexpr const char* kUrlKey = "sasl.oauthbearer.jwks.endpoint.url";
   TRY(values.check_class("sasl.oauthbearer.jwt.validator.class",
                          {"oauthbearer.DefaultJwtValidator", "oauthbearer.BrokerJwtValidator"}));
   const std::string url = values.text(kUrlKey);
@@ -125,6 +125,22 @@ Result<Realm> realm_of(const SaslValues& values, const SaslListener& listener, c
   return realm;
 }
 
+/// Whether the listener has OAUTHBEARER only from the node's list of mechanisms, and tokens are set up for another one.
+bool tokens_are_for_another_listener(const config::BrokerConfig& config, const SaslListener& listener) {
+  const auto sets_up_tokens = [&](const std::string& name) {
+    const SaslValues values(config::listener_settings(config, name, "OAUTHBEARER"));
+    return !values.text(kUrlKey).empty() || values.names_class(kHandlerKey, kUnsecuredValidator);
+  };
+  constexpr const char* kListKey = "sasl.enabled.mechanisms";
+  if (sets_up_tokens(listener.name) || listener.peer_mechanism == "OAUTHBEARER" ||
+      config::listener_settings(config, listener.name)[kListKey] != config::listener_settings(config, "")[kListKey])
+    return false;
+  return std::ranges::any_of(config.set, [&](const auto& entry) {
+    const auto key = config::listener_key(entry.first);
+    return key && sets_up_tokens(key->listener);
+  });
+}
+
 }  // namespace
 
 Result<SaslSettings> sasl_settings(const config::BrokerConfig& config, const SaslListener& listener,
@@ -133,7 +149,12 @@ Result<SaslSettings> sasl_settings(const config::BrokerConfig& config, const Sas
   const SaslValues common(config::listener_settings(config, listener.name));
   SaslSettings settings{{}, static_cast<size_t>(common.number("sasl.server.max.receive.size"))};
   config::Warnings own;
-  for (const std::string& mechanism : config::split_list(ascii_upper(common.text("sasl.enabled.mechanisms")))) {
+  const auto mechanisms = config::split_list(ascii_upper(common.text("sasl.enabled.mechanisms")));
+  for (const std::string& mechanism : mechanisms) {
+    if (mechanism == "OAUTHBEARER" && mechanisms.size() > 1 && tokens_are_for_another_listener(config, listener)) {
+      own.push_back(fmt::format("OAUTHBEARER is not offered, because {} is not set for this listener", kUrlKey));
+      continue;
+    }
     if (std::ranges::count(settings.realms, mechanism, &Realm::mechanism) > 0) continue;
     auto realm = realm_of(SaslValues(config::listener_settings(config, listener.name, mechanism)), listener, mechanism,
                           own);

@@ -59,6 +59,18 @@ TEST_F(SaslSettingsTest, WhatCannotBeCheckedIsRefused) {
   EXPECT_THAT(refusal(values), HasSubstr("cannot load a.Stricter"));
 }
 
+TEST_F(SaslSettingsTest, TokensThatAreSetUpForAnotherListenerAreNotOffered) {
+  config::Values values{{"sasl.enabled.mechanisms", "OAUTHBEARER,PLAIN"}};
+  EXPECT_THAT(refusal(values), HasSubstr("needs sasl.oauthbearer.jwks.endpoint.url"));
+  values["listener.name.out.oauthbearer.sasl.oauthbearer.jwks.endpoint.url"] = "file:/keys.json";
+  const auto settings = read(values);
+  ASSERT_TRUE(settings);
+  EXPECT_THAT(settings->realms, ElementsAre(testing::Field(&Realm::mechanism, "PLAIN")));
+  EXPECT_THAT(warnings, ElementsAre(HasSubstr("OAUTHBEARER is not offered")));
+  values["listener.name.in.sasl.enabled.mechanisms"] = "PLAIN,OAUTHBEARER";
+  EXPECT_THAT(refusal(values), HasSubstr("needs sasl.oauthbearer.jwks.endpoint.url"));
+}
+
 TEST_F(SaslSettingsTest, UnsignedTokensNeedKafkasValidatorByName) {
   config::Values values{
       {"sasl.enabled.mechanisms", "OAUTHBEARER"},
