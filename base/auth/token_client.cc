@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdlib>
 #include <functional>
+#include <future>
 #include <mutex>
 #include <utility>
 
@@ -70,13 +71,19 @@ class TokenLogin final : public SaslClient, public std::enable_shared_from_this<
   using Clock = std::chrono::steady_clock;
   static constexpr double kRenewedAt = 0.8;  // of a token's lifetime
 
-  /// While the last token is valid, an issuer that is down blocks one thread at most, and fails no login.
+  /// While the last token is valid, no login waits for the issuer: a node's requests would wait with it.
   Result<std::string> token() {
-    std::unique_lock asking(asking_, std::try_to_lock);
-    if (!asking) {
-      if (auto valid = kept(1)) return std::move(*valid);
-      asking.lock();
-    }
+    if (auto fresh = kept(kRenewedAt)) return std::move(*fresh);
+    auto valid = kept(1);
+    if (!valid) return ask();
+    const std::lock_guard lock(mutex_);
+    if (!renewal_.valid() || renewal_.wait_for(Clock::duration::zero()) == std::future_status::ready)
+      renewal_ = std::async(std::launch::async, [this] { return ask(); });
+    return std::move(*valid);
+  }
+
+  Result<std::string> ask() {
+    const std::lock_guard asking(asking_);
     if (auto fresh = kept(kRenewedAt)) return std::move(*fresh);
     if (Clock::now() >= next_try_) {
       Result<IssuedToken> issued = source_();
@@ -109,6 +116,7 @@ class TokenLogin final : public SaslClient, public std::enable_shared_from_this<
   std::mutex mutex_;
   IssuedToken token_;
   Clock::time_point issued_;
+  std::future<Result<std::string>> renewal_;  // last, because its destructor waits for ask()
 };
 
 Result<IssuedToken> request_token(const HttpRequest& request) {

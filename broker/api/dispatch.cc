@@ -100,11 +100,12 @@ const std::unordered_map<int16_t, Served>& table() {
   return handlers;
 }
 
-/// The listener and the principal say whether a connection may be a node's. The client id only tells a node's requests
-/// from those of commands and clients that have the same rights.
+/// The principal says whether a connection may be a node's; without an authorizer, the listener does. The client id
+/// only tells a node's requests from those of commands and clients that have the same rights.
 bool is_from_peer(const ApiRequest& request) {
   return request.header.client_id == replication::kPeerClientId && request.connection->session.authenticated &&
-         std::ranges::count(request.node.peer_listeners, request.connection->listener()) > 0 &&
+         (request.node.authority.enforces() ||
+          std::ranges::count(request.node.peer_listeners, request.connection->listener()) > 0) &&
          request.node.authority.allows(request.connection->session.identity, auth::Operation::cluster_action,
                                        auth::ResourceType::cluster, auth::kCluster);
 }

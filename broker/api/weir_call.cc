@@ -1,17 +1,33 @@
+#include <algorithm>
+
 #include "broker/api/handlers.h"
 #include "broker/auth/node_authority.h"
 
 namespace weir::broker {
+namespace {
+
+/// Without an authorizer, a user who could take another's name could still forge the audit log and evade quotas.
+Status may_act_for_others(const ApiRequest& request) {
+  const Connection& connection = *request.connection;
+  if (request.node.authority.enforces())
+    return request.rights().require(auth::Operation::cluster_action, auth::ResourceType::cluster, auth::kCluster);
+  if (connection.session.identity.principal == auth::kAnonymous ||
+      std::ranges::count(request.node.peer_listeners, connection.listener()) > 0)
+    return {};
+  return Error(ErrorCode::cluster_authorization_failed, "request", "only a listener for nodes takes another's name");
+}
+
+}  // namespace
 
 WEIR_API(WeirCall, weir_call) {
   auto respond = [reply = std::move(reply)](const service::Reply& r) {
     reply({static_cast<int16_t>(r.status), {r.body.begin(), r.body.end()}});
   };
   if (!request.node.call_route) return respond(service::error_reply(ErrorCode::broker_not_available));
-  auth::Rights rights = request.from_peer ? auth::Rights() : request.rights();
+  auth::Rights rights = request.rights();
   const bool passed_on = !body.principal.empty();
   if (passed_on) {
-    const Status is_node = rights.require(auth::Operation::cluster_action, auth::ResourceType::cluster, auth::kCluster);
+    const Status is_node = may_act_for_others(request);
     if (!is_node) return respond(service::error_reply(is_node.error()));
     rights = {request.node.authority, {std::move(body.principal), std::move(body.host)}};
   }
@@ -31,6 +47,7 @@ WEIR_API(WeirCall, weir_call) {
 }
 
 WEIR_API(WeirActFor, weir_act_for) {
+  if (const Status allowed = may_act_for_others(request); !allowed) return reply({wire_code(allowed.code())});
   request.connection->session.identity = {std::move(body.principal), std::move(body.host)};
   reply({});
 }

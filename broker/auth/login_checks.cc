@@ -144,7 +144,9 @@ std::optional<auth::ScramCredential> LoginChecks::stored_credential(const std::s
 
 std::string LoginChecks::salt_for(const std::string& user, auth::Scram mechanism) const {
   constexpr size_t kSaltBytes = 24;  // like those of `weir format`
-  return auth::scram_hmac(mechanism, secret_, "salt of " + user).substr(0, kSaltBytes);
+  // Like a real user's, it has to be the same on every node.
+  const std::string& shared = users_ && !users_->empty() ? users_->begin()->second.begin()->second.server_key : secret_;
+  return auth::scram_hmac(mechanism, shared, "salt of " + user).substr(0, kSaltBytes);
 }
 
 const auth::ScramCredential& LoginChecks::credential_of(const std::string& password, auth::Scram mechanism,

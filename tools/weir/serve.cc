@@ -1,6 +1,7 @@
 #include "tools/weir/serve.h"
 
 #include <netdb.h>
+#include <openssl/crypto.h>
 #include <pthread.h>
 #include <signal.h>
 #include <sys/prctl.h>
@@ -327,6 +328,7 @@ int serve(ServeOptions options) {
   int64_t started = now_ms();
   keep_freed_memory();
   SignalThread::block();
+  ::OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);  // threads of the pool may still be using it at the exit
   // Libraries write to sockets without MSG_NOSIGNAL, and the log may go to a pipe. ChildProcess restores the default.
   ::signal(SIGPIPE, SIG_IGN);
   if (options.end_with_parent) {

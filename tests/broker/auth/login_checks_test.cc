@@ -99,6 +99,9 @@ TEST_F(LoginChecksTest, AnUnknownUserLooksLikeAWrongPassword) {
   };
   EXPECT_EQ(salt("nobody"), salt("nobody"));
   EXPECT_NE(salt("nobody"), salt("another"));
+  LoginChecks other_node(runtime);
+  other_node.set_users(checks.users());
+  EXPECT_EQ(other_node.salt_for("nobody", auth::Scram::sha512), checks.salt_for("nobody", auth::Scram::sha512));
 }
 
 TEST_F(LoginChecksTest, DuringTheStartOnlyTheSettingsAreKnownAndOthersWait) {
