@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text/url_text.h"
 #include "processor/plan/refused_rows.h"
 #include "processor/plan/values.h"
 
@@ -14,7 +15,9 @@ void add_outside_access(const OutsideTable& table, service::Access& access) {
   else if (table.connector != "print" && table.connector != "blackhole")
     access.uses.insert(auth::kNetwork);
   for (const auto& [option, file] : table.options)
-    if (option.ends_with("-file") && !file.empty()) access.uses.insert(auth::kSecrets);
+    if ((option.ends_with("-file") && !file.empty()) ||
+        (option == "url" && path_decode(file).find("sslkey") != std::string::npos))  // libpq's key file
+      access.uses.insert(auth::kSecrets);
   if (std::string topic = refused_rows(table).topic; !topic.empty()) access.writes.insert(std::move(topic));
 }
 

@@ -143,7 +143,15 @@ Result<processor::StoredSavepoint> JobStore::savepoint(const std::string& name, 
   if (!s.owner && !rights.unlimited())
     return Error(ErrorCode::cluster_authorization_failed, "job",
                  "savepoint `" + name + "` belongs to the cluster, so only a super user's job may start from it");
-  if (s.owner && !service::Access{.reads = s.owner->access.reads}.lacking(rights).empty()) return ErrorCode::not_found;
+  if (s.owner) {  // its script is compiled, and errors quote it
+    const service::Access& had = s.owner->access;
+    const auto sees = [&](const std::string& topic) {
+      return rights.may(auth::Operation::describe, auth::ResourceType::topic, topic);
+    };
+    if (!service::Access{.reads = had.reads}.lacking(rights).empty() || !std::ranges::all_of(had.writes, sees))
+      return ErrorCode::not_found;
+    TRY(service::Access{.uses = had.uses}.require(rights));
+  }
   return processor::StoredSavepoint{s.job_id, s.sql, Buffer::copy_of(as_bytes(s.checkpoint))};
 }
 

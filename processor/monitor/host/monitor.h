@@ -44,6 +44,8 @@ class Monitor final : public host::JobWatcher {
   /// From any thread: whether the series hold everything that the topics had at the start, or when damage was found.
   /// Errors: broker_not_available; its detail tells users what is missing.
   Status loaded() const { return queries_.available(); }
+  /// Whether series have a kSourcesLabel.
+  bool keeps_apart() const { return node_.authority.enforces(); }
   bool caught_up() const { return loaded().ok(); }
   /// On the monitor thread: whether samples are missing, because the files with them were damaged and their topics are
   /// being read again.

@@ -2,6 +2,7 @@
 
 #include "base/http/http_pool.h"
 #include "base/metrics/exposition.h"
+#include "processor/monitor/series/record_reader.h"
 
 namespace weir::processor::monitor {
 namespace {
@@ -59,12 +60,14 @@ Result<Scraper::Options> scrape_options(const config::BrokerConfig& config) {
 
 SampleStore sample_store_of(Monitor& monitor) {
   const auto judge = [&monitor](const MetricRecord& r) {
-    SampleVerdict out{monitor.admit(r.labels, r.sample)};
+    Labels apart;
+    if (monitor.keeps_apart()) set_sources(apart = r.labels, "");
+    const Labels& labels = monitor.keeps_apart() ? apart : r.labels;
+    SampleVerdict out{monitor.admit(labels, r.sample)};
     const int64_t time_ms = r.sample.time_ms;
-    const auto latest = monitor.last_sample(r.labels, time_ms, INT64_MAX);
+    const auto latest = monitor.last_sample(labels, time_ms, INT64_MAX);
     out.late = latest && latest->time_ms > time_ms;
-    if (const auto same = out.late ? monitor.last_sample(r.labels, time_ms, time_ms) : latest)
-      out.present = same->value;
+    if (const auto same = out.late ? monitor.last_sample(labels, time_ms, time_ms) : latest) out.present = same->value;
     return out;
   };
   return {judge, [&monitor] { return monitor.loaded(); },

@@ -88,6 +88,12 @@ SampleOutcome add_delta(SeriesStore& store, const MetricRecord& r) {
 
 }  // namespace
 
+void set_sources(Labels& labels, std::string_view sources) {
+  const std::string_view name = metric_name(labels);
+  const bool like_nodes = name.starts_with("weir_") || name.starts_with("process_");
+  set_label(labels, kSourcesLabel, sources.empty() && like_nodes ? ":" : sources);  // a source that needs no right
+}
+
 SampleOutcome add_record(SeriesStore& store, std::string_view json, int64_t written_ms,
                          std::optional<std::string_view> sources) {
   const auto parts = split(json);
@@ -101,7 +107,7 @@ SampleOutcome add_record(SeriesStore& store, std::string_view json, int64_t writ
   if (!parts && has_no_value(json)) return store.count_malformed();
   auto record = parse_metric_record(json, written_ms);
   if (!record) return store.count_malformed();
-  if (sources) set_label(record->labels, kSourcesLabel, *sources);
+  if (sources) set_sources(record->labels, *sources);
   if (record->delta_since_ms) return add_delta(store, *record);
   const SampleOutcome outcome = store.append(record->labels, record->sample);
   if (parts) store.remember(alias, record->labels, outcome);

@@ -18,9 +18,13 @@ struct RecordsRead {
   std::vector<Offset> failed{};  // batches, by base offset, at which an exception was thrown
 };
 
+/// Replaces the kSourcesLabel that a sender may have chosen, also by an empty one. The nodes' own series have none, so
+/// one that is named like them always gets one.
+void set_sources(Labels& labels, std::string_view sources);
+
 /// Adds records of metrics (metric_record.h) to a store. Most records end with their value and timestamp, and the
 /// records of a series are equal up to there. So only the first one is parsed, which makes this several times as fast.
-/// `sources`, even if it is empty, replaces the record's own kSourcesLabel.
+/// `sources`: see set_sources().
 SampleOutcome add_record(SeriesStore& store, std::string_view json, int64_t written_ms,
                          std::optional<std::string_view> sources = std::nullopt);
 

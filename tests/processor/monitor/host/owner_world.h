@@ -126,7 +126,15 @@ class OwnerWorld {
     while (!cluster.up(i) || !cluster.node(i)->ready()) ++i;
     return cluster.local(i);
   }
+  template <class T, class Start>
+  T wait(const Start& start) {
+    std::optional<T> result;
+    start([&](T value) { result = std::move(value); });
+    CHECK(world.run_until([&] { return result.has_value(); }, 60s), "a request has an end");
+    return std::move(*result);
+  }
 
+  Monitor* monitor = nullptr;  // of the node that started last
   std::vector<alert::Notification> sent;
   sim::SimWorld world;
   sim::SimCluster cluster;
@@ -155,6 +163,7 @@ class OwnerWorld {
       alerts_.start();
     }
     void stop(std::function<void()> done) override { done(); }
+    Monitor& monitor() { return monitor_; }
 
    private:
     JobThreads::Make thread_maker() const {
@@ -182,19 +191,16 @@ class OwnerWorld {
     o.config = {{"authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"},
                 {"super.users", "User:ANONYMOUS;User:admin"},
                 {"num.partitions", "1"}};
-    o.services.emplace_back([this](broker::LocalNode& node) { return std::make_unique<Parts>(node, sent); });
+    o.services.emplace_back([this](broker::LocalNode& node) {
+      auto parts = std::make_unique<Parts>(node, sent);
+      monitor = &parts->monitor();
+      return parts;
+    });
     return o;
   }
   static int8_t type_of(const std::string& name) {
     const bool of_cluster = name.starts_with("weir:") || name.starts_with("kafka-");
     return static_cast<int8_t>(of_cluster ? auth::ResourceType::cluster : auth::ResourceType::topic);
-  }
-  template <class T, class Start>
-  T wait(const Start& start) {
-    std::optional<T> result;
-    start([&](T value) { result = std::move(value); });
-    CHECK(world.run_until([&] { return result.has_value(); }, 60s), "a request has an end");
-    return std::move(*result);
   }
   template <class Response, class Request>
   Response ask(const Request& request) {

@@ -1,4 +1,5 @@
 // docs/owners.md: what jobs, queries, rules and receivers may do in the name of a user.
+#include "processor/monitor/host/monitoring.h"
 #include "tests/processor/monitor/host/owner_world.h"
 
 namespace weir::processor::monitor {
@@ -93,6 +94,8 @@ TEST(Owners, SubmissionNamesEachMissingRight) {
   needs(posts, Op::write, "secret");
   needs("CREATE FUNCTION f AS 'm.f' LANGUAGE PYTHON;" + copy, Op::alter, auth::kFiles);
   needs(posts, Op::alter, auth::kNetwork);
+  const std::string with_key = "'connector'='jdbc','table-name'='t','url'='jdbc:postgresql://127.0.0.1:1/x?ssl%6bey=k'";
+  EXPECT_TRUE(mentions(w.submit("bob", {copying_job("open", with_key)}).body, "lacks Alter on Cluster weir:secrets"));
   needs(posts, Op::alter, auth::kSecrets);
   EXPECT_EQ(w.submit("bob", {copy}).status, 201);
   EXPECT_TRUE(mentions(w.get("bob", kDetails), R"("owner":"User:bob")"));
@@ -210,6 +213,32 @@ TEST(Owners, SqlTreatsForbiddenAndMissingTopicsAlike) {
     EXPECT_FALSE(mentions(w.select("eve", sql).body, "secret"));
   EXPECT_FALSE(mentions(w.get("eve", "/v1/query/tables"), "secret"));
   EXPECT_TRUE(mentions(w.get("eve", "/v1/query/tables"), R"("open")"));
+}
+
+TEST(Owners, ServicesCannotWriteToTheTopicsOfCoordinators) {
+  OwnerWorld w;
+  w.create("__consumer_offsets");
+  const auto partitions = w.local().partitions();
+  wire::RecordBatchBuilder batch;
+  batch.append(w.now(), as_bytes("k"), as_bytes("v"));
+  const auto code = w.wait<ErrorCode>([&](auto done) {
+    partitions->append(TopicPartition{"__consumer_offsets", 0}, batch.build(), 5s,
+                       [done](const Result<Offset>& appended) { done(appended.code()); });
+  });
+  partitions->close();
+  EXPECT_EQ(code, ErrorCode::invalid_topic_exception);
+}
+
+TEST(Owners, ASenderOfMetricsLearnsNothingOfOthersSeries) {
+  SecretWorld w;
+  w.produce("__weir_metrics", fmt::format(R"({{"name":"weir_x","topic":"secret","value":1,"timestamp":{}}})", w.now()));
+  ASSERT_TRUE(w.comes("admin", "/api/v1/series?match[]=weir_x", "secret"));
+  ASSERT_TRUE(w.comes("admin", "/api/v1/series?match[]=counts_n", kMarker));
+  Labels of_job{{kMetricName, "counts_n"}, {kSourcesLabel, "secret_out"}, {"k", kMarker}};
+  for (const Labels& labels : {of_job, Labels{{kMetricName, "weir_x"}, {"topic", "secret"}}}) {
+    ASSERT_TRUE(w.monitor->last_sample(labels, 0, INT64_MAX)) << labels_text(labels);
+    EXPECT_FALSE(sample_store_of(*w.monitor).judge({labels, {w.now() - 60'000, 0}}).late) << labels_text(labels);
+  }
 }
 
 TEST(Owners, SeriesWithEqualLabelsKeepTheirOwnReaders) {
