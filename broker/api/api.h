@@ -27,8 +27,10 @@ struct ApiRequest {
 
 /// Declares a handler. It calls `reply` exactly once, immediately or later; dispatch.cc drops the response to a Produce
 /// request with acks=0.
+// NOLINTBEGIN(performance-unnecessary-value-param): all handlers have one signature, and many keep their arguments
 #define WEIR_API(Name, snake) \
   void handle_##snake(const ApiRequest& request, wire::Name##Request body, Reply<wire::Name##Response> reply)
+// NOLINTEND(performance-unnecessary-value-param)
 
 /// The error code that clients get: Weir's own codes are mapped to Kafka's.
 ErrorCode wire_error(ErrorCode code);

@@ -100,6 +100,7 @@ bool is_shown(const MetadataImage& image, const wire::AlterClientQuotasRequest& 
 /// What a request changes, in words and without secrets: one text for each of its entries.
 std::vector<std::string> changes_in(const wire::CreateAclsRequest& asked, const wire::CreateAclsResponse&) {
   std::vector<std::string> out;
+  out.reserve(asked.creations.size());
   for (const auto& made : asked.creations) out.push_back(replication::acl_of(made, made.resource_pattern_type).text());
   return out;
 }

@@ -17,7 +17,7 @@ from secured import (SASL_AUTHENTICATE, SASL_HANDSHAKE, SCRAMS, SECURITY, Issuer
                      write_properties)
 
 UNSUPPORTED_MECHANISM, ILLEGAL_STATE, FAILED, NO_DELEGATION_TOKENS = 33, 34, 58, 61
-DESCRIBE_DELEGATION_TOKEN = 41
+DESCRIBE_DELEGATION_TOKEN, WEIR_ACT_FOR, CLUSTER_DENIED = 41, 30004, 31
 OPEN = {"authorizer.class.name": None, "super.users": None}
 HANDLER = "listener.name.client.oauthbearer.sasl.server.callback.handler.class"
 MOCK_ISSUER = f"{CACHE}/node/node_modules/.bin/oauth2-mock-server"
@@ -196,6 +196,12 @@ def a_deleted_user_is_disconnected():
         assert alice.s.recv(1) == b"" and is_served(bob)
         with cluster.conn(None) as c:
             assert log_in(c, "PLAIN", plain("alice"))[0] == FAILED
+
+
+def without_an_authorizer_a_user_still_cannot_take_another_name():
+    with SecuredCluster(1, OPEN) as cluster, cluster.conn("alice") as alice:
+        # Flexible: the header's tags, a principal, a host, and the body's tags. The response begins with tags, too.
+        assert alice.call(WEIR_ACT_FOR, 0, b"\0\x0bUser:admin\x01\0")[1:3] == struct.pack(">h", CLUSTER_DENIED)
 
 
 def nodes_form_a_quorum_with_scram_from_a_jaas_file():

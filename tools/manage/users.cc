@@ -102,7 +102,7 @@ Status set_password(client::Client& client, const std::string& name, const std::
 Status remove_user(client::Client& client, const User& user) {
   for (const User::Credential& credential : user.credentials) {
     const Status removed = change_credential(client, {{{user.name, static_cast<int8_t>(credential.mechanism)}}, {}});
-    if (removed.code() != ErrorCode::resource_not_found) TRY(removed);
+    if (!removed && removed.code() != ErrorCode::resource_not_found) return removed;
   }
   await_credentials(client, user.name, 0);
   return {};

@@ -90,8 +90,8 @@ std::vector<std::string> users_of(NodeWorld& w) {
 TEST(FirstUsers, ReachAClusterWithoutUsersFromAnyNodeAndOnlyOnce) {  // KAFKA-17636
   NodeWorld w({}, 3);
   const auto start_with = [&](const std::vector<const char*>& texts) {
-    std::vector<FirstUser> users;
-    for (const char* text : texts) users.push_back(*parse_first_user(text));
+    std::vector<FirstUser> users(texts.size());
+    std::ranges::transform(texts, users.begin(), [](const char* text) { return *parse_first_user(text); });
     Services& node = w.node().services();
     EXPECT_TRUE(write_first_users(node.runtime.disk(), sim::SimCluster::kLogDir, users).ok());
     w.restart();
