@@ -193,10 +193,12 @@ ControllerDecision<wire::DeleteAclsResponse> decide(const ControllerContext& c, 
       set_outcome(result, valid);
       continue;
     }
+    result.error_message.reset();  // as in Kafka; kafkajs tells null from empty
     for (const auto& [acl, id] : *c.image.acls) {
       if (!filter.matches(acl)) continue;
       if (++matches > kSecurityChangesMax) return too_many_changes<wire::DeleteAclsResponse>(r);
       set_acl(result.matching_acls.emplace_back(), acl);
+      result.matching_acls.back().error_message.reset();
       if (removed.insert(id).second) out.records.emplace_back(wire::RemoveAccessControlEntryRecord{id});
     }
   }

@@ -38,6 +38,8 @@ TEST(SecurityApis, EachNodeShowsAChangeOfAclsWhenItHasAnswered) {
     const wire::DeleteAclsRequest::DeleteAclsFilter all{1, std::nullopt, 1, std::nullopt, std::nullopt, 1, 1};
     const auto removed = w.call<wire::DeleteAclsResponse>(wire::DeleteAclsRequest{{all, all}}, 3);
     EXPECT_EQ(removed.filter_results.at(1).matching_acls.size(), 5U);
+    EXPECT_EQ(removed.filter_results.at(1).error_message, std::nullopt);
+    EXPECT_EQ(removed.filter_results.at(1).matching_acls.at(0).error_message, std::nullopt);
     EXPECT_TRUE(acls_matching(w, "orders").empty());
   }
 }
