@@ -382,6 +382,9 @@ class AtStart(unittest.TestCase):
         kept = format_dir(r"\u00fc")
         self.assertIn(f"{self.dir}/u00fc is formatted already", kept.stdout)
 
+    def test_a_cluster_id_may_be_in_standard_base64(self):
+        self.assertIn("cluster id MkU3OEVB+TcwNTJE/DM2Qg", run([WEIR, "format", "-t", "MkU3OEVB+TcwNTJE/DM2Qg", "-c", self.properties()]).stdout)
+
     def test_the_metadata_directory_counts_if_it_is_the_only_one(self):
         file = os.path.join(self.dir, "controller.properties")
         with open(file, "w") as f:

@@ -119,7 +119,8 @@ class Connecting(Case):
                 42: (0, 2), 44: (0, 1), 60: (0, 0),
                 24: (0, 3), 25: (0, 3), 26: (0, 5), 28: (0, 5), 61: (0, 0), 65: (0, 0), 66: (0, 1),  # transactions
                 68: (0, 1), 69: (0, 1), 76: (1, 1), 77: (1, 1), 78: (1, 2), 79: (1, 2),  # consumer and share groups
-                45: (0, 1), 46: (0, 0)}  # reassignment
+                45: (0, 1), 46: (0, 0),  # reassignment
+                17: (0, 1), 36: (0, 2), 29: (1, 3), 30: (1, 3), 31: (1, 3), 48: (0, 1), 49: (0, 1), 50: (0, 0), 51: (0, 0)}  # security
         for key, (lo, hi) in need.items():
             with self.subTest(api=key):
                 self.assertIn(key, keys)

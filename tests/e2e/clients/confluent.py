@@ -1,16 +1,19 @@
 """The scenario with confluent-kafka: AdminClient, idempotent producer, group with a synchronous commit before revoke.
 The group uses the protocol of KIP-848 if librdkafka has it."""
+import login
 import scenario
 from confluent_kafka import Consumer, KafkaException, Producer, libversion
 from confluent_kafka.admin import AdminClient, NewTopic
 
 run = scenario.Run()
-common = {"bootstrap.servers": run.bootstrap, "broker.address.family": "v4"}
+common = {"bootstrap.servers": run.bootstrap, "broker.address.family": "v4", **login.for_confluent()}
 protocol = {"group.protocol": "consumer"} if libversion()[1] >= 0x020C0000 else {"heartbeat.interval.ms": 300, "session.timeout.ms": 10000}
 
 admin = AdminClient(common)
 for f in admin.create_topics([NewTopic(run.topic, run.partitions, run.nodes)], operation_timeout=20).values():
-    f.result(30)
+    while not f.done():
+        admin.poll(0.05)  # runs the callbacks of a login
+    f.result()
 
 failed = []
 producer = Producer({**common, "enable.idempotence": True, "acks": "all", "compression.type": run.codec, "linger.ms": 5})

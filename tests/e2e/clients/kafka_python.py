@@ -1,21 +1,22 @@
 """The scenario with kafka-python, 2.0 as Debian has it (no idempotence there) or today's: commits before revoke."""
+import login
 import scenario
 import kafka
 from kafka import ConsumerRebalanceListener, KafkaAdminClient, KafkaConsumer, KafkaProducer
 from kafka.admin import NewTopic
 
 run = scenario.Run()
-servers = run.bootstrap.split(",")
+common = {"bootstrap_servers": run.bootstrap.split(","), **login.for_kafka_python()}
 old = kafka.__version__.startswith("2.0")
 
-admin = KafkaAdminClient(bootstrap_servers=servers)
+admin = KafkaAdminClient(**common)
 admin.create_topics([NewTopic(run.topic, run.partitions, run.nodes)], timeout_ms=20000)
 admin.close()
 
 options = {} if old else {"enable_idempotence": True}
 if old:
     options["max_in_flight_requests_per_connection"] = 1  # keeps the order over retries
-producer = KafkaProducer(bootstrap_servers=servers, acks="all", compression_type=None if run.codec == "none" else run.codec,
+producer = KafkaProducer(**common, acks="all", compression_type=None if run.codec == "none" else run.codec,
                          linger_ms=5, batch_size=65536, **options)
 futures = [producer.send(run.topic, scenario.value(i), partition=i % run.partitions) for i in range(run.count)]
 producer.flush(60)
@@ -25,7 +26,7 @@ producer.close()
 
 
 def member(name, leave):
-    consumer = KafkaConsumer(bootstrap_servers=servers, group_id="group-" + run.topic, auto_offset_reset="earliest",
+    consumer = KafkaConsumer(**common, group_id="group-" + run.topic, auto_offset_reset="earliest",
                              enable_auto_commit=False, heartbeat_interval_ms=300, session_timeout_ms=10000, max_poll_records=200)
 
     class Listener(ConsumerRebalanceListener):

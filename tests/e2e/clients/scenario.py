@@ -2,11 +2,13 @@
 
 A program prints "r MEMBER PARTITION OFFSET INDEX" for each record processed and "j MEMBER TOTAL PARTITIONS" for each assignment."""
 import argparse
+import os
 import sys
 import threading
 import time
 
 FILLER = ("the river measures itself " * 4)[:92].encode()
+PAUSE = float(os.environ.get("WEIR_E2E_PAUSE", "0"))  # seconds for which b is late, so that a's login expires
 
 
 class Run:
@@ -53,6 +55,7 @@ class Run:
                 while begin and not begin.wait(0.2):
                     if failed or self.done.is_set():
                         return
+                time.sleep(PAUSE if begin else 0)
                 member(name, leave)
             except BaseException as e:
                 failed.append(f"{name}: {e!r}")

@@ -18,7 +18,7 @@ func main() {
 	ctx := context.Background()
 	codec := map[string]kgo.CompressionCodec{"none": kgo.NoCompression(), "gzip": kgo.GzipCompression(),
 		"snappy": kgo.SnappyCompression(), "lz4": kgo.Lz4Compression(), "zstd": kgo.ZstdCompression()}[run.Codec]
-	producer, err := kgo.NewClient(kgo.SeedBrokers(run.Brokers...), kgo.ProducerBatchCompression(codec),
+	producer, err := newClient(run, kgo.ProducerBatchCompression(codec),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.RequiredAcks(kgo.AllISRAcks()))
 	if err != nil {
 		scenario.Die("client", err)
@@ -50,7 +50,7 @@ func main() {
 }
 
 func member(run *scenario.Run, name string, leave <-chan struct{}) {
-	client, err := kgo.NewClient(kgo.SeedBrokers(run.Brokers...), kgo.ConsumerGroup("group-"+run.Topic),
+	client, err := newClient(run, kgo.ConsumerGroup("group-"+run.Topic),
 		kgo.ConsumeTopics(run.Topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.BlockRebalanceOnPoll(),
 		kgo.HeartbeatInterval(300*time.Millisecond), kgo.SessionTimeout(10*time.Second), kgo.AutoCommitMarks(),
 		kgo.OnPartitionsAssigned(func(_ context.Context, _ *kgo.Client, got map[string][]int32) { run.Joined(name, got[run.Topic]) }),

@@ -24,6 +24,7 @@ func config(run *scenario.Run) *sarama.Config {
 	c.Consumer.Offsets.Initial = sarama.OffsetOldest
 	c.Consumer.Offsets.AutoCommit.Enable = false
 	c.Consumer.Group.Heartbeat.Interval = 300 * time.Millisecond
+	addLogin(c, run.Login)
 	return c
 }
 

@@ -21,6 +21,7 @@ type Run struct {
 	Codec      string
 	Count      int
 	Partitions int
+	Login      Login
 
 	mu     sync.Mutex
 	out    *bufio.Writer
@@ -41,6 +42,7 @@ func New() *Run {
 	flag.IntVar(&r.Partitions, "partitions", 6, "")
 	flag.Parse()
 	r.Brokers = strings.Split(*brokers, ",")
+	r.Login = loginFromEnvironment()
 	r.out = bufio.NewWriterSize(os.Stdout, 1<<16)
 	return r
 }
@@ -57,7 +59,8 @@ func (r *Run) Record(member string, partition int32, offset int64, value []byte)
 	fmt.Fprintf(r.out, "r %s %d %d %s\n", member, partition, offset, value[:8])
 	r.total++
 	if r.total == r.Count/5 {
-		close(r.BJoin)
+		pause, _ := time.ParseDuration(os.Getenv("WEIR_E2E_PAUSE") + "s") // so that a's login expires
+		time.AfterFunc(pause, func() { close(r.BJoin) })
 	}
 	if member == "b" {
 		r.bGot++
