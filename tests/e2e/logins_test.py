@@ -200,8 +200,8 @@ def a_deleted_user_is_disconnected():
 
 def without_an_authorizer_a_user_still_cannot_take_another_name():
     with SecuredCluster(1, OPEN) as cluster, cluster.conn("alice") as alice:
-        # Flexible: the header's tags, a principal, a host, and the body's tags. The response begins with tags, too.
-        assert alice.call(WEIR_ACT_FOR, 0, b"\0\x0bUser:admin\x01\0")[1:3] == struct.pack(">h", CLUSTER_DENIED)
+        response = alice.call(WEIR_ACT_FOR, 0, b"\0\x0bUser:admin\x01\0")  # the header's tags, a principal, a host, tags
+        assert (response.i8(), response.i16()) == (0, CLUSTER_DENIED)
 
 
 def nodes_form_a_quorum_with_scram_from_a_jaas_file():
@@ -280,4 +280,5 @@ if __name__ == "__main__":
             sys.exit(77)
         main([a_real_issuer_serves_nodes_and_commands])
     main([clients_need_the_right_password_or_token, nothing_is_served_out_of_turn, sessions_end, a_deleted_user_is_disconnected,
-          nodes_form_a_quorum_with_scram_from_a_jaas_file, unsigned_tokens_are_for_those_who_ask])
+          without_an_authorizer_a_user_still_cannot_take_another_name, nodes_form_a_quorum_with_scram_from_a_jaas_file,
+          unsigned_tokens_are_for_those_who_ask])
