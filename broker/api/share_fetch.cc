@@ -9,7 +9,7 @@
 namespace weir::broker {
 namespace {
 
-using FetchResponse = wire::ShareFetchResponse;
+using wire::ShareFetchResponse;
 
 constexpr size_t kPartitionBytesMax = 1 << 20;
 constexpr size_t kSessionPartitionsMax = 100'000;
@@ -17,7 +17,7 @@ constexpr size_t kSessionPartitionsMax = 100'000;
 /// One request from its acknowledgements to its response. A ShareAcknowledge is one that fetches nothing.
 class ShareRequest : public std::enable_shared_from_this<ShareRequest> {
  public:
-  ShareRequest(ApiRequest request, ShareSessions::SessionPtr session, Reply<FetchResponse> reply)
+  ShareRequest(ApiRequest request, ShareSessions::SessionPtr session, Reply<ShareFetchResponse> reply)
       : request_(std::move(request)), session_(std::move(session)), reply_(std::move(reply)) {}
 
   template <class Topics>
@@ -60,7 +60,7 @@ class ShareRequest : public std::enable_shared_from_this<ShareRequest> {
   void seal() { done(); }
 
  private:
-  FetchResponse::PartitionData& result(const TopicIdPartition& tp) { return results_[tp]; }
+  ShareFetchResponse::PartitionData& result(const TopicIdPartition& tp) { return results_[tp]; }
 
   /// Every use of a partition begins here, so a right that is revoked ends also in a session.
   Result<std::shared_ptr<LedShare>> share_of(const TopicIdPartition& tp) {
@@ -120,7 +120,7 @@ class ShareRequest : public std::enable_shared_from_this<ShareRequest> {
 
   void take(const TopicIdPartition& tp, Result<LedShare::Acquired> acquired) {
     if (acquired && acquired->ranges.empty()) return void(again_ = true);
-    FetchResponse::PartitionData& out = result(tp);
+    ShareFetchResponse::PartitionData& out = result(tp);
     if (!acquired) {
       if (out.acquired_records.empty()) out.error_code = wire_code(acquired.code());  // else the next fetch gets it
       return void(due_ = true);
@@ -160,7 +160,7 @@ class ShareRequest : public std::enable_shared_from_this<ShareRequest> {
 
   void done() {
     if (--open_ > 0) return;
-    FetchResponse response;
+    ShareFetchResponse response;
     response.acquisition_lock_timeout_ms = lock_duration_ms();
     for (auto& [tp, data] : results_) {
       data.partition_index = tp.partition;
@@ -174,7 +174,8 @@ class ShareRequest : public std::enable_shared_from_this<ShareRequest> {
   }
 
   /// KIP-951.
-  void name_leader(const TopicIdPartition& tp, FetchResponse::PartitionData& data, FetchResponse& response) const {
+  void name_leader(const TopicIdPartition& tp, ShareFetchResponse::PartitionData& data,
+                   ShareFetchResponse& response) const {
     const int16_t moved = wire_code(ErrorCode::not_leader_or_follower);
     if (data.error_code != moved && data.acknowledge_error_code != moved) return;
     data.current_leader = {kNoBroker, kNoLeaderEpoch};
@@ -186,15 +187,15 @@ class ShareRequest : public std::enable_shared_from_this<ShareRequest> {
                               : std::nullopt;
     if (!endpoint) return;
     data.current_leader = {partition->leader, partition->leader_epoch};
-    if (std::ranges::count(response.node_endpoints, partition->leader, &FetchResponse::NodeEndpoint::node_id) == 0)
+    if (std::ranges::count(response.node_endpoints, partition->leader, &ShareFetchResponse::NodeEndpoint::node_id) == 0)
       response.node_endpoints.push_back(
           {partition->leader, endpoint->host, endpoint->port, request_.image().broker(partition->leader)->rack});
   }
 
   const ApiRequest request_;
   const ShareSessions::SessionPtr session_;
-  const Reply<FetchResponse> reply_;
-  std::map<TopicIdPartition, FetchResponse::PartitionData> results_;
+  const Reply<ShareFetchResponse> reply_;
+  std::map<TopicIdPartition, ShareFetchResponse::PartitionData> results_;
   size_t open_ = 1;
 
   SharePartition::Claim claim_;
@@ -230,7 +231,7 @@ Result<ShareSessions::SessionPtr> session_of(const ApiRequest& request, const Re
   return request.node.share_sessions.step(group, member, body.share_session_epoch, request.connection);
 }
 
-wire::ShareAcknowledgeResponse acknowledgements_of(const FetchResponse& from) {
+wire::ShareAcknowledgeResponse acknowledgements_of(const ShareFetchResponse& from) {
   wire::ShareAcknowledgeResponse response{.acquisition_lock_timeout_ms = from.acquisition_lock_timeout_ms};
   for (const auto& topic : from.responses) {
     response.responses.push_back({topic.topic_id, {}});
@@ -249,10 +250,10 @@ wire::ShareAcknowledgeResponse acknowledgements_of(const FetchResponse& from) {
 WEIR_API(ShareFetch, share_fetch) {
   if (body.is_renew_ack &&
       (body.max_bytes != 0 || body.min_bytes != 0 || body.max_records != 0 || body.max_wait_ms != 0))
-    return reply(error_response<FetchResponse>(
+    return reply(error_response<ShareFetchResponse>(
         {ErrorCode::invalid_request, "share fetch", "A request that renews locks cannot fetch records."}));
   const auto session = session_of(request, body);
-  if (!session) return reply(error_response<FetchResponse>(session.error()));
+  if (!session) return reply(error_response<ShareFetchResponse>(session.error()));
   Assignment& partitions = (*session)->partitions;
   for (const auto& topic : body.topics)
     for (const auto& p : topic.partitions)
@@ -268,7 +269,7 @@ WEIR_API(ShareAcknowledge, share_acknowledge) {
   const auto session = session_of(request, body);
   if (!session) return reply(error_response<wire::ShareAcknowledgeResponse>(session.error()));
   const auto op = std::make_shared<ShareRequest>(
-      request, *session, [reply = std::move(reply)](const FetchResponse& r) { reply(acknowledgements_of(r)); });
+      request, *session, [reply = std::move(reply)](const ShareFetchResponse& r) { reply(acknowledgements_of(r)); });
   op->acknowledge(body.topics, body.is_renew_ack);
   if (body.share_session_epoch == kCloseShareSession) request.node.share_sessions.close(*session);
   op->seal();
