@@ -198,7 +198,18 @@ class NodeAuthenticator final : public Authenticator, public replication::Metada
                                                   session.login.has_value());
     session.state = raw ? State::raw_tokens : State::tokens;
     if (raw) asked.connection->limit_frames(0, session.settings.frame_bytes_max);
+    if (session.login) return reply_apart(asked, asked.encode(response));
     asked.ticket->reply(asked.encode(response));
+  }
+
+  /// If the response to a repeated handshake arrives together with an earlier one, the Java client leaves it unread in
+  /// its TLS buffer until a request times out. So it follows after a pause.
+  void reply_apart(const Asked& asked, BufferChain response) {
+    constexpr Duration kPause = std::chrono::milliseconds(20);
+    const Connection& c = *asked.connection;
+    if (c.closed() || (c.open_requests() == 1 && c.held_bytes() == 0 && node_.runtime.now() - c.last_taken() >= kPause))
+      return asked.ticket->reply(std::move(response));
+    delayed_.after(kPause, [this, asked, response = std::move(response)] { reply_apart(asked, response); });
   }
 
   void serve(const wire::SaslAuthenticateRequest& request, const Asked& asked) {

@@ -78,6 +78,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void refuse(const std::string& why);
   bool closed() const { return closed_; }
   bool has_open_request() const { return !slots_.empty(); }
+  size_t open_requests() const { return slots_.size(); }
   /// Takes further requests if there is memory for them now.
   void go_on();
   /// Marks this as another node's connection: its responses count against a separate limit.

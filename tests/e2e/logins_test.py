@@ -185,8 +185,10 @@ def sessions_end():
             assert log_in(c, "OAUTHBEARER", token)[0] == 0
             requests = [(wire.METADATA, wire.W().i32(0)), (SASL_HANDSHAKE, wire.W().str("OAUTHBEARER")),
                         (SASL_AUTHENTICATE, wire.W().bytes(token.encode())), (wire.METADATA, wire.W().i32(0))] * 3
+            sent = time.monotonic()
             c.s.sendall(b"".join(c.frame(api, 1, body.done(), i) for i, (api, body) in enumerate(requests)))
             assert [c.recv()[0] for _ in requests] == list(range(len(requests))) and is_served(c)
+            assert time.monotonic() - sent >= 3 * 0.02, "a handshake's response must follow the previous one after a pause"
 
 
 def a_deleted_user_is_disconnected():
