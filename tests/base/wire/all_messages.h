@@ -88,6 +88,7 @@
 #include "base/wire/messages/update_features.h"
 #include "base/wire/messages/update_raft_voter.h"
 #include "base/wire/messages/vote.h"
+#include "base/wire/messages/weir_act_for.h"
 #include "base/wire/messages/weir_call.h"
 #include "base/wire/messages/weir_events.h"
 #include "base/wire/messages/weir_node_view.h"
