@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "base/text/printable.h"
 #include "base/util/check.h"
 #include "base/util/diag.h"
 #include "broker/api/dispatch.h"
@@ -20,6 +19,7 @@
 #include "broker/net/listener.h"
 #include "broker/net/peer_client.h"
 #include "broker/peer_security.h"
+#include "broker/refusal_report.h"
 #include "broker/share/share_sessions.h"
 #include "broker/share/share_state_client.h"
 #include "broker/suspects.h"
@@ -86,6 +86,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
       closing_ = true;
       for (auto& l : listeners_) l->close();
       peers_.close();
+      report_refusals(*services_);
       logs_->close(done);
     });
   }
@@ -164,6 +165,10 @@ class NodeImpl final : public Node, public replication::MetadataListener {
     if (ready_) return;
     ready_ = true;
     authority_->set_acls(quorum_->image()->acls);
+    const config::BrokerConfig& c = options_.config;
+    if (authority_->enforces() && c.super_users.empty() && !c.allow_everyone_if_no_acl_found &&
+        quorum_->image()->acls->empty())
+      WEIR_WARN("nobody may do anything, since there are no ACLs and no super users; set super.users=User:NAME");
     if (authenticator_) authenticator_->set_ready();
     dispatcher_->set_ready();
     if (on_ready_) std::exchange(on_ready_, nullptr)();
@@ -188,24 +193,6 @@ class NodeImpl final : public Node, public replication::MetadataListener {
     if (auto at = storage_.wake_at()) runtime_.arm(storage_timer_, *at);
   }
 
-  void report_refusals() {
-    const NodeAuthority::Refusals refusals = authority_->take_refusals(runtime_.now());
-    const auto report = [&](AuditNote note) {
-      if (services_->audit) services_->audit(std::move(note));
-    };
-    for (const auth::Refusal& r : refusals.noted) {
-      const bool login = r.kind == auth::Refusal::Kind::login;
-      WEIR_WARN("{} {} from {}: {}", login ? "failed login of" : "denied to", printable(r.who.principal), r.who.host,
-                printable(r.what));
-      report({r.who, login ? "LOGIN" : "DENIED", r.what,
-              login ? ErrorCode::sasl_authentication_failed : ErrorCode::permission_denied});
-    }
-    if (refusals.left_out == 0) return;
-    const std::string more = fmt::format("{} more denials and failed logins in the last minute", refusals.left_out);
-    WEIR_WARN("{}", more);
-    report({{""}, "DENIED", more, ErrorCode::permission_denied});
-  }
-
   void tick() {
     logs_->set_compaction_backoff_ms(broker_number(services_->image(), options_.config, "log.cleaner.backoff.ms"));
     logs_->tick();
@@ -218,7 +205,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
     memory_.answers.close_stalled(runtime_.now());
     memory_.peer_answers.close_stalled(runtime_.now());
     memory_.report_refused(runtime_.now());
-    report_refusals();
+    report_refusals(*services_);
     security_.tick();
     give_back_memory();
     runtime_.arm_in(tick_, kTick);

@@ -42,6 +42,7 @@ class JaasReader {
   Result<std::string> word(std::string_view what, std::string_view ends = ";={}\"'\\") {
     if (at_end()) return expected(what);
     if (rest_[0] == '"' || rest_[0] == '\'') return quoted();
+    if (rest_.starts_with("“") || rest_.starts_with("‘")) return expected("a straight quote instead of a curly one");
     std::string out;
     while (!rest_.empty() && !is_blank(rest_[0]) && ends.find(rest_[0]) == std::string_view::npos) out += next();
     if (out.empty()) return expected(what);

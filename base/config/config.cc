@@ -137,6 +137,18 @@ Result<std::string> value_as_meant(const KeyInfo& key, const Values& values, War
   return value;
 }
 
+/// A key has the form `some.words`. Anything else may be a value that an editor has wrapped.
+bool may_be_part_of_a_secret(const std::string& name, const Values& values) {
+  const auto is_secret = [](const auto& entry) {
+    const auto own = listener_key(entry.first);
+    const KeyInfo* key = own ? own->key : find_broker_key(entry.first);
+    return key != nullptr && key->is_secret();
+  };
+  const bool like_a_key = name.find('.') != std::string::npos &&
+                          name.find_first_not_of("abcdefghijklmnopqrstuvwxyz.-") == std::string::npos;
+  return !like_a_key && std::ranges::any_of(values, is_secret);
+}
+
 bool has_secured_listener(const BrokerConfig& config) {
   const auto has = [](const List& list, const std::string& start) {
     return std::ranges::any_of(list, [&](const std::string& item) { return ascii_lower(item).starts_with(start); });
@@ -379,6 +391,11 @@ Result<BrokerConfig> make_broker_config(const Values& values, Warnings& warnings
       if (!name.starts_with("config.providers")) ignored.append(ignored.empty() ? "" : ", ").append(name);
     } else {
       auto near = nearest_key(name);
+      if (!near && may_be_part_of_a_secret(name, values)) {
+        return Error(ErrorCode::invalid_config, "config",
+                     "a line has an unknown key, which is not shown because it may be part of a password; a value that "
+                     "continues on the next line needs a \\ at the end of the first");
+      }
       return Error(
           ErrorCode::invalid_config, "config",
           near ? fmt::format("unknown key {}; did you mean {}?", name, *near)

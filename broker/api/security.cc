@@ -8,6 +8,7 @@
 #include "base/wire/apis.h"
 #include "broker/api/handlers.h"
 #include "broker/auth/node_authority.h"
+#include "broker/refusal_report.h"
 #include "replication/call.h"
 #include "replication/controller/refusals.h"
 #include "replication/metadata/security_records.h"
@@ -141,6 +142,7 @@ void audit_change(Services& node, const auth::Identity& who, const Request& aske
   constexpr size_t kInputBytesMax = 2000;
   const std::vector<std::string> changes = changes_in(asked, done);
   if (!node.audit || changes.empty()) return;
+  report_refusals(node);  // they came first
   std::string input = fmt::format("{}", fmt::join(changes, "; "));
   if (input.size() > kInputBytesMax)
     input = fmt::format("{}… ({} in all)", input.substr(0, kInputBytesMax), changes.size());

@@ -88,7 +88,11 @@ SaslServer::Step SaslServer::finish_scram(std::string_view message) {
       return {Step::Kind::accepted, std::move(*as_node), {.user = user}};
   }
   if (last) return {Step::Kind::accepted, std::move(*last), {.user = user, .stored = true}};
-  return refusal({ErrorCode::malformed, "login", stored || is_own ? "wrong password" : "unknown user"}, user);
+  const bool exists = checks_.users() && checks_.users()->contains(user);
+  const char* why = stored || is_own ? "wrong password"
+                    : exists         ? "the user has no password for this mechanism"
+                                     : "unknown user";
+  return refusal({ErrorCode::malformed, "login", why}, user);
 }
 
 }  // namespace weir::broker

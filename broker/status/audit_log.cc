@@ -11,6 +11,7 @@
 #include "base/util/diag.h"
 #include "broker/auth/node_authority.h"
 #include "broker/authenticator.h"
+#include "broker/refusal_report.h"
 #include "broker/status/action_summary.h"
 #include "broker/status/event_log.h"
 #include "broker/status/range_route.h"
@@ -65,9 +66,15 @@ void AuditLog::add_metrics(metrics::Exposition& out) {
 }
 
 void AuditLog::stop(std::function<void()> done) {
+  report_refusals(node_.services());
   node_.services().audit = nullptr;
-  chronicle_.stop();
-  done();
+  const auto end = [this, done = std::move(done)] {
+    chronicle_.stop();
+    done();
+  };
+  bool unwritten = false;
+  chronicle_.each_pending([&](std::string_view) { unwritten = true; });
+  unwritten ? chronicle_.sync([this, end](bool) { node_.runtime.defer(end); }) : end();
 }
 
 void AuditLog::audit(const service::Route& /*route*/, service::Request request, service::Respond respond,

@@ -7,6 +7,7 @@
 #include "broker/listen_plan.h"
 #include "broker/log_dir.h"
 #include "tools/cli/commands.h"
+#include "tools/cluster/local_security.h"
 #include "tools/weir/serve.h"
 #include "tools/weir/startup_error.h"
 
@@ -29,7 +30,7 @@ Status store_first_users(io::Disk& disk, const std::string& dir, const std::vect
     users.push_back(std::move(user));
   }
   if (users.empty() || broker::read_meta_properties(disk, dir).code() != ErrorCode::not_found) return {};
-  TRY(disk.make_dirs(dir));
+  TRY(cluster::make_private_log_dir(dir));
   const mode_t before = ::umask(077);
   const Status written = broker::write_first_users(disk, dir, users);
   ::umask(before);
@@ -44,9 +45,9 @@ Status format(const FormatArgs& args) {
   std::ranges::replace(url_safe, '+', '-');
   std::ranges::replace(url_safe, '/', '_');
   if (!Uuid::parse(url_safe)) {
-    return Error(ErrorCode::invalid_argument, "format",
-                 fmt::format("-t {}: not a cluster id (22 characters of base64); `weir uuid` creates one",
-                             args.cluster_id));
+    return Error(
+        ErrorCode::invalid_argument, "format",
+        fmt::format("-t {}: not a cluster id (22 characters of base64); `weir uuid` creates one", args.cluster_id));
   }
   std::string why;
   TRY_ASSIGN(auto runtime, io::make_runtime(io::IoChoice::posix, why));
@@ -77,6 +78,7 @@ Status format(const FormatArgs& args) {
                                                   voters.empty() && !args.none ? broker::InitialVoters() : voters);
   if (formatted.code() == ErrorCode::already_exists && args.ignore_formatted) {
     fmt::print("{} is formatted already\n", dir);
+    if (!args.users.empty()) fmt::print("--add-scram has no effect then; `weir user add` adds users.\n");
     return {};
   }
   TRY(formatted);

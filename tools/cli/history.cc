@@ -93,8 +93,9 @@ Status show_history(const HistoryArgs& args) {
 void add_history(Command& app) {
   auto args = std::make_shared<HistoryArgs>();
   Command* c = app.add_subcommand("history", "Show the cluster's events, or the audit log of actions");
-  c->add_flag("--actions", &args->actions,
-              "Show the audit log: who changed what through the dashboard and the HTTP API");
+  c->add_flag(
+      "--actions", &args->actions,
+      "Show the audit log: changes through the dashboard and HTTP, changes of rights, denials and failed logins");
   c->add_option("--since", &args->since, "Leave out what is older: a duration such as 1h, or a time in UTC")
       ->value_name("WHEN");
   c->add_option("--until", &args->until, "Leave out what is newer")->value_name("WHEN");

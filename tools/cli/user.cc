@@ -175,7 +175,8 @@ Status run_user_removal(const UserArgs& args) {
     fmt::print("User {} {} removed.\n", printable(user.name), args.consent.dry_run ? "would be" : "is");
     if (left == 0) continue;
     fmt::print("{}\n", printable(runnable(fmt::format(
-                           "Open connections and jobs of this user keep the rights of {}; `weir acl rm {}` ends that.",
+                           "Jobs of this user, and a user of that name in the JAAS settings, keep the rights of {}; "
+                           "`weir acl rm {}` ends that.",
                            count_text(left, "ACL"), shell_word(user.name)))));
   }
   if (args.cluster.json) fmt::print("{}\n", w.end_array().text());

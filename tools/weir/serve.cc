@@ -6,6 +6,7 @@
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -125,6 +126,15 @@ std::string host_name() {
   std::string full = found->ai_canonname ? found->ai_canonname : name;
   ::freeaddrinfo(found);
   return full;
+}
+
+/// The metadata and the journal hold the keys of SCRAM users.
+void warn_if_others_read(const std::string& log_dir, const broker::ListenPlan& plan) {
+  const auto has_sasl = [&](const broker::ListenerSpec& listener) { return plan.protocol_of(listener.name).sasl; };
+  struct stat found {};
+  if (std::ranges::any_of(plan.open, has_sasl) && ::stat(log_dir.c_str(), &found) == 0 &&
+      (found.st_mode & S_IXOTH) != 0)
+    WEIR_WARN("every user of this machine can read the records and SCRAM keys in {0}; run `chmod o= {0}`", log_dir);
 }
 
 /// Waits for the lock of a log directory. A killed process keeps its lock until the
@@ -381,6 +391,7 @@ int serve(ServeOptions options) {
   if (Status s = find_voters(rt.disk(), node_options); !s) return fail(s.error());
   if (Status s = broker::check_roles(options.config, node_options.voters, plan->warnings); !s) return fail(s.error());
   for (const std::string& w : plan->warnings) WEIR_WARN("{}", w);
+  warn_if_others_read(node_options.log_dir, *plan);
   std::string cluster_id = node_options.cluster_id;
   const std::vector<replication::Voter> voters = node_options.voters;
   const std::string admitted = node_options.readmit_voter ? broker::admission_file(node_options.log_dir) : "";

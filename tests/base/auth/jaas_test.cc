@@ -37,9 +37,9 @@ TEST(Jaas, QuotedTextHasJavasEscapes) {
 }
 
 TEST(Jaas, ErrorsNameThePlaceAndNoText) {
-  for (const char* text :
-       {R"(M required password="s3cret")", R"(M required password="s3cret;)", R"(M password="s3cret";)",
-        R"(M required password="a"s3cret";)", R"(M required password= user="s3cret";)", "s3cret"}) {
+  for (const char* text : {R"(M required password="s3cret")", R"(M required password="s3cret;)",
+                           R"(M password="s3cret";)", R"(M required password="a"s3cret";)",
+                           R"(M required password= user="s3cret";)", "s3cret", "M required password=“s3cret”;"}) {
     const auto parsed = parse_jaas(text);
     ASSERT_FALSE(parsed) << text;
     EXPECT_THAT(parsed.error().detail, HasSubstr("is expected at line 1, column"));

@@ -149,6 +149,14 @@ TEST(BrokerConfig, ABadSettingOfSecurityStopsOnlyANodeThatUsesIt) {
   EXPECT_FALSE(starts("listener.security.protocol.map", "PLAINTEXT:PLAINTEXT,CONTROLLER:SSL"));
 }
 
+TEST(BrokerConfig, TheRestOfAWrappedSecretIsNotShown) {
+  std::vector<std::string> warnings;
+  const auto wrapped = make_broker_config(*parse_properties("ssl.keystore.password=\nHunter2\n"), warnings);
+  ASSERT_FALSE(wrapped.ok());
+  EXPECT_EQ(wrapped.error().detail.find("Hunter2"), std::string::npos);
+  EXPECT_NE(wrapped.error().detail.find("next line"), std::string::npos);
+}
+
 TEST(BrokerConfig, WhatIsReadOnlyAtTheStartCannotBeChanged) {
   for (const char* name : {"max.connections", "producer.id.expiration.ms"})
     EXPECT_EQ(find_broker_key(name)->mode, UpdateMode::read_only) << name;

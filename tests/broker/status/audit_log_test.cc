@@ -48,6 +48,17 @@ TEST(AuditLog, HasDenialsAndFailedLoginsOnceEach) {
   EXPECT_THAT(audit, HasSubstr("1998 more denials"));
 }
 
+TEST(AuditLog, TheLastDenialIsWrittenBeforeTheNodeStops) {
+  HistoryWorld w;
+  bool stopped = false;
+  w.cluster.local(1).runtime.post([&] {
+    w.cluster.local(1).authority.refused({auth::Refusal::Kind::denied, {"User:a", "10.0.0.1"}, "Read on Topic last"});
+    w.audits[1]->stop([&] { stopped = true; });
+  });
+  ASSERT_TRUE(w.world.run_until([&] { return stopped; }));
+  EXPECT_THAT(w.get(0, "/v1/audit"), HasSubstr("Read on Topic last"));
+}
+
 TEST(AuditLog, AnActionThatEndsItsNodeIsRecordedWithoutAnOutcome) {
   HistoryWorld w;
   w.send(0, action_at("/v1/endless"));

@@ -29,7 +29,9 @@ class HistoryWorld {
                                      },
                                      [this, stored](LocalNode& n) {
                                        add_actions(n.routes);
-                                       return std::make_unique<AuditLog>(n, stored);
+                                       auto made = std::make_unique<AuditLog>(n, stored);
+                                       audits[n.node_id() - 1] = made.get();
+                                       return made;
                                      }}}) {
     diag::set_level(diag::Level::off);
     cluster.start_all();
@@ -78,6 +80,7 @@ class HistoryWorld {
     std::vector<service::JobView> all;
   } jobs;
   std::map<int, History*> histories;
+  std::map<int, AuditLog*> audits;
   int actions_begun = 0;
 
  private:

@@ -110,7 +110,7 @@ export const problemsZh: Record<string, string> = {
   node_safe_mode: '节点 {node} 处于安全模式，它负责的作业、规则和抓取均已停止。',
   certificate_expired: '节点 {name} 的证书已过期，TLS 连接会失败，请更换：{why}',
   certificate_expiring: '节点 {name} 的证书即将过期，请更换：{why}',
-  certificate_reload_failed: '节点 {name} 仍在使用原有证书，且无法用新文件启动：{why}',
+  certificate_reload_failed: '节点 {name} 拒绝了新文件，仍在使用原有证书：{why}',
   listener_open: '节点 {name} 在回环地址之外监听且不做身份验证。请为这些端口启用认证，或将其绑定到 127.0.0.1：{why}',
   transaction_open:
     '未结束的事务 {id}（生产者 {producer}）阻塞了 {names} 的 read_committed 读取：其后有 {records} 条记录在等待。',
