@@ -314,9 +314,12 @@ def test_snapshots_of_metadata_bring_nodes_up_to_date():
             wait_for("clients are not sent to the dead node", 10, lambda: all(node not in alive_at(cluster, n) for n in {1, 2, 3} - {node}))
             for part in range(4):
                 change([f"during-{node}-{part}-{n}" for n in range(100)])
+            said = len(cluster.log_of(node))
             cluster.start(node)
             load.full_isr(cluster, "kept", 1)
             assert "fetching its snapshot" in cluster.log_of(node)
+            if emptied:
+                wait_for("the emptied node may vote", 20, lambda: "may vote from now on" in cluster.log_of(node)[said:])
         cluster.kill_all()
         cluster.start(1, 2, 3)
         load.full_isr(cluster, "kept", 1)
