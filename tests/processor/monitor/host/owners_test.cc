@@ -231,6 +231,8 @@ TEST(Owners, ServicesCannotWriteToTheTopicsOfCoordinators) {
 
 TEST(Owners, ASenderOfMetricsLearnsNothingOfOthersSeries) {
   SecretWorld w;
+  w.create("__weir_metrics");
+  w.world.run_for(5s);
   w.produce("__weir_metrics", fmt::format(R"({{"name":"weir_x","topic":"secret","value":1,"timestamp":{}}})", w.now()));
   ASSERT_TRUE(w.comes("admin", "/api/v1/series?match[]=weir_x", "secret"));
   ASSERT_TRUE(w.comes("admin", "/api/v1/series?match[]=counts_n", kMarker));
