@@ -310,10 +310,13 @@ class NodeAuthenticator final : public Authenticator, public replication::Metada
   /// Sends the last response after connection.failed.authentication.delay.ms, and closes the connection.
   void fail(const Asked& asked, BufferChain response) {
     asked.session().state = State::failed;
-    delayed_.after(delay_, [asked, response = std::move(response)] {
+    delayed_.after(delay_, [this, asked, response = std::move(response)] {
       if (response.empty()) return asked.ticket->close_connection("its login failed");
+      // kafka-python drops a response that it reads together with the end of the stream.
+      constexpr Duration kTimeToRead = std::chrono::milliseconds(500);
+      asked.connection->mute_until(node_.runtime.now() + 2 * kTimeToRead);
       asked.ticket->reply(response);
-      asked.connection->close_when_sent();
+      delayed_.after(kTimeToRead, [connection = asked.connection] { connection->close_when_sent(); });
     });
   }
 
