@@ -10,6 +10,8 @@ namespace weir::log {
 bool SegmentStore::hold(JournalEntry& records) {
   if (held_.empty() && records.bytes.size() < host_.through_bytes_min()) return false;
   if (!may_write_through()) return false;
+  CHECK(records.kind == EntryKind::records, "only records are held", id_.tp.to_string());
+  CHECK(held_.empty() || held_.back().end <= records.offset, "held appends are out of order", records.offset);
   held_bytes_ += records.bytes.size();
   held_.push_back(std::move(records));
   if (!busy_) has_through_turn();
@@ -78,6 +80,14 @@ void SegmentStore::through_done(Segment& s, uint64_t bytes) {
     synced = std::move(held_.front());
   }
   if (synced) {
+    // A start looks for these records in the segment of whichever recovery point it finds.
+    CHECK(recovery_point_.segment_base == s.base, "written through outside the recovery point's segment", s.base);
+    for (const auto* point : {&stored_point_, &storing_point_})
+      CHECK(!*point || (*point)->segment_base == s.base, "written through outside a stored point's segment", s.base);
+    CHECK(recovery_point_.offset < synced->end, "a recovery point covers held records", recovery_point_.offset);
+    CHECK(synced->generation == journal_.generation(), "an append was held across a truncation", synced->generation);
+    CHECK(synced->end == through_end_, "the synced position is not that of its offset", synced->end, through_end_);
+    CHECK(held_.empty() == (held_bytes_ == 0), "the held bytes do not add up", held_bytes_);
     synced->kind = EntryKind::synced;
     synced->offset = synced->end;
     synced->bytes = FilePlace{s.base, s.written}.encode();
