@@ -56,5 +56,9 @@ Result<BatchHeader> frame_batch(ConstBytes bytes, size_t at);
 /// Checks the CRC and that the record count fits the offsets. Errors: corrupt_message.
 Status check_stored_batch(BatchHeader batch);
 uint32_t batch_crc(BatchHeader batch);
+/// Whether a scan failed because the bytes are not valid batches.
+inline bool is_damage(ErrorCode code) {
+  return code == ErrorCode::corrupt_message || code == ErrorCode::unsupported_for_message_format;
+}
 
 }  // namespace weir::log

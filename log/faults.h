@@ -24,6 +24,7 @@ struct Mutations {
   bool compact_aborted_keys = false;       // an aborted record counts as the last one of its key
   bool compact_ignores_replicas = false;   // tombstones and markers are removed by time alone
   bool compact_marker_before_records = false;  // a commit marker is removed although records of its transaction stay
+  bool older_state_trusted = false;            // a start from the older state erases what was written through since
   bool through_without_sync = false;           // records that are written through are not synced
   bool through_skips_earlier = false;          // nor is what the segment's file got before them
   bool through_without_names = false;          // nor are the names of the file and its directory

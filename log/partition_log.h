@@ -117,6 +117,9 @@ class PartitionLog {
   virtual Result<AppendInfo> append_as_follower(Buffer batches) = 0;
   /// Removes everything at and above `to`. Journaled, so it survives a crash. Lowers the durable offset accordingly.
   virtual Status truncate_to(Offset to) = 0;
+  /// The same for records that may have been acknowledged: they are set aside first (strays.h). One call does a few
+  /// milliseconds of that work, so repeat it until the log ends at or below `to`.
+  virtual Status set_aside_from(Offset to) { return truncate_to(to); }
   /// Empties the log and restarts it at `to` (when the leader's log start is above our log end). `producers`: the
   /// leader's producers_before(to), as their records can no longer be fetched. Without it, the log keeps what it knows
   /// from records below its own start.

@@ -2,9 +2,11 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/io/disk.h"
 #include "base/util/uuid.h"
+#include "log/batch.h"
 
 /// Records that a node does not recognise, or cannot use, are not erased. They go to a directory `NAME.N-stray` in the
 /// log directory, which only an operator removes (format.md §12). Everything here blocks; errors are the disk's.
@@ -19,8 +21,34 @@ inline bool is_stray(std::string_view name) { return name.ends_with("-stray"); }
 Result<std::string> stray_path(io::Disk& disk, const std::string& dir);
 /// Renames the directory `dir`, and logs that with the reason. The caller syncs its parent.
 Status set_directory_aside(io::Disk& disk, const std::string& dir, std::string_view why);
-/// Copies the bytes [from, end) of `file` to a new file at `path`, and syncs that.
-Status copy_aside(io::Disk& disk, io::FileId file, FilePos from, FilePos end, const std::string& path);
+
+/// Takes copies of records that are about to leave a log. The directory is made, with a warning, for the first copy.
+class StrayDir {
+ public:
+  /// `from`: the log's directory. `what`: which records these are, for the warning.
+  StrayDir(io::Disk& disk, std::string from, const char* what) : disk_(disk), from_(std::move(from)), what_(what) {}
+
+  /// Copies the log's file `name` from byte `from` on, unless it is missing or only padding follows.
+  Status keep_file(const std::string& name, FilePos from);
+  /// The copy is durable after flush().
+  Status keep_batch(BatchHeader batch);
+  Status flush();
+  /// Empty until something is kept.
+  const std::string& path() const { return path_; }
+
+ private:
+  Status make();
+
+  io::Disk& disk_;
+  std::string from_;
+  const char* what_;
+  std::string path_;
+  std::vector<uint8_t> batches_;  // not written yet
+  std::string batches_name_;      // of their file, in which offsets ascend
+  FilePos batches_at_ = 0;
+  Offset batches_end_ = INT64_MAX;
+  uint32_t batch_files_ = 0;
+};
 
 /// The topic that `partition.metadata` names in the directory of a log; none if the file cannot be read.
 std::optional<Uuid> topic_of_directory(io::Disk& disk, const std::string& dir);

@@ -372,16 +372,33 @@ Result<bool> JournalScan::begins_with(uint64_t incarnation) {
 Result<bool> JournalScan::lacks_groups(uint64_t incarnation) {
   const uint64_t block = CommitJournal::kBlock;
   const uint64_t ring = size_ - block;
-  for (uint64_t passed = 0; passed < std::min(ring, kGapMax); passed += block) {
+  bool lacks = false;
+  for (uint64_t passed = 0, limit = kGapMax; passed < std::min(ring, limit); passed += block) {
     const FilePos pos = block + (mark_.position - block + passed) % ring;
-    TRY_ASSIGN(const auto later, header_at(pos));
-    if (!later || later->incarnation != incarnation || later->sequence <= mark_.sequence ||
-        later->durable_sequence <= mark_.sequence)
-      continue;
-    TRY_ASSIGN(const bool whole, is_whole(pos, *later));
-    if (whole) return true;
+    TRY_ASSIGN(const uint8_t* p, bytes_at(pos, block));
+    if (p == nullptr) continue;
+    // Two signs, because either may be damaged.
+    const GroupHeader found = GroupHeader::read(p);
+    const bool later = found.incarnation == incarnation && found.sequence >= mark_.sequence;
+    if (!later && found.previous_checksum != mark_.previous_checksum) continue;
+    remains_.push_back(pos);
+    limit = passed + kGapMax;
+    TRY_ASSIGN(const auto header, header_at(pos));
+    if (lacks || !later || !header || header->durable_sequence <= mark_.sequence) continue;
+    TRY_ASSIGN(lacks, is_whole(pos, *header));
   }
-  return false;
+  return lacks;
+}
+
+Result<ConstBytes> JournalScan::read_remains(FilePos pos) {
+  TRY_ASSIGN(const auto header, header_at(pos));
+  TRY_ASSIGN(const bool whole, header ? is_whole(pos, *header) : Result<bool>(false));
+  if (whole) return group_;
+  const uint64_t claimed = header ? CommitJournal::kHeaderSize + header->content_bytes : 0;
+  const uint64_t bytes = std::min(size_ - pos, std::max(claimed, 4 * kReadAhead));
+  TRY_ASSIGN(const uint8_t* p, bytes_at(pos, bytes));
+  if (p == nullptr) return Error(ErrorCode::io_error, "journal", "it has become shorter");
+  return ConstBytes(p, bytes);
 }
 
 Status JournalScan::run(JournalMark mark, const OnEntry& on_entry) {

@@ -130,6 +130,11 @@ class JournalScan {
   /// After run(): whether groups of this incarnation are missing where it ended, because a later one says that they
   /// were durable. Without damage, only groups that nobody was told of can be missing.
   Result<bool> lacks_groups(uint64_t incarnation);
+  /// After lacks_groups(): where groups begin that follow the end, damaged or not. A power cut may have torn them
+  /// before they were acknowledged, or they were damaged afterwards.
+  const std::vector<FilePos>& remains() const { return remains_; }
+  /// The bytes of such a group, and perhaps more; valid until the next call.
+  Result<ConstBytes> read_remains(FilePos pos);
   /// Whether the ring begins with a group of this incarnation, as it does from its first group on.
   Result<bool> begins_with(uint64_t incarnation);
   uint64_t groups() const { return groups_; }
@@ -153,6 +158,7 @@ class JournalScan {
   uint64_t window_bytes_ = 0;
   ConstBytes group_;  // into the window
   uint64_t groups_ = 0, bytes_ = 0;
+  std::vector<FilePos> remains_;
 };
 
 }  // namespace weir::log

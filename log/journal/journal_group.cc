@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <map>
 
 #include "base/util/check.h"
 #include "log/batch.h"
@@ -109,6 +110,12 @@ std::optional<ConstBytes> body_at(ConstBytes group, size_t at) {
   return begin + size <= group.size() ? std::optional(group.subspan(begin, size)) : std::nullopt;
 }
 
+LogKey key_of_entry(const uint8_t* entry) {
+  LogKey key{.partition = load_le<int32_t>(entry + 24)};
+  std::memcpy(key.id.bytes.data(), entry + 8, 16);
+  return key;
+}
+
 size_t end_in(ConstBytes group, ConstBytes body) {
   return static_cast<size_t>(body.data() - group.data()) + body.size();
 }
@@ -128,7 +135,10 @@ std::optional<FilePlace> FilePlace::decode(ConstBytes body) {
 }
 
 std::optional<GroupHeader> GroupHeader::decode(const uint8_t* p) {
-  if (load_le<uint32_t>(p) != kGroupMagic) return std::nullopt;
+  return load_le<uint32_t>(p) == kGroupMagic ? std::optional(read(p)) : std::nullopt;
+}
+
+GroupHeader GroupHeader::read(const uint8_t* p) {
   return GroupHeader{.sequence = load_le<uint64_t>(p + 8),
                      .incarnation = load_le<uint64_t>(p + 16),
                      .previous_checksum = load_le<uint64_t>(p + 24),
@@ -192,12 +202,31 @@ Status for_each_entry(ConstBytes group, const std::function<Status(const StoredE
       return Error(ErrorCode::malformed, "journal",
                    "an entry of group " + std::to_string(header.sequence) + " does not fit");
     const uint8_t* p = &group[at];
-    StoredEntry e{static_cast<EntryKind>(p[4]), {},   load_le<int64_t>(p + 32), load_le<int64_t>(p + 40),
-                  header.first_entry + i,       *body};
-    std::memcpy(e.key.id.bytes.data(), p + 8, 16);
-    e.key.partition = load_le<int32_t>(p + 24);
-    TRY(on_entry(e));
+    TRY(on_entry({static_cast<EntryKind>(p[4]), key_of_entry(p), load_le<int64_t>(p + 32), load_le<int64_t>(p + 40),
+                  header.first_entry + i, *body}));
     at = round_up(end_in(group, *body), 8);
+  }
+  return {};
+}
+
+Status for_each_sound_batch(ConstBytes bytes, const std::function<Status(const LogKey&, BatchHeader)>& on_batch) {
+  // Either the header or the chain of entries says where the group ends, and the later end counts.
+  const GroupHeader header = GroupHeader::read(bytes.data());
+  size_t end = GroupHeader::kSize;
+  std::map<size_t, LogKey> keys;  // by the end of their entries
+  for (std::optional<ConstBytes> body; keys.size() < header.entries && (body = body_at(bytes, end));) {
+    keys[end_in(bytes, *body)] = key_of_entry(&bytes[end]);
+    end = round_up(end_in(bytes, *body), 8);
+  }
+  if (header.content_bytes < bytes.size()) end = std::max<size_t>(end, GroupHeader::kSize + header.content_bytes);
+  bytes = bytes.first(std::min(end, bytes.size()));
+  for (size_t at = GroupHeader::kSize; at + BatchHeader::kSize <= bytes.size(); ++at) {
+    if (BatchHeader(&bytes[at]).magic() != 2) continue;
+    const auto batch = frame_batch(bytes, at);
+    if (!batch || !check_stored_batch(*batch) || batch->base_offset() > INT64_MAX / 2) continue;
+    const auto entry = keys.upper_bound(at);
+    TRY(on_batch(entry == keys.end() ? LogKey() : entry->second, *batch));
+    at += batch->size() - 1;
   }
   return {};
 }

@@ -8,6 +8,7 @@
 #include "base/util/result.h"
 #include "base/util/types.h"
 #include "base/util/uuid.h"
+#include "log/batch.h"
 
 // The entries of the commit journal, and the bytes of a group of them (format.md §2). No I/O.
 namespace weir::log {
@@ -77,6 +78,8 @@ struct GroupHeader {
 
   /// From kSize bytes; nullopt if they lack the magic.
   static std::optional<GroupHeader> decode(const uint8_t* bytes);
+  /// The same whatever the magic is, which may be damaged.
+  static GroupHeader read(const uint8_t* bytes);
 
   uint64_t sequence = 0;
   uint64_t incarnation = 0;
@@ -106,5 +109,9 @@ std::optional<uint64_t> group_checksum(ConstBytes group);
 
 /// Precondition: the group's checksum is right. Errors: those of `on_entry`; malformed if an entry does not fit.
 Status for_each_entry(ConstBytes group, const std::function<Status(const StoredEntry&)>& on_entry);
+
+/// Finds the batches with a right CRC in a group that may be damaged anywhere. `bytes` may extend beyond the group. The
+/// key is zero if the batch's entry cannot be read.
+Status for_each_sound_batch(ConstBytes bytes, const std::function<Status(const LogKey&, BatchHeader)>& on_batch);
 
 }  // namespace weir::log

@@ -74,6 +74,8 @@ class LogHost {
   virtual void store_history(const PartitionLogImpl& log, std::function<void(Status)> done) = 0;
   /// Something about the log's files or bounds has changed that the next checkpoint must store.
   virtual void note_state_changed() = 0;
+  /// Records of the log were set aside.
+  virtual void count_strays() = 0;
   /// Call before creating a log's directory, so that the next checkpoint syncs the log directory. Records that someone
   /// has put in its place are set aside.
   virtual Status before_directory_made(const TopicPartition& tp) = 0;

@@ -30,6 +30,7 @@ class PartitionLogImpl final : public PartitionLog,
   Result<AppendInfo> append_as_leader(Buffer batches, LeaderEpoch epoch, Origin origin) override;
   Result<AppendInfo> append_as_follower(Buffer batches) override;
   Status truncate_to(Offset to) override;
+  Status set_aside_from(Offset to) override;
   Status truncate_fully_and_start_at(Offset to, ConstBytes producers = {}) override;
   Status advance_log_start(Offset to) override;
   void note_purged(Offset offset) override {
@@ -145,6 +146,7 @@ class PartitionLogImpl final : public PartitionLog,
   void suspect_producers(const Error& why);
   using ReadDone = std::function<void(Result<ReadResult>)>;
   struct DiskRead;
+  struct SettingAside;
   struct TimestampSearch;
   /// What a sequential reader is expected to ask for next.
   struct Ahead {
@@ -221,6 +223,7 @@ class PartitionLogImpl final : public PartitionLog,
   SegmentFiles& files_ = store_.files();
 
   std::vector<std::shared_ptr<Ahead>> aheads_;
+  std::shared_ptr<SettingAside> setting_aside_;
   LogListener* listener_ = nullptr;
   Offset durable_ = 0;
   Offset notified_ = 0;

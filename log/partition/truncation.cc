@@ -4,11 +4,13 @@
 #include "log/batch.h"
 #include "log/faults.h"
 #include "log/partition/partition_log_impl.h"
+#include "log/strays.h"
 
 namespace weir::log {
 namespace {
 
 constexpr int64_t kDelayMax = 10ll * 365 * 24 * 3600 * 1000;
+constexpr size_t kSetAsideStepBytes = 1 << 20;
 
 }  // namespace
 
@@ -24,6 +26,46 @@ Status PartitionLogImpl::truncate_to(Offset to) {
   const FilePlace place{contents_.active().base, contents_.active().size};
   journal_.number_cut(journal_entry(EntryKind::truncate, end, before, place.encode()));
   CHECK(contents_.end() <= to, "a truncation left too much", contents_.end(), to);
+  return {};
+}
+
+struct PartitionLogImpl::SettingAside {
+  StrayDir dir;
+  Offset from = kNoOffset, next = kNoOffset;  // what has been copied, at this generation
+  uint64_t generation = 0;
+};
+
+Status PartitionLogImpl::set_aside_from(Offset to) {
+  if (host_.memory_only() || host_.offline() || files_removed_ || std::max(to, contents_.start) >= contents_.end())
+    return truncate_to(to);
+  if (!setting_aside_)
+    setting_aside_ = std::make_shared<SettingAside>(
+        SettingAside{{host_.runtime().disk(), id_.dir, "records that the leader lacks"}});
+  SettingAside& work = *setting_aside_;
+  // From the last segment backwards, so that the disk needs room for only one more.
+  const Offset base = contents_.segments[contents_.segment_of(contents_.end() - 1)]->base;
+  const Offset from = std::max({to, base, contents_.start});
+  if (work.from != from || work.generation != generation()) work.from = work.next = from;
+  work.generation = generation();
+  Status kept;
+  size_t bytes = 0;
+  const Status read = for_each_batch(work.next, INT64_MAX, [&](BatchHeader b, Segment&, FilePos) {
+    kept = work.dir.keep_batch(b);
+    if (kept) work.next = b.end_offset();
+    return kept && (bytes += b.size()) < kSetAsideStepBytes;
+  });
+  TRY(kept);
+  TRY(work.dir.flush());
+  if (is_damage(read.code())) {
+    // Batches behind the damage cannot be found, so the file is kept as it is. The tail cache has what it lacks.
+    TRY(work.dir.keep_file(segment_file_name(base, ".log"), 0));
+    work.next = std::min(contents_.tail.start(), contents_.end());
+    return {};
+  }
+  if (!read || bytes >= kSetAsideStepBytes) return read;
+  host_.count_strays();
+  TRY(truncate_to(from));
+  if (from <= std::max(to, contents_.start)) setting_aside_.reset();
   return {};
 }
 

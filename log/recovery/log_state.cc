@@ -144,4 +144,13 @@ Result<LogState> LogState::decode(ConstBytes bytes) {
   return s;
 }
 
+Result<LogState> LogState::decode_copy(ConstBytes slot) {
+  Result<LogState> newest = Error(ErrorCode::malformed, "log state");
+  for (FilePos at = copy_position(1); at < slot.size(); at = copy_position(at + 1)) {
+    auto copy = decode(slot.subspan(at));
+    if (copy && (!newest || copy->sequence > newest->sequence)) newest = std::move(copy);
+  }
+  return newest;
+}
+
 }  // namespace weir::log

@@ -30,6 +30,10 @@ struct LogState {
 
   std::vector<uint8_t> encode() const;
   static Result<LogState> decode(ConstBytes bytes);
+  /// Where a slot has the second copy of a state of `bytes`. The copies share no block.
+  static FilePos copy_position(uint64_t bytes) { return round_up(bytes, CommitJournal::kBlock); }
+  /// The newest second copy in a slot whose first one is damaged.
+  static Result<LogState> decode_copy(ConstBytes slot);
 };
 
 }  // namespace weir::log

@@ -15,12 +15,6 @@ namespace weir::log {
 namespace {
 
 constexpr uint64_t kReplayDirtyMax = 64 << 10;  // per log
-/// The offset in a file name like "00000000000000000042.log"; -1 if it has another form.
-Offset offset_of_file(const std::string& name, std::string_view suffix) {
-  if (name.size() != 20 + suffix.size() || !name.ends_with(suffix)) return -1;
-  Offset offset = -1;
-  return std::from_chars(name.data(), name.data() + 20, offset).ptr == name.data() + 20 ? offset : -1;
-}
 
 /// Takes the segment's file of `size` bytes, and its index files, as they are.
 void take_as_sealed(Segment& s, uint64_t size) {
@@ -36,13 +30,20 @@ Error missing_offsets(Offset from, Offset end) {
 
 }  // namespace
 
-PartitionRecovery::PartitionRecovery(PartitionLogImpl& log, uint64_t next_entry)
+Offset offset_of_file(const std::string& name, std::string_view suffix) {
+  if (name.size() != 20 + suffix.size() || !name.ends_with(suffix)) return -1;
+  Offset offset = -1;
+  return std::from_chars(name.data(), name.data() + 20, offset).ptr == name.data() + 20 ? offset : -1;
+}
+
+PartitionRecovery::PartitionRecovery(PartitionLogImpl& log, uint64_t next_entry, StrayDir& strays)
     : log_(log),
       host_(log.host_),
       contents_(log.contents_),
       journal_(log.journal_),
       store_(log.store_),
-      files_(log.files_) {
+      files_(log.files_),
+      strays_(strays) {
   log.configured_ = false;
   store_.begin_recovery(next_entry);
 }
@@ -318,29 +319,7 @@ Status PartitionRecovery::end_at_hole(const std::vector<Offset>& bases, Offset h
 }
 
 Status PartitionRecovery::keep_records(Offset base, FilePos from) {
-  if (cut_follows_) return {};  // the journal says that they are to go
-  io::Disk& disk = host_.runtime().disk();
-  const std::string name = segment_file_name(base, ".log");
-  const auto file = with_descriptors(host_, [&] { return disk.open(files_.path(name), io::OpenMode::read_only); });
-  if (!file) return file.code() == ErrorCode::not_found ? Status() : Status(file.error());
-  const OpenFile closing(disk, *file, false);
-  TRY_ASSIGN(const uint64_t size, disk.size(*file));
-  if (size <= from) return {};
-  if (size - from < OpenFile::kBlock) {
-    std::vector<uint8_t> rest(size - from);
-    TRY(disk.read_now(*file, from, rest));
-    if (std::ranges::all_of(rest, [](uint8_t b) { return b == 0; })) return {};  // the padding of a direct write
-  }
-  if (stray_dir_.empty()) {
-    TRY_ASSIGN(stray_dir_, stray_path(disk, log_.id_.dir));
-    TRY(disk.make_dirs(stray_dir_));
-    TRY(disk.sync_dir_now(stray_dir_.substr(0, stray_dir_.rfind('/'))));
-    WEIR_WARN("{}: records that the log cannot hold are set aside in {}. {}", log_.id_.tp.to_string(), stray_dir_,
-              kStrayAdvice);
-  }
-  // A second attempt to load the log may cut the same segment further.
-  TRY(copy_aside(disk, *file, from, size, stray_dir_ + "/" + (from > 0 ? std::to_string(from) + "+" : "") + name));
-  return disk.sync_dir_now(stray_dir_);
+  return with_descriptors(host_, [&] { return strays_.keep_file(segment_file_name(base, ".log"), from); });
 }
 
 Status PartitionRecovery::restore_first_timestamp(Segment& s) {
@@ -624,7 +603,7 @@ Error PartitionRecovery::malformed(std::string what) const {
 }
 
 Status PartitionRecovery::replay_records(const StoredEntry& entry, uint64_t& restored) {
-  if (covers(entry)) return {};
+  if (covers(entry)) return lost_ && entry.offset >= contents_.end() ? note_lost(entry) : Status();
   if (entry.before > contents_.end() || entry.offset < contents_.end()) {
     // If the disk lost synced bytes, later records cannot follow. The log ends at the hole, as logged during the load,
     // and the rest is fetched from a replica.
@@ -653,13 +632,15 @@ Status PartitionRecovery::note_lost(const StoredEntry& entry) {
   for (size_t at = 0; at < entry.bytes.size();) {
     TRY_ASSIGN(BatchHeader b, frame_batch(entry.bytes, at));
     at += b.size();
-    also_lost({b.leader_epoch(), b.end_offset()});
+    if (!covers(entry)) also_lost({b.leader_epoch(), b.end_offset()});
+    TRY(with_descriptors(host_, [&] { return strays_.keep_batch(b); }));
   }
   return {};
 }
 
 Status PartitionRecovery::replay_cut(const StoredEntry& entry, bool restart) {
   if (covers(entry)) return {};
+  replayed_to_ = {};
   if (restart) {
     log_.restart_memory(entry.offset, entry.bytes);
     store_.set_log_start_to_store(entry.offset);

@@ -6,6 +6,7 @@
 
 #include "log/journal/commit_journal.h"
 #include "log/partition/partition_log_impl.h"
+#include "log/strays.h"
 
 namespace weir::log {
 
@@ -13,6 +14,9 @@ namespace weir::log {
 inline bool reaches(const EpochEnd& log, const EpochEnd& other) {
   return std::pair(log.epoch, log.end_offset) >= std::pair(other.epoch, other.end_offset);
 }
+
+/// The offset in a file name like "00000000000000000042.log"; -1 if it has another form.
+Offset offset_of_file(const std::string& name, std::string_view suffix);
 
 /// How far the journal says that a log's segment is synced beyond its recovery point (format.md §13).
 struct SyncedEnd {
@@ -26,8 +30,8 @@ struct SyncedEnd {
 /// protocol is in format.md §9. Everything blocks, and nothing is journaled, until finish().
 class PartitionRecovery {
  public:
-  /// `next_entry`: number of the first journal entry that may concern the log.
-  PartitionRecovery(PartitionLogImpl& log, uint64_t next_entry);
+  /// `next_entry`: number of the first journal entry that may concern the log. The caller flushes `strays`.
+  PartitionRecovery(PartitionLogImpl& log, uint64_t next_entry, StrayDir& strays);
 
   /// Loads the segments up to the stored recovery point, with indexes, epochs and producer state as of that point, and
   /// removes everything above. Segments below `needed_from` may be gone already, because the journal moves the log
@@ -121,6 +125,7 @@ class PartitionRecovery {
   Status cut_now(Offset to);
   /// Repeats a move of the log start by the journal entry `number` or an earlier one.
   void move_log_start(Offset to, uint64_t number);
+  /// The entry's records cannot follow what is left of the log, so they are set aside.
   Status note_lost(const StoredEntry& entry);
   Error malformed(std::string what) const;
 
@@ -130,11 +135,12 @@ class PartitionRecovery {
   JournalCursor& journal_;
   SegmentStore& store_;
   SegmentFiles& files_;
+  StrayDir& strays_;
   std::map<Offset, WallMillis> modified_;  // when the segments' files were last written
   bool read_all_ = false;                  // while loading without trusting the indexes
   bool cut_follows_ = false;
   bool keeps_later_ = false;
-  std::string stray_dir_;     // of keep_records(), once there is one
+  FilePlace replayed_to_;     // by replay_synced()
   bool replayed_ = false;     // the journal had records for this log
   uint64_t taken_below_ = 0;  // take_synced() has covered the entries with lower numbers
   uint64_t verify_bytes_max_ = 0;

@@ -71,8 +71,9 @@ Status Recovery::run() {
   io::SyncList unsynced;
   for (auto& [tp, log] : logs_) TRY(log.complete_files(unsynced));
   TRY(disk.sync_all_now(unsynced));
+  for (auto& [name, strays] : strays_) TRY(strays.flush());
   for (auto& [tp, log] : logs_) log.finish(end.entry);
-  note_losses(accepted_loss_);
+  note_losses({});
   TRY(start_journal(end, !known));
   report_.clean_shutdown = known && set_.state_.clean && report_.journal_groups_replayed == 0;
   set_.state_.clean = false;
@@ -86,7 +87,16 @@ Result<JournalMark> Recovery::replay() {
   io::Disk& disk = set_.runtime_.disk();
   TRY_ASSIGN(uint64_t journal_bytes, disk.size(set_.journal_file_));
   for (const LogState::Log& log : set_.state_.logs) {
-    LogPlan& plan = plan_[LogSetImpl::key_of(log.tp, log.topic_id)];
+    const LogKey key = LogSetImpl::key_of(log.tp, log.topic_id);
+    const RecoveryPoint& point = log.stored.recovery;
+    accounts_[key] = {.tp = log.tp,
+                      .topic_id = log.topic_id,
+                      .exists = true,
+                      .from_entry = point.entry,
+                      .checked = {point.segment_base, point.position},
+                      .end = point.offset,
+                      .stored = true};
+    LogPlan& plan = plan_[key];
     plan.next = log.stored.recovery.entry;
     plan.end = log.stored.recovery.offset;
     plan.log_start = log.stored.log_start;
@@ -98,7 +108,10 @@ Result<JournalMark> Recovery::replay() {
   // next attempt, in case this one is interrupted.
   TRY(disk.sync_now(set_.journal_file_));
   TRY(set_strays_aside());
-  TRY(load_logs(!accepted_loss_ && !(set_.state_.clean && plan_scan.groups() == 0)));
+  const bool journal_has_rest = !accepted_loss_ && !(set_.state_.clean && plan_scan.groups() == 0);
+  losses_ = Losses::decode(set_.read_cell(Losses::kCell), set_.directory_id());
+  TRY(keep_unaccounted(plan_scan, journal_has_rest));
+  TRY(load_logs(journal_has_rest));
   JournalScan scan(disk, set_.journal_file_, ring_size(journal_bytes));
   TRY(scan.run(set_.state_.journal, [&](const StoredEntry& e) { return apply_entry(e); }));
   CHECK(scan.groups() == plan_scan.groups(), "two passes over the journal differ", scan.groups(), plan_scan.groups());
@@ -154,6 +167,11 @@ Result<bool> Recovery::load_state() {
     if (!bytes && bytes.code() != ErrorCode::not_found) return bytes.error();
     if (bytes) {
       auto state = LogState::decode(*bytes);
+      if (!state && !bytes->empty() && !mutations().older_state_trusted) {
+        WEIR_WARN("{} is damaged or was being written; the newest intact copy of the state is used",
+                  set_.path(kStateNames[i]));
+        state = LogState::decode_copy(*bytes);
+      }
       earlier_format_ = earlier_format_ || (state && state->earlier_format);
       if (state && (!found || state->sequence > set_.state_.sequence)) {
         set_.state_ = std::move(*state);
@@ -247,7 +265,10 @@ Status Recovery::plan_entry(const StoredEntry& entry) {
   if (entry.kind == EntryKind::create) {
     TRY_ASSIGN(const auto log, created_log(entry));
     created_.insert({log.first.to_string(), {log.second, entry.key}});
+    if (Account& account = accounts_[entry.key]; !account.exists)
+      account = {.tp = log.first, .topic_id = log.second, .exists = true, .removed_by = account.removed_by};
   }
+  TRY(account_for(entry));
   auto it = plan_.find(entry.key);
   if (entry.kind == EntryKind::remove && entry.offset == kKeepFiles &&
       (it == plan_.end() || entry.number >= it->second.next))
@@ -284,7 +305,8 @@ Status Recovery::plan_synced(LogPlan& plan, const StoredEntry& entry) {
 }
 
 Status Recovery::load_logs(bool journal_has_rest) {
-  bool lowered = false, lost = false;
+  bool lowered = false;
+  std::set<TopicPartition> lost;
   std::vector<LogState::Log> stored = set_.state_.logs;
   for (const LogState::Log& s : stored) {
     const LogPlan& plan = plan_[LogSetImpl::key_of(s.tp, s.topic_id)];
@@ -298,7 +320,8 @@ Status Recovery::load_logs(bool journal_has_rest) {
       continue;
     }
     const LogPtr made = set_.make_log(s.tp, s.topic_id, set_.options_.until_configured);
-    PartitionRecovery& log = logs_.try_emplace(s.tp, *made, s.stored.recovery.entry).first->second;
+    PartitionRecovery& log = logs_.try_emplace(s.tp, *made, s.stored.recovery.entry, strays_of(s.tp.to_string()))
+                                 .first->second;
     if (!journal_has_rest) log.keep_later_records();
     auto from = s.stored;
     if (!set_.read_cell(reread_cell(s.tp)).empty()) {
@@ -314,7 +337,8 @@ Status Recovery::load_logs(bool journal_has_rest) {
                  abandoned->end_offset, made->log_end_offset());
     }
     if (abandoned) log.also_lost(*abandoned);
-    if (plan.synced && plan.cut_by == 0) TRY(log.take_synced(*plan.synced));
+    if (plan.synced && plan.cut_by == 0 && !accounts_.at(made->identity().key).state_is_stale)
+      TRY(log.take_synced(*plan.synced));
     const bool found = log.lost().has_value();
     // There may be an earlier loss that was not made up for, or an earlier start was interrupted after it had accepted
     // this loss but before it had replayed the whole journal.
@@ -323,24 +347,31 @@ Status Recovery::load_logs(bool journal_has_rest) {
       TRY(log.lower_to_cut(plan.cut_by, plan.end, plan.restart, plan.log_start_at_cut, plan.producers));
       lowered = true;
     }
-    lost = lost || (found && log.lost() && tells_directory(*made));
+    if (found && log.lost() && tells_directory(*made)) lost.insert(s.tp);
   }
-  note_losses(lost);
+  note_losses(std::move(lost));
   // After another crash, the old recovery points must not be used with files that have been cut since.
   if (lowered) TRY(set_.write_state_now());
   for (auto& [tp, log] : logs_) TRY(log.apply_cuts());
   return {};
 }
 
-void Recovery::note_losses(bool news) {
+void Recovery::note_losses(std::set<TopicPartition> news) {
   for (const auto& [tp, log] : logs_) {
     if (!log.lost()) continue;
     auto known = set_.lost_end(tp);
     if (known && reaches(*known, *log.lost())) continue;
     set_.set_cell(loss_cell(tp), encode_end(*log.lost()));
-    news = news || tells_directory(*set_.logs_.at(tp));
+    if (tells_directory(*set_.logs_.at(tp))) news.insert(tp);
   }
-  if (news) set_directory_id(Uuid::from_random(set_.runtime_.random().next(), set_.runtime_.random().next()));
+  if (!news.empty() || accepted_loss_) {
+    // The new id is all that a controller of an older release notices. It then distrusts all logs of the node.
+    losses_.former_ids.push_back(set_.directory_id());
+    if (accepted_loss_) losses_.former_ids.clear();  // any log may have lost records
+    losses_.lost.merge(news);
+    set_directory_id(Uuid::from_random(set_.runtime_.random().next(), set_.runtime_.random().next()));
+  }
+  set_.set_cell(Losses::kCell, losses_.encode(set_.directory_id()));
 }
 
 Status Recovery::replay_create(const StoredEntry& entry) {
@@ -357,7 +388,7 @@ Status Recovery::replay_create(const StoredEntry& entry) {
   TRY(set_.runtime_.disk().remove_tree(set_.path(tp.to_string())));
   set_.dirs_removed_ = true;
   LogPtr log = set_.make_log(tp, id, set_.options_.until_configured);
-  logs_.try_emplace(tp, *log, entry.number + 1);
+  logs_.try_emplace(tp, *log, entry.number + 1, strays_of(tp.to_string()));
   log->on_created();
   return {};
 }
@@ -367,6 +398,7 @@ Status Recovery::apply_entry(const StoredEntry& entry) {
   if (entry.kind == EntryKind::create) return replay_create(entry);
   const LogPtr found = set_.by_key(entry.key);
   if (!found) return {};  // the log was removed: already in the state, or by a later entry
+  if (entry.kind != EntryKind::remove && entry.number < accounts_.at(entry.key).removed_by) return {};
   PartitionRecovery& log = logs_.at(found->topic_partition());
   switch (entry.kind) {
     case EntryKind::records: {

@@ -3,6 +3,7 @@
 #include <set>
 #include <vector>
 
+#include "log/losses.h"
 #include "log/recovery/partition_recovery.h"
 #include "log/set/log_set_impl.h"
 
@@ -30,6 +31,19 @@ class Recovery {
     std::optional<SyncedEnd> synced;
   };
 
+  /// What the state and the journal together say about a log, stored or not.
+  struct Account {
+    TopicPartition tp;
+    Uuid topic_id;
+    bool exists = false;
+    uint64_t from_entry = 0;  // earlier entries are covered by the recovery point, or belong to a removed log
+    uint64_t removed_by = 0;  // number of its last `remove` entry
+    FilePlace checked;        // what lies before this in its files is loaded from there
+    Offset end = 0;           // no entry has records above
+    bool stored = false;
+    bool state_is_stale = false;  // records were written through where the state does not allow it (format.md §13)
+  };
+
   Result<bool> load_state();
   /// The directories that hold a log, by their names. Deletes those of removed logs.
   Result<std::vector<std::string>> find_log_dirs();
@@ -44,14 +58,22 @@ class Recovery {
   static Status plan_synced(LogPlan& plan, const StoredEntry& entry);
   /// `journal_has_rest`: what follows a recovery point in a log's files may be erased.
   Status load_logs(bool journal_has_rest);
-  /// Writes the losses of logs to their cells, so that the state that accepts a loss also contains it. `news`: this
-  /// start found a loss, even if the cells already record a larger one.
-  void note_losses(bool news);
+  /// Writes the losses of logs to their cells, so that the state that accepts a loss also contains it. `news`: logs in
+  /// which this start found a loss, even if the cells already record a larger one.
+  void note_losses(std::set<TopicPartition> news);
   Status apply_entry(const StoredEntry& entry);
   Status replay_create(const StoredEntry& entry);
   Status replay_remove(const LogPtr& log, const StoredEntry& entry);
   Status start_journal(const JournalMark& end, bool fresh);
   void set_directory_id(const Uuid& id) { set_.set_cell(kDirectoryCell, id.bytes); }
+
+  // unaccounted_records.cc
+  Status account_for(const StoredEntry& entry);
+  /// Sets aside the records that the replay would erase although the journal does not have them.
+  Status keep_unaccounted(JournalScan& scan, bool journal_has_rest);
+  Status keep_unaccounted(const Account& log);
+  /// Of the log directory, or the file, with this name.
+  StrayDir& strays_of(const std::string& name);
 
   LogSetImpl& set_;
   RecoveryReport& report_;
@@ -61,6 +83,9 @@ class Recovery {
   std::map<LogKey, LogPlan> plan_;
   std::multimap<std::string, std::pair<Uuid, LogKey>> created_;  // by the journal: directory, topic id
   std::set<LogKey> set_aside_;                                   // by the journal
+  std::map<LogKey, Account> accounts_;
+  std::map<std::string, StrayDir> strays_;
+  Losses losses_;
   std::map<TopicPartition, PartitionRecovery> logs_;
 };
 

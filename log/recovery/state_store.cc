@@ -15,7 +15,7 @@ struct LogSetImpl::StateWrite : io::Completion {
   std::vector<std::function<void(Status)>> waiting;
   io::FileId file = -1;
   bool recycle = false;
-  enum class Step { names, write, sync } step = Step::write;
+  enum class Step { names, write, copy, sync } step = Step::write;
 };
 
 std::vector<LogSetImpl::LogPtr> LogSetImpl::listed_logs() const {
@@ -111,13 +111,17 @@ void LogSetImpl::state_write_step(int32_t result) {
   if (result < 0 && w.step == Step::names && io::error_of_errno(result, "").code == ErrorCode::limit_reached &&
       close_unused_files())
     return runtime_.disk().sync_dir(options_.dir, w);
-  if (result < 0)
+  // A start would find the first copy, so the state must count as written even without room for the second.
+  if (result < 0 && !(w.step == Step::copy && io::error_of_errno(result, "").code == ErrorCode::no_space))
     return end_state_write(io::error_of_errno(result, w.step == Step::write ? "state write" : "state sync"));
   switch (w.step) {
     case Step::names:
       w.step = Step::write;
       return runtime_.disk().write(w.file, 0, w.bytes, w);
     case Step::write:
+      w.step = Step::copy;
+      return runtime_.disk().write(w.file, LogState::copy_position(w.bytes.size()), w.bytes, w);
+    case Step::copy:
       w.step = Step::sync;
       return runtime_.disk().sync(w.file, w);
     case Step::sync:
@@ -165,6 +169,8 @@ Status LogSetImpl::write_state_now() {
   for (const LogPtr& log : logs) log->store().point_storing();
   std::vector<uint8_t> bytes = s.encode();
   TRY(runtime_.disk().write_now(file, 0, bytes));
+  const Status copied = runtime_.disk().write_now(file, LogState::copy_position(bytes.size()), bytes);
+  if (!copied && copied.code() != ErrorCode::no_space) return copied;
   TRY(runtime_.disk().sync_now(file));
   state_ = std::move(s);
   state_changed_ = false;

@@ -7,7 +7,6 @@ namespace weir::log {
 
 Status PartitionRecovery::take_synced(const SyncedEnd& end) {
   Segment& s = contents_.active();
-  // Without a loss, the segment is another one only if the state is not the newest.
   const bool follows = !lost_ && s.base == end.place.segment_base;
   if (follows && s.size < end.place.position && modified_.contains(s.base)) TRY(read_synced(s, end));
   const bool whole = follows && s.size == end.place.position;
@@ -42,8 +41,27 @@ Status PartitionRecovery::read_synced(Segment& s, const SyncedEnd& end) {
 }
 
 Status PartitionRecovery::replay_synced(const StoredEntry& entry) {
-  // take_synced() covers them all, unless the state is not the newest.
-  if (!covers(entry)) also_lost({contents_.epochs.latest(), entry.offset});
+  if (covers(entry)) return {};
+  // The state is not the newest. The segments were set aside, so the records are read from there.
+  const auto place = FilePlace::decode(entry.bytes);
+  if (place && !strays_.path().empty()) {
+    Status replayed;
+    uint64_t restored = 0;
+    const auto replay = [&](BatchHeader b, FilePos) {
+      if (const Offset end = contents_.end(); b.base_offset() == end && b.end_offset() <= entry.offset)
+        replayed = replay_records({EntryKind::records, entry.key, end, end, entry.number, b.bytes()}, restored);
+      return replayed.ok();
+    };
+    const FilePos from = replayed_to_.segment_base == place->segment_base ? replayed_to_.position : 0;
+    const std::string copy = strays_.path() + "/" + segment_file_name(place->segment_base, ".log");
+    TRY(scan_sound_batches(host_.runtime().disk(), copy, from, place->position, replay));
+    TRY(replayed);
+    replayed_to_ = *place;
+  }
+  if (contents_.end() >= entry.offset) return {};
+  if (!lost_)
+    WEIR_ERROR("{}: records from {} on are missing or damaged on the disk", log_.id_.tp.to_string(), contents_.end());
+  also_lost({contents_.epochs.latest(), entry.offset});
   return {};
 }
 

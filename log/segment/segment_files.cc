@@ -180,18 +180,32 @@ Status SegmentFiles::remove(Offset base) {
 Status SegmentFiles::scan(Segment& segment, FilePos from, FilePos to, const OnBatch& fn) {
   if (from >= to) return {};
   TRY(open(segment));
+  return scan_batches(host_.runtime().disk(), segment.file->id, from, to,
+                      [&](BatchHeader b, FilePos pos) { return fn(b, segment, pos); });
+}
+
+Status scan_sound_batches(io::Disk& disk, const std::string& path, FilePos from, FilePos to, const OnFileBatch& fn) {
+  const auto file = disk.open(path, io::OpenMode::read_only);
+  if (!file) return file.code() == ErrorCode::not_found ? Status() : Status(file.error());
+  const OpenFile closing(disk, *file, false);
+  const Status scanned = scan_batches(disk, *file, from, to,
+                                      [&](BatchHeader b, FilePos pos) { return !check_stored_batch(b) || fn(b, pos); });
+  return is_damage(scanned.code()) ? Status() : scanned;
+}
+
+Status scan_batches(io::Disk& disk, io::FileId file, FilePos from, FilePos to, const OnFileBatch& fn) {
   Buffer buffer = Buffer::allocate(kScanChunk);
   FilePos pos = from;
   while (pos < to) {
     size_t want = std::min<uint64_t>(buffer.size(), to - pos);
-    TRY_ASSIGN(size_t got, host_.runtime().disk().read_now(segment.file->id, pos, buffer.mutable_bytes().first(want)));
+    TRY_ASSIGN(size_t got, disk.read_now(file, pos, buffer.mutable_bytes().first(want)));
     ConstBytes bytes = buffer.bytes().first(got);
     size_t at = 0;
     while (at < bytes.size()) {
       auto framed = frame_batch(bytes, at);
       if (framed.code() == ErrorCode::truncated) break;
       if (!framed) return framed.error();
-      if (!fn(*framed, segment, pos + at)) return {};
+      if (!fn(*framed, pos + at)) return {};
       at += framed->size();
     }
     if (at > 0) {

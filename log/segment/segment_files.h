@@ -115,4 +115,10 @@ inline constexpr const char* kIndexFiles[] = {".index", ".timeindex"};
 inline constexpr const char* kNewIndexFiles[] = {".index.new", ".timeindex.new"};
 inline constexpr const char* kSegmentFiles[] = {".log", ".index", ".timeindex", ".txnindex"};
 
+using OnFileBatch = std::function<bool(BatchHeader, FilePos)>;  // false: stop
+/// SegmentFiles::scan() for any file of batches.
+Status scan_batches(io::Disk& disk, io::FileId file, FilePos from, FilePos to, const OnFileBatch& fn);
+/// The same for a file that may be missing or damaged: only batches with a right CRC, as far as they can be found.
+Status scan_sound_batches(io::Disk& disk, const std::string& path, FilePos from, FilePos to, const OnFileBatch& fn);
+
 }  // namespace weir::log

@@ -153,7 +153,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   Status end_log(const TopicPartition& tp, bool keep_files);
   /// Sets the directory `name` aside, if there is one. An empty one is removed.
   Status set_files_aside(const std::string& name, std::string_view why);
-  void count_strays();
+  void count_strays() override;
   static LogKey key_of(const TopicPartition& tp, const Uuid& topic_id);
   LogPtr make_log(const TopicPartition& tp, const Uuid& topic_id, const LogConfig& config);
   LogPtr by_key(const LogKey& key);

@@ -13,11 +13,6 @@ namespace weir::log {
 /// Offsets may leap farther than a segment reaches (see PartitionLogImpl::roll()). A loss never takes as many.
 inline constexpr Offset kLeap = Offset{1} << 30;
 
-/// Whether a scan failed because the bytes are not valid batches.
-inline bool is_damage(ErrorCode code) {
-  return code == ErrorCode::corrupt_message || code == ErrorCode::unsupported_for_message_format;
-}
-
 /// Checks the fields of a batch that its CRC does not cover: its offsets must lie in [from, end), and `epoch` is the
 /// leader epoch at its base offset, if the log knows it. Errors: corrupt_message.
 Status check_place(BatchHeader batch, Offset from, Offset end, std::optional<LeaderEpoch> epoch);
