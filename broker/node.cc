@@ -347,6 +347,7 @@ replication::QuorumNodeOptions NodeImpl::quorum_options(std::vector<replication:
   o.quorum.fetch_timeout = milliseconds(c.controller_quorum_fetch_timeout_ms);
   o.quorum.election_timeout = milliseconds(c.controller_quorum_election_timeout_ms);
   o.quorum.request_timeout = milliseconds(c.controller_quorum_request_timeout_ms);
+  o.quorum.recovery_wait = o.controller.recovery_wait = milliseconds(c.weir_recovery_wait_ms);
   o.controller.num_partitions = c.num_partitions;
   o.controller.default_replication_factor = static_cast<int16_t>(c.default_replication_factor);
   o.controller.broker_session_timeout = milliseconds(c.broker_session_timeout_ms);

@@ -29,6 +29,7 @@ class BrokerLifecycle {
     Duration session_timeout;
     std::vector<wire::BrokerHeartbeatRequest::InternalTopic> internal_topics{};
     std::function<void()> on_duplicate{};  // the controller has found another process running as this broker
+    std::function<std::vector<wire::BrokerHeartbeatRequest::LogExtent>()> log_extents{};  // for each heartbeat
   };
   BrokerLifecycle(io::Runtime& runtime, Options options, Channel channel);
   ~BrokerLifecycle();

@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <charconv>
+#include <set>
 #include <utility>
 
 #include "base/util/check.h"
 #include "base/util/diag.h"
 #include "replication/controller/partition_change.h"
 #include "replication/controller/planned_moves.h"
+#include "replication/faults.h"
 #include "replication/quorum/identity.h"
 
 namespace weir::replication {
@@ -143,55 +145,68 @@ void read_only_moves(const ControllerContext& c, BrokerId broker, MetadataRecord
   });
 }
 
-void fence_moves(const ControllerContext& c, BrokerId broker, MetadataRecords& out, bool whole) {
-  auto may_lead = [&](BrokerId id) { return id != broker && is_active(c.image, id); };
-  auto may_serve = [&](BrokerId id) { return id != broker && is_serving(c.image, id); };
-  for_each_partition_of(c.image, broker, [&](const TopicImage& t, PartitionId i, const PartitionImage& p) {
-    if (p.leader != broker && !p.in_sync(broker)) return;
-    bool unclean = p.leader == broker && unclean_election_enabled(c, t.name);
-    std::vector<BrokerId> rest = without(p.isr, broker);
-    if (whole && std::all_of(rest.begin(), rest.end(), [&](BrokerId id) { return c.unheard.contains(id); }))
-      rest = p.isr;
-    if (auto r = plan_change(c, t, i, p,
-                             {.isr = rest,
-                              .may_lead = may_lead,
-                              .unclean = unclean,
-                              .last_choice = c.last_choice,
-                              .may_serve = may_serve}))
-      out.push_back(*r);
-  });
-}
-
 namespace {
 
-/// Like fence_moves(), for a broker that lost records which it had acknowledged: it is no eligible leader either. If it
-/// is the last ISR member, electing it would truncate the others to its log: there is no leader until an eligible one
-/// returns, or an unclean election.
-void loss_moves(const ControllerContext& c, BrokerId broker, MetadataRecords& out) {
-  auto may_lead = [&](BrokerId id) { return id != broker && is_active(c.image, id); };
-  auto may_serve = [&](BrokerId id) { return id != broker && is_serving(c.image, id); };
-  for_each_partition_of(c.image, broker, [&](const TopicImage& t, PartitionId i, const PartitionImage& p) {
-    if (!p.in_sync(broker) && !p.in_elr(broker)) return;
-    const bool last = p.replicas.size() > 1 && p.isr == std::vector<BrokerId>{broker};
-    const bool unclean = unclean_election_enabled(c, t.name);
-    if (auto r = plan_change(c, t, i, p,
-                             {.isr = without(p.isr, broker),
-                              .may_lead = may_lead,
-                              .unclean = unclean,
-                              .lost = last,
-                              .last_choice = c.last_choice,
-                              .may_serve = may_serve,
-                              .incomplete = broker}))
-      out.push_back(*r);
-    if (!unclean && (last || p.isr.empty()) && without(p.elr, broker).empty())
-      WEIR_ERROR(
-          "controller: {}-{} has no leader: node {} lost records of it, and it was the last in sync. Another replica "
-          "may lack acknowledged records; to go on with what it has: weir elect {} --partition {} --unclean",
-          t.name, i, broker, t.name, i);
+/// The plan for a partition in which `broker` can no longer take part.
+PartitionPlan plan_without(const ControllerContext& c, BrokerId broker, const PartitionImage& p) {
+  return {.isr = without(p.isr, broker),
+          .may_lead = [&c, broker](BrokerId id) { return id != broker && is_active(c.image, id); },
+          .last_choice = c.last_choice,
+          .may_serve = [&c, broker](BrokerId id) { return id != broker && is_serving(c.image, id); }};
+}
+
+/// `broker` lost records which it had acknowledged, so it is no eligible leader either. If it is the last ISR member,
+/// electing it would truncate the others to its log: there is no leader until an eligible one returns, or an unclean
+/// election.
+void loss_move(const ControllerContext& c, BrokerId broker, const TopicImage& t, PartitionId i, MetadataRecords& out) {
+  const PartitionImage& p = t.partitions[static_cast<size_t>(i)];
+  if (!p.eligible(broker)) return;
+  PartitionPlan plan = plan_without(c, broker, p);
+  plan.unclean = unclean_election_enabled(c, t.name);
+  plan.lost = p.replicas.size() > 1 && p.isr == std::vector<BrokerId>{broker};
+  plan.incomplete = broker;
+  if (auto r = plan_change(c, t, i, p, plan)) out.push_back(*r);
+  if (!plan.unclean && (plan.lost || p.isr.empty()) && without(p.elr, broker).empty())
+    WEIR_ERROR(
+        "controller: {}-{} has no leader: node {} lost records of it, and it was the last in sync. The other replicas "
+        "may lack acknowledged records, too. Start their nodes, then go on with the longest log: weir elect {} "
+        "--partition {} --unclean",
+        t.name, i, broker, t.name, i);
+}
+
+/// The changes of partitions for a broker that registers again, according to what has become of each of its logs.
+void restart_moves(const ControllerContext& c, const BrokerImage& known, const wire::BrokerRegistrationRequest& r,
+                   MetadataRecords& out) {
+  const bool all_lost = lost_records(known, r);
+  std::set<TopicPartition> lost, doubtful;
+  if (known.log_dirs != r.log_dirs)  // otherwise an earlier registration has named them
+    for (const auto& named : r.lost_logs) lost.insert({named.topic, named.partition});
+  for (const auto& named : r.doubtful_logs) doubtful.insert({named.topic, named.partition});
+  for_each_partition_of(c.image, known.id, [&](const TopicImage& t, PartitionId i, const PartitionImage& p) {
+    if (all_lost || lost.contains({t.name, i})) return loss_move(c, known.id, t, i, out);
+    const bool in_doubt = (r.all_logs_doubtful || doubtful.contains({t.name, i})) && p.eligible(known.id) &&
+                          p.replicas.size() > 1 && !faults().doubt_ignored;
+    if (!in_doubt && (known.fenced || !p.in_sync(known.id))) return;
+    PartitionPlan plan = plan_without(c, known.id, p);
+    plan.unclean = p.leader == known.id && unclean_election_enabled(c, t.name);
+    if (in_doubt) plan.doubtful = known.id;
+    // It stays in an ISR whose other members have not been heard from: nothing was committed without it, and they may
+    // be gone for good.
+    if (std::ranges::all_of(plan.isr, [&](BrokerId id) { return c.unheard.contains(id); })) plan.isr = p.isr;
+    if (auto change = plan_change(c, t, i, p, plan)) out.push_back(*change);
   });
 }
 
 }  // namespace
+
+void fence_moves(const ControllerContext& c, BrokerId broker, MetadataRecords& out) {
+  for_each_partition_of(c.image, broker, [&](const TopicImage& t, PartitionId i, const PartitionImage& p) {
+    if (p.leader != broker && !p.in_sync(broker)) return;
+    PartitionPlan plan = plan_without(c, broker, p);
+    plan.unclean = p.leader == broker && unclean_election_enabled(c, t.name);
+    if (auto r = plan_change(c, t, i, p, std::move(plan))) out.push_back(*r);
+  });
+}
 
 void unfence_moves(const ControllerContext& c, BrokerId broker, bool can_write, MetadataRecords& out) {
   auto may_lead = [&](BrokerId id) { return id == broker ? can_write : is_active(c.image, id); };
@@ -241,7 +256,8 @@ MetadataRecords rebalance_leaders(const ControllerContext& c, size_t limit) {
 bool lost_records(const BrokerImage& known, const wire::BrokerRegistrationRequest& r) {
   if (has_older_directory(r.incarnation_id, known.incarnation_id)) return true;
   return !known.log_dirs.empty() && std::none_of(known.log_dirs.begin(), known.log_dirs.end(), [&](const Uuid& dir) {
-    return std::find(r.log_dirs.begin(), r.log_dirs.end(), dir) != r.log_dirs.end();
+    return std::ranges::count(r.log_dirs, dir) > 0 ||
+           (std::ranges::count(r.former_log_dirs, dir) > 0 && !faults().loss_concerns_node);
   });
 }
 
@@ -269,9 +285,8 @@ Result<ControllerDecision<wire::BrokerRegistrationResponse>> decide(const Contro
     // A name may also have moved to another machine, so a directory without the broker's records waits in any case.
     const bool restarted = at_address == r.incarnation_id && !lost_records(*known, r);
     if (session_alive && !restarted) return refuse(ErrorCode::duplicate_broker_registration);
-    if (!lost_records(*known, r)) fence_moves(c, r.broker_id, d.records, true);
   }
-  if (known && lost_records(*known, r)) loss_moves(c, r.broker_id, d.records);
+  if (known) restart_moves(c, *known, r, d.records);
   wire::RegisterBrokerRecord record;
   record.broker_id = r.broker_id;
   record.incarnation_id = r.incarnation_id;
@@ -360,7 +375,9 @@ Result<ControllerDecision<wire::UnregisterBrokerResponse>> decide(const Controll
     return d;
   }
   // The next broker with this id may come with an empty directory, and nothing would reveal it.
-  loss_moves(c, r.broker_id, d.records);
+  for_each_partition_of(c.image, b->id, [&](const TopicImage& t, PartitionId i, const PartitionImage&) {
+    loss_move(c, b->id, t, i, d.records);
+  });
   forget_drained(c.image, r.broker_id, d.records);
   wire::UnregisterBrokerRecord record;
   record.broker_id = b->id;

@@ -11,9 +11,8 @@ namespace weir::replication {
 /// remain: nothing could be acknowledged there either way.
 MetadataRecords set_aside(const ControllerContext& c, BrokerId broker);
 /// `broker` can no longer take part: removes it from every ISR where it is not the last member, and elects other
-/// leaders for its partitions. `whole`: it is back with all that it acknowledged, so it also stays in an ISR whose
-/// other members have not been heard from: nothing was committed without it, and they may be gone for good.
-void fence_moves(const ControllerContext& c, BrokerId broker, MetadataRecords& out, bool whole = false);
+/// leaders for its partitions.
+void fence_moves(const ControllerContext& c, BrokerId broker, MetadataRecords& out);
 /// Elects leaders for partitions that have none, or one that cannot write, now that `broker` is available. Without
 /// `can_write` it only serves reads.
 void unfence_moves(const ControllerContext& c, BrokerId broker, bool can_write, MetadataRecords& out);
@@ -39,8 +38,8 @@ std::optional<wire::PartitionChangeRecord> plan_change(const ControllerContext& 
                                                        PartitionPlan plan);
 bool unclean_election_enabled(const ControllerContext& c, const std::string& topic);
 
-/// Whether none of the broker's previous log directories is among those that it registers. A directory that lost
-/// records, or is empty, gets a new id.
+/// Whether any log of the broker may have lost records: its directory is a new one or an older copy, or has had a loss
+/// that the request does not limit to some logs.
 bool lost_records(const BrokerImage& known, const wire::BrokerRegistrationRequest& r);
 
 /// `at_address`: the incarnation that has just answered at the registered address; zero if unknown. If it is the

@@ -46,6 +46,7 @@ void Controller::activate(const MetadataImage& committed, BrokerId former, bool 
   term_ = std::make_shared<Term>(committed, hooks_);
   sessions_.reset(committed, runtime_.now());
   probing_.clear();
+  log_comparison_ = {};
   WEIR_INFO("controller: active from offset {}, {} brokers, {} topics", committed.offset, committed.brokers.size(),
             committed.topics.size());
   if (committed.features.empty()) {
@@ -181,6 +182,9 @@ void Controller::handle(const wire::BrokerHeartbeatRequest& r, RequestContext,
     return d;
   });
   if (unfenced) log_at_commit(fmt::format("broker {} is unfenced", r.broker_id));
+  if (!active()) return;
+  if (const MetadataRecords records = log_comparison_.on_heartbeat(context(), r, runtime_.now()); !records.empty())
+    change(records, fmt::format("logs that were in doubt have been compared, {} partitions change", records.size()));
   if (active() && !session_timer_.armed()) arm_sessions();
 }
 
@@ -369,7 +373,8 @@ void Controller::handle(const wire::AlterConfigsRequest& r, RequestContext, Repl
   arm_rebalance();
 }
 void Controller::handle(const wire::ElectLeadersRequest& r, RequestContext, Reply<wire::ElectLeadersResponse> reply) {
-  run<wire::ElectLeadersResponse>(r, std::move(reply), [&](const ControllerContext& c) { return decide(c, r); });
+  run<wire::ElectLeadersResponse>(r, std::move(reply),
+                                  [&](const ControllerContext& c) { return decide(c, r, log_comparison_); });
 }
 void Controller::handle(const wire::AlterPartitionReassignmentsRequest& r, RequestContext,
                         Reply<wire::AlterPartitionReassignmentsResponse> reply) {

@@ -118,6 +118,7 @@ class Controller {
   const Hooks hooks_;
   std::shared_ptr<Term> term_;
   BrokerSessions sessions_;
+  LogComparison log_comparison_;
   std::set<BrokerId> probing_;
   std::map<BrokerId, MonoTime> unfenced_at_;  // as seen by this node
   std::map<BrokerId, MonoTime> gave_up_at_;   // IsrChanger::kGivenUpFor

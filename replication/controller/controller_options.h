@@ -39,6 +39,7 @@ struct ControllerOptions {
   int16_t default_replication_factor = 1;                     // default.replication.factor
   Duration broker_session_timeout{1'800'000'000};             // broker.session.timeout.ms (ours; Kafka: 9 s)
   Duration leader_imbalance_check_interval{300'000'000'000};  // leader.imbalance.check.interval.seconds
+  Duration recovery_wait{30'000'000'000};                     // weir.recovery.wait.ms
   bool auto_leader_rebalance = true;                          // auto.leader.rebalance.enable
   bool delete_topics = true;                                  // delete.topic.enable
   bool delete_state_topics = false;                           // weir.delete.state.topics.enable

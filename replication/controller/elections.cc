@@ -9,7 +9,7 @@ namespace {
 
 /// Elects a leader for one partition of ElectLeaders and appends the record, if there is one, to `out`.
 PartError elect(const ControllerContext& c, const std::string& topic, PartitionId partition, bool preferred,
-                MetadataRecords& out) {
+                const LogComparison& logs, MetadataRecords& out) {
   const TopicImage* t = c.image.topic(topic);
   if (!t) return {ErrorCode::unknown_topic_or_partition, "No such topic as " + topic};
   const PartitionImage* p = c.image.partition({topic, partition});
@@ -19,7 +19,9 @@ PartError elect(const ControllerContext& c, const std::string& topic, PartitionI
     return {ErrorCode::election_not_needed, "Leader election not needed for topic partition."};
   auto may_lead = [&](BrokerId id) { return is_active(c.image, id); };
   if (!preferred) {
-    auto record = plan_change(c, *t, partition, *p, {.isr = p->isr, .may_lead = may_lead, .unclean = true});
+    auto record = plan_change(
+        c, *t, partition, *p,
+        {.isr = p->isr, .may_lead = may_lead, .unclean = true, .longest = logs.longest(c.image, *t, partition)});
     if (!record || record->leader < 0) return {ErrorCode::eligible_leaders_not_available, "No replica is available."};
     WEIR_WARN("controller: {}-{}: node {} leads by an unclean election on request; acknowledged records may be lost",
               topic, partition, record->leader);
@@ -37,7 +39,8 @@ PartError elect(const ControllerContext& c, const std::string& topic, PartitionI
 }  // namespace
 
 Result<ControllerDecision<wire::ElectLeadersResponse>> decide(const ControllerContext& c,
-                                                              const wire::ElectLeadersRequest& r) {
+                                                              const wire::ElectLeadersRequest& r,
+                                                              const LogComparison& logs) {
   ControllerDecision<wire::ElectLeadersResponse> d;
   bool preferred = r.election_type == 0;
   if (!preferred && r.election_type != 1) {
@@ -45,7 +48,7 @@ Result<ControllerDecision<wire::ElectLeadersResponse>> decide(const ControllerCo
     return d;
   }
   auto add = [&](const std::string& topic, PartitionId partition, bool named) {
-    PartError e = elect(c, topic, partition, preferred, d.records);
+    PartError e = elect(c, topic, partition, preferred, logs, d.records);
     if (!named && e.code == ErrorCode::election_not_needed) return;
     auto& results = d.response.replica_election_results;
     if (results.empty() || results.back().topic != topic) results.push_back({topic, {}});

@@ -26,7 +26,7 @@ std::vector<BrokerId> eligible_replicas(const PartitionImage& now, const std::ve
                                         const std::vector<BrokerId>& isr, const PartitionPlan& plan) {
   if (isr.size() >= std::min(plan.min_isr, replicas.size())) return {};
   std::vector<BrokerId> elr = without(replicas, isr);
-  std::erase_if(elr, [&](BrokerId id) { return id == plan.incomplete || !(now.in_sync(id) || now.in_elr(id)); });
+  std::erase_if(elr, [&](BrokerId id) { return id == plan.incomplete || !now.eligible(id); });
   return elr;
 }
 
@@ -53,12 +53,15 @@ bool is_active(const MetadataImage& image, BrokerId id) {
 std::optional<wire::PartitionChangeRecord> plan_change(const PartitionImage& now, const Uuid& topic,
                                                        PartitionId partition, const PartitionPlan& plan) {
   std::vector<BrokerId> isr = plan.lost ? std::vector<BrokerId>{} : plan.isr.empty() ? now.isr : plan.isr;
-  const bool completes = completes_reassignment(now, isr, plan);
+  std::vector<BrokerId> last_known = without(now.last_known_elr, plan.cleared);
+  for (const BrokerId id : plan.lost ? now.isr : std::vector{plan.doubtful})
+    if (id != kNoBroker && !holds(last_known, id)) last_known.push_back(id);
+  const auto trusted = [&](BrokerId id) { return !holds(last_known, id); };
+  const bool completes = completes_reassignment(now, without(isr, last_known), plan);
   if (completes) isr = without(isr, now.removing_replicas);
-  const std::vector<BrokerId>& lost = plan.lost ? now.isr : now.last_known_elr;
   BrokerId leader = kNoBroker;
   bool stays = now.leader != kNoBroker && holds(isr, now.leader) && plan.may_lead(now.leader);
-  auto electable = [&](BrokerId id) { return holds(isr, id) && plan.may_lead(id); };
+  auto electable = [&](BrokerId id) { return holds(isr, id) && trusted(id) && plan.may_lead(id); };
   auto rank = [&](BrokerId id) {
     auto it = plan.last_choice.find(id);
     return it == plan.last_choice.end() ? MonoTime{INT64_MIN} : it->second;
@@ -72,20 +75,26 @@ std::optional<wire::PartitionChangeRecord> plan_change(const PartitionImage& now
       if (electable(r) && (leader == kNoBroker || rank(r) < rank(leader))) leader = r;
   }
   if (leader == kNoBroker && plan.may_serve) {
-    auto serves = [&](BrokerId id) { return holds(isr, id) && plan.may_serve(id); };
+    auto serves = [&](BrokerId id) { return holds(isr, id) && trusted(id) && plan.may_serve(id); };
     auto first = std::find_if(now.replicas.begin(), now.replicas.end(), serves);
     leader = serves(now.leader) ? now.leader : first != now.replicas.end() ? *first : kNoBroker;
   }
   const std::vector<BrokerId> replicas = completes ? without(now.replicas, now.removing_replicas) : now.replicas;
   std::vector<BrokerId> elr = eligible_replicas(now, replicas, isr, plan);
-  if (const auto first = std::ranges::find_if(elr, plan.may_lead); leader == kNoBroker && first != elr.end()) {
+  const auto first = std::ranges::find_if(elr, [&](BrokerId id) { return trusted(id) && plan.may_lead(id); });
+  if (leader == kNoBroker && first != elr.end()) {
     leader = *first;
     isr = {leader};
     elr = eligible_replicas(now, replicas, isr, plan);
   }
+  const auto eligible = [&](BrokerId id) { return holds(isr, id) || holds(elr, id); };
   if (leader == kNoBroker && plan.unclean) {
     for (BrokerId r : now.replicas)
-      if (plan.may_lead(r) && (leader == kNoBroker || (holds(lost, leader) && !holds(lost, r)))) leader = r;
+      if (plan.may_lead(r) && (leader == kNoBroker || (!trusted(leader) && trusted(r)))) leader = r;
+    // A replica in doubt most likely has everything, so it is not passed over without a look at the logs.
+    const bool compare = std::ranges::any_of(last_known,
+                                             [&](BrokerId id) { return eligible(id) && plan.may_lead(id); });
+    if (compare || plan.longest != kNoBroker) leader = plan.longest;
     if (leader != kNoBroker) isr = {leader}, elr.clear();
   }
   wire::PartitionChangeRecord r;
@@ -94,7 +103,7 @@ std::optional<wire::PartitionChangeRecord> plan_change(const PartitionImage& now
   if (isr != now.isr) r.isr = isr;
   if (leader != now.leader) r.leader = leader;
   if (elr != now.elr) r.eligible_leader_replicas = elr;
-  std::vector<BrokerId> last_known = isr.empty() ? lost : std::vector<BrokerId>{};
+  if (!isr.empty()) std::erase_if(last_known, [&](BrokerId id) { return id == leader || !eligible(id); });
   if (last_known != now.last_known_elr) r.last_known_elr = last_known;
   if (completes) {
     r.replicas = replicas;
@@ -102,7 +111,7 @@ std::optional<wire::PartitionChangeRecord> plan_change(const PartitionImage& now
     // A new leader epoch voids the fetches of removed replicas, which would be wrong if they are added again.
     if (!now.removing_replicas.empty()) r.leader = leader;
   }
-  if (!r.isr && !r.eligible_leader_replicas && r.leader == -2 && !completes) return std::nullopt;
+  if (!r.isr && !r.eligible_leader_replicas && !r.last_known_elr && r.leader == -2 && !completes) return std::nullopt;
   CHECK(!isr.empty() || plan.lost || now.isr.empty(), "an ISR keeps its last member unless that is lost", partition);
   CHECK(leader == kNoBroker || holds(isr, leader), "a leader is in its ISR", leader);
   return r;

@@ -25,7 +25,11 @@ struct PartitionPlan {
   /// Which brokers may lead when no ISR member may otherwise: they take no records, but serve reads.
   std::function<bool(BrokerId)> may_serve = {};
   BrokerId incomplete = kNoBroker;  // lost records of the partition, so it is no eligible leader
-  size_t min_isr = 0;               // replicas that leave a smaller ISR stay eligible leaders; 0: none do
+  BrokerId doubtful = kNoBroker;    // may lack its last records: it is not elected until it is cleared
+  std::vector<BrokerId> cleared = {};
+  BrokerId longest = kNoBroker;  // has the longest log of those that may lead, if that is known: wins an unclean
+                                 // election
+  size_t min_isr = 0;            // replicas that leave a smaller ISR stay eligible leaders; 0: none do
 };
 
 /// The record that changes `now` as planned, with a leader elected by these rules: the leader stays while it is in the
@@ -33,7 +37,8 @@ struct PartitionPlan {
 /// after the others); else a member that can at least serve reads, the current leader first; else an eligible leader
 /// replica (KIP-966); else, if unclean, any replica that may lead, those known to have lost records last; else none
 /// (-1). Returns nullopt if nothing changes. A lost ISR becomes empty; LastKnownElr keeps its last member (KIP-966). A
-/// reassignment ends in the change that brings its new replicas into the ISR.
+/// reassignment ends in the change that brings its new replicas into the ISR. Replicas in doubt are left to
+/// LogComparison.
 std::optional<wire::PartitionChangeRecord> plan_change(const PartitionImage& now, const Uuid& topic,
                                                        PartitionId partition, const PartitionPlan& plan);
 

@@ -10,6 +10,7 @@
 #include "replication/controller/broker_lifecycle.h"
 #include "replication/controller/controller.h"
 #include "replication/controller/controller_channel.h"
+#include "replication/controller/log_reports.h"
 #include "replication/controller/metadata_loss.h"
 #include "replication/faults.h"
 #include "replication/metadata/image_records.h"
@@ -69,6 +70,7 @@ class Node final : public QuorumNode, private QuorumListener {
                      .incarnation_id = options_.incarnation_id}),
         channel_(runtime, transport, options_.node_id,
                  [this] { return started_ && driver_.trusts_leaders() ? driver_.state().leader() : kNoBroker; }),
+        log_reports_(logs, options_.node_id),
         lifecycle_(runtime, lifecycle_options(), lifecycle_channel()),
         stop_timer_([this] { leave_quorum(); }),
         last_out_timer_([this] { last_out(); }),
@@ -289,15 +291,24 @@ class Node final : public QuorumNode, private QuorumListener {
     for (const FeatureRange& f : supported_features()) r.features.push_back({f.name, f.min, f.max});
     r.rack = options_.rack;
     r.log_dirs = options_.log_dirs;
-    return {std::move(r), options_.heartbeat_interval, options_.controller.broker_session_timeout,
-            options_.internal_topics, [this] { driver_.end_node(duplicate_node(options_.node_id)); }};
+    log_reports_.add_losses(r, options_.directory_id);
+    return {std::move(r),
+            options_.heartbeat_interval,
+            options_.controller.broker_session_timeout,
+            options_.internal_topics,
+            [this] { driver_.end_node(duplicate_node(options_.node_id)); },
+            [this] { return log_reports_.extents(*image()); }};
   }
   BrokerLifecycle::Channel lifecycle_channel() {
     return {
         [this](const wire::BrokerRegistrationRequest& r, Duration timeout,
                CallDone<wire::BrokerRegistrationResponse> done) {
-          send<wire::BrokerRegistrationResponse>(r, wire::BrokerRegistrationRequest::kMaxVersion, timeout,
-                                                 std::move(done));
+          send<wire::BrokerRegistrationResponse>(
+              r, wire::BrokerRegistrationRequest::kMaxVersion, timeout,
+              [this, done = std::move(done)](Result<wire::BrokerRegistrationResponse> response) {
+                if (response && response->error_code == 0) log_reports_.on_registered();
+                done(std::move(response));
+              });
         },
         [this](const wire::BrokerHeartbeatRequest& r, Duration timeout, CallDone<wire::BrokerHeartbeatResponse> done) {
           send<wire::BrokerHeartbeatResponse>(r, wire::BrokerHeartbeatRequest::kMaxVersion, timeout, std::move(done));
@@ -475,6 +486,7 @@ class Node final : public QuorumNode, private QuorumListener {
   QuorumDriver driver_;
   Controller controller_;
   ControllerChannel channel_;
+  LogReports log_reports_;
   BrokerLifecycle lifecycle_;
   io::Timer stop_timer_;
   io::Timer last_out_timer_;

@@ -23,6 +23,7 @@ std::string check_partition(const MetadataImage& image, const PartitionImage& p)
   if (p.isr.empty() && p.last_known_elr.empty()) return "an ISR lost its last member without a trace";
   if (p.leader == kNoBroker) return {};
   if (!holds(p.isr, p.leader)) return "a leader is not in its ISR";
+  if (p.in_doubt(p.leader)) return "a replica in doubt leads";
   return image.alive(p.leader) ? "" : "a fenced or unknown broker leads";
 }
 

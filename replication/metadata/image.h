@@ -22,13 +22,18 @@ struct PartitionImage {
   std::vector<BrokerId> replicas;
   std::vector<BrokerId> isr;
   std::vector<BrokerId> elr;  // eligible leader replicas (KIP-966): not in sync, but with all committed records
+  /// Members of the ISR and ELR whose logs are in doubt, and the last member of an ISR that is empty.
   std::vector<BrokerId> last_known_elr;
   std::vector<BrokerId> adding_replicas, removing_replicas;
   BrokerId leader = kNoBroker;
   LeaderEpoch leader_epoch = 0;
   PartitionEpoch partition_epoch = 0;
+  LeaderEpoch unclean_epoch = 0;  // of the last leader that may have lacked committed records when it was elected
   bool in_sync(BrokerId id) const { return std::find(isr.begin(), isr.end(), id) != isr.end(); }
   bool in_elr(BrokerId id) const { return std::find(elr.begin(), elr.end(), id) != elr.end(); }
+  /// Whether the replica has all committed records, unless it is in doubt.
+  bool eligible(BrokerId id) const { return in_sync(id) || in_elr(id); }
+  bool in_doubt(BrokerId id) const { return eligible(id) && std::ranges::count(last_known_elr, id) > 0; }
   bool reassigning() const { return !adding_replicas.empty() || !removing_replicas.empty(); }
   bool operator==(const PartitionImage&) const = default;
 };

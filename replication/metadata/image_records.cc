@@ -59,6 +59,7 @@ wire::PartitionRecord partition_record(const TopicImage& topic, size_t i) {
   r.leader = p.leader;
   r.leader_epoch = p.leader_epoch;
   r.partition_epoch = p.partition_epoch;
+  r.unclean_epoch = p.unclean_epoch;
   r.directories.assign(p.replicas.size(), Uuid{});
   return r;
 }

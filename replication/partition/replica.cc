@@ -31,6 +31,7 @@ void Replica::set_role(Role role, const PartitionImage& partition) {
   role_ = role;
   leader_ = partition.leader;
   leader_epoch_ = partition.leader_epoch;
+  unclean_epoch_ = partition.unclean_epoch;
   partition_epoch_ = partition.partition_epoch;
   isr_seen_ = partition.isr;
   if (was_leader && role != Role::leader) {
@@ -363,6 +364,13 @@ Replica::FetchPosition Replica::fetch_position() const {
   return at;
 }
 
+bool Replica::may_be_last_copy(Offset from, bool diverges) const {
+  const Offset end = log_->log_end_offset();
+  if (from >= end) return false;
+  // A log with records of the unclean leader, or of a later one, has been compared with that leader's already.
+  return (diverges && from < high_watermark_) || log_->epoch_of(end - 1).value_or(0) < unclean_epoch_;
+}
+
 std::optional<Duration> Replica::leader_said(const LeaderSaid& said, Buffer records) {
   if (files_removed()) return 1s;  // until RepairDriver has emptied the log
   const FollowerLog log{log_->log_start_offset(), log_->log_end_offset(), log_->durable_offset(), high_watermark_};
@@ -374,11 +382,17 @@ std::optional<Duration> Replica::leader_said(const LeaderSaid& said, Buffer reco
       WEIR_WARN("{}: {}: {}", tp_.to_string(), what, status.error().message());  // the log set reports no_space itself
     return 500ms;
   };
+  const auto cut_at = said.error == ErrorCode::offset_out_of_range ? effects.restart_at : effects.truncate_to;
+  if (const Offset from = std::max(cut_at.value_or(log.log_end), log.log_start);
+      may_be_last_copy(from, effects.truncate_to.has_value())) {
+    const Status step = log_->set_aside_from(from);
+    set_high_watermark(std::min(high_watermark_, log_->log_end_offset()));
+    // The leader's next response asks for the rest.
+    return step ? Duration(1ms) : failed("records that the leader lacks cannot be set aside", step);
+  }
   if (effects.truncate_to) {
     WEIR_INFO("{}: truncating to {} from {}: the leader of epoch {} differs", tp_.to_string(), *effects.truncate_to,
               log.log_end, leader_epoch_);
-    if (*effects.truncate_to < high_watermark_)
-      WEIR_WARN("{}: truncating below the high watermark {}", tp_.to_string(), high_watermark_);
     if (Status s = log_->truncate_to(*effects.truncate_to); !s) return failed("truncation failed", s);
   }
   if (effects.restart_at) {

@@ -125,6 +125,8 @@ class Replica final : public Partition, public std::enable_shared_from_this<Repl
 
   /// Whether clients are told to look for another leader.
   bool sends_away() const { return storage_failed_ || (env_.disk_stuck && isr_seen_.size() > 1); }
+  /// Whether the log has records from `from` on that may have been acknowledged, although the leader lacks them.
+  bool may_be_last_copy(Offset from, bool diverges) const;
   void own_progress();
   void carry_out(IsrEffects& effects);
   void send_proposal(std::vector<IsrMember> members);
@@ -147,6 +149,7 @@ class Replica final : public Partition, public std::enable_shared_from_this<Repl
   BrokerId leader_ = kNoBroker;
   LeaderEpoch leader_epoch_ = kNoLeaderEpoch;
   PartitionEpoch partition_epoch_ = -1;
+  LeaderEpoch unclean_epoch_ = 0;
   std::vector<BrokerId> isr_seen_;
   Offset high_watermark_;
   Offset leaders_replicated_offset_ = 0;  // as last said in this epoch

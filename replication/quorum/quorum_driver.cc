@@ -10,6 +10,7 @@
 #include "base/wire/codec.h"
 #include "base/wire/record_batch.h"
 #include "base/wire/records/leader_change_message.h"
+#include "log/losses.h"
 #include "log/reread.h"
 #include "replication/call.h"
 #include "replication/faults.h"
@@ -165,6 +166,8 @@ Status QuorumDriver::start() {
   // An empty log does not tell whether this controller was made a voter.
   if (written.empty() && log_->log_end_offset() == 0 && had == LogEnd{})
     cell.joining = state_->is_voter() || options_.is_controller;
+  doubt_on_disk_ = !logs_.read_cell(log::kMetadataDoubtCell).empty();
+  if (doubt_on_disk_ && !options_.readmit) state_->doubt_last_write(runtime_.now() + options_.timing.recovery_wait);
   QuorumEffects out;
   if (auto b = logs_.read_cell(kCommittedCell); b.size() == 8) committed_on_disk_ = load_le<int64_t>(b.data());
   const Offset in_snapshot = loaded_ ? loaded_->id.offset : 0;
@@ -200,6 +203,8 @@ void QuorumDriver::stop(std::function<void()> resigned) {
 
 void QuorumDriver::carry_out(QuorumEffects& out) {
   if (out.persist) persist_cell();
+  if (!state_->in_doubt() && std::exchange(doubt_on_disk_, false))
+    logs_.write_cell(log::kMetadataDoubtCell, {}, [](const Status&) {});
   if (out.became_leader) begin_leading(out);
   if (out.voters_changed || out.leader_changed) set_endpoints();
   for (const auto& v : out.votes) send_vote(v);

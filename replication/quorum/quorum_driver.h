@@ -282,6 +282,7 @@ class QuorumDriver : private log::LogListener {
   VoterWatch watch_;
 
   int cells_in_flight_ = 0;
+  bool doubt_on_disk_ = false;
   Offset committed_on_disk_ = 0;
   bool committed_in_flight_ = false;
   std::vector<std::function<void()>> held_;

@@ -22,6 +22,7 @@ struct QuorumOptions {
   Duration request_timeout{2'000'000'000};  // controller.quorum.request.timeout.ms
   Duration fetch_wait_max{120'000'000};     // how long the leader parks a fetch that finds nothing new
   int32_t fetch_bytes = 8 << 20;            // a follower requests at most this much; one batch is always sent
+  Duration recovery_wait{30'000'000'000};   // weir.recovery.wait.ms
 };
 
 struct SnapshotOptions {

@@ -181,6 +181,7 @@ void QuorumState::become_leader(MonoTime now, QuorumEffects& out) {
   admit(out);
   leave_role(out);
   role_ = QuorumRole::leader;
+  doubt_.reset();
   set_cell({cell_.epoch, self_, self_}, out);
   progress_.reset(self_, voters(), log_.end_offset(), now, local_.directory_id);
   out.became_leader = true;
@@ -200,6 +201,7 @@ void QuorumState::ask_all(bool pre_vote, QuorumEffects& out) {
 bool QuorumState::may_grant(const VoteAsk& ask, MonoTime now) const {
   // Whether this node is a voter is for the candidate to know: the record that says so may not be here yet.
   if (ask.log < promised_end()) return false;
+  if (doubt_ && !doubt_->allows(ask.log, ask.epoch + (ask.pre_vote ? 1 : 0), voters(), now)) return false;
   if (joining() && (!founding() || ask.log != LogEnd{})) return false;
   switch (role_) {
     case QuorumRole::leader:
@@ -220,6 +222,7 @@ bool QuorumState::may_grant(const VoteAsk& ask, MonoTime now) const {
 
 VoteAnswer QuorumState::on_vote(const VoteAsk& ask, MonoTime now, QuorumEffects& out) {
   if (!may_ask(ask.epoch, cell_.epoch)) return {.refused = true, .epoch = cell_.epoch, .leader = leader()};
+  if (doubt_) doubt_->heard(ask);
   if (ask.epoch < cell_.epoch) return {.fenced = true, .epoch = cell_.epoch, .leader = leader()};
   if (ask.epoch > cell_.epoch) become_unattached(ask.epoch, now, out);
   records_seen(ask.candidate, ask.log);
@@ -249,7 +252,7 @@ void QuorumState::on_vote_answer(BrokerId from, const VoteAsk& ask, const VoteAn
   tally_.count(from, answer.granted);
   if (tally_.won(voters())) {
     if (!ask.pre_vote) return become_leader(now, out);
-    if (!joining() || may_found(now)) return become_candidate(now, out);
+    if ((!joining() || may_found(now)) && may_stand(now)) return become_candidate(now, out);
     return;  // on_tick() decides at the end of the round
   }
   if (role_ == QuorumRole::prospective && cell_.leader != kNoBroker && !answer.granted) {
@@ -398,6 +401,7 @@ Offset QuorumState::truncation_point(LogEnd diverging) const {
 }
 
 void QuorumState::on_end_reached() {
+  if (role_ == QuorumRole::follower) doubt_.reset();
   if (role_ == QuorumRole::follower && seeks_end()) leader_end_ = log_.end_offset();
 }
 
@@ -494,7 +498,8 @@ void QuorumState::on_tick(MonoTime now, QuorumEffects& out) {
     wake_at_ = now + kStartDelay;
     return;
   }
-  if (campaigns && role_ == QuorumRole::prospective && !round_over_ && tally_.won(voters()) && may_found(now))
+  if (campaigns && role_ == QuorumRole::prospective && !round_over_ && tally_.won(voters()) && may_found(now) &&
+      may_stand(now))
     return become_candidate(now, out);  // the wait for silent voters is over
   if (campaigns && !incomplete()) return become_prospective(now, out);
   wake_at_ = campaigns ? now + election_timeout() : MonoTime::max();

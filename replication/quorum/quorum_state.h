@@ -10,6 +10,7 @@
 #include "replication/faults.h"
 #include "replication/quorum/election.h"
 #include "replication/quorum/leader_progress.h"
+#include "replication/quorum/vote_doubt.h"
 #include "replication/quorum/voter_history.h"
 #include "replication/silence.h"
 
@@ -108,6 +109,10 @@ class QuorumState {
   /// checkpointed one. `had` is where the log ended before the disk lost part of it, if it did. A single voter that
   /// lacks nothing is the leader when this returns.
   void start(ElectionCell cell, Offset high_watermark, LogEnd had, MonoTime now, QuorumEffects& out);
+
+  /// See VoteDoubt. The doubt ends when this node leads, or has caught up with a leader.
+  void doubt_last_write(MonoTime until) { doubt_.emplace(self_, until); }
+  bool in_doubt() const { return doubt_.has_value(); }
 
   VoteAnswer on_vote(const VoteAsk& ask, MonoTime now, QuorumEffects& out);
   void on_vote_answer(BrokerId from, const VoteAsk& ask, const VoteAnswer& answer, MonoTime now, QuorumEffects& out);
@@ -209,6 +214,7 @@ class QuorumState {
   std::optional<LogEnd> snapshot_for(const FetchAsk& ask) const;
   bool displaces_voter(const FetchAsk& ask, MonoTime now) const;
   bool may_grant(const VoteAsk& ask, MonoTime now) const;
+  bool may_stand(MonoTime now) const { return !doubt_ || doubt_->allows(log_end(), cell_.epoch + 1, voters(), now); }
   void admit(QuorumEffects& out);
   void admit_if_caught_up(QuorumEffects& out);
   void records_seen(BrokerId holder, LogEnd end);
@@ -251,6 +257,7 @@ class QuorumState {
 
   ElectionCell cell_;
   LogEnd had_;
+  std::optional<VoteDoubt> doubt_;
   QuorumRole role_ = QuorumRole::unattached;
   Tally tally_;
   LeaderProgress progress_;

@@ -31,6 +31,26 @@ struct BrokerHeartbeatRequest {
     }
   };
 
+  /// Our own extension: how far this broker's log reaches, for a partition whose logs the controller may compare.
+  struct LogExtent {
+    weir::Uuid topic_id;
+    int32_t partition = 0;
+    int32_t partition_epoch = 0;  // as the broker knows it
+    int32_t last_epoch = -1;      // of the last record; -1: unknown
+    int64_t start_offset = 0;
+    int64_t end_offset = 0;
+    bool operator==(const LogExtent&) const = default;
+    template <class V>
+    void fields(V& v) {
+      v.field("TopicId", topic_id);
+      v.field("Partition", partition);
+      v.field("PartitionEpoch", partition_epoch);
+      v.field("LastEpoch", last_epoch);
+      v.field("StartOffset", start_offset);
+      v.field("EndOffset", end_offset);
+    }
+  };
+
   int32_t broker_id = 0;
   int64_t broker_epoch = -1;
   int64_t current_metadata_offset = 0;
@@ -39,6 +59,7 @@ struct BrokerHeartbeatRequest {
   std::vector<weir::Uuid> offline_log_dirs;
   std::optional<std::vector<weir::Uuid>> cordoned_log_dirs;
   std::vector<InternalTopic> internal_topics;
+  std::vector<LogExtent> log_extents;
   bool operator==(const BrokerHeartbeatRequest&) const = default;
   template <class V>
   void fields(V& v) {
@@ -50,6 +71,7 @@ struct BrokerHeartbeatRequest {
     v.field("OfflineLogDirs", offline_log_dirs, since(1).tagged(0));
     v.field("CordonedLogDirs", cordoned_log_dirs, since(2).nullable().tagged(1));
     v.field("InternalTopics", internal_topics, always().tagged(10'000));
+    v.field("LogExtents", log_extents, always().tagged(10'001));
   }
 };
 

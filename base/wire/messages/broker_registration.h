@@ -44,6 +44,17 @@ struct BrokerRegistrationRequest {
     }
   };
 
+  struct Log {
+    std::string topic;
+    int32_t partition = 0;
+    bool operator==(const Log&) const = default;
+    template <class V>
+    void fields(V& v) {
+      v.field("Topic", topic);
+      v.field("Partition", partition);
+    }
+  };
+
   int32_t broker_id = 0;
   std::string cluster_id;
   weir::Uuid incarnation_id;
@@ -53,6 +64,10 @@ struct BrokerRegistrationRequest {
   bool is_migrating_zk_broker = false;
   std::vector<weir::Uuid> log_dirs;
   int64_t previous_broker_epoch = -1;
+  // Our own extension: the fields of log::Losses.
+  std::vector<weir::Uuid> former_log_dirs;
+  std::vector<Log> lost_logs, doubtful_logs;
+  bool all_logs_doubtful = false;
   bool operator==(const BrokerRegistrationRequest&) const = default;
   template <class V>
   void fields(V& v) {
@@ -65,6 +80,10 @@ struct BrokerRegistrationRequest {
     v.field("IsMigratingZkBroker", is_migrating_zk_broker, since(1));
     v.field("LogDirs", log_dirs, since(2));
     v.field("PreviousBrokerEpoch", previous_broker_epoch, since(3));
+    v.field("FormerLogDirs", former_log_dirs, always().tagged(10'000));
+    v.field("LostLogs", lost_logs, always().tagged(10'001));
+    v.field("DoubtfulLogs", doubtful_logs, always().tagged(10'002));
+    v.field("AllLogsDoubtful", all_logs_doubtful, always().tagged(10'003));
   }
 };
 

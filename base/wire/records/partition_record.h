@@ -29,6 +29,7 @@ struct PartitionRecord {
   std::vector<weir::Uuid> directories;
   std::optional<std::vector<int32_t>> eligible_leader_replicas;
   std::optional<std::vector<int32_t>> last_known_elr;
+  int32_t unclean_epoch = 0;  // our own extension; see PartitionImage
   bool operator==(const PartitionRecord&) const = default;
   template <class V>
   void fields(V& v) {
@@ -45,6 +46,7 @@ struct PartitionRecord {
     v.field("LeaderRecoveryState", leader_recovery_state, always().tagged(0));
     v.field("EligibleLeaderReplicas", eligible_leader_replicas, since(2).nullable().tagged(1));
     v.field("LastKnownElr", last_known_elr, since(2).nullable().tagged(2));
+    v.field("UncleanEpoch", unclean_epoch, always().tagged(10'000));
   }
 };
 

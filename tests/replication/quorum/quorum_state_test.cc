@@ -46,6 +46,25 @@ TEST(QuorumState, AVoterVotesOnceAnEpochAndForTheSameAgain) {
   EXPECT_EQ(n.s.cell(), (ElectionCell{2, 3, kNoBroker}));
 }
 
+TEST(QuorumState, AVoterInDoubtHearsAllOthersAndThenVotesForTheLongestLogInANewEpoch) {
+  One n;
+  n.s.doubt_last_write(n.now + 30s);
+  EXPECT_FALSE(n.vote(1, 2, {1, 4}, true).granted);
+  EXPECT_FALSE(n.vote(2, 3, {1, 5}, false).granted) << "it may have voted in this epoch";
+  EXPECT_FALSE(n.vote(2, 2, {1, 4}, true).granted) << "it may have acknowledged the fifth record";
+  EXPECT_TRUE(n.vote(2, 3, {1, 5}, true).granted);
+  EXPECT_TRUE(n.vote(3, 3, {1, 5}, false).granted);
+}
+
+TEST(QuorumState, AVoterInDoubtLeadsWithoutAnAbsentOneOnlyAfterTheWait) {
+  One n;
+  const MonoTime until = n.now + 30s;
+  n.s.doubt_last_write(until);
+  while (!n.s.leads() && n.now < until + 5s) n.win();
+  EXPECT_TRUE(n.s.leads() && n.now >= until);
+  EXPECT_FALSE(n.s.in_doubt());
+}
+
 TEST(QuorumState, AVoteOfAnOlderEpochIsFenced) {
   One n({}, 3, {5, kNoBroker, kNoBroker});
   VoteAnswer a = n.vote(4, 2, {9, 9}, false);
