@@ -61,3 +61,5 @@ weir_seeds(new_seeds full ${new_seeds})
 # Disks that lose what they had synced, which the faults of "all" leave out.
 weir_seeds(some_lost_files long ${sim} --seed 1 --runs 10 --faults lost,kill,power,cut)
 weir_seeds(lost_files full ${sim} --seed 11 --runs 90 --faults lost,kill,power,cut)
+weir_seeds(some_flipped_bits quick ${sim} --seed 1 --runs 6 --faults flip)
+weir_seeds(flipped_bits full ${sim} --seed 7 --runs 100 --faults flip,kill,power,cut)

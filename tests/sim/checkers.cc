@@ -42,6 +42,7 @@ uint64_t hash_of(const replication::MetadataImage& image) {
     for (uint8_t b : t->id.bytes) h.add(b);
     for (const auto& p : t->partitions) {
       h.add(p.replicas), h.add(p.isr), h.add(p.elr), h.add(p.adding_replicas), h.add(p.removing_replicas);
+      h.add(p.last_known_elr), h.add(static_cast<uint64_t>(p.unclean_epoch));
       h.add(static_cast<uint64_t>(p.leader)), h.add(static_cast<uint64_t>(p.leader_epoch)),
           h.add(static_cast<uint64_t>(p.partition_epoch));
     }
@@ -145,7 +146,7 @@ void Checkers::check_node(int i) {
 
 void Checkers::check_eligible(replication::Partition& leader, const replication::PartitionImage& placed) {
   for (BrokerId id : placed.elr) {
-    if (!cluster_.up(id - 1)) continue;
+    if (!cluster_.up(id - 1) || placed.in_doubt(id)) continue;
     broker::Services& s = cluster_.node(id - 1)->services();
     const replication::PartitionImage* known = s.image().partition(leader.tp());
     replication::Partition* replica = s.replicas.find(leader.topic_id(), leader.tp().partition);
@@ -186,6 +187,7 @@ bool Checkers::converged(std::string& why) {
                                    image_p.isr.size(), image_p.replicas.size()),
                  false;
         }
+        if (!image_p.last_known_elr.empty()) return why = fmt::format("{}-{} has a replica in doubt", name, p), false;
         if (std::find(image_p.replicas.begin(), image_p.replicas.end(), i + 1) == image_p.replicas.end()) continue;
         auto* partition = s.replicas.find(TopicPartition{name, static_cast<PartitionId>(p)});
         if (!partition) return why = fmt::format("{}-{} is missing on node {}", name, p, i + 1), false;

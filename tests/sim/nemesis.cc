@@ -7,6 +7,8 @@
 #include "base/util/check.h"
 #include "base/util/diag.h"
 #include "broker/services.h"
+#include "log/journal/journal_group.h"
+#include "log/losses.h"
 #include "log/segment/segment_files.h"
 #include "tests/sim/sim_net.h"
 
@@ -36,6 +38,9 @@ const std::vector<FaultKind>& fault_kinds() {
       {"dwindle", "two nodes are killed in turn, and a third when the second returns: with 5 nodes, some ISRs run out",
        true},
       {"away", "a broker is down for 8 to 20 s, longer than the delete.retention.ms of --compaction", true},
+      {"flip",
+       "one node or all crash, and one returns first, with a flipped bit in a state file or the last journal group",
+       true},
   };
   return kinds;
 }
@@ -188,13 +193,12 @@ void Nemesis::remove_files(int i) {
   WEIR_INFO("sim: {} of node {} is gone", path, i + 1);
   files_removed_ = true;
   damaged_.insert(tp);
-  world_.schedule_in(2s, Trace::fault, 0, [=, this, life = cluster_.life(i)] { watch_loss(i, tp, life, 0); });
+  world_.schedule_in(2s, Trace::fault, 0, [=, this] { watch_loss(i, tp, 0); });
 }
 
-void Nemesis::watch_loss(int i, TopicPartition tp, uint64_t life, int seconds_alone) {
+void Nemesis::watch_loss(int i, TopicPartition tp, int seconds_alone) {
   constexpr int kOperatorWaitsSeconds = 15;
   cluster_.reap();
-  restarted_with_loss_ = restarted_with_loss_ || !cluster_.up(i) || cluster_.life(i) != life;
   if (cluster_.up(i) && !cluster_.machine(i).paused()) {
     broker::Services& node = cluster_.node(i)->services();
     const replication::PartitionImage* image = node.image().partition(tp);
@@ -210,7 +214,7 @@ void Nemesis::watch_loss(int i, TopicPartition tp, uint64_t life, int seconds_al
       start_node(i);
     }
   }
-  world_.schedule_in(1s, Trace::fault, 0, [=, this] { watch_loss(i, tp, life, seconds_alone); });
+  world_.schedule_in(1s, Trace::fault, 0, [=, this] { watch_loss(i, tp, seconds_alone); });
 }
 
 void Nemesis::rot(int i) {
@@ -259,6 +263,60 @@ void Nemesis::rot(int i, const Sealed& segment) {
   Rotten& rotten = rotten_.emplace_back(Rotten{i, segment.tp, segment.base, path, at, (*file)->data()[at]});
   if (!path.ends_with(".log")) rotten.before.assign((*file)->data().data(), (*file)->data().data() + at);
   damaged_.insert(segment.tp);
+}
+
+bool Nemesis::fully_replicated() {
+  for (int n = 0; n < cluster_.size(); ++n) {
+    broker::Services& node = cluster_.node(n)->services();
+    if (!cluster_.node(n)->ready() || !node.logs.read_cell(log::kMetadataDoubtCell).empty()) return false;
+    for (const auto& [name, topic] : node.image().topics)
+      for (const replication::PartitionImage& p : topic->partitions)
+        if (p.isr.size() < std::max<size_t>(2, p.replicas.size()) || !p.last_known_elr.empty()) return false;
+  }
+  return true;
+}
+
+void Nemesis::flip(int i) {
+  if (!may_damage() || !fully_replicated()) return;
+  Random& random = world_.random();
+  const replication::VoterSet voters = cluster_.node(i)->services().quorum.voters();
+  const bool all = random.chance(3, 4), power = random.chance(1, 2);
+  for (int n = 0; n < cluster_.size(); ++n)
+    if (all || n == i) crash(n, power, n == i ? 50ms : some(100ms, 6s));
+  // Nobody else need have the last metadata of an only voter.
+  if (random.chance(2, 3) && !(voters.size() == 1 && voters.contains(i + 1)))
+    flip_last_group(cluster_.machine(i).fs(), random);
+  else
+    flip_state(cluster_.machine(i).fs(), random);
+  ++counts_["flipped"];
+}
+
+void flip_state(SimFs& fs, Random& random) {
+  const std::string path = fmt::format("{}/weir-state.{}", SimCluster::kLogDir, random.below(2));
+  const std::vector<uint8_t>& slot = fs.open(path, false).value()->data();
+  if (slot.empty()) return;
+  const FilePos at = random.below(random.chance(3, 4) ? std::min<size_t>(slot.size(), 500) : slot.size());
+  WEIR_INFO("sim: {} has rotted at byte {}", path, at);
+  CHECK(fs.rot(path, at, static_cast<uint8_t>(1 << random.below(8))).ok(), "the byte exists", at);
+}
+
+void flip_last_group(SimFs& fs, Random& random) {
+  using log::GroupHeader;
+  const std::string path = fmt::format("{}/commit.journal", SimCluster::kLogDir);
+  const std::vector<uint8_t>& ring = fs.open(path, false).value()->data();
+  GroupHeader last;
+  FilePos at = 0;
+  for (FilePos block = GroupHeader::kBlock; block + GroupHeader::kBlock <= ring.size(); block += GroupHeader::kBlock) {
+    const auto group = GroupHeader::decode(&ring[block]);
+    // The first block has the incarnation of the last start.
+    if (!group || group->incarnation != load_le<uint64_t>(&ring[16]) || group->sequence < last.sequence) continue;
+    last = *group;
+    at = block;
+  }
+  if (at == 0) return;
+  at += random.below(GroupHeader::kSize + last.content_bytes);
+  WEIR_INFO("sim: {} has rotted at byte {}", path, at);
+  CHECK(fs.rot(path, at, static_cast<uint8_t>(1 << random.below(8))).ok(), "the byte exists", at);
 }
 
 void Nemesis::hunt(MonoTime until) {
@@ -367,6 +425,8 @@ void Nemesis::strike() {
     rot(i);
   } else if (kind == "remove") {
     remove_files(i);
+  } else if (kind == "flip") {
+    flip(i);
   } else if (kind == "leaders") {
     hunt(world_.now() + some(5s, 30s));
   } else if (kind == "lost") {

@@ -25,6 +25,10 @@ Result<uint32_t> parse_faults(const std::string& text);
 /// The bit of one of them.
 uint32_t fault_bit(std::string_view name);
 
+/// Flip one bit on the disk of a node that is down.
+void flip_state(SimFs& fs, Random& random);
+void flip_last_group(SimFs& fs, Random& random);
+
 /// Breaks machines, disks and links as the world's seed decides, until told to stop. Each fault lasts for a while, and
 /// any number may overlap.
 class Nemesis {
@@ -36,7 +40,7 @@ class Nemesis {
   /// Whether no file is damaged any more. `why`: which one is.
   bool repaired(std::string& why);
   /// Whether the faults may have left the partition without a replica that is known to be complete.
-  bool has_damaged(const TopicPartition& tp) const { return damaged_.contains(tp) || restarted_with_loss_; }
+  bool has_damaged(const TopicPartition& tp) const { return damaged_.contains(tp); }
   const std::map<std::string, int>& counts() const { return counts_; }
 
  private:
@@ -68,7 +72,10 @@ class Nemesis {
   void remove_files(int i);
   /// Follows that loss until the replica is whole again. Restarts its node if that goes offline, or if the replica
   /// stays the only one in sync.
-  void watch_loss(int i, TopicPartition tp, uint64_t life, int seconds_alone);
+  void watch_loss(int i, TopicPartition tp, int seconds_alone);
+  /// Whether every acknowledged record has a second copy, and no log is in doubt. Precondition: all nodes run.
+  bool fully_replicated();
+  void flip(int i);
   /// Until `until`, cuts off each new leader of the quorum soon after its election.
   void hunt(MonoTime until);
   void power_again(int i, int times);
@@ -90,8 +97,7 @@ class Nemesis {
   };
   std::vector<Rotten> rotten_;
   std::set<TopicPartition> damaged_;
-  bool files_removed_ = false;        // and not copied yet
-  bool restarted_with_loss_ = false;  // the controller then trusts none of that node's replicas
+  bool files_removed_ = false;  // and not copied yet
   LeaderEpoch hunted_ = kNoLeaderEpoch;
   std::map<std::string, int> counts_;
 };

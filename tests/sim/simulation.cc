@@ -103,6 +103,8 @@ class Simulation {
     o.config["weir.scrub.interval.ms"] = "3000";
     o.config["log.retention.check.interval.ms"] = "1000";
     o.config["log.segment.delete.delay.ms"] = options_.seed % 4 == 0 ? "3000" : "0";
+    // A node with damage rightly gives up waiting at some time, but the checkers allow no loss.
+    if (options_.faults.find("flip") != std::string::npos) o.config["weir.recovery.wait.ms"] = "90000";
     o.jobs = options_.job;
     if (options_.alerts)
       o.services.emplace_back([this](broker::LocalNode& node) { return make_alerting(node, receiver_); });

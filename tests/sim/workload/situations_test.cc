@@ -13,6 +13,8 @@
 #include "base/wire/messages/delete_topics.h"
 #include "base/wire/messages/produce.h"
 #include "base/wire/record_batch.h"
+#include "tests/sim/mutations.h"
+#include "tests/sim/nemesis.h"
 #include "tests/sim/sim_cluster.h"
 #include "tests/sim/sim_net.h"
 #include "tests/sim/workload/client.h"
@@ -32,10 +34,10 @@ class DirectClient final : public Client {
  public:
   using Client::Client;
 
-  PendingReply create(int machine, std::vector<BrokerId> replicas) {
+  PendingReply create(int machine, std::vector<BrokerId> replicas, const char* name = "t") {
     wire::CreateTopicsRequest request;
     auto& topic = request.topics.emplace_back();
-    topic.name = "t";
+    topic.name = name;
     topic.num_partitions = -1;
     topic.replication_factor = -1;
     topic.assignments.emplace_back().broker_ids = std::move(replicas);
@@ -205,6 +207,91 @@ TEST_F(Situation, ATopicIsNotGoneBecauseADeposedControllerSaysSo) {
   ASSERT_TRUE(world.run_until([&] { return knows_topic(controller); }));
   EXPECT_EQ(await(client.remove(controller)).code, ErrorCode::none);
   EXPECT_TRUE(world.run_until([&] { return !knows_topic(0) && !knows_topic(1) && !knows_topic(2); }));
+}
+
+/// Two brokers and a controller, with min.insync.replicas=1. Both have three records of `t`, which the first one leads.
+struct TwoReplicas {
+  explicit TwoReplicas(const char* mutation, const char* unclean = "false")
+      : cluster(world, {.nodes = 2,
+                        .config = {{"min.insync.replicas", "1"}, {"unclean.leader.election.enable", unclean}},
+                        .controllers = 1}) {
+    diag::set_level(diag::Level::off);
+    EXPECT_TRUE(set_mutation(mutation).ok());
+    cluster.start_all();
+    world.run_for(5s);
+    for (const char* topic : {"t", "other"}) client.create(0, {1, 2}, topic);
+    world.run_for(1s);
+    write(3);
+  }
+  ~TwoReplicas() {
+    client.shut();
+    EXPECT_TRUE(set_mutation("").ok());
+  }
+  void write(int records) {
+    for (int i = 0; i < records; ++i) {
+      const PendingReply reply = client.produce(0, written++);
+      ASSERT_TRUE(world.run_until([&] { return reply->has_value(); }));
+      ASSERT_EQ((*reply)->code, ErrorCode::none);
+    }
+  }
+  void start(int machine) {
+    ASSERT_TRUE(cluster.start(machine));
+    world.run_for(5s);
+  }
+  broker::Services& node(int machine) { return cluster.node(machine)->services(); }
+  BrokerId leader(const char* topic) { return node(2).image().partition({topic, 0})->leader; }
+  Offset log_end(int machine) { return node(machine).replicas.find({"t", 0})->log_end_offset(); }
+
+  SimWorld world{7};
+  SimCluster cluster;
+  Ledger ledger{world};
+  DirectClient client{world, ledger, "client", 2};
+  int32_t written = 0;
+};
+
+TEST(DamagedReplica, CostsNoOtherPartitionItsLeader) {
+  const auto leader_of_other = [](const char* mutation) {
+    TwoReplicas s(mutation);
+    s.cluster.kill(1);
+    s.world.run_for(12s);  // a checkpoint
+    s.cluster.kill(0);
+    const std::string segment = std::string(SimCluster::kLogDir) + "/t-0/00000000000000000000.log";
+    EXPECT_TRUE(s.cluster.machine(0).fs().rot(segment, 100, 1).ok());
+    s.start(0);
+    EXPECT_EQ(s.leader("t"), kNoBroker);
+    return s.leader("other");
+  };
+  EXPECT_EQ(leader_of_other(""), 1);
+  EXPECT_EQ(leader_of_other("loss-concerns-node"), kNoBroker);
+}
+
+TEST(DamagedReplica, DoesNotTruncateAWholeOneByReturningFirst) {
+  const auto records_left = [](const char* mutation) {
+    TwoReplicas s(mutation);
+    for (int machine = 0; machine < 3; ++machine) s.cluster.kill(machine);
+    flip_last_group(s.cluster.machine(0).fs(), s.world.random());
+    for (const int machine : {0, 2, 1}) s.start(machine);
+    EXPECT_EQ(s.log_end(0), s.log_end(1));
+    return s.log_end(1);
+  };
+  EXPECT_EQ(records_left(""), 3);
+  EXPECT_EQ(records_left("doubt-ignored"), 2);
+}
+
+TEST(UncleanElection, TheFormerLeaderSetsAsideWhatItTruncates) {
+  TwoReplicas s("", "true");
+  s.cluster.kill(1);
+  s.world.run_for(3s);
+  s.write(4);
+  s.cluster.kill(0);  // before its high watermark is stored
+  for (const int machine : {1, 0}) s.start(machine);
+  EXPECT_EQ(s.log_end(0), 3);
+  const auto kept = s.cluster.machine(0).fs().open(
+      std::string(SimCluster::kLogDir) + "/t-0.1-stray/00000000000000000003.1.log", false);
+  ASSERT_TRUE(kept.ok());
+  std::vector<Offset> offsets;
+  for (wire::BatchIterator it((*kept)->data()); const auto batch = it.next();) offsets.push_back(batch->last_offset());
+  EXPECT_EQ(offsets, (std::vector<Offset>{3, 4, 5, 6}));
 }
 
 }  // namespace
