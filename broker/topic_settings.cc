@@ -8,6 +8,7 @@
 
 #include "base/config/listener_settings.h"
 #include "base/config/relations.h"
+#include "base/text/printable.h"
 #include "base/util/diag.h"
 #include "broker/name_pattern.h"
 #include "broker/share/offset_reset.h"
@@ -119,6 +120,8 @@ replication::ThrottleRates throttle_rates(const MetadataImage& image, const conf
 
 namespace {
 
+constexpr size_t kLoggedBytesMax = 300;
+
 Error unknown_key(std::string what, const std::string& name, const std::optional<std::string>& near) {
   what.append(name);
   if (near) what.append("; did you mean ").append(*near).append("?");
@@ -138,7 +141,7 @@ Status check_broker_value(const std::string& name, const std::string& value) {
   if (!key && config::is_accepted_key(name))
     return Error(ErrorCode::invalid_config, "config", "The key has no effect here: " + name);
   if (const config::KeyInfo* of_topics = key ? nullptr : config::find_topic_key(name)) {
-    // Kafka stores any name and ignores it. Like every key without effect, this one may only have its default.
+    // Kafka stores any name and ignores it. Whoever sets another value than the default means topics to get it.
     if (value == of_topics->default_text) return {};
     const std::string instead = *of_topics->synonym ? fmt::format("; the broker config is {}", of_topics->synonym) : "";
     return Error(ErrorCode::invalid_config, "config", fmt::format("{} is a topic config{}", name, instead));
@@ -232,6 +235,14 @@ void warn_of_batch_limits(const config::BrokerConfig& broker, ConfigType type, c
   for (const std::string& w : warnings) WEIR_WARN("{}: {}", type == ConfigType::topic ? resource : "brokers", w);
 }
 
+void warn_of_no_effect(ConfigType type, const std::string& resource, const ConfigMap& overrides) {
+  for (const auto& [name, value] : overrides) {
+    const config::KeyInfo* key = find_key_of(type, name);
+    if (const auto warning = key ? config::no_effect_warning(*key, value) : std::nullopt)
+      WEIR_WARN("{}: {}", printable(resource.substr(0, kLoggedBytesMax)), *warning);
+  }
+}
+
 }  // namespace
 
 replication::ConfigRules config_rules(const config::BrokerConfig& broker) {
@@ -239,6 +250,11 @@ replication::ConfigRules config_rules(const config::BrokerConfig& broker) {
   rules.validate = [&broker](ConfigType type, const std::string& resource, ConfigMap& overrides) -> Status {
     Status s = check_overrides(broker, type, overrides);
     if (s) warn_of_batch_limits(broker, type, resource, overrides);
+    if (s) warn_of_no_effect(type, resource, overrides);
+    // MirrorMaker continues after a refusal, and the topic then has the default settings.
+    if (!s && type == ConfigType::topic)
+      WEIR_WARN("{}: the requested settings are refused: {}", resource,
+                printable(s.error().detail.substr(0, kLoggedBytesMax)));
     // Kafka's error for an invalid broker config is INVALID_REQUEST (KAFKA-13609).
     if (!s && type == ConfigType::broker) return Error(ErrorCode::invalid_request, "config", s.error().detail);
     return s;

@@ -240,8 +240,8 @@ const KeyInfo* find_key(std::span<const KeyInfo> keys, std::string_view name) {
   return found == keys.end() ? nullptr : &*found;
 }
 
-#define WEIR_ACCEPTED_ROW(name, type, default_text, why) \
-  {name, ValueType::type, default_text, UpdateMode::cluster_wide, "", without_effect(why), "No effect: " why "."},
+#define WEIR_ACCEPTED_ROW(name, type, default_text, check) \
+  {name, ValueType::type, default_text, UpdateMode::cluster_wide, "", check, "No effect in Weir."},
 
 const KeyInfo* find_accepted_topic_key(std::string_view name) {
   static const std::vector<KeyInfo> keys = {
@@ -335,6 +335,7 @@ Status validate(const KeyInfo& key, std::string_view written) {
   switch (key.check.kind) {
     case Check::Kind::any:
       break;
+    case Check::Kind::no_effect:
     case Check::Kind::range:
       if (!(number >= static_cast<long double>(key.check.low)))
         return bad_value(key, value, fmt::format("Value must be at least {}", key.check.low));
@@ -363,6 +364,11 @@ Status validate(const KeyInfo& key, std::string_view written) {
       break;
   }
   return {};
+}
+
+std::optional<std::string> no_effect_warning(const KeyInfo& key, std::string_view value) {
+  if (key.check.kind != Check::Kind::no_effect || is_default(key, canonical(key, value))) return std::nullopt;
+  return fmt::format("{} has no effect in Weir: {}", key.name, key.check.why);
 }
 
 Result<BrokerConfig> make_broker_config(const Values& values, Warnings& warnings) {

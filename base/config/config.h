@@ -36,10 +36,10 @@ enum class Source : int8_t {
 };
 
 struct Check {
-  enum class Kind : uint8_t { any, range, one_of, all_of, default_only } kind = Kind::any;
+  enum class Kind : uint8_t { any, range, one_of, all_of, default_only, no_effect } kind = Kind::any;
   int64_t low = 0, high = 0;
   const char* options = "";
-  const char* why = "";  // why there is no other choice
+  const char* why = "";  // why there is no other choice, or no effect
 };
 constexpr Check any() { return {}; }
 constexpr Check at_least(int64_t low) { return {Check::Kind::range, low, INT64_MAX}; }
@@ -51,8 +51,12 @@ constexpr Check all_of(const char* options) { return {Check::Kind::all_of, 0, 0,
 /// Why weir.flush cannot be `interval`.
 inline constexpr const char* kNoFlushInterval =
     "all records are synced together every few milliseconds anyway, so there is no longer interval to choose";
-/// A Kafka key that has no effect here: every value but the default is refused, with the reason.
-constexpr Check without_effect(const char* why) { return {Check::Kind::default_only, 0, 0, "", why}; }
+/// A Kafka key that has no effect here. Every value within Kafka's bounds is stored, with a warning.
+constexpr Check without_effect(const char* why, int64_t low = INT64_MIN, int64_t high = INT64_MAX) {
+  return {Check::Kind::no_effect, low, high, "", why};
+}
+/// A Kafka key whose user would lose records by relying on it: every value but the default is refused.
+constexpr Check default_only(const char* why) { return {Check::Kind::default_only, 0, 0, "", why}; }
 
 struct KeyInfo {
   std::string name;  // "log.retention.ms"
@@ -79,6 +83,8 @@ const KeyInfo* find_topic_key(std::string_view name);
 /// Checks a value's form and bounds. Errors: invalid_config, worded like Kafka's ("Invalid value x for configuration y:
 /// …").
 Status validate(const KeyInfo& key, std::string_view value);
+/// The warning for a valid value that has no effect here. A key's default needs none.
+std::optional<std::string> no_effect_warning(const KeyInfo& key, std::string_view value);
 
 /// The plain spelling of a value, in which it is stored and described: "true" for " True", "7" for "+07".
 std::string canonical(const KeyInfo& key, std::string_view value);

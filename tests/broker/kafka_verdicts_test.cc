@@ -49,7 +49,6 @@ constexpr Difference kDifferences[] = {
      "a node's defaults for groups need not lie within the bounds for single groups, and these have no bounds"},
     {"broker share.coordinator.state.topic.min.isr", kAnyPositive, true, "no more than the replicas count"},
     {"broker *.@(ms|seconds|minutes|hours)", "1d", true, "a time may have a unit"},
-    {"topic @(compression.lz4.level|local.retention.*|preallocate|remote.storage.enable)", "*", false, "no effect"},
 };
 
 std::vector<std::string> split_at(const std::string& text, char separator) {
@@ -97,6 +96,8 @@ TEST(KafkaVerdicts, EveryKeyIsKnownAndItsSpecialValuesAreJudgedAlike) {
     if (std::ranges::count(effective.at(kind), name, &config::KeyInfo::name) == 0) {
       const auto* known = kind == "topic" ? config::find_topic_key(name) : config::find_group_key(name);
       EXPECT_TRUE(kind == "broker" ? config::is_accepted_key(name) : known != nullptr) << key << " is unknown";
+      for (size_t i = 0; kind == "topic" && i < values.size(); ++i)
+        EXPECT_TRUE(row[2].at(i) != 'y' || weir_accepts(kind, name, values[i])) << key << "=" << values[i];
       continue;
     }
     compared.insert(key);

@@ -63,7 +63,7 @@ TEST(TopicSettings, ValuesAreStoredAsEveryReaderUnderstandsThem) {
                                                             {"remote.log.copy.disable", "false"},
                                                             {"min.insync.replicas", "1"}}));
   EXPECT_EQ(image.config(ConfigType::broker, "").at("unclean.leader.election.enable"), "true");
-  EXPECT_NE(w.configure(ConfigType::topic, "t", {{"remote.log.copy.disable", "true"}}), 0);
+  EXPECT_NE(w.configure(ConfigType::topic, "t", {{"remote.log.copy.disable", "yes"}}), 0);
   EXPECT_NE(w.configure(ConfigType::broker, "", {{"log.retention.ms", "0"}}), 0);
 }
 

@@ -36,7 +36,7 @@ def values_of(type_name: str, check: str, arguments: str) -> str:
     plain = {"Bool": "`true`, `false`", "Int": "integer", "Long": "integer", "Double": "number", "String": "text",
              "List": "list", "Password": "secret"}[type_name]
     texts = {"any": plain, "at_least": f"{plain} ≥ {arguments}", "between": f"{plain}, {arguments.replace(', ', ' to ')}",
-             "one_of": options, "only": options, "all_of": f"list of {options}", "without_effect": "the default only"}
+             "one_of": options, "only": options, "all_of": f"list of {options}", "without_effect": plain}
     if check not in texts:
         sys.exit(f"keys.def uses the check {check}(): describe it in values_of() of {__file__}")
     return texts[check]

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/config/config.h"
 #include "base/text/printable.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/table.h"
@@ -33,6 +34,7 @@ Status confirm_if_typed(const std::string& what, bool yes) { return confirm(what
 Result<std::vector<SettingChange>> change_settings(client::Client& client, Resource type, const std::string& name,
                                                    const SettingsEdit& edit, Consent consent, bool json) {
   TRY_ASSIGN(auto changes, preview_settings(client, type, name, edit));
+  print_settings_without_effect(type, edit.set);
   Table table({"SETTING", "FROM", "TO"});
   for (const SettingChange& change : changes) {
     const auto cell = [&](const std::optional<std::string>& value, bool is_default) {
@@ -55,6 +57,14 @@ Result<std::vector<SettingChange>> change_settings(client::Client& client, Resou
   }
   if (!consent.dry_run) TRY(alter_settings(client, type, name, edit, changes));
   return changes;
+}
+
+void print_settings_without_effect(Resource type, const SettingValues& values) {
+  for (const auto& [name, value] : values) {
+    const config::KeyInfo* key = type == Resource::group ? config::find_group_key(name) : config::find_topic_key(name);
+    if (const auto warning = key ? config::no_effect_warning(*key, value) : std::nullopt)
+      fmt::print(stderr, "weir: {}\n", *warning);
+  }
 }
 
 std::string setting_text(const std::string& name, const std::optional<std::string>& value) {

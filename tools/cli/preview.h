@@ -25,6 +25,9 @@ Status confirm_if_typed(const std::string& what, bool yes);
 Result<std::vector<SettingChange>> change_settings(client::Client& client, Resource type, const std::string& name,
                                                    const SettingsEdit& edit, Consent consent, bool json);
 
+/// Names on stderr the settings of a topic or group that have no effect in Weir.
+void print_settings_without_effect(Resource type, const SettingValues& values);
+
 /// "604800000 (7d)"
 std::string setting_text(const std::string& name, const std::optional<std::string>& value);
 /// "-" if it is unknown.

@@ -32,6 +32,7 @@ Status run_topic_create(const TopicArgs& args) {
   wanted.reserve(args.names.size());
   for (const std::string& name : args.names) wanted.push_back({name, args.partitions, args.replication, settings});
   TRY_ASSIGN(const auto results, create_topics(client, wanted));
+  print_settings_without_effect(Resource::topic, settings);
   JsonWriter w;
   w.begin_array();
   Status first;

@@ -162,20 +162,24 @@ TEST(BrokerConfig, WhatIsReadOnlyAtTheStartCannotBeChanged) {
     EXPECT_EQ(find_broker_key(name)->mode, UpdateMode::read_only) << name;
 }
 
-TEST(TopicConfig, AKeyWithoutEffectTakesItsDefaultOnly) {
+TEST(TopicConfig, AKeyWithoutEffectTakesWhatKafkaTakes) {
   auto refusal = [](const char* name, const char* value) {
     Status s = validate(*find_topic_key(name), value);
     EXPECT_TRUE(s.ok() || s.code() == ErrorCode::invalid_config);
     return s.ok() ? "" : s.error().detail;
   };
-  const std::string local = refusal("local.retention.ms", "1000");
+  EXPECT_EQ(refusal("local.retention.ms", "1000"), "");
+  EXPECT_NE(refusal("local.retention.ms", "-3"), "");
+  EXPECT_FALSE(no_effect_warning(*find_topic_key("preallocate"), "False"));
+  EXPECT_FALSE(no_effect_warning(*find_topic_key("retention.ms"), "1000"));
+  const std::string local = no_effect_warning(*find_topic_key("local.retention.ms"), "1000").value_or("");
   EXPECT_NE(local.find("local.retention.ms"), std::string::npos) << local;
   EXPECT_NE(local.find("no tiered storage"), std::string::npos) << local;
   EXPECT_EQ(refusal("local.retention.ms", "-2"), "");
   EXPECT_EQ(refusal("min.cleanable.dirty.ratio", "0.01"), "");
   EXPECT_NE(refusal("min.cleanable.dirty.ratio", "1.5"), "");
   EXPECT_NE(refusal("min.cleanable.dirty.ratio", "nan"), "");
-  EXPECT_NE(refusal("preallocate", "true"), "");
+  EXPECT_EQ(refusal("preallocate", "true"), "");
   EXPECT_NE(refusal("preallocate", "maybe").find("true or false"), std::string::npos);
   // What Kafka Streams and Connect set on their topics.
   for (auto [name, value] : {std::pair("cleanup.policy", "compact"),
@@ -191,7 +195,7 @@ TEST(TopicConfig, KeysWithoutEffectAreDocumented) {
   std::ifstream file(WEIR_SOURCE_DIR "/docs/settings.md");
   const std::string page{std::istreambuf_iterator<char>(file), {}};
   for (const KeyInfo& key : topic_keys()) {
-    if (key.check.kind == Check::Kind::default_only) {
+    if (key.check.kind == Check::Kind::no_effect) {
       EXPECT_NE(page.find("`" + key.name + "`"), std::string::npos) << key.name;
     }
   }

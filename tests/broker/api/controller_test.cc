@@ -26,14 +26,27 @@ Answer set(NodeWorld& w, int8_t type, const std::string& resource, const std::st
   return {answer.error_code, answer.error_message.value_or("")};
 }
 
-TEST(AlterConfigs, ASettingWithoutEffectIsRefusedByName) {
+TEST(AlterConfigs, ASettingWithoutEffectIsStoredWithTheOthers) {
   NodeWorld w;
   w.create("t");
   for (auto [key, value] : {std::pair("local.retention.ms", "1000"),
-                            {"compression.type", "brotli"},
-                            {"compression.lz4.level", "5"},
+                            {"compression.lz4.level", "12"},
                             {"preallocate", "true"},
                             {"remote.storage.enable", "true"},
+                            {"remote.log.delete.on.disable", "true"}}) {
+    EXPECT_EQ(set(w, kTopic, "t", key, value).code, 0) << key;
+    EXPECT_EQ(w.create(key, 1, {{key, value}, {"retention.ms", "-1"}}), 0) << key;
+    EXPECT_EQ(w.node().services().image().config(replication::ConfigType::topic, key),
+              (Settings{{key, value}, {"retention.ms", "-1"}}));
+  }
+}
+
+TEST(AlterConfigs, AnInvalidSettingIsRefusedByName) {
+  NodeWorld w;
+  w.create("t");
+  for (auto [key, value] : {std::pair("local.retention.ms", "-3"),
+                            {"compression.type", "brotli"},
+                            {"compression.lz4.level", "18"},
                             {"retention.ms", "abc"},
                             {"no.such.key", "1"}}) {
     const Answer a = set(w, kTopic, "t", key, value);
