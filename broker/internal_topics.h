@@ -1,18 +1,15 @@
 #pragma once
 #include <string>
 
+#include "base/util/own_topics.h"
 #include "replication/metadata/image.h"
-#include "replication/metadata/internal_topics.h"
 
 namespace weir::broker {
 
-using replication::is_internal_topic;
-using replication::kOffsetsTopic;
-using replication::kShareStateTopic;
-using replication::kTransactionsTopic;
-
 /// Of the internal topics, only that of the offsets has records in transactions.
-inline bool takes_transactions(const std::string& topic) { return topic == kOffsetsTopic || !is_internal_topic(topic); }
+inline bool takes_transactions(const std::string& topic) {
+  return topic == kOffsetsTopic || !is_coordinator_topic(topic);
+}
 
 /// The partition that a group or transactional id belongs to: Kafka's abs(String.hashCode()) % partitions, over UTF-16.
 PartitionId partition_of_key(const std::string& key, size_t partitions);

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/util/diag.h"
+#include "base/util/own_topics.h"
 #include "broker/api/api.h"
 
 namespace weir::broker {
@@ -52,24 +53,10 @@ wire::CreateTopicsRequest::CreatableTopic describe(const std::string& name, cons
   } else if (name == kShareStateTopic) {
     coordinated(c.share_coordinator_state_topic_num_partitions, c.share_coordinator_state_topic_replication_factor,
                 c.share_coordinator_state_topic_segment_bytes, c.share_coordinator_state_topic_min_isr);
-  } else if (name == "__weir_metrics") {
+  } else if (is_own_topic(name)) {
     topic.num_partitions = 1;
     topic.replication_factor = factor(3);
-    topic.configs = {{"retention.ms", "86400000"},
-                     {"retention.bytes", "268435456"},
-                     {"segment.bytes", "16777216"},
-                     {"segment.ms", "3600000"}};
-  } else if (name == "__weir_history" || name == "__weir_audit") {
-    topic.num_partitions = 1;
-    topic.replication_factor = factor(3);
-    topic.configs = {{"cleanup.policy", "delete"}, {"retention.ms", "7776000000"}, {"retention.bytes", "67108864"},
-                     {"segment.bytes", "4194304"}, {"segment.ms", "604800000"},    {"max.message.bytes", "1048588"}};
-  } else if (name.starts_with("__weir_")) {
-    topic.num_partitions = 1;
-    topic.replication_factor = factor(3);
-    topic.configs = {{"cleanup.policy", "compact"}, {"max.message.bytes", "67108864"}};
-    // Its leader advances the log start, which deletes whole segments only. A segment must hold the largest record.
-    if (name == "__weir_jobs" || name == "__weir_alerts") topic.configs.push_back({"segment.bytes", "67108864"});
+    for (const auto& [key, value] : own_topic_settings(name)) topic.configs.push_back({key, value});
   } else if (const auto& metrics = node.config.weir_series_topics;
              std::find(metrics.begin(), metrics.end(), name) != metrics.end()) {
     // Metrics are needed most when a node has failed.
@@ -81,12 +68,12 @@ wire::CreateTopicsRequest::CreatableTopic describe(const std::string& name, cons
 }  // namespace
 
 Status require_for_topic(const auth::Rights& rights, auth::Operation operation, const std::string& topic) {
-  if (!topic.starts_with("__weir_") && rights.may(operation, auth::ResourceType::cluster, auth::kCluster)) return {};
+  if (!is_own_topic(topic) && rights.may(operation, auth::ResourceType::cluster, auth::kCluster)) return {};
   return rights.require(operation, auth::ResourceType::topic, topic);
 }
 
 Status TopicCreator::check_brokers(const std::string& topic) const {
-  if (!is_internal_topic(topic) || node_->image().topic(topic)) return {};
+  if (!is_coordinator_topic(topic) || node_->image().topic(topic)) return {};
   const config::BrokerConfig& c = node_->config;
   const auto [key, factor] = topic == kOffsetsTopic
                                  ? std::pair<std::string, int32_t>("offsets.topic", c.offsets_topic_replication_factor)

@@ -10,9 +10,9 @@
 #include "base/config/relations.h"
 #include "base/text/printable.h"
 #include "base/util/diag.h"
+#include "base/util/own_topics.h"
 #include "broker/name_pattern.h"
 #include "broker/share/offset_reset.h"
-#include "replication/metadata/internal_topics.h"
 
 namespace weir::broker {
 
@@ -94,7 +94,7 @@ replication::TopicSettings topic_settings(const MetadataImage& image, const conf
     return std::find(t.cleanup_policy.begin(), t.cleanup_policy.end(), policy) != t.cleanup_policy.end();
   };
   // The controller refuses this policy for a state topic, but the metadata may have it from an earlier version.
-  s.log.cleanup_delete = has("delete") && !replication::is_state_topic(topic);
+  s.log.cleanup_delete = has("delete") && !is_state_topic(topic);
   s.log.cleanup_compact = has("compact");
   s.log.min_cleanable_dirty_ratio = t.min_cleanable_dirty_ratio;
   s.log.min_compaction_lag_ms = t.min_compaction_lag_ms;
@@ -229,7 +229,7 @@ Status check_overrides(const config::BrokerConfig& broker, ConfigType type, Conf
 void warn_of_batch_limits(const config::BrokerConfig& broker, ConfigType type, const std::string& resource,
                           const ConfigMap& overrides) {
   const auto set = overrides.find(type == ConfigType::topic ? "max.message.bytes" : "message.max.bytes");
-  if (set == overrides.end() || resource.starts_with("__")) return;
+  if (set == overrides.end() || is_internal_topic(resource)) return;
   config::Warnings warnings;
   config::name_batch_limits(broker, set->first, std::stoll(set->second), warnings);
   for (const std::string& w : warnings) WEIR_WARN("{}: {}", type == ConfigType::topic ? resource : "brokers", w);

@@ -13,7 +13,6 @@ namespace weir::broker {
 namespace {
 
 /// Tools leave such topics alone, for example when they mirror or delete all topics.
-bool shown_as_internal(std::string_view name) { return is_internal_topic(name) || replication::is_state_topic(name); }
 
 using Response = wire::MetadataResponse;
 using Topic = Response::MetadataResponseTopic;
@@ -43,7 +42,7 @@ Topic describe(const replication::MetadataImage& image, const replication::Topic
   Topic out;
   out.name = topic.name;
   out.topic_id = topic.id;
-  out.is_internal = shown_as_internal(topic.name);
+  out.is_internal = is_internal_topic(topic.name);
   for (size_t i = 0; i < topic.partitions.size(); ++i) {
     const auto& p = topic.partitions[i];
     Response::MetadataResponsePartition part;
@@ -72,7 +71,7 @@ Topic failed(const std::optional<std::string>& name, const Uuid& id, ErrorCode c
   out.name = name;
   out.topic_id = id;
   out.error_code = wire_code(code);
-  out.is_internal = name && shown_as_internal(*name);
+  out.is_internal = name && is_internal_topic(*name);
   return out;
 }
 
@@ -219,7 +218,7 @@ TopicPartitions describe_partitions(const replication::MetadataImage& image, con
   TopicPartitions out;
   out.name = topic.name;
   out.topic_id = topic.id;
-  out.is_internal = shown_as_internal(topic.name);
+  out.is_internal = is_internal_topic(topic.name);
   for (size_t i = first; i < end; ++i) {
     const auto& p = topic.partitions[i];
     wire::DescribeTopicPartitionsResponse::DescribeTopicPartitionsResponsePartition part;

@@ -155,7 +155,7 @@ struct Deletion {
 void delete_records_of(Services& node, const TopicPartition& tp, Offset to, Duration timeout,
                        std::function<void(Result<Offset>)> done) {
   if (!node.image().partition(tp)) return done(ErrorCode::unknown_topic_or_partition);
-  if (is_internal_topic(tp.topic)) return done(ErrorCode::invalid_topic_exception);
+  if (is_coordinator_topic(tp.topic)) return done(ErrorCode::invalid_topic_exception);
   replication::Partition* partition = node.replicas.find(tp);
   if (!partition || !partition->leads()) return done(ErrorCode::not_leader_or_follower);
   if (!partition->log().config().cleanup_delete) return done(ErrorCode::policy_violation);

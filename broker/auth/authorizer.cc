@@ -7,6 +7,8 @@
 
 #include <fmt/format.h>
 
+#include "base/util/own_topics.h"
+
 namespace weir::broker {
 namespace {
 
@@ -127,9 +129,9 @@ bool Authorizer::allows(const AclTable& acls, const auth::Identity& who, Operati
                         std::string_view name) const {
   if (allows_all(who)) return true;
   if (!decide(acls, who, operation, type, name)) return false;
-  const bool own_state = type == ResourceType::topic && name.starts_with("__weir_");
+  const bool own_state = type == ResourceType::topic && is_own_topic(name);
   if (!own_state || operation == Operation::describe || operation == Operation::describe_configs) return true;
-  if (name == "__weir_audit" && operation == Operation::read)
+  if (readers_of_topic(name) == OwnTopic::Readers::auditors && operation == Operation::read)
     return decide(acls, who, Operation::describe, ResourceType::cluster, auth::kAudit);
   return decide(acls, who, Operation::cluster_action, ResourceType::cluster, auth::kCluster);
 }

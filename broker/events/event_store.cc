@@ -10,10 +10,10 @@
 
 #include "base/service/partitions.h"
 #include "base/util/diag.h"
+#include "base/util/own_topics.h"
 #include "broker/coordinator/coordinator_runtime.h"
 #include "broker/events/event_headers.h"
 #include "broker/events/event_index.h"
-#include "replication/metadata/internal_topics.h"
 
 namespace weir::broker {
 namespace {
@@ -264,7 +264,7 @@ void EventStore::handle(wire::WeirEventsRequest request, Reply reply) {
     return reply(failure({ErrorCode::broker_not_available, "events",
                           fmt::format("node {}, which leads the partition, is in safe mode", node_.node_id())}));
   }
-  if (replication::is_internal_topic(request.topic) || replication::is_state_topic(request.topic)) {
+  if (is_internal_topic(request.topic)) {
     return reply(failure({ErrorCode::invalid_topic_exception, "events",
                           request.topic + " holds the cluster's own state; use another topic for events"}));
   }

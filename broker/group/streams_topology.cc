@@ -5,9 +5,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/util/own_topics.h"
 #include "broker/group/assignment.h"
 #include "replication/controller/topics.h"
-#include "replication/metadata/internal_topics.h"
 
 namespace weir::broker {
 namespace {
@@ -160,7 +160,7 @@ Status check_subtopology(const wire::StreamsSubtopology& s) {
   }
   topics.insert(s.repartition_sink_topics.begin(), s.repartition_sink_topics.end());
   for (const std::string& name : topics)
-    if (replication::is_internal_topic(name) || replication::check_topic_name(name).code != ErrorCode::none)
+    if (is_coordinator_topic(name) || replication::check_topic_name(name).code != ErrorCode::none)
       return invalid("A topology cannot use the topic " + name + ".");
   auto within = [](const std::vector<int16_t>& indexes, const auto& list) {
     return std::ranges::all_of(indexes, [&](int16_t i) { return i >= 0 && i < std::ssize(list); });

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/service/partition_judge.h"
+#include "base/util/own_topics.h"
 #include "broker/health/problem_list.h"
 
 namespace weir::broker::health {
@@ -10,7 +11,7 @@ namespace {
 
 bool alerts_are_unknown(const Facts& f) {
   return !f.findings.evaluates_rules &&
-         std::ranges::count(f.cluster.topics, "__weir_alerts", &service::TopicView::name) > 0;
+         std::ranges::count(f.cluster.topics, kAlertsTopic, &service::TopicView::name) > 0;
 }
 
 void add_service_findings(const Facts& f, ProblemList& out) {

@@ -6,6 +6,7 @@
 
 #include "base/service/partition_judge.h"
 #include "base/text/url_text.h"
+#include "base/util/own_topics.h"
 #include "broker/health/problem_list.h"
 
 namespace weir::broker::health {
@@ -20,7 +21,7 @@ constexpr int64_t kBlockingMs = 60'000;
 
 /// People know their own topics best, so those come first.
 void put_internal_last(PartitionList& all) {
-  std::ranges::stable_partition(all, [](const PartitionView* p) { return !p->topic.starts_with("__"); });
+  std::ranges::stable_partition(all, [](const PartitionView* p) { return !is_unlisted_topic(p->topic); });
 }
 
 std::string partition_names(const PartitionList& all) {

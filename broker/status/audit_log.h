@@ -5,11 +5,10 @@
 #include <vector>
 
 #include "base/service/service.h"
+#include "base/util/own_topics.h"
 #include "broker/status/chronicle.h"
 
 namespace weir::broker {
-
-inline constexpr const char* kAuditTopic = "__weir_audit";
 
 /// One request to a route that writes, or an AuditNote: then `method` is its kind, and `path` what it is about.
 struct AuditedAction {

@@ -5,6 +5,7 @@
 
 #include <fmt/ranges.h>
 
+#include "base/util/own_topics.h"
 #include "broker/topic_settings.h"
 
 namespace weir::broker {
@@ -135,7 +136,7 @@ const std::vector<service::TopicView>& ClusterViews::topics() {
     service::TopicView& t = topics_.emplace_back();
     t.name = name;
     t.topic_id = topic->id.to_string();
-    t.internal = name.starts_with("__");
+    t.internal = is_unlisted_topic(name);
     t.partitions = static_cast<int32_t>(topic->partitions.size());
     if (const auto& all = topic->partitions; !all.empty())
       t.replication_factor = static_cast<int32_t>(all[0].replicas.size() - all[0].adding_replicas.size());

@@ -7,6 +7,7 @@
 #include "base/service/event_text.h"
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
+#include "base/util/own_topics.h"
 
 namespace weir::broker {
 namespace {
@@ -16,7 +17,7 @@ using service::EventView;
 
 constexpr size_t kOpenLinesMax = 64;  // how far back an event looks for its line
 
-std::pair<bool, std::string_view> users_first(const std::string& topic) { return {topic.starts_with("__"), topic}; }
+std::pair<bool, std::string_view> users_first(const std::string& topic) { return {is_unlisted_topic(topic), topic}; }
 
 }  // namespace
 

@@ -4,12 +4,11 @@
 #include <vector>
 
 #include "base/service/service.h"
+#include "base/util/own_topics.h"
 #include "broker/status/chronicle.h"
 #include "broker/status/event_log.h"
 
 namespace weir::broker {
-
-inline constexpr const char* kHistoryTopic = "__weir_history";
 
 /// The cluster's events. Every node notes what it sees of the metadata and the jobs, under keys on which all nodes
 /// agree, and what only it can see. Created before the node starts, so that it sees the replay of the metadata log.

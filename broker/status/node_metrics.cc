@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/metrics/exposition.h"
+#include "base/util/own_topics.h"
 #include "base/util/version.h"
 #include "broker/fetch/fetch_handler.h"
 #include "broker/log_dir.h"
@@ -129,7 +130,7 @@ void add_groups(Exposition& out, const service::GroupsView& groups, BrokerId sel
 /// A job's own node reports on it. Nobody takes over a failed job, so if that node is gone, the jobs' leader reports.
 std::optional<BrokerId> reporter_of(const service::JobView& job, const replication::MetadataImage& image) {
   const replication::BrokerImage* own = job.node ? image.broker(*job.node) : nullptr;
-  const replication::PartitionImage* jobs = image.partition({"__weir_jobs", 0});
+  const replication::PartitionImage* jobs = image.partition({kJobsTopic, 0});
   const bool stands = job.state == "failed" || job.state == "paused";
   return stands && jobs && (!own || own->fenced) ? jobs->leader : job.node;
 }

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/text/json_writer.h"
+#include "base/util/own_topics.h"
 #include "processor/record_header.h"
 #include "processor/sql/binder.h"
 #include "processor/sql/parser.h"
@@ -23,7 +24,7 @@ std::vector<ClusterTable> every_table(const SqlSession& jobs, const std::set<std
   out.reserve(declared.size() + topics.size());
   for (const std::string& name : declared) out.push_back({name});
   for (const std::string& topic : topics)
-    if (!topic.starts_with("__") && std::ranges::count(declared, topic) == 0) out.push_back({topic, true});
+    if (!is_unlisted_topic(topic) && std::ranges::count(declared, topic) == 0) out.push_back({topic, true});
   return out;
 }
 

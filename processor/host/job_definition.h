@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/service/owner.h"
+#include "base/util/own_topics.h"
 #include "base/util/result.h"
 #include "base/util/types.h"
 #include "base/wire/record_batch.h"
@@ -12,7 +13,7 @@
 
 namespace weir::processor::host {
 
-inline constexpr const char* kJobsTopic = "__weir_jobs";
+using weir::kJobsTopic;
 
 /// A job as its user defined it: the value of the key "job/NAME" in `__weir_jobs`. A record without a value drops the
 /// job whose id is in its header kDroppedJobHeader.

@@ -6,6 +6,7 @@
 
 #include "base/text/json_text.h"
 #include "base/text/json_writer.h"
+#include "base/util/own_topics.h"
 #include "processor/aggregates/function.h"
 #include "processor/functions/registry.h"
 #include "processor/job/first_progress.h"
@@ -71,7 +72,7 @@ std::string select_names(const std::vector<std::string>& scripts, const std::set
   for (const processor::FunctionFamily& family : processor::function_families())
     for (const processor::Function& f : family.functions) add(f.name);
   std::vector<std::string> own;
-  std::ranges::copy_if(topics, std::back_inserter(own), [](const std::string& t) { return !t.starts_with("__"); });
+  std::ranges::copy_if(topics, std::back_inserter(own), [](const std::string& t) { return !is_unlisted_topic(t); });
   return fmt::format(R"({{"tables":[{}],"topics":{},"functions":[{}]}})", tables, JsonWriter().value(own).take(),
                      functions);
 }
@@ -104,7 +105,7 @@ Result<processor::CompiledJob> compile_select(const ClusterTables& script, WallM
     return Error(ErrorCode::unsupported, "sql", "joins can take long; run them with `weir sql`");
   for (processor::InputPlan& input : query->inputs) {
     // Scripts and receivers hold passwords, which every other route hides.
-    if (const std::string& topic = input.table.topic; topic == "__weir_jobs" || topic == "__weir_alerts")
+    if (const std::string& topic = input.table.topic; readers_of_topic(topic) == OwnTopic::Readers::secret)
       return Error(ErrorCode::unsupported, "sql", "topic `" + topic + "` may hold passwords; read it with `weir sql`");
     read_history(input.table, since_ms);
   }

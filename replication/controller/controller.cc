@@ -6,6 +6,7 @@
 
 #include "base/util/check.h"
 #include "base/util/diag.h"
+#include "base/util/own_topics.h"
 #include "replication/controller/internal_topic_growth.h"
 #include "replication/controller/metadata_loss.h"
 #include "replication/controller/planned_moves.h"
@@ -325,7 +326,7 @@ void Controller::grow_topics() {
 
 void Controller::handle(const wire::CreateTopicsRequest& r, RequestContext, Reply<wire::CreateTopicsResponse> reply) {
   // The broker that asks may not know yet of others that have just joined.
-  if (active() && std::ranges::any_of(r.topics, [](const auto& topic) { return topic.name.starts_with("__weir_"); }) &&
+  if (active() && std::ranges::any_of(r.topics, [](const auto& topic) { return is_own_topic(topic.name); }) &&
       !growth_timer_.armed())
     runtime_.arm_in(growth_timer_, kGrowthDelay);
   run<wire::CreateTopicsResponse>(r, std::move(reply), [&](const ControllerContext& c) { return decide(c, r); });

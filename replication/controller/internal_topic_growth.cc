@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/util/own_topics.h"
 #include "replication/controller/placement.h"
 #include "replication/controller/planned_moves.h"
 #include "replication/controller/reassignment.h"
@@ -77,8 +78,8 @@ TopicGrowth grow_internal_topics(const ControllerContext& c, BrokerSessions& ses
       least.min_isr = std::min(least.min_isr, static_cast<size_t>(std::max(topic.min_isr, 1)));
     }
   }
-  for (auto own = c.image.topics.lower_bound("__weir_");
-       own != c.image.topics.end() && own->first.starts_with("__weir_"); ++own)
+  for (auto own = c.image.topics.lower_bound(kOwnTopicPrefix); own != c.image.topics.end() && is_own_topic(own->first);
+       ++own)
     wanted[own->first] = {kOwnTopicsFactor, 1};
   active = without(active, drained_brokers(c.image));
   TopicGrowth out;

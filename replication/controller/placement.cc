@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "base/util/own_topics.h"
 #include "replication/controller/planned_moves.h"
 
 namespace weir::replication {
@@ -66,7 +67,7 @@ Result<std::vector<std::vector<BrokerId>>> place_replicas(const ControllerContex
   const std::vector<BrokerId> in_service = without(all, drained_brokers(c.image));
   if (in_service.size() >= factor)
     all = in_service;
-  else if (!topic.starts_with("__"))
+  else if (!is_unlisted_topic(topic))
     return too_few(in_service.size(), "not drained; `weir node undrain ID` puts one back in service.");
   const auto good = usable(c.image, all);
   for (const BrokerId id : alternate_racks(c.image, all)) (good(id) ? live : fenced).push_back(id);

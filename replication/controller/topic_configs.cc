@@ -4,9 +4,9 @@
 #include <map>
 #include <set>
 
+#include "base/util/own_topics.h"
 #include "replication/controller/planned_moves.h"
 #include "replication/controller/topics.h"
-#include "replication/metadata/internal_topics.h"
 
 namespace weir::replication {
 
@@ -124,7 +124,7 @@ ControllerDecision<Response> alter(const ControllerContext& c, const Request& r,
     if (e.code == ErrorCode::none) e = edit(type, resource, after);
     if (e.code == ErrorCode::none) e = validate_configs(c, type, resource.resource_name, after);
     if (e.code == ErrorCode::none && type == ConfigType::topic)
-      e = check_state_topic(resource.resource_name, before, after);
+      e = check_own_topic(resource.resource_name, before, after);
     if (e.code == ErrorCode::none && type == ConfigType::broker)
       e = check_drained_brokers(resource.resource_name, after);
     typename Response::AlterConfigsResourceResponse a;
@@ -162,20 +162,22 @@ PartError validate_configs(const ControllerContext& c, ConfigType type, const st
   return {s.code(), s.error().detail.empty() ? s.error().message() : s.error().detail};
 }
 
-PartError check_state_topic(const std::string& topic, const ConfigMap& before, const ConfigMap& after) {
-  if (!is_state_topic(topic)) return {};
+PartError check_own_topic(const std::string& topic, const ConfigMap& before, const ConfigMap& after) {
+  const OwnTopic* own = find_own_topic(topic);
+  if (!own) return {};
+  const bool expires = own->kind == OwnTopic::Kind::log;
   const auto value = [](const ConfigMap& configs, const std::string& key) {
     const auto it = configs.find(key);
     return it == configs.end() ? std::nullopt : std::optional(it->second);
   };
   for (const std::string key : {"cleanup.policy", "retention.ms", "retention.bytes"}) {
     const auto wanted = value(after, key);
-    const bool keeps = key == "cleanup.policy" ? wanted == "compact" : wanted.value_or("-1") == "-1";
+    const bool keeps = key == "cleanup.policy" ? wanted.value_or("delete") == own->cleanup_policy()
+                                               : expires || wanted.value_or("-1") == "-1";
     if (keeps || wanted == value(before, key)) continue;
     return {ErrorCode::policy_violation,
-            key + " of " + topic +
-                " cannot be changed: the topic holds Weir's own state, and Weir trims it itself. Keep "
-                "cleanup.policy=compact, and set no retention."};
+            key + " of " + topic + " cannot be changed: the topic holds Weir's own state. Keep cleanup.policy=" +
+                own->cleanup_policy() + (expires ? "." : ", and set no retention: Weir trims the topic itself.")};
   }
   const auto bytes_max = [&](const ConfigMap& configs) {
     return std::strtoll(value(configs, "max.message.bytes").value_or("1048588").c_str(), nullptr, 10);

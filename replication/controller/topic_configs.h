@@ -20,7 +20,7 @@ wire::ConfigRecord config_record(ConfigType type, const std::string& resource, c
 /// ConfigRules::validate, which may respell the values.
 PartError validate_configs(const ControllerContext& c, ConfigType type, const std::string& resource,
                            ConfigMap& overrides);
-/// Refuses changes that would let records of a state topic (internal_topics.h) expire.
-PartError check_state_topic(const std::string& topic, const ConfigMap& before, const ConfigMap& after);
+/// Refuses changes that would cost one of Weir's own topics its records, or keep Weir from writing to it.
+PartError check_own_topic(const std::string& topic, const ConfigMap& before, const ConfigMap& after);
 
 }  // namespace weir::replication

@@ -5,10 +5,10 @@
 #include <set>
 
 #include "base/util/check.h"
+#include "base/util/own_topics.h"
 #include "replication/controller/partition_change.h"
 #include "replication/controller/placement.h"
 #include "replication/controller/topic_configs.h"
-#include "replication/metadata/internal_topics.h"
 
 namespace weir::replication {
 
@@ -110,8 +110,8 @@ PartError plan_topic(const ControllerContext& c, const wire::CreateTopicsRequest
     out.configs[config.name] = *config.value;
   }
   if (PartError e = validate_configs(c, ConfigType::topic, t.name, out.configs); e.code != ErrorCode::none) return e;
-  if (is_state_topic(t.name)) out.configs.try_emplace("cleanup.policy", "compact");
-  if (PartError e = check_state_topic(t.name, {}, out.configs); e.code != ErrorCode::none) return e;
+  if (const OwnTopic* own = find_own_topic(t.name)) out.configs.try_emplace("cleanup.policy", own->cleanup_policy());
+  if (PartError e = check_own_topic(t.name, {}, out.configs); e.code != ErrorCode::none) return e;
   const PartError too_many{ErrorCode::policy_violation, "Excessively large number of partitions per request."};
   if (!t.assignments.empty())
     return t.assignments.size() > static_cast<size_t>(room) ? too_many : manual_assignment(c, t, out);
@@ -265,12 +265,12 @@ Result<ControllerDecision<wire::DeleteTopicsResponse>> decide(const ControllerCo
       e = {ErrorCode::unknown_topic_or_partition, "This server does not host this topic-partition."};
     else if (!topic)
       e = {ErrorCode::unknown_topic_id, "This server does not host this topic ID."};
-    else if (is_state_topic(topic->name) && !c.options.delete_state_topics)
+    else if (const OwnTopic* own = find_own_topic(topic->name); own && !c.options.delete_state_topics)
       e = {ErrorCode::policy_violation,
-           topic->name +
-               " holds Weir's own state, which would be lost with it. Remove jobs with `weir job` and alert "
-               "rules with `weir alert`. To delete the topic nevertheless, start the controllers with "
-               "weir.delete.state.topics.enable=true."};
+           topic->name + " holds Weir's own state, which would be lost with it: " + std::string(own->holds) +
+               (own->kind == OwnTopic::Kind::log ? ". Lower its retention to free space."
+                                                 : ". Remove entries with `weir job`, `weir alert` or `weir panel`.") +
+               " To delete the topic nevertheless, start the controllers with weir.delete.state.topics.enable=true."};
     else if (!removed.insert(topic->id).second)
       e = {ErrorCode::invalid_request, "The provided topic name maps to an ID that was already supplied."};
     if (e.code != ErrorCode::none) {
@@ -294,12 +294,12 @@ PartError grow_topic(const ControllerContext& c, const wire::CreatePartitionsReq
                      int32_t room, MetadataRecords& out) {
   const TopicImage* topic = c.image.topic(t.name);
   if (!topic) return {ErrorCode::unknown_topic_or_partition, "The topic '" + t.name + "' does not exist."};
-  if (is_internal_topic(t.name))
+  if (is_coordinator_topic(t.name))
     return {
         ErrorCode::invalid_partitions,
         "The number of partitions of " + t.name +
             " is fixed: it decides where a coordinator keeps its state, which would not be found with another number."};
-  if (is_state_topic(t.name))
+  if (find_own_topic(t.name))
     return {ErrorCode::invalid_partitions,
             "The number of partitions of " + t.name + " is fixed: Weir keeps its state in the first one only."};
   auto now = static_cast<int32_t>(topic->partitions.size());

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/util/own_topics.h"
 #include "replication/metadata/security_records.h"
 
 namespace weir::replication {
@@ -37,7 +38,7 @@ void add(const TopicImage& topic, MetadataRecords& out) {
 
 /// A deleted topic is created and removed again, which every reader of Kafka's format understands.
 void add_deleted(const Uuid& id, MetadataRecords& out) {
-  add(TopicImage{"__weir_deleted", id, {}}, out);
+  add(TopicImage{std::string(kOwnTopicPrefix) + "deleted", id, {}}, out);
   wire::RemoveTopicRecord r;
   r.topic_id = id;
   out.emplace_back(r);

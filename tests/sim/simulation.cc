@@ -254,8 +254,7 @@ void Simulation::make_coordinator_clients() {
                                         ConsumerMembers::Protocol::streams));
   add(std::make_unique<ShareMembers>(world_, cluster_, ledger_, "sharers", TopicPartition{"t1", 0}));
   if (options_.nodes <= 3) return;
-  std::vector<std::string> moved{
-      "t0", "t1", "t2", Transactor::kTopic, broker::kOffsetsTopic, broker::kTransactionsTopic};
+  std::vector<std::string> moved{"t0", "t1", "t2", Transactor::kTopic, kOffsetsTopic, kTransactionsTopic};
   if (options_.compaction) moved.emplace_back(table::kTopic);
   add(std::make_unique<Mover>(world_, ledger_, "mover", options_.nodes, moved));
 }

@@ -26,6 +26,7 @@ MUTEX_EXCEPTIONS = {
 MUTEX = re.compile(r"\bstd::(recursive_|shared_|timed_)?mutex\b|\bstd::condition_variable\b|\bpthread_mutex")
 SLEEP = re.compile(r"\bsleep_for\b|\bsleep_until\b|\busleep\s*\(|\bnanosleep\s*\(|(?<![\w.])sleep\s*\(\d")
 NOT_FINISHED = re.compile(r"\b(TODO|FIXME|XXX|HACK)\b|\bGTEST_SKIP\(\)\s*;|\bDISABLED_")
+OWN_TOPIC = re.compile(r'"__weir_(?!peer")')  # __weir_peer is a client id
 # Names that are a symptom: nobody can say what does not belong there.
 NO_NAMES = re.compile(r"(^|/)(utils?|helpers?|common|misc|manager2)(\.|/|_)")
 SKIP = {"node_modules", "build", "__pycache__", ".git", ".cache", "dist"}
@@ -59,6 +60,8 @@ def text_rules():
                 yield path, number, "a lock outside base/io and web (one shard is one thread)"
             if unit_test and SLEEP.search(code):
                 yield path, number, "a unit test does not sleep: drive the clock"
+            if OWN_TOPIC.search(code) and not path.startswith(("tests/", "base/util/own_topics")):
+                yield path, number, "Weir's own topics are named in base/util/own_topics.def only"
             if NOT_FINISHED.search(line):
                 yield path, number, "finish it: no note of work left to do stays in the code"
 

@@ -10,6 +10,7 @@
 #include "base/text/duration.h"
 #include "base/text/json_writer.h"
 #include "base/text/printable.h"
+#include "base/util/own_topics.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/next_command.h"
 #include "tools/cli/table.h"
@@ -32,7 +33,7 @@ void print_moves(const std::vector<moves::Move>& all, size_t limit, bool with_pr
   if (with_progress) titles.insert(titles.end(), {">COPIED", "WAITS FOR"});
   Table table(std::move(titles));
   std::vector<moves::Move> shown = all;
-  std::ranges::stable_partition(shown, [](const auto& move) { return !move.id.topic.starts_with("__"); });
+  std::ranges::stable_partition(shown, [](const auto& move) { return !is_unlisted_topic(move.id.topic); });
   shown.resize(std::min(limit, shown.size()));
   for (const moves::Move& move : shown) {
     table.add({move.id.to_string(), fmt::format("{}", fmt::join(move.from, ",")),

@@ -11,6 +11,7 @@
 
 #include "base/text/ascii.h"
 #include "base/text/printable.h"
+#include "base/util/own_topics.h"
 #include "base/wire/messages/describe_cluster.h"
 #include "base/wire/messages/list_groups.h"
 #include "tools/cli/commands.h"
@@ -175,7 +176,7 @@ int print_candidates(const std::string& shell) {
   const ValueKind kind = kind_of_value(at);
   if (kind == ValueKind::path) return kWantsPath;
   for (const std::string& name : names_of_kind(kind, at.values)) {
-    if (!name.starts_with("__") || begun.size() > at.prefix.size()) at.candidates.push_back({name});
+    if (!is_unlisted_topic(name) || begun.size() > at.prefix.size()) at.candidates.push_back({name});
   }
   for (const auto& [value, help] : at.candidates) {
     const std::string word = at.prefix + value;

@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include "base/text/json_writer.h"
+#include "base/util/own_topics.h"
 #include "base/wire/messages/describe_cluster.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/diagnosis_report.h"
@@ -63,7 +64,7 @@ Status run(const ClusterOptions& options) {
   int64_t partitions = 0, under = 0, internal = 0;
   std::vector<std::string> leaderless;
   for (const auto& t : metadata.topics) {
-    internal += t.name && t.name->starts_with("__");
+    internal += t.name && is_unlisted_topic(*t.name);
     for (const auto& p : t.partitions) {
       ++partitions;
       under += p.isr_nodes.size() < p.replica_nodes.size();

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include "base/text/printable.h"
+#include "base/util/own_topics.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/preview.h"
 #include "tools/cli/table.h"
@@ -74,9 +75,9 @@ Status preview_topic_deletion(const TopicArgs& args, client::Client& client) {
     const auto usage = topic_usage(survey, name);
     if (usage.code() == ErrorCode::unknown_topic_or_partition) continue;
     if (!usage) return usage.error();
-    const std::string held = is_clusters_own(name) ? "the cluster's own state, without which it cannot work as before"
-                             : usage->records      ? count_text(*usage->records, "record")
-                                                   : "all records";
+    const std::string held = is_internal_topic(name) ? "the cluster's own state, without which it cannot work as before"
+                             : usage->records        ? count_text(*usage->records, "record")
+                                                     : "all records";
     parts.push_back(topic_and_users(name, " with " + held, *usage));
     usage->fields(w.begin_object().field("name", name).field("dry_run", true));
     w.end_object();

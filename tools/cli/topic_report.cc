@@ -8,6 +8,7 @@
 
 #include "base/text/json_writer.h"
 #include "base/text/printable.h"
+#include "base/util/own_topics.h"
 #include "base/wire/messages/describe_configs.h"
 #include "base/wire/messages/list_partition_reassignments.h"
 #include "tools/cli/next_command.h"
@@ -232,7 +233,7 @@ Status list_topics(const ClusterOptions& cluster, bool with_internal) {
   TRY_ASSIGN(client::Client client, connect(cluster));
   TRY_ASSIGN(auto metadata, client.metadata(std::nullopt));
   auto topics = std::move(metadata.topics);
-  std::erase_if(topics, [&](const auto& t) { return !t.name || (!with_internal && t.name->starts_with("__")); });
+  std::erase_if(topics, [&](const auto& t) { return !t.name || (!with_internal && is_unlisted_topic(*t.name)); });
   std::ranges::sort(topics, {}, &client::TopicMetadata::name);
   const NodeStorage nodes = ask_nodes_and_warn(client);
   Conditions conditions = conditions_of(client, topics, nodes);

@@ -6,10 +6,11 @@
 #include <vector>
 
 #include "base/service/state_log.h"
+#include "base/util/own_topics.h"
 
 namespace weir::console {
 
-inline constexpr const char* kPanelsTopic = "__weir_panels";
+using weir::kPanelsTopic;
 
 /// A query that is pinned to the wall.
 struct Panel {

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "base/text/json_writer.h"
+#include "base/util/own_topics.h"
 #include "tools/console/client_routes.h"
 #include "tools/console/record_request.h"
 #include "tools/manage/errors.h"
@@ -112,9 +113,9 @@ class SearchResponse {
 
 Status get_records(client::Client& client, const service::Request& request, Output& output) {
   TRY_ASSIGN(RecordRequest asked, RecordRequest::parse(request.names[0], request.query));
-  TRY_ASSIGN(const client::TopicMetadata* topic, client.topic(request.names[0]));
+  TRY(client.topic(request.names[0]));
   // Scripts and receivers hold passwords, which every other route hides.
-  if (topic->is_internal && request.names[0].starts_with("__weir_")) {
+  if (readers_of_topic(request.names[0]) == OwnTopic::Readers::secret) {
     const char* why = "this topic may hold passwords, so it is not served over HTTP; `weir consume` reads it";
     output.begin(service::error_reply(403, "permission_denied", why), false);
     return {};

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/util/own_topics.h"
 #include "tools/manage/errors.h"
 #include "tools/manage/quantities.h"
 #include "tools/manage/spread.h"
@@ -135,7 +136,7 @@ Status check_drain(const Layout& layout, const Planner& planner, BrokerId drain)
   std::string why = "it is the only node in service";
   if (!short_of_nodes.empty()) {
     const Partition& p = **std::ranges::min_element(short_of_nodes, {},
-                                                    [](auto* q) { return q->id.topic.starts_with("__"); });
+                                                    [](auto* q) { return is_unlisted_topic(q->id.topic); });
     why = fmt::format("{} would not keep its replication factor of {}, because no other node can take the replica{}",
                       p.id.to_string(), p.replicas.size(),
                       short_of_nodes.size() > 1 ? fmt::format(" ({} partitions in all)", short_of_nodes.size()) : "");

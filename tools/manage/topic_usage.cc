@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include "base/text/json_fields.h"
+#include "base/util/own_topics.h"
 #include "tools/client/route_call.h"
 #include "tools/manage/errors.h"
 
@@ -32,10 +33,9 @@ struct JobTopics {
 };
 
 Result<std::vector<TopicUsage::Job>> jobs_using(Survey& survey, const std::string& topic) {
-  const std::string state_topic = "__weir_jobs";
   std::vector<TopicUsage::Job> out;
   if (!survey.client().options().connection.has_identity()) {
-    const auto leader = survey.client().leader({state_topic, 0});
+    const auto leader = survey.client().leader({kJobsTopic, 0});
     if (leader.code() == ErrorCode::unknown_topic_or_partition) return out;  // no job was ever started
     if (!leader && !auth::is_denial(leader.code())) return leader.error();
     if (leader) TRY(survey.node(*leader));
@@ -43,7 +43,7 @@ Result<std::vector<TopicUsage::Job>> jobs_using(Survey& survey, const std::strin
   client::ClientOptions options = survey.client().options();
   options.retry_ms = 1'000;
   client::Client impatient(std::move(options));
-  const auto body = client::call_route(impatient, state_topic, {"GET", "/v1/job-details", "scripts=false"});
+  const auto body = client::call_route(impatient, kJobsTopic, {"GET", "/v1/job-details", "scripts=false"});
   if (body.code() == ErrorCode::unsupported_version && impatient.options().connection.has_identity())
     return out;  // this is Kafka
   if (!body) return body.error();

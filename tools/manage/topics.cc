@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/util/own_topics.h"
 #include "base/wire/messages/create_partitions.h"
 #include "base/wire/messages/create_topics.h"
 #include "base/wire/messages/delete_topics.h"
@@ -41,13 +42,8 @@ Result<std::vector<Entry>> ask_controller(client::Client& client, Request reques
 
 }  // namespace
 
-bool is_clusters_own(const std::string& topic) {
-  return topic.starts_with("__weir_") || topic == "__consumer_offsets" || topic == "__transaction_state" ||
-         topic == "__share_group_state" || topic == "__cluster_metadata";
-}
-
 Status refuse_clusters_own(const std::string& topic, std::string_view done) {
-  if (!is_clusters_own(topic)) return {};
+  if (!is_internal_topic(topic) && topic != "__cluster_metadata") return {};
   return failed(
       fmt::format("{} is an internal topic with the cluster's own state, so it cannot be {} here. Groups, jobs "
                   "and rules are removed with `weir group delete`, `weir job drop` and `weir alert`",

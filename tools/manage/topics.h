@@ -9,9 +9,7 @@
 /// Changes of topics. Each returns when its effect is visible (becomes_visible).
 namespace weir::manage {
 
-/// Whether the cluster keeps its own state in the topic.
-bool is_clusters_own(const std::string& topic);
-/// Errors: policy_violation for such a topic. `done` is what the user wanted, such as "emptied".
+/// Errors: policy_violation for an internal topic. `done` is what the user wanted, such as "emptied".
 Status refuse_clusters_own(const std::string& topic, std::string_view done);
 
 /// These partitions of a topic, or all of them. Errors: unknown_topic_or_partition, invalid_argument.

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/text/shell_word.h"
+#include "base/util/own_topics.h"
 #include "base/wire/messages/describe_producers.h"
 #include "base/wire/messages/describe_transactions.h"
 #include "base/wire/messages/list_transactions.h"
@@ -41,7 +42,7 @@ OpenWrites open_writes(Survey& survey, Survey::Partitions partitions) {
         const TopicPartition tp{topic.name, p.partition_index};
         if (auth::is_denial(static_cast<ErrorCode>(p.error_code))) {
           open.erase(tp);
-          if (!tp.topic.starts_with("__"))
+          if (!is_unlisted_topic(tp.topic))
             survey.note_gap("a transaction's offsets are known only in topics that this user may read");
         }
         if (p.error_code != 0 || open.erase(tp) == 0) continue;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/service/service.h"
+#include "base/util/own_topics.h"
 #include "processor/monitor/host/alert_api.h"
 #include "processor/monitor/host/alert_figures.h"
 #include "processor/monitor/host/monitor.h"
@@ -15,7 +16,7 @@
 
 namespace weir::processor::monitor {
 
-inline constexpr const char* kAlertsTopic = "__weir_alerts";
+using weir::kAlertsTopic;
 
 class AlertDriver;
 

@@ -1,11 +1,8 @@
 #include "processor/monitor/ingest/paused_targets.h"
 
+#include "base/util/own_topics.h"
+
 namespace weir::processor::monitor {
-namespace {
-
-constexpr const char* kTargetsTopic = "__weir_targets";
-
-}  // namespace
 
 void PausedTargets::stop() {
   *alive_ = false;

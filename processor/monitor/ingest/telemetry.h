@@ -3,11 +3,12 @@
 #include <memory>
 #include <string>
 
+#include "base/util/own_topics.h"
 #include "processor/monitor/ingest/metric_writer.h"
 
 namespace weir::processor::monitor {
 
-inline constexpr const char* kMetricsTopic = "__weir_metrics";
+using weir::kMetricsTopic;
 
 /// Writes the metrics of this node to `__weir_metrics` at regular times, each with the label `node`. A node with very
 /// many series does so less often (kSamplesPerSecondMax). What cannot be written soon is left out. Lives on the shard's

@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/util/own_topics.h"
 #include "replication/controller/reassignment.h"
-#include "replication/metadata/internal_topics.h"
 #include "tests/replication/controller/controller_world.h"
 
 namespace weir::replication {

@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "base/util/own_topics.h"
 #include "tests/replication/controller/controller_world.h"
 
 namespace weir::replication {
@@ -216,7 +217,7 @@ TEST(Topics, DeletedByNameOrId) {
 }
 
 TEST(Topics, StateTopicsAreNeitherDeletedNorGrown) {
-  for (const std::string name : {"__weir_jobs", "__weir_alerts"}) {
+  for (const std::string name : {"__weir_jobs", "__weir_alerts", "__weir_panels", "__weir_targets"}) {
     ControllerWorld w;
     const Uuid id = w.create(name, 1, 1).topic_id;
     EXPECT_EQ(w.builder.state().config(ConfigType::topic, name), (ConfigMap{{"cleanup.policy", "compact"}}));
@@ -233,6 +234,22 @@ TEST(Topics, StateTopicsAreNeitherDeletedNorGrown) {
     create.topics.push_back({.name = name, .num_partitions = 1, .replication_factor = 1});
     create.topics[0].configs = {{"cleanup.policy", "delete"}};
     EXPECT_EQ(w.did(decide(w.context(), create)).topics[0].error_code, number(ErrorCode::policy_violation));
+  }
+}
+
+TEST(Topics, OwnLogsTakeAnotherRetentionButNoHarmfulChange) {
+  for (const std::string name : {kMetricsTopic, kHistoryTopic, kAuditTopic}) {
+    ControllerWorld w;
+    ASSERT_EQ(w.create(name, 1, 1).error_code, 0);
+    wire::DeleteTopicsRequest r;
+    r.topics = {{.name = name}};
+    EXPECT_EQ(w.did(decide(w.context(), r, 6)).responses[0].error_code, number(ErrorCode::policy_violation));
+    const ConfigMap created = own_topic_settings(name);
+    EXPECT_TRUE(created.contains("retention.ms") && created.contains("segment.ms"));
+    EXPECT_EQ(check_own_topic(name, {}, created).code, ErrorCode::none);
+    EXPECT_EQ(check_own_topic(name, created, {{"retention.ms", "1000"}}).code, ErrorCode::none);
+    EXPECT_EQ(check_own_topic(name, created, {{"cleanup.policy", "compact"}}).code, ErrorCode::policy_violation);
+    EXPECT_EQ(check_own_topic(name, created, {{"max.message.bytes", "1"}}).code, ErrorCode::policy_violation);
   }
 }
 
