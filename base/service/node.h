@@ -12,6 +12,7 @@
 #include "base/service/routes.h"
 #include "base/service/scan_service.h"
 #include "base/service/state_log.h"
+#include "base/util/version_levels.h"
 
 namespace weir::service {
 
@@ -45,6 +46,8 @@ class Node {
     return nobody ? std::nullopt : std::optional(rights.who());
   }
 
+  /// What all nodes understand. A service stores nothing that needs a higher level.
+  virtual WeirVersion weir_version() const = 0;
   virtual std::optional<Topic> topic(const std::string& name) const = 0;
   virtual std::set<std::string> topic_names() const = 0;
   /// kNoBroker if there is no such partition, or it has no leader.

@@ -50,7 +50,8 @@ struct NodeView {
   std::optional<int32_t> damaged_replicas;     // with unreadable records that are not yet replaced by another replica's
   std::optional<int32_t> sole_damaged;         // of these, without another replica in sync to copy from
   bool safe_mode = false;
-  bool outdated = false;  // its release does not report all that the diagnosis needs
+  bool outdated = false;                // its release does not report all that the diagnosis needs
+  std::optional<int32_t> weir_version;  // the highest level that its release understands
 
   template <class V>
   void fields(V& v) const {
@@ -64,7 +65,7 @@ struct NodeView {
     v.field("produce_p99_ms", produce_p99_ms).field("sync_p99_ms", sync_p99_ms).field("connections", connections);
     v.field("leaders", leaders).field("replicas", replicas).field("storage_problem", storage_problem);
     v.field("damaged_replicas", damaged_replicas).field("sole_damaged", sole_damaged).field("broker", broker);
-    v.field("safe_mode", safe_mode).field("outdated", outdated);
+    v.field("safe_mode", safe_mode).field("outdated", outdated).field("weir_version", weir_version);
   }
 };
 
@@ -89,11 +90,12 @@ struct QuorumView {
   std::optional<Offset> high_watermark;
   std::optional<int64_t> leaderless_ms;  // how long no leader has been known; an election takes a moment
   std::vector<QuorumVoterView> voters;   // voters first, then observers
+  std::optional<int32_t> weir_version;   // the level at which the cluster works
 
   template <class V>
   void fields(V& v) const {
     v.field("leader", leader).field("epoch", epoch).field("high_watermark", high_watermark);
-    v.field("leaderless_ms", leaderless_ms).field("voters", voters);
+    v.field("leaderless_ms", leaderless_ms).field("voters", voters).field("weir_version", weir_version);
   }
 };
 

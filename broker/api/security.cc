@@ -9,7 +9,6 @@
 #include "broker/api/handlers.h"
 #include "broker/auth/node_authority.h"
 #include "broker/refusal_report.h"
-#include "replication/call.h"
 #include "replication/controller/refusals.h"
 #include "replication/metadata/security_records.h"
 
@@ -20,34 +19,7 @@ namespace {
 
 using replication::MetadataImage;
 
-constexpr Duration kOthersAnswerWithin = std::chrono::seconds(2), kOwnImageWithin = std::chrono::seconds(2);
-
-/// Gives `done` a running node of a release without these APIs, or kNoBroker. Its snapshots would leave the change out.
-void find_older_node(Services& node, std::function<void(BrokerId)> done) {
-  std::set<BrokerId> others;
-  for (const auto& [id, broker] : node.image().brokers)
-    if (!broker->fenced) others.insert(id);
-  const replication::VoterSet voters = node.quorum.voters();
-  for (const replication::Voter& voter : voters.all())
-    if (node.image().broker(voter.id) == nullptr) others.insert(voter.id);
-  others.erase(node.node_id());
-  if (others.empty()) return done(kNoBroker);
-  struct Poll {
-    size_t open;
-    std::function<void(BrokerId)> done;
-    BrokerId older = kNoBroker;
-  };
-  const auto poll = std::make_shared<Poll>(Poll{others.size(), std::move(done)});
-  for (const BrokerId id : others) {
-    replication::call<wire::ApiVersionsResponse>(
-        node.peers, id, replication::Lane::identity, wire::ApiVersionsRequest{}, 0, kOthersAnswerWithin,
-        [poll, id](const Result<wire::ApiVersionsResponse>& offered) {
-          const auto is_for_acls = [](const auto& api) { return api.api_key == wire::CreateAclsRequest::kApiKey; };
-          if (offered && std::ranges::none_of(offered->api_keys, is_for_acls)) poll->older = id;
-          if (--poll->open == 0) poll->done(poll->older);
-        });
-  }
-}
+constexpr Duration kOwnImageWithin = std::chrono::seconds(2);
 
 bool is_shown(const MetadataImage& image, const wire::CreateAclsRequest& asked, const wire::CreateAclsResponse& done) {
   for (size_t i = 0; i < std::min(asked.creations.size(), done.results.size()); ++i) {
@@ -153,6 +125,12 @@ void audit_change(Services& node, const auth::Identity& who, const Request& aske
 template <class Request, class Response>
 void change_security(const ApiRequest& request, Request sent, Reply<Response> reply) {
   Services& node = request.node;
+  if (const replication::ClusterVersion version = node.quorum.cluster_version(); version.level() < kSecurityLevel) {
+    return reply(replication::refuse<Response>(
+        sent, ErrorCode::unsupported_version,
+        fmt::format("Node {} runs a release that would forget users, ACLs and quotas; upgrade it first",
+                    version.oldest_node())));
+  }
   if (request.from_peer) return node.quorum.handle(sent, {request.version()}, std::move(reply));
   const auto body = std::make_shared<const Request>(std::move(sent));
   const auto decided = [&node, body, reply, who = request.connection->session.identity](Result<Response> result) {
@@ -164,12 +142,7 @@ void change_security(const ApiRequest& request, Request sent, Reply<Response> re
         [body, response](const MetadataImage& image) { return is_shown(image, *body, *response); }, kOwnImageWithin,
         [response, reply](bool) { reply(std::move(*response)); });
   };
-  find_older_node(node, [&node, body, reply, decided, version = request.version()](BrokerId older) {
-    if (older == kNoBroker) return node.quorum.call(*body, version, kControllerTimeout, decided);
-    reply(replication::refuse<Response>(
-        *body, ErrorCode::unsupported_version,
-        fmt::format("Node {} runs a release that would forget users, ACLs and quotas; upgrade it first", older)));
-  });
+  node.quorum.call(*body, request.version(), kControllerTimeout, decided);
 }
 
 template <class Request, class Response>

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "base/service/partition_judge.h"
+#include "base/util/version_levels.h"
 #include "broker/health/problem_list.h"
 
 namespace weir::broker::health {
@@ -98,7 +99,12 @@ void add_node_problems(const Facts& f, ProblemList& out) {
       add_of_node(out, "node_silent", node.id, local ? "weir cluster ps" : "weir info");
     }
     if (node.safe_mode) add_of_node(out, "node_safe_mode", node.id, "weir job ls");
-    if (node.outdated) add_of_node(out, "node_outdated", node.id, "weir info");
+    if (node.weir_version && node.weir_version < f.cluster.quorum.weir_version)
+      add_of_node(out, "node_too_old", node.id, "weir info");
+    else if (node.outdated)
+      add_of_node(out, "node_outdated", node.id, "weir info");
+    else if (node.weir_version.value_or(kNewestLevel) < kNewestLevel)
+      add_of_node(out, "node_not_upgraded", node.id, "weir info");
     add_disk_problems(f, node, out);
   }
 }

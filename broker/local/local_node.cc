@@ -27,6 +27,8 @@ std::optional<service::Topic> LocalNode::topic(const std::string& name) const {
   return found ? std::optional(service::Topic{found->id, found->partitions.size()}) : std::nullopt;
 }
 
+WeirVersion LocalNode::weir_version() const { return node_.quorum.cluster_version().level(); }
+
 std::set<std::string> LocalNode::topic_names() const {
   std::set<std::string> out;
   for (const auto& [name, topic] : node_.image().topics) out.insert(out.end(), name);

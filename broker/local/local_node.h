@@ -17,6 +17,7 @@ class LocalNode final : public service::Node, private replication::MetadataListe
   Services& services() const { return node_; }
 
   std::optional<service::Topic> topic(const std::string& name) const override;
+  WeirVersion weir_version() const override;
   std::set<std::string> topic_names() const override;
   BrokerId leader(const TopicPartition& tp) const override;
   Subscription on_metadata(std::function<void()> changed) override { return listeners_->add(std::move(changed)); }

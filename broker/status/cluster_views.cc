@@ -36,7 +36,6 @@ void add_own_figures(service::NodeView& n, const NodeState& state, const replica
   n.sync_p99_ms = if_known(static_cast<double>(state.sync_p99_us) / 1000);
   if (!state.storage_problem.empty()) n.storage_problem = state.storage_problem;
   n.safe_mode = state.safe_mode;
-  n.outdated = state.diagnosed_ms < 0;
   n.damaged_replicas = n.sole_damaged = 0;
   for (const auto& p : state.partitions) {
     *n.damaged_replicas += p.damaged;
@@ -93,9 +92,12 @@ std::vector<service::NodeView> ClusterViews::nodes() const {
       for (const BrokerId id : p.replicas) ++placed[id].second;
     }
   }
+  replication::ClusterVersion version = node_.quorum.cluster_version();
   std::vector<service::NodeView> out;
   for (auto& [id, n] : states_.known_nodes()) {
     n.controller = image.controller == id;
+    n.weir_version = version.nodes[id];
+    n.outdated = n.alive && n.weir_version == kFirstLevel;
     n.leaders = placed[id].first;
     n.replicas = placed[id].second;
     if (const auto heard = states_.all().find(id); heard != states_.all().end() && n.alive)
@@ -108,6 +110,7 @@ std::vector<service::NodeView> ClusterViews::nodes() const {
 service::QuorumView ClusterViews::quorum() const {
   const replication::QuorumView q = node_.quorum.view();
   service::QuorumView out{.leader = if_known(q.leader), .epoch = q.epoch, .high_watermark = q.high_watermark};
+  out.weir_version = node_.quorum.cluster_version().level();
   if (leaderless_since_) out.leaderless_ms = (node_.runtime.now() - *leaderless_since_).count() / 1'000'000;
   // Every node knows the voters, but only the quorum's leader knows how far they are.
   for (const auto& r : q.replicas) out.voters.push_back({.id = r.id, .observer = !r.voter});

@@ -274,8 +274,7 @@ void JobApi::take_savepoint(const Request& request, const Respond& respond) {
   if (old != table_.savepoints().end())
     if (const Status allowed = require_control(request.rights, old->second.owner, "savepoint " + name); !allowed)
       return respond(service::error_reply(allowed.error()));
-  if (old != table_.savepoints().end() && !old->second.checkpoint.empty() &&
-      !table_.status(job->name).by_released_node) {
+  if (old != table_.savepoints().end() && !old->second.checkpoint.empty() && node_.weir_version() >= kSecurityLevel) {
     asked = old->second;
     asked.next_job = job->name, asked.next_job_id = job->id, asked.error.clear();
   }

@@ -9,7 +9,6 @@ namespace weir::processor::host {
 
 Result<JobStatus> JobStatus::parse(std::string_view json) {
   auto status = JsonFields::parse<JobStatus>(json);
-  if (status) status->by_released_node = json.find(R"("culprit":)") == std::string_view::npos;
   if (status && !status->id.empty() && !status->state.empty()) return status;
   return Error(ErrorCode::malformed, "job status", "id and state are needed");
 }

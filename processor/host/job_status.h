@@ -84,7 +84,6 @@ struct JobStatus {
   /// It has thrown, crashed or looped. Any node may write that, and no later status of the same attempt counts.
   bool culprit = false;
   bool catching_up = false;
-  bool by_released_node = false;  // not a field: it lacks `culprit`
   std::string name;
   std::optional<BrokerId> node;
   Number since_ms, updated_ms, started_ms, rows_in, rows_out, late, skipped, refused, state_bytes, keys, workers,

@@ -21,6 +21,8 @@ constexpr Duration kProbeTimeout{200'000'000};
 constexpr Duration kSessionStep{50'000'000};     // sessions are checked at most this often
 constexpr Duration kGrowthDelay{1'000'000'000};  // brokers that start together are added together
 constexpr Duration kMovesCheckInterval{1'000'000'000};
+constexpr Duration kVersionCheckInterval{500'000'000};
+constexpr size_t kTooOldMax = 1000;
 constexpr size_t kRebalanceMax = 1000;
 constexpr ptrdiff_t kSkippedPerBatch = 1000;  // partitions
 // A client whose connection was refused tries again after its back-off, up to 10 s in librdkafka: until then a broker
@@ -75,6 +77,7 @@ void Controller::activate(const MetadataImage& committed, BrokerId former, bool 
   arm_sessions();
   runtime_.arm_in(growth_timer_, kGrowthDelay);
   arm_rebalance();
+  raise_version();
 }
 
 void Controller::deactivate() {
@@ -84,6 +87,7 @@ void Controller::deactivate() {
   runtime_.disarm(session_timer_);
   runtime_.disarm(rebalance_timer_);
   runtime_.disarm(growth_timer_);
+  runtime_.disarm(version_timer_);
   term->runtime.fail(ErrorCode::not_controller);
 }
 
@@ -138,6 +142,8 @@ bool Controller::held_against(BrokerId broker, const Uuid& claimant) {
 
 void Controller::enlist(const wire::BrokerRegistrationRequest& r, const Uuid& at_address,
                         Reply<wire::BrokerRegistrationResponse> reply) {
+  if (active() && !check_version(r))
+    return reply(refuse<wire::BrokerRegistrationResponse>(r, ErrorCode::unsupported_version));
   const bool alive = held_against(r.broker_id, r.incarnation_id);
   std::string news;
   run<wire::BrokerRegistrationResponse>(r, std::move(reply), [&](const ControllerContext& c) {
@@ -158,6 +164,7 @@ void Controller::enlist(const wire::BrokerRegistrationRequest& r, const Uuid& at
     return d;
   });
   if (!news.empty()) log_at_commit(std::move(news));
+  raise_version();
 }
 
 void Controller::handle(const wire::BrokerHeartbeatRequest& r, RequestContext,
@@ -218,6 +225,27 @@ void Controller::clear_elrs() {
   if (!active()) return;
   if (const MetadataRecords records = clear_needless_elrs(context()); !records.empty())
     change(records, fmt::format("{} partitions no longer need eligible leader replicas", records.size()));
+}
+
+void Controller::raise_version() {
+  if (!active() || finalized_level(term_->state.image()) >= kNewestLevel) return;
+  runtime_.arm_in(version_timer_, kVersionCheckInterval);
+  if (const auto level = ClusterVersion(term_->state.image(), hooks_.voters()).next())
+    change({wire::FeatureLevelRecord{kWeirVersionFeature, *level}},
+           fmt::format("weir.version is {}, the highest level that all nodes understand", *level));
+}
+
+bool Controller::check_version(const wire::BrokerRegistrationRequest& r) {
+  const MetadataImage& image = term_->state.image();
+  const WeirVersion level = finalized_level(image), highest = level_of_process(r.incarnation_id);
+  if (highest >= level || r.cluster_id != image.cluster_id) return true;  // another cluster has an error of its own
+  if (too_old_.size() == kTooOldMax) too_old_.clear();
+  if (too_old_.insert(r.incarnation_id).second)
+    WEIR_WARN(
+        "controller: broker {} is refused: the cluster is at weir.version {}, but its release understands only up to "
+        "{}. Upgrade that node",
+        r.broker_id, level, highest);
+  return false;
 }
 
 void Controller::log_at_commit(std::string what) {

@@ -17,6 +17,7 @@
 #include "replication/controller/topic_configs.h"
 #include "replication/controller/topics.h"
 #include "replication/decider/decider_runtime.h"
+#include "replication/metadata/weir_version.h"
 #include "replication/quorum/quorum_options.h"
 #include "replication/transport.h"
 
@@ -30,6 +31,7 @@ class Controller {
   struct Hooks {
     std::function<Result<Offset>(const MetadataRecords&)> append;
     std::function<Offset()> log_end;
+    std::function<VoterProcesses()> voters;
     Uuid incarnation_id;  // of this process
   };
   Controller(io::Runtime& runtime, Transport& transport, BrokerId self, ControllerOptions options, Hooks hooks);
@@ -110,6 +112,10 @@ class Controller {
   void grow_topics();
   /// Call this when settings may have changed: eligible leader replicas keep a partition from committing.
   void clear_elrs();
+  /// Raises weir.version as far as all nodes allow, and keeps trying until it is this program's level.
+  void raise_version();
+  /// Whether the broker understands the cluster's weir.version. A refusal is logged once for each process.
+  bool check_version(const wire::BrokerRegistrationRequest& r);
 
   io::Runtime& runtime_;
   Transport& transport_;
@@ -125,6 +131,8 @@ class Controller {
   io::Timer session_timer_;
   io::Timer rebalance_timer_;
   io::Timer growth_timer_;
+  io::Timer version_timer_{[this] { raise_version(); }};
+  std::set<Uuid> too_old_;  // the processes whose refusal is logged
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/util/version_levels.h"
 #include "replication/controller/brokers.h"
 #include "replication/controller/partition_change.h"
 
@@ -182,7 +183,8 @@ std::vector<FeatureRange> supported_features() {
           {"group.version", 0, 1},
           {"share.version", 0, 1},
           {"streams.version", 0, 1},
-          {"transaction.version", 0, 2}};
+          {"transaction.version", 0, 2},
+          {kWeirVersionFeature, kFirstLevel, kNewestLevel}};
 }
 
 MetadataRecords bootstrap_records() {
@@ -199,6 +201,7 @@ MetadataRecords bootstrap_records() {
   add("share.version", 1);
   add("streams.version", 1);
   add("transaction.version", 2);
+  add(kWeirVersionFeature, kNewestLevel);
   return out;
 }
 
@@ -215,6 +218,8 @@ std::string refusal_of(const wire::UpdateFeaturesRequest::FeatureUpdateKey& upda
                             [&](const FeatureRange& f) { return update.feature == f.name; });
   const int16_t level = update.max_version_level;
   if (known == features.end()) return "The controller does not support the feature.";
+  if (update.feature == kWeirVersionFeature && level != now)
+    return "The controller raises it once all nodes are upgraded, and it is never lowered.";
   if (level < known->min || level > known->max)
     return "Local controller only supports versions " + std::to_string(known->min) + "-" + std::to_string(known->max);
   if (level < now && (type == kUpgrade || update.feature == "metadata.version"))

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <list>
 
+#include <fmt/format.h>
+
 #include "base/util/check.h"
 #include "base/util/diag.h"
 #include "replication/controller/broker_lifecycle.h"
@@ -37,6 +39,13 @@ wire::UpdateFeaturesResponse kraft_version_refusal(int16_t level, const Error& w
   return r;
 }
 
+Error level_too_high(WeirVersion level) {
+  return {ErrorCode::unsupported_version, "node",
+          fmt::format("the cluster is at weir.version {}, but this program understands only up to {}. Start the node "
+                      "with the newer release",
+                      level, kNewestLevel)};
+}
+
 QuorumNodeOptions with_incarnation(QuorumNodeOptions options, Random& random, const log::LogSet& logs) {
   if (options.incarnation_id.is_zero()) options.incarnation_id = draw_incarnation(random, logs.starts());
   return options;
@@ -67,6 +76,7 @@ class Node final : public QuorumNode, private QuorumListener {
         controller_(runtime, transport, options_.node_id, options_.controller,
                     {.append = [this](const MetadataRecords& records) { return append(records); },
                      .log_end = [this] { return driver_.log_end(); },
+                     .voters = [this] { return driver_.voter_processes(); },
                      .incarnation_id = options_.incarnation_id}),
         channel_(runtime, transport, options_.node_id,
                  [this] { return started_ && driver_.trusts_leaders() ? driver_.state().leader() : kNoBroker; }),
@@ -138,6 +148,9 @@ class Node final : public QuorumNode, private QuorumListener {
   int16_t kraft_version() const override {
     return started_ && driver_.state().history().recorded_below(driver_.state().high_watermark());
   }
+  ClusterVersion cluster_version() const override {
+    return {*image(), started_ ? driver_.voter_processes() : VoterProcesses()};
+  }
 
   // --- quorum
 #define WEIR_HANDLE(Api)                                                                                \
@@ -145,7 +158,6 @@ class Node final : public QuorumNode, private QuorumListener {
     if (!started_) return reply(refuse<wire::Api##Response>(r, ErrorCode::broker_not_available));       \
     driver_.handle(r, std::move(reply));                                                                \
   }
-  WEIR_HANDLE(Vote)
   WEIR_HANDLE(BeginQuorumEpoch)
   WEIR_HANDLE(EndQuorumEpoch)
   WEIR_HANDLE(FetchSnapshot)
@@ -154,6 +166,14 @@ class Node final : public QuorumNode, private QuorumListener {
   WEIR_HANDLE(RemoveRaftVoter)
   WEIR_HANDLE(UpdateRaftVoter)
 #undef WEIR_HANDLE
+  /// As the controller, a node that does not understand the cluster's level would admit itself.
+  void handle(const wire::VoteRequest& r, RequestContext, Reply<wire::VoteResponse> reply) override {
+    if (!started_) return reply(refuse<wire::VoteResponse>(r, ErrorCode::broker_not_available));
+    if (!r.topics.empty() && !r.topics[0].partitions.empty() &&
+        is_too_old(*image(), driver_.voter_processes(), r.topics[0].partitions[0].replica_id))
+      return reply(refuse<wire::VoteResponse>(r, ErrorCode::unsupported_version));
+    driver_.handle(r, std::move(reply));
+  }
   void handle(const wire::FetchRequest& r, RequestContext x, Reply<wire::FetchResponse> reply) override {
     if (!started_) return reply(refuse<wire::FetchResponse>(r, ErrorCode::broker_not_available));
     driver_.handle(r, x.api_version, std::move(reply));
@@ -365,6 +385,11 @@ class Node final : public QuorumNode, private QuorumListener {
   }
 
   void on_caught_up(Offset offset) override {
+    if (const WeirVersion level = finalized_level(publisher_.replayed()); level > kNewestLevel) {
+      return runtime_.defer([this, alive = alive_, level] {
+        if (*alive) driver_.end_node(level_too_high(level));
+      });
+    }
     publish();
     if (controller_.active())
       controller_.committed(offset);

@@ -38,6 +38,7 @@
 #include "replication/controller/controller_options.h"
 #include "replication/metadata/image.h"
 #include "replication/metadata/metadata_records.h"
+#include "replication/metadata/weir_version.h"
 #include "replication/partition/replica_manager.h"
 #include "replication/quorum/identity.h"
 #include "replication/quorum/quorum_options.h"
@@ -126,6 +127,7 @@ class QuorumNode : public IsrChanger {
   virtual VoterSet voters() const = 0;
   /// The committed level of the feature: 0 with static voters, otherwise 1.
   virtual int16_t kraft_version() const = 0;
+  virtual ClusterVersion cluster_version() const = 0;
   /// `heard` is called each time this broker is registered, with its epoch.
   virtual void on_broker_epoch(std::function<void(BrokerEpoch)> heard) = 0;
   /// `heard` is called when this broker is first unfenced after a registration. Without the broker role, it is called

@@ -5,24 +5,22 @@
 #include <fmt/format.h>
 
 #include "replication/call.h"
+#include "replication/metadata/weir_version.h"
 
 namespace weir::replication {
 
 namespace {
 
-constexpr uint32_t kCountsStarts = 0x57656972;  // the first four bytes of an id whose last four are the count
-
 uint32_t starts_in(const Uuid& id) {
-  return load_be<uint32_t>(id.bytes.data()) == kCountsStarts ? load_be<uint32_t>(&id.bytes[12]) : 0;
+  return load_be<uint32_t>(id.bytes.data()) == kIncarnationMark ? load_be<uint32_t>(&id.bytes[12]) : 0;
 }
 
 }  // namespace
 
 Uuid draw_incarnation(Random& random, uint32_t starts) {
   Uuid id = Uuid::from_random(random.next(), random.next());
-  store_be<uint32_t>(id.bytes.data(), kCountsStarts);
   store_be<uint32_t>(&id.bytes[12], starts);
-  return id;
+  return with_level(id, kNewestLevel);
 }
 
 bool has_older_directory(const Uuid& later, const Uuid& earlier) {

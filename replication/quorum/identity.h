@@ -17,7 +17,7 @@ using NodeIdentity = wire::ApiVersionsResponse::NodeIdentity;
 void ask_identity(Transport& transport, BrokerId to, Lane lane, Duration timeout,
                   std::function<void(Result<NodeIdentity>)> done);
 
-/// A new incarnation id, which includes LogSet::starts().
+/// A new incarnation id, which includes LogSet::starts() and this program's level of weir.version.
 Uuid draw_incarnation(Random& random, uint32_t starts);
 /// Whether the process `later` has a log directory from before the process `earlier` started. Releases 6ccb596 and
 /// 5c46bfa do not count their starts.

@@ -117,6 +117,7 @@ class QuorumDriver : private log::LogListener {
   Offset durable() const { return log_ ? log_->durable_offset() : 0; }
   std::vector<QuorumReplicaView> replicas() const;
   std::vector<VoterProblem> voter_problems() const { return watch_.problems(); }
+  VoterProcesses voter_processes() const { return watch_.processes(); }
   NodeIdentity identity() const;
   /// Logs `why`, takes no further part, and calls on_foreign_metadata.
   void end_node(const Error& why);

@@ -67,6 +67,17 @@ std::vector<VoterProblem> VoterWatch::problems() const {
   return out;
 }
 
+VoterProcesses VoterWatch::processes() const {
+  const NodeIdentity self = hooks_.self();
+  VoterProcesses out;
+  for (const Voter& voter : hooks_.voters().all()) {
+    const auto watched = watched_.find(voter.id);
+    out[voter.id] = watched == watched_.end() ? std::nullopt : watched->second.last_process;
+    if (voter.id == self.node_id) out[voter.id] = self.incarnation_id;
+  }
+  return out;
+}
+
 void VoterWatch::vouch(BrokerId id, const Uuid& incarnation, std::function<void(bool)> done) {
   if (incarnation.is_zero() || !hooks_.voters().contains(id)) return done(true);
   const auto claim = [this, id, incarnation] {
@@ -100,6 +111,8 @@ void VoterWatch::ask(BrokerId id, std::function<void(const NodeIdentity*)> done)
                  if (alive.expired()) return;
                  const bool same_node = found && found->node_id == id && found->cluster_id == hooks_.self().cluster_id;
                  watched_[id].incarnation = same_node ? found->incarnation_id : Uuid();
+                 if (same_node || (found && found->incarnation_id.is_zero()))
+                   watched_[id].last_process = found->incarnation_id;
                  done(found ? &*found : nullptr);
                });
 }

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/io/runtime.h"
+#include "replication/metadata/weir_version.h"
 #include "replication/quorum/identity.h"
 #include "replication/quorum/quorum_options.h"
 #include "replication/quorum/voter_set.h"
@@ -30,6 +31,7 @@ class VoterWatch {
   void stop();
   /// The problems that have lasted for two rounds, by node id. Each is logged when it begins and when it ends.
   std::vector<VoterProblem> problems() const;
+  VoterProcesses processes() const;
   /// Finds out whether the process `incarnation` may act as the voter `id`. It may not if another process with that id
   /// answers at the voter's address. `done` is called from within, unless the process has changed.
   void vouch(BrokerId id, const Uuid& incarnation, std::function<void(bool)> done);
@@ -37,6 +39,7 @@ class VoterWatch {
  private:
   struct Watched {
     Uuid incarnation;                   // of the process that counts as this voter; zero: unknown
+    std::optional<Uuid> last_process;   // stays while the voter is down
     std::optional<VoterProblem> found;  // in the last round
     std::optional<VoterProblem> lasting;
     bool asked = false;

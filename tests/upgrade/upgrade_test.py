@@ -49,6 +49,7 @@ class Upgrade(unittest.TestCase):
             archive.extractall(folder)
             expected = json.loads(Path(folder, "expected.json").read_text())
             with running(WEIR, Path(folder, directory)) as node:
+                self.assertEqual(3, json.loads(node.weir("info", "--json"))["weir_version"])
                 self.check_topics(node, expected)
                 self.check_jobs(node, expected)
                 if "transactions" in expected:

@@ -11,6 +11,7 @@
 #include "tools/cli/session.h"
 #include "tools/cli/table.h"
 #include "tools/cli/voter_report.h"
+#include "tools/client/versions.h"
 
 /// `weir info`: the cluster at a glance.
 namespace weir::cli {
@@ -75,6 +76,9 @@ Status run(const ClusterOptions& options) {
   }
   std::sort(metadata.brokers.begin(), metadata.brokers.end(),
             [](const auto& a, const auto& b) { return a.node_id < b.node_id; });
+  std::optional<int32_t> level;
+  if (const auto node = client.any())
+    if (const auto levels = client::levels_of(**node)) level = levels->cluster;
   const NodeStorage storage = ask_for_storage(client.options());
   const Result<Diagnosis> diagnosis = ask_for_diagnosis(client);
   std::vector<Diagnosis::Problem> down;
@@ -90,6 +94,7 @@ Status run(const ClusterOptions& options) {
     JsonWriter w;
     w.begin_object()
         .field("cluster_id", metadata.cluster_id)
+        .field("weir_version", level)
         .field("topics", topics)
         .field("internal_topics", internal)
         .field("partitions", partitions);
@@ -114,9 +119,10 @@ Status run(const ClusterOptions& options) {
     fmt::print("{}\n", w.end_array().end_object().text());
     return {};
   }
-  fmt::print("Cluster {}: {} up, {} ({} internal), {}{}\n", metadata.cluster_id.value_or("without id"),
+  fmt::print("Cluster {}: {} up, {} ({} internal), {}{}{}\n", metadata.cluster_id.value_or("without id"),
              count_text(std::ssize(metadata.brokers) - std::ssize(storage.silent), "node"), count_text(topics, "topic"),
-             internal, count_text(partitions, "partition"), problem_lines(unlisted_voters));
+             internal, count_text(partitions, "partition"), level ? fmt::format(", weir.version {}", *level) : "",
+             problem_lines(unlisted_voters));
   if (!current) fmt::print("The node that reports this has lost the controller, so all of it may be out of date\n");
   if (!diagnosis) print_faults(storage, under, leaderless);
   if (diagnosis && !diagnosis->problems.empty()) fmt::print("\n{}\n", problems_text(*diagnosis));

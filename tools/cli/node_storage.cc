@@ -43,8 +43,6 @@ NodeStorage ask_for_storage(client::ClientOptions options) {
     const auto view = client.call_node<wire::WeirNodeViewRequest, wire::WeirNodeViewResponse>(b.node_id, {});
     if (view.code() == ErrorCode::request_timed_out || view.code() == ErrorCode::connection_failed)
       out.silent.push_back(b.node_id);
-    if (view ? view->version == "0.1" : view.code() == ErrorCode::unsupported_version)
-      out.outdated.push_back(b.node_id);
     if (!view || view->error_code != 0) continue;
     if (view->safe_mode) out.in_safe_mode.push_back(b.node_id);
     out.problems[b.node_id] = view->storage_problem.empty() ? std::nullopt : std::optional(view->storage_problem);

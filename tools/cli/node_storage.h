@@ -15,7 +15,6 @@ struct NodeStorage {
   std::map<TopicPartition, std::vector<BrokerId>> damaged;  // the nodes whose replicas have unreadable records
   std::vector<BrokerId> silent;                             // they did not respond
   std::vector<BrokerId> in_safe_mode;
-  std::vector<BrokerId> outdated;  // they run release 5c46bfa or 6ccb596
 
   int64_t damaged_on(BrokerId node) const;
   int64_t damaged_of(const std::string& topic) const;

@@ -11,7 +11,7 @@
 #include "processor/sql/stored_script.h"
 #include "tools/cli/job_client.h"
 #include "tools/cli/next_command.h"
-#include "tools/cli/node_storage.h"
+#include "tools/client/versions.h"
 
 namespace weir::cli {
 namespace {
@@ -19,19 +19,16 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 /// A job may move to any node with its state, so it has the types and rules of the oldest release among them.
-Result<bool> needs_older_rules(const client::Client& client, const std::string& script,
-                               const processor::CompiledJob& plan) {
+Result<bool> needs_older_rules(client::Client& client, const std::string& script, const processor::CompiledJob& plan) {
   if (plan.released) return true;
-  const std::vector<BrokerId> outdated = ask_for_storage(client.options()).outdated;
-  if (outdated.empty()) return false;
+  TRY_ASSIGN(const WeirVersion level, client::cluster_level(client));
+  if (level >= kSecurityLevel) return false;
   const auto older = processor::compile_stored(script);
   if (!older || !older->warnings.empty())
-    return failed(fmt::format("node {} runs an older release, which cannot run this script as it is written; upgrade "
-                              "all nodes first",
-                              outdated[0]),
-                  ErrorCode::unsupported_version);
-  fmt::print(stderr, "weir: node {} runs an older release, so the job keeps the types and rules of that release\n",
-             outdated[0]);
+    return failed(
+        "a node runs an older release, which cannot run this script as it is written; upgrade all nodes first",
+        ErrorCode::unsupported_version);
+  fmt::print(stderr, "weir: a node runs an older release, so the job keeps the types and rules of that release\n");
   return true;
 }
 

@@ -15,6 +15,7 @@
 #include "base/wire/messages/incremental_alter_configs.h"
 #include "base/wire/messages/list_partition_reassignments.h"
 #include "base/wire/messages/unregister_broker.h"
+#include "tools/client/versions.h"
 #include "tools/manage/errors.h"
 #include "tools/manage/quantities.h"
 #include "tools/manage/settings.h"
@@ -180,12 +181,13 @@ void read_disks(client::Client& client, Layout& layout) {
                    });
 }
 
-/// Other nodes would ignore the throttle, and never finish the moves.
+/// Other nodes would ignore the throttle, and never finish the moves. One that is down may still be drained.
 Status check_nodes_can_move(client::Client& client, const Layout& layout) {
   for (const Node& node : layout.nodes) {
     if (!node.up) continue;
-    TRY_ASSIGN(const auto settings, describe_settings(client, Resource::broker, std::to_string(node.id)));
-    if (std::ranges::count(settings, kDrainedSetting, &Setting::name) == 0)
+    TRY_ASSIGN(client::Connection* const connection, client.node(node.id));
+    TRY_ASSIGN(const client::NodeLevels levels, client::levels_of(*connection));
+    if (levels.highest < kSecurityLevel)
       return failed(fmt::format("node {} runs an older version of Weir, or none; upgrade it, or use "
                                 "kafka-reassign-partitions",
                                 node.id),

@@ -140,6 +140,12 @@ TEST(Diagnosis, IsNotOkWhenFactsAreMissing) {
   expect_all(on_their_way);
   expect_all({
       {"just started", [](Facts& f) { f.starting = true; }, {"critical node_starting 1"}},
+      {"an upgrade is under way",
+       [](Facts& f) { f.cluster.quorum.weir_version = node(f, 2).weir_version = 2; },
+       {"info node_not_upgraded 2"}},
+      {"a node went back",
+       [](Facts& f) { f.cluster.quorum.weir_version = 3, node(f, 2).weir_version = 2; },
+       {"warning node_too_old 2"}},
       {"an older release", [](Facts& f) { node(f, 2).outdated = true; }, {"warning node_outdated 2"}},
   });
   EXPECT_FALSE(may_be_incomplete(fine()));

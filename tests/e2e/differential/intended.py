@@ -6,6 +6,7 @@ INTENDED = [
     (r"^DescribeConfigs .*Synonyms\[(log\.(local|flush|preallocate)|compression\.lz4)", "These broker keys have no effect."),
     # Weir's own settings and defaults.
     (r"^DescribeConfigs .*Configs\[weir\.", "Weir's own keys."),
+    (r"^ApiVersions .*Features\[weir\.version\]", "Weir's own feature."),
     (r"^DescribeConfigs .*\[min\.insync\.replicas\]\.(Config)?Source$", "Kafka copies it to the metadata for eligible leader replicas; Weir's work without that."),
     # Invalid requests, which fail either way, or which Weir understands.
     (r"^(IncrementalAlterConfigs configs: bad operation|Produce records: unknown codec) .*ErrorCode$", "Kafka says UNKNOWN_SERVER_ERROR."),

@@ -55,6 +55,7 @@ export interface NodeView {
   broker: boolean;
   safe_mode: boolean;
   outdated: boolean;
+  weir_version: Maybe<number>;
 }
 export interface QuorumVoterView {
   id: number;
@@ -70,6 +71,7 @@ export interface QuorumView {
   high_watermark: Maybe<number>;
   leaderless_ms: Maybe<number>;
   voters: QuorumVoterView[];
+  weir_version: Maybe<number>;
 }
 export interface EventView {
   seq: number;

@@ -104,6 +104,7 @@ function Quorum({ quorum }: { quorum: QuorumView }) {
       title={t('quorum')}
       side={
         <span class="muted">
+          {quorum.weir_version ? `weir.version ${quorum.weir_version} · ` : ''}
           {t('committed')} {int(quorum.high_watermark)}
         </span>
       }

@@ -138,6 +138,8 @@ export const problemsZh: Record<string, string> = {
   scrape_config_refused: '节点 {name} 拒绝了抓取配置：{why}',
   alerts_unknown: '没有节点报告告警规则的状态，告警可能被遗漏。',
   jobs_unknown: '节点 {node} 尚未读取到作业的最新状态。',
+  node_too_old: '节点 {node} 运行的版本不支持集群的 weir.version，请升级该节点。',
+  node_not_upgraded: '节点 {node} 仍是旧版本。在升级或移除该节点之前，集群沿用旧版本的规则。',
   node_outdated: '节点 {node} 运行的是旧版本，不会报告未结束的事务、落后的消费组和告警。',
   electing: '元数据仲裁正在选举领导者。',
   partitions_moving: '{n} 个分区正在迁移，已复制 {percent} %：{names} 从节点 {from} 迁往 {to}。',

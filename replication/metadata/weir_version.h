@@ -1,0 +1,43 @@
+#pragma once
+#include <map>
+#include <optional>
+
+#include "base/util/version_levels.h"
+#include "replication/metadata/image.h"
+
+/// Which level of `weir.version` (base/util/version_levels.h) a node understands, and which one a cluster works at.
+namespace weir::replication {
+
+/// The first four bytes of every incarnation id since release 0.2.0.
+inline constexpr uint32_t kIncarnationMark = 0x57656972;
+
+/// A process states its highest level in its incarnation id. A broker also registers its range as a feature, but the
+/// snapshots of releases up to 0.2.0 drop that, and a node that is only a controller does not register.
+Uuid with_level(Uuid incarnation, WeirVersion level);
+WeirVersion level_of_process(const Uuid& incarnation);
+
+/// The process that last responded at each voter's address; none if none has. Releases before 0.2.0 give a zero id.
+using VoterProcesses = std::map<BrokerId, std::optional<Uuid>>;
+
+/// 0 if no controller has recorded a level.
+WeirVersion finalized_level(const MetadataImage& image);
+/// Whether the voter was started with an older release after the level had been raised.
+bool is_too_old(const MetadataImage& image, const VoterProcesses& voters, BrokerId voter);
+
+struct ClusterVersion {
+  ClusterVersion(const MetadataImage& image, const VoterProcesses& voters);
+
+  WeirVersion finalized;
+  /// The highest level of each registered broker, running or not, and of each voter; none if it is unknown.
+  std::map<BrokerId, std::optional<WeirVersion>> nodes;
+
+  /// The level at which the cluster works. It exceeds `finalized` only up to kSecurityLevel, which a cluster has
+  /// without a record, because the controllers of release 0.2.0 write none.
+  WeirVersion level() const;
+  /// The level that the controller may record, if that is higher than `finalized`.
+  std::optional<WeirVersion> next() const;
+  /// The node with the lowest level, or one whose level is unknown.
+  BrokerId oldest_node() const;
+};
+
+}  // namespace weir::replication
