@@ -7,12 +7,14 @@
 #include "processor/aggregates/call.h"
 #include "processor/doc_row.h"
 #include "processor/sql/diagnostic.h"
+#include "processor/sql/dialect.h"
 
 /// The aggregate functions of the dialect, by name.
 namespace weir::processor {
 
 /// The bound arguments of a call, without those of FILTER.
 struct AggregateArguments {
+  Dialect dialect;
   std::string function;         // the name, as the script calls it
   std::vector<ExprPtr> values;  // none for COUNT(*)
   std::vector<Position> positions;

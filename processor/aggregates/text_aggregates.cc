@@ -176,7 +176,7 @@ Status bind_array(const AggregateArguments& args, AggregateCall& out) {
 Status bind_object(const AggregateArguments& args, AggregateCall& out) {
   if (out.distinct) return sql_error(args.positions[0], "JSON_OBJECTAGG takes no DISTINCT");
   const ExprPtr on_null = make_string(args.null_on_null ? "NULL" : "ABSENT");
-  CallSite member{"JSON_OBJECT", args.positions[0], {on_null, args.values[0], args.values[1]}, {}, {}};
+  CallSite member{args.dialect, "JSON_OBJECT", args.positions[0], {on_null, args.values[0], args.values[1]}, {}, {}};
   member.args_at = {args.positions[0], args.positions[0], args.positions[1]};
   TRY_ASSIGN(out.argument, bind_call(std::move(member)));
   out.type = kString, out.kernel = &kJsonObjectAgg;

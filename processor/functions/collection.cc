@@ -8,7 +8,6 @@
 #include "processor/functions/each_row.h"
 #include "processor/functions/registry.h"
 #include "processor/sql/coercion.h"
-#include "processor/sql/released_script.h"
 #include "processor/sql/row_array.h"
 
 /// Functions of ARRAY and MAP. Elements are compared and copied as JSON: equal values have equal texts.
@@ -64,7 +63,7 @@ Result<ExprPtr> bind_collection(CallSite& site) {
   for (size_t k : keys)
     if (!site.args[k]->type.is_text()) return sql_error(site.args_at[k], "the keys of a MAP are STRING, as in JSON");
   if (!kMap && site.args[0]->op == Op::row) return make_row_array(site);
-  TRY_ASSIGN(Type type, unify(site.args, values, site.at));
+  TRY_ASSIGN(Type type, unify(site.args, values, site.at, site.dialect));
   if (type.kind == TypeKind::row || type.is_collection())
     return sql_error(site.at, site.name + "[…] takes no " + type_name(type) + " yet");
   return make_call(*find_function(site.name), Type::collection_of(kMap ? TypeKind::map : TypeKind::array, type),
@@ -94,10 +93,10 @@ void element(FunctionCall& c) {
 Result<ExprPtr> bind_with_element(CallSite& site) {
   const Type element = site.args[0]->type.element_type();
   const Type value = site.args[1]->type;
-  auto type = result_type(element, value);
+  auto type = result_type(element, value, site.dialect);
   if (!type) return type_mismatch(site.args_at[1], "look in " + type_name(site.args[0]->type) + " for", element, value);
   // Literals are INT and DECIMAL, whatever the width of the elements.
-  if (element.is_float() || (element.is_integer() && (value.is_integer() || compiles_released_script())))
+  if (element.is_float() || (element.is_integer() && (value.is_integer() || site.dialect == Dialect::v0_1)))
     type = element;
   site.args[0] = coerce(site.args[0], Type::collection_of(site.args[0]->type.kind, *type));
   site.args[1] = coerce(site.args[1], *type);
@@ -110,7 +109,7 @@ Result<ExprPtr> bind_with_element(CallSite& site) {
 Result<ExprPtr> bind_alike(CallSite& site) {
   std::vector<size_t> all(site.args.size());
   std::iota(all.begin(), all.end(), size_t{0});
-  TRY_ASSIGN(const Type result, unify(site.args, all, site.at));
+  TRY_ASSIGN(const Type result, unify(site.args, all, site.at, site.dialect));
   return make_call(*find_function(site.name), result, std::move(site.args));
 }
 

@@ -3,7 +3,6 @@
 #include "processor/expr/utf8.h"
 #include "processor/functions/registry.h"
 #include "processor/sql/coercion.h"
-#include "processor/sql/released_script.h"
 
 namespace weir::processor {
 
@@ -14,15 +13,15 @@ template <Op kOp, size_t kFirst = 0>
 Result<ExprPtr> bind_unified(CallSite& site) {
   std::vector<size_t> which(site.args.size() - kFirst);
   std::iota(which.begin(), which.end(), kFirst);
-  TRY_ASSIGN(Type type, unify(site.args, which, site.at));
+  TRY_ASSIGN(Type type, unify(site.args, which, site.at, site.dialect));
   return make_call(kOp, type, std::move(site.args));
 }
 
 Result<ExprPtr> bind_null_if(CallSite& site) {
   ExprPtr a = site.args[0], b = site.args[1];
-  if (!make_comparable(a, b)) return type_mismatch(site.at, "compare", a->type, b->type);
+  if (!make_comparable(a, b, site.dialect)) return type_mismatch(site.at, "compare", a->type, b->type);
   const ExprPtr& value = site.args[0];
-  if (a->type == value->type || value->type.kind == TypeKind::null || compiles_released_script())
+  if (a->type == value->type || value->type.kind == TypeKind::null || site.dialect == Dialect::v0_1)
     return make_call(Op::null_if, a->type, {a, b});
   return make_call(Op::case_, value->type, {make_call(Op::eq, kBoolean, {a, b}), make_null(value->type), value});
 }

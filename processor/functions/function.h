@@ -7,6 +7,7 @@
 #include "base/util/result.h"
 #include "processor/expr/evaluator.h"
 #include "processor/sql/diagnostic.h"
+#include "processor/sql/dialect.h"
 
 /// Scalar functions. Each is one row of a table: the binder, the evaluator, docs/sql.md and the tests of the examples
 /// read the same row.
@@ -23,6 +24,7 @@ struct FunctionCall {
 
 /// A call that is being bound.
 struct CallSite {
+  Dialect dialect;
   std::string name;
   Position at;
   std::vector<ExprPtr> args;

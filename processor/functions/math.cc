@@ -168,7 +168,7 @@ double of_library(double v) {
 Result<ExprPtr> bind_mod(CallSite& site) {
   ExprPtr a = site.args[0], b = site.args[1];
   if (ExprPtr exact = decimal_operation(Op::mod, a, b)) return exact;
-  auto common = result_type(a->type, b->type);
+  auto common = result_type(a->type, b->type, site.dialect);
   if (!common || !common->is_numeric()) return type_mismatch(site.at, "compute MOD of", a->type, b->type);
   Type result = b->type.is_integer() && common->is_integer() ? b->type : *common;
   return make_call(Op::mod, result, {coerce(a, *common), coerce(b, *common)});

@@ -160,7 +160,7 @@ template <Unit kUnit>
 Result<ExprPtr> bind_extract(CallSite& site) {
   for (const NamedUnit& u : kUnits)
     if (u.unit == kUnit)
-      return bind_call({"EXTRACT", site.at, {make_string(u.name), site.args[0]}, {site.at, site.at}, {}});
+      return bind_call({site.dialect, "EXTRACT", site.at, {make_string(u.name), site.args[0]}, {site.at, site.at}, {}});
   return site.args[0];
 }
 

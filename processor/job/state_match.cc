@@ -163,8 +163,8 @@ std::string state_mismatch(const CompiledJob& from, const CompiledJob& to) {
 }
 
 std::optional<CompiledJob> as_released_job(const CompiledJob& from, const CompiledJob& to) {
-  if (!from.released || state_mismatch(from, to).empty()) return std::nullopt;
-  Result<CompiledJob> older = compile_stored(script_as_written(to.sql));
+  if (from.dialect >= to.dialect || state_mismatch(from, to).empty()) return std::nullopt;
+  Result<CompiledJob> older = compile_stored(script_as_written(to.sql), from.dialect);
   if (!older || older->warnings != from.warnings || !state_mismatch(from, *older).empty()) return std::nullopt;
   return std::move(*older);
 }

@@ -167,7 +167,7 @@ class PlanDescriber {
     rest.sql.clear(), rest.name.clear(), rest.settings.clear(), rest.zone.reset();
     rest.inputs.clear(), rest.nodes.clear(), rest.outputs.clear();
     rest.checkpoint_interval_ms = rest.state_bytes_max = rest.early_fire_ms = 0;
-    rest.released = false, rest.warnings.clear();
+    rest.dialect = {}, rest.released = false, rest.warnings.clear();
     return rest;
   }
 

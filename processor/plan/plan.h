@@ -15,6 +15,7 @@
 namespace weir::processor {
 
 class TimeZone;
+enum class Dialect : uint8_t;  // sql/dialect.h
 
 enum class WindowKind { tumble, hop, cumulate, session, rows, given, none };
 
@@ -248,7 +249,8 @@ struct CompiledJob {
   int64_t early_fire_ms = 0;             // SET 'table.exec.emit.early-fire.delay'; 0: no early rows
   std::optional<int64_t> rows_max{};     // LIMIT of a SELECT by itself, after which it ends
   int64_t state_ttl_ms = 0;              // SET 'table.exec.state.ttl'; 0: the state is kept for ever
-  bool released = false;                 // the script was stored by release 5c46bfa or 6ccb596 (sql/stored_script.h)
+  Dialect dialect{};                     // in which the script was compiled
+  bool released = false;                 // it is the first one, in which some operators and sinks differ, too
   std::vector<std::string> warnings{};   // for the job's user, as sentences
 
   /// True if every source ends, so that the job finishes.

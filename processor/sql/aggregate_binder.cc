@@ -36,7 +36,7 @@ Result<AggregateCall> bind_aggregate(const ast::Expr& e, Scope& before) {
     if (!call.filter->type.is_boolean())
       return sql_error(e.filter->at, "FILTER needs a condition, found " + type_name(call.filter->type));
   }
-  AggregateArguments args{.function = e.text, .null_on_null = e.null_on_null};
+  AggregateArguments args{.dialect = before.dialect(), .function = e.text, .null_on_null = e.null_on_null};
   if (e.star) {
     if (e.text != "COUNT") return sql_error(e.at, e.text + "(*) does not exist; COUNT(*) does");
   } else {

@@ -22,7 +22,7 @@ auto on_topic(const std::string& topic) {
 }  // namespace
 
 Result<CompiledJob> ScriptBinder::run(std::string_view script) {
-  TRY_ASSIGN(auto statements, parse_script(script));
+  TRY_ASSIGN(auto statements, parse_script(script, job_.dialect));
   return run(script, statements);
 }
 
@@ -134,13 +134,13 @@ Status ScriptBinder::plan_early_rows() {
                    "without HAVING, that is written to a table with 'connector' = 'upsert-kafka'");
 }
 
-Result<CompiledJob> compile_any(std::string_view script) {
+Result<CompiledJob> compile_any(std::string_view script, Dialect dialect) {
   TRY(check_script(script));
-  return contain("sql", [&] { return ScriptBinder().run(script); });
+  return contain("sql", [&] { return ScriptBinder(dialect).run(script); });
 }
 
-Result<CompiledJob> compile(std::string_view script) {
-  ScriptBinder binder;
+Result<CompiledJob> compile(std::string_view script, Dialect dialect) {
+  ScriptBinder binder(dialect);
   TRY_ASSIGN(CompiledJob job, contain("sql", [&] { return binder.run(script); }));
   if (job.purpose == ScriptPurpose::plan) return sql_error(binder.purpose_at(), "EXPLAIN has no job to run");
   if (job.purpose == ScriptPurpose::rows)

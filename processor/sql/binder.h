@@ -3,14 +3,15 @@
 
 #include "base/util/result.h"
 #include "processor/plan/plan.h"
+#include "processor/sql/dialect.h"
 
 namespace weir::processor {
 
 /// Parses and binds a script: its tables and views become the catalog of the script, each INSERT a pipeline.
 /// Errors: invalid_argument, "LINE:COLUMN: what is wrong and what would be right". A script without INSERT is an error.
-Result<CompiledJob> compile(std::string_view script);
+Result<CompiledJob> compile(std::string_view script, Dialect dialect = kNewestDialect);
 /// The same for people: also takes EXPLAIN, and a SELECT by itself, whose rows go to an output table without a topic.
 /// Holds the script to the limits of script_limits.h.
-Result<CompiledJob> compile_any(std::string_view script);
+Result<CompiledJob> compile_any(std::string_view script, Dialect dialect = kNewestDialect);
 
 }  // namespace weir::processor

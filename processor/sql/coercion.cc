@@ -3,14 +3,13 @@
 #include <algorithm>
 
 #include "processor/expr/decimal.h"
-#include "processor/sql/released_script.h"
 #include "processor/sql/type_binder.h"
 
 namespace weir::processor {
 
-std::optional<Type> common_type(Type a, Type b) {
+std::optional<Type> common_type(Type a, Type b, Dialect dialect) {
   if (a.is_collection() && a.kind == b.kind && a != b) {
-    const auto element = result_type(a.element_type(), b.element_type());
+    const auto element = result_type(a.element_type(), b.element_type(), dialect);
     return element ? std::optional(Type::collection_of(a.kind, *element)) : std::nullopt;
   }
   if (std::max(a.kind, b.kind) > TypeKind::interval) return common_exact_type(a, b);
@@ -24,9 +23,9 @@ std::optional<Type> common_type(Type a, Type b) {
   return std::nullopt;
 }
 
-std::optional<Type> result_type(Type a, Type b) {
-  std::optional<Type> type = common_type(a, b);
-  if (!type || compiles_released_script()) return type;
+std::optional<Type> result_type(Type a, Type b, Dialect dialect) {
+  std::optional<Type> type = common_type(a, b, dialect);
+  if (!type || dialect == Dialect::v0_1) return type;
   if (a.kind == TypeKind::float_ && b.is_integer()) return a;
   if (b.kind == TypeKind::float_ && a.is_integer()) return b;
   if (!type->is_decimal()) return type;
@@ -83,9 +82,9 @@ void make_exact(std::vector<ExprPtr*> values) {
 
 }  // namespace
 
-bool make_comparable(ExprPtr& a, ExprPtr& b) {
+bool make_comparable(ExprPtr& a, ExprPtr& b, Dialect dialect) {
   make_exact({&a, &b});
-  auto common = common_type(a->type, b->type);
+  auto common = common_type(a->type, b->type, dialect);
   auto converts = [](Type t) {
     return t.is_any_timestamp() || (t.kind > TypeKind::interval && t.kind <= TypeKind::decimal);
   };
@@ -107,7 +106,7 @@ void read_text_as_number(ExprPtr& a, ExprPtr& b) {
   text = coerce(text, number.is_integer() ? kBigint : number.is_decimal() ? kDouble : number);
 }
 
-Result<Type> unify(std::vector<ExprPtr>& args, const std::vector<size_t>& which, Position at) {
+Result<Type> unify(std::vector<ExprPtr>& args, const std::vector<size_t>& which, Position at, Dialect dialect) {
   Type type{};
   std::vector<ExprPtr*> values;
   for (size_t i : which) values.push_back(&args[i]);
@@ -117,7 +116,7 @@ Result<Type> unify(std::vector<ExprPtr>& args, const std::vector<size_t>& which,
     if (element == nullptr) element = args[i]->element.get();
     if (args[i]->element && !same_shape(*args[i]->element, *element))
       return sql_error(at, "the elements of these values have different fields");
-    auto c = result_type(type, args[i]->type);
+    auto c = result_type(type, args[i]->type, dialect);
     if (!c) return type_mismatch(at, "bring to one type", type, args[i]->type);
     type = *c;
   }

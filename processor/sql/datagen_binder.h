@@ -28,6 +28,7 @@ class DatagenScope final : public Scope {
   DatagenScope(const Relation& columns, Table& table, int& next_number)
       : columns_(columns), table_(table), next_number_(next_number) {}
   Result<ExprPtr> resolve(const ast::Expr& e) override;
+  Dialect dialect() const override { return columns_.dialect(); }
 
  private:
   ExprPtr add_field(const std::string& function, Type type);

@@ -11,7 +11,6 @@
 #include "processor/functions/user_function.h"
 #include "processor/sql/coercion.h"
 #include "processor/sql/other_dialects.h"
-#include "processor/sql/released_script.h"
 #include "processor/sql/type_binder.h"
 
 namespace weir::processor {
@@ -51,7 +50,7 @@ class Binder {
         return make_integer(*v, *v == wrap_to(TypeKind::integer, *v) ? kInt : kBigint);
       }
       case ExprKind::decimal:
-        return make_fraction(e.text);
+        return make_fraction(e.text, scope_.dialect());
       case ExprKind::string:
         return make_string(e.text);
       case ExprKind::boolean:
@@ -156,12 +155,16 @@ class Binder {
     return make_call(Op::negate, b->type, {b});
   }
 
-  static Result<ExprPtr> add_months(Position at, ExprPtr time, int64_t months) {
+  Result<ExprPtr> add_months(Position at, ExprPtr time, int64_t months) {
     const TypeKind kind = time->type.kind;
     if (!time->type.is_any_timestamp() && kind != TypeKind::date && kind != TypeKind::time)
       return sql_error(at, "an interval of months can only be added to a time, found " + type_name(time->type));
-    return bind_call(
-        {"TIMESTAMPADD", at, {make_string("MONTH"), make_integer(months, kBigint), time}, {at, at, at}, {}});
+    return bind_call({scope_.dialect(),
+                      "TIMESTAMPADD",
+                      at,
+                      {make_string("MONTH"), make_integer(months, kBigint), time},
+                      {at, at, at},
+                      {}});
   }
 
   /// The ends of (from, to), (from, length) or PERIOD (…), the earlier one first.
@@ -238,7 +241,7 @@ class Binder {
     if (op == Op::sub && a->type.is_any_timestamp() && b->type.is_any_timestamp())
       return sql_error(e.at, "times cannot be subtracted; use TIMESTAMPDIFF(SECOND, from, to)");
     if (ExprPtr exact = decimal_operation(op, a, b)) return exact;
-    auto common = result_type(a->type, b->type);
+    auto common = result_type(a->type, b->type, scope_.dialect());
     if (common && common->kind == TypeKind::null) return make_null(kInt);
     if (op == Op::add && a->type.is_text() && b->type.is_text()) return sql_error(e.at, "texts are joined with `||`");
     if (!common || !common->is_numeric()) return type_mismatch(e.at, "compute `" + e.text + "` of", a->type, b->type);
@@ -254,8 +257,8 @@ class Binder {
                      {make_call(op, kBigint, {later, make_call(Op::mod, kBigint, {by, day})}), day});
   }
 
-  static Status comparable(const ast::Expr& e, ExprPtr& a, ExprPtr& b) {
-    if (!make_comparable(a, b)) return type_mismatch(e.at, "compare", a->type, b->type);
+  Status comparable(const ast::Expr& e, ExprPtr& a, ExprPtr& b) {
+    if (!make_comparable(a, b, scope_.dialect())) return type_mismatch(e.at, "compare", a->type, b->type);
     return {};
   }
 
@@ -280,7 +283,7 @@ class Binder {
       return make_call(e.negated ? Op::is_not_null : Op::is_null, kBoolean, {b});
     }
     if (e.text == "JSON") {
-      CallSite site{"IS JSON", e.at, {}, {e.args[0]->at, e.at}, {}};
+      CallSite site{scope_.dialect(), "IS JSON", e.at, {}, {e.args[0]->at, e.at}, {}};
       TRY_ASSIGN(site.args, bind_args(e));
       TRY_ASSIGN(ExprPtr json, bind_call(std::move(site)));
       return negated(e.negated, json);
@@ -333,7 +336,8 @@ class Binder {
       return type_mismatch(e.at, "match with " + name, args[0]->type, args[1]->type);
     if (args.size() == 3 && (args[2]->op != Op::literal || args[2]->text.size() != 1))
       return sql_error(e.args[2]->at, "ESCAPE needs one character");
-    TRY_ASSIGN(ExprPtr matches, bind_call({name, e.at, std::move(args), {e.at, e.args[1]->at, e.at}, {}}));
+    TRY_ASSIGN(ExprPtr matches,
+               bind_call({scope_.dialect(), name, e.at, std::move(args), {e.at, e.args[1]->at, e.at}, {}}));
     return negated(e.negated, matches);
   }
 
@@ -366,7 +370,7 @@ class Binder {
     }
     values.push_back(args.size());
     args.push_back(other);
-    TRY_ASSIGN(Type type, unify(args, values, e.at));
+    TRY_ASSIGN(Type type, unify(args, values, e.at, scope_.dialect()));
     return make_call(Op::case_, type, std::move(args));
   }
 
@@ -382,7 +386,7 @@ class Binder {
     if (b->op == Op::literal && b->null) return make_null(to);
     if (std::max(from.kind, to.kind) > TypeKind::interval) {
       TRY_ASSIGN(b, exact_cast(b, to, e.text == "TRY_CAST", e.at));
-      return compiles_released_script() ? b : with_length(b, e.type);
+      return scope_.dialect() == Dialect::v0_1 ? b : with_length(b, e.type);
     }
     if (from == to) return with_length(b, e.type);
     bool ok = to.is_string() || from.is_string() || (from.is_numeric() && to.is_numeric()) ||
@@ -413,7 +417,7 @@ class Binder {
 Result<ExprPtr> Binder::user_function(const ast::Expr& e) {
   if (e.filter || e.distinct || e.star || e.over)
     return sql_error(e.at, "a declared function takes neither DISTINCT, `*`, FILTER nor OVER");
-  CallSite site{e.text, e.at, {}, {}, {}};
+  CallSite site{scope_.dialect(), e.text, e.at, {}, {}, {}};
   TRY_ASSIGN(site.args, bind_args(e));
   for (const ast::ExprPtr& a : e.args) site.args_at.push_back(a->at);
   TRY_ASSIGN(site.returning, bind_type(e.type));
@@ -440,7 +444,7 @@ Result<ExprPtr> Binder::call(const ast::Expr& e) {
   }
   if (e.filter) return sql_error(e.filter->at, "FILTER needs an aggregate, " + f + " is none");
   if (e.distinct || e.star) return sql_error(e.at, f + " takes neither DISTINCT nor `*`");
-  CallSite site{f, e.at, {}, {}, {}};
+  CallSite site{scope_.dialect(), f, e.at, {}, {}, {}};
   if (!e.trim_ends.empty())  // TRIM(LEADING c FROM s) is LTRIM(s, c)
     site.name = e.trim_ends == "LEADING" ? "LTRIM" : e.trim_ends == "TRAILING" ? "RTRIM" : "BTRIM";
   TRY_ASSIGN(site.args, bind_args(e));

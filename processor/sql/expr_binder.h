@@ -4,6 +4,7 @@
 #include "base/util/result.h"
 #include "processor/expr/expr.h"
 #include "processor/sql/ast.h"
+#include "processor/sql/dialect.h"
 
 namespace weir::processor {
 
@@ -14,6 +15,7 @@ class Scope {
   /// The expression for a whole node (a column, an aggregate, a grouping key), or null if its parts must be bound one
   /// by one.
   virtual Result<ExprPtr> resolve(const ast::Expr& e) = 0;  // null: not resolved
+  virtual Dialect dialect() const = 0;
 };
 
 /// Resolves the names and types of an expression. Errors carry the node's position.

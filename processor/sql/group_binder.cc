@@ -10,7 +10,6 @@
 #include "processor/sql/coercion.h"
 #include "processor/sql/expr_binder.h"
 #include "processor/sql/order_binder.h"
-#include "processor/sql/released_script.h"
 #include "processor/sql/subquery_binder.h"
 #include "processor/sql/window_binder.h"
 
@@ -132,6 +131,7 @@ class GroupedScope : public Scope {
   GroupedScope(const Relation& r, const GroupingKeys& all, WindowAggregateNode& out, Type time_type, Catalog* catalog)
       : relation_(r), before_(r), all_(all), out_(out), time_type_(time_type), catalog_(catalog) {}
   const std::vector<GroupSubquery>& subqueries() const { return subqueries_; }
+  Dialect dialect() const override { return relation_.dialect; }
 
   Result<ExprPtr> resolve(const ast::Expr& e) override {
     if (e.over) return sql_error(e.over->at, "OVER beside GROUP BY is not supported; number the rows of a subquery");
@@ -272,7 +272,7 @@ class GroupedScope : public Scope {
 Status add_subqueries(const std::vector<GroupSubquery>& subqueries, Relation& out, SortValues* order,
                       Catalog& catalog) {
   if (subqueries.empty()) return {};
-  Relation groups;
+  Relation groups(catalog.dialect());
   groups.node = out.node;
   groups.updating = out.updating;
   for (Type type : catalog.node(out.node).types)
@@ -500,7 +500,7 @@ Result<Relation> bind_groups(const Selecting& q, const Relation& in, const Group
   const ast::Select& select = q.select;
   Catalog& catalog = q.catalog;
   GroupedScope after(in, all, node, time_type, &catalog);
-  Relation out;
+  Relation out(in.dialect);
   out.updating = node.window.kind == WindowKind::none;
   out.windowed = !out.updating;
   if (out.updating) out.keys = {first_keys(all.keys.size())};
@@ -523,7 +523,8 @@ Result<Relation> bind_groups(const Selecting& q, const Relation& in, const Group
     out.columns.push_back(std::move(c));
   }
   if (q.order)
-    for (const ast::SortKey& key : select.order_by) TRY(add_sort_value(*key.expr, out, {}, after, *q.order));
+    for (const ast::SortKey& key : select.order_by)
+      TRY(add_sort_value(*key.expr, out, Relation(out.dialect), after, *q.order));
   if (q.correlation) {
     q.correlation->selected = out.columns.size();
     q.correlation->always_has_row = !select.grouped && !select.having && select.limit != 0 && select.offset == 0;
@@ -629,7 +630,7 @@ Result<Relation> bind_aggregation(Selecting q) {
   }
   Relation out = std::move(groups[0]);
   // The NULL of a set that lacks a key looks like that of a group.
-  if (!compiles_released_script()) out.keys.clear();
+  if (out.dialect >= Dialect::v0_2) out.keys.clear();
   std::vector<Type> types = catalog.node(out.node).types;
   out.node = catalog.add({std::move(inputs), UnionNode{}, std::move(types)});
   return out;

@@ -6,7 +6,6 @@
 #include "processor/sql/coercion.h"
 #include "processor/sql/join_conditions.h"
 #include "processor/sql/rank_binder.h"
-#include "processor/sql/released_script.h"
 
 namespace weir::processor {
 
@@ -48,7 +47,7 @@ void identify_rows(const Relation& left, const Relation& right, size_t left_colu
 class RelationJoin {
  public:
   RelationJoin(const JoinSpec& spec, Relation left, Relation right, Catalog& catalog)
-      : spec_(spec), catalog_(catalog), left_(std::move(left)), right_(std::move(right)) {
+      : spec_(spec), catalog_(catalog), left_(std::move(left)), right_(std::move(right)), both_(catalog.dialect()) {
     if (spec.where && spec.kind == JoinKind::inner) {
       push_down(*spec.where, left_, right_);
       push_down(*spec.where, right_, left_);
@@ -108,8 +107,9 @@ Status RelationJoin::read(const Relation& of, JoinConditions& conditions) {
   std::optional<SubqueryScope> subquery;
   if (spec_.subquery_names) {
     const auto left_end = of.columns.begin() + static_cast<ptrdiff_t>(left_.columns.size());
-    outer.emplace().columns.assign(of.columns.begin(), left_end);
-    inner.emplace().columns.assign(left_end + static_cast<ptrdiff_t>(*spec_.subquery_names), of.columns.end());
+    outer.emplace(of.dialect).columns.assign(of.columns.begin(), left_end);
+    inner.emplace(of.dialect)
+        .columns.assign(left_end + static_cast<ptrdiff_t>(*spec_.subquery_names), of.columns.end());
     subquery.emplace(*inner, *outer);
   }
   Scope& scope = subquery ? static_cast<Scope&>(*subquery) : static_cast<Scope&>(names);
@@ -118,7 +118,7 @@ Status RelationJoin::read(const Relation& of, JoinConditions& conditions) {
     add_rest(conditions.take(condition));
   }
   for (auto [l, r] : spec_.equal)
-    add_rest(conditions.take(equality(of.columns[l].expr, of.columns[left_.columns.size() + r].expr)));
+    add_rest(conditions.take(equality(of.columns[l].expr, of.columns[left_.columns.size() + r].expr, of.dialect)));
   if (!spec_.where || spec_.kind != JoinKind::inner) return {};
   // WHERE is applied later in any case, and may speak of tables that are joined later.
   std::vector<const ast::Expr*> elsewhere;
@@ -182,7 +182,7 @@ Result<Relation> RelationJoin::join_in_time(JoinConditions& conditions) {
                                  {std::move(conditions.time[0]), std::move(conditions.time[1])},
                                  *conditions.lower_ms,
                                  *conditions.upper_ms,
-                                 !compiles_released_script()};
+                                 both_.dialect >= Dialect::v0_2};
   }
   Relation out = both_;
   out.windowed = true;
@@ -247,8 +247,8 @@ Result<Relation> bind_join(const ast::Join& join, const ast::Expr* where, Relati
   spec.where = where;
   if (join.on) conjuncts(*join.on, spec.on);
   TRY_ASSIGN(spec.equal, common_columns(join, left, right));
-  if (compiles_released_script())  // its state has the converted values
-    for (auto [l, r] : spec.equal) make_comparable(left.columns[l].expr, right.columns[r].expr);
+  if (left.dialect == Dialect::v0_1)  // its state has the converted values
+    for (auto [l, r] : spec.equal) make_comparable(left.columns[l].expr, right.columns[r].expr, left.dialect);
   const size_t left_size = left.columns.size();
   TRY_ASSIGN(Relation out, join_relations(spec, std::move(left), std::move(right), catalog));
   merge_common_columns(join.kind, spec.equal, left_size, out);
@@ -256,7 +256,7 @@ Result<Relation> bind_join(const ast::Join& join, const ast::Expr* where, Relati
 }
 
 Status filter_pairs(const ast::Join& join, size_t left_size, Relation& pairs) {
-  const bool by_names = (join.natural || !join.columns.empty()) && !compiles_released_script();
+  const bool by_names = (join.natural || !join.columns.empty()) && pairs.dialect >= Dialect::v0_2;
   const bool always = !join.on || (join.on->kind == ast::ExprKind::boolean && join.on->text == "TRUE");
   if (always && !by_names) return {};
   if (join.kind != ast::JoinKind::inner)
@@ -270,13 +270,14 @@ Status filter_pairs(const ast::Join& join, size_t left_size, Relation& pairs) {
     pairs.filter = both(pairs.filter, std::move(condition));
     return {};
   }
-  Relation left;
-  Relation right;
+  Relation left(pairs.dialect);
+  Relation right(pairs.dialect);
   const auto middle = pairs.columns.begin() + static_cast<ptrdiff_t>(left_size);
   left.columns.assign(pairs.columns.begin(), middle);
   right.columns.assign(middle, pairs.columns.end());
   TRY_ASSIGN(const CommonColumns common, common_columns(join, left, right));
-  for (auto [l, r] : common) pairs.filter = both(pairs.filter, equality(left.columns[l].expr, right.columns[r].expr));
+  for (auto [l, r] : common)
+    pairs.filter = both(pairs.filter, equality(left.columns[l].expr, right.columns[r].expr, left.dialect));
   merge_common_columns(join.kind, common, left_size, pairs);
   return {};
 }

@@ -1,7 +1,6 @@
 #include "processor/sql/join_conditions.h"
 
 #include "processor/sql/coercion.h"
-#include "processor/sql/released_script.h"
 
 #include <algorithm>
 
@@ -26,7 +25,7 @@ int side_of(const Expr& e, int left_columns) {
 }
 
 JoinConditions::JoinConditions(const Relation& both, size_t left_columns, bool zoned)
-    : left_columns_(static_cast<int>(left_columns)), zoned_(zoned) {
+    : left_columns_(static_cast<int>(left_columns)), zoned_(zoned), dialect_(both.dialect) {
   for (const Relation::Column& c : both.columns)
     if (c.role != Role::plain && c.expr->op == Op::column) roles_.emplace(c.expr->column, c.role);
 }
@@ -53,7 +52,7 @@ bool JoinConditions::take_equality(const Expr& condition) {
   Role role = role_of(*a);
   ExprPtr right = shifted(b, -left_columns_);
   const bool start = role == Role::window_start;
-  const bool is_first = !(start ? starts_ : ends_) || compiles_released_script();  // a further pair is a key
+  const bool is_first = !(start ? starts_ : ends_) || dialect_ == Dialect::v0_1;  // a further pair is a key
   if (role == role_of(*b) && (start || role == Role::window_end) && is_first) {
     (start ? window[0].start : window[0].end) = a->column;
     (start ? window[1].start : window[1].end) = right->column;
@@ -68,7 +67,7 @@ bool JoinConditions::take_equality(const Expr& condition) {
 
 JoinConditions::Moment JoinConditions::moment_of(const ExprPtr& e) const {
   if (e->op == Op::cast) {  // one to DATE, to whole seconds or into a time zone gives another moment
-    const bool moves = zoned_ && e->type.is_instant() != e->args[0]->type.is_instant() && !compiles_released_script();
+    const bool moves = zoned_ && e->type.is_instant() != e->args[0]->type.is_instant() && dialect_ >= Dialect::v0_2;
     return e->type.is_any_timestamp() && e->type.precision >= 3 && !moves ? moment_of(e->args[0]) : Moment{};
   }
   // The end of a window is the time of its rows, too: they come one millisecond before it.
@@ -97,7 +96,7 @@ bool JoinConditions::take_times(const ExprPtr& condition) {
   // A side may have several event times, and both bounds have to speak of the same two.
   const bool others = time[0] &&
                       (time[0]->column != a.column->column || time[1]->column != b.column->column - left_columns_);
-  if (others && !compiles_released_script()) return false;
+  if (others && dialect_ >= Dialect::v0_2) return false;
   on_times_ = both(on_times_, condition);
   if (op != Op::lt && op != Op::le) lower_ms = std::max(lower_ms.value_or(INT64_MIN), distance + (op == Op::gt));
   if (op != Op::gt && op != Op::ge) upper_ms = std::min(upper_ms.value_or(INT64_MAX), distance - (op == Op::lt));
@@ -107,7 +106,7 @@ bool JoinConditions::take_times(const ExprPtr& condition) {
 }
 
 ExprPtr JoinConditions::give_up_unused() {
-  if (compiles_released_script()) return nullptr;
+  if (dialect_ == Dialect::v0_1) return nullptr;
   if (same_window()) return on_times_;
   for (const size_t side : {0, 1}) {
     if (starts_) keys[side].push_back(make_column(window[side].start, kTimestamp3));
@@ -129,32 +128,32 @@ Result<CommonColumns> common_columns(const ast::Join& join, const Relation& left
     if (join.natural && !on_right.has(column)) continue;
     TRY_ASSIGN(const Relation::Column* l, on_left.find(column));
     TRY_ASSIGN(const Relation::Column* r, on_right.find(column));
-    if (ExprPtr a = l->expr, b = r->expr; !make_comparable(a, b))
+    if (ExprPtr a = l->expr, b = r->expr; !make_comparable(a, b, left.dialect))
       return type_mismatch(name.at, "compare", l->expr->type, r->expr->type);
     out.emplace_back(static_cast<size_t>(l - left.columns.data()), static_cast<size_t>(r - right.columns.data()));
   }
   return out;
 }
 
-ExprPtr equality(ExprPtr a, ExprPtr b) {
-  make_comparable(a, b);
+ExprPtr equality(ExprPtr a, ExprPtr b, Dialect dialect) {
+  make_comparable(a, b, dialect);
   return make_call(Op::eq, kBoolean, {std::move(a), std::move(b)});
 }
 
 void merge_common_columns(ast::JoinKind kind, const CommonColumns& common, size_t left_size, Relation& joined) {
   // In a released script, the merged column takes the place and the table of the one on the left.
-  const bool replaces = compiles_released_script();
+  const bool replaces = joined.dialect == Dialect::v0_1;
   std::vector<Relation::Column> columns;
   std::vector<bool> replaced(joined.columns.size());
   for (const auto& [l, r] : common) {
     Relation::Column& a = joined.columns[l];
     Relation::Column& b = joined.columns[left_size + r];
     Relation::Column& merged = columns.emplace_back(a);
-    const std::vector<ExprPtr> values = equality(a.expr, b.expr)->args;
+    const std::vector<ExprPtr> values = equality(a.expr, b.expr, joined.dialect)->args;
     merged.expr = values[kind == ast::JoinKind::right ? 1 : 0];
     if (kind == ast::JoinKind::right) merged.group_key = b.group_key;
     if (kind == ast::JoinKind::full) {
-      const Type type = replaces ? values[0]->type : *common_type(values[0]->type, values[1]->type);
+      const Type type = replaces ? values[0]->type : *common_type(values[0]->type, values[1]->type, joined.dialect);
       merged.expr = make_call(Op::coalesce, type, values), merged.group_key = -1;
     }
     if (!replaces) merged.table.clear();
@@ -179,7 +178,7 @@ void push_down(const ast::Expr& where, Relation& side, const Relation& other) {
 }
 
 Relation side_by_side(Relation& left, Relation& right, std::vector<Type>& types, const Catalog& catalog) {
-  Relation out;
+  Relation out(left.dialect);
   int next = 0;
   for (Relation* side : {&left, &right}) {
     for (Relation::Column& c : side->columns) {

@@ -25,7 +25,7 @@ using CommonColumns = std::vector<std::pair<size_t, size_t>>;
 /// Errors: a side lacks a column of USING or has it twice, or the two cannot be compared.
 Result<CommonColumns> common_columns(const ast::Join& join, const Relation& left, const Relation& right);
 /// `a = b`, for values that can be compared.
-ExprPtr equality(ExprPtr a, ExprPtr b);
+ExprPtr equality(ExprPtr a, ExprPtr b, Dialect dialect);
 /// Puts one column for each pair of common ones before all columns of a join, of which `left_size` are those on the
 /// left. The two that it stands for are only found with the names of their tables.
 void merge_common_columns(ast::JoinKind kind, const CommonColumns& common, size_t left_size, Relation& joined);
@@ -66,6 +66,7 @@ class JoinConditions {
   std::map<int, Relation::Role> roles_;  // by column of the join
   int left_columns_;
   bool zoned_;
+  Dialect dialect_;
   bool starts_ = false, ends_ = false;
   ExprPtr on_times_;  // all that take_times() has taken
 };

@@ -30,6 +30,7 @@ Result<int> find_match_step(const MatchNode& node, const ast::Name& variable) {
 class MatchScope : public Scope {
  public:
   MatchScope(MatchNode& node, const Relation& in) : node_(node), columns_(in) {}
+  Dialect dialect() const override { return columns_.dialect(); }
 
   Result<ExprPtr> resolve(const ast::Expr& e) override {
     if (e.kind == ast::ExprKind::column) return column(e);
@@ -200,7 +201,7 @@ Result<Relation> bind_match(const ast::Match& match, Relation in, Catalog& catal
     if (bound) return sql_error(variable.at, "`" + variable.text + "` is defined twice");
     TRY_ASSIGN(bound, bind_condition(*condition, scope, "DEFINE"));
   }
-  Relation out;
+  Relation out(in.dialect);
   for (const ast::ExprPtr& column : match.partition_by) {
     TRY_ASSIGN(ExprPtr value, bind_expr(*column, scope));
     out.columns.push_back({column->text, std::move(value), Relation::Role::plain, column->at});

@@ -3,7 +3,6 @@
 #include "processor/plan/values.h"
 #include "processor/sql/expr_binder.h"
 #include "processor/sql/not_null.h"
-#include "processor/sql/released_script.h"
 #include "processor/sql/script_binder.h"
 #include "processor/sql/sink_constraints.h"
 #include "processor/sql/table_options.h"
@@ -97,7 +96,7 @@ Status ScriptBinder::write(const Destination& to, Relation query) {
     if (found == declarations_.end() || column >= found->second.columns.size()) return nullptr;
     return &found->second.columns[column]->type;
   };
-  const bool enforced = !compiles_released_script();
+  const bool enforced = job_.dialect >= Dialect::v0_2;
   CalcNode row;
   std::vector<Type> types;
   for (size_t c = 0; c < t.columns.size(); ++c) {

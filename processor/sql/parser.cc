@@ -510,9 +510,9 @@ Result<Statement> Parser::set_option() {
   return Statement(std::move(s));
 }
 
-Result<std::vector<Statement>> parse_script(std::string_view script) {
+Result<std::vector<Statement>> parse_script(std::string_view script, Dialect dialect) {
   TRY_ASSIGN(std::vector<Token> tokens, tokenize(script));
-  return Parser(std::move(tokens)).script();
+  return Parser(std::move(tokens), dialect).script();
 }
 
 bool declares_functions(std::string_view script) {

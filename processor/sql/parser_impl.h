@@ -5,6 +5,7 @@
 
 #include "base/util/result.h"
 #include "processor/sql/ast.h"
+#include "processor/sql/dialect.h"
 #include "processor/sql/lexer.h"
 
 namespace weir::processor {
@@ -13,7 +14,7 @@ namespace weir::processor {
 /// parser_expr.cc the expressions, and parser_call.cc the arguments of calls.
 class Parser {
  public:
-  explicit Parser(std::vector<Token> tokens) : tokens_(std::move(tokens)) {}
+  Parser(std::vector<Token> tokens, Dialect dialect) : tokens_(std::move(tokens)), dialect_(dialect) {}
   Result<std::vector<ast::Statement>> script();
 
  private:
@@ -124,6 +125,7 @@ class Parser {
   };
 
   std::vector<Token> tokens_;
+  Dialect dialect_;
   size_t i_ = 0;
   std::map<std::string, DeclaredFunction> functions_;          // by name in upper case
   std::vector<std::pair<ast::Expr*, ast::Name>> named_overs_;  // calls with OVER name whose WINDOW is still to come

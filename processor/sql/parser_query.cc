@@ -5,7 +5,6 @@
 #include "processor/sql/other_dialects.h"
 #include "processor/sql/parser_impl.h"
 #include "processor/sql/qualify.h"
-#include "processor/sql/released_script.h"
 
 /// Queries: WITH, SELECT, FROM and its joins, set operations, ORDER BY and LIMIT.
 namespace weir::processor {
@@ -111,7 +110,7 @@ Result<int64_t> Parser::row_count(std::string_view clause) {
 Status Parser::skip_hints() {
   if (!accept("/*+")) return {};
   for (; !accept("*/") && peek().kind != TokenKind::end; take()) {
-    if (!peek(1).is("(") || compiles_released_script()) continue;
+    if (!peek(1).is("(") || dialect_ == Dialect::v0_1) continue;
     if (at("STATE_TTL"))
       return sql_error(peek().at,
                        "the hint STATE_TTL is not supported; SET 'table.exec.state.ttl' holds for the whole job");

@@ -9,7 +9,6 @@
 #include "processor/sql/match_binder.h"
 #include "processor/sql/order_binder.h"
 #include "processor/sql/rank_binder.h"
-#include "processor/sql/released_script.h"
 #include "processor/sql/script_limits.h"
 #include "processor/sql/set_binder.h"
 #include "processor/sql/subquery_binder.h"
@@ -44,7 +43,7 @@ Status add_all(const ast::SelectItem& item, const Relation& in, size_t columns, 
       out.columns.push_back({row->names[f], row->args[f + 1], Role::plain, item.at});
     found = true;
   }
-  if (out.columns.size() > kListItemsMax && !compiles_released_script())
+  if (out.columns.size() > kListItemsMax && in.dialect >= Dialect::v0_2)
     return sql_error(item.at, "a query has at most " + std::to_string(kListItemsMax) + " columns; name those it needs");
   if (found) return {};
   return sql_error(item.at, "unknown table `" + item.of + "` before `.*`" + name_hint(item.of, tables));
@@ -170,7 +169,8 @@ Result<Relation> bind_query(const ast::Select& select, Catalog& catalog, Correla
   }
   if (order.values.empty()) {  // only what the query gives has a name now
     RelationScope scope(out);
-    for (const ast::SortKey& key : select.order_by) TRY(add_sort_value(*key.expr, out, {}, scope, order));
+    for (const ast::SortKey& key : select.order_by)
+      TRY(add_sort_value(*key.expr, out, Relation(out.dialect), scope, order));
   }
   if (correlation && !correlation->others.empty() && (select.limit || select.offset > 0))
     return sql_error(correlation->others[0]->at,
@@ -229,7 +229,7 @@ Result<Relation> bind_from(const ast::From& from, const ast::Expr* where, Catalo
     return sql_error(from.as_of->at,
                      "FOR SYSTEM_TIME AS OF belongs behind the table that is joined: FROM orders AS o "
                      "JOIN rates FOR SYSTEM_TIME AS OF o.et AS r ON …");
-  if (from.joins.size() > kJoinsMax && !compiles_released_script())
+  if (from.joins.size() > kJoinsMax && catalog.dialect() >= Dialect::v0_2)
     return sql_error(from.joins[kJoinsMax].at,
                      "FROM has at most " + std::to_string(kJoinsMax) + " joins; split the query into several jobs");
   TRY_ASSIGN(Relation out, bind(from));

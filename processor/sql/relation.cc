@@ -1,7 +1,5 @@
 #include "processor/sql/relation.h"
 
-#include "processor/sql/released_script.h"
-
 #include <algorithm>
 #include <numeric>
 
@@ -100,7 +98,7 @@ Result<ExprPtr> RelationScope::resolve(const ast::Expr& e) {
 
 Result<ExprPtr> SubqueryScope::resolve(const ast::Expr& e) {
   Result<ExprPtr> inner = inner_.resolve(e);
-  if (inner || (e.kind == ExprKind::column && inner_.has(e) && !compiles_released_script())) return inner;
+  if (inner || (e.kind == ExprKind::column && inner_.has(e) && dialect() >= Dialect::v0_2)) return inner;
   Result<ExprPtr> outer = outer_.resolve(e);
   return outer ? outer : inner;
 }

@@ -26,6 +26,9 @@ struct Relation {
     int group_key = -1;   // of an updating relation: the number by which `keys` names the column
     bool hidden = false;  // not part of *, and not found without its table: another column of USING, or of a subquery
   };
+  explicit Relation(Dialect of_script) : dialect(of_script) {}
+
+  Dialect dialect;  // in which expressions over the columns are bound
   int node = -1;
   int table = -1;  // in the catalog, if the rows are those of a table
   std::vector<Column> columns;
@@ -61,6 +64,7 @@ class Catalog {
   virtual const PlanNode& node(int index) const = 0;
   /// Whether the script has set a time zone other than UTC.
   virtual bool has_zone() const = 0;
+  virtual Dialect dialect() const = 0;
 
  private:
   friend bool lives_by_clock(const Catalog& catalog, int node);
@@ -74,6 +78,7 @@ class RelationScope : public Scope {
   enum class Use : uint8_t { bind, try_names };
   explicit RelationScope(const Relation& r, Use use = Use::bind) : relation_(r), use_(use) {}
   Result<ExprPtr> resolve(const ast::Expr& e) override;
+  Dialect dialect() const override { return relation_.dialect; }
   /// The column that a name stands for. Errors: unknown or ambiguous.
   Result<const Relation::Column*> find(const ast::Expr& e) const;
   /// Whether a name stands for one column or more.
@@ -99,6 +104,7 @@ class SubqueryScope : public Scope {
  public:
   SubqueryScope(const Relation& inner, const Relation& outer) : inner_(inner), outer_(outer) {}
   Result<ExprPtr> resolve(const ast::Expr& e) override;
+  Dialect dialect() const override { return inner_.dialect(); }
 
  private:
   RelationScope inner_, outer_;

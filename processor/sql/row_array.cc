@@ -65,7 +65,7 @@ Result<ExprPtr> make_row_array(const CallSite& site) {
       fields[f].push_back(row.args[f + 1]);
     }
   }
-  for (auto& values : fields) TRY(unify(values, all, site.at));
+  for (auto& values : fields) TRY(unify(values, all, site.at, site.dialect));
   std::vector<ExprPtr> rows;
   for (size_t r = 0; r < site.args.size(); ++r) {
     std::vector<ExprPtr> values;

@@ -13,6 +13,7 @@ namespace weir::processor {
 /// The tables and views of one script, and the job built from its INSERTs. Internal to this folder: see binder.h.
 class ScriptBinder : public Catalog {
  public:
+  explicit ScriptBinder(Dialect dialect) { job_.dialect = dialect, job_.released = dialect == Dialect::v0_1; }
   Result<CompiledJob> run(std::string_view script);
   Result<CompiledJob> run(std::string_view script, const std::vector<ast::Statement>& statements);
   /// The statement that decided the script's purpose.
@@ -20,9 +21,10 @@ class ScriptBinder : public Catalog {
   Result<Relation> relation(const ast::TableName& name) override;
   Relation single_row() override;
   Status add_view(const ast::Name& name, Relation relation) override;
-  void forget_views(size_t count) override { views_.resize(views_.size() - count); }
+  void forget_views(size_t count) override { views_.erase(views_.end() - static_cast<ptrdiff_t>(count), views_.end()); }
   const Table& table(int index) const override { return tables_[static_cast<size_t>(index)]; }
   bool has_zone() const override { return job_.zone != nullptr; }
+  Dialect dialect() const override { return job_.dialect; }
   int add(PlanNode node) override;
   const PlanNode& node(int index) const override { return job_.nodes[static_cast<size_t>(index)]; }
 

@@ -4,7 +4,6 @@
 
 #include "processor/sql/coercion.h"
 #include "processor/sql/join_binder.h"
-#include "processor/sql/released_script.h"
 #include "processor/sql/type_binder.h"
 
 namespace weir::processor {
@@ -14,13 +13,13 @@ using Role = Relation::Role;
 namespace {
 
 /// The type of a column that has values of both types. A released script takes the first one if it can.
-std::optional<Type> set_type(Type a, Type b) {
-  if (compiles_released_script()) {
+std::optional<Type> set_type(Type a, Type b, Dialect dialect) {
+  if (dialect == Dialect::v0_1) {
     if (is_assignable(b, a)) return a;
     return is_assignable(a, b) ? std::optional(b) : std::nullopt;
   }
   if (a.is_any_timestamp() && b.is_any_timestamp()) return a.precision >= b.precision ? a : b;
-  return result_type(a, b);
+  return result_type(a, b, dialect);
 }
 
 Error has_two_types(Position at, const std::string& name, Type a, Type b) {
@@ -29,7 +28,8 @@ Error has_two_types(Position at, const std::string& name, Type a, Type b) {
 }
 
 /// Gives the values of one column, one from each query, one type; of ROWs, field by field.
-Status bring_together(std::vector<ExprPtr>& values, const std::vector<Position>& at, const std::string& name) {
+Status bring_together(std::vector<ExprPtr>& values, const std::vector<Position>& at, const std::string& name,
+                      Dialect dialect) {
   const auto row = std::ranges::find(values, Op::row, &Expr::op);
   if (row == values.end()) {
     Type type;
@@ -38,7 +38,7 @@ Status bring_together(std::vector<ExprPtr>& values, const std::vector<Position>&
       if (element == nullptr) element = values[v]->element.get();
       if (values[v]->element && !same_shape(*element, *values[v]->element))
         return sql_error(at[v], "the elements of `" + name + "` have different fields in the queries of the UNION");
-      const auto wider = set_type(type, values[v]->type);
+      const auto wider = set_type(type, values[v]->type, dialect);
       if (!wider) return has_two_types(at[v], name, type, values[v]->type);
       type = *wider;
     }
@@ -57,7 +57,7 @@ Status bring_together(std::vector<ExprPtr>& values, const std::vector<Position>&
   for (size_t f = 0; f < first->names.size(); ++f) {
     std::vector<ExprPtr> of_field;
     for (const ExprPtr& value : values) of_field.push_back(value->args[f + 1]);
-    TRY(bring_together(of_field, at, name + "." + first->names[f]));
+    TRY(bring_together(of_field, at, name + "." + first->names[f], dialect));
     for (size_t v = 0; v < values.size(); ++v) fields[v].push_back(std::move(of_field[v]));
   }
   for (size_t v = 0; v < values.size(); ++v)
@@ -84,7 +84,7 @@ Status bring_columns_together(std::vector<SetPart>& parts, const std::string& wo
       values.push_back(b.expr);
       at.push_back(b.at);
     }
-    TRY(bring_together(values, at, a.name));
+    TRY(bring_together(values, at, a.name, parts[0].rows.dialect));
     for (size_t p = 0; p < parts.size(); ++p) parts[p].rows.columns[c].expr = std::move(values[p]);
   }
   return {};

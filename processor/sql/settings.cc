@@ -5,7 +5,6 @@
 
 #include "processor/expr/time_zone.h"
 #include "processor/sql/flink_settings.h"
-#include "processor/sql/released_script.h"
 #include "processor/sql/table_options.h"
 
 namespace weir::processor {
@@ -117,7 +116,7 @@ const Setting* find_setting(const std::string& key) {
 
 /// In Flink a setting holds for the statements behind it, but a job has one value.
 bool comes_too_late(const ast::Option& o, const Setting& setting, const CompiledJob& job) {
-  if (job.outputs.empty() || !o.key.starts_with("table.") || compiles_released_script()) return false;
+  if (job.outputs.empty() || !o.key.starts_with("table.") || job.dialect == Dialect::v0_1) return false;
   const auto before = job.settings.find(o.key);
   if (before != job.settings.end()) return before->second != o.value;
   return setting.otherwise == nullptr || !is_one_of(o.value, setting.otherwise);

@@ -11,7 +11,6 @@
 #include "processor/expr/text.h"
 #include "processor/sql/binder.h"
 #include "processor/sql/parser_impl.h"
-#include "processor/sql/released_script.h"
 #include "processor/sql/script_binder.h"
 #include "processor/sql/settings.h"
 
@@ -19,9 +18,9 @@ namespace weir::processor {
 
 namespace {
 
-constexpr std::string_view kDialectMark = "\n-- weir dialect 2\n";
-
-thread_local bool in_released_script = false;
+std::string dialect_mark(Dialect dialect) {
+  return dialect == Dialect::v0_1 ? "" : "\n-- weir dialect " + std::to_string(static_cast<int>(dialect)) + "\n";
+}
 
 /// Whether release 6ccb596 accepted this option of a table with any value, and ignored it.
 bool was_ignored(const ast::Option& option) {
@@ -53,6 +52,7 @@ bool is_refused_setting(const ast::Statement& statement) {
   const std::string& key = set->option.key;
   if (key.starts_with("table.exec.emit.early-fire.")) return true;
   CompiledJob job;
+  job.dialect = Dialect::v0_1;
   int64_t idle_timeout_ms = 0;
   return (key == "state.backend.type" || key == "parallelism.default" || key.ends_with(".path")) &&
          !apply_setting(set->option, job, idle_timeout_ms);
@@ -116,17 +116,17 @@ std::vector<std::string> drop_ignored_settings(const std::vector<Token>& tokens,
 
 Result<CompiledJob> compile_as_second_release(std::string_view script) {
   TRY_ASSIGN(const std::vector<Token> tokens, tokenize(script));
-  TRY_ASSIGN(std::vector<ast::Statement> statements, Parser(tokens).script());
+  TRY_ASSIGN(std::vector<ast::Statement> statements, Parser(tokens, Dialect::v0_1).script());
   std::vector<std::string> warnings = drop_ignored_settings(tokens, statements);
-  TRY_ASSIGN(CompiledJob job, ScriptBinder().run(script, statements));
-  if (job.purpose != ScriptPurpose::job) return compile(script);  // for its error
+  TRY_ASSIGN(CompiledJob job, ScriptBinder(Dialect::v0_1).run(script, statements));
+  if (job.purpose != ScriptPurpose::job) return compile(script, Dialect::v0_1);  // for its error
   job.warnings.insert(job.warnings.end(), warnings.begin(), warnings.end());
   return job;
 }
 
 Result<CompiledJob> compile_as_first_release(std::string_view script) {
   TRY_ASSIGN(const std::vector<Token> tokens, tokenize(script));
-  TRY_ASSIGN(std::vector<ast::Statement> statements, Parser(without_hints(tokens)).script());
+  TRY_ASSIGN(std::vector<ast::Statement> statements, Parser(without_hints(tokens), Dialect::v0_1).script());
   std::vector<std::string> warnings = drop_ignored_settings(tokens, statements);
   warnings.emplace_back(
       "Some options, settings or hints of the script have no effect on this job, because the release that started it "
@@ -141,7 +141,7 @@ Result<CompiledJob> compile_as_first_release(std::string_view script) {
     if (std::erase_if(table->options, option_named("json.fail-on-missing-field", "true")) > 0)
       needs_all_fields.insert(table->name.text);
   }
-  TRY_ASSIGN(CompiledJob job, ScriptBinder().run(script, statements));
+  TRY_ASSIGN(CompiledJob job, ScriptBinder(Dialect::v0_1).run(script, statements));
   for (InputPlan& input : job.inputs)
     if (auto* json = std::get_if<JsonFormat>(&input.table.format))
       json->fail_on_missing_field = needs_all_fields.contains(input.table.name);
@@ -158,24 +158,28 @@ Result<CompiledJob> compile_released(std::string_view script) {
 
 }  // namespace
 
-std::string script_to_store(std::string_view script) { return std::string(script).append(kDialectMark); }
+std::string script_to_store(std::string_view script, Dialect dialect) {
+  return std::string(script).append(dialect_mark(dialect));
+}
+
+Dialect marked_dialect(std::string_view stored) {
+  for (const Dialect dialect : {Dialect::v0_2, Dialect::v0_3})
+    if (stored.ends_with(dialect_mark(dialect))) return dialect;
+  return Dialect::v0_1;
+}
 
 std::string_view script_as_written(std::string_view stored) {
-  if (stored.ends_with(kDialectMark)) stored.remove_suffix(kDialectMark.size());
+  stored.remove_suffix(dialect_mark(marked_dialect(stored)).size());
   return stored;
 }
 
-Result<CompiledJob> compile_stored(std::string_view stored) {
-  const bool released = !stored.ends_with(kDialectMark);
-  in_released_script = released;
-  Result<CompiledJob> job = released ? compile_released(stored) : compile(script_as_written(stored));
-  in_released_script = false;
-  if (!job) return job;
-  job->sql = stored;  // checkpoints have its hash, also those of a host of an older release
-  job->released = released;
+Result<CompiledJob> compile_stored(std::string_view stored) { return compile_stored(stored, marked_dialect(stored)); }
+
+Result<CompiledJob> compile_stored(std::string_view stored, Dialect dialect) {
+  const std::string_view script = script_as_written(stored);
+  Result<CompiledJob> job = dialect == Dialect::v0_1 ? compile_released(script) : compile(script, dialect);
+  if (job) job->sql = stored;  // checkpoints have its hash, also those of a host of an older release
   return job;
 }
-
-bool compiles_released_script() { return in_released_script; }
 
 }  // namespace weir::processor

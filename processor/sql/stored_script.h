@@ -4,6 +4,7 @@
 
 #include "base/util/result.h"
 #include "processor/plan/plan.h"
+#include "processor/sql/dialect.h"
 
 /// The scripts of existing jobs and savepoints. Releases 6ccb596 and 5c46bfa ignored settings, hints and options that
 /// compile() implements or refuses, and a job that they stored has to go on as it began. Later scripts are stored with
@@ -11,12 +12,16 @@
 namespace weir::processor {
 
 /// The text under which a script that compile() has accepted is stored.
-std::string script_to_store(std::string_view script);
+std::string script_to_store(std::string_view script, Dialect dialect = kNewestDialect);
+/// The dialect that the mark names; the first one if there is no mark.
+Dialect marked_dialect(std::string_view stored);
 /// A stored script as its user wrote it.
 std::string_view script_as_written(std::string_view stored);
 
-/// Compiles a stored script. Without the mark, the job is `released`: what its release ignored stays without effect,
-/// and is named in its `warnings`. See also released_script.h. Errors: those of compile().
+/// Compiles a stored script. In the first dialect, what the job's release ignored stays without effect,
+/// and is named in its `warnings`. Errors: those of compile().
+Result<CompiledJob> compile_stored(std::string_view stored, Dialect dialect);
+/// The same in the marked_dialect().
 Result<CompiledJob> compile_stored(std::string_view stored);
 
 }  // namespace weir::processor

@@ -7,7 +7,6 @@
 #include "processor/sql/join_binder.h"
 #include "processor/sql/query_binder.h"
 #include "processor/sql/rank_binder.h"
-#include "processor/sql/released_script.h"
 #include "processor/sql/unnest_binder.h"
 
 namespace weir::processor {
@@ -27,7 +26,7 @@ struct Subquery {
 };
 
 Result<Subquery> bind_subquery(const ast::Expr& e, const Relation& around, Catalog& catalog) {
-  Subquery out{e.at, {}, Correlation(around)};
+  Subquery out{e.at, Relation(catalog.dialect()), Correlation(around)};
   TRY_ASSIGN(out.rows, bind_select(*e.select, catalog, &out.correlation));
   return out;
 }
@@ -40,7 +39,7 @@ Result<Relation> join_subquery(JoinKind kind, Pairs equal, Relation in, const Su
   JoinSpec spec{query.at, kind};
   const size_t columns = in.columns.size();
   auto compare = [&](Relation::Column mine, size_t theirs, Position at) -> Status {
-    if (!make_comparable(mine.expr, rows.columns[theirs].expr))
+    if (!make_comparable(mine.expr, rows.columns[theirs].expr, in.dialect))
       return type_mismatch(at, "compare", mine.expr->type, rows.columns[theirs].expr->type);
     mine.hidden = true;
     spec.equal.emplace_back(in.columns.size(), theirs);
@@ -107,7 +106,9 @@ Error not_in_of_several(Position at) {
 }
 
 /// Whether EXISTS is true without a look at any row.
-bool surely_exists(const Subquery& query) { return query.correlation.always_has_row && !compiles_released_script(); }
+bool surely_exists(const Subquery& query) {
+  return query.correlation.always_has_row && query.rows.dialect >= Dialect::v0_2;
+}
 
 /// x NOT IN (…) holds if x differs from every value: neither x nor a value may be NULL, unless there are none.
 Result<Relation> join_not_in(Pairs equal, Relation in, const Subquery& query, Catalog& catalog) {
@@ -245,7 +246,7 @@ Result<ExprPtr> in_value(const ast::Expr& e, Asked asked, const Subquery& query,
   TRY_ASSIGN(const size_t match, join_mark(equal, query, in, catalog));
   auto column = [&in](size_t c) { return in.columns[c].expr; };
   if (equal.size() > 1) return column(match);
-  if (!negated && (asked == Asked::whether_true || compiles_released_script()))
+  if (!negated && (asked == Asked::whether_true || in.dialect == Dialect::v0_1))
     return make_call(Op::case_, kBoolean, {is_null(column(x)), make_null(kBoolean), column(match)});
   TRY_ASSIGN(const size_t any_null, join_mark({}, only_nulls(query, equal[0].second), in, catalog));
   const ExprPtr unknown = make_call(Op::or_, kBoolean, {column(any_null), is_null(column(x))});
@@ -268,8 +269,8 @@ Result<ExprPtr> scalar_value(const ast::Expr& e, Subquery query, Relation& in, C
   const ast::Expr* item = e.select->items[0].expr.get();
   const bool is_count = item != nullptr && item->kind == ExprKind::call && item->text == "COUNT";
   // A row without partners has no group in the subquery, and gets what the aggregates make of no rows.
-  const bool mends = compiles_released_script() ? is_count && !e.select->grouped && !e.select->having
-                                                : c.always_has_row;
+  const bool mends = in.dialect == Dialect::v0_1 ? is_count && !e.select->grouped && !e.select->having
+                                                 : c.always_has_row;
   const ExprPtr otherwise = is_count ? make_integer(0, kBigint) : c.of_no_rows;
   if (c.keys.empty() || !mends || (otherwise && is_null_by_operand(*otherwise))) {
     TRY(join_one({}, std::move(query), is_unique, in, catalog));
@@ -367,7 +368,7 @@ Result<Relation> bind_lateral(const ast::Join& join, Relation in, Catalog& catal
   if (join.kind != ast::JoinKind::inner && join.kind != ast::JoinKind::left)
     return sql_error(join.at,
                      "a LATERAL subquery is joined with a comma, with CROSS JOIN, or with LEFT JOIN … ON TRUE");
-  Subquery query{join.at, {}, Correlation(in)};
+  Subquery query{join.at, Relation(catalog.dialect()), Correlation(in)};
   TRY_ASSIGN(query.rows, bind_select(*join.with->subquery, catalog, &query.correlation));
   const std::vector<const ast::Expr*>& others = query.correlation.others;
   if (!others.empty() && join.with->subquery->distinct)
@@ -383,7 +384,7 @@ Result<Relation> bind_lateral(const ast::Join& join, Relation in, Catalog& catal
   Correlation& c = query.correlation;
   const ExprPtr otherwise = c.of_no_rows;
   if (c.selected != 1 || c.keys.empty() || !c.always_has_row || !otherwise || otherwise->op == Op::row ||
-      is_null_by_operand(*otherwise) || compiles_released_script())
+      is_null_by_operand(*otherwise) || in.dialect == Dialect::v0_1)
     return join_subquery(JoinKind::left, {}, std::move(in), query, catalog);
   columns.insert(columns.begin() + 1, {"", make_integer(1, kBoolean)});
   ++c.selected;

@@ -4,7 +4,6 @@
 #include "processor/plan/values.h"
 #include "processor/sql/datagen_binder.h"
 #include "processor/sql/expr_binder.h"
-#include "processor/sql/released_script.h"
 #include "processor/sql/script_binder.h"
 #include "processor/sql/script_limits.h"
 #include "processor/sql/table_options.h"
@@ -34,7 +33,7 @@ Result<ExprPtr> bind_event_metadata(const ast::Name& key, Envelope envelope, Tab
 Result<Relation> ScriptBinder::relation(const ast::TableName& name) {
   if (job_.nodes.size() > kStepsMax)
     return sql_error(name.at, "the script needs more than " + std::to_string(kStepsMax) + " steps");
-  if (columns_read_ > kColumnsReadMax && !compiles_released_script())
+  if (columns_read_ > kColumnsReadMax && job_.dialect >= Dialect::v0_2)
     return sql_error(name.at, "the queries of the script read more than " + std::to_string(kColumnsReadMax) +
                                   " columns in all; split it into several jobs");
   for (const auto& [n, view] : views_) {
@@ -63,7 +62,7 @@ Relation ScriptBinder::single_row() {
   one.source.bounded = BoundedMode::latest;
   TableColumn& column = one.columns.emplace_back();
   column.name = "n", column.type = kInt, column.number = 0;
-  Relation row;
+  Relation row(job_.dialect);
   row.columns.push_back({column.name, column_value(column, 0)});
   const int t = add_table(std::move(one), std::move(row), {});
   dropped_.emplace(t, "VALUES");
@@ -98,7 +97,7 @@ Result<int> ScriptBinder::table_with(int table, const ast::TableName& name) {
   std::vector<ast::Option> options = override_options(options_[t], name.hints);
   Table changed;
   changed.name = tables_[t].name;
-  TRY(apply_table_options(name, options, changed));
+  TRY(apply_table_options(name, options, changed, job_.dialect));
   changed.columns = tables_[t].columns;
   changed.time_column = tables_[t].time_column;
   changed.time = tables_[t].time;
@@ -110,7 +109,7 @@ Result<int> ScriptBinder::table_with(int table, const ast::TableName& name) {
                      "OPTIONS cannot switch to or from 'datagen' or a format of change events; declare another table");
   if (changed.generated) TRY(bind_datagen(name, declaration->second.columns, options, changed));
   TRY(take_key(name, {}, changed));
-  TRY(check_formats(name, changed));
+  TRY(check_formats(name, changed, job_.dialect));
   return add_table(std::move(changed), relations_[t], std::move(options));
 }
 
@@ -198,8 +197,8 @@ Status ScriptBinder::create_table(const ast::CreateTable& statement) {
   const ast::Name& table_name = statement.name;
   Table t;
   t.name = table_name.text;
-  TRY(apply_table_options(table_name, from.options, t));
-  Relation r;
+  TRY(apply_table_options(table_name, from.options, t, job_.dialect));
+  Relation r(job_.dialect);
   int next_number = static_cast<int>(from.columns.size()) + (t.generated ? 1 : 0);
   // Physical columns first: computed ones may refer to any of them.
   for (const ast::Column* declared : from.columns) {
@@ -255,7 +254,7 @@ Status ScriptBinder::create_table(const ast::CreateTable& statement) {
   }
   TRY(take_key(table_name, from.primary_key, t));
   if (t.generated) TRY(bind_datagen(table_name, from.columns, from.options, t));
-  TRY(check_formats(table_name, t));
+  TRY(check_formats(table_name, t, job_.dialect));
   if (from.watermark_column) TRY(watermark(from, t, r));
   add_table(std::move(t), std::move(r), from.options);
   declarations_.emplace(table_name.text, from);
@@ -284,8 +283,8 @@ Status ScriptBinder::create_table_as(const ast::CreateTable& from) {
   TRY_ASSIGN(Relation query, bind_select(*from.as, *this));
   Table t;
   t.name = from.name.text;
-  TRY(apply_table_options(from.name, from.options, t));
-  Relation r;
+  TRY(apply_table_options(from.name, from.options, t, job_.dialect));
+  Relation r(job_.dialect);
   std::vector<size_t> given;
   for (const Relation::Column& c : query.columns) {
     if (c.expr && c.expr->type.kind == TypeKind::null)
@@ -299,7 +298,7 @@ Status ScriptBinder::create_table_as(const ast::CreateTable& from) {
     if (!has_column(t, key.text))
       return sql_error(key.at, "unknown column `" + key.text + "`" + name_hint(key.text, r.names()));
   TRY(take_key(from.name, from.primary_key, t));
-  TRY(check_formats(from.name, t));
+  TRY(check_formats(from.name, t, job_.dialect));
   const int table = add_table(std::move(t), std::move(r), from.options);
   return write({*from.as, from.name, tables_[static_cast<size_t>(table)], given}, std::move(query));
 }

@@ -10,7 +10,6 @@
 #include "processor/formats/avro/avro_format.h"
 #include "processor/formats/raw/raw_format.h"
 #include "processor/sql/outside_options.h"
-#include "processor/sql/released_script.h"
 
 namespace weir::processor {
 
@@ -148,9 +147,9 @@ bool is_connection_property(std::string_view key) {
 /// properties.*: settings of Flink's Kafka client. A job has no such client: it reads and writes inside the cluster.
 /// They are accepted, so that a script runs on both, unless they would change what is read or written. Kafka's clients
 /// accept names that they do not know, too.
-Status check_property(const ast::Option& o, std::string_view property) {
+Status check_property(const ast::Option& o, std::string_view property, Dialect dialect) {
   // Only release 6ccb596 took the others, and compile_stored() knows that release by its script being refused.
-  if (compiles_released_script() && !is_connection_property(property) && property != "isolation.level")
+  if (dialect == Dialect::v0_1 && !is_connection_property(property) && property != "isolation.level")
     return sql_error(o.key_at, "option '" + o.key + "' has no effect");
   if (property == "isolation.level" && !equals_ignore_case(o.value, "read_committed"))
     return sql_error(
@@ -169,9 +168,10 @@ Status check_property(const ast::Option& o, std::string_view property) {
                                                : "remove it"));
 }
 
-Status check_known(const ast::Option& o) {
+Status check_known(const ast::Option& o, Dialect dialect) {
   constexpr std::string_view kProperties = "properties.";
-  if (o.key.starts_with(kProperties)) return check_property(o, std::string_view(o.key).substr(kProperties.size()));
+  if (o.key.starts_with(kProperties))
+    return check_property(o, std::string_view(o.key).substr(kProperties.size()), dialect);
   std::vector<std::string> names;
   const std::string_view format = format_option(o.key);
   const std::string part = o.key.substr(0, o.key.size() - format.size());
@@ -311,7 +311,8 @@ Status apply_avro(const ast::Option& o, std::string_view key, AvroFormat& f) {
 }
 
 /// The format that `part` of the records has, 'key.' or 'value.', with its options; nullopt if none is named.
-Result<std::optional<Format>> bind_format(const std::vector<ast::Option>& options, std::string_view part) {
+Result<std::optional<Format>> bind_format(const std::vector<ast::Option>& options, std::string_view part,
+                                          Dialect dialect) {
   std::optional<Format> out;
   std::string name;
   for (const ast::Option& o : options) {
@@ -320,7 +321,7 @@ Result<std::optional<Format>> bind_format(const std::vector<ast::Option>& option
     if (name == "json")
       out = JsonFormat{};
     else if (name == "csv")
-      out = CsvFormat{.short_decimals = compiles_released_script(), .quotes_decimals = compiles_released_script()};
+      out = CsvFormat{.short_decimals = dialect == Dialect::v0_1, .quotes_decimals = dialect == Dialect::v0_1};
     else if (name == "avro")
       out = AvroFormat{};
     else if (name == "raw")
@@ -381,7 +382,7 @@ bool is_topic_name(const std::string& name) {
   return !name.empty() && name.size() <= 249 && name.find_first_not_of(kAllowed) == std::string::npos;
 }
 
-Status apply(const ast::Option& o, Table& t, bool& connector) {
+Status apply(const ast::Option& o, Table& t, bool& connector, Dialect dialect) {
   std::string_view key = o.key;
   if (key == "connector") {
     connector = true;
@@ -458,7 +459,7 @@ Status apply(const ast::Option& o, Table& t, bool& connector) {
     if (!t.value_has_key && !equals_ignore_case(o.value, "EXCEPT_KEY")) return bad_value(o, {"ALL", "EXCEPT_KEY"});
   } else if (key == "sink.partitioner") {
     // Release 6ccb596 ignored it, and a job's rows have to stay in their partitions: see compile_stored().
-    if (o.value != "default" && compiles_released_script()) return bad_value(o, {"default"});
+    if (o.value != "default" && dialect == Dialect::v0_1) return bad_value(o, {"default"});
     if (o.value == "round-robin")
       t.partitioner = Partitioner::round_robin;
     else if (o.value == "fixed")
@@ -579,7 +580,8 @@ std::vector<ast::Option> override_options(std::vector<ast::Option> options, cons
   return options;
 }
 
-Status apply_table_options(const ast::Name& name, const std::vector<ast::Option>& options, Table& table) {
+Status apply_table_options(const ast::Name& name, const std::vector<ast::Option>& options, Table& table,
+                           Dialect dialect) {
   for (const ast::Option& o : options)
     if (const OutsideConnector* outside = o.key == "connector" ? find_outside_connector(o.value) : nullptr)
       return apply_outside_options(name, *outside, options, table);
@@ -589,16 +591,16 @@ Status apply_table_options(const ast::Name& name, const std::vector<ast::Option>
   }
   bool connector = false;
   for (const ast::Option& o : options) {
-    TRY(check_known(o));
-    TRY(apply(o, table, connector));
+    TRY(check_known(o, dialect));
+    TRY(apply(o, table, connector, dialect));
   }
   auto incomplete = [&](const std::string& what) { return sql_error(name.at, what); };
   if (!connector) return incomplete("table `" + table.name + "` needs 'connector' = 'kafka'");
   if (table.topic.empty()) return incomplete("table `" + table.name + "` needs 'topic' = '…'");
-  TRY_ASSIGN(std::optional<Format> format, bind_format(options, "value."));
+  TRY_ASSIGN(std::optional<Format> format, bind_format(options, "value.", dialect));
   if (!format) return incomplete("table `" + table.name + "` needs 'format' = 'json'");
   table.format = std::move(*format);
-  TRY_ASSIGN(table.key_format, bind_format(options, "key."));
+  TRY_ASSIGN(table.key_format, bind_format(options, "key.", dialect));
   if (table.upsert) {
     if (!table.key_format) return incomplete("'connector' = 'upsert-kafka' needs 'key.format' = 'json'");
     if (table.envelope() != Envelope::none)
@@ -635,8 +637,8 @@ Status apply_table_options(const ast::Name& name, const std::vector<ast::Option>
   return {};
 }
 
-Status check_formats(const ast::Name& name, const Table& table) {
-  if (table.outside && !compiles_released_script())
+Status check_formats(const ast::Name& name, const Table& table, Dialect dialect) {
+  if (table.outside && dialect >= Dialect::v0_2)
     if (const std::string why = outside_table_refusal(table); !why.empty())
       return sql_error(name.at, "table `" + table.name + "`: " + why);
   std::vector<std::string> names;

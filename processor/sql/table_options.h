@@ -8,6 +8,7 @@
 #include "processor/plan/refused_rows.h"
 #include "processor/plan/table.h"
 #include "processor/sql/ast.h"
+#include "processor/sql/dialect.h"
 
 namespace weir::processor {
 
@@ -19,9 +20,10 @@ inline constexpr const char* kScanDelay = "scan.delay";
 
 /// Applies the options of WITH (…) to the table. Every option takes effect or is rejected: an unknown one with the
 /// nearest known name, one of Flink's that is not supported with the reason.
-Status apply_table_options(const ast::Name& name, const std::vector<ast::Option>& options, Table& table);
+Status apply_table_options(const ast::Name& name, const std::vector<ast::Option>& options, Table& table,
+                           Dialect dialect);
 /// Checks what the formats demand of the columns: that the key's exist, and that each has a type that the format knows.
-Status check_formats(const ast::Name& name, const Table& table);
+Status check_formats(const ast::Name& name, const Table& table, Dialect dialect);
 /// The options of a table, overridden by those of a hint.
 std::vector<ast::Option> override_options(std::vector<ast::Option> options, const std::vector<ast::Option>& hints);
 /// The supported options for docs/sql.md, those of the formats last.

@@ -96,7 +96,8 @@ Result<Relation> bind_temporal_join(const ast::Join& join, const ast::Expr* wher
   JoinConditions binder(plain, left_columns);
   RelationScope scope(plain);
   TRY_ASSIGN(ExprPtr rest, bind_on(join, binder, scope));
-  for (auto [l, r] : common) binder.take(equality(out.columns[l].expr, out.columns[left.columns.size() + r].expr));
+  for (auto [l, r] : common)
+    binder.take(equality(out.columns[l].expr, out.columns[left.columns.size() + r].expr, out.dialect));
 
   TemporalJoinNode step{static_cast<JoinKind>(join.kind), left_columns, {}, {}};
   step.time[0] = out.columns[time_column].expr;
@@ -118,7 +119,8 @@ Result<Relation> bind_temporal_join(const ast::Join& join, const ast::Expr* wher
   }
   // Other columns are compared with those of the version that was found.
   for (size_t k = 0; k < binder.keys[0].size(); ++k)
-    rest = both(rest, equality(binder.keys[0][k], shifted(binder.keys[1][k], static_cast<int>(left_columns))));
+    rest = both(rest,
+                equality(binder.keys[0][k], shifted(binder.keys[1][k], static_cast<int>(left_columns)), out.dialect));
   if (join.kind == ast::JoinKind::inner) out.filter = std::exchange(rest, nullptr);
   for (size_t c = 0; c < out.columns.size(); ++c) {
     Relation::Column& column = out.columns[c];

@@ -8,7 +8,6 @@
 #include "processor/sql/coercion.h"
 #include "processor/sql/expr_binder.h"
 #include "processor/sql/other_dialects.h"
-#include "processor/sql/released_script.h"
 #include "processor/sql/row_array.h"
 
 namespace weir::processor {
@@ -282,9 +281,9 @@ Type as_decimal(Type t) {
   return {TypeKind::decimal, digits, 0};
 }
 
-ExprPtr make_fraction(const std::string& text) {
+ExprPtr make_fraction(const std::string& text, Dialect dialect) {
   const ExprPtr real = make_real(parse_double(text).value_or(0));
-  if (compiles_released_script()) {
+  if (dialect == Dialect::v0_1) {
     auto e = std::make_shared<Expr>(*real);
     e->text = text;
     return e;

@@ -6,6 +6,7 @@
 #include "processor/expr/expr.h"
 #include "processor/plan/table.h"
 #include "processor/sql/ast.h"
+#include "processor/sql/dialect.h"
 
 /// Types as scripts write them, and the conversions of DATE, TIME, DECIMAL, BYTES, ROW, ARRAY and MAP.
 namespace weir::processor {
@@ -32,7 +33,7 @@ Result<ExprPtr> convert_to_column(ExprPtr value, const TableColumn& column, bool
 
 /// A number with a point or an exponent: a DECIMAL with the digits that are written, or with an exponent a DOUBLE. In a
 /// released script it is always a DOUBLE, which exact_number() turns into a DECIMAL beside another one.
-ExprPtr make_fraction(const std::string& text);
+ExprPtr make_fraction(const std::string& text, Dialect dialect);
 /// The DECIMAL that holds every value of an exact number's type.
 Type as_decimal(Type t);
 /// An exact number as a DECIMAL; null for any other value.

@@ -66,7 +66,7 @@ Result<Relation> repeat_for_values(const ast::From& with, Relation in, Catalog& 
     return sql_error(with.at, "VALUES takes up to " + std::to_string(kValuesMax) + " rows; `weir produce` writes more");
   materialize(in, catalog);
   // Each row is repeated for the elements of ARRAY[1, 2, …], which choose the values.
-  CallSite numbers{"ARRAY", with.at, {}, {}, {}};
+  CallSite numbers{in.dialect, "ARRAY", with.at, {}, {}, {}};
   for (size_t r = 1; r <= with.values.size(); ++r) {
     numbers.args.push_back(make_integer(static_cast<int64_t>(r), kInt));
     numbers.args_at.push_back(with.at);
@@ -76,7 +76,7 @@ Result<Relation> repeat_for_values(const ast::From& with, Relation in, Catalog& 
   std::vector<Type> types = catalog.node(in.node).types;
   const ExprPtr number = make_column(static_cast<int>(types.size()) + 1, kInt);
   types.insert(types.end(), {kString, kInt, kInt});
-  const Relation nothing;
+  const Relation nothing(in.dialect);
   RelationScope constants(nothing);
   std::vector<Relation::Column> added;
   for (size_t c = 0; c < with.values[0].size(); ++c) {
@@ -92,7 +92,7 @@ Result<Relation> repeat_for_values(const ast::From& with, Relation in, Catalog& 
     }
     values.push_back(cases.size());
     cases.push_back(make_null(Type{}));
-    TRY_ASSIGN(const Type type, unify(cases, values, with.at));
+    TRY_ASSIGN(const Type type, unify(cases, values, with.at, in.dialect));
     added.push_back({"EXPR$" + std::to_string(c), make_call(Op::case_, type, std::move(cases))});
   }
   TRY(rename_columns(with, added));

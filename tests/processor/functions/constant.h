@@ -12,6 +12,7 @@ namespace weir::processor {
 inline std::string constant(const std::string& expression, const char* zone = "UTC") {
   struct NoColumns : Scope {
     Result<ExprPtr> resolve(const ast::Expr&) override { return ExprPtr{}; }
+    Dialect dialect() const override { return kNewestDialect; }
   } scope;
   auto script = parse_script("INSERT INTO t SELECT CAST(" + expression + " AS STRING) FROM t");
   if (!script) return "error: " + script.error().detail;

@@ -14,7 +14,7 @@ Result<Table> table_with(std::vector<std::pair<std::string, std::string>> more) 
   for (auto& [key, value] : more) options.push_back({key, value, {}, {}});
   Table t;
   t.name = "t";
-  TRY(apply_table_options({"t", {}}, options, t));
+  TRY(apply_table_options({"t", {}}, options, t, kNewestDialect));
   return t;
 }
 std::string error_of(const std::string& key, const std::string& value) {
