@@ -32,6 +32,17 @@ std::optional<NeededRight> first_missing(const Access& access, const auth::Right
 
 std::string owner_mark(std::string_view comment) { return fmt::format("\n{} weir owner ", comment); }
 
+constexpr std::string_view kClusterOwner = "cluster";
+
+/// What follows the mark, if the last line is an owner's comment.
+std::optional<std::string_view> commented_owner(std::string_view text, std::string_view comment) {
+  const std::string mark = owner_mark(comment);
+  const size_t line = text.rfind('\n');
+  if (line == std::string_view::npos || !text.substr(line).starts_with(mark)) return std::nullopt;
+  const std::string_view field = text.substr(line + mark.size());
+  return field == kClusterOwner || field.starts_with("principal=") ? std::optional(field) : std::nullopt;
+}
+
 }  // namespace
 
 Status Access::require(const auth::Rights& rights, const Node* node) const {
@@ -49,10 +60,10 @@ std::optional<Owner> owner_for(const auth::Rights& rights, Access access) {
   return who ? std::optional(Owner{*who, std::move(access)}) : std::nullopt;
 }
 
-std::string with_owner(std::string text, const std::optional<Owner>& owner, std::string_view comment) {
-  if (!owner) return text;
-  text += fmt::format("{}principal={}&host={}", owner_mark(comment), url_encoded(owner->who.principal),
-                      url_encoded(owner->who.host));
+std::string owner_field(const std::optional<Owner>& owner) {
+  if (!owner) return std::string(kClusterOwner);
+  std::string text = fmt::format("principal={}&host={}", url_encoded(owner->who.principal),
+                                 url_encoded(owner->who.host));
   const auto add = [&](const char* key, const std::set<std::string>& names) {
     for (const std::string& name : names) text += fmt::format("&{}={}", key, url_encoded(name));
   };
@@ -62,20 +73,30 @@ std::string with_owner(std::string text, const std::optional<Owner>& owner, std:
   return text;
 }
 
-std::optional<Owner> take_owner(std::string& text, std::string_view comment) {
-  const std::string mark = owner_mark(comment);
-  const size_t line = text.rfind('\n');
-  if (line == std::string::npos || !std::string_view(text).substr(line).starts_with(mark + "principal="))
-    return std::nullopt;
+std::optional<Owner> owner_of_field(std::string_view field) {
+  if (field == kClusterOwner) return std::nullopt;
   Owner owner;
-  for (const auto& [key, value] : query_parameters(std::string_view(text).substr(line + mark.size()))) {
+  for (const auto& [key, value] : query_parameters(field)) {
     if (key == "principal") owner.who.principal = value;
     if (key == "host") owner.who.host = value;
     if (key == "reads") owner.access.reads.insert(value);
     if (key == "writes") owner.access.writes.insert(value);
     if (key == "uses") owner.access.uses.insert(value);
   }
-  text.resize(line);
+  return owner;
+}
+
+std::string with_owner(std::string text, const std::optional<Owner>& owner, std::string_view comment) {
+  // The cluster is named only to keep a comment of the user's from being the last line.
+  if (owner || commented_owner(text, comment)) text += owner_mark(comment) + owner_field(owner);
+  return text;
+}
+
+std::optional<Owner> take_owner(std::string& text, std::string_view comment) {
+  const std::optional<std::string_view> field = commented_owner(text, comment);
+  if (!field) return std::nullopt;
+  std::optional<Owner> owner = owner_of_field(*field);
+  text.resize(text.rfind('\n'));
   return owner;
 }
 

@@ -33,8 +33,14 @@ inline auth::Rights rights_of(const Node& node, const std::optional<Owner>& owne
   return owner ? auth::Rights(node.authority, owner->who) : auth::Rights();
 }
 
-/// An owner is stored as a comment in the last line of its script or file, because nodes and commands of every release
-/// pass that text on unchanged. They would drop a field of the record, and the job would then belong to the cluster.
+/// An owner as the field or header of a record, from kFieldsLevel on. The text beside such a field is never searched
+/// for a comment.
+std::string owner_field(const std::optional<Owner>& owner);
+/// What cannot be read belongs to the anonymous user, never to the cluster.
+std::optional<Owner> owner_of_field(std::string_view field);
+
+/// Below that level, an owner is a comment in the last line of its script or file, because older nodes pass that text
+/// on unchanged. They would drop a field, and the job would then belong to the cluster.
 inline constexpr std::string_view kSqlComment = "--", kYamlComment = "#";
 std::string with_owner(std::string text, const std::optional<Owner>& owner, std::string_view comment);
 /// Removes what with_owner() has added.

@@ -12,8 +12,6 @@
 namespace weir::broker {
 namespace {
 
-/// Tools leave such topics alone, for example when they mirror or delete all topics.
-
 using Response = wire::MetadataResponse;
 using Topic = Response::MetadataResponseTopic;
 

@@ -11,8 +11,10 @@
 #include "base/util/contain.h"
 #include "base/util/diag.h"
 #include "processor/host/job_rights.h"
+#include "processor/host/script_fields.h"
 #include "processor/sql/parser.h"
 #include "processor/sql/passwords.h"
+#include "processor/sql/settings.h"
 #include "processor/sql/stored_script.h"
 
 namespace weir::processor::host {
@@ -44,7 +46,8 @@ service::Reply job_document(const T& document, int status = 200) {
 ShownScript shown_script(const std::string& stored, std::string shown) {
   const std::string_view written = processor::script_as_written(stored);
   const bool has_passwords = shown != written;
-  return {std::move(shown), has_passwords, written.size() == stored.size()};
+  return {std::move(shown), has_passwords, written.size() == stored.size(),
+          static_cast<int64_t>(marked_dialect(stored))};
 }
 
 SavepointDetails savepoint_details(const std::string& name, const JobSavepoint& s, bool with_script) {
@@ -60,6 +63,15 @@ SavepointDetails savepoint_details(const std::string& name, const JobSavepoint& 
 JobStatus with_true_lag(JobStatus status, const service::Node& node) {
   if (node.ends) status.count_waiting(*node.ends);
   return status;
+}
+
+/// The newest dialect that the sender wants; none if it does not say.
+Result<std::optional<Dialect>> wanted_dialect(const service::Request& request, const NewJob& job) {
+  const std::string number = job.older_rules ? "1" : query_value(request.query, "dialect");
+  if (number.empty()) return std::optional<Dialect>();
+  if (number.size() != 1 || number[0] < '1' || number[0] > '9')
+    return Error(ErrorCode::invalid_request, "job", "'dialect' must be a number from 1 to 9");
+  return std::optional(static_cast<Dialect>(number[0] - '0'));
 }
 
 bool waits_for_verdict(const service::Request& request) { return query_value(request.query, "wait") != "false"; }
@@ -119,7 +131,11 @@ void JobApi::submit(const Request& request, const Respond& respond) {
   if (asked->id.size() > kJobIdBytesMax || url_encoded(asked->id) != asked->id)
     return respond(job_refusal(ErrorCode::invalid_request, "'id' may have up to 64 letters, digits, '-' and '_'"));
   if (node_.safe_mode) return respond(refusal_in_safe_mode(node_.node_id()));
-  JobDefinition job{asked->id, asked->name, asked->older_rules ? asked->sql : processor::script_to_store(asked->sql)};
+  const auto wanted = wanted_dialect(request, *asked);
+  if (!wanted) return respond(service::error_reply(wanted.error()));
+  // The job may move to any node with its state.
+  const Dialect dialect = std::min(wanted->value_or(kNewestDialect), dialect_at(node_.weir_version()));
+  JobDefinition job{asked->id, asked->name, marked_script(asked->sql, dialect)};
   job.created_ms = node_.runtime.wall_now();
   if (job.id.empty()) {
     const uint64_t high = node_.runtime.random().next(), low = node_.runtime.random().next();
@@ -134,7 +150,7 @@ void JobApi::submit(const Request& request, const Respond& respond) {
   for (const auto& [name, known] : table_.jobs()) {
     if (known.definition.id != job.id) continue;
     if (!rights.unlimited() && scope_of(known.definition.owner).owner != sender) return id_is_taken();
-    if (known.definition.sql == job.sql && (job.name.empty() || job.name == name))
+    if (script_as_written(known.definition.sql) == script_as_written(job.sql) && (job.name.empty() || job.name == name))
       return await_start(known.definition, rights, waits, respond);
     return respond(job_refusal(ErrorCode::already_exists, "job " + name + " has this id; leave 'id' out"));
   }
@@ -154,11 +170,30 @@ void JobApi::submit(const Request& request, const Respond& respond) {
     for (const Respond& each : open->responses) each(reply);
     submissions_.erase(open);
   };
-  scripts_.check(job.sql, [this, job, rights, waits, finish](const Result<ScriptPtr>& script) mutable {
+  compile(job, *wanted, rights, waits, finish);
+}
+
+void JobApi::compile(const JobDefinition& submitted, std::optional<Dialect> wanted, const auth::Rights& rights,
+                     bool waits, const Respond& finish) {
+  scripts_.check(submitted.sql, [this, job = submitted, wanted, rights, waits,
+                                 finish](const Result<ScriptPtr>& script) mutable {
+    const Dialect dialect = marked_dialect(job.sql);
+    const bool held_back = dialect < std::min(wanted.value_or(kNewestDialect), kNewestDialect);
+    constexpr const char* kHeldBack = " (a node has an older release, whose rules hold until all nodes are upgraded)";
     if (!script) {
       const Error& why = script.error();
       const std::string text = processor::hide_url_passwords(why.detail.empty() ? why.message() : why.detail);
-      return finish(job_refusal(ErrorCode::invalid_argument, text));
+      return finish(job_refusal(ErrorCode::invalid_argument, text + (held_back ? kHeldBack : "")));
+    }
+    const CompiledJob& plan = *(*script)->job;
+    if (held_back && plan.released && !plan.warnings.empty())
+      return finish(job_refusal(ErrorCode::invalid_argument, plan.warnings[0] + kHeldBack));
+    // Callers that were written for release 0.2.0 expect its savepoints to fit.
+    if (const auto from = table_.savepoints().find(savepoint_of(plan));
+        !wanted && dialect > Dialect::v0_2 && from != table_.savepoints().end() &&
+        marked_dialect(from->second.sql) == Dialect::v0_2) {
+      job.sql = script_to_store(script_as_written(job.sql), Dialect::v0_2);
+      return compile(job, Dialect::v0_2, rights, waits, finish);
     }
     if (const Status admitted = admit(job, **script, rights); !admitted)
       return finish(service::error_reply(admitted.error()));
@@ -196,7 +231,7 @@ void JobApi::store(const JobDefinition& job, const auth::Rights& rights, bool wa
     storing_.erase(name);
     respond(reply);
   };
-  write(record_of(job), failed, [=, this] {
+  write(record_of(job, node_.weir_version()), failed, [=, this] {
     storing_.erase(job.name);
     await_start(job, rights, waits, respond);
   });
@@ -229,7 +264,7 @@ void JobApi::await_start(const JobDefinition& job, const auth::Rights& rights, b
 void JobApi::pause(const Request& request, const Respond& respond) {
   const auto job = find(request.names[0], request);
   if (!job) return respond(service::error_reply(job.error()));
-  change(request, record_of(paused(*job)), "Job " + job->name + " is pausing.", respond);
+  change(request, record_of(paused(*job), node_.weir_version()), "Job " + job->name + " is pausing.", respond);
 }
 
 void JobApi::resume(const Request& request, const Respond& respond) {
@@ -244,7 +279,7 @@ void JobApi::resume(const Request& request, const Respond& respond) {
   }();
   if (!again) return respond(service::error_reply(again.error()));
   if (node_.safe_mode) return respond(refusal_in_safe_mode(node_.node_id()));
-  change(request, record_of(*again), "Job " + again->name + " runs again.", respond);
+  change(request, record_of(*again, node_.weir_version()), "Job " + again->name + " runs again.", respond);
 }
 
 void JobApi::drop(const Request& request, const Respond& respond) {
@@ -278,7 +313,7 @@ void JobApi::take_savepoint(const Request& request, const Respond& respond) {
     asked = old->second;
     asked.next_job = job->name, asked.next_job_id = job->id, asked.error.clear();
   }
-  write(record_of(name, asked), respond, [=, this] { wait(decided, kVerdictTimeout, answer); });
+  write(record_of(name, asked, node_.weir_version()), respond, [=, this] { wait(decided, kVerdictTimeout, answer); });
 }
 
 void JobApi::drop_savepoint(const Request& request, const Respond& respond) {

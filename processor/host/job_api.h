@@ -9,6 +9,7 @@
 #include "base/service/sight.h"
 #include "processor/host/job_messages.h"
 #include "processor/host/job_scripts.h"
+#include "processor/sql/dialect.h"
 
 namespace weir::processor::host {
 
@@ -50,6 +51,8 @@ class JobApi {
   void take_savepoint(const Request& request, const Respond& respond);
   void drop_savepoint(const Request& request, const Respond& respond);
 
+  void compile(const JobDefinition& submitted, std::optional<Dialect> wanted, const auth::Rights& rights, bool waits,
+               const Respond& finish);
   Status admit(JobDefinition& job, const CompiledScript& script, const auth::Rights& rights) const;
   void store(const JobDefinition& job, const auth::Rights& rights, bool waits, const Respond& respond);
   void await_start(const JobDefinition& job, const auth::Rights& rights, bool waits, const Respond& respond);

@@ -7,13 +7,14 @@
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
 #include "base/text/shell_word.h"
+#include "processor/host/script_fields.h"
 
 namespace weir::processor::host {
 
-std::string JobDefinition::to_json() const {
+std::string JobDefinition::to_json(WeirVersion level) const {
   JsonWriter w;
   w.begin_object().field("id", id).field("name", name);
-  w.field("sql", service::with_owner(sql, owner, service::kSqlComment));
+  write_script(w, sql, owner, level);
   w.field("state", paused ? "paused" : "running").field("created_ms", created_ms);
   if (attempt > 0) w.field("attempt", attempt);
   if (revision > 0) w.field("revision", revision);
@@ -27,14 +28,17 @@ std::string JobDefinition::to_json() const {
 Result<JobDefinition> JobDefinition::parse(std::string_view json) {
   JobDefinition d;
   std::string state;
+  ScriptFields script;
   (void)JsonFields::parse(json, JsonFields::Check::none, [&](JsonFields& r) {
-    r.field("id", d.id).field("name", d.name).field("sql", d.sql).field("state", state);
+    script.fields(r);
+    r.field("id", d.id).field("name", d.name).field("state", state);
     r.field("created_ms", d.created_ms).field("attempt", d.attempt).field("revision", d.revision).field("skip", d.skip);
     r.field("ignore_errors", d.ignore_errors).field("skip_lost", d.skip_lost);
     r.field("state_bytes_max", d.state_bytes_max);
   });
   d.paused = state == "paused";
-  d.owner = service::take_owner(d.sql, service::kSqlComment);
+  TRY(script.read(d.sql, d.owner));
+  d.had_fields = script.dialect > 0;
   if (d.id.empty() || d.name.empty() || d.sql.empty())
     return Error(ErrorCode::malformed, "job definition", "id, name and sql are needed");
   return d;

@@ -30,9 +30,11 @@ struct JobDefinition {
   bool ignore_errors = false;             // skips every record that would fail the job
   bool skip_lost = false;                 // continues after records that no longer exist
   int64_t state_bytes_max = 0;            // replaces the script's 'weir.job.state.bytes.max'; 0: it does not
-  std::optional<service::Owner> owner{};  // stored with the script; none: the cluster
+  std::optional<service::Owner> owner{};  // none: the cluster
+  bool had_fields = false;                // it was parsed from a record with fields for dialect and owner
 
-  std::string to_json() const;
+  /// In the form that a cluster at this level stores (script_fields.h).
+  std::string to_json(WeirVersion level = kFirstLevel) const;
   /// Errors: malformed.
   static Result<JobDefinition> parse(std::string_view json);
   /// Whether this is an older state of the same job than `other`.

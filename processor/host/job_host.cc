@@ -100,7 +100,8 @@ void JobHost::on_replayed() {
 /// Corrects what came too late, and takes the savepoints that were requested.
 void JobHost::answer_records() {
   if (!log_->leads()) return;
-  for (const service::StateRecord& record : table_.corrections()) log_->write({record}, [](const Status&) {});
+  for (const service::StateRecord& record : table_.corrections(node_.weir_version()))
+    log_->write({record}, [](const Status&) {});
   store_.take_savepoints([this](const std::string& job) { return scheduler_.checkpoint(job); });
 }
 
@@ -121,7 +122,7 @@ void JobHost::on_resigned() {
 void JobHost::write_state(std::function<void(Status)> done) {
   std::vector<service::StateRecord> records;
   for (const auto& [name, job] : table_.jobs()) {
-    records.push_back(record_of(job.definition));
+    records.push_back(record_of(job.definition, node_.weir_version()));
     if (table_.status(name).id == job.definition.id) records.push_back(record_of(table_.status(name)));
   }
   store_.write_state(std::move(records), done);

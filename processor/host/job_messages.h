@@ -12,7 +12,7 @@ struct NewJob {
   std::string sql;
   std::string name{};        // empty: the script's
   std::string id{};          // empty: a random one. A request that is repeated with its id starts no second job
-  bool older_rules = false;  // the job gets the types and rules of released nodes
+  bool older_rules = false;  // the job gets the first dialect
   template <class V>
   void fields(V& v) const {
     v.field("sql", sql).field("name", name).field("id", id).field("older_rules", older_rules);
@@ -23,9 +23,13 @@ struct NewJob {
 struct ShownScript {
   std::string text;  // with *** for its passwords
   bool has_passwords = false, older_rules = false;
+  int64_t dialect = 0;  // 0: from a node of release 0.2.0
   template <class V>
   void fields(V& v) const {
-    v.field("text", text).field("has_passwords", has_passwords).field("older_rules", older_rules);
+    v.field("text", text)
+        .field("has_passwords", has_passwords)
+        .field("older_rules", older_rules)
+        .field("dialect", dialect);
   }
 };
 

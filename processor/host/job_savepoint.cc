@@ -3,15 +3,16 @@
 #include "base/text/base64.h"
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
+#include "processor/host/script_fields.h"
 
 namespace weir::processor::host {
 
-std::string JobSavepoint::to_json() const {
+std::string JobSavepoint::to_json(WeirVersion level) const {
   std::string encoded;
   append_base64(encoded, checkpoint);
   JsonWriter w;
   w.begin_object().field("job", job).field("id", job_id);
-  if (!sql.empty() || owner) w.field("sql", service::with_owner(sql, owner, service::kSqlComment));
+  if (!sql.empty() || owner) write_script(w, sql, owner, level);
   if (taken_ms > 0) w.field("taken_ms", taken_ms);
   if (!error.empty()) w.field("error", error);
   if (!next_job_id.empty()) w.field("next_job", next_job).field("next_id", next_job_id);
@@ -22,12 +23,14 @@ std::string JobSavepoint::to_json() const {
 Result<JobSavepoint> JobSavepoint::parse(std::string_view json) {
   JobSavepoint s;
   std::string encoded;
+  ScriptFields script;
   (void)JsonFields::parse(json, JsonFields::Check::none, [&](JsonFields& r) {
-    r.field("job", s.job).field("id", s.job_id).field("sql", s.sql).field("error", s.error);
+    script.fields(r);
+    r.field("job", s.job).field("id", s.job_id).field("error", s.error);
     r.field("taken_ms", s.taken_ms).field("checkpoint", encoded);
     r.field("next_job", s.next_job).field("next_id", s.next_job_id);
   });
-  s.owner = service::take_owner(s.sql, service::kSqlComment);
+  TRY(script.read(s.sql, s.owner));
   if (decode_base64(encoded, s.checkpoint) && !s.job.empty() && !s.job_id.empty()) return s;
   return Error(ErrorCode::malformed, "savepoint", "it is not one");
 }

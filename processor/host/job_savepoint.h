@@ -18,14 +18,15 @@ struct JobSavepoint {
   std::string error;       // why it cannot be taken, or replaced
   WallMillis taken_ms = 0;
   std::string next_job{}, next_job_id{};  // whose state is to replace this one, which stays until then
-  std::optional<service::Owner> owner{};  // that of the job, stored with the script
+  std::optional<service::Owner> owner{};  // that of the job
 
   /// What has yet to be taken.
   std::optional<JobSavepoint> wanted() const {
     if (!next_job_id.empty()) return JobSavepoint{.job = next_job, .job_id = next_job_id};
     return checkpoint.empty() && error.empty() ? std::optional(*this) : std::nullopt;
   }
-  std::string to_json() const;
+  /// In the form that a cluster at this level stores (script_fields.h).
+  std::string to_json(WeirVersion level = kFirstLevel) const;
   /// Errors: malformed.
   static Result<JobSavepoint> parse(std::string_view json);
 };

@@ -117,7 +117,7 @@ void JobStore::take_savepoints(const std::function<bool(const std::string& job)>
       JobSavepoint refused = savepoint;
       refused.next_job = refused.next_job_id = "";
       refused.error = there ? "the job has no state yet" : "there is no such job";
-      log_.write({record_of(name, refused)}, [](const Status&) {});
+      log_.write({record_of(name, refused, node_.weir_version())}, [](const Status&) {});
     }
   }
 }
@@ -132,7 +132,7 @@ void JobStore::write_savepoints(const std::string& job_id, ConstBytes checkpoint
     taken.owner = job->definition.owner;
     taken.checkpoint = as_string(checkpoint);
     taken.taken_ms = node_.runtime.wall_now();
-    log_.write({record_of(name, taken)}, [](const Status&) {});
+    log_.write({record_of(name, taken, node_.weir_version())}, [](const Status&) {});
   }
 }
 
@@ -189,7 +189,8 @@ void JobStore::write_state(std::vector<service::StateRecord> records, const std:
   exempt_.rewrite();
   if (auto exempt = exempt_record()) records.insert(records.begin(), std::move(*exempt));
   for (const auto& [id, bytes] : checkpoints_.all()) records.push_back({"checkpoint/" + id, bytes});
-  for (const auto& [name, savepoint] : table_.savepoints()) records.push_back(record_of(name, savepoint));
+  for (const auto& [name, savepoint] : table_.savepoints())
+    records.push_back(record_of(name, savepoint, node_.weir_version()));
   for (const auto& [id, writer] : writers_) records.push_back(writer_record(id, writer));
   // One batch each: two large records together could exceed max.message.bytes.
   const Gather<Status> all(done);

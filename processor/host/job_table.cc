@@ -4,17 +4,30 @@
 #include "processor/sql/stored_script.h"
 
 namespace weir::processor::host {
+namespace {
 
-service::StateRecord record_of(const JobDefinition& job) {
-  return {"job/" + job.name, Buffer::copy_of(as_bytes(job.to_json()))};
+/// Commands of releases 0.1.0 and 0.1.1 pause and resume a job by copying the fields that they know. Returns whether
+/// `copy` had lost its dialect or owner that way.
+bool restore_fields(JobDefinition& copy, const JobDefinition& known) {
+  if (copy.had_fields || copy.id != known.id || !known.sql.starts_with(copy.sql)) return false;
+  if (copy.sql == known.sql && copy.owner == known.owner) return false;
+  copy.sql = known.sql;
+  copy.owner = known.owner;
+  return true;
+}
+
+}  // namespace
+
+service::StateRecord record_of(const JobDefinition& job, WeirVersion level) {
+  return {"job/" + job.name, Buffer::copy_of(as_bytes(job.to_json(level)))};
 }
 
 service::StateRecord record_of(const JobStatus& status) {
   return {"status/" + status.name, Buffer::copy_of(as_bytes(status.to_json()))};
 }
 
-service::StateRecord record_of(const std::string& name, const JobSavepoint& savepoint) {
-  return {"savepoint/" + name, Buffer::copy_of(as_bytes(savepoint.to_json()))};
+service::StateRecord record_of(const std::string& name, const JobSavepoint& savepoint, WeirVersion level) {
+  return {"savepoint/" + name, Buffer::copy_of(as_bytes(savepoint.to_json(level)))};
 }
 
 service::StateRecord drop_record(const std::string& name, const std::string& id) {
@@ -27,7 +40,7 @@ Status JobTable::apply_definition(const std::string& name, const wire::RecordVie
   const Job* now = find(name);
   std::optional<JobDefinition> definition;
   std::string id;
-  bool counts = false;
+  bool counts = false, restored = false;
   Status readable;
   if (!record.value) {
     id = dropped_job(record);
@@ -38,15 +51,15 @@ Status JobTable::apply_definition(const std::string& name, const wire::RecordVie
     definition->name = name;
     id = definition->id;
     counts = !ended_ids_.contains(id) && !(now && definition->older_than(now->definition));
+    restored = now && restore_fields(*definition, now->definition);
   } else {
     readable = parsed.error();
   }
-  if (counts) {
+  if (counts) define(name, std::move(definition));
+  if (counts && !restored)
     outdated_.erase(name);
-    define(name, std::move(definition));
-  } else {
+  else
     outdated_[name] = id;
-  }
   return readable;
 }
 
@@ -95,11 +108,11 @@ void JobTable::clear() {
   scripts_ = scripts;
 }
 
-std::vector<service::StateRecord> JobTable::corrections() const {
+std::vector<service::StateRecord> JobTable::corrections(WeirVersion level) const {
   std::vector<service::StateRecord> records;
   for (const auto& [name, id] : outdated_) {
     const Job* job = find(name);
-    records.push_back(job ? record_of(job->definition) : drop_record(name, id));
+    records.push_back(job ? record_of(job->definition, level) : drop_record(name, id));
   }
   return records;
 }

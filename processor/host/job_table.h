@@ -11,9 +11,9 @@
 namespace weir::processor::host {
 
 /// The records that make a definition, a status or a savepoint the current one.
-service::StateRecord record_of(const JobDefinition& job);
+service::StateRecord record_of(const JobDefinition& job, WeirVersion level);
 service::StateRecord record_of(const JobStatus& status);
-service::StateRecord record_of(const std::string& name, const JobSavepoint& savepoint);
+service::StateRecord record_of(const std::string& name, const JobSavepoint& savepoint, WeirVersion level);
 /// The record that drops a job; any job of the name if `id` is empty.
 service::StateRecord drop_record(const std::string& name, const std::string& id);
 
@@ -39,7 +39,7 @@ class JobTable {
   std::vector<JobDefinition> take_ended() { return std::exchange(ended_, {}); }
   /// The current state of the names whose last record does not count. The leader writes it once more, because
   /// compaction keeps the last record of a key.
-  std::vector<service::StateRecord> corrections() const;
+  std::vector<service::StateRecord> corrections(WeirVersion level) const;
 
   const std::map<std::string, Job>& jobs() const { return jobs_; }
   const Job* find(const std::string& name) const;

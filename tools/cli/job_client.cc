@@ -22,7 +22,9 @@ std::string job_id_query(const JobDetails& job) { return "id=" + url_encoded(job
 }  // namespace
 
 std::string stored_text(const processor::host::ShownScript& script) {
-  return script.older_rules ? script.text : processor::script_to_store(script.text);
+  const auto known = std::clamp<int64_t>(script.dialect, 2, static_cast<int64_t>(processor::kNewestDialect));
+  return script.older_rules ? script.text
+                            : processor::script_to_store(script.text, static_cast<processor::Dialect>(known));
 }
 
 Result<std::string> JobClient::call(const client::RouteCall& call) {
@@ -59,12 +61,14 @@ Result<JobDetails> JobClient::poll(const JobDetails& job) {
   return failed(fmt::format("job {} was dropped or replaced meanwhile", job.name));
 }
 
-Result<JobDetails> JobClient::submit(processor::host::NewJob job) {
+Result<JobDetails> JobClient::submit(processor::host::NewJob job, processor::Dialect dialect) {
+  job.older_rules |= dialect == processor::Dialect::v0_1;  // release 0.2.0 ignores the parameter
   std::random_device device;
   const auto draw = [&] { return uint64_t{device()} << 32 | device(); };
   const uint64_t high = draw(), low = draw();
   job.id = Uuid::from_random(high, low).to_string();
-  const auto body = call({"POST", "/v1/jobs", "wait=false", JsonWriter().value(job).take()});
+  const auto body = call({"POST", "/v1/jobs", fmt::format("wait=false&dialect={}", static_cast<int>(dialect)),
+                          JsonWriter().value(job).take()});
   // The script has compiled here, so a node that refuses it is not a usage error.
   if (body.code() == ErrorCode::invalid_argument)
     return failed(fmt::format("job {} is refused by the cluster: {}", job.name, body.error().detail));

@@ -4,6 +4,7 @@
 
 #include "processor/host/job_definition.h"
 #include "processor/host/job_messages.h"
+#include "processor/sql/dialect.h"
 #include "tools/client/route_call.h"
 
 namespace weir::cli {
@@ -28,7 +29,7 @@ class JobClient {
   Result<JobDetails> poll(const JobDetails& job);
 
   /// Returns when a node has compiled and stored the job.
-  Result<JobDetails> submit(processor::host::NewJob job);
+  Result<JobDetails> submit(processor::host::NewJob job, processor::Dialect dialect = processor::kNewestDialect);
   /// Pauses the job or, with `resume`, resumes it. Returns it as it is then.
   Result<JobDetails> change(const JobDetails& job, const std::optional<processor::host::ResumeOptions>& resume);
   Status drop(const JobDetails& job);

@@ -7,6 +7,7 @@
 
 #include "base/text/printable.h"
 #include "base/text/shell_word.h"
+#include "processor/host/script_fields.h"
 #include "processor/plan/values.h"
 #include "processor/sql/stored_script.h"
 #include "tools/cli/job_client.h"
@@ -19,17 +20,18 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 /// A job may move to any node with its state, so it has the types and rules of the oldest release among them.
-Result<bool> needs_older_rules(client::Client& client, const std::string& script, const processor::CompiledJob& plan) {
-  if (plan.released) return true;
+Result<processor::Dialect> dialect_for(client::Client& client, const std::string& script,
+                                       const processor::CompiledJob& plan) {
   TRY_ASSIGN(const WeirVersion level, client::cluster_level(client));
-  if (level >= kSecurityLevel) return false;
-  const auto older = processor::compile_stored(script);
-  if (!older || !older->warnings.empty())
+  const processor::Dialect dialect = processor::host::dialect_at(level);
+  if (plan.dialect <= dialect) return plan.dialect;
+  const auto older = processor::compile_stored(script, dialect);
+  if (!older || (older->released && !older->warnings.empty()))
     return failed(
         "a node runs an older release, which cannot run this script as it is written; upgrade all nodes first",
         ErrorCode::unsupported_version);
   fmt::print(stderr, "weir: a node runs an older release, so the job keeps the types and rules of that release\n");
-  return true;
+  return dialect;
 }
 
 /// Shows the job's progress on a terminal.
@@ -117,10 +119,9 @@ Result<JobDetails> await(const SubmitOptions& options, JobClient& jobs, JobDetai
 Status submit_job(const SubmitOptions& options, const std::string& script, const processor::CompiledJob& plan) {
   TRY_ASSIGN(client::Client client, connect(options.cluster));
   JobClient jobs(client);
-  TRY_ASSIGN(const bool older_rules, needs_older_rules(client, script, plan));
+  TRY_ASSIGN(const processor::Dialect dialect, dialect_for(client, script, plan));
   TRY_ASSIGN(JobDetails job,
-             jobs.submit(
-                 {.sql = script, .name = options.name.empty() ? plan.name : options.name, .older_rules = older_rules}));
+             jobs.submit({.sql = script, .name = options.name.empty() ? plan.name : options.name}, dialect));
   if (!plan.bounded() && std::ranges::any_of(plan.outputs, [](auto& o) { return o.table.has_connector("print"); }))
     fmt::print(stderr, "weir: printed rows go to the log of the job's node; {}\n",
                runnable(fmt::format("`weir job show {}` has the last ones", shell_word(job.name))));

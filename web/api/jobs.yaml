@@ -25,9 +25,9 @@ paths:
       description: >-
         Starts a job. The body has `sql`, and optionally `name` and an `id` that makes the request safe to repeat. 201: it runs or has finished.
         202: it is stored, and `status.waiting_for` says what it waits for, or it has not started within 20 s. 400: the script is refused. 409: the
-        name is taken. 422: it has failed. With `wait=false`, the response comes once it is stored. Before all nodes are upgraded, add
-        `"older_rules":true`.
-      parameters: [{name: wait, in: query, schema: {type: boolean}}]
+        name is taken. 422: it has failed. With `wait=false`, the response comes once it is stored. The job gets the newest SQL dialect that
+        all nodes have, or dialect 2 if its savepoint has that. `dialect=N` sets the limit instead; `"older_rules":true` means 1.
+      parameters: [{name: wait, in: query, schema: {type: boolean}}, {name: dialect, in: query, schema: {type: integer}}]
       requestBody:
         content:
           application/json:

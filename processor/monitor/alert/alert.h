@@ -68,6 +68,7 @@ struct Outcome {
 struct AlertRecord {
   std::string key;
   std::optional<std::string> value;
+  std::optional<service::Owner> owner{};  // of a rule file, or of the configuration of notifications
 };
 
 }  // namespace weir::processor::alert

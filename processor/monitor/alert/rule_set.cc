@@ -68,11 +68,9 @@ Status RuleSet::replay(const AlertRecord& record) {
   const std::string kind = record.key.substr(0, slash), name = record.key.substr(slash + 1);
   if (kind == "state") return replay_state(name, record.value);
   if (kind == "rules") {
-    std::optional<std::string> text = record.value;
     file_owners_.erase(name);
-    if (const auto owner = text ? service::take_owner(*text, service::kYamlComment) : std::nullopt)
-      file_owners_[name] = owner->who;
-    replay_file(name, text);
+    if (record.value && record.owner) file_owners_[name] = record.owner->who;
+    replay_file(name, record.value);
   } else if (kind == "sources") {
     put_record_text(sources_, name, record.value);
     refresh(name);
@@ -335,9 +333,8 @@ Result<RuleSet::Change> RuleSet::apply(const std::string& file, const std::strin
     }
   }
   Change out;
-  emit("rules/" + file,
-       text.empty() ? std::nullopt : std::optional(service::with_owner(text, owner, service::kYamlComment)),
-       out.records);
+  out.records.push_back({"rules/" + file, text.empty() ? std::nullopt : std::optional(text), owner});
+  (void)replay(out.records.back());
   for (const Former& f : former)
     if (!f.rule.sources.empty()) emit("sources/" + f.rule.id, {}, out.records);
   earlier_.erase(file);

@@ -52,17 +52,21 @@ bool is_garbled(const AlertRecord& record) {
 
 }  // namespace
 
-std::string AlertRequest::to_record() const {
+std::string AlertRequest::to_record(WeirVersion level) const {
   AlertRequest stored = *this;
+  stored.stored_owner = level >= kFieldsLevel ? service::owner_field(owner) : "";
   for (std::string* file : {&stored.notifications, &stored.text})
-    if (!file->empty()) *file = service::with_owner(std::move(*file), owner, service::kYamlComment);
+    if (level < kFieldsLevel && !file->empty())
+      *file = service::with_owner(std::move(*file), owner, service::kYamlComment);
   return to_json(stored);
 }
 
 std::optional<AlertRequest> AlertRequest::of_record(std::string_view json) {
   AlertRequest r;
   if (!from_json(json, r)) return std::nullopt;
-  r.owner = service::take_owner(r.notifications.empty() ? r.text : r.notifications, service::kYamlComment);
+  r.owner = !r.stored_owner.empty()
+                ? service::owner_of_field(r.stored_owner)
+                : service::take_owner(r.notifications.empty() ? r.text : r.notifications, service::kYamlComment);
   return r;
 }
 
@@ -81,9 +85,8 @@ Status AlertDesk::replay(const AlertRecord& record) {
   if (RuleSet::has_records_like(record.key)) return rules_.replay(record);
   if (record.key == kConfigKey) {
     config_text_ = record.value.value_or("");
-    (void)service::take_owner(config_text_, service::kYamlComment);
     if (unread_configs_.size() == kUnreadConfigsMax) unread_configs_.erase(unread_configs_.begin());
-    unread_configs_.push_back(record.value);
+    unread_configs_.push_back(record);
   } else if (record.key.starts_with("retired/")) {
     retired_.erase(record.key);
     if (!record.value) return {};
@@ -106,16 +109,15 @@ void AlertDesk::read_files() {
 
 /// One that cannot be read is skipped, so the one before it stays in force.
 void AlertDesk::read_config() {
-  std::vector<std::optional<std::string>> texts = std::exchange(unread_configs_, {});
+  const std::vector<AlertRecord> texts = std::exchange(unread_configs_, {});
   const std::string* crash = rules_.failure(kConfigKey);
   config_problem_ = crash ? *crash : "";
   if (crash) notifier_.replay({kConfigKey, std::nullopt});
   for (auto text = texts.rbegin(); !crash && text != texts.rend(); ++text) {
     const Status read = rules_.options().run("alert configuration", kConfigCrashKey, [&]() -> Status {
-      auto owner = *text ? service::take_owner(**text, service::kYamlComment) : std::nullopt;
-      if (*text) TRY(NotifyConfig::parse(**text, NotifyConfig::Origin::stored));
-      notifier_.replay({kConfigKey, *text});
-      config_owner_ = std::move(owner);
+      if (text->value) TRY(NotifyConfig::parse(*text->value, NotifyConfig::Origin::stored));
+      notifier_.replay({kConfigKey, text->value});
+      config_owner_ = text->owner;
       return {};
     });
     if (read) break;
@@ -179,8 +181,7 @@ Result<AlertDesk::Decision> AlertDesk::configure(const AlertRequest& request, in
   config_text_ = request.notifications;
   config_owner_ = request.owner;
   for (AlertRecord& record : out.records)
-    if (record.key == kConfigKey)
-      record.value = service::with_owner(config_text_, config_owner_, service::kYamlComment);
+    if (record.key == kConfigKey) record = {kConfigKey, config_text_, config_owner_};
   config_problem_.clear();
   unread_configs_.clear();
   if (rules_.failure(kConfigKey)) rules_.emit(kConfigCrashKey, std::nullopt, out.records);

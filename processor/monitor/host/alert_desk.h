@@ -22,8 +22,9 @@ struct AlertRequest {
   std::string acknowledge, by;            // fingerprint
   std::vector<Alert> alerts;              // reported by other programs
   std::optional<service::Owner> owner{};  // of the file or configuration, with which it is stored
+  std::string stored_owner{};             // `owner` in the record; empty: it is a comment
 
-  std::string to_record() const;
+  std::string to_record(WeirVersion level) const;
   /// None if it is not a JSON object.
   static std::optional<AlertRequest> of_record(std::string_view json);
 
@@ -38,6 +39,7 @@ struct AlertRequest {
     v.field("acknowledge", acknowledge);
     v.field("by", by);
     v.field("alerts", alerts);
+    v.field("owner", stored_owner);
   }
 };
 
@@ -117,7 +119,7 @@ class AlertDesk {
   Status written_;
   std::string config_text_, config_problem_;
   std::optional<service::Owner> config_owner_;
-  std::vector<std::optional<std::string>> unread_configs_;  // the last few
+  std::vector<AlertRecord> unread_configs_;  // the last few
   Notifier notifier_;
 };
 

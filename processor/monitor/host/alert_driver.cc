@@ -242,11 +242,12 @@ void AlertDriver::call(ApiCall call, const Done& done) {
 
 void AlertDriver::submit(ApiReply reply, const Done& done) {
   const std::string key = std::string(kRequestKind) + fingerprint_text(runtime_.random().next());
-  const service::StateRecord record{key, Buffer::copy_of(as_bytes(reply.request->to_record()))};
+  AlertRequest request = *reply.request;
   std::set<std::string> former = rule_names(desk_, reply.request->apply);
   waiting_[key] = {std::move(reply), done, runtime_.now() + kPatience, std::move(former)};
   if (!patience_.armed()) runtime_.arm_in(patience_, kPatience);
-  on_loop([record](AlertHost& host) {
+  on_loop([key, request = std::move(request)](AlertHost& host) {
+    const service::StateRecord record{key, Buffer::copy_of(as_bytes(request.to_record(host.node_.weir_version())))};
     host.log_->request(record, [&host, alive = host.alive_, key = record.key](const Status& written) {
       if (!written && *alive) host.run([key](AlertDriver& d) { d.give_up(key); });
     });

@@ -9,6 +9,7 @@
 #include "base/util/diag.h"
 #include "processor/monitor/alert/faults.h"
 #include "processor/monitor/host/alert_driver.h"
+#include "processor/monitor/host/stored_alerts.h"
 #include "processor/monitor/ingest/telemetry.h"
 
 namespace weir::processor::monitor {
@@ -21,10 +22,6 @@ constexpr uint64_t kAlertsShrinkBytes = 32 << 20;
 /// How long a call waits for this node to catch up with the leader.
 constexpr Duration kCatchUpWait = std::chrono::seconds(3);
 constexpr Duration kAlertsPoll = std::chrono::milliseconds(100);
-
-service::StateRecord state_record(const AlertRecord& r) {
-  return {r.key, r.value ? std::optional(Buffer::copy_of(as_bytes(*r.value))) : std::nullopt};
-}
 
 ApiReply ask_again(ErrorCode code, const std::string& why) { return {503, error_json(error_name(code), why)}; }
 
@@ -157,10 +154,8 @@ Status AlertHost::replay(const wire::RecordView& record, bool) {
   if (term_ != 0 && record.header_count == 0 && !key.starts_with(kRequestKind) && !key.starts_with(kRefusedKind) &&
       !is_mark(key))
     return Error(ErrorCode::invalid_record, "alerts", "only the leader writes such records; use `weir alert` instead");
-  AlertRecord& r = replayed_.emplace_back();
-  r.key = key;
-  if (record.value) r.value = as_string(*record.value);
-  record.value ? (void)(current_[r.key] = Buffer::copy_of(*record.value)) : (void)current_.erase(r.key);
+  const AlertRecord& r = replayed_.emplace_back(alert_record_of(record));
+  r.value ? (void)(current_[r.key] = r) : (void)current_.erase(r.key);
   return {};
 }
 
@@ -173,7 +168,7 @@ void AlertHost::on_replayed() {
 // Writing.
 
 void AlertHost::write(std::vector<service::StateRecord> records, service::StateLog::Done done) {
-  for (service::StateRecord& record : records) record.headers = {{"leader", std::to_string(node_.node_id())}};
+  for (service::StateRecord& record : records) record.headers.emplace_back("leader", std::to_string(node_.node_id()));
   log_->write(records, std::move(done));
 }
 
@@ -181,7 +176,8 @@ void AlertHost::commit(uint64_t term, Notifier::Decision decision) {
   if (term != term_) return;
   if (alert_faults().notified_before_record) send(term, std::exchange(decision.notifications, {}));
   std::vector<service::StateRecord> records;
-  std::ranges::transform(decision.records, std::back_inserter(records), state_record);
+  std::ranges::transform(decision.records, std::back_inserter(records),
+                         [level = node_.weir_version()](const AlertRecord& r) { return state_record(r, level); });
   write(std::move(records),
         [this, alive = alive_, term, all = std::move(decision.notifications)](Status written) mutable {
           if (!*alive || term != term_) return;
@@ -221,7 +217,7 @@ void AlertHost::send(uint64_t term, std::vector<Notification> notifications) {
 
 void AlertHost::mark(Records records, const std::function<void()>& done) {
   if (records.empty() || !*alive_) return done();
-  const service::StateRecord first = state_record(records.front());
+  const service::StateRecord first = state_record(records.front(), node_.weir_version());
   log_->request(first, [this, alive = alive_, records = std::move(records), done](const Status& written) {
     if (!*alive) return done();
     if (written) return mark({records.begin() + 1, records.end()}, done);
@@ -232,7 +228,9 @@ void AlertHost::mark(Records records, const std::function<void()>& done) {
 
 void AlertHost::write_state(std::function<void(Status)> done) {
   std::vector<service::StateRecord> all;
-  for (const auto& [key, value] : current_) all.push_back({key, value});
+  all.reserve(current_.size());
+  const WeirVersion level = node_.weir_version();
+  for (const auto& [key, record] : current_) all.push_back(state_record(record, level));
   write(std::move(all), std::move(done));
 }
 

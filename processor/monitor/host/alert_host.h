@@ -83,8 +83,8 @@ class AlertHost final : public service::Service, private service::StateLog::Foll
   NotificationSender& sender_;
   const std::unique_ptr<service::StateLog> log_;
   const std::unique_ptr<service::Partitions> partitions_;
-  Records replayed_;                       // that the driver has not had yet
-  std::map<std::string, Buffer> current_;  // the newest value of each key
+  Records replayed_;                                   // that the driver has not had yet
+  std::map<std::string, alert::AlertRecord> current_;  // the newest record of each key
   uint64_t term_ = 0, terms_ = 0;  // the number of the present one, 0 if this node does not lead; how many there were
   bool started_ = false, elected_ = false;
   std::list<std::shared_ptr<Call>> calls_;

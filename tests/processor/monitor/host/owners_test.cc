@@ -1,4 +1,5 @@
 // docs/owners.md: what jobs, queries, rules and receivers may do in the name of a user.
+#include "base/text/json_text.h"
 #include "processor/monitor/host/monitoring.h"
 #include "tests/processor/monitor/host/owner_world.h"
 
@@ -67,7 +68,7 @@ TEST(Owners, OwnerSurvivesAReleaseThatKeepsOnlyTheScript) {
   const std::string forged = service::with_owner("SELECT 1;", service::Owner{{"User:admin"}}, service::kSqlComment);
   const host::JobDefinition job{.id = "1", .name = "j", .sql = forged, .owner = owner};
   const std::string stored = service::with_owner(forged, owner, service::kSqlComment);
-  EXPECT_EQ(job.to_json(), (host::JobDefinition{.id = "1", .name = "j", .sql = stored}.to_json()));
+  EXPECT_TRUE(mentions(job.to_json(), json_text(stored)));
   const auto read = host::JobDefinition::parse(job.to_json());
   ASSERT_TRUE(read.ok());
   EXPECT_EQ(read->owner, owner);

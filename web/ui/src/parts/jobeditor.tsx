@@ -7,7 +7,6 @@ import { usePoll } from '../poll';
 import { api, change, Refusal } from '../request';
 import { navigate } from '../router';
 import { savepointOf, templateFor, withSavepoint } from '../scripts';
-import { allNodes } from '../status';
 import { t } from '../strings';
 import { Panel, Prose } from './bits';
 import { Editor, Mistake } from './editor';
@@ -42,9 +41,7 @@ export function JobEditor() {
       if ((thrown as Refusal).status !== 501) throw thrown; // that script is only checked when it starts
     });
     if (plan?.as_job) return;
-    // The job may move to any node with its state.
-    const older_rules = allNodes().some((node) => node.version === '0.1');
-    const job = await change<{ name: string }>('POST', '/v1/jobs', { sql, name: name.trim(), older_rules });
+    const job = await change<{ name: string }>('POST', '/v1/jobs', { sql, name: name.trim() });
     draft.value = { sql: '', name: '' };
     navigate(api`/jobs/${job.name}`);
   }

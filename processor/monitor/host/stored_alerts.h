@@ -1,0 +1,12 @@
+#pragma once
+#include "processor/monitor/alert/alert.h"
+
+/// The records of alerts as their topic holds them. The value of a file's record is its text, which the commands of
+/// release 0.1.1 read. So its owner is a header, or below kFieldsLevel a comment (base/service/owner.h).
+namespace weir::processor::monitor {
+
+service::StateRecord state_record(const alert::AlertRecord& record, WeirVersion level);
+/// Precondition: the record has a key.
+alert::AlertRecord alert_record_of(const wire::RecordView& stored);
+
+}  // namespace weir::processor::monitor
