@@ -162,3 +162,15 @@ OF_LATER_RELEASES = {
     )
     + insert("top", "ts BIGINT PRIMARY KEY NOT ENFORCED, v INT", "SELECT ts, v FROM events ORDER BY v DESC, ts LIMIT 9"),
 }
+
+SINCE_0_2 = {
+    "pattern": source()
+    + insert(
+        "matched",
+        PAIR,
+        "SELECT began, ended FROM events MATCH_RECOGNIZE (PARTITION BY k ORDER BY et MEASURES FIRST(A.ts) AS began, B.ts AS ended"
+        " AFTER MATCH SKIP PAST LAST ROW PATTERN (A{2,} B) WITHIN INTERVAL '1' MINUTE DEFINE A AS A.v >= 2, B AS B.v < 2)",
+    ),
+    # Dialect 1 would sum a DOUBLE here.
+    "exact": source() + windows("exact", HOP, {"SUM(v * 0.57)": "DECIMAL(38, 2)"}),
+}

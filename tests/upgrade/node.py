@@ -43,8 +43,12 @@ def eventually(look: Callable[[], object], wanted: object) -> object:
     return seen
 
 
+def has_command(binary: Path, name: str) -> bool:
+    return name in subprocess.run([binary, "--help"], capture_output=True, text=True, check=True).stdout.split()
+
+
 def is_first_release(binary: Path) -> bool:
-    return "alert" not in subprocess.run([binary, "--help"], capture_output=True, text=True, check=True).stdout
+    return not has_command(binary, "alert")
 
 
 class Node:

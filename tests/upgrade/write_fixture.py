@@ -15,7 +15,7 @@ from typing import Any
 
 import job_scripts
 from confluent_kafka import TopicPartition
-from node import Node, eventually, is_first_release, running
+from node import Node, eventually, has_command, is_first_release, running
 
 RULES = "groups:\n- name: kept\n  rules:\n  - alert: Kept\n    expr: kept_gauge > 100\n    for: 5m\n"
 STATES = {"paused": "paused", "finished": "finished", "failed": "failed"}  # all other jobs are running
@@ -114,6 +114,8 @@ def write(binary: Path, folder: Path) -> None:
     """Fills `folder` with the directories `killed` and `stopped`, and with `expected.json`."""
     first = is_first_release(binary)
     scripts = job_scripts.OF_ALL_RELEASES | (job_scripts.OF_THE_FIRST_RELEASE if first else job_scripts.OF_LATER_RELEASES)
+    if has_command(binary, "acl"):
+        scripts |= job_scripts.SINCE_0_2
     data = folder / "data"
     with running(binary, data) as node:
         expected = store_topics(node)
