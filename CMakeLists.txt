@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(weir VERSION 0.2.0 LANGUAGES CXX)
+project(weir VERSION 0.3.0 LANGUAGES CXX)
 
 option(WEIR_SANITIZE "Sanitizers to build with: address,undefined or thread" "")
 option(WEIR_TESTS "Build the tests and benchmarks, too" OFF)
