@@ -2,12 +2,15 @@
 
 #include <algorithm>
 
+#include "base/util/check.h"
+
 namespace weir::processor {
 
 namespace {
 
 void add_types(const std::vector<TableColumn>& fields, std::vector<Type>& out) {
   for (const TableColumn& f : fields) {
+    CHECK(f.number >= 0, "a field of a ROW has no number", f.name);
     auto n = static_cast<size_t>(f.number);
     if (out.size() <= n) out.resize(n + 1);
     out[n] = f.type;

@@ -12,6 +12,13 @@
 namespace weir::processor {
 namespace {
 
+void number_row_fields(TableColumn& row, int& next_number) {
+  for (TableColumn& field : row.fields) {
+    field.number = next_number++;
+    number_row_fields(field, next_number);
+  }
+}
+
 constexpr size_t kStepsMax = 10'000;  // subqueries beside GROUP BY are bound twice, and so are those within them
 
 /// Makes `column` a METADATA column that gives a part of the change event, and returns its value in the declared type.
@@ -294,6 +301,8 @@ Status ScriptBinder::create_table_as(const ast::CreateTable& from) {
     t.columns.push_back(result_column(c.name, *c.expr));
     r.columns.push_back({c.name, make_null(c.expr->type)});
   }
+  auto next_number = static_cast<int>(t.columns.size());
+  for (TableColumn& column : t.columns) number_row_fields(column, next_number);
   for (const ast::Name& key : from.primary_key)
     if (!has_column(t, key.text))
       return sql_error(key.at, "unknown column `" + key.text + "`" + name_hint(key.text, r.names()));
