@@ -5,6 +5,7 @@
 
 #include "base/util/check.h"
 #include "processor/expr/node.h"
+#include "processor/expr/text.h"
 #include "processor/functions/function.h"
 
 namespace weir::processor {
@@ -141,6 +142,13 @@ bool compare_at(Op op, const Vector& a, const Vector& b, size_t i) {
   return compare_values(op, a.ints[i], b.ints[i]);
 }
 
+/// Whether `a` takes the place of `b` as the result of GREATEST or LEAST.
+bool is_more_extreme(const Expr& e, const Vector& a, const Vector& b, size_t i) {
+  const Vector &low = e.op == Op::least ? a : b, &high = e.op == Op::least ? b : a;
+  if (e.type.is_float() && !e.uncorrected) return sorts_before(real_at(low, i), real_at(high, i));
+  return compare_at(Op::lt, low, high, i);
+}
+
 void compare(Op op, Vector& out, const Vector& a, const Vector& b, Selection rows) {
   auto run = [&](auto f) { binary_integers(out, a, b, rows, f); };
   if (a.ints.empty() || b.ints.empty())
@@ -257,7 +265,7 @@ const Vector& Node::eval(const Columns& columns, Selection rows, EvalContext& co
   std::vector<const Vector*> in;
   for (auto& a : args) in.push_back(&a->eval(columns, rows, context));
   if (op == Op::call) {
-    FunctionCall call{out, in, rows, context, compiled};
+    FunctionCall call{out, in, rows, context, compiled, expr->uncorrected};
     expr->function->eval(call);
     return out;
   }
@@ -318,8 +326,7 @@ const Vector& Node::eval(const Columns& columns, Selection rows, EvalContext& co
       rows.each([&](size_t i) {
         copy_value(out, a, i);
         for (size_t k = 1; k < in.size() && !out.null[i]; ++k) {
-          if (in[k]->null[i] || compare_at(op == Op::greatest ? Op::gt : Op::lt, *in[k], out, i))
-            copy_value(out, *in[k], i);
+          if (in[k]->null[i] || is_more_extreme(*expr, *in[k], out, i)) copy_value(out, *in[k], i);
         }
       });
       break;

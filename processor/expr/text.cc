@@ -155,6 +155,11 @@ int64_t saturating_int(double v, int64_t low, int64_t high) {
   return static_cast<int64_t>(v);
 }
 
+bool sorts_before(double a, double b) {
+  if (std::isnan(a) || std::isnan(b)) return !std::isnan(a);
+  return a == b ? std::signbit(a) && !std::signbit(b) : a < b;
+}
+
 std::string_view trim_blanks(std::string_view s) {
   while (!s.empty() && static_cast<unsigned char>(s.front()) <= ' ') s.remove_prefix(1);
   while (!s.empty() && static_cast<unsigned char>(s.back()) <= ' ') s.remove_suffix(1);

@@ -30,6 +30,8 @@ std::optional<int64_t> parse_int(std::string_view text);
 std::optional<double> parse_double(std::string_view text);
 /// Java's cast of a double to long: truncated and saturated; NaN gives 0.
 int64_t saturating_int(double v, int64_t low = INT64_MIN, int64_t high = INT64_MAX);
+/// The order of Double.compare: -0.0 comes before 0.0, and NaN last.
+bool sorts_before(double a, double b);
 std::string_view trim_blanks(std::string_view s);
 
 /// A JSON string with its quotes, escaped as Jackson does: quotes, backslashes and control characters only.

@@ -107,7 +107,10 @@ std::optional<TimeFormat> TimeFormat::compile(std::string_view p, Style style, s
   return out;
 }
 
-void TimeFormat::append(std::string& out, int64_t local_ms, int64_t offset_ms, int64_t nanos) const {
+void TimeFormat::append(std::string& out, int64_t local_ms, int64_t offset_ms, int64_t nanos, bool initials) const {
+  const auto letters = [&](const Part& p) {
+    return p.count <= 3 ? 3 : p.count == 5 && initials ? 1 : std::string_view::npos;
+  };
   int64_t days = floor_div(local_ms, kMillisPerDay), ms = local_ms - days * kMillisPerDay;
   Date date = date_of(days);
   int64_t hour = ms / 3'600'000;
@@ -133,10 +136,10 @@ void TimeFormat::append(std::string& out, int64_t local_ms, int64_t offset_ms, i
         if (p.count <= 2)
           append_number(out, date.month, p.count);
         else
-          out += kMonths[static_cast<size_t>(date.month - 1)].substr(0, p.count == 3 ? 3 : std::string_view::npos);
+          out += kMonths[static_cast<size_t>(date.month - 1)].substr(0, letters(p));
         break;
       case 'E':
-        out += kDays[static_cast<size_t>(day_of_week(days))].substr(0, p.count <= 3 ? 3 : std::string_view::npos);
+        out += kDays[static_cast<size_t>(day_of_week(days))].substr(0, letters(p));
         break;
       case 'd':
         append_number(out, date.day, p.count);

@@ -19,8 +19,8 @@ class TimeFormat {
 
   /// nullopt if the pattern has an unsupported part, which `why` then names.
   static std::optional<TimeFormat> compile(std::string_view pattern, Style style, std::string& why);
-  /// `nanos`: after the millisecond.
-  void append(std::string& out, int64_t local_ms, int64_t offset_ms, int64_t nanos = 0) const;
+  /// `nanos`: after the millisecond. `initials`: MMMMM and EEEEE give only the first letter of the name.
+  void append(std::string& out, int64_t local_ms, int64_t offset_ms, int64_t nanos = 0, bool initials = false) const;
   /// Reads a time as a lenient SimpleDateFormat does: the 32nd of a month is the first of the next, and text after the
   /// time is ignored. The result is in UTC; a null `zone` is UTC.
   std::optional<int64_t> parse(std::string_view text, const TimeZone* zone) const;

@@ -205,7 +205,7 @@ std::optional<TimePattern> TimePattern::compile(std::string_view p, std::string&
   return out;
 }
 
-std::optional<int64_t> TimePattern::parse(std::string_view text) const {
+std::optional<int64_t> TimePattern::parse(std::string_view text, int64_t least_hour) const {
   struct Retreat {
     Reader in;
     Fields fields;
@@ -242,7 +242,7 @@ std::optional<int64_t> TimePattern::parse(std::string_view text) const {
       case 'H':
         return number(f.hour);
       case 'h':
-        return number(f.half_day_hour) && f.half_day_hour >= 1 && f.half_day_hour <= 12;
+        return number(f.half_day_hour) && f.half_day_hour >= least_hour && f.half_day_hour <= 12;
       case 'm':
         return number(f.minute);
       case 's':

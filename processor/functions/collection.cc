@@ -37,6 +37,8 @@ void append_element_json(std::string& out, const Vector& v, size_t i) {
     append_json_value(out, v, i, {});
 }
 
+Text without_repeated_keys(Row& row, Text map);
+
 /// ARRAY[a, b] and MAP[key, a, key, b]
 template <bool kMap>
 void make_collection(FunctionCall& c) {
@@ -44,14 +46,16 @@ void make_collection(FunctionCall& c) {
   c.rows.each([&](size_t i) {
     std::string& out = row.buffer();
     out += kMap ? '{' : '[';
+    bool has_keys = true;
     for (size_t k = 0; k < c.in.size(); ++k) {
       if (k > 0) out += kMap && k % 2 == 1 ? ':' : ',';
-      if (kMap && k % 2 == 0 && c.in[k]->null[i]) row.index = i, row.fail("a key of a MAP is NULL");
+      if (kMap && k % 2 == 0 && c.in[k]->null[i]) has_keys = false, row.index = i, row.fail("a key of a MAP is NULL");
       append_element_json(out, *c.in[k], i);
     }
     out += kMap ? '}' : ']';
     c.out.null[i] = 0;
     c.out.strings[i] = row.keep(out);
+    if (kMap && !c.uncorrected && has_keys) c.out.strings[i] = without_repeated_keys(row, c.out.strings[i]);
   });
 }
 
@@ -223,6 +227,12 @@ Text map_of(Row& row, const Pairs& pairs) {
   return row.keep(out += '}');
 }
 
+Text without_repeated_keys(Row& row, Text map) {
+  Pairs pairs;
+  for (Elements e(map); e.next();) pairs.emplace_back(e.key(), e.value());
+  return map_of(row, pairs);
+}
+
 void map_union(FunctionCall& c) {
   put_together(c, [&](Row& row, size_t i) {
     Pairs pairs;
@@ -245,6 +255,7 @@ Text map_from_arrays(Row& row, Text keys, Text values) {
 Text array_slice(Row& row, Text array, int64_t from, std::optional<int64_t> to) {
   const std::vector<Text> all = elements_of(array);
   const auto size = static_cast<int64_t>(all.size());
+  if (to == -size - 1 && !row.uncorrected()) to = 0;  // which Flink takes for 1, however it is written
   auto position = [&](int64_t p) { return p < 0 ? size + p + 1 : std::max<int64_t>(p, 1); };
   const int64_t first = std::max<int64_t>(position(from), 1), last = std::min(position(to.value_or(size)), size);
   if (first > last || first > size) return "[]";
@@ -258,12 +269,13 @@ class Values {
     for (size_t i = 0; i < json_.size(); ++i) store_element(json_[i], values_, i, arena_);
   }
   /// The indexes of the elements that are not NULL, in ascending order.
-  std::vector<size_t> sorted() const {
+  std::vector<size_t> sorted(bool nan_last = false) const {
     std::vector<size_t> out;
     for (size_t i = 0; i < json_.size(); ++i)
       if (!values_.null[i]) out.push_back(i);
     std::stable_sort(out.begin(), out.end(), [&](size_t a, size_t b) {
       if (values_.type.is_string()) return values_.strings[a] < values_.strings[b];
+      if (values_.type.is_float() && nan_last) return sorts_before(values_.reals[a], values_.reals[b]);
       return values_.type.is_float() ? values_.reals[a] < values_.reals[b] : values_.ints[a] < values_.ints[b];
     });
     return out;
@@ -278,7 +290,7 @@ class Values {
 
 Text array_sort(Row& row, Text array, std::optional<int64_t> ascending, std::optional<int64_t> nulls_first) {
   const Values values(array, row.type(0).element_type());
-  std::vector<size_t> order = values.sorted();
+  std::vector<size_t> order = values.sorted(!row.uncorrected());
   const bool up = ascending.value_or(1) != 0;
   if (!up) std::reverse(order.begin(), order.end());
   std::vector<Text> out;
@@ -337,6 +349,7 @@ Text map_keys(Row& row, Text map) {
 }
 
 Text split(Row& row, Text text, Text separator) {
+  if (text.empty() && !row.uncorrected()) return "[]";
   std::string& out = row.buffer();
   auto add = [&](Text part) {
     out += out.empty() ? '[' : ',';

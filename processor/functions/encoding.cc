@@ -136,7 +136,7 @@ std::unique_ptr<Url> Url::compile(Text s) {
     if (port != Text::npos && !is_port(host.substr(port + 1))) return nullptr;
     url->host = host.substr(0, port);
   }
-  url->path = resolve_dots(std::string(s));
+  url->path = s;
   return url;
 }
 
@@ -157,15 +157,14 @@ std::optional<Text> parse_url(Row& row, Text text, Text part, std::optional<Text
     }
   }
   if (part == "HOST") return given(url->host);
-  if (part == "PATH") return row.keep(url->path);
   if (part == "QUERY") return given(url->query);
   if (part == "REF") return given(url->reference);
   if (part == "PROTOCOL") return row.keep(url->protocol);
   if (part == "AUTHORITY") return given(url->authority);
   if (part == "USERINFO") return given(url->user);
-  if (part != "FILE") return std::nullopt;
-  out = url->path;
-  if (url->query) out.append("?").append(*url->query);
+  if (part != "FILE" && part != "PATH") return std::nullopt;
+  out = row.uncorrected() ? resolve_dots(url->path) : url->path;
+  if (url->query && part == "FILE") out.append("?").append(*url->query);
   return row.keep(out);
 }
 

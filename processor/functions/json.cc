@@ -24,9 +24,9 @@ Found find_at(Row& row, Text json, Text path_text, std::string& buffer) {
   auto document = first_json_value(json);
   std::optional<Text> value;
   bool null = document && json_kind(*document) == JsonKind::null;  // an error in both modes
-  if (path && document && !null) value = path->find(*document, buffer);
+  if (path && document && !null) value = path->find(*document, buffer, row.uncorrected());
   if (!value) return {!path || null || !path->lax(), std::nullopt};
-  if (json_kind(*value) == JsonKind::null) value.reset();
+  if (json_kind(*value) == JsonKind::null) return {!path->lax() && !row.uncorrected(), std::nullopt};
   return {false, value};
 }
 
@@ -34,6 +34,13 @@ bool is_scalar(Text value) { return json_kind(value) != JsonKind::array && json_
 bool is_lax(Row& row, Text path) {
   const JsonPath* p = row.compiled<JsonPath>(1, path);
   return p && p->lax();
+}
+
+/// Whether the conversion of a scalar would cut off its fraction, or make a BOOLEAN of something else.
+bool is_changed_by(Type type, Text scalar) {
+  if (type.is_boolean()) return scalar != "true" && scalar != "false";
+  const size_t point = scalar.find('.');
+  return type.is_integer() && point != Text::npos && scalar.find_first_not_of('0', point + 1) != Text::npos;
 }
 
 /// Arguments: the text, the path, then for ON EMPTY and ON ERROR a word (NULL, ERROR, DEFAULT) and the default.
@@ -57,12 +64,14 @@ void json_value(FunctionCall& c) {
     if (!empty && !found.error) {
       text.clear();
       append_json_scalar(text, *found.value);
-      if (set(text)) return;
+      const bool exact = *arg(4) == "ERROR" && !c.uncorrected;
+      if (!(exact && is_changed_by(c.out.type, text)) && set(text)) return;
     }
     size_t behaviour = empty ? 2 : 4;
     c.out.null[i] = 1;
     if (*arg(behaviour) == "ERROR")
-      row.fail("JSON_VALUE found no " + type_name(c.out.type) + " at " + std::string(*arg(1)));
+      row.fail("JSON_VALUE found no " + type_name(c.out.type) + " at " + std::string(*arg(1)) +
+               (found.value && !c.uncorrected ? ": " + std::string(found.value->substr(0, 60)) : ""));
     auto other = arg(behaviour + 1);
     if (*arg(behaviour) != "DEFAULT" || !other || set(*other)) return;
     c.out.null[i] = 1;
@@ -122,6 +131,13 @@ bool is_json(Text text, Text kind) {
   JsonKind is = json_kind(*value);
   return kind == "VALUE" || (kind == "ARRAY" && is == JsonKind::array) ||
          (kind == "OBJECT" && is == JsonKind::object) || (kind == "SCALAR" && is_scalar(*value));
+}
+
+void test_json(FunctionCall& c) {
+  each_row<is_json>(c);
+  c.rows.each([&](size_t i) {
+    if (c.in[0]->null[i] && !c.uncorrected) c.out.null[i] = 0, c.out.ints[i] = 0;
+  });
 }
 
 void json_string(FunctionCall& c) {
@@ -242,7 +258,8 @@ const std::vector<Function>& json_functions() {
        .eval = json_value,
        .check = check_path,
        .bind = bind_json_value,
-       .text = "The scalar at a path. Without `lax` before the path, a missing value is an error and not empty.",
+       .text =
+           "The scalar at a path. Without `lax` before the path, a missing value or `null` is an error and not empty.",
        .examples = {{"JSON_VALUE('{\"a\": [1, 2.50]}', '$.a[1]')", "2.50"},
                     {"JSON_VALUE('{\"a\": 1}', 'lax $.b' RETURNING INT DEFAULT 7 ON EMPTY)", "7"}},
        .usage = "JSON_VALUE(STRING, path [RETURNING type] [{NULL | ERROR | DEFAULT value} ON EMPTY] [… ON ERROR])"},
@@ -267,8 +284,8 @@ const std::vector<Function>& json_functions() {
       {.name = "IS JSON",
        .parameters = "STRING, STRING",
        .result = kBoolean,
-       .eval = each_row<is_json>,
-       .text = "Whether the text is JSON, and of that kind.",
+       .eval = test_json,
+       .text = "Whether the text is JSON, and of that kind; FALSE for NULL.",
        .examples = {{"'[1, 2]' IS JSON ARRAY", "TRUE"}, {"'abc' IS NOT JSON", "TRUE"}},
        .usage = "STRING IS [NOT] JSON [VALUE | SCALAR | ARRAY | OBJECT]"},
       {.name = "JSON_OBJECT",

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <charconv>
 #include <cmath>
 #include <numbers>
 
@@ -21,8 +22,25 @@ int64_t absolute_integer(int64_t v) { return v < 0 ? static_cast<int64_t>(-stati
 double sign(double v) { return v > 0 ? 1 : v < 0 ? -1 : v; }
 int64_t sign_integer(int64_t v) { return v > 0 ? 1 : v < 0 ? -1 : 0; }
 
-/// Keeps a number of decimal places, based on the shortest decimal digits as BigDecimal.valueOf(double) does. `half` is
-/// 0.5 to round half away from zero and 0 to cut towards zero.
+/// Keeps a number of decimal places, based on the shortest decimal digits as BigDecimal.valueOf(double) does. Rounds
+/// half away from zero, or else cuts towards zero. Like a BigDecimal, the result is never a negative zero.
+double keep_real_places(double v, int64_t places, bool round) {
+  if (!std::isfinite(v) || v == 0) return v == 0 ? 0 : v;
+  places = std::clamp<int64_t>(places, -400, 400);  // beyond any double
+  char buffer[32];
+  std::string digits(buffer, std::to_chars(buffer, std::end(buffer), std::fabs(v), std::chars_format::scientific).ptr);
+  const size_t exponent = digits.find('e');
+  const int64_t kept = *parse_int(digits.substr(exponent + 1)) + 1 + places;
+  digits.resize(exponent);
+  std::erase(digits, '.');
+  if (kept >= std::ssize(digits)) return v;
+  if (kept < 0) return 0;
+  const auto end = static_cast<size_t>(kept);
+  const int64_t whole = parse_int(digits.substr(0, end)).value_or(0) + (round && digits[end] >= '5');
+  return *parse_double(std::to_string(v < 0 ? -whole : whole) + "e" + std::to_string(-places));
+}
+
+/// The same as in release 0.2.0, where adding `half` (0.5 or 0) may itself round up.
 double keep_places(double v, int64_t digits, double half) {
   if (!std::isfinite(v) || digits > 17) return v;
   digits = std::max<int64_t>(digits, -400);  // beyond any double
@@ -54,9 +72,12 @@ int64_t keep_integer_places(int64_t v, int64_t digits, bool round) {
   return static_cast<int64_t>(down);
 }
 
-double round_real(double v, std::optional<int64_t> places) { return keep_places(v, places.value_or(0), 0.5); }
+double round_real(Row& row, double v, std::optional<int64_t> places) {
+  return row.uncorrected() ? keep_places(v, places.value_or(0), 0.5) : keep_real_places(v, places.value_or(0), true);
+}
 int64_t round_integer(int64_t v, std::optional<int64_t> p) { return keep_integer_places(v, p.value_or(0), true); }
-double truncate_real(double v, std::optional<int64_t> places) {
+double truncate_real(Row& row, double v, std::optional<int64_t> places) {
+  if (!row.uncorrected()) return keep_real_places(v, places.value_or(0), false);
   double r = keep_places(v, places.value_or(0), 0);
   return r == 0 ? 0 : r;  // a DECIMAL has no negative zero
 }

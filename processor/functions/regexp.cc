@@ -109,7 +109,9 @@ std::optional<Text> str_to_map(Row& row, Text s, std::optional<Text> between, st
   if (!pairs || !pair) return std::nullopt;
   std::map<Text, std::optional<Text>> map;
   if (!s.empty()) {
-    for (Text one : parts_between(*pairs, s)) {
+    std::vector<Text> all = parts_between(*pairs, s);
+    if (all.back().empty() && !row.uncorrected()) all.clear();  // there are only separators
+    for (Text one : all) {
       const std::vector<Text> parts = parts_between(*pair, one, 2);
       map[parts[0]] = parts.size() > 1 ? std::optional(parts[1]) : std::nullopt;
     }
@@ -180,13 +182,26 @@ bool similar_to(Row& row, Text s, Text pattern, std::optional<Text> escape) {
   return RE2::FullMatch(piece(s), p->re);
 }
 
-Status check_regexp(const CallSite& site) {
-  const Expr& pattern = *site.args[1];
+Status check_regexp_at(const CallSite& site, size_t k) {
+  const Expr& pattern = *site.args[k];
   if (pattern.op != Op::literal || pattern.null) return {};
+  static const RE2 kIntersection(R"((^|[^\\])\[[^\]]+&&\[)");
+  if (site.dialect >= Dialect::v0_3 && RE2::PartialMatch(pattern.text, kIntersection))
+    return sql_error(site.args_at[k],
+                     "regular expressions have no `&&` between sets of characters; list the characters instead");
   RE2 re(pattern.text, quiet());
   if (re.ok()) return {};
-  return sql_error(site.args_at[1], "wrong regular expression: " + re.error() +
+  return sql_error(site.args_at[k], "wrong regular expression: " + re.error() +
                                         "; the syntax is that of RE2, without lookaround and back references");
+}
+
+Status check_regexp(const CallSite& site) { return check_regexp_at(site, 1); }
+
+/// For the functions that gave NULL for a wrong pattern in release 0.2.0.
+Status check_all_regexps(const CallSite& site) {
+  for (size_t k = 1; k < site.args.size() && site.dialect >= Dialect::v0_3; ++k)
+    if (site.args[k]->type.is_text()) TRY(check_regexp_at(site, k));
+  return {};
 }
 
 }  // namespace
@@ -211,12 +226,14 @@ const std::vector<Function>& regexp_functions() {
        .parameters = "STRING, STRING [, INT]",
        .result = {TypeKind::array, 0, 0, TypeKind::string},
        .eval = each_row<regexp_extract_all>,
+       .check = check_all_regexps,
        .text = "Group 1 of each match, or another group, as an `ARRAY`; 0 is the whole match.",
        .examples = {{"ARRAY_JOIN(REGEXP_EXTRACT_ALL('a1 b22', '[a-z](\\d+)'), '-')", "1-22"}}},
       {.name = "STR_TO_MAP",
        .parameters = "STRING [, STRING, STRING]",
        .result = {TypeKind::map, 0, 0, TypeKind::string},
        .eval = each_row<str_to_map>,
+       .check = check_all_regexps,
        .text = "A map of the keys and values in a text. The regular expressions between the pairs and within them are "
                "`,` and `=` unless the call has others.",
        .examples = {{"STR_TO_MAP('a=1,b=2')['b']", "2"}}},

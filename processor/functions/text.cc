@@ -32,6 +32,19 @@ Text right(Text s, int64_t n) {
   return s.substr(byte_of_character(s, character_count(s) - n));
 }
 
+bool begins_with_cased_letter(Text s) {
+  const uint32_t character = s.empty() ? 0 : take_character(s);
+  return upper_case(character) != lower_case(character);
+}
+
+/// Whether a letter between the two texts is the last of a word, and not its only one.
+bool ends_word(Text before, Text after) {
+  size_t last = before.size();
+  while (last > 0 && is_continuation(before[--last])) {
+  }
+  return begins_with_cased_letter(before.substr(last)) && !begins_with_cased_letter(after);
+}
+
 template <bool kUpper>
 Text change_case(Row& row, Text s) {
   std::string& out = row.buffer();
@@ -41,6 +54,10 @@ Text change_case(Row& row, Text s) {
       uint32_t character = take_character(s);
       if (kUpper && character == 0xDF)
         out += "SS";  // ß has no capital letter in Java
+      else if (!kUpper && character == U'İ' && !row.uncorrected())
+        out += "i\u0307";
+      else if (!kUpper && character == U'Σ' && !row.uncorrected() && ends_word(out, s))
+        out += "ς";
       else
         append_utf8(out, kUpper ? upper_case(character) : lower_case(character));
       continue;
@@ -86,8 +103,10 @@ Text trim(Text s, std::optional<Text> characters) {
   return s;
 }
 
+Text around_characters(Row& row, Text s, Text by);
+
 Text replace(Row& row, Text s, Text what, Text by) {
-  if (what.empty()) return s;
+  if (what.empty()) return row.uncorrected() ? s : around_characters(row, s, by);
   std::string& out = row.buffer();
   for (size_t at = 0;;) {
     size_t hit = s.find(what, at);
@@ -144,6 +163,17 @@ Text repeat(Row& row, Text s, int64_t times) {
   std::string& out = row.buffer();
   for (; times > 0; --times) out += s;
   return row.keep(out);
+}
+
+/// What REPLACE makes of an empty text, which occurs before and after each character.
+Text around_characters(Row& row, Text s, Text by) {
+  if (!fits(row, s.size() + static_cast<size_t>(character_count(s) + 1) * by.size())) return {};
+  std::string& out = row.buffer();
+  for (size_t n = 0; !s.empty(); s.remove_prefix(n)) {
+    n = byte_of_character(s, 1);
+    out.append(by).append(s.substr(0, n));
+  }
+  return row.keep(out += by);
 }
 
 template <bool kLeft>
@@ -286,6 +316,13 @@ Text translate(Row& row, Text s, Text from, Text to) {
   return row.keep(out);
 }
 
+Result<ExprPtr> bind_translate(CallSite& site) {
+  for (size_t k = 1; k < site.args.size() && site.dialect >= Dialect::v0_3; ++k)
+    if (ExprPtr& set = site.args[k]; set->op != Op::literal || set->null)
+      set = make_call(Op::coalesce, kString, {set, make_string("")});
+  return make_call(*find_function(site.name), kString, std::move(site.args));
+}
+
 void elt(FunctionCall& c) {
   c.rows.each([&](size_t i) {
     const int64_t k = c.in[0]->ints[i];
@@ -419,8 +456,9 @@ const std::vector<Function>& text_functions() {
        .parameters = "STRING, STRING, STRING",
        .result = kString,
        .eval = each_row<translate>,
+       .bind = bind_translate,
        .text = "Replaces each character of the second text by the one at its place in the third; those without one are "
-               "removed.",
+               "removed. NULL for one of these two counts as empty.",
        .examples = {{"TRANSLATE('a-b_c', '-_', ' ')", "a bc"}}},
       {.name = "ELT",
        .parameters = "INT, STRING, …",

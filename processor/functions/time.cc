@@ -316,7 +316,7 @@ std::optional<int64_t> to_timestamp(Row& row, Text s, std::optional<Text> format
   if (!format) return parse_timestamp(s, TimeLayout::cast);
   const ReadFormat* f = row.compiled<ReadFormat>(1, *format);
   if (!f) return std::nullopt;
-  auto v = f->pattern.parse(s);
+  auto v = f->pattern.parse(s, row.uncorrected() ? 1 : 0);
   return v ? v : parse_timestamp(trim_blanks(s), TimeLayout::cast);
 }
 
@@ -336,8 +336,7 @@ std::optional<int64_t> epoch_to_time(int64_t v, std::optional<int64_t> precision
 }
 
 std::optional<int64_t> real_epoch_to_time(Row& row, double v, std::optional<int64_t> precision) {
-  // Flink keeps the fraction of a DOUBLE, but not that of a FLOAT.
-  if (row.type(0).kind == TypeKind::float_) return epoch_to_time(saturating_int(v), precision);
+  if (row.type(0).kind == TypeKind::float_ && row.uncorrected()) return epoch_to_time(saturating_int(v), precision);
   return valid_millis(saturating_int(precision.value_or(3) == 0 ? v * 1000 : v));
 }
 
@@ -372,7 +371,7 @@ Text format_time(Row& row, FineTime time, Text format) {
   const auto* f = row.compiled<JavaTimeFormat>(1, format);
   if (!f) return row.fail("DATE_FORMAT does not support the format '" + std::string(format) + "'"), Text{};
   std::string& out = row.buffer();
-  f->format.append(out, row.local(0, time.millis), 0, time.nanos);
+  f->format.append(out, row.local(0, time.millis), 0, time.nanos, !row.uncorrected());
   return row.keep(out);
 }
 Text date_format(Row& row, int64_t time, Text format) { return format_time(row, {time, 0}, format); }
@@ -393,7 +392,7 @@ std::optional<Text> date_format_of_text(Row& row, Text time, Text format) {
 }
 
 std::optional<int64_t> to_date(Row& row, Text text, std::optional<Text> format) {
-  if (!format) return parse_date(text, true);
+  if (!format) return row.uncorrected() ? parse_date(text, true) : cast_to_date(text);
   const auto* f = row.compiled<SimpleFormat>(1, *format);
   auto time = f ? f->format.parse(text, nullptr) : std::nullopt;
   return time ? std::optional(day_of(*time)) : std::nullopt;
@@ -451,7 +450,8 @@ const std::vector<Function>& time_functions() {
        .result = kDate,
        .eval = each_row<to_date>,
        .check = check_simple_format,
-       .text = "Reads a date in the given format, or as `yyyy-MM-dd`; NULL if the text is not one.",
+       .text = "Reads a date in the given format, or as `yyyy[-MM[-dd]]` up to the first blank; NULL if the text is "
+               "not one.",
        .examples = {{"TO_DATE('10.09.1999', 'dd.MM.yyyy')", "1999-09-10"}}},
       {.name = "TO_TIMESTAMP_LTZ",
        .parameters = "NUMBER [, INTEGER]",

@@ -91,7 +91,8 @@ struct JsonFormat {
   Envelope envelope = Envelope::none;
   bool schema_included = false;
   std::optional<std::string> databases{}, tables{};  // regular expressions: events of others are skipped
-  // No option sets it: a fraction is no integer, and only true and false are BOOLEAN. For tables that were inferred.
+  // No option sets it: a fraction is no integer, only true and false are BOOLEAN, and no text follows the object. For
+  // tables that were inferred.
   bool exact_types = false;
 
   bool operator==(const JsonFormat&) const = default;
@@ -109,6 +110,7 @@ struct CsvFormat {
   bool header = false;  // a record with the names of the columns gives no row
   bool trim_spaces = false, empty_is_null = false;
   bool allow_trailing_delimiter = true, ignore_more_fields = false, needs_all_fields = false;
+  bool times_as_in_json = false;  // neither 2024-3-5 nor 10:11, as in release 0.2.0
   // For writing.
   bool short_decimals = false;   // 1E+5 instead of 100000.00
   bool quotes_decimals = false;  // like texts, as in releases 6ccb596 and 5c46bfa

@@ -10,7 +10,9 @@
 #include "processor/functions/registry.h"
 #include "processor/functions/user_function.h"
 #include "processor/sql/coercion.h"
+#include "processor/sql/corrections.h"
 #include "processor/sql/other_dialects.h"
+#include "processor/sql/sink_constraints.h"
 #include "processor/sql/type_binder.h"
 
 namespace weir::processor {
@@ -381,11 +383,14 @@ class Binder {
     if (to.kind == TypeKind::row || to.is_collection()) {
       int number = 0;
       TRY_ASSIGN(TableColumn fields, bind_column({e.type.name, e.at}, e.type, number));
-      return convert_to_column(b, fields, true, e.at);
+      TRY_ASSIGN(ExprPtr converted, convert_to_column(b, fields, true, e.at));
+      const bool tries = e.text == "TRY_CAST" && from != to && scope_.dialect() >= Dialect::v0_3;
+      return tries && converted->op == Op::cast ? make_call(Op::try_cast, to, converted->args) : converted;
     }
     if (b->op == Op::literal && b->null) return make_null(to);
     if (std::max(from.kind, to.kind) > TypeKind::interval) {
       TRY_ASSIGN(b, exact_cast(b, to, e.text == "TRY_CAST", e.at));
+      if (to == kBytes && scope_.dialect() >= Dialect::v0_3) return fit_to_length(b, e.type);
       return scope_.dialect() == Dialect::v0_1 ? b : with_length(b, e.type);
     }
     if (from == to) return with_length(b, e.type);
@@ -471,7 +476,10 @@ Status check_size(const Expr& e, Position at) {
   return {};
 }
 
-Result<ExprPtr> bind_expr(const ast::Expr& e, Scope& scope) { return Binder(scope).bind(e); }
+Result<ExprPtr> bind_expr(const ast::Expr& e, Scope& scope) {
+  TRY_ASSIGN(const ExprPtr bound, Binder(scope).bind(e));
+  return with_results_of(scope.dialect(), bound);
+}
 
 Result<ExprPtr> assign_to(ExprPtr e, Type to, const std::string& column, Position at) {
   Type from = e->type;

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "processor/plan/values.h"
+#include "processor/sql/corrections.h"
 #include "processor/sql/expr_binder.h"
 #include "processor/sql/not_null.h"
 #include "processor/sql/script_binder.h"
@@ -128,6 +129,7 @@ Status ScriptBinder::write(const Destination& to, Relation query) {
                                     "` cannot be written: it would differ after a restart; a window over it has "
                                     "window_start and window_end");
     TRY_ASSIGN(ExprPtr value, convert_to_column(std::move(from.expr), t.columns[c], false, from.at));
+    value = with_results_of(job_.dialect, value);
     if (declared && enforced) {
       const SourceColumn source = source_column(*this, query.node, *value);
       value = cut_to_length(std::move(value), declared_type(source.table, source.column), *declared);

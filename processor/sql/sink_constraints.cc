@@ -89,6 +89,14 @@ ExprPtr cut_to_length(ExprPtr value, const ast::TypeName* from, const ast::TypeN
   return with_length(std::move(value), *wanted, nullptr);
 }
 
+ExprPtr fit_to_length(ExprPtr value, const ast::TypeName& to) {
+  constexpr int64_t kPaddedBytesMax = 1 << 16;  // a batch holds thousands of values
+  std::optional<AllowedLength> wanted = allowed_length(to);
+  if (!wanted || to.arguments.empty()) return value;
+  wanted->least = std::min(wanted->least, kPaddedBytesMax);
+  return with_length(std::move(value), *wanted, nullptr);
+}
+
 SinkConstraints::SinkConstraints(const std::map<std::string, std::string>& settings) {
   auto is = [&](const char* enforcer, const char* value) {
     const auto setting = settings.find(fmt::format("table.exec.sink.{}-enforcer", enforcer));

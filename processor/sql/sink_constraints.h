@@ -18,6 +18,8 @@ SourceColumn source_column(const Catalog& catalog, int node, const Expr& value);
 /// The cast by which Flink makes a value fit VARCHAR(n) or VARBINARY(n), whatever the settings. There is none if the
 /// value is declared to fit; `from` is that declaration, or null.
 ExprPtr cut_to_length(ExprPtr value, const ast::TypeName* from, const ast::TypeName& to);
+/// Cuts or pads a value to the length that the type names, if it names one.
+ExprPtr fit_to_length(ExprPtr value, const ast::TypeName& to);
 
 /// What NOT NULL and the lengths of its columns mean for the rows that are written to a table: the settings
 /// 'table.exec.sink.not-null-enforcer', '….type-length-enforcer' and '….nested-constraint-enforcer'.

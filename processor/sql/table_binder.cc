@@ -2,6 +2,7 @@
 
 #include "processor/formats/json/change_events.h"
 #include "processor/plan/values.h"
+#include "processor/sql/corrections.h"
 #include "processor/sql/datagen_binder.h"
 #include "processor/sql/expr_binder.h"
 #include "processor/sql/script_binder.h"
@@ -121,6 +122,7 @@ Result<int> ScriptBinder::table_with(int table, const ast::TableName& name) {
 }
 
 int ScriptBinder::add_table(Table table, Relation relation, std::vector<ast::Option> options) {
+  keep_results_of(job_.dialect, table);
   relation.table = static_cast<int>(tables_.size());
   relation.node = add({{}, ScanNode{relation.table}, table.value_types()});
   relation.updating = false;  // it may come from the table with other options

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text/json_text.h"
+#include "processor/expr/date_time.h"
 #include "processor/expr/text.h"
 #include "processor/expr/utf8.h"
 
@@ -86,7 +87,13 @@ bool CsvDecoder::store(std::string_view field, Vector& out, size_t row) {
     out.null[row] = 1;
     return true;
   }
-  return values_.store_string(out.type.is_any_timestamp() ? trim_blanks(field) : field, out, row);
+  if (values_.store_string(out.type.is_any_timestamp() ? trim_blanks(field) : field, out, row)) return true;
+  if (format_.times_as_in_json) return false;
+  std::optional<int64_t> shorter;
+  if (out.type.kind == TypeKind::date) shorter = parse_date(field, true);
+  if (out.type.kind == TypeKind::time) shorter = parse_time(std::string(field) + ":00", false);
+  if (shorter) out.ints[row] = *shorter, out.null[row] = 0;
+  return shorter.has_value();
 }
 
 std::optional<Outcome> CsvDecoder::take_header(std::string_view rest) {

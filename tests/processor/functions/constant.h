@@ -9,11 +9,13 @@
 namespace weir::processor {
 
 /// The value of an expression without columns: cast to STRING, "NULL", or "error: …" if it does not compile or fails.
-inline std::string constant(const std::string& expression, const char* zone = "UTC") {
+inline std::string constant(const std::string& expression, const char* zone = "UTC", Dialect dialect = kNewestDialect) {
   struct NoColumns : Scope {
     Result<ExprPtr> resolve(const ast::Expr&) override { return ExprPtr{}; }
-    Dialect dialect() const override { return kNewestDialect; }
+    Dialect dialect() const override { return rules; }
+    Dialect rules{};
   } scope;
+  scope.rules = dialect;
   auto script = parse_script("INSERT INTO t SELECT CAST(" + expression + " AS STRING) FROM t");
   if (!script) return "error: " + script.error().detail;
   auto bound = bind_expr(*std::get<ast::Insert>((*script)[0]).select->items[0].expr, scope);

@@ -55,7 +55,7 @@ TEST(Encoding, PartsOfUrlsAreThoseOfJava) {
   EXPECT_EQ(constant("PARSE_URL('http://h/?query=x%20y&q2=2', 'QUERY', 'query')"), "x%20y");
   EXPECT_EQ(constant("PARSE_URL('http://h/?xq2=1', 'QUERY', 'q2')"), "NULL");
   EXPECT_EQ(constant("PARSE_URL('http://h/?q=1', 'PATH', 'q')"), "NULL");
-  EXPECT_EQ(constant("PARSE_URL('http://h/a/./b/../c', 'PATH')"), "/a/c");
+  EXPECT_EQ(constant("PARSE_URL('http://h/a/./b/../c', 'PATH')"), "/a/./b/../c");
 }
 
 }  // namespace

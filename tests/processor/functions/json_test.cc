@@ -31,7 +31,7 @@ TEST(Json, Values) {
            {"'$.tags'", "NULL"},
            {"'$.tags' DEFAULT 'x' ON ERROR", "x"},
            {"'lax $.tags' DEFAULT 'x' ON EMPTY", "x"},
-           {"'$.none' DEFAULT 'x' ON EMPTY", "x"},
+           {"'lax $.none' DEFAULT 'x' ON EMPTY", "x"},
            {"'lax $.invalid' RETURNING INTEGER DEFAULT 42 ON EMPTY ERROR ON ERROR", "42"},
            {"'lax $.invalid' DEFAULT FALSE ON EMPTY", "false"},
            {"'$.invalid' DEFAULT 'x' ON EMPTY", "NULL"},
@@ -80,7 +80,7 @@ TEST(Json, IsJson) {
   EXPECT_EQ(constant("'{}' IS JSON SCALAR"), "FALSE");
   EXPECT_EQ(constant("'{}' IS JSON OBJECT"), "TRUE");
   EXPECT_EQ(constant("'{}' IS NOT JSON ARRAY"), "TRUE");
-  EXPECT_EQ(constant("CAST(NULL AS STRING) IS JSON"), "NULL");
+  EXPECT_EQ(constant("CAST(NULL AS STRING) IS JSON"), "FALSE");
   EXPECT_EQ(constant("JSON_STRING(1)"), "1");
   EXPECT_EQ(constant("JSON_STRING(CAST(NULL AS INT))"), "NULL");
   EXPECT_EQ(constant("JSON_STRING(1.5)"), "1.5");

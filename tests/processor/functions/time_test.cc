@@ -130,7 +130,7 @@ TEST(TimeFunctions, TextInTheSessionsZone) {
 
 TEST(TimeFunctions, LocalTimesInTheSessionsZone) {
   expect({{"TO_TIMESTAMP_LTZ(100, 0)", "1970-01-01 08:01:40.000"},
-          {"TO_TIMESTAMP_LTZ(CAST(100.9 AS FLOAT), 0)", "1970-01-01 08:01:40.000"},
+          {"TO_TIMESTAMP_LTZ(CAST(100.9 AS FLOAT), 0)", "1970-01-01 08:01:40.900"},
           {"CAST(TO_TIMESTAMP_LTZ(0) AS TIMESTAMP(3))", "1970-01-01 08:00:00.000"},
           {"TO_TIMESTAMP_LTZ(0) = TIMESTAMP '1970-01-01 08:00:00'", "TRUE"},
           {"UNIX_TIMESTAMP(CAST(CAST('1970-01-01 08:00:01' AS TIMESTAMP_LTZ(3)) AS STRING))", "1"},
