@@ -8,6 +8,7 @@
 #include "base/util/own_topics.h"
 #include "processor/record_header.h"
 #include "processor/sql/binder.h"
+#include "processor/sql/lexer.h"
 #include "processor/sql/parser.h"
 #include "processor/sql/script_limits.h"
 
@@ -26,6 +27,14 @@ std::vector<ClusterTable> every_table(const SqlSession& jobs, const std::set<std
   for (const std::string& topic : topics)
     if (!is_unlisted_topic(topic) && std::ranges::count(declared, topic) == 0) out.push_back({topic, true});
   return out;
+}
+
+bool names_value_column(const std::string& sql) {
+  const auto tokens = tokenize(sql);
+  const auto names = [](const Token& before, const Token& t) {
+    return t.text == "value" && t.kind != TokenKind::string && !before.is("AS");
+  };
+  return tokens && std::ranges::adjacent_find(*tokens, names) != tokens->end();
 }
 
 std::string unknown_table(const ast::Name& name, std::vector<std::string> known, const std::vector<ClusterTable>& all) {
@@ -72,7 +81,7 @@ ClusterTables ClusterTables::find(const std::string& sql, const std::vector<std:
       out.problem = sql_error(name.at, fmt::format("a script may use {} topics without CREATE TABLE", kTopicsMax))
                         .detail;
     } else {
-      out.tables.push_back({name.text, true});
+      out.tables.push_back({.name = name.text, .assumed = true, .names_value = names_value_column(out.sql)});
     }
   }
   out.writes = names.writes;
@@ -171,14 +180,19 @@ void LeftOut::set_aside(const ClusterTables& tables, CompiledJob& query) {
   for (InputPlan& input : query.inputs) {
     const ClusterTable* table = tables.table(input.table.name);
     auto* json = std::get_if<JsonFormat>(&input.table.format);
-    if (!table || !table->assumed || !json) continue;
-    json->exact_types = any = true;
+    if (!table || !table->assumed || (!json && !mixes_text(input.table))) continue;
+    if (json) json->exact_types = true;
+    any = true;
     input.unreadable_topic = kAside;
   }
   if (!any) return;
   OutputPlan& aside = query.outputs.emplace_back();
   aside.table.name = aside.table.topic = kAside;
   aside.node = -1;
+}
+
+bool LeftOut::mixes_text(const Table& table) {
+  return std::holds_alternative<RawFormat>(table.format) && table.columns.front().computed;
 }
 
 void LeftOut::take(std::vector<OutputRow>& rows) {

@@ -18,6 +18,7 @@ struct ClusterTable {
   std::string sql{};     // its CREATE statement
   int64_t sampled = 0;   // records
   std::string time_column{};
+  bool names_value = false;  // not a field: see TopicSample::declaration()
   template <class V>
   void fields(V& v) const {
     v.field("name", name).field("assumed", assumed).field("sql", sql).field("sampled", sampled);
@@ -68,6 +69,9 @@ class LeftOut {
  public:
   /// Makes the assumed tables of a compiled SELECT set such records aside, instead of converting their values.
   static void set_aside(const ClusterTables& tables, processor::CompiledJob& query);
+  /// Whether an assumed table takes its fields from `value`, so that records which are not objects are rows without
+  /// them.
+  static bool mixes_text(const processor::Table& table);
   /// Removes what was set aside from the query's rows.
   void take(std::vector<processor::OutputRow>& rows);
   /// "TOPIC/PARTITION/OFFSET: why"; empty if there was none.

@@ -67,7 +67,7 @@ void declare_from_sample(const std::vector<SampledBatches>& sample, ClusterTable
       records.add(r.value ? std::optional(as_string(*r.value)) : std::nullopt, r.timestamp);
     });
   }
-  table.sql = records.declaration(table.name);
+  table.sql = records.declaration(table.name, table.names_value);
   table.sampled = records.records();
   table.time_column = records.time_column();
 }

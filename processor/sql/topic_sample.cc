@@ -14,6 +14,7 @@ namespace {
 
 using SampledKind = TopicSample::Shape::Kind;
 constexpr size_t kSampledNameBytesMax = 200;
+constexpr size_t kComputedRowBytesMax = 50'000;  // a longer expression might have too many parts
 
 SampledKind sampled_kind(const JsonReader::Value& value) {
   switch (value.kind) {
@@ -71,26 +72,34 @@ struct ComputedField {
 };
 
 /// Computes a field from the column `text`, which holds the whole record. Empty if no JSON path can name it.
-ComputedField computed_field(const TopicSample::Shape& shape, const std::string& text, const std::string& parent) {
+/// A value of another type fails the record. `misfits` are the conditions, each after an OR, under which a value around
+/// the field is not an object.
+ComputedField computed_field(const TopicSample::Shape& shape, const std::string& text, const std::string& parent,
+                             const std::string& misfits = "") {
   if (shape.name.find_first_of("'\"\\[]") != std::string::npos) return {};
   const bool plain = std::ranges::all_of(shape.name, [](unsigned char c) { return std::isalnum(c) || c == '_'; });
   const std::string path = parent + (plain ? "." + shape.name : "[''" + shape.name + "'']");
   const std::string scalar = fmt::format("JSON_VALUE({}, '{}')", text, path);
   if (shape.kind == SampledKind::object) {
     std::vector<std::string> values, types;
+    const std::string no_object = fmt::format("{} OR {} IS NOT NULL OR JSON_EXISTS({}, '{}[0]')", misfits, scalar, text,
+                                              path);
     for (const TopicSample::Shape& part : shape.parts) {
-      ComputedField field = computed_field(part, text, path);
+      ComputedField field = computed_field(part, text, path, no_object);
       if (field.type.empty()) continue;
       values.push_back(std::move(field.expression));
       types.push_back(quoted_name(part.name) + " " + field.type);
     }
     const std::string type = fmt::format("ROW<{}>", fmt::join(types, ", "));
-    if (!values.empty()) return {fmt::format("CAST(ROW({}) AS {})", fmt::join(values, ", "), type), type};
+    const std::string row = fmt::format("CAST(ROW({}) AS {})", fmt::join(values, ", "), type);
+    if (!values.empty() && row.size() <= kComputedRowBytesMax) return {row, type};
   }
-  if (shape.kind > SampledKind::text)
-    return {fmt::format("COALESCE({}, JSON_QUERY({}, '{}'))", scalar, text, path), "STRING"};
-  const std::string type = sampled_type(shape);
-  return {type == "STRING" ? scalar : fmt::format("TRY_CAST({} AS {})", scalar, type), type};
+  const std::string type = shape.kind > SampledKind::text ? "STRING" : sampled_type(shape);
+  const std::string strict = fmt::format(
+      "CASE WHEN JSON_EXISTS({0}, '{1}'){2} THEN JSON_VALUE({0}, '{1}' RETURNING {3} ERROR ON ERROR) END", text, path,
+      misfits, type);
+  if (type != "STRING") return {strict, type};
+  return {fmt::format("COALESCE(JSON_QUERY({}, '{}'), {})", text, path, misfits.empty() ? scalar : strict), type};
 }
 
 /// No record of the sample would be late.
@@ -106,7 +115,10 @@ void TopicSample::add(std::optional<std::string_view> value, int64_t timestamp_m
   ++records_;
   newest_ms_ = std::max(newest_ms_, timestamp_ms);
   if (timestamp_ms >= 0) disorder_ms_ = std::max(disorder_ms_, newest_ms_ - timestamp_ms);
-  if (!value || !is_one_object(*value) || !merge_fields(top_, *value, 0)) only_objects_ = false;
+  if (!value || trim_blanks(*value).empty())
+    has_blanks_ = true;
+  else if (!is_one_object(*value) || !merge_fields(top_, *value, 0))
+    only_objects_ = false;
 }
 
 void TopicSample::merge(Shape& shape, std::string_view json, int depth) {
@@ -151,8 +163,9 @@ std::string TopicSample::free_name(std::string name) const {
   return name;
 }
 
-std::string TopicSample::declaration(const std::string& topic) const {
-  const bool json = only_objects_ && !top_.parts.empty();
+std::string TopicSample::declaration(const std::string& topic, bool names_value) const {
+  const bool shows_blanks = has_blanks_ && names_value && free_name("value") == "value";
+  const bool json = only_objects_ && !shows_blanks && !top_.parts.empty();
   const std::string value = quoted_name(free_name("value")), key = free_name("key");
   std::string fields;
   for (const Shape& field : top_.parts) {

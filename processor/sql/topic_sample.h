@@ -8,7 +8,7 @@
 namespace weir::processor {
 
 /// Infers a CREATE TABLE from some records of a topic (docs/sql.md, "Topics as tables"). Every record of the sample
-/// gives a row of that table, and none of its values is changed.
+/// that is not blank gives a row of that table, and none of its values is changed.
 class TopicSample {
  public:
   static constexpr size_t kFieldsMax = 200;  // of one object
@@ -20,7 +20,9 @@ class TopicSample {
   void add(std::optional<std::string_view> value, int64_t timestamp_ms);
   int64_t records() const { return records_; }
 
-  std::string declaration(const std::string& topic) const;
+  /// `names_value`: the query may read the column `value`, for which blank records and those without a value are rows,
+  /// too.
+  std::string declaration(const std::string& topic, bool names_value) const;
   /// The name of the column with the record's timestamp.
   std::string time_column() const { return free_name("timestamp"); }
 
@@ -41,7 +43,7 @@ class TopicSample {
   std::string free_name(std::string name) const;
 
   Shape top_;
-  bool only_objects_ = true;
+  bool only_objects_ = true, has_blanks_ = false;
   size_t fields_ = 0;
   int64_t records_ = 0, newest_ms_ = 0, disorder_ms_ = 0;
 };

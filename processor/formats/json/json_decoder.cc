@@ -470,7 +470,7 @@ struct JsonDecoder::Impl {
     if (p >= end || *p != '{') return false;
     clear_row(record, row);
     p = read_object(record, p + 1, row);
-    return p && p <= end;
+    return p && p <= end && (!format.exact_types || skip_blanks(p) == end);
   }
 
   // Any record, read exactly by JsonReader.
@@ -546,6 +546,9 @@ struct JsonDecoder::Impl {
   Outcome decode_exactly(std::string_view value, size_t row) {
     if (to_utf8(value, converted)) value = converted;
     text.emplace(value);
+    if (format.exact_types) {
+      if (JsonReader first(value); first.skip_value() && !first.at_end()) return broken("text follows its first value");
+    }
     if (text->accept('{')) return read_exactly(record, row);
     if (text->at_end()) return Outcome::skipped;
     if (!text->accept('[')) return broken("it starts with neither { nor [");

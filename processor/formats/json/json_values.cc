@@ -47,7 +47,8 @@ bool JsonValues::store_number(std::string_view token, bool real, Vector& out, si
     auto v = parse_double(token);
     double low = kind == TypeKind::integer ? INT32_MIN : -9223372036854775808.0;
     double high = kind == TypeKind::integer ? INT32_MAX : 9223372036854775808.0;
-    if (!v || *v < low || *v > high || (format_.exact_types && *v != std::trunc(*v))) return false;
+    if (!v || *v < low || *v > high || (format_.exact_types && (*v != std::trunc(*v) || std::abs(*v) >= 0x1p53)))
+      return false;
     out.ints[row] = saturating_int(*v);
   } else if (out.type.is_integer()) {
     auto v = parse_int(token);

@@ -87,10 +87,40 @@ TEST(TopicsAsTables, OtherRecordsAreTextBesideTheColumns) {
 }
 
 TEST(TopicsAsTables, WhatDoesNotFitIsCountedAndNamed) {
-  for (const char* misfit : {"oops", R"({"n":"x"})", R"({"n":1.5})", R"({"ok":1})", R"({"ok":"yes"})"})
+  for (const char* misfit : {"oops", R"({"n":"x"})", R"({"n":1.5})", R"({"ok":1})", R"({"ok":"yes"})",
+                             R"({"n":1}{"n":2})", R"({"n":9007199254740993.0})"})
     EXPECT_THAT(selected("SELECT n, ok FROM t", {R"({"n":1,"ok":true})"}, {misfit, R"({"n":2.0})"}),
                 ElementsAre(R"({"n":1,"ok":true})", R"({"n":2,"ok":null})", StartsWith("1 t/0/1: ")))
         << misfit;
+}
+
+TEST(TopicsAsTables, TextInTheSampleDoesNotHideWhatDoesNotFit) {
+  for (const char* misfit : {R"({"n":19.99})", R"({"n":"x"})", R"({"n":[1]})", R"({"n":99999999999999999999})",
+                             R"({"ok":1})", R"({"x":true})", R"({"p":5})", R"({"p":[5]})"})
+    EXPECT_THAT(selected("SELECT n, ok, x, p.s FROM t WHERE `offset` > 1",
+                         {R"({"n":1,"ok":true,"x":0.5,"p":{"s":"a"}})", "hello"},
+                         {misfit, R"({"n":2.0,"ok":null,"x":1,"p":{"s":[1]}})"}),
+                ElementsAre(R"({"n":2,"ok":null,"x":1.0,"s":"[1]"})", StartsWith("1 t/0/2: ")))
+        << misfit;
+}
+
+TEST(TopicsAsTables, BlankRecordsAreRowsOnlyForAQueryOfTheValue) {
+  const TopicValues sample = {R"({"n":1})", std::nullopt, "", " \r"};
+  EXPECT_THAT(selected("SELECT n AS value FROM t", sample, {R"({"n":19.99})"}),
+              ElementsAre(R"({"value":1})", "4 t/0/4: field `n` is no BIGINT: 19.99"));
+  EXPECT_THAT(selected("SELECT `offset` FROM t WHERE value IS NULL", sample), ElementsAre(R"({"offset":1})"));
+}
+
+TEST(TopicsAsTables, AWideObjectBesideTextStaysWithinTheLimitsOfExpressions) {
+  for (const int width : {13, 15, 40}) {
+    std::string json = R"("s")";
+    for (int depth = 0; depth < 2; ++depth) {
+      std::string fields;
+      for (int f = 0; f < width; ++f) fields += (f > 0 ? ",\"f" : "\"f") + std::to_string(f) + "\":" + json;
+      json = "{" + fields + "}";
+    }
+    EXPECT_TRUE(sampled_with("SELECT p FROM t", {"{\"p\":" + json + "}", "hello"}).compile()) << width;
+  }
 }
 
 TEST(TopicsAsTables, WindowsUseTheRecordsTime) {
