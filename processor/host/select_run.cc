@@ -9,6 +9,7 @@
 #include "base/util/own_topics.h"
 #include "processor/aggregates/function.h"
 #include "processor/functions/registry.h"
+#include "processor/host/result_order.h"
 #include "processor/job/first_progress.h"
 #include "processor/plan/values.h"
 #include "processor/sql/parser.h"
@@ -251,7 +252,8 @@ std::string SelectRun::result() const {
   std::string out = "{\"columns\":" + columns_json(query_->outputs[0].table.columns) + ",\"rows\":[";
   size_t shown = 0, bytes = 0;
   bool complete = !full_ || rows_.size() == static_cast<size_t>(query_->rows_max.value_or(-1));
-  for (const std::string& row : rows_) {
+  for (const size_t r : ResultOrder(*query_).of(rows_)) {
+    const std::string& row = rows_[r];
     if (row.empty()) continue;  // it was deleted
     bytes += row.size();
     if (shown == limits_.rows || bytes > limits_.bytes) {

@@ -354,6 +354,9 @@ def test_select():
         counts = weir.run("sql", "--json", "-e", TABLES + "SELECT COUNT(*) AS n FROM events GROUP BY name", "--var", BOUNDED)
         left = sum(-1 if "deleted" in json.loads(row) else 1 for row in counts.splitlines())
         check(left, 2)  # equal rows, which are counted one by one
+        top = "SELECT name, COUNT(*) AS n FROM events GROUP BY name ORDER BY name DESC LIMIT 2"
+        check(weir.run("sql", "-e", TABLES + top, "--var", BOUNDED), "name  n\nbb    4\na     4\n")
+        has(weir.run("sql", "-e", TABLES + "SELECT CAST(name AS INT) FROM events", "--var", BOUNDED, code=1), "weir: events/", "cannot cast")
         first = weir.run("sql", "--json", "-e", TABLES + "SELECT name FROM events LIMIT 3", "--var", "BOUND=")
         check(len(first.splitlines()), 3)
         check(weir.run("job", "ls", "--json").strip(), "[]")

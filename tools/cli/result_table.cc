@@ -83,40 +83,37 @@ std::string ResultTable::head() {
   return line(names);
 }
 
-std::string ResultTable::add(const std::vector<processor::OutputRow>& rows) {
-  std::string out;
-  if (rows.empty()) return out;
-  std::vector<Cells> added;
-  for (const processor::OutputRow& r : rows) {
-    if (r.deletes) {
-      if (replaces() && !options_.json)
-        remove(*r.key);
-      else
-        out += "{\"deleted\":" + r.key->substr(0, r.key->rfind('}') + 1) + "}\n";  // without the number of an equal row
-      continue;
-    }
-    if (options_.json) {
-      out += r.value + "\n";
-      ++size_;
-      continue;
-    }
-    added.push_back(cells_of(r.value));
-    if (!replaces()) continue;
-    auto [at, is_new] = row_of_key_.try_emplace(r.key.value_or(""), rows_.size());
-    if (is_new)
-      rows_.push_back(added.back());
-    else
-      rows_[at->second] = added.back();
+bool ResultTable::apply(const processor::OutputRow& change) {
+  const std::string key = change.key.value_or("");
+  const bool was_there = row_of_key_.contains(key);
+  if (change.deletes) {
+    remove(key);
+  } else {
+    const size_t at = row_of_key_.try_emplace(key, rows_.size()).first->second;
+    if (replaces()) (was_there ? rows_[at] : rows_.emplace_back()) = change.value;
   }
-  out = json_without_controls(out);
-  if (options_.json) return out;
-  if (added.empty() && !replaces()) return out;
+  // Of a row that came and went, or went and came, at one time, only the last change is left.
+  return !options_.numbers_equal_rows || was_there == change.deletes;
+}
+
+std::string ResultTable::add(const std::vector<processor::OutputRow>& rows) {
+  if (rows.empty()) return {};
+  size_ += rows.size();
   const bool first = widths_.empty();
-  for (const Cells& cells : added) widen(cells);
+  std::vector<std::pair<const processor::OutputRow*, Cells>> printed;
+  for (const processor::OutputRow& r : rows) {
+    if (output_.updating && !apply(r)) continue;
+    Cells& cells = printed.emplace_back(&r, Cells()).second;
+    if (!r.deletes && !options_.json) widen(cells = cells_of(r.value));
+  }
   if (replaces()) return redraw();
-  size_ += added.size();
-  if (first) out += head();
-  for (const Cells& cells : added) out += line(cells);
+  std::string out = first && !widths_.empty() ? head() : "";
+  for (const auto& [r, cells] : printed) {
+    if (r->deletes)  // without the number of an equal row
+      out += "{\"deleted\":" + json_without_controls(r->key->substr(0, r->key->rfind('}') + 1)) + "}\n";
+    else
+      out += options_.json ? json_without_controls(r->value) + "\n" : line(cells);
+  }
   return out;
 }
 
@@ -124,19 +121,20 @@ void ResultTable::remove(const std::string& key) {
   auto row = row_of_key_.find(key);
   if (row == row_of_key_.end()) return;
   const size_t gone = row->second;
-  rows_.erase(rows_.begin() + static_cast<ptrdiff_t>(gone));
   row_of_key_.erase(row);
+  if (!replaces()) return;
+  rows_.erase(rows_.begin() + static_cast<ptrdiff_t>(gone));
   for (auto& [other, at] : row_of_key_)
     if (at > gone) --at;
 }
 
 /// Goes back to the first line of what was drawn before, and writes over it.
 std::string ResultTable::redraw() {
-  size_ = rows_.size();
+  const std::vector<size_t> order = options_.order.of(rows_);
   std::string out = drawn_lines_ > 0 ? "\x1b[" + std::to_string(drawn_lines_) + "A\x1b[J" : "";
   out += head();
   const size_t shown = std::min(rows_.size(), options_.screen_lines > 4 ? options_.screen_lines - 4 : 1);
-  for (size_t r = 0; r < shown; ++r) out += line(rows_[r]);
+  for (size_t r = 0; r < shown; ++r) out += line(cells_of(rows_[order[r]]));
   drawn_lines_ = shown + 1;
   if (shown == rows_.size()) return out;
   ++drawn_lines_;

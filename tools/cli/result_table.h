@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "processor/host/result_order.h"
 #include "processor/ops/sink_rows.h"
 
 namespace weir::cli {
@@ -13,36 +14,40 @@ std::string json_without_controls(std::string_view json);
 /// Prints the rows of a SELECT as they come: in columns, or one JSON document for each row.
 ///
 /// A query whose rows replace each other (GROUP BY without a window) is drawn anew on a terminal; elsewhere every
-/// change is a row.
+/// change is a line, in the order of the changes.
 class ResultTable {
  public:
   struct Options {
     bool json = false;
     size_t screen_lines = 0, screen_columns = 0;  // of the terminal; 0: the output is none
+    bool numbers_equal_rows = false;              // SinkNode::keeps_equal: readers have to count the rows and deletions
+    processor::host::ResultOrder order{};         // of a table that is drawn anew
   };
-  ResultTable(const processor::OutputPlan& output, Options options) : output_(output), options_(options) {}
+  ResultTable(const processor::OutputPlan& output, Options options) : output_(output), options_(std::move(options)) {}
 
   /// The text to print for more rows.
   std::string add(const std::vector<processor::OutputRow>& rows);
   /// How many rows the result has now.
-  size_t size() const { return size_; }
+  size_t size() const { return output_.updating ? row_of_key_.size() : size_; }
 
  private:
   using Cells = std::vector<std::string>;
   Cells cells_of(const std::string& json) const;
+  /// Takes a change into the result. False if it must not be printed.
+  bool apply(const processor::OutputRow& change);
   void remove(const std::string& key);
   void widen(const Cells& cells);
   std::string line(const Cells& cells) const;
   std::string head();
   std::string redraw();
-  bool replaces() const { return output_.updating && options_.screen_lines > 0; }
+  bool replaces() const { return output_.updating && options_.screen_lines > 0 && !options_.json; }
 
   const processor::OutputPlan& output_;
   Options options_;
   std::vector<size_t> widths_;  // by column; empty: nothing is printed yet
   size_t size_ = 0;
-  std::vector<Cells> rows_;  // of a table that is drawn anew
-  std::map<std::string, size_t> row_of_key_;
+  std::vector<std::string> rows_;             // the JSON of a table that is drawn anew
+  std::map<std::string, size_t> row_of_key_;  // of rows that change; the index counts only with `rows_`
   size_t drawn_lines_ = 0;
 };
 

@@ -28,6 +28,15 @@ void report_left_out(const processor::JobStats& stats, const std::string& first)
                grouped(stats.rows_late), stats.rows_late == 1 ? "" : "s");
 }
 
+void report_mixed_topics(const processor::host::ClusterTables& tables, const processor::CompiledJob& query) {
+  for (const processor::InputPlan& input : query.inputs) {
+    const processor::host::ClusterTable* table = tables.table(input.table.name);
+    if (table && table->assumed && processor::host::LeftOut::mixes_text(input.table))
+      fmt::print(stderr, "weir: a record of `{}` that is not a JSON object counts as a row whose fields are NULL\n",
+                 printable(table->name));
+  }
+}
+
 }  // namespace
 
 Status run_select(client::Client& client, const processor::host::ClusterTables& tables, processor::CompiledJob plan,
@@ -37,15 +46,21 @@ Status run_select(client::Client& client, const processor::host::ClusterTables& 
   processor::host::LeftOut::set_aside(tables, plan);
   const auto query = std::make_shared<const processor::CompiledJob>(std::move(plan));
   std::optional<FinalRows> final_rows;
-  if (!tables.tables.empty() && query->bounded() && query->outputs[0].updating) final_rows.emplace(*query);
+  // Programs that read JSON from tables of their own get every change.
+  if ((!tables.tables.empty() || !options.json) && query->bounded() && query->outputs[0].updating)
+    final_rows.emplace(*query);
 
-  ResultTable::Options look{.json = options.json};
+  ResultTable::Options look{.json = options.json, .order = processor::host::ResultOrder(*query)};
+  look.numbers_equal_rows = query->nodes[static_cast<size_t>(query->outputs[0].node)]
+                                .as<processor::SinkNode>()
+                                ->keeps_equal;
   if (winsize size{}; !final_rows && ::isatty(STDOUT_FILENO) && ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0)
     look.screen_lines = size.ws_row, look.screen_columns = size.ws_col;
   ResultTable table(query->outputs[0], look);
   processor::host::LeftOut left_out;
   LiveQuery live(client, query);
   TRY(live.start());
+  report_mixed_topics(tables, *query);
   if (!live.held_back().empty())
     fmt::print(stderr,
                "weir: the records behind an open transaction in {} are left out; `weir transaction ls` shows it\n",
@@ -57,16 +72,19 @@ Status run_select(client::Client& client, const processor::host::ClusterTables& 
     if (none_yet && !left_out.first().empty() && !query->bounded())  // such a query may never get to its report
       fmt::print(stderr, "weir: records that do not fit the columns are left out; the first is {}\n",
                  printable(left_out.first()));
+    const bool stopped = stop;
     if (final_rows) {
       final_rows->add(std::exchange(rows, {}));
-      if (live.finished()) rows = final_rows->take();
+      if (live.finished() || stopped) rows = final_rows->take();
+      if (stopped && !live.finished())
+        fmt::print(stderr, "weir: the query was stopped; the rows are those of the records that it had read\n");
     }
     const bool complete = query->rows_max && table.size() + rows.size() >= static_cast<size_t>(*query->rows_max);
     if (!rows.empty()) show_progress("");
     const std::string text = table.add(rows);
     std::fwrite(text.data(), 1, text.size(), stdout);
     std::fflush(stdout);
-    if (stop || complete || live.finished()) break;
+    if (stopped || complete || live.finished()) break;
     if (table.size() == 0)
       show_progress(fmt::format("{} records read, no row yet; Ctrl-C ends the query", grouped(live.stats().rows_in)));
   }

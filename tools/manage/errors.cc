@@ -67,6 +67,7 @@ std::string_view next_step(ErrorCode code) {
 bool is_sentence(const Error& error) {
   const std::string_view where = error.where;
   return where == "cli" || where == client::kNodeSays || where == "drill" || where == cluster::kWhere ||
+         (where == "job" && error.code == ErrorCode::invalid_record) ||
          (where == client::kSaysAll && error.code == ErrorCode::connection_failed);
 }
 

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "processor/sql/binder.h"
+
 namespace weir::cli {
 namespace {
 
@@ -58,6 +60,35 @@ TEST(ResultTable, ARowThatIsTakenBackDisappears) {
   EXPECT_EQ(table.add({{.key = "{\"name\":\"b\"", .deletes = true}}), "\x1b[4A\x1b[Jname  n\na     1\nc     3\n");
   ResultTable file(plan, {});
   EXPECT_EQ(file.add({{.key = R"({"name":"b"})", .deletes = true}}), "{\"deleted\":{\"name\":\"b\"}}\n");
+}
+
+TEST(ResultTable, ChangesKeepTheirOrder) {
+  const processor::OutputPlan plan = output(true);
+  ResultTable table(plan, {});
+  const std::string key = R"({"name":"a"})";
+  EXPECT_EQ(table.add({{.value = R"({"name":"a","n":1})", .key = key}, {.key = key, .deletes = true}}),
+            "name  n\na     1\n{\"deleted\":" + key + "}\n");
+  EXPECT_EQ(table.size(), 0u);
+}
+
+TEST(ResultTable, EqualRowsCanBeCounted) {
+  const processor::OutputPlan plan = output(true);
+  ResultTable table(plan, {.json = true, .numbers_equal_rows = true});
+  const std::string row = R"({"name":"a","n":1})";
+  EXPECT_EQ(table.add({{.value = row, .key = row}, {.key = row + "#2", .deletes = true}}), row + "\n");
+  EXPECT_EQ(table.add({{.value = row, .key = row}}), "");
+  EXPECT_EQ(table.add({{.key = row, .deletes = true}}), "{\"deleted\":" + row + "}\n");
+}
+
+TEST(ResultTable, ATerminalShowsTheOrderOfTheQuery) {
+  for (const std::string value : {"n", "2", "COUNT(*)"}) {
+    const auto query = processor::compile_any(
+        "SELECT name, COUNT(*) AS n FROM (VALUES ('a')) AS t (name) GROUP BY name ORDER BY " + value + " DESC LIMIT 5");
+    ASSERT_TRUE(query) << query.error().detail;
+    ResultTable table(query->outputs[0],
+                      {.screen_lines = 9, .screen_columns = 80, .order = processor::host::ResultOrder(*query)});
+    EXPECT_EQ(table.add(rows({R"({"name":"a","n":9})", R"({"name":"b","n":10})"})), "name   n\nb     10\na      9\n");
+  }
 }
 
 TEST(ResultTable, JsonIsPrintedAsItIs) {
