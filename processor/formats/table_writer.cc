@@ -52,6 +52,7 @@ TableWriter::TableWriter(const Table& sink, bool kept)
       upsert_(sink.upsert),
       raw_(std::holds_alternative<RawFormat>(sink.format)) {
   add_required(sink.columns, {});
+  if (sink.envelope() != Envelope::none) primary_key_ = make_encoder(JsonFormat{}, sink.primary_key_fields());
 }
 
 void TableWriter::add_required(const std::vector<TableColumn>& columns, const Required& outer) {

@@ -31,6 +31,12 @@ class TableWriter {
   void append_key(std::string& out, const std::vector<const Vector*>& values, size_t row) const {
     key_->append(out, values, row);
   }
+  /// Of a table of change events: its PRIMARY KEY as JSON, whatever the records' keys are.
+  std::string primary_key(const std::vector<const Vector*>& values, size_t row) const {
+    std::string out;
+    primary_key_->append(out, values, row);
+    return out;
+  }
   /// Fails the first row with a NULL in a column that refuses it.
   void check(const std::vector<const Vector*>& values, Selection rows, EvalContext& context);
   /// Lets check() warn of the first such row instead.
@@ -45,7 +51,7 @@ class TableWriter {
   void add_required(const std::vector<TableColumn>& columns, const Required& outer);
 
   std::string name_;
-  std::unique_ptr<RowEncoder> value_, key_;
+  std::unique_ptr<RowEncoder> value_, key_, primary_key_;
   bool logs_changes_, upsert_, raw_, accepts_nulls_ = false;
   std::vector<Required> required_;
 };

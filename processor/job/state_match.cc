@@ -65,6 +65,14 @@ CompiledJob as_lenient_as(CompiledJob from, const CompiledJob& to) {
   return from;
 }
 
+/// The columns that choose the partition of a record without a key; none if the query does.
+std::vector<std::string> partitioning_key(const CompiledJob& job, const OutputPlan& output) {
+  const Table& table = output.table;
+  const bool by_primary_key = job.nodes[static_cast<size_t>(output.node)].as<SinkNode>()->by_primary_key;
+  if (!by_primary_key || table.key_format || table.partitioner == Partitioner::fixed) return {};
+  return table.primary_key;
+}
+
 /// Compares two scripts with the same inputs.
 class ScriptComparison {
  public:
@@ -137,6 +145,10 @@ class ScriptComparison {
                            std::vector<ScriptChange>& out) const {
     const OutputPlan &a = from_.outputs[before.output], &b = to_.outputs[now.output];
     if (a.table.topic != b.table.topic || !(a.updating || b.updating)) return;
+    // Without the choice to consent, a job of an older dialect is continued in that dialect.
+    if (partitioning_key(from_, a) != partitioning_key(to_, b))
+      out.push_back(
+          {"the change events of `" + b.table.name + "` would go to other partitions", from_.dialect == to_.dialect});
     if (before.rows == now.rows && before.key == now.key) return;
     out.push_back({"`" + b.table.name + "` would keep rows that the script does not give, because " +
                        (before.rows == now.rows ? "their key differs" : "a condition or the query differs"),

@@ -112,6 +112,7 @@ std::vector<int> strip_numbers(Step& step) {
   if constexpr (std::is_same_v<Step, LatestNode>) {
     columns.swap(step.key);
     step.metadata.clear();  // a column's meaning tells whether it is one of these
+    step.memory = {};
   }
   if constexpr (std::is_same_v<Step, WindowJoinNode>) take(step.window[0], 0), take(step.window[1], step.left_columns);
   if constexpr (std::is_same_v<Step, WindowRankNode>)

@@ -19,8 +19,13 @@ class Calc : public Operator {
 
   void prepare(int port, const RowBatch& rows, EvalContext& context) override;
   void batch(int port, const RowBatch& rows) override;
+  void unseen(int port, const UnseenRow& row, EvalContext& context) override;
 
  private:
+  void add_conditions(const ExprPtr& where);
+
+  const CalcNode node_;
+  std::vector<std::pair<ExprPtr, Evaluator>> conditions_;  // the parts of WHERE, once an unseen row has come
   std::optional<Evaluator> where_;
   std::vector<std::optional<Evaluator>> columns_;  // none: nothing reads it
   RowBatch out_;

@@ -1,6 +1,7 @@
 #pragma once
 #include <vector>
 
+#include "base/util/check.h"
 #include "processor/expr/arena.h"
 #include "processor/ops/batch_builder.h"
 
@@ -30,6 +31,11 @@ class ChangeBuilder {
     any_ = false;
     send(out);
     arena_.clear();
+  }
+  /// Instead of end_row(), for a batch's first row. Valid until the next row is filled.
+  UnseenRow take_unseen(uint64_t key_hash, UnseenRow::Kind kind) {
+    CHECK(rows_.size() == 0, "rows wait before an unseen one", rows_.size());
+    return {rows_.take().columns, key_hash, kind};
   }
 
  private:

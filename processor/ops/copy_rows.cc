@@ -60,7 +60,16 @@ void CopyRows::settle_late() {
   late_.clear();
 }
 
+void CopyRows::copy_unseen(const UnseenRow& row, EvalContext& context) {
+  UnseenRow out = row;
+  for (const Vector& v : added_) out.columns.at.push_back(&v);
+  unseen_ = &out, context_ = &context, size_ = 0;
+  spread({.columns = row.columns, .size = 1, .rows = UnseenRow::kOnly}, context);
+  unseen_ = nullptr;
+}
+
 void CopyRows::copy(size_t row, int64_t time_ms) {
+  if (unseen_) return emit_unseen(*unseen_, *context_);
   for (size_t k = 0; k < kept_.size(); ++k) copy_value(*in_->columns.at[kept_[k]], row, columns_[k], size_);
   if (in_->watermark_before) watermark_before_[size_] = in_->watermark_before[row];
   if (in_->key_hash) key_hash_[size_] = in_->key_hash[row];

@@ -20,6 +20,8 @@ class CopyRows : public Operator {
   virtual void spread(const RowBatch& rows, EvalContext& context) = 0;
   /// To be called at the end of prepare().
   void prepare_copies(const RowBatch& rows, EvalContext& context) { run(rows, context, false); }
+  /// Gives the copies of an unseen row.
+  void copy_unseen(const UnseenRow& row, EvalContext& context);
 
   /// Ends a copy of row `row`, whose added columns were set at index next().
   void copy(size_t row, int64_t time_ms);
@@ -44,6 +46,7 @@ class CopyRows : public Operator {
 
   // While spread() runs.
   const RowBatch* in_ = nullptr;
+  const UnseenRow* unseen_ = nullptr;  // instead of `in_`
   EvalContext* context_ = nullptr;
   bool for_good_ = false;
   bool tells_late_ = false;

@@ -21,7 +21,8 @@ SortKeyEncoder encoder_of_columns(const PlanNode& node, const std::vector<size_t
 }  // namespace
 
 KnownRows::KnownRows(const PlanNode& node, int64_t state_bytes_max)
-    : bytes_max_(state_bytes_max),
+    : memory_(node.as<LatestNode>()->memory),
+      bytes_max_(state_bytes_max),
       kept_(node, 0, node.types.size()),
       compared_(compared_columns(node, kept_.at)),
       key_encoder_(encoder_of_columns(node, compared_)),
@@ -34,11 +35,19 @@ void KnownRows::batch(int /*port*/, const RowBatch& rows) {
   for (size_t c = 0; c < compared.size(); ++c) compared[c] = rows.columns.at[compared_[c]];
   std::string key;
   rows.rows.each([&](size_t i) {
+    const bool deletes = rows.taken_back && rows.taken_back[i];
+    const auto pass_on = [&](bool unseen) {
+      changes_.push_back({std::string(codec_.encode(values, i, scratch_)), rows.lane, deletes, unseen});
+    };
+    if (!memory_.keeps_rows) return pass_on(false);
     key.clear();
     key_encoder_.append(key, compared, i);
-    if (rows.taken_back && rows.taken_back[i]) {
+    if (deletes) {
       const auto equal = rows_.find(key);
-      if (equal == rows_.end()) return;
+      if (equal == rows_.end()) {
+        if (memory_.passes_unseen) pass_on(true);
+        return;
+      }
       bytes_ -= cost(key, equal->second.back());
       changes_.push_back({std::move(equal->second.back()), rows.lane, true});
       equal->second.pop_back();
@@ -58,9 +67,14 @@ void KnownRows::batch(int /*port*/, const RowBatch& rows) {
 void KnownRows::flush(EvalContext& context) {
   auto send = [&](const RowBatch& rows) { emit(rows, context); };
   for (const Change& change : changes_) {
+    if (change.unseen) out_.take(send);
     codec_.decode(change.values, out_.columns(), 0, out_.size());
     // The changes of an input partition stay in one partition of an output, and so in order.
-    if (out_.end_row(static_cast<uint32_t>(change.lane), change.taken_back)) out_.take(send);
+    const auto hash = static_cast<uint32_t>(change.lane);
+    if (change.unseen)
+      emit_unseen(out_.take_unseen(hash, UnseenRow::Kind::row), context);
+    else if (out_.end_row(hash, change.taken_back))
+      out_.take(send);
   }
   out_.take(send);
   changes_.clear();
@@ -83,6 +97,7 @@ bool KnownRows::restore(StateReader& in) {
     for (uint64_t equal = in.count(1); equal > 0 && in.ok(); --equal) {
       const std::string_view values = in.string();
       if (!in.ok() || !codec_.valid(values)) return in.fail(), false;
+      if (!memory_.keeps_rows) continue;
       bytes_ += cost(key, values);
       rows_[key].emplace_back(values);
     }

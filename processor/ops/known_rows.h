@@ -14,7 +14,7 @@ namespace weir::processor {
 
 /// A table of change events without a key: passes its changes on, but takes back only rows that it has given. A topic
 /// may begin in the middle of a table's history, and the operators behind this one rely on knowing each row that goes.
-/// Rows are compared by the columns that the job reads, except for METADATA.
+/// Rows are compared by the columns that the job reads, except for METADATA. If only sinks follow, it keeps no rows.
 class KnownRows : public Operator {
  public:
   KnownRows(const PlanNode& node, int64_t state_bytes_max);
@@ -30,12 +30,13 @@ class KnownRows : public Operator {
   struct Change {
     std::string values;
     int64_t lane = 0;
-    bool taken_back = false;
+    bool taken_back = false, unseen = false;
   };
   static int64_t cost(std::string_view key, std::string_view values) {
     return std::ssize(key) + std::ssize(values) + 100;
   }
 
+  const LatestNode::Memory memory_;
   int64_t bytes_max_;
   KeptColumns kept_;
   std::vector<size_t> compared_;  // columns

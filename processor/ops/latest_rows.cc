@@ -1,5 +1,7 @@
 #include "processor/ops/latest_rows.h"
 
+#include <algorithm>
+
 #include "processor/ops/group_table.h"
 #include "processor/ops/key_ages.h"
 
@@ -17,8 +19,10 @@ SortKeyEncoder encoder_of(const PlanNode& node) {
 
 LatestRows::LatestRows(const PlanNode& node, int64_t state_bytes_max)
     : key_(node.as<LatestNode>()->key),
+      metadata_(node.as<LatestNode>()->metadata),
+      memory_(node.as<LatestNode>()->memory),
       takes_back_(node.takes_back),
-      bytes_max_(state_bytes_max),
+      bytes_max_(memory_.keeps_rows ? state_bytes_max : INT64_MAX),
       key_encoder_(encoder_of(node)),
       kept_(node, 0, node.types.size()),
       codec_(kept_.types),
@@ -35,21 +39,24 @@ void LatestRows::batch(int /*port*/, const RowBatch& rows) {
     const bool deletes = rows.taken_back && rows.taken_back[i];
     auto known = rows_.find(key);
     const bool is_new = known == rows_.end();
-    if (is_new && deletes) return;
+    if (is_new && deletes && !memory_.passes_unseen) return;
     std::string_view next = deletes ? std::string_view() : codec_.encode(values, i, scratch_);
-    if (is_new && bytes_ + cost(key, next) > bytes_max_) {
+    if (is_new && !deletes && bytes_ + cost(key, next) > bytes_max_) {
       ++refused_rows_;
       return;
     }
-    auto [change, first] = changed_.try_emplace(key);
-    if (first && !is_new) change->second = known->second;
+    const auto [entry, first] = changed_.try_emplace(key);
+    Change& change = entry->second;
+    if (first) change.began_with_deletion = deletes;
+    if (first && !is_new) change.before = known->second;
     if (!is_new) bytes_ -= cost(key, known->second);
     if (deletes) {
+      if (!change.before && !change.unseen) change.unseen = codec_.encode(values, i, scratch_);
       if (ages_) ages_->forget(key);
-      rows_.erase(known);
+      if (!is_new) rows_.erase(known);
       return;
     }
-    if (ages_) ages_->touch(key);
+    if (ages_ && memory_.expires) ages_->touch(key);
     bytes_ += cost(key, next);
     if (is_new)
       rows_.emplace(key, next);
@@ -60,7 +67,9 @@ void LatestRows::batch(int /*port*/, const RowBatch& rows) {
 
 void LatestRows::flush(EvalContext& context) {
   if (changed_.empty()) return;
-  for (const auto& [key, before] : changed_) {
+  if (memory_.passes_unseen) flush_unseen(context);
+  for (const auto& [key, change] : changed_) {
+    const std::optional<std::string>& before = change.before;
     auto now = rows_.find(key);
     const bool gone = now == rows_.end();
     // With a TTL, an equal row is given again, so that it stays alive in the operators behind this one.
@@ -70,6 +79,38 @@ void LatestRows::flush(EvalContext& context) {
   }
   out_.take([&](const RowBatch& rows) { emit(rows, context); });
   changed_.clear();
+  if (!memory_.keeps_rows) rows_.clear(), bytes_ = 0;
+}
+
+void LatestRows::flush_unseen(EvalContext& context) {
+  using Kind = UnseenRow::Kind;
+  for (const auto& [key, change] : changed_) {
+    // A join may have forgotten a row that is still known here.
+    if (!change.unseen && !(change.before && ages_)) continue;
+    const bool gone = !rows_.contains(key);
+    if (gone) give_unseen(key, change.unseen ? *change.unseen : *change.before, Kind::key, context);
+    if (!change.unseen) continue;
+    // A row that came and went at once may have replaced an unseen one, or have been written before a restart.
+    if (gone || change.began_with_deletion)
+      give_unseen(key, *change.unseen,
+                  change.began_with_deletion && !memory_.events_repeat ? Kind::row : Kind::repeatable, context);
+  }
+}
+
+void LatestRows::give_unseen(const std::string& key, const std::string& values, UnseenRow::Kind kind,
+                             EvalContext& context) {
+  codec_.decode(values, out_.columns(), 0, 0);
+  UnseenRow row = out_.take_unseen(GroupTable::hash_of(key), kind);
+  const auto is_among = [](const std::vector<int>& columns, size_t c) {
+    return std::ranges::count(columns, static_cast<int>(c)) > 0;
+  };
+  // A tombstone holds only the key, and so does `before` unless the database logs whole rows.
+  const bool only_key = kind == UnseenRow::Kind::key || std::ranges::all_of(kept_.at, [&](size_t c) {
+                          return row.columns.at[c]->null[0] || is_among(key_, c) || is_among(metadata_, c);
+                        });
+  for (const size_t c : kept_.at)
+    if (only_key && !is_among(key_, c)) row.columns.at[c] = nullptr;
+  emit_unseen(row, context);
 }
 
 void LatestRows::give(const std::string& key, const std::string& values, bool taken_back, EvalContext& context) {
@@ -78,6 +119,7 @@ void LatestRows::give(const std::string& key, const std::string& values, bool ta
 }
 
 void LatestRows::expire() {
+  if (!memory_.expires) return;
   std::erase_if(rows_, [&](const auto& row) {
     if (!ages_->expired(row.first)) return false;
     bytes_ -= cost(row.first, row.second);
@@ -97,6 +139,7 @@ bool LatestRows::restore(StateReader& in) {
     std::string key(in.string());
     std::string_view values = in.string();
     if (!in.ok() || !codec_.valid(values)) return in.fail(), false;
+    if (!memory_.keeps_rows) continue;
     bytes_ += cost(key, values);
     rows_.emplace(std::move(key), values);
   }

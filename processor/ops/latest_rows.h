@@ -14,7 +14,8 @@
 namespace weir::processor {
 
 /// A table whose records replace each other: keeps the last row of each key. A row that takes one back names it by its
-/// key alone. Changes are given once for all records that arrive together.
+/// key alone. Changes are given once for all records that arrive together. For a plain copy, it keeps rows only
+/// until then, and every deletion is that of an unseen row.
 class LatestRows : public Operator {
  public:
   LatestRows(const PlanNode& node, int64_t state_bytes_max);
@@ -29,19 +30,28 @@ class LatestRows : public Operator {
   OperatorStats stats() const override { return {0, refused_rows_, static_cast<int64_t>(rows_.size()), bytes_}; }
 
  private:
+  /// What has happened to a key since the last flush().
+  struct Change {
+    std::optional<std::string> before;  // the row that was kept
+    std::optional<std::string> unseen;  // if there was none: what the first deletion tells of its row
+    bool began_with_deletion = false;
+  };
   static int64_t cost(const std::string& key, std::string_view values) {
     return static_cast<int64_t>(key.size() + values.size()) + 100;
   }
   void give(const std::string& key, const std::string& values, bool taken_back, EvalContext& context);
+  void give_unseen(const std::string& key, const std::string& values, UnseenRow::Kind kind, EvalContext& context);
+  void flush_unseen(EvalContext& context);
 
-  std::vector<int> key_;
+  std::vector<int> key_, metadata_;
+  const LatestNode::Memory memory_;
   bool takes_back_;
   int64_t bytes_max_;
   SortKeyEncoder key_encoder_;
   KeptColumns kept_;
   GroupKeyCodec codec_;
-  std::unordered_map<std::string, std::string> rows_;          // by key; never iterated but for checkpoints
-  std::map<std::string, std::optional<std::string>> changed_;  // since the last flush(): the rows before
+  std::unordered_map<std::string, std::string> rows_;  // by key; never iterated but for checkpoints
+  std::map<std::string, Change> changed_;
   int64_t bytes_ = 0, refused_rows_ = 0;
   ChangeBuilder out_;
   std::vector<uint8_t> scratch_;

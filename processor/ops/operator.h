@@ -6,6 +6,7 @@
 
 #include "base/util/long_step.h"
 #include "processor/expr/evaluator.h"
+#include "processor/ops/unseen_row.h"
 #include "processor/state/codec.h"
 
 namespace weir::processor {
@@ -69,6 +70,9 @@ class Operator {
   /// Takes the rows of the last prepare() on this port.
   virtual void batch(int port, const RowBatch& rows) = 0;
 
+  /// Takes the deletion of a row that it was never given. Comes during flush() of an operator before it.
+  virtual void unseen(int /*port*/, const UnseenRow& /*row*/, EvalContext& /*context*/) {}
+
   /// The smallest watermark at which rows will be released, if no more rows arrive.
   virtual int64_t due() const { return kEndOfInput; }
   /// Sends the rows that the watermark `w` releases. All inputs have the same watermark, and it never skips a due().
@@ -118,6 +122,11 @@ class Operator {
   void emit(const RowBatch& rows, EvalContext& context) {
     prepare_next(rows, context);
     if (!context.failed) batch_next(rows);
+  }
+  void emit_unseen(const UnseenRow& row, EvalContext& context) {
+    stop_if_overdue();
+    for (const Edge& e : next_)
+      if (!context.failed) e.to->unseen(e.port, row, context);
   }
 
   KeyAges* ages_ = nullptr;  // null: the state is kept for ever

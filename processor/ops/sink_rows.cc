@@ -17,6 +17,8 @@ int64_t cost(const std::string& key, const std::string& value) {
 
 /// Stands for a null value among those that are kept.
 constexpr std::string_view kKeptNullValue = "\xFF\xC0\x8E\x5B\xF7null\x91\xFE\x2D\xA4\xC1\x7F\xFF";
+/// Equals none of the values that are kept.
+constexpr std::string_view kUnseenValue = kKeptNullValue.substr(1);
 
 /// A row that is taken back, directly before another one of its group, is half of an update.
 RowKind kind_of_change(const RowBatch& rows, size_t i) {
@@ -31,8 +33,17 @@ RowKind kind_of_change(const RowBatch& rows, size_t i) {
 
 }  // namespace
 
+SinkRows::SinkRows(const SinkNode& node, const Table& table, int64_t state_bytes_max, ReadyRows& ready)
+    : node_(node), bytes_max_(state_bytes_max), writer_(table, node.merges || node.unordered), ready_(ready) {
+  if (table.upsert || node.by_primary_key)
+    for (const RecordField& field : table.primary_key_fields())
+      key_columns_.push_back(static_cast<size_t>(field.number));
+  for (const TableColumn& column : table.columns) nulls_.emplace_back(column.type, 1).null[0] = 1;
+}
+
 void SinkRows::batch(int /*port*/, const RowBatch& rows) {
   if (rows.rows.count == 0) return;
+  if (node_.merges && node_.by_primary_key) return rows.rows.each([&](size_t i) { log_merged(rows, i); });
   if ((rows.taken_back && !writer_.logs_changes()) || node_.merges || !changes_.empty())
     return rows.rows.each([&](size_t i) { encode(rows, i, changes_.emplace_back()); });
   int64_t& sequence = sequences_[node_.unordered ? kUnorderedLane : rows.lane];
@@ -42,6 +53,57 @@ void SinkRows::batch(int /*port*/, const RowBatch& rows) {
     row.sequence = ++sequence;
   });
   if (ready_.on_batch && ready_.rows.size() >= kBatchRows) ready_.on_batch();
+}
+
+/// Writes how the row changes what the table has for its key. A row is kept as two lines: the event that inserts it,
+/// and the event that deletes it.
+void SinkRows::log_merged(const RowBatch& rows, size_t i) {
+  OutputRow event, change;
+  encode(rows, i, event);
+  const bool taken_back = change.deletes = rows.taken_back && rows.taken_back[i];
+  change.key = writer_.primary_key(rows.columns.at, i);
+  writer_.append_change(change.value, rows.columns.at, i, RowKind::insert);
+  change.value += '\n';
+  writer_.append_change(change.value, rows.columns.at, i, RowKind::deletion);
+  const auto known = kept_.find(*change.key);
+  if (known == kept_.end() && taken_back) return put(std::move(event));
+  const std::string before = known == kept_.end() || known->second.empty() ? "" : known->second.back();
+  merge(change);
+  if (before == change.value) return;
+  for (std::string text : {before.substr(before.find('\n') + 1), change.value.substr(0, change.value.find('\n'))}) {
+    event.value = std::move(text);
+    if (!event.value.empty()) put(event);
+  }
+}
+
+void SinkRows::unseen(int /*port*/, const UnseenRow& row, EvalContext& /*context*/) {
+  using Kind = UnseenRow::Kind;
+  const bool logs = writer_.logs_changes();
+  const std::vector<const Vector*>& told = row.columns.at;
+  if (row.kind == Kind::key || (row.kind == Kind::joined_key && logs)) return;
+  if (key_columns_.empty() && (!logs || row.kind != Kind::row)) return;
+  if (std::ranges::count(told, nullptr) == std::ssize(told) ||
+      std::ranges::any_of(key_columns_, [&](size_t c) { return !told[c] || told[c]->null[0]; }))
+    return;
+  static constexpr uint8_t kTakenBack = 1;
+  RowBatch one{.columns = row.columns,
+               .size = 1,
+               .rows = UnseenRow::kOnly,
+               .key_hash = &row.key_hash,
+               .taken_back = &kTakenBack};
+  for (size_t c = 0; c < told.size(); ++c)
+    if (!told[c]) one.columns.at[c] = &nulls_[c];
+  OutputRow deletion;
+  if (logs) {
+    if (node_.merges && kept_.contains(writer_.primary_key(one.columns.at, 0))) return;
+    encode(one, 0, deletion);
+    return put(std::move(deletion));
+  }
+  writer_.append_key(deletion.key.emplace(), one.columns.at, 0);
+  if (kept_.contains(*deletion.key)) return;  // the table has another row for the key
+  deletion.output = node_.output, deletion.key_hash = row.key_hash, deletion.deletes = true;
+  if (node_.merges) deletion.value = kUnseenValue;
+  changes_.push_back(std::move(deletion));
 }
 
 void SinkRows::encode(const RowBatch& rows, size_t i, OutputRow& row) {
@@ -67,6 +129,7 @@ void SinkRows::encode(const RowBatch& rows, size_t i, OutputRow& row) {
     value_size_ = row.value.size() + 8;
   }
   row.key_hash = rows.key_hash ? rows.key_hash[i] : static_cast<uint32_t>(rows.lane);
+  if (node_.by_primary_key) row.key_hash = GroupTable::hash_of(writer_.primary_key(rows.columns.at, i));
   if (writer_.has_key(rows.columns.at, i)) writer_.append_key(row.key.emplace(), rows.columns.at, i);
   row.window_end_ms = rows.time_ms ? rows.time_ms[i] : 0;
   if (!node_.unordered) return;

@@ -33,8 +33,7 @@ struct ReadyRows {
 /// their key (sink.h).
 class SinkRows : public Operator {
  public:
-  SinkRows(const SinkNode& node, const Table& table, int64_t state_bytes_max, ReadyRows& ready)
-      : node_(node), bytes_max_(state_bytes_max), writer_(table, node.merges || node.unordered), ready_(ready) {}
+  SinkRows(const SinkNode& node, const Table& table, int64_t state_bytes_max, ReadyRows& ready);
 
   /// For a job whose release did not enforce NOT NULL.
   void accept_nulls() { writer_.accept_nulls(); }
@@ -42,6 +41,7 @@ class SinkRows : public Operator {
     writer_.check(rows.columns.at, rows.rows, context);
   }
   void batch(int port, const RowBatch& rows) override;
+  void unseen(int port, const UnseenRow& row, EvalContext& context) override;
   void flush(EvalContext& context) override;
   bool can_expire() const override { return node_.merges && !node_.keeps_equal; }
   void expire() override;
@@ -62,6 +62,7 @@ class SinkRows : public Operator {
  private:
   void encode(const RowBatch& rows, size_t i, OutputRow& row);
   void merge(OutputRow& row);
+  void log_merged(const RowBatch& rows, size_t i);
   void check_conflict(const std::string& key, EvalContext& context) const;
   void number_equal(OutputRow& row);
 
@@ -69,6 +70,8 @@ class SinkRows : public Operator {
   int64_t bytes_max_;
   TableWriter writer_;
   ReadyRows& ready_;
+  std::vector<size_t> key_columns_;       // of the PRIMARY KEY, if rows are found by it
+  std::vector<Vector> nulls_;             // by column, for what is unknown of an unseen row
   size_t value_size_ = 0;                 // room for the next value: most are about as long as the last one
   std::map<int64_t, int64_t> sequences_;  // by lane
   std::vector<OutputRow> changes_;        // since the last flush()

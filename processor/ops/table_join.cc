@@ -16,6 +16,8 @@ TableJoin::Side::Side(const PlanNode& node, int port)
 
 TableJoin::TableJoin(const PlanNode& node, int64_t state_bytes_max)
     : bytes_max_(state_bytes_max),
+      left_columns_(node.as<TableJoinNode>()->left_columns),
+      columns_(node.types.size()),
       gives_pairs_(gives_pairs(node.as<TableJoinNode>()->kind)),
       nulls_equal_(node.as<TableJoinNode>()->nulls_equal),
       sides_{Side(node, 0), Side(node, 1)},
@@ -36,6 +38,15 @@ void TableJoin::batch(int port, const RowBatch& rows) {
     change.values = side.codec.encode(values, i, scratch_);
     changes_.push_back(std::move(change));
   });
+}
+
+/// No result has a key that is gone, whatever its partners were. The old row of an update says nothing of the kind.
+void TableJoin::unseen(int port, const UnseenRow& row, EvalContext& context) {
+  using Kind = UnseenRow::Kind;
+  if ((row.kind != Kind::key && row.kind != Kind::joined_key) || (port == 1 && !gives_pairs_)) return;
+  UnseenRow out{{std::vector<const Vector*>(columns_)}, row.key_hash, Kind::joined_key};
+  for (const size_t c : sides_[port].kept.at) out.columns.at[(port == 0 ? 0 : left_columns_) + c] = row.columns.at[c];
+  emit_unseen(out, context);
 }
 
 void TableJoin::flush(EvalContext& context) {

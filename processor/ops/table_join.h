@@ -23,6 +23,7 @@ class TableJoin : public Operator {
 
   void prepare(int port, const RowBatch& rows, EvalContext& context) override;
   void batch(int port, const RowBatch& rows) override;
+  void unseen(int port, const UnseenRow& row, EvalContext& context) override;
   void flush(EvalContext& context) override;
   bool can_expire() const override { return true; }
   void expire() override;
@@ -73,6 +74,7 @@ class TableJoin : public Operator {
   void fill(const std::string* (&rows)[2], std::vector<Vector>& columns, size_t at, Arena* copies = nullptr) const;
 
   int64_t bytes_max_;
+  size_t left_columns_, columns_;
   bool gives_pairs_, nulls_equal_;
   Side sides_[2];
   std::optional<Evaluator> condition_;

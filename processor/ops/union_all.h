@@ -16,6 +16,7 @@ class UnionAll : public Operator {
     emit(rows, again_);
     again_.arena.clear();
   }
+  void unseen(int /*port*/, const UnseenRow& row, EvalContext& context) override { emit_unseen(row, context); }
 
  private:
   EvalContext again_;

@@ -15,11 +15,17 @@ Unnest::Unnest(const PlanNode& node)
       outer_(node.as<UnnestNode>()->outer),
       skips_null_(node.as<UnnestNode>()->collection->type.kind == TypeKind::array &&
                   node.as<UnnestNode>()->collection->type.element == TypeKind::row),
-      collection_(node.as<UnnestNode>()->collection) {}
+      expression_(node.as<UnnestNode>()->collection),
+      collection_(expression_) {}
 
 void Unnest::prepare(int /*port*/, const RowBatch& rows, EvalContext& context) {
   collections_ = &collection_.eval(rows.columns, rows.rows, context);
   prepare_copies(rows, context);
+}
+
+void Unnest::unseen(int /*port*/, const UnseenRow& row, EvalContext& context) {
+  collections_ = row.value_of(*expression_, collection_, context);
+  if (collections_) copy_unseen(row, context);
 }
 
 void Unnest::spread(const RowBatch& rows, EvalContext& context) {

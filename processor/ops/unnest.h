@@ -8,12 +8,14 @@ class Unnest : public CopyRows {
  public:
   explicit Unnest(const PlanNode& node);
   void prepare(int port, const RowBatch& rows, EvalContext& context) override;
+  void unseen(int port, const UnseenRow& row, EvalContext& context) override;
 
  private:
   void spread(const RowBatch& rows, EvalContext& context) override;
 
   bool outer_;
   bool skips_null_;  // as Flink does in an ARRAY of ROWs
+  ExprPtr expression_;
   Evaluator collection_;
   const Vector* collections_ = nullptr;  // of the current batch
 };

@@ -207,7 +207,7 @@ class Explainer {
     for (int c : latest.key) key.push_back(names.columns.at(static_cast<size_t>(c)));
     out.title = key.empty() ? "PRESENT ROWS" : "LAST ROW";
     out.details = key.empty() ? "of the change events" : "of each " + join(key);
-    out.keeps = "these rows";
+    if (latest.memory.keeps_rows) out.keeps = "these rows";
     return names;
   }
 

@@ -49,7 +49,15 @@ struct ClockNode {};
 /// Turns records that replace each other into changes: gives the last row of each key, and takes back the one before.
 struct LatestNode {
   std::vector<int> key;         // columns; none: change events take rows back by their values (ops/known_rows.h)
-  std::vector<int> metadata{};  // without a key: the columns that are not compared
+  std::vector<int> metadata{};  // the columns that tell of the record, not of the row
+  /// Set by plan_changes(). The form of the state does not depend on it.
+  struct Memory {
+    bool keeps_rows = true;
+    bool expires = true;         // 'table.exec.state.ttl' holds; never without a key
+    bool passes_unseen = false;  // see ops/unseen_row.h
+    bool events_repeat = false;  // the deletion of an unseen row may be a duplicate
+  };
+  Memory memory{};
 };
 /// Two columns of a row that carries its window.
 struct WindowColumns {
@@ -196,6 +204,7 @@ struct SinkNode {     // one column for each of the output's table
   bool conflicts_fail = false;  // with `merges`: two rows with one key are an error
   bool keeps_equal = false;     // with `merges`: equal rows are rows of their own, told apart by a number in the key
   bool unordered = false;       // the order of the rows depends on how records arrived
+  bool by_primary_key = false;  // change events: it is the key for `merges`, and chooses the partition
 };
 inline constexpr int kWindowStartColumn = 0, kWindowEndColumn = 1, kWindowTimeColumn = 2, kFirstKeyColumn = 3;
 

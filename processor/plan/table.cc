@@ -36,6 +36,15 @@ Type metadata_type(const TableColumn& column) {
   }
 }
 
+std::vector<RecordField> fields_named(const std::vector<TableColumn>& columns, const std::vector<std::string>& names,
+                                      size_t prefix_size) {
+  std::vector<RecordField> out;
+  for (const std::string& name : names)
+    for (size_t c = 0; c < columns.size(); ++c)
+      if (columns[c].name == name) out.push_back({name.substr(prefix_size), &columns[c], static_cast<int>(c)});
+  return out;
+}
+
 }  // namespace
 
 bool same_shape(const TableColumn& a, const TableColumn& b) {
@@ -71,13 +80,9 @@ std::vector<RecordField> Table::value_fields() const {
   return out;
 }
 
-std::vector<RecordField> Table::key_fields() const {
-  std::vector<RecordField> out;
-  for (const std::string& name : key_columns)
-    for (size_t c = 0; c < columns.size(); ++c)
-      if (columns[c].name == name) out.push_back({name.substr(key_prefix.size()), &columns[c], static_cast<int>(c)});
-  return out;
-}
+std::vector<RecordField> Table::key_fields() const { return fields_named(columns, key_columns, key_prefix.size()); }
+
+std::vector<RecordField> Table::primary_key_fields() const { return fields_named(columns, primary_key, 0); }
 
 std::vector<Type> Table::value_types() const {
   std::vector<Type> out;

@@ -71,6 +71,7 @@ struct SourceOptions {
   int64_t idle_timeout_ms = 0;            // 0: a silent partition holds back the watermark forever
   int64_t partition_discovery_ms = 5000;  // how often to look for new partitions; 0: never
   int64_t delay_ms = 0;                   // records are read once they are so old
+  bool gives_old_rows = false;            // an update takes its old row back even if the PRIMARY KEY stays
 };
 
 enum class TimestampFormat { sql, iso_8601 };
@@ -165,6 +166,7 @@ struct Table {
   /// The columns that a record's value and its key hold. They point into the table.
   std::vector<RecordField> value_fields() const;
   std::vector<RecordField> key_fields() const;
+  std::vector<RecordField> primary_key_fields() const;
   /// The types of all values of a record, by number.
   std::vector<Type> value_types() const;
 };

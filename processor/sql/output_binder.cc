@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "processor/plan/values.h"
+#include "processor/sql/change_plan.h"
 #include "processor/sql/corrections.h"
 #include "processor/sql/expr_binder.h"
 #include "processor/sql/not_null.h"
@@ -146,7 +147,8 @@ Status ScriptBinder::write(const Destination& to, Relation query) {
   row.where = query.filter;
   std::erase_if(out.table.columns, [](const TableColumn& c) { return !c.is_written(); });
   SinkNode sink;
-  sink.merges = query.updating && t.upsert && !is_identified(t, given, query);
+  sink.by_primary_key = logs_by_primary_key(out, job_.dialect);
+  sink.merges = query.updating && (t.upsert || sink.by_primary_key) && !is_identified(t, given, query);
   TRY(resolve_conflicts(to, query, row, out, sink));
   for (OutputPlan& other : job_.outputs)
     if (other.table.topic == t.topic) return add_to_output(other, to.name.at, query.node, std::move(row), out, sink);
@@ -164,7 +166,8 @@ Status ScriptBinder::add_to_output(OutputPlan& out, Position at, int from, CalcN
   SinkNode sink = *before.as<SinkNode>();
   // Rows of both queries may have one key of the table.
   out.updating = out.updating || more.updating;
-  sink.merges = out.updating && out.table.upsert;
+  sink.by_primary_key = logs_by_primary_key(out, job_.dialect);
+  sink.merges = out.updating && (out.table.upsert || sink.by_primary_key);
   sink.conflicts_fail = sink.conflicts_fail || its_sink.conflicts_fail;
   sink.unordered = !out.updating && (sink.unordered || comes_as_it_arrives(from));
   const int second = add({{from}, std::move(row), before.types});
@@ -292,11 +295,11 @@ bool ScriptBinder::is_identified(const Table& t, const std::vector<size_t>& give
   std::vector<int> keys;
   for (size_t c = 0; c < given.size(); ++c) {
     const std::string& name = t.columns[given[c]].name;
-    if (std::find(t.key_columns.begin(), t.key_columns.end(), name) != t.key_columns.end())
+    if (std::find(t.primary_key.begin(), t.primary_key.end(), name) != t.primary_key.end())
       keys.push_back(query.columns[c].group_key);
   }
   std::sort(keys.begin(), keys.end());
-  return keys.size() == t.key_columns.size() && std::any_of(query.keys.begin(), query.keys.end(), [&](auto other) {
+  return keys.size() == t.primary_key.size() && std::any_of(query.keys.begin(), query.keys.end(), [&](auto other) {
            std::sort(other.begin(), other.end());
            return other == keys;
          });

@@ -28,7 +28,6 @@ bool set_duration(const std::string& value, int64_t& into) {
 }
 
 constexpr const char* kEarlyRows = "table.exec.emit.early-fire.enabled";
-constexpr const char* kMaterialize = "table.exec.sink.upsert-materialize";
 bool is_name(const std::string& value, CompiledJob&, int64_t&) { return !value.empty(); }
 
 constexpr Setting kSettings[] = {
@@ -168,6 +167,11 @@ std::string savepoint_of(const CompiledJob& job) {
   for (const char* key : {"execution.state-recovery.path", "execution.savepoint.path"})
     if (auto name = job.settings.find(key); name != job.settings.end()) return name->second;
   return {};
+}
+
+bool has_setting(const CompiledJob& job, const std::string& key, std::string_view value) {
+  const auto setting = job.settings.find(key);
+  return setting != job.settings.end() && is_one_of(setting->second, value);
 }
 
 bool wants_early_rows(const CompiledJob& job) {

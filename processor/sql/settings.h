@@ -14,10 +14,13 @@ Status apply_setting(const ast::Option& setting, CompiledJob& job, int64_t& idle
 bool leaves_rows_alone(const ast::Option& setting);
 /// Refuses settings that the finished plan cannot follow.
 Status check_settings(const CompiledJob& job);
+/// Whether the script sets the key to this value, in whatever case.
+bool has_setting(const CompiledJob& job, const std::string& key, std::string_view value);
 /// Whether the script asks for rows of windows that are still open.
 bool wants_early_rows(const CompiledJob& job);
 std::vector<DocRow> setting_docs();
 
+inline constexpr const char* kMaterialize = "table.exec.sink.upsert-materialize";
 inline constexpr const char* kAcceptChanges = "weir.state-recovery.accept-changes";
 /// The savepoint from which the script starts; empty if it names none.
 std::string savepoint_of(const CompiledJob& job);

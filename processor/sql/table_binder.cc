@@ -146,7 +146,7 @@ void ScriptBinder::follow_changes(const Table& table, Relation& relation) {
   }
   relation.updating = true;
   if (!latest.key.empty()) relation.keys = {first_keys(latest.key.size())};
-  for (size_t c = 0; latest.key.empty() && c < table.columns.size(); ++c)
+  for (size_t c = 0; c < table.columns.size(); ++c)
     if (table.columns[c].metadata != Metadata::none) latest.metadata.push_back(static_cast<int>(c));
   relation.node = add({{relation.node}, std::move(latest), table.value_types()});
 }

@@ -53,7 +53,8 @@ constexpr Known kOptions[] = {
      "a topic for records that would make the job fail, with the reason and their origin in headers. Not in Flink"},
     {"value.fields-include", nullptr, "`ALL`, or `EXCEPT_KEY` if the value lacks the columns in the key"},
     {"sink.partitioner", nullptr,
-     "`default`: by the key, or else by the grouping key; `round-robin`: the partitions take turns, except for rows "
+     "`default`: by the key, the PRIMARY KEY of rows that change, or else the grouping key; `round-robin`: the "
+     "partitions take turns, except for rows "
      "that change and those of joins of tables; `fixed`: all rows go to the first partition"},
     {"sink.delivery-guarantee", nullptr,
      "each row is written exactly once, whatever the value; `exactly-once` is refused for [change "

@@ -82,7 +82,7 @@ struct ChangeDecoder::Members {
 
 ChangeDecoder::ChangeDecoder(const Table& table, size_t value_count, const std::vector<int>& wanted)
     : format_(std::get<JsonFormat>(table.format)),
-      key_(table.primary_key),
+      key_(table.source.gives_old_rows ? std::vector<std::string>() : table.primary_key),
       rows_(format_, table.value_fields(), value_count, wanted),
       values_(format_),
       columns_(rows_.columns()) {

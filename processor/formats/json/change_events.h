@@ -27,7 +27,8 @@ struct EventMetadata {
 std::vector<EventMetadata> event_metadata(Envelope envelope);
 
 /// Gives each row of an event, and an update as the old row, which is taken back, and the new one. If the table has a
-/// PRIMARY KEY and an update keeps it, the new row comes alone. An event gives all of its rows or none.
+/// PRIMARY KEY and an update keeps it, the new row comes alone, unless the plan asks for old rows. An event gives all
+/// of its rows or none.
 class ChangeDecoder final : public RecordDecoder {
  public:
   /// As JsonDecoder's, for the table's value; also for its METADATA columns that come from the event.

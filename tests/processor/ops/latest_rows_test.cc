@@ -33,17 +33,19 @@ const Records kRecords = {is(1, "Rome", 30), is(2, "Oslo", 40), is(3, "Rome", 50
 
 TEST(LatestRows, TheLastValueOfAKeyCountsAndANullValueDeletesIt) {
   QueryRun run(kPeople + upsert_table("id BIGINT, city STRING", "id") + "INSERT INTO o SELECT id, city FROM people;");
-  EXPECT_EQ(run.rows(kRecords), (Rows{R"({"id":1,"city":"Rome"})", R"({"id":2,"city":"Oslo"})",
-                                      R"({"id":3,"city":"Rome"})", R"({"id":1,"city":"Oslo"})", R"(-{"id":3})",
-                                      R"({"id":5,"city":"Rome"})", R"(-{"id":5})", R"({"id":3,"city":"Bern"})"}));
+  EXPECT_EQ(run.rows(kRecords),
+            (Rows{R"({"id":1,"city":"Rome"})", R"({"id":2,"city":"Oslo"})", R"({"id":3,"city":"Rome"})",
+                  R"({"id":1,"city":"Oslo"})", R"(-{"id":3})", R"(-{"id":4})", R"({"id":2,"city":"Oslo"})",
+                  R"({"id":5,"city":"Rome"})", R"(-{"id":5})", R"({"id":3,"city":"Bern"})"}));
 }
 
 TEST(LatestRows, ARowThatNoLongerPassesIsDeleted) {
   QueryRun run(kPeople + upsert_table("id BIGINT, age BIGINT", "id") +
                "INSERT INTO o SELECT id, age FROM people WHERE city = 'Rome';");
   for (size_t every : {0, 1})
-    EXPECT_EQ(run.rows(kRecords, every), (Rows{R"({"id":1,"age":30})", R"({"id":3,"age":50})", R"(-{"id":1})",
-                                               R"(-{"id":3})", R"({"id":5,"age":60})", R"(-{"id":5})"}));
+    EXPECT_EQ(run.rows(kRecords, every),
+              (Rows{R"({"id":1,"age":30})", R"({"id":3,"age":50})", R"(-{"id":1})", R"(-{"id":3})", R"(-{"id":4})",
+                    R"({"id":5,"age":60})", R"(-{"id":5})"}));
 }
 
 TEST(LatestRows, GroupsFollowTheChanges) {
