@@ -20,10 +20,29 @@ auto on_topic(const std::string& topic) {
   return [&topic](const auto& end) { return end.table.topic == topic; };
 }
 
+bool has_mini_batches(const std::vector<ast::Statement>& statements) {
+  bool enabled = false;
+  for (const ast::Statement& s : statements)
+    if (const auto* set = std::get_if<ast::SetOption>(&s); set && set->option.key == "table.exec.mini-batch.enabled")
+      enabled = equals_ignore_case(set->option.value, "true");
+  return enabled;
+}
+
 }  // namespace
 
 Result<CompiledJob> ScriptBinder::run(std::string_view script) {
   TRY_ASSIGN(auto statements, parse_script(script, job_.dialect));
+  if (job_.dialect < Dialect::v0_3 || !has_mini_batches(statements)) return run(script, statements);
+  ScriptBinder as_in_flink(job_.dialect);
+  as_in_flink.replaces_first_rows_ = true;
+  if (Result<CompiledJob> job = as_in_flink.run(script, statements)) {
+    purpose_at_ = as_in_flink.purpose_at_;
+    return job;
+  }
+  // Flink refuses the script, but 0.2.0 ran it.
+  job_.warnings.emplace_back(
+      "'table.exec.mini-batch.enabled' has no effect, because the script needs first rows that never change. "
+      "Deduplication by event time drops late records; let the WATERMARK wait longer to keep them.");
   return run(script, statements);
 }
 
@@ -47,6 +66,10 @@ Result<CompiledJob> ScriptBinder::run(std::string_view script, const std::vector
   TRY(finish());
   TRY(plan_early_rows());
   TRY(check_settings(job_));
+  if (job_.dialect >= Dialect::v0_3 && has_setting(job_, "pipeline.auto-watermark-interval", "0"))
+    job_.warnings.emplace_back(
+        "'pipeline.auto-watermark-interval' = '0' has no effect: the watermark advances with every record, and late "
+        "records are dropped; let the WATERMARK wait longer to keep them.");
   return std::move(job_);
 }
 

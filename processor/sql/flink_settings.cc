@@ -54,7 +54,7 @@ constexpr auto kTuningPrefixes = std::to_array<std::string_view>({
     "table.exec.dynamic-filtering.",
     "table.exec.emit.late-fire.delay",
     "table.exec.local-hash-agg.",
-    "table.exec.mini-batch.",
+    "table.exec.mini-batch.",  // but see Catalog::replaces_first_rows()
     "table.exec.operator-fusion-codegen.",
     "table.exec.rank.topn-cache-size",
     "table.exec.resource.",
@@ -65,7 +65,7 @@ constexpr auto kTuningPrefixes = std::to_array<std::string_view>({
     "table.exec.sink.upsert-materialize-strategy.",
     "table.exec.sort.async-merge-enabled",
     "table.exec.sort.max-num-file-handles",
-    "table.exec.source.cdc-events-duplicate",  // it needs a PRIMARY KEY, with which duplicates never count
+    "table.exec.source.cdc-events-duplicate",  // see change_plan.cc
     "table.exec.spill-compression.",
     "table.exec.uid.",
     "table.exec.unbounded-over.version",

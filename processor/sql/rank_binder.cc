@@ -224,7 +224,7 @@ void number_at_once(Relation& in, Catalog& catalog) {
   if (!over || over->aggregates.empty() || over->aggregates[0].function != "ROW_NUMBER") return;
   const int64_t limit = rank_limit(*in.filter, number, false).last;
   if (limit == INT64_MAX) return;
-  if (limit == 1) return keep_first(in, over->partition_by, over->time, catalog);
+  if (limit == 1 && !catalog.replaces_first_rows()) return keep_first(in, over->partition_by, over->time, catalog);
   WindowRankNode rank;
   rank.windowed = false;
   rank.partition_by = over->partition_by;

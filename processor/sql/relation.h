@@ -65,6 +65,8 @@ class Catalog {
   /// Whether the script has set a time zone other than UTC.
   virtual bool has_zone() const = 0;
   virtual Dialect dialect() const = 0;
+  /// Whether the first row by event time comes at once, and an earlier one replaces it, as with Flink's mini-batches.
+  virtual bool replaces_first_rows() const = 0;
 
  private:
   friend bool lives_by_clock(const Catalog& catalog, int node);

@@ -25,6 +25,7 @@ class ScriptBinder : public Catalog {
   const Table& table(int index) const override { return tables_[static_cast<size_t>(index)]; }
   bool has_zone() const override { return job_.zone != nullptr; }
   Dialect dialect() const override { return job_.dialect; }
+  bool replaces_first_rows() const override { return replaces_first_rows_; }
   int add(PlanNode node) override;
   const PlanNode& node(int index) const override { return job_.nodes[static_cast<size_t>(index)]; }
 
@@ -116,6 +117,7 @@ class ScriptBinder : public Catalog {
   std::vector<std::pair<std::string, Relation>> views_;
   int64_t idle_timeout_ms_ = 0;
   size_t columns_read_ = 0;
+  bool replaces_first_rows_ = false;
   Position purpose_at_;
 };
 

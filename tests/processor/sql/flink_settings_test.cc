@@ -4,6 +4,7 @@
 
 #include "processor/sql/stored_script.h"
 #include "tests/processor/live_script.h"
+#include "tests/processor/query_run.h"
 
 namespace weir::processor {
 namespace {
@@ -68,6 +69,30 @@ TEST(FlinkSettings, HintsThatChangeRowsAreRefused) {
   for (const std::string hint : {"STATE_TTL", "OPTIONS"})
     EXPECT_NE(refusal_of("", "SELECT /*+ " + hint + "('a' = '1 d') */ k, v FROM a").find("the hint " + hint),
               std::string::npos);
+}
+
+std::string first_rows_in_mini_batches(const std::string& key) {
+  return LiveScript::script(
+      set_statement("table.exec.mini-batch.enabled", "true"), key,
+      "SELECT k, v FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY k ORDER BY et) AS n FROM a) WHERE n = 1");
+}
+
+TEST(FlinkSettings, WithMiniBatchesALateRecordBecomesTheFirstRow) {
+  const QueryRun run(first_rows_in_mini_batches("x"));
+  EXPECT_EQ(run.rows({{"a", 0, R"({"k":1,"v":1,"ts":9})"},
+                      {"a", 0, R"({"k":1,"v":2,"ts":5})"},
+                      {"a", 0, R"({"k":1,"v":3,"ts":5})"}},
+                     1),
+            (std::vector<std::string>{R"({"x":1,"y":1})", R"({"x":1,"y":2})"}));
+  EXPECT_TRUE(run.job().warnings.empty());
+  EXPECT_FALSE(compile(first_rows_in_mini_batches("x"), Dialect::v0_2)->outputs[0].updating);
+}
+
+TEST(FlinkSettings, AScriptIsWarnedIfASettingDoesNotKeepItsLateRecords) {
+  EXPECT_TRUE(compile(first_rows_in_mini_batches(""))->warnings.at(0).starts_with("'table.exec.mini-batch.enabled'"));
+  const auto job = compile(
+      LiveScript::script(set_statement("pipeline.auto-watermark-interval", "0 ms"), "", "SELECT k, v FROM a"));
+  EXPECT_TRUE(job->warnings.at(0).starts_with("'pipeline.auto-watermark-interval'"));
 }
 
 TEST(FlinkSettings, AJobOfAReleaseKeepsIgnoringThemWithAWarning) {
