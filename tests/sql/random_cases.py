@@ -5,6 +5,7 @@
     random_cases.py --seeds 1-300 --run weir_sql_cases            # and runs them
     random_cases.py --shrink 17003 --run weir_sql_cases DIRECTORY # the smallest input for which a query is wrong
     random_cases.py --shapes --fresh 10 --run weir_sql_cases      # queries without a model (random_shapes.py), from new seeds
+    random_cases.py --changes --seeds 1-10 --run weir_sql_cases   # change events with keys of several columns (random_changes.py)
     random_cases.py --sift DIRECTORY                              # after flink/run: leaves the queries for which Flink is an oracle
 
 Every part of a query is made of its SQL and of a Python function that says what it means, straight from the definition: no state is
@@ -19,6 +20,7 @@ import sys
 import tempfile
 from decimal import Decimal
 
+import random_changes
 import random_shapes
 from random_expressions import NEVER, SUMMER, WINTER, Zone, time_text, to_float, to_json
 from random_queries import Relation, query
@@ -155,6 +157,7 @@ def main():
     parser.add_argument("--seeds", default="1-10", help="of the input: FIRST-LAST")
     parser.add_argument("--fresh", type=int, metavar="COUNT", help="so many seeds from a random one on, instead of --seeds")
     parser.add_argument("--shapes", action="store_true", help="the queries of random_shapes.py; --run checks the properties only")
+    parser.add_argument("--changes", action="store_true", help="the tables and queries of random_changes.py")
     parser.add_argument("--queries", type=int, default=10, help="for each input")
     parser.add_argument("--run", metavar="BINARY", help="weir_sql_cases, to run the files")
     parser.add_argument("--shrink", type=int, metavar="SEED", help="of a query that --run found to be wrong")
@@ -165,6 +168,8 @@ def main():
         sift(o.sift)
         return 0
     make_data, make_query = (Tables, random_shapes.query) if o.shapes else (Data, query)
+    if o.changes:
+        make_data, make_query = random_changes.Events, random_changes.query
     command = [o.run] + ["--properties"] * o.shapes
     with tempfile.TemporaryDirectory() as scratch:
         directory = o.directory or scratch
