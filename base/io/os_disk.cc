@@ -68,6 +68,13 @@ Status sync_path(const std::string& path, bool dir) {
   return result;
 }
 
+/// Whether direct I/O on this file needs larger blocks than OpenMode::read_write_direct promises.
+bool has_large_sectors(int fd) {
+  struct statx st {};
+  return ::statx(fd, "", AT_EMPTY_PATH, STATX_DIOALIGN, &st) == 0 && (st.stx_mask & STATX_DIOALIGN) != 0 &&
+         std::max(st.stx_dio_offset_align, st.stx_dio_mem_align) > 4096;
+}
+
 class OsFileReader final : public FileReader {
  public:
   OsFileReader(int fd, std::string path, bool direct) : fd_(fd), path_(std::move(path)), direct_(direct) {}
@@ -128,6 +135,10 @@ Result<FileId> OsDisk::open(const std::string& path, OpenMode mode) {
   if (::fstat(fd, &st) == 0 && S_ISDIR(st.st_mode)) {
     ::close(fd);
     return error_of_errno(-EISDIR, "open", path);
+  }
+  if (mode == OpenMode::read_write_direct && has_large_sectors(fd)) {
+    ::close(fd);
+    return Error(ErrorCode::unsupported, "open", path + ": the sectors are too large for direct I/O");
   }
   return add(fd, path, mode == OpenMode::read_write_direct);
 }
@@ -299,6 +310,7 @@ Result<FileId> OsDisk::lock(const std::string& path) {
 Result<DiskSpace> OsDisk::space(const std::string& path) {
   struct statvfs st;
   if (::statvfs(path.c_str(), &st) != 0) return last_error("statvfs", path);
+  if (st.f_blocks == 0) return Error(ErrorCode::unsupported, "statvfs", path + ": the file system reports no size");
   return DiskSpace{uint64_t{st.f_blocks} * st.f_frsize, uint64_t{st.f_bavail} * st.f_frsize,
                    uint64_t{st.f_bfree - std::min(st.f_bfree, st.f_bavail)} * st.f_frsize};
 }
