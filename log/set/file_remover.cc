@@ -5,6 +5,7 @@ namespace {
 
 constexpr uint64_t kHeldBytesMin = 1 << 20;  // of a file
 constexpr size_t kHeldMax = 64;              // each takes a file descriptor
+constexpr Duration kLeftoversFor = 60s;
 constexpr Duration kRetryAfter = 20ms;
 constexpr Duration kInUseFor = 3s;  // then it is not one of our own reads
 // After that, files are deleted faster than they are freed. Steps grow with the delay until they keep up.
@@ -18,6 +19,13 @@ FileRemover::FileRemover(io::Runtime& runtime, DiskScheduler& scheduler, std::fu
       short_of_space_(std::move(short_of_space)),
       retry_([this] { next_step(); }),
       work_(runtime) {}
+
+void FileRemover::tick() {
+  std::erase_if(leftovers_, [this](const auto& leftover) {
+    return runtime_.disk().remove_tree(leftover.first).ok() || runtime_.now() >= leftover.second;
+  });
+  next_directory();
+}
 
 void FileRemover::next_directory() {
   if (dirs_.empty() || removal_ || held_.size() > kHeldMax / 2) return;
@@ -48,10 +56,10 @@ void FileRemover::remove_files(DiskScheduler::Turn turn) {
 
 void FileRemover::files_removed(int32_t result) {
   const std::unique_ptr<Removal> ended = std::move(removal_);
-  if (ended->all || result < 0)
-    (void)runtime_.disk().remove_tree(ended->dir).ok();
-  else
+  if (!ended->all && result >= 0)
     dirs_.push_back(ended->dir);
+  else if (!runtime_.disk().remove_tree(ended->dir))
+    leftovers_.emplace_back(ended->dir, runtime_.now() + kLeftoversFor);
   next_directory();
 }
 

@@ -17,12 +17,12 @@ class FileRemover {
   /// While `short_of_space` returns true, files are freed at once.
   FileRemover(io::Runtime& runtime, DiskScheduler& scheduler, std::function<bool()> short_of_space);
 
-  /// Deletes a directory without subdirectories, from the next tick on. What it cannot delete is left to the next
-  /// start.
+  /// Deletes a directory without subdirectories, from the next tick on. What it cannot delete within a minute is left
+  /// to the next start.
   void remove_directory(std::string dir) { dirs_.push_back(std::move(dir)); }
   /// Call just before the file is deleted or replaced. If it then stays, nothing happens to it.
   void free_gradually(const std::string& path);
-  void tick() { next_directory(); }
+  void tick();
 
  private:
   struct Held {
@@ -45,6 +45,8 @@ class FileRemover {
   DiskScheduler& scheduler_;
   std::function<bool()> short_of_space_;
   std::vector<std::string> dirs_;
+  /// Directories that stayed, and until when they are tried. NFS and FUSE keep a name for an open deleted file.
+  std::vector<std::pair<std::string, MonoTime>> leftovers_;
   std::unique_ptr<Removal> removal_;
   std::deque<Held> held_;
   bool freeing_ = false;
