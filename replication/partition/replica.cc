@@ -406,7 +406,11 @@ std::optional<Duration> Replica::leader_said(const LeaderSaid& said, Buffer reco
     if (const Offset end = log_->log_end_offset(); said.purged_offset > end)
       log_->note_purged(std::min(said.purged_offset, end_of_batches(records, end)));
     auto appended = log_->append_as_follower(std::move(records));
-    if (!appended) return failed("append of fetched batches failed", appended.error());
+    if (!appended) {
+      effects.back_off = failed("append of fetched batches failed", appended.error());
+      // With a full disk, it still follows the leader's log start, which makes room.
+      if (appended.code() != ErrorCode::no_space) return effects.back_off;
+    }
     notify();
   }
   const Offset known = said.error == ErrorCode::none && !said.diverging ? said.high_watermark : kNoOffset;
