@@ -129,6 +129,10 @@ void KeptSeries::check_files() {
 }
 
 Status KeptSeries::save_some(size_t series_max) {
+  std::error_code unknown;
+  const auto space = std::filesystem::space(std::filesystem::path(options_.directory).parent_path(), unknown);
+  if (!unknown && space.capacity > 0 && space.available < options_.free_bytes_floor)
+    return Error(ErrorCode::no_space, "series on disk", "less than weir.free.bytes.floor is free");
   TRY(open_archive());
   if (!saving_) saving_ = note();
   TRY_ASSIGN(const bool more, store_->save(series_max));

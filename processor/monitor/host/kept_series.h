@@ -18,6 +18,7 @@ class KeptSeries {
     processor::SeriesLimits limits;
     std::string directory;              // empty: no copy
     std::function<void()> on_damage{};  // see incomplete()
+    uint64_t free_bytes_floor = 0;      // with less free space, the copy is not brought up to date
   };
   /// How far a partition has been read.
   struct Progress {

@@ -21,7 +21,9 @@ Monitor::Monitor(service::Node& node, std::unique_ptr<processor::JobThread> thre
     : node_(node),
       options_(std::move(options)),
       thread_(std::move(thread)),
-      series_(std::make_shared<KeptSeries>(KeptSeries::Options{options_.limits, options_.directory, damage_handler()})),
+      series_(
+          std::make_shared<KeptSeries>(KeptSeries::Options{options_.limits, options_.directory, damage_handler(),
+                                                           static_cast<uint64_t>(node.config.weir_free_bytes_floor)})),
       replay_(std::make_shared<Replay>(
           node.runtime, series_, options_.directory,
           [set_obstacle = set_obstacle_] {

@@ -89,6 +89,7 @@ rocksdb::Options options() {
   o.compression = rocksdb::kNoCompression;  // samples are compressed already
   o.max_open_files = 256;
   o.max_manifest_file_size = 1 << 20;
+  o.allow_fallocate = false;  // the manifest alone would take 4 MiB
   o.keep_log_file_num = 1;
   o.info_log_level = rocksdb::ERROR_LEVEL;
   o.stats_dump_period_sec = 0;
