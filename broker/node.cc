@@ -380,6 +380,7 @@ Status NodeImpl::open() {
   lo.on_offline = options_.on_storage_failed;
   lo.on_storage_changed = [this] { look_at_storage(); };
   lo.free_bytes_floor = static_cast<uint64_t>(c.weir_free_bytes_floor);
+  lo.reserve_bytes = options_.reserve_bytes;
   auto logs = log::LogSet::open(runtime_, lo, recovery_);
   while (logs.code() == ErrorCode::busy_address && options_.retry_locked && options_.retry_locked())
     logs = log::LogSet::open(runtime_, lo, recovery_);

@@ -24,6 +24,7 @@ struct NodeOptions {
   uint64_t journal_bytes = 0;      // initial size of a new commit journal, which grows up to weir.journal.bytes;
                                    // 0: the log's default
   uint64_t large_batch_bytes = 0;  // from which records are checked in the pool and written through; 0: the defaults
+  uint64_t reserve_bytes = 0;      // see LogSetOptions
   /// Called whenever another process holds the lock of the log directory: true tries again, false (or null) fails.
   std::function<bool()> retry_locked;
   std::function<void(const Error&)> on_storage_failed;  // the log directory has failed for good; may be null

@@ -35,8 +35,9 @@ struct LogConfig {
   int64_t delete_retention_ms = 24ll * 3600 * 1000;  // of tombstones
   int64_t producer_id_expiration_ms = 24 * 3600 * 1000;
   FlushPolicy flush = FlushPolicy::ack;
-  bool system = false;  // the node's own records: accepted even when the disk is nearly full
-                        // (LogSetOptions::free_bytes_floor)
+  bool system = false;                     // the node's own records: accepted even when the disk is nearly full
+                                           // (LogSetOptions::free_bytes_floor)
+  uint64_t system_bytes_max = UINT64_MAX;  // how much of them, until there is room again
 
   bool operator==(const LogConfig&) const = default;
 };

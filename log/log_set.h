@@ -72,6 +72,8 @@ struct LogSetOptions {
   ScrubOptions scrub;
   uint64_t free_bytes_floor = 64ull << 20;  // with less free space, produces get no_space; the rest is for the node's
                                             // own records
+  /// Room that is set aside for a full disk, besides a share for the journal and for each log. 0: no reserve at all.
+  uint64_t reserve_bytes = 0;
   /// Called once when the directory goes offline, after the logs' listeners.
   std::function<void(const Error&)> on_offline;
   /// Called after each change of storage(), never from inside a call into the set.
@@ -138,6 +140,10 @@ class LogSet {
   virtual void set_compaction_backoff_ms(int64_t) {}
   /// Writes and syncs everything and marks the shutdown as clean. Nothing may be appended afterwards.
   virtual void close(std::function<void(Status)> done) = 0;
+
+  /// Call when a write to the directory that the node depends on has failed. If the disk is full, releases a part of
+  /// the reserve. Returns whether it did.
+  virtual bool make_room(const Error&) { return false; }
 
   virtual bool offline() const = 0;
   virtual StorageState storage() const { return offline() ? StorageState::failed : StorageState::writable; }

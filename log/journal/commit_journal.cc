@@ -20,7 +20,9 @@ struct CommitJournal::Group : io::Completion {
   EncodedGroup encoded;
   std::vector<JournalEntry> entries;
   MonoTime began;
+  FilePos position = 0;
   bool ended = false;
+  bool refused = false;  // its write found the disk full and has to be repeated
 };
 
 struct CommitJournal::Growth : io::Completion {
@@ -178,8 +180,8 @@ bool CommitJournal::write_group() {
   ++groups_written_;
   bytes_written_ += bytes;
   Group& g = *group;
-  g.began = runtime_.now();
-  pace_.began(g.began);
+  g.position = pos;
+  pace_.began(runtime_.now());
   in_flight_.push_back(std::move(group));
   if (mutations().ack_before_sync) {
     runtime_.defer([this, alive = alive_, entries = g.entries]() mutable {
@@ -189,9 +191,27 @@ bool CommitJournal::write_group() {
       owner_.on_journal_progress();
     });
   }
-  runtime_.disk().writev_durable(file_, pos, {g.encoded.slices.begin(), g.encoded.slices.end()}, g);
+  start_write(g);
   if (live_bytes() * 2 > size_) owner_.on_journal_pressure(false);
   return true;
+}
+
+void CommitJournal::start_write(Group& g) {
+  g.began = runtime_.now();
+  g.ended = g.refused = false;
+  runtime_.disk().writev_durable(file_, g.position, {g.encoded.slices.begin(), g.encoded.slices.end()}, g);
+}
+
+void CommitJournal::resume() {
+  for (const auto& group : in_flight_) {
+    if (group->refused) start_write(*group);
+  }
+  if (std::exchange(growth_refused_, false)) flush_later();
+}
+
+bool CommitJournal::waits_for_room() const {
+  return (growth_refused_ && !pending_.empty() && live_bytes() == 0) ||
+         std::ranges::any_of(in_flight_, [](const auto& group) { return group->refused; });
 }
 
 std::optional<MonoTime> CommitJournal::oldest_write() const {
@@ -202,7 +222,12 @@ std::optional<MonoTime> CommitJournal::oldest_write() const {
 void CommitJournal::group_done(Group& group, int32_t result) {
   group.ended = true;
   CHECK(!in_flight_.empty(), "a group ended that was not in flight");
-  if (result < 0 && !failed_) fail(io::error_of_errno(result, "journal write"));
+  if (result < 0 && !failed_) {
+    const Error error = io::error_of_errno(result, "journal write");
+    group.refused = error.code == ErrorCode::no_space;
+    if (group.refused) return owner_.on_journal_full(error);
+    fail(error);
+  }
   if (failed_) {
     // Groups whose writes are still running keep their buffers until those end.
     std::erase_if(in_flight_, [](const auto& g) { return g->ended; });
@@ -221,7 +246,7 @@ void CommitJournal::group_done(Group& group, int32_t result) {
 void CommitJournal::complete_prefix() {
   bool progress = false;
   completing_ = true;
-  while (!in_flight_.empty() && in_flight_.front()->ended) {
+  while (!in_flight_.empty() && in_flight_.front()->ended && !in_flight_.front()->refused) {
     std::unique_ptr<Group> group = std::move(in_flight_.front());
     in_flight_.pop_front();
     CHECK(group->end.sequence == durable_.sequence + 1, "groups end out of order", group->end.sequence,
@@ -264,7 +289,7 @@ void CommitJournal::recycled(const JournalMark& mark) {
 }
 
 void CommitJournal::grow() {
-  if (growth_ || failed_ || in_memory() || size_ >= options_.bytes_max) return;
+  if (growth_ || growth_refused_ || failed_ || in_memory() || size_ >= options_.bytes_max) return;
   growth_ = std::make_unique<Growth>();
   growth_->journal = this;
   growth_->zeros = Buffer::allocate(kGrowChunk, kBlock);
@@ -291,8 +316,17 @@ void CommitJournal::grow_step() {
 void CommitJournal::grow_step_done(int32_t result) {
   Growth& g = *growth_;
   g.turn.reset();
+  if (result < 0 && g.writing > 0 && !failed_) {
+    if (const Error error = io::error_of_errno(result, "journal growth"); error.code == ErrorCode::no_space) {
+      growth_.reset();
+      growth_refused_ = true;
+      (void)runtime_.disk().truncate(file_, size_).ok();  // the zeros would only occupy the last of the room
+      if (waits_for_room()) owner_.on_journal_full(error);
+      return;
+    }
+  }
   if (result < 0 || failed_) {
-    // On a full disk the ring stays small. A failed sync of the zeros after the ring lost no data either, but it shows
+    // The ring stays small. A failed sync of the zeros after the ring lost no data either, but it shows
     // that the disk cannot be trusted.
     bool fatal = g.writing == 0 && result < 0;
     growth_.reset();

@@ -30,6 +30,8 @@ class JournalOwner {
   virtual void on_journal_pressure(bool blocked) = 0;  // more than half is in use, or a group is waiting for room
                                                        // (`blocked`): recycle
   virtual void on_journal_failed(const Error& error) = 0;
+  /// A write found the disk full, as even an overwrite can with copy-on-write. It waits for CommitJournal::resume().
+  virtual void on_journal_full(const Error&) {}
 };
 
 struct JournalOptions {
@@ -64,6 +66,10 @@ class CommitJournal {
   void recycled(const JournalMark& mark);
   /// Doubles the ring in the background by adding zeros at its end, up to `bytes_max`.
   void grow();
+  /// Repeats the writes that found the disk full.
+  void resume();
+  /// Whether an entry is held up by such a write.
+  bool waits_for_room() const;
   void fail(const Error& error);
 
   bool idle() const { return pending_.empty() && in_flight_.empty(); }
@@ -83,6 +89,7 @@ class CommitJournal {
   void flush();
   void flush_later();
   bool write_group();
+  void start_write(Group& group);
   std::unique_ptr<Group> gather(size_t budget);
   bool place(uint64_t bytes, FilePos& pos) const;
   uint64_t largest_room() const;
@@ -111,6 +118,7 @@ class CommitJournal {
   std::shared_ptr<bool> alive_;
   bool flush_scheduled_ = false;
   bool completing_ = false;
+  bool growth_refused_ = false;  // by a full disk, since the last resume()
   std::optional<Error> failed_;
   uint64_t bytes_written_ = 0;
   uint64_t groups_written_ = 0;

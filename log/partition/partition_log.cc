@@ -37,9 +37,10 @@ Status PartitionLogImpl::accepting(size_t bytes, Origin origin) const {
   CHECK(!retired_, "append to a removed log");
   if (files_removed_) return Error(ErrorCode::kafka_storage_error, "log", "its files were removed");
   using Need = LogHost::Need;
-  Need need = origin == Origin::raft                            ? Need::raft
-              : origin == Origin::coordinator || config_.system ? Need::system
-                                                                : Need::data;
+  const bool raft = origin == Origin::raft || id_.topic_id == kMetadataTopicId;
+  const bool system = origin == Origin::coordinator ||
+                      (config_.system && bytes_below_floor_ < config_.system_bytes_max);
+  const Need need = raft ? Need::raft : system ? Need::system : Need::data;
   if (ErrorCode code = host_.refusal(need); code != ErrorCode::none) return Error(code, "log");
   if (bytes > host_.append_bytes_max())
     return Error(
@@ -120,6 +121,9 @@ AppendInfo PartitionLogImpl::append_checked(Buffer batches, WallMillis now) {
   info.base_offset = BatchHeader(batches.data()).base_offset();
   CHECK(info.base_offset >= contents_.end(), "an append below the log end", info.base_offset, contents_.end());
   if (batches.size() < kCopyBelow && batches.block_size() > 4 * batches.size()) batches = Buffer::copy_of(batches);
+  if (config_.system)
+    bytes_below_floor_ = host_.refusal(LogHost::Need::data) == ErrorCode::none ? 0
+                                                                               : bytes_below_floor_ + batches.size();
   // An append that does not fit into one segment or journal entry is placed in parts.
   const uint64_t entry_bytes = std::min<uint64_t>(kEntryBytes, host_.append_bytes_max());
   while (!batches.empty()) {

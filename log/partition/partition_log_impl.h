@@ -217,6 +217,7 @@ class PartitionLogImpl final : public PartitionLog,
   LogHost& host_;
   const LogIdentity id_;
   LogConfig config_;
+  uint64_t bytes_below_floor_ = 0;  // appended since the disk last had room
   LogContents contents_;
   JournalCursor journal_;
   SegmentStore store_;

@@ -111,6 +111,8 @@ void LogSetImpl::state_write_step(int32_t result) {
   if (result < 0 && w.step == Step::names && io::error_of_errno(result, "").code == ErrorCode::limit_reached &&
       close_unused_files())
     return runtime_.disk().sync_dir(options_.dir, w);
+  if (result < 0 && w.step == Step::write && make_room(io::error_of_errno(result, "state write")))
+    return runtime_.disk().write(w.file, 0, w.bytes, w);
   // A start would find the first copy, so the state must count as written even without room for the second.
   if (result < 0 && !(w.step == Step::copy && io::error_of_errno(result, "").code == ErrorCode::no_space))
     return end_state_write(io::error_of_errno(result, w.step == Step::write ? "state write" : "state sync"));

@@ -138,7 +138,9 @@ Status SegmentStore::apply_file_change(FileChange& change) {
     return cut(".timeindex", change.cut->times_on_disk * TimeIndex::kEntrySize);
   };
   Status done = run();
-  if (done.code() == ErrorCode::limit_reached || done.code() == ErrorCode::not_found) return done;
+  if (done.code() == ErrorCode::limit_reached || done.code() == ErrorCode::not_found ||
+      done.code() == ErrorCode::no_space)
+    return done;
   if (!done) host_.storage_failed(done.error());
   return {};
 }

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <bit>
 
 #include "base/util/diag.h"
 #include "log/set/log_set_impl.h"
@@ -7,13 +8,17 @@ namespace weir::log {
 namespace {
 
 constexpr size_t kLogsCheckedATick = 256;
+constexpr uint64_t kReserveBytesPerLog = 32 << 10;  // a block for each of its files
 constexpr Duration kSayFilesEvery = std::chrono::minutes(1);
 
 }  // namespace
 
 void LogSetImpl::check_free_space() {
   const auto space = runtime_.disk().space(options_.dir);
-  if (!space) return;
+  if (!space) {
+    spare_bytes_ = options_.journal_bytes_max;  // only a write can tell that this disk is full
+    return;
+  }
   const uint64_t free = space->free_bytes;
   bool low = free < options_.free_bytes_floor;
   if (low && !low_) {
@@ -27,6 +32,29 @@ void LogSetImpl::check_free_space() {
   low_ = low;
   spare_bytes_ = low ? 0 : free - options_.free_bytes_floor;
   tell_storage();
+}
+
+void LogSetImpl::restore_reserve() {
+  if (!waiting_.empty() || state_waits_ || journal_.waits_for_room()) return;
+  if (const auto space = runtime_.disk().space(options_.dir); space && options_.reserve_bytes > 0) {
+    // Segments are deleted only after a checkpoint, which may have to write all that the journal holds.
+    const uint64_t wanted = options_.reserve_bytes + journal_.ring_bytes() +
+                            std::bit_ceil(logs_.size() | 15) * kReserveBytesPerLog;
+    // The reserve must not be what makes the node refuse records.
+    const uint64_t floor = low_ || full_ ? 0 : std::min(space->free_bytes, options_.free_bytes_floor);
+    if (!reserve_.fill(std::min(wanted, space->total_bytes / 8), space->free_bytes - floor)) return;
+  }
+  if (!full_) return;
+  check_free_space();
+  full_ = said_reserve_empty_ = false;
+  if (!low_) WEIR_WARN("{}: there is room again: produces are accepted", options_.dir);
+  tell_storage();
+}
+
+bool LogSetImpl::release_reserve(size_t pieces) {
+  size_t released = 0;
+  while (released < pieces && reserve_.release()) ++released;
+  return released > 0;
 }
 
 void LogSetImpl::tell_storage() {
@@ -71,18 +99,42 @@ void LogSetImpl::on_files_removed(PartitionLogImpl& log, const Error& error) {
 void LogSetImpl::note_full(const Error& error) {
   if (!full_) {
     WEIR_ERROR(
-        "{}: the disk is full ({}): all but reads is refused (KAFKA_STORAGE_ERROR). Nothing acknowledged is lost: what "
-        "could not be written to its "
-        "segment is in the commit journal. Make room, for example by removing other files; no restart is needed",
+        "{}: the disk is full ({}): records and commits are refused (KAFKA_STORAGE_ERROR), and nothing acknowledged is "
+        "lost. Make room: delete topics or records, lower retention.ms or retention.bytes, remove other files, or "
+        "enlarge the disk; no restart is needed",
         options_.dir, error.message());
   }
   full_ = true;
   tell_storage();
 }
 
-void LogSetImpl::disk_full(PartitionLogImpl& log, const Error& error) {
-  if (closing_) return give_up_closing(error);
+bool LogSetImpl::make_room(const Error& error) {
+  if (error.code != ErrorCode::no_space) return false;
   note_full(error);
+  return reserve_.release();
+}
+
+void LogSetImpl::wait_for_room(const Error& error) {
+  if (retry_scheduled_) return;
+  if (make_room(error)) {
+    retry_scheduled_ = true;
+    runtime_.defer([this, alive = alive_] {
+      if (!*alive) return;
+      retry_scheduled_ = false;
+      try_again();
+    });
+  } else if (closing_) {
+    give_up_closing(error);
+  } else if (options_.reserve_bytes > 0 && !std::exchange(said_reserve_empty_, true)) {
+    WEIR_ERROR(
+        "{}: the reserve is used up, so deleting records may free nothing. Stop the program that fills the disk, and "
+        "remove other files or enlarge the disk",
+        options_.dir);
+  }
+}
+
+void LogSetImpl::disk_full(PartitionLogImpl& log, const Error& error) {
+  wait_for_room(error);
   waiting_[log.identity().number] = std::static_pointer_cast<PartitionLogImpl>(log.shared_from_this());
 }
 
@@ -130,6 +182,7 @@ void LogSetImpl::give_up_closing(const Error& error) {
 }
 
 void LogSetImpl::try_again() {
+  journal_.resume();
   if (state_waits_ && !state_write_) store_state(nullptr, false, nullptr);
   for (const auto& [number, log] : std::exchange(waiting_, {})) log->store().pump();
 }

@@ -42,8 +42,13 @@ LogKey LogSetImpl::key_of(const TopicPartition& tp, const Uuid& topic_id) {
 }
 
 Result<std::unique_ptr<LogSet>> LogSet::open(io::Runtime& runtime, LogSetOptions options, RecoveryReport& report) {
-  auto set = std::make_unique<LogSetImpl>(runtime, std::move(options));
+  auto set = std::make_unique<LogSetImpl>(runtime, options);
   Status started = set->start(report);
+  for (size_t pieces = 1; started.code() == ErrorCode::no_space && set->release_reserve(pieces); pieces *= 2) {
+    set = std::make_unique<LogSetImpl>(runtime, options);
+    report = {};
+    started = set->start(report);
+  }
   if (started.code() == ErrorCode::no_space) {
     return Error(ErrorCode::no_space, "log directory",
                  started.error().message() +
@@ -68,6 +73,7 @@ LogSetImpl::LogSetImpl(io::Runtime& runtime, LogSetOptions options)
            [this](const JournalMark& m, std::function<void(Status)> done) { store_state(&m, false, std::move(done)); },
            [this](const Error& e) { storage_failed(e); }}),
       remover_(runtime, scheduler_, [this] { return low_ || full_; }),
+      reserve_(runtime, path("reserve")),
       compactor_(runtime, scheduler_, options_.compactor),
       scrubber_(runtime, scheduler_, logs_, options_.scrub,
                 {[this] { return read_cell(kScrubCell); },
@@ -106,6 +112,7 @@ void LogSetImpl::plan_first_retention() {
 
 Status LogSetImpl::start(RecoveryReport& report) {
   if (memory_only()) return plan_first_retention(), Status();
+  reserve_.load();
   TRY(Recovery(*this, report).run());
   started_ = true;
   for (const auto& [tp, log] : logs_) {
@@ -116,6 +123,7 @@ Status LogSetImpl::start(RecoveryReport& report) {
   if (strays_ > 0)
     WEIR_WARN("{}: directories that were set aside (*-stray): {}. {}", options_.dir, strays_, kStrayAdvice);
   check_free_space();
+  restore_reserve();
   check_invariants();
   return {};
 }
@@ -318,8 +326,10 @@ Status LogSetImpl::delete_log_files(const TopicPartition& tp, const Uuid& topic_
   std::snprintf(unique, sizeof unique, ".%016llx", static_cast<unsigned long long>(runtime_.random().next()));
   // Cut the name: with the longest topic name it would be too long for a file system.
   std::string doomed = path(tp.to_string().substr(0, 200) + unique + "-delete");
-  TRY(disk.rename(path(tp.to_string()), doomed));
-  remover_.remove_directory(doomed);
+  const Status renamed = disk.rename(path(tp.to_string()), doomed);
+  // Even a new name may need room.
+  TRY(renamed.code() == ErrorCode::no_space ? disk.remove_tree(path(tp.to_string())) : renamed);
+  if (renamed) remover_.remove_directory(doomed);
   dirs_changed_ = dirs_removed_ = true;
   return {};
 }
@@ -536,7 +546,10 @@ void LogSetImpl::on_journal_pressure(bool blocked) {
   if (offline_) return;
   journal_blocked_ = blocked;
   // Recycling costs syncs: a ring that fills up again this soon is too small for the load.
-  if (blocked || runtime_.now() - last_checkpoint_ < kGrowWithin) journal_.grow();
+  const bool too_small = blocked || runtime_.now() - last_checkpoint_ < kGrowWithin;
+  const bool entry_too_large = blocked && journal_.live_bytes() == 0;  // it would hold up all others for ever
+  if (entry_too_large || (too_small && !full_ && spare_bytes_ >= journal_.ring_bytes())) journal_.grow();
+  if (entry_too_large && full_) return;  // there is nothing to recycle
   if (mutations().recycle_before_sync) journal_.recycled(journal_.durable_mark());
   if (!flush_.checkpointing()) flush_.checkpoint(nullptr);
 }
@@ -581,11 +594,7 @@ void LogSetImpl::tick() {
   if (repair_ && !repair_->running()) repair_.reset();
   std::erase_if(retired_, [](const LogPtr& log) { return !log->store().busy() && log.use_count() == 1; });
   if (memory_only()) return;
-  if (full_ && waiting_.empty() && !state_waits_) {
-    full_ = false;
-    if (!low_) WEIR_WARN("{}: there is room again: produces are accepted", options_.dir);
-    tell_storage();
-  }
+  restore_reserve();
   if (cache_.expire(runtime_.now(), evictor())) give_back_memory();
   forget_losses();
   try_again();

@@ -8,6 +8,7 @@
 
 #include "log/log_set.h"
 #include "log/recovery/log_state.h"
+#include "log/set/disk_reserve.h"
 #include "log/set/file_remover.h"
 #include "log/set/flush_scheduler.h"
 #include "log/upkeep/compactor.h"
@@ -45,6 +46,8 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   /// Precondition: closed, or the runtime is dead (simulated kill).
   ~LogSetImpl() override;
   Status start(RecoveryReport& report);
+  /// After a start that found the disk full. Returns false if nothing was left of the reserve.
+  bool release_reserve(size_t pieces);
 
   PartitionLog* find(const TopicPartition& tp) override;
   std::vector<PartitionLog*> all() override;
@@ -57,6 +60,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   void tick() override;
   void set_compaction_backoff_ms(int64_t ms) override { compactor_.set_backoff_ms(ms); }
   void close(std::function<void(Status)> done) override;
+  bool make_room(const Error& error) override;
   bool offline() const override { return offline_; }
   StorageState storage() const override {
     return offline_ ? StorageState::failed : low_ || full_ ? StorageState::full : StorageState::writable;
@@ -112,6 +116,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   void on_journal_progress() override;
   void on_journal_pressure(bool blocked) override;
   void on_journal_failed(const Error& error) override { storage_failed(error); }
+  void on_journal_full(const Error& error) override { wait_for_room(error); }
 
   /// Whether clients would soon wait for background work.
   bool hurried() const;
@@ -144,6 +149,10 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   /// Looks for files that were removed: they would still take writes and syncs, but the data would be lost.
   void check_files();
   void note_full(const Error& error);
+  /// Call when a write has found the disk full. It is repeated at once with room from the reserve, or else each tick.
+  void wait_for_room(const Error& error);
+  /// Fills the reserve, and ends the refusals of a full disk once it has room.
+  void restore_reserve();
   /// Call after changing anything that storage() depends on.
   void tell_storage();
   void try_again();
@@ -177,6 +186,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   CommitJournal journal_;
   FlushScheduler flush_;
   FileRemover remover_;
+  DiskReserve reserve_;
   Compactor compactor_;
   Scrubber scrubber_;
   std::shared_ptr<SegmentRepair> repair_;
@@ -192,9 +202,11 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   uint64_t last_checked_ = 0;  // number of the log whose file was checked last
   bool notify_scheduled_ = false;
   bool trim_scheduled_ = false;
+  bool retry_scheduled_ = false;
+  bool said_reserve_empty_ = false;
   bool offline_ = false;
   bool low_ = false;                    // free space is below the floor
-  bool full_ = false;                   // a write found the disk full, and its data is not written yet
+  bool full_ = false;                   // a write found the disk full, and its data or the reserve still lacks room
   bool state_waits_ = false;            // the state write is waiting for room
   std::map<uint64_t, LogPtr> waiting_;  // logs waiting for room or file descriptors, by number
   StorageState told_storage_ = StorageState::writable;

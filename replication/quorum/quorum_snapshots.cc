@@ -271,7 +271,8 @@ void QuorumDriver::installed(const LoadedSnapshot& snapshot, const Status& writt
   if (written.code() == ErrorCode::cancelled || storage_failed_) return;
   if (!written) {
     WEIR_WARN("quorum: the fetched snapshot could not be written: {}", written.error().message());
-    return runtime_.arm_in(fetch_backoff_, kRetry);
+    const bool stays_full = written.code() == ErrorCode::no_space && !logs_.make_room(written.error());
+    return runtime_.arm_in(fetch_backoff_, stays_full ? Duration(1s) : kRetry);
   }
   // Elected meanwhile, without committed records: only if a majority lost them. Then this node's log counts.
   if (state_->leads()) return snapshots_.remove(snapshot.id);

@@ -149,14 +149,9 @@ def full_test():
         node.leave(1 << 20)
         node.produce_until_refused()
         node.cluster.kill(1)
-        started = run([WEIR, "cluster", "start", "1", "--dir", node.cluster.dir], timeout=60, check=False)
-        say(f"start on the full disk: exit {started.returncode}")
-        if started.returncode:
-            assert node.lines("make room"), "the start fails and does not say what to do"
-        else:
-            node.cluster.remember()
-            node.verify()
-            node.cluster.kill(1)
+        node.cluster.start(1)
+        node.verify()
+        node.cluster.kill(1)
         os.remove(node.filler)
         node.cluster.start(1)
         node.produce_again()

@@ -177,5 +177,130 @@ TEST_F(FullDisk, RetentionMakesRoomWithoutWaitingForItsInterval) {
   EXPECT_EQ(s_.log().log_start_offset(), 2);
 }
 
+TEST_F(FullDisk, AFollowerOfTheMetadataGoesOn) {
+  open();
+  PartitionLog& metadata = **s_.set->create({"__cluster_metadata", 0}, kMetadataTopicId, s_.config);
+  room(0);
+  fill();
+  ASSERT_TRUE(metadata.append_as_follower(make_batch({.records = 1}, 0)).ok());
+  s_.run();
+  EXPECT_EQ(metadata.durable_offset(), 1);
+}
+
+TEST_F(FullDisk, TheJournalWaitsWhereOverwritesNeedRoom) {
+  fs().copy_on_write = true;
+  open();
+  room(0);
+  ASSERT_TRUE(append().ok());
+  seconds(3);
+  EXPECT_EQ(s_.set->storage(), StorageState::full);
+  EXPECT_EQ(s_.log().durable_offset(), 0);
+  room(1 << 20);
+  seconds(3);
+  EXPECT_EQ(s_.set->storage(), StorageState::writable);
+  EXPECT_EQ(s_.log().durable_offset(), 2);
+  ASSERT_TRUE(s_.crash(true).ok());
+  EXPECT_EQ(s_.log().log_end_offset(), 2);
+}
+
+TEST_F(FullDisk, BelowTheFloorTheJournalDoesNotGrowAndALogKeepsToItsShare) {
+  s_.options.free_bytes_floor = 10 << 20;
+  s_.options.journal_bytes_max *= 8;
+  s_.config.system = true;
+  s_.config.system_bytes_max = 400'000;
+  room(5 << 20);
+  open();
+  EXPECT_NEAR(fill(), 212, 10);
+  EXPECT_EQ(s_.runtime->disk().read_file("/data/log/commit.journal")->size(), s_.options.journal_bytes_initial);
+  room(20 << 20);
+  seconds(1);
+  EXPECT_TRUE(append().ok());
+}
+
+TEST_F(FullDisk, ABatchLargerThanTheJournalWaitsUntilItCanGrow) {
+  s_.options.journal_bytes_max *= 8;
+  s_.config.segment_bytes = 1 << 20;
+  open();
+  room(0);
+  ASSERT_TRUE(s_.log().append_as_leader(make_batch({.records = 1, .value_size = 300'000}), 0).ok());
+  seconds(3);
+  EXPECT_EQ(s_.set->storage(), StorageState::full);
+  room(10 << 20);
+  seconds(3);
+  EXPECT_EQ(s_.log().durable_offset(), 1);
+}
+
+/// A log of 500 KB beside a reserve. The parameter is whether overwrites need room.
+class FullDiskWithReserve : public FullDisk, public ::testing::WithParamInterface<bool> {
+ protected:
+  void SetUp() override {
+    fs().copy_on_write = GetParam();
+    s_.options.reserve_bytes = 100'000;
+    s_.config.segment_bytes = 1 << 20;
+    open();
+    for (int i = 0; i < 10; ++i)
+      ASSERT_TRUE(s_.log().append_as_leader(make_batch({.records = 1, .value_size = 50'000}), 0).ok());
+    seconds(7);
+    ASSERT_EQ(pieces(), 16u);
+  }
+  size_t pieces() { return s_.runtime->disk().list("/data/log/reserve")->size(); }
+  /// Another program takes all the room, and then what is left of the released pieces.
+  void run_full() {
+    room(0);
+    fill();
+    room(0);
+    seconds(2);
+    room(0);
+    EXPECT_EQ(s_.set->storage(), StorageState::full);
+    s_.log().set_high_watermark(s_.log().log_end_offset());
+  }
+  void expect_recovery() {
+    seconds(15);
+    EXPECT_EQ(s_.set->storage(), StorageState::writable);
+    EXPECT_EQ(pieces(), 16u);
+  }
+};
+
+TEST_P(FullDiskWithReserve, DeletingALogMakesRoom) {
+  run_full();
+  ASSERT_TRUE(s_.set->remove({"t", 0}).ok());
+  expect_recovery();
+}
+
+TEST_P(FullDiskWithReserve, DeletingRecordsMakesRoom) {
+  run_full();
+  ASSERT_TRUE(s_.log().advance_log_start(s_.log().log_end_offset()).ok());
+  expect_recovery();
+}
+
+TEST_P(FullDiskWithReserve, ALowerRetentionMakesRoom) {
+  run_full();
+  s_.config.retention_bytes = 0;
+  s_.log().set_config(s_.config);
+  expect_recovery();
+}
+
+TEST_P(FullDiskWithReserve, MetadataGoesOnForSeveralTurnsOfTheJournal) {
+  run_full();
+  for (int i = 0; i < 150; ++i) ASSERT_TRUE(append(PartitionLog::Origin::raft).ok());
+  seconds(2);
+  EXPECT_EQ(s_.log().durable_offset(), s_.log().log_end_offset());
+  EXPECT_EQ(append().code(), ErrorCode::no_space) << "the reserve is not for clients";
+}
+
+TEST_P(FullDiskWithReserve, AStartAndAStopSucceed) {
+  for (int i = 0; i < 3; ++i) ASSERT_TRUE(append().ok());
+  const std::string content = s_.content(s_.log());
+  fs().quota_bytes = fs().used_bytes() - 100'000;
+  ASSERT_TRUE(s_.crash(false).ok());
+  EXPECT_EQ(s_.content(s_.log()), content);
+  ASSERT_TRUE(append(PartitionLog::Origin::raft).ok());
+  room(0);
+  ASSERT_TRUE(s_.close_and_reopen().ok());
+  EXPECT_TRUE(s_.report.clean_shutdown);
+}
+
+INSTANTIATE_TEST_SUITE_P(CopyOnWrite, FullDiskWithReserve, ::testing::Bool());
+
 }  // namespace
 }  // namespace weir::log

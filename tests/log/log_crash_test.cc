@@ -64,6 +64,11 @@ class CrashRun {
     s_.options.until_configured = s_.config;
   }
 
+  void copy_on_write(uint64_t reserve_bytes) {
+    s_.world->node(0).fs().copy_on_write = true;
+    s_.options.reserve_bytes = reserve_bytes;
+  }
+
   void run(int steps) {
     ASSERT_TRUE(s_.open().ok());
     cells_offered_ = {};
@@ -376,6 +381,17 @@ TEST_P(LogCrash, NothingDurableIsLostAndNothingInvented) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     if (getenv("WEIR_TRACE")) std::fprintf(stderr, "seed %d\n", static_cast<int>(seed));
     CrashRun(seed).run(250);
+  }
+}
+
+TEST_P(LogCrash, NorWhereOverwritesNeedRoom) {
+  const char* more = getenv("WEIR_SEEDS");
+  for (uint64_t i = 0; i < (more ? std::strtoull(more, nullptr, 10) : 4) && !HasFailure(); ++i) {
+    const uint64_t seed = static_cast<uint64_t>(GetParam()) * 1001 + i + 1;
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    CrashRun run(seed);
+    run.copy_on_write(i % 2 * 10'000);
+    run.run(250);
   }
 }
 

@@ -81,6 +81,7 @@ int32_t SimDisk::write_slices(Operation& operation) {
   if (fs().fail_writes > 0) return --fs().fail_writes, -EIO;
   const size_t bytes = total(operation.slices);
   if (!fs().may_grow(*operation.file, operation.pos + bytes)) return -ENOSPC;
+  if (fs().copy_on_write && fs().used_bytes() + bytes > fs().quota_bytes) return -ENOSPC;
   FilePos pos = operation.pos;
   const bool durable = operation.kind == Kind::write_durable;
   const bool fails = durable && fs().fail_syncs > 0 && fs().fail_syncs-- > 0;

@@ -62,6 +62,7 @@ class SimFs {
 
   // --- faults, set by tests
   uint64_t quota_bytes = UINT64_MAX;  // growing beyond it fails with ENOSPC
+  bool copy_on_write = false;         // overwriting needs free room, too
   std::string refused_suffix;         // creating a file whose name ends like this fails with ENOSPC
   uint32_t fail_syncs = 0;            // this many of the next syncs and durable writes fail with EIO
   uint32_t fail_writes = 0;           // this many of the next writes fail with EIO

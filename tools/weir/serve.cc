@@ -373,6 +373,7 @@ int serve(ServeOptions options) {
   broker::NodeOptions node_options;
   node_options.config = options.config;
   node_options.host_name = host_name;
+  node_options.reserve_bytes = 8 << 20;
   node_options.retry_locked = LockWait(broker::log_dir_of(options.config));
   node_options.on_storage_failed = [dir = broker::log_dir_of(options.config)](const Error&) {
     // Without its only directory a node would just keep others waiting. When it exits, they notice at once and lead its

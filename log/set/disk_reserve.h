@@ -1,0 +1,38 @@
+#pragma once
+#include <array>
+#include <cstdint>
+#include <string>
+
+#include "base/io/runtime.h"
+
+namespace weir::log {
+
+/// Files that only occupy room, which the node releases for its own writes when the disk is full.
+///
+/// The room is released in pieces, because the program that filled the disk may take whatever is left over. Each piece
+/// is a file, since btrfs frees nothing when a part of an extent is cut off. Nothing is synced or read.
+class DiskReserve {
+ public:
+  static constexpr size_t kPieces = 16;
+
+  DiskReserve(io::Runtime& runtime, std::string dir) : runtime_(runtime), dir_(std::move(dir)) {}
+
+  /// Finds the pieces that an earlier process has left.
+  void load();
+  /// Grows towards `bytes`, and takes at most `room` less one piece. Returns false if it lacks room for that size.
+  /// Where the pieces have to be written, that takes several calls.
+  bool fill(uint64_t bytes, uint64_t room);
+  /// Deletes one piece. Returns false if none is left.
+  bool release();
+
+ private:
+  std::string path(size_t piece) const { return dir_ + "/" + std::to_string(piece); }
+  Status extend(size_t piece, uint64_t bytes, uint64_t& write_budget);
+
+  io::Runtime& runtime_;
+  const std::string dir_;
+  std::array<uint64_t, kPieces> sizes_{};
+  bool warned_ = false;
+};
+
+}  // namespace weir::log
