@@ -278,7 +278,7 @@ Status add_broker(const ClusterArgs& args) {
   if ((*config::parse_properties(text))["node.id"] != std::to_string(id))
     return usage(fmt::format("the new node gets the id {}; leave node.id out", id));
   TRY(check_ports_are_free(id, text));
-  if (!(std::ofstream(path) << text << std::flush)) return failed(fmt::format("{} cannot be written", path.string()));
+  TRY(cluster.save_properties(id, text));
   if (cluster::is_secured(cluster)) TRY(cluster::make_private_log_dir(cluster.properties(id)["log.dirs"]));
   TRY(cluster.start(id));
   if (Status ready = args.no_wait ? Status() : cluster.await_ready(id); !ready) {
@@ -422,7 +422,7 @@ Status launch_nodes(const ClusterArgs& args, LocalCluster& cluster) {
   std::error_code code;
   fs::create_directories(args.dir, code);
   if (code) return failed(fmt::format("{} cannot be made: {}", args.dir, code.message()));
-  for (size_t i = 0; i < ids.size(); ++i) std::ofstream(cluster.file(ids[i], ".properties")) << texts[i];
+  for (size_t i = 0; i < ids.size(); ++i) TRY(cluster.save_properties(ids[i], texts[i]));
   if (args.secure && fresh) {
     if (Status made = cluster::make_secrets(cluster, store_local_admin); !made) {
       for (int id : ids) fs::remove(cluster.file(id, ".properties"), code);

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <signal.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -49,7 +50,20 @@ bool stat_of(pid_t pid, unsigned long long& start, char& state) {
   return true;
 }
 
-bool says_ready(const fs::path& out) { return read_text(out).find("\"event\":\"ready\"") != std::string::npos; }
+/// Opens a node's standard output: the file, or memory if the disk has no room for the ready line. Safe after fork().
+int open_output(const char* path) {
+  const int out = ::open(path, O_WRONLY | O_CREAT | O_TRUNC, 0644);
+  const bool has_room = out >= 0 &&
+                        (::fallocate(out, FALLOC_FL_KEEP_SIZE, 0, 4096) == 0 || (errno != ENOSPC && errno != EDQUOT));
+  return has_room ? out : ::memfd_create("weir-output", 0);
+}
+
+bool says_ready(const fs::path& out, pid_t pid) {
+  const fs::path own = fmt::format("/proc/{}/fd/1", pid);
+  std::error_code gone;
+  const bool in_memory = fs::read_symlink(own, gone).string().starts_with("/memfd:weir-output");
+  return read_text(in_memory ? own : out).find("\"event\":\"ready\"") != std::string::npos;
+}
 
 }  // namespace
 
@@ -93,6 +107,19 @@ std::vector<int> LocalCluster::voters() const {
 config::Values LocalCluster::properties(int node) const {
   auto v = config::parse_properties(read_text(file(node, ".properties")));
   return v ? *v : config::Values{};
+}
+
+Status LocalCluster::save_properties(int node, const std::string& text) const {
+  if (read_text(file(node, ".properties")) == text) return {};
+  std::error_code ignored;
+  const std::string path = fs::weakly_canonical(file(node, ".properties"), ignored), draft = path + ".tmp";
+  std::ofstream out(draft);
+  if (const auto old = fs::status(path, ignored); out && fs::exists(old))
+    fs::permissions(draft, old.permissions(), ignored);
+  if (out << text << std::flush && ::rename(draft.c_str(), path.c_str()) == 0) return {};
+  const std::string why = std::strerror(errno);
+  fs::remove(draft, ignored);
+  return failed(fmt::format("{} cannot be written: {}", path, why));
 }
 
 std::string LocalCluster::kafka_address(int node) const { return client_address(properties(node)["listeners"]); }
@@ -140,7 +167,7 @@ NodeState LocalCluster::state(int node) const {
   const Process p = process(node);
   if (!p.pid) return NodeState::stopped;
   if (p.state == 'T' || p.state == 't') return NodeState::paused;
-  return p.by_hand || says_ready(file(node, ".out")) ? NodeState::running : NodeState::starting;
+  return p.by_hand || says_ready(file(node, ".out"), p.pid) ? NodeState::running : NodeState::starting;
 }
 
 fs::path LocalCluster::log_file(int node) const {
@@ -179,9 +206,9 @@ Status LocalCluster::start(int node) {
   if (pid == 0) {  // only calls that are safe after fork() in a multi-threaded process
     ::setsid();
     if (options_.end_with_caller) ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-    int null = ::open("/dev/null", O_RDONLY), out = ::open(out_path.c_str(), O_WRONLY | O_CREAT | O_TRUNC, 0644),
+    int null = ::open("/dev/null", O_RDWR), out = open_output(out_path.c_str()),
         log = ::open(log_path.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0644);
-    ::dup2(null, 0), ::dup2(out, 1), ::dup2(log, 2);
+    ::dup2(null, 0), ::dup2(out, 1), ::dup2(log < 0 ? null : log, 2);
     // A node must not inherit the caller's locks and pipes and hold them for as long as it lives.
     ::closefrom(3);
     for (const char* path : {self.c_str(), "/proc/self/exe"})  // the second in case the file was replaced
@@ -191,7 +218,10 @@ Status LocalCluster::start(int node) {
   unsigned long long started = 0;
   char state = '?';
   stat_of(pid, started, state);
-  std::ofstream(file(node, ".pid")) << pid << " " << started << "\n";
+  if (std::ofstream(file(node, ".pid")) << pid << " " << started << "\n" << std::flush) return {};
+  // Without that file, the node is found by its command line, which it has only after exec().
+  for (const auto until = Clock::now() + std::chrono::seconds(2); !process(node).pid && Clock::now() < until;)
+    std::this_thread::sleep_for(std::chrono::milliseconds(5));
   return {};
 }
 
@@ -211,12 +241,14 @@ std::string LocalCluster::why_not_ready(int node) const {
 Status LocalCluster::await_ready(int node, std::chrono::seconds limit) {
   const auto started = Clock::now();
   bool said = false;
-  while (!says_ready(file(node, ".out"))) {
+  while (!says_ready(file(node, ".out"), pid(node))) {
     ::waitpid(-1, nullptr, WNOHANG);  // reaps a child that failed, so that it counts as gone
     if (!pid(node)) {
       std::string log = read_text(file(node, ".log"));
       log.erase(0, std::min(log.size(), log_from_[node]));
       if (log.size() > 2000) log.erase(0, log.size() - 2000);
+      if (std::error_code unknown; log.empty() && fs::space(dir_, unknown).available == 0)
+        log = fmt::format("the disk of {} is full; make room, and start the node again", dir_);
       return failed(fmt::format("node {} ended while starting:\n{}", node, log));
     }
     if (Clock::now() > started + limit) {

@@ -44,6 +44,8 @@ class LocalCluster {
   /// `suffix` is ".properties", ".log", ".out" or ".pid".
   std::filesystem::path file(int node, std::string_view suffix) const;
   config::Values properties(int node) const;
+  /// If that fails, as on a full disk, the file stays as it was.
+  Status save_properties(int node, const std::string& text) const;
   /// HOST:PORT of the listener for clients, which is the first one.
   std::string kafka_address(int node) const;
   /// The Kafka addresses of these nodes, separated by commas.
