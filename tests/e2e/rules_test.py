@@ -58,7 +58,7 @@ def commands():
         assert alert(cluster, "drop", "old").stdout == "The rules `old` are deleted.\n"
         assert alert(cluster, "drop", "old").returncode == 2
 
-        silence = json.loads(alert(cluster, "silence", "add", "alertname=Sound", "--json").stdout)["id"]
+        silence = json.loads(alert(cluster, "silence", "add", "alertname=Sound").stdout)["id"]
         assert silence in alert(cluster, "silence", "ls").stdout
         assert alert(cluster, "silence", "expire", silence).stdout == "The silence has ended.\n"
         assert alert(cluster, "silence", "ls").stdout == "Nothing is silenced.\n"

@@ -1,3 +1,5 @@
+#include <unistd.h>
+
 #include <algorithm>
 #include <filesystem>
 
@@ -183,7 +185,9 @@ Status apply(const AlertArgs& args) {
   return done;
 }
 
-Status add_silence(const AlertArgs& args) {
+Status add_silence(AlertArgs args) {
+  // Scripts read the id from the JSON, which 0.1 prints without being asked.
+  if (!::isatty(STDOUT_FILENO)) args.cluster.json = true;
   TRY_ASSIGN(const int64_t duration, parse_duration_ms(args.duration));
   Silence s;
   s.matchers = args.matchers;

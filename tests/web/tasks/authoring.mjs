@@ -177,7 +177,7 @@ await withCluster([], async ({ weir, attempt, start, page, go, get, look, home, 
     await button('Silence …', alert).click();
     await button('Silence', alert).click();
     await alert.getByText('silenced', { exact: true }).waitFor();
-    assert.match(await weir(['alert', 'silence', 'add', 'alertname=Other', '--for', '1h']), /^The alerts .* until/);
+    assert.match(await weir(['alert', 'silence', 'add', 'alertname=Other', '--for', '1h']), /^{"id":"\w+"}$/m);
     const { id } = JSON.parse(await weir(['alert', 'silence', 'add', 'alertname=Third', '--for', '5m', '--json']));
     assert.match(await weir(['alert', 'silence', 'ls']), new RegExp(id));
   });
