@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The demo's path: three nodes, load, a SQL job and the dashboard, with no other program on PATH."""
+"""The demo's path: three nodes, load, a SQL job and the dashboard, with no other program on PATH. And destructive commands at a bad time."""
 import contextlib
 import json
 import os
@@ -11,7 +11,7 @@ import sys
 import tempfile
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../e2e"))
-from harness import WEIR, can_bind, free_base, main  # noqa: E402
+from harness import WEIR, Cluster, can_bind, free_base, main, run, wait_for  # noqa: E402
 
 
 @contextlib.contextmanager
@@ -56,5 +56,33 @@ def test_port_in_use():
         assert process.returncode == 1 and f"port {base + 15} is in use" in out and "WEIR_DEMO_HTTP_PORT" in out, out
 
 
+def test_removals_during_a_drain():
+    """A node stays while its only replicas leave it, running or not. A topic can be deleted in mid-move."""
+    with Cluster(1) as cluster:
+        def weir(*args, code=0, text=""):
+            done = run([WEIR, *args, "--dir", cluster.dir], check=False, input=text)
+            assert done.returncode == code, done
+            return done.stdout
+
+        def moving():
+            return {move["topic"] for move in json.loads(weir("balance", "--status", "--json"))["moves"]}
+        weir("cluster", "add")
+        for topic in ("kept", "deleted"):
+            weir("topic", "create", topic, "-p", 2, "-r", 1)
+            for partition in (0, 1):
+                weir("produce", topic, "-p", partition, text=("x" * 100_000 + "\n") * 20)
+        weir("node", "drain", 2, "--yes", "--no-wait", "--throttle", "1KB")
+        assert {"kept", "deleted"} <= moving()
+        assert "still has" in weir("cluster", "remove", 2, code=1)
+        weir("topic", "delete", "deleted", "--yes")
+        weir("cluster", "kill", 2)
+        assert "still has" in weir("node", "remove", 2, code=1)
+        weir("cluster", "start", 2)
+        weir("node", "drain", 2, "--yes", "--throttle", "off")
+        wait_for("the end of the moves", 60, lambda: not moving())
+        weir("cluster", "remove", 2)
+        assert weir("consume", "kept", "-e", "-f", "x") == "x" * 40
+
+
 if __name__ == "__main__":
-    main([test_port_in_use, test_first_window, test_alert_and_signal])
+    main([test_port_in_use, test_first_window, test_alert_and_signal, test_removals_during_a_drain])

@@ -57,6 +57,16 @@ int64_t gap_of(const std::vector<Share>& shares, int64_t Share::*count) {
   return most.*count - least.*count;
 }
 
+TEST(MovePlan, ANodeIsNotEmptyWhileAReplicaLeavesItOrArrives) {
+  Layout layout = layout_of(3, {{2}});
+  layout.partitions[0].moves_from = {1};
+  EXPECT_EQ(check_empty(layout, 1).code(), ErrorCode::policy_violation);
+  EXPECT_EQ(check_empty(layout, 2).code(), ErrorCode::policy_violation);
+  EXPECT_TRUE(check_empty(layout, 3).ok());
+  layout.partial = true;
+  EXPECT_FALSE(check_empty(layout, 3).ok()) << "it may have replicas of hidden topics";
+}
+
 TEST(MovePlan, BalancingIsEvenOverallAndForEachTopicAndThenHasNothingToDo) {
   for (uint64_t seed = 0; seed < 200; ++seed) {
     SCOPED_TRACE(seed);
