@@ -131,9 +131,10 @@ def test_files_as_saved():
 
         has(run("sql", "-f", "FILE", saved=script.encode("cp1252"), code=2), "line 4 is not UTF-8")
         has(run("alert", "apply", "FILE", saved=rules.encode("cp1252"), code=2), "line 3 is not UTF-8")
-        has(run("produce", "t", saved=b"Bonn;1\nK\xf6ln;2\n", code=2), "line 2 is not UTF-8", "--binary")
+        latin = subprocess.run([WEIR, "produce", "t", "-b", weir.bootstrap], input=b"Bonn;1\nK\xf6ln;2\n", capture_output=True, timeout=60, check=True)
+        has(latin.stderr.decode(), "line 2 is not UTF-8", "--binary")
         run("produce", "t", "--binary", "--skip-lines", "1", saved=b"header\nK\xf6ln\r\n")
-        check(subprocess.check_output([WEIR, "consume", "t", "-e", "-o", "-2", "-b", weir.bootstrap]), b"Bonn;9;\nK\xf6ln\r\n")
+        check(subprocess.check_output([WEIR, "consume", "t", "-e", "-o", "-2", "-b", weir.bootstrap]), b"K\xf6ln;2\nK\xf6ln\r\n")
 
 
 def test_records():

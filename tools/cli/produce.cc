@@ -9,9 +9,9 @@
 #include <fmt/format.h>
 
 #include "base/text/printable.h"
-#include "base/text/saved_text.h"
 #include "base/text/utf8.h"
 #include "tools/cli/commands.h"
+#include "tools/cli/input_decoder.h"
 #include "tools/cli/produce_input.h"
 #include "tools/cli/session.h"
 #include "tools/manage/record_writer.h"
@@ -50,16 +50,15 @@ bool input_pauses() {
 }
 
 /// Gives each line of standard input to `input`, and calls `pause` before it waits for more.
-Status read_lines(const ProduceArgs& args, ProduceInput& input, const std::function<Status()>& pause) {
-  TextDecoder decoder;
+Status read_lines(const ProduceArgs& args, ProduceInput& input, const std::function<Status()>& pause,
+                  const std::function<void(const std::string&)>& warn) {
+  InputDecoder decoder;
+  bool all_text = true;
   std::string pending;
   std::vector<char> chunk(64 << 10);
   int64_t number = 0;
   for (bool more = true; more;) {
-    if (input_pauses()) {
-      TRY(input.pause());
-      TRY(pause());
-    }
+    if (input_pauses()) TRY(pause());
     ssize_t n = ::read(STDIN_FILENO, chunk.data(), chunk.size());
     if (n < 0 && errno == EINTR) continue;
     if (n < 0) return failed(fmt::format("standard input: {}", std::strerror(errno)), ErrorCode::io_error);
@@ -69,18 +68,22 @@ Status read_lines(const ProduceArgs& args, ProduceInput& input, const std::funct
     if (args.binary)
       pending += bytes;
     else
-      more ? decoder.feed(bytes, pending) : decoder.finish(pending);
+      decoder.feed(bytes, pending);
     if (!more && !pending.empty() && pending.back() != '\n') pending += '\n';
     for (; (end = pending.find('\n', end)) != std::string::npos; from = ++end) {
       const std::string_view text = std::string_view(pending).substr(from, end - from);
       if (++number <= args.skip_lines) continue;
-      if (!args.binary && find_invalid_utf8(text) != std::string_view::npos)
-        return failed(check_utf8(text, number).error().detail + ", or pass --binary to write the bytes as they are",
-                      ErrorCode::invalid_argument);
+      if (!args.binary && all_text && find_invalid_utf8(text) != std::string_view::npos) {
+        all_text = false;
+        warn(fmt::format(
+            "line {} is not UTF-8; such lines are written as they are. Save text as UTF-8, or pass --binary for bytes",
+            number));
+      }
       TRY(input.line(text, number));
     }
     pending.erase(0, from);
   }
+  if (decoder.split_at_cr()) warn("a CR was taken for the end of a line; --binary keeps it in its record");
   return input.finish();
 }
 
@@ -91,7 +94,7 @@ Status check_file(const ProduceArgs& args, const InputOptions& options) {
   const off_t start = ::lseek(STDIN_FILENO, 0, SEEK_CUR);
   const auto nothing = [](const auto&...) { return Status(); };
   ProduceInput trial(options, nothing);
-  TRY(read_lines(args, trial, nothing));
+  TRY(read_lines(args, trial, nothing, nothing));
   ::lseek(STDIN_FILENO, start, SEEK_SET);
   return {};
 }
@@ -130,7 +133,9 @@ Status run(const ProduceArgs& args) {
     return writer.add(std::move(incoming));
   });
   if (shows_progress() && typed) fmt::print(stderr, "Each line becomes a record of {}; Ctrl-D ends.\n", args.topic);
-  Status status = read_lines(args, input, [&] { return writer.flush(); });
+  const auto warn = [](const std::string& text) { fmt::print(stderr, "weir: {}\n", printable(text)); };
+  Status status = read_lines(
+      args, input, [&] { return writer.flush(); }, warn);
   // The lines before one that is wrong are written, so that the count says where to go on.
   if (status || status.code() == ErrorCode::invalid_argument)
     if (Status flushed = writer.flush(); !flushed) status = flushed;
@@ -140,8 +145,7 @@ Status run(const ProduceArgs& args) {
   else if (shows_progress() || !status)
     fmt::print(stderr, "{} record{} written to {}{}.\n", grouped(written), written == 1 ? "" : "s", args.topic,
                options.acks == 0 ? " (nobody acknowledged them: --acks 0)" : "");
-  if (const std::string doubt = input.doubt(); status && !doubt.empty())
-    fmt::print(stderr, "weir: {}\n", printable(doubt));
+  if (const std::string doubt = input.doubt(); status && !doubt.empty()) warn(doubt);
   if (status && writer.displaced() > 0) {
     fmt::print(stderr, "weir: {} has fewer partitions than the source, so {} of the records changed their partition\n",
                args.topic, grouped(static_cast<int64_t>(writer.displaced())));

@@ -62,14 +62,15 @@ Status ProduceInput::csv_line(std::string_view text, int64_t number) {
 Status ProduceInput::value(std::string_view text) {
   const std::string& separator = options_.key_separator;
   const size_t at = separator.empty() ? std::string_view::npos : text.find(separator);
-  if (at == std::string_view::npos && !separated_ && separator_is_word()) {
-    held_bytes_ += held_.emplace_back(text).size() + sizeof(std::string);
-    return held_bytes_ > kHeldBytesMax ? pause() : Status();
+  if (at != std::string_view::npos && !separated_ && separator_is_word() && manage::is_json_container(text)) {
+    return manage::usage(
+        fmt::format("-k is the text between a line's key and its value, and `{}` would cut a JSON value in two; --key "
+                    "{} sets the key of every record",
+                    separator, shell_word(separator)));
   }
   manage::IncomingRecord incoming;
   if (at != std::string_view::npos) {
     separated_ = true;
-    for (const std::string& earlier : std::exchange(held_, {})) TRY(value(earlier));
     incoming.record.key = text.substr(0, at);
     text.remove_prefix(at + separator.size());
   }
@@ -82,17 +83,9 @@ bool ProduceInput::separator_is_word() const {
   return std::ranges::any_of(options_.key_separator, [](unsigned char c) { return std::isalnum(c) != 0; });
 }
 
-Status ProduceInput::pause() const {
-  if (held_.empty()) return {};
-  return manage::usage(
-      fmt::format("-k is the text between a line's key and its value, and no line contains `{}`; --key {} sets the key "
-                  "of every record",
-                  options_.key_separator, shell_word(options_.key_separator)));
-}
-
 Status ProduceInput::finish() const {
   if (!row_.empty()) return manage::usage(fmt::format("the quote that opens in line {} is not closed", row_number_));
-  return pause();
+  return {};
 }
 
 std::string ProduceInput::doubt() const {

@@ -3,7 +3,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "tools/manage/record_text.h"
 
@@ -30,10 +29,8 @@ class ProduceInput {
 
   ProduceInput(InputOptions options, Take take) : options_(std::move(options)), take_(std::move(take)) {}
 
-  /// `number` is for messages. Errors of all three: invalid_argument, and those of `take`.
+  /// `number` is for messages. Errors of both: invalid_argument, and those of `take`.
   Status line(std::string_view text, int64_t number);
-  /// No further line is there at the moment.
-  Status pause() const;
   Status finish() const;
   /// After the end: what the user may not have meant, or nothing.
   std::string doubt() const;
@@ -47,8 +44,6 @@ class ProduceInput {
   InputOptions options_;
   const Take take_;
   bool begun_ = false, separated_ = false, wraps_export_ = false;
-  std::vector<std::string> held_;  // until it is clear that a separator like a word is one
-  size_t held_bytes_ = 0;
   std::string row_;         // of CSV, while a quote is open
   int64_t row_number_ = 0;  // the line where it began
 };

@@ -233,6 +233,12 @@ Result<std::vector<IncomingRecord>> parse_record_list(std::string_view json, Wal
   return out;
 }
 
+bool is_json_container(std::string_view text) {
+  simdjson::dom::parser parser;
+  JsonElement root;
+  return !text.empty() && !parser.parse(text.data(), text.size()).get(root) && (root.is_object() || root.is_array());
+}
+
 bool is_exported_record(std::string_view json) {
   simdjson::dom::parser parser;
   JsonElement root;

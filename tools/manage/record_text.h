@@ -32,5 +32,7 @@ Result<IncomingRecord> parse_record_json(std::string_view json, WallMillis now_m
 Result<std::vector<IncomingRecord>> parse_record_list(std::string_view json, WallMillis now_ms);
 /// Whether this has all the fields that record_json() writes and no others, so that it is hardly a user's own JSON.
 bool is_exported_record(std::string_view json);
+/// Whether the text is one whole JSON object or array.
+bool is_json_container(std::string_view text);
 
 }  // namespace weir::manage

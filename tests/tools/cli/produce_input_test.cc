@@ -22,7 +22,9 @@ std::string records_of_input(const InputOptions& options, const std::vector<std:
 }
 
 TEST(ProduceInput, AKeyGivenAsSeparatorIsNoticed) {
-  EXPECT_THAT(records_of_input({.key_separator = "mykey"}, {"v"}),
+  EXPECT_THAT(records_of_input({.key_separator = "mykey"}, {"v"}), testing::StartsWith("null=v;no line contained"));
+  EXPECT_THAT(records_of_input({.key_separator = "SEP"}, {"{}SEP{}"}), testing::StartsWith("{}={};"));
+  EXPECT_THAT(records_of_input({.key_separator = "mykey"}, {R"({"id":"mykey"})"}),
               testing::AllOf(testing::StartsWith("error"), testing::HasSubstr("--key mykey")));
   EXPECT_THAT(records_of_input({.key_separator = "SEP"}, {"a", "bSEPc", "d"}),
               testing::StartsWith("null=a;b=c;null=d;-k split"));

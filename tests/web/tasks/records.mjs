@@ -133,7 +133,7 @@ await withCluster([], async ({ weir, attempt, start, python, page, go, get, url,
   });
 
   await test('a record is produced, and appears live', async () => {
-    const wrong = await attempt(['produce', 'retried', '-k', 'mykey'], 'v\n');
+    const wrong = await attempt(['produce', 'retried', '-k', 'mykey'], '{"id":"mykey"}\n');
     assert.equal(wrong.code, 2);
     assert.match(wrong.err, /--key mykey/);
     await go('/topics/retried');
