@@ -80,7 +80,8 @@ def texts():
     yield table([v.TEXTS, v.PARTS, ["", "x", "ü$1"]], calls("REPLACE TRANSLATE CONCAT_WS", "a, b, c"))
     yield table([v.TEXTS, v.PLACES], calls("SUBSTRING SUBSTR LEFT RIGHT REPEAT", "a, b") + ["ELT(b, a, 'x')", "SPLIT_INDEX(a, 44, b)"])
     yield table([v.TEXTS, v.PLACES, v.PLACES + [(1 << 31) - 1]], "SUBSTRING(a, b, c); OVERLAY(a PLACING 'xy' FROM b FOR c); INSTR(a, 'a', b, c)")
-    yield table([v.TEXTS, v.PARTS, v.PLACES], "LPAD(a, c, b); RPAD(a, c, b); LOCATE(b, a, c); INSTR(a, b, c); SPLIT_INDEX(a, b, c); OVERLAY(a PLACING b FROM c)")
+    yield table([v.TEXTS, v.PARTS, v.PLACES],
+                "LPAD(a, c, b); RPAD(a, c, b); LOCATE(b, a, c); INSTR(a, b, c); SPLIT_INDEX(a, b, c); OVERLAY(a PLACING b FROM c)")
     yield table([v.TEXTS, v.LIKES], "a LIKE b; a LIKE b ESCAPE '!'; a SIMILAR TO b; a SIMILAR TO b ESCAPE '!'")
     yield table([v.TEXTS], [f"a LIKE '{pattern}'" for pattern in v.LIKES[:14]])  # Flink has other code for constant patterns
     yield table([v.TEXTS, v.PATTERNS], calls("REGEXP REGEXP_EXTRACT REGEXP_EXTRACT_ALL REGEXP_COUNT REGEXP_INSTR REGEXP_SUBSTR", "a, b"))

@@ -36,24 +36,31 @@ TIME_TEXTS = ["", " ", "x", "0", "10", "2024", "20240305", "1700000000", "2024-0
 TIME_TEXTS += "2024-02-29 2023-02-29 2024-04-31 2024-01-32 2024-13-01 2024-00-10 2024-01-00 0000-01-01 0001-01-01 1582-10-10 9999-12-31 10000-01-01".split()
 TIME_TEXTS += ["+10000-01-01", "-0001-01-01", "99999999999-01-01", "2023-02-30 10:11:12", "2024-03-31 02:30:00", "2024-10-27 02:30:00", "1969-12-31 23:59:59.5"]
 CLOCKS = """10:11 10:11:12 1:2:3 00:00:00 24:00:00 25:00:00 10:60:00 23:59:60 10:11:12. 10:11:12.5 10:11:12.05 23:59:59.9995 10:11:12.123456 10:11:12.123456789
-    10:11:12.1234567891 10:11:12,5 10:11Z 10:11:12Z 10:11:12.123Z 10:11:12+01:00 10:11:12-0530 10:11:12+01""".split() + ["10:11:12 ", " 10:11:12", "10:11:12 PM"]
+    10:11:12.1234567891 10:11:12,5 10:11Z 10:11:12Z 10:11:12.123Z 10:11:12+01:00 10:11:12-0530 10:11:12+01""".split()
+CLOCKS += ["10:11:12 ", " 10:11:12", "10:11:12 PM"]
 TIME_TEXTS += [day + clock for day in ("", "2024-03-05 ", "2024-03-05T") for clock in CLOCKS + ["10", ""]]
 TIME_TEXTS += mutations(["2024-03-05", "2024-03-05 10:11:12.123", "10:11:12.123", "2024-03-05 10:11:12"], "019 -:.+TZ", 150)
 
-TEXTS = ["", " ", "a", "abc", "banana", "  a b  ", "\ta\n", "a,b,,c,", "Hello wORLD_x1y", "Grüße", "élan VITAL", "日本語", "a😀b", "%_\\", "a.c", "123", "a\"b'/"]
+TEXTS = ["", " ", "a", "abc", "banana", "  a b  ", "\ta\n", "a,b,,c,", "Hello wORLD_x1y", "Grüße", "élan VITAL", "日本語", "a😀b"]
+TEXTS += ["%_\\", "a.c", "123", "a\"b'/"]
 LETTERS = ["İı", "ΟΔΟΣ ΣΑΣ", "ﬁŉǰ", "ǅµÿ", "Привет", "Łódź Ștefan Việt", "e\u0301", "١٢", "\x00\x7f"]
 PARTS = ["", " ", "a", "an", ",", ".", "ab ", "ü", "😀", "b"]
 PLACES = [0, 1, 2, 3, 6, 7, -1, -2, -7]
 ENCODED = ["YQ==", "YQ", "YQ=", "Y", "YR==", "YQ==YQ==", "Y Q==", "-_-_", "/w==", "0aF", "C3B6", "a+b%20", "%", "%4", "%zz", "%C3", "%c3%b6", "~*!"]
-PATTERNS = ["", "a", "a*", "(a)(x)?", "(a|an)(n)", "^", "$", "a$", ".", "(.)", r"\d+", r"(\w+)\b", r"\s", "[^a]", "(?i)hello", r"\p{L}+", r"\p{Alpha}", "(", ","]
+PATTERNS = ["", "a", "a*", "(a)(x)?", "(a|an)(n)", "^", "$", "a$", ".", "(.)", r"\d+", r"(\w+)\b", r"\s", "[^a]"]
+PATTERNS += ["(?i)hello", r"\p{L}+", r"\p{Alpha}", "(", ","]
 PATTERNS += ["a(?=n)", r"(an)\1", "(?<x>a)", r"\Qa.c\E", r"\u00fc", "[a-c&&[^b]]"]
 LIKES = ["", "%", "_", "a%", "%a", "%an%", "a_c", "a_b", "_a_", "a.c", "%a%a", r"\%%", r"%\_%", "%\\", "!%%", "%!_%", "!a", "[a-c]+", "(a|b)%", "a*"]
-URLS = ["http://u:p@example.org:80/a/b.c?x=1&y=&x=2&z#top", "HTTPS://Example.org", "http://example.org?x=a%20b", "http://example.org/a/../b/./c", "example.org/a"]
-URLS += ["ftp://[::1]:21/", "file:///a", "file:a", "ws://example.org/", "mailto:a@example.org", "http://example.org:x/", " http://example.org/a b ", "", "http:"]
+URLS = ["http://u:p@example.org:80/a/b.c?x=1&y=&x=2&z#top", "HTTPS://Example.org", "http://example.org?x=a%20b"]
+URLS += ["http://example.org/a/../b/./c", "example.org/a"]
+URLS += ["ftp://[::1]:21/", "file:///a", "file:a", "ws://example.org/", "mailto:a@example.org", "http://example.org:x/"]
+URLS += [" http://example.org/a b ", "", "http:"]
 URLS += mutations(URLS[:1], ":/?#@&=", 25)
-JSON_VALUES = ['1', '-0', '1.0', '1.50', '19.99', '1e3', '1E-7', '3000000000', '12345678901234567890', 'true', 'null', '"1"', '"true"', '"x\\n\\u00fc"', '""', '[]']
+JSON_VALUES = ['1', '-0', '1.0', '1.50', '19.99', '1e3', '1E-7', '3000000000', '12345678901234567890', 'true', 'null', '"1"']
+JSON_VALUES += ['"true"', '"x\\n\\u00fc"', '""', '[]']
 JSON_VALUES += ['{}', '[1,null,"x"]', '{"c":1.10,"b":2}', '[{"b":1},{"b":2}]']
-DOCUMENTS = JSON_VALUES + ['{"a":' + value + "}" for value in JSON_VALUES] + ["", " ", "x", "{a:1}", "{'a':1}", '{"a":1,}', '{"a":1} x', '{"a":1,"a":2}', '{"a b":1}']
+DOCUMENTS = JSON_VALUES + ['{"a":' + value + "}" for value in JSON_VALUES] + ["", " ", "x", "{a:1}"]
+DOCUMENTS += ["{'a':1}", '{"a":1,}', '{"a":1} x', '{"a":1,"a":2}', '{"a b":1}']
 ZONES = ["UTC", "Europe/Berlin", "America/New_York", "Asia/Kolkata", "GMT+08:00", "GMT-3", "UTC+8", "+08:00", "PST", "CET", "Nowhere"]
 WRITE_FORMATS = "y yy yyy yyyy u M MM MMM MMMM MMMMM d dd D DDD E EEEE EEEEE H HH h K k m s S SS SSS SSSSSS a X XXX Z yyyyMMddHHmmss 'T'''".split() + [""]
 FORMATTED = {
