@@ -4,6 +4,7 @@
 #include <semaphore.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
 #include <cstring>
 #include <mutex>
@@ -215,7 +216,8 @@ std::optional<Culprit> find_culprit(Duration cpu_max) {
     if (std::exchange(work->seen_pieces, work->pieces) != work->pieces) work->seen_cpu = cpu;
     if (cpu - work->seen_cpu < cpu_max) continue;
     work->subject->overdue = true;
-    if (cpu - work->seen_cpu < cpu_max + std::chrono::seconds(1)) continue;
+    // A single pass over a large state may lie between two calls of stop_if_overdue().
+    if (cpu - work->seen_cpu < cpu_max + std::max<Duration>(cpu_max / 4, std::chrono::seconds(1))) continue;
     work->seen_cpu = cpu;
     return Culprit{work->subject->shared_from_this(), kStepTooLong, work->thread == threads.loop_thread};
   }
