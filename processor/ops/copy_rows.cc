@@ -81,6 +81,7 @@ void CopyRows::copy(size_t row, int64_t time_ms) {
 }
 
 void CopyRows::send() {
+  stop_if_overdue();
   if (size_ == 0 || context_->failed) return void(size_ = 0);
   RowBatch out = *in_;
   out.columns.at.assign(inputs_, nullptr);

@@ -80,6 +80,7 @@ void IntervalJoin::watermark(int64_t w, EvalContext& context) {
     return side.taken < side.rows.end() ? side.rows.at(side.taken).time : kEndOfInput;
   };
   for (int64_t left, right; !context.failed;) {
+    stop_if_overdue();
     left = next(sides_[0]), right = next(sides_[1]);
     if (left == kEndOfInput && right == kEndOfInput) break;
     end_rows(std::min(left, right) - 1, context);
@@ -99,7 +100,10 @@ void IntervalJoin::take(int port, EvalContext& context) {
   const int64_t time = row.event_time();
   const int64_t low = port == 0 ? time - upper_ms_ : time + lower_ms_;
   const int64_t high = port == 0 ? time - lower_ms_ : time + upper_ms_;
-  other.rows.find(row.hash, row.key(), other.taken, [&](Row& partner) {
+  // Only a late row can happen before `high` and count after it.
+  const int64_t until = other.late_ends.empty() ? high : kEndOfInput;
+  other.rows.find(row.hash, row.key(), other.rows.end_of(until, other.taken), [&](Row& partner) {
+    stop_if_overdue();
     if (partner.state == State::ended || partner.event_time() < low || partner.event_time() > high) return;
     row.state = partner.state = State::matched;
     port == 0 ? give(&row, &partner, row.time, context) : give(&partner, &row, row.time, context);
@@ -136,9 +140,7 @@ void IntervalJoin::give(const Row* left, const Row* right, int64_t time, EvalCon
   if (full) send(context);
 }
 
-void IntervalJoin::send(EvalContext& context) {
-  if (!context.failed) emit(late_.take(out_.take()), context);
-}
+void IntervalJoin::send(EvalContext& context) { emit(late_.take(out_.take()), context); }
 
 void IntervalJoin::checkpoint(StateWriter& out) const {
   progress_.save(out);

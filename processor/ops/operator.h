@@ -118,10 +118,13 @@ class Operator {
   void batch_next(const RowBatch& rows) {
     for (const Edge& e : next_) e.to->batch(e.port, rows);
   }
-  /// Both steps at once, for rows that the watermark has released.
+  /// Both steps at once, for rows that the watermark has released. After a failure the rows are dropped. Clears the
+  /// context's arena, because one step may give any number of batches.
   void emit(const RowBatch& rows, EvalContext& context) {
+    if (context.failed) return stop_if_overdue();
     prepare_next(rows, context);
     if (!context.failed) batch_next(rows);
+    context.arena.clear();
   }
   void emit_unseen(const UnseenRow& row, EvalContext& context) {
     stop_if_overdue();

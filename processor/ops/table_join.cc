@@ -52,6 +52,7 @@ void TableJoin::unseen(int port, const UnseenRow& row, EvalContext& context) {
 void TableJoin::flush(EvalContext& context) {
   if (changes_.empty()) return;
   for (const Change& change : changes_) {
+    stop_if_overdue();
     if (context.failed) break;
     apply(change, context);
   }
@@ -74,6 +75,7 @@ void TableJoin::apply(const Change& change, EvalContext& context) {
 
   int64_t matches = 0;
   auto meet = [&](Rows::value_type& partner) {
+    stop_if_overdue();
     Count& count = partner.second;
     matches += count.times;
     const int64_t had = condition_ ? count.matches : before, has = condition_ ? count.matches += step : now;
@@ -129,8 +131,10 @@ std::vector<TableJoin::Rows::value_type*> TableJoin::matches_of(const Change& ch
     for (size_t i = 0; i < asked.size() && !context.failed; ++i)
       if (!holds.null[i] && holds.ints[i]) out.push_back(asked[i]);
     asked.clear();
+    context.arena.clear();
   };
   for (Rows::value_type& partner : partners) {
+    stop_if_overdue();
     const std::string* pair[2] = {};
     pair[change.port] = &change.values, pair[1 - change.port] = &partner.first;
     fill(pair, pairs_.columns(), pairs_.size());

@@ -116,6 +116,7 @@ void TemporalJoin::watermark(int64_t w, EvalContext& context) {
 void TemporalJoin::take_versions(WindowRows::Window at) {
   WindowRows& rows = sides_[1].rows;
   for (const WindowRows::Row& row : rows.rows(at)) {
+    stop_if_overdue();
     auto known = versions_.find(std::string(row.key));
     Version& version = known->second;
     budget_.bytes -= cost(known->first, version);
@@ -138,6 +139,7 @@ void TemporalJoin::take_versions(WindowRows::Window at) {
 void TemporalJoin::join(WindowRows::Window at, EvalContext& context) {
   const size_t left_columns = sides_[0].kept.types.size();
   for (const WindowRows::Row& row : sides_[0].rows.sorted(at)) {
+    stop_if_overdue();
     const bool null_key = is_marked(row.order);
     auto known = null_key ? versions_.end() : versions_.find(std::string(row.key));
     const bool found = known != versions_.end() && known->second.exists && known->second.time <= time_of(row.order);
@@ -151,7 +153,7 @@ void TemporalJoin::join(WindowRows::Window at, EvalContext& context) {
       for (size_t c = left_columns; c < out_.columns().size(); ++c) out_.columns()[c].null[out_.size()] = 1;
     }
     if (time_of(row.order) < at.start) late_.set(out_.size(), at.start - 1);
-    if (out_.end_row(GroupTable::hash_of(row.key), at.start) && !context.failed) emit(late_.take(out_.take()), context);
+    if (out_.end_row(GroupTable::hash_of(row.key), at.start)) emit(late_.take(out_.take()), context);
   }
 }
 

@@ -109,6 +109,18 @@ void TimedRows::place(const Row& row) {
   at(end_++) = row;
 }
 
+uint64_t TimedRows::end_of(int64_t time, uint64_t end) const {
+  if (end == first_ || at(end - 1).time <= time) return end;
+  for (uint64_t low = first_; low < end;) {
+    const uint64_t middle = low + (end - low) / 2;
+    if (at(middle).time <= time)
+      low = middle + 1;
+    else
+      end = middle;
+  }
+  return end;
+}
+
 void TimedRows::link(uint64_t place) {
   Slot& s = slot(at(place).hash);
   at(place).next = kNone;

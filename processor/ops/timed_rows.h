@@ -55,6 +55,8 @@ class TimedRows {
   uint64_t end() const { return end_; }
   Row& at(uint64_t place) { return ring_[place & (ring_.size() - 1)]; }
   const Row& at(uint64_t place) const { return ring_[place & (ring_.size() - 1)]; }
+  /// The place of the first row that counts after `time`, but at most `end`.
+  uint64_t end_of(int64_t time, uint64_t end) const;
   /// Calls `f` with the rows before `end` that have this key, in their order.
   template <class F>
   void find(uint64_t hash, std::string_view key, uint64_t end, F&& f) {

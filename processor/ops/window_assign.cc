@@ -16,10 +16,10 @@ void WindowAssign::prepare(int /*port*/, const RowBatch& rows, EvalContext& cont
   prepare_copies(rows, context);
 }
 
-void WindowAssign::spread(const RowBatch& rows, EvalContext& /*context*/) {
+void WindowAssign::spread(const RowBatch& rows, EvalContext& context) {
   rows.rows.each([&](size_t i) {
     int64_t slice = slices_.slice_of(times_->ints[i]);
-    for (int64_t end = slice + slices_.window.slice_ms; end <= slices_.last_end(slice);
+    for (int64_t end = slice + slices_.window.slice_ms; end <= slices_.last_end(slice) && !context.failed;
          end += slices_.window.slice_ms) {
       added(0).ints[next()] = slices_.window_start(slice, end);
       added(1).ints[next()] = end;

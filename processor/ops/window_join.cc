@@ -50,6 +50,7 @@ void WindowJoin::join(WindowRows::Window w, EvalContext& context) {
   const auto& right = rows_[1].sorted(w);
   size_t l = 0, r = 0;
   while (l < left.size() || r < right.size()) {
+    stop_if_overdue();
     int order = l == left.size() ? 1 : r == right.size() ? -1 : left[l].key.compare(right[r].key);
     if (order < 0 || (order == 0 && !left[l].order.empty())) {
       if (sides_[0].outer()) give(&left[l], nullptr, w.end, context);
@@ -62,7 +63,7 @@ void WindowJoin::join(WindowRows::Window w, EvalContext& context) {
       while (end < right.size() && right[end].key == left[l].key) ++end;
       for (; l < left.size() && left[l].key == right[r].key; ++l) {
         if (semi_) give(&left[l], nullptr, w.end, context);
-        for (size_t k = r; k < end && gives_pairs_; ++k) give(&left[l], &right[k], w.end, context);
+        for (size_t k = r; k < end && gives_pairs_ && !context.failed; ++k) give(&left[l], &right[k], w.end, context);
       }
       r = end;
     }

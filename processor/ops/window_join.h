@@ -25,7 +25,7 @@ class WindowJoin : public Operator {
   void join(WindowRows::Window w, EvalContext& context);
   void give(const WindowRows::Row* left, const WindowRows::Row* right, int64_t window_end, EvalContext& context) {
     const uint64_t key = GroupTable::hash_of((left ? left : right)->key);
-    if (out_.add(key, left ? &left->values : nullptr, right ? &right->values : nullptr, window_end) && !context.failed)
+    if (out_.add(key, left ? &left->values : nullptr, right ? &right->values : nullptr, window_end))
       emit(out_.take(), context);
   }
 

@@ -55,6 +55,7 @@ void WindowRank::watermark(int64_t w, EvalContext& context) {
     int64_t number = 0, rows = 0;
     const std::vector<WindowRows::Row>& sorted = rows_.sorted(window);
     for (size_t i = 0; i < sorted.size(); ++i) {
+      stop_if_overdue();
       const WindowRows::Row& row = sorted[i];
       if (prefer_last_ && i + 1 < sorted.size() && row.equals(sorted[i + 1])) continue;
       const bool same_key = rows > 0 && row.key == key;
@@ -72,7 +73,7 @@ void WindowRank::watermark(int64_t w, EvalContext& context) {
         column.ints[out_.size()] = number;
       }
       uint64_t hash = GroupTable::hash_of(key);
-      if (out_.end_row(hash, window.end) && !context.failed) emit(out_.take(), context);
+      if (out_.end_row(hash, window.end)) emit(out_.take(), context);
     }
     if (out_.size() && !context.failed) emit(out_.take(), context);
     rows_.drop(window);
