@@ -6,6 +6,18 @@
 
 namespace weir::processor {
 
+/// Strings are copied into `texts`.
+inline void copy_value(const Vector& from, size_t row, Vector& to, size_t to_row, Arena& texts) {
+  to.null[to_row] = from.null[row];
+  if (from.null[row] != 0) return;
+  if (from.type.is_string())
+    to.strings[to_row] = texts.copy(from.strings[row]);
+  else if (from.type.is_float())
+    to.reals[to_row] = from.reals[row];
+  else
+    to.ints[to_row] = from.ints[row];
+}
+
 /// Collects released rows for the next operator. Only columns that something reads have a vector.
 class BatchBuilder {
  public:

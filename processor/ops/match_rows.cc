@@ -59,6 +59,7 @@ void MatchRows::watermark(int64_t w, EvalContext& context) {
 }
 
 void MatchRows::visit(std::string_view key, int64_t time, const WindowRows::Row* row, EvalContext& context) {
+  stop_if_overdue();
   auto partition = partitions_.find(key);
   if (partition == partitions_.end()) {
     partition = partitions_.try_emplace(std::string(key)).first;
