@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/util/long_step.h"
 #include "processor/aggregates/distinct.h"
 
 namespace weir::processor {
@@ -29,16 +30,28 @@ void Aggregates::arrive(int64_t lane, size_t n) {
 }
 
 void Aggregates::update(size_t i, const Vector* argument, const Vector* filter, uint64_t* const* states, size_t n) {
+  stop_if_overdue();
   const Part& p = parts_[i];
   p.kernel->update(p.context, {argument, filter, states, n, p.word, lane_, first_position_});
 }
 
 void Aggregates::merge(uint64_t* into, const uint64_t* from) {
+  stop_if_overdue();
   for (const Part& p : parts_) p.kernel->merge(p.context, into + p.word, from + p.word);
 }
 
 void Aggregates::take_back(uint64_t* into, const uint64_t* from) {
   for (const Part& p : parts_) p.kernel->take_back(p.context, into + p.word, from + p.word);
+}
+
+void Aggregates::merge(size_t i, uint64_t* into, const uint64_t* from) {
+  const Part& p = parts_[i];
+  p.kernel->merge(p.context, into + p.word, from + p.word);
+}
+
+void Aggregates::take_back(size_t i, uint64_t* into, const uint64_t* from) {
+  const Part& p = parts_[i];
+  p.kernel->take_back(p.context, into + p.word, from + p.word);
 }
 
 void Aggregates::release(uint64_t* state) {
@@ -47,12 +60,14 @@ void Aggregates::release(uint64_t* state) {
 }
 
 void Aggregates::finish(size_t i, const uint64_t* state, Vector& out, size_t row) const {
+  stop_if_overdue();
   const Part& p = parts_[i];
   out.null[row] = 1;
   p.kernel->finish(p.context, state + p.word, out, row);
 }
 
 void Aggregates::save(const uint64_t* state, StateWriter& out) const {
+  stop_if_overdue();
   for (const Part& p : parts_) {
     if (p.texts && texts_in_states_)
       save_texts(p.context, state + p.word, out);
@@ -62,6 +77,7 @@ void Aggregates::save(const uint64_t* state, StateWriter& out) const {
 }
 
 bool Aggregates::load(uint64_t* state, StateReader& in, StateVersion version) {
+  stop_if_overdue();
   for (const Part& p : parts_) {
     if (p.texts && texts_in_states_ && version != StateVersion::first)
       load_texts(p.context, state + p.word, in);

@@ -34,6 +34,10 @@ class Aggregates {
   void merge(uint64_t* into, const uint64_t* from);
   /// Takes rows out of a state again; `from` is the state of these rows alone. Only if all kernels can do that.
   void take_back(uint64_t* into, const uint64_t* from);
+  /// The same two for aggregate `i` alone, whose words begin at word(i).
+  void merge(size_t i, uint64_t* into, const uint64_t* from);
+  void take_back(size_t i, uint64_t* into, const uint64_t* from);
+  size_t word(size_t i) const { return parts_[i].word; }
   void release(uint64_t* state);
   /// Writes the result to `out[row]`. Strings point into the state.
   void finish(size_t i, const uint64_t* state, Vector& out, size_t row) const;

@@ -40,6 +40,7 @@ OverAggregate::OverAggregate(const PlanNode& node, int64_t state_bytes_max)
       out_(node.types, node.needed) {
   for (const AggregateCall& a : over_.aggregates)
     a.argument ? arguments_.emplace_back(a.argument) : arguments_.emplace_back();
+  for (const size_t a : results_) result_.emplace_back(node.types[input_columns(node) + a], 1);
 }
 
 void OverAggregate::prepare(int /*port*/, const RowBatch& rows, EvalContext& context) {
@@ -93,8 +94,8 @@ void OverAggregate::watermark(int64_t w, EvalContext& context) {
 std::vector<OwnedState> OverAggregate::states_of(const std::vector<Row>& rows) {
   std::vector<OwnedState> states;
   std::vector<Vector> values;
-  for (Type t : rows_.types()) values.emplace_back(t);
-  std::vector<uint64_t*> into(kBatchRows);
+  std::vector<uint64_t*> into(std::min(rows.size(), kBatchRows));
+  for (Type t : rows_.types()) values.emplace_back(t, into.size());
   for (size_t from = 0; from < rows.size(); from += kBatchRows) {
     size_t n = std::min(kBatchRows, rows.size() - from);
     for (size_t i = 0; i < n; ++i) {
@@ -127,8 +128,7 @@ void OverAggregate::take(WindowRows::Window slot, EvalContext& context) {
   released_ = slot.end - 1;
   const std::vector<Row>& rows = rows_.sorted(slot);
   if (sorts()) {
-    const auto nothing = std::make_shared<OwnedState>(aggregates_);
-    for (size_t i = 0; i < rows.size() && !context.failed; ++i) give(rows[i], nothing, time, context);
+    for (size_t i = 0; i < rows.size() && !context.failed; ++i) give(rows[i], time, context);
     return;
   }
   std::vector<OwnedState> states = states_of(rows);
@@ -138,36 +138,39 @@ void OverAggregate::take(WindowRows::Window slot, EvalContext& context) {
     partition->second.released = released_;
     Frame& f = partition->second.frame;
     f.push(time, std::move(states[next++]), bounded());
-    if (over_.rows) {
-      if (bounded() && f.size() > static_cast<size_t>(over_.preceding) + 1) f.pop_oldest();
-      give(rows[i], std::make_shared<OwnedState>(f.sum()), time, context);
-      ++i;
-      continue;
-    }
-    while (bounded() && f.oldest_time() < time - over_.preceding) f.pop_oldest();
-    if (bounded()) idle_at_.emplace(silent_at(time), partition->first);
-    auto result = std::make_shared<OwnedState>(f.sum());
-    for (std::string_view key = rows[i].key; i < rows.size() && rows[i].key == key && !context.failed; ++i)
-      give(rows[i], result, time, context);
+    if (bounded()) narrow(f, time, context);
+    if (bounded() && !over_.rows) idle_at_.emplace(silent_at(time), partition->first);
+    result_texts_.clear();
+    f.finish(results_, result_, result_texts_);
+    do give(rows[i++], time, context);
+    while (!over_.rows && i < rows.size() && rows[i].key == partition->first && !context.failed);
   }
 }
 
-void OverAggregate::give(const Row& row, const std::shared_ptr<OwnedState>& result, int64_t time,
-                         EvalContext& context) {
+void OverAggregate::narrow(Frame& frame, int64_t time, EvalContext& context) {
+  while (over_.rows ? frame.size() > static_cast<size_t>(over_.preceding) + 1
+                    : frame.oldest_time() < time - over_.preceding) {
+    if (frame.pop_oldest(budget_.max)) continue;
+    ++progress_.refused_rows;
+    return context.fail(0, "OVER needs more memory than 'weir.job.state.bytes.max'; raise that, or look at fewer rows");
+  }
+}
+
+void OverAggregate::give(const Row& row, int64_t time, EvalContext& context) {
+  constexpr size_t kBatchTextBytesMax = 16 << 20;
   std::vector<Vector>& columns = out_.columns();
   const size_t at_row = out_.size();
   kept_values_.decode(row.values, columns, 0, at_row);
   for (size_t r = 0; r < results_.size(); ++r)
-    aggregates_.finish(results_[r], result->words(), columns[kept_.at.size() + r], at_row);
-  shown_.push_back(result);
+    copy_value(result_[r], 0, columns[kept_.at.size() + r], at_row, out_texts_);
   if (!row.order.empty()) late_.set(at_row, released_ - 1);
   uint64_t hash = GroupTable::hash_of(row.key);
-  if (out_.end_row(hash, time)) flush_rows(context);
+  if (out_.end_row(hash, time) || out_texts_.used() > kBatchTextBytesMax) flush_rows(context);
 }
 
 void OverAggregate::flush_rows(EvalContext& context) {
   if (out_.size() && !context.failed) emit(late_.take(out_.take()), context);
-  shown_.clear();
+  out_texts_.clear();
 }
 
 /// Drops the frames that no later row can look at.

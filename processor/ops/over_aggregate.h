@@ -48,7 +48,10 @@ class OverAggregate : public Operator {
   std::map<std::string, Partition, std::less<>>::iterator partition_of(const Row& row);
   /// The state of each row of `rows`, in RANGE of all that share its key.
   std::vector<OwnedState> states_of(const std::vector<Row>& rows);
-  void give(const Row& row, const std::shared_ptr<OwnedState>& result, int64_t time, EvalContext& context);
+  /// Drops the rows that a row of this time does not look at.
+  void narrow(Frame& frame, int64_t time, EvalContext& context);
+  /// Gives the row with `result_`.
+  void give(const Row& row, int64_t time, EvalContext& context);
   void flush_rows(EvalContext& context);
   void forget(int64_t w);
   /// Without aggregates, rows are only brought into order (ORDER BY). As in Flink, those at the watermark are not late
@@ -73,8 +76,9 @@ class OverAggregate : public Operator {
   std::multimap<int64_t, std::string> idle_at_;  // when a partition's frame may be empty
   BatchBuilder out_;
   LateMarks late_;
-  int64_t released_ = kNoWatermark;                 // the watermark that releases the rows of take()
-  std::vector<std::shared_ptr<OwnedState>> shown_;  // what the texts in out_ point into
+  int64_t released_ = kNoWatermark;  // the watermark that releases the rows of take()
+  std::vector<Vector> result_;       // row 0: the aggregates of the rows that are being given
+  Arena result_texts_, out_texts_;
   EventTimeProgress progress_;
 
   const Vector* times_ = nullptr;  // of the current batch
