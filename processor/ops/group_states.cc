@@ -109,6 +109,16 @@ void GroupStates::drop(GroupTable& table) {
   if (table.on_disk.table != 0) disk_->drop_table(table.on_disk.table);
 }
 
+void GroupStates::absorb(GroupTable& into, GroupTable& from) {
+  for (size_t g = 0; g < from.size(); ++g) {
+    const std::string_view key = from.key(from.state(g));
+    const uint64_t hash = GroupTable::hash_of(key);
+    uint64_t* known = into.find(reinterpret_cast<const uint8_t*>(key.data()), key.size(), hash);
+    aggregates_.merge(known ? known : fetch_or_add(into, key, hash), from.state(g));
+  }
+  drop(from);
+}
+
 GroupTable GroupStates::merged(const std::vector<const GroupTable*>& tables) {
   // A table that grew while it gets groups by their hashes would have long runs of full slots.
   size_t most = 0;

@@ -46,6 +46,8 @@ class GroupStates {
   void remove_if(GroupTable& table, const std::function<bool(const uint64_t*)>& gone);
   /// Frees what the states of a table hold, and what they cost.
   void drop(GroupTable& table);
+  /// Merges the groups of `from` into another table, and drops them. That needs no more memory. Only without a disk.
+  void absorb(GroupTable& into, GroupTable& from);
 
   /// Merges the groups of several tables for a moment: beyond the budget, and until release().
   GroupTable merged(const std::vector<const GroupTable*>& tables);

@@ -19,7 +19,8 @@ bool contains(const std::vector<ExprPtr>& exprs, const ExprPtr& e) {
 }
 
 constexpr size_t kFirstCapacity = 2;
-constexpr int64_t kRemoved = INT64_MIN;  // the end of a session whose place in its key is about to be reused
+constexpr size_t kSessionsToCompareMax = 64;  // for each row; a key with more is woken too early instead
+constexpr int64_t kRemoved = INT64_MIN;       // the end of a session whose place in its key is about to be reused
 
 bool is_removed(const Session& s) { return s.end == kRemoved; }
 
@@ -205,6 +206,7 @@ void SessionAggregate::take_row(const RowBatch& rows, size_t row) {
     session->end = time + gap_ms_, session->lane = rows.lane, session->reach = {time, w, nullptr};
   }
   slot->key->batch = batch_;
+  slot->key->note_end(*session);
   expect(*slot, earliest_end(*slot, *session, is_new));
   states_[row] = one_group_ ? session->words() : group_in(*session, row);
   if (!states_[row]) ++progress_.refused_rows;
@@ -214,11 +216,13 @@ void SessionAggregate::take_row(const RowBatch& rows, size_t row) {
 Session* SessionAggregate::join(SessionKey& key, const RowBatch& rows, int64_t time, int64_t w) {
   Session* into = nullptr;
   bool several = false;
-  key.each([&](Session& s) {
-    if (!takes(s, rows.lane, time, gap_ms_, w)) return;
+  for (size_t i = key.first_reaching(time); i < key.count; ++i) {
+    stop_if_overdue();
+    Session& s = key.at(i);
+    if (!takes(s, rows.lane, time, gap_ms_, w)) continue;
     several = several || into;
     if (!into || s.start() < into->start()) into = &s;
-  });
+  }
   if (!into) return nullptr;
   if (several) into = &unite(key, *into, rows, time, w);
   if (time < into->start()) add_reach(*into, time, w);
@@ -290,6 +294,9 @@ int64_t SessionAggregate::earliest_end(const Slot& slot, const Session& changed,
     key.united = reached;
     return reached ? std::max(slot.due, changed.end) : std::min(slot.due, changed.end);
   }
+  // Only a new session can make the earliest end earlier.
+  const int64_t known = is_new ? std::min(slot.due, changed.end) : slot.due;
+  if (key.count > kSessionsToCompareMax) return known;
   int64_t united = changed.end, apart = kEndOfInput;
   key.each([&](const Session& s) {
     if (are_one(s, changed))
@@ -297,8 +304,7 @@ int64_t SessionAggregate::earliest_end(const Slot& slot, const Session& changed,
     else
       apart = std::min(apart, s.end);
   });
-  // Only a new session can make the earliest end earlier.
-  return std::max(std::min(united, apart), is_new ? std::min(slot.due, changed.end) : slot.due);
+  return std::max(std::min(united, apart), known);
 }
 
 /// Takes the sessions that are over from the key. Returns when the next one may be.
@@ -354,6 +360,7 @@ int64_t SessionAggregate::collect_clusters(SessionKey& key, int64_t w) {
 /// Puts those of `run_` together that are one session.
 void SessionAggregate::merge_run() {
   auto is_one = [](const Cluster& a, const Cluster& b) {
+    stop_if_overdue();
     const Cluster& first = a.end <= b.end ? a : b;
     const Cluster& second = a.end <= b.end ? b : a;
     for (const Part* p = second.parts; p; p = p->next)
@@ -369,9 +376,9 @@ void SessionAggregate::merge_run() {
       continue;
     }
     run_[a].start = std::min(run_[a].start, run_[b].start), run_[a].end = std::max(run_[a].end, run_[b].end);
-    Part** last = &run_[a].parts;
+    Part** last = &run_[b].parts;  // usually the shorter list
     while (*last) last = &(*last)->next;
-    *last = run_[b].parts;
+    *last = std::exchange(run_[a].parts, run_[b].parts);
     run_.erase(run_.begin() + static_cast<ptrdiff_t>(b));
     a = 0;  // a session that did not reach the parts may reach the merged one
   }
@@ -420,6 +427,7 @@ void SessionAggregate::watermark(int64_t w, EvalContext& context) {
 
 /// Looks at the key of an entry of the schedule.
 void SessionAggregate::wake(const WakeQueue<uint32_t>::Entry& entry, int64_t w) {
+  stop_if_overdue();
   keys_.wake(entry.what, entry.time, [&](Slot& slot) {
     int64_t due = slot.due;
     if (due - 1 <= w) {
@@ -540,6 +548,7 @@ bool SessionAggregate::restore(StateReader& in) {
         r == 0 ? void(s.reach = {at, watermark, nullptr}) : add_reach(s, at, watermark);
       }
       if (s.end <= start || starts == 0 || s.start() != start) return in.fail(), false;
+      slot.key->note_end(s);
       due = std::min(due, s.end);
       const uint64_t count = in.count(1);
       if (one_group_ && count != 1) return in.fail(), false;

@@ -1,4 +1,5 @@
 #pragma once
+#include <deque>
 #include <new>
 #include <string_view>
 #include <vector>
@@ -119,7 +120,7 @@ class SessionAggregate : public Operator {
   std::vector<ResultRows::WindowGroup> rows_;
   std::vector<Part> seen_;  // of the key in collect_due()
   std::vector<Session*> parts_;
-  std::vector<Cluster> run_;
+  std::deque<Cluster> run_;  // merging erases near its front
 };
 
 }  // namespace weir::processor

@@ -75,8 +75,9 @@ struct SessionReach {
 
 /// A session of one lane, followed by its state or, if it can have several groups, by a pointer to them.
 struct Session {
-  int64_t end = 0, lane = 0;  // lane: the partition
-  SessionReach reach{};       // the last one, whose start is the session's
+  int64_t end = 0, lane = 0;     // lane: the partition
+  SessionReach reach{};          // the last one, whose start is the session's
+  int64_t ends_max = INT64_MIN;  // neither this session nor one before it in its key's array ends later
 
   static size_t bytes(size_t words) { return sizeof(Session) + words * 8; }
   int64_t start() const { return reach.start; }
@@ -99,6 +100,18 @@ struct SessionKey {
   template <class F>
   void each(F&& f) {
     for (size_t i = 0; i < count; ++i) f(at(i));
+  }
+  /// No session before this place ends at `time` or later. Rows come roughly in order, so few sessions follow it.
+  size_t first_reaching(int64_t time) {
+    size_t first = count;
+    while (first > 0 && at(first - 1).ends_max >= time) --first;
+    return first;
+  }
+  /// To be called for a session that is new or has grown.
+  void note_end(Session& session) {
+    size_t i = count - 1;
+    for (; &at(i) != &session; --i) at(i).ends_max = std::max(at(i).ends_max, session.end);
+    session.ends_max = std::max({session.ends_max, session.end, i > 0 ? at(i - 1).ends_max : INT64_MIN});
   }
   /// Closes the gaps of the sessions for which `gone` returns true.
   template <class F>

@@ -22,23 +22,19 @@ WindowAggregate::WindowAggregate(const WindowAggregateNode& node, int64_t state_
 WindowAggregate::~WindowAggregate() { clear(); }
 
 void WindowAggregate::clear() {
-  for (Pane& p : panes_) groups_.drop(*p.groups);
+  for (const Pane& p : panes_) groups_.drop(*p.groups);
   panes_.clear();
   groups_.aggregates().clear_dictionary();
   progress_ = {};
   next_end_ = kEndOfInput;
 }
 
-WindowAggregate::Pane* WindowAggregate::pane_for(int64_t slice, int64_t first_end, int64_t lane) {
-  auto key = [](const Pane& p) { return std::tuple(p.slice, p.first_end, p.lane); };
-  auto want = std::tuple(slice, first_end, lane);
-  auto it = std::lower_bound(panes_.begin(), panes_.end(), want,
-                             [&](const Pane& p, const auto& w) { return key(p) < w; });
-  if (it == panes_.end() || key(*it) != want) {
-    Pane p;
-    p.slice = slice, p.first_end = first_end, p.lane = lane;
-    p.groups = std::make_unique<GroupTable>(groups_.aggregates().words());
-    it = panes_.insert(it, std::move(p));
+const WindowAggregate::Pane* WindowAggregate::pane_for(int64_t slice, int64_t first_end, int64_t lane) {
+  Pane wanted{slice, first_end, lane};
+  auto it = panes_.lower_bound(wanted);
+  if (it == panes_.end() || wanted < *it) {
+    wanted.groups = std::make_unique<GroupTable>(groups_.aggregates().words());
+    it = panes_.insert(it, std::move(wanted));
     next_end_ = std::min(next_end_, first_end);
   }
   it->changed = true;
@@ -105,7 +101,7 @@ size_t WindowAggregate::place_rows(const RowBatch& rows) {
 void WindowAggregate::merge(WindowAggregate& part, int64_t watermark_before) {
   Aggregates& aggregates = groups_.aggregates();
   aggregates.take_texts(part.groups_.aggregates(), [&](const auto& visit) {
-    for (Pane& p : part.panes_)
+    for (const Pane& p : part.panes_)
       for (size_t g = 0; g < p.groups->size(); ++g) visit(p.groups->state(g));
   });
   progress_.late_rows += part.progress_.late_rows;
@@ -113,7 +109,8 @@ void WindowAggregate::merge(WindowAggregate& part, int64_t watermark_before) {
   const size_t count_word = part.groups_.aggregates().words() - 1;
   for (const Pane& from : part.panes_) {
     const bool late = slices_.last_end(from.slice) - 1 <= w;
-    Pane* pane = late ? nullptr : pane_for(from.slice, std::max(from.first_end, slices_.first_end(from.slice, w)), 0);
+    const Pane* pane = late ? nullptr
+                            : pane_for(from.slice, std::max(from.first_end, slices_.first_end(from.slice, w)), 0);
     for (size_t g = 0; g < from.groups->size(); ++g) {
       const uint64_t* state = from.groups->state(g);
       uint64_t* into = late ? nullptr : groups_.find_or_add(*pane->groups, from.groups->key(state));
@@ -129,7 +126,7 @@ void WindowAggregate::merge(WindowAggregate& part, int64_t watermark_before) {
 void WindowAggregate::keep_to_budget() {
   if (!groups_.over_budget()) return;
   std::vector<GroupTable*> all;
-  for (Pane& p : panes_) all.push_back(p.groups.get());
+  for (const Pane& p : panes_) all.push_back(p.groups.get());
   groups_.evict(all);
 }
 
@@ -141,10 +138,10 @@ void WindowAggregate::watermark(int64_t w, EvalContext& context) {
   }
   std::vector<Window> due;
   for (const Pane& p : panes_) {
-    int64_t end = p.first_end, last = slices_.last_end(p.slice);
-    if (end - 1 <= progress_.fired)
-      end += floor_to(progress_.fired + 1 - end, slices_.window.slice_ms) + slices_.window.slice_ms;
-    for (; end <= last && end - 1 <= w; end += slices_.window.slice_ms)
+    stop_if_overdue();
+    if (p.slice > w) break;
+    const int64_t last = slices_.last_end(p.slice);
+    for (int64_t end = next_end_of(p); end <= last && end - 1 <= w; end += slices_.window.slice_ms)
       due.push_back({end, slices_.window_start(p.slice, end)});
   }
   std::sort(due.begin(), due.end());
@@ -170,55 +167,72 @@ void WindowAggregate::resume(EvalContext& context) {
 void WindowAggregate::end_watermark() {
   const int64_t w = watermark_;
   progress_.fired = w;
-  std::erase_if(panes_, [&](Pane& p) {
-    if (slices_.last_end(p.slice) - 1 > w) return false;
-    groups_.drop(*p.groups);
-    return true;
-  });
+  for (auto p = panes_.begin(); p != panes_.end() && slices_.last_end(p->slice) - 1 <= w; p = panes_.erase(p))
+    groups_.drop(*p->groups);
+  if (slices_.window.kind == WindowKind::cumulate && !disk_) fold_fired_panes();
   plan_next_fire();
   groups_.aggregates().sweep_dictionary([&](const auto& visit) {
-    for (Pane& p : panes_)
+    for (const Pane& p : panes_)
       for (size_t g = 0; g < p.groups->size(); ++g) visit(p.groups->state(g));
   });
+}
+
+/// The panes that a window of CUMULATE has had count for all that follow. They become one pane, or each window would
+/// take longer than the one before it.
+void WindowAggregate::fold_fired_panes() {
+  constexpr size_t kFiredPanesMax = 128;
+  std::vector<std::set<Pane>::iterator> fired;
+  for (auto p = panes_.begin(); p != panes_.end() && p->slice <= progress_.fired; ++p)
+    if (p->first_end - 1 <= progress_.fired) fired.push_back(p);
+  if (fired.size() <= kFiredPanesMax) return;
+  const Pane& first = *fired.front();
+  CHECK(slices_.last_end(first.slice) == slices_.last_end(fired.back()->slice), "panes of different windows");
+  for (size_t i = 1; i < fired.size(); ++i) {
+    groups_.absorb(*first.groups, *fired[i]->groups);
+    first.changed = first.changed || fired[i]->changed;
+    panes_.erase(fired[i]);
+  }
 }
 
 /// Of the windows that a slice belongs to, CUMULATE may have very many: the next one tells enough.
 void WindowAggregate::early(EvalContext& context) {
   if (!early_) return;
-  std::vector<Window> open;
-  for (Pane& p : panes_) {
+  std::set<Window> open;
+  int64_t listed_from = kEndOfInput, listed_to = kNoWatermark;  // ends that are in `open`: neighbours share most
+  for (const Pane& p : panes_) {
     if (!std::exchange(p.changed, false)) continue;
-    int64_t end = p.first_end;
-    while (end - 1 <= progress_.fired) end += slices_.window.slice_ms;
-    const int64_t last = slices_.window.kind == WindowKind::cumulate ? end : slices_.last_end(p.slice);
-    for (; end <= last; end += slices_.window.slice_ms) open.push_back({end, slices_.window_start(p.slice, end)});
+    const int64_t first = next_end_of(p), step = slices_.window.slice_ms;
+    const int64_t last = slices_.window.kind == WindowKind::cumulate ? first : slices_.last_end(p.slice);
+    if (first < listed_from || first > listed_to) listed_from = listed_to = first;
+    for (; listed_to <= last; listed_to += step) {
+      stop_if_overdue();
+      open.insert({listed_to, slices_.window_start(p.slice, listed_to)});
+    }
   }
-  std::sort(open.begin(), open.end());
-  open.erase(std::unique(open.begin(), open.end()), open.end());
   for (const Window& w : open) fire(w, context);
 }
 
 void WindowAggregate::plan_next_fire() {
   next_end_ = kEndOfInput;
   for (const Pane& p : panes_) {
-    int64_t end = p.first_end;
-    if (end - 1 <= progress_.fired)
-      end += floor_to(progress_.fired + 1 - end, slices_.window.slice_ms) + slices_.window.slice_ms;
+    if (p.slice >= next_end_) return;
+    const int64_t end = next_end_of(p);
     if (end <= slices_.last_end(p.slice)) next_end_ = std::min(next_end_, end);
   }
 }
 
 void WindowAggregate::fire(const Window& w, EvalContext& context) {
+  const auto first = panes_.lower_bound({w.start, INT64_MIN}), end = panes_.lower_bound({w.end, INT64_MIN});
   std::vector<const GroupTable*> parts;
-  for (Pane& p : panes_)
-    if (p.slice >= w.start && p.slice < w.end && p.first_end <= w.end) parts.push_back(p.groups.get());
+  for (auto p = first; p != end; ++p)
+    if (p->first_end <= w.end) parts.push_back(p->groups.get());
   if (parts.empty()) return;
   if (std::any_of(parts.begin(), parts.end(), [](const GroupTable* t) { return t->on_disk.groups > 0; })) {
     std::vector<uint64_t> tables;
-    for (Pane& p : panes_) {
-      if (p.slice < w.start || p.slice >= w.end || p.first_end > w.end) continue;
-      groups_.write_back(*p.groups);
-      tables.push_back(p.groups->on_disk.table);
+    for (auto p = first; p != end; ++p) {
+      if (p->first_end > w.end) continue;
+      groups_.write_back(*p->groups);
+      tables.push_back(p->groups->on_disk.table);
     }
     stored_ = std::make_unique<StoredGroups>(groups_.aggregates().calls(), input_.keys(), *disk_, tables, w.start,
                                              w.end, time_);

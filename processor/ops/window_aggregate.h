@@ -1,6 +1,8 @@
 #pragma once
 #include <deque>
 #include <memory>
+#include <set>
+#include <tuple>
 #include <vector>
 
 #include "processor/ops/group_states.h"
@@ -33,7 +35,7 @@ class WindowAggregate : public Operator {
   bool busy() const override { return stored_ != nullptr; }
   void resume(EvalContext& context) override;
   void write_back() override {
-    for (Pane& p : panes_) groups_.write_back(*p.groups);
+    for (const Pane& p : panes_) groups_.write_back(*p.groups);
   }
   void checkpoint(StateWriter& out) const override;
   bool restore(StateReader& in) override { return load(in, StateVersion::current); }
@@ -53,8 +55,11 @@ class WindowAggregate : public Operator {
     int64_t slice = 0;      // start
     int64_t first_end = 0;  // first window end that its rows count for
     int64_t lane = 0;
-    std::unique_ptr<GroupTable> groups;
-    bool changed = false;  // since early()
+    std::unique_ptr<GroupTable> groups{};
+    mutable bool changed = false;  // since early()
+    bool operator<(const Pane& p) const {
+      return std::tie(slice, first_end, lane) < std::tie(p.slice, p.first_end, p.lane);
+    }
   };
   struct Window {
     int64_t end, start;
@@ -70,9 +75,14 @@ class WindowAggregate : public Operator {
   /// Fills `placed_` with the rows that are not late, and returns their number.
   size_t place_rows(const RowBatch& rows);
   void keep_to_budget();
-  Pane* pane_for(int64_t slice, int64_t first_end, int64_t lane);
+  const Pane* pane_for(int64_t slice, int64_t first_end, int64_t lane);
   void fire(const Window& w, EvalContext& context);
   void end_watermark();
+  void fold_fired_panes();
+  /// The end of the pane's next window; later than Slices::last_end() if all have fired.
+  int64_t next_end_of(const Pane& p) const {
+    return std::max(p.first_end, slices_.first_end(p.slice, progress_.fired));
+  }
   void emit_window(const Window& w, const GroupTable& groups, EvalContext& context);
   void plan_next_fire();
 
@@ -84,7 +94,7 @@ class WindowAggregate : public Operator {
   ResultRows results_;
   bool lanes_, early_;
 
-  std::vector<Pane> panes_;  // sorted by slice, first end, lane
+  std::set<Pane> panes_;  // very many may wait for the watermark, so firing looks only at the first ones
   EventTimeProgress progress_;
   int64_t next_end_ = kEndOfInput;  // smallest window end of a pane that has not fired
   // During a watermark:
