@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "base/util/check.h"
+#include "base/util/long_step.h"
 #include "processor/aggregates/kernel.h"
 #include "processor/aggregates/value_counts.h"
 
@@ -19,6 +20,7 @@ Vector values_of(const AggregateContext& context, const Counts<T>& counts) {
   Vector out(context.call->argument->type, size);
   size_t n = 0;
   for (const auto& [value, times] : counts) {
+    stop_if_overdue();
     for (int64_t t = context.call->each_once ? std::min<int64_t>(times, 1) : times; t > 0; --t, ++n) {
       if constexpr (std::is_same_v<T, std::string>)
         out.strings[n] = value;
@@ -37,6 +39,7 @@ void finish(const AggregateContext& context, const uint64_t* s, Vector& out, siz
   CHECK(kernel.words <= kAggregateWordsMax, "state too large", kernel.words);
   uint64_t state[kAggregateWordsMax] = {};
   if (const auto* counts = pointer<Counts<T>>(s)) {
+    if (&kernel == &kCountKernel && context.call->each_once) return set_integer(out, row, std::ssize(*counts));
     const Vector values = values_of(context, *counts);
     std::vector<uint64_t*> states(values.null.size(), state);
     kernel.update(context, {&values, nullptr, states.data(), states.size(), 0, 0, 0});

@@ -4,6 +4,8 @@
 #include <new>
 #include <numeric>
 
+#include "base/util/long_step.h"
+
 namespace weir::processor {
 
 namespace {
@@ -94,7 +96,10 @@ int64_t DistinctSet::merge(const DistinctSet& other) {
     dense_->size = roaring_bitmap_get_cardinality(dense_->bitmap.get());
     range_ = all;
   } else {
-    other.each([this](uint64_t v) { insert(v); });
+    other.each([this](uint64_t v) {
+      stop_if_overdue();
+      insert(v);
+    });
   }
   return bytes() - before;
 }

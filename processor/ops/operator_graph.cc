@@ -263,6 +263,7 @@ int64_t OperatorGraph::due(size_t node) const {
 }
 
 void OperatorGraph::advance(size_t node, int64_t w, EvalContext& context) {
+  stop_if_overdue();
   Operator& op = *operators_[node];
   if (w != kEndOfInput) w -= delays_[node];
   if (const TimeZone* clock = clocks_[node]) {

@@ -20,6 +20,7 @@ void ResultRows::sort_by_key(T* items, size_t n, Key key) {
   places_.clear();
   for (size_t i = 0; i < n; ++i) places_.push_back({keys_.prefix(key(items[i])), i});
   std::sort(places_.begin(), places_.end(), [&](const Place& a, const Place& b) {
+    stop_if_overdue();
     return a.prefix != b.prefix ? a.prefix < b.prefix : keys_.less(key(items[a.index]), key(items[b.index]));
   });
   const std::vector<T> all(items, items + n);

@@ -179,6 +179,7 @@ void SinkRows::number_equal(OutputRow& row) {
 
 /// Adds or removes the row, and makes it what the table then has for its key.
 void SinkRows::merge(OutputRow& row) {
+  stop_if_overdue();
   std::vector<std::string>& values = kept_[*row.key];
   if (row.deletes) {
     auto same = std::find(values.rbegin(), values.rend(), row.value);

@@ -43,6 +43,7 @@ void TopRows::batch(int /*port*/, const RowBatch& rows) {
 }
 
 std::vector<TopRows::First> TopRows::first_of(const Rows& rows) const {
+  stop_if_overdue();
   std::vector<First> out;
   for (auto it = rows.begin(); it != rows.end() && out.size() < limit_; ++it)
     out.emplace_back(it->second, ages_ ? it->first : std::string());
@@ -66,18 +67,22 @@ void TopRows::add(Rows& rows, std::string place, int64_t lane, std::string_view 
   bytes_ += cost(row);
   ++held_rows_;
   if (ages_) ages_->touch(row.first);
-  rows.insert(std::move(row));
+  const auto added = rows.insert(std::move(row)).first;
+  if (over_changes_) by_values_.emplace(&rows, added->second, added->first);
 }
 
 void TopRows::take_back(Rows& rows, const std::string& order, std::string_view values) {
-  for (auto it = rows.lower_bound(order); it != rows.end() && it->first.starts_with(order); ++it)
-    if (it->second == values) return erase(rows, it);
+  const auto found = by_values_.lower_bound({&rows, values, order});
+  if (found == by_values_.end()) return;
+  const auto [partition, equal, place] = *found;
+  if (partition == &rows && equal == values && place.starts_with(order)) erase(rows, rows.find(std::string(place)));
 }
 
 void TopRows::erase(Rows& rows, Rows::iterator row) {
   if (ages_) ages_->forget(row->first);
   bytes_ -= cost(*row);
   --held_rows_;
+  by_values_.erase({&rows, row->second, row->first});
   rows.erase(row);
 }
 
@@ -161,6 +166,7 @@ bool TopRows::restore(StateReader& in) {
       if (!in.ok() || !codec_.valid(values)) return in.fail(), false;
       auto [row, added] = group.emplace(std::move(place), values);
       if (!added) return in.fail(), false;
+      if (over_changes_) by_values_.emplace(&group, row->second, row->first);
       bytes_ += cost(*row);
       ++held_rows_;
     }

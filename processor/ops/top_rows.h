@@ -1,6 +1,8 @@
 #pragma once
 #include <map>
+#include <set>
 #include <string>
+#include <tuple>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -64,6 +66,8 @@ class TopRows : public Operator {
   GroupKeyCodec codec_;
   std::unordered_map<std::string, Rows> groups_;       // by key; never iterated but for checkpoints
   std::map<std::string, std::vector<First>> changed_;  // since the last flush(): the first rows before
+  // The partition, values and place of rows that may be taken back, as many may be equal to ORDER BY. Never iterated.
+  std::set<std::tuple<const Rows*, std::string_view, std::string_view>> by_values_;
   uint64_t arrivals_ = 0;
   int64_t held_rows_ = 0, bytes_ = 0, refused_rows_ = 0;
   ChangeBuilder out_;

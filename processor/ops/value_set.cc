@@ -6,34 +6,40 @@
 #include <limits>
 
 #include "base/util/check.h"
+#include "base/util/long_step.h"
 #include "base/util/short_bytes.h"
 #include "processor/ops/group_table.h"
 
 namespace weir::processor {
 
+/// The values of another set come in the order of their hashes, and crowd into one part of this table. So a search
+/// that takes long goes on in strides, which reach every slot because they are odd.
+inline uint64_t& ValueSet::slot_for(uint64_t v) {
+  constexpr size_t kNeighbours = 32;
+  const uint64_t hash = spread_bits(v);
+  const size_t mask = slots_.size() - 1;
+  size_t i = hash & mask;
+  for (size_t tries = 0; slots_[i] != kFree && slots_[i] != v; ++tries)
+    i = (i + (tries < kNeighbours ? 1 : hash >> 32 | 1)) & mask;
+  return slots_[i];
+}
+
 bool ValueSet::insert(uint64_t v) {
   if (v == kFree) return !std::exchange(has_free_, true);
   if ((count_ + 1) * 4 > slots_.size() * 3) grow();
-  size_t mask = slots_.size() - 1, i = spread_bits(v) & mask;
-  while (slots_[i] != kFree) {
-    if (slots_[i] == v) return false;
-    i = (i + 1) & mask;
-  }
-  slots_[i] = v;
+  uint64_t& slot = slot_for(v);
+  if (slot == v) return false;
+  slot = v;
   ++count_;
   return true;
 }
 
 void ValueSet::grow() {
+  stop_if_overdue();
   std::vector<uint64_t> old(slots_.empty() ? 8 : slots_.size() * 2, kFree);
   old.swap(slots_);
-  size_t mask = slots_.size() - 1;
-  for (uint64_t v : old) {
-    if (v == kFree) continue;
-    size_t i = spread_bits(v) & mask;
-    while (slots_[i] != kFree) i = (i + 1) & mask;
-    slots_[i] = v;
-  }
+  for (uint64_t v : old)
+    if (v != kFree) slot_for(v) = v;
 }
 
 namespace {

@@ -37,6 +37,7 @@ class ValueSet {
 
  private:
   static constexpr uint64_t kFree = 0x7FF8DEADBEEF0001;  // marks a free slot; the value itself is kept in has_free_
+  uint64_t& slot_for(uint64_t v);
   void grow();
   std::vector<uint64_t> slots_;
   size_t count_ = 0;

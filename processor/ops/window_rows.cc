@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "base/util/long_step.h"
 #include "processor/ops/operator.h"
 
 namespace weir::processor {
@@ -27,6 +28,7 @@ int64_t WindowRows::due() const { return windows_.empty() ? kEndOfInput : first(
 std::vector<WindowRows::Row>& WindowRows::sorted(Window w) {
   std::vector<Row>& rows = this->rows(w);
   auto before = [](const Row& a, const Row& b) {
+    stop_if_overdue();
     return std::tie(a.key, a.order, a.lane) < std::tie(b.key, b.order, b.lane);
   };
   // The rows of a GROUP BY over windows come in the order of their keys.

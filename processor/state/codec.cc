@@ -1,6 +1,7 @@
 #include "processor/state/codec.h"
 
 #include "base/util/crc32c.h"
+#include "base/util/long_step.h"
 
 namespace weir::processor {
 
@@ -24,6 +25,7 @@ void StateWriter::string(std::string_view s) {
 }
 
 void StateWriter::end_part() {
+  stop_if_overdue();
   if (!parts_ || out_.empty()) return;
   parts_->take({out_.data(), out_.size()});
   out_.clear();
