@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text/base64.h"
+#include "base/util/long_step.h"
 #include "processor/expr/date_time.h"
 #include "processor/expr/decimal.h"
 #include "processor/expr/fine_time.h"
@@ -58,6 +59,7 @@ std::string unquoted(std::string_view token) {
 }  // namespace
 
 bool Elements::next() {
+  stop_if_overdue();
   const bool map = !rest_.empty() && (rest_[0] == '{' || !key_.empty());
   if (rest_.size() < 2 || rest_[1] == ']' || rest_[1] == '}') return false;
   rest_.remove_prefix(1);

@@ -4,6 +4,7 @@
 #include <functional>
 
 #include "base/util/check.h"
+#include "base/util/long_step.h"
 #include "processor/expr/node.h"
 #include "processor/expr/text.h"
 #include "processor/functions/function.h"
@@ -264,6 +265,7 @@ const Vector& Node::eval(const Columns& columns, Selection rows, EvalContext& co
 
   std::vector<const Vector*> in;
   for (auto& a : args) in.push_back(&a->eval(columns, rows, context));
+  stop_if_overdue();
   if (op == Op::call) {
     FunctionCall call{out, in, rows, context, compiled, expr->uncorrected};
     expr->function->eval(call);

@@ -1,7 +1,9 @@
 #include "processor/expr/collection.h"
 
 #include <algorithm>
+#include <map>
 #include <numeric>
+#include <set>
 
 #include "processor/expr/text.h"
 #include "processor/formats/json/json_values.h"
@@ -172,8 +174,9 @@ bool contains(const std::vector<Text>& all, Text element) {
 
 std::vector<Text> distinct(const std::vector<Text>& all) {
   std::vector<Text> out;
+  std::set<Text> seen;
   for (Text e : all)
-    if (!contains(out, e)) out.push_back(e);
+    if (seen.insert(e).second) out.push_back(e);
   return out;
 }
 
@@ -189,7 +192,8 @@ Text array_union(Row& row, Text a, Text b) {
 template <bool kIn>
 Text array_filter(Row& row, Text a, Text b) {
   std::vector<Text> all = distinct(elements_of(a)), others = elements_of(b);
-  std::erase_if(all, [&](Text e) { return contains(others, e) != kIn; });
+  std::ranges::sort(others);
+  std::erase_if(all, [&](Text e) { return std::ranges::binary_search(others, e) != kIn; });
   return array_of(row, all);
 }
 
@@ -218,9 +222,10 @@ using Pairs = std::vector<std::pair<Text, Text>>;  // of JSON
 Text map_of(Row& row, const Pairs& pairs) {
   std::string& out = row.buffer();
   out += '{';
+  std::map<Text, size_t> last;
+  for (size_t p = 0; p < pairs.size(); ++p) last[pairs[p].first] = p;
   for (size_t p = 0; p < pairs.size(); ++p) {
-    auto same = [&](const auto& other) { return other.first == pairs[p].first; };
-    if (std::any_of(pairs.begin() + static_cast<ptrdiff_t>(p) + 1, pairs.end(), same)) continue;
+    if (last[pairs[p].first] != p) continue;
     if (out.size() > 1) out += ',';
     out.append(pairs[p].first).append(":").append(pairs[p].second);
   }
@@ -335,8 +340,8 @@ Text array_join(Row& row, Text array, Text separator, std::optional<Text> of_nul
   for (Text e : elements_of(array)) {
     store_element(e, text, 0, arena);
     if (text.null[0] && !of_null) continue;
-    if (!std::exchange(first, false)) out += separator;
-    out += text.null[0] ? *of_null : text.strings[0];
+    if (!std::exchange(first, false)) append_repeated(out, separator);
+    append_repeated(out, text.null[0] ? *of_null : text.strings[0]);
   }
   return row.keep(out);
 }
@@ -363,7 +368,7 @@ Text split(Row& row, Text text, Text separator) {
       text.remove_prefix(n);
     }
   } else {
-    for (size_t at; (at = text.find(separator)) != Text::npos; text.remove_prefix(at + separator.size()))
+    for (size_t at; (at = find_text(text, separator)) != Text::npos; text.remove_prefix(at + separator.size()))
       add(text.substr(0, at));
     add(text);
   }

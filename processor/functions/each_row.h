@@ -6,6 +6,7 @@
 
 #include "processor/expr/date_time.h"
 #include "processor/expr/time_zone.h"
+#include "processor/functions/bounded_work.h"
 #include "processor/functions/function.h"
 
 /// Turns a C++ function of one row into the evaluation of a batch: `.eval = each_row<locate>`. The function takes
@@ -120,7 +121,13 @@ void loop(FunctionCall& c, Row& row, Call&& call) {
     }
     c.out.null[i] = 0;
     row.index = i;
-    store(c.out, i, call(i));
+    stop_if_overdue();
+    try {
+      store(c.out, i, call(i));
+    } catch (const CostlyRow& e) {
+      c.out.null[i] = 1;
+      row.fail(e.what());
+    }
   });
 }
 

@@ -82,8 +82,8 @@ bool is_port(Text s) {
 
 /// Removes "/./" and "/../" together with the folder before it.
 std::string resolve_dots(std::string path) {
-  for (size_t i; (i = path.find("/./")) != std::string::npos;) path.erase(i, 2);
-  for (size_t from = 0, i; (i = path.find("/../", from)) != std::string::npos;) {
+  for (size_t i = 0; (i = find_text(path, "/./", i)) != std::string::npos;) path.erase(i, 2);
+  for (size_t from = 0, i; (i = find_text(path, "/../", from)) != std::string::npos;) {
     size_t folder = i == 0 ? std::string::npos : path.rfind('/', i - 1);
     if (folder == std::string::npos || path.compare(folder, 4, "/../") == 0) {
       from = i + 3;

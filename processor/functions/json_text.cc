@@ -6,6 +6,7 @@
 #include <map>
 #include <utility>
 
+#include "base/util/long_step.h"
 #include "processor/expr/text.h"
 #include "processor/expr/utf8.h"
 #include "processor/formats/json/json_values.h"
@@ -37,6 +38,7 @@ class Scanner {
     return true;
   }
   bool value(int depth) {
+    stop_if_overdue();
     if (depth > kDepthMax) return false;
     switch (peek()) {
       case '"':

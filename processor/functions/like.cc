@@ -1,5 +1,6 @@
 #include "processor/functions/like.h"
 
+#include "base/util/long_step.h"
 #include "processor/expr/utf8.h"
 
 namespace weir::processor {
@@ -42,6 +43,7 @@ bool like_matches(std::string_view s, std::string_view p, char escape) {
       continue;
     }
     if (star == std::string_view::npos) return false;
+    if (j > star) stop_if_overdue();
     j = star;
     i = ++mark;
   }

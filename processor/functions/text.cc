@@ -88,7 +88,7 @@ Text initcap(Row& row, Text s) {
 template <bool kFront, bool kBack>
 Text trim(Text s, std::optional<Text> characters) {
   Text what = characters.value_or(" ");
-  auto in_set = [&](Text character) { return what.find(character) != Text::npos; };
+  auto in_set = [&](Text character) { return find_text(what, character) != Text::npos; };
   while (kFront && !s.empty()) {
     size_t n = byte_of_character(s, 1);
     if (!in_set(s.substr(0, n))) break;
@@ -109,13 +109,13 @@ Text replace(Row& row, Text s, Text what, Text by) {
   if (what.empty()) return row.uncorrected() ? s : around_characters(row, s, by);
   std::string& out = row.buffer();
   for (size_t at = 0;;) {
-    size_t hit = s.find(what, at);
+    size_t hit = find_text(s, what, at);
     if (hit == Text::npos) {
       out += s.substr(at);
       return row.keep(out);
     }
     out += s.substr(at, hit - at);
-    out += by;
+    append_repeated(out, by);
     at = hit + what.size();
   }
 }
@@ -123,6 +123,7 @@ Text replace(Row& row, Text s, Text what, Text by) {
 void concat(FunctionCall& c) {
   std::string buffer;
   c.rows.each([&](size_t i) {
+    stop_if_overdue();
     buffer.clear();
     c.out.null[i] = 0;
     for (const Vector* v : c.in) {
@@ -136,6 +137,7 @@ void concat(FunctionCall& c) {
 void concat_with_separator(FunctionCall& c) {
   std::string buffer;
   c.rows.each([&](size_t i) {
+    stop_if_overdue();
     buffer.clear();
     c.out.null[i] = c.in[0]->null[i];
     if (c.out.null[i]) return;
@@ -205,7 +207,7 @@ Text reverse(Row& row, Text s) {
 /// The position of `what`, from character `from` on, counted from 1; 0 if it is not there. An empty text is at 1.
 int64_t locate(Text what, Text s, std::optional<int64_t> from) {
   if (what.empty()) return 1;
-  size_t begin = byte_of_character(s, from.value_or(1) - 1), hit = s.find(what, begin);
+  size_t begin = byte_of_character(s, from.value_or(1) - 1), hit = find_text(s, what, begin);
   return hit == Text::npos ? 0 : character_count(s.substr(0, hit)) + 1;
 }
 
@@ -217,7 +219,7 @@ int64_t instr(Row& row, Text s, Text what, std::optional<int64_t> start, std::op
   if (from > 0) {
     if (what.empty()) return 1;
     for (size_t begin = byte_of_character(s, from - 1);;) {
-      size_t hit = s.find(what, begin);
+      size_t hit = find_text(s, what, begin);
       if (hit == Text::npos) return 0;
       if (--open == 0) return character_count(s.substr(0, hit)) + 1;
       begin = hit + byte_of_character(s.substr(hit), 1);
@@ -227,6 +229,7 @@ int64_t instr(Row& row, Text s, Text what, std::optional<int64_t> start, std::op
   if (what.empty()) return n + 1;
   if (at < 1) return 0;
   for (size_t begin = byte_of_character(s, at - 1);; --at) {
+    stop_if_overdue();
     if (s.substr(begin, what.size()) == what && --open == 0) return at;
     if (at == 1) return 0;
     do --begin;
@@ -239,7 +242,7 @@ std::optional<Text> split_index(Text s, Text separator, int64_t index) {
   if (index < 0 || s.empty()) return std::nullopt;
   size_t width = separator.empty() ? 1 : separator.size();
   auto next = [&](size_t from) {
-    return separator.empty() ? s.find_first_of(" \t\n\v\f\r\x1c\x1d\x1e\x1f", from) : s.find(separator, from);
+    return separator.empty() ? s.find_first_of(" \t\n\v\f\r\x1c\x1d\x1e\x1f", from) : find_text(s, separator, from);
   };
   for (size_t at = 0;; --index) {
     size_t hit = next(at);
@@ -304,6 +307,7 @@ bool is_number(Text s) { return parse_double(trim_blanks(s)).has_value(); }
 Text translate(Row& row, Text s, Text from, Text to) {
   std::string& out = row.buffer();
   for (size_t n; !s.empty(); s.remove_prefix(n)) {
+    stop_if_overdue();
     n = byte_of_character(s, 1);
     const Text character = s.substr(0, n);
     Text rest = from, by = to;
