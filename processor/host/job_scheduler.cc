@@ -58,7 +58,10 @@ void JobScheduler::reconcile() {
 }
 
 std::string JobScheduler::lacking(const JobDefinition& job) const {
-  return job.owner ? job.owner->access.lacking(service::rights_of(parts_.node, job.owner), &parts_.node) : "";
+  if (!job.owner) return "";
+  const auth::Rights rights = service::rights_of(parts_.node, job.owner);
+  const std::string right = job.owner->access.lacking(rights, &parts_.node);
+  return right.empty() ? service::Access{.uses = {auth::kJobs}}.lacking(rights) : right;
 }
 
 /// As after a failover, the job will continue from its last checkpoint.

@@ -191,7 +191,9 @@ void AlertHost::commit(uint64_t term, Notifier::Decision decision) {
 /// Why the owner of the configuration may not send it; empty if nothing stands in the way.
 std::string AlertHost::obstacle_to(const Notification& n) const {
   if (!n.owner) return {};
-  const std::string right = access_of(n.settings).lacking(service::rights_of(node_, n.owner), &node_);
+  service::Access access = access_of(n.settings);
+  access.uses.insert(auth::kReceivers);
+  const std::string right = access.lacking(service::rights_of(node_, n.owner), &node_);
   if (right.empty() && !n.alerts.empty()) return {};
   return fmt::format("{}, who has applied the configuration, {}", n.owner->who.principal,
                      right.empty() ? "may not see these alerts" : "lacks " + right);

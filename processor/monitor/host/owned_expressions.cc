@@ -33,6 +33,7 @@ Status OwnedExpressions::act_for(const std::optional<auth::Identity>& owner, con
   known_ = known;
   std::string right = rights_->lacking(known);
   if (right.empty() && records) right = service::Access{.writes = {recorded_topic_}}.lacking(rights_->rights());
+  if (right.empty()) right = service::Access{.uses = {auth::kRules}}.lacking(rights_->rights());
   if (right.empty()) return {};
   return Error(ErrorCode::topic_authorization_failed, "alert rule",
                fmt::format("its owner {} lacks {}; grant that, or apply the file again",
