@@ -19,7 +19,7 @@ std::string without_leading_blanks(const std::string& text) {
   return text.substr(std::min(text.find_first_not_of(" \t\n"), text.size()));
 }
 
-std::vector<ClusterTable> every_table(const SqlSession& jobs, const std::set<std::string>& topics) {
+std::vector<ClusterTable> every_table(const JobTables& jobs, const std::set<std::string>& topics) {
   std::vector<ClusterTable> out;
   const std::vector<std::string> declared = jobs.names();
   out.reserve(declared.size() + topics.size());
@@ -56,20 +56,20 @@ std::string TableListing::row_json(size_t row) const {
 }
 
 ClusterTables ClusterTables::find(const std::string& sql, const std::vector<std::string>& scripts,
-                                  const std::set<std::string>& topics) {
+                                  const std::set<std::string>& topics, const std::vector<OthersJob>& others) {
   const std::optional<Inquiry> inquiry = Inquiry::parse(sql);
   if (!inquiry && (!check_script(sql) || !lacks_tables(sql))) return {sql};
-  SqlSession jobs;
-  for (const std::string& script : scripts) jobs.add_tables(script);
+  JobTables jobs(scripts, others, topics);
   if (inquiry && inquiry->kind == Inquiry::Kind::tables) return {sql, every_table(jobs, topics)};
 
   ClusterTables out{inquiry ? inquiry->query() : quote_topics(sql, topics)};
   jobs.drop_tables(out.sql);
   const TableNames names = table_names(out.sql);
-  std::string wanted;
-  for (const ast::Name& name : names.undeclared) wanted += quoted_name(name.text) + " ";
-  for (const SqlSession::Definition& d : jobs.definitions_for(wanted))
-    out.tables.push_back({d.name, false, without_leading_blanks(d.text)});
+  if (const auto lent = jobs.definitions_for(names.undeclared)) {
+    for (const SqlSession::Definition& d : *lent) out.tables.push_back({d.name, false, without_leading_blanks(d.text)});
+  } else {
+    out.problem = lent.error().detail;
+  }
   size_t assumed = 0;
   for (const ast::Name& name : names.undeclared) {
     if (out.table(name.text) || !out.problem.empty()) continue;

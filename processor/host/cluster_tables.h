@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "processor/host/job_tables.h"
 #include "processor/plan/plan.h"
 #include "processor/sink.h"
 #include "processor/sql/session.h"
@@ -47,9 +48,9 @@ struct ClusterTables {
     v.field("sql", sql).field("tables", tables).field("problem", problem).field("writes", writes);
   }
 
-  /// Leaves the assumed tables without their declarations. `scripts` are those of the jobs.
+  /// Leaves the assumed tables without their declarations. `scripts` and `others`: see JobTables.
   static ClusterTables find(const std::string& sql, const std::vector<std::string>& scripts,
-                            const std::set<std::string>& topics);
+                            const std::set<std::string>& topics, const std::vector<OthersJob>& others = {});
 
   /// Each ends with a line break.
   std::string declarations() const;

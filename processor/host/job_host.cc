@@ -186,12 +186,23 @@ service::JobsView JobHost::view() {
   return out;
 }
 
-std::vector<std::string> JobHost::scripts(const auth::Rights& rights) const {
+JobHost::Scripts JobHost::scripts(const auth::Rights& rights) const {
   service::Sight sight(rights);
-  std::vector<std::string> out;
-  for (const auto& [name, job] : table_.jobs())
-    if (const auto* script = scripts_.find(name); script && *script && sight.sees(scripts_.scope(job.definition)))
-      out.push_back(job.shown_sql);
+  Scripts out;
+  ptrdiff_t own = 0;
+  for (const auto& [name, job] : table_.jobs()) {
+    service::JobScope scope = scripts_.scope(job.definition);
+    if (const auto* script = scripts_.find(name); !script || !*script || !sight.sees(scope)) continue;
+    const auth::Rights owner = service::rights_of(node_, job.definition.owner);
+    if (node_.authority.enforces() && !rights.of_node() && scope.owner == rights.who().principal) {
+      out.trusted.insert(out.trusted.begin() + own++, job.shown_sql);
+    } else if (owner.unlimited()) {
+      out.trusted.push_back(job.shown_sql);
+    } else {
+      scope.input_topics.insert(scope.input_topics.end(), scope.output_topics.begin(), scope.output_topics.end());
+      out.others.push_back({owner.who().principal, job.shown_sql, std::move(scope.input_topics)});
+    }
+  }
   return out;
 }
 

@@ -9,6 +9,7 @@
 #include "processor/host/job_api.h"
 #include "processor/host/job_scan_server.h"
 #include "processor/host/job_scheduler.h"
+#include "processor/host/job_tables.h"
 #include "processor/host/job_view.h"
 
 namespace weir::processor::host {
@@ -41,8 +42,12 @@ class JobHost final : public service::Service, private service::StateLog::Follow
   /// Whether the watcher has been told of every job that `__weir_jobs` has before this offset.
   bool has_told_watcher(Offset end) const { return log_->replayed_offset() >= end && scripts_.all_compiled(); }
   service::JobsView view();
+  struct Scripts {
+    std::vector<std::string> trusted;  // the user's own, then those of super users and the cluster
+    std::vector<OthersJob> others;
+  };
   /// The scripts that have compiled, without their passwords, of the jobs that the user may see.
-  std::vector<std::string> scripts(const auth::Rights& rights) const;
+  Scripts scripts(const auth::Rights& rights) const;
   /// Null if the user sees no such job, or its script has not been compiled yet.
   const Result<ScriptPtr>* script_of(const std::string& job, const auth::Rights& rights) const;
   const ScriptTrial& script_trial() const { return scripts_.trial; }

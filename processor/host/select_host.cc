@@ -19,7 +19,7 @@ struct SelectHost::Query {
   bool counts = false;  // towards kAtOnceMax
   SelectRun::Done done;
   bool over = false;  // see BridgeEnds
-  std::vector<std::string> scripts;
+  JobHost::Scripts scripts;
   Found found;  // belongs to whichever thread the work is on
   std::unique_ptr<io::Timer> sample_timeout;
   std::unique_ptr<io::Runtime> runtime;
@@ -78,8 +78,9 @@ void SelectHost::run(auth::Rights rights, std::string sql, WallMillis since_ms, 
 }
 
 void SelectHost::names(auth::Rights rights, std::function<void(Result<std::string>)> done) {
-  submit(std::move(rights), false, std::move(done),
-         [](const QueryPtr& q, const SelectRun::Done& end) { end(select_names(q->scripts, q->found.topics)); });
+  submit(std::move(rights), false, std::move(done), [](const QueryPtr& q, const SelectRun::Done& end) {
+    end(select_names(q->scripts.trusted, q->found.topics, q->scripts.others));
+  });
 }
 
 void SelectHost::read(auth::Rights rights, Start start, SelectRun::Done done) {
@@ -155,8 +156,8 @@ void SelectHost::look_at(auth::Rights rights, std::string sql, bool with_jobs, c
 SelectHost::Work SelectHost::with_tables(std::string sql, bool with_jobs, Work then) {
   return [this, alive = alive_, &loop = node_.runtime, sql = std::move(sql), with_jobs, then = std::move(then)](
              const QueryPtr& q, const SelectRun::Done& end) {
-    if (!with_jobs) q->scripts.clear();
-    q->found.tables = ClusterTables::find(sql, q->scripts, q->found.topics);
+    if (!with_jobs) q->scripts = {};
+    q->found.tables = ClusterTables::find(sql, q->scripts.trusted, q->found.topics, q->scripts.others);
     if (const ClusterTables& found = q->found.tables; !found.writes && !found.unknown.empty()) {
       const Status allowed = q->found.rights.require(auth::Operation::read, auth::ResourceType::topic, found.unknown);
       if (!allowed) return end(allowed.error());

@@ -60,9 +60,9 @@ std::string listing_json(const TableListing& listing) {
   return w.end_array().field("records", 0).field("complete", true).end_object().take();
 }
 
-std::string select_names(const std::vector<std::string>& scripts, const std::set<std::string>& topics) {
-  processor::SqlSession session;
-  for (const std::string& script : scripts) session.add_tables(script);
+std::string select_names(const std::vector<std::string>& scripts, const std::set<std::string>& topics,
+                         const std::vector<OthersJob>& others) {
+  const JobTables session(scripts, others, topics);
   std::string tables, functions;
   for (const std::string& name : session.names()) {
     tables += fmt::format("{}{{\"name\":{},\"columns\":{}}}", tables.empty() ? "" : ",", json_text(name),

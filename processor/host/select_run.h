@@ -24,7 +24,8 @@ void read_history(processor::Table& table, WallMillis since_ms = 0);
 
 /// What a person can use in a SELECT:
 /// {"tables":[{"name","columns":[{"name","type"},…]},…],"topics":["orders",…],"functions":["ABS",…]}.
-std::string select_names(const std::vector<std::string>& scripts, const std::set<std::string>& topics);
+std::string select_names(const std::vector<std::string>& scripts, const std::set<std::string>& topics,
+                         const std::vector<OthersJob>& others = {});
 /// In the form of SelectRun's result.
 std::string listing_json(const TableListing& listing);
 
