@@ -22,17 +22,18 @@ void JobScripts::follow(const JobTable& table) {
     for (const auto& [name, job] : table.jobs()) {
       if (entries_.contains(name) || job.definition.has_ended(table.status(name)) != ended) continue;
       entries_[name] = {job.script, job.definition.attempt};
-      compile(job.definition.sql, false, [this, name = name, number = job.script](const Result<ScriptPtr>& script) {
-        const auto entry = entries_.find(name);
-        if (entry == entries_.end() || entry->second.script != number) return;
-        entry->second.result.emplace(script);
-        const Status shown = contain("job", [&] {
-          if (script && watcher) watcher->on_job(name, *(*script)->job);
-          return Status();
-        });
-        if (!shown) WEIR_WARN("job {}: its results are not shown: {}", name, shown.error().message());
-        changed_();
-      });
+      compile(job.definition.sql, false,
+              [this, name = name, definition = job.definition, number = job.script](const Result<ScriptPtr>& script) {
+                const auto entry = entries_.find(name);
+                if (entry == entries_.end() || entry->second.script != number) return;
+                entry->second.result.emplace(script);
+                const Status shown = contain("job", [&] {
+                  if (script && watcher) watcher->on_job(definition, *(*script)->job);
+                  return Status();
+                });
+                if (!shown) WEIR_WARN("job {}: its results are not shown: {}", name, shown.error().message());
+                changed_();
+              });
     }
   }
 }

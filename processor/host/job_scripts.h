@@ -16,7 +16,7 @@ namespace weir::processor::host {
 class JobWatcher {
  public:
   virtual ~JobWatcher() = default;
-  virtual void on_job(const std::string& name, const processor::CompiledJob& job) = 0;
+  virtual void on_job(const JobDefinition& definition, const processor::CompiledJob& job) = 0;
   /// It was dropped, or is about to be replaced.
   virtual void on_job_gone(const std::string& name) = 0;
 };

@@ -6,6 +6,8 @@
 #include "base/util/diag.h"
 #include "processor/host/job_rights.h"
 #include "processor/monitor/ingest/telemetry.h"
+#include "processor/monitor/series/labels.h"
+#include "processor/monitor/series/metric_record.h"
 
 namespace weir::processor::monitor {
 namespace {
@@ -105,12 +107,35 @@ std::set<std::string> Monitor::topics() const {
   return out;
 }
 
-void Monitor::on_job(const std::string& name, const processor::CompiledJob& job) {
+SeriesFilter Monitor::name_filter(const auth::Rights& rights) const {
+  if (!node_.authority.enforces()) return nullptr;
+  using Verdicts = std::map<std::pair<std::string, std::string>, bool>;  // by metric and topic
+  return [names = result_names_, series = series_, reader = SeriesRights(rights, jobs_), verdicts = Verdicts()](
+             std::string_view topic, const Labels& labels) mutable {
+    if (!names->holds_results(topic)) return true;
+    const std::string metric(metric_name(labels));
+    const auto [verdict, is_new] = verdicts.try_emplace({metric, std::string(topic)});
+    if (is_new) verdict->second = names->belong_to(metric, topic, reader, series->store());
+    return verdict->second;
+  };
+}
+
+void Monitor::on_job(const host::JobDefinition& definition, const processor::CompiledJob& job) {
+  const std::string& name = definition.name;
   const service::Access access = host::access_of(job, false);
   runtime().post([jobs = jobs_, name, scope = host::scope_of(std::nullopt, &access)] { (*jobs)[name] = scope; });
   for (ResultTable& made : ResultTable::of(job, name)) {
     made.apart = node_.authority.enforces();
     const auto table = results_[name].emplace_back(std::make_shared<const ResultTable>(std::move(made)));
+    const ResultNames::Claim claim{name, table->topic, service::rights_of(node_, definition.owner),
+                                   definition.created_ms};
+    runtime().post([names = result_names_, table, claim] {
+      for (const std::string& column : table->columns.metrics) {
+        Labels labels{{kMetricName, table->name + "_" + column}};
+        normalize(labels);
+        names->add(std::string(metric_name(labels)), claim);
+      }
+    });
     tell_sink([table](service::SeriesSink& sink) { sink.table(table->shown()); });
     // A job may write metrics itself. Other records are read again for the new table.
     if (!meaning_of(table->topic).metrics) feed_.forget(table->topic);
@@ -119,7 +144,7 @@ void Monitor::on_job(const std::string& name, const processor::CompiledJob& job)
 }
 
 void Monitor::on_job_gone(const std::string& name) {
-  runtime().post([jobs = jobs_, name] { jobs->erase(name); });
+  runtime().post([jobs = jobs_, names = result_names_, name] { jobs->erase(name), names->remove(name); });
   const auto gone = results_.extract(name);
   if (gone.empty()) return;
   tell_sink([name](service::SeriesSink& sink) { sink.drop(name); });
@@ -235,8 +260,9 @@ processor::SampleOutcome Monitor::admit(const processor::Labels& labels, process
 void Monitor::query(const auth::Rights& rights, QueryThreads::Work work, QueryThreads::Done done,
                     std::optional<Duration> timeout) {
   if (node_.safe_mode) return done(loaded().error());
-  queries_.run(std::move(work), std::move(done), timeout.value_or(std::chrono::milliseconds(query_timeout_ms())),
-               rights.unlimited() ? SeriesFilter() : std::bind_front(&SeriesRights::admits, series_rights(rights)));
+  queries_.run(
+      std::move(work), std::move(done), timeout.value_or(std::chrono::milliseconds(query_timeout_ms())),
+      rights.unlimited() ? name_filter(rights) : std::bind_front(&SeriesRights::admits, series_rights(rights)));
 }
 
 void Monitor::run(std::function<void(const processor::SeriesStore&)> work) {

@@ -10,6 +10,7 @@
 #include "processor/job/job_worker.h"
 #include "processor/monitor/host/query_threads.h"
 #include "processor/monitor/host/replay.h"
+#include "processor/monitor/host/result_names.h"
 #include "processor/monitor/host/series_rights.h"
 
 namespace weir::processor::monitor {
@@ -32,7 +33,7 @@ class Monitor final : public host::JobWatcher {
   /// nothing.
   void start();
   void stop();
-  void on_job(const std::string& name, const processor::CompiledJob& job) override;
+  void on_job(const host::JobDefinition& definition, const processor::CompiledJob& job) override;
   void on_job_gone(const std::string& name) override;
   /// Before start(). The history includes the results of jobs, so it waits until `told` says that on_job() has been
   /// called for those that `__weir_jobs` has before the offset.
@@ -73,8 +74,8 @@ class Monitor final : public host::JobWatcher {
   /// Runs `work` on the monitor thread. From any thread. The caller brings the result back: see io::Runtime::post.
   void run(std::function<void(const processor::SeriesStore&)> work);
   /// From any thread. The result belongs to the monitor thread.
-  std::shared_ptr<SeriesRights> series_rights(auth::Rights rights) const {
-    return std::make_shared<SeriesRights>(std::move(rights), jobs_);
+  std::shared_ptr<SeriesRights> series_rights(const auth::Rights& rights) const {
+    return std::make_shared<SeriesRights>(rights, jobs_, name_filter(rights));
   }
   /// Runs `task` on the monitor thread and waits for it. From other threads.
   void call(const std::function<void()>& task) { thread_->call(task); }
@@ -83,6 +84,8 @@ class Monitor final : public host::JobWatcher {
 
  private:
   Replay::Meaning meaning_of(const std::string& topic) const;
+  /// Applies ResultNames to one query or evaluation; null without an authorizer.
+  SeriesFilter name_filter(const auth::Rights& rights) const;
   std::set<std::string> topics() const;
   void on_files_loaded(std::vector<KeptSeries::Progress> progress);
   void follow(const std::string& topic);
@@ -104,6 +107,7 @@ class Monitor final : public host::JobWatcher {
   const std::shared_ptr<KeptSeries> series_;
   const std::shared_ptr<Replay> replay_;
   const std::shared_ptr<SeriesRights::Jobs> jobs_ = std::make_shared<SeriesRights::Jobs>();
+  const std::shared_ptr<ResultNames> result_names_ = std::make_shared<ResultNames>(options_.topics);
   QueryThreads queries_;
   processor::SeriesUsage usage_;  // a recent copy
   MonoTime next_warning_{}, next_history_warning_{};

@@ -35,6 +35,7 @@ const char* source_of_own_series(const Labels& labels) {
 }  // namespace
 
 bool SeriesRights::admits(std::string_view topic, const Labels& labels) {
+  if (named_ && !named_(topic, labels)) return false;
   const std::string_view label = label_value(labels, kSourcesLabel);
   if (topic == kMetricsTopic) return admits_derived(label.empty() ? source_of_own_series(labels) : label, labels);
   const std::string sources = alert::united_sources(topic.empty() ? alert::kAnySource : topic, label);

@@ -15,8 +15,9 @@ namespace weir::processor::monitor {
 class SeriesRights {
  public:
   using Jobs = std::map<std::string, service::JobScope, std::less<>>;  // by name
-  SeriesRights(auth::Rights rights, std::shared_ptr<const Jobs> jobs)
-      : sight_(std::move(rights)), jobs_(std::move(jobs)) {}
+  /// `named`, if set, also has to admit each series.
+  SeriesRights(auth::Rights rights, std::shared_ptr<const Jobs> jobs, SeriesFilter named = nullptr)
+      : sight_(std::move(rights)), jobs_(std::move(jobs)), named_(std::move(named)) {}
   const auth::Rights& rights() const { return sight_.rights(); }
 
   /// A SeriesFilter.
@@ -37,6 +38,7 @@ class SeriesRights {
 
   service::Sight sight_;
   const std::shared_ptr<const Jobs> jobs_;
+  const SeriesFilter named_;
   std::map<std::string, std::string, std::less<>> lacking_;  // by sources
   std::set<std::string, std::less<>> admitted_;              // sources
 };

@@ -133,12 +133,12 @@ class JobResults : public ::testing::Test {
 
   void announce(const std::string& topic = "out") {
     w_.monitor->set_series_sink(dashboard_);
-    w_.monitor->on_job("j", *compile(fmt::format(R"(
+    w_.monitor->on_job({.id = "1", .name = "j"}, *compile(fmt::format(R"(
       CREATE TABLE calls (ts TIMESTAMP_LTZ(3), WATERMARK FOR ts AS ts) WITH ('connector' = 'kafka', 'topic' = 'in', 'format' = 'json');
       CREATE TABLE counts (window_end TIMESTAMP(3), n BIGINT) WITH ('connector' = 'kafka', 'topic' = '{}', 'format' = 'json');
       INSERT INTO counts SELECT window_end, COUNT(*) FROM TABLE(TUMBLE(TABLE calls, DESCRIPTOR(ts), INTERVAL '1' SECOND))
         GROUP BY window_start, window_end;)",
-                                                 topic)));
+                                                                      topic)));
   }
   /// The rows are numbered, and a second apart.
   void write(int count, const std::string& topic = "out") {

@@ -216,6 +216,80 @@ TEST(Owners, SqlTreatsForbiddenAndMissingTopicsAlike) {
   EXPECT_TRUE(mentions(w.get("eve", "/v1/query/tables"), R"("open")"));
 }
 
+/// Ann and Bob may run jobs on the topics NAME.in and NAME.out, and nothing else.
+struct TeamWorld : OwnerWorld {
+  TeamWorld() {
+    for (const std::string user : {"ann", "bob"}) {
+      allow(user, Op::alter, auth::kJobs);
+      for (const char* topic : {".in", ".out"}) allow(user, Op::all, user + topic);
+      create(user + ".in");
+    }
+  }
+  void start_counting(const std::string& user, const std::string& job, const std::string& more = "") {
+    EXPECT_EQ(submit(user, {counting_job(user + ".in", user + ".out") + more, job}).status, 201);
+    produce_window(user + ".in", "of_" + user);
+  }
+};
+
+TEST(Owners, AnotherUsersTableNeverStandsInForATopic) {
+  TeamWorld w;
+  w.produce("open", R"({"k":"real"})");
+  w.start_counting("ann", "a",
+                   "CREATE TABLE secret (k STRING) WITH (" + topic_sink("ann.in") +
+                       ");CREATE TABLE `open` (x INT, k AS 'forged') WITH (" + topic_sink("open") +
+                       ");CREATE VIEW hers AS SELECT k FROM `open`;");
+  EXPECT_TRUE(mentions(w.select("admin", "SELECT k FROM secret").body,
+                       "both a topic and a table in the jobs of User:ann (topics: ann.in, ann.out)"));
+  EXPECT_TRUE(mentions(w.select("admin", "SELECT k FROM `open`").body, "real"));
+  EXPECT_TRUE(mentions(w.select("admin", "SELECT k FROM hers").body, "forged"));
+  EXPECT_TRUE(mentions(w.select("admin", "SELECT k FROM hers UNION ALL SELECT k FROM `open`").body, "`open` is both"));
+  EXPECT_TRUE(mentions(w.select("admin", "SHOW TABLES").body, R"({"table":"secret","source":"topic"})"));
+  w.allow("ann", Op::read, "secret");
+  EXPECT_TRUE(mentions(w.select("ann", "SELECT k FROM secret").body, "of_ann"));
+}
+
+TEST(Owners, AnotherUsersTableNeverStandsInForThatOfAJob) {
+  TeamWorld w;
+  w.allow("bob", Op::read, "*");
+  w.start_counting("bob", "b", "CREATE VIEW his AS SELECT k FROM i;");
+  EXPECT_TRUE(mentions(w.select("admin", "SELECT k FROM i").body, "of_bob"));
+  w.start_counting("ann", "a");
+  EXPECT_TRUE(mentions(w.select("bob", "SELECT k FROM i").body, "of_bob"));
+  EXPECT_TRUE(mentions(w.select("admin", "SELECT k FROM his").body, "of_bob"));
+  EXPECT_TRUE(mentions(w.select("admin", "SELECT k FROM i").body, "and a table in the jobs of User:bob"));
+}
+
+TEST(Owners, AJobsResultsStayOutOfOthersMetrics) {
+  TeamWorld w;
+  w.start_counting("bob", "b");
+  w.start_counting("ann", "a");
+  EXPECT_TRUE(mentions(w.promql("admin", "counts_n"), "of_bob"));
+  EXPECT_FALSE(mentions(w.promql("admin", "counts_n"), "of_ann"));
+  w.allow("carol", Op::read, "ann.out");
+  w.produce("metrics", fmt::format(R"({{"name":"counts_n","k":"pushed","value":5,"timestamp":{}}})", w.now()));
+  ASSERT_EQ(w.call("admin", "DELETE", "/v1/jobs/b").status, 200);
+  w.world.run_for(1s);
+  const std::string rules = "groups: [{name: g, interval: 1s, rules: [{alert: Seen, expr: counts_n}]}]";
+  ASSERT_EQ(w.call("admin", "POST", "/v1/alerts/rules?file=f", rules).status, 200);
+  EXPECT_TRUE(w.comes("admin", "/api/v1/alerts", "pushed"));
+  EXPECT_FALSE(mentions(w.get("admin", "/api/v1/alerts") + w.promql("admin", "counts_n"), "of_"));
+  for (const char* user : {"ann", "carol"}) EXPECT_TRUE(mentions(w.promql(user, "counts_n"), "of_ann")) << user;
+}
+
+TEST(Owners, JobsRulesAndReceiversStopWithoutThePermissionForThem) {
+  SecretWorld w;
+  ASSERT_EQ(w.configure("alice", "webhook_configs: [{url: 'http://127.0.0.1:1/'}]").status, 200);
+  w.deny("alice", auth::kReceivers);
+  ASSERT_EQ(w.apply("alice", "a", "{alert: Open, expr: vector(1)}"), 200);
+  EXPECT_TRUE(w.comes("admin", "/v1/alerts", "lacks Alter on Cluster weir:receivers"));
+  EXPECT_TRUE(w.sent.empty());
+  for (const char* resource : {auth::kJobs, auth::kRules}) w.deny("alice", resource);
+  EXPECT_TRUE(w.comes("admin", kDetails, "to be granted Alter on Cluster weir:jobs"));
+  EXPECT_TRUE(w.comes("admin", "/v1/alerts", "lacks Alter on Cluster weir:rules"));
+  w.undo_denials();
+  EXPECT_TRUE(w.comes("admin", kDetails, R"("state":"running")"));
+}
+
 TEST(Owners, ServicesCannotWriteToTheTopicsOfCoordinators) {
   OwnerWorld w;
   w.create("__consumer_offsets");
