@@ -74,7 +74,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     waiting_since_ms_ = core_.loop->now_ms();
     parser_.emplace();
     parser_->header_limit(static_cast<uint32_t>(core_.options.header_bytes_max));
-    parser_->body_limit(core_.options.metrics_bytes_max);  // the largest one, until the path is known
+    parser_->body_limit(UINT64_MAX);  // until the path is known
     stream_.expires_after(core_.options.request_timeout);
     http::async_read_header(stream_, buffer_, *parser_,
                             [self = shared_from_this()](error_code error, size_t) { self->on_header(error); });
@@ -117,11 +117,11 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
       keep_alive_ = keep_alive_ && parser_->is_done();  // its body stays unread
       return reply(std::move(*admission.refusal));
     }
-    if (!caller_ || !core_.routes.takes_large_body(to_std(parser_->get().target()))) {
-      const size_t limit = caller_ ? core_.options.body_bytes_max : core_.options.login_bytes_max;
-      if (parser_->content_length() > limit) return on_read_error(http::error::body_limit);
-      parser_->body_limit(limit);
-    }
+    body_limit_ = caller_ ? core_.options.body_bytes_max : core_.options.login_bytes_max;
+    if (caller_ && core_.routes.takes_large_body(to_std(parser_->get().target())))
+      body_limit_ = core_.options.metrics_bytes_max;
+    if (parser_->content_length() > body_limit_) return on_read_error(http::error::body_limit);
+    parser_->body_limit(body_limit_);
     if (beast::iequals(parser_->get()[http::field::expect], "100-continue")) {
       static constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
       asio::async_write(stream_, asio::buffer(kContinue), [self = shared_from_this()](error_code failed, size_t) {
@@ -148,9 +148,12 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     http_version_ = 11;
     head_ = false;
     if (error == http::error::header_limit)
-      return reply(error_reply(431, "limit_reached", "the request header is too large"));
+      return reply(error_reply(431, "limit_reached",
+                               fmt::format("the request header is larger than {} bytes; shorten the URL or the cookies",
+                                           core_.options.header_bytes_max)));
     if (error == http::error::body_limit)
-      return reply(error_reply(413, "limit_reached", "the request body is too large"));
+      return reply(error_reply(413, "limit_reached",
+                               fmt::format("the request body is larger than {} bytes; split it", body_limit_)));
     reply(error_reply(400, "malformed", "this is no valid HTTP request: " + error.message()));
   }
 
@@ -249,6 +252,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     if (body_) return pull();
     if (keep_alive_ && !core_.closing) return read_header();
     stream_.shut_down();
+    linger_until_ms_ = core_.loop->now_ms() + core_.options.request_timeout / std::chrono::milliseconds(1);
     linger();
   }
 
@@ -280,13 +284,13 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
                       [self = shared_from_this()](error_code error, size_t) { self->on_written(error); });
   }
 
-  /// After the last response, reads what the peer still sends, within limits: a reset could destroy the response.
+  /// After the last response, reads what the peer still sends, for as long as a request may take. Many clients look at
+  /// the response only when they have sent their whole body, and a reset would destroy it.
   void linger() {
     stream_.expires_after(std::chrono::seconds(2));
-    sink_.resize(4096);
-    stream_.async_read_some(asio::buffer(sink_), [self = shared_from_this()](error_code error, size_t count) {
-      self->lingered_ += count;
-      if (error || self->lingered_ > 4 * self->core_.options.body_bytes_max) return self->finish();
+    sink_.resize(16 << 10);
+    stream_.async_read_some(asio::buffer(sink_), [self = shared_from_this()](error_code error, size_t) {
+      if (error || self->core_.loop->now_ms() > self->linger_until_ms_) return self->finish();
       self->linger();
     });
   }
@@ -306,7 +310,8 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
   std::optional<http::response_serializer<http::string_body>> serializer_;
   std::shared_ptr<BodyStream> body_;  // while more of it follows
   std::string none_match_, sink_, piece_;
-  size_t lingered_ = 0;
+  size_t body_limit_ = 0;
+  int64_t linger_until_ms_ = 0;
   std::string peer_address_, certified_;
   std::optional<Caller> caller_;  // of the latest request
   std::optional<int64_t> waiting_since_ms_;
