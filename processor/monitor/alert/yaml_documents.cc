@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include <fmt/format.h>
+#include <yaml-cpp/depthguard.h>
 #include <yaml-cpp/eventhandler.h>
 
 #include "base/text/utf8.h"
@@ -71,10 +72,31 @@ void mend_escapes(YAML::Node scalar) {
 
 /// The likely cause of a syntax error in that line, to append to its message.
 const char* syntax_hint(std::string_view text, int line) {
-  if (text.find("\n\t") != std::string_view::npos || text.find(" \t") != std::string_view::npos)
-    return "; the file has tabs, and YAML is indented with spaces";
-  for (; line > 0; --line) text.remove_prefix(text.find('\n') + 1);
-  return text.find("{{") < text.find('\n') ? "; put a text with `{{` in single quotes, and double those within it" : "";
+  std::string_view previous, rest = text;
+  for (; line > 0; --line) {
+    previous = rest.substr(0, rest.find('\n') + 1);
+    rest.remove_prefix(previous.size());
+  }
+  const std::string_view own = rest.substr(0, rest.find('\n'));
+  const auto has = [](std::string_view in, std::string_view part) { return in.find(part) != std::string_view::npos; };
+  // A key that lacks its colon is noticed only in the next line.
+  const auto near = [&](std::string_view part) { return has(own, part) || has(previous, part); };
+  if (near("```") || near("~~~")) return "; remove the lines of the Markdown fence";
+  if (near("<<<<<<<") || near(">>>>>>>")) return "; resolve the merge conflict and remove its markers";
+  if (near(":\u00A0")) return "; a no-break space follows a colon: replace it with an ordinary space";
+  if (has(text, "\n\t") || has(text, " \t")) return "; the file has tabs, and YAML is indented with spaces";
+  if (has(own, "“") || has(own, "‘")) return "; YAML takes only the straight quotes \" and '";
+  if (has(own, "{{")) return "; put a text with `{{` in single quotes, and double those within it";
+  return near("：") ? "; a name needs an ordinary colon and a space, not `：`" : "";
+}
+
+/// What to try if nothing in the text points to a cause.
+const char* general_hint(const std::string& message) {
+  namespace said = YAML::ErrorMsg;
+  if (message == said::MAP_VALUE) return "; check the indentation, and put a text that has `: ` in quotes";
+  if (message == said::UNKNOWN_TOKEN) return "; put a text that begins with this character in quotes";
+  if (message.starts_with(said::INVALID_ESCAPE)) return "; use single quotes, or double the backslash";
+  return message == said::END_OF_MAP || message == said::END_OF_SEQ ? "; check the indentation and the quotes" : "";
 }
 
 /// Resolves merge keys (yaml.org/type/merge.html) in place. Throws as yaml-cpp does.
@@ -126,6 +148,14 @@ class KeyMerger {
 
 }  // namespace
 
+std::string syntax_error(std::string_view text, const YAML::Exception& e) {
+  const std::string place = fmt::format("{}:{}: ", e.mark.line + 1, e.mark.column + 1);
+  if (dynamic_cast<const YAML::DeepRecursion*>(&e) != nullptr)
+    return place + fmt::format("this is nested more than {} deep", kYamlDepthMax);
+  const std::string hint = syntax_hint(text, e.mark.line);
+  return place + e.msg + (hint.empty() ? general_hint(e.msg) : hint);
+}
+
 Result<std::vector<YAML::Node>> parse_documents(const std::string& text, const char* what, Documents which) {
   constexpr const char* kNoMapping = "the file has to be a mapping: NAME: VALUE";
   if (text.size() > kYamlBytesMax)
@@ -144,8 +174,7 @@ Result<std::vector<YAML::Node>> parse_documents(const std::string& text, const c
     if (out.empty() && !commented_out) throw YAML::ParserException(YAML::Mark(), kNoMapping);
     return out;
   } catch (const YAML::Exception& e) {
-    return Error(ErrorCode::invalid_argument, what,
-                 fmt::format("{}:{}: {}{}", e.mark.line + 1, e.mark.column + 1, e.msg, syntax_hint(text, e.mark.line)));
+    return Error(ErrorCode::invalid_argument, what, syntax_error(text, e));
   }
 }
 

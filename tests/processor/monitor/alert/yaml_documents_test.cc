@@ -62,5 +62,15 @@ TEST(YamlDocuments, EndlessInputIsRefused) {
   EXPECT_NE(yaml_problem(doubling).find("aliases repeat more than"), std::string::npos);
 }
 
+TEST(YamlDocuments, SyntaxErrorsNameTheirCause) {
+  const std::pair<std::string, const char*> cases[] = {{"```yaml\na: b\n```\n", "Markdown fence"},
+                                                       {"a:\n- b:\u00A0c\n  d: e\n", "no-break space"},
+                                                       {"a: b: c\n", "in quotes"},
+                                                       {"a: \"\\d\"\n", "double the backslash"},
+                                                       {"a: " + std::string(3000, '['), "more than 200 deep"}};
+  for (const auto& [text, cause] : cases)
+    EXPECT_NE(yaml_problem(text).find(cause), std::string::npos) << yaml_problem(text);
+}
+
 }  // namespace
 }  // namespace weir::processor::alert
