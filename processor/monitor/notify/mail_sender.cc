@@ -23,6 +23,11 @@ int on_progress(void* stopped, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
   return static_cast<const std::atomic<bool>*>(stopped)->load() ? 1 : 0;
 }
 
+/// Whether the transfer has ended after EHLO, because the server has none of the allowed mechanisms.
+bool offers_other_logins(const CurlHandle& handle, CURLcode code) {
+  return code == CURLE_LOGIN_DENIED && handle.status() / 100 == 2;
+}
+
 }  // namespace
 
 Attempt send_mail(const processor::alert::ChannelRequest& mail, const std::atomic<bool>& stopped) {
@@ -66,11 +71,20 @@ Attempt send_mail(const processor::alert::ChannelRequest& mail, const std::atomi
   handle.set(CURLOPT_XFERINFOFUNCTION, on_progress);
   handle.set(CURLOPT_XFERINFODATA, &stopped);
 
-  const CURLcode code = handle.perform();
+  // By itself, libcurl prefers mechanisms such as GSSAPI, for which a password is not enough, and tries no second one.
+  CURLcode code = CURLE_OK;
+  for (const char* mechanisms : {"AUTH=PLAIN;AUTH=LOGIN", "AUTH=CRAM-MD5", "AUTH=DIGEST-MD5;AUTH=NTLM"}) {
+    handle.set(CURLOPT_LOGIN_OPTIONS, mechanisms);
+    code = handle.perform();
+    if (!offers_other_logins(handle, code)) break;
+  }
   if (code == CURLE_OK) return {};
-  // RFC 5321 §4.2.1: after 5yz, the same mail is refused again.
-  const bool refused = handle.status() / 100 == 5 || code == CURLE_LOGIN_DENIED || code == CURLE_USE_SSL_FAILED ||
-                       code == CURLE_PEER_FAILED_VERIFICATION;
+  if (offers_other_logins(handle, code))
+    return {"the mail server offers no login with a password; enable PLAIN or LOGIN there"};
+  // RFC 5321 §4.2.1: 4yz may pass, also in reply to AUTH or STARTTLS. After 5yz, the same mail is refused again.
+  const long family = handle.status() / 100;
+  const bool refused = family != 4 && (family == 5 || code == CURLE_LOGIN_DENIED || code == CURLE_USE_SSL_FAILED ||
+                                       code == CURLE_PEER_FAILED_VERIFICATION);
   return {"the mail server: " + handle.explain(code), !refused};
 }
 
