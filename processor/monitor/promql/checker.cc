@@ -116,10 +116,10 @@ class Checker {
     if (is_set_operation(o.op) && m.group != Matching::Group::none)
       return wrong(e, name + " needs no group_left or group_right: any number of series may match");
     if (!vectors && !m.labels.empty()) return wrong(e, "`on` and `ignoring` are for operations of two instant vectors");
-    for (const std::string& label : m.include)
-      if (m.on && std::find(m.labels.begin(), m.labels.end(), label) != m.labels.end())
-        return wrong(e, "the label " + in_backquotes(label) + " is in `on`, so it needs no group_left or group_right");
     std::sort(m.labels.begin(), m.labels.end());
+    for (const std::string& label : m.include)
+      if (m.on && std::ranges::binary_search(m.labels, label))
+        return wrong(e, "the label " + in_backquotes(label) + " is in `on`, so it needs no group_left or group_right");
     e.type = scalars ? Type::scalar : Type::vector;
     e.fixed = o.left->fixed && o.right->fixed;
     return {};

@@ -7,6 +7,7 @@
 #include <compare>
 #include <map>
 #include <numbers>
+#include <set>
 
 #include "processor/monitor/promql/functions.h"
 #include "processor/monitor/promql/quantile.h"
@@ -134,15 +135,31 @@ std::strong_ordering natural_order(std::string_view a, std::string_view b) {
 template <bool descending>
 Result<Rows> sort_by_label(Arguments& args) {
   Rows& rows = args.rows[0];
-  std::sort(rows.begin(), rows.end(), [&](const Row& a, const Row& b) {
-    const Labels &x = descending ? b.labels : a.labels, &y = descending ? a.labels : b.labels;
-    for (size_t i = 1; i < args.call.args.size(); ++i) {
-      const std::strong_ordering order = natural_order(label_value(x, args.text(i)), label_value(y, args.text(i)));
-      if (std::is_neq(order)) return std::is_lt(order);
-    }
-    return x < y;
+  // A query may name many more labels than a series has, so only those of the series are compared.
+  std::map<std::string_view, size_t> ranks;
+  for (size_t i = 1; i < args.call.args.size(); ++i) ranks.emplace(args.text(i), i);
+  using Named = std::pair<size_t, std::string_view>;
+  std::vector<std::pair<std::vector<Named>, Row*>> keys;
+  for (Row& row : rows) {
+    TRY(args.count_row(0, 0));
+    std::vector<Named>& key = keys.emplace_back(std::vector<Named>(), &row).first;
+    for (const Label& l : row.labels)
+      if (const auto rank = ranks.find(l.name); rank != ranks.end()) key.emplace_back(rank->second, l.value);
+    std::ranges::sort(key);
+  }
+  // Where the ranks differ, the series with the later one lacks the other's label.
+  const auto by_value = [](const Named& a, const Named& b) {
+    return a.first != b.first ? b.first <=> a.first : natural_order(a.second, b.second);
+  };
+  std::ranges::sort(keys, [&](const auto& a, const auto& b) {
+    const auto order = std::lexicographical_compare_three_way(a.first.begin(), a.first.end(), b.first.begin(),
+                                                              b.first.end(), by_value);
+    return std::is_neq(order) ? std::is_lt(order) : a.second->labels < b.second->labels;
   });
-  return std::move(rows);
+  if (descending) std::ranges::reverse(keys);
+  Rows sorted;
+  for (const auto& [key, row] : keys) sorted.push_back(std::move(*row));
+  return sorted;
 }
 
 Result<Rows> absent(Arguments& args) { return absence(args.rows[0], *args.call.args[0], args.steps); }
@@ -324,14 +341,15 @@ Result<Rows> absence(const Rows& rows, const Expr& e, const Steps& steps) {
     for (size_t i = 0; i < steps.count; ++i)
       if (!is_absent(row.values[i])) result.values[i] = kAbsent;
   if (const auto* selector = std::get_if<Selector>(&without_parentheses(e).node)) {
-    std::vector<std::string_view> seen;
+    std::set<std::string_view> seen;
+    std::map<std::string_view, std::string_view> values;
     for (const LabelMatcher& m : selector->matchers) {
       if (m.name == kMetricName) continue;
       // A label with several conditions has no certain value.
-      bool certain = m.kind == LabelMatcher::Kind::equal && std::find(seen.begin(), seen.end(), m.name) == seen.end();
-      set_label(result.labels, m.name, certain ? m.value : "");
-      if (certain) seen.push_back(m.name);
+      bool certain = m.kind == LabelMatcher::Kind::equal && seen.insert(m.name).second;
+      values[m.name] = certain ? std::string_view(m.value) : "";
     }
+    for (const auto& [name, value] : values) set_label(result.labels, name, value);
   }
   Rows one = {std::move(result)};
   TRY(merge_equal(one));
