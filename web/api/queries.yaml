@@ -111,7 +111,11 @@ paths:
       x-access: read
       x-acl: filtered
       description: 'The value of `query` at `time` (default: the present).'
-      parameters: [{name: query, in: query, required: true, schema: {type: string}, example: queue}, {name: time, in: query, schema: {type: string}}]
+      parameters:
+        - {name: query, in: query, required: true, schema: {type: string}, example: queue}
+        - {name: time, in: query, schema: {type: string}}
+        - {name: limit, in: query, schema: {type: integer}}
+        - {name: lookback_delta, in: query, schema: {type: string}}
       responses:
         '200':
           description: Success.
@@ -148,6 +152,8 @@ paths:
         - {name: start, in: query, required: true, schema: {type: string}, example: '0'}
         - {name: end, in: query, required: true, schema: {type: string}, example: '60'}
         - {name: step, in: query, required: true, schema: {type: string}, example: '10'}
+        - {name: limit, in: query, schema: {type: integer}}
+        - {name: lookback_delta, in: query, schema: {type: string}}
       responses:
         '200':
           description: Success.
@@ -185,6 +191,7 @@ paths:
         - {name: 'match[]', in: query, required: true, schema: {type: array, items: {type: string}}, example: [queue]}
         - {name: start, in: query, schema: {type: string}}
         - {name: end, in: query, schema: {type: string}}
+        - {name: limit, in: query, schema: {type: integer}}
       responses:
         '200':
           description: Success.
@@ -228,6 +235,7 @@ paths:
         - {name: 'match[]', in: query, schema: {type: array, items: {type: string}}, example: [queue]}
         - {name: start, in: query, schema: {type: string}}
         - {name: end, in: query, schema: {type: string}}
+        - {name: limit, in: query, schema: {type: integer}}
       responses:
         '200':
           description: Success.
@@ -266,6 +274,7 @@ paths:
         - {name: 'match[]', in: query, schema: {type: array, items: {type: string}}}
         - {name: start, in: query, schema: {type: string}}
         - {name: end, in: query, schema: {type: string}}
+        - {name: limit, in: query, schema: {type: integer}}
       responses:
         '200':
           description: Success.

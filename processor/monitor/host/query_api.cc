@@ -10,8 +10,11 @@ void QueryApi::add_routes(service::RouteTable& routes) {
   const auto query = [this](const service::Request& request, const service::Respond& respond) {
     auto api = query_request(request);
     if (!api) return respond(query_reply(request.path, api.error()));
-    handle(request.rights, std::move(*api),
-           [path = request.path, respond](const Result<std::string>& data) { respond(query_reply(path, data)); });
+    const auto warnings = std::make_shared<std::vector<std::string>>();
+    handle(request.rights, std::move(*api), warnings,
+           [path = request.path, respond, warnings](const Result<std::string>& data) {
+             respond(query_reply(path, data, *warnings));
+           });
   };
   const auto health = [this](const service::Request& request, const service::Respond& respond) {
     const Status up = request.path == "/-/healthy" ? Status() : monitor_.loaded();
@@ -30,6 +33,7 @@ void QueryApi::add_routes(service::RouteTable& routes) {
 }
 
 void QueryApi::handle(const auth::Rights& rights, promql::ApiRequest api,
+                      const std::shared_ptr<std::vector<std::string>>& warnings,
                       std::function<void(Result<std::string>)> done) {
   if (api.path == "/v1/query/tables") return selects_.names(rights, std::move(done));
   const WallMillis now_ms = monitor_.runtime().wall_now();
@@ -51,8 +55,8 @@ void QueryApi::handle(const auth::Rights& rights, promql::ApiRequest api,
   }
   monitor_.query(
       rights,
-      [api = std::move(api), now_ms](const SeriesSource& source, const promql::QueryLimits& limits) {
-        return promql::respond(api, source, now_ms, limits);
+      [api = std::move(api), now_ms, warnings](const SeriesSource& source, const promql::QueryLimits& limits) {
+        return promql::respond(api, source, now_ms, limits, warnings.get());
       },
       std::move(done), std::chrono::milliseconds(*timeout_ms));
 }

@@ -1,6 +1,7 @@
 #include "processor/monitor/host/query_replies.h"
 
 #include "base/text/json_text.h"
+#include "base/text/json_writer.h"
 #include "base/text/url_text.h"
 
 namespace weir::processor::monitor {
@@ -45,9 +46,15 @@ Result<promql::ApiRequest> query_request(const service::Request& request) {
                             query_parameters(request.body + "&" + request.query)};
 }
 
-service::Reply query_reply(std::string_view path, const Result<std::string>& data) {
+service::Reply query_reply(std::string_view path, const Result<std::string>& data,
+                           const std::vector<std::string>& warnings) {
   const bool envelope = !is_own(path);
-  if (data) return {200, envelope ? R"({"status":"success","data":)" + *data + "}" : *data + "\n", "application/json"};
+  if (data) {
+    std::string body = envelope ? R"({"status":"success","data":)" + *data + "}" : *data + "\n";
+    if (!warnings.empty() && body.starts_with('{'))
+      body.insert(body.rfind('}'), R"(,"warnings":)" + JsonWriter().value(warnings).take());
+    return {200, std::move(body), "application/json"};
+  }
   const Error& error = data.error();
   const ErrorType type = type_of(error.code);
   const std::string why = error.detail.empty() ? error.message() : error.detail;

@@ -11,10 +11,9 @@
 #include "base/text/time_text.h"
 #include "base/text/utf8.h"
 #include "base/util/version.h"
-#include "processor/monitor/promql/checker.h"
+#include "processor/monitor/promql/differences.h"
 #include "processor/monitor/promql/functions.h"
 #include "processor/monitor/promql/lexer.h"
-#include "processor/monitor/promql/parser.h"
 #include "processor/monitor/promql/rows.h"
 #include "processor/monitor/promql/value_text.h"
 
@@ -52,6 +51,42 @@ Result<int64_t> duration_of(const ApiRequest& request, std::string_view name) {
   return wrong(name, "expected seconds above 0 or a duration such as 5m, found `" + std::string(text) + "`");
 }
 
+/// The parameter `limit`, and the warnings of one response.
+struct ResultNotes {
+  size_t limit = 0;  // 0: none
+  std::vector<std::string>* warnings = nullptr;
+
+  void warn(std::string text) const {
+    if (warnings) warnings->push_back(std::move(text));
+  }
+  template <class List>
+  void cut(List& list) const {
+    if (limit == 0 || list.size() <= limit) return;
+    list.erase(std::next(list.begin(), static_cast<ptrdiff_t>(limit)), list.end());
+    warn("results truncated due to limit");  // clients look for these words
+  }
+  /// Only an empty result is worth a second look at the series.
+  void finish(Value& value, const Query& query, const SeriesSource& source, int64_t time_ms) const {
+    bool empty = false;
+    if (auto* vector = std::get_if<std::vector<VectorSample>>(&value)) cut(*vector), empty = vector->empty();
+    if (auto* matrix = std::get_if<std::vector<Series>>(&value)) cut(*matrix), empty = matrix->empty();
+    explain(query, empty ? &source : nullptr, time_ms);
+  }
+  void explain(const Query& query, const SeriesSource* source, int64_t time_ms) const {
+    for (Difference& d : known_differences(query, source, time_ms))
+      if (d.certainty != Difference::Certainty::possible) warn(std::move(d.text));
+  }
+};
+
+Result<size_t> limit_of(const ApiRequest& request) {
+  const std::string_view text = request.get("limit");
+  size_t limit = 0;
+  if (text.empty() || (request.path == "metadata" && text.starts_with('-'))) return limit;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), limit);
+  if (error == std::errc() && end == text.data() + text.size()) return limit;
+  return wrong("limit", "expected a whole number, or 0 for no limit, found `" + std::string(text) + "`");
+}
+
 Result<Query> query_of(const ApiRequest& request) {
   auto query = Query::parse(request.get("query"));
   const char* where = request.path == kShortQuery ? "" : "invalid parameter \"query\": ";
@@ -60,31 +95,34 @@ Result<Query> query_of(const ApiRequest& request) {
 }
 
 Result<std::string> run_query(const ApiRequest& request, const SeriesSource& source, int64_t now_ms,
-                              const QueryLimits& limits) {
+                              const QueryLimits& limits, const ResultNotes& notes) {
   TRY_ASSIGN(int64_t time_ms, time_of(request, "time", now_ms));
   TRY_ASSIGN(Query query, query_of(request));
   TRY_ASSIGN(Value value, query.at(source, time_ms, limits));
+  notes.finish(value, query, source, time_ms);
   return to_json(value, time_ms);
 }
 
 Result<std::string> run_over(const ApiRequest& request, const SeriesSource& source, int64_t start_ms, int64_t end_ms,
-                             int64_t step_ms, const QueryLimits& limits) {
+                             int64_t step_ms, const QueryLimits& limits, const ResultNotes& notes) {
   if (end_ms < start_ms) return wrong("end", "it is before the start");
   if ((end_ms - start_ms) / step_ms > kStepsMax)
     return wrong("step",
                  "a range query gives at most 11,000 points of each series; take a longer step or a shorter time");
   TRY_ASSIGN(Query query, query_of(request));
   TRY_ASSIGN(Value value, query.over(source, start_ms, end_ms, step_ms, limits));
+  notes.finish(value, query, source, end_ms);
   return to_json(value, start_ms);
 }
 
-Result<std::string> run_range_query(const ApiRequest& request, const SeriesSource& source, const QueryLimits& limits) {
+Result<std::string> run_range_query(const ApiRequest& request, const SeriesSource& source, const QueryLimits& limits,
+                                    const ResultNotes& notes) {
   for (std::string_view name : {"start", "end", "step"})
     if (request.get(name).empty()) return wrong(name, "it is missing");
   TRY_ASSIGN(int64_t start_ms, time_of(request, "start", 0));
   TRY_ASSIGN(int64_t end_ms, time_of(request, "end", 0));
   TRY_ASSIGN(int64_t step_ms, duration_of(request, "step"));
-  return run_over(request, source, start_ms, end_ms, step_ms, limits);
+  return run_over(request, source, start_ms, end_ms, step_ms, limits, notes);
 }
 
 /// A whole number of seconds, at least one, that gives about 250 steps.
@@ -92,20 +130,21 @@ int64_t usual_step(int64_t range_ms) { return std::max<int64_t>((range_ms / 250 
 
 /// /v1/query: the value now, or with `range` or `start` the values since then. Whatever is left out has a default.
 Result<std::string> run_short_query(const ApiRequest& request, const SeriesSource& source, int64_t now_ms,
-                                    const QueryLimits& limits) {
+                                    const QueryLimits& limits, const ResultNotes& notes) {
   TRY_ASSIGN(int64_t end_ms, time_of(request, "end", now_ms));
   TRY_ASSIGN(std::optional<int64_t> start, start_of(request, end_ms));
-  if (!start) return run_query(request, source, now_ms, limits);
+  if (!start) return run_query(request, source, now_ms, limits, notes);
   const int64_t start_ms = *start;
   int64_t step_ms = usual_step(end_ms - start_ms);
   if (!request.get("step").empty()) {
     TRY_ASSIGN(step_ms, duration_of(request, "step"));
   }
-  return run_over(request, source, start_ms, end_ms, step_ms, limits);
+  return run_over(request, source, start_ms, end_ms, step_ms, limits, notes);
 }
 
 /// The labels of all series that fit one of the `match[]` selectors; of all series, if there are none. Sorted.
-Result<std::vector<Labels>> find_series(const ApiRequest& request, const SeriesSource& source) {
+Result<std::vector<Labels>> find_series(const ApiRequest& request, const SeriesSource& source,
+                                        const ResultNotes& notes) {
   constexpr int64_t kEver = int64_t{1} << 60;
   TRY_ASSIGN(int64_t start_ms, time_of(request, "start", -kEver));
   TRY_ASSIGN(int64_t end_ms, time_of(request, "end", kEver));
@@ -114,10 +153,10 @@ Result<std::vector<Labels>> find_series(const ApiRequest& request, const SeriesS
   for (const auto& [name, text] : request.parameters) {
     if (name != "match[]") continue;
     ++selectors;
-    auto e = parse(text);
-    Status valid = e ? check(text, **e) : Status(e.error());
-    if (!valid) return wrong(name, valid.error().detail);
-    const auto* selector = std::get_if<Selector>(&(*e)->node);
+    const auto query = Query::parse(text);
+    if (!query) return wrong(name, query.error().detail);
+    notes.explain(*query, nullptr, 0);
+    const auto* selector = std::get_if<Selector>(&query->tree().node);
     if (!selector || selector->range_ms > 0)
       return wrong(name, "`" + text + "` is not a selector such as up{job=\"api\"}");
     TRY_ASSIGN(std::vector<Labels> fitting, source.find(selector->matchers, start_ms, end_ms));
@@ -144,9 +183,10 @@ std::vector<std::string> callable_names() {
   return names;
 }
 
-Result<std::string> series(const ApiRequest& request, const SeriesSource& source) {
+Result<std::string> series(const ApiRequest& request, const SeriesSource& source, const ResultNotes& notes) {
   if (request.get("match[]").empty()) return wrong("match[]", "at least one selector is needed");
-  TRY_ASSIGN(std::vector<Labels> found, find_series(request, source));
+  TRY_ASSIGN(std::vector<Labels> found, find_series(request, source, notes));
+  notes.cut(found);
   std::string out = "[";
   for (const Labels& labels : found) {
     if (out.size() > 1) out += ',';
@@ -155,11 +195,12 @@ Result<std::string> series(const ApiRequest& request, const SeriesSource& source
   return out + "]";
 }
 
-Result<std::string> label_names(const ApiRequest& request, const SeriesSource& source) {
-  TRY_ASSIGN(std::vector<Labels> found, find_series(request, source));
+Result<std::string> label_names(const ApiRequest& request, const SeriesSource& source, const ResultNotes& notes) {
+  TRY_ASSIGN(std::vector<Labels> found, find_series(request, source, notes));
   std::set<std::string_view> names;
   for (const Labels& labels : found)
     for (const Label& label : labels) names.insert(label.name);
+  notes.cut(names);
   return json_list(names);
 }
 
@@ -182,22 +223,27 @@ std::string unescaped_name(const std::string& name) {
   return out;
 }
 
-Result<std::string> label_values(const std::string& label, const ApiRequest& request, const SeriesSource& source) {
+Result<std::string> label_values(const std::string& label, const ApiRequest& request, const SeriesSource& source,
+                                 const ResultNotes& notes) {
   if (!is_utf8_name(label)) return wrong("name", "the name of a label must be UTF-8");
-  TRY_ASSIGN(std::vector<Labels> found, find_series(request, source));
+  TRY_ASSIGN(std::vector<Labels> found, find_series(request, source, notes));
   std::set<std::string_view> values;
   for (const Labels& labels : found)
     if (std::string_view value = label_value(labels, label); !value.empty()) values.insert(value);
+  if (values.empty())
+    if (const auto query = Query::parse("{" + quoted_text(label) + R"(!=""})")) notes.explain(*query, nullptr, 0);
+  notes.cut(values);
   return json_list(values);
 }
 
 /// What is known of the metrics of Weir itself. Other metrics come without a description.
-std::string metadata(const ApiRequest& request) {
+std::string metadata(const ApiRequest& request, size_t limit) {
   std::string out = "{";
   for (const metrics::Description& d : metrics::descriptions()) {
     if (!request.get("metric").empty() && request.get("metric") != d.name) continue;
     out += (out.size() > 1 ? "," : "") + json_text(d.name) + ":[{\"type\":" + json_text(d.type) +
            ",\"help\":" + json_text(d.help) + ",\"unit\":\"\"}]";
+    if (limit > 0 && --limit == 0) break;
   }
   return out + "}";
 }
@@ -226,20 +272,27 @@ std::string_view ApiRequest::get(std::string_view name) const {
   return found == parameters.end() ? std::string_view() : std::string_view(found->second);
 }
 
-Result<std::string> respond(const ApiRequest& request, const SeriesSource& source, int64_t now_ms,
-                            const QueryLimits& limits) {
+Result<std::string> respond(const ApiRequest& request, const SeriesSource& source, int64_t now_ms, QueryLimits limits,
+                            std::vector<std::string>* warnings) {
+  TRY_ASSIGN(const size_t limit, limit_of(request));
+  const ResultNotes notes{limit, warnings};
+  if (const std::string_view delta = request.get("lookback_delta"); !delta.empty() && delta != "0" && delta != "0s") {
+    TRY_ASSIGN(limits.lookback_ms, duration_of(request, "lookback_delta"));
+  }
+  if (!request.get("stats").empty())
+    notes.warn("the parameter `stats` has no effect: Weir keeps no statistics of a query");
   const std::string& path = request.path;
-  if (path == kShortQuery) return run_short_query(request, source, now_ms, limits);
+  if (path == kShortQuery) return run_short_query(request, source, now_ms, limits, notes);
   if (path == kFunctionNames) return json_list(callable_names());
-  if (path == "query") return run_query(request, source, now_ms, limits);
-  if (path == "query_range") return run_range_query(request, source, limits);
-  if (path == "series") return series(request, source);
-  if (path == "labels") return label_names(request, source);
+  if (path == "query") return run_query(request, source, now_ms, limits, notes);
+  if (path == "query_range") return run_range_query(request, source, limits, notes);
+  if (path == "series") return series(request, source, notes);
+  if (path == "labels") return label_names(request, source, notes);
   constexpr std::string_view kLabel = "label/", kValues = "/values";
   if (path.starts_with(kLabel) && path.ends_with(kValues) && path.size() > kLabel.size() + kValues.size())
     return label_values(unescaped_name(path.substr(kLabel.size(), path.size() - kLabel.size() - kValues.size())),
-                        request, source);
-  if (path == "metadata") return metadata(request);
+                        request, source, notes);
+  if (path == "metadata") return metadata(request, limit);
   if (path == "query_exemplars") return std::string("[]");  // none are kept
   if (path == "format_query") {
     TRY_ASSIGN(Query query, query_of(request));

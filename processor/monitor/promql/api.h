@@ -35,9 +35,9 @@ Result<std::optional<int64_t>> start_of(const ApiRequest& request, int64_t end_m
 /// The parameter `timeout`, if it is shorter than `most_ms`. Errors: invalid_argument.
 Result<int64_t> timeout_of(const ApiRequest& request, int64_t most_ms);
 
-/// The JSON for `data` in the response. Errors: resource_not_found for an unknown path, invalid_argument for a request
-/// that is wrong, otherwise as Query::at().
+/// The JSON for `data` in the response; `warnings` gets that field, unless it is null. Errors: resource_not_found for
+/// an unknown path, invalid_argument for a request that is wrong, otherwise as Query::at().
 Result<std::string> respond(const ApiRequest& request, const SeriesSource& source, int64_t now_ms,
-                            const QueryLimits& limits = {});
+                            QueryLimits limits = {}, std::vector<std::string>* warnings = nullptr);
 
 }  // namespace weir::processor::promql

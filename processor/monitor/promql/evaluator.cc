@@ -223,7 +223,7 @@ Result<std::vector<Series>> Evaluator::select(const Selector& s, int64_t start_m
 
 Result<Rows> Evaluator::latest(const Selector& s, const Steps& steps, Part part) {
   TRY_ASSIGN(std::vector<Series> found,
-             select(s, shifted(s.shift, steps.start_ms) - kLookbackMs, shifted(s.shift, steps.last_ms())));
+             select(s, shifted(s.shift, steps.start_ms) - limits_.lookback_ms, shifted(s.shift, steps.last_ms())));
   TRY(count_samples(found.size() * steps.count));
   Rows result;
   for (Series& series : found) {
@@ -234,7 +234,7 @@ Result<Rows> Evaluator::latest(const Selector& s, const Steps& steps, Part part)
       while (next < series.samples.size() && series.samples[next].time_ms <= time_ms) ++next;
       if (next == 0) continue;
       const Sample& sample = series.samples[next - 1];
-      if (sample.time_ms < time_ms - kLookbackMs || is_stale(sample.value)) continue;
+      if (sample.time_ms < time_ms - limits_.lookback_ms || is_stale(sample.value)) continue;
       row.values[i] = part == Part::value ? sample.value : static_cast<double>(sample.time_ms) / 1000;
     }
     if (!std::all_of(row.values.begin(), row.values.end(), is_absent)) result.push_back(std::move(row));

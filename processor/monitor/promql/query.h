@@ -24,6 +24,9 @@ struct VectorSample {
 /// A scalar, a string, an instant vector or a matrix: series by labels, each with its samples.
 using Value = std::variant<double, std::string, std::vector<VectorSample>, std::vector<Series>>;
 
+/// How long a sample counts as the current value of its series, unless a stale marker ends it earlier.
+inline constexpr int64_t kLookbackMs = 5 * 60 * 1000;
+
 /// A query that needs more fails with limit_reached.
 struct QueryLimits {
   size_t samples_max = 20'000'000;     // read and computed, of all parts of the query; 16 bytes each
@@ -31,10 +34,9 @@ struct QueryLimits {
   size_t label_bytes_max = 512 << 20;  // at one time
   /// Called at least every few milliseconds with the memory that the query has taken so far. An error ends the query.
   std::function<Status(size_t bytes)> proceed{};
+  int64_t lookback_ms = kLookbackMs;
 };
 
-/// How long a sample counts as the current value of its series, unless a stale marker ends it earlier.
-inline constexpr int64_t kLookbackMs = 5 * 60 * 1000;
 /// Of subqueries that do not name their own.
 inline constexpr int64_t kSubqueryStepMs = 60 * 1000;
 
@@ -55,6 +57,7 @@ class Query {
 
   /// The query as PromQL in one line, always written in the same way.
   std::string text() const;
+  const Expr& tree() const { return *expr_; }
 
  private:
   explicit Query(std::shared_ptr<const Expr> expr) : expr_(std::move(expr)) {}

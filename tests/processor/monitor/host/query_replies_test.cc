@@ -43,5 +43,10 @@ TEST(QueryReplies, OwnQueriesHaveNoEnvelope) {
                         "\n");
 }
 
+TEST(QueryReplies, WarningsStandBesideTheData) {
+  EXPECT_EQ(query_reply("/api/v1/labels", std::string("[]"), {"a"}).body,
+            R"({"status":"success","data":[],"warnings":["a"]})");
+}
+
 }  // namespace
 }  // namespace weir::processor::monitor

@@ -107,5 +107,35 @@ TEST(PromqlApi, UnknownPathIsNotFound) {
   EXPECT_EQ(get("/v1/query/quer"), "there is no /v1/query/quer");
 }
 
+TEST(PromqlApi, LimitCutsEachListAndSaysSo) {
+  EXPECT_EQ(get("label/job/values", {{"limit", "1"}}), R"(["api"])");
+  EXPECT_EQ(get("label/job/values", {{"limit", "0"}}), R"(["api","web"])");
+  EXPECT_TRUE(get("labels", {{"limit", "-1"}}).starts_with("invalid parameter \"limit\""));
+  for (const char* path : {"series", "labels", "query", "query_range"}) {
+    ApiRequest request{path, {{"match[]", "up"}, {"query", "up"}, {"start", "0"}, {"end", "60"}, {"step", "60"}}};
+    std::vector<std::string> warnings;
+    const size_t whole = respond(request, source(), 60'000, {}, &warnings)->size();
+    request.parameters.emplace_back("limit", "1");
+    EXPECT_LT(respond(request, source(), 60'000, {}, &warnings)->size(), whole) << path;
+    EXPECT_EQ(warnings, std::vector<std::string>{"results truncated due to limit"}) << path;
+  }
+}
+
+TEST(PromqlApi, LookbackDeltaDecidesHowLongASampleCounts) {
+  EXPECT_EQ(get("query", {{"query", "load"}, {"lookback_delta", "30s"}}).find("0.5"), std::string::npos);
+  EXPECT_NE(get("query", {{"query", "load"}, {"time", "900"}, {"lookback_delta", "1h"}}).find("0.5"),
+            std::string::npos);
+}
+
+TEST(PromqlApi, ANameWithADotGetsAWarning) {
+  for (const char* path : {"query", "series", "label/a.b/values"}) {
+    std::vector<std::string> warnings;
+    const char* selector = path == std::string("series") ? R"({"a.b"="c"})" : "up";
+    EXPECT_TRUE(
+        respond({path, {{"query", R"(sum by ("a.b") (up))"}, {"match[]", selector}}}, source(), 0, {}, &warnings));
+    EXPECT_EQ(warnings, std::vector<std::string>{"the label `a.b` is stored as `a_b`; write that"}) << path;
+  }
+}
+
 }  // namespace
 }  // namespace weir::processor::promql
