@@ -22,7 +22,10 @@ struct Alert {
   std::vector<std::string> groups;  // keys of the notifier's groups that it is in
   std::vector<std::string> told;    // once it has left them: the receivers that were notified
   std::string sources;              // sources.h
+  std::string sender{};             // whose share it takes (AlertShares)
+  std::string id{};                 // its fingerprint, if that leaves out external labels
 
+  std::string identity() const { return id.empty() ? fingerprint_text(fingerprint(labels)) : id; }
   bool resolved(int64_t now) const { return ends_ms != 0 && ends_ms <= now; }
   template <class V>
   void fields(V& v) {
@@ -38,6 +41,8 @@ struct Alert {
     v.field("groups", groups);
     v.field("told", told);
     v.field("sources", sources);
+    v.field("sender", sender);
+    v.field("id", id);
   }
 };
 
@@ -55,6 +60,8 @@ struct Notification {
   std::vector<Item> alerts;
   int64_t give_up_ms = 0;                 // no attempts after this time: the group's next flush decides again
   std::optional<service::Owner> owner{};  // of the configuration
+  std::string alertmanager_key{};         // of the group, exactly as Alertmanager would have it
+  bool released_incident_key = false;     // PagerDuty knows the group by the key of 0.2.0 and before
 };
 
 /// What became of a notification.

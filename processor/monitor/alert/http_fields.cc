@@ -3,7 +3,10 @@
 namespace weir::processor::alert {
 
 HttpFields read_http_fields(YamlFields& fields, Mistake& mistake, HttpFields::Variables variables) {
+  constexpr const char*
+      kOneLogin = "use only one of `basic_auth`, `authorization`, `bearer_token` and `bearer_token_file`";
   const bool from_variables = variables == HttpFields::Variables::allowed;
+  // An empty text counts as a missing field, as in Prometheus.
   HttpFields out;
   HttpConfig& config = out.config;
   config.follow_redirects = fields.flag("follow_redirects", true);
@@ -16,13 +19,13 @@ HttpFields read_http_fields(YamlFields& fields, Mistake& mistake, HttpFields::Va
   out.credentials = fields.text("bearer_token");
   out.credentials_file = fields.text("bearer_token_file");
   if (from_variables) out.credentials_env = fields.text("bearer_token_env");
-  int logins = out.credentials_env.empty() ? 0 : 1;
-  for (const char* name : {"bearer_token", "bearer_token_file", "authorization", "basic_auth"})
-    if (fields.has(name) && ++logins > 1)
-      fields.mistake(name, "use only one of `basic_auth`, `authorization`, `bearer_token` and `bearer_token_file`");
+  int logins = !out.credentials.empty() + !out.credentials_file.empty() + !out.credentials_env.empty();
+  if (logins > 1) fields.mistake("bearer_token_file", kOneLogin);
+  for (const char* name : {"authorization", "basic_auth"})
+    if (fields.has(name) && ++logins > 1) fields.mistake(name, kOneLogin);
   if (fields.has("authorization")) {
     YamlFields login(fields.node("authorization"), "`authorization`", mistake);
-    out.scheme = login.text("type", "Bearer");
+    out.scheme = login.text("type").empty() ? "Bearer" : login.text("type");
     out.credentials = login.text("credentials");
     out.credentials_file = login.text("credentials_file");
     if (from_variables) out.credentials_env = login.text("credentials_env");
@@ -37,7 +40,7 @@ HttpFields read_http_fields(YamlFields& fields, Mistake& mistake, HttpFields::Va
     config.password = login.text("password");
     out.password_file = login.text("password_file");
     if (from_variables) out.password_env = login.text("password_env");
-    if (login.has("password") + login.has("password_file") + !out.password_env.empty() > 1)
+    if (!config.password.empty() + !out.password_file.empty() + !out.password_env.empty() > 1)
       login.mistake("password", "use either `password` or `password_file`");
     login.done();
   }

@@ -17,8 +17,17 @@ constexpr size_t kChannelListMax = 50;
 constexpr int64_t kAttemptMsMax = 600'000;
 constexpr const char* kSettingForms[] = {"", "_file", "_env"};
 
-bool has_any_form(YamlFields& fields, const std::string& name) {
-  return std::ranges::count_if(kSettingForms, [&](const char* form) { return fields.has((name + form).c_str()); }) > 0;
+/// As in Alertmanager, an empty secret or file name counts as missing, and so does an empty value that `global` has to
+/// supply.
+bool has_form(YamlFields& fields, const std::string& name, const std::string& form, const ChannelSetting& setting) {
+  const std::string field = name + form;
+  const bool needs_text = setting.secret || !form.empty() || (setting.required && setting.global);
+  return needs_text ? !fields.text(field.c_str()).empty() : fields.has(field.c_str());
+}
+
+bool has_any_form(YamlFields& fields, const std::string& name, const ChannelSetting& setting) {
+  return std::ranges::count_if(kSettingForms, [&](const char* form) { return has_form(fields, name, form, setting); }) >
+         0;
 }
 
 bool is_set(const Channel& channel, const std::string& name) {
@@ -48,7 +57,7 @@ ChannelReader::ChannelReader(YamlFields& global, const std::vector<TemplateFile>
   }
   for (const ChannelKind& kind : channel_kinds()) {
     for (const ChannelSetting& s : kind.settings)
-      if (s.global && has_any_form(global, s.global) && s.secret && global.has(s.global))
+      if (s.global && has_any_form(global, s.global, s) && s.secret && has_form(global, s.global, "", s))
         global.mistake(s.global, secret_in_the_open(s.global));
   }
   read_http(global, shared_http_);
@@ -91,14 +100,14 @@ Channel ChannelReader::read(const ChannelKind& kind, const YAML::Node& node) {
 
 std::optional<std::string> ChannelReader::read_single(YamlFields& fields, const ChannelSetting& setting,
                                                       Channel& channel) {
-  const bool inherited = !has_any_form(fields, setting.name) && setting.global;
+  const bool inherited = !has_any_form(fields, setting.name, setting) && setting.global;
   YamlFields& source = inherited ? global_ : fields;
   const std::string name = inherited ? setting.global : setting.name;
   std::optional<std::string> value = "";
   bool given = false;
   for (const std::string form : kSettingForms) {
     const std::string field = name + form;
-    if (!source.has(field.c_str())) continue;
+    if (!has_form(source, name, form, setting)) continue;
     if (std::exchange(given, true)) source.mistake(field.c_str(), fmt::format("`{}` is there in two ways", name));
     if (form.empty() && setting.secret) source.mistake(field.c_str(), secret_in_the_open(name));
     const std::string text = form.empty() ? read_value(source, field, setting.type) : source.text(field.c_str());
@@ -107,7 +116,9 @@ std::optional<std::string> ChannelReader::read_single(YamlFields& fields, const 
     channel.settings[setting.name + form] = text;
     value = form.empty() ? std::optional(text) : std::nullopt;
   }
-  if (!given && setting.required) fields.require(setting.name);
+  if (given || !setting.required) return value;
+  if (fields.has(setting.name)) fields.mistake(setting.name, fmt::format("`{}` must not be empty", setting.name));
+  fields.require(setting.name);
   return value;
 }
 
@@ -203,7 +214,8 @@ void ChannelReader::check_url(YamlFields& fields, const char* name, const std::s
 
 /// Alertmanager's users change what all channels of a kind say by defining templates such as "slack.default.title".
 void ChannelReader::use_defined_defaults(const ChannelKind& kind, Channel& channel) const {
-  const bool titled = is_set(channel, "title"), worded = titled || is_set(channel, "text");
+  const bool titled = is_set(channel, "title"),
+             worded = channel.kind == "telegram" && (titled || is_set(channel, "text"));
   for (const ChannelSetting& s : kind.settings) {
     const std::string_view name = s.name;
     if (s.type != ChannelSetting::Type::text && s.type != ChannelSetting::Type::html) continue;

@@ -1,5 +1,7 @@
 #include "processor/monitor/notify/inhibition.h"
 
+#include <algorithm>
+
 namespace weir::processor::alert {
 namespace {
 
@@ -11,17 +13,27 @@ std::string equal_values(const Labels& labels, const std::vector<std::string>& n
 
 }  // namespace
 
-Inhibition::Inhibition(const std::vector<InhibitRule>& rules, const std::map<std::string, Alert>& alerts, int64_t now) {
+Inhibition::Inhibition(const std::vector<InhibitRule>& rules, const std::map<std::string, Alert>& alerts, int64_t now)
+    : until_ms_(INT64_MAX) {
   for (const InhibitRule& rule : rules) {
     Sources& sources = sources_.emplace_back();
     sources.rule = &rule;
     for (const auto& [id, alert] : alerts) {
-      if (alert.resolved(now) || !rule.source.match(alert.labels)) continue;
+      if (!rule.source.match(alert.labels)) continue;
+      if (alert.resolved(now)) {
+        from_ms_ = std::max(from_ms_, alert.ends_ms);
+        continue;
+      }
+      if (alert.ends_ms != 0) until_ms_ = std::min(until_ms_, alert.ends_ms);
       const std::string equal = equal_values(alert.labels, rule.equal);
       sources.all.emplace(equal, id);
       if (!rule.target.match(alert.labels)) sources.one_sided.emplace(equal, id);
     }
   }
+}
+
+bool Inhibition::depends_on(const Labels& labels) const {
+  return std::ranges::any_of(sources_, [&](const Sources& s) { return s.rule->source.match(labels); });
 }
 
 std::vector<std::string> Inhibition::muting(const Labels& labels) const {

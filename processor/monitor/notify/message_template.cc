@@ -28,8 +28,7 @@ tmpl::Value template_data(const Notification& n, const std::string& external_url
     alerts.push_back(Value::of_record(
         "template.Alert", {"Status", "Labels", "Annotations", "StartsAt", "EndsAt", "GeneratorURL", "Fingerprint"},
         {status_value(!resolved), key_values(a.labels), key_values(a.annotations), time_value(a.starts_ms),
-         time_value(resolved ? a.ends_ms : 0), Value::of_text(a.generator_url),
-         Value::of_text(fingerprint_text(fingerprint(a.labels)))}));
+         time_value(resolved ? a.ends_ms : 0), Value::of_text(a.generator_url), Value::of_text(a.identity())}));
   }
   return Value::of_record(
       "*template.Data",

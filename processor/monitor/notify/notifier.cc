@@ -12,6 +12,7 @@
 #include "base/text/utf8.h"
 #include "processor/monitor/alert/faults.h"
 #include "processor/monitor/alert/json_fields.h"
+#include "processor/monitor/notify/chat_text.h"
 
 namespace weir::processor::alert {
 namespace {
@@ -26,6 +27,8 @@ constexpr int64_t kEndedKeptMs = 86'400'000;
 constexpr int64_t kEmptyGroupKeptMs = 30'000;
 /// Time for a few attempts, however short the interval of the group.
 constexpr int64_t kSendMsMin = 10'000;
+constexpr int64_t kDropsShownMs = 600'000;
+constexpr size_t kDropsShownMax = 20;
 
 bool includes(const std::vector<std::string>& all, const std::vector<std::string>& part) {
   return std::includes(all.begin(), all.end(), part.begin(), part.end());
@@ -69,6 +72,21 @@ void spell_out_bad_bytes(Labels& labels) {
   std::sort(labels.begin(), labels.end());
 }
 
+/// Leaves the short annotations as they are.
+void cut_annotations(Labels& annotations) {
+  const TextLimit share{kTextBytesMax / 2 / annotations.size(), TextLimit::Unit::bytes};
+  for (Label& l : annotations) l.value = share.cut(l.value);
+  if (text_bytes(annotations) > kTextBytesMax) annotations.clear();
+  set_label(annotations, "truncated", fmt::format("its annotations had more than {} bytes", kTextBytesMax));
+}
+
+bool is_alertmanager(const Channel& channel) { return channel.kind == "alertmanager"; }
+
+/// Groups that began together drift apart, so that they do not fill the channel's queue every time.
+int64_t next_resend_ms(const std::string& group, int64_t now) {
+  return now + Notifier::kResendMs - static_cast<int64_t>(fingerprint({{group, ""}}) % (Notifier::kResendMs / 4));
+}
+
 /// A duration for people, in whole seconds.
 std::string seconds_text(int64_t ms) { return duration_text(std::max<int64_t>(ms, 0) / 1000 * 1000); }
 
@@ -103,7 +121,10 @@ void Notifier::replay_alert(const std::string& id, const std::optional<std::stri
   if (id.size() != kFingerprintChars) return;  // any client can write such a record
   auto known = alerts_.find(id);
   const int64_t ended_ms = known == alerts_.end() ? -1 : known->second.ends_ms;
+  bool was_source = false;
   if (known != alerts_.end()) {
+    shares_.remove(known->second);
+    was_source = inhibition_.may_count(ended_ms) && inhibition_.depends_on(known->second.labels);
     for (const std::string& group : known->second.groups) {
       auto members = members_.find(group);
       if (members == members_.end()) continue;  // the record named the group twice
@@ -113,9 +134,14 @@ void Notifier::replay_alert(const std::string& id, const std::optional<std::stri
   }
   put_json(alerts_, id, json);
   known = alerts_.find(id);
-  if (known == alerts_.end()) return;  // it had ended, so it muted nothing
+  if (known == alerts_.end()) {
+    if (was_source) inhibition_ = {};
+    return;
+  }
+  shares_.add(known->second);
   for (const std::string& group : known->second.groups) members_[group].insert(id);
-  if (known->second.ends_ms != ended_ms) inhibition_ms_ = INT64_MIN;
+  if (known->second.ends_ms != ended_ms && (was_source || inhibition_.depends_on(known->second.labels)))
+    inhibition_ = {};
 }
 
 void Notifier::replay_group(const std::string& key, const std::optional<std::string>& json) {
@@ -130,7 +156,14 @@ void Notifier::replay_config(const std::optional<std::string>& text) {
   if (!config) return;  // a newer version wrote it
   config_ = std::move(*config);
   config_text_ = text.value_or("");
-  inhibition_ms_ = INT64_MIN;
+  inhibition_ = {};
+  routes_.clear();
+  for (std::vector<const Route*> open = {&config_->route}; !open.empty();) {
+    const Route* route = open.back();
+    open.pop_back();
+    routes_[{route->key, route->receiver}].push_back(route);
+    for (const Route& child : route->routes) open.push_back(&child);
+  }
 }
 
 void Notifier::emit(std::string key, std::optional<std::string> value, Decision& out) {
@@ -142,23 +175,38 @@ void Notifier::emit(std::string key, std::optional<std::string> value, Decision&
 
 Notifier::Decision Notifier::receive(std::vector<Alert> reports, int64_t now) {
   Decision out;
-  for (Alert& report : reports) take(std::move(report), now, out);
+  size_t dropped = 0;
+  for (Alert& report : reports) {
+    const std::string name(label_value(report.labels, kAlertName).substr(0, 200));
+    const weir::Status taken = take(std::move(report), now, out);
+    if (taken) continue;
+    const std::string shown = printable(name);
+    if (drops_.size() < kDropsShownMax || drops_.contains(shown)) drops_[shown] = {taken.error().detail, now};
+    out.dropped = Error(taken.code(), "alerts",
+                        fmt::format("{} of {} alerts are dropped, such as `{}`: {}", ++dropped, reports.size(), shown,
+                                    taken.error().detail));
+  }
+  alerts_dropped_ += dropped;
   return out;
 }
 
-void Notifier::take(Alert a, int64_t now, Decision& out) {
-  const std::string id = fingerprint_text(fingerprint(a.labels));
+weir::Status Notifier::take(Alert a, int64_t now, Decision& out) {
+  const std::string id = a.identity();
   spell_out_bad_bytes(a.labels);
   spell_out_bad_bytes(a.annotations);
   const auto known = alerts_.find(id);
   const Alert* active = known != alerts_.end() && !known->second.resolved(now) ? &known->second : nullptr;
   const bool ends = a.resolved(now);
-  if (ends && (!active || active->quiet)) return;  // nobody was told of it, or its end is known
-  if ((known == alerts_.end() && alerts_.size() >= kAlertsMax) || text_bytes(a.labels) > kTextBytesMax) {
-    ++alerts_dropped_;
-    return;
+  if (ends && (!active || active->quiet)) return {};  // nobody was told of it, or its end is known
+  if (active) {                                       // even if the external labels have changed
+    a.labels = active->labels;
+    if (a.id.empty()) a.id = active->id;
   }
-  if (text_bytes(a.annotations) > kTextBytesMax) a.annotations = {{"summary", "(its annotations were too long)"}};
+  if (text_bytes(a.labels) > kTextBytesMax)
+    return Error(ErrorCode::invalid_argument, "alerts",
+                 fmt::format("its labels have more than {} bytes; shorten them", kTextBytesMax));
+  if (known == alerts_.end()) TRY(shares_.check_room(a));
+  if (text_bytes(a.annotations) > kTextBytesMax) cut_annotations(a.annotations);
   a.updated_ms = now;
   a.flapping = active && active->flapping;
   a.acknowledged_by = active ? active->acknowledged_by : "";
@@ -177,7 +225,7 @@ void Notifier::take(Alert a, int64_t now, Decision& out) {
   }
   if (active && a.ends_ms == active->ends_ms && a.starts_ms == active->starts_ms &&
       a.annotations == active->annotations && a.sources == active->sources)
-    return;
+    return {};
   if (!active && known != alerts_.end()) {  // it starts again before everybody knows of its end
     Alert before = known->second;
     for (const std::string& group : before.groups) add_told(id, group, before);
@@ -185,6 +233,7 @@ void Notifier::take(Alert a, int64_t now, Decision& out) {
   }
   join_groups(a, now, out);
   emit("alert/" + id, to_json(a), out);
+  return {};
 }
 
 /// Marks an alert that starts again and again.
@@ -205,6 +254,7 @@ void Notifier::join_groups(Alert& alert, int64_t now, Decision& out) {
   std::set<std::string> keys;
   for (const Route* route : config_->route.match(alert.labels)) {
     Group group{route->key, route->receiver, route->group_labels(alert.labels), INT64_MAX};
+    group.hashed_key = !released_incident_keys_;
     const std::string key = group.key();
     const auto known = groups_.find(key);
     if (known != groups_.end()) group = known->second;
@@ -220,13 +270,36 @@ void Notifier::join_groups(Alert& alert, int64_t now, Decision& out) {
   alert.groups.assign(keys.begin(), keys.end());
 }
 
+/// Routes all alerts again. Groups that stay keep what they have sent.
+void Notifier::regroup(int64_t now, Decision& out) {
+  for (const auto& [id, old] : std::map(alerts_)) {
+    Alert alert = old;
+    join_groups(alert, now, out);
+    if (alert.groups != old.groups) emit("alert/" + id, to_json(alert), out);
+  }
+  std::vector<std::string> empty;
+  for (const auto& [key, group] : groups_)
+    if (!members_.contains(key)) empty.push_back(key);
+  for (const std::string& key : empty) forget_group(key, out);
+}
+
 // Notifications.
+
+int64_t Notifier::next_ms() const {
+  int64_t next = due_.empty() ? INT64_MAX : due_.begin()->first;
+  for (const auto& [name, drop] : drops_) next = std::min(next, drop.time_ms + kDropsShownMs);
+  return next;
+}
 
 Notifier::Decision Notifier::tick(int64_t now) {
   Decision out;
   std::vector<std::string> due;
   for (auto it = due_.begin(); it != due_.end() && it->first <= now; ++it) due.push_back(it->second);
-  for (const std::string& key : due) flush(key, now, out);
+  for (const std::string& key : due) {
+    if (groups_.at(key).flush_ms() <= now) flush(key, now, out);
+    resend(key, now, out);
+  }
+  std::erase_if(drops_, [now](const auto& drop) { return drop.second.time_ms + kDropsShownMs <= now; });
   if (now >= clean_at_ms_) drop_old(now, out);
   return out;
 }
@@ -242,10 +315,26 @@ void Notifier::flush(const std::string& key, int64_t now, Decision& out) {
     return emit("group/" + key, to_json(group), out);
   }
   group.flushed_ms = now;
+  if (group.resend_ms == 0 && std::ranges::any_of(channels_of(group), is_alertmanager))
+    group.resend_ms = next_resend_ms(key, now);
   emit("group/" + key, to_json(group), out);
   const Notice notice = notice_of(key, *route, now);
   for (const Channel& channel : channels_of(group)) tell(key, channel, notice, pace.repeat_ms, out);
   settle(key, out);
+}
+
+void Notifier::resend(const std::string& key, int64_t now, Decision& out) {
+  const auto known = groups_.find(key);
+  if (known == groups_.end() || known->second.resend_ms == 0 || known->second.resend_ms > now) return;
+  Group group = known->second;
+  const Route* route = find_route(group, now);
+  const bool needed = route && std::ranges::any_of(channels_of(group), is_alertmanager);
+  group.resend_ms = needed ? next_resend_ms(key, now) : 0;
+  emit("group/" + key, to_json(group), out);
+  if (!needed) return;
+  const Notice notice = notice_of(key, *route, now);
+  for (const Channel& channel : channels_of(group))
+    if (is_alertmanager(channel)) tell(key, channel, notice, 0, out);
 }
 
 void Notifier::tell(const std::string& group, const Channel& channel, const Notice& notice, int64_t repeat_ms,
@@ -255,7 +344,8 @@ void Notifier::tell(const std::string& group, const Channel& channel, const Noti
   if (!told.sending.id.empty()) return;  // its outcome comes first
   if (disabled_.contains(groups_.at(group).receiver)) return;
   const bool repeats = !told.delivered.id.empty() && !notice.firing.empty() &&
-                       notice.time_ms - told.delivered.time_ms >= repeat_ms && !all_acknowledged(notice);
+                       notice.time_ms - told.delivered.time_ms >= repeat_ms &&
+                       (is_alertmanager(channel) || !all_acknowledged(notice));
   if (!repeats && !notice.is_news_after(told.delivered, channel.send_resolved)) return;
   // Without send_resolved, nobody is told of the end, but the same alerts are news when they start again.
   const bool silent = notice.firing.empty() && !channel.send_resolved;
@@ -296,6 +386,9 @@ Notifier::Decision Notifier::finished(const Outcome& outcome, int64_t now) {
 
 Notifier::Decision Notifier::take_over(int64_t now) {
   Decision out;
+  // The release that made the groups may have read the same configuration differently.
+  const auto lacks_route = [&](const auto& group) { return !find_route(group.second, now); };
+  if (!config_text_.empty() && std::ranges::any_of(groups_, lacks_route)) regroup(now, out);
   std::vector<std::string> orphans;
   for (const auto& [key, told] : told_) {
     if (told.sending.id.empty()) continue;
@@ -319,7 +412,7 @@ void Notifier::settle(const std::string& key, Decision& out) {
   if (!route) return;
   const Notice notice = notice_of(key, *route, flushed_ms);
   for (const Channel& channel : channels_of(group->second)) {
-    const Told told = this->told(channel_key(key, channel));
+    const Told& told = this->told(channel_key(key, channel));
     if (!told.sending.id.empty() || notice.is_news_after(told.delivered, channel.send_resolved)) return;
   }
   if (const auto members = members_.find(key); members != members_.end()) {
@@ -383,8 +476,8 @@ void Notifier::drop_old(int64_t now, Decision& out) {
 
 bool Notifier::Notice::mentions(const std::string& fingerprint) const {
   auto has = [&fingerprint](const std::vector<std::string>& entries) {
-    return std::any_of(entries.begin(), entries.end(),
-                       [&](const std::string& e) { return e.starts_with(fingerprint); });
+    const auto first = std::ranges::lower_bound(entries, fingerprint);
+    return first != entries.end() && first->starts_with(fingerprint);
   };
   return has(firing) || has(resolved);
 }
@@ -400,17 +493,10 @@ bool Notifier::Notice::is_news_after(const Notice& before, bool send_resolved) c
 
 /// Of twins, an active one if there is any.
 const Route* Notifier::find_route(const Group& group, int64_t now) const {
-  const Route* found = nullptr;
-  std::vector<const Route*> open = {&config_->route};
-  while (!open.empty()) {
-    const Route* route = open.back();
-    open.pop_back();
-    for (const Route& child : route->routes) open.push_back(&child);
-    if (route->key != group.route || route->receiver != group.receiver) continue;
-    found = route;
-    if (!muted(*route, now)) break;
-  }
-  return found;
+  const auto twins = routes_.find({group.route, group.receiver});
+  if (twins == routes_.end()) return nullptr;
+  return *std::find_if(twins->second.begin(), twins->second.end() - 1,
+                       [&](const Route* route) { return !muted(*route, now); });
 }
 
 /// The routes that lead an alert into a group.
@@ -425,7 +511,7 @@ std::vector<const Route*> Notifier::routes_to(const Group& group, const Alert& a
 /// A group of twins is due as soon as one of the active ones would flush it. Any other may become active meanwhile, so
 /// it is looked at as often as the quickest asks for.
 Notifier::Pace Notifier::pace_of(const std::string& key, const Route& route, int64_t now) const {
-  if (!config_->has_twins(route)) return {now, route.group_interval_ms, route.repeat_interval_ms};
+  if (!has_twins(route)) return {now, route.group_interval_ms, route.repeat_interval_ms};
   const Group& group = groups_.at(key);
   const auto members = members_.find(key);
   if (members == members_.end())
@@ -452,14 +538,14 @@ const std::vector<Channel>& Notifier::channels_of(const Group& group) const {
   return it == config_->receivers.end() ? kNone : it->second.channels;
 }
 
-Notifier::Told Notifier::told(const std::string& channel) const {
+const Notifier::Told& Notifier::told(const std::string& channel) const {
+  static const Told kNothing;
   auto it = told_.find(channel);
-  return it == told_.end() ? Told() : it->second;
+  return it == told_.end() ? kNothing : it->second;
 }
 
 const Inhibition& Notifier::inhibition(int64_t now) const {
-  if (inhibition_ms_ != now) inhibition_ = Inhibition(config_->inhibit_rules, alerts_, now);
-  inhibition_ms_ = now;
+  if (!inhibition_.holds_at(now)) inhibition_ = Inhibition(config_->inhibit_rules, alerts_, now);
   return inhibition_;
 }
 
@@ -470,7 +556,7 @@ bool Notifier::muted(const Route& route, int64_t now) const {
 
 /// Whether time intervals mute every route that leads the alert into the group.
 bool Notifier::muted(const Group& group, const Route& route, const Alert& alert, int64_t now) const {
-  if (!config_->has_twins(route)) return muted(route, now);
+  if (!has_twins(route)) return muted(route, now);
   return std::ranges::all_of(routes_to(group, alert), [&](const Route* twin) { return muted(*twin, now); });
 }
 
@@ -512,7 +598,10 @@ std::optional<Notification> Notifier::notification_of(const std::string& channel
   n.group_key = group->second.alertmanager_key();
   n.settings = *settings;
   n.group_labels = group->second.labels;
-  n.give_up_ms = std::max(group->second.next_ms, now + kSendMsMin);
+  n.alertmanager_key = route->alertmanager_key + ":" + labels_text(n.group_labels);
+  n.released_incident_key = !group->second.hashed_key;
+  n.give_up_ms = std::max(is_alertmanager(*settings) ? group->second.due_ms() : group->second.next_ms,
+                          now + kSendMsMin);
   auto add = [&](const std::vector<std::string>& entries, bool resolved) {
     for (const std::string& entry : entries)
       if (auto it = alerts_.find(entry.substr(0, kFingerprintChars)); it != alerts_.end())
@@ -560,16 +649,7 @@ Result<Notifier::Decision> Notifier::configure(const std::string& text, int64_t 
   Decision out;
   emit("notifications", text, out);
   while (!disabled_.empty()) emit("disabled/" + disabled_.begin()->first, std::nullopt, out);
-  // Groups that stay keep what they have sent.
-  for (const auto& [id, old] : std::map(alerts_)) {
-    Alert alert = old;
-    join_groups(alert, now, out);
-    if (alert.groups != old.groups) emit("alert/" + id, to_json(alert), out);
-  }
-  std::vector<std::string> empty;
-  for (const auto& [key, group] : groups_)
-    if (!members_.contains(key)) empty.push_back(key);
-  for (const std::string& key : empty) forget_group(key, out);
+  regroup(now, out);
   return out;
 }
 
@@ -647,7 +727,7 @@ std::string Notifier::why(const Status& status, int64_t now) const {
 
 std::string Notifier::why(const std::string& fingerprint, const Group& group, const Channel& channel,
                           int64_t now) const {
-  const Told told = this->told(channel_key(group.key(), channel));
+  const Told& told = this->told(channel_key(group.key(), channel));
   const std::string name = channel_name(group.receiver, channel);
   if (const auto disabled = disabled_.find(group.receiver); disabled != disabled_.end())
     return fmt::format("{} is disabled until the configuration is applied again: {}", name, disabled->second);

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "processor/monitor/alert/alert.h"
+#include "processor/monitor/notify/alert_shares.h"
 #include "processor/monitor/notify/inhibition.h"
 #include "processor/monitor/notify/silences.h"
 
@@ -26,14 +27,19 @@ class Notifier {
   struct Decision {
     std::vector<AlertRecord> records;
     std::vector<Notification> notifications;
+    std::optional<Error> dropped{};  // if receive() has not taken all reports
   };
-  static constexpr size_t kAlertsMax = 10'000;
+  /// An Alertmanager keeps alerts only in memory, so it gets them again within this time, as from Prometheus.
+  static constexpr int64_t kResendMs = 60'000;
   static constexpr size_t kEndedMax = 1000;  // see ended()
+
+  Notifier() { replay_config(std::nullopt); }
 
   /// Ignores records of other kinds.
   void replay(const AlertRecord& record);
 
-  /// Takes reports of alerts that started, changed or ended. Beyond kAlertsMax, new ones are dropped and counted.
+  /// Takes reports of alerts that started, changed or ended. Those that are too large or beyond their share are dropped
+  /// and counted.
   Decision receive(std::vector<Alert> reports, int64_t now);
   /// Flushes the groups that are due.
   Decision tick(int64_t now);
@@ -54,7 +60,9 @@ class Notifier {
   }
 
   /// When to call tick(); INT64_MAX if nothing is due.
-  int64_t next_ms() const { return due_.empty() ? INT64_MAX : due_.begin()->first; }
+  int64_t next_ms() const;
+  /// While a node of 0.2.0 or before may take over, new incidents get the keys by which it would resolve them.
+  void use_released_incident_keys(bool use) { released_incident_keys_ = use; }
 
   /// An alert, and what became of it.
   struct Status {
@@ -79,6 +87,14 @@ class Notifier {
   std::vector<const Alert*> unattended(int64_t now) const;
   size_t firing(int64_t now) const;
   size_t alerts_dropped() const { return alerts_dropped_; }
+  struct Drop {
+    std::string why;
+    int64_t time_ms = 0;
+  };
+  /// The last one of each name within ten minutes, for a limited number of names.
+  const std::map<std::string, Drop>& recent_drops() const { return drops_; }
+  /// Whether its time intervals mute the route.
+  bool muted(const Route& route, int64_t now) const;
 
  private:
   /// Alerts that are announced together. Record `group/KEY`. Twin routes share it, as they share Alertmanager's log of
@@ -87,9 +103,12 @@ class Notifier {
     std::string route, receiver;
     Labels labels;
     int64_t next_ms = 0, flushed_ms = 0;
-    int64_t forget_ms = 0;  // it has no alerts, and is forgotten then; 0: it has some
+    int64_t forget_ms = 0;    // it has no alerts, and is forgotten then; 0: it has some
+    int64_t resend_ms = 0;    // see kResendMs; 0: never
+    bool hashed_key = false;  // the opposite of Notification::released_incident_key
 
-    int64_t due_ms() const { return forget_ms == 0 ? next_ms : std::min(next_ms, forget_ms); }
+    int64_t flush_ms() const { return forget_ms == 0 ? next_ms : std::min(next_ms, forget_ms); }
+    int64_t due_ms() const { return resend_ms == 0 ? flush_ms() : std::min(flush_ms(), resend_ms); }
     std::string alertmanager_key() const { return route + ":" + labels_text(labels); }
     std::string key() const { return alertmanager_key() + "|" + receiver; }
     template <class V>
@@ -100,6 +119,8 @@ class Notifier {
       v.field("next_ms", next_ms);
       v.field("flushed_ms", flushed_ms);
       v.field("forget_ms", forget_ms);
+      v.field("resend_ms", resend_ms);
+      v.field("hashed_key", hashed_key);
     }
   };
   /// When a group is flushed, how often it is looked at, and when its notification is repeated.
@@ -145,11 +166,14 @@ class Notifier {
   void replay_config(const std::optional<std::string>& text);
   void emit(std::string key, std::optional<std::string> value, Decision& out);
 
-  void take(Alert alert, int64_t now, Decision& out);
+  /// Errors: why it is dropped.
+  weir::Status take(Alert alert, int64_t now, Decision& out);
   void count_start(const std::string& id, Alert& alert, int64_t now, Decision& out);
   void join_groups(Alert& alert, int64_t now, Decision& out);
+  void regroup(int64_t now, Decision& out);
 
   void flush(const std::string& key, int64_t now, Decision& out);
+  void resend(const std::string& key, int64_t now, Decision& out);
   void tell(const std::string& group, const Channel& channel, const Notice& notice, int64_t repeat_ms, Decision& out);
   void settle(const std::string& key, Decision& out);
   void leave_group(const std::string& key, const std::string& id, Decision& out);
@@ -158,13 +182,14 @@ class Notifier {
   void drop_old(int64_t now, Decision& out);
 
   const Route* find_route(const Group& group, int64_t now) const;
+  /// Whether another route has the same key and receiver. Such twins share their groups.
+  bool has_twins(const Route& route) const { return routes_.at({route.key, route.receiver}).size() > 1; }
   std::vector<const Route*> routes_to(const Group& group, const Alert& alert) const;
   Pace pace_of(const std::string& key, const Route& route, int64_t now) const;
   const std::vector<Channel>& channels_of(const Group& group) const;
-  Told told(const std::string& channel) const;
+  const Told& told(const std::string& channel) const;
   void add_told(const std::string& id, const std::string& group, Alert& alert) const;
   const Inhibition& inhibition(int64_t now) const;
-  bool muted(const Route& route, int64_t now) const;
   bool muted(const Group& group, const Route& route, const Alert& alert, int64_t now) const;
   Notice notice_of(const std::string& key, const Route& route, int64_t now) const;
   bool all_acknowledged(const Notice& notice) const;
@@ -172,7 +197,8 @@ class Notifier {
   std::string why(const Status& status, int64_t now) const;
   std::string why(const std::string& fingerprint, const Group& group, const Channel& channel, int64_t now) const;
 
-  std::shared_ptr<const NotifyConfig> config_ = std::make_shared<const NotifyConfig>();
+  std::shared_ptr<const NotifyConfig> config_;
+  std::map<std::pair<std::string, std::string>, std::vector<const Route*>> routes_;  // by key and receiver
   std::string config_text_;
   Silences silences_;
   std::map<std::string, Alert> alerts_;
@@ -184,10 +210,12 @@ class Notifier {
   std::map<std::string, std::string> disabled_;         // record `disabled/RECEIVER`
   std::map<std::string, std::vector<int64_t>> starts_;  // of alerts that started within Flapping::within_ms
   size_t alerts_dropped_ = 0;
+  AlertShares shares_;
+  std::map<std::string, Drop> drops_;
+  bool released_incident_keys_ = false;
   int64_t clean_at_ms_ = 0;
   // Computed from the rest when needed.
   mutable Inhibition inhibition_;
-  mutable int64_t inhibition_ms_ = INT64_MIN;
 };
 
 }  // namespace weir::processor::alert

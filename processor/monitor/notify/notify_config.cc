@@ -22,6 +22,7 @@ class ConfigReader {
       : file_(root, "the file", mistake),
         global_(file_.has("global") ? file_.node("global") : YAML::Node(YAML::NodeType::Map), "`global`", mistake),
         mistake_(mistake),
+        origin_(origin),
         channels_(global_, files, origin, mistake) {
     config_.lacks_templates = !file_.texts("templates").empty() && files.empty();
   }
@@ -44,6 +45,8 @@ class ConfigReader {
     }
     file_.require("route");
     if (file_.has("route")) config_.route = read_route(file_.node("route"), nullptr, 0);
+    // Up to 0.2.0, empty values in `match` and `match_re` were ignored, so a stored first route may have them.
+    if (origin_ == NotifyConfig::Origin::stored && config_.route.matchers.match({})) config_.route.matchers = {};
     if (!config_.route.matchers.empty())
       file_.mistake("route", "the first route gets every alert, so it cannot have matchers");
     file_.done();
@@ -77,20 +80,24 @@ class ConfigReader {
       fields.mistake("name", fmt::format("there are two receivers with the name `{}`", name));
   }
 
-  /// `matchers`, and the older `match` and `match_re`.
-  Matchers read_matchers(YamlFields& fields, const std::string& prefix) {
+  /// `matchers`, and the older `match` and `match_re`. An empty value matches alerts without that label.
+  std::vector<LabelMatcher> matcher_list(YamlFields& fields, const std::string& prefix, bool anchored) {
     std::vector<LabelMatcher> all;
     const std::string match = prefix + "match", match_re = prefix + "match_re", matchers = prefix + "matchers";
-    for (Label& l : fields.labels(match.c_str()))
-      all.push_back({std::move(l.name), LabelMatcher::Kind::equal, std::move(l.value)});
-    for (Label& l : fields.labels(match_re.c_str()))
-      all.push_back({std::move(l.name), LabelMatcher::Kind::matches, std::move(l.value)});
+    for (const auto& [name, value] : fields.named_texts(match.c_str()))
+      all.push_back({name, LabelMatcher::Kind::equal, value});
+    for (const auto& [name, value] : fields.named_texts(match_re.c_str()))
+      all.push_back({name, LabelMatcher::Kind::matches, anchored ? "^(?:" + value + ")$" : value});
     for (const std::string& text : fields.texts(matchers.c_str())) {
       auto parsed = Matchers::parse(text);
       if (!parsed) fields.mistake(matchers.c_str(), parsed.error().detail);
       if (parsed) all.insert(all.end(), parsed->begin(), parsed->end());
     }
-    auto compiled = Matchers::compile(std::move(all));
+    return all;
+  }
+
+  Matchers read_matchers(YamlFields& fields, const std::string& prefix) {
+    auto compiled = Matchers::compile(matcher_list(fields, prefix, false));
     if (compiled) return std::move(*compiled);
     mistake_.add(fields.map(), compiled.error().detail);
     return {};
@@ -108,7 +115,6 @@ class ConfigReader {
     Route route;
     if (parent) {
       route = *parent;
-      route.routes.clear();
       route.mute_times.clear();
       route.active_times.clear();
     }
@@ -117,17 +123,21 @@ class ConfigReader {
       return route;
     }
     route.matchers = read_matchers(fields, "");
-    route.key = parent ? parent->key + "/" + route.matchers.text() : route.matchers.text();
+    if (parent) {
+      const auto anchored = Matchers::compile(matcher_list(fields, "", true));
+      route.key += "/" + route.matchers.text();
+      route.alertmanager_key += "/" + (anchored ? *anchored : route.matchers).text();
+    }
     route.continues = fields.flag("continue", false);
     if (!parent) fields.require("receiver");
-    route.receiver = fields.text("receiver", route.receiver);
+    if (std::string own = fields.text("receiver", route.receiver); !own.empty() || config_.receivers.contains(own))
+      route.receiver = std::move(own);
     if ((parent || fields.has("receiver")) && !config_.receivers.contains(route.receiver)) {
       std::vector<std::string> names;
       for (const auto& [name, receiver] : config_.receivers) names.push_back(name);
       fields.mistake("receiver",
                      fmt::format("there is no receiver `{}`{}", route.receiver, name_hint(route.receiver, names)));
     }
-    ++config_.route_counts[{route.key, route.receiver}];
     if (fields.has("group_by")) {
       const std::vector<std::string> names = fields.texts("group_by");
       route.group_by_all = names == std::vector<std::string>{"..."};
@@ -138,10 +148,12 @@ class ConfigReader {
     route.repeat_interval_ms = positive(fields, "repeat_interval", route.repeat_interval_ms);
     route.mute_times = times(fields, "mute_time_intervals");
     route.active_times = times(fields, "active_time_intervals");
+    std::vector<Route> children;  // kept apart, because each child begins as a copy of `route`
     for (const YAML::Node& child : fields.list("routes")) {
       if (mistake_.found()) break;
-      route.routes.push_back(read_route(child, &route, depth + 1));
+      children.push_back(read_route(child, &route, depth + 1));
     }
+    route.routes = std::move(children);
     fields.done();
     return route;
   }
@@ -161,6 +173,7 @@ class ConfigReader {
 
   YamlFields file_, global_;
   Mistake& mistake_;
+  const NotifyConfig::Origin origin_;
   ChannelReader channels_;
   NotifyConfig config_;
   size_t routes_ = 0;
@@ -194,11 +207,6 @@ Result<std::shared_ptr<const NotifyConfig>> NotifyConfig::parse(const std::strin
   auto config = std::make_shared<const NotifyConfig>(ConfigReader(root, files, origin, mistake).read());
   if (mistake.found()) return Error(ErrorCode::invalid_argument, "notifications", mistake.text());
   return config;
-}
-
-bool NotifyConfig::has_twins(const Route& route) const {
-  const auto count = route_counts.find({route.key, route.receiver});
-  return count != route_counts.end() && count->second > 1;
 }
 
 bool NotifyConfig::in_time(const std::vector<std::string>& names, int64_t time_ms) const {

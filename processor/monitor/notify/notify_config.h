@@ -37,7 +37,8 @@ struct Receiver {
 
 /// A node of the routing tree, including the settings that it inherits.
 struct Route {
-  std::string key = "{}";  // as in Alertmanager's group keys: `{}/{severity="critical"}`
+  std::string key = "{}";               // as in Alertmanager's group keys: `{}/{severity="critical"}`
+  std::string alertmanager_key = "{}";  // the same, with the anchors that Alertmanager adds to `match_re`
   std::string receiver;
   Matchers matchers;
   bool continues = false;
@@ -73,7 +74,6 @@ struct NotifyConfig {
   std::map<std::string, Receiver> receivers;
   std::vector<InhibitRule> inhibit_rules;
   std::map<std::string, std::vector<TimeInterval>> time_intervals;
-  std::map<std::pair<std::string, std::string>, int> route_counts;  // by key and receiver
   Flapping flapping;
   int64_t resolve_timeout_ms = 5 * 60'000;  // ends alerts that other programs no longer report
   bool lacks_templates = false;             // it names files in `templates`, and none came with it
@@ -83,8 +83,6 @@ struct NotifyConfig {
   enum class Origin : uint8_t { applied, stored };
   /// Errors: invalid_argument, with line and column.
   static Result<std::shared_ptr<const NotifyConfig>> parse(const std::string& text, Origin origin = Origin::applied);
-  /// Whether another route has the same key and receiver. Such twins share their groups.
-  bool has_twins(const Route& route) const;
   bool in_time(const std::vector<std::string>& names, int64_t time_ms) const;
 };
 

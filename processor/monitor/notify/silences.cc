@@ -20,18 +20,33 @@ Result<Matchers> compiled(const std::string& text) {
 }  // namespace
 
 void Silences::replay(const std::string& id, const std::optional<std::string>& json) {
-  by_id_.erase(id);
+  if (const auto old = by_id_.extract(id)) {
+    const auto ids = by_label_.find(old.mapped().needed);
+    ids->second.erase(id);
+    if (ids->second.empty()) by_label_.erase(ids);
+  }
   Silence silence;
   if (!json || !from_json(*json, silence)) return;
-  if (auto matchers = compiled(silence.matchers)) by_id_[id] = {std::move(silence), std::move(*matchers)};
+  auto matchers = compiled(silence.matchers);
+  if (!matchers) return;
+  Label rarest;
+  size_t fewest = SIZE_MAX;
+  for (const LabelMatcher& m : matchers->list()) {
+    if (m.kind != LabelMatcher::Kind::equal || m.value.empty()) continue;
+    const auto ids = by_label_.find({m.name, m.value});
+    const size_t count = ids == by_label_.end() ? 0 : ids->second.size();
+    if (count < fewest) fewest = count, rarest = {m.name, m.value};
+  }
+  by_label_[rarest].insert(id);
+  by_id_[id] = {std::move(silence), std::move(*matchers), std::move(rarest)};
 }
 
 Result<Silence> Silences::complete(Silence s, int64_t now) const {
-  auto refuse = [](const char* why) { return Error(ErrorCode::invalid_argument, "silence", why); };
+  auto refuse = [](const std::string& why) { return Error(ErrorCode::invalid_argument, "silence", why); };
   TRY_ASSIGN(const Matchers matchers, compiled(s.matchers));
   if (matchers.match({})) return refuse("it would match every alert; add a matcher such as alertname=\"X\"");
   if (s.matchers.size() + s.created_by.size() + s.comment.size() > kTextBytesMax)
-    return refuse("its texts are too long");
+    return refuse(fmt::format("its matchers, author and comment have more than {} bytes; shorten them", kTextBytesMax));
   s.updated_ms = now;
   if (s.starts_ms == 0) s.starts_ms = now;
   if (s.ends_ms <= std::max(now, s.starts_ms)) return refuse("`ends_ms` has to be in the future and after `starts_ms`");
@@ -57,8 +72,15 @@ Result<Silence> Silences::expire(const std::string& id, int64_t now) const {
 
 std::vector<std::string> Silences::muting(const Labels& labels, int64_t now) const {
   std::vector<std::string> out;
-  for (const auto& [id, s] : by_id_)
-    if (s.silence.active(now) && s.matchers.match(labels)) out.push_back(id);
+  const auto look_under = [&](const Label& label) {
+    const auto ids = by_label_.find(label);
+    if (ids == by_label_.end()) return;
+    for (const std::string& id : ids->second)
+      if (const Compiled& s = by_id_.at(id); s.silence.active(now) && s.matchers.match(labels)) out.push_back(id);
+  };
+  look_under({});
+  std::ranges::for_each(labels, look_under);
+  std::ranges::sort(out);
   return out;
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -37,6 +38,7 @@ class Silences {
   struct Compiled {
     Silence silence;
     Matchers matchers;
+    Label needed{};  // a label that every matching alert has; empty if there is none
   };
 
   void replay(const std::string& id, const std::optional<std::string>& json);
@@ -56,6 +58,7 @@ class Silences {
 
  private:
   std::map<std::string, Compiled> by_id_;
+  std::map<Label, std::set<std::string>> by_label_;  // ids by Compiled::needed
 };
 
 }  // namespace weir::processor::alert

@@ -63,6 +63,8 @@ TimeInterval TimeInterval::parse(const YAML::Node& node, Mistake& mistake) {
   out.days_ = read("days_of_month", kNoNames, 0, -31, 31);
   out.months_ = read("months", &kMonths, 1, 1, 12);
   out.years_ = read("years", kNoNames, 0, 1, 9999);
+  for (const char* name : {"times", "weekdays", "days_of_month", "months", "years"})
+    out.never_ |= fields.has(name) && fields.list(name).empty();
   if (const std::string zone = fields.text("location"); !zone.empty()) {
     out.zone_ = TimeZone::compile(zone);
     if (!out.zone_) fields.mistake("location", fmt::format("there is no time zone `{}`", zone));
@@ -72,6 +74,7 @@ TimeInterval TimeInterval::parse(const YAML::Node& node, Mistake& mistake) {
 }
 
 bool TimeInterval::contains(int64_t time_ms) const {
+  if (never_) return false;
   const int64_t local = zone_ ? zone_->to_local(time_ms) : time_ms;
   using namespace std::chrono;
   const sys_time<milliseconds> at{milliseconds(local)};

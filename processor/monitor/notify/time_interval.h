@@ -21,6 +21,7 @@ class TimeInterval {
   };
   std::vector<Range> minutes_, weekdays_, days_, months_, years_;  // days: negative ones count from the month's end
   std::shared_ptr<const TimeZone> zone_;                           // null: UTC
+  bool never_ = false;                                             // a list is there, but empty
 };
 
 }  // namespace weir::processor::alert

@@ -394,6 +394,9 @@ TEST_F(NotifierTest, LargeAlertsAreRefused) {
   apply(notifier_.receive({a}, 0));
   EXPECT_EQ(notifier_.alerts_dropped(), 1u);
   EXPECT_EQ(until(100), "");
+  EXPECT_EQ(notifier_.recent_drops().at("Down").why, "its labels have more than 65536 bytes; shorten them");
+  until(600);
+  EXPECT_TRUE(notifier_.recent_drops().empty());
 }
 
 TEST_F(NotifierTest, SurvivesRecordsThatNoNodeWouldWrite) {
@@ -404,6 +407,97 @@ TEST_F(NotifierTest, SurvivesRecordsThatNoNodeWouldWrite) {
   notifier_.replay({"alert/0123456789abcdef", R"({"groups":["g","g"]})"});
   notifier_.replay({"alert/0123456789abcdef", std::nullopt});
   EXPECT_EQ(until(620), "610: a; ");
+}
+
+TEST_F(NotifierTest, OnlyLongAnnotationsAreCut) {
+  Alert a = alert("a", 0);
+  a.annotations = {{"summary", "it is down"}, {"trace", std::string(70'000, 'x')}};
+  EXPECT_FALSE(notifier_.receive({a}, 0).dropped);
+  const Labels kept = notifier_.status(0).at(0).alert->annotations;
+  EXPECT_EQ(label_value(kept, "summary"), "it is down");
+  EXPECT_TRUE(label_value(kept, "trace").ends_with("x…"));
+  EXPECT_EQ(label_value(kept, "truncated"), "its annotations had more than 65536 bytes");
+}
+
+std::string config_with_route(const std::string& fields, const std::string& rest = "") {
+  return "route: {receiver: ops, group_wait: 10s, " + fields +
+         "}\n"
+         "receivers: [{name: ops, webhook_configs: [{url: 'http://127.0.0.1:1'}]}, {name: nobody},\n"
+         "  {name: relay, alertmanager_configs: [{url: 'http://127.0.0.1:1'}], command_configs: [{}]}]\n" +
+         rest;
+}
+
+TEST_F(NotifierTest, AnEmptyValueMatchesAlertsWithoutTheLabel) {
+  for (const std::string& config :
+       {config_with_route("routes: [{match: {team: ''}, receiver: nobody}, {receiver: ''}]"),
+        config_with_route("routes: [{match_re: {team: ''}, receiver: nobody}]"),
+        config_with_route("", "inhibit_rules: [{source_match: {host: a}, target_match: {team: }}]")}) {
+    notifier_ = Notifier();
+    apply(*notifier_.configure(config, 0));
+    std::vector<Alert> all = {alert("a", 0), alert("b", 0), alert("c", 0)};
+    for (const size_t i : {0, 1}) set_label(all[i].labels, "team", "shop");
+    apply(notifier_.receive(all, 0));
+    EXPECT_EQ(until(10), "10: a b; ") << config;
+  }
+  EXPECT_FALSE(NotifyConfig::parse(config_with_route("match: {team: ''}")));
+  EXPECT_TRUE(NotifyConfig::parse(config_with_route("match: {team: ''}"), NotifyConfig::Origin::stored));
+}
+
+TEST_F(NotifierTest, AnEmptyListOfDaysMutesNothing) {
+  apply(*notifier_.configure(config_with_route("routes: [{mute_time_intervals: [off]}]",
+                                               "time_intervals: [{name: off, time_intervals: [{weekdays: []}]}]"),
+                             0));
+  fire("a", 0);
+  EXPECT_EQ(until(10), "10: a; ");
+}
+
+TEST_F(NotifierTest, AlertsThatAnEarlierReleaseHasMisroutedAreRoutedAgain) {
+  apply(*notifier_.configure(config_with_route("routes: [{receiver: nobody}]"), 0));
+  fire("a", 1);
+  log_.push_back({"notifications", config_with_route("routes: [{match: {host: ''}, receiver: nobody}]")});
+  fail_over(20'000);
+  EXPECT_EQ(until(30), "20: a; ");
+}
+
+TEST_F(NotifierTest, OnlyAnAlertmanagerGetsAlertsAgainEveryMinute) {
+  apply(*notifier_.configure(config_with_route("routes: [{receiver: relay}]"), 0));
+  fire("a", 0);
+  ASSERT_EQ(until(10), "10: a; 10: a; ");
+  apply(*notifier_.acknowledge(alert("a", 0).identity(), "ann", 10'000));
+  fail_over(10'000);
+  for (int64_t sent_ms = 10'000; sent_ms < 900'000;) {
+    const int64_t now = notifier_.next_ms();
+    ASSERT_LE(now - sent_ms, Notifier::kResendMs);
+    apply(notifier_.tick(now));
+    for (const Notification& n : on_the_way_) EXPECT_EQ(n.settings.kind, "alertmanager");
+    if (!deliver(now).empty()) sent_ms = now;
+  }
+  resolve("a", 960);
+  until(2000);
+  EXPECT_EQ(notifier_.next_ms(), INT64_MAX);
+}
+
+TEST_F(NotifierTest, AnIncidentKeepsTheKindOfKeyWithWhichItBegan) {
+  apply(*notifier_.configure(config_with_route("group_by: [host], routes: [{match_re: {host: 'a|b'}}]"), 0));
+  notifier_.use_released_incident_keys(true);
+  fire("a", 0);
+  fail_over(1000);
+  fire("b", 1);
+  until(11, false);
+  EXPECT_TRUE(on_the_way_.at(0).released_incident_key);
+  EXPECT_FALSE(on_the_way_.at(1).released_incident_key);
+  EXPECT_EQ(on_the_way_.at(1).alertmanager_key, R"({}/{host=~"^(?:a|b)$"}:{host="b"})");
+}
+
+TEST_F(NotifierTest, ASourceThatExpiresMutesNoLonger) {
+  Alert source = alert("a", 0, "critical");
+  source.ends_ms = 5000;
+  apply(notifier_.receive({source, alert("a", 0)}, 0));
+  for (const int64_t now : {0, 4999, 5000, 4000, 9000}) {
+    const std::vector<const Alert*> open = notifier_.unattended(now);
+    ASSERT_EQ(open.size(), 1u) << now;
+    EXPECT_EQ(label_value(open[0]->labels, "severity"), now < 5000 ? "critical" : "warning");
+  }
 }
 
 }  // namespace
