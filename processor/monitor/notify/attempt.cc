@@ -27,6 +27,10 @@ const ReplyForm* reply_form(const std::string& kind) {
       {"telegram", {"error_code", "ok"}, {"description"}, {"429", "500", "502", "503"}},
       {"slack", {"ok"}, {"error"}, {"ratelimited", "rate_limited"}},
       {"pagerduty", {}, {"errors", "message"}, {}},
+      {"discord", {}, {"message"}, {}},
+      {"mattermost", {}, {"message"}, {}},
+      {"opsgenie", {}, {"message"}, {}},
+      {"pushover", {}, {"errors"}, {}},
   };
   const auto form = std::ranges::find(kForms, kind, &ReplyForm::kind);
   return form == kForms.end() ? nullptr : &*form;
@@ -70,7 +74,10 @@ Attempt refusal_in(const HttpReply& reply, const ReplyForm& form) {
 
 Attempt judge_reply(const std::string& kind, const Result<HttpReply>& reply) {
   if (!reply) return {reply.error().detail, reply.code() == ErrorCode::connection_failed};
-  const unsigned status = reply->status;
+  unsigned status = reply->status;
+  // A connector of Teams responds with 200 and quotes the status that it has got.
+  static const RE2 kQuotedStatus(R"(returned HTTP error ([45]\d\d))");
+  if (kind == "msteams") RE2::PartialMatch(reply->body, kQuotedStatus, &status);
   if (status / 100 == 3)
     return {fmt::format("it answered {}, a redirect that is not followed; configure the URL that it leads to", status)};
   const ReplyForm* form = reply_form(kind);

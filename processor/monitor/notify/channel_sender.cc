@@ -290,7 +290,9 @@ void ChannelSender::send(Notification notification, std::function<void(Outcome)>
     });
     Lane& lane = core->lanes[lane_key(n)];
     if (lane.deliveries.size() >= kDeliveriesMax)
-      return done({n.channel, n.id, "too many notifications are waiting for it"});
+      return done({n.channel, n.id,
+                   fmt::format("{} notifications are already waiting for it; group the alerts by fewer labels",
+                               kDeliveriesMax)});
     const auto delivery = std::make_shared<Delivery>(*core, lane, std::move(n), std::move(subject), std::move(done));
     lane.deliveries.insert(delivery);
     delivery->proceed();

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text/duration.h"
 #include "base/text/json_writer.h"
 #include "base/text/time_text.h"
 #include "base/util/check.h"
@@ -16,9 +17,8 @@
 namespace weir::processor::alert {
 namespace {
 
-// Alertmanager ends an alert by itself if it does not hear of it. Ours come at their start, their end and every
-// repeat_interval, which may not be longer in Alertmanager either.
-constexpr int64_t kAlertmanagerHoldMs = int64_t{5} * 24 * 3'600'000;
+/// Alertmanager ends an alert that is not sent again within this time. The factor is that of Prometheus.
+constexpr int64_t kAlertmanagerHoldMs = 4 * Notifier::kResendMs;
 /// With its key, such a record stays below the megabyte that topics take by default.
 constexpr size_t kNotificationRecordBytesMax = 900'000;
 
@@ -39,7 +39,7 @@ std::string webhook_body(const Wording& words, int64_t alerts_max) {
   for (const auto& [alert, resolved] : shown) {
     w.begin_object().field("status", resolved ? "resolved" : "firing");
     write_alert_fields(w, alert, resolved ? rfc3339(alert.ends_ms) : "0001-01-01T00:00:00Z");
-    w.field("fingerprint", fingerprint_text(fingerprint(alert.labels))).end_object();
+    w.field("fingerprint", alert.identity()).end_object();
   }
   w.end_array().key("groupLabels").raw(labels_json(n.group_labels));
   w.key("commonLabels").raw(labels_json(common(shown, &Alert::labels)));
@@ -177,6 +177,17 @@ std::string pagerduty_problem(const ChannelValues& values, const Channel&) {
   return values.at("description") != "" && values.at("title") != "" ? "use either `description` or `title`" : "";
 }
 
+std::string pushover_problem(const ChannelValues& values, const Channel&) {
+  for (const char* name : {"retry", "expire", "ttl"})
+    if (const std::string text = values.at(name).value_or(""); !text.empty() && !parse_duration(text))
+      return fmt::format("`{}` is not a duration: write for example 30s, 5m or 1h30m", name);
+  return values.at("html") == "true" && values.at("monospace") == "true" ? "use either `html` or `monospace`" : "";
+}
+
+std::string opsgenie_problem(const ChannelValues& values, const Channel&) {
+  return values.at("update_alerts") == "true" ? "`update_alerts` is not supported: remove it" : "";
+}
+
 std::vector<ChannelKind> make_channel_kinds() {
   using Type = ChannelSetting::Type;
   using Settings = std::vector<ChannelSetting>;
@@ -200,12 +211,14 @@ std::vector<ChannelKind> make_channel_kinds() {
   const ChannelSetting confirm{.name = "confirm",
                                .type = Type::record,
                                .parts = and_texts({needed("text")}, {"title", "ok_text", "dismiss_text"})};
+  const ChannelSetting fields{
+      .name = "fields", .type = Type::records, .parts = {needed("title"), needed("value"), {"short", Type::flag}}};
   const Settings slack = {
       {"api_url", Type::address, true, true, "slack_api_url"},
       {"short_fields", Type::flag},
       {"link_names", Type::flag},
       {"mrkdwn_in", Type::words},
-      {.name = "fields", .type = Type::records, .parts = {needed("title"), needed("value"), {"short", Type::flag}}},
+      fields,
       {.name = "actions",
        .type = Type::records,
        .parts = and_texts({needed("type"), needed("text"), confirm}, {"url", "style", "name", "value"})}};
@@ -222,6 +235,22 @@ std::vector<ChannelKind> make_channel_kinds() {
       {"details", Type::mapping},
       {.name = "links", .type = Type::records, .parts = and_texts({needed("href")}, {"text"})},
       {.name = "images", .type = Type::records, .parts = and_texts({needed("src")}, {"alt", "href"})}};
+  const ChannelSetting webhook_url{"webhook_url", Type::address, true, true};
+  const Settings mattermost = {{"webhook_url", Type::address, true, true, "mattermost_webhook_url"}, fields};
+  const Settings pushover = {{"token", Type::plain, true, true},
+                             {"user_key", Type::plain, true, true},
+                             {"api_url", Type::address},
+                             {"html", Type::flag},
+                             {"monospace", Type::flag},
+                             {"retry"},
+                             {"expire"},
+                             {"ttl"}};
+  const Settings opsgenie = {
+      {"api_key", Type::plain, true, true, "opsgenie_api_key"},
+      {.name = "api_url", .type = Type::address, .global = "opsgenie_api_url"},
+      {"details", Type::mapping},
+      {"update_alerts", Type::flag},
+      {.name = "responders", .type = Type::records, .parts = and_texts({needed("type")}, {"id", "name", "username"})}};
   constexpr Transport kHttp = Transport::http;
   return {
       {"webhook", kHttp, true, {url, secret}, webhook, nullptr, true},
@@ -241,6 +270,21 @@ std::vector<ChannelKind> make_channel_kinds() {
        and_texts(pagerduty, {"description", "title", "text", "severity", "source", "client", "client_url", "class",
                              "component", "group"}),
        pagerduty_request, pagerduty_problem},
+      {"discord", kHttp, true, and_texts({webhook_url}, {"title", "message", "content", "username", "avatar_url"}),
+       discord_request},
+      {"msteams", kHttp, true, and_texts({webhook_url}, {"title", "summary", "text"}), msteams_request},
+      {"msteamsv2", kHttp, true, and_texts({webhook_url}, {"title", "text"}), msteamsv2_request},
+      {"mattermost", kHttp, true,
+       and_texts(mattermost, {"channel", "username", "icon_emoji", "icon_url", "type", "title", "title_link", "text",
+                              "fallback", "color", "pretext", "footer", "footer_icon", "author_name", "author_link",
+                              "author_icon", "image_url", "thumb_url"}),
+       mattermost_request},
+      {"pushover", kHttp, true,
+       and_texts(pushover, {"title", "message", "url", "url_title", "device", "sound", "priority"}), pushover_request,
+       pushover_problem},
+      {"opsgenie", kHttp, true,
+       and_texts(opsgenie, {"message", "description", "source", "entity", "actions", "tags", "note", "priority"}),
+       opsgenie_request, opsgenie_problem},
   };
 }
 
@@ -291,7 +335,8 @@ Result<ChannelRequest> channel_request(const Notification& n, const std::string&
     return Error(ErrorCode::invalid_argument, "channel",
                  "its URL does not have the form http://HOST/… or https://HOST/…, or has a space or # in it");
   r.transport = kind.transport;
-  r.headers.emplace_back("Content-Type", "application/json");
+  if (std::ranges::none_of(r.headers, [](const auto& header) { return header.first == "Content-Type"; }))
+    r.headers.emplace_back("Content-Type", "application/json");
   r.headers.emplace_back("Idempotency-Key", n.id);
   return r;
 }

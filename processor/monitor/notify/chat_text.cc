@@ -32,6 +32,11 @@ std::string escape_of(char c, Dialect dialect) {
       return c == '&' ? "&amp;" : c == '<' ? "&lt;" : c == '>' ? "&gt;" : "";
     case Dialect::dingtalk:
       return c == '<' ? "&lt;" : backslash_for("\\`*_~[]#");
+    case Dialect::discord:
+      return c == '@' ? space_after("@") : backslash_for("\\`*_~[]#<|");
+    case Dialect::mattermost:
+      return c == '@' ? space_after("@") : escape_of(c, Dialect::dingtalk);
+    case Dialect::teams:
     case Dialect::wecom:
       return space_after("<]*#");
     case Dialect::feishu:
@@ -47,7 +52,8 @@ std::string escape_of(char c, Dialect dialect) {
 bool is_markup(std::string_view text, size_t at, Dialect dialect) {
   // CommonMark §6.2: an underscore within a word is a letter. Names stay as they are for DingTalk's keyword filter.
   const auto is_letter = [text](size_t i) { return i < text.size() && std::isalnum(static_cast<uint8_t>(text[i])); };
-  if (dialect == Dialect::dingtalk && text[at] == '_' && is_letter(at - 1) && is_letter(at + 1)) return false;
+  const bool markdown = dialect == Dialect::dingtalk || dialect == Dialect::discord || dialect == Dialect::mattermost;
+  if (markdown && text[at] == '_' && is_letter(at - 1) && is_letter(at + 1)) return false;
   return !escape_of(text[at], dialect).empty();
 }
 

@@ -6,7 +6,19 @@
 /// Text for services that read markup in it, and that refuse what is too long.
 namespace weir::processor::alert {
 
-enum class Dialect : uint8_t { plain, html, slack, dingtalk, wecom, feishu, telegram_markdown, telegram_markdown_v2 };
+enum class Dialect : uint8_t {
+  plain,
+  html,
+  slack,
+  dingtalk,
+  wecom,
+  feishu,
+  discord,
+  mattermost,
+  teams,
+  telegram_markdown,
+  telegram_markdown_v2
+};
 
 /// `text` in a form that the service shows and does not obey.
 std::string as_text(std::string_view text, Dialect dialect);

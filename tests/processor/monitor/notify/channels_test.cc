@@ -13,7 +13,7 @@ Notification example(const char* kind) {
   Notification n;
   n.id = "0123456789abcdef";
   n.receiver = "ops";
-  n.group_key = "{}:{alertname=\"Slow\"}";
+  n.alertmanager_key = n.group_key = "{}:{alertname=\"Slow\"}";
   n.group_labels = {{"alertname", "Slow"}};
   n.settings.kind = kind;
   Alert a;
@@ -106,6 +106,20 @@ TEST(Channels, PagerDutyKeepsOneIncidentPerGroup) {
   EXPECT_NE(fired.find(R"("event_action":"trigger")"), std::string::npos);
   EXPECT_NE(ended.find(R"("event_action":"resolve")"), std::string::npos);
   EXPECT_EQ(incident(fired), incident(ended));
+}
+
+TEST(Channels, IncidentsHaveTheKeysOfAlertmanager) {
+  const std::string key = "cad65463d11e13d83ed22ad561d73269e67fe33734367787065cd4e397bf771c";
+  const std::map<std::string, std::string> settings = {
+      {"routing_key", "k"}, {"url", "http://127.0.0.1:1"}, {"api_url", "http://127.0.0.1:1/"}};
+  Notification n = example("pagerduty");
+  EXPECT_NE(request(n, settings).body.find(R"("dedup_key":")" + key), std::string::npos);
+  n.released_incident_key = true;
+  EXPECT_NE(request(n, settings).body.find(R"("dedup_key":"c501eba1007739c4")"), std::string::npos);
+  n = example("opsgenie");
+  EXPECT_NE(request(n, settings).body.find(R"("alias":")" + key), std::string::npos);
+  n.alerts.erase(n.alerts.begin());
+  EXPECT_EQ(request(n, settings).url, "http://127.0.0.1:1/v2/alerts/" + key + "/close?identifierType=alias");
 }
 
 std::string mistake(const std::string& channel) {

@@ -132,5 +132,40 @@ TEST(ChatChannels, PagerDutyHasTwoVersions) {
   EXPECT_EQ(sent_at(current, "/links"), R"([{"href":"http://x","text":"y"}])");
 }
 
+TEST(ChatChannels, DiscordTeamsAndMattermostGetAlertsAsText) {
+  const auto sent = [](const std::string& kind, const char* pointer, const std::string& summary = "@all [a](b)") {
+    return sent_at(configured_request(kind + "_configs: [{webhook_url_env: WEIR_SECRET_X}]", {summary}), pointer);
+  };
+  EXPECT_EQ(sent("discord", "/embeds/0/title"), "FIRING: Down");
+  EXPECT_EQ(sent("discord", "/embeds/0/description"), "- @\u200Ball \\[a\\](b)");
+  EXPECT_EQ(sent("discord", "/embeds/0/description", repeated("x", 5000)), "- " + repeated("x", 4093) + "…");
+  EXPECT_EQ(sent("mattermost", "/attachments/0/text"), "- @\u200Ball \\[a\\](b)");
+  EXPECT_EQ(sent("msteams", "/text"), "- @all [a]\u200B(b)");
+  EXPECT_EQ(sent("msteamsv2", "/attachments/0/content/body/1/text"), "- @all [a]\u200B(b)");
+  EXPECT_EQ(sent("msteamsv2", "/attachments/0/content/body/0/color"), "Attention");
+}
+
+TEST(ChatChannels, PushoverGetsAForm) {
+  const std::string start = "pushover_configs: [{api_url: 'http://127.0.0.1:1', token_file: t, user_key_file: u, ";
+  const auto r = configured_request(start + "retry: 2m}]", {"a&b"});
+  ASSERT_TRUE(r) << r.error().detail;
+  EXPECT_EQ(r->url, "http://127.0.0.1:1/1/messages.json");
+  EXPECT_EQ(r->body.substr(r->body.find("&title")),
+            "&title=FIRING%3A%20Down&message=-%20a%26b&url=http%3A%2F%2Fweir%2F&priority=2&retry=120&expire=3600");
+  EXPECT_EQ(r->headers, (HttpHeaders{{"Content-Type", "application/x-www-form-urlencoded"}, {"Idempotency-Key", ""}}));
+  EXPECT_FALSE(configured_request(start + "retry: soon}]", {"a"}));
+}
+
+TEST(ChatChannels, OpsgenieGetsRespondersAndTheGlobalKey) {
+  const auto r = configured_request(
+      "opsgenie_configs: [{api_key: '', tags: 'a, b,', details: {x: y}, responders: [{type: teams, name: 'c,d'}, "
+      "{type: user, id: '{{ .CommonLabels.none }}'}]}]",
+      {"s"}, "global: {opsgenie_api_key_file: k, opsgenie_api_url: 'http://127.0.0.1:1'}");
+  ASSERT_EQ(sent_at(r, "/tags"), R"(["a","b"])");
+  EXPECT_EQ(sent_at(r, "/details"), R"({"alertname":"Down","team":"db","x":"y"})");
+  EXPECT_EQ(sent_at(r, "/responders"), R"([{"name":"c","type":"team"},{"name":"d","type":"team"}])");
+  EXPECT_EQ(r->headers.at(0).second, "GenieKey http://127.0.0.1:1/secret");
+}
+
 }  // namespace
 }  // namespace weir::processor::alert
