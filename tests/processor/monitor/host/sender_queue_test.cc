@@ -1,0 +1,40 @@
+#include <gtest/gtest.h>
+
+#include <array>
+#include <future>
+#include <latch>
+
+#include "broker/local/local_node.h"
+#include "processor/monitor/notify/channel_sender.h"
+#include "tests/broker/node_world.h"
+
+namespace weir::processor::monitor {
+namespace {
+
+TEST(SenderQueue, DrainsAndDeliversEverything) {
+  std::unique_ptr<broker::LocalNode> local;
+  broker::NodeWorld nodes(broker::Settings{{"weir.alert.command", "/bin/cat"}});
+  local = std::make_unique<broker::LocalNode>(nodes.node().services());
+  std::array<std::promise<std::string>, 12> problems;  // four programs run at a time
+  std::latch all_sent(1);
+  ChannelSender sender(*local);
+  alert::Notification n;
+  n.id = "-";  // the program's argument
+  n.settings.kind = "command";
+  n.give_up_ms = INT64_MAX;
+  for (std::promise<std::string>& problem : problems) {
+    sender.send(n, [&all_sent, &problem](const alert::Outcome& outcome) {
+      all_sent.wait();  // so that the queue fills, however quick the programs are
+      if (!outcome.retrying) problem.set_value(outcome.problem);
+    });
+  }
+  all_sent.count_down();
+  for (std::promise<std::string>& problem : problems) {
+    std::future<std::string> outcome = problem.get_future();
+    ASSERT_EQ(outcome.wait_for(std::chrono::minutes(1)), std::future_status::ready);
+    EXPECT_EQ(outcome.get(), "");
+  }
+}
+
+}  // namespace
+}  // namespace weir::processor::monitor
