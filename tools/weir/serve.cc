@@ -437,6 +437,7 @@ int serve(ServeOptions options) {
   processor::monitor::QueryApi queries(monitoring.monitor(), selects);
   processor::monitor::ChannelSender notifications(local);
   processor::monitor::AlertHost alerts(local, monitoring.monitor(), monitoring.writer(), notifications);
+  monitoring.scraper().on_rule_defaults([&alerts](const auto& defaults) { alerts.set_defaults(defaults); });
   broker::EventStore event_store(node.services(), {.safe_mode = options.safe_mode});
   broker::EventApi events(node.services(), options.safe_mode);
   broker::AuditLog audit(local, !options.memory_only);

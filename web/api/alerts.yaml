@@ -168,6 +168,15 @@ paths:
       x-access: read
       x-acl: Describe on weir:rules
       description: The rules, in Prometheus' format.
+      parameters:
+        - {name: type, in: query, schema: {type: string, enum: [alert, record]}}
+        - {name: 'rule_name[]', in: query, schema: {type: array, items: {type: string}}}
+        - {name: 'rule_group[]', in: query, schema: {type: array, items: {type: string}}}
+        - {name: 'file[]', in: query, schema: {type: array, items: {type: string}}}
+        - {name: 'match[]', in: query, schema: {type: array, items: {type: string}}}
+        - {name: exclude_alerts, in: query, schema: {type: boolean}}
+        - {name: group_limit, in: query, schema: {type: integer}}
+        - {name: group_next_token, in: query, schema: {type: string}}
       responses:
         '200':
           description: Success.

@@ -40,6 +40,7 @@ paths:
         - {name: active, in: query, schema: {type: boolean}}
         - {name: silenced, in: query, schema: {type: boolean}}
         - {name: inhibited, in: query, schema: {type: boolean}}
+        - {name: muted, in: query, schema: {type: boolean}}
       responses:
         '200':
           description: Success.
@@ -75,7 +76,11 @@ paths:
       x-access: read
       x-acl: Describe on weir:rules
       description: The silences; with `filter`, those that have these matchers.
-      parameters: [{name: filter, in: query, schema: {type: array, items: {type: string}}}]
+      parameters:
+        - {name: filter, in: query, schema: {type: array, items: {type: string}}}
+        - {name: active, in: query, schema: {type: boolean}}
+        - {name: pending, in: query, schema: {type: boolean}}
+        - {name: expired, in: query, schema: {type: boolean}}
       responses:
         '200': {description: Success., content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/AlertmanagerSilence'}}}}}
         default: {$ref: '#/components/responses/Error'}

@@ -128,6 +128,7 @@ paths:
                         rules: {type: array, items: {type: object}}
                   notifications: {type: string}
                   notifications_version: {type: string}
+                  interval_ms: {type: integer}
                   problems: {type: array, items: {type: string}}
         default: {$ref: '#/components/responses/Error'}
     post:

@@ -51,7 +51,22 @@ struct Rule {
   /// With those of its group; templates, unless it records. An empty value removes that label of the series.
   Labels labels;
   Labels annotations;  // templates
+
+  std::vector<std::string> expressions() const {
+    std::vector<std::string> all = {expr};
+    if (!hold_expr.empty()) all.push_back(hold_expr);
+    if (min_count) all.push_back(min_count->expr);
+    return all;
+  }
 };
+
+/// What `global` of a prometheus.yml says about rules.
+struct RuleDefaults {
+  int64_t interval_ms = 0;  // 0: it has none
+  Labels external_labels{};
+};
+
+inline constexpr int64_t kIntervalMsMin = 100;
 
 struct RuleGroup {
   std::string name;

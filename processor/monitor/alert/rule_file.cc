@@ -16,7 +16,6 @@ namespace weir::processor::alert {
 namespace {
 
 constexpr size_t kRulesMax = 10'000, kTemplateTokensMax = 500'000, kCopiedBytesMax = 16 << 20;
-constexpr int64_t kIntervalMsMin = 100;
 
 /// The comparison with a number at the end of an expression, such as `> 0.05`.
 struct LastComparison {

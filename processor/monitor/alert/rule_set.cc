@@ -103,6 +103,7 @@ void RuleSet::replay_file(const std::string& file, const std::optional<std::stri
     for (const auto& rule : g.rules) {
       if (!rule->state.alerts().empty()) orphans_[rule->id] = rule->state.alerts();
       rules_.erase(rule->id);
+      names_.erase({rule->state.rule().name, rule->id});
     }
     return true;
   });
@@ -165,14 +166,15 @@ Status RuleSet::read_file(const std::string& file, const std::string& text) {
 void RuleSet::load(const std::string& file, std::vector<RuleGroup> groups) {
   std::vector<ActiveGroup> loaded;
   for (RuleGroup& group : groups) {
-    if (group.interval_ms <= 0) group.interval_ms = options_.interval_ms;
     ActiveGroup& active = loaded.emplace_back(ActiveGroup{file, std::move(group)});
+    active.own_interval = active.interval_ms() > 0;
+    if (!active.own_interval) active.group.interval_ms = options_.default_interval_ms();
     std::map<std::string, int> seen;
     for (Rule& rule : std::exchange(active.group.rules, {})) {
       const std::string id = id_of_rule(file, active.group.name, rule.name, seen[rule.name]++);
       ActiveRule& added = *active.rules.emplace_back(
           std::make_unique<ActiveRule>(ActiveRule{id, RuleState(std::move(rule), active.group.alerts_max)}));
-      added.warning = retention_warning(added.state.rule(), active.group.query_offset_ms);
+      added.warning = warning_for(added.state.rule(), active.group.query_offset_ms);
       added.owner = ++owners_;
       if (file_owners_.contains(file)) added.acts_for = file_owners_.at(file);
     }
@@ -185,6 +187,7 @@ void RuleSet::load(const std::string& file, std::vector<RuleGroup> groups) {
       if (const auto time = evaluated_.find(rule->id); time != evaluated_.end())
         rule->state.restore_time(std::atoll(time->second.c_str()));
       rules_[rule->id] = {file, rule.get()};
+      names_.emplace(rule->state.rule().name, rule->id);
       refresh(file, *rule);
     }
   }
@@ -192,7 +195,22 @@ void RuleSet::load(const std::string& file, std::vector<RuleGroup> groups) {
                  std::make_move_iterator(loaded.begin()), std::make_move_iterator(loaded.end()));
 }
 
+void RuleSet::set_defaults(RuleDefaults defaults, int64_t now) {
+  options_.defaults = std::move(defaults);
+  const int64_t interval_ms = options_.default_interval_ms();
+  for (ActiveGroup& g : groups_) {
+    if (g.own_interval || std::exchange(g.group.interval_ms, interval_ms) == interval_ms) continue;
+    if (g.time_ms > now) g.time_ms = (now / interval_ms + 1) * interval_ms;
+  }
+}
+
 // Health.
+
+std::string RuleSet::warning_for(const Rule& rule, int64_t offset_ms) const {
+  for (const std::string& expr : rule.expressions())
+    if (std::string why = options_.differences ? options_.differences(expr) : ""; !why.empty()) return why;
+  return retention_warning(rule, offset_ms);
+}
 
 std::string RuleSet::retention_warning(const Rule& rule, int64_t offset_ms) const {
   if (!options_.reach) return {};
@@ -262,13 +280,12 @@ std::vector<std::string> RuleSet::warnings(const std::string& file) const {
 
 bool RuleSet::fires(const Labels& labels) const {
   const uint64_t id = fingerprint(labels);
-  const std::string_view name = label_value(labels, kAlertName);
-  return std::ranges::any_of(rules_, [&](const auto& entry) {
-    const RuleState& state = entry.second.rule->state;
-    if (state.rule().name != name) return false;
-    const auto alert = state.alerts().find(id);
-    return alert != state.alerts().end() && alert->second.phase == RuleAlert::Phase::firing;
-  });
+  const std::string name(label_value(labels, kAlertName));
+  for (auto named = names_.lower_bound({name, ""}); named != names_.end() && named->first == name; ++named) {
+    const RuleAlerts& alerts = rules_.at(named->second).rule->state.alerts();
+    if (const auto a = alerts.find(id); a != alerts.end() && a->second.phase == RuleAlert::Phase::firing) return true;
+  }
+  return false;
 }
 
 // Changes.

@@ -23,6 +23,9 @@ struct RuleOptions {
     int64_t oldest_ms = 0, newest_ms = 0;
   };
   Reach (*reach)(const std::string& expr) = nullptr;
+  /// Why an expression can never find what it would in Prometheus.
+  CheckExpression differences = nullptr;
+  RuleDefaults defaults{};  // its interval comes before `interval_ms`
   /// Why the node has no room for a recorded series; empty if it has.
   std::function<std::string_view(const Labels&, Sample)> refuses{};
   std::string recorded_topic{};  // to which recording rules write
@@ -34,6 +37,7 @@ struct RuleOptions {
   /// record `mark` has to be written with the reason. Null: `work` is simply called.
   std::function<Status(const std::string& subject, const std::string& mark, const std::function<void()>& work)> guard{};
 
+  int64_t default_interval_ms() const { return defaults.interval_ms > 0 ? defaults.interval_ms : interval_ms; }
   Status run(const std::string& subject, const std::string& mark, const std::function<Status()>& work) const;
 };
 
@@ -44,7 +48,7 @@ struct ActiveRule {
   bool evaluated = false;                    // its health is known
   int64_t evaluated_ms = 0;                  // known only to the leader
   std::string error{};                       // of its last evaluation. Its alerts stay as they were.
-  std::string warning{};                     // it is evaluated, but needs more history than is kept
+  std::string warning{};                     // it is evaluated, but cannot work as it is written
   bool has_health = false;                   // there is such a record
   bool off = false;                          // it has crashed a node
   std::optional<auth::Identity> acts_for{};  // the owner of its file
@@ -61,6 +65,7 @@ struct ActiveGroup {
   std::string file;
   RuleGroup group;  // its rules are in `rules`
   std::vector<std::unique_ptr<ActiveRule>> rules{};
+  bool own_interval = false;
   int64_t interval_ms() const { return group.interval_ms; }
   std::vector<SeriesPattern> series_of(const Rule& rule) const;
 
@@ -95,6 +100,7 @@ class RuleSet {
   /// Parses the files that have changed. This is not part of replay(), because the record which says that a file
   /// crashes the parser comes after the file. A text that cannot be read leaves the one before it in force.
   void read_files();
+  void set_defaults(RuleDefaults defaults, int64_t now);
 
   struct Change {
     std::vector<AlertRecord> records;
@@ -117,7 +123,7 @@ class RuleSet {
   /// What keeps rules from working, in sentences for people. `error_of` stands in for a rule's `error`.
   using ErrorOf = std::function<std::string(const ActiveRule&)>;
   std::vector<std::string> problems(const ErrorOf& error_of = &ActiveRule::error) const;
-  /// Only those that concern the retention, of one file.
+  /// Only the `warning` of each rule of one file.
   std::vector<std::string> warnings(const std::string& file) const;
   /// The value of `failed/NAME`, or null.
   const std::string* failure(const std::string& name) const;
@@ -137,6 +143,7 @@ class RuleSet {
   Status read_file(const std::string& file, const std::string& text);
   void load(const std::string& file, std::vector<RuleGroup> groups);
   std::string retention_warning(const Rule& rule, int64_t offset_ms) const;
+  std::string warning_for(const Rule& rule, int64_t offset_ms) const;
   void refresh(const std::string& file, ActiveRule& rule) const;
   void refresh(const std::string& id);
   void find_successors(const std::string& file, std::vector<Former>& former);
@@ -154,8 +161,9 @@ class RuleSet {
     std::string file;
     ActiveRule* rule;
   };
-  std::map<std::string, Place> rules_;         // by id
-  std::map<std::string, RuleAlerts> orphans_;  // by the id of a rule that is not in force, or not yet
+  std::map<std::string, Place> rules_;                   // by id
+  std::set<std::pair<std::string, std::string>> names_;  // with the ids
+  std::map<std::string, RuleAlerts> orphans_;            // by the id of a rule that is not in force, or not yet
   std::map<std::string, std::string> healths_, evaluated_, sources_;  // records of all rules
   std::map<std::string, std::string> failed_;
   std::string paused_;

@@ -122,6 +122,7 @@ std::string files_json(const ApiCall& call, const AlertDesk& desk) {
   }
   const std::string config = may_describe(call, auth::kReceivers) ? hide_url_secrets(desk.config_text()) : "";
   w.end_array().field("notifications", config).field("notifications_version", version_of(config));
+  w.field("interval_ms", desk.rules().options().default_interval_ms());
   w.field("problems", with_rules ? shown_problems(desk, call.viewer) : std::vector<std::string>());
   return w.end_object().take();
 }
@@ -171,13 +172,15 @@ ApiReply apply(const ApiCall& call, const AlertDesk& desk, CheckExpression check
   }
   if (!is_record_name(call.name))
     return fail(400, "invalid_argument", "name the file with ?file=NAME: letters, digits, `-`, `_` and `.`");
-  const auto groups = parse_rules(*text, check);
+  auto groups = parse_rules(*text, check);
   if (!groups) return fail(groups.error());
   service::Access access;
   for (const RuleGroup& group : *groups)
     if (std::ranges::any_of(group.rules, &Rule::records)) access.writes = {desk.rules().options().recorded_topic};
   if (const Status allowed = access.require(call.rights); !allowed) return fail(allowed.error());
-  return write_file(call, desk, {.apply = call.name, .text = *text});
+  ApiReply reply = write_file(call, desk, {.apply = call.name, .text = *text});
+  if (reply.status == 200) reply.rules = std::move(*groups);
+  return reply;
 }
 
 ApiReply add_silence(const ApiCall& call, const AlertDesk& desk, int64_t now) {
@@ -227,7 +230,10 @@ ApiReply answer(const ApiCall& call, const AlertDesk& desk, CheckExpression chec
   }
   if (const auto fingerprint = rest_of(route, "POST /v1/alerts/acknowledge/"))
     return acknowledge(call, *fingerprint, desk, now);
-  if (route == "GET /api/v1/rules") return {200, prometheus_rules(desk, call.viewer)};
+  if (route == "GET /api/v1/rules") {
+    Result<std::string> json = prometheus_rules(desk, call.viewer, call.query);
+    return json ? ApiReply{200, std::move(*json)} : fail(json.error());
+  }
   if (route == "GET /api/v1/alerts") return {200, prometheus_alerts(desk, call.viewer)};
   if (auto reply = answer_as_alertmanager(call, desk.notifier(), now)) return std::move(*reply);
   return fail(404, "not_found", "there is nothing at " + call.path);

@@ -22,6 +22,8 @@ struct ApiReply {
   std::string json;
   /// A change, which has to be carried out before the reply is sent.
   std::optional<AlertRequest> request{};
+  std::vector<RuleGroup> rules{};     // of a file that is applied or checked
+  std::vector<std::string> advice{};  // on those rules
 };
 
 /// Whether the caller has the permission for rules or for receivers that the call needs.

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text/url_text.h"
 #include "base/util/diag.h"
 #include "processor/monitor/alert/json_fields.h"
 #include "processor/monitor/alert/sources.h"
@@ -31,6 +32,21 @@ Alert report_of(const RuleAlert& a) {
   out.starts_ms = a.fired_ms;
   if (a.phase == RuleAlert::Phase::resolved) out.ends_ms = a.resolved_ms;
   return out;
+}
+
+/// The page that shows a rule's expression. Every alert has a copy, so a long expression is left out.
+std::string generator_url(std::string base, const Rule& rule) {
+  constexpr size_t kExprBytesMax = 1000;
+  while (base.ends_with('/')) base.pop_back();
+  if (base.empty()) return base;
+  return base + (rule.expr.size() > kExprBytesMax ? "/alerts" : "/query?expr=" + url_encoded(rule.expr));
+}
+
+/// They do not count for the fingerprint, so an alert still ends after they have changed.
+void add_external_labels(Alert& report, const Labels& external) {
+  if (!external.empty()) report.id = report.identity();
+  for (const Label& l : external)
+    if (label_value(report.labels, l.name).empty()) set_label(report.labels, l.name, l.value);
 }
 
 /// Those of a rule's series ALERTS; empty without an authorizer.
@@ -130,6 +146,8 @@ std::vector<std::string> AlertDesk::problems(const RuleSet::ErrorOf& error_of) c
   std::vector<std::string> out = rules_.problems(error_of);
   if (!config_problem_.empty())
     out.push_back("The stored configuration of notifications is not in force; apply it again: " + config_problem_);
+  for (const auto& [name, drop] : notifier_.recent_drops())
+    out.push_back(fmt::format("Alerts named `{}` are dropped, so nobody is notified of them: {}", name, drop.why));
   for (const auto& [receiver, why] : notifier_.disabled())
     out.push_back(fmt::format("The receiver `{}` is off until the configuration is applied again: {}", receiver, why));
   return out;
@@ -280,6 +298,7 @@ AlertDesk::Decision AlertDesk::evaluate(int64_t time_ms, Expressions& expression
   }
   // Rules whose alerts have the same labels share them, and the last one ends them.
   std::erase_if(reports, [this](const Alert& a) { return a.ends_ms != 0 && rules_.fires(a.labels); });
+  for (Alert& report : reports) add_external_labels(report, rules_.options().defaults.external_labels);
   if (!reports.empty()) append(out, notifier_.receive(std::move(reports), evaluated_ms));
   return out;
 }
@@ -330,6 +349,7 @@ Status AlertDesk::find_alerts(const ActiveGroup& group, ActiveRule& rule, Expres
   Circumstances circumstances{group.interval_ms(), schedule_.resumed_ms(), !rule.error.empty()};
   circumstances.sources = [&] { return expressions.sources(); };
   circumstances.templates.external_url = rules_.options().external_url;
+  circumstances.templates.external_labels = rules_.options().defaults.external_labels;
   circumstances.templates.query = [&](const std::string& expr) -> Result<std::vector<TemplateSample>> {
     TRY_ASSIGN(std::vector<Series> found, expressions.evaluate(expr, {sample_ms, sample_ms, 1}));
     std::vector<TemplateSample> samples;
@@ -359,6 +379,8 @@ Status AlertDesk::find_alerts(const ActiveGroup& group, ActiveRule& rule, Expres
   for (const auto& [id, a] : alerts) {
     if (a.fired_ms == 0 || (!all && !changed.contains(id))) continue;
     Alert& report = reports.emplace_back(report_of(a));
+    report.generator_url = generator_url(rules_.options().external_url, rule.state.rule());
+    if (rule.acts_for) report.sender = rule.acts_for->principal;
     if (blind && blind->contains(id)) set_label(report.annotations, "reason", "its series has no more samples");
   }
   return {};

@@ -61,6 +61,7 @@ class AlertDesk {
   Status replay(const AlertRecord& record);
   /// Parses the rule files and the configuration that were replayed since the last call.
   void read_files();
+  void set_defaults(RuleDefaults defaults, int64_t now) { rules_.set_defaults(std::move(defaults), now); }
   /// Call it once after replaying the log, before any other decision.
   Decision take_over(int64_t now);
   /// Errors: those of check_version() for the file or the configuration that the request replaces.

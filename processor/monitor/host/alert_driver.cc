@@ -12,6 +12,7 @@
 #include "processor/monitor/alert/sources.h"
 #include "processor/monitor/host/alert_findings.h"
 #include "processor/monitor/host/owned_expressions.h"
+#include "processor/monitor/host/rule_advice.h"
 
 namespace weir::processor::monitor {
 
@@ -26,6 +27,8 @@ constexpr int64_t kFiguresMs = 1000;
 constexpr int64_t kUsualScrapeMs = 60'000;
 /// How long a request may take.
 constexpr Duration kPatience = std::chrono::seconds(30);
+/// How long a new rule file may be compared with the series.
+constexpr Duration kAdviceTime = std::chrono::seconds(3);
 /// While series are missing: how often to look, and how often to record why.
 constexpr int64_t kMissingPollMs = 100;
 constexpr Duration kExplainEvery = std::chrono::seconds(5);
@@ -40,6 +43,11 @@ bool is_forgotten(const std::string& key) {
 std::vector<AlertRecord> refusal_records(const std::string& request_key, const ApiReply& reply) {
   const std::string key = std::string(kRefusedKind) + request_key.substr(kRequestKind.size());
   return {{key, fmt::format("{} {}", reply.status, reply.json)}, {key, std::nullopt}, {request_key, std::nullopt}};
+}
+
+void set_warnings(ApiReply& reply, const std::vector<std::string>& warnings) {
+  if (!warnings.empty())
+    reply.json = JsonWriter().begin_object().field("ok", true).field("warnings", warnings).end_object().take();
 }
 
 ApiReply crash_reply(const std::string& why) {
@@ -92,6 +100,7 @@ AlertDriver::AlertDriver(AlertHost& host)
 
 RuleOptions AlertDriver::rule_options() {
   RuleOptions out{node_.config.weir_alert_interval_ms, monitor_.retention_ms(), PromqlExpressions::reach};
+  out.differences = lasting_differences;
   out.logs = true;
   out.recorded_topic = host_.writer_.topic();
   out.refuses = [this](const Labels& labels, Sample sample) {
@@ -114,6 +123,12 @@ RuleOptions AlertDriver::rule_options() {
 void AlertDriver::set_external_url(const std::string& url) {
   options_.external_url = url;
   reset();
+}
+
+void AlertDriver::set_defaults(const RuleDefaults& defaults) {
+  options_.defaults = defaults;
+  desk_.set_defaults(defaults, runtime_.wall_now());
+  schedule();
 }
 
 void AlertDriver::reset() {
@@ -235,12 +250,45 @@ void AlertDriver::call(ApiCall call, const Done& done) {
   const Status answered = guard("alert call", nullptr, done,
                                 [&] { reply = answer(call, desk_, PromqlExpressions::check, runtime_.wall_now()); });
   if (!answered) return done(refusal(answered.error()));
-  if (reply.request && node_.authority.enforces())
-    for (Alert& reported : reply.request->alerts) reported.sources = kNoSource;
-  reply.request ? submit(std::move(reply), done) : done(std::move(reply));
+  if (reply.request) {
+    for (Alert& reported : reply.request->alerts) {
+      if (node_.authority.enforces()) reported.sources = kNoSource;
+      reported.sender = "API " + call.rights.who().principal;
+    }
+  }
+  reply.rules.empty() ? submit(std::move(reply), done) : advise(call.rights, std::move(reply), done);
+}
+
+void AlertDriver::advise(const auth::Rights& rights, ApiReply reply, const Done& done) {
+  const auto shared = std::make_shared<ApiReply>(std::move(reply));
+  // A file that is applied learns of its lasting differences from the health of its rules.
+  const auto compare = [shared, now = runtime_.wall_now()](const SeriesSource* source) {
+    shared->advice = rule_advice(shared->rules, source, now, !shared->request);
+  };
+  const auto proceed = [weak = weak_from_this(), shared, compare, done](bool compared) {
+    const auto self = weak.lock();
+    if (!self) return;
+    const Status advised = compared ? Status() : self->guard("alert call", nullptr, done, [&] { compare(nullptr); });
+    if (!advised) return done(refusal(advised.error()));
+    set_warnings(*shared, shared->advice);
+    self->submit(std::move(*shared), done);
+  };
+  if (!monitor_.caught_up()) return proceed(false);
+  monitor_.query(
+      rights,
+      [compare](const SeriesSource& source, const promql::QueryLimits& limits) -> Result<std::string> {
+        compare(&source);
+        if (limits.proceed) TRY(limits.proceed(0));
+        return std::string();
+      },
+      [&runtime = runtime_, proceed](const Result<std::string>& result) {
+        runtime.post([proceed, compared = result.ok()] { proceed(compared); });
+      },
+      kAdviceTime);
 }
 
 void AlertDriver::submit(ApiReply reply, const Done& done) {
+  if (!reply.request) return done(std::move(reply));
   const std::string key = std::string(kRequestKind) + fingerprint_text(runtime_.random().next());
   AlertRequest request = *reply.request;
   std::set<std::string> former = rule_names(desk_, reply.request->apply);
@@ -285,7 +333,10 @@ void AlertDriver::carry_out(const std::string& key, const std::string& json) {
   }
   if (raises && node_.safe_mode) return refuse(key, {503, error_json("unavailable", options_.safe_mode)});
   if (!decision) return refuse(key, refusal(decision.error()));
-  decision->records.push_back({key, std::nullopt});
+  if (decision->dropped)  // the other alerts of the request count, as in Alertmanager
+    append(*decision, {refusal_records(key, refusal(*decision->dropped)), {}});
+  else
+    decision->records.push_back({key, std::nullopt});
   // A rule that crashed this node before the response left would be applied again by a caller that retries.
   if (!file.empty()) desk_.hold(held_[key] = file, true);
   decide([&] { return std::move(*decision); });
@@ -320,8 +371,8 @@ void AlertDriver::respond(const std::string& key) {
              .may(auth::Operation::read, auth::ResourceType::topic, options_.recorded_topic))
       warnings.push_back(fmt::format("These rules see no pushed or scraped series, because you lack Read on Topic {}.",
                                      options_.recorded_topic));
-    if (!warnings.empty())
-      reply.json = JsonWriter().begin_object().field("ok", true).field("warnings", warnings).end_object().take();
+    warnings.insert(warnings.end(), reply.advice.begin(), reply.advice.end());
+    set_warnings(reply, warnings);
   }
   waiting.mapped().done(std::move(reply));
 }

@@ -25,6 +25,7 @@ class AlertDriver : public std::enable_shared_from_this<AlertDriver> {
   explicit AlertDriver(AlertHost& host);
 
   void set_external_url(const std::string& url);
+  void set_defaults(const processor::alert::RuleDefaults& defaults);
   /// Forgets everything that was replayed.
   void reset();
   /// Before the host is destroyed.
@@ -55,6 +56,8 @@ class AlertDriver : public std::enable_shared_from_this<AlertDriver> {
 
   processor::alert::AlertViewer viewer_for(const auth::Rights& rights) const;
   void replay(const processor::alert::AlertRecord& record);
+  /// Compares the rules of a reply with the series that the caller may see, and then submits it.
+  void advise(const auth::Rights& rights, processor::alert::ApiReply reply, const Done& done);
   void submit(processor::alert::ApiReply reply, const Done& done);
   void carry_out(const std::string& key, const std::string& json);
   void refuse(const std::string& key, const processor::alert::ApiReply& reply);

@@ -40,6 +40,7 @@ std::vector<service::Finding> alert_findings(const AlertDesk& desk, int64_t now,
   for (const ActiveGroup& group : desk.groups())
     for (const auto& rule : group.rules)
       if (!rule->error.empty()) out.push_back({"rule_broken", rule->state.rule().name, shown(rule->error)});
+  for (const auto& [name, drop] : desk.notifier().recent_drops()) out.push_back({"alert_dropped", name, drop.why});
   if (!desk.config_problem().empty()) out.push_back({"notify_config_refused", "notifications", desk.config_problem()});
   for (const auto& [receiver, why] : desk.notifier().disabled()) out.push_back({"receiver_disabled", receiver, why});
   for (const auto& [receiver, why] : desk.notifier().failing())

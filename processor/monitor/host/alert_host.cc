@@ -55,6 +55,10 @@ void AlertHost::set_external_url(std::string url) {
   run([url = std::move(url)](AlertDriver& d) { d.set_external_url(url); });
 }
 
+void AlertHost::set_defaults(RuleDefaults defaults) {
+  run([defaults = std::move(defaults)](AlertDriver& d) { d.set_defaults(defaults); });
+}
+
 void AlertHost::start() {
   started_ = true;
   log_->start();

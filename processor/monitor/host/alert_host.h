@@ -32,6 +32,7 @@ class AlertHost final : public service::Service, private service::StateLog::Foll
 
   /// What templates get as `$externalURL`. Before start().
   void set_external_url(std::string url);
+  void set_defaults(processor::alert::RuleDefaults defaults);
   void add_routes(service::RouteTable& routes) override;
   void start() override;
   void stop(std::function<void()> done) override;

@@ -47,6 +47,15 @@ Result<std::vector<LabelMatcher>> filter_in(std::string_view query) {
 
 // Alerts.
 
+/// Numbers and flags count as their text. Without them, alerts that differ would become one.
+Labels posted_labels(JsonFields& in, const char* field) {
+  Labels out;
+  std::map<std::string, std::string> with_numbers;
+  in.field(field, out).field(field, with_numbers);
+  for (const auto& [name, value] : with_numbers) set_label(out, name, value);
+  return out;
+}
+
 Result<ApiReply> post_alerts(const std::string& body, int64_t resolve_timeout_ms, int64_t now) {
   simdjson::dom::parser parser;
   simdjson::dom::array list;
@@ -56,8 +65,8 @@ Result<ApiReply> post_alerts(const std::string& body, int64_t resolve_timeout_ms
     if (!e.is_object()) return bad_call("an alert has to be an object");
     Alert& a = request.alerts.emplace_back();
     JsonFields in(e.get_object().value_unsafe());
-    in.field("labels", a.labels);
-    in.field("annotations", a.annotations);
+    a.labels = posted_labels(in, "labels");
+    a.annotations = posted_labels(in, "annotations");
     in.field("generatorURL", a.generator_url);
     if (a.labels.empty()) return bad_call("an alert needs `labels`");
     TRY_ASSIGN(a.starts_ms, posted_time(in, "startsAt"));
@@ -131,10 +140,11 @@ Result<ApiReply> get_alerts(const ApiCall& call, const Notifier& notifier, int64
 
 Result<ApiReply> get_alert_groups(const ApiCall& call, const Notifier& notifier, int64_t now) {
   TRY_ASSIGN(const AlertSelection selection, select_alerts(call, notifier, now));
+  TRY_ASSIGN(const bool with_muted, is_included(call.query, "muted"));
   std::map<std::tuple<Labels, std::string, std::string>, std::set<const Notifier::Status*>> groups;
   for (const Notifier::Status& s : selection.alerts) {
     for (const Route* route : notifier.config().route.match(s.alert->labels))
-      if (selection.has_receiver(route->receiver))
+      if (selection.has_receiver(route->receiver) && (with_muted || !notifier.muted(*route, now)))
         groups[{route->group_labels(s.alert->labels), route->receiver, route->key}].insert(&s);
   }
   JsonWriter w;
@@ -193,7 +203,8 @@ Result<ApiReply> get_silences(std::string_view query, const Silences& silences, 
         return m.name == wanted.name && m.kind == wanted.kind && m.value == wanted.value;
       });
     };
-    if (std::ranges::all_of(filter, has)) found.push_back(&entry.second);
+    TRY_ASSIGN(const bool wanted, is_included(query, entry.second.silence.state(now)));
+    if (wanted && std::ranges::all_of(filter, has)) found.push_back(&entry.second);
   }
   // Active, pending, expired; within each, the one whose state changes or changed nearest to now comes first.
   std::ranges::stable_sort(found, {}, [now](const Silences::Compiled* c) {

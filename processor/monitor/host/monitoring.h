@@ -31,6 +31,7 @@ class Monitoring final : public service::Service {
 
   Monitor& monitor() { return monitor_; }
   MetricWriter& writer() { return writer_; }
+  Scraper& scraper() { return scraper_; }
 
  private:
   Monitoring(service::Node& node, std::unique_ptr<processor::JobThread> thread, Telemetry::Page page,

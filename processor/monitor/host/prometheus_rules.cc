@@ -1,9 +1,13 @@
 #include "processor/monitor/host/prometheus_rules.h"
 
 #include <algorithm>
+#include <cstdlib>
+#include <set>
 
+#include "base/text/ascii.h"
 #include "base/text/json_writer.h"
 #include "base/text/time_text.h"
+#include "base/text/url_text.h"
 #include "processor/monitor/alert/templates.h"
 
 namespace weir::processor::alert {
@@ -30,7 +34,7 @@ void write_last_evaluation(JsonWriter& w, int64_t time_ms) {
   if (time_ms != 0) w.field("lastEvaluation", rfc3339(time_ms));
 }
 
-void write_rule(JsonWriter& w, const AlertDesk::ActiveRule& active, const AlertViewer& viewer) {
+void write_rule(JsonWriter& w, const AlertDesk::ActiveRule& active, const AlertViewer& viewer, bool with_alerts) {
   const Rule& rule = active.state.rule();
   auto worst = RuleAlert::Phase::resolved;
   for (const auto& [id, a] : active.state.alerts())
@@ -47,7 +51,7 @@ void write_rule(JsonWriter& w, const AlertDesk::ActiveRule& active, const AlertV
   }
   w.field("duration", in_seconds(rule.for_ms)).field("keepFiringFor", in_seconds(rule.keep_firing_for_ms));
   w.key("annotations").raw(labels_json(rule.annotations)).key("alerts").begin_array();
-  write_rule_alerts(w, active.state, viewer);
+  if (with_alerts) write_rule_alerts(w, active.state, viewer);
   w.end_array().field("type", "alerting");
   if (!rule.compared_expr.empty()) {  // our own fields, for charts
     w.field("id", active.id).field("compares", rule.compared_expr);
@@ -62,20 +66,72 @@ JsonWriter begin_success(const char* list) {
   return w;
 }
 
+/// The parameters of /api/v1/rules.
+struct RuleSelection {
+  std::set<std::string> names, groups, files;
+  std::vector<Matchers> labels;  // one of them has to match
+  std::string type, first_group;
+  int64_t groups_max = INT64_MAX;
+  bool with_alerts = true;
+
+  Status add(const std::string& name, const std::string& value) {
+    const auto expected = [&](const char* what) {
+      return Error(ErrorCode::invalid_argument, "rules", "`" + name + "` has to be " + what);
+    };
+    const std::string word = ascii_lower(value);
+    if (name == "rule_name[]") names.insert(value);
+    if (name == "rule_group[]") groups.insert(value);
+    if (name == "file[]") files.insert(value);
+    if (value.empty()) return {};
+    if (name == "group_next_token") first_group = value;
+    if (name == "group_limit" && (groups_max = std::strtoll(value.c_str(), nullptr, 10)) <= 0)
+      return expected("above 0");
+    if (name == "type" && (type = word) != "alert" && type != "record") return expected("alert or record");
+    if (name == "exclude_alerts") {
+      with_alerts = word == "false" || word == "0";
+      if (!with_alerts && word != "true" && word != "1") return expected("true or false");
+    }
+    if (name == "match[]") {
+      TRY_ASSIGN(std::vector<LabelMatcher> list, Matchers::parse(value));
+      TRY_ASSIGN(labels.emplace_back(), Matchers::compile(std::move(list)));
+    }
+    return {};
+  }
+  bool has(const Rule& rule) const {
+    return (type.empty() || rule.records == (type == "record")) && (names.empty() || names.contains(rule.name)) &&
+           (labels.empty() || std::ranges::any_of(labels, [&](const Matchers& m) { return m.match(rule.labels); }));
+  }
+  bool has(const ActiveGroup& g) const {
+    if ((!groups.empty() && !groups.contains(g.group.name)) || (!files.empty() && !files.contains(g.file)))
+      return false;
+    return (type.empty() && names.empty() && labels.empty()) ||
+           std::ranges::any_of(g.rules, [this](const auto& rule) { return has(rule->state.rule()); });
+  }
+};
+
 }  // namespace
 
-std::string prometheus_rules(const AlertDesk& desk, const AlertViewer& viewer) {
+Result<std::string> prometheus_rules(const AlertDesk& desk, const AlertViewer& viewer, std::string_view query) {
+  RuleSelection wanted;
+  for (const auto& [name, value] : query_parameters(query)) TRY(wanted.add(name, value));
   JsonWriter w = begin_success("groups");
   for (const AlertDesk::ActiveGroup& g : desk.groups()) {
+    const std::string token = fingerprint_text(fingerprint({{g.file, g.group.name}}));
+    if (token == wanted.first_group) wanted.first_group.clear();
+    if (!wanted.first_group.empty() || !wanted.has(g)) continue;
+    if (wanted.groups_max-- == 0) return w.end_array().field("groupNextToken", token).end_object().end_object().take();
     int64_t last = 0;
     for (const auto& rule : g.rules) last = std::max(last, rule->evaluated_ms);
     w.begin_object().field("name", g.group.name).field("file", g.file);
     w.field("interval", in_seconds(g.interval_ms())).field("limit", g.group.alerts_max);
     write_last_evaluation(w, last);
     w.key("rules").begin_array();
-    for (const auto& rule : g.rules) write_rule(w, *rule, viewer);
+    for (const auto& rule : g.rules)
+      if (wanted.has(rule->state.rule())) write_rule(w, *rule, viewer, wanted.with_alerts);
     w.end_array().end_object();
   }
+  if (!wanted.first_group.empty())
+    return Error(ErrorCode::invalid_argument, "rules", "the group of `group_next_token` is gone; begin without it");
   return w.end_array().end_object().end_object().take();
 }
 

@@ -7,8 +7,8 @@
 /// Rules and their alerts in the form of Prometheus' API.
 namespace weir::processor::alert {
 
-/// GET /api/v1/rules
-std::string prometheus_rules(const AlertDesk& desk, const AlertViewer& viewer);
+/// GET /api/v1/rules, with the parameters in `query`. Errors: invalid_argument.
+Result<std::string> prometheus_rules(const AlertDesk& desk, const AlertViewer& viewer, std::string_view query);
 /// GET /api/v1/alerts
 std::string prometheus_alerts(const AlertDesk& desk, const AlertViewer& viewer);
 

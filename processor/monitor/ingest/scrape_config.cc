@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "base/text/duration.h"
+#include "processor/monitor/alert/yaml_documents.h"
 
 namespace weir::processor {
 namespace {
@@ -80,10 +81,26 @@ class ScrapeConfigReader {
   void read_global(const YAML::Node& node) {
     alert::YamlFields fields(node, "`global`", mistake_);
     read_defaults(fields, out_.global);
-    ignore(fields, {"evaluation_interval"}, "set weir.alert.interval.ms, or `interval` in a group of rules");
-    ignore(fields, {"external_labels"}, "put the labels on the targets or on the alerting rules");
-    ignore(fields, {"rule_query_offset", "query_log_file"}, "Weir has no such setting");
+    if (fields.has("evaluation_interval") + fields.has("external_labels") > 0) read_rule_defaults(node);
+    ignore(fields, {"rule_query_offset"}, "set `query_offset` in each group of rules");
+    ignore(fields, {"query_log_file"}, "Weir has no such setting");
     fields.done();
+  }
+
+  /// A mistake is only a warning, because nodes up to 0.2.0 start with any value in these fields.
+  void read_rule_defaults(const YAML::Node& global) {
+    alert::Mistake mistake;
+    alert::YamlFields fields(global, "`global`", mistake);
+    out_.rules = {fields.duration_ms("evaluation_interval", 0), fields.labels("external_labels")};
+    if (out_.rules.interval_ms > 0 && out_.rules.interval_ms < alert::kIntervalMsMin) {
+      fields.mistake("evaluation_interval",
+                     fmt::format("`evaluation_interval` is at least {}ms", alert::kIntervalMsMin));
+      out_.rules.interval_ms = 0;
+    }
+    if (std::erase_if(out_.rules.external_labels,
+                      [](const Label& l) { return l.value.find("${") != std::string::npos; }) > 0)
+      fields.mistake("external_labels", "variables are not expanded in an external label");
+    if (mistake.found()) out_.warnings.push_back(fmt::format("{}:{}; it has no effect", path_, mistake.text()));
   }
 
   void read_defaults(alert::YamlFields& fields, ScrapeDefaults& out) {
@@ -245,7 +262,7 @@ Result<std::vector<TargetGroup>> read_target_groups(const std::string& path, std
     else if (json || !root.IsNull())  // an empty JSON file is one that is being written
       mistake.add(root, R"(the file has to be a list such as [{"targets": ["HOST:PORT"], "labels": {}}])");
   } catch (const YAML::Exception& e) {
-    return file_error(path, fmt::format("{}:{}: {}", e.mark.line + 1, e.mark.column + 1, e.msg));
+    return file_error(path, alert::syntax_error(*text, e));
   }
   if (mistake.found()) return file_error(path, mistake.text());
   return groups;

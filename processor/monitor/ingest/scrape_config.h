@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "processor/monitor/alert/http_fields.h"
+#include "processor/monitor/alert/rule.h"
 #include "processor/monitor/ingest/exposition_reader.h"
 #include "processor/monitor/ingest/relabel.h"
 
@@ -44,6 +45,7 @@ struct ScrapeJob : ScrapeDefaults {
 
 struct ScrapeConfig {
   ScrapeDefaults global;
+  alert::RuleDefaults rules;
   std::vector<std::shared_ptr<const ScrapeJob>> jobs;
   std::vector<std::string> job_files;  // patterns of `scrape_config_files`
   std::vector<std::string> warnings;   // about what has no effect

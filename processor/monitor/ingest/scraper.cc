@@ -235,6 +235,7 @@ void Scraper::set_targets(TargetList list) {
   for (const std::string& warning : list.warnings)
     if (std::ranges::find(list_.warnings, warning) == list_.warnings.end()) WEIR_WARN("{}", warning);
   list_ = std::move(list);
+  if (tell_rules_) tell_rules_(list_.rules);
   list_.targets.insert(list_.targets.begin(), options_.targets.begin(), options_.targets.end());
   auto gone = std::exchange(loops_, {});
   for (const ScrapeTarget& target : list_.targets) {

@@ -44,6 +44,8 @@ class Scraper {
   BrokerId node_of(const ScrapeTarget& target) const;
   TargetHealth health(const ScrapeTarget& target) const;
   PausedTargets& paused() { return paused_; }
+  /// Called whenever the files have been read. Before start().
+  void on_rule_defaults(std::function<void(const alert::RuleDefaults&)> tell) { tell_rules_ = std::move(tell); }
 
  private:
   class Loop;
@@ -56,6 +58,7 @@ class Scraper {
   const Options options_;
   PausedTargets paused_;
   TargetList list_;
+  std::function<void(const alert::RuleDefaults&)> tell_rules_;
   std::map<std::string, std::shared_ptr<Loop>> loops_;  // by ScrapeTarget::id()
   io::Timer files_timer_{[this] { look_at_files(); }};
   const std::shared_ptr<std::atomic<bool>> alive_ = std::make_shared<std::atomic<bool>>(true);

@@ -115,6 +115,7 @@ std::optional<TargetList> TargetFiles::changed() {
 
 TargetList TargetFiles::list() {
   TargetList out{{}, config_.warnings};
+  out.rules = config_.rules;
   std::map<std::string, std::vector<TargetGroup>> groups;
   for (const auto& job : config_.jobs) {
     JobTargets targets(job, out);

@@ -13,6 +13,7 @@ struct TargetList {
   std::vector<ScrapeTarget> targets;  // also dropped ones
   std::vector<std::string> warnings;
   std::vector<std::string> refusals{};  // the warnings about files that cannot be read
+  alert::RuleDefaults rules{};
 };
 
 /// A prometheus.yml and the files that it names. A file that has become unreadable keeps its last meaning, with a

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "processor/monitor/host/alert_api.h"
+#include "processor/monitor/host/alert_findings.h"
 
 namespace weir::processor::alert {
 namespace {
@@ -153,6 +154,52 @@ TEST_F(AlertDeskTest, TheDashboardHasTheLatestAlerts) {
   EXPECT_TRUE(says(latest, R"("metric":"New","severity":"critical","message":"It is on fire","timestamp":2000,)"
                            R"("resolved":false})"));
   EXPECT_LT(latest.find("New"), latest.find("Old"));
+}
+
+TEST_F(AlertDeskTest, GroupsWithoutAnIntervalFollowTheDefaults) {
+  desk_.set_defaults({60'000}, 0);
+  call("POST", "/v1/alerts/rules", "plain", "groups: [{name: h, rules: [{record: b, expr: a}]}]");
+  EXPECT_EQ(desk_.groups().at(1).time_ms, 60'000);
+  desk_.set_defaults({2000}, 100);
+  EXPECT_EQ(desk_.next_evaluation_ms(), 2000);
+  desk_.set_defaults({}, 100);
+  EXPECT_EQ(desk_.groups().at(0).interval_ms(), 5000);
+  EXPECT_EQ(desk_.groups().at(1).interval_ms(), 500);
+}
+
+TEST_F(AlertDeskTest, AnAlertEndsWithTheExternalLabelsOfItsStart) {
+  desk_.set_defaults({0, {{"host", "other"}, {"site", "north"}}}, 0);
+  value_.a = 7;
+  until(15);
+  desk_.set_defaults({}, now_);
+  value_.a = 1;
+  until(20);
+  const std::vector<Notifier::Status> all = desk_.notifier().status(now_);
+  ASSERT_EQ(all.size(), 1u);
+  EXPECT_EQ(labels_text(all[0].alert->labels), R"({alertname="High", host="x", site="north"})");
+  EXPECT_EQ(all[0].alert->identity(), all[0].fingerprint);
+  EXPECT_TRUE(all[0].alert->resolved(now_));
+}
+
+TEST_F(AlertDeskTest, TheListOfRulesTakesThePrometheusParameters) {
+  const auto list = [&](const std::string& query) {
+    return answer({"GET", "/api/v1/rules", "", "", query}, desk_, accept, 0).json;
+  };
+  for (const char* query : {"type=record", "rule_name[]=rate:5m", "match[]={source=\"rule\"}"})
+    EXPECT_TRUE(says(list(query), "rate:5m") && !says(list(query), "High")) << query;
+  for (const char* query : {"file[]=x", "rule_group[]=x", "rule_name[]=x"})
+    EXPECT_TRUE(says(list(query), R"("groups":[])")) << query;
+  for (const char* query : {"type=x", "group_limit=0", "group_next_token=x", "exclude_alerts=x"})
+    EXPECT_TRUE(says(list(query), "invalid_argument")) << query;
+  call("POST", "/v1/alerts/rules", "second", kRules);
+  const std::string first = list("group_limit=1");
+  const std::string next = list("group_limit=1&group_next_token=" + first.substr(first.rfind(':') + 2, 16));
+  EXPECT_TRUE(!says(first, "second") && says(next, "second") && !says(next, "groupNextToken")) << first << next;
+}
+
+TEST_F(AlertDeskTest, ADroppedAlertReachesTheDiagnosis) {
+  keep(desk_.notifier().receive({{.labels = {{kAlertName, "Big"}, {"trace", std::string(70'000, 'x')}}}}, 0));
+  EXPECT_EQ(alert_findings(desk_, 0, true).at(0).kind, "alert_dropped");
 }
 
 }  // namespace

@@ -287,6 +287,33 @@ TEST(AlertHost, SaysWhenARuleNeedsMoreThanTheRetention) {
   EXPECT_TRUE(c.shows("/api/v1/rules", "weir.series.retention.ms"));
 }
 
+TEST(AlertHost, SaysWhenARuleCanMatchOnlyInPrometheus) {
+  AlertCluster c(7, 1);
+  c.metric = "wait_bucket";
+  c.rates["cart"] = 1;
+  c.second(5s);
+  for (const char* name : {"moved&check=true", "moved"}) {
+    const ApiReply reply = c.call(
+        "POST", "/v1/alerts/rules", name,
+        R"(groups: [{name: g, rules: [{alert: A, expr: '{"a.b"}'}, {alert: B, expr: wait}]}])");
+    EXPECT_EQ(reply.status, 200);
+    for (const char* advice : {"`a_b`", "`wait_bucket`"})
+      EXPECT_NE(reply.json.find(advice), std::string::npos) << reply.json;
+  }
+  EXPECT_TRUE(c.shows("/api/v1/rules", "`a_b`"));
+}
+
+TEST(AlertHost, TellsTheSenderOfAnAlertThatItDrops) {
+  AlertCluster c(7, 3);
+  const std::string alerts = R"([{"labels":{"core":1}},{"labels":{"trace":")" + std::string(70'000, 'x') + "\"}}]";
+  for (int node = 0; node < 3; ++node) {
+    const ApiReply reply = c.call("POST", "/api/v2/alerts", "", alerts, node);
+    EXPECT_EQ(reply.status, 400);
+    EXPECT_NE(reply.json.find("1 of 2 alerts are dropped"), std::string::npos) << reply.json;
+  }
+  EXPECT_TRUE(c.shows("/api/v2/alerts", R"("core":"1")"));
+}
+
 TEST(AlertHost, AnExceptionFailsOnlyItsRuleAndOnlyWhileItOccurs) {
   AlertCluster c(8, 1);
   AlertCluster::break_subjects("rule Broken", false);

@@ -41,9 +41,8 @@ TEST(ScrapeConfig, ReadsJobsHoweverTheFileWasSaved) {
   EXPECT_EQ(config.jobs[0]->http.password_file, "/etc/p/secrets/ann");
   EXPECT_EQ(config.jobs[1]->samples_max, 7u);
   EXPECT_EQ(config.jobs[1]->body_bytes_max, 2048u);
-  EXPECT_THAT(config.warnings,
-              ::testing::ElementsAre(HasSubstr("prometheus.yml:1: `evaluation_interval` has no effect"),
-                                     HasSubstr("prometheus.yml:2: `rule_files` has no effect")));
+  EXPECT_EQ(config.rules.interval_ms, 60'000);
+  EXPECT_THAT(config.warnings, ::testing::ElementsAre(HasSubstr("prometheus.yml:2: `rule_files` has no effect")));
 
   const TargetGroup& group = config.jobs[1]->groups.at(0);
   const auto target = ScrapeTarget::of(config.jobs[1], group.addresses.at(0), group.labels);
@@ -102,6 +101,14 @@ TEST(ScrapeTarget, HasAJobAndAUrl) {
   EXPECT_EQ(parts("https://ann:secret@a/"), R"({instance="a:443", job="scrape"} https://a/metrics)");
   EXPECT_EQ(parts("http://a:b/"), "refused");
   EXPECT_EQ(parts("a:9100"), "refused");
+}
+
+TEST(ScrapeConfig, AMistakeInTheDefaultsOfRulesIsOnlyAWarning) {
+  ScrapeConfig config;
+  ASSERT_TRUE(
+      read_scrape_config("p.yml", "global: {evaluation_interval: soon, external_labels: {a: b}}", true, config));
+  EXPECT_EQ(config.rules.external_labels, (Labels{{"a", "b"}}));
+  EXPECT_THAT(config.warnings, ::testing::ElementsAre(HasSubstr("is not a duration")));
 }
 
 }  // namespace

@@ -129,6 +129,7 @@ export const problemsZh: Record<string, string> = {
   group_behind: '消费组 {group} 落后 {age_ms}：{records} 条记录待消费。',
   group_stopped: '消费组 {group} 没有成员，积压持续增加：{records} 条记录待消费，最早的已等待 {age_ms}。',
   alert_firing: '{name} 正在触发（{n} 个告警）。{why}',
+  alert_dropped: '名为 {name} 的告警被丢弃，无人收到通知：{why}',
   rule_broken: '规则 {name} 无法求值，其告警保持原状：{why}',
   rule_file_unreadable: '规则文件 {name} 无法读取：{why}',
   rules_paused: '规则已暂停求值：{why}',
