@@ -1,6 +1,6 @@
 """Receivers in their bad cases, and what users of Alertmanager bring along. All receivers are servers on loopback.
 
-receivers_test.py [-k refusals|http_config|certificates|slow_receiver|topic_from_variable|alertmanager_files|amtool]
+receivers_test.py [-k refusals|http_config|certificates|mail_logins|prometheus_files|slow_receiver|topic_from_variable|alertmanager_files|amtool]
 """
 
 import base64
@@ -20,6 +20,7 @@ from pathlib import Path
 from types import SimpleNamespace
 
 from aiosmtpd.controller import Controller
+from aiosmtpd.smtp import AuthResult
 from harness import WEIR, Cluster, free_base, get, main, run, wait_for
 
 logging.getLogger("mail.log").disabled = True  # it prints the handshakes that are meant to fail
@@ -158,13 +159,19 @@ def http_config():
                 assert e.code == 400 and "`url` has to have the form" in e.read().decode()
 
 
+def server_tls(folder):
+    """The files of a certificate for localhost and of its key, and a context with them."""
+    certificate, key = Path(folder, "cert.pem"), Path(folder, "key.pem")
+    run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=localhost", "-keyout", key, "-out", certificate])
+    tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=certificate)
+    tls.load_cert_chain(certificate, key)
+    return certificate, key, tls
+
+
 def certificates():
     """`tls_config` decides whom webhooks and mails trust, and a token reaches only a server that is trusted."""
     with tempfile.TemporaryDirectory() as folder:
-        certificate, key = Path(folder, "cert.pem"), Path(folder, "key.pem")
-        run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=localhost", "-keyout", key, "-out", certificate])
-        tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=certificate)
-        tls.load_cert_chain(certificate, key)
+        certificate, key, tls = server_tls(folder)
         tls.verify_mode = ssl.CERT_REQUIRED
         server, mailbox = Receiver(tls=tls), Mailbox(tls_context=tls, require_starttls=True)
         os.environ.update(WEIR_SECRETS_DIR=folder, WEIR_SECRET_TOKEN="token")
@@ -187,6 +194,58 @@ def certificates():
                 wait_until_it_says(cluster, "other_" + name, "^not delivered.*certificate")
     assert [(r.path, r.headers["Authorization"]) for r in server.requests] == [("/trusted", "Bearer token")], server.requests
     assert len(mailbox.mails) == 1, mailbox.mails
+
+
+def mail_logins():
+    """A password is used although the server also offers Kerberos, and a login that is put off is tried again soon."""
+
+    class WithKerberos(Mailbox):
+        async def auth_GSSAPI(self, *_):
+            return AuthResult(success=False, handled=False)
+
+    class WithCram(WithKerberos):
+        async def auth_CRAM__MD5(self, server, _):
+            return AuthResult(success=(await server.challenge_auth("<1@localhost>")).startswith(b"a@example.org "))
+
+    verdicts = [AuthResult(success=False, handled=False, message="454 4.7.0 Try again later"), AuthResult(success=True)]
+    with tempfile.TemporaryDirectory() as folder:
+        options = {"tls_context": server_tls(folder)[2], "auth_required": True}
+        servers = {
+            "busy": WithKerberos(authenticator=lambda *_: verdicts.pop(0), **options),
+            "cram": WithCram(auth_exclude_mechanism=["PLAIN", "LOGIN"], **options),
+            "kerberos": WithKerberos(auth_exclude_mechanism=["PLAIN", "LOGIN"], **options),
+        }
+        os.environ.update(WEIR_SECRETS_DIR=folder, WEIR_SECRET_MAIL="hunter2")
+        mail = dict.fromkeys(("to", "from", "auth_username"), "a@example.org")
+        mail.update(auth_password_env="WEIR_SECRET_MAIL", tls_config={"ca_file": "cert.pem", "server_name": "localhost"})
+        with Cluster(1) as cluster:
+            configure(cluster, {name: {"email_configs": [{**mail, "smarthost": s.address}]} for name, s in servers.items()})
+            fire(cluster, *servers)
+            for name in servers:
+                wait_until_it_says(cluster, name, "no login with a password" if name == "kerberos" else "^sent to")
+    assert not verdicts
+
+
+def prometheus_files():
+    """Rules follow `global` of a prometheus.yml, and a file that is too large for HTTP is told the limit."""
+    server = Receiver()
+    with tempfile.TemporaryDirectory() as folder:
+        config, files = Path(folder, "prometheus.yml"), [Path(folder, "a.yml"), Path(folder, "b.yml")]
+        config.write_text("global: {evaluation_interval: 1s, external_labels: {to: hook}}")
+        files[0].write_text("groups: [{name: a, rules: [{alert: A, expr: vector(1)}]}]")
+        files[1].write_text("groups: [{name: b, interval: 7s, rules: [{alert: B, expr: b}]}]")
+        with Cluster(1, settings={"weir.scrape.config.file": config}) as cluster:
+            configure(cluster, {"hook": {"webhook_configs": [{"url": server.url}]}})
+            run([WEIR, "alert", "apply", *files, "-b", cluster.bootstrap])
+            wait_until_it_says(cluster, "hook", "^sent to")
+            assert re.fullmatch(r"http://[^/]+/query\?expr=vector%281%29", call(cluster, "/api/v2/alerts")[0]["generatorURL"])
+            config.write_text("global: {evaluation_interval: 3s}")
+            wait_for("the new interval", 20, lambda: [g["interval"] for g in call(cluster, "/api/v1/rules")["data"]["groups"]] == [3, 7])
+            try:
+                refusal = call(cluster, "/v1/alerts/rules?file=large", "x" * 20_000_000)
+            except urllib.error.HTTPError as e:
+                refusal = e.code, json.load(e)["error"]["message"]
+            assert refusal == (413, "the request body is larger than 262144 bytes; split it"), refusal
 
 
 def slow_receiver():
@@ -289,4 +348,4 @@ def amtool():
 
 
 if __name__ == "__main__":
-    main([refusals, http_config, certificates, slow_receiver, topic_from_variable, alertmanager_files, amtool])
+    main([refusals, http_config, certificates, mail_logins, prometheus_files, slow_receiver, topic_from_variable, alertmanager_files, amtool])

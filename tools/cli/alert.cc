@@ -40,6 +40,7 @@ struct AlertArgs {
   ClusterOptions cluster;
   bool yes = false;
   std::string file, name, labels, matchers, id, comment, by, summary, duration = "2h", raised_for = "5m", over = "1d";
+  std::vector<std::string> files;
   std::vector<std::string> topics = {"metrics", processor::monitor::kMetricsTopic};
 };
 
@@ -163,7 +164,8 @@ bool configures_notifications(const std::string& saved) {
   return root && !has("groups") && (has("route") || has("receivers"));
 }
 
-Status apply(const AlertArgs& args) {
+/// `applied` has the files so far, by the names that they have got.
+Status apply_file(const AlertArgs& args, std::map<std::string, std::string>& applied) {
   TRY_ASSIGN(std::string text, file_text(args.file));
   const bool notifications = configures_notifications(text);
   if (notifications) {
@@ -177,12 +179,25 @@ Status apply(const AlertArgs& args) {
   if (!notifications && !is_record_name(name))
     return usage(
         fmt::format("rules cannot be named `{}`; choose a name of letters, digits, `-`, `_` and `.` with --as", name));
+  if (const auto [other, is_new] = applied.emplace(name, args.file); !is_new)
+    return usage(fmt::format("{} would replace {}, since both are named `{}`; apply it by itself, with --as", args.file,
+                             other->second, name));
   const Status done = change(
       args, {"POST", "/v1/alerts/rules", "file=" + url_encoded(name), text, "application/yaml"},
       notifications ? "The notifications are configured." : fmt::format("The rules `{}` are in force.", name));
   if (!done && done.code() == ErrorCode::invalid_argument)
     return failed(fmt::format("{}:{}", args.file, done.error().detail), done.code());
   return done;
+}
+
+Status apply(AlertArgs args) {
+  if (args.files.size() > 1 && !args.name.empty()) return usage("--as names one file; apply the files one by one");
+  std::map<std::string, std::string> applied;
+  for (const std::string& file : args.files) {
+    args.file = file;
+    TRY(apply_file(args, applied));
+  }
+  return {};
 }
 
 Status add_silence(AlertArgs args) {
@@ -277,6 +292,10 @@ Result<int64_t> load_samples(const AlertArgs& args, client::Client& client, int6
 
 /// Takes the default interval from the node that evaluates the rules, or from any if there are none yet.
 Status read_default_interval(client::Client& client, RuleOptions& options) {
+  if (const auto json = client::call_route(client, processor::monitor::kAlertsTopic, {"GET", "/v1/alerts/rules"}))
+    TRY(JsonFields::parse(*json, JsonFields::Check::none,
+                          [&](JsonFields& in) { in.field("interval_ms", options.defaults.interval_ms); }));
+  if (options.defaults.interval_ms > 0) return {};  // nodes up to 0.2.0 have only the setting
   TRY_ASSIGN(const wire::MetadataResponse cluster, client.metadata(std::vector<std::string>()));
   if (cluster.brokers.empty()) return {};
   const Result<BrokerId> leader = client.leader({processor::monitor::kAlertsTopic, 0});
@@ -333,7 +352,7 @@ void add_alert(Command& app) {
   })->alias("list");
   auto* applied = add(cmd, "apply", "Apply a rule file or a notification configuration",
                       [args] { return apply(*args); });
-  applied->add_option("FILE", &args->file, "A Prometheus rule file, or an Alertmanager file with a `route`")
+  applied->add_option("FILE", &args->files, "Prometheus rule files, or an Alertmanager file with a `route`")
       ->required();
   applied->add_option("--as", &args->name, "Name of the rule set (default: the file's name)")->value_name("NAME");
   add(cmd, "show", "Print the rules or the notification configuration in force",
