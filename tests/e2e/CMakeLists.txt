@@ -78,6 +78,7 @@ set_property(TEST e2e.mirror_three_nodes APPEND PROPERTY ENVIRONMENT WEIR_E2E_NO
 weir_e2e(schema_registry full 600 schema_registry_test.py)
 weir_e2e(differential full 420 differential_test.py)
 weir_e2e(differential_acls full 420 differential_acls_test.py)
+weir_e2e(recorded_acls quick 300 differential_acls_test.py --recorded)
 weir_e2e(dump_log full 420 dump_log_test.py)
 weir_e2e(rules e2e 300 rules_test.py)
 weir_e2e(logins e2e 300 logins_test.py)

@@ -1,5 +1,9 @@
 """Sends every API of broker/api/handlers.def, in every version, to Apache Kafka and to Weir: as a user with no rights, with all but one of those
-that it needs, with one of them denied, and with exactly these. The responses must be equal, but for differential/intended.py."""
+that it needs, with one of them denied, and with exactly these. The responses must be equal, but for differential/intended.py.
+
+    differential_acls_test.py               compares with a running Kafka
+    differential_acls_test.py --recorded    compares with Kafka's responses in tests/golden, and needs no Java
+    differential_acls_test.py --record      also writes that file; run it after a change of the cases"""
 import os
 import re
 import sys
@@ -13,10 +17,12 @@ sys.path.insert(0, os.path.join(HERE, "differential"))
 from acl_cases import CONSUMER_JOIN, MEMBER, STREAMS_JOIN, cases  # noqa: E402
 from intended import INTENDED_WITH_ACLS  # noqa: E402
 from recorder import Recorder, error_codes  # noqa: E402
+from recording import load, save  # noqa: E402
 from schemas import NO_ID  # noqa: E402
 from scripts import GROUP, Topic, alter, await_config, fine  # noqa: E402
 from security_scripts import SECURITY_SCRIPTS  # noqa: E402
 
+RECORDING = os.path.join(HERE, "../golden/acl_responses.txt.xz")
 DENIALS = {29, 30, 31, 53}
 ALLOW, DENY = 3, 2
 USERS = ["admin", *(f"user-{i}" for i in range(600))]
@@ -118,7 +124,10 @@ def differential_acls_test():
         served = set(re.findall(r"(?m)^HANDLER\((?!Weir|Sasl|\w+DelegationToken)(\w+)", rows.read()))
     without_case = served - {case.api for case in cases(dict.fromkeys(("t", "secret", "doomed")))}
     assert not without_case, f"add cases to differential/acl_cases.py: {without_case}"
-    compare(record_kafka(), record_weir(), INTENDED_WITH_ACLS)
+    kafka = load(RECORDING) if "--recorded" in sys.argv else record_kafka()
+    if "--record" in sys.argv:
+        save(kafka, RECORDING)
+    compare(kafka, record_weir(), INTENDED_WITH_ACLS)
 
 
 if __name__ == "__main__":

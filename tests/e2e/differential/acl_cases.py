@@ -74,9 +74,9 @@ def topics_and_configs(case, topics, ids):
         case("DescribeTopicPartitions", "describe topic t", f"{label} from a cursor", Topics=asked, Cursor={"TopicName": "secret"})
 
     created = [new_topic(name) for name in ("new", "secret", "missing")]
-    case("CreateTopics", "create topic new", Topics=created, timeoutMs=20000, validateOnly=True)
-    case("CreateTopics", "create cluster", "anything", Topics=created, timeoutMs=20000, validateOnly=True)
-    case("CreateTopics", "create topic new, describe-configs topic new", "with configs", range(7, 8), Topics=created[:1], timeoutMs=20000, validateOnly=True)
+    case("CreateTopics", "create topic new", Topics=created, TimeoutMs=20000, ValidateOnly=True)
+    case("CreateTopics", "create cluster", "anything", Topics=created, TimeoutMs=20000, ValidateOnly=True)
+    case("CreateTopics", "create topic new, describe-configs topic new", "with configs", range(7, 8), Topics=created[:1], TimeoutMs=20000, ValidateOnly=True)
     case("CreatePartitions", "alter topic t", Topics=topics("Name", Count=2, Assignments=None), TimeoutMs=20000, ValidateOnly=True)
     names = ["secret", "gone", "missing"]
     case("DeleteTopics", "delete topic gone", TopicNames=names, Topics=[{"Name": name} for name in names], TimeoutMs=20000)
@@ -107,6 +107,12 @@ def groups(case, topics, _):
     case("Heartbeat", "read group g", **stranger)
     case("LeaveGroup", "read group g", **stranger, Members=[{"MemberId": "nobody"}])
     case("ConsumerGroupHeartbeat", "read group consumer, describe topic t", GroupId="consumer", **CONSUMER_JOIN, SubscribedTopicNames=["t"])
+    for names in ["secret", "t"], ["t", "secret"]:
+        needs, label = "read group mixed, describe topic t", " and ".join(names)
+        case("ConsumerGroupHeartbeat", needs, label, GroupId="mixed", **CONSUMER_JOIN, SubscribedTopicNames=names)
+        case("ShareGroupHeartbeat", needs, label, GroupId="mixed", MemberId=MEMBER, SubscribedTopicNames=names)
+        case("StreamsGroupHeartbeat", needs, label, GroupId="mixed",
+             **{**STREAMS_JOIN, "Topology": {"Subtopologies": [{"SubtopologyId": "0", "SourceTopics": names}]}})
     case("ConsumerGroupHeartbeat", "read group regex", "no topic of an expression", GroupId="regex", **CONSUMER_JOIN, SubscribedTopicRegex="secret|t")
     case("StreamsGroupHeartbeat", "read group streams, describe topic t", GroupId="streams", **STREAMS_JOIN)
     with_state = {"Subtopologies": [{**TOPOLOGY["Subtopologies"][0], "StateChangelogTopics": [{"Name": "state"}]}]}

@@ -1,31 +1,43 @@
-"""Encodes and decodes any Kafka message as a dict, from the schemas inside Kafka's own kafka-clients jar."""
+"""Encodes and decodes any Kafka message as a dict, from the facts of Kafka's schemas in tests/base/wire."""
 import functools
-import glob
-import json
 import os
-import re
 import struct
-import zipfile
 
-from clients_test import JARS
+from harness import HERE
 from wire import R, W
 
 NUMBERS = {"bool": "?", "int8": "b", "int16": "h", "uint16": "H", "int32": "i", "int64": "q", "float64": "d"}
 NO_ID = bytes(16)
+LATEST_UNSTABLE = {"InitProducerIdRequest"}
 
 
 def covers(versions, version):
-    if versions in (None, "none"):
+    if versions in ("-", "none"):
         return False
     low, _, high = versions.replace("+", "-32767").partition("-")
     return int(low) <= version <= int(high or low)
 
 
 @functools.cache
+def all_schemas():
+    """In the shape of Kafka's JSON files, by the path of each message and field."""
+    found = {}
+    with open(os.path.join(HERE, "../base/wire/schema_facts.tsv")) as facts:
+        rows = [line.rstrip("\n").split("\t") for line in facts if not line.startswith("#")]
+    for message, path, name, kind, versions, nullable, tagged, tag, default in rows:
+        if kind == "message":
+            found[message] = {"name": message, "validVersions": versions, "flexibleVersions": nullable + "+" * nullable.isdigit(), "fields": [],
+                              "apiKey": int(tag) if tag.isdigit() else None, "latestVersionUnstable": message in LATEST_UNSTABLE}
+            continue
+        parent = f"{message}.{path}".rstrip(".")
+        found[f"{parent}.{name}"] = field = {"name": name, "type": kind, "versions": versions, "nullableVersions": nullable, "taggedVersions": tagged,
+                                             "tag": tag, "default": default, "fields": []}
+        found[parent]["fields"].append(field)
+    return found
+
+
 def schema(name):
-    jar, = glob.glob(os.path.join(JARS, "kafka-clients-*.jar"))
-    with zipfile.ZipFile(jar) as files:
-        return json.loads(re.sub(r"(?m)^\s*//.*$", "", files.read(f"common/message/{name}.json").decode()))
+    return all_schemas()[name]
 
 
 class Codec:
@@ -34,7 +46,6 @@ class Codec:
     def __init__(self, name, version):
         self.schema, self.version = schema(name), version
         self.flexible = covers(self.schema["flexibleVersions"], version)
-        self.structs = {s["name"]: s["fields"] for s in self.schema.get("commonStructs", [])}
 
     def encode(self, message):
         return self.write_struct(W(self.flexible), self.schema["fields"], message).done()
@@ -50,12 +61,9 @@ class Codec:
         tagged = {int(f["tag"]): f for f in present if covers(f.get("taggedVersions"), self.version)}
         return [f for f in present if f not in tagged.values()], tagged
 
-    def fields_of(self, field):
-        return field.get("fields") or self.structs[field["type"].removeprefix("[]")]
-
     def default(self, field):
         kind, text = field["type"], str(field.get("default", ""))
-        if text == "null" and covers(field.get("nullableVersions"), self.version):
+        if text == "null" and kind != "records" and covers(field.get("nullableVersions"), self.version):
             return None
         if kind in NUMBERS:
             return text.lower() == "true" if kind == "bool" else int(text or "0", 0)
@@ -63,7 +71,7 @@ class Codec:
             return []
         if kind in (empty := {"string": "", "uuid": NO_ID, "bytes": b"", "records": b""}):
             return empty[kind]
-        return {f["name"]: self.default(f) for f in self.split(self.fields_of(field))[0]}
+        return {f["name"]: self.default(f) for f in self.split(field["fields"])[0]}
 
     def write_struct(self, w, fields, value):
         unknown = set(value) - {f["name"] for f in fields}
@@ -83,7 +91,7 @@ class Codec:
             if kind == field["type"] and covers(field.get("nullableVersions"), self.version):
                 w.i8(-1 if value is None else 1)
             if value is not None:
-                self.write_struct(w, self.fields_of(field), value)
+                self.write_struct(w, field["fields"], value)
 
     def read_struct(self, r, fields):
         plain, tagged = self.split(fields)
@@ -103,4 +111,4 @@ class Codec:
             return readers[kind]()
         if kind == field["type"] and covers(field.get("nullableVersions"), self.version) and r.i8() < 0:
             return None
-        return self.read_struct(r, self.fields_of(field))
+        return self.read_struct(r, field["fields"])

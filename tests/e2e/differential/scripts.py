@@ -38,7 +38,7 @@ def new_topic(name, partitions=1, replicas=1, configs=None, **more):
 class Topic:
     def __init__(self, s, name, partitions=1, configs=ANY_TIME):
         self.s, self.name = s, name
-        created = s.call("CreateTopics", Topics=[new_topic(name, partitions, 1, configs)], timeoutMs=20000)
+        created = s.call("CreateTopics", Topics=[new_topic(name, partitions, 1, configs)], TimeoutMs=20000)
         self.id = s.alias(created["Topics"][0]["TopicId"], "id of " + name)
         s.call("ListOffsets", until=fine, ReplicaId=-1,
                Topics=[{"Name": name, "Partitions": [{"PartitionIndex": p, "Timestamp": -1} for p in range(partitions)]}])
@@ -106,9 +106,9 @@ def topics(s):
             "counts and assignments": new_topic("x", Assignments=both), "metadata": new_topic("__cluster_metadata"),
             "unknown broker": new_topic("x", -1, -1, Assignments=[{"PartitionIndex": 0, "BrokerIds": [5]}]),
             "gap": new_topic("x", -1, -1, Assignments=[{"PartitionIndex": 1, "BrokerIds": [1]}])}.items():
-        s.ask(label, "CreateTopics", Topics=[topic], timeoutMs=20000)
-    s.ask("twice", "CreateTopics", Topics=[new_topic("x"), new_topic("x")], timeoutMs=20000)
-    s.ask("validate", "CreateTopics", 4, Topics=[new_topic("x", -1, -1)], timeoutMs=20000, validateOnly=True)
+        s.ask(label, "CreateTopics", Topics=[topic], TimeoutMs=20000)
+    s.ask("twice", "CreateTopics", Topics=[new_topic("x"), new_topic("x")], TimeoutMs=20000)
+    s.ask("validate", "CreateTopics", 4, Topics=[new_topic("x", -1, -1)], TimeoutMs=20000, ValidateOnly=True)
     for version in s.versions("Metadata"):
         s.ask("known", "Metadata", version, Topics=[{"Name": t.name}], IncludeTopicAuthorizedOperations=True,
               IncludeClusterAuthorizedOperations=True)
