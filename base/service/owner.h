@@ -29,6 +29,10 @@ struct Owner {
 
 /// The owner of what a request creates; see Node::owner_for().
 std::optional<Owner> owner_for(const auth::Rights& rights, Access access = {});
+/// The principal against whose share a stored thing counts; empty without a login.
+inline std::string share_holder(const auth::Rights& rights) {
+  return rights.of_node() || rights.who().principal == auth::kAnonymous ? "" : rights.who().principal;
+}
 inline auth::Rights rights_of(const Node& node, const std::optional<Owner>& owner) {
   return owner ? auth::Rights(node.authority, owner->who) : auth::Rights();
 }

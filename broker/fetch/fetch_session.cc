@@ -1,8 +1,10 @@
 #include "broker/fetch/fetch_session.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/util/check.h"
+#include "base/util/shares.h"
 
 namespace weir::broker {
 namespace {
@@ -95,7 +97,7 @@ FetchSessions::Opened FetchSessions::open(const wire::FetchRequest& request, int
     int32_t id = 0;
     if (request.session_epoch == 0 && version >= 7 && !request.topics.empty() &&
         reserve(FetchSession(0, by_id, follower), request, now) &&
-        (sessions_.size() < limits_.slots || evict_one(follower, now))) {
+        (sessions_.size() < limits_.slots || evict_one(follower, now) || evict_for_share(principal))) {
       do {
         id = static_cast<int32_t>(random.next() & 0x7fffffff);
       } while (id == 0 || sessions_.count(id) > 0);
@@ -138,6 +140,19 @@ bool FetchSessions::reserve(const FetchSession& session, const wire::FetchReques
   while (!fits(added)) {
     if (!evict_one(session.follower_, now)) return false;
   }
+  return true;
+}
+
+bool FetchSessions::evict_for_share(const std::string& principal) {
+  Shares consumers;
+  for (const auto& [id, s] : sessions_) consumers.take(s->principal_, s->follower_ ? 0 : 1);
+  const std::string* user = consumers.displaced_by(principal, limits_.slots);
+  if (user == nullptr) return false;
+  sessions_.erase(std::ranges::min_element(sessions_, {}, [&](const auto& entry) {
+    const FetchSession& s = *entry.second;
+    return std::pair(s.follower_ || s.principal_ != *user, s.used_);
+  }));
+  ++evictions_;
   return true;
 }
 

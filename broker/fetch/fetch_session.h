@@ -139,6 +139,8 @@ class FetchSessions {
  private:
   /// Evicts the least recently used session that is idle or, for a follower, a consumer's. False if there is none.
   bool evict_one(bool follower, MonoTime now);
+  /// Evicts a consumer's session of the user who has most, if `principal` has less than a share.
+  bool evict_for_share(const std::string& principal);
   /// Makes room for the partitions that the request adds to the session. False if other sessions need that memory.
   bool reserve(const FetchSession& session, const wire::FetchRequest& request, MonoTime now);
 

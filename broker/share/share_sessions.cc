@@ -1,4 +1,5 @@
 #include "broker/share/share_sessions.h"
+#include "base/util/shares.h"
 
 namespace weir::broker {
 
@@ -8,7 +9,7 @@ Result<ShareSessions::SessionPtr> ShareSessions::step(const std::string& group, 
   const std::string& principal = connection->session.identity.principal;
   if (it != sessions_.end() && it->second->principal != principal) return ErrorCode::share_session_not_found;
   if (epoch == kOpenShareSession) {
-    if (it == sessions_.end() && std::cmp_greater_equal(sessions_.size(), node_->config.group_share_max_share_sessions))
+    if (it == sessions_.end() && !make_room(principal))
       return Error(ErrorCode::share_session_limit_reached, "share session",
                    "This node has group.share.max.share.sessions sessions already.");
     auto session = std::make_shared<ShareSession>(
@@ -27,6 +28,16 @@ Result<ShareSessions::SessionPtr> ShareSessions::step(const std::string& group, 
   session.epoch = session.epoch == INT32_MAX ? 1 : session.epoch + 1;
   session.connection = connection;
   return it->second;
+}
+
+bool ShareSessions::make_room(const std::string& principal) {
+  const auto limit = static_cast<size_t>(node_->config.group_share_max_share_sessions);
+  if (sessions_.size() < limit) return true;
+  const auto user_of = [](const auto& entry) -> const std::string& { return entry.second->principal; };
+  const Shares shares = Shares::of(sessions_, user_of);
+  const std::string* user = shares.displaced_by(principal, limit);
+  if (user != nullptr) close(SessionPtr(std::ranges::find(sessions_, *user, user_of)->second));
+  return user != nullptr;
 }
 
 void ShareSessions::close(const SessionPtr& session) {

@@ -50,6 +50,9 @@ class ShareSessions {
   void drop(Kept request) { requests_.erase(request); }
 
  private:
+  /// At the limit, closes a session of the user who has most, if `principal` has less than a share.
+  bool make_room(const std::string& principal);
+
   Services* node_ = nullptr;
   std::map<std::pair<std::string, std::string>, SessionPtr> sessions_;
   std::map<ShareKey, std::weak_ptr<LedShare>> shares_;

@@ -88,9 +88,16 @@ void JobApi::add_routes(service::RouteTable& routes) {
       node_.runtime.post(
           [this, serve, alive = std::weak_ptr(alive_), request = std::move(request), respond = std::move(respond)] {
             if (alive.expired()) return respond(jobs_unavailable());
-            if (waits_.size() >= kOpenRequestsMax)
+            const std::string& user = request.rights.who().principal;
+            if (waits_.size() >= kOpenRequestsMax && !open_.has_room(user, kOpenRequestsMax))
               return respond(job_refusal(ErrorCode::limit_reached, "too many requests about jobs are open; try again"));
-            catch_up(respond, [=, this] { (this->*serve)(request, respond); });
+            open_.take(user);
+            const Respond counted = [this, alive, user, respond,
+                                     open = std::make_shared<bool>(true)](service::Reply reply) {
+              if (!alive.expired() && std::exchange(*open, false)) open_.release(user);
+              respond(std::move(reply));
+            };
+            catch_up(counted, [=, this] { (this->*serve)(request, counted); });
           });
     };
     routes.add(
@@ -161,7 +168,7 @@ void JobApi::submit(const Request& request, const Respond& respond) {
   if (!access_of_functions().lacking(rights).empty() && processor::declares_functions(job.sql))
     if (const Status allowed = access_of_functions().require(rights); !allowed)
       return respond(service::error_reply(allowed.error()));
-  if (submissions_.size() == kSubmissionsMax)
+  if (!Shares::of(submissions_, &Submission::sender).has_room(sender, kSubmissionsMax))
     return respond(job_refusal(ErrorCode::limit_reached, "too many jobs are being submitted; try again"));
   submissions_.push_back({job.id, sender, {respond}});
   const Respond finish = [this, id = job.id](const service::Reply& reply) {

@@ -7,6 +7,7 @@
 
 #include "base/service/node.h"
 #include "base/service/sight.h"
+#include "base/util/shares.h"
 #include "processor/host/job_messages.h"
 #include "processor/host/job_scripts.h"
 #include "processor/sql/dialect.h"
@@ -71,6 +72,7 @@ class JobApi {
   JobScripts& scripts_;
   bool serving_ = false;
   std::list<Wait> waits_;
+  Shares open_;  // requests without a response
   std::list<Submission> submissions_;
   std::set<std::string> storing_;             // names
   std::map<std::string, FlowWatch> watches_;  // by the job's id

@@ -4,6 +4,7 @@
 
 #include "base/text/json_writer.h"
 #include "base/text/saved_text.h"
+#include "base/util/shares.h"
 #include "processor/host/sql_api.h"
 #include "processor/host/topic_sampler.h"
 
@@ -18,6 +19,7 @@ constexpr Duration kSampleTimeout = std::chrono::seconds(10);
 struct SelectHost::Query {
   bool counts = false;  // towards kAtOnceMax
   SelectRun::Done done;
+  std::string user;
   bool over = false;  // see BridgeEnds
   JobHost::Scripts scripts;
   Found found;  // belongs to whichever thread the work is on
@@ -100,10 +102,13 @@ void SelectHost::submit(auth::Rights rights, bool counts, SelectRun::Done done, 
 void SelectHost::begin(const auth::Rights& rights, bool counts, SelectRun::Done done, Work work) {
   if (node_.safe_mode)
     return done(Error(ErrorCode::replica_not_available, "sql", "this node is in safe mode and runs no query"));
-  if (open_.size() == kOpenMax || (counts && std::ranges::count_if(open_, &Query::counts) == kAtOnceMax))
+  const std::string& user = rights.who().principal;
+  Shares running;
+  for (const QueryPtr& other : open_) running.take(other->user, other->counts ? 1 : 0);
+  if (!Shares::of(open_, &Query::user).has_room(user, kOpenMax) || (counts && !running.has_room(user, kAtOnceMax)))
     return done(Error(ErrorCode::throttling_quota_exceeded, "sql", "other queries are running; try again"));
   if (!thread_) thread_ = make_thread_();
-  const QueryPtr query = open_.emplace_back(std::make_shared<Query>(Query{counts, std::move(done)}));
+  const QueryPtr query = open_.emplace_back(std::make_shared<Query>(Query{counts, std::move(done), user}));
   query->scripts = jobs_.scripts(rights);
   query->found.rights = rights;
   query->found.topics = node_.topic_names();

@@ -14,7 +14,7 @@ namespace weir::processor::host {
 /// thread.
 class SelectHost final : public service::Service {
  public:
-  /// More are refused until one is done.
+  /// More are refused until one is done, except for other users' shares.
   static constexpr int kAtOnceMax = 2;
   /// The same with requests that run no query.
   static constexpr size_t kOpenMax = 32;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/util/contain.h"
+#include "base/util/shares.h"
 
 namespace weir::console {
 
@@ -51,7 +52,9 @@ void ClientWork::begin(const Streamer& run, bool streams, service::Request reque
   client::ClientOptions options = std::move(*way);
   if (!serving_ || options.bootstrap.empty())
     return respond(service::error_reply(503, "unavailable", "this node is not serving yet; use another one"));
-  if (std::cmp_greater_equal(std::ranges::count(running_, streams, &Work::streams), kRequestsMax)) {
+  Shares alike;
+  for (const Work& other : running_) alike.take(other.user, other.streams == streams ? 1 : 0);
+  if (!alike.has_room(request.rights.who().principal, kRequestsMax)) {
     return respond(service::error_reply(429, "limit_reached",
                                         "this node is busy with other requests like this one; try again in a moment"));
   }
@@ -63,7 +66,7 @@ void ClientWork::begin(const Streamer& run, bool streams, service::Request reque
   if (!request.rights.of_node()) options.connection.act_for = request.rights.who();
   options.retry_ms = 10'000;
   options.stop = options.connection.abandon = &output->cancelled();
-  const auto work = running_.insert(running_.end(), {streams, output});
+  const auto work = running_.insert(running_.end(), {streams, request.rights.who().principal, output});
   auto serve = [this, work, output, run, options = std::move(options), request = std::move(request)] {
     output->end(contain("request", [&] {
       // Certificates may have been replaced. The node reports files that it cannot use.

@@ -38,6 +38,7 @@ class ClientWork final : public service::Service {
  private:
   struct Work {
     bool streams;
+    std::string user;
     std::shared_ptr<Output> output;
     std::thread thread{};
   };

@@ -2,9 +2,11 @@
 
 #include <fmt/format.h>
 
+#include "base/service/owner.h"
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
 #include "base/text/url_text.h"
+#include "base/util/shares.h"
 
 namespace weir::console {
 namespace {
@@ -81,6 +83,7 @@ Status PanelStore::add(const service::Request& request, const service::Respond& 
   TRY_ASSIGN(const auto change, JsonFields::parse<PanelChange>(request.body, JsonFields::Check::names));
   Panel fresh;
   fresh.id = change.id.value_or(fmt::format("{:08x}", node_.runtime.random().next() >> 32));
+  fresh.user = service::share_holder(request.rights);
   fresh.created_ms = node_.runtime.wall_now();
   TRY_ASSIGN(const Panel panel, change.applied_to(fresh));
   try_query(panel, request.rights, respond, [this, panel, respond]() -> Status {
@@ -88,7 +91,7 @@ Status PanelStore::add(const service::Request& request, const service::Respond& 
       if (known->query != panel.query || known->title != panel.title || known->range != panel.range)
         return Error(ErrorCode::already_exists, "panel", fmt::format("another panel has the id `{}`", panel.id));
       respond(panel_reply(*known));  // the request was repeated
-    } else if (panels_.size() >= Panels::kPanelsMax) {
+    } else if (!Shares::of(panels_.list(), &Panel::user).has_room(panel.user, Panels::kPanelsMax)) {
       return Error(ErrorCode::limit_reached, "panel",
                    fmt::format("the wall holds {} panels; remove one first", Panels::kPanelsMax));
     } else {

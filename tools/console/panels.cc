@@ -60,6 +60,14 @@ Status check_panel(const Panel& p) {
       "the range is a time of at least 1s, such as 15m, or `all` for a SELECT; without one, it is the wall's");
 }
 
+struct PanelWithUser : Panel {
+  template <class V>
+  void fields(V& v) const {
+    Panel::fields(v);
+    v.field("user", user);
+  }
+};
+
 template <class T>
 service::StateRecord panel_record(std::string key, const T& value) {
   return {std::move(key), Buffer::copy_of(as_bytes(JsonWriter().value(value).text()))};
@@ -91,16 +99,19 @@ Status Panels::replay(std::string_view key, std::optional<std::string_view> valu
     panels_.erase(id);
     return {};
   }
-  TRY_ASSIGN(Panel panel, JsonFields::parse<Panel>(*value));
+  TRY_ASSIGN(Panel panel, JsonFields::parse<PanelWithUser>(*value));
   panel.id = id;
   TRY(check_panel(panel));
-  // Nodes that add panels at the same moment can pass kPanelsMax by a few.
+  // Users' shares, and nodes that add panels at the same moment, can pass kPanelsMax.
   if (size() >= 2 * kPanelsMax && !panels_.contains(id)) return Error(ErrorCode::limit_reached, "panel", "too many");
   panels_[id] = std::move(panel);
   return {};
 }
 
-service::StateRecord Panels::put(const Panel& panel) { return panel_record(std::string(kPanelKey) + panel.id, panel); }
+service::StateRecord Panels::put(const Panel& panel) {
+  const std::string key = std::string(kPanelKey) + panel.id;
+  return panel.user.empty() ? panel_record(key, panel) : panel_record(key, PanelWithUser{panel});
+}
 
 service::StateRecord Panels::remove(const std::string& id) { return {std::string(kPanelKey) + id, std::nullopt}; }
 

@@ -17,6 +17,7 @@ struct Panel {
   std::string id, title, language, query;
   std::string range;  // a duration, or "all" for a SELECT; empty: that of the wall
   int64_t created_ms = 0;
+  std::string user{};  // against whose share it counts; stored, but not shown
 
   template <class V>
   void fields(V& v) const {

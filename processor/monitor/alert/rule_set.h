@@ -134,6 +134,10 @@ class RuleSet {
   std::vector<ActiveGroup>& groups() { return groups_; }
   const std::vector<ActiveGroup>& groups() const { return groups_; }
   const std::map<std::string, std::string>& files() const { return files_; }
+  /// The principal of its owner; that of anonymous users if it has none.
+  std::string user_of(const std::string& file) const {
+    return file_owners_.contains(file) ? file_owners_.at(file).principal : auth::kAnonymous;
+  }
   const RuleOptions& options() const { return options_; }
 
  private:

@@ -186,6 +186,7 @@ ApiReply apply(const ApiCall& call, const AlertDesk& desk, CheckExpression check
 ApiReply add_silence(const ApiCall& call, const AlertDesk& desk, int64_t now) {
   Silence asked;
   if (!from_json(call.body, asked)) return fail(400, "invalid_argument", "the body has to be a JSON object");
+  asked.user = service::share_holder(call.rights);
   auto silence = desk.notifier().silences().complete(std::move(asked), now);
   if (!silence) return fail(silence.error());
   return write({.silence = *silence}, JsonWriter().begin_object().field("id", silence->id).end_object().take());

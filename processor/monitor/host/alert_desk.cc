@@ -6,6 +6,7 @@
 
 #include "base/text/url_text.h"
 #include "base/util/diag.h"
+#include "base/util/shares.h"
 #include "processor/monitor/alert/json_fields.h"
 #include "processor/monitor/alert/sources.h"
 #include "processor/monitor/host/editable_file.h"
@@ -210,7 +211,9 @@ Result<AlertDesk::Decision> AlertDesk::apply(const AlertRequest& request, int64_
   const std::string &file = request.apply, &text = request.text;
   if (!text.empty() && (!is_record_name(file) || file == kConfigKey))
     return Error(ErrorCode::invalid_argument, "alert rules", "a rule file cannot have this name");
-  if (!text.empty() && files().size() >= kFilesMax && !files().contains(file))
+  const auto user_of = [this](const auto& other) { return rules_.user_of(other.first); };
+  if (!text.empty() && files().size() >= kFilesMax && !files().contains(file) &&
+      !Shares::of(files(), user_of).has_room(request.owner.value_or(service::Owner()).who.principal, kFilesMax))
     return Error(ErrorCode::limit_reached, "alert rules",
                  fmt::format("there are already {} rule files; delete one first", kFilesMax));
   TRY_ASSIGN(RuleSet::Change change, rules_.apply(file, text, request.owner));

@@ -232,12 +232,14 @@ std::string silence_uuid(const std::string& body, int64_t now) {
   return fmt::format("{}-{}-4{}-8{}-{}", a.substr(0, 8), a.substr(8, 4), a.substr(13), b.substr(1, 3), b.substr(4));
 }
 
-Result<ApiReply> post_silence(const std::string& body, const Silences& silences, int64_t now) {
+Result<ApiReply> post_silence(const std::string& body, const auth::Rights& rights, const Silences& silences,
+                              int64_t now) {
   simdjson::dom::parser parser;
   simdjson::dom::object object;
   if (parser.parse(body).get(object) != simdjson::SUCCESS) return bad_call("the body has to be a JSON object");
   JsonFields in(object);
   Silence s;
+  s.user = service::share_holder(rights);
   std::vector<PostedMatcher> matchers;
   in.field("id", s.id);
   in.field("createdBy", s.created_by);
@@ -315,7 +317,7 @@ std::optional<ApiReply> answer_as_alertmanager(const ApiCall& call, const Notifi
   if (route == "GET /api/v2/alerts") return with_text_error(get_alerts(call, notifier, now));
   if (route == "GET /api/v2/alerts/groups") return with_text_error(get_alert_groups(call, notifier, now));
   if (route == "GET /api/v2/silences") return with_text_error(get_silences(call.query, silences, now));
-  if (route == "POST /api/v2/silences") return with_text_error(post_silence(call.body, silences, now));
+  if (route == "POST /api/v2/silences") return with_text_error(post_silence(call.body, call.rights, silences, now));
   if (call.path.starts_with(kSilence) && (call.method == "GET" || call.method == "DELETE"))
     return with_text_error(one_silence(call.method, call.path.substr(kSilence.size()), silences, now));
   return std::nullopt;

@@ -260,9 +260,9 @@ processor::SampleOutcome Monitor::admit(const processor::Labels& labels, process
 void Monitor::query(const auth::Rights& rights, QueryThreads::Work work, QueryThreads::Done done,
                     std::optional<Duration> timeout) {
   if (node_.safe_mode) return done(loaded().error());
-  queries_.run(
-      std::move(work), std::move(done), timeout.value_or(std::chrono::milliseconds(query_timeout_ms())),
-      rights.unlimited() ? name_filter(rights) : std::bind_front(&SeriesRights::admits, series_rights(rights)));
+  queries_.run(std::move(work), std::move(done), timeout.value_or(std::chrono::milliseconds(query_timeout_ms())),
+               rights.unlimited() ? name_filter(rights) : std::bind_front(&SeriesRights::admits, series_rights(rights)),
+               rights.who().principal);
 }
 
 void Monitor::run(std::function<void(const processor::SeriesStore&)> work) {

@@ -12,6 +12,7 @@
 #include "base/service/subject.h"
 #include "base/text/duration.h"
 #include "base/util/contain.h"
+#include "base/util/shares.h"
 #include "processor/monitor/series/series_reader.h"
 
 namespace weir::processor::monitor {
@@ -45,20 +46,25 @@ struct QueryThreads::Shared {
   std::condition_variable changed;
   std::string obstacle;
   bool stopped = false;
-  size_t queries = 0, running = 0, large = 0;
+  Shares queries, running, large;
   std::list<std::future<void>> threads;
 };
 
 /// Lives on its own thread.
 class QueryThreads::Query {
  public:
-  Query(std::shared_ptr<Shared> shared, QueryClock::time_point start, Duration timeout, SeriesFilter filter)
-      : shared_(std::move(shared)), start_(start), timeout_(timeout), filter_(std::move(filter)) {}
+  Query(std::shared_ptr<Shared> shared, QueryClock::time_point start, Duration timeout, SeriesFilter filter,
+        std::string user)
+      : shared_(std::move(shared)),
+        start_(start),
+        timeout_(timeout),
+        filter_(std::move(filter)),
+        user_(std::move(user)) {}
   ~Query() {
     const std::lock_guard lock(shared_->mutex);
-    --shared_->queries;
-    shared_->running -= running_;
-    shared_->large -= large_;
+    shared_->queries.release(user_);
+    if (running_) shared_->running.release(user_);
+    if (large_) shared_->large.release(user_);
     shared_->changed.notify_all();
   }
 
@@ -94,13 +100,14 @@ class QueryThreads::Query {
     return work(reader, {.samples_max = kSamplesMax, .proceed = proceed});
   }
 
-  /// Waits until fewer than `most` queries are counted in `taken`, and adds this one.
-  Status take_place(size_t& taken, size_t most, bool& own) {
+  /// Waits until `taken` has room for this query, and adds it.
+  Status take_place(Shares& taken, size_t most, bool& own) {
     std::unique_lock lock(shared_->mutex);
-    shared_->changed.wait_until(lock, start_ + timeout_, [&] { return taken < most || !shared_->available(); });
+    shared_->changed.wait_until(lock, start_ + timeout_,
+                                [&] { return taken.has_room(user_, most) || !shared_->available(); });
     TRY(shared_->available());
-    if (taken >= most) return timed_out("waited behind other costly queries", "try again");
-    ++taken;
+    if (!taken.has_room(user_, most)) return timed_out("waited behind other costly queries", "try again");
+    taken.take(user_);
     own = true;
     return {};
   }
@@ -151,6 +158,7 @@ class QueryThreads::Query {
   const QueryClock::time_point start_;
   const Duration timeout_;
   const SeriesFilter filter_;
+  const std::string user_;
   QueryClock::time_point next_check_ = start_ + std::chrono::milliseconds(100);
   bool running_ = false, large_ = false;
   /// Of the series at the first visit. Belongs to the monitor thread.
@@ -171,18 +179,19 @@ void QueryThreads::stop() {
   shared_->changed.notify_all();
 }
 
-void QueryThreads::run(Work work, Done done, Duration timeout, SeriesFilter filter) {
+void QueryThreads::run(Work work, Done done, Duration timeout, SeriesFilter filter, const std::string& user) {
   const bool simulated = shared_->monitor.backend() == "sim";
   const Status started = contain("promql", [&]() -> Status {
     const std::lock_guard lock(shared_->mutex);
-    if (shared_->stopped || shared_->queries >= kQueriesMax) {
+    if (shared_->stopped || !shared_->queries.has_room(user, kQueriesMax)) {
       TRY(shared_->available());
       return Error(ErrorCode::throttling_quota_exceeded, "promql", "too many queries at once; try again");
     }
-    auto task = [shared = shared_, work = std::move(work), done, start = QueryClock::now(), timeout, filter,
+    auto task = [shared = shared_, work = std::move(work), done, start = QueryClock::now(), timeout, filter, user,
                  simulated]() mutable {
       // The task itself stays until its thread is joined.
-      Result<std::string> result = Query(shared, start, timeout, filter).run(std::exchange(work, nullptr), simulated);
+      Result<std::string> result = Query(shared, start, timeout, filter, user)
+                                       .run(std::exchange(work, nullptr), simulated);
       std::exchange(done, nullptr)(std::move(result));
     };
     shared_->threads.remove_if(
@@ -194,7 +203,7 @@ void QueryThreads::run(Work work, Done done, Duration timeout, SeriesFilter filt
       one.front() = std::async(std::launch::async, std::move(task));
       shared_->threads.splice(shared_->threads.end(), one);
     }
-    ++shared_->queries;
+    shared_->queries.take(user);
     return {};
   });
   if (!started) done(started.error());

@@ -31,8 +31,8 @@ class QueryThreads {
 
   /// Calls `done` once, on any thread. Errors besides those of `work`: request_timed_out; broker_not_available if the
   /// obstacle stays for some seconds; throttling_quota_exceeded; unknown_server_error after an exception.
-  /// `filter`: see SeriesReader.
-  void run(Work work, Done done, Duration timeout, SeriesFilter filter = nullptr);
+  /// `filter`: see SeriesReader. Each `user` has a share of the limits.
+  void run(Work work, Done done, Duration timeout, SeriesFilter filter = nullptr, const std::string& user = {});
   /// Queries that have not ended fail soon, and so do new ones.
   void stop();
 

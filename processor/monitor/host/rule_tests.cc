@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/text/json_writer.h"
+#include "base/util/shares.h"
 #include "processor/monitor/alert/bands.h"
 #include "processor/monitor/alert/json_fields.h"
 #include "processor/monitor/host/backtest.h"
@@ -63,14 +64,20 @@ void RuleTests::test(const ApiCall& call, const AlertDesk& desk, const Done& don
   const int64_t seconds = std::atoll(call.path.c_str() + kTestPath.size());
   if (seconds <= 0 || seconds > kTestSecondsMax)
     return done({400, error_json("invalid_argument", "post the rules to /v1/alerts/test/SECONDS, of at most 30 days")});
-  if (runs_.use_count() > kRunsMax)
+  std::erase_if(runs_, [](const auto& other) { return other.expired(); });
+  Shares running;
+  for (const auto& other : runs_)
+    if (const auto user = other.lock()) running.take(*user);
+  if (!running.has_room(call.rights.who().principal, kRunsMax))
     return done({429, error_json("limit_reached", "other rules are being tested; try again in a moment")});
   const WallMillis now = monitor_.runtime().wall_now();
   BacktestOptions options{now - std::min(seconds * 1000, monitor_.retention_ms()), now, desk.rules().options()};
   options.rules.logs = false;
   options.rules.refuses = nullptr;
   options.rules.guard = nullptr;  // a crash is the query's, and marks no rule
-  auto run = std::make_shared<std::shared_ptr<const bool>>(runs_);
+  auto run = std::make_shared<std::shared_ptr<const std::string>>(
+      std::make_shared<const std::string>(call.rights.who().principal));
+  runs_.push_back(*run);
   monitor_.query(
       call.rights,
       [rules = call.body, options](const SeriesSource& source,

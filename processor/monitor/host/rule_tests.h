@@ -1,6 +1,8 @@
 #pragma once
 #include <functional>
 #include <memory>
+#include <string>
+#include <vector>
 
 #include "processor/monitor/host/alert_api.h"
 #include "processor/monitor/host/monitor.h"
@@ -26,7 +28,7 @@ class RuleTests {
   void bands(const processor::alert::ApiCall& call, const processor::alert::AlertDesk& desk, const Done& done);
 
   Monitor& monitor_;
-  const std::shared_ptr<const bool> runs_ = std::make_shared<const bool>();  // each run holds a reference
+  std::vector<std::weak_ptr<const std::string>> runs_;  // each run owns the name of its user
 };
 
 }  // namespace weir::processor::monitor

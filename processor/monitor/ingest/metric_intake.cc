@@ -83,6 +83,7 @@ Error unavailable(const char* why) { return Error(ErrorCode::broker_not_availabl
 struct MetricIntake::Push : std::enable_shared_from_this<Push> {
   Push(MetricIntake& intake, service::Request r, PushFormat format, service::Respond reply)
       : bytes(r.body.size()),
+        user(r.rights.who().principal),
         request(std::move(r)),
         respond(std::move(reply)),
         decoded{format},
@@ -90,6 +91,7 @@ struct MetricIntake::Push : std::enable_shared_from_this<Push> {
         timer([this, &intake] { intake.on_timer(shared_from_this()); }) {}
 
   const size_t bytes;
+  const std::string user;
   service::Request request;
   service::Respond respond;  // null once it has been called
   DecodedPush decoded;
@@ -137,12 +139,13 @@ void MetricIntake::stop() {
 }
 
 void MetricIntake::take(service::Request request, PushFormat format, const service::Respond& respond) {
-  if (bytes_in_progress_ > 0 && bytes_in_progress_ + request.body.size() > kBytesMax) {
+  if (bytes_in_progress_.total() > 0 &&
+      !bytes_in_progress_.has_room(request.rights.who().principal, kBytesMax, request.body.size())) {
     return respond(push_reply(
         format, Error(ErrorCode::throttling_quota_exceeded, "metrics", "too many requests at once; try again")));
   }
   const auto push = std::make_shared<Push>(*this, std::move(request), format, respond);
-  bytes_in_progress_ += push->bytes;
+  bytes_in_progress_.take(push->user, push->bytes);
   pushes_.insert(push);
   on_timer(push);
 }
@@ -236,7 +239,7 @@ void MetricIntake::finish(const PushPtr& push, const Status& status) {
   }
   node_.runtime.disarm(push->timer);
   push->reading.reset();
-  bytes_in_progress_ -= push->bytes;
+  bytes_in_progress_.release(push->user, push->bytes);
   pushes_.erase(push);
   std::exchange(push->respond, nullptr)(status ? push_reply(decoded.format, decoded.metrics)
                                                : push_reply(decoded.format, status.error()));

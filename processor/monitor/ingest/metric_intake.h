@@ -6,6 +6,7 @@
 
 #include "base/service/routes.h"
 #include "base/service/subject.h"
+#include "base/util/shares.h"
 #include "processor/monitor/ingest/metric_writer.h"
 #include "processor/monitor/ingest/push_protocol.h"
 #include "processor/monitor/ingest/sample_store.h"
@@ -47,7 +48,7 @@ class MetricIntake {
   MetricWriter& writer_;
   const SampleStore store_;
   std::set<PushPtr> pushes_;  // in progress
-  size_t bytes_in_progress_ = 0;
+  Shares bytes_in_progress_;
   Counts refused_{};
   MonoTime next_warning_{};
   std::function<void()> crash_told_;  // lets the node exit after a request has crashed the decoder's thread

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/util/shares.h"
 #include "processor/monitor/alert/json_fields.h"
 
 namespace weir::processor::alert {
@@ -50,8 +51,11 @@ Result<Silence> Silences::complete(Silence s, int64_t now) const {
   s.updated_ms = now;
   if (s.starts_ms == 0) s.starts_ms = now;
   if (s.ends_ms <= std::max(now, s.starts_ms)) return refuse("`ends_ms` has to be in the future and after `starts_ms`");
-  const auto holds_room = [&](const auto& other) { return other.first != s.id && other.second.silence.ends_ms > now; };
-  if (static_cast<size_t>(std::ranges::count_if(by_id_, holds_room)) >= kCountMax)
+  Shares lasting;
+  for (const auto& [id, other] : by_id_) lasting.take(other.silence.user, other.silence.ends_ms > now ? 1 : 0);
+  if (const auto old = by_id_.find(s.id); old != by_id_.end() && old->second.silence.ends_ms > now)
+    s.user = old->second.silence.user;
+  else if (!lasting.has_room(s.user, kCountMax))
     return Error(ErrorCode::limit_reached, "silence",
                  fmt::format("there are already {} silences that have not ended; expire one first", kCountMax));
   if (s.id.empty())

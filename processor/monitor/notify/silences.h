@@ -16,6 +16,7 @@ struct Silence {
   int64_t starts_ms = 0, ends_ms = 0;
   std::string created_by, comment;
   int64_t updated_ms = 0;  // 0: unknown
+  std::string user{};      // against whose share it counts; empty without a login
 
   bool active(int64_t now) const { return starts_ms <= now && now < ends_ms; }
   const char* state(int64_t now) const { return active(now) ? "active" : now < starts_ms ? "pending" : "expired"; }
@@ -28,6 +29,7 @@ struct Silence {
     v.field("created_by", created_by);
     v.field("comment", comment);
     v.field("updated_ms", updated_ms);
+    v.field("user", user);
   }
 };
 

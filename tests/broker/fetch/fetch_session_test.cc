@@ -230,5 +230,19 @@ TEST(FetchSession, DirtyOnesComeInTheOrderTheyMovedAndWakeOnce) {
   EXPECT_EQ(dirty[2]->key.partition, 0);
 }
 
+TEST(FetchSessions, AUserWhoHasAllSlotsGivesUpAShare) {
+  Cache c(16);
+  const auto opened_by = [&](const char* user) {
+    int count = 0;
+    for (int i = 0; i < 20; ++i)
+      count += c.sessions.open(request(0, 0, {0}), 17, at(0), c.random, user).session->id() != 0 ? 1 : 0;
+    return count;
+  };
+  EXPECT_EQ(opened_by("User:a"), 16);
+  EXPECT_EQ(opened_by("User:b"), 2);
+  EXPECT_EQ(opened_by("User:a"), 0);
+  EXPECT_EQ(c.sessions.size(), 16U);
+}
+
 }  // namespace
 }  // namespace weir::broker

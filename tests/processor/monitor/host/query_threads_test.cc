@@ -22,11 +22,12 @@ class RealQueries : public ::testing::Test {
   void SetUp() override {
     monitor_.call([&] { series_->load(kNowMs); });
   }
-  Answer start(QueryThreads::Work work, Duration timeout = 10min) {
+  Answer start(QueryThreads::Work work, Duration timeout = 10min, const std::string& user = {}) {
     const auto promise = std::make_shared<std::promise<Result<std::string>>>();
     Answer answer = promise->get_future();
     queries_.run(
-        std::move(work), [promise](Result<std::string> r) { promise->set_value(std::move(r)); }, timeout);
+        std::move(work), [promise](Result<std::string> r) { promise->set_value(std::move(r)); }, timeout, nullptr,
+        user);
     return answer;
   }
   void append(int first, int count, int64_t time_ms) {
@@ -103,6 +104,8 @@ TEST_F(RealQueries, OnlyLargeOnesWaitForLargeOnes) {
   EXPECT_EQ(start(endless(kLarge), 50ms).get().code(), ErrorCode::request_timed_out);
   EXPECT_EQ(begun_, QueryThreads::kLargeMax);
   EXPECT_EQ(*start(count_series).get(), "0");
+  start(endless(kLarge), 10min, "User:another");  // gets a share
+  wait_until_begun(QueryThreads::kLargeMax + 1);
 }
 
 TEST_F(RealQueries, WaitForTheHistoryOrSayWhatIsMissing) {

@@ -351,6 +351,7 @@ TEST_F(NotifierTest, SilencesThatHaveEndedMakeRoom) {
     notifier_.replay(
         {"silence/" + std::to_string(i), R"({"matchers":"host=a","ends_ms":)" + std::to_string(5000 - i) + "}"});
   EXPECT_EQ(add(Silences::kCountMax, 9000, 1000), ErrorCode::limit_reached);
+  EXPECT_TRUE(notifier_.silences().complete({"", "host=b", 0, 9000, "", "", 0, "User:another"}, 1000).ok());
   EXPECT_EQ(add(0, 9000, 1000), ErrorCode::none) << "a change needs no room";
   EXPECT_EQ(add(Silences::kCountMax, 9000, 6000), ErrorCode::none);
   EXPECT_EQ(notifier_.silences().by_id().size(), Silences::kCountMax);
