@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include "base/util/shares.h"
 
 namespace weir::broker {
 
@@ -35,9 +36,17 @@ void NodeAuthority::refused(auth::Refusal refusal) {
   for (std::string* text : {&refusal.who.principal, &refusal.what}) text->resize(std::min(text->size(), kTextMax));
   ++(refusal.kind == auth::Refusal::Kind::login ? failed_logins_ : denials_);
   const std::lock_guard lock(mutex_);
-  const auto same_host = [&](const auth::Refusal& other) { return other.who.host == refusal.who.host; };
-  if (minute_.size() >= kRefusalsPerMinute || std::ranges::count(minute_, refusal) > 0 ||
-      std::cmp_greater_equal(std::ranges::count_if(minute_, same_host), kRefusalsPerMinute / 4))
+  // Anybody can claim any name in a login.
+  const auto holder = [](const auth::Refusal& r) -> std::string_view {
+    return r.kind == auth::Refusal::Kind::login ? std::string_view() : r.who.principal;
+  };
+  const auto has_room = [&] {
+    Shares of_host;
+    for (const auth::Refusal& other : minute_) of_host.take(holder(other), other.who.host == refusal.who.host ? 1 : 0);
+    return of_host.has_room(holder(refusal), kRefusalsPerMinute / 4) &&
+           Shares::of(minute_, holder).has_room(holder(refusal), kRefusalsPerMinute);
+  };
+  if (std::ranges::count(minute_, refusal) > 0 || !has_room())
     ++left_out_;
   else
     minute_.push_back(std::move(refusal));

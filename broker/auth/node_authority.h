@@ -31,7 +31,8 @@ class NodeAuthority final : public auth::Authority {
     std::vector<auth::Refusal> noted;
     uint64_t left_out = 0;  // in the minute that has just ended: repetitions, and those beyond the limit
   };
-  /// Those since the last call. One host gets at most a quarter of a minute's, so that it cannot hide the others.
+  /// Those since the last call. One host gets a quarter of a minute's and each user a share, so that none can hide the
+  /// others.
   Refusals take_refusals(MonoTime now);
   uint64_t denials() const { return denials_; }
   uint64_t failed_logins() const { return failed_logins_; }

@@ -46,7 +46,7 @@ std::optional<AuditedAction> parse_action(std::string_view json) {
 }  // namespace
 
 AuditLog::AuditLog(LocalNode& node, bool stored)
-    : node_(node), chronicle_(node, kAuditTopic, kAuditRecordsKept, stored, *this) {
+    : node_(node), chronicle_(node, kAuditTopic, Chronicle::window_for(node, kAuditRecordsKept), stored, *this) {
   node.services().audit = std::bind_front(&AuditLog::note, this);
 }
 
@@ -67,6 +67,8 @@ void AuditLog::add_metrics(metrics::Exposition& out) {
 
 void AuditLog::stop(std::function<void()> done) {
   report_refusals(node_.services());
+  end_minute();
+  node_.runtime.disarm(minute_);
   node_.services().audit = nullptr;
   const auto end = [this, done = std::move(done)] {
     chronicle_.stop();
@@ -77,8 +79,7 @@ void AuditLog::stop(std::function<void()> done) {
   unwritten ? chronicle_.sync([this, end](bool) { node_.runtime.defer(end); }) : end();
 }
 
-void AuditLog::audit(const service::Route& /*route*/, service::Request request, service::Respond respond,
-                     Proceed proceed) {
+void AuditLog::audit(const service::Route& route, service::Request request, service::Respond respond, Proceed proceed) {
   if (!is_action(request)) return proceed(std::move(request), std::move(respond));
   const auto action = std::make_shared<AuditedAction>();
   action->node = node_.node_id();
@@ -87,8 +88,18 @@ void AuditLog::audit(const service::Route& /*route*/, service::Request request, 
   action->method = request.method;
   action->path = request.path.substr(0, kAuditedPathBytesMax);
   action->input = input_summary(request);
-  const auto finish = [this, action, respond = std::move(respond)](service::Reply reply) {
-    node_.runtime.post([this, action, respond, reply = std::move(reply)] {
+  const bool unchecked = route.permission.resource.named == service::Resource::Named::each &&
+                         !request.rights.unlimited();
+  const auto begun = std::make_shared<bool>(true);
+  const auto finish = [this, action, unchecked, begun, respond = std::move(respond)](service::Reply reply) {
+    node_.runtime.post([this, action, unchecked, begun, respond, reply = std::move(reply)] {
+      const bool refused = reply.status / 100 == 4;
+      if (refused && !*begun) {
+        ++left_out_[action->who];
+        if (!minute_.armed()) node_.runtime.arm_in(minute_, std::chrono::minutes(1));
+        return respond(reply);
+      }
+      if (unchecked && *begun && !refused && unproven_.held(action->who) > 0) unproven_.release(action->who);
       action->status = reply.status;
       action->error = error_code_in(reply);
       record(*action, [respond, reply] { respond(reply); });
@@ -97,11 +108,26 @@ void AuditLog::audit(const service::Route& /*route*/, service::Request request, 
   std::function<void()> run = [request = std::move(request), finish, proceed = std::move(proceed)]() mutable {
     proceed(std::move(request), finish);
   };
-  node_.runtime.post([this, action, run = std::move(run)]() mutable {
+  node_.runtime.post([this, action, unchecked, begun, run = std::move(run)]() mutable {
     action->id = fmt::format("{:016x}", node_.runtime.random().next());
     action->time_ms = node_.runtime.wall_now();
+    if (unchecked) {
+      if (!minute_.armed()) node_.runtime.arm_in(minute_, std::chrono::minutes(1));
+      *begun = unproven_.held(action->who) < kRefusedPerMinute;
+      if (!*begun) return run();
+      unproven_.take(action->who);
+    }
     record(*action, std::move(run));
   });
+}
+
+void AuditLog::end_minute() {
+  unproven_ = {};
+  for (const auto& [user, count] : std::exchange(left_out_, {}))
+    note({{user},
+          "DENIED",
+          fmt::format("{} more refused requests in the last minute", count),
+          ErrorCode::permission_denied});
 }
 
 void AuditLog::note(const AuditNote& note) {
@@ -133,6 +159,10 @@ void AuditLog::record(const AuditedAction& action, std::function<void()> then) {
 
 void AuditLog::take(Offset offset, std::string_view value) {
   if (auto action = parse_action(value)) records_.emplace_back(offset, std::move(*action));
+  // Anybody can claim any name in a login, so failed ones share one place.
+  Shares::trim(records_, kAuditRecordsKept, [](const auto& entry) -> std::string_view {
+    return entry.second.status == 401 ? std::string_view() : entry.second.who;
+  });
 }
 
 void AuditLog::forget(Offset first) {

@@ -25,6 +25,11 @@ Chronicle::Chronicle(LocalNode& node, std::string topic, Offset records_kept, bo
       reader_(reader),
       born_ms_(node.runtime.wall_now()) {}
 
+Offset Chronicle::window_for(LocalNode& node, Offset shown) {
+  constexpr Offset kWithUsers = 100'000;
+  return node.authority.enforces() || node.services().authenticator != nullptr ? kWithUsers : shown;
+}
+
 void Chronicle::start() {
   if (!stored_) return;
   create_after_ = node_.runtime.now() + kCreationDelay;

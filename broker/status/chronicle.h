@@ -39,6 +39,10 @@ class Chronicle {
   /// The last `records_kept` records count. Without `stored`, there is no topic: for a node that keeps nothing.
   Chronicle(LocalNode& node, std::string topic, Offset records_kept, bool stored, Reader& reader);
 
+  /// How many records must count for a reader that shows `shown`. Where there are users, it chooses among many more, so
+  /// that one user's flood does not displace the rest.
+  static Offset window_for(LocalNode& node, Offset shown);
+
   void start();
   void stop();
   /// May be called before start().

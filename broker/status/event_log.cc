@@ -8,6 +8,7 @@
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
 #include "base/util/own_topics.h"
+#include "base/util/shares.h"
 
 namespace weir::broker {
 namespace {
@@ -43,6 +44,7 @@ void EventLog::add(Event event) {
   last_seq_ = event.seq = event.seq > 0 ? event.seq : last_seq_ + 1;
   if (event.topic && event.topics.empty()) event.topics = {*event.topic};
   const WallMillis time_ms = event.time_ms;
+  Shares::trim(lines_, kLinesKept, [](const Line& l) { return service::event_kind_name(l.event.kind); });
   Line* line = line_for(event);
   if (!line) return lines_.push_back({std::move(event), time_ms});
   Event& e = line->event;

@@ -21,6 +21,8 @@ class EventLog {
   /// if that has grown within this time.
   static constexpr WallMillis kJoinMs = 5000;
   static constexpr size_t kTopicsKept = service::kEventTopicsMax, kRecentMax = 150;
+  /// Beyond about so many lines, the most frequent kind loses its oldest.
+  static constexpr size_t kLinesKept = 20'000;
 
   /// `seq` must grow; 0 stands for the next one. An event without a text gets it from its fields.
   void add(Event event);

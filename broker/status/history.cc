@@ -11,7 +11,6 @@
 namespace weir::broker {
 namespace {
 
-constexpr Offset kEventRecordsKept = 20'000;
 constexpr Duration kHistoryTick = std::chrono::seconds(1);
 /// An election takes less, and so does replaying the jobs from the beginning.
 constexpr int kTicksToBeSure = 3;
@@ -22,7 +21,9 @@ constexpr size_t kReasonBytesMax = 1000;
 }  // namespace
 
 History::History(LocalNode& node, const service::ServiceList& services, bool stored)
-    : node_(node), services_(services), chronicle_(node, kHistoryTopic, kEventRecordsKept, stored, *this) {
+    : node_(node),
+      services_(services),
+      chronicle_(node, kHistoryTopic, Chronicle::window_for(node, EventLog::kLinesKept), stored, *this) {
   node.services().quorum.on_batch([this](const wire::RecordBatchView& batch, const auto& records, const auto& before) {
     for (const service::EventView& event : metadata_events(batch, records, before))
       note(fmt::format("{}@{}", batch.base_offset(), event.time_ms), event, true);

@@ -132,5 +132,12 @@ TEST(EventLog, AStoredEventIsReadBackAndAnyOtherRecordIsHarmless) {
   EXPECT_THAT(texts(log.recent()), testing::AllOf(testing::Not(testing::IsEmpty()), testing::Each(testing::Ne(""))));
 }
 
+TEST(EventLog, AFloodOfOneKindLeavesTheOthers) {
+  EventLog log;
+  log.add(left_isr(0, "early"));
+  for (WallMillis at = 1; at < 25'000; ++at) log.add(of_topic(at, EventKind::topic_changed, "flood"));
+  EXPECT_THAT(texts(log.between(0, 1000, 10)), ElementsAre(testing::HasSubstr("early")));
+}
+
 }  // namespace
 }  // namespace weir::broker
