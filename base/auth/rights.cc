@@ -8,7 +8,10 @@ Status Rights::require(Operation operation, ResourceType type, std::string_view 
   if (may(operation, type, name)) return {};
   constexpr size_t kShownMax = 256;
   std::string what = fmt::format("{} on {} {}", name_of(operation), name_of(type), name.substr(0, kShownMax));
-  std::string text = fmt::format("{} lacks {}; an administrator grants it with `weir acl allow`", who_.principal, what);
+  std::string text = fmt::format("{} lacks {}; {}", who_.principal, what,
+                                 operation == Operation::cluster_action
+                                     ? "that right is only for nodes, since it lets them act as any user"
+                                     : "an administrator grants it with `weir acl allow`");
   authority_->refused({Refusal::Kind::denied, who_, std::move(what)});
   return Error(denial_code(type), "authorizer", std::move(text));
 }

@@ -16,6 +16,7 @@
 #include "broker/api/repeated_bytes.h"
 #include "broker/auth/node_authority.h"
 #include "broker/authenticator.h"
+#include "broker/net/peer_route.h"
 #include "replication/call.h"
 
 namespace weir::broker {
@@ -175,9 +176,9 @@ void Dispatcher::warn_of_node(const wire::RequestHeader& header, const Connectio
       node_->authority.allows(who, auth::Operation::cluster_action, auth::ResourceType::cluster, auth::kCluster) ||
       !node_warnings_.take(node_->runtime.now()))
     return;
-  WEIR_WARN("a node's {} request from {} {}: if {} is a node of this cluster, add {} to super.users on every node",
-            wire::find_api(header.api_key)->name, who.host, ready_ ? "lacks ClusterAction" : "has to wait for the ACLs",
-            who.host, printable(who.principal));
+  WEIR_WARN("a node's {} request from {} {}; {}", wire::find_api(header.api_key)->name, who.host,
+            ready_ ? "lacks ClusterAction" : "has to wait for the ACLs",
+            advice_for_node(who.principal, connection.listener()));
 }
 
 void Dispatcher::on_frame(Buffer frame, ReplyTicket ticket) {

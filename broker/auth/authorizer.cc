@@ -122,6 +122,11 @@ bool Authorizer::decide(const AclTable& acls, const auth::Identity& who, Operati
   search.look_at(Pattern::literal, name);
   search.look_at(Pattern::literal, "*");
   search.look_at_prefixes(name);
+  // Kafka has no such resources, so its operators close a cluster without naming them.
+  constexpr std::array<std::string_view, 5> kOfAdministrators{auth::kSecrets, auth::kFiles, auth::kNetwork,
+                                                              auth::kAudit, auth::kDrills};
+  if (allow_without_acl_ && type == ResourceType::cluster && std::ranges::count(kOfAdministrators, name) > 0)
+    return search.allows(decide(acls, who, Operation::alter, type, auth::kCluster));
   return search.allows(allow_without_acl_);
 }
 

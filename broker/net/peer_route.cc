@@ -1,5 +1,7 @@
 #include "broker/net/peer_route.h"
 
+#include "base/auth/rights.h"
+#include "base/text/ascii.h"
 #include "base/text/printable.h"
 #include "base/util/diag.h"
 
@@ -34,12 +36,21 @@ void PeerRoute::denied(size_t index, MonoTime now) {
   if (now < next_line_) return;
   next_line_ = now + kPeerLineEvery;
   const PeerWay& way = ways_[index];
-  const std::string principal = way.sasl ? "User:" + printable(way.sasl->user())
-                                : way.tls
-                                    ? "the user of this node's certificate (User:ANONYMOUS without ssl.client.auth)"
-                                    : "User:ANONYMOUS";
-  WEIR_WARN("{} does not let this node act as a node on the listener {}; add {} to super.users on all nodes", peer_,
-            way.listener, principal);
+  std::string advice = advice_for_node(auth::kAnonymous, way.listener);
+  if (way.sasl)
+    advice = advice_for_node(way.sasl->user().empty() ? "the user of its token" : "User:" + way.sasl->user(),
+                             way.listener);
+  WEIR_WARN("{} does not let this node act as a node on the listener {}; {}", peer_, way.listener, advice);
+}
+
+std::string advice_for_node(const std::string& principal, const std::string& listener) {
+  if (principal != auth::kAnonymous)
+    return fmt::format("if only nodes can log in under that name, add {} to super.users on every node",
+                       printable(principal));
+  return fmt::format(
+      "nodes must prove who they are: use SASL there, or SSL with listener.name.{}.ssl.client.auth=required, "
+      "and list the name of their login or certificate in super.users",
+      ascii_lower(listener));
 }
 
 }  // namespace weir::broker

@@ -17,6 +17,9 @@ struct PeerWay {
   std::string unusable{};  // why this node's settings do not allow it
 };
 
+/// What an operator should do if a node that comes through `listener` as `principal` lacks a node's rights.
+std::string advice_for_node(const std::string& principal, const std::string& listener);
+
 /// The ways that may lead into another node's address, and which of them to take. There are several while a cluster
 /// moves to another controller listener: a voter's address does not say which one it is. Shared by the node's lanes.
 class PeerRoute {

@@ -100,8 +100,9 @@ Status Connection::act_for(const auth::Identity& who) {
   if (who.principal == auth::kAnonymous && !has_api(Request::kApiKey)) return {};
   TRY_ASSIGN(const auto response, (call<Request, wire::WeirActForResponse>({who.principal, who.host})));
   if (response.error_code == 0) return {};
-  return refused(ErrorCode::connection_failed,
-                 " does not let this node act for a user; add the nodes' principal to super.users");
+  return refused(
+      ErrorCode::connection_failed,
+      " does not let this node act for a user; nodes need a login or a certificate whose name is in super.users");
 }
 
 std::optional<Error> Connection::login_needed() {

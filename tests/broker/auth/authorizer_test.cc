@@ -201,6 +201,34 @@ TEST(NodeAuthority, NoDecisionSeesHalfOfAChange) {  // KAFKA-14214
   EXPECT_EQ(allowed, 0);
 }
 
+TEST(Authorizer, AnAclOnTheClusterClosesItsSecretsToo) {
+  const Authorizer open = standard_authorizer(true);
+  const auto on = [](const char* name, const char* principal) {
+    return Acl{ResourceType::cluster, Pattern::literal, name, principal, "*", Operation::all, Effect::allow};
+  };
+  const auto may = [&](const std::vector<Acl>& acls, const char* name) {
+    return open.allows(table_of(acls), alice_at(), Operation::describe, ResourceType::cluster, name);
+  };
+  const Acl closed = on(auth::kCluster, "User:ops");
+  for (const char* name : {auth::kSecrets, auth::kFiles, auth::kNetwork, auth::kAudit, auth::kDrills}) {
+    EXPECT_FALSE(may({closed}, name)) << name;
+    EXPECT_TRUE(may({closed, on(name, "User:alice")}, name)) << name;
+    EXPECT_TRUE(may({on(auth::kCluster, "User:alice")}, name)) << name;
+  }
+  EXPECT_FALSE(alice_may({closed}, Operation::read, "__weir_audit", true));
+  EXPECT_TRUE(may({closed}, auth::kJobs));
+}
+
+TEST(NodeAuthority, OneUserCannotHideTheRefusalsOfOthers) {
+  NodeAuthority authority(standard_authorizer());
+  for (int i = 0; i < 1000; ++i)
+    authority.refused({.who = {"User:alice", std::to_string(i / 100)}, .what = std::to_string(i)});
+  authority.refused({.who = {"User:bob", "0"}, .what = "other"});
+  const auto noted = authority.take_refusals(MonoTime{1}).noted;
+  ASSERT_EQ(noted.size(), 101U);
+  EXPECT_EQ(noted.back().what, "other");
+}
+
 TEST(NodeAuthority, OneHostCannotHideTheRefusalsOfOthers) {
   NodeAuthority authority(standard_authorizer());
   const MonoTime start{1};
