@@ -1,7 +1,9 @@
 #include "broker/authenticator.h"
 
 #include <algorithm>
+#include <array>
 #include <map>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
@@ -48,7 +50,7 @@ class NodeAuthenticator final : public Authenticator, public replication::Metada
         delay_(std::chrono::milliseconds(node.config.connection_failed_authentication_delay_ms)),
         checks_(node.runtime),
         delayed_(node.runtime),
-        http_(node.runtime, checks_, node.authority, [this](auto task) { delayed_.after(delay_, std::move(task)); }) {}
+        http_(node.runtime, checks_, node.authority, std::bind_front(&DelayedTasks::after, &delayed_), delay_) {}
 
   Status add(const SaslListener& listener) {
     config::Warnings warnings;
@@ -57,6 +59,9 @@ class NodeAuthenticator final : public Authenticator, public replication::Metada
     for (const Realm& realm : listeners_[listener.name].realms) {
       TRY(checks_.add(realm));
       http_.add(realm);
+      if (std::ranges::any_of(realm.passwords, [](const auto& u) { return auth::is_weak_password(u.first, u.second); }))
+        WEIR_WARN("listener {}: a {} password in sasl.jaas.config is weak; use a long, random one", listener.name,
+                  realm.mechanism);
     }
     return {};
   }
@@ -116,14 +121,16 @@ class NodeAuthenticator final : public Authenticator, public replication::Metada
   }
 
   uint64_t reauthentications() const override { return reauthentications_; }
+  LoginChecks& checks() override { return checks_; }
+  const SaslSettings& settings_of(const std::string& listener) const override { return listeners_.at(listener); }
 
   bool takes_passwords() const override { return http_.takes_passwords(); }
   bool takes_tokens() const override { return http_.takes_tokens(); }
   void check_password(std::string user, std::string password, std::string host, Done done) override {
-    http_.check_password(std::move(user), std::move(password), std::move(host), std::move(done));
+    http_.check_password(std::move(user), std::move(password), std::move(host), recording(std::move(done)));
   }
   void check_token(std::string token, std::string host, Done done) override {
-    http_.check_token(std::move(token), std::move(host), std::move(done));
+    http_.check_token(std::move(token), std::move(host), recording(std::move(done)));
   }
   bool holds(const auth::Login& login, WallMillis now_ms) const override { return http_.holds(login, now_ms); }
 
@@ -224,27 +231,35 @@ class NodeAuthenticator final : public Authenticator, public replication::Metada
     const auto server = asked.session().server;
     server->step(message, [this, asked, before](const Step& step) {
       const LoginVerdict& verdict = step.verdict;
-      if (verdict.code == ErrorCode::sasl_authentication_failed)
+      if (verdict.code == ErrorCode::sasl_authentication_failed || verdict.code == ErrorCode::limit_reached)
         record(*asked.connection, verdict.user, asked.session().realm->mechanism + ": " + verdict.reason);
-      switch (step.kind) {
-        case Step::Kind::challenge:
-          asked.session().state = before;
-          return send(asked, step.message, 0);
-        case Step::Kind::accepted:
-          return accept(asked, step);
-        case Step::Kind::refused:
-          return refuse(asked, step.message);
-        case Step::Kind::undecided:
-          return delayed_.after(
-              delay_, [asked, why = verdict.reason] { asked.ticket->refuse("its login cannot be checked: " + why); });
-      }
+      if (verdict.wait == Duration{0}) return carry_out(step, asked, before);
+      delayed_.after(verdict.wait, [this, step, asked, before] { carry_out(step, asked, before); });
     });
+  }
+
+  void carry_out(const Step& step, const Asked& asked, State before) {
+    switch (step.kind) {
+      case Step::Kind::challenge:
+        asked.session().state = before;
+        return send(asked, step.message, 0);
+      case Step::Kind::accepted:
+        return accept(asked, step);
+      case Step::Kind::refused:
+        return refuse(asked, step.message);
+      case Step::Kind::undecided:
+        return delayed_.after(delay_, [asked, why = step.verdict.reason] {
+          asked.ticket->refuse("its login cannot be checked: " + why);
+        });
+    }
   }
 
   void accept(const Asked& asked, const Step& step) {
     if (asked.connection->closed()) return;
     SaslSession& session = asked.session();
     const LoginVerdict& login = step.verdict;
+    if (login.stored && !checks_.users()->contains(login.user))
+      return asked.ticket->refuse("its user was deleted while the login was held back");
     if (session.login && session.login->user != login.user) {
       const std::string text = fmt::format("Cannot change principals during re-authentication from User.{}: User.{}",
                                            session.login->user, login.user);
@@ -263,6 +278,7 @@ class NodeAuthenticator final : public Authenticator, public replication::Metada
       asked.connection->session.identity.principal = "User:" + login.user;
       asked.connection->session.authenticated = true;
       asked.connection->unlimit_frames();
+      record_success({"User:" + login.user, asked.connection->peer().host}, session.realm->mechanism);
     } else {
       ++reauthentications_;
     }
@@ -326,6 +342,29 @@ class NodeAuthenticator final : public Authenticator, public replication::Metada
                              std::move(what)});
   }
 
+  /// Clients log in for each connection, so the audit log gets only the first of each hour.
+  void record_success(const auth::Identity& who, const std::string& way) {
+    constexpr size_t kPerHourMax = 1000;
+    if (node_.runtime.now() >= hour_ends_) {
+      hour_ends_ = node_.runtime.now() + std::chrono::hours(1);
+      recorded_.clear();
+      recorded_users_ = {};
+    }
+    if (!node_.audit || !recorded_users_.has_room(who.principal, kPerHourMax) ||
+        !recorded_.insert({who.principal, who.host, way}).second)
+      return;
+    recorded_users_.take(who.principal);
+    node_.audit({who, "LOGIN", way});
+  }
+
+  /// A success is always reported on the event loop.
+  Done recording(Done done) {
+    return [this, done = std::move(done)](Result<auth::Login> login) {
+      if (login) record_success(login->who, "HTTP");
+      done(std::move(login));
+    };
+  }
+
   Services& node_;
   const Duration delay_;
   std::map<std::string, SaslSettings> listeners_;
@@ -335,6 +374,9 @@ class NodeAuthenticator final : public Authenticator, public replication::Metada
   std::vector<std::weak_ptr<Connection>> of_stored_users_;
   size_t prune_at_ = 0;
   uint64_t reauthentications_ = 0;
+  std::set<std::array<std::string, 3>> recorded_;
+  Shares recorded_users_;
+  MonoTime hour_ends_{0};
 };
 
 }  // namespace

@@ -7,8 +7,10 @@
 namespace weir::broker {
 
 class Connection;
+class LoginChecks;
 class ReplyTicket;
 struct ListenPlan;
+struct SaslSettings;
 struct Services;
 
 /// Carries out the logins on a node's SASL listeners, and checks those that arrive over HTTP. The mechanisms are in
@@ -27,6 +29,9 @@ class Authenticator : public auth::Logins {
   /// ApiVersions before the login or after its end.
   virtual bool intercept(Buffer& frame, ReplyTicket& ticket) = 0;
   virtual uint64_t reauthentications() const = 0;
+  virtual LoginChecks& checks() = 0;
+  /// Precondition: the listener has SASL.
+  virtual const SaslSettings& settings_of(const std::string& listener) const = 0;
 };
 
 }  // namespace weir::broker

@@ -16,6 +16,7 @@
 #include "broker/listen_plan.h"
 #include "broker/listener_security.h"
 #include "broker/log_dir.h"
+#include "broker/login_watch.h"
 #include "broker/net/listener.h"
 #include "broker/net/peer_client.h"
 #include "broker/peer_security.h"
@@ -170,6 +171,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
         quorum_->image()->acls->empty())
       WEIR_WARN("nobody may do anything, since there are no ACLs and no super users; set super.users=User:NAME");
     if (authenticator_) authenticator_->set_ready();
+    login_watch_->tick(true);
     dispatcher_->set_ready();
     if (on_ready_) std::exchange(on_ready_, nullptr)();
   }
@@ -205,6 +207,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
     memory_.answers.close_stalled(runtime_.now());
     memory_.peer_answers.close_stalled(runtime_.now());
     memory_.report_refused(runtime_.now());
+    login_watch_->tick(ready_);
     report_refusals(*services_);
     security_.tick();
     give_back_memory();
@@ -241,6 +244,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
   std::optional<PeerSecurity> peer_security_;
   Throttles throttles_{runtime_, options_.config};
   std::unique_ptr<Authenticator> authenticator_;
+  std::optional<LoginWatch> login_watch_;
   std::vector<std::unique_ptr<Listener>> listeners_;
   std::vector<FirstUser> first_users_;
   std::vector<std::string> dialled_;
@@ -284,6 +288,7 @@ Status NodeImpl::open_listeners(std::vector<replication::ListenerImage>& adverti
 Status NodeImpl::secure() {
   TRY_ASSIGN(authenticator_, Authenticator::open(*services_, plan_));
   services_->authenticator = authenticator_.get();
+  services_->login_watch = &login_watch_.emplace(*services_, plan_);
   std::vector<ListenerSpec> bound;
   for (const auto& listener : listeners_) {
     ListenerGuard guard{.authority = authority_.get()};

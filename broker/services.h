@@ -35,6 +35,7 @@ class Suspects;
 class EventService;
 class NodeAuthority;
 class Authenticator;
+class LoginWatch;
 class Throttles;
 class ListenerSecurity;
 
@@ -98,6 +99,7 @@ struct Services {
   std::vector<std::string> peer_listeners{};
   ListenerSecurity* security = nullptr;    // the listeners' protocols and certificates
   Authenticator* authenticator = nullptr;  // null if no listener has SASL
+  LoginWatch* login_watch = nullptr;       // what is wrong with logins
   Throttles* throttles = nullptr;          // the quotas of clients
   std::function<void(AuditNote)> audit{};  // set by broker/status
   RequestWork request_work{runtime};

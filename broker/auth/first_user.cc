@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/auth/guessing.h"
 #include "base/auth/scram.h"
 #include "base/config/properties.h"
 #include "base/text/base64.h"
@@ -37,7 +38,7 @@ Result<config::Values> scram_options(std::string_view text) {
 
 }  // namespace
 
-Result<FirstUser> parse_first_user(std::string_view text) {
+Result<FirstUser> parse_first_user(std::string_view text, bool* weak) {
   text = config::trim(text);
   const size_t open = text.find("=[");
   if (open == std::string_view::npos || !text.ends_with(']')) return bad_first_user("the brackets are missing");
@@ -63,6 +64,7 @@ Result<FirstUser> parse_first_user(std::string_view text) {
   if ((!count.empty() && (parsed.ec != std::errc() || parsed.ptr != end)) || iterations < auth::kScramIterationsMin ||
       iterations > auth::kScramIterationsMax)
     return bad_first_user("iterations must be between 4096 and 16384");
+  if (weak != nullptr) *weak = !password.empty() && auth::is_weak_password(name, password);
   if (salt.empty()) salt = auth::secret_bytes(24);
   if (!password.empty()) salted = auth::salted_password(*mechanism, password, salt, iterations);
   return FirstUser{

@@ -63,18 +63,17 @@ void HttpLogins::on_loop(std::string host, Done done, std::function<void(const L
 
 void HttpLogins::finish(const LoginVerdict& verdict, const std::string& host, const Done& done) {
   const auth::Identity who{verdict.user.empty() ? auth::kAnonymous : "User:" + verdict.user, host};
+  --*waiting_;
   if (verdict.code == ErrorCode::none) {
-    --*waiting_;
-    return done(auth::Login{who, verdict.expires_ms, verdict.stored ? digest_of(verdict.user) : base64_of(lasting_)});
+    const auth::Login login{who, verdict.expires_ms, verdict.stored ? digest_of(verdict.user) : base64_of(lasting_)};
+    return verdict.wait == Duration{0} ? done(login) : delay_(verdict.wait, [done, login] { done(login); });
   }
   const bool failed = verdict.code == ErrorCode::sasl_authentication_failed;
-  if (failed) authority_.refused({auth::Refusal::Kind::login, who, "HTTP: " + verdict.reason});
+  if (failed || verdict.code == ErrorCode::limit_reached)
+    authority_.refused({auth::Refusal::Kind::login, who, "HTTP: " + verdict.reason});
   const bool tells_reason = !failed || verdict.reason.starts_with("the token");
   const Error error(verdict.code, "login", tells_reason ? verdict.reason : "wrong user or password");
-  delay_([this, done, error] {
-    --*waiting_;
-    done(error);
-  });
+  delay_(verdict.wait + failure_delay_, [done, error] { done(error); });
 }
 
 bool HttpLogins::holds(const auth::Login& login, WallMillis now_ms) const {

@@ -13,11 +13,15 @@ namespace weir::broker {
 class HttpLogins final : public auth::Logins {
  public:
   static constexpr size_t kWaitingMax = 2 * FairWork::kWaitingPerHostMax;
-  /// Runs a task on the event loop, after the delay for failed logins.
-  using Delay = std::function<void(std::function<void()>)>;
+  /// Runs a task on the event loop, after a time.
+  using Delay = std::function<void(Duration, std::function<void()>)>;
 
-  HttpLogins(io::Runtime& runtime, LoginChecks& checks, auth::Authority& authority, Delay delay)
-      : runtime_(runtime), checks_(checks), authority_(authority), delay_(std::move(delay)) {}
+  HttpLogins(io::Runtime& runtime, LoginChecks& checks, auth::Authority& authority, Delay delay, Duration failure_delay)
+      : runtime_(runtime),
+        checks_(checks),
+        authority_(authority),
+        delay_(std::move(delay)),
+        failure_delay_(failure_delay) {}
   /// Before any other thread uses this object, which the realm must outlive.
   void add(const Realm& realm);
 
@@ -37,6 +41,7 @@ class HttpLogins final : public auth::Logins {
   LoginChecks& checks_;
   auth::Authority& authority_;
   const Delay delay_;
+  const Duration failure_delay_;
   std::vector<const Realm*> password_realms_, token_realms_;
   /// Stands for a credential that cannot change while the process runs.
   const std::string lasting_ = auth::secret_bytes(16);

@@ -86,8 +86,10 @@ void IssuerKeys::fetched(Result<KeySet> keys) {
   if (keys) {
     if (keys->empty()) WEIR_WARN("{}: {}, so every token is refused", kKeysSetting, kNoUsableKey);
     if (std::exchange(failures_, 0) > 0) WEIR_INFO("{}: the keys have been fetched", kKeysSetting);
+    problem_ = keys->empty() ? kNoUsableKey : "";
     keys_ = std::make_shared<const KeySet>(std::move(*keys));
   } else {
+    if (!keys_) problem_ = keys.error().detail;
     pause = 1s * (1 << std::min(failures_++, 6));
     WEIR_WARN("{}: {}; {}", kKeysSetting, keys.error().detail,
               keys_ ? "the last keys stay in use" : "nobody can log in with a token until a fetch succeeds");

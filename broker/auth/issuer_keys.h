@@ -23,6 +23,8 @@ class IssuerKeys {
 
   /// Null until a fetch has succeeded.
   const std::shared_ptr<const KeySet>& keys() const { return keys_; }
+  /// Why no token can be accepted. Empty if some can, and until the first fetch has ended.
+  const std::string& problem() const { return problem_; }
   /// Calls `done` when a fetch has ended, or at once if there have been too many.
   void look_again(std::function<void()> done);
 
@@ -34,6 +36,7 @@ class IssuerKeys {
   const KeysLocation location_;
   std::shared_ptr<const KeySet> keys_;
   std::vector<std::function<void()>> waiting_;
+  std::string problem_;
   bool fetching_ = false;
   int failures_ = 0;
   MonoTime paid_until_;  // each fetch for an unknown key adds a pause to it

@@ -53,16 +53,44 @@ void LoginChecks::end_waits() {
   if (!waiting_.empty()) runtime_.arm(wait_timer_, waiting_.front().until);
 }
 
+LoginVerdict LoginChecks::paced(LoginVerdict verdict, const std::string& host) {
+  const bool right = verdict.code == ErrorCode::none;
+  if (!right && verdict.code != ErrorCode::sasl_authentication_failed) return verdict;
+  const std::optional<Duration> wait = pace_.note(host, verdict.user, right, runtime_.now());
+  if (wait != Duration{0} && (slowed_host().empty() || slowed_host_ == host)) {
+    slowed_host_ = host;
+    slowed_until_ = runtime_.now() + std::chrono::minutes(1);
+  }
+  if (!wait) return {ErrorCode::limit_reached, verdict.user, auth::kTooManyFailures};
+  verdict.wait = *wait;
+  return verdict;
+}
+
 void LoginChecks::check_password(const Realm& realm, const std::string& user, const std::string& password,
                                  const std::string& host, Done done) {
+  if (!pace_.wait(host, user, runtime_.now())) return done({ErrorCode::limit_reached, user, auth::kTooManyFailures});
+  // A right password must not overtake guesses that have not been counted yet.
+  const std::string client = host + " " + user;
+  const bool queued = checking_.held(client) > 0;
+  checking_.take(client);
+  done = [this, client, host, then = std::move(done)](LoginVerdict verdict) {
+    checking_.release(client);
+    then(paced(std::move(verdict), host));
+  };
   const auto set = realm.passwords.find(user);
   const bool is_set = set != realm.passwords.end();
-  if (auth::same_secret(password, is_set ? set->second : secret_) && is_set) return done({.user = user});
+  if (auth::same_secret(password, is_set ? set->second : secret_) && is_set) {
+    const auto accept = [user, done] { done({.user = user}); };
+    const auto no_work = [] { return FairWork::Task(); };
+    if (!queued) return accept();
+    if (!passwords_.add(host, no_work, accept)) done(too_many_logins(user));
+    return;
+  }
   if (!realm.for_clients)
     return done({ErrorCode::sasl_authentication_failed, user, is_set ? "wrong password" : "unknown user"});
   with_users([=, this, done = std::move(done)](bool known) {
     if (!known) return done({ErrorCode::broker_not_available, user, "this node is starting"});
-    check_stored(user, password, host, [is_set, done](LoginVerdict verdict) {
+    check_stored(user, password, host, queued, [is_set, done](LoginVerdict verdict) {
       if (is_set && verdict.code == ErrorCode::sasl_authentication_failed) verdict.reason = "wrong password";
       done(std::move(verdict));
     });
@@ -70,7 +98,7 @@ void LoginChecks::check_password(const Realm& realm, const std::string& user, co
 }
 
 void LoginChecks::check_stored(const std::string& user, const std::string& password, const std::string& host,
-                               const Done& done) {
+                               bool queued, const Done& done) {
   using Credentials = auth::UserTable::mapped_type;
   const auto current = [this, user] {
     const auto found = users_->find(user);
@@ -85,20 +113,22 @@ void LoginChecks::check_stored(const std::string& user, const std::string& passw
     const auto last = right_.find(user);
     return auth::same_secret(mark(current()), last == right_.end() ? "" : last->second);
   };
-  if (is_right()) return done({.user = user, .stored = true});
+  if (!queued && is_right()) return done({.user = user, .stored = true});
   struct Check {
     Credentials credentials;
     bool right = false;
   };
   const auto check = std::make_shared<Check>();
-  const auto prepare = [=]() -> FairWork::Task {
-    if (is_right()) return nullptr;  // another connection was checked meanwhile
+  const auto prepare = [=, this]() -> FairWork::Task {
+    if (!pace_.wait(host, user, runtime_.now())) return nullptr;  // paced() drops the verdict
+    if (is_right()) return nullptr;                               // another connection was checked meanwhile
     check->credentials = current();
-    return [check, password] {
+    Credentials tried = check->credentials;
+    for (const auth::Scram mechanism : {auth::Scram::sha256, auth::Scram::sha512})
+      tried.emplace(mechanism, decoy_for(user, mechanism));
+    return [check, tried, password] {
       // Both mechanisms are computed for every name, so that the time does not tell who exists.
-      for (const auth::Scram mechanism : {auth::Scram::sha256, auth::Scram::sha512}) {
-        const auto found = check->credentials.find(mechanism);
-        const auto known = found == check->credentials.end() ? auth::ScramCredential{"none", "", ""} : found->second;
+      for (const auto& [mechanism, known] : tried) {
         const std::string salted = auth::salted_password(mechanism, password, known.salt, known.iterations);
         check->right = auth::same_secret(auth::scram_credential(mechanism, salted, "", 0).stored_key, known.stored_key);
         if (check->right) return;
@@ -142,11 +172,31 @@ std::optional<auth::ScramCredential> LoginChecks::stored_credential(const std::s
   return users_->at(user).at(mechanism);
 }
 
-std::string LoginChecks::salt_for(const std::string& user, auth::Scram mechanism) const {
+std::string LoginChecks::why_without_keys(const Realm& realm) const {
+  const auto issuer = std::ranges::find(issuers_, &realm, [](const auto& entry) { return entry.first; });
+  return issuer == issuers_.end() ? "" : issuer->second->problem();
+}
+
+auth::ScramCredential LoginChecks::decoy_for(const std::string& user, auth::Scram mechanism) const {
   constexpr size_t kSaltBytes = 24;  // like those of `weir format`
+  constexpr std::string_view kKafkaSaltLetters = "0123456789abcdefghijklmnopqrstuvwxyz";
+  const bool has_users = users_ && !users_->empty();
   // Like a real user's, it has to be the same on every node.
-  const std::string& shared = users_ && !users_->empty() ? users_->begin()->second.begin()->second.server_key : secret_;
-  return auth::scram_hmac(mechanism, shared, "salt of " + user).substr(0, kSaltBytes);
+  const std::string& shared = has_users ? users_->begin()->second.begin()->second.server_key : secret_;
+  auth::ScramCredential model;
+  if (has_users) {
+    const size_t choice = std::hash<std::string>()(auth::scram_hmac(auth::Scram::sha256, shared, "model of " + user));
+    const auto& real = std::next(users_->begin(), static_cast<ptrdiff_t>(choice % users_->size()))->second;
+    model = real.contains(mechanism) ? real.at(mechanism) : real.begin()->second;
+  }
+  if (model.salt.empty()) model.salt.resize(kSaltBytes);
+  std::string salt;
+  while (salt.size() < model.salt.size())
+    salt += auth::scram_hmac(mechanism, shared, std::to_string(salt.size()) + " salt of " + user);
+  salt.resize(model.salt.size());
+  if (model.salt.find_first_not_of(kKafkaSaltLetters) == std::string::npos)
+    for (char& c : salt) c = kKafkaSaltLetters[static_cast<uint8_t>(c) % kKafkaSaltLetters.size()];
+  return {std::move(salt), "", "", model.iterations};
 }
 
 const auth::ScramCredential& LoginChecks::credential_of(const std::string& password, auth::Scram mechanism,

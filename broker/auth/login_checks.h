@@ -8,6 +8,8 @@
 #include <tuple>
 #include <vector>
 
+#include "base/auth/guessing.h"
+#include "base/util/shares.h"
 #include "broker/auth/fair_work.h"
 #include "broker/auth/issuer_keys.h"
 
@@ -21,6 +23,7 @@ struct LoginVerdict {
   std::string reason{};  // for the operator; that of a token is for the client, too
   bool stored = false;   // the user is one of the metadata
   std::optional<WallMillis> expires_ms{};
+  Duration wait{0};  // before the client may learn it
 };
 
 /// Checks passwords and tokens for all listeners and for HTTP. What takes long runs off the event loop. Lives on the
@@ -43,10 +46,18 @@ class LoginChecks {
   void check_password(const Realm& realm, const std::string& user, const std::string& password, const std::string& host,
                       Done done);
   void check_token(const Realm& realm, std::string token, const std::string& host, const Done& done);
+  /// Counts the verdict on a password and sets its wait, or replaces it with limit_reached. check_password() does so
+  /// itself.
+  LoginVerdict paced(LoginVerdict verdict, const std::string& host);
+  /// An address whose logins were slowed down in the last minute; empty if there is none.
+  std::string slowed_host() const { return runtime_.now() < slowed_until_ ? slowed_host_ : ""; }
+  /// See IssuerKeys::problem(). Empty for a realm without an issuer.
+  std::string why_without_keys(const Realm& realm) const;
 
   std::optional<auth::ScramCredential> stored_credential(const std::string& user, auth::Scram mechanism) const;
-  /// A salt for a user who has none, which is always the same, as a real one is.
-  std::string salt_for(const std::string& user, auth::Scram mechanism) const;
+  /// For a user who has no credential: one that fits no password, with a salt and iterations like those of some real
+  /// user.
+  auth::ScramCredential decoy_for(const std::string& user, auth::Scram mechanism) const;
   /// The credential of a password in the settings. It takes milliseconds once for each salt.
   const auth::ScramCredential& credential_of(const std::string& password, auth::Scram mechanism,
                                              const auth::ScramCredential& like);
@@ -57,7 +68,8 @@ class LoginChecks {
     std::function<void(bool)> done;
   };
   void end_waits();
-  void check_stored(const std::string& user, const std::string& password, const std::string& host, const Done& done);
+  void check_stored(const std::string& user, const std::string& password, const std::string& host, bool queued,
+                    const Done& done);
   void verify(const Realm& realm, const std::shared_ptr<const std::string>& token, const std::string& host,
               bool may_fetch, const Done& done);
 
@@ -70,6 +82,10 @@ class LoginChecks {
   std::map<std::string, std::string> right_;  // by user: an HMAC of the last right password and of its credential
   std::map<std::tuple<std::string, auth::Scram, std::string, int32_t>, auth::ScramCredential> derived_;
   std::vector<std::pair<const Realm*, std::unique_ptr<IssuerKeys>>> issuers_;
+  auth::GuessPace pace_;
+  Shares checking_;  // open checks of passwords, by address and name
+  std::string slowed_host_;
+  MonoTime slowed_until_{0};
   FairWork passwords_, tokens_;
 };
 

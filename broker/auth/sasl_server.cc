@@ -9,7 +9,11 @@
 namespace weir::broker {
 
 void SaslServer::step(std::string_view message, const Done& done) {
-  if (scram_) return done(finish_scram(message));
+  if (scram_) {
+    Step last = finish_scram(message);
+    last.verdict = checks_.paced(std::move(last.verdict), host_);
+    return done(last.verdict.code == ErrorCode::limit_reached ? Step{Step::Kind::undecided, "", last.verdict} : last);
+  }
   if (realm_.scram) return begin_scram(message, done);
   if (!token_error_.empty()) return done({Step::Kind::refused, token_error_});
   if (realm_.takes_tokens()) return bearer(message, done);
@@ -66,8 +70,7 @@ void SaslServer::begin_scram(std::string_view message, const Done& done) {
     if (!known)
       return done({Step::Kind::undecided, "", {ErrorCode::broker_not_available, user, "this node is starting"}});
     // An unknown user gets a challenge like any other, and fails like a wrong password.
-    offered_ = checks_.stored_credential(user, *realm_.scram)
-                   .value_or(auth::ScramCredential{checks_.salt_for(user, *realm_.scram), "", ""});
+    offered_ = checks_.stored_credential(user, *realm_.scram).value_or(checks_.decoy_for(user, *realm_.scram));
     done({Step::Kind::challenge, scram_->challenge(offered_, auth::new_nonce())});
   };
   // The metadata arrives through the connections that use the node's own login.

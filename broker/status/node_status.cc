@@ -6,6 +6,7 @@
 #include "base/text/json_writer.h"
 #include "broker/group/group_coordinator.h"
 #include "broker/listener_security.h"
+#include "broker/login_watch.h"
 #include "broker/status/node_metrics.h"
 
 namespace weir::broker {
@@ -61,7 +62,7 @@ NodeState NodeStatus::local_state() {
   for (NodeState::GroupState& g : out.groups)
     if (const auto backlog = backlogs_.backlog_of(g.group_id))
       g.backlog = backlog->kind, g.backlog_since_ms = backlog->since_ms, g.backlog_age_ms = backlog->age_ms;
-  service::Findings findings;
+  service::Findings findings{node_.services().login_watch->findings()};
   for (service::Service* service : services_) service->add_findings(findings);
   node_.services().security->add_findings(findings);
   out.evaluates_rules = findings.evaluates_rules;

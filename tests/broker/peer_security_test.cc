@@ -158,6 +158,16 @@ TEST_F(SecuredPeers, ANodeThatCannotConnectSaysWhy) {
   EXPECT_THAT(lines, ::testing::Not(HasSubstr("mistyped")));
 }
 
+TEST_F(SecuredPeers, AnonymousNodesAreToldToAskForCertificates) {
+  options.config["listener.security.protocol.map"] = "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SECURE:SSL,QUORUM:SSL";
+  options.config["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+  start();
+  EXPECT_TRUE(logs("refuse this node: it lacks ClusterAction on the listener QUORUM")) << lines;
+  EXPECT_TRUE(logs("has to wait for the ACLs; nodes must prove who they are")) << lines;
+  EXPECT_THAT(lines, HasSubstr("listener.name.quorum.ssl.client.auth=required"));
+  EXPECT_THAT(lines, ::testing::Not(HasSubstr("add User:ANONYMOUS")));
+}
+
 TEST_F(SecuredPeers, ATokenNeedsAnIssuer) {
   options.config["sasl.mechanism.controller.protocol"] = "OAUTHBEARER";
   start();

@@ -24,7 +24,9 @@ struct FormatArgs {
 Status store_first_users(io::Disk& disk, const std::string& dir, const std::vector<std::string>& texts) {
   std::vector<broker::FirstUser> users;
   for (const std::string& text : texts) {
-    TRY_ASSIGN(broker::FirstUser user, broker::parse_first_user(text));
+    bool weak = false;
+    TRY_ASSIGN(broker::FirstUser user, broker::parse_first_user(text, &weak));
+    if (weak) fmt::print(stderr, "weir: a password of --add-scram is weak; change it with `weir user passwd`\n");
     if (std::ranges::any_of(users, [&](const auto& u) { return u.name == user.name && u.mechanism == user.mechanism; }))
       return Error(ErrorCode::invalid_argument, "format", "--add-scram names a user twice for one mechanism");
     users.push_back(std::move(user));

@@ -39,8 +39,10 @@ int show_health(const HealthArgs& args) {
   Result<Diagnosis> diagnosis = try_diagnosis(args.cluster, client);
   const auto is_final = [&] {
     if (!diagnosis) return diagnosis.code() == ErrorCode::invalid_argument;
-    // Waiting does not close a listener, and a cluster that is being secured has one open.
-    const auto passes = [](const auto& p) { return p.severity == "info" || p.kind == "listener_open"; };
+    // Waiting does not close a listener, and a cluster that is being secured has one open and no users yet.
+    const auto passes = [](const auto& p) {
+      return p.severity == "info" || p.kind == "listener_open" || p.kind == "login_without_users";
+    };
     return diagnosis->status == "ok" ||
            (*health_wait_ms(args.wait) > 0 && std::ranges::all_of(diagnosis->problems, passes));
   };

@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "base/auth/guessing.h"
 #include "base/text/saved_text.h"
 #include "tools/cli/session.h"
 #include "tools/cluster/client_files.h"
@@ -89,6 +90,8 @@ Result<PasswordInput::Password> PasswordInput::read(const std::string& user) con
   }
   if (out.generated) out.text = cluster::new_password();
   TRY(check_password(out.text));
+  if (auth::is_weak_password(user, out.text))
+    fmt::print(stderr, "weir: this password is weak: it is short or easy to guess. --generate makes a strong one\n");
   return out;
 }
 

@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <vector>
 
+#include "base/auth/guessing.h"
 #include "base/util/diag.h"
 #include "broker/auth/node_authority.h"
 #include "broker/authenticator.h"
 #include "broker/listener_security.h"
+#include "broker/login_watch.h"
 #include "web/http/peers.h"
 
 namespace weir::main {
@@ -21,11 +23,9 @@ void warn_about_logins(const broker::Services& node, const web::WebOptions& opti
   };
   const bool takes_secrets = options.token ||
                              (options.logins && (options.logins->takes_passwords() || options.logins->takes_tokens()));
-  if (!takes_secrets && !(options.tls && asks_for_certificates())) {
-    WEIR_WARN(
-        "http: a login is required, but nobody can log in. Add a listener with SASL, set weir.http.token, ask for "
-        "certificates on an https:// listener (listener.name.http.ssl.client.auth), or set weir.http.login=off");
-  }
+  if (!takes_secrets && !(options.tls && asks_for_certificates())) node.login_watch->note_closed_http();
+  if (options.token && auth::is_weak_password("", *options.token))
+    WEIR_WARN("http: weir.http.token is weak, and it allows everything; use at least 16 random characters");
   for (const web::Endpoint& at : listeners) {
     if (takes_secrets && !at.https && !broker::is_loopback_host(at.host))
       WEIR_WARN("http: passwords and tokens reach {} unencrypted; write https:// in weir.http.listeners",

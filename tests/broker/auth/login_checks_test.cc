@@ -7,6 +7,7 @@
 
 #include "base/auth/sasl_client.h"
 #include "broker/auth/http_logins.h"
+#include "broker/auth/login_trial.h"
 #include "broker/auth/node_authority.h"
 #include "broker/auth/sasl_server.h"
 #include "tests/broker/auth/signer.h"
@@ -101,7 +102,7 @@ TEST_F(LoginChecksTest, AnUnknownUserLooksLikeAWrongPassword) {
   EXPECT_NE(salt("nobody"), salt("another"));
   LoginChecks other_node(runtime);
   other_node.set_users(checks.users());
-  EXPECT_EQ(other_node.salt_for("nobody", auth::Scram::sha512), checks.salt_for("nobody", auth::Scram::sha512));
+  EXPECT_EQ(other_node.decoy_for("nobody", auth::Scram::sha512), checks.decoy_for("nobody", auth::Scram::sha512));
 }
 
 TEST_F(LoginChecksTest, DuringTheStartOnlyTheSettingsAreKnownAndOthersWait) {
@@ -178,7 +179,8 @@ TEST_F(LoginChecksTest, KeysAreFetchedForUnknownOnesUpToALimitAndFromTimeToTime)
 TEST_F(LoginChecksTest, HttpTakesTheUsersAndTokensOfClients) {
   config::Warnings warnings;
   NodeAuthority authority(Authorizer::from(config::make_broker_config({}, warnings).value()).value());
-  HttpLogins http(runtime, checks, authority, [](const auto& task) { task(); });
+  HttpLogins http(
+      runtime, checks, authority, [](Duration, const auto& task) { task(); }, 0s);
   const Signer signer("ES256", "k");
   publish(signer);
   ASSERT_TRUE(checks.add(bearer));
@@ -209,6 +211,64 @@ TEST_F(LoginChecksTest, HttpTakesTheUsersAndTokensOfClients) {
   set_users({});
   EXPECT_FALSE(http.holds(alice, now));
   EXPECT_TRUE(http.holds(fixed, now));
+}
+
+TEST_F(LoginChecksTest, AnUnknownUserHasTheSaltAndIterationsOfARealOne) {
+  for (const std::string& salt : {std::string("1x2y3z1x2y3z1x2y3z1x2y3z1"), std::string(100, '\xff')}) {
+    auth::UserTable users;
+    users["alice"][auth::Scram::sha256] = {salt, "stored", "server", 8192};
+    checks.set_users(std::make_shared<const auth::UserTable>(std::move(users)));
+    const auth::ScramCredential decoy = checks.decoy_for("nobody", auth::Scram::sha256);
+    EXPECT_EQ(decoy.iterations, 8192);
+    EXPECT_EQ(decoy.salt.size(), salt.size());
+    EXPECT_NE(decoy.salt, salt);
+    EXPECT_EQ(std::ranges::all_of(decoy.salt, [](char c) { return c >= '0' && c <= 'z'; }), salt[0] == '1');
+  }
+}
+
+TEST_F(LoginChecksTest, ARightPasswordDoesNotStandOutAmongGuesses) {
+  set_users({{"alice", "a"}});
+  for (const std::string user : {"alice", "fixed"}) {
+    const std::string right = user.substr(0, 1);
+    ASSERT_EQ(log_in(plain, user, right).kind, StepKind::accepted);
+    std::vector<LoginVerdict> all;
+    for (int i = 0; i < 200; ++i)
+      checks.check_password(plain, user, i % 100 == 20 ? right : "x", "host", [&](const auto& v) { all.push_back(v); });
+    ASSERT_TRUE(world.run_until([&] { return all.size() == 200; }));
+    EXPECT_EQ(all[20].code, ErrorCode::none);
+    EXPECT_GT(all[20].wait, 5s);
+    EXPECT_EQ(all[120].code, ErrorCode::limit_reached);
+  }
+  EXPECT_EQ(checks.slowed_host(), "host");
+}
+
+TEST_F(LoginChecksTest, GuessesWithScramSlowDownToo) {
+  set_users({{"alice", "a"}});
+  int verdicts = 0;
+  while (verdicts < 100 && log_in(scram, "alice", "x").kind == StepKind::refused) ++verdicts;
+  EXPECT_LT(verdicts, 40);
+  EXPECT_EQ(log_in(scram, "alice", "a").kind, StepKind::undecided);
+  world.run_for(61s);
+  EXPECT_EQ(log_in(scram, "alice", "a").kind, StepKind::accepted);
+  EXPECT_EQ(checks.slowed_host(), "");
+}
+
+TEST_F(LoginChecksTest, ANodeTriesItsOwnLogin) {
+  const SaslSettings listener{{controller, scram}};
+  io::BackgroundWork work(runtime);
+  const auto reason = [&](const char* mechanism, const char* user, const char* password) {
+    std::optional<LoginVerdict> verdict;
+    try_login(
+        auth::SaslClient::from({{"sasl.mechanism", mechanism}, {"sasl.username", user}, {"sasl.password", password}})
+            .value(),
+        listener, checks, work, [&](const LoginVerdict& v) { verdict = v; });
+    CHECK(world.run_until([&] { return verdict.has_value(); }), "each trial has an end");
+    return verdict->reason;
+  };
+  EXPECT_EQ(reason("SCRAM-SHA-512", "node", "n"), "");
+  EXPECT_EQ(reason("PLAIN", "voter", "v"), "");
+  EXPECT_EQ(reason("PLAIN", "node", "n"), "unknown user");
+  EXPECT_THAT(reason("SCRAM-SHA-256", "node", "n"), HasSubstr("sasl.enabled.mechanisms"));
 }
 
 }  // namespace

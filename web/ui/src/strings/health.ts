@@ -112,6 +112,11 @@ export const problemsZh: Record<string, string> = {
   certificate_expiring: '节点 {name} 的证书即将过期，请更换：{why}',
   certificate_reload_failed: '节点 {name} 拒绝了新文件，仍在使用原有证书：{why}',
   listener_open: '节点 {name} 在回环地址之外监听且不做身份验证。请为这些端口启用认证，或将其绑定到 127.0.0.1：{why}',
+  login_without_users: '没有人能登录节点 {name} 的某个监听器：{why}',
+  login_without_keys: '没有人能用令牌登录节点 {name}：{why}',
+  login_of_node_refused: '使用相同配置的节点会拒绝节点 {name}：{why}',
+  login_grants_all: '节点 {name} 的任何客户端都能获得全部权限：{why}',
+  login_guessing: '来自 {why} 的登录多次失败，节点 {name} 已放慢其登录。请查看 `weir history --actions`。',
   transaction_open:
     '未结束的事务 {id}（生产者 {producer}）阻塞了 {names} 的 read_committed 读取：其后有 {records} 条记录在等待。',
   transaction_orphaned:
