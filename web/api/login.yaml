@@ -16,7 +16,7 @@ paths:
       x-access: read
       x-acl: no login
       security: []
-      description: Starts a session for `user` and `password`, or for a `token`, and sets its cookie. 401 if they are wrong; 409 if the node takes no logins.
+      description: Starts a session for `user` and `password`, or for a `token`, and sets its cookie. 401 if they are wrong; 429 after many failures; 409 if the node takes no logins.
       requestBody:
         content:
           application/json:

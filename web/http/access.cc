@@ -32,6 +32,8 @@ bool equal_secret(std::string_view a, std::string_view b) {
 
 std::string refuse_origin(const AccessRequest& request) {
   if (request.origin && !same_origin(*request.origin, request.host)) return "the Origin is not this server";
+  if (request.origin && request.tls && request.origin->starts_with("http://"))
+    return "the Origin is a page without HTTPS";
   if (request.fetch_site && *request.fetch_site == "cross-site") return "the request comes from a page of another site";
   return {};
 }
@@ -62,6 +64,12 @@ bool is_ip_literal(std::string_view host) {
 bool is_loopback_name(std::string_view host) {
   if (host == "localhost" || host.ends_with(".localhost") || host == "::1") return true;
   return host.starts_with("127.") && is_ip_literal(host);
+}
+
+bool may_pin_https(std::string_view header) {
+  const std::string host = host_name(header);
+  return !host.empty() && !is_ip_literal(host) && !is_loopback_name(host) &&
+         (header.find(':') == std::string_view::npos || header.ends_with(":443"));
 }
 
 std::string refuse_read(const AccessRequest& request, const AccessRules& rules) {

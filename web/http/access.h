@@ -12,6 +12,9 @@ std::string host_name(std::string_view host_header);
 bool is_ip_literal(std::string_view host);
 /// 127.0.0.0/8, ::1, localhost, *.localhost.
 bool is_loopback_name(std::string_view host);
+/// Whether a response over HTTPS may tell browsers to use nothing else (HSTS). They apply that to all ports of the
+/// host, so it is only for a server that has the host's default port.
+bool may_pin_https(std::string_view host_header);
 
 struct AccessRequest {
   std::string_view host;                         // Host header

@@ -1,5 +1,6 @@
 #include "web/http/gate.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -110,11 +111,11 @@ void Gate::identify(const AccessRequest& request, Done done) {
 
 void Gate::check_header(const AccessRequest& request, Done done) {
   const std::string address(request.address);
-  const std::string key = KnownLogins::key_of(*request.authorization);
+  const std::string key = KnownLogins::key_of(fmt::format("{} {}", address, *request.authorization));
   if (const KnownLogins::Entry* known = headers_.find(key, loop_->now_ms()); known && holds(known->login))
     return done(caller_of(Caller::Proof::header, known->login, address));
   Done remember = [this, key, done = std::move(done)](Result<Caller> caller) {
-    if (caller) headers_.add(key, caller->login, loop_->now_ms());
+    if (caller && caller->login) headers_.add(key, caller->login, loop_->now_ms());
     done(std::move(caller));
   };
   if (const auto token = after_scheme(*request.authorization, "bearer "))
@@ -124,7 +125,10 @@ void Gate::check_header(const AccessRequest& request, Done done) {
   if (!encoded || !decode_base64(*encoded, pair) || pair.find(':') == std::string::npos)
     return remember(
         not_logged_in("the Authorization header must be 'Basic' with USER:PASSWORD in Base64, or 'Bearer'"));
-  check_password(pair.substr(0, pair.find(':')), pair.substr(pair.find(':') + 1), address, std::move(remember));
+  const std::string user = pair.substr(0, pair.find(':'));
+  headers_.remove_all_of({"User:" + user, address});  // or a guesser would know the right password by its quick
+                                                      // response
+  check_password(user, pair.substr(pair.find(':') + 1), address, std::move(remember));
 }
 
 void Gate::check_password(std::string user, std::string password, const std::string& address, Done done) {
@@ -140,6 +144,23 @@ void Gate::check_password(std::string user, std::string password, const std::str
 }
 
 void Gate::check_token(std::string token, const std::string& address, Done done) {
+  // A JSON Web Token cannot be guessed.
+  if (!options_.token || (takes_web_tokens() && token.starts_with("e") && std::ranges::count(token, '.') == 2))
+    return judge_token(std::move(token), address, std::move(done));
+  const auto wait = token_pace_.note(address, "", is_own_token(token),
+                                     MonoTime{} + std::chrono::milliseconds(loop_->now_ms()));
+  if (!wait) {
+    options_.authority->refused(
+        {auth::Refusal::Kind::login, {auth::kAnonymous, address}, fmt::format("HTTP: {}", auth::kTooManyFailures)});
+    return done(Error(ErrorCode::limit_reached, "login", auth::kTooManyFailures));
+  }
+  if (*wait == Duration{0}) return judge_token(std::move(token), address, std::move(done));
+  loop_->after(std::chrono::ceil<std::chrono::milliseconds>(*wait), [weak = weak_from_this(), token, address, done] {
+    if (const auto gate = weak.lock()) gate->judge_token(token, address, done);
+  });
+}
+
+void Gate::judge_token(std::string token, const std::string& address, Done done) {
   if (is_own_token(token)) return done(caller_of(Caller::Proof::header, std::nullopt, address));
   if (!takes_web_tokens()) return refuse({auth::kAnonymous, address}, "the token is wrong", std::move(done));
   options_.logins->check_token(std::move(token), address, on_web_thread(address, std::move(done)));

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "base/auth/guessing.h"
 #include "base/auth/logins.h"
 #include "web/http/access.h"
 #include "web/http/known_logins.h"
@@ -53,12 +54,14 @@ class Gate : public std::enable_shared_from_this<Gate> {
   Caller caller_of(Caller::Proof proof, std::optional<auth::Login> login, std::string_view address) const;
   Caller without_login(const AccessRequest& request) const;
   void check_header(const AccessRequest& request, Done done);
+  void judge_token(std::string token, const std::string& address, Done done);
   auth::Logins::Done on_web_thread(const std::string& address, Done done);
   /// Records the failure, and reports it late, as auth::Logins does.
   void refuse(const auth::Identity& claimed, const std::string& why, Done done);
 
   const WebOptions& options_;
   std::shared_ptr<Loop> loop_;
+  auth::GuessPace token_pace_;  // for weir.http.token; auth::Logins paces the passwords
   KnownLogins sessions_;
   KnownLogins headers_;  // checking a password takes milliseconds, and a script sends it with each request
 };

@@ -22,6 +22,8 @@ constexpr const char* kContentSecurityPolicy =
     "default-src 'self'; img-src 'self' data:; object-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors "
     "'none'";
 
+constexpr auto kLoginWaitMax = std::chrono::duration_cast<std::chrono::milliseconds>(auth::GuessPace::kWaitMax);
+
 class HttpSession final : public Session, public std::enable_shared_from_this<HttpSession> {
  public:
   HttpSession(ServerCore& core, uint64_t id, WebStream stream) : core_(core), id_(id), stream_(std::move(stream)) {
@@ -45,6 +47,9 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
   void close() override { stream_.close(); }
   const Caller* receiver() const override { return body_ && caller_ ? &*caller_ : nullptr; }
   std::optional<int64_t> waiting_since_ms() const override { return waiting_since_ms_; }
+  std::string_view holder() const override {
+    return caller_ && !waiting_since_ms_ ? caller_->principal : peer_address_;
+  }
 
  private:
   using Parser = http::request_parser<http::string_body>;
@@ -105,6 +110,8 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     keep_alive_ = request.keep_alive() && !core_.closing;
     http_version_ = request.version();
     head_ = request.method() == http::verb::head;
+    pins_https_ = stream_.tls() != nullptr && may_pin_https(to_std(request[http::field::host]));
+    if (core_.options.login_required) stream_.expires_after(core_.options.request_timeout + kLoginWaitMax);
     core_.routes.admit(to_std(request.method_string()), to_std(request.target()), access(),
                        [weak = weak_from_this()](Admission admission) {
                          if (const auto self = weak.lock()) self->on_admission(std::move(admission));
@@ -112,6 +119,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
   }
 
   void on_admission(Admission admission) {
+    if (core_.options.login_required) stream_.expires_after(core_.options.request_timeout);
     caller_ = std::move(admission.caller);
     if (admission.refusal) {
       keep_alive_ = keep_alive_ && parser_->is_done();  // its body stays unread
@@ -158,8 +166,10 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
   }
 
   void on_request() {
-    // A login that is being checked may have to make room like an idle connection.
-    if (caller_) waiting_since_ms_.reset();
+    if (caller_ && !core_.has_room(*caller_, core_.options.connections_max)) {
+      keep_alive_ = false;
+      return reply(error_reply(503, "limit_reached", "too many requests are open; try again in a moment"));
+    }
     const auto& request = parser_->get();
     none_match_ = std::string(to_std(request[http::field::if_none_match]));
     gzip_ = to_std(request[http::field::accept_encoding]).find("gzip") != std::string_view::npos;
@@ -176,7 +186,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
         keep_alive_ = false;
         return reply(error_reply(403, "permission_denied", why));
       }
-      if (!core_.takes_live()) {
+      if (!core_.takes_live(*caller_)) {
         keep_alive_ = false;
         return reply(error_reply(503, "limit_reached", "too many pages are open"));
       }
@@ -184,6 +194,8 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
       core_.sessions[id_] = make_ws_session(core_, id_, std::move(stream_), std::move(*caller_), parser_->release());
       return;
     }
+    // A login that is being checked may have to make room like an idle connection.
+    if (caller_) waiting_since_ms_.reset();
     in.address = peer_address_;
     in.body = std::move(parser_->get().body());
     answered_ = false;
@@ -204,6 +216,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     response.set(http::field::server, "weir");
     response.set("Content-Security-Policy", kContentSecurityPolicy);
     response.set("X-Content-Type-Options", "nosniff");
+    if (pins_https_) response.set("Strict-Transport-Security", "max-age=15552000");
     response.set("Referrer-Policy", "no-referrer");
     response.set("Cross-Origin-Resource-Policy", "same-origin");
     for (const auto& [name, value] : out.headers) response.set(name, value);
@@ -316,7 +329,7 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
   std::optional<Caller> caller_;  // of the latest request
   std::optional<int64_t> waiting_since_ms_;
   unsigned http_version_ = 11;
-  bool peer_loopback_ = false, keep_alive_ = false, head_ = false, gzip_ = false, answered_ = true;
+  bool peer_loopback_ = false, keep_alive_ = false, head_ = false, gzip_ = false, answered_ = true, pins_https_ = false;
 };
 
 }  // namespace

@@ -28,6 +28,9 @@ class KnownLogins {
   /// Null if it is unknown or has ended. Counts as a use.
   const Entry* find(const std::string& key, int64_t now_ms);
   void remove(const std::string& key) { entries_.erase(key); }
+  void remove_all_of(const auth::Identity& who) {
+    std::erase_if(entries_, [&](const auto& known) { return known.second.login && known.second.login->who == who; });
+  }
 
  private:
   bool has_ended(const Entry& entry, int64_t now_ms) const;

@@ -13,6 +13,7 @@
 #include <thread>
 
 #include "base/util/check.h"
+#include "base/util/shares.h"
 #include "web/http/server_core.h"
 
 namespace weir::web {
@@ -101,7 +102,8 @@ void ServerCore::accept(tcp::acceptor& acceptor, bool https) {
         if (!closing) accept(acceptor, https);
       });
     }
-    if (sessions.size() < options.connections_max || make_room()) {
+    // The second half is the reserve for users' shares.
+    if (sessions.size() < options.connections_max * (options.login_required ? 2 : 1) || make_room()) {
       add_http(std::move(socket), https);
     } else if (!https) {
       static constexpr std::string_view kFull =
@@ -129,12 +131,23 @@ void ServerCore::watch_logins() {
 
 void ServerCore::remove(uint64_t id) { sessions.erase(id); }
 
+bool ServerCore::has_room(const Caller& caller, size_t limit) const {
+  if (sessions.size() <= limit) return true;
+  Shares busy;
+  for (const auto& [id, session] : sessions) busy.take(session->holder(), session->waiting_since_ms() ? 0 : 1);
+  return busy.has_room(caller.principal, limit);
+}
+
 bool ServerCore::make_room() {
+  Shares idle;
+  for (const auto& [id, session] : sessions) idle.take(session->holder(), session->waiting_since_ms() ? 1 : 0);
+  if (idle.total() == 0) return false;
+  const size_t most = idle.held(idle.largest());
   uint64_t chosen = 0;
   int64_t since = INT64_MAX;
   for (const auto& [id, session] : sessions) {
     auto waiting = session->waiting_since_ms();
-    if (waiting && *waiting < since) chosen = id, since = *waiting;
+    if (waiting && *waiting < since && idle.held(session->holder()) == most) chosen = id, since = *waiting;
   }
   auto found = sessions.find(chosen);
   if (found == sessions.end()) return false;

@@ -31,6 +31,8 @@ class Session {
   virtual std::optional<int64_t> waiting_since_ms() const { return std::nullopt; }
   /// To whom it keeps sending, by a WebSocket or a body that is made while it is sent; otherwise null.
   virtual const Caller* receiver() const = 0;
+  /// Against whose share it counts: the peer's address while it waits for that, and otherwise the user.
+  virtual std::string_view holder() const = 0;
 };
 
 /// The state of a running server, used on the web thread only.
@@ -51,11 +53,16 @@ struct ServerCore {
   void close_all();
   /// Closes the connections that keep sending to somebody whose login has ended, for as long as there are connections.
   void watch_logins();
-  /// Closes the connection that has waited longest for its peer, so that idle ones keep nobody out. Returns false if no
-  /// connection is waiting.
+  /// Closes the connection that has waited longest for its peer, among those of the address that has most, so that idle
+  /// ones keep nobody out. Returns false if no connection is waiting.
   bool make_room();
   /// WebSockets must leave an eighth of the connections to plain requests.
-  bool takes_live() const { return hub->clients() < options.connections_max - options.connections_max / 8; }
+  bool takes_live(const Caller& caller) const {
+    const size_t limit = options.connections_max - options.connections_max / 8;
+    return hub->clients() < limit || (options.login_required && has_room(caller, limit));
+  }
+  /// Whether the caller may keep one more connection busy. Precondition: that one still counts as waiting.
+  bool has_room(const Caller& caller, size_t limit) const;
 
   boost::asio::io_context& io;
   Backend& backend;

@@ -53,6 +53,7 @@ class WsSession final : public Session, public LiveClient, public std::enable_sh
     stream_.next_layer().close();
   }
   const Caller* receiver() const override { return &caller_; }
+  std::string_view holder() const override { return caller_.principal; }
 
  private:
   void read() {

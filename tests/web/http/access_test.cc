@@ -61,5 +61,12 @@ TEST(Access, WriteWithToken) {
   EXPECT_EQ(refuse_write(request, rules), "");
 }
 
+TEST(Access, HttpsTrustsNoPageWithoutIt) {
+  EXPECT_NE(refuse_live({.host = "weir.example", .origin = "http://weir.example", .tls = true}, {}), "");
+  EXPECT_EQ(refuse_live({.host = "weir.example", .origin = "https://weir.example", .tls = true}, {}), "");
+  EXPECT_TRUE(may_pin_https("weir.example"));
+  for (const char* host : {"weir.example:8443", "localhost", "10.0.0.1", ""}) EXPECT_FALSE(may_pin_https(host)) << host;
+}
+
 }  // namespace
 }  // namespace weir::web

@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <list>
+
 #include <fmt/format.h>
 
 #include "base/text/base64.h"
@@ -41,7 +43,7 @@ struct SilentBody final : BodyStream {
 
 class GateTest : public testing::Test {
  protected:
-  void start(bool login_required = true) {
+  void start(bool login_required = true, size_t connections_max = 512) {
     const auto echo = [](const Request& r, const Respond& respond) {
       respond(text_reply(200, fmt::format("[{}] {}", r.principal, r.rights.of_node() ? "node" : r.rights.who().host)));
     };
@@ -50,6 +52,7 @@ class GateTest : public testing::Test {
     routes.add({"GET", "/v1/stream", kAnyRead,
                 [](const Request&, const Respond& respond) { respond({.stream = std::make_shared<SilentBody>()}); }});
     WebOptions options{.token = "s3cret", .login_required = login_required, .authority = &acls, .logins = &logins};
+    options.connections_max = connections_max;
     ASSERT_TRUE(server.start({{"127.0.0.1", 0}}, backend, routes, options));
     port = server.endpoints()[0].port;
   }
@@ -182,6 +185,31 @@ TEST_F(GateTest, AForbiddenTopicIsAsMissingAsAnyOther) {
               AllOf(StartsWith("HTTP/1.1 403"), HasSubstr("Describe on Cluster weir:jobs")));
   acls.allow("alice Describe orders");
   EXPECT_THAT(ask("GET /v1/topics/orders", cookie), StartsWith("HTTP/1.1 200"));
+}
+
+TEST_F(GateTest, AUserWhoHasAllConnectionsKeepsNobodyElseOut) {
+  start(true, 8);
+  const std::string alice = basic("alice:pass:word"), bob = basic("bob:pass:word");
+  std::list<Ws> pages;
+  for (int i = 0; i < 7; ++i) EXPECT_THAT(pages.emplace_back(port, alice).message(), HasSubstr("hello"));
+  EXPECT_THAT(Ws(port, alice).handshake, StartsWith("HTTP/1.1 503"));
+  EXPECT_THAT(pages.emplace_back(port, bob).message(), HasSubstr("hello"));
+  EXPECT_THAT(ask("GET /v1/me", alice), StartsWith("HTTP/1.1 503"));
+  EXPECT_THAT(ask("GET /v1/me", basic("carol:pass:word")), StartsWith("HTTP/1.1 200"));
+}
+
+TEST_F(GateTest, AfterAGuessTheRightPasswordIsCheckedAgain) {
+  start();
+  for (const char* pair : {"alice:pass:word", "alice:guess", "alice:pass:word"}) ask("GET /v1/me", basic(pair));
+  EXPECT_EQ(logins.checks, 3);
+}
+
+TEST_F(GateTest, GuessesOfTheTokenAreLimited) {
+  start();
+  std::list<Socket> guesses;
+  for (int i = 0; i < 100; ++i) guesses.emplace_back(port).send(head("GET /v1/me", "Authorization: Bearer guess\r\n"));
+  EXPECT_THAT(ask("GET /v1/me", basic("alice:pass:word")), StartsWith("HTTP/1.1 200"));
+  EXPECT_LT(logins.checks, 60);
 }
 
 }  // namespace
