@@ -102,7 +102,7 @@ replication::TopicSettings topic_settings(const MetadataImage& image, const conf
   s.log.delete_retention_ms = std::min(t.delete_retention_ms, config::kLongestMs);  // it is added to times
   s.log.system = topic.starts_with("__");
   // Enough for alert rules to learn that the disk is full.
-  if (topic == "__weir_metrics") s.log.system_bytes_max = static_cast<uint64_t>(broker.weir_free_bytes_floor) / 64;
+  if (topic == kMetricsTopic) s.log.system_bytes_max = static_cast<uint64_t>(broker.weir_free_bytes_floor) / 64;
   s.log.producer_id_expiration_ms = broker.producer_id_expiration_ms;
   s.log.flush = flush_policy(t);
   return s;
