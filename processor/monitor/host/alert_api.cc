@@ -1,6 +1,7 @@
 #include "processor/monitor/host/alert_api.h"
 
 #include <algorithm>
+#include <array>
 
 #include "base/text/json_writer.h"
 #include "base/text/url_text.h"
@@ -154,6 +155,15 @@ ApiReply write_file(const ApiCall& call, const AlertDesk& desk, AlertRequest req
   return write(std::move(request), std::move(json));
 }
 
+/// A kind of channel for which a node at this level would ignore the whole configuration; empty if there is none.
+std::string kind_beyond(WeirVersion level, const NotifyConfig& config) {
+  constexpr std::array kAtFieldsLevel = {"discord", "mattermost", "msteams", "msteamsv2", "opsgenie", "pushover"};
+  for (const auto& [name, receiver] : config.receivers)
+    for (const Channel& channel : receiver.channels)
+      if (level < kFieldsLevel && std::ranges::count(kAtFieldsLevel, channel.kind) > 0) return channel.kind;
+  return {};
+}
+
 ApiReply apply(const ApiCall& call, const AlertDesk& desk, CheckExpression check) {
   const Result<std::string> text = clean_yaml(call.body);
   if (!text) return fail(text.error());
@@ -162,6 +172,9 @@ ApiReply apply(const ApiCall& call, const AlertDesk& desk, CheckExpression check
     if (!whole) return fail(whole.error());
     const auto parsed = NotifyConfig::parse(*whole);
     if (!parsed) return fail(parsed.error());
+    if (const std::string kind = kind_beyond(call.level, **parsed); !kind.empty())
+      return fail(409, "unsupported_version",
+                  "`" + kind + "_configs` needs 0.3.0 on all nodes; apply the file again when they are upgraded");
     service::Access access = access_of(**parsed);
     if (*whole != *text) access.uses.insert(auth::kSecrets);  // a proxy, for example, would get to see them
     if (const Status allowed = access.require(call.rights); !allowed) return fail(allowed.error());

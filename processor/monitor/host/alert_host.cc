@@ -149,7 +149,10 @@ void AlertHost::on_elected() {
 void AlertHost::on_lead() {
   term_ = ++terms_;
   monitor_.start();  // nodes without a dashboard have no series until now
-  run([term = term_](AlertDriver& d) { d.lead(term); });
+  run([term = term_, level = node_.weir_version()](AlertDriver& d) {
+    d.set_level(level);
+    d.lead(term);
+  });
   admit_calls();
 }
 
@@ -165,7 +168,10 @@ Status AlertHost::replay(const wire::RecordView& record, bool) {
 
 void AlertHost::on_replayed() {
   replayed_most_ = std::max(replayed_most_, log_->replayed_offset());
-  run([records = std::exchange(replayed_, {})](AlertDriver& d) mutable { d.take(std::move(records)); });
+  run([records = std::exchange(replayed_, {}), level = node_.weir_version()](AlertDriver& d) mutable {
+    d.set_level(level);
+    d.take(std::move(records));
+  });
   admit_calls();
 }
 
@@ -264,6 +270,7 @@ void AlertHost::admit_calls() {
     // Without a leader, what this node knows is better than nothing, but not a part of it that may lack the rules.
     const bool whole = !current_.empty() && log_->replayed_offset() >= replayed_most_;
     if (current || (late && follows && !c->needs && whole)) {
+      c->call.level = node_.weir_version();
       run([c](AlertDriver& d) { d.call(c->call, c->done); });
     } else if (late) {
       c->done(ask_again(ErrorCode::coordinator_load_in_progress,

@@ -205,7 +205,10 @@ weir::Status Notifier::take(Alert a, int64_t now, Decision& out) {
   if (text_bytes(a.labels) > kTextBytesMax)
     return Error(ErrorCode::invalid_argument, "alerts",
                  fmt::format("its labels have more than {} bytes; shorten them", kTextBytesMax));
-  if (known == alerts_.end()) TRY(shares_.check_room(a));
+  if (known == alerts_.end())
+    TRY(shares_.check_room(a));
+  else
+    a.sender = known->second.sender;
   if (text_bytes(a.annotations) > kTextBytesMax) cut_annotations(a.annotations);
   a.updated_ms = now;
   a.flapping = active && active->flapping;

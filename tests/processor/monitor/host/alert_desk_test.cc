@@ -202,5 +202,13 @@ TEST_F(AlertDeskTest, ADroppedAlertReachesTheDiagnosis) {
   EXPECT_EQ(alert_findings(desk_, 0, true).at(0).kind, "alert_dropped");
 }
 
+TEST_F(AlertDeskTest, AReceiverThatAnOlderNodeLacksIsRefused) {
+  ApiCall apply{"POST", "/v1/alerts/rules", "notifications",
+                "{route: {receiver: r}, receivers: [{name: r, discord_configs: [{webhook_url_file: u}]}]}"};
+  EXPECT_EQ(answer(apply, desk_, accept, 0).status, 200);
+  apply.level = kSecurityLevel;
+  EXPECT_EQ(answer(apply, desk_, accept, 0).status, 409);
+}
+
 }  // namespace
 }  // namespace weir::processor::alert
