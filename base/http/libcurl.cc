@@ -46,6 +46,9 @@ void CurlHandle::reset() {
   for (curl_slist* list : std::exchange(lists_, {})) curl_.slist_free_all(list);
   set(CURLOPT_PROXY, "");
   set(CURLOPT_NOSIGNAL, 1L);
+  // CURLOPT_QUICK_EXIT, by its number for headers before 7.87. Without it, a transfer that times out waits for its name
+  // lookup, and so do all other transfers of its thread.
+  set(static_cast<CURLoption>(322), 1L);
   set(CURLOPT_ERRORBUFFER, details_.data());
   // OpenSSL's variables, which libcurl itself does not look at.
   if (const char* file = std::getenv("SSL_CERT_FILE"); file && *file) set(CURLOPT_CAINFO, file);

@@ -17,6 +17,7 @@ namespace weir::io {
 namespace {
 
 constexpr Duration kThreadIdleMax = 5s;
+constexpr size_t kBlockingThreadsMax = 32;
 
 /// At least two, so that one long computation does not hold up all others.
 size_t pool_threads() {
@@ -39,13 +40,18 @@ struct BackgroundWork::Lane {
 
 class BackgroundWork::Pool {
  public:
+  explicit Pool(size_t threads_max) : threads_max_(threads_max) {}
+
   /// Never destroyed: its threads may outlive main(). A child process begins with a new one.
-  static Pool& get() {
-    static Pool* pool = [] {
-      pthread_atfork(nullptr, nullptr, [] { pool = new Pool; });
-      return new Pool;
+  static Pool& of(Mode mode) {
+    struct Both {
+      Pool computing{pool_threads()}, blocking{kBlockingThreadsMax};
+    };
+    static Both* pools = [] {
+      pthread_atfork(nullptr, nullptr, [] { pools = new Both; });
+      return new Both;
     }();
-    return *pool;
+    return mode == Mode::blocking ? pools->blocking : pools->computing;
   }
 
   void add(const std::shared_ptr<Lane>& lane, uint64_t number, std::function<void()> work) {
@@ -113,7 +119,7 @@ class BackgroundWork::Pool {
     lock.lock();
   }
 
-  const size_t threads_max_ = pool_threads();
+  const size_t threads_max_;
   std::mutex mutex_;
   std::condition_variable wake_;
   std::deque<std::shared_ptr<Lane>> lanes_;  // that have work which may begin
@@ -126,7 +132,7 @@ BackgroundWork::BackgroundWork(Runtime& runtime, Mode mode) : runtime_(runtime),
   lane_->mode = mode;
 }
 
-BackgroundWork::~BackgroundWork() { Pool::get().leave(*lane_); }
+BackgroundWork::~BackgroundWork() { Pool::of(lane_->mode).leave(*lane_); }
 
 void BackgroundWork::run(std::function<void()> work, std::function<void()> done) {
   CHECK(work || !calls_.empty(), "nothing to wait for");
@@ -134,7 +140,7 @@ void BackgroundWork::run(std::function<void()> work, std::function<void()> done)
   calls_.push_back({.done = std::move(done), .ended = !work});
   if (!work) return;
   if (runtime_.backend() == "sim") return simulate(std::move(work), number);
-  Pool::get().add(lane_, number, std::move(work));
+  Pool::of(lane_->mode).add(lane_, number, std::move(work));
 }
 
 void BackgroundWork::simulate(std::function<void()> work, uint64_t number) {

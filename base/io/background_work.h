@@ -12,8 +12,9 @@ namespace weir::io {
 /// In the simulator, which has one thread, a computation is a timer of the runtime, with a delay that the seed decides.
 class BackgroundWork {
  public:
-  /// Whether the computations of this object may run at the same time.
-  enum class Mode { serial, parallel };
+  /// Whether the computations of this object may run at the same time. `blocking` is `parallel` for work that waits for
+  /// another machine: it has a pool of its own, where it holds up no computation.
+  enum class Mode { serial, parallel, blocking };
 
   explicit BackgroundWork(Runtime& runtime, Mode mode = Mode::serial);
   /// Does not wait: a computation that has begun ends by itself, and no further `done` is called.

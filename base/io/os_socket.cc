@@ -13,6 +13,7 @@
 #include <cstring>
 #include <ctime>
 #include <deque>
+#include <map>
 #include <mutex>
 #include <thread>
 
@@ -171,23 +172,26 @@ bool refuse_last_descriptors(int fd) {
 struct Resolver::Shared {
   std::mutex mutex;
   Runtime* runtime;  // null: the Resolver was destroyed
-  bool thread_runs = false;
-  std::deque<std::pair<Endpoint, Done>> waiting;
+  size_t threads = 0;
+  std::deque<Endpoint> queued;                       // for a thread
+  std::map<std::string, std::vector<Done>> waiting;  // by endpoint; they share one lookup
 
   static void work(const std::shared_ptr<Shared>& self) {
     std::unique_lock lock(self->mutex);
-    while (self->runtime && !self->waiting.empty()) {
-      auto [name, done] = std::move(self->waiting.front());
-      self->waiting.pop_front();
+    while (self->runtime && !self->queued.empty()) {
+      const Endpoint name = std::move(self->queued.front());
+      self->queued.pop_front();
       lock.unlock();
       int gai_error = 0;
       std::vector<SocketAddress> found = look_up(name, 0, &gai_error);
       const int32_t error = gai_error == 0 ? 0 : gai_error == EAI_AGAIN ? -EAGAIN : -EHOSTUNREACH;
       lock.lock();
       if (!self->runtime) break;
-      self->runtime->post([done = std::move(done), found = std::move(found), error] { done(found, error); });
+      const auto callers = self->waiting.extract(name.to_string());
+      for (Done& done : callers.mapped())
+        self->runtime->post([done = std::move(done), found, error] { done(found, error); });
     }
-    self->thread_runs = false;
+    --self->threads;
   }
 };
 
@@ -200,10 +204,15 @@ Resolver::~Resolver() {
 }
 
 void Resolver::resolve(const Endpoint& name, Done done) {
+  constexpr size_t kThreadsMax = 64;  // each name has its own, so that a slow one delays no other
   std::lock_guard lock(shared_->mutex);
-  shared_->waiting.emplace_back(name, std::move(done));
-  if (std::exchange(shared_->thread_runs, true)) return;
+  std::vector<Done>& callers = shared_->waiting[name.to_string()];
+  callers.push_back(std::move(done));
+  if (callers.size() > 1) return;
+  shared_->queued.push_back(name);
+  if (shared_->threads == kThreadsMax) return;
   std::thread([shared = shared_] { Shared::work(shared); }).detach();
+  ++shared_->threads;
 }
 
 }  // namespace weir::io

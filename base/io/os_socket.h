@@ -44,7 +44,7 @@ void set_receive_low_water_mark(int fd, size_t bytes);
 /// to other nodes. Returns whether it did.
 bool refuse_last_descriptors(int fd);
 
-/// Resolves names on a helper thread and posts the result to a runtime. May be destroyed during a lookup.
+/// Resolves names on helper threads and posts the result to a runtime. May be destroyed during a lookup.
 class Resolver {
  public:
   explicit Resolver(Runtime& runtime);

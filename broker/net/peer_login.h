@@ -19,7 +19,12 @@ class PeerLogin {
   using Done = std::function<void(Result<Duration>)>;
 
   PeerLogin(io::Runtime& runtime, std::shared_ptr<auth::SaslClient> client, Send send, Done done)
-      : client_(std::move(client)), send_(std::move(send)), done_(std::move(done)), work_(runtime) {}
+      : client_(std::move(client)),
+        send_(std::move(send)),
+        done_(std::move(done)),
+        // A token may have to come from its issuer.
+        work_(runtime, client_->mechanism() == "OAUTHBEARER" ? io::BackgroundWork::Mode::blocking
+                                                             : io::BackgroundWork::Mode::serial) {}
   void start();
 
  private:

@@ -46,6 +46,19 @@ TEST(BackgroundWork, ParallelWorkRunsOnSeveralThreadsAtOnce) {
   EXPECT_TRUE(backend->run_until([&] { return background.pending() == 0; }));
 }
 
+TEST(BackgroundWork, WorkThatBlocksHoldsUpNoComputation) {
+  const auto backend = make_backend("posix");
+  BackgroundWork waits(backend->runtime(), BackgroundWork::Mode::blocking), computes(backend->runtime());
+  std::promise<void> release;
+  const std::shared_future<void> released = release.get_future().share();
+  for (int i = 0; i < 20; ++i) waits.run([released] { released.wait(); }, [] {});
+  int left = 20;
+  for (int i = 0; i < 20; ++i) computes.run([] {}, [&] { --left; });
+  EXPECT_TRUE(backend->run_until([&] { return left == 0; }));
+  release.set_value();
+  EXPECT_TRUE(backend->run_until([&] { return waits.pending() == 0; }));
+}
+
 TEST(BackgroundWork, NeitherTheRuntimeNorTheOwnersEndWaitsForIt) {
   const auto backend = make_backend("posix");
   std::promise<void> release;
