@@ -1,5 +1,6 @@
 #include "base/wire/compress.h"
 
+#include <isa-l/crc.h>
 #include <isa-l/igzip_lib.h>
 #include <lz4frame.h>
 #include <snappy.h>
@@ -51,7 +52,7 @@ size_t first_guess(ConstBytes in) { return in.size() * 4 + 256; }
 
 struct Inflater {
   z_stream z{};
-  Inflater() { CHECK(inflateInit2(&z, 15 + 16) == Z_OK, "inflateInit2"); }
+  explicit Inflater(int window_bits = 15 + 16) { CHECK(inflateInit2(&z, window_bits) == Z_OK, "inflateInit2"); }
   ~Inflater() { inflateEnd(&z); }
 };
 
@@ -64,25 +65,61 @@ struct Deflater {
   ~Deflater() { deflateEnd(&z); }
 };
 
-/// What clients send is one member with a bare header, which isa-l inflates faster than zlib. But it is
-/// lax about headers and tells errors apart less well, so anything else is left to zlib. It also takes incomplete
-/// Huffman codes, which zlib refuses and no encoder writes.
+/// Whether zlib takes the header of the deflate block that begins at this bit. isa-l also takes incomplete Huffman
+/// codes, which consumers could not read.
+bool is_block_header(ConstBytes blocks, size_t bit) {
+  constexpr int kAfterHeader = 256;  // in data_type
+  thread_local Inflater raw(-15);
+  z_stream& z = raw.z;
+  uint8_t unused = 0;
+  inflateReset(&z);
+  inflatePrime(&z, static_cast<int>(8 - bit % 8), blocks[bit / 8] >> bit % 8);
+  z.next_in = const_cast<uint8_t*>(blocks.data()) + bit / 8 + 1;
+  z.avail_in = static_cast<uInt>(blocks.size() - bit / 8 - 1);
+  z.next_out = &unused;
+  z.avail_out = 0;
+  const int result = inflate(&z, Z_TREES);
+  return (result == Z_OK || result == Z_BUF_ERROR) && (z.data_type & kAfterHeader) != 0;
+}
+
+/// Inflates the block at `bit` to `out` at `used`, and advances both. isa-l stops only after a final block, so it gets
+/// the first bits through its bit buffer, with BFINAL set (RFC 1951 §3.2.3).
+bool inflate_block(ConstBytes blocks, size_t& bit, Buffer& out, size_t& used) {
+  thread_local const auto state = std::make_unique<inflate_state>();
+  isal_inflate_init(state.get());
+  const size_t window = std::min<size_t>(used, ISAL_DEF_HIST_SIZE);
+  if (isal_inflate_set_dict(state.get(), out.data() + used - window, static_cast<uint32_t>(window)) != COMP_OK)
+    return false;
+  state->read_in = uint64_t{blocks[bit / 8]} >> bit % 8 | 1;
+  state->read_in_length = static_cast<int32_t>(8 - bit % 8);
+  state->next_in = const_cast<uint8_t*>(blocks.data()) + bit / 8 + 1;
+  state->avail_in = static_cast<uint32_t>(blocks.size() - bit / 8 - 1);
+  state->next_out = out.data() + used;
+  state->avail_out = static_cast<uint32_t>(out.size() - used);
+  if (isal_inflate(state.get()) != ISAL_DECOMP_OK || state->block_state != ISAL_BLOCK_FINISH) return false;
+  bit = (blocks.size() - state->avail_in) * 8 - static_cast<size_t>(state->read_in_length);
+  used = out.size() - state->avail_out;
+  return true;
+}
+
+/// What clients send is one member with a bare header and large blocks, which isa-l inflates faster than zlib. But it
+/// is lax about headers and tells errors apart less well, so anything else is left to zlib.
 std::optional<Buffer> gunzip_usual(ConstBytes in, size_t limit) {
   constexpr uint8_t kBareHeader[] = {0x1f, 0x8b, 8, 0};
-  constexpr size_t kHeaderAndTrailer = 18, kRatioMax = 64;
-  if (in.size() <= kHeaderAndTrailer || !std::ranges::equal(in.first(4), kBareHeader)) return std::nullopt;
+  constexpr size_t kHeader = 10, kTrailer = 8, kRatioMax = 64, kSmallBlocksMax = 4, kLargeBlockBytes = 4096;
+  if (in.size() <= kHeader + kTrailer || !std::ranges::equal(in.first(4), kBareHeader)) return std::nullopt;
   const size_t size = load_le<uint32_t>(in.last(4).data());
   if (size == 0 || size > std::min(limit, kRatioMax * in.size())) return std::nullopt;
-  thread_local const auto state = std::make_unique<inflate_state>();
+  const ConstBytes blocks = in.subspan(kHeader, in.size() - kHeader - kTrailer);
   Buffer out = Buffer::allocate(size);
-  isal_inflate_init(state.get());
-  state->crc_flag = ISAL_GZIP;
-  state->next_in = const_cast<uint8_t*>(in.data());
-  state->avail_in = static_cast<uint32_t>(in.size());
-  state->next_out = out.data();
-  state->avail_out = static_cast<uint32_t>(size);
-  const bool whole = isal_inflate(state.get()) == ISAL_DECOMP_OK && state->block_state == ISAL_BLOCK_FINISH &&
-                     state->avail_in == 0 && state->read_in_length < 8 && state->avail_out == 0;
+  size_t bit = 0, used = 0, count = 0;
+  for (bool last = false; !last;) {
+    if (bit / 8 >= blocks.size() || ++count > kSmallBlocksMax + used / kLargeBlockBytes) return std::nullopt;
+    last = (blocks[bit / 8] >> bit % 8 & 1) != 0;
+    if (!is_block_header(blocks, bit) || !inflate_block(blocks, bit, out, used)) return std::nullopt;
+  }
+  const bool whole = (bit + 7) / 8 == blocks.size() && used == size &&
+                     crc32_gzip_refl(0, out.data(), size) == load_le<uint32_t>(in.last(kTrailer).data());
   return whole ? std::optional(std::move(out)) : std::nullopt;
 }
 

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 #include <malloc.h>
 #include <snappy.h>
+#include <zlib.h>
 
 #include <string>
 
@@ -108,6 +109,53 @@ TEST(Compress, ChangedGzipIsRefusedOrMeansTheSame) {
     if (i % 3 == 2) bytes += bytes.substr(bytes.size() - 1 - random.below(12));  // also the trailer once more
     const auto back = decompress(Compression::gzip, as_bytes(bytes), 1 << 20);
     ASSERT_TRUE(!back || (same_length && as_string(*back) == text)) << i;
+  }
+}
+
+/// A member with a block for each number, which holds the letter "a". The code for the end of that block has so many
+/// bits, and that of the letter has one; so the codes are complete only for 1.
+std::string gzip_with_end_codes(const std::vector<int>& end_bits) {
+  std::string out("\x1f\x8b\x08\0\0\0\0\0\0\0", 10);
+  int used = 0;
+  const auto put = [&](uint64_t value, int bits) {
+    for (int i = 0; i < bits; ++i, ++used) {
+      if (used % 8 == 0) out += '\0';
+      out.back() = static_cast<char>(out.back() | (value >> i & 1) << used % 8);
+    }
+  };
+  for (const int& bits : end_bits) {
+    put(&bits == &end_bits.back() ? 5 : 4, 3), put(0, 10), put(14, 4);
+    // The lengths 0, 1 and 2 are written as 0, 10 and 11.
+    for (int i = 0; i < 18; ++i) put(i == 3 ? 1 : i == 15 || i == 17 ? 2 : 0, 3);
+    for (int symbol = 0; symbol < 258; ++symbol)
+      symbol == 'a' || symbol >= 256 ? put(symbol == 256 && bits == 2 ? 3 : 1, 2) : put(0, 1);
+    put(0, 1), put(1, bits);
+  }
+  const std::string text(end_bits.size(), 'a');
+  used = 0;
+  put(crc32_z(0, as_bytes(text).data(), text.size()), 32), put(text.size(), 32);
+  return out;
+}
+
+TEST(Compress, IncompleteHuffmanCodesAreRefusedInAnyBlock) {
+  const auto read = [](const std::vector<int>& end_bits) {
+    return decompress(Compression::gzip, as_bytes(gzip_with_end_codes(end_bits)), 100);
+  };
+  EXPECT_EQ(as_string(read({1, 1, 1}).value().bytes()), "aaa");
+  for (const auto& end_bits : std::vector<std::vector<int>>{{2}, {2, 1}, {1, 2, 1}, {1, 1, 2}})
+    EXPECT_EQ(read(end_bits).code(), ErrorCode::malformed);
+}
+
+TEST(Compress, GzipWithCodedAndStoredBlocksComesBack) {
+  SplitMix64 random(1);
+  for (int round = 0; round < 10; ++round) {
+    std::string text;
+    for (int part = 0; part < 3; ++part) {
+      text += sample(random.below(50'000));
+      for (size_t n = random.below(50'000); n > 0; --n) text += static_cast<char>(random.below(256));
+    }
+    const auto back = decompress(Compression::gzip, compress(Compression::gzip, as_bytes(text)).value(), text.size());
+    EXPECT_TRUE(back.ok() && as_string(back->bytes()) == text) << round;
   }
 }
 
