@@ -18,6 +18,7 @@ void SeriesSet::Free::operator()(void* bitmap) const { roaring_bitmap_free(as_ro
 
 void* SeriesSet::bitmap() {
   if (!bitmap_) bitmap_.reset(roaring_bitmap_create());
+  if (!bitmap_) throw std::bad_alloc();
   if (only_) roaring_bitmap_add(as_roaring(bitmap_.get()), *only_);
   only_.reset();
   return bitmap_.get();
