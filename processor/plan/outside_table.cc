@@ -69,6 +69,8 @@ std::vector<OutsideConnector> connectors_with_own_options() {
          .values = {"HSET", "SET", "XADD", "PUBLISH"}},
         {.name = "key",
          .text = "the stream or channel, or what the keys begin with: `KEY:COLUMN:COLUMN` (default: the table's name)"},
+        {.name = "max-length",
+         .text = "the most entries that a stream keeps; older ones are deleted, read or not (default: no limit)"},
         {.name = "username", .text = "the user"},
         {.name = "password-file", .text = "a [secret file](#secrets) with the password"},
         {.name = "timeout", .text = "how long an answer may take before the job connects again", .otherwise = "30 s"},

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "processor/expr/text.h"
 #include "processor/formats/typed_row.h"
 #include "processor/sinks/target.h"
 #include "processor/sql/outside_options.h"
@@ -32,6 +33,7 @@ class RedisTarget final : public Target {
         password_(setup.secret),
         command_(setup.option("command")),
         key_(setup.option("key").empty() ? setup.table.name : setup.option("key")),
+        length_max_(parse_int(setup.option("max-length"))),
         timeout_{setup.timeout.count() / 1000, setup.timeout.count() % 1000 * 1000},
         as_in_json_(setup.job.released || setup.option("encoding") == "json"),
         key_row_(setup.table.key_fields()),
@@ -111,7 +113,9 @@ class RedisTarget final : public Target {
     return out;
   }
 
-  static Error refusal(const std::string& text) {
+  Error refusal(const std::string& text) const {
+    if (text.starts_with("OOM") && command_ == "XADD" && !length_max_)
+      return {ErrorCode::connection_failed, "Redis", text + " Trim the stream with XTRIM, and set 'max-length'"};
     for (const char* passes : {"LOADING", "BUSY", "OOM", "TRYAGAIN", "MASTERDOWN", "READONLY", "CLUSTERDOWN", "MISCONF",
                                "NOREPLICAS", "ERR max number of clients"})
       if (text.starts_with(passes)) return {ErrorCode::connection_failed, "Redis", text};
@@ -215,6 +219,7 @@ class RedisTarget final : public Target {
     if (row.deletes) return out.push_back({"DEL", key}), Status();
     if (command_ == "SET") return out.push_back({"SET", key, row.value}), Status();
     Command fields = command_ == "XADD" ? Command{"XADD", key, "*"} : Command{"HSET", key};
+    if (length_max_) fields.insert(fields.end() - 1, {"MAXLEN", std::to_string(*length_max_)});
     const size_t before = fields.size();
     TRY(value_row_.read(row.value));
     for (const TypedValue& v : value_row_.values()) {
@@ -229,6 +234,7 @@ class RedisTarget final : public Target {
 
   const RedisAddress address_;
   const std::string user_, password_, command_, key_;
+  const std::optional<int64_t> length_max_;  // of a stream
   const timeval timeout_;
   const bool as_in_json_;
   TypedRow key_row_, value_row_;

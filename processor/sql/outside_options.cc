@@ -78,6 +78,10 @@ std::string limits_refusal(const OutsideTable& table) {
     const int64_t ms = parse_duration(text, DurationStyle::flink).value_or(0);
     if (ms <= 0 || ms > kOutsideTimeoutMsMax) return "'timeout' is a duration of up to an hour, such as '30 s'";
   }
+  if (const std::string& text = table.option("max-length"); !text.empty()) {
+    if (table.option("command") != "XADD") return "'max-length' needs 'command' = 'XADD'";
+    if (parse_int(text).value_or(0) < 1) return "'max-length' is a number of entries, at least 1";
+  }
   if (const std::string& text = table.option("sink.buffer-flush.max-rows"); !text.empty()) {
     const int64_t rows = parse_int(text).value_or(0);
     if (rows < 1 || rows > 1000) return "'sink.buffer-flush.max-rows' is a number from 1 to 1000";
