@@ -60,7 +60,11 @@ class InfluxTarget final : public PostingTarget {
     if (lines.empty()) return {};
     std::string body;
     for (const auto& [line, time] : lines) body += fmt::format("{} {}\n", line, fine ? nanos_of(time) : time.millis);
-    const std::string precision = !fine ? "ms" : first_api_ ? "n" : "ns";
+    return post_lines(std::move(body), !fine ? "ms" : first_api_ ? "n" : "ns");
+  }
+
+  Status post_no_rows() override { return post_lines("", "ms"); }
+  Status post_lines(std::string body, const std::string& precision) {
     return post(std::move(body), {{"Content-Type", "text/plain; charset=utf-8"}}, "&precision=" + precision);
   }
 

@@ -77,6 +77,15 @@ class PostgresTarget final : public Target {
     return written;
   }
 
+  bool refuses_all(const Error& refusal) override {
+    if (table_.empty()) return true;  // it was describe() that failed
+    if (!server_.begin()) return false;
+    const bool all = server_.run(insert_statement(), {"[]"}).code() == ErrorCode::invalid_record ||
+                     names_missing_column(refusal.detail);
+    server_.roll_back();
+    return all;
+  }
+
   void make_readable(OutputRow& row) override {
     value_.make_json(row.value);
     if (row.key) key_.make_json(*row.key);
@@ -141,6 +150,19 @@ class PostgresTarget final : public Target {
     }
     table_ = table;
     return {};
+  }
+
+  /// Whether an error is about a column that needs a value, which neither the script, a default nor a trigger gives.
+  bool names_missing_column(const std::string& error) {
+    const Result<Rows> required = server_.run(
+        "SELECT attname FROM pg_attribute JOIN pg_type ON pg_type.oid = atttypid WHERE attrelid = $1::regclass AND "
+        "attnum > 0 AND attnotnull AND NOT atthasdef AND attidentity = '' AND typdefault IS NULL AND NOT EXISTS "
+        "(SELECT FROM pg_trigger WHERE tgrelid = attrelid AND NOT tgisinternal)",
+        {table_});
+    return required && std::ranges::any_of(required->cells, [&](const auto& row) {
+             return error.find(row[0]) != std::string::npos &&
+                    std::ranges::none_of(columns_, [&](const auto& column) { return column.second.name == row[0]; });
+           });
   }
 
   Status write_in_transaction(std::span<const OutputRow> rows) {

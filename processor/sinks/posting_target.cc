@@ -24,6 +24,13 @@ Error error_of_transfer(const Error& error) {
   return {ErrorCode::invalid_config, "HTTP", error.detail + "; check the scheme of 'url', and 'cert-file'"};
 }
 
+/// Replies may have the id or the time of their request.
+std::string without_numbers(std::string reply) {
+  static const RE2 kWordWithDigit(R"([\w-]*\d[\w-]*)");
+  RE2::GlobalReplace(&reply, kWordWithDigit, "");
+  return reply;
+}
+
 }  // namespace
 
 Result<HttpRequest> request_for(const TargetSetup& setup, const std::string& scheme) {
@@ -54,6 +61,13 @@ PostingTarget::PostingTarget(const TargetSetup& setup, HttpRequest request)
 Result<LastRows> PostingTarget::take_over(const TargetWriter& writer) {
   writer_ = writer;
   return LastRows();
+}
+
+bool PostingTarget::refuses_all(const Error& refusal) {
+  if (std::string_view(refusal.where) != "HTTP") return false;  // the row was never sent
+  const HttpReply with_rows = reply_;
+  return !post_no_rows() && reply_.status == with_rows.status &&
+         without_numbers(reply_.body) == without_numbers(with_rows.body);
 }
 
 Status PostingTarget::post(std::string body, const HttpHeaders& headers, const std::string& more_query) {

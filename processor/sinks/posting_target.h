@@ -18,8 +18,11 @@ class PostingTarget : public Target {
   Result<LastRows> take_over(const TargetWriter& writer) override;
   size_t rows_max() const override { return rows_max_; }
   std::chrono::seconds retry_after() const override { return reply_.retry_after; }
+  /// True if a request without rows gets the same reply.
+  bool refuses_all(const Error& refusal) override;
 
  protected:
+  virtual Status post_no_rows() = 0;
   /// Errors: those of Target::write(), by the status of the reply.
   Status post(std::string body, const HttpHeaders& headers, const std::string& more_query = {});
   /// The body of the last reply.

@@ -33,9 +33,7 @@ class PrometheusTarget final : public PostingTarget {
     TRY_ASSIGN(const Request request, request_of(rows));
     if (request.empty()) return {};
     points_.await_clock();
-    Status sent = post(encoded(request), {{"Content-Type", "application/x-protobuf"},
-                                          {"Content-Encoding", "snappy"},
-                                          {"X-Prometheus-Remote-Write-Version", "0.1.0"}});
+    Status sent = post_series(request);
     if (sent) {
       remember(request);
     } else if (error_is_retriable(sent.code())) {
@@ -58,6 +56,13 @@ class PrometheusTarget final : public PostingTarget {
   };
   /// By the encoded labels, then by time: the protocol demands that order.
   using Request = std::map<std::string, std::map<int64_t, RowSample>>;
+
+  Status post_no_rows() override { return post_series({}); }
+  Status post_series(const Request& request) {
+    return post(encoded(request), {{"Content-Type", "application/x-protobuf"},
+                                   {"Content-Encoding", "snappy"},
+                                   {"X-Prometheus-Remote-Write-Version", "0.1.0"}});
+  }
 
   Result<Request> request_of(std::span<const OutputRow> rows) {
     points_.begin(rows);

@@ -50,6 +50,11 @@ class Target {
   /// invalid_record, the same rows come again in smaller parts.
   virtual Status write(std::span<const OutputRow> rows) = 0;
 
+  /// Whether the system would meet any rows with `refusal`, the error of the last write. It may ask the system.
+  virtual bool refuses_all(const Error& /*refusal*/) { return false; }
+  /// Whether refuses_all() can be true of a system that takes other rows.
+  virtual bool may_misjudge() const { return false; }
+
   /// The most rows of one write.
   virtual size_t rows_max() const { return kTargetRowsMax; }
   /// How long the system has asked to be left alone, after a write that failed.

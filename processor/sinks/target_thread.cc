@@ -24,6 +24,7 @@ using SteadyClock = std::chrono::steady_clock;
 constexpr size_t kWriteBytesMax = 4 << 20;  // unless one row has more
 constexpr std::chrono::milliseconds kPauseFirst(100), kPauseMax(10'000);
 constexpr std::chrono::seconds kSlowCall(2), kRetryAfterMax(3600);
+constexpr size_t kSuspectRefusals = 5;  // in a row, by a target that has taken rows before
 
 /// Errors quote rows and the answers of servers, and end up in logs and on terminals.
 std::string printable_error(std::string_view text) {
@@ -159,6 +160,7 @@ struct TargetThread::Core : std::enable_shared_from_this<Core> {
       end_with(write(rest.first(size)));
       rest = rest.subspan(size);
     }
+    if (outcome && !rows.empty() && keeps_refusing() && target->may_misjudge()) end_with(require_row_at_fault());
     for (; count > 0; --count) {
       std::unique_lock lock(mutex);
       const auto done = std::move(requests.front().done);
@@ -166,6 +168,18 @@ struct TargetThread::Core : std::enable_shared_from_this<Core> {
       lock.unlock();
       tell_owner([&] { done(outcome); });
     }
+  }
+
+  bool keeps_refusing() const { return refused_in_a_row >= (has_written ? kSuspectRefusals : 1); }
+
+  /// Fails if the last refusal concerns all rows. Their requests then fail, so a resumed job writes them again.
+  Status require_row_at_fault() {
+    return call([this]() -> Status {
+      if (!target->refuses_all(last_refusal)) return {};
+      return Error(ErrorCode::invalid_config, last_refusal.where,
+                   last_refusal.detail.substr(0, 1000) +
+                       "; that is so whatever the rows are: correct the table or the system, then resume the job");
+    });
   }
 
   /// If the target refuses rows, finds them by halves. The others are written in order.
@@ -179,6 +193,7 @@ struct TargetThread::Core : std::enable_shared_from_this<Core> {
       while (!rows.empty() && has(rows.front())) rows = rows.subspan(1);
     }
     set_problem({});
+    if (s) has_written = true, refused_in_a_row = 0;
     if (s.code() != ErrorCode::invalid_record && s.code() != ErrorCode::message_too_large) return s;
     if (rows.size() == 1) return set_row_aside(rows[0], s.error());
     if (s.code() == ErrorCode::message_too_large) {
@@ -200,6 +215,9 @@ struct TargetThread::Core : std::enable_shared_from_this<Core> {
                    why.substr(0, 1000) + "; the row is " + (row.deletes ? *row.key : row.value).substr(0, 500) +
                        "; with '" + kErrorTopic + "' on the table, such rows go to a topic");
     }
+    last_refusal = refusal;
+    ++refused_in_a_row;
+    if (!target->may_misjudge()) TRY(require_row_at_fault());
     tell_owner([&] {
       set_aside(std::move(row), why, [core = shared_from_this()](Status s) {
         const std::lock_guard answered(core->mutex);
@@ -246,6 +264,9 @@ struct TargetThread::Core : std::enable_shared_from_this<Core> {
   Status outcome;  // an error is final: a later row would make the target take the failed ones for written
   std::chrono::milliseconds pause = kPauseFirst;
   size_t bytes_max = kWriteBytesMax;
+  Error last_refusal = ErrorCode::none;
+  size_t refused_in_a_row = 0;
+  bool has_written = false;
 };
 
 TargetThread::TargetThread(std::string name, Make make, SetAside set_aside)

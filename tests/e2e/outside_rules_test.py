@@ -1,6 +1,6 @@
 """Jobs follow the rules of the systems that they write to: values arrive unchanged, errors that pass are waited out, and those that last end the job.
 
-  outside_rules_test.py [-k postgres|redis|prometheus|influx|replies|tls]
+  outside_rules_test.py [-k postgres|redis|prometheus|influx|replies|refusals|tls]
 """
 import http.server
 import json
@@ -46,6 +46,9 @@ class Job:
 
     def status(self):
         return json.loads(run([WEIR, "job", "show", self.name, "--json", "-b", self.cluster.bootstrap]).stdout)["status"] or {}
+
+    def resume(self):
+        run([WEIR, "job", "resume", self.name, "-b", self.cluster.bootstrap])
 
     def says(self, field, text):
         return wait_for(f"{field} of {self.name} to have `{text}`", 60, lambda: text in (self.status().get(field) or ""), 0.3)
@@ -132,6 +135,13 @@ def postgres():
         job.put({"b": "/w=="})
         arrives("the row in its place", lambda: server.ask("SELECT * FROM merged"), [{"n": 2, "b": "\\xff"}])
 
+        server.execute("CREATE TABLE strict (v int NOT NULL, tenant int NOT NULL)")
+        job = Job(cluster, "strict", "v INT", options("strict") | {"errors.tolerance": "all"}, [{}, {"v": 1}])
+        job.says("error", "whatever the rows are")
+        server.execute("ALTER TABLE strict ALTER tenant SET DEFAULT 7")
+        job.resume()
+        arrives("the row that was not at fault", lambda: server.ask("SELECT v FROM strict"), [{"v": 1}])
+
         server.execute("CREATE USER guest PASSWORD 'other'")
         rules = Path(server.data, "pg_hba.conf")
         rules.write_text("host all guest 127.0.0.1/32 scram-sha-256\n" + rules.read_text())
@@ -152,6 +162,9 @@ def redis():
         arrives("the second key", lambda: server.ask("HGETALL", "new:x:y:z"), {"a": "x", "b": "y:z", "d": "0"})
         Job(cluster, "released", columns, {"connector": "redis", "url": server.url, "key": "old"}, rows[:1], key="a, b", released=True)
         arrives("the released form", lambda: server.ask("HGETALL", "old:x:y:z"), {"a": "x:y", "b": "z", "d": "1E+2", "raw": "aGk="})
+
+        Job(cluster, "capped", "v INT", {"connector": "redis", "url": server.url, "command": "XADD", "max-length": 2}, [{"v": v} for v in range(5)])
+        arrives("the last entries", lambda: [fields for _, fields in server.ask("XRANGE", "t", "-", "+")], [["v", "3"], ["v", "4"]])
 
         server.ask("CLIENT", "KILL", "TYPE", "normal")
         job.put(*({"a": str(i), "b": "", "raw": "eHh4" * 20000} for i in range(10)))
@@ -249,6 +262,21 @@ def replies():
         assert taken("/long") == rows
 
 
+def refusals():
+    """A 400 that every request gets ends a tolerant job, and costs no row."""
+    broken = {"http", "influxdb", "prometheus"}
+    server = Service(lambda path, _: (400, {}, f"no tenant in request {time.time()}") if path.split("/")[1] in broken else (204, {}, ""))
+    with Cluster(1) as cluster:
+        jobs = {name: Job(cluster, name, "v INT", {"connector": name, "url": f"{server.url}/{name}", "errors.tolerance": "all", **more}, [{"v": 1}])
+                for name, more in (("http", {}), ("influxdb", {"bucket": "b"}), ("prometheus", {}))}
+        for job in jobs.values():
+            job.says("error", "whatever the rows are")
+        broken.clear()
+        server.requests.clear()
+        jobs["http"].resume()
+        arrives("the row", lambda: [r[3] for r in server.requests], ['[{"v":1}]'])
+
+
 def tls():
     """A certificate has to come from an authority that the node or the table trusts."""
     pem, key = f"{SECRETS.name}/cert.pem", f"{SECRETS.name}/key.pem"
@@ -268,4 +296,4 @@ def tls():
 
 
 if __name__ == "__main__":
-    main([postgres, redis, prometheus, influx, replies, tls])
+    main([postgres, redis, prometheus, influx, replies, refusals, tls])

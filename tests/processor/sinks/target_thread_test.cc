@@ -32,6 +32,7 @@ struct World {
   int connections = 0, writes = 0;
   size_t rows_max = 1000;  // more are too large
   bool throws = false;
+  bool refuses_all = false, may_misjudge = false;
   std::shared_ptr<service::Subject> writes_for;
 };
 
@@ -59,6 +60,8 @@ class FakeTarget final : public Target {
     for (const OutputRow& r : rows) w_.rows.push_back(r.sequence);
     return s;
   }
+  bool refuses_all(const Error&) override { return w_.refuses_all; }
+  bool may_misjudge() const override { return w_.may_misjudge; }
 
  private:
   World& w_;
@@ -157,6 +160,27 @@ TEST(TargetThread, SetsARowAsideOnceAlthoughTheConnectionIsLostBehindIt) {
   EXPECT_TRUE(d.append({row(1), row(2), row(3)}).ok());
   EXPECT_EQ(w.rows, (std::vector<int64_t>{1, 3}));
   EXPECT_EQ(aside, 1);
+}
+
+void leave_out(const OutputRow&, const std::string&, const std::function<void(Status)>& done) { done({}); }
+
+TEST(TargetThread, AnErrorOfAllRowsEndsTheOutput) {
+  for (const bool may_misjudge : {false, true}) {
+    World w;
+    w.refused = {1, 2}, w.refuses_all = true, w.may_misjudge = may_misjudge;
+    Driver d(w, leave_out);
+    ASSERT_TRUE(d.take_over().ok());
+    EXPECT_EQ(d.append({row(1), row(2)}).code(), ErrorCode::invalid_config);
+  }
+}
+
+TEST(TargetThread, RowsThatAreTakenOutweighATargetThatMayMisjudge) {
+  World w;
+  w.refused = {1, 3, 4, 5, 6, 7}, w.refuses_all = w.may_misjudge = true;
+  Driver d(w, leave_out);
+  ASSERT_TRUE(d.take_over().ok());
+  EXPECT_TRUE(d.append({row(1), row(2), row(3)}).ok());
+  EXPECT_EQ(d.append({row(4), row(5), row(6), row(7)}).code(), ErrorCode::invalid_config);
 }
 
 TEST(TargetThread, EndsIfARefusedRowCannotBeSetAside) {
