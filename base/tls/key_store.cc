@@ -95,10 +95,13 @@ Result<Store> read_pem(const StoreBytes& from, std::string_view text, const std:
 }
 
 Result<Store> read_pkcs12(const StoreBytes& from, PKCS12& store, std::vector<std::string> passwords) {
-  passwords.emplace_back();
+  const bool has_mac = PKCS12_mac_present(&store) == 1;
+  passwords.emplace(has_mac ? passwords.end() : passwords.begin());
   bool password_fits = false;
   for (const std::string& password : passwords) {
-    if (PKCS12_mac_present(&store) == 1 && !password.empty()) {
+    // PKCS12_parse() of OpenSSL 3.0 takes a password only if a MAC confirms it.
+    if (!has_mac && !password.empty()) PKCS12_set_mac(&store, password.c_str(), -1, nullptr, 0, 1, nullptr);
+    if (has_mac && !password.empty()) {
       if (PKCS12_verify_mac(&store, password.c_str(), -1) != 1) continue;
       password_fits = true;
     }
@@ -106,8 +109,7 @@ Result<Store> read_pkcs12(const StoreBytes& from, PKCS12& store, std::vector<std
       EVP_PKEY* key = nullptr;
       X509* own = nullptr;
       STACK_OF(X509)* others = nullptr;
-      const char* given = password.empty() || PKCS12_mac_present(&store) != 1 ? "" : password.c_str();
-      if (PKCS12_parse(&store, given, &key, &own, &others) != 1) continue;
+      if (PKCS12_parse(&store, password.c_str(), &key, &own, &others) != 1) continue;
       Store out{.key = OwnedKey(key)};
       if (own != nullptr) out.certificates.emplace_back(own);
       while (X509* other = sk_X509_shift(others)) out.certificates.emplace_back(other);

@@ -32,9 +32,10 @@ class KeyStoreTest : public ::testing::Test {
     for (const char c : pem) out += c == '\n' ? end : std::string(1, c);
     return out;
   }
-  std::string pkcs12(const char* password, bool with_key) const {
+  std::string pkcs12(const char* password, bool with_key, int mac_iterations = 1) const {
     const Owned<PKCS12, PKCS12_free> made(PKCS12_create(password, "own", with_key ? store.key.get() : nullptr,
-                                                        store.certificates[0].get(), nullptr, 0, 0, 1, 1, 0));
+                                                        store.certificates[0].get(), nullptr, 0, 0, 1, mac_iterations,
+                                                        0));
     return written([&](BIO* out) { i2d_PKCS12_bio(out, made.get()); });
   }
 
@@ -72,6 +73,12 @@ TEST_F(KeyStoreTest, ReadsPkcs12AndDer) {
   EXPECT_THAT(found_in(pkcs12("sesame", true), {"other"}), HasSubstr("no password fits"));
   EXPECT_THAT(found_in(pkcs12("sesame", false)), HasSubstr("no password fits"));
   EXPECT_EQ(found_in(written([&](BIO* out) { i2d_X509_bio(out, store.certificates[0].get()); })), "0 key, 1");
+}
+
+TEST_F(KeyStoreTest, ReadsPkcs12WithoutAMac) {
+  EXPECT_EQ(found_in(pkcs12("sesame", true, -1), {"other", "sesame"}), "1 key, 1");
+  EXPECT_EQ(found_in(pkcs12("", true, -1), {"unused"}), "1 key, 1");
+  EXPECT_THAT(found_in(pkcs12("sesame", true, -1), {"other"}), HasSubstr("no password fits"));
 }
 
 TEST_F(KeyStoreTest, NamesTheCommandThatConvertsJavasFormats) {
