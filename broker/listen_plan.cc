@@ -245,7 +245,7 @@ bool ListenPlan::authenticates_clients(const config::BrokerConfig& config) const
 
 config::Values server_settings(const config::BrokerConfig& config, const ListenPlan& plan,
                                const std::string& listener) {
-  config::Values out = config::listener_settings(config, listener);
+  config::Values out = config::listener_settings_with_files(config, listener);
   std::string& client_auth = out["ssl.client.auth"];
   client_auth = client_auth.empty() ? "none" : ascii_lower(client_auth);
   if (plan.protocol_of(listener).sasl) out.erase("ssl.principal.mapping.rules");  // the login names the user
@@ -266,9 +266,9 @@ config::Values client_settings(const config::BrokerConfig& config, const ListenP
                        !plan.controller_names.empty();
   config::Values out{{"security.protocol", protocol.name()}};
   if (protocol.tls) {
-    config::Values own = config::listener_settings(config, listener);
+    config::Values own = config::listener_settings_with_files(config, listener);
     if (borrows && own["ssl.truststore.location"].empty() && own["ssl.truststore.certificates"].empty())
-      own = config::listener_settings(config, plan.controller_names.front());
+      own = config::listener_settings_with_files(config, plan.controller_names.front());
     for (const auto& [key, value] : own)
       if (key.starts_with("ssl.") && key != "ssl.client.auth" && key != "ssl.principal.mapping.rules") out[key] = value;
   }

@@ -377,6 +377,8 @@ Result<BrokerConfig> make_broker_config(const Values& values, Warnings& warnings
   std::vector<Error> of_security;  // a node without TLS and SASL starts in spite of these
   const auto take = [&](const KeyInfo& key, const std::string& stored_as) -> Status {
     auto value = value_as_meant(key, values, warnings);
+    if (std::string file = file_of_placeholder(values.at(key.name), values); value && !file.empty())
+      config.files[stored_as] = std::move(file);
     if (value)
       config.set[stored_as] = std::move(*value);
     else if (key.name.find("ssl.") != std::string::npos || key.name.find("sasl.") != std::string::npos)

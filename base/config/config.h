@@ -98,6 +98,7 @@ struct BrokerConfig {
 #define BROKER(identifier, type, ...) type identifier{};
 #include "base/config/keys.def"
   Values set;
+  Values files;  // for those in `set` that are the whole content of a file: its path
 };
 struct TopicConfig {
 #define TOPIC(identifier, type, ...) type identifier{};

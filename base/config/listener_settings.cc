@@ -14,6 +14,12 @@ bool differs_by_listener(std::string_view key) {
          key == "principal.builder.class" || key == "max.connections" || key == "max.connection.creation.rate";
 }
 
+std::string spelled_in_keys(std::string_view listener) {
+  std::string name = ascii_lower(listener);
+  std::ranges::replace(name, '.', '_');
+  return name;
+}
+
 }  // namespace
 
 std::string ListenerKey::name() const {
@@ -40,14 +46,28 @@ std::optional<ListenerKey> listener_key(std::string_view name) {
 }
 
 Values listener_settings(const BrokerConfig& config, std::string_view listener, std::string_view mechanism) {
-  std::string name = ascii_lower(listener);
-  std::ranges::replace(name, '.', '_');
+  const std::string name = spelled_in_keys(listener);
   Values out;
   for (const KeyInfo& key : broker_keys()) {
     if (!differs_by_listener(key.name)) continue;
     for (const std::string& spelling :
          {key.name, ListenerKey{name, "", &key}.name(), ListenerKey{name, ascii_lower(mechanism), &key}.name()})
       if (const auto found = config.set.find(spelling); found != config.set.end()) out[key.name] = found->second;
+  }
+  return out;
+}
+
+Values listener_settings_with_files(const BrokerConfig& config, std::string_view listener) {
+  Values out = listener_settings(config, listener);
+  const auto is_set = [&](const char* key) { return out.contains(key) && !out[key].empty(); };
+  for (const auto& [content, location] : {std::pair{"ssl.keystore.key", "ssl.key.location"},
+                                          {"ssl.keystore.certificate.chain", "ssl.certificate.location"},
+                                          {"ssl.truststore.certificates", "ssl.truststore.location"}}) {
+    const std::string own = ListenerKey{spelled_in_keys(listener), "", find_broker_key(content)}.name();
+    const auto file = config.files.find(config.set.contains(own) ? own : content);
+    if (file == config.files.end() || !is_set(content) || is_set(location)) continue;
+    out.erase(content);
+    out[location] = file->second;
   }
   return out;
 }

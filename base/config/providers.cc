@@ -119,4 +119,14 @@ Result<std::string> resolve_placeholders(std::string_view value, const Values& s
   }
 }
 
+std::string file_of_placeholder(std::string_view value, const Values& settings) {
+  std::string provider, directory, name;
+  if (!trim(value).starts_with("${") ||
+      !RE2::FullMatch(std::string(trim(value)), R"(\$\{([^:}]+):([^:}]+):([^}]+)\})", &provider, &directory, &name))
+    return {};
+  const auto type = settings.find("config.providers." + provider + ".class");
+  return type != settings.end() && trim(type->second).ends_with(".DirectoryConfigProvider") ? directory + "/" + name
+                                                                                            : "";
+}
+
 }  // namespace weir::config

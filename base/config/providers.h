@@ -11,5 +11,7 @@ namespace weir::config {
 /// and a directory. A replacement is not searched again. Reads files, and blocks.
 /// Errors: invalid_config, with the placeholder and the next step, where Kafka would leave it in the value.
 Result<std::string> resolve_placeholders(std::string_view value, const Values& settings);
+/// The file whose content `value` stands for, if it is a single placeholder of a directory's provider; else empty.
+std::string file_of_placeholder(std::string_view value, const Values& settings);
 
 }  // namespace weir::config

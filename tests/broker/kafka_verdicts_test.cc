@@ -117,6 +117,7 @@ TEST(KafkaVerdicts, EveryKeyIsKnownAndItsSpecialValuesAreJudgedAlike) {
   for (const auto& [kind, keys] : effective) {
     // Kafka's authorizer reads these by itself, so its table of keys lacks them.
     compared.insert({"broker super.users", "broker allow.everyone.if.no.acl.found"});
+    compared.insert({"broker ssl.key.location", "broker ssl.certificate.location"});  // librdkafka's names
     for (const config::KeyInfo& key : keys)
       EXPECT_TRUE(key.name.starts_with("weir.") || compared.contains(kind + " " + key.name)) << key.name;
   }
