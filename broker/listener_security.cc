@@ -49,11 +49,42 @@ Status ListenerSecurity::check(const config::BrokerConfig& config, const ListenP
 
 Result<std::shared_ptr<tls::Context>> ListenerSecurity::add(const std::string& listener) {
   TRY_ASSIGN(auto context, load_server_context(config_, plan_, listener));
-  watch(context);
+  watched_.push_back({context, ascii_upper(listener)});
+  log_unfit();
   return context;
 }
 
-void ListenerSecurity::watch(std::shared_ptr<tls::Context> context) { watched_.push_back({std::move(context)}); }
+void ListenerSecurity::watch_client(const std::string& listener, std::shared_ptr<tls::Context> context,
+                                    std::string host) {
+  watched_.push_back({std::move(context)});
+  const auto server = std::ranges::find(watched_, ascii_upper(listener), &Watched::listener);
+  if (server != watched_.end()) {
+    tls::Pairing pairing{watched_.size() - 1, static_cast<size_t>(server - watched_.begin()), listener, std::move(host),
+                         !plan_.protocol_of(listener).sasl};
+    if (const auto met = pairing.meet(*watched_.back().context, *server->context); !met)
+      pairing.failure = met.error().detail;
+    pairings_.push_back(std::move(pairing));
+  }
+  log_unfit();
+}
+
+std::optional<service::Finding> ListenerSecurity::unfit_finding() const {
+  const auto found = [&](const std::string& why, bool matters) {
+    return service::Finding{"certificate_unfit", std::to_string(config_.node_id), why,
+                            matters ? service::Severity::warning : service::Severity::info};
+  };
+  for (const Watched& watched : watched_)
+    if (const std::string why = watched.context->flaw(); !why.empty()) return found(why, true);
+  for (const tls::Pairing& pairing : pairings_)
+    if (!pairing.failure.empty()) return found(pairing.failure, plan_.has_peers);
+  return std::nullopt;
+}
+
+void ListenerSecurity::log_unfit() {
+  const std::string why = unfit_finding().value_or(service::Finding()).detail;
+  if (std::exchange(logged_unfit_, why) != why && !why.empty())
+    WEIR_WARN("this node's certificate fails its own test: {}", why);
+}
 
 void ListenerSecurity::note_listeners(const std::vector<ListenerSpec>& bound) {
   exposure_ = find_exposure(config_, plan_, bound);
@@ -83,16 +114,20 @@ void ListenerSecurity::reload(std::function<void(Status)> done) {
   next_reload_ = runtime_.now() + kReloadEvery;
   std::vector<std::shared_ptr<tls::Context>> contexts;
   for (const Watched& watched : watched_) contexts.push_back(watched.context);
-  const auto results = std::make_shared<std::vector<Result<bool>>>();
-  auto read = [contexts, results] {
-    for (const auto& context : contexts) results->push_back(context->reload());
-  };
-  reloads_.run(std::move(read), [this, results, done = std::move(done)] {
+  const auto renewal = std::make_shared<tls::Renewal>(std::move(contexts), pairings_);
+  auto prepare = [renewal] { renewal->prepare(); };
+  reloads_.run(std::move(prepare), [this, renewal, done = std::move(done)] {
+    const std::vector<Result<bool>> results = renewal->apply([this](const std::string& principal) {
+      return authority_ == nullptr || authority_->allows({principal, ""}, auth::Operation::cluster_action,
+                                                         auth::ResourceType::cluster, auth::kCluster);
+    });
+    std::ranges::copy(renewal->pairings(), pairings_.begin());
+    log_unfit();
     Status outcome;
     bool changed = false;
     std::set<std::string> news;  // several contexts have the same files
     auto watched = watched_.begin();
-    for (const Result<bool>& result : *results) {
+    for (const Result<bool>& result : results) {
       const std::string failure = result ? "" : result.error().detail;
       if (std::exchange(watched++->failure, failure) != failure && !result) news.insert(failure);
       changed |= result && *result;
@@ -130,6 +165,11 @@ std::vector<service::Finding> ListenerSecurity::expiry_findings() const {
 
 void ListenerSecurity::add_findings(service::Findings& out) const {
   if (exposure_) out.found.push_back(*exposure_);
+  if (const auto unfit = unfit_finding()) out.found.push_back(*unfit);
+  if (!peer_failures_.empty())
+    out.found.push_back({"peer_unreachable", std::to_string(config_.node_id),
+                         fmt::format("{}", fmt::join(peer_failures_, "; nor to ")), service::Severity::warning, 0,
+                         std::ssize(peer_failures_)});
   std::ranges::move(expiry_findings(), std::back_inserter(out.found));
   const auto failed = std::ranges::find_if(watched_, [](const Watched& w) { return !w.failure.empty(); });
   if (failed != watched_.end())

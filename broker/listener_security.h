@@ -1,13 +1,13 @@
 #pragma once
 #include <functional>
-#include <list>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "base/auth/rights.h"
 #include "base/io/background_work.h"
 #include "base/service/problems.h"
-#include "base/tls/context.h"
+#include "base/tls/renewal.h"
 #include "broker/listen_plan.h"
 
 namespace weir::broker {
@@ -26,8 +26,13 @@ class ListenerSecurity {
   const ListenPlan& plan() const { return plan_; }
   /// Loads a server's context from server_settings(), and watches it. Errors: invalid_config, naming the listener.
   Result<std::shared_ptr<tls::Context>> add(const std::string& listener);
-  /// Includes a context in reloads and in the warnings about expiry.
-  void watch(std::shared_ptr<tls::Context> context);
+  /// Watches the context with which this node connects to that listener of others. If it has the listener itself, it
+  /// tries the two against each other, now and before each renewal. `host`: under which others reach it, or empty.
+  void watch_client(const std::string& listener, std::shared_ptr<tls::Context> context, std::string host);
+  /// Tells whether the user of a renewed certificate may act as a node. It must outlive this object.
+  void set_authority(const auth::Authority& authority) { authority_ = &authority; }
+  /// For the diagnosis: see PeerClient::failures().
+  void note_peer_failures(std::vector<std::string> failures) { peer_failures_ = std::move(failures); }
   /// Logs which of the node's ports are open to everybody who reaches them. `bound` has the actual addresses.
   void note_listeners(const std::vector<ListenerSpec>& bound);
 
@@ -40,14 +45,21 @@ class ListenerSecurity {
  private:
   struct Watched {
     std::shared_ptr<tls::Context> context;
-    std::string failure{};  // of its last reload
+    std::string listener{};  // that it serves; empty for a client's
+    std::string failure{};   // of its last reload
   };
   std::vector<service::Finding> expiry_findings() const;
+  std::optional<service::Finding> unfit_finding() const;
+  void log_unfit();
 
   io::Runtime& runtime_;
   const config::BrokerConfig& config_;
   const ListenPlan& plan_;
-  std::list<Watched> watched_;
+  const auth::Authority* authority_ = nullptr;
+  std::vector<Watched> watched_;
+  std::vector<tls::Pairing> pairings_;  // of `watched_`
+  std::string logged_unfit_;
+  std::vector<std::string> peer_failures_;
   std::optional<service::Finding> exposure_;
   io::BackgroundWork reloads_;
   MonoTime next_reload_{0}, next_expiry_warning_{0};

@@ -210,6 +210,7 @@ class NodeImpl final : public Node, public replication::MetadataListener {
     login_watch_->tick(ready_);
     report_refusals(*services_);
     security_.tick();
+    security_.note_peer_failures(peers_.failures());
     give_back_memory();
     runtime_.arm_in(tick_, kTick);
   }
@@ -301,6 +302,7 @@ Status NodeImpl::secure() {
     bound.push_back({listener->name(), listener->endpoint()});
   }
   security_.note_listeners(bound);
+  security_.set_authority(*authority_);
   if (!peer_security_.emplace(options_.config, plan_, options_.voters, options_.dynamic_voters).matters()) return {};
   peers_.set_security([this](BrokerId node, const io::Endpoint& at) {
     const replication::VoterSet voters = quorum_->voters();

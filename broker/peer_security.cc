@@ -35,9 +35,10 @@ PeerSecurity::PeerSecurity(const config::BrokerConfig& config, const ListenPlan&
                            const std::vector<replication::Voter>& voters, bool dynamic_voters)
     : config_(config), plan_(plan), for_voters_(plan.controller_names) {
   const bool is_controller = std::ranges::count(config.process_roles, "controller") > 0;
+  const auto own = std::ranges::find(voters, config.node_id, &replication::Voter::id);
+  if (own != voters.end() && !dynamic_voters) as_voter_ = own->endpoint;
   if (for_voters_.empty() || (is_controller && !plan.controllers_apart(voters, config.node_id))) {
     // The voters meet on a listener for clients.
-    const auto own = std::ranges::find(voters, config.node_id, &replication::Voter::id);
     for_voters_ = {plan.peer_name};
     for (const ListenerSpec& listener : plan.open)
       if (own != voters.end() && listener.endpoint.port == own->endpoint.port) for_voters_ = {listener.name};
@@ -77,8 +78,17 @@ const PeerWay& PeerSecurity::way_as(const std::string& listener) {
       !loaded)
     way.unusable = loaded.error().detail;
   else if (way.tls && security_ != nullptr)
-    security_->watch(way.tls);
+    security_->watch_client(listener, way.tls, own_host(listener));
   return way;
+}
+
+std::string PeerSecurity::own_host(const std::string& listener) const {
+  const auto open = std::ranges::find(plan_.open, listener, &ListenerSpec::name);
+  if (open == plan_.open.end()) return {};
+  if (as_voter_ && as_voter_->port == open->endpoint.port) return is_open_host(as_voter_->host) ? "" : as_voter_->host;
+  if (as_voter_ && plan_.is_controller(listener)) return {};
+  const Advertised told = advertise(plan_, *open, open->endpoint.port, "");
+  return told.host_unknown ? "" : told.endpoint.host;
 }
 
 std::optional<io::Endpoint> PeerSecurity::records_endpoint(const replication::BrokerImage& broker) const {

@@ -30,10 +30,13 @@ class PeerSecurity {
 
  private:
   const PeerWay& way_as(const std::string& listener);
+  /// Under which the others reach this listener; empty if the settings do not say.
+  std::string own_host(const std::string& listener) const;
 
   const config::BrokerConfig& config_;
   const ListenPlan& plan_;
   ListenerSecurity* security_ = nullptr;
+  std::optional<io::Endpoint> as_voter_;
   std::vector<std::string> for_voters_;  // listeners, in the order in which they are tried
   std::map<std::string, PeerWay> ways_;
 };

@@ -31,6 +31,7 @@ struct StoreContents {
 struct LoadedContext {
   std::shared_ptr<SSL_CTX> native;
   std::vector<Certificate> certificates;
+  StoreContents contents;
 };
 
 Error unusable(std::string detail) {
@@ -96,11 +97,11 @@ Result<std::vector<X509*>> chain_in(const Store& own, const Settings& settings,
   if (!own.key)
     return unusable(
         fmt::format("{}: {} has no private key; a PEM key store has the key and the certificates in one file, "
-                    "or in ssl.keystore.key and ssl.keystore.certificate.chain",
+                    "or in ssl.key.location and ssl.certificate.location",
                     key, names));
   if (own.certificates.empty())
-    return unusable(fmt::format("{}: {} has a key but no certificate; append it, or set ssl.keystore.certificate.chain",
-                                key, names));
+    return unusable(
+        fmt::format("{}: {} has a key but no certificate; append it, or set ssl.certificate.location", key, names));
   if (EVP_PKEY_is_a(own.key.get(), "DSA") == 1)
     return unusable(
         fmt::format("{}: {} has a DSA key, which TLS 1.3 and current clients do not take; make an RSA or EC "
@@ -195,7 +196,7 @@ Status set_trusted(LoadedContext& out, const Settings& settings, const StoreCont
 
 Result<LoadedContext> make_native(const Settings& settings, const StoreContents& contents) {
   const bool server = settings.side == Context::Side::server;
-  LoadedContext out{{SSL_CTX_new(server ? TLS_server_method() : TLS_client_method()), SSL_CTX_free}, {}};
+  LoadedContext out{{SSL_CTX_new(server ? TLS_server_method() : TLS_client_method()), SSL_CTX_free}, {}, contents};
   SSL_CTX* native = out.native.get();
   if (native == nullptr) return unusable("OpenSSL cannot start: " + take_openssl_error());
   TRY(set_protocol(native, settings));
@@ -217,9 +218,22 @@ Result<LoadedContext> make_native(const Settings& settings, const StoreContents&
   return out;
 }
 
+Result<StoreContents> read_contents(const Settings& settings) {
+  StoreContents out;
+  TRY_ASSIGN(out.own, read_sources(settings.own));
+  TRY_ASSIGN(out.trusted, read_sources(settings.trusted));
+  return out;
+}
+
 class OpenSslContext final : public Context {
  public:
-  explicit OpenSslContext(Settings settings) : settings_(std::move(settings)) {}
+  OpenSslContext(Settings settings, LoadedContext loaded)
+      : settings_(std::move(settings)), loaded_(std::make_shared<const LoadedContext>(std::move(loaded))) {}
+
+  static Result<std::shared_ptr<Context>> make(const Settings& settings, const StoreContents& contents) {
+    TRY_ASSIGN(LoadedContext loaded, make_native(settings, contents));
+    return std::shared_ptr<Context>(std::make_shared<OpenSslContext>(settings, std::move(loaded)));
+  }
 
   Session session(const std::string& host) const override {
     Session made(SSL_new(native().get()));
@@ -248,25 +262,38 @@ class OpenSslContext final : public Context {
                              printable(subject)));
   }
 
-  Result<bool> reload() override {
+  std::string flaw() const override {
+    const auto current = loaded();
+    X509* own = SSL_CTX_get0_certificate(current->native.get());
+    if (own == nullptr) return {};
+    const std::string& source = current->certificates[0].source;
+    if (X509_cmp_current_time(X509_get0_notBefore(own)) > 0)
+      return fmt::format("the certificate in {} is not valid yet; check its dates and this machine's clock", source);
+    if (settings_.side == Side::server && X509_check_purpose(own, X509_PURPOSE_SSL_SERVER, 0) == 0)
+      return fmt::format("the certificate in {} is not for servers; it needs the extended key usage serverAuth",
+                         source);
+    return {};
+  }
+
+  Result<std::shared_ptr<const Context>> renewed() override {
     const std::lock_guard lock(reloading_);
-    StoreContents contents;
-    TRY_ASSIGN(contents.own, read_sources(settings_.own));
-    TRY_ASSIGN(contents.trusted, read_sources(settings_.trusted));
-    if (loaded() && contents == in_use_) return false;
-    if (refusal_ && contents == refused_) return *refusal_;
-    Result<LoadedContext> next = make_native(settings_, contents);
-    if (next && loaded() && !contents.own.empty()) {
-      const Certificate& own = next->certificates[0];
-      if (own.expires_ms < std::min(loaded()->certificates[0].expires_ms, WallMillis{std::time(nullptr)} * 1000))
-        next = unusable(fmt::format("the certificate in {} expired on {}", own.source, rfc3339(own.expires_ms)));
-    }
-    if (!next) return refused_ = std::move(contents), *(refusal_ = next.error());
-    in_use_ = std::move(contents);
-    auto replacement = std::make_shared<const LoadedContext>(std::move(*next));
-    const std::lock_guard swapping(mutex_);
+    TRY_ASSIGN(StoreContents contents, read_contents(settings_));
+    if (contents == loaded()->contents) return std::shared_ptr<const Context>();
+    if (contents != last_read_) last_made_ = make(settings_, contents), last_read_ = std::move(contents);
+    if (!last_made_) return last_made_.error();
+    std::shared_ptr<const Context> next = *last_made_;
+    if (settings_.own.empty()) return next;
+    const Certificate own = next->certificates()[0];
+    if (own.expires_ms < std::min(loaded()->certificates[0].expires_ms, WallMillis{std::time(nullptr)} * 1000))
+      return unusable(fmt::format("the certificate in {} expired on {}", own.source, rfc3339(own.expires_ms)));
+    if (std::string why = next->flaw(); !why.empty() && flaw().empty()) return unusable(std::move(why));
+    return next;
+  }
+
+  void adopt(const Context& renewed) override {
+    auto replacement = static_cast<const OpenSslContext&>(renewed).loaded();
+    const std::lock_guard lock(mutex_);
     loaded_.swap(replacement);
-    return true;
   }
 
  private:
@@ -279,8 +306,8 @@ class OpenSslContext final : public Context {
   mutable std::mutex mutex_;  // for loaded_
   std::shared_ptr<const LoadedContext> loaded_;
   std::mutex reloading_;  // for the rest
-  StoreContents in_use_, refused_;
-  std::optional<Error> refusal_;
+  StoreContents last_read_;
+  Result<std::shared_ptr<Context>> last_made_ = ErrorCode::not_found;  // from `last_read_`
 };
 
 }  // namespace
@@ -288,10 +315,33 @@ class OpenSslContext final : public Context {
 void FreeSession::operator()(ssl_st* session) const { SSL_free(session); }
 
 Result<std::shared_ptr<Context>> Context::load(const config::Values& settings, Side side) {
-  TRY_ASSIGN(Settings checked, Settings::from(settings, side));
-  std::shared_ptr<Context> context = std::make_shared<OpenSslContext>(std::move(checked));
-  TRY(context->reload());
-  return context;
+  TRY_ASSIGN(const Settings checked, Settings::from(settings, side));
+  TRY_ASSIGN(const StoreContents contents, read_contents(checked));
+  return OpenSslContext::make(checked, contents);
+}
+
+Result<bool> Context::reload() {
+  TRY_ASSIGN(const auto next, renewed());
+  if (next) adopt(*next);
+  return next != nullptr;
+}
+
+Result<std::string> try_handshake(const Context& client, const Context& server, const std::string& host) {
+  constexpr int kTurnsMax = 64;  // a long chain takes several, since the pair of BIOs holds one record
+  const Session ends[] = {client.session(host), server.session()};
+  if (host.empty()) X509_VERIFY_PARAM_set1_host(SSL_get0_param(ends[0].get()), nullptr, 0);
+  BIO* pipes[2] = {};
+  if (BIO_new_bio_pair(&pipes[0], 0, &pipes[1], 0) != 1) throw std::bad_alloc();
+  for (const int i : {0, 1}) SSL_set_bio(ends[i].get(), pipes[i], pipes[i]);
+  for (int turn = 0, done = 0; turn < kTurnsMax; ++turn) {
+    SSL* end = ends[turn % 2].get();
+    ERR_clear_error();
+    const int error = SSL_get_error(end, SSL_do_handshake(end));
+    done = error == SSL_ERROR_NONE ? done + 1 : 0;
+    if (done == 2) return server.principal_of(*ends[1]);
+    if (done == 0 && error != SSL_ERROR_WANT_READ && error != SSL_ERROR_WANT_WRITE) return unusable(failure_of(*end));
+  }
+  return unusable("the TLS handshake does not end; shorten the certificate chain");
 }
 
 }  // namespace weir::tls

@@ -45,12 +45,22 @@ class Context {
   /// User:ANONYMOUS without one. Errors: sasl_authentication_failed if no rule fits.
   virtual Result<std::string> principal_of(const ssl_st& session) const = 0;
 
-  /// Reads the files again, and returns whether they have changed. Later sessions use the new ones. After an error the
-  /// old ones stay in use. Blocks.
-  virtual Result<bool> reload() = 0;
+  /// Reads the files again. Returns a context with their contents, to be tried before adopt(); null if they have not
+  /// changed. Blocks. Errors: as load(); also if the new certificate has expired or has a flaw() that this one lacks.
+  virtual Result<std::shared_ptr<const Context>> renewed() = 0;
+  /// Later sessions use what renewed() has returned.
+  virtual void adopt(const Context& renewed) = 0;
+  /// Both steps. Returns whether the files have changed. After an error the old ones stay in use.
+  Result<bool> reload();
+  /// Why every peer would refuse the own certificate at the moment, other than its expiry; empty if there is no reason.
+  virtual std::string flaw() const = 0;
   /// The own chain, then the trusted certificates that the settings name.
   virtual std::vector<Certificate> certificates() const = 0;
 };
+
+/// Shakes hands in memory, and returns the client's principal. With an empty `host`, any name will do for the server.
+/// Errors: invalid_config with the reason of the side that refuses; those of principal_of().
+Result<std::string> try_handshake(const Context& client, const Context& server, const std::string& host);
 
 /// Why the call on `session` that has just failed did so, with the next step. Call it on the same thread.
 std::string failure_of(ssl_st& session);

@@ -472,6 +472,13 @@ void PeerClient::probe(BrokerId node, Duration timeout, std::function<void(bool)
   std::make_shared<Probe>(runtime_, std::move(done))->start(it->second, timeout);
 }
 
+std::vector<std::string> PeerClient::failures() const {
+  std::vector<std::string> out;
+  for (const auto& [to, route] : routes_)
+    if (std::string why = route ? route->failure(runtime_.now()) : ""; !why.empty()) out.push_back(std::move(why));
+  return out;
+}
+
 void PeerClient::disconnected(BrokerId node) {
   runtime_.defer([this, node] {
     if (closed_) return;

@@ -28,6 +28,8 @@ class PeerClient : public replication::Transport {
             std::function<void(Result<Buffer>)> done) override;
   void on_disconnect(std::function<void(BrokerId)> heard) override { heard_.push_back(std::move(heard)); }
   void probe(BrokerId node, Duration timeout, std::function<void(bool reachable)> done) override;
+  /// The nodes with which TLS or the login keeps failing: see PeerRoute::failure().
+  std::vector<std::string> failures() const;
   /// Fails all pending requests with `cancelled`; nothing is sent afterwards.
   void close();
 

@@ -14,25 +14,39 @@ constexpr size_t kQuietRounds = 2;  // a node that stops cuts some logins short
 void PeerRoute::failed(size_t index, const std::string& why, MonoTime now) {
   failures_[index] = why;
   if (index == current_) current_ = (index + 1) % ways_.size();
-  if (++failure_count_ <= kQuietRounds * ways_.size() || now < next_line_) return;
-  std::string reasons;
-  for (size_t i = 0; i < ways_.size(); ++i) {
-    if (failures_[i].empty()) return;
-    reasons += fmt::format("{}as the listener {}: {}", i == 0 ? "" : "; and ", ways_[i].listener, failures_[i]);
-  }
-  WEIR_WARN("cannot connect to {} {}", peer_, printable(reasons));
+  failing_.add(now);
+  if (++failure_count_ <= kQuietRounds * ways_.size() || now < next_line_ || reasons().empty()) return;
+  WEIR_WARN("cannot connect to {} {}", peer_, reasons());
   next_line_ = now + kPeerLineEvery;
   failure_logged_ = true;
+}
+
+std::string PeerRoute::reasons() const {
+  std::string out;
+  for (size_t i = 0; i < ways_.size(); ++i) {
+    if (failures_[i].empty()) return {};
+    out += fmt::format("{}as the listener {}: {}", i == 0 ? "" : "; and ", ways_[i].listener, failures_[i]);
+  }
+  return printable(out);
+}
+
+std::string PeerRoute::failure(MonoTime now) const {
+  if (failing_.lasts(now) && !reasons().empty()) return peer_ + " " + reasons();
+  if (!denials_.lasts(now)) return {};
+  return fmt::format("{} as the listener {}: it denies this node a node's rights; see this node's log", peer_,
+                     ways_[current_].listener);
 }
 
 void PeerRoute::worked(size_t index) {
   current_ = index;
   failure_count_ = 0;
+  failing_ = {failing_.gap_max};
   for (std::string& failure : failures_) failure.clear();
   if (std::exchange(failure_logged_, false)) WEIR_INFO("connected to {}", peer_);
 }
 
 void PeerRoute::denied(size_t index, MonoTime now) {
+  denials_.add(now);
   if (now < next_line_) return;
   next_line_ = now + kPeerLineEvery;
   const PeerWay& way = ways_[index];

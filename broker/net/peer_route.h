@@ -38,13 +38,28 @@ class PeerRoute {
   void worked(size_t index);
   /// The other node has refused a request for lack of rights.
   void denied(size_t index, MonoTime now);
+  /// "node 2 at host:9093 as the listener X: why", while attempts keep failing; else empty.
+  std::string failure(MonoTime now) const;
 
  private:
+  /// Failures that follow each other closely. Those of one moment do not count: a node that stops causes some.
+  struct Streak {
+    Duration gap_max;
+    MonoTime first{INT64_MIN / 2}, last = first;
+    void add(MonoTime now) {
+      if (now - std::exchange(last, now) > gap_max) first = now;
+    }
+    bool lasts(MonoTime now) const { return now - last <= gap_max && last - first >= std::chrono::seconds(2); }
+  };
+  /// Empty unless all ways have failed.
+  std::string reasons() const;
+
   const std::string peer_;  // "node 2 at host:9093"
   const std::vector<PeerWay> ways_;
   std::vector<std::string> failures_;  // the latest of each way, since one has worked
   size_t current_ = 0, failure_count_ = 0;
   bool failure_logged_ = false;
+  Streak failing_{std::chrono::seconds(15)}, denials_{std::chrono::seconds(5)};  // a login times out after 10 s
   MonoTime next_line_{INT64_MIN / 2};
 };
 

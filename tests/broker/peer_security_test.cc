@@ -168,6 +168,24 @@ TEST_F(SecuredPeers, AnonymousNodesAreToldToAskForCertificates) {
   EXPECT_THAT(lines, ::testing::Not(HasSubstr("add User:ANONYMOUS")));
 }
 
+TEST_F(SecuredPeers, FailuresOfTlsReachTheDiagnosis) {
+  options.config["controller.listener.names"] = "QUORUM";
+  options.machine_config[2].merge(tls::TestCa().settings_of("node", {"elsewhere"}));
+  start();
+  const auto finds = [&](const char* kind, const char* words) {
+    for (int second = 0; second < 30; ++second) {
+      world.run_for(1s);
+      service::Findings all;
+      cluster->node(2)->services().security->add_findings(all);
+      for (const service::Finding& found : all.found)
+        if (found.kind == kind && found.detail.find(words) != std::string::npos) return true;
+    }
+    return false;
+  };
+  EXPECT_TRUE(finds("certificate_unfit", "is not for the host n3")) << lines;
+  EXPECT_TRUE(finds("peer_unreachable", "node 1 at n1:9101 as the listener QUORUM: the certificate CN=node")) << lines;
+}
+
 TEST_F(SecuredPeers, ATokenNeedsAnIssuer) {
   options.config["sasl.mechanism.controller.protocol"] = "OAUTHBEARER";
   start();

@@ -7,6 +7,7 @@ import shutil
 import socket
 import ssl
 import subprocess
+import tempfile
 
 import wire
 from harness import WEIR, main, memory_mib, run, say, wait_for
@@ -107,6 +108,11 @@ def certificates_are_replaced_without_a_restart():
         assert store in wait_for("the failure", 30, lambda: problems(cluster).get("certificate_reload_failed"))["message"]
         assert certified(cluster, alice) == "soon"
 
+        for unfit, why in ((cluster.ca.issue("guest"), "would be User:guest"), (cluster.ca.issue("later", hosts="DNS:elsewhere"), "not for the host")):
+            shutil.copy(unfit.p12, store)
+            assert why in alter(cluster, location, store)
+            assert certified(cluster, alice) == "soon"
+
         later = cluster.ca.issue("later")  # with the ciphers of Java 8
         run(["openssl", "pkcs12", "-export", "-legacy", "-in", later.pem, "-out", store, "-passout", f"pass:{STORE_PASSWORD}"])
         assert alter(cluster, location, store) == "done"
@@ -122,6 +128,21 @@ def certificates_are_replaced_without_a_restart():
         wait_for("the second CA", 30, lambda: certified(cluster, bob) == "later")
         wire.api_versions(older)
         assert STORE_PASSWORD not in cluster.log_of(1)
+
+
+def a_secret_of_two_files_is_renewed():
+    with tempfile.TemporaryDirectory() as secret:
+        ca = Authority(secret, "public")
+        ca.issue("tls", "/CN=first")
+        prefix = "listener.name.certified.ssl.keystore."
+        with SecuredCluster(1, {"config.providers": "dir", "config.providers.dir.class": "org.apache.kafka.common.config.provider.DirectoryConfigProvider",
+                                prefix + "location": "", prefix + "key": f"${{dir:{ca.dir}:tls.key}}",
+                                prefix + "certificate.chain": f"${{dir:{ca.dir}:tls.crt}}"}) as cluster:
+            alice = cluster.tls("alice")
+            alice.load_verify_locations(ca.pem)
+            assert certified(cluster, alice) == "first"
+            ca.issue("tls", "/CN=second")
+            wait_for("the new certificate", 30, lambda: certified(cluster, alice) == "second", 0.3)
 
 
 def client_hello():
@@ -175,5 +196,5 @@ def stalled_connections_are_bounded_while_others_are_served():
 
 
 if __name__ == "__main__":
-    main([only_current_protocols_and_valid_certificates_pass, certificates_are_replaced_without_a_restart,
+    main([only_current_protocols_and_valid_certificates_pass, certificates_are_replaced_without_a_restart, a_secret_of_two_files_is_renewed,
           stalled_connections_are_bounded_while_others_are_served])
