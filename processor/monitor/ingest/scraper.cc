@@ -219,14 +219,20 @@ void Scraper::stop() {
   paused_.stop();
 }
 
-void Scraper::look_at_files() {
-  parser_.post([this, alive = alive_, files = options_.files, &loop = node_.runtime] {
+void Scraper::reload(const std::function<void(Status)>& done) { options_.files ? look_at_files(done) : done({}); }
+
+void Scraper::look_at_files(std::function<void(Status)> reloaded) {
+  parser_.post([this, alive = alive_, files = options_.files, &loop = node_.runtime, reloaded = std::move(reloaded)] {
+    if (reloaded) files->mark_changed();
     auto changed = contain("targets", [&]() -> Result<std::optional<TargetList>> { return files->changed(); });
     if (!changed) WEIR_WARN("the files of targets cannot be read: {}", changed.error().detail);
-    loop.post([this, alive, list = changed ? std::move(*changed) : std::nullopt]() mutable {
-      if (!*alive) return;
-      if (list) set_targets(std::move(*list));
-      node_.runtime.arm_in(files_timer_, kFilesPoll);
+    loop.post([this, alive, reloaded, changed = std::move(changed)]() mutable {
+      if (!*alive)
+        return reloaded ? reloaded(Error(ErrorCode::broker_not_available, "targets", "this node stops")) : void();
+      if (changed && *changed) set_targets(std::move(**changed));
+      if (!reloaded) return node_.runtime.arm_in(files_timer_, kFilesPoll);
+      if (!changed) return reloaded(changed.error());
+      reloaded(list_.refusals.empty() ? Status() : Error(ErrorCode::invalid_config, "targets", list_.refusals.front()));
     });
   });
 }

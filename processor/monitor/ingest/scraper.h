@@ -38,6 +38,8 @@ class Scraper {
 
   void start();
   void stop();
+  /// Reads the files now, after start(). `done` is called once their targets are in use. Errors: invalid_config.
+  void reload(const std::function<void(Status)>& done);
 
   const TargetList& list() const { return list_; }
   /// kNoBroker if no node can scrape it now.
@@ -49,7 +51,7 @@ class Scraper {
 
  private:
   class Loop;
-  void look_at_files();
+  void look_at_files(std::function<void(Status)> reloaded = nullptr);
   void set_targets(TargetList list);
 
   service::Node& node_;

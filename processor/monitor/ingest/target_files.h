@@ -26,6 +26,8 @@ class TargetFiles {
   static Result<std::shared_ptr<TargetFiles>> open(const std::string& path);
   /// The targets: the first time, and when a file has changed, appeared or gone.
   std::optional<TargetList> changed();
+  /// The next call of changed() reads all files.
+  void mark_changed() { stamp_.clear(); }
 
  private:
   explicit TargetFiles(std::string path) : path_(std::move(path)) {}
