@@ -34,6 +34,24 @@ std::optional<double> number(std::string_view text) {
   return out;
 }
 
+/// The name, then its tags: NAME,TAG=VALUE,… (Telegraf), NAME#TAG=VALUE,… (Librato), NAME;TAG=VALUE;… (Graphite) or
+/// NAME[TAG=VALUE,…]REST (SignalFx). Any other text is a name as a whole.
+Labels name_and_tags(std::string_view text) {
+  Labels whole = {{kMetricName, std::string(text)}};
+  const size_t begin = text.find_first_of(",#;[");
+  if (begin == std::string_view::npos) return whole;
+  std::string_view rest = text.substr(begin + 1);
+  std::string_view tags = text[begin] == '[' ? take(rest, ']') : std::exchange(rest, {});
+  Labels out = {{kMetricName, std::string(text.substr(0, begin)).append(rest)}};
+  do {
+    std::string_view tag = take(tags, text[begin] == ';' ? ';' : ',');
+    if (tag.find('=') == std::string_view::npos) return whole;
+    std::string name(take(tag, '='));
+    out.push_back({std::move(name), std::string(tag)});
+  } while (!tags.empty());
+  return out;
+}
+
 /// The series "NAME_count" of a timer "NAME", for example.
 Labels with_suffix(Labels labels, std::string_view suffix) {
   for (Label& l : labels)
@@ -56,7 +74,7 @@ void StatsdSeries::add(std::string_view packet) {
 /// NAME:VALUE[:VALUE…]|TYPE[|@RATE][|#TAG:VALUE,…]
 bool StatsdSeries::add_line(std::string_view line) {
   const std::string_view text = line;
-  Labels labels = {{kMetricName, std::string(take(line, ':'))}};
+  Labels labels = name_and_tags(take(line, ':'));
   std::string_view values = take(line, '|');
   const std::string_view type = take(line, '|');
   const std::optional<Kind> kind = type == "c"                                  ? std::optional(Kind::counter)

@@ -35,6 +35,12 @@ TEST(Statsd, TagsAreLabelsInAnyOrder) {
   EXPECT_EQ(flush(series), (Values{{"hits{code=200,env=prod}", 2}, {"hits{canary=true}", 1}}));
 }
 
+TEST(Statsd, TagsMayBePartOfTheName) {
+  StatsdSeries series;
+  series.add("a.b,x=1,y=2:1|c\na.b#y=2,x=1:1|c\na.b;x=1;y=2:1|c\na[x=1,y=2].b:1|c\na.b,x=1:1|c|#y:2\na[0]:1|c\nc#:1|c");
+  EXPECT_EQ(flush(series), (Values{{"a_b{x=1,y=2}", 5}, {"a_0_{}", 1}, {"c_{}", 1}}));
+}
+
 TEST(Statsd, TimersHaveQuantilesOfTheLastInterval) {
   StatsdSeries series;
   for (int i = 1; i <= 100; ++i) series.add("t:" + std::to_string(i) + "|ms");
