@@ -265,7 +265,7 @@ void Monitor::query(const auth::Rights& rights, QueryThreads::Work work, QueryTh
                rights.who().principal);
 }
 
-void Monitor::run(std::function<void(const processor::SeriesStore&)> work) {
+void Monitor::run(std::function<void(processor::SeriesStore&)> work) {
   runtime().post([series = series_, work = std::move(work)] {
     work(series->store());
     series->check_files();

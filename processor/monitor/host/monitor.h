@@ -72,7 +72,7 @@ class Monitor final : public host::JobWatcher {
   void query(const auth::Rights& rights, QueryThreads::Work work, QueryThreads::Done done,
              std::optional<Duration> timeout = std::nullopt);
   /// Runs `work` on the monitor thread. From any thread. The caller brings the result back: see io::Runtime::post.
-  void run(std::function<void(const processor::SeriesStore&)> work);
+  void run(std::function<void(processor::SeriesStore&)> work);
   /// From any thread. The result belongs to the monitor thread.
   std::shared_ptr<SeriesRights> series_rights(const auth::Rights& rights) const {
     return std::make_shared<SeriesRights>(rights, jobs_, name_filter(rights));

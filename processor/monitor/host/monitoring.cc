@@ -2,6 +2,10 @@
 
 #include "base/http/http_pool.h"
 #include "base/metrics/exposition.h"
+#include "base/text/json_text.h"
+#include "base/util/contain.h"
+#include "base/util/diag.h"
+#include "processor/monitor/series/node_series.h"
 #include "processor/monitor/series/record_reader.h"
 
 namespace weir::processor::monitor {
@@ -11,6 +15,7 @@ using std::chrono::milliseconds;
 
 /// Samples take as much space on disk as in memory, where there is also the index.
 constexpr size_t kDiskPerMemory = 4;
+constexpr Duration kReplacementShown = std::chrono::minutes(10);
 
 /// The topic for metrics that do not come in records.
 std::string default_topic(const config::BrokerConfig& config) {
@@ -114,10 +119,41 @@ void Monitoring::start() {
   if (keeps_series(node_.config)) monitor_.start();
   scraper_.start();
   telemetry_.start();
+  reading_ = monitor_.on_read([this](const RecordsRead&) { look_at_usage(); });
+  if (fenced_ && node_.config.weir_metrics_interval_ms > 0) look_at_nodes();
+}
+
+void Monitoring::look_at_nodes() {
+  const config::BrokerConfig& config = node_.config;
+  node_.runtime.arm_in(nodes_timer_, milliseconds(config.weir_metrics_interval_ms));
+  if (!monitor_.loaded()) return;
+  const SeriesNodes nodes{{kMetricsTopic, config.weir_metrics_interval_ms},
+                          {writer_.topic(), statsd_ ? config.weir_scrape_interval_ms : 0},
+                          fenced_()};
+  monitor_.run([nodes, now = node_.runtime.wall_now()](SeriesStore& store) {
+    const Status ended = contain("metrics", [&] { return end_abandoned_series(store, nodes, now), Status(); });
+    if (!ended) WEIR_WARN("the series of nodes that are down cannot be ended: {}", ended.error().detail);
+  });
+}
+
+void Monitoring::look_at_usage() {
+  const SeriesUsage& usage = monitor_.usage();
+  if (!usage.advice.empty() && !std::exchange(advised_, true)) WEIR_WARN("metrics: {}", usage.advice);
+  if (std::exchange(replaced_, usage.replaced) >= usage.replaced) return;
+  if (std::exchange(replacing_until_, node_.runtime.now() + kReplacementShown) > node_.runtime.now()) return;
+  WEIR_WARN("metrics: samples replace others with the same labels and time: {}", replacement_advice());
+}
+
+std::string Monitoring::replacement_advice() const {
+  return fmt::format(
+      "the last was of {}. Give each source labels of its own; in a job, select all keys of the GROUP BY",
+      json_text(monitor_.usage().replaced_metric.substr(0, 100)));
 }
 
 void Monitoring::stop(std::function<void()> done) {
   statsd_.reset();
+  node_.runtime.disarm(nodes_timer_);
+  reading_.reset();
   telemetry_.stop();
   target_api_.stop();
   scraper_.stop();
@@ -130,12 +166,18 @@ void Monitoring::stop(std::function<void()> done) {
 void Monitoring::add_findings(service::Findings& out) {
   if (const auto& refusals = scraper_.list().refusals; !refusals.empty())
     out.found.push_back({"scrape_config_refused", std::to_string(node_.node_id()), refusals.front()});
+  // With ACLs, not everybody may know the metric's name.
+  if (node_.runtime.now() < replacing_until_)
+    out.found.push_back({"samples_replaced", "metrics",
+                         monitor_.keeps_apart() ? "the nodes' logs name the metric" : replacement_advice(),
+                         service::Severity::info});
 }
 
 void Monitoring::add_metrics(metrics::Exposition& out) {
   const SeriesUsage& usage = monitor_.usage();
   out.add(metrics::Metric::series, static_cast<int64_t>(usage.series));
   out.add(metrics::Metric::series_memory, static_cast<int64_t>(usage.bytes));
+  out.add(metrics::Metric::samples_replaced, static_cast<int64_t>(usage.replaced));
   for (size_t i = 0; i < usage.samples.size(); ++i)
     out.add(metrics::Metric::samples, static_cast<int64_t>(usage.samples[i] + intake_.refused()[i]),
             {kSampleOutcomes[i]});

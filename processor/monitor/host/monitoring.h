@@ -32,10 +32,15 @@ class Monitoring final : public service::Service {
   Monitor& monitor() { return monitor_; }
   MetricWriter& writer() { return writer_; }
   Scraper& scraper() { return scraper_; }
+  /// Before start(). `fenced` tells for each registered broker whether it is, so that its series can end.
+  void watch_brokers(std::function<std::map<BrokerId, bool>()> fenced) { fenced_ = std::move(fenced); }
 
  private:
   Monitoring(service::Node& node, std::unique_ptr<processor::JobThread> thread, Telemetry::Page page,
              std::string directory, Scraper::Options scrapes);
+  void look_at_nodes();
+  void look_at_usage();
+  std::string replacement_advice() const;
 
   const service::Node& node_;
   Monitor monitor_;
@@ -46,6 +51,12 @@ class Monitoring final : public service::Service {
   TargetApi target_api_;
   Telemetry telemetry_;
   std::unique_ptr<StatsdListener> statsd_;  // calls the writer
+  std::function<std::map<BrokerId, bool>()> fenced_;
+  io::Timer nodes_timer_{[this] { look_at_nodes(); }};
+  Subscription reading_;
+  uint64_t replaced_ = 0;  // at the last look
+  MonoTime replacing_until_{};
+  bool advised_ = false;
 };
 
 }  // namespace weir::processor::monitor

@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 
 #include "base/util/diag.h"
+#include "processor/monitor/ingest/telemetry.h"
 
 namespace weir::processor::monitor {
 
@@ -91,6 +92,7 @@ void Replay::add_batch(const wire::RecordBatchView& batch, const RecordFeed::Rec
                        std::vector<service::SeriesRow>& shown) {
   constexpr size_t kDecompressedMax = 64 << 20;
   SeriesStore& store = series_->store();
+  store.expect_updates(records.target.tp.topic == kMetricsTopic);  // a node may write a round twice
   // With several tables in one topic, a batch may hold another table's rows.
   if (!meaning.metrics && meaning.tables.size() == 1 && batch.base_offset() >= records.from &&
       batch.end_offset() <= records.shown_from && meaning.tables[0]->skip_if_too_old(store, batch))

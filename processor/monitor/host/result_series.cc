@@ -37,7 +37,8 @@ std::vector<ResultTable> ResultTable::of(const processor::CompiledJob& compiled,
   std::vector<ResultTable> out;
   for (size_t o : host::series_outputs(compiled)) {
     const processor::Table& table = compiled.outputs[o].table;
-    out.push_back({job, table.name, table.topic, host::output_columns(compiled, o)});
+    out.push_back(
+        {job, table.name, table.topic, host::output_columns(compiled, o), false, compiled.outputs[o].updating});
   }
   return out;
 }
@@ -71,6 +72,7 @@ WallMillis ResultTable::add(SeriesStore& store, const ResultRow& row) const {
     identity.append(1, '\0').append(f.name).append(reinterpret_cast<const char*>(&size), sizeof size).append(f.text);
   }
   const int64_t end_ms = columns.window_of(row.fields, row.written_ms).end_ms;
+  store.expect_updates(updating);
   const XXH128_hash_t hash = XXH3_128bits(identity.data(), identity.size());
   for (const JsonField& f : row.fields) {
     const auto number = has_column(columns.metrics, f.name) ? number_in<double>(f) : std::nullopt;

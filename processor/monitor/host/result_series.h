@@ -28,7 +28,8 @@ struct ResultRow {
 struct ResultTable {
   std::string job, name, topic;
   host::OutputColumns columns;
-  bool apart = false;  // its series get the topic as their kSourcesLabel
+  bool apart = false;     // its series get the topic as their kSourcesLabel
+  bool updating = false;  // a window has several rows, of which the last counts
 
   static std::vector<ResultTable> of(const processor::CompiledJob& compiled, const std::string& job = {});
   /// Adds one sample for each metric of a row, and returns their time.

@@ -19,6 +19,7 @@ struct DecodedPush {
   PushedMetrics metrics{};
   MetricWriter::Batches batches{};
   MetricIntake::Counts refused{};
+  std::string advice{};  // for the log
 };
 
 namespace {
@@ -27,7 +28,7 @@ constexpr Duration kLoadingPoll = std::chrono::milliseconds(20), kRefusalWarning
 constexpr Duration kResponseWait = std::chrono::milliseconds(200);  // for a response to leave before the node exits
 
 /// Refuses what the store would not keep. Returns the records to write, in order of time.
-std::vector<uint32_t> admit(DecodedPush& push, const SampleStore::Judge& judge) {
+std::vector<uint32_t> admit(DecodedPush& push, const SampleStore::Judge& judge, RecentDeltas& deltas) {
   const Metrics& records = push.metrics.records();
   std::vector<uint32_t> order(records.size()), out;
   std::iota(order.begin(), order.end(), 0U);
@@ -40,14 +41,16 @@ std::vector<uint32_t> admit(DecodedPush& push, const SampleStore::Judge& judge) 
     const auto before = newest.find(hash);
     const bool twice = before != newest.end() && records[before->second].sample.time_ms == r.sample.time_ms &&
                        records[before->second].labels == r.labels;
+    const bool other_origin = twice && records[before->second].origin != r.origin;
+    if (push.advice.empty() && !r.ignored_field.empty()) push.advice = ignored_field_warning(r);
     const auto refuse = [&](uint32_t record, const std::string& why) {
       // The client is told only the first reason, and that text is long.
       push.metrics.refuse(record, push.metrics.why().empty() ? why + ". The first is " + labels_text(r.labels) : "");
     };
     constexpr const char* kTwice = "a series has two values for one time; give each source labels of its own";
     if (r.delta_since_ms) {
-      if (twice) {
-        refuse(i, kTwice);
+      if (twice || !deltas.claim(r)) {
+        refuse(i, "a series has two deltas for one millisecond; send their sum, or give each source labels of its own");
         continue;
       }
       if (verdict.present) verdict.outcome = SampleOutcome::added;  // the store tells a repetition from a conflict
@@ -59,8 +62,12 @@ std::vector<uint32_t> admit(DecodedPush& push, const SampleStore::Judge& judge) 
     } else if (push.format == PushFormat::records) {
       // Jobs count records, so each goes to the topic. The store tells afterwards which of them it has left out.
       if (verdict.outcome != SampleOutcome::too_new) verdict.outcome = SampleOutcome::added;
+      if (other_origin)
+        refuse(
+            before->second,
+            "records of one time differ in a field that is not a string, and so not a label; put it into \"labels\"");
     } else if (const auto present = twice ? records[before->second].sample.value : verdict.present;
-               present && is_same_value(*present, r.sample.value)) {
+               present && !other_origin && is_same_value(*present, r.sample.value)) {
       newest[hash] = i;
       continue;
     } else if (twice && verdict.outcome == SampleOutcome::added) {
@@ -172,13 +179,13 @@ void MetricIntake::decode(const PushPtr& push, size_t partitions) {
   };
   const auto subject = service::Subject::make(node_.runtime, "metrics push", on_crash);
   decoder_.post([this, push, partitions, request = std::move(push->request), format = push->decoded.format, subject,
-                 judge = store_.judge, &loop = node_.runtime, now = node_.runtime.wall_now()] {
+                 judge = store_.judge, deltas = deltas_, &loop = node_.runtime, now = node_.runtime.wall_now()] {
     DecodedPush decoded{format};
     const Status done = subject->attempt([&] {
       Result<PushedMetrics> metrics = decode_push(request, decoded.format, now);
       if (!metrics) return void(decoded.status = metrics.error());
       decoded.metrics = std::move(*metrics);
-      const std::vector<uint32_t> chosen = admit(decoded, judge);
+      const std::vector<uint32_t> chosen = admit(decoded, judge, *deltas);
       decoded.batches = MetricWriter::encode(decoded.metrics.records(), partitions, now, &chosen);
     });
     if (!done) decoded.status = done;
@@ -232,6 +239,7 @@ void MetricIntake::finish_if_read(const PushPtr& push) {
 
 void MetricIntake::finish(const PushPtr& push, const Status& status) {
   const DecodedPush& decoded = push->decoded;
+  if (!decoded.advice.empty() && !std::exchange(advised_, true)) WEIR_WARN("metrics over HTTP: {}", decoded.advice);
   // Many senders do not show why their samples were refused.
   if (status && !decoded.metrics.why().empty() && node_.runtime.now() >= next_warning_) {
     next_warning_ = node_.runtime.now() + kRefusalWarning;

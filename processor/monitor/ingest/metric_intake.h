@@ -9,6 +9,7 @@
 #include "base/util/shares.h"
 #include "processor/monitor/ingest/metric_writer.h"
 #include "processor/monitor/ingest/push_protocol.h"
+#include "processor/monitor/ingest/recent_deltas.h"
 #include "processor/monitor/ingest/sample_store.h"
 
 namespace weir::processor::monitor {
@@ -51,6 +52,8 @@ class MetricIntake {
   Shares bytes_in_progress_;
   Counts refused_{};
   MonoTime next_warning_{};
+  bool advised_ = false;
+  const std::shared_ptr<RecentDeltas> deltas_ = std::make_shared<RecentDeltas>();  // belongs to the decoder's thread
   std::function<void()> crash_told_;  // lets the node exit after a request has crashed the decoder's thread
   io::Timer crash_timer_{[this] { std::exchange(crash_told_, nullptr)(); }};
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

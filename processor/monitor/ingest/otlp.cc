@@ -207,9 +207,10 @@ class OtlpResource {
     job_ = take_attribute(attributes, "service.name");
     if (!job_.empty() && !space.empty()) job_.insert(0, space + "/");
     instance_ = take_attribute(attributes, "service.instance.id");
+    normalize(attributes);
+    origin_ = hash_labels(attributes);
     while (proto::next(in, 2))
       for (proto::Reader scope = in.get_message(); proto::next(scope, 2);) TRY(add_metric(scope.get_message()));
-    normalize(attributes);
     if (attributes.empty() || (job_.empty() && instance_.empty()) || first_ms_ > last_ms_) return {};
     const Labels labels = labels_of(std::move(attributes), "target_info");
     out_.begin(PushedMetrics::Kind::derived);
@@ -280,6 +281,7 @@ class OtlpResource {
                         metric.type};
     if (p->ended) record.sample.value = std::bit_cast<double>(kStaleBits);
     if (metric.delta && !p->ended) record.delta_since_ms = static_cast<int64_t>(p->start_ns / 1'000'000);
+    record.origin = origin_ + (metric.delta ? p->time_ns ^ std::rotl(p->start_ns, 32) : 0);
     if (is_metric_time(record.sample.time_ms)) {
       first_ms_ = std::min(first_ms_, record.sample.time_ms);
       last_ms_ = std::max(last_ms_, record.sample.time_ms);
@@ -289,6 +291,7 @@ class OtlpResource {
 
   PushedMetrics& out_;
   std::string job_, instance_;
+  uint64_t origin_ = 0;                         // of its other attributes
   int64_t first_ms_ = INT64_MAX, last_ms_ = 0;  // of its points
 };
 

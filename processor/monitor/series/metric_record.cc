@@ -22,6 +22,7 @@ constexpr std::array<std::string_view, 4> kTypes = {"counter", "gauge", "histogr
 /// Smaller numbers are seconds: in milliseconds they would be before March 1973.
 constexpr double kLeastMillis = 1e11, kMostMillis = 1e15;
 constexpr size_t kRecordBytesMax = 64 << 10;  // the parser keeps several times as much memory
+constexpr size_t kShownNameBytes = 100;
 
 Error wrong(std::string what) { return Error(ErrorCode::malformed, "metric", std::move(what)); }
 
@@ -59,7 +60,7 @@ std::optional<std::string> label_text(element value) {
   return simdjson::minify(value);
 }
 
-Result<MetricRecord> read_record(element json, int64_t default_ms) {
+Result<MetricRecord> read_record(element json, int64_t default_ms, bool with_origin) {
   simdjson::dom::object object;
   if (json.get(object)) return wrong("a record must be a JSON object");
   MetricRecord out;
@@ -98,6 +99,9 @@ Result<MetricRecord> read_record(element json, int64_t default_ms) {
       out.type = text;
     } else if (is_text) {
       out.labels.push_back({std::string(key), std::string(text)});
+    } else if (!value.is_null()) {
+      if (out.ignored_field.empty()) out.ignored_field = key.substr(0, kShownNameBytes);
+      if (with_origin) out.origin += std::hash<std::string>()(std::string(key) + ':' + simdjson::minify(value));
     }
   }
   if (name.empty()) return wrong("the field \"name\" (or \"metric\") is missing");
@@ -165,6 +169,13 @@ const char* refuse_record(const MetricRecord& record) {
   return nullptr;
 }
 
+std::string ignored_field_warning(const MetricRecord& record) {
+  return "the field " + json_text(record.ignored_field) + " of the metric " +
+         json_text(metric_name(record.labels).substr(0, kShownNameBytes)) +
+         " is not a string, so records that differ only in it are one series; to keep them apart, put it into "
+         "\"labels\"";
+}
+
 bool is_metric_time(int64_t time_ms) {
   return static_cast<double>(time_ms) >= kLeastMillis && static_cast<double>(time_ms) < kMostMillis;
 }
@@ -207,14 +218,14 @@ Result<MetricRecord> parse_metric_record(std::string_view json, int64_t default_
   if (json.size() > kRecordBytesMax) return wrong("a record must not have more than 64 KiB");
   element parsed;
   if (auto error = parser().parse(json.data(), json.size()).get(parsed)) return wrong(simdjson::error_message(error));
-  return read_record(parsed, default_ms);
+  return read_record(parsed, default_ms, false);
 }
 
 Status parse_metric_records(std::string_view json, int64_t default_ms,
                             const std::function<Status(MetricRecord)>& take) {
   size_t count = 0;
   auto add = [&](element record) -> Status {
-    auto read = read_record(record, default_ms);
+    auto read = read_record(record, default_ms, true);
     if (!read) return wrong("record " + std::to_string(count + 1) + ": " + read.error().detail);
     ++count;
     return take(std::move(*read));

@@ -18,6 +18,10 @@ struct MetricRecord {
   std::string type;  // "counter", "gauge", "histogram" or "summary"; empty if unknown
   /// Set: the value is an increase since this time (0: unknown), which the store adds to the series' total.
   std::optional<int64_t> delta_since_ms{};
+  // The rest is not written to topics.
+  /// A hash of what tells the sample from others to its sender, but is no part of its labels and time; 0: nothing does.
+  uint64_t origin = 0;
+  std::string ignored_field{};  // the first one that is no label because it is not a string
 };
 
 /// `default_ms`: the time of a record without "timestamp". Errors: malformed, with the reason.
@@ -28,6 +32,9 @@ Status parse_metric_records(std::string_view json, int64_t default_ms, const std
 
 /// Why to_json() would not give a record that can be read again, or nullptr.
 const char* refuse_record(const MetricRecord& record);
+
+/// For the log, about a record with an `ignored_field`.
+std::string ignored_field_warning(const MetricRecord& record);
 
 /// Whether a record can have this time.
 bool is_metric_time(int64_t time_ms);

@@ -107,6 +107,7 @@ SampleOutcome add_record(SeriesStore& store, std::string_view json, int64_t writ
   if (!parts && has_no_value(json)) return store.count_malformed();
   auto record = parse_metric_record(json, written_ms);
   if (!record) return store.count_malformed();
+  if (!record->ignored_field.empty() && store.advice().empty()) store.set_advice(ignored_field_warning(*record));
   if (sources) set_sources(record->labels, *sources);
   if (record->delta_since_ms) return add_delta(store, *record);
   const SampleOutcome outcome = store.append(record->labels, record->sample);

@@ -1,6 +1,8 @@
 #include "processor/monitor/series/series_store.h"
 
 #include <algorithm>
+#include <bit>
+#include <cmath>
 
 #include "processor/monitor/series/series_reader.h"
 
@@ -102,9 +104,19 @@ void SeriesStore::repeat(const Label& label, double from_ms, int64_t to_ms) {
   if (found == values.end() || static_cast<double>(to_ms) <= from_ms) return;
   for (const SeriesId id : found->second.series.ids()) {
     Stored* s = by_id_[id].get();  // null if it has just made room for another
-    if (s && s->source == source_ && static_cast<double>(s->latest.time_ms) == from_ms && !is_stale(s->latest.value))
-      count(store(*s, {to_ms, s->latest.value}, SIZE_MAX));
+    if (!s || s->source != source_) continue;
+    Sample last = s->latest;
+    // The marker of end_series() does not count if the source was only slow. Its own has the time of a round.
+    if (is_stale(last.value) && last.time_ms != to_ms && s->recent.size() > 1) last = s->recent.end()[-2];
+    if (static_cast<double>(last.time_ms) == from_ms && !is_stale(last.value))
+      count(store(*s, {to_ms, last.value}, SIZE_MAX));
   }
+}
+
+void SeriesStore::end_series(SeriesId id, int64_t time_ms) {
+  Stored& s = *by_id_[id];
+  if (!is_stale(s.latest.value) && s.latest.time_ms < time_ms && s.latest.time_ms > time_ms - kQuietMs)
+    store(s, {time_ms, std::bit_cast<double>(kStaleBits)}, SIZE_MAX);
 }
 
 std::optional<SampleOutcome> SeriesStore::append(const Alias& alias, Sample sample) {
@@ -168,10 +180,12 @@ void SeriesStore::insert(Stored& series, Sample sample) {
   std::vector<Sample>& recent = series.recent;
   auto at = recent.end();
   while (at != recent.begin() && at[-1].time_ms >= sample.time_ms) --at;
-  if (at != recent.end() && at->time_ms == sample.time_ms)
-    at->value = sample.value;
-  else
+  if (at == recent.end() || at->time_ms != sample.time_ms) {
     recent.insert(at, sample);
+  } else if (std::islessgreater(std::exchange(at->value, sample.value), sample.value) && !updates_expected_) {
+    ++replaced_;
+    replaced_metric_ = LabelIndex::value_of(series.labels, kMetricName);
+  }
   if (recent.size() < kRecentMax) return;
   pack(series, recent.size() - kUnorderedMax);
   keep_to_budget();

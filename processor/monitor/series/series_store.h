@@ -50,6 +50,9 @@ std::string_view refusal_text(SampleOutcome outcome);
 struct SeriesUsage {
   size_t series = 0, bytes = 0, disk_bytes = 0;
   std::array<uint64_t, kSampleOutcomes.size()> samples{};  // by outcome
+  uint64_t replaced = 0;          // values that another one for the same series and time has overwritten
+  std::string replaced_metric{};  // of the last of them
+  std::string advice{};           // see SeriesStore::set_advice()
   uint64_t count(SampleOutcome outcome) const { return samples[static_cast<size_t>(outcome)]; }
 };
 
@@ -104,6 +107,16 @@ class SeriesStore final : public SeriesSource {
   void remember(const Alias& alias, const Labels& labels, SampleOutcome outcome);
   /// Counts a record that is not a sample.
   SampleOutcome count_malformed() { return count(SampleOutcome::malformed); }
+  /// Whether the samples that follow are meant to replace earlier ones, which then do not count as `replaced`.
+  void expect_updates(bool expected) { updates_expected_ = expected; }
+  /// What the operator should know about the records that were read.
+  void set_advice(std::string text) { advice_ = std::move(text); }
+  const std::string& advice() const { return advice_; }
+
+  /// Precondition for both: the index() has the series.
+  Sample latest_of(SeriesId id) const { return by_id_[id]->latest; }
+  /// Adds a stale marker, unless the series has ended or has a sample from that time on.
+  void end_series(SeriesId id, int64_t time_ms);
 
   /// The latest sample of a series in [start_ms, end_ms].
   std::optional<Sample> last_sample(const Labels& labels, int64_t start_ms, int64_t end_ms) const;
@@ -112,7 +125,9 @@ class SeriesStore final : public SeriesSource {
   Result<std::vector<Labels>> find(const std::vector<LabelMatcher>& matchers, int64_t start_ms,
                                    int64_t end_ms) const override;
 
-  SeriesUsage usage() const { return {by_hash_.size(), bytes(), disk_bytes_, samples_}; }
+  SeriesUsage usage() const {
+    return {by_hash_.size(), bytes(), disk_bytes_, samples_, replaced_, replaced_metric_, advice_};
+  }
 
   /// For SeriesReader. Ids are used again, so a reader that pauses notes how many series had been created().
   const LabelIndex& index() const { return index_; }
@@ -229,6 +244,9 @@ class SeriesStore final : public SeriesSource {
   mutable Status archive_status_;
   SeriesId next_saved_ = 0;
   std::array<uint64_t, kSampleOutcomes.size()> samples_{};
+  uint64_t replaced_ = 0;
+  bool updates_expected_ = false;
+  std::string replaced_metric_, advice_;
 };
 
 }  // namespace weir::processor

@@ -62,6 +62,20 @@ TEST(RecordReader, AddsUpDeltasAndCountsEachOnce) {
   EXPECT_NEAR(samples[102].value, 15, 1e-9);
 }
 
+TEST(RecordReader, TellsOfRecordsThatBecomeOne) {
+  SeriesStore store({});
+  store.advance(kNow);
+  for (int i = 0; i < 2; ++i) add_record(store, R"({"name":"heat","value":95})", kNow);
+  EXPECT_EQ(store.usage().replaced, 0u) << "a repetition loses nothing";
+  EXPECT_EQ(store.advice(), "");
+  add_record(store, R"({"name":"heat","core":1,"value":40})", kNow);
+  EXPECT_EQ(store.usage().replaced_metric, "heat");
+  EXPECT_TRUE(store.advice().starts_with(R"(the field "core" of the metric "heat")"));
+  store.expect_updates(true);
+  add_record(store, R"({"name":"heat","value":41})", kNow);
+  EXPECT_EQ(store.usage().replaced, 1u);
+}
+
 TEST(RecordReader, CountsWhatIsMalformed) {
   SeriesStore store({});
   store.advance(kNow);
