@@ -91,6 +91,8 @@ class NodeAuthenticator final : public Authenticator, public replication::Metada
       WEIR_INFO("closing the connections of the deleted user {}: {}", printable(user), count);
   }
 
+  void reload_keys(std::function<void(Status)> done) override { checks_.reload_keys(std::move(done)); }
+
   void on_accepted(Connection& connection) override {
     const SaslSettings& settings = listeners_.at(connection.listener());
     connection.session.sasl = std::make_shared<SaslSession>(settings);

@@ -23,6 +23,8 @@ class Authenticator : public auth::Logins {
 
   /// The node has caught up with the metadata, so its users are known. Until then their logins wait.
   virtual void set_ready() = 0;
+  /// Fetches the keys of the issuers of tokens again.
+  virtual void reload_keys(std::function<void(Status)> done) = 0;
   /// For each connection of a SASL listener, before its first frame.
   virtual void on_accepted(Connection& connection) = 0;
   /// For each frame of such a connection. True if it has taken the frame and the ticket: login traffic, or anything but

@@ -60,6 +60,14 @@ void IssuerKeys::look_again(std::function<void()> done) {
   fetch();
 }
 
+void IssuerKeys::reload(std::function<void(Status)> done) {
+  const auto begin = [this, done = std::move(done)] {
+    waiting_.emplace_back([this, done] { done(last_fetch_); });
+    fetch();
+  };
+  fetching_ ? waiting_.push_back(begin) : begin();  // a fetch that is under way may bring the former keys
+}
+
 void IssuerKeys::fetch() {
   if (std::exchange(fetching_, true)) return;
   const auto deliver = [&runtime = runtime_, self = std::weak_ptr(self_)](const Result<KeySet>& keys) {
@@ -82,6 +90,10 @@ void IssuerKeys::fetch() {
 
 void IssuerKeys::fetched(Result<KeySet> keys) {
   fetching_ = false;
+  last_fetch_ = {};
+  if (!keys || keys->empty())
+    last_fetch_ = Error(ErrorCode::invalid_config, "config",
+                        fmt::format("{}: {}", kKeysSetting, keys ? kNoUsableKey : keys.error().detail));
   Duration pause = std::max<Duration>(location_.refresh, 100ms);
   if (keys) {
     if (keys->empty()) WEIR_WARN("{}: {}, so every token is refused", kKeysSetting, kNoUsableKey);

@@ -27,6 +27,8 @@ class IssuerKeys {
   const std::string& problem() const { return problem_; }
   /// Calls `done` when a fetch has ended, or at once if there have been too many.
   void look_again(std::function<void()> done);
+  /// Fetches the keys now, and tells `done` the outcome.
+  void reload(std::function<void(Status)> done);
 
  private:
   void fetch();
@@ -39,6 +41,7 @@ class IssuerKeys {
   std::string problem_;
   bool fetching_ = false;
   int failures_ = 0;
+  Status last_fetch_;
   MonoTime paid_until_;  // each fetch for an unknown key adds a pause to it
   io::Timer timer_{[this] { fetch(); }};
   const std::shared_ptr<IssuerKeys*> self_ = std::make_shared<IssuerKeys*>(this);  // for results from other threads

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include "base/util/gather.h"
 
 namespace weir::broker {
 namespace {
@@ -21,6 +22,12 @@ LoginVerdict verdict_on_claims(const Result<std::string>& claims, const ClaimRul
 Status LoginChecks::add(const Realm& realm) {
   if (realm.keys.url.empty()) return {};
   return issuers_.emplace_back(&realm, std::make_unique<IssuerKeys>(runtime_, realm.keys)).second->start();
+}
+
+void LoginChecks::reload_keys(std::function<void(Status)> done) {
+  const Gather<Status> all(std::move(done));
+  for (const auto& [realm, issuer] : issuers_) issuer->reload(status_part(all));
+  all.seal();
 }
 
 void LoginChecks::set_users(std::shared_ptr<const auth::UserTable> users) {

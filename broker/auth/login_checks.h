@@ -35,6 +35,8 @@ class LoginChecks {
 
   /// Once for each realm, which must outlive this object. Errors: invalid_config.
   Status add(const Realm& realm);
+  /// Fetches the keys of all issuers.
+  void reload_keys(std::function<void(Status)> done);
   /// The first call ends the start, during which the users are not known.
   void set_users(std::shared_ptr<const auth::UserTable> users);
   /// Null during the start. Any thread may call it.

@@ -1,11 +1,13 @@
 """Metrics on their way to the topics: those of the nodes, and those that programs send or offer. Prometheus itself is among them.
 
-  metrics_test.py [-k own|records|hostile|collected|prometheus|scraping|several_nodes]
+  metrics_test.py [-k own|records|hostile|collected|prometheus|scraping|several_nodes|reloading|slow_names]
 """
+import contextlib
 import gzip
 import http.server
 import json
 import os
+import signal
 import socket
 import ssl
 import subprocess
@@ -16,11 +18,12 @@ import time
 import urllib.error
 import urllib.parse
 import urllib.request
+from pathlib import Path
 
 import snappy
 from confluent_kafka import Consumer
 
-from harness import ROOT, Cluster, free_base, main, memory_mib, say, wait_for
+from harness import ROOT, WEIR, Cluster, free_base, main, memory_mib, run, say, wait_for
 
 sys.path.append(os.path.join(ROOT, "tests/promql"))
 from compare_test import varint, write_request  # noqa: E402
@@ -60,8 +63,13 @@ def get(cluster, path, node=1):
         return reply.read()
 
 
+def otlp_delta(time_ns):
+    metric = {"name": "jobs", "sum": {"aggregationTemporality": 1, "isMonotonic": True, "dataPoints": [{"asInt": "5", "timeUnixNano": str(time_ns)}]}}
+    return json.dumps({"resourceMetrics": [{"scopeMetrics": [{"metrics": [metric]}]}]}).encode()
+
+
 def own():
-    """Every node writes its metrics, with its id, and promtool finds no fault with them."""
+    """Every node writes its metrics, with its id, and promtool finds no fault with them. They end with their node."""
     with Cluster(3, settings=SETTINGS) as cluster:
         records = Records(cluster, "__weir_metrics")
         wait_for("the metrics of all nodes", 30, lambda: len(records.find("weir_build_info")) == 3)
@@ -73,10 +81,13 @@ def own():
         for node in 1, 2, 3:
             checked = subprocess.run(["promtool", "check", "metrics"], input=get(cluster, "/metrics", node), capture_output=True, timeout=60)
             assert checked.returncode == 0, checked
+        cluster.kill(3)
+        wait_for("the end of its series", 60,
+                 lambda: {s["metric"]["node"] for s in ask(cluster.http(1), "query", query="weir_build_info")["result"]} == {"1", "2"}, 0.3)
 
 
 def records():
-    """What a script posts is in the topic when it gets its answer."""
+    """What a script posts is in the topic when it gets its answer, which tells of samples that become one."""
     with Cluster(1, settings=SETTINGS) as cluster:
         body = b'{"name":"queue_length","labels":{"queue":"mail"},"value":7}\n{"service":"api","metric":"latency_ms","value":12.5}'
         assert post(cluster, "/v1/metrics", body) == (200, '{"samples":2}\n')
@@ -86,6 +97,14 @@ def records():
         assert status == 400 and "value" in why, (status, why)
         status, why = post(cluster, "/api/v1/write", os.urandom(1000), "application/x-protobuf")
         assert status == 400, (status, why)
+
+        status, why = post(cluster, "/v1/metrics", b'{"name":"heat","core":0,"value":95}{"name":"heat","core":1,"value":40}')
+        assert status == 400 and "not a label" in why, (status, why)
+        assert 'the field "core" of the metric "heat"' in cluster.log_of(1)
+        wait_for("the diagnosis", 30, lambda: b"samples_replaced" in get(cluster, "/v1/health"))
+        second = int(time.time()) * 10**9
+        replies = [post(cluster, "/v1/metrics", otlp_delta(second + nanos)) for nanos in (100, 100, 700)]
+        assert [status for status, _ in replies] == [200, 200, 400] and "one millisecond" in replies[2][1], replies
         found.consumer.close()
 
 
@@ -296,9 +315,7 @@ def scraping():
 def several_nodes():
     """Any node knows the health of a target, refuses what another node's samples rule out, and adds to its deltas, also after a restart."""
     def delta(node, ago):
-        points = [{"asInt": "5", "timeUnixNano": str((now - ago * 1000) * 10**6)}]
-        metric = {"name": "jobs", "sum": {"aggregationTemporality": 1, "isMonotonic": True, "dataPoints": points}}
-        reply = post(cluster, "/v1/metrics", json.dumps({"resourceMetrics": [{"scopeMetrics": [{"metrics": [metric]}]}]}).encode(), node=node)
+        reply = post(cluster, "/v1/metrics", otlp_delta((now - ago * 1000) * 10**6), node=node)
         assert reply == (200, '{"samples":1}\n'), reply
         return float(ask(cluster.http(node), "query", query="jobs_total")["result"][0]["value"][1])
 
@@ -319,5 +336,54 @@ def several_nodes():
         assert (write(2, range(80, 40, -1)), delta(2, 20)) == (400, 20)
 
 
+def reloading():
+    """A reload is done when it is answered, and names what it refuses. Signals that do not ask for a stop cause none."""
+    with tempfile.TemporaryDirectory() as folder:
+        file = Path(folder, "prometheus.yml")
+        file.write_text("scrape_configs: []")
+        with Cluster(1, settings={"weir.scrape.config.file": file}) as cluster:
+            for number in signal.SIGQUIT, signal.SIGUSR1, signal.SIGUSR2, signal.SIGXFSZ, signal.SIGHUP:
+                os.kill(cluster.known[1], number)
+            wait_for("the reload", 30, lambda: "reloaded certificates" in cluster.log_of(1))
+            file.write_text(json.dumps({"scrape_configs": [{"job_name": "a", "static_configs": [{"targets": [serve(Page)]}]}]}))
+            assert post(cluster, "/-/reload", b"") == (200, "")
+            file.write_text("scrape_configs: [{job_name: a, colour: red}]")
+            status, why = post(cluster, "/-/reload", b"")
+            assert status == 500 and "colour" in why, (status, why)
+            assert len(ask(cluster.http(1), "targets")["activeTargets"]) == 1
+
+
+def slow_names():
+    """A name whose lookup hangs delays neither the scrapes of other targets nor the connections to other nodes."""
+    with tempfile.TemporaryDirectory() as folder:
+        library, base = f"{folder}/slow_names.so", free_base(5)
+        run(["cc", "-shared", "-fPIC", "-o", library, f"{ROOT}/tests/e2e/slow_names.c"])
+        url, nodes = f"http://127.0.0.1:{base + 4}", []
+
+        def scrapes():
+            with contextlib.suppress(OSError):
+                return ask(url, "query", query="count_over_time(up[5m]) > 2")["result"]
+            return []
+
+        try:
+            for node in 2, 3:
+                file = Path(folder, f"{node}.properties")
+                file.write_text(f"""node.id={node}
+                    log.dirs={folder}/{node}
+                    listeners=PLAINTEXT://127.0.0.1:{base + node - 2},CONTROLLER://127.0.0.1:{base + node}
+                    controller.listener.names=CONTROLLER
+                    controller.quorum.voters=1@gone.invalid:9093,2@localhost:{base + 2},3@localhost:{base + 3}
+                    weir.http.listeners={url[7:] if node == 2 else ""}
+                    weir.scrape.targets=gone=http://gone.invalid/metrics,well={url}/healthz
+                    weir.scrape.interval.ms=500""")
+                run([WEIR, "format", "-c", file, "-t", "c2xvdy1uYW1lcy10ZXN0cw"])
+                nodes.append(subprocess.Popen([WEIR, "server", file], env={**os.environ, "LD_PRELOAD": library}))
+            wait_for("scrapes of both targets", 90, lambda: len(scrapes()) == 2, 0.3)
+        finally:
+            for process in nodes:
+                process.kill()
+                process.wait()
+
+
 if __name__ == "__main__":
-    main([own, records, hostile, collected, prometheus, scraping, several_nodes])
+    main([own, records, hostile, collected, prometheus, scraping, several_nodes, reloading, slow_names])

@@ -2,14 +2,12 @@
 
 #include <netdb.h>
 #include <openssl/crypto.h>
-#include <pthread.h>
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <atomic>
 #include <cstdio>
 #include <cstdlib>
 #include <thread>
@@ -22,6 +20,7 @@
 #include "base/text/saved_text.h"
 #include "base/util/diag.h"
 #include "base/util/process_memory.h"
+#include "broker/authenticator.h"
 #include "broker/events/event_api.h"
 #include "broker/events/event_store.h"
 #include "broker/listen_plan.h"
@@ -47,6 +46,8 @@
 #include "tools/weir/crash_watch.h"
 #include "tools/weir/loop_watchdog.h"
 #include "tools/weir/machine_memory.h"
+#include "tools/weir/reloader.h"
+#include "tools/weir/signal_thread.h"
 #include "tools/weir/startup_error.h"
 #include "tools/weir/web_start.h"
 #include "web/api/openapi.h"
@@ -81,40 +82,6 @@ int fail(const Error& error) {
   std::fprintf(stderr, "weir: %s\n", startup_text(error).c_str());
   return 1;
 }
-
-/// Turns SIGINT and SIGTERM into a call on the runtime's thread. The signals are blocked in every thread.
-class SignalThread {
- public:
-  static void block() {
-    sigset_t set = signals();
-    ::pthread_sigmask(SIG_BLOCK, &set, nullptr);
-  }
-  SignalThread(io::Runtime& runtime, std::function<void()> stop)
-      : thread_([this, &runtime, stop = std::move(stop)] {
-          sigset_t set = signals();
-          int signal = 0;
-          while (::sigwait(&set, &signal) == 0) {
-            if (done_) return;
-            runtime.post(stop);
-          }
-        }) {}
-  ~SignalThread() {
-    done_ = true;
-    ::pthread_kill(thread_.native_handle(), SIGTERM);
-    thread_.join();
-  }
-
- private:
-  static sigset_t signals() {
-    sigset_t set;
-    sigemptyset(&set);
-    sigaddset(&set, SIGINT);
-    sigaddset(&set, SIGTERM);
-    return set;
-  }
-  std::atomic<bool> done_{false};
-  std::thread thread_;
-};
 
 /// This machine's host name, fully qualified if the resolver knows it.
 std::string host_name() {
@@ -304,6 +271,18 @@ std::string host_for_browsers(const broker::ListenPlan& plan, std::vector<replic
   return broker::host_for_others(voters, self, host_name);
 }
 
+std::vector<Reloader::Part> reloaded_parts(broker::Services& node, processor::monitor::Monitoring& monitoring) {
+  return {[&](const Reloader::Done& done) { node.security->reload(done); },
+          [&](const Reloader::Done& done) { node.authenticator ? node.authenticator->reload_keys(done) : done({}); },
+          [&](const Reloader::Done& done) { monitoring.scraper().reload(done); }};
+}
+
+std::map<BrokerId, bool> fenced_by_broker(const replication::MetadataImage& image) {
+  std::map<BrokerId, bool> out;
+  for (const auto& [id, broker] : image.brokers) out[id] = broker->fenced;
+  return out;
+}
+
 }  // namespace
 
 Result<config::BrokerConfig> load_config(const std::string& path, const std::vector<std::string>& overrides) {
@@ -339,8 +318,6 @@ int serve(ServeOptions options) {
   keep_freed_memory();
   SignalThread::block();
   ::OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);  // threads of the pool may still be using it at the exit
-  // Libraries write to sockets without MSG_NOSIGNAL, and the log may go to a pipe. ChildProcess restores the default.
-  ::signal(SIGPIPE, SIG_IGN);
   if (options.end_with_parent) {
     pid_t parent = ::getppid();
     ::prctl(PR_SET_PDEATHSIG, SIGTERM);
@@ -432,6 +409,7 @@ int serve(ServeOptions options) {
       options.memory_only ? "" : log_dir + "/series");
   if (!opened_monitoring) return fail(opened_monitoring.error());
   processor::monitor::Monitoring& monitoring = **opened_monitoring;
+  monitoring.watch_brokers([&node] { return fenced_by_broker(node.services().image()); });
   jobs.set_watcher(monitoring.monitor());
   monitoring.monitor().wait_for_jobs([&jobs](Offset end) { return jobs.has_told_watcher(end); });
   processor::monitor::QueryApi queries(monitoring.monitor(), selects);
@@ -449,6 +427,8 @@ int serve(ServeOptions options) {
   services.push_back(&client_work);
   console::PanelStore panels(local);
   services.push_back(&panels);
+  Reloader reloader(rt, reloaded_parts(node.services(), monitoring));
+  services.push_back(&reloader);
   processor::monitor::add_window_routes(local.routes, rt, jobs, selects);
   console::add_topic_routes(local.routes, client_work);
   console::add_group_routes(local.routes, client_work);
@@ -503,7 +483,7 @@ int serve(ServeOptions options) {
     give_back_startup_pages();
     for (service::Service* service : services) service->start();
   };
-  SignalThread signals(rt, stop);
+  SignalThread signals(rt, stop, [&] { reloader.reload([](const service::Reply&) {}); });
   if (Status s = node.start(ready); !s) return fail(s.error());
   if (!admitted.empty()) {  // the admission is valid for one start
     if (Status s = rt.disk().remove(admitted); !s) WEIR_WARN("{}", s.error().message());

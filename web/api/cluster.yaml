@@ -47,6 +47,14 @@ paths:
       x-acl: none
       description: Like `/readyz`, at Prometheus' path.
       responses: {'200': {description: Success., content: {text/plain: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Error'}}
+  /-/reload:
+    post:
+      operationId: reloadFiles
+      tags: [Health and metrics]
+      x-access: write
+      x-acl: AlterConfigs on the cluster
+      description: '[Reloads](operations.md#signals-and-reloading) the files of this node, as SIGHUP does. The response is 500, with the reasons, if it refuses any.'
+      responses: {'200': {description: Success., content: {text/plain: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Error'}}
   /metrics:
     get:
       operationId: getOwnMetrics
