@@ -63,6 +63,11 @@ void plan_memory(CompiledJob& job, PlanNode& node, unsigned meets, bool has_vers
   memory.keeps_rows = !records_suffice || (meets & (kMeetsFilteredSink | kMeetsKeylessLog)) || memory.events_repeat;
   // In the first two cases, Flink keeps the rows as well, and lets them expire.
   memory.expires = memory.keeps_rows && (table.upsert || memory.events_repeat || records_suffice);
+  if (job.state_ttl_ms > 0 && memory.keeps_rows && !memory.expires)
+    job.warnings.push_back(
+        "The job keeps the rows of `" + table.name +
+        "` beyond the TTL, so that later changes of them count. If they do not fit into memory, SET '" + kEventsRepeat +
+        "' = 'true' lets them expire.");
 }
 
 bool writes_keyed_events(const OutputPlan& output) {

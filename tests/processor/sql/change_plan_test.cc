@@ -181,6 +181,14 @@ TEST(ChangePlan, AggregatesTakeBackOldRowsButNoUnseenOnes) {
   }
 }
 
+TEST(ChangePlan, RowsThatOutliveTheTtlAreNamedAndCanBeMadeToExpire) {
+  const std::string script = kShortTtl + changing_script(kDebezium, kUpserts, "SELECT v, MAX(k) FROM a GROUP BY v");
+  EXPECT_TRUE(compile(script)->warnings.at(0).starts_with("The job keeps the rows of `a`"));
+  ChangingJob job("SET 'table.exec.source.cdc-events-duplicate' = 'true';" + script);
+  job.insert({1, 1}), job.wait(10'000);
+  EXPECT_EQ(job.state_bytes(), 0);
+}
+
 TEST(ChangePlan, AKeyThatIsGonePassesAJoin) {
   for (const char* from : {kDebezium, kUpserts}) {
     ChangingJob job(kShortTtl + changing_script(from, kUpserts, "SELECT a.k, b.v FROM a JOIN b ON a.v = b.k"));
