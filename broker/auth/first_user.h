@@ -10,7 +10,7 @@ namespace weir::broker {
 using FirstUser = wire::AlterUserScramCredentialsRequest::ScramCredentialUpsertion;
 
 /// Kafka's form: SCRAM-SHA-256=[name=alice,password=secret], with iterations, salt and saltedpassword as further keys.
-/// `weak` gets whether the password is. Errors: invalid_argument, which never quotes the text.
+/// Sets `weak` for a weak password. Errors: invalid_argument, which never quotes the text.
 Result<FirstUser> parse_first_user(std::string_view text, bool* weak = nullptr);
 
 }  // namespace weir::broker

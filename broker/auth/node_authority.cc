@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+
 #include "base/util/shares.h"
 
 namespace weir::broker {

@@ -1,4 +1,5 @@
 #include "broker/share/share_sessions.h"
+
 #include "base/util/shares.h"
 
 namespace weir::broker {

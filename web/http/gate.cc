@@ -126,8 +126,8 @@ void Gate::check_header(const AccessRequest& request, Done done) {
     return remember(
         not_logged_in("the Authorization header must be 'Basic' with USER:PASSWORD in Base64, or 'Bearer'"));
   const std::string user = pair.substr(0, pair.find(':'));
-  headers_.remove_all_of({"User:" + user, address});  // or a guesser would know the right password by its quick
-                                                      // response
+  // Otherwise a guesser would know the right password by its quick response.
+  headers_.remove_all_of({"User:" + user, address});
   check_password(user, pair.substr(pair.find(':') + 1), address, std::move(remember));
 }
 
