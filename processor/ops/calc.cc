@@ -12,7 +12,7 @@ Selection where_true(const Vector& condition, Selection rows, std::vector<uint16
   return {into.data(), n};
 }
 
-Calc::Calc(const CalcNode& node) : node_(node) {
+Calc::Calc(const CalcNode& node) {
   if (node.where) where_.emplace(node.where);
   for (const ExprPtr& c : node.columns) c ? columns_.emplace_back(c) : columns_.emplace_back();
 }
@@ -35,7 +35,7 @@ void Calc::batch(int /*port*/, const RowBatch& /*rows*/) {
 
 void Calc::add_conditions(const ExprPtr& where) {
   if (where->op != Op::and_) {
-    conditions_.emplace_back(where, where);
+    conditions_.emplace_back(where);
     return;
   }
   for (const ExprPtr& part : where->args) add_conditions(part);
@@ -43,15 +43,15 @@ void Calc::add_conditions(const ExprPtr& where) {
 
 /// A condition whose value is unknown may have let the row pass.
 void Calc::unseen(int /*port*/, const UnseenRow& row, EvalContext& context) {
-  if (node_.where && conditions_.empty()) add_conditions(node_.where);
-  for (auto& [condition, evaluator] : conditions_) {
-    const Vector* holds = row.value_of(*condition, evaluator, context);
+  if (where_ && conditions_.empty()) add_conditions(where_->expr());
+  for (Evaluator& condition : conditions_) {
+    const Vector* holds = row.value_of(condition, context);
     if (holds && (holds->null[0] || !holds->ints[0])) return;
   }
   if (columns_.empty()) return emit_unseen(row, context);
   UnseenRow out{{}, row.key_hash, row.kind};
   for (size_t c = 0; c < columns_.size(); ++c)
-    out.columns.at.push_back(columns_[c] ? row.value_of(*node_.columns[c], *columns_[c], context) : nullptr);
+    out.columns.at.push_back(columns_[c] ? row.value_of(*columns_[c], context) : nullptr);
   emit_unseen(out, context);
 }
 

@@ -24,8 +24,7 @@ class Calc : public Operator {
  private:
   void add_conditions(const ExprPtr& where);
 
-  const CalcNode node_;
-  std::vector<std::pair<ExprPtr, Evaluator>> conditions_;  // the parts of WHERE, once an unseen row has come
+  std::vector<Evaluator> conditions_;  // the parts of WHERE, once an unseen row has come
   std::optional<Evaluator> where_;
   std::vector<std::optional<Evaluator>> columns_;  // none: nothing reads it
   RowBatch out_;

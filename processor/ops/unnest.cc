@@ -15,8 +15,7 @@ Unnest::Unnest(const PlanNode& node)
       outer_(node.as<UnnestNode>()->outer),
       skips_null_(node.as<UnnestNode>()->collection->type.kind == TypeKind::array &&
                   node.as<UnnestNode>()->collection->type.element == TypeKind::row),
-      expression_(node.as<UnnestNode>()->collection),
-      collection_(expression_) {}
+      collection_(node.as<UnnestNode>()->collection) {}
 
 void Unnest::prepare(int /*port*/, const RowBatch& rows, EvalContext& context) {
   collections_ = &collection_.eval(rows.columns, rows.rows, context);
@@ -24,7 +23,7 @@ void Unnest::prepare(int /*port*/, const RowBatch& rows, EvalContext& context) {
 }
 
 void Unnest::unseen(int /*port*/, const UnseenRow& row, EvalContext& context) {
-  collections_ = row.value_of(*expression_, collection_, context);
+  collections_ = row.value_of(collection_, context);
   if (collections_) copy_unseen(row, context);
 }
 

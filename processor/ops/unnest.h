@@ -15,7 +15,6 @@ class Unnest : public CopyRows {
 
   bool outer_;
   bool skips_null_;  // as Flink does in an ARRAY of ROWs
-  ExprPtr expression_;
   Evaluator collection_;
   const Vector* collections_ = nullptr;  // of the current batch
 };

@@ -15,8 +15,8 @@ bool reads_unknown(const Expr& e, const Columns& columns) {
 
 }  // namespace
 
-const Vector* UnseenRow::value_of(const Expr& e, Evaluator& evaluator, EvalContext& context) const {
-  if (context.failed || reads_unknown(e, columns)) return nullptr;
+const Vector* UnseenRow::value_of(Evaluator& evaluator, EvalContext& context) const {
+  if (context.failed || reads_unknown(*evaluator.expr(), columns)) return nullptr;
   context.watermark_before = nullptr;
   const Vector& value = evaluator.eval(columns, kOnly, context);
   if (!context.failed) return &value;

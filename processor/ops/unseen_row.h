@@ -21,8 +21,8 @@ struct UnseenRow {
   uint64_t key_hash = 0;
   Kind kind = Kind::row;
 
-  /// The value of `e`, which `evaluator` computes. Null if it reads an unknown column, or fails for this row.
-  const Vector* value_of(const Expr& e, Evaluator& evaluator, EvalContext& context) const;
+  /// The value of an expression. Null if it reads an unknown column, or fails for this row.
+  const Vector* value_of(Evaluator& evaluator, EvalContext& context) const;
 };
 
 }  // namespace weir::processor
