@@ -176,9 +176,13 @@ struct TargetThread::Core : std::enable_shared_from_this<Core> {
   Status require_row_at_fault() {
     return call([this]() -> Status {
       if (!target->refuses_all(last_refusal)) return {};
+      const std::string hint = target->may_misjudge()
+                                   ? fmt::format(". If the rows are at fault after all, set '{}'", kErrorTopic)
+                                   : "";
       return Error(ErrorCode::invalid_config, last_refusal.where,
                    last_refusal.detail.substr(0, 1000) +
-                       "; that is so whatever the rows are: correct the table or the system, then resume the job");
+                       "; that is so whatever the rows are: correct the table or the system, then resume the job" +
+                       hint);
     });
   }
 
