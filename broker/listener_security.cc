@@ -49,16 +49,19 @@ Status ListenerSecurity::check(const config::BrokerConfig& config, const ListenP
 
 Result<std::shared_ptr<tls::Context>> ListenerSecurity::add(const std::string& listener) {
   TRY_ASSIGN(auto context, load_server_context(config_, plan_, listener));
-  watched_.push_back({context, ascii_upper(listener)});
+  watched_.push_back({context, ascii_upper(listener), tls::Context::Side::server});
   log_unfit();
   return context;
 }
 
-void ListenerSecurity::watch_client(const std::string& listener, std::shared_ptr<tls::Context> context,
-                                    std::string host) {
-  watched_.push_back({std::move(context)});
-  const auto server = std::ranges::find(watched_, ascii_upper(listener), &Watched::listener);
-  if (server != watched_.end()) {
+std::shared_ptr<tls::Context> ListenerSecurity::watch_client(const std::string& listener,
+                                                             std::shared_ptr<tls::Context> context, std::string host) {
+  const auto find = [this, name = ascii_upper(listener)](tls::Context::Side side) {
+    return std::ranges::find_if(watched_, [&](const Watched& w) { return w.listener == name && w.side == side; });
+  };
+  if (const auto known = find(tls::Context::Side::client); known != watched_.end()) return known->context;
+  watched_.push_back({std::move(context), ascii_upper(listener), tls::Context::Side::client});
+  if (const auto server = find(tls::Context::Side::server); server != watched_.end()) {
     tls::Pairing pairing{watched_.size() - 1, static_cast<size_t>(server - watched_.begin()), listener, std::move(host),
                          !plan_.protocol_of(listener).sasl};
     if (const auto met = pairing.meet(*watched_.back().context, *server->context); !met)
@@ -66,6 +69,7 @@ void ListenerSecurity::watch_client(const std::string& listener, std::shared_ptr
     pairings_.push_back(std::move(pairing));
   }
   log_unfit();
+  return watched_.back().context;
 }
 
 std::optional<service::Finding> ListenerSecurity::unfit_finding() const {

@@ -28,7 +28,9 @@ class ListenerSecurity {
   Result<std::shared_ptr<tls::Context>> add(const std::string& listener);
   /// Watches the context with which this node connects to that listener of others. If it has the listener itself, it
   /// tries the two against each other, now and before each renewal. `host`: under which others reach it, or empty.
-  void watch_client(const std::string& listener, std::shared_ptr<tls::Context> context, std::string host);
+  /// Returns the context to use, which is the first one that it was given for that listener.
+  std::shared_ptr<tls::Context> watch_client(const std::string& listener, std::shared_ptr<tls::Context> context,
+                                             std::string host);
   /// Tells whether the user of a renewed certificate may act as a node. It must outlive this object.
   void set_authority(const auth::Authority& authority) { authority_ = &authority; }
   /// For the diagnosis: see PeerClient::failures().
@@ -45,8 +47,9 @@ class ListenerSecurity {
  private:
   struct Watched {
     std::shared_ptr<tls::Context> context;
-    std::string listener{};  // that it serves; empty for a client's
-    std::string failure{};   // of its last reload
+    std::string listener;  // in upper case
+    tls::Context::Side side;
+    std::string failure{};  // of its last reload
   };
   std::vector<service::Finding> expiry_findings() const;
   std::optional<service::Finding> unfit_finding() const;

@@ -78,7 +78,7 @@ const PeerWay& PeerSecurity::way_as(const std::string& listener) {
       !loaded)
     way.unusable = loaded.error().detail;
   else if (way.tls && security_ != nullptr)
-    security_->watch_client(listener, way.tls, own_host(listener));
+    way.tls = security_->watch_client(listener, way.tls, own_host(listener));
   return way;
 }
 

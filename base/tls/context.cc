@@ -320,12 +320,6 @@ Result<std::shared_ptr<Context>> Context::load(const config::Values& settings, S
   return OpenSslContext::make(checked, contents);
 }
 
-Result<bool> Context::reload() {
-  TRY_ASSIGN(const auto next, renewed());
-  if (next) adopt(*next);
-  return next != nullptr;
-}
-
 Result<std::string> try_handshake(const Context& client, const Context& server, const std::string& host) {
   constexpr int kTurnsMax = 64;  // a long chain takes several, since the pair of BIOs holds one record
   const Session ends[] = {client.session(host), server.session()};

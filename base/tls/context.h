@@ -50,8 +50,6 @@ class Context {
   virtual Result<std::shared_ptr<const Context>> renewed() = 0;
   /// Later sessions use what renewed() has returned.
   virtual void adopt(const Context& renewed) = 0;
-  /// Both steps. Returns whether the files have changed. After an error the old ones stay in use.
-  Result<bool> reload();
   /// Why every peer would refuse the own certificate at the moment, other than its expiry; empty if there is no reason.
   virtual std::string flaw() const = 0;
   /// The own chain, then the trusted certificates that the settings name.

@@ -69,8 +69,6 @@ void ClientWork::begin(const Streamer& run, bool streams, service::Request reque
   const auto work = running_.insert(running_.end(), {streams, request.rights.who().principal, output});
   auto serve = [this, work, output, run, options = std::move(options), request = std::move(request)] {
     output->end(contain("request", [&] {
-      // Certificates may have been replaced. The node reports files that it cannot use.
-      if (const auto& security = options.connection.security; security && security->tls) (void)security->tls->reload();
       client::Client client(options);
       return run(client, request, *output);
     }));

@@ -256,7 +256,11 @@ Result<client::ClientOptions> way_to_cluster(broker::Node& node, const broker::L
   for (const auto& [id, other] : node.services().image().brokers)
     if (id != config.node_id && !other->listeners.empty()) way.bootstrap.push_back(for_peers(other->listeners));
   if (!security && !listener.empty()) {
-    TRY_ASSIGN(security, client::Security::from(broker::client_settings(config, plan, listener)));
+    TRY_ASSIGN(const auto loaded, client::Security::from(broker::client_settings(config, plan, listener)));
+    client::Security own = *loaded;
+    // The files may hold a certificate that the node has refused.
+    if (own.tls) own.tls = node.services().security->watch_client(listener, own.tls, "");
+    security = std::make_shared<const client::Security>(std::move(own));
   }
   way.connection.security = security;
   return way;

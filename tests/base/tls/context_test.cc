@@ -131,17 +131,17 @@ TEST_F(ContextTest, OnlyUsableFilesReplaceTheOldOnes) {
   };
   write(store_of(node));
   const auto server = Context::load({{"ssl.keystore.location", path}}, Context::Side::server).value();
-  EXPECT_FALSE(server->reload().value());
+  EXPECT_FALSE(server->renewed().value());
   const std::string next = store_of(theirs.settings_of("next"));
   for (const std::string& bad : {std::string(), next.substr(0, next.size() - 100), ours.ca.key + theirs.ca.certificate,
                                  store_of(ours.settings_of("old", {}, -TestCa::kYear))}) {
     write(bad);
-    EXPECT_FALSE(server->reload().ok());
-    EXPECT_FALSE(server->reload().ok());
+    EXPECT_FALSE(server->renewed().ok());
+    EXPECT_FALSE(server->renewed().ok());
     EXPECT_EQ(meet(server, ours.trusting()), "User:ANONYMOUS");
   }
   write(next);
-  EXPECT_TRUE(server->reload().value());
+  server->adopt(*server->renewed().value());
   EXPECT_EQ(meet(server, theirs.trusting()), "User:ANONYMOUS");
   EXPECT_EQ(server->certificates().at(0).subject, "CN=next");
 }
