@@ -1,6 +1,7 @@
 #include "replication/controller/log_comparison.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "base/util/diag.h"
 #include "replication/controller/brokers.h"
@@ -51,7 +52,10 @@ std::vector<LogComparison::Report> LogComparison::current(const MetadataImage& i
         report->second.extent.partition_epoch == p.partition_epoch)
       found.push_back(report->second);
   }
-  std::ranges::stable_partition(found, [&](const Report& r) { return p.eligible(r.broker); });
+  // The first of equal logs wins. Logs without an epoch come last, so that the others are compared with each other.
+  std::ranges::stable_sort(found, {}, [&](const Report& r) {
+    return std::tuple(r.extent.last_epoch == kNoLeaderEpoch, !is_active(image, r.broker), !p.eligible(r.broker));
+  });
   return found;
 }
 

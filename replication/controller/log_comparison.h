@@ -39,7 +39,7 @@ class LogComparison {
   };
   using Reports = std::map<std::pair<Uuid, PartitionId>, Report>;
 
-  /// Those of serving brokers about the partition's present state, eligible replicas first.
+  /// Those of serving brokers about the partition's present state.
   std::vector<Report> current(const MetadataImage& image, const TopicImage& topic, PartitionId partition) const;
   void decide(const ControllerContext& c, const TopicImage& topic, PartitionId partition, MonoTime now,
               MetadataRecords& out) const;
