@@ -24,8 +24,9 @@ void add_service_findings(const Facts& f, ProblemList& out) {
     const auto kind = std::ranges::find(problem_kinds(), found.kind, &ProblemKind::name);
     if (kind == problem_kinds().end() || !kind->from_service) continue;
     const bool of_node = found.kind == "scrape_config_refused" || found.kind == "listener_open" ||
-                         found.kind == "peer_unreachable" || found.kind == "samples_replaced" ||
-                         found.kind.starts_with("certificate_") || found.kind.starts_with("login_");
+                         found.kind == "records_set_aside" || found.kind == "peer_unreachable" ||
+                         found.kind == "samples_replaced" || found.kind.starts_with("certificate_") ||
+                         found.kind.starts_with("login_");
     ProblemView& p = out.add(found.kind, found.subject,
                              of_node
                                  ? ProblemList::Place{"/cluster", found.kind == "listener_open"

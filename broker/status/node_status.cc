@@ -65,6 +65,12 @@ NodeState NodeStatus::local_state() {
   service::Findings findings{node_.services().login_watch->findings()};
   for (service::Service* service : services_) service->add_findings(findings);
   node_.services().security->add_findings(findings);
+  if (const uint64_t strays = node_.services().logs.strays(); strays > 0)
+    findings.found.push_back({.kind = "records_set_aside",
+                              .subject = std::to_string(node_.services().config.node_id),
+                              .detail = "*-stray in its log directory",
+                              .severity = service::Severity::info,
+                              .count = static_cast<int64_t>(strays)});
   out.evaluates_rules = findings.evaluates_rules;
   for (service::Finding& f : findings.found)
     out.findings.push_back({f.kind, f.subject, f.detail, static_cast<int8_t>(f.severity), f.since_ms, f.count});
