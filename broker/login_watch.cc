@@ -27,7 +27,8 @@ bool realm_has_users(const Realm& realm, const auth::UserTable& users) {
 
 }  // namespace
 
-LoginWatch::LoginWatch(Services& node, const ListenPlan& plan) : node_(node), plan_(plan), trials_(node.runtime) {
+LoginWatch::LoginWatch(Services& node, const ListenPlan& plan)
+    : node_(node), plan_(plan), trials_(node.runtime, io::BackgroundWork::Mode::blocking) {
   for (const ListenerSpec& listener : plan.open) {
     const std::string& name = listener.name;
     const Protocol protocol = plan.protocol_of(name);
