@@ -348,13 +348,20 @@ def series():
 
 
 def long_step():
-    """A script that doubles its rows thirty times fails, and the node stays."""
+    """A script that doubles its rows thirty times fails, as does a slow pattern that gives none, and the node stays."""
     views = "".join(f"CREATE VIEW v{n + 1} AS SELECT n FROM v{n} UNION ALL SELECT n FROM v{n};" for n in range(30))
     script = copy_of("in").replace("INSERT INTO b SELECT n FROM a", f"CREATE VIEW v0 AS SELECT n FROM a; {views} INSERT INTO b SELECT n FROM v30")
     with Cluster(1, settings={"weir.service.step.max.ms": 1000}) as cluster:
         run([LAB, "produce", "in", "-b", cluster.bootstrap], input='{"n":1}')
         weir(cluster, "sql", "--detach", "--name", "doubles", "-e", script)
         assert "weir.service.step.max.ms" in wait_for("its failure", PATIENCE, lambda: job(cluster, "doubles").get("error"), 0.2)
+        run([LAB, "produce", "prices", "-b", cluster.bootstrap], input='{"n":10}\n' * 50_000)
+        weir(cluster, "sql", "--detach", "--name", "averages", "-e", """
+            CREATE TABLE a (n BIGINT, et AS TO_TIMESTAMP_LTZ(n, 3), WATERMARK FOR et AS et - INTERVAL '1' SECOND) WITH ('connector' = 'kafka',
+              'topic' = 'prices', 'format' = 'json', 'scan.startup.mode' = 'earliest-offset', 'scan.bounded.mode' = 'latest-offset');
+            CREATE TABLE b (n BIGINT) WITH ('connector' = 'blackhole');
+            INSERT INTO b SELECT * FROM a MATCH_RECOGNIZE (ORDER BY et MEASURES B.n AS n PATTERN (A+ B) DEFINE A AS AVG(A.n) < 15)""")
+        assert "weir.service.step.max.ms" in wait_for("its failure", PATIENCE, lambda: job(cluster, "averages").get("error"), 0.2)
         weir(cluster, "sql", "--name", "other", "-e", copy_of("in"))
         assert "exits" not in cluster.log_of(1)
 
