@@ -34,38 +34,15 @@ struct Regex {
   }
 };
 
-/// Bytes times instructions of the search on this thread; 0 outside of search_text().
-thread_local size_t t_regexp_cost = 0;
-
-/// RE2's slow engine, the NFA, may run every instruction for every byte, and cannot be interrupted.
-void refuse_slow_search(size_t cost) {
-  constexpr size_t kCostMax = 1'000'000'000;
-  if (cost > kCostMax)
-    throw CostlyRow("the regular expression would take too long on this text; simplify it, or shorten the text");
-}
-
-/// RE2::Match() from `from` on. RE2 turns to the NFA when its DFA runs out of memory, and for the groups of a match.
-bool search_text(const RE2& re, Text s, size_t from, RE2::Anchor anchor, re2::StringPiece* groups = nullptr,
-                 int count = 0) {
-  constexpr size_t kHarmlessCost = 1'000'000;
-  [[maybe_unused]] static const bool hooked = [] {
-    re2::hooks::SetDFASearchFailureHook([](const re2::hooks::DFASearchFailure&) { refuse_slow_search(t_regexp_cost); });
-    re2::hooks::SetDFAStateCacheResetHook([](const re2::hooks::DFAStateCacheReset&) {
-      if (t_regexp_cost > 0) stop_if_overdue();
-    });
-    return true;
-  }();
-  const struct Searching {
-    ~Searching() { t_regexp_cost = 0; }
-  } searching;
-  stop_if_overdue();
-  const auto instructions = static_cast<size_t>(re.ProgramSize());
-  t_regexp_cost = (s.size() - from) * instructions;
-  if (count > 1 && t_regexp_cost > kHarmlessCost) {
-    if (!re.Match(piece(s), from, s.size(), anchor, groups, 1)) return false;
-    refuse_slow_search(groups[0].size() * instructions);
-  }
-  return re.Match(piece(s), from, s.size(), anchor, groups, count);
+/// The compiled argument `k`, to search `s` with. RE2 may run every instruction for every byte, and cannot be
+/// interrupted meanwhile. Jobs of older dialects have no limit, because most searches are much faster than that.
+template <class Pattern>
+const Pattern* pattern_for(Row& row, Text s, size_t k, Text text) {
+  constexpr size_t kCostMax = 2'000'000'000;
+  const auto* pattern = row.compiled<Pattern>(k, text);
+  if (pattern && s.size() * static_cast<size_t>(pattern->re.ProgramSize()) > kCostMax && !row.uncorrected())
+    throw CostlyRow("the regular expression could take too long on this text; simplify it, or shorten the text");
+  return pattern;
 }
 
 /// The matches one after another, as java.util.regex.Matcher.find() gives them: an empty match may follow directly on
@@ -74,7 +51,8 @@ class Matches {
  public:
   Matches(const RE2& re, Text s) : re_(re), s_(s) {}
   bool next() {
-    if (from_ > s_.size() || !search_text(re_, s_, from_, RE2::UNANCHORED, &match_, 1)) return false;
+    stop_if_overdue();
+    if (from_ > s_.size() || !re_.Match(piece(s_), from_, s_.size(), RE2::UNANCHORED, &match_, 1)) return false;
     begin_ = static_cast<size_t>(match_.data() - s_.data());
     end_ = begin_ + match_.size();
     from_ = match_.empty() ? end_ + std::max<size_t>(1, byte_of_character(s_.substr(end_), 1)) : end_;
@@ -91,17 +69,17 @@ class Matches {
 };
 
 bool regexp(Row& row, Text s, Text pattern) {
-  const Regex* r = row.compiled<Regex>(1, pattern);
-  return r && !pattern.empty() && search_text(r->re, s, 0, RE2::UNANCHORED);
+  const Regex* r = pattern_for<Regex>(row, s, 1, pattern);
+  return r && !pattern.empty() && RE2::PartialMatch(piece(s), r->re);
 }
 
 std::optional<Text> regexp_extract(Row& row, Text s, Text pattern, std::optional<int64_t> group) {
   constexpr int kGroupsMax = 100;
-  const Regex* r = row.compiled<Regex>(1, pattern);
+  const Regex* r = pattern_for<Regex>(row, s, 1, pattern);
   int64_t k = group.value_or(0);
   if (!r || k < 0 || k > r->re.NumberOfCapturingGroups() || k >= kGroupsMax) return std::nullopt;
   re2::StringPiece groups[kGroupsMax];
-  if (!search_text(r->re, s, 0, RE2::UNANCHORED, groups, static_cast<int>(k) + 1)) return std::nullopt;
+  if (!r->re.Match(piece(s), 0, s.size(), RE2::UNANCHORED, groups, static_cast<int>(k) + 1)) return std::nullopt;
   if (!groups[k].data()) return std::nullopt;
   return text_of(groups[k]);
 }
@@ -109,14 +87,13 @@ std::optional<Text> regexp_extract(Row& row, Text s, Text pattern, std::optional
 /// Group 1 of every match, or another group.
 std::optional<Text> regexp_extract_all(Row& row, Text s, Text pattern, std::optional<int64_t> group) {
   constexpr int kGroupsMax = 100;
-  const Regex* r = row.compiled<Regex>(1, pattern);
+  const Regex* r = pattern_for<Regex>(row, s, 1, pattern);
   const int64_t k = group.value_or(1);
   if (!r || k < 0 || k > r->re.NumberOfCapturingGroups() || k >= kGroupsMax) return std::nullopt;
   std::string& out = row.buffer();
   out += '[';
   re2::StringPiece groups[kGroupsMax];
   for (Matches m(r->re, s); m.next();) {
-    refuse_slow_search((m.end() - m.begin()) * static_cast<size_t>(r->re.ProgramSize()));
     r->re.Match(piece(s), m.begin(), m.end(), RE2::ANCHOR_BOTH, groups, static_cast<int>(k) + 1);
     if (out.size() > 1) out += ',';
     if (groups[k].data())
@@ -139,8 +116,8 @@ std::vector<Text> parts_between(const Regex& separator, Text s, size_t most = SI
 }
 
 std::optional<Text> str_to_map(Row& row, Text s, std::optional<Text> between, std::optional<Text> behind_key) {
-  const Regex *pairs = row.compiled<Regex>(1, between.value_or(",")),
-              *pair = row.compiled<Regex>(2, behind_key.value_or("="));
+  const Regex *pairs = pattern_for<Regex>(row, s, 1, between.value_or(",")),
+              *pair = pattern_for<Regex>(row, s, 2, behind_key.value_or("="));
   if (!pairs || !pair) return std::nullopt;
   std::map<Text, std::optional<Text>> map;
   if (!s.empty()) {
@@ -165,7 +142,7 @@ std::optional<Text> str_to_map(Row& row, Text s, std::optional<Text> between, st
 }
 
 std::optional<Text> regexp_replace(Row& row, Text s, Text pattern, Text by) {
-  const Regex* r = row.compiled<Regex>(1, pattern);
+  const Regex* r = pattern_for<Regex>(row, s, 1, pattern);
   if (!r) return std::nullopt;
   std::string& out = row.buffer();
   size_t done = 0;
@@ -178,7 +155,7 @@ std::optional<Text> regexp_replace(Row& row, Text s, Text pattern, Text by) {
 }
 
 std::optional<int64_t> regexp_count(Row& row, Text s, Text pattern) {
-  const Regex* r = row.compiled<Regex>(1, pattern);
+  const Regex* r = pattern_for<Regex>(row, s, 1, pattern);
   if (!r) return std::nullopt;
   int64_t n = 0;
   for (Matches m(r->re, s); m.next();) ++n;
@@ -186,7 +163,7 @@ std::optional<int64_t> regexp_count(Row& row, Text s, Text pattern) {
 }
 
 std::optional<int64_t> regexp_instr(Row& row, Text s, Text pattern) {
-  const Regex* r = row.compiled<Regex>(1, pattern);
+  const Regex* r = pattern_for<Regex>(row, s, 1, pattern);
   if (!r) return std::nullopt;
   Matches m(r->re, s);
   return m.next() ? character_count(s.substr(0, m.begin())) + 1 : 0;
@@ -212,9 +189,9 @@ bool similar_to(Row& row, Text s, Text pattern, std::optional<Text> escape) {
   std::string& key = row.buffer();
   key += escape ? escape->front() : '\0';
   key += pattern;
-  const SimilarPattern* p = row.compiled<SimilarPattern>(1, key);
+  const SimilarPattern* p = pattern_for<SimilarPattern>(row, s, 1, key);
   if (!p) return row.fail("'" + std::string(pattern) + "' is not a pattern of SIMILAR TO"), false;
-  return search_text(p->re, s, 0, RE2::ANCHOR_BOTH);
+  return RE2::FullMatch(piece(s), p->re);
 }
 
 Status check_regexp_at(const CallSite& site, size_t k) {

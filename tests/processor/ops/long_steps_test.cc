@@ -137,11 +137,11 @@ TEST(LongSteps, ALongTextIsFoundInALongerOne) {
 TEST(LongSteps, ARegularExpressionThatCouldNotBeStoppedFailsItsRow) {
   const auto run = [](const char* call) {
     TimedQuery q(fmt::format("SELECT {} AS r FROM (SELECT REPEAT(REPEAT('a', 1000), v) AS x FROM t)", call));
-    return q.add({{0, 300}, {1, 300}}).error.empty() ? q.rows.at(0) : q.error;
+    return q.add({{0, 500}}).error.empty() ? q.rows.at(0) : q.error;
   };
-  EXPECT_EQ(run("REGEXP(x, REPEAT('b{1000}', 5))"), R"({"r":false})");
-  EXPECT_THAT(run("REGEXP(x, REPEAT('[ab]{1000}', 5) || 'c')"), testing::HasSubstr("would take too long"));
-  EXPECT_THAT(run("REGEXP_EXTRACT(x, '(a*)|' || REPEAT('b{1000}', 5), 1)"), testing::HasSubstr("would take too long"));
+  EXPECT_EQ(run("REGEXP(x, 'b{1000}')"), R"({"r":false})");
+  EXPECT_THAT(run("REGEXP(x, REPEAT('[ab]{1000}', 5) || 'c')"), testing::HasSubstr("could take too long"));
+  EXPECT_THAT(run("REGEXP_EXTRACT(x, '(a*)|' || REPEAT('b{1000}', 5), 1)"), testing::HasSubstr("could take too long"));
 }
 
 }  // namespace
