@@ -26,16 +26,17 @@ Lines between_tabs(const std::string& line) {
 }
 
 /// The type of an expression and its value for each record, or only "refused". `table` is a line of the recording.
-Lines compute(const Lines& table, const Lines& records, const std::string& expression) {
+Lines compute(const Lines& table, const Lines& records, const std::string& expression, Dialect dialect) {
   const std::string format = table[1] == "json-iso" ? "json', 'json.timestamp-format.standard' = 'ISO-8601" : table[1];
   auto job = compile("SET 'parallelism.default' = '1'; SET 'table.local-time-zone' = '" + table[2] +
-                     "'; CREATE TABLE t (" + table[3] +
-                     ", n BIGINT METADATA FROM 'offset') WITH ('connector' = 'kafka', 'topic' = 't', "
-                     "'errors.deadletterqueue.topic.name' = 'failed', 'format' = '" +
-                     format +
-                     "');"
-                     "CREATE TABLE o WITH ('connector' = 'kafka', 'topic' = 'o', 'format' = 'json') AS SELECT n, " +
-                     expression + " AS v FROM t;");
+                         "'; CREATE TABLE t (" + table[3] +
+                         ", n BIGINT METADATA FROM 'offset') WITH ('connector' = 'kafka', 'topic' = 't', "
+                         "'errors.deadletterqueue.topic.name' = 'failed', 'format' = '" +
+                         format +
+                         "');"
+                         "CREATE TABLE o WITH ('connector' = 'kafka', 'topic' = 'o', 'format' = 'json') AS SELECT n, " +
+                         expression + " AS v FROM t;",
+                     dialect);
   if (!job) return {"refused"};
   Lines out(records.size() + 1, "fails");
   out[0] = type_name(job->outputs[0].table.columns[1].type);
@@ -51,13 +52,13 @@ Lines compute(const Lines& table, const Lines& records, const std::string& expre
   return out;
 }
 
-/// Weir's types have no lengths, and all of them may be NULL.
+/// Weir's types name neither lengths nor fields, and all of them may be NULL.
 std::string as_weir_names_it(std::string type) {
   static const RE2 kText(R"((VAR)?CHAR\(\d+\))"), kBinary(R"((VAR)?BINARY\(\d+\))"), kNotNull(" NOT NULL");
   RE2::GlobalReplace(&type, kText, "STRING");
   RE2::GlobalReplace(&type, kBinary, "BYTES");
   RE2::GlobalReplace(&type, kNotNull, "");
-  return type;
+  return type.starts_with("ROW<") ? "ROW" : type;
 }
 
 /// Java 17 writes some numbers with more digits than they need. The last bit of a transcendental function depends on
@@ -74,7 +75,7 @@ bool same_number(const std::string& expression, const std::string& type, const s
 class Comparison {
  public:
   /// Reads the differences that stay, each of which quotes the manual.
-  explicit Comparison(const std::string& root) {
+  Comparison(const std::string& root, Dialect dialect) : dialect_(dialect) {
     std::string manual;
     std::ifstream page(root + "/docs/sql.md"), list(root + "/tests/sql/edges/differences.txt");
     for (std::string word; page >> word;) manual += word + " ";
@@ -93,7 +94,7 @@ class Comparison {
     if (line.size() == 2) return report(line[1] + " has no results of Flink; run tests/sql/edges/record");
     const std::string &expression = line.at(1), type = as_weir_names_it(line.at(2));
     if (type == "refused") return;
-    const Lines weir = compute(table_, records_, expression);
+    const Lines weir = compute(table_, records_, expression, dialect_);
     if (weir[0] != type) differs(expression, "type", type, weir[0]);
     if (weir.size() > 1) compared_ += " " + expression;
     for (size_t i = 1; i < weir.size(); ++i, ++values_)
@@ -126,6 +127,7 @@ class Comparison {
     ++known_;
   }
 
+  const Dialect dialect_;
   std::list<RE2> listed_;
   std::set<const RE2*> used_;
   Lines table_, records_;
@@ -136,9 +138,11 @@ class Comparison {
 }  // namespace
 }  // namespace weir::processor
 
-/// weir_sql_edges REPOSITORY < RECORDING
+/// weir_sql_edges REPOSITORY [DIALECT] < RECORDING
 int main(int count, char** arguments) {
-  weir::processor::Comparison comparison(count > 1 ? arguments[1] : ".");
+  weir::processor::Comparison comparison(
+      count > 1 ? arguments[1] : ".",
+      count > 2 ? static_cast<weir::processor::Dialect>(std::stoi(arguments[2])) : weir::processor::kNewestDialect);
   for (std::string line; std::getline(std::cin, line);) comparison.take(weir::processor::between_tabs(line));
   return comparison.finish() ? 0 : 1;
 }
