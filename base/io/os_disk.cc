@@ -69,10 +69,14 @@ Status sync_path(const std::string& path, bool dir) {
 }
 
 /// Whether direct I/O on this file needs larger blocks than OpenMode::read_write_direct promises.
-bool has_large_sectors(int fd) {
+bool has_large_sectors([[maybe_unused]] int fd) {
+#ifdef STATX_DIOALIGN
   struct statx st {};
   return ::statx(fd, "", AT_EMPTY_PATH, STATX_DIOALIGN, &st) == 0 && (st.stx_mask & STATX_DIOALIGN) != 0 &&
          std::max(st.stx_dio_offset_align, st.stx_dio_mem_align) > 4096;
+#else
+  return false;
+#endif
 }
 
 class OsFileReader final : public FileReader {
