@@ -206,7 +206,8 @@ void CommitJournal::resume() {
   for (const auto& group : in_flight_) {
     if (group->refused) start_write(*group);
   }
-  if (std::exchange(growth_refused_, false)) flush_later();
+  growth_refused_ = false;
+  if (!pending_.empty()) flush_later();  // they may wait for growth or for a checkpoint that found no room
 }
 
 bool CommitJournal::waits_for_room() const {

@@ -236,6 +236,8 @@ class FullDiskWithReserve : public FullDisk, public ::testing::WithParamInterfac
   void SetUp() override {
     fs().copy_on_write = GetParam();
     s_.options.reserve_bytes = 100'000;
+    // The reserve takes at most an eighth of the disk.
+    ASSERT_TRUE(s_.runtime->disk().write_file_atomic("/tmp/other", as_bytes(std::string(8 << 20, 'x'))).ok());
     s_.config.segment_bytes = 1 << 20;
     open();
     for (int i = 0; i < 10; ++i)
