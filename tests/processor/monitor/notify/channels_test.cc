@@ -181,7 +181,7 @@ receivers:
 TEST(Channels, AlertmanagerGetsTheAlertsThemselves) {
   const ChannelRequest r = request(example("alertmanager"), {{"url", "http://am:9093/"}});
   EXPECT_EQ(r.url, "http://am:9093/api/v2/alerts");
-  EXPECT_NE(r.body.find(R"("startsAt":"2023-11-14T22:13:20.12Z","endsAt":"2023-11-19T22:13:20.123Z")"),
+  EXPECT_NE(r.body.find(R"("startsAt":"2023-11-14T22:13:20.12Z","endsAt":"2023-11-14T22:17:20.123Z")"),
             std::string::npos)
       << r.body;
   EXPECT_NE(r.body.find(R"("endsAt":"2023-11-14T22:14:21Z")"), std::string::npos) << r.body;
