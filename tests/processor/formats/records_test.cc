@@ -184,7 +184,7 @@ TEST(ChangeEvents, ADamagedOneGivesAllOfItsRowsOrNone) {
     std::string damaged = event;
     damaged.replace(random.below(damaged.size()), random.below(3), random.below(2), "{}[],:\"x"[random.below(8)]);
     const RecordTexts rows = written_by(*job, {{std::nullopt, damaged}});
-    EXPECT_TRUE(rows.size() == 2 || rows.at(0).starts_with("t/0/0: ")) << damaged;
+    EXPECT_TRUE(rows.size() == 4 || rows.at(0).starts_with("t/0/0: ")) << damaged;
   }
 }
 

@@ -36,7 +36,7 @@ TEST(FullState, FailsEveryOperatorAndGivesNoRow) {
       {"a", "SELECT a.k, b.v FROM a LEFT JOIN b ON a.k = b.k"},
       {"a", "SELECT a.k, b.v FROM a JOIN b ON a.k = b.k AND a.et BETWEEN b.et AND b.et + INTERVAL '1' HOUR"},
       {"u", "SELECT a.k, u.v FROM a JOIN u FOR SYSTEM_TIME AS OF a.et ON a.k = u.k"},
-      {"u", "SELECT k, v FROM u"}};
+      {"u", "SELECT k, v FROM u WHERE v >= 0"}};
   for (const auto& [table, query] : queries) {
     LiveScript s(kLittleMemory, "x", query);
     const Status added = s.try_add(table, keys_with_value(1000, 0));
