@@ -357,7 +357,7 @@ TEST_F(JobHostTest, LateCommandChangesNoNewerJob) {
   world_.run_for(3s);
   ASSERT_TRUE(job());
   EXPECT_EQ(job()->state, "running");
-  EXPECT_EQ(newest("job/j"), current.to_json());
+  EXPECT_EQ(newest("job/j"), current.to_json(kFieldsLevel));
 
   current.id = "id-2";
   current.attempt = 0;
@@ -366,7 +366,7 @@ TEST_F(JobHostTest, LateCommandChangesNoNewerJob) {
   world_.run_for(3s);
   ASSERT_TRUE(job());
   EXPECT_EQ(job()->state, "running");
-  EXPECT_EQ(newest("job/j"), current.to_json());
+  EXPECT_EQ(newest("job/j"), current.to_json(kFieldsLevel));
 
   ASSERT_TRUE(command("drop"));
   put(kJobsTopic, "job/j", late.to_json());
@@ -388,7 +388,7 @@ TEST_F(JobHostTest, LateDropLeavesANewerJobAlone) {
   world_.run_for(3s);
   ASSERT_TRUE(job());
   EXPECT_EQ(job()->state, "running");
-  EXPECT_EQ(newest("job/j"), newer.to_json());
+  EXPECT_EQ(newest("job/j"), newer.to_json(kFieldsLevel));
   drop("id-2");
   EXPECT_TRUE(world_.run_until([&] { return !job(); }, 5s));
   define(newer);  // its write was retried
