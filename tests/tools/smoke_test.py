@@ -58,7 +58,7 @@ def test_port_in_use():
 
 def test_removals_during_a_drain():
     """A node stays while its only replicas leave it, running or not. A topic can be deleted in mid-move."""
-    with Cluster(1) as cluster:
+    with Cluster(3) as cluster:
         def weir(*args, code=0, text=""):
             done = run([WEIR, *args, "--dir", cluster.dir], check=False, input=text)
             assert done.returncode == code, done
@@ -68,20 +68,20 @@ def test_removals_during_a_drain():
             return {move["topic"] for move in json.loads(weir("balance", "--status", "--json"))["moves"]}
         weir("cluster", "add")
         for topic in ("kept", "deleted"):
-            weir("topic", "create", topic, "-p", 2, "-r", 1)
-            for partition in (0, 1):
+            weir("topic", "create", topic, "-p", 4, "-r", 1)
+            for partition in range(4):
                 weir("produce", topic, "-p", partition, text=("x" * 100_000 + "\n") * 20)
-        weir("node", "drain", 2, "--yes", "--no-wait", "--throttle", "1KB")
+        weir("node", "drain", 4, "--yes", "--no-wait", "--throttle", "1KB")
         assert {"kept", "deleted"} <= moving()
-        assert "still has" in weir("cluster", "remove", 2, code=1)
+        assert "still has" in weir("cluster", "remove", 4, code=1)
         weir("topic", "delete", "deleted", "--yes")
-        weir("cluster", "kill", 2)
-        assert "still has" in weir("node", "remove", 2, code=1)
-        weir("cluster", "start", 2)
-        weir("node", "drain", 2, "--yes", "--throttle", "off")
+        weir("cluster", "kill", 4)
+        assert "still has" in weir("node", "remove", 4, code=1)
+        weir("cluster", "start", 4)
+        weir("node", "drain", 4, "--yes", "--no-wait", "--throttle", "off")
         wait_for("the end of the moves", 60, lambda: not moving())
-        weir("cluster", "remove", 2)
-        assert weir("consume", "kept", "-e", "-f", "x") == "x" * 40
+        weir("cluster", "stop", 4)
+        assert weir("consume", "kept", "-e", "-f", "x") == "x" * 80
 
 
 if __name__ == "__main__":
