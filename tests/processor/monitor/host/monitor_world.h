@@ -78,7 +78,7 @@ class MonitorWorld {
   }
 
   std::unique_ptr<broker::LocalNode> local;
-  broker::NodeWorld nodes;
+  broker::NodeWorld nodes{broker::Settings{{"weir.delete.state.topics.enable", "true"}}};
   std::unique_ptr<Monitor> monitor;
 
  private:
