@@ -9,7 +9,7 @@
 /// Keeps a function from taking unbounded time or memory for one row, whose arguments may all come from a record.
 namespace weir::processor {
 
-/// Fails the row; each_row() catches it. It is an exception because it also has to leave RE2.
+/// Fails the row; each_row() catches it.
 struct CostlyRow : std::runtime_error {
   using std::runtime_error::runtime_error;
 };

@@ -28,6 +28,7 @@ bool is_corrected_call(const Expr& e) {
     return e.args[0]->type.kind == TypeKind::float_ || second_may_have("h");
   if (among({"DATE_FORMAT"})) return second_may_have("MMMMM") || second_may_have("LLLLL") || second_may_have("EEEEE");
   if (among({"REPLACE"})) return e.args[1]->op != Op::literal || e.args[1]->text.empty();
+  if (std::string_view(e.function->name).starts_with("REGEXP") || among({"SIMILAR TO"})) return true;  // for the limit
   return among({"ARRAY_SLICE", "IS JSON", "JSON_EXISTS", "JSON_QUERY", "JSON_VALUE", "LOWER", "MAP", "PARSE_URL",
                 "SPLIT", "STR_TO_MAP"});
 }
