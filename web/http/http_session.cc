@@ -182,7 +182,10 @@ class HttpSession final : public Session, public std::enable_shared_from_this<Ht
     in.content_encoding = std::string(to_std(request[http::field::content_encoding]));
 
     if (caller_ && beast::websocket::is_upgrade(request) && in.path.substr(0, in.path.find('?')) == "/v1/live") {
-      if (auto why = refuse_live(sender, core_.routes.rules()); !why.empty()) {
+      // Libraries such as Python's websocket-client name an http:// Origin over TLS, too. Only a browser's counts.
+      AccessRequest opener = sender;
+      opener.tls = sender.tls && to_std(request[http::field::user_agent]).starts_with("Mozilla/");
+      if (auto why = refuse_live(opener, core_.routes.rules()); !why.empty()) {
         keep_alive_ = false;
         return reply(error_reply(403, "permission_denied", why));
       }
