@@ -152,7 +152,8 @@ export const problemsZh: Record<string, string> = {
   node_outdated: '节点 {node} 运行的是旧版本，不会报告未结束的事务、落后的消费组和告警。',
   electing: '元数据仲裁正在选举领导者。',
   partitions_moving: '{n} 个分区正在迁移，已复制 {percent} %：{names} 从节点 {from} 迁往 {to}。',
-  records_set_aside: '节点 {name} 已将部分记录另行保存，原因见其日志。请用 `weir dump` 查看，不再需要时删除这 {n} 个目录：{why}',
+  records_set_aside:
+    '节点 {name} 已将部分记录另行保存，原因见其日志。请用 `weir dump` 查看，不再需要时删除这 {n} 个目录：{why}',
   job_quiet: '作业 {job} 已有 {age_ms} 没有新记录。',
   job_warning: '作业 {job}：{why}',
   group_catching_up: '消费组 {group} 正在追赶：{records} 条记录待消费。',
