@@ -18,6 +18,10 @@ inline std::string ascii_upper(std::string_view text) {
   return out;
 }
 
+inline bool equals_ignore_case(std::string_view a, std::string_view b) {
+  return a.size() == b.size() && ascii_upper(a) == ascii_upper(b);
+}
+
 /// How many bytes have to be changed, added, removed or swapped with the next to turn `a` into `b`.
 inline size_t edit_distance(std::string_view a, std::string_view b) {
   std::vector<std::vector<size_t>> d(a.size() + 1, std::vector<size_t>(b.size() + 1));

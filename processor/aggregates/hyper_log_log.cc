@@ -3,12 +3,13 @@
 #include <algorithm>
 #include <bit>
 #include <cmath>
+#include <utility>
 
 namespace weir::processor {
 
 void HyperLogLog::add(uint64_t hash) {
   if (!registers_.empty()) return add_to_registers(hash);
-  few_.insert(hash);
+  if (const auto at = std::ranges::lower_bound(few_, hash); at == few_.end() || *at != hash) few_.insert(at, hash);
   if (few_.size() > kFewMax) grow();
 }
 
@@ -20,12 +21,12 @@ void HyperLogLog::add_to_registers(uint64_t hash) {
 
 void HyperLogLog::grow() {
   registers_.assign(kRegisters, 0);
-  few_.each([&](uint64_t hash) { add_to_registers(hash); });
-  few_ = ValueSet();
+  for (uint64_t hash : std::exchange(few_, {})) add_to_registers(hash);
 }
 
 void HyperLogLog::merge(const HyperLogLog& other) {
-  if (other.registers_.empty()) return other.few_.each([&](uint64_t hash) { add(hash); });
+  for (uint64_t hash : other.few_) add(hash);
+  if (other.registers_.empty()) return;
   if (registers_.empty()) grow();
   for (size_t i = 0; i < kRegisters; ++i) registers_[i] = std::max(registers_[i], other.registers_[i]);
 }
@@ -63,7 +64,7 @@ uint64_t HyperLogLog::estimate() const {
 
 void HyperLogLog::save(StateWriter& out) const {
   out.count(registers_.empty() ? few_.size() : kFewMax + 1);
-  few_.each([&](uint64_t hash) { out.u64(hash); });
+  for (uint64_t hash : few_) out.u64(hash);
   for (uint8_t r : registers_) out.u8(r);
 }
 

@@ -2,7 +2,6 @@
 #include <cstdint>
 #include <vector>
 
-#include "processor/ops/value_set.h"
 #include "processor/state/codec.h"
 
 namespace weir::processor {
@@ -27,7 +26,7 @@ class HyperLogLog {
   void add_to_registers(uint64_t hash);
   void grow();
 
-  ValueSet few_;                    // the hashes, until there are more than kFewMax
+  std::vector<uint64_t> few_;       // the hashes in order, until there are more than kFewMax
   std::vector<uint8_t> registers_;  // then, by the first bits of a hash: the most zeros that followed, plus 1
 };
 

@@ -268,7 +268,7 @@ Result<ExprPtr> DatagenScope::resolve(const ast::Expr& e) {
   Result<ExprPtr> known = columns_.resolve(e);
   const bool bare = e.kind == ast::ExprKind::column && e.qualifier.empty() && !known;
   if (!bare && (e.kind != ast::ExprKind::call || !known)) return known;
-  const std::string name = to_upper(e.text);
+  const std::string name = ascii_upper(e.text);
   if (name == "RAND_INTEGER" && e.args.size() == 1) {
     TRY_ASSIGN(ExprPtr bound, bind_expr(*e.args[0], *this));
     if (!bound->type.is_integer()) return sql_error(e.args[0]->at, "RAND_INTEGER takes a whole number");

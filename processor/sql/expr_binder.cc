@@ -41,7 +41,7 @@ class Binder {
     if (!known && e.kind == ExprKind::column && !e.qualifier.empty()) known = field_of_column(e, std::move(known));
     if (known && *known) return known;
     // CURRENT_TIMESTAMP and the like are written without parentheses.
-    if (e.kind == ExprKind::column && refused_function(to_upper(e.text))) return refused(e.at, to_upper(e.text));
+    if (e.kind == ExprKind::column && refused_function(ascii_upper(e.text))) return refused(e.at, ascii_upper(e.text));
     if (!known) return known;
     switch (e.kind) {
       case ExprKind::column:

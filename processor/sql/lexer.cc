@@ -126,7 +126,7 @@ class Lexer {
     if (word_start(c)) {
       t.kind = TokenKind::identifier;
       while (i_ < s_.size() && word_part(peek()) && blank_bytes() == 0) t.text += peek(), advance();
-      t.upper = to_upper(t.text);
+      t.upper = ascii_upper(t.text);
       return t;
     }
     t.kind = TokenKind::symbol;

@@ -263,8 +263,8 @@ Status Parser::create_function() {
   TRY_ASSIGN(const Name language, name("PYTHON"));
   if (at("USING"))
     return sql_error(peek().at, "USING is not supported: functions come from the directory that the operator has set");
-  declared.program = to_upper(language.text) + " " + identifier;
-  if (!functions_.emplace(to_upper(function.text), std::move(declared)).second)
+  declared.program = ascii_upper(language.text) + " " + identifier;
+  if (!functions_.emplace(ascii_upper(function.text), std::move(declared)).second)
     return sql_error(function.at, "`" + function.text + "` exists already in this script");
   return {};
 }
@@ -382,7 +382,7 @@ Result<TypeName> Parser::type_name() {
   TypeName type;
   TRY_ASSIGN(Name n, name("a type"));
   type.at = n.at;
-  type.name = to_upper(n.text);
+  type.name = ascii_upper(n.text);
   if (type.name == "DOUBLE") accept("PRECISION");
   if (type.name == "ROW" || at("<")) {
     TRY(type_parts(type));

@@ -414,7 +414,7 @@ Result<ExprPtr> Parser::cast_expr() {
 }
 
 Result<ExprPtr> Parser::call(Name function) {
-  ExprPtr e = make(ExprKind::call, function.at, to_upper(function.text));
+  ExprPtr e = make(ExprKind::call, function.at, ascii_upper(function.text));
   take();
   if (accept("*")) {
     e->star = true;
@@ -454,7 +454,7 @@ Status Parser::windows(size_t first_named, ExprPtr& qualify) {
   if (accept("WINDOW")) {
     do {
       TRY_ASSIGN(Name window, name("the name of a window"));
-      if (at("(") && !hint_instead_of(to_upper(window.text)).empty())
+      if (at("(") && !hint_instead_of(ascii_upper(window.text)).empty())
         return sql_error(window.at,
                          "a window over time stands in FROM TABLE(TUMBLE(TABLE t, DESCRIPTOR(et), INTERVAL "
                          "'1' MINUTE)), with GROUP BY window_start, window_end");

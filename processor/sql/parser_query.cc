@@ -319,7 +319,7 @@ Status Parser::values(From& item) {
 Result<WindowCall> Parser::window_call() {
   WindowCall w;
   TRY_ASSIGN(w.function, name("a window function such as TUMBLE"));
-  w.function.text = to_upper(w.function.text);
+  w.function.text = ascii_upper(w.function.text);
   const std::vector<std::string> known = {"TUMBLE", "HOP", "CUMULATE", "SESSION", "TUMBLE_ROWS", "HOP_ROWS"};
   if (std::find(known.begin(), known.end(), w.function.text) == known.end()) {
     const std::string hint = hint_instead_of(w.function.text);

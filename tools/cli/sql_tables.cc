@@ -54,7 +54,7 @@ Status print_inquiry(const ClusterOptions& cluster, const processor::Inquiry& in
   } else if (inquiry.kind == Kind::declaration) {
     fmt::print("{}\n", printable(listing->rows[0][0], "\n\t"));
   } else {
-    Table out({processor::to_upper(listing->titles[0]), processor::to_upper(listing->titles[1])});
+    Table out({ascii_upper(listing->titles[0]), ascii_upper(listing->titles[1])});
     for (const std::vector<std::string>& row : listing->rows) out.add(row);
     out.print();
   }

@@ -7,10 +7,10 @@
 #include <fmt/format.h>
 
 #include "base/text/duration.h"
+#include "base/text/name_hint.h"
 #include "base/text/saved_text.h"
 #include "processor/monitor/alert/yaml_documents.h"
 #include "processor/monitor/series/labels.h"
-#include "processor/sql/diagnostic.h"
 
 namespace weir::processor::alert {
 namespace {

@@ -6,9 +6,9 @@
 
 #include <fmt/format.h>
 
+#include "base/text/ascii.h"
 #include "processor/monitor/alert/http_fields.h"
 #include "processor/monitor/notify/secrets.h"
-#include "processor/sql/diagnostic.h"
 
 namespace weir::processor::alert {
 namespace {

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text/ascii.h"
 #include "base/text/duration.h"
 #include "base/text/json_writer.h"
 #include "base/text/time_text.h"
@@ -12,7 +13,6 @@
 #include "processor/monitor/notify/chat_channels.h"
 #include "processor/monitor/notify/mail.h"
 #include "processor/monitor/notify/message_template.h"
-#include "processor/sql/diagnostic.h"
 
 namespace weir::processor::alert {
 namespace {

@@ -10,12 +10,12 @@
 
 #include <fmt/format.h>
 
+#include "base/text/ascii.h"
 #include "base/text/base64.h"
 #include "base/text/duration.h"
 #include "base/text/json_writer.h"
 #include "base/text/url_text.h"
 #include "processor/monitor/notify/message_template.h"
-#include "processor/sql/diagnostic.h"
 
 namespace weir::processor::alert {
 namespace {

@@ -7,10 +7,10 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
+#include "base/text/ascii.h"
 #include "base/text/base64.h"
 #include "base/text/printable.h"
 #include "processor/monitor/notify/chat_text.h"
-#include "processor/sql/diagnostic.h"
 
 namespace weir::processor::alert {
 namespace {

@@ -5,9 +5,9 @@
 
 #include <fmt/format.h>
 
+#include "base/text/name_hint.h"
 #include "processor/monitor/notify/channel_reader.h"
 #include "processor/monitor/notify/template_files.h"
-#include "processor/sql/diagnostic.h"
 
 namespace weir::processor::alert {
 namespace {

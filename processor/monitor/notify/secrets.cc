@@ -8,8 +8,8 @@
 
 #include <fmt/format.h>
 
+#include "base/text/ascii.h"
 #include "base/text/secret_file.h"
-#include "processor/sql/diagnostic.h"
 
 namespace weir::processor::alert {
 namespace {

@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "processor/sql/diagnostic.h"
+#include "base/text/ascii.h"
 
 namespace weir::processor::alert {
 namespace {

@@ -6,9 +6,9 @@
 #include <optional>
 
 #include "base/text/duration.h"
+#include "base/text/name_hint.h"
 #include "processor/monitor/promql/functions.h"
 #include "processor/monitor/promql/lexer.h"
-#include "processor/sql/diagnostic.h"
 
 namespace weir::processor::promql {
 

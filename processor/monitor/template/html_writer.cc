@@ -7,7 +7,6 @@
 
 #include "base/text/ascii.h"
 #include "processor/monitor/template/value.h"
-#include "processor/sql/diagnostic.h"
 
 namespace weir::processor::tmpl {
 namespace {

@@ -8,10 +8,10 @@
 
 #include <fmt/format.h>
 
+#include "base/text/name_hint.h"
 #include "processor/monitor/template/functions.h"
 #include "processor/monitor/template/go_text.h"
 #include "processor/monitor/template/lexer.h"
-#include "processor/sql/diagnostic.h"
 
 namespace weir::processor::tmpl {
 namespace {
