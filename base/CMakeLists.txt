@@ -9,7 +9,7 @@ weir_library(weir_wire DIRS wire COLD wire/messages wire/records DEPS weir_util 
 find_library(WEIR_RE2 re2 REQUIRED)
 weir_library(weir_config COLD config DEPS weir_util ${WEIR_RE2})
 weir_library(weir_metrics DIRS metrics DEPS weir_util)
-weir_library(weir_service DIRS service DEPS weir_auth weir_io weir_wire weir_config weir_metrics)
+weir_library(weir_service DIRS service views DEPS weir_auth weir_io weir_wire weir_config weir_metrics)
 find_path(WEIR_LIBCURL_INCLUDE curl/curl.h REQUIRED)  # the library itself is loaded at its first use
 weir_library(weir_http COLD http DEPS weir_util ${WEIR_RE2} dl)
 target_include_directories(weir_http SYSTEM PUBLIC ${WEIR_LIBCURL_INCLUDE})

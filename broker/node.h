@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "base/config/config.h"
-#include "broker/services.h"
-#include "broker/storage_watch.h"
+#include "broker/context/services.h"
+#include "broker/setup/storage_watch.h"
 #include "log/log_set.h"
 
 namespace weir::broker {

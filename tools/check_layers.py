@@ -10,12 +10,12 @@ ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 
 # Each folder with sources: the folders that it may include, besides itself, base/util and base/text. "a/*" is a with all its subfolders.
 BASE = "base/io base/wire/* base/config base/metrics base/auth base/tls"
-SERVICE = f"{BASE} base/service"
+SERVICE = f"{BASE} base/service base/views"
 LOG = "base/io base/wire/* base/metrics log"
 REPLICATION = f"{BASE} log replication"
-BROKER = f"{SERVICE} log replication/* broker broker/auth"
+BROKER = f"{SERVICE} log replication/* broker/context broker/setup broker/auth"
 SQL = "processor processor/expr processor/functions processor/plan"
-MONITOR = f"{SERVICE} base/http processor/expr processor/sql processor/monitor/series"
+MONITOR = f"{SERVICE} base/http processor/monitor/series"
 MAY_USE = {
     "base/util": "",
     "base/text": "",
@@ -31,7 +31,8 @@ MAY_USE = {
     "base/http": "",
     "base/auth": "base/config base/http",
     "base/tls": "base/io base/config",
-    "base/service": BASE,
+    "base/views": "base/auth",
+    "base/service": f"{BASE} base/views",
     "log": LOG,
     "log/journal": LOG,
     # One log and its set are single classes whose parts lie in these folders, so the folders include each other.
@@ -46,7 +47,10 @@ MAY_USE = {
     "replication/partition": f"{REPLICATION} replication/metadata",
     "replication/quorum": f"{REPLICATION} replication/metadata",
     "replication/controller": f"{REPLICATION} replication/*",
-    "broker": f"{BROKER} broker/api broker/net broker/fetch broker/group broker/txn broker/share",  # the node assembles them
+    "broker": f"{BROKER} broker/security broker/api broker/net broker/fetch broker/group broker/txn broker/share",  # the node assembles them
+    "broker/context": f"{SERVICE} log replication/* broker/net broker/api",
+    "broker/setup": f"{SERVICE} log replication/*",
+    "broker/security": f"{BROKER} broker/net",
     "broker/net": f"{BASE} replication",
     "broker/auth": f"{BASE} base/http",
     "broker/fetch": f"{BASE} replication/partition broker/net",
@@ -54,16 +58,16 @@ MAY_USE = {
     "broker/group": f"{BROKER} broker/coordinator broker/txn broker/share",
     "broker/txn": f"{BROKER} broker/coordinator broker/group broker/api",
     "broker/share": f"{BROKER} broker/coordinator broker/group broker/net",
-    "broker/api": f"{BROKER} broker/net broker/fetch broker/group broker/txn broker/share",
+    "broker/api": f"{BROKER} broker/security broker/net broker/fetch broker/group broker/txn broker/share",
     "broker/guard": f"{BROKER} broker/api",
     "broker/local": f"{BROKER} broker/coordinator",
     "broker/events": f"{BROKER} broker/coordinator",
-    "broker/health": "base/service",
-    "broker/status": f"{BROKER} broker/local broker/fetch broker/group broker/health broker/share broker/txn",
+    "broker/health": "base/service base/views",
+    "broker/status": f"{BROKER} broker broker/security broker/local broker/fetch broker/group broker/health broker/share broker/txn",
     "processor": "",
     "processor/state": "base/wire base/service",  # RocksDB's threads work in the name of their job
     "processor/expr": "processor/functions",
-    "processor/functions": f"{SQL} processor/formats/json processor/sql",
+    "processor/functions": f"base/io {SQL} processor/formats/json processor/sql",
     "processor/aggregates": f"{SQL} processor/formats/json processor/ops processor/sql processor/state",
     "processor/plan": f"{SQL} processor/aggregates",
     "processor/formats": f"{SQL} base/wire processor/formats/*",
@@ -76,15 +80,17 @@ MAY_USE = {
     "processor/job": f"{SERVICE} {SQL} processor/aggregates processor/formats processor/ops processor/sql processor/state",
     "processor/sinks": f"{SERVICE} base/http {SQL} processor/sql processor/formats/*",
     "processor/host": f"{SERVICE} log {SQL} processor/aggregates processor/sql processor/state processor/job processor/sinks",
-    "processor/monitor/series": "processor/expr processor/state",
+    "processor/monitor/series": "processor/expr",
     "processor/monitor/promql": MONITOR,
-    "processor/monitor/ingest": f"{MONITOR} processor/aggregates processor/monitor/alert",
-    "processor/monitor/template": "processor/expr processor/sql processor/monitor/series",
+    "processor/monitor/ingest": f"{MONITOR} processor/monitor/alert",
+    "processor/monitor/template": "processor/monitor/series",
     "processor/monitor/alert": f"{MONITOR} processor/monitor/notify processor/monitor/template",
-    "processor/monitor/notify": f"{MONITOR} processor/functions processor/monitor/alert processor/monitor/template",
+    "processor/monitor/notify": f"{MONITOR} processor/monitor/alert processor/monitor/template",
     "processor/monitor/host": f"{MONITOR} processor/job processor/host processor/monitor/*",
-    "web/live": "base/auth base/service web/http",
-    "web/http": "base/io base/auth base/tls base/metrics base/service web/live",
+    "processor/monitor/alerting": f"{MONITOR} processor/sql processor/monitor/*",
+    "processor/monitor/results": f"{MONITOR} processor/expr processor/job processor/host processor/monitor/*",
+    "web/live": "base/auth base/service base/views web/http",
+    "web/http": "base/io base/auth base/tls base/metrics base/service base/views web/live",
     "web/api": "base/service",
     "web/ui_off": "web/http",
     "tools/command": "",
@@ -95,7 +101,7 @@ MAY_USE = {
     "tools/console": f"{SERVICE} tools/client tools/cluster tools/drill tools/manage",
     "tools/loadgen": f"{BASE} tools/client tools/command",
     # Commands format and dump log directories, and check scripts and rules, without a node.
-    "tools/cli": "base/* log log/journal broker processor/* tools/*",
+    "tools/cli": "base/* log log/journal broker/* processor/* tools/*",
     "tools/cli/demo": "base/* processor/monitor/alert tools/cli tools/cluster tools/loadgen tools/manage",
 }
 EXEMPT = ("tools/weir/", "tests/", "bench/")  # tools/weir assembles the process

@@ -7,10 +7,10 @@
 #include <string_view>
 #include <vector>
 
-#include "base/service/problems.h"
-#include "base/service/views.h"
 #include "base/util/result.h"
 #include "base/util/types.h"
+#include "base/views/problems.h"
+#include "base/views/views.h"
 
 /// The interface through which a node provides what the dashboard shows (views.h). No JSON here.
 namespace weir::service {

@@ -4,9 +4,9 @@
 #include <string>
 
 #include "base/wire/frame.h"
-#include "broker/internal_topics.h"
+#include "broker/context/internal_topics.h"
+#include "broker/context/services.h"
 #include "broker/net/connection.h"
-#include "broker/services.h"
 
 namespace weir::broker {
 

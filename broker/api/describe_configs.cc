@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "broker/api/handlers.h"
-#include "broker/topic_settings.h"
+#include "broker/context/topic_settings.h"
 #include "replication/controller/topics.h"
 
 namespace weir::broker {

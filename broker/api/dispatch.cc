@@ -15,8 +15,8 @@
 #include "broker/api/metering.h"
 #include "broker/api/repeated_bytes.h"
 #include "broker/auth/node_authority.h"
-#include "broker/authenticator.h"
 #include "broker/net/peer_route.h"
+#include "broker/security/authenticator.h"
 #include "replication/call.h"
 
 namespace weir::broker {

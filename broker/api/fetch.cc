@@ -1,7 +1,7 @@
 #include "broker/api/screen.h"
 #include "broker/auth/node_authority.h"
 #include "broker/fetch/fetch_handler.h"
-#include "broker/listen_plan.h"
+#include "broker/setup/listen_plan.h"
 
 namespace weir::broker {
 namespace {

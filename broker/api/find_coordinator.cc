@@ -1,7 +1,7 @@
 #include <algorithm>
 
 #include "broker/api/handlers.h"
-#include "broker/topic_creator.h"
+#include "broker/context/topic_creator.h"
 
 namespace weir::broker {
 namespace {

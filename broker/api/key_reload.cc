@@ -7,7 +7,7 @@
 #include "base/auth/scram.h"
 #include "base/config/listener_settings.h"
 #include "base/text/ascii.h"
-#include "broker/listener_security.h"
+#include "broker/security/listener_security.h"
 
 namespace weir::broker {
 namespace {

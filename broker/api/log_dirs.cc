@@ -3,7 +3,7 @@
 #include <unordered_set>
 
 #include "broker/api/handlers.h"
-#include "broker/log_dir.h"
+#include "broker/setup/log_dir.h"
 
 namespace weir::broker {
 namespace {

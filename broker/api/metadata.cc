@@ -5,8 +5,8 @@
 
 #include "broker/api/authorized_operations.h"
 #include "broker/api/handlers.h"
-#include "broker/suspects.h"
-#include "broker/topic_creator.h"
+#include "broker/context/suspects.h"
+#include "broker/context/topic_creator.h"
 #include "replication/controller/topics.h"
 
 namespace weir::broker {

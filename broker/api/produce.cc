@@ -4,7 +4,7 @@
 #include "base/wire/record_batch.h"
 #include "broker/api/produce_checks.h"
 #include "broker/api/screen.h"
-#include "broker/topic_creator.h"
+#include "broker/context/topic_creator.h"
 #include "broker/txn/txn_participant.h"
 #include "log/validator.h"
 #include "replication/controller/topics.h"

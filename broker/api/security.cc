@@ -8,7 +8,7 @@
 #include "base/wire/apis.h"
 #include "broker/api/handlers.h"
 #include "broker/auth/node_authority.h"
-#include "broker/refusal_report.h"
+#include "broker/security/refusal_report.h"
 #include "replication/controller/refusals.h"
 #include "replication/metadata/security_records.h"
 

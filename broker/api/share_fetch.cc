@@ -1,9 +1,9 @@
 #include <algorithm>
 
 #include "broker/api/handlers.h"
+#include "broker/context/topic_settings.h"
 #include "broker/group/heartbeat.h"
 #include "broker/share/share_sessions.h"
-#include "broker/topic_settings.h"
 
 /// ShareFetch and ShareAcknowledge (KIP-932).
 namespace weir::broker {

@@ -2,8 +2,8 @@
 
 #include "base/util/gather.h"
 #include "broker/api/handlers.h"
+#include "broker/context/topic_creator.h"
 #include "broker/group/offset_requests.h"
-#include "broker/topic_creator.h"
 #include "broker/txn/txn_coordinator.h"
 #include "broker/txn/txn_participant.h"
 

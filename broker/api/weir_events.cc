@@ -1,5 +1,5 @@
 #include "broker/api/handlers.h"
-#include "broker/event_service.h"
+#include "broker/context/event_service.h"
 
 namespace weir::broker {
 

@@ -6,7 +6,7 @@
 #include "base/util/gather.h"
 #include "base/wire/messages/describe_topic_partitions.h"
 #include "base/wire/record_batch.h"
-#include "broker/faults.h"
+#include "broker/context/faults.h"
 #include "replication/call.h"
 
 namespace weir::broker {

@@ -3,8 +3,8 @@
 #include <functional>
 #include <memory>
 
+#include "broker/context/services.h"
 #include "broker/coordinator/coordinator_record.h"
-#include "broker/services.h"
 #include "replication/decider/decider_runtime.h"
 
 namespace weir::broker {

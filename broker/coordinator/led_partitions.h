@@ -3,8 +3,8 @@
 #include <memory>
 #include <string>
 
+#include "broker/context/internal_topics.h"
 #include "broker/coordinator/coordinator_runtime.h"
-#include "broker/internal_topics.h"
 
 namespace weir::broker {
 

@@ -11,8 +11,8 @@
 #include "base/text/json_writer.h"
 #include "base/text/url_text.h"
 #include "base/util/uuid.h"
+#include "broker/context/topic_creator.h"
 #include "broker/events/event_headers.h"
-#include "broker/topic_creator.h"
 
 namespace weir::broker {
 namespace {

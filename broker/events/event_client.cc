@@ -2,7 +2,7 @@
 
 #include "base/util/contain.h"
 #include "base/util/murmur2.h"
-#include "broker/event_service.h"
+#include "broker/context/event_service.h"
 #include "replication/call.h"
 
 namespace weir::broker {

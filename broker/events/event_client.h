@@ -4,7 +4,7 @@
 #include <set>
 
 #include "base/wire/messages/weir_events.h"
-#include "broker/services.h"
+#include "broker/context/services.h"
 
 namespace weir::broker {
 

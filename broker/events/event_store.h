@@ -5,8 +5,8 @@
 #include "base/service/service.h"
 #include "base/service/subject.h"
 #include "base/util/topic_partition.h"
-#include "broker/event_service.h"
-#include "broker/services.h"
+#include "broker/context/event_service.h"
+#include "broker/context/services.h"
 
 namespace weir::broker {
 

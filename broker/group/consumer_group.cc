@@ -14,7 +14,7 @@
 #include "base/wire/records/consumer_group_target_assignment_member_value.h"
 #include "base/wire/records/consumer_group_target_assignment_metadata_key.h"
 #include "base/wire/records/consumer_group_target_assignment_metadata_value.h"
-#include "broker/faults.h"
+#include "broker/context/faults.h"
 #include "broker/group/assignors.h"
 #include "broker/group/topic_patterns.h"
 

@@ -7,9 +7,9 @@
 #include "base/text/ascii.h"
 #include "base/util/gather.h"
 #include "base/wire/messages/consumer_protocol_assignment.h"
+#include "broker/context/topic_settings.h"
 #include "broker/group/share_offset_requests.h"
 #include "broker/group/streams_requests.h"
-#include "broker/topic_settings.h"
 
 namespace weir::broker {
 namespace {

@@ -6,11 +6,11 @@
 
 #include "base/wire/records/group_metadata_key.h"
 #include "base/wire/records/offset_commit_key.h"
-#include "broker/faults.h"
+#include "broker/context/faults.h"
+#include "broker/context/topic_settings.h"
 #include "broker/group/group_coordinator.h"
 #include "broker/group/group_migration.h"
 #include "broker/group/offset_expiry.h"
-#include "broker/topic_settings.h"
 
 namespace weir::broker {
 namespace {

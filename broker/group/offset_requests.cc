@@ -3,7 +3,7 @@
 #include "base/util/gather.h"
 #include "base/wire/records/group_metadata_key.h"
 #include "base/wire/records/offset_commit_key.h"
-#include "broker/faults.h"
+#include "broker/context/faults.h"
 #include "broker/txn/txn_participant.h"
 
 namespace weir::broker {

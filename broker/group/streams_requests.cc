@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "base/wire/records/group_metadata_key.h"
+#include "broker/context/topic_creator.h"
 #include "broker/group/heartbeat.h"
-#include "broker/topic_creator.h"
 
 namespace weir::broker {
 namespace {

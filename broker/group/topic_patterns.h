@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "broker/delayed_tasks.h"
-#include "broker/name_pattern.h"
-#include "broker/services.h"
+#include "broker/context/delayed_tasks.h"
+#include "broker/context/name_pattern.h"
+#include "broker/context/services.h"
 
 namespace weir::broker {
 

@@ -1,6 +1,6 @@
 #include "broker/api/authorized_operations.h"
 #include "broker/api/screen.h"
-#include "broker/topic_creator.h"
+#include "broker/context/topic_creator.h"
 
 /// The guards of the APIs for topics, their offsets and configs.
 namespace weir::broker {

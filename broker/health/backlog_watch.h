@@ -4,8 +4,8 @@
 #include <optional>
 #include <string>
 
-#include "base/service/views.h"
 #include "base/util/topic_partition.h"
+#include "base/views/views.h"
 
 namespace weir::broker::health {
 

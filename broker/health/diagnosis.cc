@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "base/service/partition_judge.h"
 #include "base/util/own_topics.h"
+#include "base/views/partition_judge.h"
 #include "broker/health/problem_list.h"
 
 namespace weir::broker::health {

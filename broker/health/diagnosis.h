@@ -1,6 +1,6 @@
 #pragma once
-#include "base/service/problems.h"
-#include "base/service/views.h"
+#include "base/views/problems.h"
+#include "base/views/views.h"
 
 namespace weir::broker::health {
 

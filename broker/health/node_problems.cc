@@ -3,8 +3,8 @@
 
 #include <fmt/format.h>
 
-#include "base/service/partition_judge.h"
 #include "base/util/version_levels.h"
+#include "base/views/partition_judge.h"
 #include "broker/health/problem_list.h"
 
 namespace weir::broker::health {

@@ -4,9 +4,9 @@
 
 #include <fmt/ranges.h>
 
-#include "base/service/partition_judge.h"
 #include "base/text/url_text.h"
 #include "base/util/own_topics.h"
+#include "base/views/partition_judge.h"
 #include "broker/health/problem_list.h"
 
 namespace weir::broker::health {

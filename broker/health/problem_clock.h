@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "base/service/problems.h"
+#include "base/views/problems.h"
 
 namespace weir::broker::health {
 

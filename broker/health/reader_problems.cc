@@ -3,9 +3,9 @@
 
 #include <fmt/format.h>
 
-#include "base/service/partition_judge.h"
 #include "base/text/time_text.h"
 #include "base/text/url_text.h"
+#include "base/views/partition_judge.h"
 #include "broker/health/problem_list.h"
 
 namespace weir::broker::health {

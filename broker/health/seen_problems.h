@@ -1,5 +1,5 @@
 #pragma once
-#include "base/service/sight.h"
+#include "base/views/sight.h"
 #include "broker/health/diagnosis.h"
 
 namespace weir::broker::health {

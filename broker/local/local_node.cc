@@ -2,9 +2,9 @@
 
 #include "base/wire/messages/weir_call.h"
 #include "broker/auth/node_authority.h"
+#include "broker/context/topic_creator.h"
 #include "broker/local/local_state_log.h"
 #include "broker/local/partition_client.h"
-#include "broker/topic_creator.h"
 #include "replication/call.h"
 
 namespace weir::broker {

@@ -2,7 +2,7 @@
 #include <memory>
 
 #include "base/service/node.h"
-#include "broker/services.h"
+#include "broker/context/services.h"
 
 namespace weir::broker {
 

@@ -10,7 +10,7 @@
 #include "base/wire/messages/fetch.h"
 #include "base/wire/messages/list_offsets.h"
 #include "base/wire/messages/produce.h"
-#include "broker/internal_topics.h"
+#include "broker/context/internal_topics.h"
 #include "replication/call.h"
 
 namespace weir::broker {

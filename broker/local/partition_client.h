@@ -6,8 +6,8 @@
 #include <set>
 
 #include "base/util/topic_partition.h"
+#include "broker/context/services.h"
 #include "broker/local/shared_reads.h"
-#include "broker/services.h"
 
 namespace weir::broker {
 

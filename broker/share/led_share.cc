@@ -3,11 +3,11 @@
 #include <algorithm>
 
 #include "base/wire/aborted_filter.h"
-#include "broker/faults.h"
+#include "broker/context/faults.h"
+#include "broker/context/offset_reset.h"
+#include "broker/context/topic_settings.h"
 #include "broker/group/group_coordinator.h"
-#include "broker/share/offset_reset.h"
 #include "broker/share/share_state_client.h"
-#include "broker/topic_settings.h"
 
 namespace weir::broker {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/util/check.h"
-#include "broker/faults.h"
+#include "broker/context/faults.h"
 
 namespace weir::broker {
 namespace {

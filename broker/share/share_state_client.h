@@ -1,9 +1,9 @@
 #pragma once
 #include <functional>
 
-#include "broker/delayed_tasks.h"
+#include "broker/context/delayed_tasks.h"
+#include "broker/context/topic_creator.h"
 #include "broker/share/share_coordinator.h"
-#include "broker/topic_creator.h"
 #include "replication/call.h"
 
 namespace weir::broker {

@@ -6,7 +6,7 @@
 #include <fmt/ranges.h>
 
 #include "base/util/own_topics.h"
-#include "broker/topic_settings.h"
+#include "broker/context/topic_settings.h"
 
 namespace weir::broker {
 namespace {

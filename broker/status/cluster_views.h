@@ -1,7 +1,7 @@
 #pragma once
 #include <vector>
 
-#include "base/service/views.h"
+#include "base/views/views.h"
 #include "broker/status/node_states.h"
 
 namespace weir::broker {

@@ -4,11 +4,11 @@
 #include <tuple>
 #include <utility>
 
-#include "base/service/event_text.h"
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
 #include "base/util/own_topics.h"
 #include "base/util/shares.h"
+#include "base/views/event_text.h"
 
 namespace weir::broker {
 namespace {

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/service/event_text.h"
+#include "base/views/event_text.h"
 
 namespace weir::broker {
 

@@ -3,7 +3,7 @@
 #include <memory>
 #include <vector>
 
-#include "base/service/problems.h"
+#include "base/views/problems.h"
 #include "broker/health/diagnosis.h"
 #include "broker/health/problem_clock.h"
 #include "broker/status/node_states.h"

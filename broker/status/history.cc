@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "base/service/sight.h"
+#include "base/views/sight.h"
 #include "broker/status/metadata_events.h"
 #include "broker/status/range_route.h"
 

@@ -1,7 +1,7 @@
 #pragma once
 #include <vector>
 
-#include "base/service/views.h"
+#include "base/views/views.h"
 #include "base/wire/record_batch.h"
 #include "replication/metadata/image.h"
 #include "replication/metadata/metadata_records.h"

@@ -6,9 +6,9 @@
 #include "base/util/own_topics.h"
 #include "base/util/version.h"
 #include "broker/fetch/fetch_handler.h"
-#include "broker/log_dir.h"
+#include "broker/security/throttles.h"
+#include "broker/setup/log_dir.h"
 #include "broker/status/process_usage.h"
-#include "broker/throttles.h"
 
 namespace weir::broker {
 namespace {

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "base/service/partition_ends.h"
-#include "base/service/views.h"
+#include "base/views/views.h"
 #include "broker/status/own_state.h"
 
 namespace weir::broker {

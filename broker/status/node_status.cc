@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
-#include "base/service/sight.h"
 #include "base/text/json_writer.h"
+#include "base/views/sight.h"
 #include "broker/group/group_coordinator.h"
-#include "broker/listener_security.h"
-#include "broker/login_watch.h"
+#include "broker/security/listener_security.h"
+#include "broker/security/login_watch.h"
 #include "broker/status/node_metrics.h"
 
 namespace weir::broker {

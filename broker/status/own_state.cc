@@ -4,7 +4,7 @@
 
 #include "base/util/version.h"
 #include "broker/group/group_coordinator.h"
-#include "broker/log_dir.h"
+#include "broker/setup/log_dir.h"
 #include "broker/share/share_coordinator.h"
 #include "broker/status/process_usage.h"
 #include "broker/txn/txn_coordinator.h"

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "base/wire/records/transaction_log_key.h"
-#include "broker/faults.h"
-#include "broker/topic_creator.h"
+#include "broker/context/faults.h"
+#include "broker/context/topic_creator.h"
 #include "broker/txn/txn_participant.h"
 #include "replication/call.h"
 

@@ -5,8 +5,8 @@
 #include <string>
 
 #include "base/wire/messages/write_txn_markers.h"
+#include "broker/context/delayed_tasks.h"
 #include "broker/coordinator/coordinator_runtime.h"
-#include "broker/delayed_tasks.h"
 #include "broker/txn/transaction.h"
 
 namespace weir::broker {

@@ -1,7 +1,7 @@
 #include "broker/txn/transaction.h"
 
 #include "base/util/check.h"
-#include "broker/faults.h"
+#include "broker/context/faults.h"
 
 namespace weir::broker {
 namespace {

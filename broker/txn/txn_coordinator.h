@@ -7,8 +7,8 @@
 #include "base/wire/messages/end_txn.h"
 #include "base/wire/messages/init_producer_id.h"
 #include "base/wire/messages/list_transactions.h"
+#include "broker/context/name_pattern.h"
 #include "broker/coordinator/led_partitions.h"
-#include "broker/name_pattern.h"
 #include "broker/txn/led_transactions.h"
 
 namespace weir::broker {

@@ -2,9 +2,9 @@
 
 #include "base/util/gather.h"
 #include "broker/api/api.h"
-#include "broker/faults.h"
+#include "broker/context/faults.h"
+#include "broker/context/topic_creator.h"
 #include "broker/group/group_coordinator.h"
-#include "broker/topic_creator.h"
 #include "broker/txn/txn_coordinator.h"
 #include "replication/call.h"
 

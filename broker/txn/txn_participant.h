@@ -7,8 +7,8 @@
 
 #include "base/wire/messages/add_partitions_to_txn.h"
 #include "base/wire/messages/write_txn_markers.h"
+#include "broker/context/services.h"
 #include "broker/coordinator/coordinator_record.h"
-#include "broker/services.h"
 
 namespace weir::broker {
 

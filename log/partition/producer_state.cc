@@ -34,7 +34,7 @@ std::vector<ProducerInfo> ProducerState::describe_all() const {
 Status ProducerState::check_sequence(const Entry* entry, BatchHeader batch) const {
   // Kafka 4 ProducerAppendInfo.checkSequence: without any state, every sequence is accepted (retention, DeleteRecords
   // or deleting and recreating the topic may have removed the state); a new epoch begins at 0. Stopping a batch that
-  // overtook a refused one is the broker's job (broker/refused_batches.h).
+  // overtook a refused one is the broker's job (broker/context/refused_batches.h).
   if (entry == nullptr || entry->epoch < 0) return {};
   int32_t first = batch.base_sequence();
   if (batch.producer_epoch() != entry->epoch) {

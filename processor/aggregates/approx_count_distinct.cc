@@ -1,5 +1,5 @@
+#include "base/util/hyper_log_log.h"
 #include "processor/aggregates/functions.h"
-#include "processor/aggregates/hyper_log_log.h"
 #include "processor/aggregates/kernel.h"
 #include "processor/ops/group_table.h"
 

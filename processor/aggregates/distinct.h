@@ -2,7 +2,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "processor/state/codec.h"
+#include "base/util/codec.h"
 
 /// DISTINCT, for any aggregate: a pointer to the set of the values. The result is computed from the sorted values, so
 /// it does not depend on their order of arrival. Texts are kept once for all states; their sets hold ids.

@@ -4,9 +4,9 @@
 #include <cstring>
 #include <limits>
 
+#include "base/util/codec.h"
 #include "processor/aggregates/call.h"
 #include "processor/expr/vector.h"
-#include "processor/state/codec.h"
 
 namespace weir::processor {
 

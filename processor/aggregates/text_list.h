@@ -4,7 +4,7 @@
 #include <string_view>
 #include <vector>
 
-#include "processor/state/codec.h"
+#include "base/util/codec.h"
 
 namespace weir::processor {
 

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
+#include "base/text/time_zone.h"
 #include "processor/expr/node.h"
 #include "processor/expr/text.h"
 #include "processor/expr/time_parser.h"
-#include "processor/expr/time_zone.h"
 
 namespace weir::processor {
 

@@ -1,5 +1,6 @@
 // Casts from and to DATE, TIME, DECIMAL, BYTES and a TIMESTAMP with nanoseconds, arithmetic of the latter and of
 // DECIMAL, and elements of ARRAY and MAP.
+#include "base/text/time_zone.h"
 #include "processor/expr/collection.h"
 #include "processor/expr/date_time.h"
 #include "processor/expr/decimal.h"
@@ -7,7 +8,6 @@
 #include "processor/expr/node.h"
 #include "processor/expr/text.h"
 #include "processor/expr/time_parser.h"
-#include "processor/expr/time_zone.h"
 
 namespace weir::processor {
 

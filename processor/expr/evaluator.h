@@ -3,13 +3,12 @@
 #include <string>
 #include <vector>
 
+#include "base/text/time_zone.h"
 #include "processor/expr/arena.h"
 #include "processor/expr/expr.h"
 #include "processor/expr/vector.h"
 
 namespace weir::processor {
-
-class TimeZone;
 
 /// The columns of a batch by column number; unused ones are null.
 struct Columns {

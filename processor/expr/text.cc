@@ -5,8 +5,8 @@
 #include <cmath>
 #include <cstring>
 
+#include "base/text/characters.h"
 #include "processor/expr/calendar.h"
-#include "processor/expr/utf8.h"
 
 namespace weir::processor {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "base/text/time_zone.h"
 #include "processor/expr/calendar.h"
-#include "processor/expr/time_zone.h"
 
 namespace weir::processor {
 

@@ -5,9 +5,9 @@
 #include <string_view>
 #include <vector>
 
-namespace weir::processor {
+#include "base/text/time_zone.h"
 
-class TimeZone;
+namespace weir::processor {
 
 /// A pattern of Java for writing times, such as "yyyy-MM-dd HH:mm". (Reading with a DateTimeFormatter is TimePattern,
 /// in time_parser.h.)

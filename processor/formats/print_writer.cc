@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "processor/expr/utf8.h"
+#include "base/text/characters.h"
 #include "processor/formats/json/json_values.h"
 
 namespace weir::processor {

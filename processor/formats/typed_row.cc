@@ -2,9 +2,9 @@
 
 #include <cstring>
 
+#include "base/text/characters.h"
 #include "base/util/check.h"
 #include "processor/expr/text.h"
-#include "processor/expr/utf8.h"
 
 namespace weir::processor {
 namespace {

@@ -1,6 +1,6 @@
 #include <numeric>
 
-#include "processor/expr/utf8.h"
+#include "base/text/characters.h"
 #include "processor/functions/registry.h"
 #include "processor/sql/coercion.h"
 

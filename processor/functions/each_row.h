@@ -4,8 +4,8 @@
 #include <type_traits>
 #include <utility>
 
+#include "base/text/time_zone.h"
 #include "processor/expr/date_time.h"
-#include "processor/expr/time_zone.h"
 #include "processor/functions/bounded_work.h"
 #include "processor/functions/function.h"
 

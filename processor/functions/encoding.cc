@@ -2,7 +2,7 @@
 #include <array>
 
 #include "base/text/base64.h"
-#include "processor/expr/utf8.h"
+#include "base/text/characters.h"
 #include "processor/functions/each_row.h"
 #include "processor/functions/registry.h"
 

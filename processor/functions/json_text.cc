@@ -6,9 +6,9 @@
 #include <map>
 #include <utility>
 
+#include "base/text/characters.h"
 #include "base/util/long_step.h"
 #include "processor/expr/text.h"
-#include "processor/expr/utf8.h"
 #include "processor/formats/json/json_values.h"
 
 namespace weir::processor {

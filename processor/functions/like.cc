@@ -1,7 +1,7 @@
 #include "processor/functions/like.h"
 
+#include "base/text/characters.h"
 #include "base/util/long_step.h"
-#include "processor/expr/utf8.h"
 
 namespace weir::processor {
 

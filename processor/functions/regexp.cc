@@ -2,8 +2,8 @@
 
 #include <re2/re2.h>
 
+#include "base/text/characters.h"
 #include "processor/expr/text.h"
-#include "processor/expr/utf8.h"
 #include "processor/functions/each_row.h"
 #include "processor/functions/like.h"
 #include "processor/functions/registry.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "processor/expr/utf8.h"
+#include "base/text/characters.h"
 #include "processor/functions/each_row.h"
 #include "processor/functions/like.h"
 #include "processor/functions/registry.h"

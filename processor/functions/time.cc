@@ -1,12 +1,12 @@
 #include <algorithm>
 
+#include "base/text/time_zone.h"
 #include "processor/expr/calendar.h"
 #include "processor/expr/fine_time.h"
 #include "processor/expr/text.h"
 #include "processor/expr/time_format.h"
 #include "processor/expr/time_parser.h"
 #include "processor/expr/time_range.h"
-#include "processor/expr/time_zone.h"
 #include "processor/functions/each_row.h"
 #include "processor/functions/registry.h"
 #include "processor/sql/coercion.h"

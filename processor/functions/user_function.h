@@ -1,7 +1,7 @@
 #pragma once
 #include <string>
 
-#include "processor/functions/child_process.h"
+#include "base/io/child_process.h"
 #include "processor/functions/function.h"
 
 /// Functions that a script declares with CREATE FUNCTION and that run in a process of their own.

@@ -6,8 +6,8 @@
 #include <string>
 
 #include "base/service/node.h"
-#include "base/service/sight.h"
 #include "base/util/shares.h"
+#include "base/views/sight.h"
 #include "processor/host/job_messages.h"
 #include "processor/host/job_scripts.h"
 #include "processor/sql/dialect.h"

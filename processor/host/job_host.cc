@@ -1,8 +1,8 @@
 #include "processor/host/job_host.h"
 
-#include "base/service/sight.h"
+#include "base/io/child_process.h"
 #include "base/util/diag.h"
-#include "processor/functions/child_process.h"
+#include "base/views/sight.h"
 
 namespace weir::processor::host {
 namespace {
@@ -54,7 +54,7 @@ void JobHost::stop(std::function<void()> done) {
 void JobHost::close() {
   rights_changed_.reset();
   scripts_.close();
-  processor::interrupt_child_processes();
+  interrupt_child_processes();
   api_.stop();
   scheduler_.end_all(true);
   log_->stop();

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "base/service/owner.h"
-#include "base/service/sight.h"
+#include "base/views/sight.h"
 #include "processor/host/job_status.h"
 #include "processor/plan/plan.h"
 

@@ -1,7 +1,7 @@
 #include "processor/host/job_sink.h"
 
+#include "base/text/characters.h"
 #include "base/util/gather.h"
-#include "processor/expr/utf8.h"
 #include "processor/sql/settings.h"
 
 namespace weir::processor::host {

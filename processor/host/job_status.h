@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "base/service/partition_ends.h"
-#include "base/service/views.h"
 #include "base/util/result.h"
 #include "base/util/types.h"
+#include "base/views/views.h"
 
 namespace weir::processor::host {
 

@@ -10,10 +10,10 @@
 
 #include <fmt/format.h>
 
+#include "base/io/child_process.h"
 #include "base/text/base64.h"
 #include "base/util/contain.h"
 #include "base/util/diag.h"
-#include "processor/functions/child_process.h"
 #include "processor/host/job_output_columns.h"
 #include "processor/host/job_rights.h"
 #include "processor/plan/explain.h"
@@ -75,8 +75,7 @@ Result<ScriptPtr> compile_and_explain(const std::string& stored) {
 Status ScriptTrial::run(const std::string& stored) const {
   if (command.empty()) return {};
   // The limit on elapsed time is generous, because a busy or paused machine is not the script's fault.
-  auto child = processor::ChildProcess::start(command,
-                                              {.time = std::chrono::minutes(5), .memory_bytes = kAddressSpace});
+  auto child = ChildProcess::start(command, {.time = std::chrono::minutes(5), .memory_bytes = kAddressSpace});
   if (const auto ready = child ? (*child)->exchange("\n") : child.error(); !ready) {
     WEIR_WARN("a script is compiled without limits, because the process for that does not start: {}",
               ready.error().message());

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "base/service/owner.h"
-#include "base/service/views.h"
 #include "base/util/result.h"
+#include "base/views/views.h"
 #include "processor/plan/scan_plan.h"
 
 namespace weir::processor::host {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/util/check.h"
+#include "base/util/codec.h"
 #include "base/wire/record_batch.h"
 #include "processor/faults.h"
 #include "processor/job/intake.h"
@@ -11,7 +12,6 @@
 #include "processor/ops/state_ttl.h"
 #include "processor/source.h"
 #include "processor/state/checkpoint_version.h"
-#include "processor/state/codec.h"
 
 namespace weir::processor {
 

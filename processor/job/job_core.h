@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/util/buffer.h"
+#include "base/util/codec.h"
 #include "base/util/result.h"
 #include "base/util/types.h"
 #include "processor/job/record_range.h"
@@ -13,7 +14,6 @@
 #include "processor/ops/sink_rows.h"
 #include "processor/plan/plan.h"
 #include "processor/plan/scan_plan.h"
-#include "processor/state/codec.h"
 #include "processor/state/disk_state.h"
 
 namespace weir::io {

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "base/util/codec.h"
 #include "processor/ops/operator.h"
-#include "processor/state/codec.h"
 
 namespace weir::processor {
 

@@ -4,7 +4,7 @@
 #include <string_view>
 #include <unordered_map>
 
-#include "processor/state/codec.h"
+#include "base/util/codec.h"
 
 namespace weir::processor {
 

@@ -4,10 +4,10 @@
 #include <string>
 #include <vector>
 
+#include "base/util/codec.h"
 #include "base/util/long_step.h"
 #include "processor/expr/evaluator.h"
 #include "processor/ops/unseen_row.h"
-#include "processor/state/codec.h"
 
 namespace weir::processor {
 

@@ -2,7 +2,7 @@
 #include <memory>
 #include <vector>
 
-#include "processor/expr/time_zone.h"
+#include "base/text/time_zone.h"
 #include "processor/ops/operator.h"
 #include "processor/plan/plan.h"
 

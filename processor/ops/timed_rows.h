@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "base/util/bytes.h"
+#include "base/util/codec.h"
 #include "base/util/huge_pages.h"
 #include "processor/expr/arena.h"
 #include "processor/ops/window_rows.h"
-#include "processor/state/codec.h"
 
 namespace weir::processor {
 

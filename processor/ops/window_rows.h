@@ -5,9 +5,9 @@
 #include <string_view>
 #include <vector>
 
+#include "base/util/codec.h"
 #include "processor/expr/arena.h"
 #include "processor/ops/group_key.h"
-#include "processor/state/codec.h"
 
 namespace weir::processor {
 

@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/text/time_zone.h"
 #include "processor/aggregates/call.h"
 #include "processor/expr/expr.h"
 #include "processor/plan/table.h"
@@ -14,7 +15,6 @@
 /// A compiled script: the output of sql/ and the input of ops/ and job/. Immutable.
 namespace weir::processor {
 
-class TimeZone;
 enum class Dialect : uint8_t;  // sql/dialect.h
 
 enum class WindowKind { tumble, hop, cumulate, session, rows, given, none };

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "base/text/time_zone.h"
 #include "base/util/result.h"
-#include "processor/expr/time_zone.h"
 #include "processor/plan/table.h"
 #include "processor/sink.h"
 #include "processor/sinks/file_access.h"

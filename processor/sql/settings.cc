@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "processor/expr/time_zone.h"
+#include "base/text/time_zone.h"
 #include "processor/sql/flink_settings.h"
 #include "processor/sql/table_options.h"
 

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "processor/expr/utf8.h"
+#include "base/text/characters.h"
 #include "processor/functions/function.h"
 
 namespace weir::processor {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "processor/state/codec.h"
+#include "base/util/codec.h"
 
 namespace weir::processor {
 

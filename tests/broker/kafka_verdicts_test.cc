@@ -7,8 +7,8 @@
 #include <set>
 #include <sstream>
 
-#include "broker/listen_plan.h"
-#include "broker/topic_settings.h"
+#include "broker/context/topic_settings.h"
+#include "broker/setup/listen_plan.h"
 
 namespace weir::broker {
 namespace {

@@ -58,11 +58,11 @@ def description_is_valid():
 def source_is_described():
     """Every path that the routing code names begins a described one."""
     code = [path for folder in ("web", "broker", "processor/host", "processor/monitor", "tools/console") for path in (ROOT / folder).rglob("*.cc")]
-    routing = source("web/http/routes.cc", "web/http/login_route.h", "processor/monitor/promql/api.h", "processor/monitor/host/alert_api.cc",
-                     "processor/monitor/host/rule_tests.cc", *(path for path in code if re.search(r"RouteTable&|service::Route ", source(path))))
+    routing = source("web/http/routes.cc", "web/http/login_route.h", "processor/monitor/promql/api.h", "processor/monitor/alerting/alert_api.cc",
+                     "processor/monitor/alerting/rule_tests.cc", *(path for path in code if re.search(r"RouteTable&|service::Route ", source(path))))
     named = set(re.findall(r'"(/(?:v1|api|-)/[\w./-]*?)(?:/?\*)?"', routing)) | {"/healthz", "/readyz", "/metrics"}
     named |= {"/api/v1/" + name for name in re.findall(r'path == "(\w[\w/]+)"', source("processor/monitor/promql/api.cc"))}
-    named |= set(re.findall(r'"((?:GET|POST|DELETE) /[\w/]+)"', source("processor/monitor/host/alert_api.cc")))
+    named |= set(re.findall(r'"((?:GET|POST|DELETE) /[\w/]+)"', source("processor/monitor/alerting/alert_api.cc")))
     named |= {" ".join(pair) for pair in re.findall(r'"(GET|POST|DELETE)", "(/[\w./-]+)"', routing)}
     assert len(named) > 60, f"only {len(named)} paths were found: has the routing code moved?"
     listed = [general(text) for method, path, _ in operations(API) for text in (path, f"{method} {path}")]

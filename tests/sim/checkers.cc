@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 
 #include "base/wire/record_batch.h"
+#include "broker/context/services.h"
 #include "broker/group/group_coordinator.h"
-#include "broker/services.h"
 #include "broker/share/share_sessions.h"
 #include "broker/txn/txn_coordinator.h"
 

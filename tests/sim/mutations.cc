@@ -1,6 +1,6 @@
 #include "tests/sim/mutations.h"
 
-#include "broker/faults.h"
+#include "broker/context/faults.h"
 #include "log/faults.h"
 #include "processor/faults.h"
 #include "processor/host/faults.h"
@@ -12,7 +12,7 @@ namespace {
 
 constexpr const char* kCompactionTest = "tests/log/upkeep/compactor_test.cc";
 constexpr const char* kCrashTest = "tests/log/log_crash_test.cc";
-constexpr const char* kAlertTest = "tests/processor/monitor/host/alert_host_test.cc";
+constexpr const char* kAlertTest = "tests/processor/monitor/alerting/alert_host_test.cc";
 
 }  // namespace
 

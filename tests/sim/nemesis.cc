@@ -6,7 +6,7 @@
 
 #include "base/util/check.h"
 #include "base/util/diag.h"
-#include "broker/services.h"
+#include "broker/context/services.h"
 #include "log/journal/journal_group.h"
 #include "log/losses.h"
 #include "log/segment/segment_files.h"

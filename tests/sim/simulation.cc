@@ -9,7 +9,7 @@
 #include <fmt/format.h>
 
 #include "base/util/diag.h"
-#include "broker/internal_topics.h"
+#include "broker/context/internal_topics.h"
 #include "tests/sim/checkers.h"
 #include "tests/sim/mutations.h"
 #include "tests/sim/nemesis.h"

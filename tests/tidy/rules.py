@@ -15,7 +15,7 @@ MUTEX_EXCEPTIONS = {
     "base/util/huge_pages.cc": "buffers are released on other threads than the one that allocated them",
     "base/service/subject.cc": "the watchdog reads what each thread works on",
     "broker/auth/node_authority.h": "jobs, queries and the web server ask for decisions on their own threads",
-    "broker/throttles.h": "requests over HTTP draw on the same budgets as those on the event loop",
+    "broker/security/throttles.h": "requests over HTTP draw on the same budgets as those on the event loop",
     "base/auth/scram_client.cc": "the connections of several threads share a salted password",
     "base/auth/token_client.cc": "the connections of several threads share a token",
     "broker/auth/login_checks.h": "the web server asks on its own thread whether a login still holds",

@@ -56,7 +56,7 @@ class TypeScript {
 
   std::map<std::type_index, std::string> names_;
   std::string out_ =
-      "// Generated from base/service/views.h: WEIR_WRITE_DOCS=1 weir_web_tests --gtest_filter='Types.*'\n"
+      "// Generated from base/views/views.h: WEIR_WRITE_DOCS=1 weir_web_tests --gtest_filter='Types.*'\n"
       "/** null: not known, shown as \"–\". */\n"
       "export type Maybe<T> = T | null;\n"
       "/** o in order, v moving, u under-replicated, m fewer in sync than min.insync.replicas, l without leader. */\n"

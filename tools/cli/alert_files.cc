@@ -18,8 +18,8 @@
 #include "base/text/saved_text.h"
 #include "base/text/shell_word.h"
 #include "base/text/url_text.h"
-#include "processor/monitor/host/alert_host.h"
-#include "processor/monitor/host/editable_file.h"
+#include "processor/monitor/alerting/alert_host.h"
+#include "processor/monitor/alerting/editable_file.h"
 #include "tools/cli/next_command.h"
 #include "tools/client/route_call.h"
 

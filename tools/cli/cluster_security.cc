@@ -7,7 +7,7 @@
 
 #include "base/io/backends/make_runtime.h"
 #include "base/text/shell_word.h"
-#include "broker/first_users.h"
+#include "broker/security/first_users.h"
 #include "tools/cli/cluster.h"
 #include "tools/cluster/local_security.h"
 

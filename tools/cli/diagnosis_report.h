@@ -2,7 +2,7 @@
 #include <string>
 #include <vector>
 
-#include "base/service/problems.h"
+#include "base/views/problems.h"
 #include "tools/client/client.h"
 
 namespace weir::cli {

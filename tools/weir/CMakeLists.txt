@@ -1,5 +1,5 @@
 # The composition root: the one target that sees every folder.
-weir_library(weir_main COLD . EXCLUDE main.cc switches_off.cc DEPS weir_local weir_monitor weir_web weir_console weir_io_backends)
+weir_library(weir_main COLD . EXCLUDE main.cc switches_off.cc DEPS weir_cli weir_local weir_monitor weir_web weir_console weir_io_backends)
 # Looks up the commit in every build; a new one recompiles only this source.
 set(commit_source ${CMAKE_CURRENT_BINARY_DIR}/commit.cc)
 add_custom_target(weir_find_commit COMMAND ${CMAKE_COMMAND} -DSOURCE=${CMAKE_SOURCE_DIR} -DOUTPUT=${commit_source} -P ${CMAKE_SOURCE_DIR}/cmake/commit.cmake

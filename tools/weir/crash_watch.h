@@ -3,7 +3,7 @@
 #include <thread>
 
 #include "base/util/types.h"
-#include "broker/services.h"
+#include "broker/context/services.h"
 
 namespace weir::main {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/io/runtime.h"
-#include "broker/loop_pulse.h"
+#include "tools/weir/loop_pulse.h"
 
 namespace weir::main {
 

@@ -7,7 +7,7 @@ extern "C" const std::array<bool, 64> kWeirSwitchesOff{};
   static_assert(sizeof(Type) <= sizeof kWeirSwitchesOff); \
   [[gnu::alias("kWeirSwitchesOff")]] extern Type g_##name;
 
-#include "broker/faults.h"
+#include "broker/context/faults.h"
 #include "log/faults.h"
 #include "processor/faults.h"
 #include "processor/host/faults.h"

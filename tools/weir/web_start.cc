@@ -6,9 +6,9 @@
 #include "base/auth/guessing.h"
 #include "base/util/diag.h"
 #include "broker/auth/node_authority.h"
-#include "broker/authenticator.h"
-#include "broker/listener_security.h"
-#include "broker/login_watch.h"
+#include "broker/security/authenticator.h"
+#include "broker/security/listener_security.h"
+#include "broker/security/login_watch.h"
 #include "web/http/peers.h"
 
 namespace weir::main {

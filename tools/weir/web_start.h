@@ -2,7 +2,7 @@
 #include <functional>
 #include <string>
 
-#include "broker/services.h"
+#include "broker/context/services.h"
 #include "web/http/server.h"
 
 namespace weir::main {

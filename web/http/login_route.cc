@@ -2,9 +2,9 @@
 
 #include <utility>
 
-#include "base/service/sight.h"
 #include "base/text/json_fields.h"
 #include "base/text/json_writer.h"
+#include "base/views/sight.h"
 
 namespace weir::web {
 namespace {

@@ -2,7 +2,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/service/sight.h"
+#include "base/views/sight.h"
 
 namespace weir::web {
 

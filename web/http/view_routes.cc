@@ -4,8 +4,8 @@
 #include <optional>
 #include <utility>
 
-#include "base/service/sight.h"
 #include "base/text/url_text.h"
+#include "base/views/sight.h"
 #include "web/http/seen_metrics.h"
 #include "web/live/views_json.h"
 

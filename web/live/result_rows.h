@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "base/service/sight.h"
 #include "base/text/json_writer.h"
+#include "base/views/sight.h"
 #include "web/live/channel.h"
 #include "web/live/views.h"
 

@@ -4,8 +4,8 @@
 #include <cstdio>
 #include <unordered_map>
 
-#include "base/service/partition_judge.h"
 #include "base/text/json_writer.h"
+#include "base/views/partition_judge.h"
 
 namespace weir::web {
 namespace {

@@ -1,9 +1,9 @@
 #include <bit>
 
+#include "base/text/characters.h"
 #include "base/util/bytes.h"
 #include "processor/expr/collection.h"
 #include "processor/expr/fine_time.h"
-#include "processor/expr/utf8.h"
 #include "processor/formats/avro/avro_format.h"
 
 namespace weir::processor {

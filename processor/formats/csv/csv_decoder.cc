@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
+#include "base/text/characters.h"
 #include "base/text/json_text.h"
 #include "processor/expr/date_time.h"
 #include "processor/expr/text.h"
-#include "processor/expr/utf8.h"
 
 namespace weir::processor {
 

@@ -4,8 +4,8 @@
 #include <unordered_map>
 #include <vector>
 
+#include "base/text/characters.h"
 #include "processor/expr/text.h"
-#include "processor/expr/utf8.h"
 
 namespace weir::processor {
 

@@ -10,8 +10,8 @@
 #include "processor/job/job_worker.h"
 #include "processor/monitor/host/query_threads.h"
 #include "processor/monitor/host/replay.h"
-#include "processor/monitor/host/result_names.h"
 #include "processor/monitor/host/series_rights.h"
+#include "processor/monitor/results/result_names.h"
 
 namespace weir::processor::monitor {
 

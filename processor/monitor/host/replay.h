@@ -8,7 +8,7 @@
 #include "base/service/subject.h"
 #include "processor/monitor/host/kept_series.h"
 #include "processor/monitor/host/record_feed.h"
-#include "processor/monitor/host/result_series.h"
+#include "processor/monitor/results/result_series.h"
 #include "processor/monitor/series/record_reader.h"
 
 namespace weir::processor::monitor {

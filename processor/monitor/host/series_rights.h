@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/service/sight.h"
+#include "base/views/sight.h"
 #include "processor/monitor/series/series.h"
 
 namespace weir::processor::monitor {

@@ -8,9 +8,9 @@
 #include <fmt/format.h>
 #include <protozero/pbf_writer.hpp>
 
+#include "base/text/characters.h"
 #include "base/text/json_writer.h"
 #include "base/wire/compress.h"
-#include "processor/expr/utf8.h"
 #include "processor/monitor/ingest/otlp.h"
 #include "processor/monitor/ingest/remote_write.h"
 

@@ -11,7 +11,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "processor/expr/utf8.h"
+#include "base/text/characters.h"
 #include "processor/monitor/series/labels.h"
 
 namespace weir::processor {

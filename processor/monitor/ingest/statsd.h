@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "processor/aggregates/hyper_log_log.h"
+#include "base/util/hyper_log_log.h"
 #include "processor/monitor/series/metric_record.h"
 
 namespace weir::processor {

@@ -14,12 +14,12 @@
 #include <fmt/format.h>
 
 #include "base/http/http_pool.h"
+#include "base/io/child_process.h"
 #include "base/service/subject.h"
 #include "base/text/printable.h"
 #include "base/util/contain.h"
 #include "base/util/diag.h"
 #include "base/util/types.h"
-#include "processor/functions/child_process.h"
 #include "processor/monitor/notify/chat_text.h"
 #include "processor/monitor/notify/mail_sender.h"
 #include "processor/monitor/notify/record_sender.h"
@@ -53,8 +53,8 @@ Attempt run_command(const std::string& program, const std::string& id, const std
   // The operator chose the program, so it may have as much address space as the node: a JVM reserves gigabytes.
   rlimit own{RLIM_INFINITY, RLIM_INFINITY};
   ::getrlimit(RLIMIT_AS, &own);
-  auto child = processor::ChildProcess::start(
-      {program, id}, {.time = kCommandTimeout, .memory_bytes = static_cast<int64_t>(own.rlim_cur)});
+  auto child = ChildProcess::start({program, id},
+                                   {.time = kCommandTimeout, .memory_bytes = static_cast<int64_t>(own.rlim_cur)});
   if (!child) return {child.error().detail, true};
   const Status ended = (*child)->finish(body, stopped);
   return ended ? Attempt{} : Attempt{"its program " + ended.error().detail, true};

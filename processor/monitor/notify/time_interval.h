@@ -3,7 +3,7 @@
 #include <memory>
 #include <vector>
 
-#include "processor/expr/time_zone.h"
+#include "base/text/time_zone.h"
 #include "processor/monitor/alert/yaml_fields.h"
 
 namespace weir::processor::alert {

@@ -5,8 +5,8 @@
 #include <charconv>
 #include <cmath>
 
+#include "base/text/characters.h"
 #include "base/text/duration.h"
-#include "processor/expr/utf8.h"
 
 namespace weir::processor::promql {
 

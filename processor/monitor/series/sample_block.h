@@ -3,8 +3,8 @@
 #include <cstdint>
 #include <vector>
 
+#include "base/util/codec.h"
 #include "processor/monitor/series/series.h"
-#include "processor/state/codec.h"
 
 namespace weir::processor {
 

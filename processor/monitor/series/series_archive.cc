@@ -10,7 +10,7 @@
 #include <atomic>
 #include <filesystem>
 
-#include "processor/state/codec.h"
+#include "base/util/codec.h"
 
 namespace weir::processor {
 namespace {

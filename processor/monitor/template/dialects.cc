@@ -6,8 +6,8 @@
 
 #include <fmt/format.h>
 
+#include "base/text/characters.h"
 #include "base/text/url_text.h"
-#include "processor/expr/utf8.h"
 #include "processor/monitor/template/functions.h"
 #include "processor/monitor/template/go_text.h"
 #include "processor/monitor/template/go_time.h"

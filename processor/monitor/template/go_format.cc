@@ -10,7 +10,7 @@
 #include <fmt/format.h>
 
 #include "base/text/ascii.h"
-#include "processor/expr/utf8.h"
+#include "base/text/characters.h"
 #include "processor/monitor/template/go_text.h"
 #include "processor/monitor/template/go_time.h"
 

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "processor/expr/utf8.h"
+#include "base/text/characters.h"
 
 namespace weir::processor::tmpl {
 namespace {

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "processor/expr/time_zone.h"
+#include "base/text/time_zone.h"
 
 namespace weir::processor::tmpl {
 namespace {

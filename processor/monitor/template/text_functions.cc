@@ -9,9 +9,9 @@
 #include <fmt/format.h>
 
 #include "base/text/base64.h"
+#include "base/text/characters.h"
 #include "base/text/json_text.h"
 #include "base/text/url_text.h"
-#include "processor/expr/utf8.h"
 #include "processor/monitor/template/functions.h"
 #include "processor/monitor/template/go_format.h"
 #include "processor/monitor/template/go_text.h"

@@ -3,7 +3,7 @@
 #include "base/wire/messages/describe_acls.h"
 #include "base/wire/messages/describe_client_quotas.h"
 #include "base/wire/messages/describe_user_scram_credentials.h"
-#include "broker/first_users.h"
+#include "broker/security/first_users.h"
 #include "replication/controller/security.h"
 #include "tests/broker/node_world.h"
 

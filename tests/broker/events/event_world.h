@@ -7,9 +7,9 @@
 #include <string>
 
 #include "base/util/diag.h"
+#include "broker/context/topic_creator.h"
 #include "broker/events/event_api.h"
 #include "broker/events/event_store.h"
-#include "broker/topic_creator.h"
 #include "tests/sim/sim_cluster.h"
 
 namespace weir::broker {

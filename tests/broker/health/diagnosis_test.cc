@@ -6,8 +6,8 @@
 #include <functional>
 #include <iterator>
 
-#include "base/service/partition_judge.h"
 #include "base/text/json_writer.h"
+#include "base/views/partition_judge.h"
 #include "broker/health/problem_clock.h"
 #include "broker/health/problem_list.h"
 

@@ -7,9 +7,9 @@
 #include <string>
 
 #include "base/util/diag.h"
+#include "broker/context/topic_creator.h"
 #include "broker/status/audit_log.h"
 #include "broker/status/history.h"
-#include "broker/topic_creator.h"
 #include "tests/base/service/any_permission.h"
 #include "tests/sim/sim_cluster.h"
 

@@ -6,7 +6,7 @@
 #include "base/wire/messages/end_txn.h"
 #include "base/wire/messages/init_producer_id.h"
 #include "base/wire/messages/list_transactions.h"
-#include "broker/faults.h"
+#include "broker/context/faults.h"
 #include "tests/broker/node_world.h"
 
 namespace weir::broker {

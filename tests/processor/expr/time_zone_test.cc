@@ -1,4 +1,4 @@
-#include "processor/expr/time_zone.h"
+#include "base/text/time_zone.h"
 
 #include <gtest/gtest.h>
 

@@ -1,8 +1,8 @@
 #pragma once
 #include <string>
 
+#include "base/text/time_zone.h"
 #include "processor/expr/evaluator.h"
-#include "processor/expr/time_zone.h"
 #include "processor/sql/expr_binder.h"
 #include "processor/sql/parser.h"
 

@@ -9,7 +9,7 @@ namespace {
 
 /// A checkpoint that needs these parts.
 std::vector<uint8_t> checkpoint(std::vector<uint64_t> parts, std::string_view rest = "") {
-  processor::StateWriter out;
+  StateWriter out;
   processor::PartList list;
   for (uint64_t id : parts) list.state.push_back({id, 1, {}});
   out.u8(processor::kCheckpointVersion);

@@ -8,7 +8,7 @@
 #include "base/wire/messages/produce.h"
 #include "base/wire/messages/weir_call.h"
 #include "base/wire/record_batch.h"
-#include "processor/monitor/host/alert_host.h"
+#include "processor/monitor/alerting/alert_host.h"
 #include "tests/sim/loop_thread.h"
 
 namespace weir::sim {

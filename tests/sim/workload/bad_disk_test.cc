@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/util/diag.h"
-#include "broker/services.h"
+#include "broker/context/services.h"
 #include "log/batch.h"
 #include "log/segment/segment_files.h"
 #include "tests/sim/mutations.h"

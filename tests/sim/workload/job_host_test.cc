@@ -6,8 +6,8 @@
 #include "base/util/diag.h"
 #include "base/wire/messages/delete_topics.h"
 #include "base/wire/record_batch.h"
+#include "broker/context/topic_creator.h"
 #include "broker/local/partition_client.h"
-#include "broker/topic_creator.h"
 #include "processor/state/checkpoint_parts.h"
 #include "tests/sim/sim_cluster.h"
 

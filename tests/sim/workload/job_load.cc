@@ -29,7 +29,7 @@ constexpr ProducerId kProducerId = 1'000'000'000;  // the cluster hands out ids 
 /// Where a job with one input continues after its checkpoint, by partition (processor/state/format.md); empty if the
 /// checkpoint has parts.
 std::vector<Offset> next_offsets(ConstBytes checkpoint) {
-  processor::StateReader in(checkpoint);
+  StateReader in(checkpoint);
   CHECK(in.u8() == processor::kCheckpointVersion, "a checkpoint of this program");
   processor::PartList parts;
   parts.load(in);
@@ -46,7 +46,7 @@ std::vector<Offset> next_offsets(ConstBytes checkpoint) {
   }
   const std::string_view core = in.string();
   CHECK(in.ok() && in.at_end(), "a whole checkpoint");
-  processor::StateReader state(as_bytes(core));
+  StateReader state(as_bytes(core));
   state.u8(), state.u64(), state.i64(), state.i64();
   CHECK(state.count() == 1, "the job has one input");
   std::vector<Offset> next(state.count(25));

@@ -6,7 +6,7 @@
 #include "base/wire/messages/share_acknowledge.h"
 #include "base/wire/messages/share_fetch.h"
 #include "base/wire/messages/share_group_heartbeat.h"
-#include "broker/services.h"
+#include "broker/context/services.h"
 
 namespace weir::sim {
 namespace {

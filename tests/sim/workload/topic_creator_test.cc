@@ -1,4 +1,4 @@
-#include "broker/topic_creator.h"
+#include "broker/context/topic_creator.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-// An event in Chinese, from its fields. The English sentence comes from the node (base/service/event_text.cc).
+// An event in Chinese, from its fields. The English sentence comes from the node (base/views/event_text.cc).
 import type { EventView } from './types';
 
 const topicsNamed = 3;

@@ -1,4 +1,4 @@
-// Generated from base/service/views.h: WEIR_WRITE_DOCS=1 weir_web_tests --gtest_filter='Types.*'
+// Generated from base/views/views.h: WEIR_WRITE_DOCS=1 weir_web_tests --gtest_filter='Types.*'
 /** null: not known, shown as "–". */
 export type Maybe<T> = T | null;
 /** o in order, v moving, u under-replicated, m fewer in sync than min.insync.replicas, l without leader. */

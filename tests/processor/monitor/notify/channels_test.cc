@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "processor/monitor/host/alert_desk.h"
+#include "processor/monitor/alerting/alert_desk.h"
 
 namespace weir::processor::alert {
 namespace {

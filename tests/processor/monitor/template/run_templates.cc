@@ -11,7 +11,7 @@
 #include "processor/monitor/alert/rule_file.h"
 #include "processor/monitor/alert/templates.h"
 #include "processor/monitor/alert/yaml_fields.h"
-#include "processor/monitor/host/promql_expressions.h"
+#include "processor/monitor/alerting/promql_expressions.h"
 #include "processor/monitor/notify/message_template.h"
 #include "processor/monitor/series/labels.h"
 

@@ -1,0 +1,57 @@
+#include "broker/security/exposure.h"
+
+#include <fmt/format.h>
+
+#include "base/text/ascii.h"
+#include "broker/auth/authorizer.h"
+
+namespace weir::broker {
+namespace {
+
+/// "HOST:PORT", perhaps as a URL.
+bool names_loopback(std::string_view address) {
+  if (const size_t scheme = address.find("://"); scheme != std::string_view::npos) address.remove_prefix(scheme + 3);
+  const auto endpoint = io::Endpoint::parse(address.substr(0, address.find('/')));
+  return endpoint && is_loopback_host(endpoint->host);
+}
+
+}  // namespace
+
+std::optional<service::Finding> find_exposure(const config::BrokerConfig& config, const ListenPlan& plan,
+                                              const std::vector<ListenerSpec>& bound) {
+  const auto needs_certificate = [&](const std::string& listener) {
+    return server_settings(config, plan, listener)["ssl.client.auth"] == "required";
+  };
+  const Result<Authorizer> authorizer = Authorizer::from(config);
+  const bool has_authorizer = authorizer && authorizer->enforces();
+  std::vector<std::string> open;
+  bool undoes_protection = false, some_authenticate = false;
+  for (const ListenerSpec& listener : bound) {
+    const Protocol protocol = plan.protocol_of(listener.name);
+    if (protocol.sasl || (protocol.tls && needs_certificate(listener.name))) {
+      some_authenticate = true;
+    } else if (!is_loopback_host(listener.endpoint.host)) {
+      open.push_back(fmt::format("{}://{}", listener.name, listener.endpoint.to_string()));
+      undoes_protection |= has_authorizer && authorizer->allows_all({});
+    }
+  }
+  const bool http_login = config.weir_http_login == "required" ||
+                          (config.weir_http_login == "auto" && (has_authorizer || plan.authenticates_clients(config)));
+  for (const std::string& address : config.weir_http_listeners) {
+    if (http_login || (ascii_lower(address).starts_with("https://") && needs_certificate(kHttpListener)))
+      some_authenticate = true;
+    else if (!names_loopback(address))
+      open.push_back("HTTP at " + address);
+  }
+  if (const std::string& address = config.weir_statsd_listener; !address.empty() && !names_loopback(address))
+    open.push_back("StatsD at " + address);
+  if (open.empty()) return std::nullopt;
+  return service::Finding{
+      .kind = "listener_open",
+      .subject = std::to_string(config.node_id),
+      .detail = fmt::format("{}", fmt::join(open, ", ")),
+      .severity = some_authenticate || undoes_protection ? service::Severity::warning : service::Severity::info,
+      .count = std::ssize(open)};
+}
+
+}  // namespace weir::broker

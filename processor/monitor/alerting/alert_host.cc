@@ -1,0 +1,296 @@
+#include "processor/monitor/alerting/alert_host.h"
+
+#include <algorithm>
+#include <atomic>
+
+#include "base/metrics/exposition.h"
+#include "base/text/json_writer.h"
+#include "base/text/url_text.h"
+#include "base/util/diag.h"
+#include "processor/monitor/alert/faults.h"
+#include "processor/monitor/alerting/alert_driver.h"
+#include "processor/monitor/alerting/stored_alerts.h"
+#include "processor/monitor/ingest/telemetry.h"
+
+namespace weir::processor::monitor {
+
+using namespace processor::alert;
+
+namespace {
+
+constexpr uint64_t kAlertsShrinkBytes = 32 << 20;
+/// How long a call waits for this node to catch up with the leader.
+constexpr Duration kCatchUpWait = std::chrono::seconds(3);
+constexpr Duration kAlertsPoll = std::chrono::milliseconds(100);
+
+ApiReply ask_again(ErrorCode code, const std::string& why) { return {503, error_json(error_name(code), why)}; }
+
+}  // namespace
+
+AlertHost::AlertHost(service::Node& node, Monitor& monitor, MetricWriter& writer, NotificationSender& sender)
+    : node_(node),
+      monitor_(monitor),
+      writer_(writer),
+      own_writer_(node, monitor.runtime(), kMetricsTopic),
+      sender_(sender),
+      log_(node.state_log(kAlertsTopic, *this, kAlertsShrinkBytes)),
+      partitions_(node.partitions()),
+      mark_timer_([this] {
+        for (const auto& again : std::exchange(mark_again_, {})) again();
+      }),
+      driver_(std::make_shared<AlertDriver>(*this)) {
+  sender_.on_failure([this](const std::string& receiver, const std::string& why, const std::function<void()>& done) {
+    mark({Notifier::disabled_record(receiver, why)}, done);
+  });
+}
+
+AlertHost::~AlertHost() {
+  AlertHost::stop([] {});
+  sender_.on_failure(nullptr);
+  // The driver's timers belong to the monitor thread, and so does what uses the driver there.
+  monitor_.call([this] { std::exchange(driver_, nullptr)->close(); });
+}
+
+void AlertHost::set_external_url(std::string url) {
+  run([url = std::move(url)](AlertDriver& d) { d.set_external_url(url); });
+}
+
+void AlertHost::set_defaults(RuleDefaults defaults) {
+  run([defaults = std::move(defaults)](AlertDriver& d) { d.set_defaults(defaults); });
+}
+
+void AlertHost::start() {
+  started_ = true;
+  log_->start();
+}
+
+void AlertHost::stop(std::function<void()> done) {
+  if (std::exchange(*alive_, false)) {
+    log_->stop();
+    partitions_->close();
+    own_writer_.stop();
+    node_.runtime.disarm(calls_timer_);
+    node_.runtime.disarm(mark_timer_);
+    calls_.clear();
+    run([](AlertDriver& d) { d.reset(); });
+  }
+  done();
+}
+
+void AlertHost::add_routes(service::RouteTable& routes) {
+  const auto handle = [this](service::Request r, service::Respond respond) {
+    call({std::move(r.method), path_decode(r.path), query_value(r.query, "file"), std::move(r.body), r.query,
+          std::move(r.rights)},
+         [respond = std::move(respond)](ApiReply reply) {
+           respond({reply.status, std::move(reply.json)});
+         });
+  };
+  // Rules or receivers: require_permission() decides.
+  constexpr service::Resource kEither{auth::ResourceType::cluster, service::Resource::Named::each, auth::kRules};
+  for (const char* path : {"/v1/alerts/*", "/api/v1/rules", "/api/v1/alerts", "/api/v2/*"}) {
+    routes.add({.method = "GET",
+                .path = path,
+                .permission = service::reads(auth::Operation::describe, kEither, auth::Quota::time),
+                .handle = handle,
+                .for_commands = true});
+    if (!std::string_view(path).ends_with('*')) continue;
+    for (const char* method : {"POST", "DELETE"})
+      routes.add({method,
+                  path,
+                  service::writes(auth::Operation::alter, kEither, auth::Quota::time),
+                  handle,
+                  {"application/json", "application/yaml"},
+                  false,
+                  true});
+  }
+}
+
+void AlertHost::add_metrics(metrics::Exposition& out) {
+  using metrics::Metric;
+  if (!figures_.evaluates) return;
+  out.add(Metric::alerts, figures_.pending, {"pending"});
+  out.add(Metric::alerts, figures_.firing, {"firing"});
+  out.add(Metric::broken_rules, figures_.broken_rules);
+  for (const auto& [receiver, count] : figures_.notifications) {
+    out.add(Metric::notifications, count.delivered, {receiver, "delivered"});
+    out.add(Metric::notifications, count.failed, {receiver, "failed"});
+  }
+}
+
+void AlertHost::add_findings(service::Findings& out) {
+  if (!findings_) return;
+  out.evaluates_rules = true;
+  out.found.insert(out.found.end(), findings_->begin(), findings_->end());
+}
+
+void AlertHost::run(std::function<void(AlertDriver&)> task) {
+  monitor_.runtime().post([weak = std::weak_ptr(driver_), task = std::move(task)] {
+    if (const auto driver = weak.lock()) task(*driver);
+  });
+}
+
+// Following the log.
+
+void AlertHost::on_reset() {
+  term_ = 0;
+  elected_ = false;
+  figures_ = {};
+  findings_.reset();
+  current_.clear();
+  sender_.withdraw_all();
+  run([](AlertDriver& d) { d.reset(); });
+}
+
+void AlertHost::on_elected() {
+  on_reset();
+  elected_ = true;
+}
+
+void AlertHost::on_lead() {
+  term_ = ++terms_;
+  monitor_.start();  // nodes without a dashboard have no series until now
+  run([term = term_, level = node_.weir_version()](AlertDriver& d) {
+    d.set_level(level);
+    d.lead(term);
+  });
+  admit_calls();
+}
+
+Status AlertHost::replay(const wire::RecordView& record, bool) {
+  const std::string_view key = as_string(*record.key);
+  if (term_ != 0 && record.header_count == 0 && !key.starts_with(kRequestKind) && !key.starts_with(kRefusedKind) &&
+      !is_mark(key))
+    return Error(ErrorCode::invalid_record, "alerts", "only the leader writes such records; use `weir alert` instead");
+  const AlertRecord& r = replayed_.emplace_back(alert_record_of(record));
+  r.value ? (void)(current_[r.key] = r) : (void)current_.erase(r.key);
+  return {};
+}
+
+void AlertHost::on_replayed() {
+  replayed_most_ = std::max(replayed_most_, log_->replayed_offset());
+  run([records = std::exchange(replayed_, {}), level = node_.weir_version()](AlertDriver& d) mutable {
+    d.set_level(level);
+    d.take(std::move(records));
+  });
+  admit_calls();
+}
+
+// Writing.
+
+void AlertHost::write(std::vector<service::StateRecord> records, service::StateLog::Done done) {
+  for (service::StateRecord& record : records) record.headers.emplace_back("leader", std::to_string(node_.node_id()));
+  log_->write(records, std::move(done));
+}
+
+void AlertHost::commit(uint64_t term, Notifier::Decision decision) {
+  if (term != term_) return;
+  if (alert_faults().notified_before_record) send(term, std::exchange(decision.notifications, {}));
+  std::vector<service::StateRecord> records;
+  std::ranges::transform(decision.records, std::back_inserter(records),
+                         [level = node_.weir_version()](const AlertRecord& r) { return state_record(r, level); });
+  write(std::move(records),
+        [this, alive = alive_, term, all = std::move(decision.notifications)](Status written) mutable {
+          if (!*alive || term != term_) return;
+          if (written) return send(term, std::move(all));
+          if (written.code() != ErrorCode::not_leader_or_follower)
+            WEIR_WARN("alerts: {} cannot be written, so nothing is sent: {}", kAlertsTopic, written.error().message());
+          log_->start_over();
+        });
+}
+
+/// Why the owner of the configuration may not send it; empty if nothing stands in the way.
+std::string AlertHost::obstacle_to(const Notification& n) const {
+  if (!n.owner) return {};
+  service::Access access = access_of(n.settings);
+  access.uses.insert(auth::kReceivers);
+  const std::string right = access.lacking(service::rights_of(node_, n.owner), &node_);
+  if (right.empty() && !n.alerts.empty()) return {};
+  return fmt::format("{}, who has applied the configuration, {}", n.owner->who.principal,
+                     right.empty() ? "may not see these alerts" : "lacks " + right);
+}
+
+void AlertHost::send(uint64_t term, std::vector<Notification> notifications) {
+  for (Notification& n : notifications) {
+    std::string receiver = n.receiver;
+    if (std::string obstacle = obstacle_to(n); !obstacle.empty()) {
+      run([term, receiver, outcome = Outcome{n.channel, n.id, std::move(obstacle)}](AlertDriver& d) {
+        d.finished(term, receiver, outcome);
+      });
+      continue;
+    }
+    sender_.send(std::move(n), [weak = std::weak_ptr(driver_), &runtime = monitor_.runtime(), term,
+                                receiver = std::move(receiver)](Outcome outcome) {
+      runtime.post([weak, term, receiver, outcome = std::move(outcome)] {
+        if (const auto driver = weak.lock()) driver->finished(term, receiver, outcome);
+      });
+    });
+  }
+}
+
+void AlertHost::mark(Records records, const std::function<void()>& done) {
+  if (records.empty() || !*alive_) return done();
+  const service::StateRecord first = state_record(records.front(), node_.weir_version());
+  log_->request(first, [this, alive = alive_, records = std::move(records), done](const Status& written) {
+    if (!*alive) return done();
+    if (written) return mark({records.begin() + 1, records.end()}, done);
+    mark_again_.emplace_back([this, records, done] { mark(records, done); });
+    node_.runtime.arm_in(mark_timer_, kAlertsPoll);
+  });
+}
+
+void AlertHost::write_state(std::function<void(Status)> done) {
+  std::vector<service::StateRecord> all;
+  all.reserve(current_.size());
+  const WeirVersion level = node_.weir_version();
+  for (const auto& [key, record] : current_) all.push_back(state_record(record, level));
+  write(std::move(all), std::move(done));
+}
+
+// Calls of the API.
+
+void AlertHost::call(ApiCall call, std::function<void(ApiReply)> done) {
+  if (const Status allowed = require_permission(call); !allowed) return done(refusal(allowed.error()));
+  auto once = [called = std::make_shared<std::atomic_flag>(), done = std::move(done)](ApiReply reply) {
+    if (!called->test_and_set()) done(std::move(reply));
+  };
+  node_.runtime.post([this, alive = alive_, waiting = std::make_shared<Call>(Call{std::move(call), std::move(once)})] {
+    if (!*alive) return waiting->done(ask_again(ErrorCode::broker_not_available, "this node is stopping; ask another"));
+    waiting->until = node_.runtime.now() + kCatchUpWait;
+    calls_.push_back(waiting);
+    admit_calls();
+  });
+}
+
+void AlertHost::admit_calls() {
+  for (const std::shared_ptr<Call>& c : std::exchange(calls_, {})) {
+    const bool follows = started_ && !elected_;
+    const bool current = term_ != 0 || (follows && (!node_.topic(kAlertsTopic) ||
+                                                    (c->needs && log_->replayed_offset() >= *c->needs)));
+    const bool late = node_.runtime.now() >= c->until;
+    // Without a leader, what this node knows is better than nothing, but not a part of it that may lack the rules.
+    const bool whole = !current_.empty() && log_->replayed_offset() >= replayed_most_;
+    if (current || (late && follows && !c->needs && whole)) {
+      c->call.level = node_.weir_version();
+      run([c](AlertDriver& d) { d.call(c->call, c->done); });
+    } else if (late) {
+      c->done(ask_again(ErrorCode::coordinator_load_in_progress,
+                        fmt::format("this node has not read the topic {} yet; try again in a moment", kAlertsTopic)));
+    } else {
+      calls_.push_back(c);
+      if (follows && !c->needs && !c->asking) ask_leader(c);
+    }
+  }
+  if (!calls_.empty() && !calls_timer_.armed()) node_.runtime.arm_in(calls_timer_, kAlertsPoll);
+}
+
+void AlertHost::ask_leader(const std::shared_ptr<Call>& call) {
+  call->asking = true;
+  partitions_->bounds({kAlertsTopic, 0}, -1, [this, call](const Result<service::Bounds>& bounds) {
+    call->asking = false;
+    if (!bounds) return;
+    call->needs = bounds->high_watermark;
+    node_.runtime.arm_in(calls_timer_, Duration(0));
+  });
+}
+
+}  // namespace weir::processor::monitor

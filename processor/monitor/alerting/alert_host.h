@@ -1,0 +1,102 @@
+#pragma once
+#include <functional>
+#include <list>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/service/service.h"
+#include "base/util/own_topics.h"
+#include "processor/monitor/alerting/alert_api.h"
+#include "processor/monitor/alerting/alert_figures.h"
+#include "processor/monitor/host/monitor.h"
+#include "processor/monitor/ingest/metric_writer.h"
+#include "processor/monitor/notify/notification_sender.h"
+
+namespace weir::processor::monitor {
+
+using weir::kAlertsTopic;
+
+class AlertDriver;
+
+/// The alerts of the cluster. Each node follows `__weir_alerts` and can show them; the one that leads the topic
+/// evaluates the rules, decides who is notified, and sends. This is the part on the event loop: it reads and writes
+/// the topic. AlertDriver decides on the monitor thread, where the series are.
+class AlertHost final : public service::Service, private service::StateLog::Follower {
+ public:
+  /// `writer` gets the series of recording rules.
+  AlertHost(service::Node& node, Monitor& monitor, MetricWriter& writer, NotificationSender& sender);
+  /// On the event loop, or after it has stopped.
+  ~AlertHost() override;
+
+  /// What templates get as `$externalURL`. Before start().
+  void set_external_url(std::string url);
+  void set_defaults(processor::alert::RuleDefaults defaults);
+  void add_routes(service::RouteTable& routes) override;
+  void start() override;
+  void stop(std::function<void()> done) override;
+  void add_metrics(metrics::Exposition& out) override;
+  void add_findings(service::Findings& out) override;
+
+  /// Handles a request of the API. From any thread; `done` is called on any. It sees every change that was carried out
+  /// before, if the leader can be reached. Changes are answered when they are carried out.
+  void call(processor::alert::ApiCall call, std::function<void(processor::alert::ApiReply)> done);
+
+ private:
+  friend class AlertDriver;
+  using Records = std::vector<processor::alert::AlertRecord>;
+  /// Waits until this node has replayed what the leader had committed when it arrived.
+  struct Call {
+    processor::alert::ApiCall call;
+    std::function<void(processor::alert::ApiReply)> done;
+    MonoTime until{};
+    std::optional<Offset> needs{};  // none: the leader has not told yet
+    bool asking = false;
+  };
+
+  void on_reset() override;
+  Status replay(const wire::RecordView& record, bool again) override;
+  void on_replayed() override;
+  void on_elected() override;
+  void on_lead() override;
+  void on_resigned() override { log_->start_over(); }  // it may have decided what was never committed
+  void write_state(std::function<void(Status)> done) override;
+
+  /// Gives the records a header, by which the leader tells its own from those of clients.
+  void write(std::vector<service::StateRecord> records, service::StateLog::Done done);
+  /// Writes the records of the deciding node, and sends the notifications when they are committed. If writing fails,
+  /// it starts over.
+  void commit(uint64_t term, processor::alert::Notifier::Decision decision);
+  void send(uint64_t term, std::vector<processor::alert::Notification> notifications);
+  std::string obstacle_to(const processor::alert::Notification& notification) const;
+  /// Writes the records in order, from any node and without the monitor thread. Tries until it succeeds.
+  void mark(Records records, const std::function<void()>& done);
+  /// Runs `task` on the monitor thread.
+  void run(std::function<void(AlertDriver&)> task);
+  void admit_calls();
+  void ask_leader(const std::shared_ptr<Call>& call);
+
+  service::Node& node_;
+  Monitor& monitor_;
+  MetricWriter& writer_;
+  MetricWriter own_writer_;  // for ALERTS
+  NotificationSender& sender_;
+  const std::unique_ptr<service::StateLog> log_;
+  const std::unique_ptr<service::Partitions> partitions_;
+  Records replayed_;                                   // that the driver has not had yet
+  std::map<std::string, alert::AlertRecord> current_;  // the newest record of each key
+  uint64_t term_ = 0, terms_ = 0;  // the number of the present one, 0 if this node does not lead; how many there were
+  bool started_ = false, elected_ = false;
+  std::list<std::shared_ptr<Call>> calls_;
+  io::Timer calls_timer_{[this] { admit_calls(); }};
+  std::vector<std::function<void()>> mark_again_;
+  io::Timer mark_timer_;
+  AlertFigures figures_;
+  std::optional<std::vector<service::Finding>> findings_;  // only while it leads
+  Offset replayed_most_ = 0;                               // also before it started over
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  std::shared_ptr<AlertDriver> driver_;  // belongs to the monitor thread
+};
+
+}  // namespace weir::processor::monitor

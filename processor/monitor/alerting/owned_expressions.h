@@ -1,0 +1,39 @@
+#pragma once
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "processor/monitor/alerting/promql_expressions.h"
+#include "processor/monitor/host/monitor.h"
+#include "processor/monitor/series/series_reader.h"
+
+namespace weir::processor::monitor {
+
+/// Evaluates the rules of one turn, each on the series that its owner may see. Lives on the monitor thread.
+class OwnedExpressions final : public alert::Expressions {
+ public:
+  /// All arguments must outlive this. `promql` reads through it from now on.
+  OwnedExpressions(const service::Node& node, const Monitor& monitor, PromqlExpressions& promql,
+                   const SeriesStore& store, const alert::RecordedSeries& recorded, const std::string& recorded_topic);
+
+  Result<std::vector<Series>> evaluate(const std::string& expr, Range range) override {
+    return promql_.evaluate(expr, range);
+  }
+  void limit_time(int64_t ms) override { promql_.limit_time(ms); }
+  Status act_for(const std::optional<auth::Identity>& owner, const std::string& known, bool records) override;
+  std::string sources() const override;
+
+ private:
+  SeriesFilter stored_filter();
+
+  const service::Node& node_;
+  const Monitor& monitor_;
+  PromqlExpressions& promql_;
+  const std::string& recorded_topic_;
+  std::shared_ptr<SeriesRights> rights_;  // null without an authorizer
+  std::string known_;
+  const SeriesReader stored_;
+  const alert::RecordedSeries::Over all_;
+};
+
+}  // namespace weir::processor::monitor

@@ -1,0 +1,44 @@
+#include "processor/monitor/results/result_search.h"
+
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include "tests/processor/job/searched_log.h"
+
+namespace weir::processor::monitor {
+namespace {
+
+std::string result_row(const std::string& room, int second, const std::string& temp) {
+  return fmt::format(R"({{"e":"1970-01-01 00:00:{:02}","room":"{}","temp":{}}})", second, room, temp);
+}
+
+ResultSearch room_search(WallMillis from_ms, WallMillis to_ms, int64_t step_ms) {
+  const host::OutputColumns columns{"", "e", 1000, true, {"room"}, {"temp"}};
+  return {{"job", "rooms", "rooms", columns}, from_ms, to_ms, step_ms};
+}
+
+TEST(ResultSearch, WindowsOfAStepBecomeOneRowAndARepeatedOneReplacesTheFirst) {
+  ResultSearch search = room_search(1000, 5000, 2000);
+  const std::vector<std::string> rows = {result_row("a", 1, "99"), result_row("a", 2, "10"),   result_row("a", 3, "1"),
+                                         result_row("a", 3, "30"), result_row("a", 4, "null"), "no JSON",
+                                         result_row("a", 6, "99")};
+  EXPECT_EQ(search_log(search, {rows}),
+            R"({"topic":"rooms","keys":["room"],"metrics":["temp"],"rows":[)"
+            R"({"key":["a"],"start_ms":2000,"end_ms":3000,"windows":2,"mean":[20],"max":[30]},)"
+            R"({"key":["a"],"start_ms":3000,"end_ms":4000,"windows":1,"mean":[null],"max":[null]}],"caveats":[]})");
+}
+
+TEST(ResultSearch, SaysWhatIsMissing) {
+  ResultSearch deleted = room_search(1000, 5000, 1000), kept = room_search(2000, 5000, 1000);
+  EXPECT_TRUE(search_log(deleted, {{result_row("a", 2, "1")}}, 7).ends_with(R"("caveats":["deleted"]})"));
+  EXPECT_TRUE(search_log(kept, {{result_row("a", 2, "1")}}, 7).ends_with(R"("caveats":[]})"));
+
+  ResultSearch crowded = room_search(0, ResultSearch::kStepsMax, 1);
+  std::vector<std::string> rows;
+  rows.reserve(26);
+  for (int room = 0; room < 26; ++room) rows.push_back(result_row(std::to_string(room), 1, "1"));
+  EXPECT_TRUE(search_log(crowded, {rows}).ends_with(R"("caveats":["keys"]})"));
+}
+
+}  // namespace
+}  // namespace weir::processor::monitor
