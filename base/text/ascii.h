@@ -6,6 +6,12 @@
 
 namespace weir {
 
+inline bool is_digit(char c) { return c >= '0' && c <= '9'; }
+/// The value of a hexadecimal digit, or -1.
+inline int hex_digit(char c) {
+  return is_digit(c) ? c - '0' : (c | 32) >= 'a' && (c | 32) <= 'f' ? (c | 32) - 'a' + 10 : -1;
+}
+
 /// These two change only the letters of ASCII.
 inline std::string ascii_lower(std::string_view text) {
   std::string out(text);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/text/ascii.h"
 #include "base/text/time_zone.h"
 #include "processor/expr/calendar.h"
 
@@ -32,8 +33,6 @@ void append_offset(std::string& out, int64_t offset_ms, size_t width) {
   if (width == 3) out += ':';
   append_number(out, minutes % 60, 2);
 }
-
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
 /// Takes a name or its first three letters, whatever its case; -1 if none is there.
 template <size_t kCount>

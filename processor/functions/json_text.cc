@@ -6,6 +6,7 @@
 #include <map>
 #include <utility>
 
+#include "base/text/ascii.h"
 #include "base/text/characters.h"
 #include "base/util/long_step.h"
 #include "processor/expr/text.h"
@@ -20,8 +21,6 @@ using Text = std::string_view;
 constexpr int kDepthMax = 1000;  // as Jackson
 
 bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; }
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
-int hex_digit(char c) { return is_digit(c) ? c - '0' : (c | 32) >= 'a' && (c | 32) <= 'f' ? (c | 32) - 'a' + 10 : -1; }
 
 /// Walks over a text and checks it.
 class Scanner {

@@ -2,17 +2,11 @@
 
 #include <fmt/format.h>
 
+#include "base/text/ascii.h"
 #include "base/text/printable.h"
 
 namespace weir::cli {
 namespace {
-
-int hex_digit(char c) {
-  return c >= '0' && c <= '9'   ? c - '0'
-         : c >= 'a' && c <= 'f' ? c - 'a' + 10
-         : c >= 'A' && c <= 'F' ? c - 'A' + 10
-                                : -1;
-}
 
 Error bad(std::string why) { return Error(ErrorCode::invalid_argument, "cli", std::move(why)); }
 

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/text/ascii.h"
 #include "processor/expr/text.h"
 #include "processor/formats/json/json_reader.h"
 #include "processor/formats/json/json_scan.h"
@@ -22,7 +23,6 @@ static_assert(kPadding >= 2 * kReadAhead);
 /// Unread values nested deeper than this are checked by JsonReader.
 constexpr int kDepthMax = 64;
 
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
 bool is_word(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || is_digit(c); }
 
 struct Object;
