@@ -44,7 +44,9 @@ bool error_is_retriable(ErrorCode code) {
   return false;
 }
 
-Error::Error(ErrorCode c, const char* w, std::string d) : code(c), where(w), detail(std::move(d)) {}
+Error::Error(ErrorCode c, const char* w, std::string d, Form f) : code(c), form(f), where(w), detail(std::move(d)) {}
+Error Error::reason(ErrorCode c, const char* w, std::string d) { return {c, w, std::move(d), Form::reason}; }
+Error Error::complete(ErrorCode c, const char* w, std::string d) { return {c, w, std::move(d), Form::complete}; }
 Error::Error(const Error&) = default;
 Error::Error(Error&&) noexcept = default;
 Error& Error::operator=(const Error&) = default;
