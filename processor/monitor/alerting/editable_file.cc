@@ -7,8 +7,8 @@
 
 #include <fmt/format.h>
 
+#include "base/http/url_passwords.h"
 #include "processor/monitor/alert/alert_labels.h"
-#include "processor/sql/passwords.h"
 
 namespace weir::processor::alert {
 namespace {
