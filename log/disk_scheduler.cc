@@ -25,11 +25,10 @@ void DiskScheduler::ask(Kind kind, uint64_t bytes, std::function<void(Turn)> go)
 
 void DiskScheduler::grant_soon() {
   if (std::exchange(grant_planned_, true)) return;
-  runtime_.defer([alive = alive_] {
-    if (!*alive) return;
-    (*alive)->grant_planned_ = false;
-    (*alive)->grant();
-  });
+  runtime_.defer(lifetime_.guard([this] {
+    grant_planned_ = false;
+    grant();
+  }));
 }
 
 /// Beside write-through, which fills the disk's queue anyway, holding back would only starve the checkpoints.

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "base/io/runtime.h"
+#include "base/util/lifetime.h"
 
 namespace weir::log {
 
@@ -33,7 +34,7 @@ class DiskScheduler {
 
   /// While `hurried` returns true, background work is not held back, because clients would soon wait for it.
   DiskScheduler(io::Runtime& runtime, std::function<bool()> hurried);
-  ~DiskScheduler() { *alive_ = nullptr; }
+  ~DiskScheduler() { lifetime_.end(); }
 
   /// Calls `go` when it is the caller's turn, never from inside this call. Each kind is served in order.
   void ask(Kind kind, uint64_t bytes, std::function<void(Turn)> go);
@@ -70,7 +71,7 @@ class DiskScheduler {
   io::Runtime& runtime_;
   std::function<bool()> hurried_;
   io::Timer pause_;
-  std::shared_ptr<DiskScheduler*> alive_ = std::make_shared<DiskScheduler*>(this);
+  Lifetime lifetime_;
   Foreground through_{kThroughBytesMax}, reads_{kReadBytesMax};
   std::deque<Request> waiting_;
   std::map<uint64_t, MonoTime> through_began_;  // of the steps in flight, by number
@@ -87,13 +88,14 @@ class DiskScheduler {
 class DiskScheduler::Step {
  public:
   Step(DiskScheduler& scheduler, Kind kind, uint64_t bytes)
-      : scheduler_(scheduler.alive_),
+      : scheduler_(scheduler),
+        scheduler_exists_(scheduler.lifetime_.watch()),
         kind_(kind),
         bytes_(bytes),
         number_(++scheduler.steps_),
         began_(scheduler.runtime_.now()) {}
   ~Step() {
-    if (*scheduler_) (*scheduler_)->ended(*this);
+    if (scheduler_exists_) scheduler_.ended(*this);
   }
   Step(const Step&) = delete;
   Step& operator=(const Step&) = delete;
@@ -101,7 +103,8 @@ class DiskScheduler::Step {
 
  private:
   friend class DiskScheduler;
-  std::shared_ptr<DiskScheduler*> scheduler_;
+  DiskScheduler& scheduler_;
+  Lifetime::Watch scheduler_exists_;
   Kind kind_;
   uint64_t bytes_, number_;
   MonoTime began_;

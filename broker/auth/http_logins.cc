@@ -51,19 +51,18 @@ void HttpLogins::try_token(const std::string& token, const std::string& host, si
 }
 
 void HttpLogins::on_loop(std::string host, Done done, std::function<void(const LoginChecks::Done&)> check) {
-  if (++*waiting_ > kWaitingMax) {
-    --*waiting_;
+  if (++waiting_ > kWaitingMax) {
+    --waiting_;
     return done(Error(ErrorCode::limit_reached, "login", "too many logins are waiting to be checked"));
   }
-  runtime_.post([this, alive = std::weak_ptr(waiting_), host = std::move(host), done = std::move(done),
-                 check = std::move(check)] {
-    if (!alive.expired()) check([this, host, done](const LoginVerdict& verdict) { finish(verdict, host, done); });
-  });
+  runtime_.post(lifetime_.guard([this, host = std::move(host), done = std::move(done), check = std::move(check)] {
+    check([this, host, done](const LoginVerdict& verdict) { finish(verdict, host, done); });
+  }));
 }
 
 void HttpLogins::finish(const LoginVerdict& verdict, const std::string& host, const Done& done) {
   const auth::Identity who{verdict.user.empty() ? auth::kAnonymous : "User:" + verdict.user, host};
-  --*waiting_;
+  --waiting_;
   if (verdict.code == ErrorCode::none) {
     const auth::Login login{who, verdict.expires_ms, verdict.stored ? digest_of(verdict.user) : base64_of(lasting_)};
     return verdict.wait == Duration{0} ? done(login) : delay_(verdict.wait, [done, login] { done(login); });

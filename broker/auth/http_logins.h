@@ -1,10 +1,10 @@
 #pragma once
 #include <atomic>
 #include <functional>
-#include <memory>
 #include <vector>
 
 #include "base/auth/logins.h"
+#include "base/util/lifetime.h"
 #include "broker/auth/login_checks.h"
 
 namespace weir::broker {
@@ -45,7 +45,8 @@ class HttpLogins final : public auth::Logins {
   std::vector<const Realm*> password_realms_, token_realms_;
   /// Stands for a credential that cannot change while the process runs.
   const std::string lasting_ = auth::secret_bytes(16);
-  const std::shared_ptr<std::atomic<size_t>> waiting_ = std::make_shared<std::atomic<size_t>>(0);
+  std::atomic<size_t> waiting_ = 0;
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::broker

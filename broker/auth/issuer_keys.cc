@@ -70,9 +70,9 @@ void IssuerKeys::reload(std::function<void(Status)> done) {
 
 void IssuerKeys::fetch() {
   if (std::exchange(fetching_, true)) return;
-  const auto deliver = [&runtime = runtime_, self = std::weak_ptr(self_)](const Result<KeySet>& keys) {
-    runtime.post([self, keys] {
-      if (const auto owner = self.lock()) (*owner)->fetched(keys);
+  const auto deliver = [this, &runtime = runtime_, alive = lifetime_.watch()](const Result<KeySet>& keys) {
+    runtime.post([this, alive, keys] {
+      if (alive) fetched(keys);
     });
   };
   if (const auto path = auth::path_of_file_url(location_.url)) {

@@ -5,6 +5,7 @@
 
 #include "base/http/http_pool.h"
 #include "base/io/background_work.h"
+#include "base/util/lifetime.h"
 #include "broker/auth/sasl_settings.h"
 
 namespace weir::broker {
@@ -44,7 +45,7 @@ class IssuerKeys {
   Status last_fetch_;
   MonoTime paid_until_;  // each fetch for an unknown key adds a pause to it
   io::Timer timer_{[this] { fetch(); }};
-  const std::shared_ptr<IssuerKeys*> self_ = std::make_shared<IssuerKeys*>(this);  // for results from other threads
+  Lifetime lifetime_;
   io::BackgroundWork files_;
   HttpPool http_;
 };

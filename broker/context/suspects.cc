@@ -9,12 +9,8 @@ constexpr Duration kProbeTimeout{200'000'000};
 
 Suspects::Suspects(io::Runtime& runtime, replication::Transport& peers)
     : runtime_(runtime), peers_(peers), timer_([this] { look(); }) {
-  peers_.on_disconnect([this, alive = alive_](BrokerId node) {
-    if (*alive) on_disconnect(node);
-  });
+  peers_.on_disconnect(lifetime_.guard([this](BrokerId node) { on_disconnect(node); }));
 }
-
-Suspects::~Suspects() { *alive_ = false; }
 
 void Suspects::when_clear(Duration delay, std::function<void()> done) {
   if (delay > Duration{0}) {
@@ -37,9 +33,9 @@ void Suspects::on_disconnect(BrokerId node) {
   if (!timer_.armed()) runtime_.arm_in(timer_, kHoldMax);
   // If the node accepts connections, its metadata is not about to change: the connection broke for another reason, or
   // the node is already back.
-  peers_.probe(node, kProbeTimeout, [this, alive = alive_, node](bool reachable) {
-    if (*alive && reachable) clear(node);
-  });
+  peers_.probe(node, kProbeTimeout, lifetime_.guard([this, node](bool reachable) {
+    if (reachable) clear(node);
+  }));
 }
 
 void Suspects::on_image(const replication::ImagePtr& image) {

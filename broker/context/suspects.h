@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "base/io/runtime.h"
+#include "base/util/lifetime.h"
 #include "replication/metadata/image.h"
 #include "replication/transport.h"
 
@@ -16,7 +17,6 @@ namespace weir::broker {
 class Suspects {
  public:
   Suspects(io::Runtime& runtime, replication::Transport& peers);
-  ~Suspects();
 
   /// Calls `done` once, after `delay` and as soon as no node is suspected. A suspicion lasts at most kHoldMax.
   void when_clear(Duration delay, std::function<void()> done);
@@ -46,7 +46,7 @@ class Suspects {
   std::list<std::function<void()>> waiting_;
   std::list<Delayed> delayed_;
   io::Timer timer_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::broker

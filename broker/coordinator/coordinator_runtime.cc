@@ -63,6 +63,7 @@ void CoordinatorRuntime::start() {
 
 void CoordinatorRuntime::unload() {
   phase_ = Phase::unloaded;
+  lifetime_.end();
   std::exchange(partition_, nullptr)->unwatch(*this);
   decider_.fail(ErrorCode::not_coordinator);
   for (const Done& done : std::exchange(to_confirm_, {})) done(ErrorCode::not_coordinator);

@@ -3,6 +3,7 @@
 #include <functional>
 #include <memory>
 
+#include "base/util/lifetime.h"
 #include "broker/context/services.h"
 #include "broker/coordinator/coordinator_record.h"
 #include "replication/decider/decider_runtime.h"
@@ -78,13 +79,13 @@ class CoordinatorRuntime : public std::enable_shared_from_this<CoordinatorRuntim
   virtual void on_timer() {}
   virtual void on_unloaded() {}
 
-  /// Wraps a callback so that it does nothing once the partition is unloaded.
+  /// Wraps a callback so that it does nothing once the partition is unloaded. It keeps this object during the call,
+  /// which may end the leadership.
   template <class F>
   auto guard(F f) {
-    return [weak = weak_from_this(), f = std::move(f)](auto&&... args) mutable {
-      const auto self = weak.lock();
-      if (self && self->phase_ != Phase::unloaded) f(std::forward<decltype(args)>(args)...);
-    };
+    return lifetime_.guard([this, f = std::move(f)](auto&&... args) mutable {
+      if (const auto self = weak_from_this().lock()) f(std::forward<decltype(args)>(args)...);
+    });
   }
 
  private:
@@ -102,6 +103,7 @@ class CoordinatorRuntime : public std::enable_shared_from_this<CoordinatorRuntim
   Offset next_offset_ = 0, load_end_;
   bool load_failed_ = false;  // logged already
   std::vector<Done> to_confirm_;
+  Lifetime lifetime_;  // ends at unload()
 };
 
 }  // namespace weir::broker

@@ -239,16 +239,16 @@ class EventStore::Part final : public CoordinatorRuntime {
 EventStore::EventStore(broker::Services& node, EventStoreOptions options)
     : node_(node), options_(options), seed_(node.runtime.random().next()) {
   node_.events = this;
-  node_.replicas.on_leadership([this, serving = std::weak_ptr(serving_)](replication::Partition& partition, bool) {
-    if (!serving.expired()) close(partition.tp(), Error(ErrorCode::not_leader_or_follower));
-  });
+  node_.replicas.on_leadership(lifetime_.guard([this](replication::Partition& partition, bool) {
+    close(partition.tp(), Error(ErrorCode::not_leader_or_follower));
+  }));
 }
 EventStore::~EventStore() {
   EventStore::stop([] {});
 }
 
 void EventStore::stop(std::function<void()> done) {
-  serving_ = nullptr;
+  lifetime_.end();
   node_.events = nullptr;
   for (auto& [tp, part] : std::exchange(parts_, {})) part->close(Error(ErrorCode::broker_not_available));
   done();
@@ -259,7 +259,7 @@ void EventStore::close(const TopicPartition& tp, const Error& why) {
 }
 
 void EventStore::handle(wire::WeirEventsRequest request, Reply reply) {
-  if (!serving_) return reply(failure(Error(ErrorCode::broker_not_available)));
+  if (lifetime_.ended()) return reply(failure(Error(ErrorCode::broker_not_available)));
   if (options_.safe_mode) {
     return reply(failure({ErrorCode::broker_not_available, "events",
                           fmt::format("node {}, which leads the partition, is in safe mode", node_.node_id())}));

@@ -4,6 +4,7 @@
 
 #include "base/service/service.h"
 #include "base/service/subject.h"
+#include "base/util/lifetime.h"
 #include "base/util/topic_partition.h"
 #include "broker/context/event_service.h"
 #include "broker/context/services.h"
@@ -47,7 +48,7 @@ class EventStore final : public EventService, public service::Service {
   std::map<TopicPartition, std::shared_ptr<Part>> parts_;
   std::shared_ptr<size_t> requests_ = std::make_shared<size_t>(0);  // in progress
   const std::shared_ptr<service::Subject> subject_ = service::Subject::make(node_.runtime, "events");
-  std::shared_ptr<const bool> serving_ = std::make_shared<const bool>();  // null once stopped
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::broker

@@ -55,22 +55,25 @@ LocalStateLog::LocalStateLog(Services& node, service::Node& events, std::string 
       tp_{std::move(topic), 0},
       follower_(follower),
       shrink_bytes_(shrink_bytes),
-      partitions_(node, {.from_any_replica = true}) {}
+      partitions_(node, {.from_any_replica = true}) {
+  started_.end();
+  reading_.end();
+}
 
 LocalStateLog::~LocalStateLog() { LocalStateLog::stop(); }
 
 void LocalStateLog::start() {
-  started_ = std::make_shared<const bool>();
+  started_.renew();
   metadata_ = events_.on_metadata([this] { look(); });
-  node_.replicas.on_leadership([this, started = std::weak_ptr(started_)](replication::Partition& p, bool leads) {
-    if (started.expired() || p.tp() != tp_) return;
-    leads ? look() : resign();
-  });
+  node_.replicas.on_leadership(started_.guard([this](replication::Partition& p, bool leads) {
+    if (p.tp() == tp_) leads ? look() : resign();
+  }));
   look();
 }
 
 void LocalStateLog::stop() {
-  started_ = reading_ = nullptr;
+  started_.end();
+  reading_.end();
   metadata_ = nullptr;
   node_.runtime.disarm(timer_);
   if (term_) std::exchange(term_, nullptr)->unload();
@@ -78,7 +81,7 @@ void LocalStateLog::stop() {
 }
 
 void LocalStateLog::start_over() {
-  if (!started_) return;
+  if (started_.ended()) return;
   paused_until_ = node_.runtime.now() + kStatePause;
   node_.runtime.arm(timer_, paused_until_);
   resign();
@@ -111,13 +114,13 @@ void LocalStateLog::tick() {
 }
 
 void LocalStateLog::reset() {
-  reading_ = nullptr;
+  reading_.end();
   next_ = known_ = 0;
   follower_.on_reset();
 }
 
 void LocalStateLog::elect(replication::Partition& partition) {
-  reading_ = nullptr;
+  reading_.end();
   continue_at(partition.log_start_offset());
   next_ = 0;
   const auto term = term_ = std::make_shared<Term>(*this, partition);
@@ -140,32 +143,31 @@ void LocalStateLog::continue_at(Offset log_start) {
 }
 
 void LocalStateLog::read_on() {
-  if (!started_ || reading_ || topic_id_.is_zero() || (term_ && !term_->loaded())) return;
+  if (started_.ended() || !reading_.ended() || topic_id_.is_zero() || (term_ && !term_->loaded())) return;
   if (node_.runtime.now() < paused_until_) return;
   if (const replication::Partition* replica = node_.replicas.find(tp_); replica && replica->topic_id() == topic_id_)
     continue_at(replica->log_start_offset());
-  reading_ = std::make_shared<const bool>();
-  const std::weak_ptr counts = reading_;
-  const auto again = [this, counts] {
-    if (counts.expired()) return;
-    reading_ = nullptr;
+  reading_.renew();
+  const Lifetime::Watch counts = reading_.watch();
+  const auto again = reading_.guard([this] {
+    reading_.end();
     read_on();
-  };
+  });
   partitions_.read({tp_, topic_id_}, next_, kStateReadBytes, [=, this](const Result<service::ReadBatches>& read) {
-    if (counts.expired()) return;
+    if (!counts) return;
     if (read) {
       for (const Buffer& batches : read->buffers)
-        if (!counts.expired()) take(batches);
+        if (counts) take(batches);
       return node_.runtime.defer(again);
     }
     if (read.code() != ErrorCode::offset_out_of_range) {
       if (read.code() != ErrorCode::unknown_topic_or_partition && read.code() != ErrorCode::inconsistent_topic_id)
         WEIR_ERROR("{} cannot be read: {}", tp_.topic, read.error().message());
-      return reading_.reset();  // the next tick tries again
+      return reading_.end();  // the next tick tries again
     }
     partitions_.bounds(tp_, -1, [this, counts](const Result<service::Bounds>& bounds) {
-      if (counts.expired()) return;
-      reading_ = nullptr;
+      if (!counts) return;
+      reading_.end();
       if (!bounds || (next_ >= bounds->log_start_offset && next_ <= bounds->high_watermark)) return;
       if (next_ > bounds->high_watermark) reset();  // the log has lost records
       continue_at(bounds->log_start_offset);
@@ -205,9 +207,9 @@ void LocalStateLog::write(const std::vector<service::StateRecord>& records, Done
 }
 
 void LocalStateLog::request(service::StateRecord record, Done done) {
-  events_.ensure_topic(tp_.topic, [this, started = std::weak_ptr(started_), record = std::move(record),
+  events_.ensure_topic(tp_.topic, [this, started = started_.watch(), record = std::move(record),
                                    done = std::move(done)](ErrorCode code) {
-    if (started.expired()) return done(ErrorCode::broker_not_available);
+    if (!started) return done(ErrorCode::broker_not_available);
     if (code != ErrorCode::none) return done(code);
     wire::RecordBatchBuilder batch;
     add_state_record(batch, record, node_.runtime.wall_now());

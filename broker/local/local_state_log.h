@@ -3,6 +3,7 @@
 #include <string>
 
 #include "base/service/node.h"
+#include "base/util/lifetime.h"
 #include "broker/local/partition_client.h"
 
 namespace weir::broker {
@@ -42,13 +43,13 @@ class LocalStateLog final : public service::StateLog {
   Follower& follower_;
   const uint64_t shrink_bytes_;
   PartitionClient partitions_;
-  std::shared_ptr<const bool> started_;  // null before start() and after stop()
+  Lifetime started_;  // from start() to stop()
   Subscription metadata_;
-  Uuid topic_id_;                        // zero: there is no topic
-  std::shared_ptr<Term> term_;           // while this node is the leader
-  std::shared_ptr<const bool> reading_;  // the read in flight, which counts only while this is kept
-  Offset next_ = 0;                      // to replay
-  Offset known_ = 0;                     // the follower has had everything before it
+  Uuid topic_id_;               // zero: there is no topic
+  std::shared_ptr<Term> term_;  // while this node is the leader
+  Lifetime reading_;            // the read in flight
+  Offset next_ = 0;             // to replay
+  Offset known_ = 0;            // the follower has had everything before it
   MonoTime paused_until_;
   io::Timer timer_{[this] { tick(); }};
 };

@@ -77,8 +77,8 @@ struct PartitionClient::Append {
 /// request in flight, so the long poll of one read never holds up another for longer than `poll_wait`.
 class PartitionClient::Poller : public std::enable_shared_from_this<Poller> {
  public:
-  Poller(broker::Services& node, BrokerId leader, Duration poll_wait, std::shared_ptr<bool> alive)
-      : node_(node), leader_(leader), poll_wait_(poll_wait), alive_(std::move(alive)) {}
+  Poller(broker::Services& node, BrokerId leader, Duration poll_wait, Lifetime::Watch client)
+      : node_(node), leader_(leader), poll_wait_(poll_wait), client_(std::move(client)) {}
 
   void add(std::shared_ptr<Read> read) {
     reads_.push_back(std::move(read));
@@ -87,7 +87,7 @@ class PartitionClient::Poller : public std::enable_shared_from_this<Poller> {
 
  private:
   void send() {
-    if (!*alive_ || reads_.empty()) return;
+    if (!client_ || reads_.empty()) return;
     in_flight_ = true;
     wire::FetchRequest request;
     request.replica_id = -1;
@@ -136,7 +136,7 @@ class PartitionClient::Poller : public std::enable_shared_from_this<Poller> {
 
   void answered(const std::vector<std::shared_ptr<Read>>& asked, Result<wire::FetchResponse> response) {
     in_flight_ = false;
-    if (!*alive_) return;
+    if (!client_) return;
     for (const auto& read : asked) {
       const wire::FetchResponse::PartitionData* data = response ? find(*response, read->tp) : nullptr;
       if (!data) {
@@ -175,7 +175,7 @@ class PartitionClient::Poller : public std::enable_shared_from_this<Poller> {
   broker::Services& node_;
   BrokerId leader_;
   const Duration poll_wait_;
-  std::shared_ptr<bool> alive_;
+  Lifetime::Watch client_;
   std::list<std::shared_ptr<Read>> reads_;
   bool in_flight_ = false;
 };
@@ -199,7 +199,7 @@ PartitionClient::PartitionClient(broker::Services& node, service::PartitionsOpti
       }) {}
 PartitionClient::~PartitionClient() { close(); }
 void PartitionClient::close() {
-  *alive_ = false;
+  lifetime_.end();
   shared_.close();
   timers_.clear();
   waiting_.clear();  // removes them from the partitions' lists of watchers
@@ -229,14 +229,13 @@ void PartitionClient::bounds(const TopicPartition& tp, WallMillis timestamp, std
     request.topics.push_back({tp.topic, {{tp.partition, -1, wanted[i]}}});
     replication::call<wire::ListOffsetsResponse>(
         node_.peers, image->leader, Lane::append, request, kListOffsetsVersion, kCallTimeout,
-        [alive = alive_, answered](const Result<wire::ListOffsetsResponse>& r) {
-          if (!*alive) return;
+        lifetime_.guard([answered](const Result<wire::ListOffsetsResponse>& r) {
           if (!r) return answered(r.code());
           if (r->topics.size() != 1 || r->topics[0].partitions.size() != 1)
             return answered(ErrorCode::unknown_server_error);
           const auto& p = r->topics[0].partitions[0];
           p.error_code == 0 ? answered(p.offset) : answered(static_cast<ErrorCode>(p.error_code));
-        });
+        }));
   };
   gather<Offset>(timestamp < 0 ? 2 : 3, ask, [done](const Result<std::vector<Offset>>& at) {
     at ? done(Bounds{(*at)[0], (*at)[1], at->size() > 2 ? (*at)[2] : kNoOffset}) : done(at.error());
@@ -252,7 +251,7 @@ Result<const replication::TopicImage*> PartitionClient::find(const Target& targe
 }
 
 void PartitionClient::start_read(const std::shared_ptr<Read>& r) {
-  if (!*alive_) return;
+  if (lifetime_.ended()) return;
   auto topic = find(r->target);
   if (!topic) return r->finish(topic.error());
   replication::Partition* partition = node_.replicas.find(r->tp);
@@ -261,7 +260,7 @@ void PartitionClient::start_read(const std::shared_ptr<Read>& r) {
   BrokerId leader = (*topic)->partitions[static_cast<size_t>(r->tp.partition)].leader;
   if (leader == kNoBroker || leader == node_.node_id()) return retry_read(r);
   auto& poller = pollers_[{leader, r->target.read_committed}];
-  if (!poller) poller = std::make_shared<Poller>(node_, leader, options_.poll_wait, alive_);
+  if (!poller) poller = std::make_shared<Poller>(node_, leader, options_.poll_wait, lifetime_.watch());
   poller->add(r);
 }
 
@@ -275,8 +274,7 @@ void PartitionClient::read_local(const std::shared_ptr<Read>& r, replication::Pa
     return;
   }
   Batches out{{}, end, partition.log_start_offset()};
-  auto on_read = [this, r, out, alive = alive_](Result<log::ReadResult> result) mutable {
-    if (!*alive) return;
+  auto on_read = lifetime_.guard([this, r, out](Result<log::ReadResult> result) mutable {
     if (!result) return may_retry(result.code()) ? retry_read(r) : r->finish(result.error());
     if (result->batches.empty()) return retry_read(r);
     out.buffers = std::move(result->batches);
@@ -289,7 +287,7 @@ void PartitionClient::read_local(const std::shared_ptr<Read>& r, replication::Pa
       empty_aborted(out.buffers, now->log().aborted_txns(r->from, result->next_offset));
     }
     r->finish(std::move(out));
-  };
+  });
   partition.log().read({.from = r->from, .up_to = end, .max_bytes = r->bytes_max, .sequential = !r->target.may_skip},
                        std::move(on_read));
 }
@@ -345,7 +343,7 @@ void PartitionClient::append(const Target& target, Buffer batch, Duration timeou
 }
 
 void PartitionClient::start_append(const std::shared_ptr<Append>& a) {
-  if (!*alive_) return;
+  if (lifetime_.ended()) return;
   if (is_coordinator_topic(a->target.tp.topic))
     return finish_append(a, Error(ErrorCode::invalid_topic_exception, "topic", "only its coordinators write to it"));
   auto topic = find(a->target);
@@ -359,10 +357,9 @@ void PartitionClient::start_append(const std::shared_ptr<Append>& a) {
     // The log writes offsets into the bytes it keeps: a retry needs its own copy.
     return partition->produce(
         Buffer::copy_of(a->batch), -1, kCallTimeout, log::PartitionLog::Origin::client,
-        [this, a, alive = alive_](Result<replication::ProduceOutcome> outcome) {
-          if (*alive)
-            finish_append(a, outcome ? Result<Offset>(outcome->base_offset) : Result<Offset>(outcome.error()));
-        });
+        lifetime_.guard([this, a](Result<replication::ProduceOutcome> outcome) {
+          finish_append(a, outcome ? Result<Offset>(outcome->base_offset) : Result<Offset>(outcome.error()));
+        }));
   }
   BrokerId leader = (*topic)->partitions[static_cast<size_t>(tp.partition)].leader;
   if (leader == kNoBroker || leader == node_.node_id()) return finish_append(a, ErrorCode::leader_not_available);
@@ -376,8 +373,7 @@ void PartitionClient::start_append(const std::shared_ptr<Append>& a) {
   request.topic_data.push_back(std::move(data));
   replication::call<wire::ProduceResponse>(
       node_.peers, leader, Lane::append, request, kProduceVersion, kCallTimeout,
-      [this, a, alive = alive_](Result<wire::ProduceResponse> r) {
-        if (!*alive) return;
+      lifetime_.guard([this, a](Result<wire::ProduceResponse> r) {
         if (!r) return finish_append(a, r.error());
         if (r->responses.size() != 1 || r->responses[0].partition_responses.size() != 1) {
           return finish_append(a, ErrorCode::unknown_server_error);
@@ -385,7 +381,7 @@ void PartitionClient::start_append(const std::shared_ptr<Append>& a) {
         const auto& p = r->responses[0].partition_responses[0];
         if (p.error_code != 0) return finish_append(a, static_cast<ErrorCode>(p.error_code));
         finish_append(a, p.base_offset);
-      });
+      }));
 }
 
 void PartitionClient::finish_append(const std::shared_ptr<Append>& a, Result<Offset> result) {

@@ -5,6 +5,7 @@
 #include <memory>
 #include <set>
 
+#include "base/util/lifetime.h"
 #include "base/util/topic_partition.h"
 #include "broker/context/services.h"
 #include "broker/local/shared_reads.h"
@@ -45,7 +46,7 @@ class PartitionClient final : public service::Partitions {
 
   broker::Services& node_;
   const service::PartitionsOptions options_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
   std::map<std::pair<BrokerId, bool>, std::shared_ptr<Poller>> pollers_;  // by leader and read_committed
   std::list<std::unique_ptr<io::Timer>> timers_;                          // for retries
   std::set<std::shared_ptr<Read>> waiting_;                               // until a local partition moves

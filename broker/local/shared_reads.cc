@@ -38,7 +38,7 @@ SharedReads::SharedReads(io::Runtime& runtime, Read read)
     : runtime_(runtime), read_(std::move(read)), timer_([this] { clean_up(); }) {}
 
 void SharedReads::close() {
-  *alive_ = false;
+  lifetime_.end();
   if (timer_.armed()) runtime_.disarm(timer_);
   logs_.clear();
   kept_.clear();
@@ -46,7 +46,7 @@ void SharedReads::close() {
 }
 
 void SharedReads::read(const service::ReadTarget& target, Offset from, size_t bytes_max, Done done) {
-  if (!*alive_) return;
+  if (lifetime_.ended()) return;
   Log& log = logs_[target];
   if (auto was = log.resting.find(from); was != log.resting.end()) log.resting.erase(was);
   std::erase_if(log.resting, [&](const auto& reader) { return reader.second + kKeepFor <= runtime_.now(); });
@@ -73,27 +73,26 @@ void SharedReads::begin_next() {
   const Waiting next = std::move(waiting_.front());
   waiting_.pop_front();
   began_ = true;
-  runtime_.post([this, alive = alive_] {
-    if (!*alive) return;
+  runtime_.post(lifetime_.guard([this] {
     began_ = false;
     begin_next();
-  });
-  read_(next.target, next.from, next.bytes, [this, alive = alive_, next](Result<service::ReadBatches> result) {
-    if (*alive) on_read(next.target, next.from, std::move(result));
-  });
+  }));
+  read_(next.target, next.from, next.bytes, lifetime_.guard([this, next](Result<service::ReadBatches> result) {
+    on_read(next.target, next.from, std::move(result));
+  }));
 }
 
 void SharedReads::on_read(const service::ReadTarget& target, Offset from, Result<service::ReadBatches> result) {
   Log& log = logs_[target];
   const std::vector<ReaderPtr> readers = std::move(log.reads.extract(from).mapped());
-  const auto alive = alive_;  // a reader may end all this
+  const auto alive = lifetime_.watch();  // a reader may end all this
   log.used = runtime_.now();
   if (!timer_.armed()) runtime_.arm_in(timer_, kKeepFor);
   if (!result) {
     for (const ReaderPtr& r : readers) {
       // What was read before the error counts; the next read gets the error.
       r->got.buffers.empty() ? r->done(result.error()) : r->done(std::move(r->got));
-      if (!*alive) return;
+      if (!alive) return;
     }
     return;
   }
@@ -108,7 +107,7 @@ void SharedReads::on_read(const service::ReadTarget& target, Offset from, Result
   if (needed_later) keep(target, log, from, part);
   for (const ReaderPtr& r : readers) {
     take(r, log, part);
-    if (!*alive) return;
+    if (!alive) return;
   }
 }
 
@@ -133,9 +132,7 @@ void SharedReads::take(const ReaderPtr& reader, Log& log, const Part& part) {
   // Another read returns at least one batch, so it is only worth it if half of a batch of this size still fits.
   const size_t batch_bytes = part.buffers.empty() ? 0 : first_batch_bytes(part.buffers.back());
   if (reader->bytes_left > batch_bytes / 2 && reader->next < log.high_watermark) {
-    return runtime_.post([this, alive = alive_, reader] {
-      if (*alive) step(reader);
-    });
+    return runtime_.post(lifetime_.guard([this, reader] { step(reader); }));
   }
   log.resting.emplace(reader->next, runtime_.now());
   reader->done(std::move(reader->got));

@@ -8,6 +8,7 @@
 
 #include "base/io/runtime.h"
 #include "base/service/partitions.h"
+#include "base/util/lifetime.h"
 
 namespace weir::broker {
 
@@ -76,7 +77,7 @@ class SharedReads {
   std::deque<Kept> kept_;                    // the parts in all logs, the oldest first
   size_t kept_bytes_ = 0;
   io::Timer timer_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::broker

@@ -23,7 +23,9 @@ Chronicle::Chronicle(LocalNode& node, std::string topic, Offset records_kept, bo
       records_kept_(records_kept),
       stored_(stored),
       reader_(reader),
-      born_ms_(node.runtime.wall_now()) {}
+      born_ms_(node.runtime.wall_now()) {
+  round_.end();
+}
 
 Offset Chronicle::window_for(LocalNode& node, Offset shown) {
   constexpr Offset kWithUsers = 100'000;
@@ -41,7 +43,8 @@ void Chronicle::start() {
 }
 
 void Chronicle::stop() {
-  metadata_ = round_ = nullptr;
+  round_.end();
+  metadata_ = nullptr;
   node_.runtime.disarm(timer_);
   if (partitions_) partitions_->close();
   release([](const Waiter&) { return true; }, false);
@@ -78,7 +81,7 @@ void Chronicle::tick() {
     out_of_reach_ = true;
     release([](const Waiter&) { return true; }, false);
   }
-  if (!round_ && needs_round()) begin_round();
+  if (round_.ended() && needs_round()) begin_round();
 }
 
 /// A request to a leader that hangs would hold up the round long after another node has taken over.
@@ -86,7 +89,7 @@ void Chronicle::follow_leader() {
   const Uuid id = node_.topic(tp_.topic).value_or(service::Topic()).id;
   if (id == topic_id_ && node_.leader(tp_) == leader_) return;
   leader_ = node_.leader(tp_);
-  round_ = nullptr;
+  round_.end();
   partitions_ = node_.partitions();
   out_of_reach_ = out_of_reach_ && leader_ == kNoBroker;
   if (std::exchange(topic_id_, id) != id) start_over();
@@ -110,20 +113,13 @@ bool Chronicle::needs_round() const {
          std::ranges::any_of(pending_, [this](const Pending& p) { return is_due(p); });
 }
 
-template <class F>
-auto Chronicle::in_round(F then) {
-  return [round = std::weak_ptr(round_), then = std::move(then)](const auto& result) {
-    if (!round.expired()) then(result);
-  };
-}
-
 void Chronicle::begin_round() {
-  round_ = std::make_shared<const bool>();
+  round_.renew();
   ++rounds_;
   if (topic_id_.is_zero()) {
     if (pending_.empty()) return end_round(true);
     create_after_ = node_.runtime.now() + kCreationDelay;
-    return node_.ensure_topic(tp_.topic, in_round([this](ErrorCode) { end_round(false); }));
+    return node_.ensure_topic(tp_.topic, round_.guard([this](ErrorCode) { end_round(false); }));
   }
   const auto on_bounds = [this](const Result<service::Bounds>& bounds) {
     if (!bounds) return end_round(false);
@@ -132,7 +128,7 @@ void Chronicle::begin_round() {
     next_ = std::max(next_, first_);
     read_to(bounds->high_watermark);
   };
-  partitions_->bounds(tp_, -1, in_round(on_bounds));
+  partitions_->bounds(tp_, -1, round_.guard(on_bounds));
 }
 
 void Chronicle::read_to(Offset end) {
@@ -145,9 +141,9 @@ void Chronicle::read_to(Offset end) {
     forget(next_ - records_kept_);
     drop_written();
     // In a later turn: the log may have all of it in memory.
-    node_.runtime.post([next = in_round([this](Offset to) { read_to(to); }), end] { next(end); });
+    node_.runtime.post(round_.guard([this, end] { read_to(end); }));
   };
-  partitions_->read({tp_, topic_id_}, next_, kChronicleBatchBytes, in_round(on_read));
+  partitions_->read({tp_, topic_id_}, next_, kChronicleBatchBytes, round_.guard(on_read));
 }
 
 void Chronicle::write() {
@@ -173,11 +169,11 @@ void Chronicle::write() {
       if (written.contains(p.hash)) p.committed_below = *base + std::ssize(written);
     read_to(*base + std::ssize(written));
   };
-  partitions_->append({tp_, topic_id_}, batch.build(), {}, in_round(on_written));
+  partitions_->append({tp_, topic_id_}, batch.build(), {}, round_.guard(on_written));
 }
 
 void Chronicle::end_round(bool succeeded) {
-  round_ = nullptr;
+  round_.end();
   if (!succeeded) return;
   out_of_reach_ = false;
   release([this](const Waiter& w) { return w.round <= rounds_; }, true);

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <unordered_set>
 
+#include "base/util/lifetime.h"
 #include "broker/local/local_node.h"
 
 namespace weir::broker {
@@ -85,9 +86,6 @@ class Chronicle {
   void read_to(Offset end);
   void write();
   void end_round(bool succeeded);
-  /// Drops the call if the round has ended by then.
-  template <class F>
-  auto in_round(F then);
   void take(std::string_view key, std::string_view value, Offset offset, WallMillis written_ms);
   void forget(Offset first);
   void drop_written();
@@ -110,7 +108,7 @@ class Chronicle {
   Offset first_ = 0, next_ = 0;
   uint64_t version_ = 1;
 
-  std::shared_ptr<const bool> round_;  // set during a round
+  Lifetime round_;  // ended between rounds
   uint64_t rounds_ = 0;
   std::deque<Waiter> waiters_;
   bool out_of_reach_ = false;

@@ -87,7 +87,7 @@ class BatchEvents {
 
  private:
   void set_alive(BrokerId id, bool alive, const char* state = "") {
-    if (std::exchange(alive_.try_emplace(id, before_.alive(id)).first->second, alive) == alive) return;
+    if (std::exchange(is_up_.try_emplace(id, before_.alive(id)).first->second, alive) == alive) return;
     of_node(alive ? Kind::node_up : Kind::node_down, id,
             !alive && before_.broker(id) && before_.broker(id)->in_controlled_shutdown ? "stopped" : state);
   }
@@ -101,7 +101,7 @@ class BatchEvents {
   const WallMillis time_ms_;
   const replication::MetadataImage& before_;
   EventLog log_;
-  std::map<BrokerId, bool> alive_;
+  std::map<BrokerId, bool> is_up_;
   std::map<Uuid, service::EventView> grown_;  // topics that get partitions
   std::set<std::string> configured_;
 };

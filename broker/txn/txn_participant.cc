@@ -62,9 +62,7 @@ void TxnParticipant::admit(const TopicPartition& tp, const Writer& writer, Admit
   queue.appends.emplace_back(writer, std::move(then));
   // A Produce request has batches for many partitions, which share one question.
   if (questions_.empty()) {
-    node_->runtime.defer([this, alive = std::weak_ptr(alive_)] {
-      if (!alive.expired()) send_questions();
-    });
+    node_->runtime.defer(lifetime_.guard([this] { send_questions(); }));
   }
   questions_[writer].push_back(tp);
 }

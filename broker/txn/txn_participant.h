@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "base/util/lifetime.h"
 #include "base/wire/messages/add_partitions_to_txn.h"
 #include "base/wire/messages/write_txn_markers.h"
 #include "broker/context/services.h"
@@ -55,7 +56,7 @@ class TxnParticipant {
   Services* node_ = nullptr;
   std::map<Key, Queue> queues_;
   std::map<Writer, std::vector<TopicPartition>> questions_;  // of this turn
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::broker

@@ -35,18 +35,13 @@ struct CommitJournal::Growth : io::Completion {
 
 CommitJournal::CommitJournal(io::Runtime& runtime, DiskScheduler& scheduler, JournalOwner& owner,
                              JournalOptions options)
-    : runtime_(runtime),
-      scheduler_(scheduler),
-      owner_(owner),
-      options_(options),
-      gathered_([this] { flush_later(); }),
-      alive_(std::make_shared<bool>(true)) {
+    : runtime_(runtime), scheduler_(scheduler), owner_(owner), options_(options), gathered_([this] { flush_later(); }) {
   CHECK(options_.groups_in_flight > 0, "the journal needs a group in flight");
 }
 
 CommitJournal::~CommitJournal() {
   // If groups are still in flight, the runtime is dead and will not call back.
-  *alive_ = false;
+  lifetime_.end();
 }
 
 void CommitJournal::start(io::FileId file, uint64_t file_bytes, JournalMark mark, uint64_t incarnation) {
@@ -73,11 +68,10 @@ uint64_t CommitJournal::add(JournalEntry entry) {
 void CommitJournal::flush_later() {
   if (flush_scheduled_) return;
   flush_scheduled_ = true;
-  runtime_.defer([this, alive = alive_] {
-    if (!*alive) return;
+  runtime_.defer(lifetime_.guard([this] {
     flush_scheduled_ = false;
     flush();
-  });
+  }));
 }
 
 void CommitJournal::flush() {
@@ -184,12 +178,11 @@ bool CommitJournal::write_group() {
   pace_.began(runtime_.now());
   in_flight_.push_back(std::move(group));
   if (mutations().ack_before_sync) {
-    runtime_.defer([this, alive = alive_, entries = g.entries]() mutable {
-      if (!*alive) return;
+    runtime_.defer(lifetime_.guard([this, entries = g.entries]() mutable {
       for (auto& e : entries) e.done = nullptr;
       finish(entries, Status());
       owner_.on_journal_progress();
-    });
+    }));
   }
   start_write(g);
   if (live_bytes() * 2 > size_) owner_.on_journal_pressure(false);

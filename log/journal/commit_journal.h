@@ -8,6 +8,7 @@
 #include "base/io/runtime.h"
 #include "base/metrics/recent_latency.h"
 #include "base/util/buffer.h"
+#include "base/util/lifetime.h"
 #include "log/disk_scheduler.h"
 #include "log/journal/group_pace.h"
 #include "log/journal/journal_group.h"
@@ -115,7 +116,7 @@ class CommitJournal {
   io::Timer gathered_;
   std::deque<std::unique_ptr<Group>> in_flight_;
   std::unique_ptr<Growth> growth_;
-  std::shared_ptr<bool> alive_;
+  Lifetime lifetime_;
   bool flush_scheduled_ = false;
   bool completing_ = false;
   bool growth_refused_ = false;  // by a full disk, since the last resume()

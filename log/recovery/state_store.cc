@@ -7,8 +7,9 @@ namespace weir::log {
 
 /// One write of the state to its slot: syncs the directory if names in it changed, writes, syncs. One at a time.
 struct LogSetImpl::StateWrite : io::Completion {
-  LogSetImpl* set = nullptr;
-  std::shared_ptr<bool> alive;
+  explicit StateWrite(LogSetImpl& owner) : set(&owner), alive(owner.lifetime_.watch()) {}
+  LogSetImpl* set;
+  Lifetime::Watch alive;
   LogState state;
   std::vector<uint8_t> bytes;
   std::vector<LogPtr> logs;
@@ -67,19 +68,16 @@ void LogSetImpl::store_state(const JournalMark* mark, bool clean, std::function<
 void LogSetImpl::store_points_soon() {
   if (store_scheduled_ || offline_ || state_waits_) return;  // on a full disk, try_again() stores it
   store_scheduled_ = true;
-  runtime_.defer([this, alive = alive_] {
-    if (!*alive) return;
+  runtime_.defer(lifetime_.guard([this] {
     store_scheduled_ = false;
     store_state(nullptr, false, nullptr);
-  });
+  }));
 }
 
 void LogSetImpl::begin_state_write() {
   if (state_write_ || !store_wanted_ || offline_) return;
   store_wanted_ = false;
-  auto w = std::make_shared<StateWrite>();
-  w->set = this;
-  w->alive = alive_;
+  auto w = std::make_shared<StateWrite>(*this);
   w->logs = listed_logs();
   w->state = gather_state();
   w->state.clean = clean_wanted_;
@@ -92,7 +90,7 @@ void LogSetImpl::begin_state_write() {
   state_changed_ = false;
   w->done = [](io::Completion& c, int32_t result) noexcept {
     auto& write = static_cast<StateWrite&>(c);
-    if (*write.alive) write.set->state_write_step(result);
+    if (write.alive) write.set->state_write_step(result);
   };
   state_write_ = std::move(w);
   for (const LogPtr& log : state_write_->logs) log->store().point_storing();
@@ -151,11 +149,11 @@ void LogSetImpl::end_state_write(Status result) {
     give_up_closing(result.error());
   else if (waits)
     note_full(result.error());
-  auto alive = alive_;
+  auto alive = lifetime_.watch();
   for (const LogPtr& log : w->logs) log->store().point_stored(result.ok());
   for (auto& done : w->waiting) {
     done(result);
-    if (!*alive) return;
+    if (!alive) return;
   }
   begin_state_write();
 }

@@ -59,9 +59,7 @@ bool LogSetImpl::release_reserve(size_t pieces) {
 
 void LogSetImpl::tell_storage() {
   if (std::exchange(told_storage_, storage()) == storage() || !options_.on_storage_changed) return;
-  runtime_.defer([this, alive = alive_] {
-    if (*alive) options_.on_storage_changed();
-  });
+  runtime_.defer(lifetime_.guard([this] { options_.on_storage_changed(); }));
 }
 
 Error removed_error(const std::string& path) {
@@ -118,11 +116,10 @@ void LogSetImpl::wait_for_room(const Error& error) {
   if (retry_scheduled_) return;
   if (make_room(error)) {
     retry_scheduled_ = true;
-    runtime_.defer([this, alive = alive_] {
-      if (!*alive) return;
+    runtime_.defer(lifetime_.guard([this] {
       retry_scheduled_ = false;
       try_again();
-    });
+    }));
   } else if (closing_) {
     give_up_closing(error);
   } else if (options_.reserve_bytes > 0 && !std::exchange(said_reserve_empty_, true)) {
@@ -165,9 +162,7 @@ void LogSetImpl::out_of_files(PartitionLogImpl& log, const Error& error) {
   if (!closed && closing_) return give_up_closing(error);
   waiting_[log.identity().number] = std::static_pointer_cast<PartitionLogImpl>(log.shared_from_this());
   if (!closed) return;  // the next tick tries again
-  runtime_.defer([this, alive = alive_] {
-    if (*alive) try_again();
-  });
+  runtime_.defer(lifetime_.guard([this] { try_again(); }));
 }
 
 void LogSetImpl::give_up_closing(const Error& error) {
@@ -176,9 +171,9 @@ void LogSetImpl::give_up_closing(const Error& error) {
   flush_.stop();
   Error said(ErrorCode::no_space, "stop",
              error.message() + ". Nothing is lost: the next start brings it from the commit journal to the segments");
-  runtime_.defer([this, alive = alive_, said] {
-    if (*alive && close_done_) std::exchange(close_done_, nullptr)(said);
-  });
+  runtime_.defer(lifetime_.guard([this, said] {
+    if (close_done_) std::exchange(close_done_, nullptr)(said);
+  }));
 }
 
 void LogSetImpl::try_again() {

@@ -37,9 +37,9 @@ void FlushScheduler::write_some() {
     if (!log->retired()) log->store().write_behind();
   }
   if (writing_.empty()) return;
-  runtime_.post([this, alive = alive_] {
-    if (*alive && !stopped_) write_some();
-  });
+  runtime_.post(lifetime_.guard([this] {
+    if (!stopped_) write_some();
+  }));
 }
 
 void FlushScheduler::forget(const PartitionLogImpl& log) {

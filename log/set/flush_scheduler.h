@@ -5,6 +5,7 @@
 #include <set>
 #include <vector>
 
+#include "base/util/lifetime.h"
 #include "log/partition/partition_log_impl.h"
 
 namespace weir::log {
@@ -26,7 +27,7 @@ class FlushScheduler {
     std::function<void(const Error&)> failed;
   };
   FlushScheduler(io::Runtime& runtime, Duration write_after, Hooks hooks);
-  ~FlushScheduler() { *alive_ = false; }
+  ~FlushScheduler() { lifetime_.end(); }
 
   void dirty(PartitionLogImpl& log);
   /// Call after journal progress: writes the logs with many journaled bytes.
@@ -58,7 +59,7 @@ class FlushScheduler {
   std::set<LogPtr, ByNumber> dirty_;  // with bytes or file changes that no finished checkpoint covers
   std::vector<LogPtr> writing_;       // of the running write_all()
   std::vector<LogPtr> waiting_;       // of the running checkpoint
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
   size_t syncing_ = 0;
   bool running_ = false;
   bool persisting_ = false;

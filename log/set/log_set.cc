@@ -81,7 +81,7 @@ LogSetImpl::LogSetImpl(io::Runtime& runtime, LogSetOptions options)
       read_ahead_left_(std::make_shared<int64_t>(options_.tail_cache_bytes / 4)) {}
 
 LogSetImpl::~LogSetImpl() {
-  *alive_ = false;
+  lifetime_.end();
   scheduler_.stop();
   flush_.stop();
   stop_upkeep();
@@ -450,30 +450,28 @@ void LogSetImpl::notify_later(PartitionLogImpl& log) {
 void LogSetImpl::schedule_notify() {
   if (notify_scheduled_) return;
   notify_scheduled_ = true;
-  runtime_.defer([this, alive = alive_] {
-    if (!*alive) return;
+  runtime_.defer(lifetime_.guard([this] {
     notify_scheduled_ = false;
     notify_all();
-  });
+  }));
 }
 
 void LogSetImpl::notify_all() {
   std::vector<LogPtr> logs = std::exchange(to_notify_, {});
-  auto alive = alive_;
+  auto alive = lifetime_.watch();
   for (const LogPtr& log : logs) {
     log->notify();  // a log may be in the list twice: the second call finds nothing new
-    if (!*alive) return;
+    if (!alive) return;
   }
 }
 
 void LogSetImpl::note_dirty(PartitionLogImpl& log) {
   if (cache_.over_budget() && !trim_scheduled_) {
     trim_scheduled_ = true;
-    runtime_.defer([this, alive = alive_] {
-      if (!*alive) return;
+    runtime_.defer(lifetime_.guard([this] {
       trim_scheduled_ = false;
       trim_cache();
-    });
+    }));
   }
   if (memory_only()) return;
   flush_.dirty(log);
@@ -518,11 +516,10 @@ void LogSetImpl::note_written_through(uint64_t bytes) {
 
 void LogSetImpl::checkpoint_soon() {
   if (flush_.checkpointing() || std::exchange(checkpoint_scheduled_, true)) return;
-  runtime_.defer([this, alive = alive_] {
-    if (!*alive) return;
+  runtime_.defer(lifetime_.guard([this] {
     checkpoint_scheduled_ = false;
     if (!closing_ && !flush_.checkpointing()) flush_.checkpoint(nullptr);
-  });
+  }));
 }
 
 void LogSetImpl::on_journal_progress() {
@@ -617,14 +614,13 @@ void LogSetImpl::close(std::function<void(Status)> done) {
   stop_upkeep();
   for (const auto& [tp, log] : logs_) log->store().release_held();
   close_done_ = std::move(done);
-  runtime_.defer([this, alive = alive_] {
-    if (!*alive) return;
+  runtime_.defer(lifetime_.guard([this] {
     if (journal_.idle()) return finish_close();
     if (!full_) return;
     // The journal may wait for a checkpoint that waits for room on the disk.
     try_again();
     if (!flush_.checkpointing()) flush_.checkpoint(nullptr);
-  });
+  }));
 }
 
 void LogSetImpl::finish_close() {
@@ -666,16 +662,16 @@ void LogSetImpl::storage_failed(const Error& error) {
   flush_.stop();
   stop_upkeep();
   tell_storage();
-  runtime_.defer([this, alive = alive_, error] {
-    if (!*alive) return;
+  runtime_.defer([this, alive = lifetime_.watch(), error] {
+    if (!alive) return;
     std::vector<LogPtr> logs;
     for (auto& [tp, log] : logs_) logs.push_back(log);
     for (const LogPtr& log : logs) {
       log->notify_failed(error);
-      if (!*alive) return;
+      if (!alive) return;
     }
     if (close_done_) std::exchange(close_done_, nullptr)(error);
-    if (*alive && options_.on_offline) options_.on_offline(error);
+    if (alive && options_.on_offline) options_.on_offline(error);
   });
 }
 

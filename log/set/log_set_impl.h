@@ -6,6 +6,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "base/util/lifetime.h"
 #include "log/log_set.h"
 #include "log/recovery/log_state.h"
 #include "log/set/disk_reserve.h"
@@ -197,7 +198,7 @@ class LogSetImpl final : public LogSet, private LogHost, private JournalOwner {
   std::multiset<TopicPartition> removals_pending_;  // their entries are not durable yet
   std::vector<LogPtr> to_notify_;
   std::vector<LogPtr> retired_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
   uint64_t last_number_ = 0;
   uint64_t last_checked_ = 0;  // number of the log whose file was checked last
   bool notify_scheduled_ = false;

@@ -16,8 +16,6 @@ constexpr Duration kBeatWhileLeaving{50'000'000};
 BrokerLifecycle::BrokerLifecycle(io::Runtime& runtime, Options options, Channel channel)
     : runtime_(runtime), options_(std::move(options)), channel_(std::move(channel)), timer_([this] { next(); }) {}
 
-BrokerLifecycle::~BrokerLifecycle() { *alive_ = false; }
-
 void BrokerLifecycle::start() {
   started_ = true;
   next();
@@ -48,8 +46,7 @@ void BrokerLifecycle::next() {
 void BrokerLifecycle::enlist() {
   in_flight_ = true;
   channel_.enlist(options_.registration, options_.session_timeout,
-                  [this, alive = alive_](Result<wire::BrokerRegistrationResponse> r) {
-                    if (!*alive) return;
+                  lifetime_.guard([this](Result<wire::BrokerRegistrationResponse> r) {
                     in_flight_ = false;
                     if (!r || r->error_code != 0) {
                       if (r) refused(*r);
@@ -65,7 +62,7 @@ void BrokerLifecycle::enlist() {
                       next();
                     else
                       runtime_.arm_in(timer_, kBeatWhileFenced);
-                  });
+                  }));
 }
 
 void BrokerLifecycle::refused(const wire::BrokerRegistrationResponse& response) {
@@ -95,9 +92,8 @@ void BrokerLifecycle::beat() {
   if (!can_write_ && r.offline_log_dirs.empty()) r.offline_log_dirs = {kLostDirectory};
   // If this fails, the channel has retried for a whole session, and we may be fenced by now: the next one will tell.
   channel_.heartbeat(r, options_.session_timeout,
-                     [this, alive = alive_, leaving = r.want_shut_down,
-                      could_write = can_write_](Result<wire::BrokerHeartbeatResponse> a) {
-                       if (!*alive) return;
+                     lifetime_.guard([this, leaving = r.want_shut_down,
+                                      could_write = can_write_](Result<wire::BrokerHeartbeatResponse> a) {
                        in_flight_ = false;
                        if (!a) return runtime_.arm_in(timer_, kBeatWhileFenced);
                        if (a->error_code == static_cast<int16_t>(ErrorCode::stale_broker_epoch)) {
@@ -121,7 +117,7 @@ void BrokerLifecycle::beat() {
                        runtime_.arm_in(timer_, shut_down_ ? kBeatWhileLeaving
                                                : fenced_  ? kBeatWhileFenced
                                                           : options_.heartbeat_interval);
-                     });
+                     }));
 }
 
 }  // namespace weir::replication

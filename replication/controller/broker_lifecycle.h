@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/io/runtime.h"
+#include "base/util/lifetime.h"
 #include "base/wire/messages/broker_heartbeat.h"
 #include "base/wire/messages/broker_registration.h"
 
@@ -32,7 +33,6 @@ class BrokerLifecycle {
     std::function<std::vector<wire::BrokerHeartbeatRequest::LogExtent>()> log_extents{};  // for each heartbeat
   };
   BrokerLifecycle(io::Runtime& runtime, Options options, Channel channel);
-  ~BrokerLifecycle();
 
   void start();
   /// Committed metadata below `offset` has been applied on this node.
@@ -69,7 +69,7 @@ class BrokerLifecycle {
   ErrorCode refusal_ = ErrorCode::none;  // the last one that was logged
   std::function<void(BrokerEpoch)> on_epoch_;
   std::function<void()> on_unfenced_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::replication

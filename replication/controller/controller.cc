@@ -42,7 +42,7 @@ Controller::Controller(io::Runtime& runtime, Transport& transport, BrokerId self
       rebalance_timer_([this] { rebalance(); }),
       growth_timer_([this] { grow_topics(); }) {}
 
-Controller::~Controller() { *alive_ = false; }
+Controller::~Controller() { lifetime_.end(); }
 
 void Controller::activate(const MetadataImage& committed, BrokerId former, bool after_loss) {
   CHECK(!active(), "the controller is activated once a term", self_);
@@ -128,9 +128,9 @@ void Controller::handle(const wire::BrokerRegistrationRequest& r, RequestContext
   // On the lane that stays open to the registered process. A fenced one has hardly anything to lose by a late answer.
   const bool fenced = term_->state.image().broker(r.broker_id)->fenced;
   ask_identity(transport_, r.broker_id, Lane::probe, fenced ? kProbeTimeout : options_.broker_session_timeout / 2,
-               [this, alive = alive_, r, reply = std::move(reply)](Result<NodeIdentity> found) {
-                 if (*alive) enlist(r, found ? found->incarnation_id : Uuid(), reply);
-               });
+               lifetime_.guard([this, r, reply = std::move(reply)](Result<NodeIdentity> found) {
+                 enlist(r, found ? found->incarnation_id : Uuid(), reply);
+               }));
 }
 
 bool Controller::held_against(BrokerId broker, const Uuid& claimant) {
@@ -267,8 +267,8 @@ void Controller::probe(BrokerId broker) {
   BrokerEpoch epoch = term_->state.image().broker(broker)->epoch;
   transport_.probe(
       broker, kProbeTimeout,
-      [this, alive = alive_, broker, epoch, term = std::weak_ptr<Term>(term_), began = runtime_.now()](bool reachable) {
-        if (!*alive || term.expired() || term.lock() != term_) return;
+      lifetime_.guard([this, broker, epoch, term = std::weak_ptr<Term>(term_), began = runtime_.now()](bool reachable) {
+        if (term.expired() || term.lock() != term_) return;
         probing_.erase(broker);
         const BrokerImage* b = term_->state.image().broker(broker);
         if (reachable) return ask(broker);
@@ -276,18 +276,18 @@ void Controller::probe(BrokerId broker) {
         // It sent a heartbeat or registered again meanwhile, so it is alive.
         if (!b || b->epoch != epoch || (session && session->last_contact > began)) return;
         fence(broker, "its port refuses connections");
-      });
+      }));
 }
 
 void Controller::ask(BrokerId broker) {
   if (broker == self_) return sessions_.answered(broker, runtime_.now());
   ask_identity(transport_, broker, Lane::probe, options_.broker_session_timeout,
-               [this, alive = alive_, broker, term = std::weak_ptr<Term>(term_)](Result<NodeIdentity> found) {
-                 if (!*alive || term.expired() || term.lock() != term_ || !found) return;
+               lifetime_.guard([this, broker, term = std::weak_ptr<Term>(term_)](Result<NodeIdentity> found) {
+                 if (term.expired() || term.lock() != term_ || !found) return;
                  const BrokerImage* b = term_->state.image().broker(broker);
                  if (found->incarnation_id.is_zero() || (b && b->incarnation_id == found->incarnation_id))
                    sessions_.answered(broker, runtime_.now());
-               });
+               }));
 }
 
 void Controller::check_sessions() {

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/io/runtime.h"
+#include "base/util/lifetime.h"
 #include "replication/controller/brokers.h"
 #include "replication/controller/controller_state.h"
 #include "replication/controller/elections.h"
@@ -133,7 +134,7 @@ class Controller {
   io::Timer growth_timer_;
   io::Timer version_timer_{[this] { raise_version(); }};
   std::set<Uuid> too_old_;  // the processes whose refusal is logged
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::replication

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/io/runtime.h"
+#include "base/util/lifetime.h"
 #include "replication/call.h"
 #include "replication/controller/refusals.h"
 
@@ -16,7 +17,6 @@ class ControllerChannel {
  public:
   ControllerChannel(io::Runtime& runtime, Transport& transport, BrokerId self, std::function<BrokerId()> leader)
       : runtime_(runtime), transport_(transport), self_(self), leader_(std::move(leader)) {}
-  ~ControllerChannel() { *alive_ = false; }
 
   /// `local(request, reply)` serves it on this node. Errors: request_timed_out, limit_reached, truncated, malformed.
   template <class Response, class Request, class Local>
@@ -38,7 +38,7 @@ class ControllerChannel {
     };
     auto judge = [this, keep, finish](uint64_t number, Result<Response> r) {
       auto a = keep.lock();
-      if (!a || !*alive_ || number != a->number) return;  // a later attempt has replaced it, or it is over
+      if (!a || lifetime_.ended() || number != a->number) return;  // a later attempt has replaced it, or it is over
       a->in_flight = false;
       if (r && !is_misdirected(refusal_of(*r))) return finish(std::move(r));
       bool unreadable = !r && (r.code() == ErrorCode::truncated || r.code() == ErrorCode::malformed);
@@ -52,10 +52,9 @@ class ControllerChannel {
       uint64_t number = ++a->number;
       if (to == self_) return local(request, [judge, number](Response r) { judge(number, std::move(r)); });
       Duration patience = std::min(a->deadline - runtime_.now(), kTryTimeout);
-      replication::call<Response>(transport_, to, Lane::controller, request, version, patience,
-                                  [judge, number, alive = alive_](Result<Response> r) {
-                                    if (*alive) judge(number, std::move(r));
-                                  });
+      replication::call<Response>(
+          transport_, to, Lane::controller, request, version, patience,
+          lifetime_.guard([judge, number](Result<Response> r) { judge(number, std::move(r)); }));
     };
     attempts_.insert(a);
     run(*a);
@@ -107,7 +106,7 @@ class ControllerChannel {
   const std::function<BrokerId()> leader_;
   std::set<std::shared_ptr<Attempt>, InOrder> attempts_;
   uint64_t next_order_ = 0;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::replication

@@ -9,6 +9,7 @@
 
 #include "base/util/check.h"
 #include "base/util/diag.h"
+#include "base/util/lifetime.h"
 #include "replication/controller/broker_lifecycle.h"
 #include "replication/controller/controller.h"
 #include "replication/controller/controller_channel.h"
@@ -86,14 +87,14 @@ class Node final : public QuorumNode, private QuorumListener {
         last_out_timer_([this] { last_out(); }),
         ready_timer_([this] { check_ready(); }) {}
 
-  ~Node() override { *alive_ = false; }
+  ~Node() override { lifetime_.end(); }
 
   Status start() override {
-    transport_.on_disconnect([this, alive = alive_](BrokerId node) {
-      if (!*alive || !started_) return;
+    transport_.on_disconnect(lifetime_.guard([this](BrokerId node) {
+      if (!started_) return;
       driver_.on_disconnect(node);
       controller_.on_disconnect(node);
-    });
+    }));
     TRY(driver_.start());
     started_ = true;
     if (options_.is_broker)
@@ -264,11 +265,10 @@ class Node final : public QuorumNode, private QuorumListener {
   void change_isr(Change change, std::function<void(Outcome)> done) override {
     isr_changes_.push_back({std::move(change), std::move(done)});
     if (std::exchange(isr_flush_scheduled_, true)) return;
-    runtime_.defer([this, alive = alive_] {
-      if (!*alive) return;
+    runtime_.defer(lifetime_.guard([this] {
       isr_flush_scheduled_ = false;
       flush_isr_changes();
-    });
+    }));
   }
 
   void give_up(const TopicPartition& tp, const Uuid& topic_id, std::function<void(ErrorCode)> done) override {
@@ -386,9 +386,7 @@ class Node final : public QuorumNode, private QuorumListener {
 
   void on_caught_up(Offset offset) override {
     if (const WeirVersion level = finalized_level(publisher_.replayed()); level > kNewestLevel) {
-      return runtime_.defer([this, alive = alive_, level] {
-        if (*alive) driver_.end_node(level_too_high(level));
-      });
+      return runtime_.defer(lifetime_.guard([this, level] { driver_.end_node(level_too_high(level)); }));
     }
     publish();
     if (controller_.active())
@@ -529,7 +527,7 @@ class Node final : public QuorumNode, private QuorumListener {
   bool started_ = false;
   bool leaving_ = false;
   std::function<void()> stopped_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace

@@ -22,14 +22,9 @@ constexpr Duration kAnswerSlack = 1500ms;
 }  // namespace
 
 Fetcher::Fetcher(io::Runtime& runtime, Transport& transport, const ReplicaEnv& env, FetcherOptions options)
-    : runtime_(runtime),
-      transport_(transport),
-      env_(env),
-      options_(options),
-      timer_([this] { woke(); }),
-      alive_(std::make_shared<Fetcher*>(this)) {}
+    : runtime_(runtime), transport_(transport), env_(env), options_(options), timer_([this] { woke(); }) {}
 
-Fetcher::~Fetcher() { *alive_ = nullptr; }
+Fetcher::~Fetcher() { lifetime_.end(); }
 
 void Fetcher::set_state(Followed& f, State state) {
   writing_ += (state == State::writing) - (f.state == State::writing);
@@ -87,9 +82,7 @@ void Fetcher::durable(Replica& replica) {
 void Fetcher::schedule() {
   if (scheduled_) return;
   scheduled_ = true;
-  runtime_.defer([alive = alive_] {
-    if (*alive) (*alive)->pump();
-  });
+  runtime_.defer(lifetime_.guard([this] { pump(); }));
 }
 
 bool Fetcher::may_send() const {
@@ -186,9 +179,9 @@ void Fetcher::send() {
   ++in_flight_;
   call<wire::FetchResponse>(
       transport_, options_.leader, Lane::fetch, std::move(request), kFetchVersion, options_.wait_max + kAnswerSlack,
-      [alive = alive_, generation = generation_, number = requests_](Result<wire::FetchResponse> response) {
-        if (*alive && (*alive)->generation_ == generation) (*alive)->answered(number, std::move(response));
-      });
+      lifetime_.guard([this, generation = generation_, number = requests_](Result<wire::FetchResponse> response) {
+        if (generation_ == generation) answered(number, std::move(response));
+      }));
 }
 
 void Fetcher::answered(uint64_t number, Result<wire::FetchResponse> response) {

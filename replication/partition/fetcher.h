@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/io/runtime.h"
+#include "base/util/lifetime.h"
 #include "base/wire/messages/fetch.h"
 #include "replication/partition/replica.h"
 #include "replication/transport.h"
@@ -100,7 +101,7 @@ class Fetcher {
   MonoTime paused_until_{0};
   io::Timer timer_;  // grace, rests and pauses
   MonoTime grace_until_{0};
-  std::shared_ptr<Fetcher*> alive_;
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::replication

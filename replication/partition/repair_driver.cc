@@ -35,13 +35,6 @@ std::string advice_when_alone(const Replica& replica) {
 RepairDriver::RepairDriver(const ReplicaEnv& env, log::LogSet& logs, Transport& transport, Hooks hooks)
     : env_(env), logs_(logs), transport_(transport), hooks_(std::move(hooks)), timer_([this] { step(); }) {}
 
-template <class Fn>
-auto RepairDriver::if_alive(Fn fn) {
-  return [alive = std::weak_ptr(alive_), fn](auto... args) {
-    if (!alive.expired()) fn(std::move(args)...);
-  };
-}
-
 template <class Event>
 void RepairDriver::deliver(Repair& r, const Event& event) {
   r.state.step(event, env_.runtime.now());
@@ -102,7 +95,8 @@ void RepairDriver::rewrite(const RepairPtr& r, const std::vector<BrokerId>& node
   rewriting_ = true;
   r->source = kNoBroker;
   auto fetch = [this, r, nodes](Offset from, std::function<void(Buffer)> done) { fetch_any(r, nodes, from, done); };
-  logs_.repair(r->replica->tp(), r->state.missing(), if_alive(fetch), if_alive([this, r](log::RepairResult result) {
+  logs_.repair(r->replica->tp(), r->state.missing(), lifetime_.guard(fetch),
+               lifetime_.guard([this, r](log::RepairResult result) {
                  rewriting_ = false;
                  report(*r, result);
                  deliver(*r, result);
@@ -164,12 +158,12 @@ void RepairDriver::check_leader(const RepairPtr& r, BrokerId leader, Offset from
 }
 
 void RepairDriver::leave_isr(const RepairPtr& r) {
-  env_.isr_changer.give_up(r->replica->tp(), r->replica->topic_id(), if_alive([this, r](ErrorCode error) {
-                             if (error != ErrorCode::none)
-                               WEIR_WARN("{}: the controller did not take the damaged replica out of the ISR: {}",
-                                         r->replica->tp().to_string(), error_name(error));
-                             deliver(*r, RepairState::LeftIsr{error == ErrorCode::none});
-                           }));
+  env_.isr_changer.give_up(r->replica->tp(), r->replica->topic_id(), lifetime_.guard([this, r](ErrorCode error) {
+    if (error != ErrorCode::none)
+      WEIR_WARN("{}: the controller did not take the damaged replica out of the ISR: {}", r->replica->tp().to_string(),
+                error_name(error));
+    deliver(*r, RepairState::LeftIsr{error == ErrorCode::none});
+  }));
 }
 
 void RepairDriver::empty(Repair& r) {
@@ -187,7 +181,7 @@ void RepairDriver::empty(Repair& r) {
 
 void RepairDriver::fetch_any(const RepairPtr& r, std::vector<BrokerId> nodes, Offset from,
                              std::function<void(Buffer)> done) {
-  if (nodes.empty()) return env_.runtime.defer(if_alive([done] { done({}); }));
+  if (nodes.empty()) return env_.runtime.defer(lifetime_.guard([done] { done({}); }));
   const BrokerId node = nodes.front();
   nodes.erase(nodes.begin());
   fetch(*r->replica, node, from, [=, this](Result<Buffer> batches) {
@@ -209,7 +203,7 @@ void RepairDriver::fetch(const Replica& replica, BrokerId node, Offset from, std
   asked.fetch_offset = from;
   asked.partition_max_bytes = kFetchBytes;
   call<wire::FetchResponse>(transport_, node, Lane::repair, std::move(request), kFetchVersion, kFetchTimeout,
-                            if_alive([done = std::move(done)](Result<wire::FetchResponse> response) {
+                            lifetime_.guard([done = std::move(done)](Result<wire::FetchResponse> response) {
                               if (!response) return done(response.error());
                               if (response->responses.size() != 1 || response->responses[0].partitions.size() != 1)
                                 return done(ErrorCode::malformed);

@@ -4,6 +4,7 @@
 #include <memory>
 #include <vector>
 
+#include "base/util/lifetime.h"
 #include "log/log_set.h"
 #include "replication/partition/repair_state.h"
 #include "replication/partition/replica.h"
@@ -36,9 +37,6 @@ class RepairDriver {
   };
   using RepairPtr = std::shared_ptr<Repair>;
 
-  /// Wraps a callback, so that it only runs if this object still exists.
-  template <class Fn>
-  auto if_alive(Fn fn);
   template <class Event>
   void deliver(Repair& r, const Event& event);
   void carry_out(const RepairPtr& r, RepairState::Action action, const PartitionImage& partition);
@@ -61,7 +59,7 @@ class RepairDriver {
   std::map<TopicPartition, RepairPtr> repairs_;
   bool rewriting_ = false;  // one segment at a time, as each needs room for a copy
   io::Timer timer_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>();
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::replication

@@ -95,7 +95,7 @@ QuorumDriver::QuorumDriver(io::Runtime& runtime, log::LogSet& logs, Transport& t
 }
 
 QuorumDriver::~QuorumDriver() {
-  *alive_ = false;
+  lifetime_.end();
   if (log_) log_->set_listener(nullptr);
 }
 
@@ -221,9 +221,7 @@ void QuorumDriver::carry_out(QuorumEffects& out) {
     log_->set_high_watermark(state_->high_watermark());
     persist_committed();
     schedule_wake();
-    runtime_.defer([this, alive = alive_] {
-      if (*alive) deliver();
-    });
+    runtime_.defer(lifetime_.guard([this] { deliver(); }));
   }
   finish_changes();
   arm();
@@ -233,14 +231,13 @@ void QuorumDriver::carry_out(QuorumEffects& out) {
 void QuorumDriver::persist_cell() {
   if (faults().vote_not_durable) return;
   cells_in_flight_++;
-  logs_.write_cell(kCellName, encode_cell(state_->cell()), [this, alive = alive_](Status s) {
-    if (!*alive) return;
+  logs_.write_cell(kCellName, encode_cell(state_->cell()), lifetime_.guard([this](Status s) {
     if (!s) return on_storage_failed(s.error());
     if (--cells_in_flight_ > 0) return;
     auto held = std::move(held_);
     held_.clear();
     for (auto& send : held) send();
-  });
+  }));
 }
 
 /// Nothing waits for this write. The log's own checkpoint may be seconds old after a crash, and a node that does not
@@ -252,11 +249,10 @@ void QuorumDriver::persist_committed() {
   committed_in_flight_ = true;
   std::vector<uint8_t> b(8);
   store_le(b.data(), committed_on_disk_ = committed);
-  logs_.write_cell(kCommittedCell, b, [this, alive = alive_](Status s) {
-    if (!*alive) return;
+  logs_.write_cell(kCommittedCell, b, lifetime_.guard([this](Status s) {
     committed_in_flight_ = false;
     if (s) persist_committed();
-  });
+  }));
 }
 
 void QuorumDriver::leave(std::function<void()> send) {
@@ -335,12 +331,11 @@ Result<Offset> QuorumDriver::append(const MetadataRecords& records) {
 
 void QuorumDriver::tell_leader() {
   if (std::exchange(tell_scheduled_, true)) return;
-  runtime_.defer([this, alive = alive_] {
-    if (!*alive) return;
+  runtime_.defer(lifetime_.guard([this] {
     tell_scheduled_ = false;
     listener_.on_leader(state_->leader(), state_->cell().epoch, complete_at_);
     deliver();
-  });
+  }));
 }
 
 void QuorumDriver::on_durable(Offset) {
@@ -367,9 +362,9 @@ void QuorumDriver::on_damaged(const Error& why) {
   WEIR_ERROR("quorum: {}", error.detail);
   take_no_part();
   constexpr uint8_t kYes = 1;
-  logs_.write_cell(log::reread_cell({kMetadataTopic, 0}), ConstBytes(&kYes, 1), [this, alive = alive_, error](Status) {
-    if (*alive && options_.on_foreign_metadata) options_.on_foreign_metadata(error);
-  });
+  logs_.write_cell(log::reread_cell({kMetadataTopic, 0}), ConstBytes(&kYes, 1), lifetime_.guard([this, error](Status) {
+    if (options_.on_foreign_metadata) options_.on_foreign_metadata(error);
+  }));
 }
 
 /// Logs a refusal that retrying will not change, once per peer and reason.
@@ -437,9 +432,9 @@ void QuorumDriver::fetch() {
     if (number != fetch_number_) return;
     call<wire::FetchResponse>(transport_, to, Lane::quorum_fetch, r, wire::FetchRequest::kMaxVersion,
                               options_.timing.fetch_wait_max + options_.timing.request_timeout / 2,
-                              [this, alive = alive_, to, epoch, offset, number](Result<wire::FetchResponse> answer) {
-                                if (*alive && number == fetch_number_) fetched(to, epoch, offset, std::move(answer));
-                              });
+                              lifetime_.guard([this, to, epoch, offset, number](Result<wire::FetchResponse> answer) {
+                                if (number == fetch_number_) fetched(to, epoch, offset, std::move(answer));
+                              }));
   });
 }
 
@@ -521,13 +516,12 @@ void QuorumDriver::on_disconnect(BrokerId node) {
 void QuorumDriver::probe_leader() {
   if (std::exchange(probing_, true)) return;
   BrokerId leader = state_->leader();
-  transport_.probe(leader, kProbeTimeout, [this, alive = alive_, leader](bool reachable) {
-    if (!*alive) return;
+  transport_.probe(leader, kProbeTimeout, lifetime_.guard([this, leader](bool reachable) {
     probing_ = false;
     if (reachable) return;
     state_->on_leader_gone(leader, runtime_.now());
     arm();
-  });
+  }));
 }
 
 // --- committed records to the listener
@@ -538,9 +532,7 @@ void QuorumDriver::deliver() {
   if (told_ >= state_->high_watermark()) return;
   reading_ = true;
   log_->read({.from = told_, .up_to = state_->high_watermark(), .max_bytes = kDeliverBytes},
-             [this, alive = alive_](Result<log::ReadResult> read) {
-               if (*alive) delivered(std::move(read));
-             });
+             lifetime_.guard([this](Result<log::ReadResult> read) { delivered(std::move(read)); }));
 }
 
 void QuorumDriver::delivered(Result<log::ReadResult> read) {
@@ -548,9 +540,7 @@ void QuorumDriver::delivered(Result<log::ReadResult> read) {
   if (loaded_) return deliver();  // the log has begun anew meanwhile
   if (!read) {
     // Deferred, because the log reports damage after this call, and on_damaged() knows a way out.
-    return runtime_.defer([this, alive = alive_, error = read.error()] {
-      if (*alive) on_storage_failed(error);
-    });
+    return runtime_.defer(lifetime_.guard([this, error = read.error()] { on_storage_failed(error); }));
   }
   Buffer flat = flatten(read->batches);
   wire::BatchIterator batches(flat.bytes());
@@ -568,9 +558,7 @@ void QuorumDriver::delivered(Result<log::ReadResult> read) {
   }
   if (!batches.status()) return on_storage_failed(batches.status().error());
   if (told_ < state_->high_watermark() && !read->batches.empty()) {
-    return runtime_.defer([this, alive = alive_] {
-      if (*alive) deliver();
-    });
+    return runtime_.defer(lifetime_.guard([this] { deliver(); }));
   }
   listener_.on_caught_up(told_);
   take_snapshot_if_due();

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/io/runtime.h"
+#include "base/util/lifetime.h"
 #include "base/wire/messages/add_raft_voter.h"
 #include "base/wire/messages/begin_quorum_epoch.h"
 #include "base/wire/messages/describe_quorum.h"
@@ -327,7 +328,7 @@ class QuorumDriver : private log::LogListener {
   Stall stall_;
   std::function<void()> stopped_;
   int end_epochs_ = 0;  // EndQuorumEpoch requests without a response yet
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::replication

@@ -20,15 +20,14 @@ bool QuorumDriver::know_last_batch() {
   const LogEnd end{log_->latest_epoch(), log_->log_end_offset()};
   if (last_batch_.end == end) return true;
   if (std::exchange(reading_last_batch_, true)) return false;
-  log_->read({.from = end.offset - 1, .max_bytes = 1}, [this, alive = alive_, end](Result<log::ReadResult> read) {
-    if (!*alive) return;
+  log_->read({.from = end.offset - 1, .max_bytes = 1}, lifetime_.guard([this, end](Result<log::ReadResult> read) {
     reading_last_batch_ = false;
     const Buffer bytes = read ? flatten(read->batches) : Buffer();
     const auto batch = log::frame_batch(bytes, 0);
     if (!batch) return runtime_.arm_in(fetch_backoff_, kFetchBackoff);  // the log reports damage to on_damaged()
     last_batch_ = {end, batch->base_offset(), batch->crc()};
     fetch();
-  });
+  }));
   return false;
 }
 

@@ -57,14 +57,13 @@ void QuorumDriver::check_own_address(const io::Endpoint& at) {
   next_own_check_ = runtime_.now() + kIdentityPatience;
   transport_.set_endpoint(kOwnAddress, at);
   ask_identity(transport_, kOwnAddress, Lane::identity, kIdentityPatience,
-               [this, alive = alive_](Result<NodeIdentity> found) {
-                 if (!*alive) return;
+               lifetime_.guard([this](Result<NodeIdentity> found) {
                  if (found && found->node_id == options_.node_id && found->cluster_id == options_.cluster_id &&
                      found->incarnation_id != options_.incarnation_id)
                    return end_node(duplicate_node(options_.node_id));
                  state_->on_address_checked(runtime_.now());
                  arm();
-               });
+               }));
 }
 
 /// No other node has ever been a voter in this log, so none can lead or campaign in its history.
@@ -103,12 +102,12 @@ void QuorumDriver::look_for_rivals() {
   for (size_t i = 0; i < options_.bootstrap_servers.size(); ++i) {
     if (options_.is_own_listener && options_.is_own_listener(options_.bootstrap_servers[i])) continue;
     ask_identity(transport_, bootstrap_server(i), Lane::identity, kIdentityPatience,
-                 [this, alive = alive_](Result<NodeIdentity> found) {
-                   if (!*alive || !found || !leads_alone() || found->cluster_id != options_.cluster_id) return;
+                 lifetime_.guard([this](Result<NodeIdentity> found) {
+                   if (!found || !leads_alone() || found->cluster_id != options_.cluster_id) return;
                    if (found->leader_id == kNoBroker || found->incarnation_id == options_.incarnation_id) return;
                    if (found->leader_id != options_.node_id || found->node_id == options_.node_id)
                      on_rival(found->leader_id);
-                 });
+                 }));
   }
 }
 
@@ -122,9 +121,8 @@ void QuorumDriver::on_rival(BrokerId leader) {
     return;
   }
   constexpr uint8_t kYes = 1;
-  logs_.write_cell(kRivalCell, ConstBytes(&kYes, 1), [this, alive = alive_](const Status&) {
-    if (*alive) end_node(second_cluster());
-  });
+  logs_.write_cell(kRivalCell, ConstBytes(&kYes, 1),
+                   lifetime_.guard([this](const Status&) { end_node(second_cluster()); }));
 }
 
 /// Call this when the log has all that the leader has committed. Static voters are not in the log, so this node would

@@ -55,8 +55,8 @@ void QuorumDriver::send_vote(const QuorumEffects::Vote& vote) {
   leave([this, r = std::move(r), vote] {
     call<wire::VoteResponse>(
         transport_, vote.to, Lane::quorum, r, wire::VoteRequest::kMaxVersion, options_.timing.election_timeout * 2,
-        [this, alive = alive_, vote](Result<wire::VoteResponse> answer) {
-          if (!*alive || !answer) return;
+        lifetime_.guard([this, vote](Result<wire::VoteResponse> answer) {
+          if (!answer) return;
           if (answer->error_code != 0) return note_refusal(vote.to, static_cast<ErrorCode>(answer->error_code));
           if (answer->topics.empty() || answer->topics[0].partitions.empty()) return;
           const auto& p = answer->topics[0].partitions[0];
@@ -67,7 +67,7 @@ void QuorumDriver::send_vote(const QuorumEffects::Vote& vote) {
                                  runtime_.now(), out);
           for (const auto& at : answer->node_endpoints) note_leader_endpoint(at.node_id, at.host, at.port);
           carry_out(out);
-        });
+        }));
   });
 }
 
@@ -91,8 +91,8 @@ void QuorumDriver::send_begin_epoch(BrokerId to) {
   leave([this, to, r = begin_epoch_request(*state_->voters().find(to))] {
     call<wire::BeginQuorumEpochResponse>(
         transport_, to, Lane::quorum, r, wire::BeginQuorumEpochRequest::kMaxVersion, options_.timing.request_timeout,
-        [this, alive = alive_](Result<wire::BeginQuorumEpochResponse> answer) {
-          if (!*alive || !answer || answer->topics.empty() || answer->topics[0].partitions.empty()) return;
+        lifetime_.guard([this](Result<wire::BeginQuorumEpochResponse> answer) {
+          if (!answer || answer->topics.empty() || answer->topics[0].partitions.empty()) return;
           const auto& p = answer->topics[0].partitions[0];
           // A node that does not count as this voter, or this node as a voter, may know the leader of another cluster.
           if (p.error_code == 0 || p.error_code == number(ErrorCode::invalid_voter_key) ||
@@ -101,7 +101,7 @@ void QuorumDriver::send_begin_epoch(BrokerId to) {
           QuorumEffects out;
           state_->on_leader_heard(p.leader_id, p.leader_epoch, runtime_.now(), out);
           carry_out(out);
-        });
+        }));
   });
 }
 
@@ -116,11 +116,11 @@ void QuorumDriver::send_end_epoch(BrokerId to, const QuorumEffects& out) {
   ++end_epochs_;
   call<wire::EndQuorumEpochResponse>(transport_, to, Lane::quorum, r, wire::EndQuorumEpochRequest::kMaxVersion,
                                      options_.timing.election_timeout,
-                                     [this, alive = alive_](Result<wire::EndQuorumEpochResponse>) {
-                                       if (!*alive || --end_epochs_ > 0) return;
+                                     lifetime_.guard([this](Result<wire::EndQuorumEpochResponse>) {
+                                       if (--end_epochs_ > 0) return;
                                        runtime_.disarm(stop_timer_);
                                        if (auto done = std::exchange(stopped_, nullptr)) done();
-                                     });
+                                     }));
 }
 
 // --- incoming
@@ -318,24 +318,22 @@ void QuorumDriver::answer_fetch(Parked& p, ErrorCode error, const FetchVerdict& 
   Offset up_to = p.ask.replica >= 0 ? log_->log_end_offset() : state_->high_watermark();
   if (up_to <= p.ask.offset) return leave([reply = std::move(p.reply), r = std::move(r)] { reply(r); });
   log_->read({.from = p.ask.offset, .up_to = up_to, .max_bytes = static_cast<size_t>(p.max_bytes)},
-             [this, alive = alive_, epoch = state_->cell().epoch, r = std::move(r),
-              reply = std::move(p.reply)](Result<log::ReadResult> read) mutable {
-               if (!*alive) return;
+             lifetime_.guard([this, epoch = state_->cell().epoch, r = std::move(r),
+                              reply = std::move(p.reply)](Result<log::ReadResult> read) mutable {
                if (state_->cell().epoch != epoch || !state_->leads())
                  return reply(fetch_response(ErrorCode::not_leader_or_follower));
                if (!read) return reply(fetch_response(read.code()));
                r.responses[0].partitions[0].records = std::move(read->batches);
                leave([reply = std::move(reply), r = std::move(r)] { reply(r); });
-             });
+             }));
 }
 
 void QuorumDriver::schedule_wake() {
   if (parked_.empty() || std::exchange(wake_scheduled_, true)) return;
-  runtime_.defer([this, alive = alive_] {
-    if (!*alive) return;
+  runtime_.defer(lifetime_.guard([this] {
     wake_scheduled_ = false;
     wake_parked();
-  });
+  }));
 }
 
 void QuorumDriver::wake_parked() {

@@ -101,9 +101,7 @@ void QuorumDriver::take_snapshot() {
                                                    voters ? std::optional(*voters) : std::nullopt);
   snapshots_.write(
       id, [encoder] { return encoder->next(); },
-      [this, alive = alive_, id](Status written) {
-        if (*alive) snapshot_taken(id, written);
-      });
+      lifetime_.guard([this, id](Status written) { snapshot_taken(id, written); }));
   if (faults().log_cut_before_snapshot) (void)log_->advance_log_start(id.offset).ok();
 }
 
@@ -139,9 +137,8 @@ void QuorumDriver::handle(const wire::FetchSnapshotRequest& request, Reply<wire:
   }
   const auto& p = request.topics[0].partitions[0];
   const LogEnd id{p.snapshot_id.epoch, p.snapshot_id.end_offset};
-  auto answer = [this, alive = alive_, id, position = p.position, r = std::move(r),
-                 reply = std::move(reply)](Result<SnapshotPiece> piece) mutable {
-    if (!*alive) return;
+  auto answer = lifetime_.guard([this, id, position = p.position, r = std::move(r),
+                                 reply = std::move(reply)](Result<SnapshotPiece> piece) mutable {
     wire::FetchSnapshotResponse::PartitionSnapshot a;
     a.error_code = number(piece.code() < ErrorCode::unknown_server_error ? ErrorCode::kafka_storage_error
                                                                          : piece.code());
@@ -158,7 +155,7 @@ void QuorumDriver::handle(const wire::FetchSnapshotRequest& request, Reply<wire:
     if (const io::Endpoint* at = endpoint_of(state_->leader()))
       r.node_endpoints.push_back({state_->leader(), at->host, at->port});
     leave([reply = std::move(reply), r = std::move(r)] { reply(r); });
-  };
+  });
   const ErrorCode error = state_->on_snapshot_fetch(request.replica_id, p.current_leader_epoch, runtime_.now());
   if (error != ErrorCode::none) return answer(Error(error));
   if (p.position == 0) replace_if_damaged(id);
@@ -208,9 +205,9 @@ void QuorumDriver::fetch_piece(BrokerId to, uint64_t fetch) {
     if (fetch != fetch_number_) return;
     call<wire::FetchSnapshotResponse>(
         transport_, to, Lane::quorum_fetch, r, wire::FetchSnapshotRequest::kMaxVersion, options_.timing.request_timeout,
-        [this, alive = alive_, to, fetch, epoch](Result<wire::FetchSnapshotResponse> answer) {
-          if (*alive && fetch == fetch_number_) piece_fetched(to, epoch, std::move(answer));
-        });
+        lifetime_.guard([this, to, fetch, epoch](Result<wire::FetchSnapshotResponse> answer) {
+          if (fetch == fetch_number_) piece_fetched(to, epoch, std::move(answer));
+        }));
   });
 }
 
@@ -261,9 +258,7 @@ void QuorumDriver::install() {
   download_->whole = true;
   snapshots_.write(
       snapshot.id, [left = snapshot.file]() mutable { return std::exchange(left, Buffer()); },
-      [this, alive = alive_, snapshot](Status written) {
-        if (*alive) installed(snapshot, written);
-      });
+      lifetime_.guard([this, snapshot](Status written) { installed(snapshot, written); }));
 }
 
 void QuorumDriver::installed(const LoadedSnapshot& snapshot, const Status& written) {

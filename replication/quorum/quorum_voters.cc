@@ -57,9 +57,9 @@ Result<Voter> requested_voter(const Request& request, const std::string& cluster
 // --- the voter sets of this node's log
 
 void QuorumDriver::write_voters_cell(ConstBytes bytes) {
-  logs_.write_cell(kVotersCell, bytes, [this, alive = alive_](const Status& written) {
-    if (*alive && !written) on_storage_failed(written.error());
-  });
+  logs_.write_cell(kVotersCell, bytes, lifetime_.guard([this](const Status& written) {
+    if (!written) on_storage_failed(written.error());
+  }));
 }
 
 /// A start needs the voters before it may read the log, so a cell has a copy of each VotersRecord. It goes into the
@@ -244,9 +244,8 @@ void QuorumDriver::change_voters_if_reachable(const Voter& voter, DecideVoters d
   if (const Result<VoterSet> allowed = decide(); !allowed) return done(allowed.error());
   if (std::exchange(checking_voter_, true))
     return done(Error(ErrorCode::request_timed_out, "quorum", "another change of voters is under way; try again"));
-  auto checked = [this, alive = alive_, voter, decide = std::move(decide), await_commit,
-                  done = std::move(done)](const Result<wire::BeginQuorumEpochResponse>& answer) {
-    if (!*alive) return;
+  auto checked = lifetime_.guard([this, voter, decide = std::move(decide), await_commit,
+                                  done = std::move(done)](const Result<wire::BeginQuorumEpochResponse>& answer) {
     checking_voter_ = false;
     const bool whole = answer && answer->topics.size() == 1 && answer->topics[0].partitions.size() == 1;
     if (!state_->leads() || (whole && answer->topics[0].partitions[0].error_code == 0))
@@ -256,7 +255,7 @@ void QuorumDriver::change_voters_if_reachable(const Voter& voter, DecideVoters d
                answer ? fmt::format("{} is not the controller {} with the directory {}", at, voter.id,
                                     voter.directory_id.to_string())
                       : fmt::format("the leader reaches no controller listener at {}", at)));
-  };
+  });
   transport_.set_endpoint(kProposedVoter, voter.endpoint);
   call<wire::BeginQuorumEpochResponse>(transport_, kProposedVoter, Lane::quorum, begin_epoch_request(voter),
                                        wire::BeginQuorumEpochRequest::kMaxVersion, options_.timing.election_timeout,
@@ -270,9 +269,7 @@ void QuorumDriver::finish_changes() {
       outcome = Error(ErrorCode::not_leader_or_follower, "quorum", "the quorum has changed its leader");
     else if (state_->high_watermark() < awaited_changes_.front().end)
       return;
-    runtime_.defer([alive = alive_, done = std::move(awaited_changes_.front().done), outcome] {
-      if (*alive) done(outcome);
-    });
+    runtime_.defer(lifetime_.guard([done = std::move(awaited_changes_.front().done), outcome] { done(outcome); }));
     awaited_changes_.pop_front();
   }
 }

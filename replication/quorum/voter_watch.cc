@@ -107,14 +107,13 @@ void VoterWatch::look() {
 
 void VoterWatch::ask(BrokerId id, std::function<void(const NodeIdentity*)> done) {
   ask_identity(transport_, id, Lane::identity, kWatchRound,
-               [this, alive = std::weak_ptr(alive_), id, done = std::move(done)](Result<NodeIdentity> found) {
-                 if (alive.expired()) return;
+               lifetime_.guard([this, id, done = std::move(done)](Result<NodeIdentity> found) {
                  const bool same_node = found && found->node_id == id && found->cluster_id == hooks_.self().cluster_id;
                  watched_[id].incarnation = same_node ? found->incarnation_id : Uuid();
                  if (same_node || (found && found->incarnation_id.is_zero()))
                    watched_[id].last_process = found->incarnation_id;
                  done(found ? &*found : nullptr);
-               });
+               }));
 }
 
 void VoterWatch::judge(BrokerId id, const NodeIdentity* found) {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/io/runtime.h"
+#include "base/util/lifetime.h"
 #include "replication/metadata/weir_version.h"
 #include "replication/quorum/identity.h"
 #include "replication/quorum/quorum_options.h"
@@ -54,7 +55,7 @@ class VoterWatch {
   Hooks hooks_;
   io::Timer timer_;
   std::map<BrokerId, Watched> watched_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>();  // callbacks hold it weakly
+  Lifetime lifetime_;
 };
 
 }  // namespace weir::replication
