@@ -36,9 +36,6 @@ struct ApiRequest {
 ErrorCode wire_error(ErrorCode code);
 inline int16_t wire_code(ErrorCode code) { return static_cast<int16_t>(wire_error(code)); }
 
-/// How long a client's request waits for the controller.
-inline constexpr Duration kControllerTimeout{30'000'000'000};
-
 /// Runs `serve` once this node's metadata has the coordinators' topic, or after a short wait. The node that created the
 /// topic may name this one as coordinator a moment earlier, and a client that gets NOT_COORDINATOR waits for seconds
 /// before it retries (librdkafka: 3 s).

@@ -11,7 +11,7 @@
 #include "base/metrics/recent_latency.h"
 #include "base/service/routes.h"
 #include "base/wire/messages/weir_node_view.h"
-#include "broker/net/request_work.h"
+#include "broker/context/request_work.h"
 #include "replication/controller/quorum_node.h"
 #include "replication/metadata/image.h"
 #include "replication/partition/replica_manager.h"
@@ -38,6 +38,9 @@ class Authenticator;
 class LoginWatch;
 class Throttles;
 class ListenerSecurity;
+
+/// How long a client's request waits for the controller.
+inline constexpr Duration kControllerTimeout{30'000'000'000};
 
 /// Takes the response to a request.
 template <class Response>

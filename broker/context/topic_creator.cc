@@ -6,7 +6,7 @@
 
 #include "base/util/diag.h"
 #include "base/util/own_topics.h"
-#include "broker/api/api.h"
+#include "broker/context/internal_topics.h"
 
 namespace weir::broker {
 namespace {

@@ -1,4 +1,4 @@
-#include "broker/net/request_work.h"
+#include "broker/context/request_work.h"
 
 namespace weir::broker {
 
